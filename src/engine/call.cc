@@ -21,6 +21,7 @@ Scope CallerOf(const SqlRequest& request) {
   caller.role = caller.actor_role = request.role;
   caller.ns = request.ns.empty() ? "default" : request.ns;
   caller.client_ip = request.client_ip;
+  caller.dialect = request.dialect;
   return caller;
 }
 

@@ -1,8 +1,11 @@
 #include "engine/describe.h"
 
+#include <fmt/format.h>
+
 #include "engine/statement_runner.h"
 #include "engine/transaction_statements.h"
 #include "query/parameter_types.h"
+#include "sql/parameters.h"
 #include "sql/parser.h"
 
 namespace kalamdb::engine {
@@ -56,15 +59,30 @@ Result<std::vector<query::ResultColumn>> ColumnsOf(StatementRunner* runner,
 }  // namespace
 
 Result<Description> DescribeStatement(const EngineDeps& deps, Session* session,
-                                      const sql::Statement& statement, const Scope& scope,
+                                      const sql::Statement& written, const Scope& scope,
                                       const std::vector<DataType>& declared,
                                       const StopToken& stop) {
   Description described;
+  sql::Statement other;
   StatementRunner runner(deps, session);
-  described.parameters = query::ParameterTypes(statement, runner.sources(), scope.ns, declared,
-                                               static_cast<size_t>(statement.max_param));
+  described.parameters = query::ParameterTypes(written, runner.sources(), scope.ns, declared,
+                                               static_cast<size_t>(written.max_param));
   std::vector<Value> params;
-  for (const DataType& type : described.parameters) params.push_back(ValueOfNobody(type));
+  bool lists = false;
+  for (const DataType& type : described.parameters) {
+    params.push_back(ValueOfNobody(type));
+    lists = lists || type.kind == TypeKind::kList;
+  }
+  if (lists) {
+    // The engine has no arrays as parameters; whoever does writes them into the text.
+    const std::string text =
+        sql::ReplaceParameters(written.text, [&](size_t i) -> std::optional<std::string> {
+          if (described.parameters[i].kind != TypeKind::kList) return std::nullopt;
+          return fmt::format("CAST(NULL AS {}[])", SqlTypeName(described.parameters[i].element()));
+        });
+    KDB_ASSIGN_OR_RETURN(other, sql::ParseStatement(text, scope.role));
+  }
+  const sql::Statement& statement = lists ? other : written;
   const sql::StatementVariant& body = statement.body;
   if (std::holds_alternative<sql::SelectPtr>(body)) {
     // Its own copy, of which no row is asked for.

@@ -56,7 +56,8 @@ Result<PlanParts> ExplainWrite(const EngineDeps& deps, const StatementRunner& ru
 Result<PlanParts> PartsOf(const EngineDeps& deps, const StatementRunner& runner, const Scope& scope,
                           std::string_view text, std::span<const Value> params,
                           const StopToken& stop, bool analyze) {
-  KDB_ASSIGN_OR_RETURN(const sql::Statement statement, sql::ParseStatement(text, scope.role));
+  KDB_ASSIGN_OR_RETURN(const sql::Statement statement,
+                       sql::ParseStatement(text, scope.role, scope.dialect));
   const auto* select = std::get_if<sql::SelectPtr>(&statement.body);
   if (select == nullptr && analyze) {
     return InvalidOperation(

@@ -232,7 +232,8 @@ Status RequestRun::ParseAll() {
 
 Status RequestRun::ParseOne(std::string_view text) {
   const auto offset = static_cast<size_t>(text.data() - call_.request.sql.data());
-  Result<sql::Statement> statement = sql::ParseStatement(text, call_.request.role);
+  Result<sql::Statement> statement =
+      sql::ParseStatement(text, call_.request.role, call_.request.dialect);
   if (!statement.ok()) return Status(statement.status()).Shifted(offset);
   statement->offset = offset;
   reads_ = reads_ && std::holds_alternative<sql::SelectPtr>(statement->body);

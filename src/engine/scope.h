@@ -22,6 +22,7 @@
 #include "query/context.h"
 #include "shard/executor.h"
 #include "shard/row_counts.h"
+#include "sql/dialect.h"
 #include "system/cost_book.h"
 #include "system/running_statements.h"
 
@@ -77,6 +78,7 @@ struct Scope {
   std::string client_ip;
   [[nodiscard]] bool impersonating() const { return as_other; }
   bool as_other = false;
+  sql::Dialect dialect = sql::Dialect::kKalam;
 };
 
 // Whose open jobs are counted; empty: an administrator's are not.

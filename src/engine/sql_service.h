@@ -11,6 +11,7 @@
 
 #include "base/ids.h"
 #include "engine/answer.h"
+#include "sql/dialect.h"
 #include "types/datum.h"
 
 namespace kalamdb::engine {
@@ -24,6 +25,7 @@ struct SqlRequest {
   Role role = Role::kAnonymous;
   std::string client_ip;
   std::string request_id;
+  sql::Dialect dialect = sql::Dialect::kKalam;
 
   // All of its statements take effect, or none. Each alone does by itself.
   bool atomic = false;

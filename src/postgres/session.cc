@@ -4,8 +4,10 @@
 
 #include <utility>
 
+#include "postgres/dialect.h"
 #include "postgres/values.h"
 #include "sql/lexer.h"
+#include "sql/parameters.h"
 #include "sql/parser.h"
 #include "types/convert.h"
 
@@ -34,56 +36,6 @@ std::vector<query::ResultColumn> TextColumns(const std::vector<std::string>& nam
     columns[i].type = DataType::Of(TypeKind::kText);
   }
   return columns;
-}
-
-// Replaces $n by what `written` says of it; nothing: it stays.
-template <typename Write>
-std::string ReplaceParameters(std::string_view sql, const Write& write) {
-  std::vector<sql::Token> tokens;
-  std::string out;
-  size_t copied = 0;
-  if (!sql::Lex(sql, &tokens).ok()) return std::string(sql);
-  for (const sql::Token& token : tokens) {
-    if (token.kind != sql::TokenKind::kParam) continue;
-    int64_t number = 0;
-    if (!ParseInt64(token.In(sql).substr(1), &number) || number < 1) continue;
-    const std::optional<std::string> value = write(static_cast<size_t>(number) - 1);
-    if (!value) continue;
-    out.append(sql.substr(copied, token.offset - copied)).append(*value);
-    copied = token.end();
-  }
-  return out.append(sql.substr(copied));
-}
-
-// The JSON of a list as SQL writes an array.
-std::string ArrayLiteral(std::string_view json) {
-  std::string out = "ARRAY[";
-  for (size_t i = 1; i + 1 < json.size(); ++i) {
-    if (json[i] != '"') {
-      out += json[i];
-      continue;
-    }
-    std::string text;
-    for (++i; json[i] != '"'; ++i) {
-      if (json[i] != '\\') {
-        text += json[i];
-        continue;
-      }
-      const char c = json[++i];
-      constexpr std::string_view kLetters = "bfnrt", kBytes = "\b\f\n\r\t";
-      if (const size_t at = kLetters.find(c); at != std::string_view::npos) {
-        text += kBytes[at];
-      } else if (c == 'u') {
-        // Only control characters are written so.
-        text += static_cast<char>(std::stoi(std::string(json.substr(i + 1, 4)), nullptr, 16));
-        i += 4;
-      } else {
-        text += c;
-      }
-    }
-    out += QuoteText(text);
-  }
-  return out + "]";
 }
 
 }  // namespace
@@ -257,6 +209,11 @@ void Session::OnParse(std::string_view body) {
   auto prepared = std::make_shared<Prepared>();
   if (statements.ok()) prepared->sql = statements->front();
   prepared->types = parse->types;
+  const std::vector<int32_t> declared = DeclaredTypes(prepared->sql);
+  if (prepared->types.size() < declared.size()) prepared->types.resize(declared.size());
+  for (size_t i = 0; i < declared.size(); ++i) {
+    if (prepared->types[i] == 0) prepared->types[i] = declared[i];
+  }
   prepared_.insert_or_assign(std::string(parse->name), std::move(prepared));
   MessageWriter(&host_->out(), '1');
 }
@@ -325,6 +282,10 @@ void Session::OnDescribe(std::string_view body) {
     return Fail(
         {.state = kNoSuchCursor, .message = fmt::format("portal \"{}\" does not exist", name)});
   }
+  if (portal->second.rows != nullptr) {
+    return AppendRowDescription(&host_->out(), portal->second.rows->columns,
+                                portal->second.formats);
+  }
   // Most are run right after, and then their rows tell it.
   portal->second.owes_description = true;
   indebted_ = &portal->second;
@@ -378,7 +339,7 @@ void Session::Describe(const PreparedPtr& prepared, std::function<void()> then) 
     return then();
   }
   engine::SqlRequest request;
-  request.sql = FillIn(prepared->sql, {});
+  request.sql = ToEngine(prepared->sql, {});
   request.describes = true;
   for (const int32_t type : prepared->types) {
     const std::optional<DataType> known = type == 0 ? std::nullopt : TypeOfOid(type);
@@ -430,7 +391,7 @@ void Session::OnExecute(std::string_view body) {
   }
   ResultWriter::Wish wish = WishFor(portal.prepared->sql, target);
   wish.keeps = true;
-  RunInEngine(portal.prepared->sql, portal.values, std::move(wish),
+  RunInEngine(ToEngine(portal.prepared->sql, portal.values), portal.values, std::move(wish),
               std::make_unique<RowMessages>(target.formats, false),
               [this, name = std::string(name), most, target](Outcome& outcome) {
                 const auto at = portals_.find(name);
@@ -505,8 +466,8 @@ void Session::RunStatement(std::string_view sql, std::vector<Value> values, Targ
   }
   if (*own && RunOwn(**own, target)) return;
   const bool returns_to = *own && std::holds_alternative<RollbackToSavepoint>(**own);
-  std::string filled = FillIn(sql, values);
-  RunInEngine(std::move(filled), std::move(values), WishFor(sql, target),
+  std::string own_words = ToEngine(sql, values);
+  RunInEngine(std::move(own_words), std::move(values), WishFor(sql, target),
               std::make_unique<RowMessages>(target.formats, target.describes),
               [this, returns_to](Outcome& outcome) {
                 if (returns_to && !outcome.failed) block_ = Block::kOpen;
@@ -530,15 +491,35 @@ TransactionKeeper& Session::keeper() {
   return *keeper_;
 }
 
-// Arrays as parameters: the engine has none, and takes them as they are written in SQL.
-std::string Session::FillIn(std::string_view sql, const std::vector<Value>& values) const {
-  const bool lists =
-      std::ranges::any_of(values, [](const Value& v) { return v.datum().kind == TypeKind::kList; });
-  if (!lists) return std::string(sql);
-  return ReplaceParameters(sql, [&](size_t i) -> std::optional<std::string> {
-    if (i >= values.size() || values[i].datum().kind != TypeKind::kList) return std::nullopt;
-    return ArrayLiteral(values[i].datum().text());
-  });
+std::string Session::ToEngine(std::string_view sql, const std::vector<Value>& values) {
+  return Translate(sql, values, ns_,
+                   [this](std::string_view name, std::span<const std::string> arguments) {
+                     return Answer(name, arguments);
+                   });
+}
+
+std::optional<std::string> Session::Answer(std::string_view name,
+                                           std::span<const std::string> arguments) {
+  if (name == "version") {
+    return QuoteText(
+        fmt::format("PostgreSQL {} (KalamDB) on x86_64-pc-linux-gnu, 64-bit", kServerVersion));
+  }
+  if (name == "current_schema") return QuoteText(ns_);
+  if (name == "current_schemas") {
+    return fmt::format("ARRAY['pg_catalog', {}]", QuoteText(ns_));
+  }
+  if (name == "pg_backend_pid") return std::to_string(process_);
+  if (name == "current_setting" && !arguments.empty()) {
+    const Result<std::string> value = settings_.Get(arguments[0]);
+    return value.ok() ? QuoteText(*value) : "NULL";
+  }
+  if (name == "set_config" && arguments.size() == 3) {
+    const Status set = settings_.Set(arguments[0], arguments[1]);
+    if (!set.ok()) return std::nullopt;
+    if (sql::FoldCase(arguments[0]) == "search_path") FollowSearchPath();
+    return QuoteText(arguments[1]);
+  }
+  return std::nullopt;
 }
 
 void Session::RunInEngine(std::string sql, std::vector<Value> values, ResultWriter::Wish wish,
@@ -556,6 +537,7 @@ void Session::RunInEngine(std::string sql, std::vector<Value> values, ResultWrit
 void Session::RunRequest(engine::SqlRequest request, ResultWriter::Wish wish,
                          std::unique_ptr<RowFormat> format, Then then) {
   request.ns = ns_;
+  request.dialect = sql::Dialect::kPostgres;
   request.user = account_.user;
   request.role = account_.role;
   wish.reader = account_.role;
@@ -669,7 +651,7 @@ bool Session::RunOwn(const SessionStatement& statement, const Target& target) {
     const PreparedPtr prepared = FindPrepared(execute->name);
     if (prepared == nullptr) return true;
     const std::string sql =
-        ReplaceParameters(prepared->sql, [&](size_t i) -> std::optional<std::string> {
+        sql::ReplaceParameters(prepared->sql, [&](size_t i) -> std::optional<std::string> {
           if (i >= execute->values.size()) return std::nullopt;
           return fmt::format("({})", execute->values[i]);
         });
@@ -694,7 +676,7 @@ bool Session::RunOwn(const SessionStatement& statement, const Target& target) {
   if (const auto* declare = std::get_if<DeclareCursor>(&statement)) {
     ResultWriter::Wish wish = WishFor(declare->sql, target);
     wish.keeps = true;
-    RunInEngine(declare->sql, {}, std::move(wish),
+    RunInEngine(ToEngine(declare->sql, {}), {}, std::move(wish),
                 std::make_unique<RowMessages>(std::vector<int16_t>(), false),
                 [this, name = declare->name, target](Outcome& outcome) {
                   if (outcome.failed) return;
@@ -806,8 +788,8 @@ void Session::BeginCopy(CopyStatement copy, const Target& target) {
                           copy.table);
     ResultWriter::Wish wish = WishFor(sql, target);
     wish.rows_tag = "COPY";
-    return RunInEngine(sql, {}, std::move(wish), std::make_unique<CopyMessages>(std::move(copy)),
-                       [](Outcome&) {});
+    return RunInEngine(ToEngine(sql, {}), {}, std::move(wish),
+                       std::make_unique<CopyMessages>(std::move(copy)), [](Outcome&) {});
   }
   auto copying = std::make_unique<Copying>(
       Copying{copy, CopyReader(copy), {}, 0, 0, block_ == Block::kNone, false, target});

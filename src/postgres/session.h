@@ -154,7 +154,10 @@ class Session {
   void Ready();
   ResultWriter::Wish WishFor(std::string_view sql, const Target& target) const;
   TransactionKeeper& keeper();
-  std::string FillIn(std::string_view sql, const std::vector<Value>& values) const;
+  // The statement in the words of the engine (dialect.h).
+  std::string ToEngine(std::string_view sql, const std::vector<Value>& values);
+  // Of a function that is about the session: the literal that it comes to.
+  std::optional<std::string> Answer(std::string_view name, std::span<const std::string> arguments);
 
   Host* const host_;
   engine::SqlService* const engine_;

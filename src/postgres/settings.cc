@@ -19,7 +19,8 @@ const SettingInfo* Find(std::string_view name) {
 
 // Whether answers are as they are with that value.
 bool Fits(std::string_view name, std::string_view value) {
-  const std::string lower = sql::FoldCase(value);
+  std::string lower = sql::FoldCase(value);
+  std::erase(lower, '\'');  // some clients quote what is a text already
   const auto is_one_of = [&](std::initializer_list<std::string_view> values) {
     return std::find(values.begin(), values.end(), lower) != values.end();
   };

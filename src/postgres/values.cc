@@ -16,24 +16,6 @@ namespace {
 // PostgreSQL counts from 2000-01-01.
 constexpr int64_t kEpochDays = 10957;
 constexpr int64_t kEpochMicros = kEpochDays * kMicrosPerDay;
-constexpr int32_t kModifierBase = 4;
-
-struct ArrayType {
-  int32_t array, element;
-};
-constexpr ArrayType kArrays[] = {{1000, kBoolOid},    {1001, kByteaOid}, {1003, kNameOid},
-                                 {1005, kInt2Oid},    {1007, kInt4Oid},  {1009, kTextOid},
-                                 {1015, kVarcharOid}, {1016, kInt8Oid},  {1021, kFloat4Oid},
-                                 {1022, kFloat8Oid},  {1028, kOidOid},   {1115, kTimestampOid},
-                                 {1182, kDateOid},    {1183, kTimeOid},  {1185, kTimestampTzOid},
-                                 {1231, kNumericOid}, {199, kJsonOid},   {2951, kUuidOid}};
-
-int32_t ArrayOid(int32_t element) {
-  for (const ArrayType& a : kArrays) {
-    if (a.element == element) return a.array;
-  }
-  return 1009;
-}
 
 void AppendInt16(std::string* out, int value) {
   AppendFixed(out, __builtin_bswap16(static_cast<uint16_t>(value)));
@@ -363,104 +345,6 @@ Result<Value> ReadBinary(std::string_view bytes, int32_t oid) {
 }
 
 }  // namespace
-
-WireType WireTypeOf(const DataType& type) {
-  switch (type.kind) {
-    case TypeKind::kBoolean:
-      return {kBoolOid, 1, -1};
-    case TypeKind::kSmallInt:
-      return {kInt2Oid, 2, -1};
-    case TypeKind::kInt:
-      return {kInt4Oid, 4, -1};
-    case TypeKind::kBigInt:
-      return {kInt8Oid, 8, -1};
-    case TypeKind::kFloat:
-      return {kFloat4Oid, 4, -1};
-    case TypeKind::kDouble:
-      return {kFloat8Oid, 8, -1};
-    case TypeKind::kDecimal:
-      return {kNumericOid, -1,
-              type.precision == 0 ? -1 : (type.precision << 16 | type.scale) + kModifierBase};
-    case TypeKind::kTimestamp:
-      return {kTimestampOid, 8, -1};
-    case TypeKind::kDateTime:
-      return {kTimestampTzOid, 8, -1};
-    case TypeKind::kDate:
-      return {kDateOid, 4, -1};
-    case TypeKind::kTime:
-      return {kTimeOid, 8, -1};
-    case TypeKind::kJson:
-    case TypeKind::kFile:
-      return {kJsonOid, -1, -1};
-    case TypeKind::kBytes:
-      return {kByteaOid, -1, -1};
-    case TypeKind::kUuid:
-      return {kUuidOid, 16, -1};
-    case TypeKind::kList: {
-      const DataType element = type.element();
-      return {
-          element.kind == TypeKind::kNull ? ArrayOid(kTextOid) : ArrayOid(WireTypeOf(element).oid),
-          -1, -1};
-    }
-    default:
-      return {};
-  }
-}
-
-int32_t ElementOid(int32_t oid) {
-  for (const ArrayType& a : kArrays) {
-    if (a.array == oid) return a.element;
-  }
-  return 0;
-}
-
-std::optional<DataType> TypeOfOid(int32_t oid) {
-  switch (oid) {
-    case kBoolOid:
-      return DataType::Of(TypeKind::kBoolean);
-    case kByteaOid:
-      return DataType::Of(TypeKind::kBytes);
-    case kInt2Oid:
-      return DataType::Of(TypeKind::kSmallInt);
-    case kInt4Oid:
-      return DataType::Of(TypeKind::kInt);
-    case kInt8Oid:
-    case kOidOid:
-      return DataType::Of(TypeKind::kBigInt);
-    case kFloat4Oid:
-      return DataType::Of(TypeKind::kFloat);
-    case kFloat8Oid:
-      return DataType::Of(TypeKind::kDouble);
-    case kNumericOid:
-      return DataType::Of(TypeKind::kDecimal);
-    case kDateOid:
-      return DataType::Of(TypeKind::kDate);
-    case kTimeOid:
-      return DataType::Of(TypeKind::kTime);
-    case kTimestampOid:
-      return DataType::Of(TypeKind::kTimestamp);
-    case kTimestampTzOid:
-      return DataType::Of(TypeKind::kDateTime);
-    case kUuidOid:
-      return DataType::Of(TypeKind::kUuid);
-    case kJsonOid:
-    case kJsonbOid:
-      return DataType::Of(TypeKind::kJson);
-    case 0:
-    case kTextOid:
-    case kVarcharOid:
-    case kBpcharOid:
-    case kNameOid:
-    case kCharOid:
-    case kUnknownOid:
-      return DataType::Of(TypeKind::kText);
-    default:
-      break;
-  }
-  const std::optional<DataType> element =
-      ElementOid(oid) == 0 ? std::nullopt : TypeOfOid(ElementOid(oid));
-  return element ? std::optional(DataType::ListOf(*element)) : std::nullopt;
-}
 
 void AppendCellText(std::string* out, const Datum& cell, const DataType& type) {
   if (cell.kind == TypeKind::kBoolean) {

@@ -177,12 +177,12 @@ DataType ReadType(const VectorType& type) {
     case DUCKDB_TYPE_DECIMAL:
       return DataType::Decimal(type.width, type.scale);
     case DUCKDB_TYPE_LIST:
-      return DataType::Of(TypeKind::kList);
+      return DataType::ListOf(ReadType(type.children[0]));
     case DUCKDB_TYPE_ARRAY:
       if (type.children[0].id == DUCKDB_TYPE_FLOAT && type.array_size <= kMaxEmbeddingDimension) {
         return DataType::Embedding(static_cast<uint16_t>(type.array_size));
       }
-      return DataType::Of(TypeKind::kList);
+      return DataType::ListOf(ReadType(type.children[0]));
     default:
       return DataType::Of(TypeKind::kText);
   }

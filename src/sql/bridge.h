@@ -21,7 +21,8 @@ namespace kalamdb::sql {
 // points return it.
 class Bridge {
  public:
-  explicit Bridge(const PgText& text) : text_(text) {}
+  explicit Bridge(const PgText& text, Dialect dialect = Dialect::kKalam)
+      : text_(text), dialect_(dialect) {}
 
   // SELECT, INSERT, UPDATE or DELETE; other statements are "Unsupported statement type: <text>".
   Result<StatementVariant> Statement(const PgQuery__ParseResult& tree);
@@ -143,6 +144,7 @@ class Bridge {
   static constexpr int kMaxTwiceConverted = 4;
 
   const PgText& text_;
+  const Dialect dialect_;
   int twice_converted_ = 0;
   Status error_;
 };

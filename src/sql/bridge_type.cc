@@ -101,7 +101,7 @@ bool Bridge::ToType(const PgQuery__TypeName& m, DataType* type, int* array_depth
     }
   }
   if (failed()) return false;
-  Result<DataType> resolved = ResolveTypeSpelling(spelling, args);
+  Result<DataType> resolved = ResolveTypeSpelling(spelling, args, dialect_);
   if (!resolved.ok()) {
     error_ = resolved.status();
     return false;

@@ -18,8 +18,8 @@ Status AdminOnly(std::string_view what) {
 
 class Classifier {
  public:
-  Classifier(std::string_view text, Tokens tokens, Role role)
-      : text_(text), tokens_(tokens), cursor_(text, tokens), role_(role) {}
+  Classifier(std::string_view text, Tokens tokens, Role role, Dialect dialect)
+      : text_(text), tokens_(tokens), cursor_(text, tokens, dialect), role_(role) {}
 
   Result<ClassifiedStatement> Run() {
     if (tokens_.empty()) {
@@ -42,7 +42,7 @@ class Classifier {
   }
 
   Result<ClassifiedStatement> Query() const {
-    Result<ParsedQuery> query = ParseQuery(text_, tokens_);
+    Result<ParsedQuery> query = ParseQuery(text_, tokens_, cursor_.dialect());
     if (!query.ok()) return query.status();
     return ClassifiedStatement{std::move(query->body), query->max_param};
   }
@@ -50,7 +50,7 @@ class Classifier {
   // The grammar tells a statement that the dialect does not have from a syntax error. VALUES and
   // TABLE would pass as queries there, and are no statements of the dialect.
   [[nodiscard]] Status Unknown() const {
-    Result<ParsedQuery> query = ParseQuery(text_, tokens_);
+    Result<ParsedQuery> query = ParseQuery(text_, tokens_, cursor_.dialect());
     if (!query.ok()) return query.status();
     return UnsupportedStatement(
         text_.substr(tokens_.front().offset, tokens_.back().end() - tokens_.front().offset));
@@ -249,7 +249,8 @@ class Classifier {
     cursor_.Accept("VERBOSE");
     if (!IsQuery()) return cursor_.Expected("a query");
     // What is explained must be right before the batch begins to run.
-    Result<ParsedQuery> query = ParseQuery(text_, tokens_.subspan(cursor_.position()));
+    Result<ParsedQuery> query =
+        ParseQuery(text_, tokens_.subspan(cursor_.position()), cursor_.dialect());
     if (!query.ok()) return query.status();
     explain.query = cursor_.Rest();
     return StatementVariant(std::move(explain));
@@ -321,8 +322,9 @@ class Classifier {
 
 }  // namespace
 
-Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Role role) {
-  return Classifier(text, tokens, role).Run();
+Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Role role,
+                                             Dialect dialect) {
+  return Classifier(text, tokens, role, dialect).Run();
 }
 
 }  // namespace kalamdb::sql

@@ -17,6 +17,7 @@ struct ClassifiedStatement {
 
 // Parses one statement, wrapper taken off. Statements that only admins may run are refused with
 // kPermissionDenied before anything else about them is looked at.
-Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Role role);
+Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Role role,
+                                             Dialect dialect);
 
 }  // namespace kalamdb::sql

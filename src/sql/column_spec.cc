@@ -229,7 +229,7 @@ Result<ParsedType> ParseColumnType(TokenCursor* cursor) {
   if (args->empty() && name != "enum" && name != "set" && !IsSqlTypeName(name)) {
     return CustomType(cursor, {"", std::move(name)});
   }
-  Result<DataType> type = ResolveTypeSpelling(name, *args);
+  Result<DataType> type = ResolveTypeSpelling(name, *args, cursor->dialect());
   if (!type.ok()) return type.status();
   ParsedType parsed{*type, IsSerialTypeName(name)};
   Result<bool> array = AcceptArray(cursor);

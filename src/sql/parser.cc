@@ -22,7 +22,7 @@ Status LexStatement(std::string_view text, std::vector<Token>* tokens) {
   return Status::Ok();
 }
 
-Result<Statement> Parse(std::string_view text, Role role) {
+Result<Statement> Parse(std::string_view text, Role role, Dialect dialect) {
   std::vector<Token> tokens;
   if (Status bad = LexStatement(text, &tokens); !bad.ok()) {
     if (bad.code() == ErrorCode::kBatchParse && IsOpenExecuteAs(text, tokens)) {
@@ -39,7 +39,7 @@ Result<Statement> Parse(std::string_view text, Role role) {
     statement.execute_as = std::move((*wrapper)->user);
   }
   // The actor's role counts, not the target's.
-  Result<ClassifiedStatement> parsed = ClassifyAndParse(text, inner, role);
+  Result<ClassifiedStatement> parsed = ClassifyAndParse(text, inner, role, dialect);
   if (!parsed.ok()) return parsed.status();
   statement.body = std::move(parsed->body);
   statement.max_param = parsed->max_param;
@@ -49,9 +49,9 @@ Result<Statement> Parse(std::string_view text, Role role) {
 
 }  // namespace
 
-Result<Statement> ParseStatement(std::string_view text, Role role) {
+Result<Statement> ParseStatement(std::string_view text, Role role, Dialect dialect) {
   try {
-    return Parse(text, role);
+    return Parse(text, role, dialect);
   } catch (const std::exception&) {
     return OutOfMemory();
   }

@@ -25,7 +25,8 @@ Result<std::vector<std::string_view>> SplitBatch(std::string_view text);
 // Errors: kInvalidSql, kPermissionDenied ("Admin privileges (DBA or System role) required for
 // ..."), kInvalidInput (EXECUTE AS USER wrapper). Syntax errors have a position; those of planning
 // get theirs from the locations in the tree.
-Result<Statement> ParseStatement(std::string_view text, Role role);
+Result<Statement> ParseStatement(std::string_view text, Role role,
+                                 Dialect dialect = Dialect::kKalam);
 
 // What a live subscription may be: SELECT * | columns FROM ns.table [WHERE ...]. kInvalidSql
 // otherwise.

@@ -25,7 +25,7 @@ Status UnsupportedStatement(std::string_view statement) {
                                 end < statement.size() ? "..." : ""));
 }
 
-Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens) {
+Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens, Dialect dialect) {
   // Each takes up to a kilobyte of tree. Only values to insert are ever that many.
   if (tokens.size() > kMaxTokens && !TokenCursor(text, tokens).Is("INSERT")) {
     return InvalidSql(fmt::format("A statement may have {} words and signs", kMaxTokens));
@@ -33,16 +33,16 @@ Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens) {
   if (std::optional<Insert> insert = ParsePlainInsert(text, tokens)) {
     return ParsedQuery{std::move(*insert), 0};
   }
-  return ParseByGrammar(text, tokens);
+  return ParseByGrammar(text, tokens, dialect);
 }
 
-Result<ParsedQuery> ParseByGrammar(std::string_view text, Tokens tokens) {
+Result<ParsedQuery> ParseByGrammar(std::string_view text, Tokens tokens, Dialect dialect) {
   PgText prepared;
   if (Status bad = prepared.Prepare(text, tokens); !bad.ok()) return bad;
   Result<StatementVariant> body = Status(ErrorCode::kInternal, "not parsed");
   const Status ran = RunWithStackFor(prepared.depth(), [&] {
     const Status parsed = ReadParseTree(prepared, [&](const PgQuery__ParseResult& tree) {
-      body = Bridge(prepared).Statement(tree);
+      body = Bridge(prepared, dialect).Statement(tree);
     });
     if (!parsed.ok()) body = parsed;
   });

@@ -18,9 +18,11 @@ struct ParsedQuery {
 };
 // SELECT, INSERT, UPDATE or DELETE; anything else that the grammar knows is an
 // UnsupportedStatement.
-Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens);
+Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens,
+                               Dialect dialect = Dialect::kKalam);
 // The same without the short way of plain INSERTs (plain_insert.h).
-Result<ParsedQuery> ParseByGrammar(std::string_view text, Tokens tokens);
+Result<ParsedQuery> ParseByGrammar(std::string_view text, Tokens tokens,
+                                   Dialect dialect = Dialect::kKalam);
 Result<ExprPtr> ParseExpressionTokens(std::string_view text, Tokens tokens);
 
 // subscribe.cc: SELECT * | columns FROM table [WHERE predicate] and nothing more; the table's name

@@ -10,6 +10,7 @@
 
 #include "base/ids.h"
 #include "sql/ast.h"
+#include "sql/dialect.h"
 #include "types/schema.h"
 
 namespace kalamdb::sql {

@@ -15,8 +15,10 @@ namespace kalamdb::sql {
 class TokenCursor {
  public:
   // Both must outlive the cursor.
-  TokenCursor(std::string_view text, Tokens tokens) : text_(text), tokens_(tokens) {}
+  TokenCursor(std::string_view text, Tokens tokens, Dialect dialect = Dialect::kKalam)
+      : text_(text), tokens_(tokens), dialect_(dialect) {}
 
+  [[nodiscard]] Dialect dialect() const { return dialect_; }
   [[nodiscard]] bool AtEnd() const { return at_ >= tokens_.size(); }
   // The token `ahead` of the next one; kEnd behind the last.
   [[nodiscard]] const Token& Peek(size_t ahead = 0) const;
@@ -75,6 +77,7 @@ class TokenCursor {
  private:
   std::string_view text_;
   Tokens tokens_;
+  Dialect dialect_;
   size_t at_ = 0;
 };
 

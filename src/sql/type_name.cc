@@ -6,7 +6,15 @@
 
 namespace kalamdb::sql {
 
-Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std::string> args) {
+Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std::string> args,
+                                     Dialect dialect) {
+  if (dialect == Dialect::kPostgres) {
+    if (name == "timestamptz" || name == "timestamp with time zone")
+      return DataType::Of(TypeKind::kDateTime);
+    if (name == "float") return DataType::Of(TypeKind::kDouble);
+    if (name == "oid" || name == "xid") return DataType::Of(TypeKind::kBigInt);
+    if (name == "name" || name == "bpchar") return DataType::Of(TypeKind::kText);
+  }
   const bool embedding = name == "embedding";
   if (embedding && args.size() != 1) {
     return InvalidSql(

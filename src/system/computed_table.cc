@@ -45,6 +45,23 @@ RowWriter& RowWriter::Null() {
   return *this;
 }
 
+RowWriter& RowWriter::Rest() {
+  while (cells_.size() < columns_.size()) {
+    if (columns_[cells_.size()].nullability == Nullability::kNullable) {
+      Null();
+    } else if (next() == TypeKind::kBoolean) {
+      Bool(false);
+    } else if (IsTextual(next())) {
+      Text({});
+    } else if (IsFloating(next())) {
+      Real(0);
+    } else {
+      Number(0);
+    }
+  }
+  return *this;
+}
+
 bool RowWriter::Emit() {
   assert(cells_.size() == columns_.size());
   const bool more = emit_(cells_);

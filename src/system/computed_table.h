@@ -54,6 +54,8 @@ class RowWriter {
   RowWriter& Millis(int64_t unix_millis);        // a TIMESTAMP
   RowWriter& MillisOrNull(int64_t unix_millis);  // 0: NULL
   RowWriter& Null();
+  // All columns that follow have nothing: NULL where they may, else 0, false or no text.
+  RowWriter& Rest();
   // Ends the row. False: the reader wants no more.
   bool Emit();
 

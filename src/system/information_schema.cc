@@ -15,7 +15,10 @@ using catalog::TableInfo;
 constexpr std::string_view kCatalog = "kalam";
 constexpr std::string_view kNs = "information_schema";
 
-bool MaySee(const TableSpec& spec, Role role) { return spec.ns != "system" || IsAdmin(role); }
+// What PostgreSQL's clients ask of pg_catalog is nothing that anybody wants to have listed.
+bool MaySee(const TableSpec& spec, Role role) {
+  return spec.ns != "pg_catalog" && (spec.ns != "system" || IsAdmin(role));
+}
 
 // A table of either kind, as these views need it.
 struct Listed {

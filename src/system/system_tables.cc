@@ -26,7 +26,8 @@ void ForEachTableSpec(const std::function<bool(const TableSpec&)>& visit) {
   for (const std::span<const TableSpec> family :
        {AccountTables(), CatalogTables(), JobTables(), TopicTables(), ManifestTables(),
         SessionTables(), CostTables(), StatsTables(), MemoryTables(), SettingsTables(),
-        ServerLogTables(), ClusterTables(), DatatypeTables(), InformationSchemaTables()}) {
+        ServerLogTables(), ClusterTables(), DatatypeTables(), InformationSchemaTables(),
+        PgCatalogTables()}) {
     for (const TableSpec& spec : family) {
       if (!visit(spec)) return;
     }

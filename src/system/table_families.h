@@ -23,6 +23,7 @@ std::span<const TableSpec> ServerLogTables();          // server_logs
 std::span<const TableSpec> ClusterTables();            // cluster, cluster_groups
 std::span<const TableSpec> DatatypeTables();           // datatypes
 std::span<const TableSpec> InformationSchemaTables();  // information_schema.*
+std::span<const TableSpec> PgCatalogTables();          // pg_catalog.*
 
 // All of them; `visit` returns false to stop.
 void ForEachTableSpec(const std::function<bool(const TableSpec&)>& visit);

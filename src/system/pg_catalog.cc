@@ -1,0 +1,765 @@
+// pg_catalog: what drivers, shells and design tools of PostgreSQL ask a database about itself. Columns
+// that mean something come first; the others are there because somebody names them.
+//
+// Lists of columns are texts like "1 3". What PostgreSQL computes with functions of the catalog
+// (pg_get_indexdef and the like) stands in columns of its own: src/postgres/dialect.cc puts them into
+// the place of the calls.
+#include <fmt/format.h>
+
+#include "catalog/index_key.h"
+#include "sql/names.h"
+#include "system/pg_relations.h"
+#include "system/table_families.h"
+#include "types/pg_types.h"
+
+namespace kalamdb::system {
+
+namespace {
+
+constexpr std::string_view kPgNs = "pg_catalog";
+
+constexpr ColumnSpec kPgNamespaceColumns[] = {
+    {"oid", B}, {"nspname", T}, {"nspowner", B}, {"nspacl", T, kNullable}};
+
+Status FillPgNamespaces(const ScanContext& context, RowWriter& rows) {
+  const auto emit = [&](std::string_view name) {
+    return rows.Number(PgNamespaceOid(name)).Text(name).Number(kRootOid).Rest().Emit();
+  };
+  if (context.sources.catalog != nullptr) {
+    KDB_ASSIGN_OR_RETURN(const auto all, context.sources.catalog->ListNamespaces());
+    for (const catalog::NamespaceInfo& ns : all) {
+      if (!sql::IsSystemNamespace(ns.name) && !emit(ns.name)) return {};
+    }
+  }
+  for (const std::string_view name : {"information_schema", "pg_catalog", "system"}) {
+    if (!emit(name)) break;
+  }
+  return {};
+}
+
+constexpr ColumnSpec kPgClassColumns[] = {{"oid", B},
+                                          {"relname", T},
+                                          {"relnamespace", B},
+                                          {"relkind", T},
+                                          {"relowner", B},
+                                          {"relam", B},
+                                          {"relnatts", I},
+                                          {"relhasindex", Flag},
+                                          {"relrowsecurity", Flag},
+                                          {"relchecks", I},
+                                          {"reltuples", F},
+                                          {"relpersistence", T},
+                                          {"relreplident", T},
+                                          {"relispopulated", Flag},
+                                          {"viewdef", T, kNullable},
+                                          {"relhastriggers", Flag},
+                                          {"relhasrules", Flag},
+                                          {"relhassubclass", Flag},
+                                          {"relisshared", Flag},
+                                          {"relforcerowsecurity", Flag},
+                                          {"relispartition", Flag},
+                                          {"relpages", I},
+                                          {"relallvisible", I},
+                                          {"reltype", B},
+                                          {"reloftype", B},
+                                          {"relfilenode", B},
+                                          {"reltablespace", B},
+                                          {"reltoastrelid", B},
+                                          {"relrewrite", B},
+                                          {"relfrozenxid", B},
+                                          {"relminmxid", B},
+                                          {"relhasoids", Flag},
+                                          {"relacl", T, kNullable},
+                                          {"reloptions", T, kNullable},
+                                          {"relpartbound", T, kNullable}};
+
+Status FillPgClass(const ScanContext& context, RowWriter& rows) {
+  const auto emit = [&](int64_t oid, std::string_view name, std::string_view kind,
+                        const PgRelation& r, size_t columns, bool indexed) {
+    const catalog::TableInfo* const table = r.table;
+    return rows.Number(oid)
+        .Text(name)
+        .Number(PgNamespaceOid(r.ns))
+        .Text(kind)
+        .Number(PgRoleOid(r.owner))
+        .Number(kind == "i"   ? kBtreeOid
+                : kind == "r" ? kHeapOid
+                              : 0)
+        .Number(static_cast<int64_t>(columns))
+        .Bool(indexed)
+        .Bool(table != nullptr && kind == "r" && table->row_security)
+        .Number(table != nullptr && kind == "r" ? static_cast<int64_t>(table->checks.size()) : 0)
+        .Real(-1)
+        .Text("p")
+        .Text("d")
+        .Bool(true)
+        .TextOrNull(r.definition)
+        .Rest()
+        .Emit();
+  };
+  return ForEachPgRelation(context, [&](const PgRelation& r) {
+    const std::vector<PgIndex> indexes =
+        r.table == nullptr ? std::vector<PgIndex>() : PgIndexes(*r.table);
+    const std::string_view kind = r.kind == 'r' ? "r" : "v";
+    if (!emit(r.oid, r.name, kind, r, r.schema == nullptr ? 0 : r.schema->size(),
+              !indexes.empty())) {
+      return false;
+    }
+    for (const PgIndex& index : indexes) {
+      if (!emit(index.oid, index.name, "i", r, index.columns.size(), false)) return false;
+    }
+    return true;
+  });
+}
+
+constexpr ColumnSpec kPgAttributeColumns[] = {{"attrelid", B},
+                                              {"attname", T},
+                                              {"attnum", I},
+                                              {"atttypid", B},
+                                              {"atttypmod", I},
+                                              {"attlen", I},
+                                              {"attnotnull", Flag},
+                                              {"atthasdef", Flag},
+                                              {"attislocal", Flag},
+                                              {"attstorage", T},
+                                              {"attalign", T},
+                                              {"attstattarget", I},
+                                              {"attidentity", T},
+                                              {"attgenerated", T},
+                                              {"attcompression", T},
+                                              {"attisdropped", Flag},
+                                              {"attbyval", Flag},
+                                              {"atthasmissing", Flag},
+                                              {"attndims", I},
+                                              {"attcacheoff", I},
+                                              {"attinhcount", I},
+                                              {"attcollation", B},
+                                              {"attacl", T, kNullable},
+                                              {"attoptions", T, kNullable},
+                                              {"attfdwoptions", T, kNullable},
+                                              {"attmissingval", T, kNullable}};
+
+Status FillPgAttributes(const ScanContext& context, RowWriter& rows) {
+  const auto emit = [&](int64_t relation, std::string_view name, size_t number,
+                        const DataType& data_type, bool not_null, bool has_default) {
+    const WireType type = WireTypeOf(data_type);
+    return rows.Number(relation)
+        .Text(name)
+        .Number(static_cast<int64_t>(number))
+        .Number(type.oid)
+        .Number(type.modifier)
+        .Number(type.size)
+        .Bool(not_null)
+        .Bool(has_default)
+        .Bool(true)
+        .Text(type.size < 0 ? "x" : "p")
+        .Text("i")
+        .Number(-1)
+        .Rest()
+        .Emit();
+  };
+  return ForEachPgRelation(context, [&](const PgRelation& r) {
+    if (r.schema == nullptr) return true;
+    for (size_t i = 0; i < r.schema->size(); ++i) {
+      const Column& c = r.schema->column(i);
+      // _seq and _deleted are to tables what xmin and ctid are to those of PostgreSQL.
+      const bool hidden = r.table != nullptr && c.is_system();
+      if (!hidden &&
+          !emit(r.oid, c.name, i + 1, c.type, !c.nullable, catalog::DefaultText(c).has_value())) {
+        return false;
+      }
+    }
+    if (r.table == nullptr) return true;
+    for (const PgIndex& index : PgIndexes(*r.table)) {
+      for (size_t i = 0; i < index.columns.size(); ++i) {
+        const DataType type = index.columns[i] == 0 ? DataType::Of(TypeKind::kText)
+                                                    : r.schema->column(index.columns[i] - 1).type;
+        if (!emit(index.oid, index.parts[i], i + 1, type, false, false)) return false;
+      }
+    }
+    return true;
+  });
+}
+
+constexpr ColumnSpec kPgAttrdefColumns[] = {{"oid", B}, {"adrelid", B}, {"adnum", I}, {"adbin", T}};
+
+Status FillPgAttrdefs(const ScanContext& context, RowWriter& rows) {
+  return ForEachPgRelation(context, [&](const PgRelation& r) {
+    if (r.table == nullptr) return true;
+    for (size_t i = 0; i < r.schema->size(); ++i) {
+      const Column& c = r.schema->column(i);
+      std::optional<std::string> text = catalog::DefaultText(c);
+      if (c.is_system() || !text) continue;
+      const auto number = static_cast<int64_t>(i) + 1;
+      const bool more = rows.Number(r.oid * 4096 + number)
+                            .Number(r.oid)
+                            .Number(number)
+                            .Owned(std::move(*text))
+                            .Emit();
+      if (!more) return false;
+    }
+    return true;
+  });
+}
+
+constexpr ColumnSpec kPgDescriptionColumns[] = {
+    {"objoid", B}, {"classoid", B}, {"objsubid", I}, {"description", T}};
+
+Status FillPgDescriptions(const ScanContext& context, RowWriter& rows) {
+  return ForEachPgRelation(context, [&](const PgRelation& r) {
+    for (size_t i = 0; r.table != nullptr && i < r.schema->size(); ++i) {
+      const Column& c = r.schema->column(i);
+      if (c.comment.empty() || c.is_system()) continue;
+      if (!rows.Number(r.oid)
+               .Number(kClassOid)
+               .Number(static_cast<int64_t>(i) + 1)
+               .Text(c.comment)
+               .Emit()) {
+        return false;
+      }
+    }
+    return true;
+  });
+}
+
+constexpr ColumnSpec kPgTypeColumns[] = {{"oid", B},
+                                         {"typname", T},
+                                         {"typnamespace", B},
+                                         {"typlen", I},
+                                         {"typtype", T},
+                                         {"typcategory", T},
+                                         {"typelem", B},
+                                         {"typarray", B},
+                                         {"typinput", T},
+                                         {"typowner", B},
+                                         {"typisdefined", Flag},
+                                         {"typdelim", T},
+                                         {"typtypmod", I},
+                                         {"typformat", T},
+                                         {"typbyval", Flag},
+                                         {"typispreferred", Flag},
+                                         {"typnotnull", Flag},
+                                         {"typrelid", B},
+                                         {"typbasetype", B},
+                                         {"typndims", I},
+                                         {"typcollation", B},
+                                         {"typoutput", T},
+                                         {"typreceive", T},
+                                         {"typsend", T},
+                                         {"typmodin", T},
+                                         {"typmodout", T},
+                                         {"typanalyze", T},
+                                         {"typsubscript", T},
+                                         {"typalign", T},
+                                         {"typstorage", T},
+                                         {"typdefaultbin", T, kNullable},
+                                         {"typdefault", T, kNullable},
+                                         {"typacl", T, kNullable}};
+
+Status FillPgTypes(const ScanContext& /*context*/, RowWriter& rows) {
+  const auto emit = [&](int64_t oid, std::string name, int64_t size, char category, int64_t element,
+                        int64_t array, std::string format) {
+    const std::string input = element != 0 ? "array_in" : name + "in";
+    return rows.Number(oid)
+        .Owned(std::move(name))
+        .Number(PgNamespaceOid(kPgNs))
+        .Number(size)
+        .Text(category == 'X' ? "p" : "b")
+        .Owned(std::string(1, category))
+        .Number(element)
+        .Number(array)
+        .Owned(input)
+        .Number(kRootOid)
+        .Bool(true)
+        .Text(",")
+        .Number(-1)
+        .Owned(std::move(format))
+        .Rest()
+        .Emit();
+  };
+  for (const PgType& type : PgTypes()) {
+    const std::string name(type.name), format(type.sql_name);
+    if (!emit(type.oid, name, type.size, type.category, 0, type.array, format)) break;
+    if (type.array != 0 && !emit(type.array, "_" + name, -1, 'A', type.oid, 0, format + "[]"))
+      break;
+  }
+  return {};
+}
+
+constexpr ColumnSpec kPgIndexColumns[] = {{"indexrelid", B},
+                                          {"indrelid", B},
+                                          {"indnatts", I},
+                                          {"indnkeyatts", I},
+                                          {"indisunique", Flag},
+                                          {"indisprimary", Flag},
+                                          {"indisvalid", Flag},
+                                          {"indisready", Flag},
+                                          {"indislive", Flag},
+                                          {"indimmediate", Flag},
+                                          {"indkey", T},
+                                          {"indoption", T},
+                                          {"indpred", T, kNullable},
+                                          {"indexprs", T, kNullable},
+                                          {"indexdef", T},
+                                          {"indisclustered", Flag},
+                                          {"indisexclusion", Flag},
+                                          {"indisreplident", Flag},
+                                          {"indcheckxmin", Flag},
+                                          {"indnullsnotdistinct", Flag},
+                                          {"indcollation", T},
+                                          {"indclass", T}};
+
+std::string IndexDefinition(const catalog::TableInfo& table, const PgIndex& index) {
+  return fmt::format("CREATE {}INDEX {} ON {} USING btree ({}){}", index.unique ? "UNIQUE " : "",
+                     index.name, table.qualified(), fmt::join(index.parts, ", "),
+                     index.condition.empty() ? "" : " WHERE (" + index.condition + ")");
+}
+
+// What stands in the place of columns that are expressions.
+std::string ExpressionsOf(const PgIndex& index) {
+  std::string text;
+  for (size_t i = 0; i < index.columns.size(); ++i) {
+    if (index.columns[i] != 0) continue;
+    if (!text.empty()) text += ", ";
+    text += index.parts[i];
+  }
+  return text;
+}
+
+Status FillPgIndexes(const ScanContext& context, RowWriter& rows) {
+  return ForEachPgRelation(context, [&](const PgRelation& r) {
+    if (r.table == nullptr) return true;
+    for (const PgIndex& index : PgIndexes(*r.table)) {
+      const auto width = static_cast<int64_t>(index.columns.size());
+      rows.Number(index.oid).Number(r.oid).Number(width).Number(width);
+      rows.Bool(index.unique).Bool(index.primary).Bool(index.ready).Bool(index.ready);
+      rows.Bool(true).Bool(true).Owned(PgNumbers(index.columns));
+      rows.Owned(PgNumbers(std::vector<size_t>(index.columns.size(), 0)));
+      index.condition.empty() ? rows.Null() : rows.Owned(index.condition);
+      const std::string expressions = ExpressionsOf(index);
+      expressions.empty() ? rows.Null() : rows.Owned(expressions);
+      if (!rows.Owned(IndexDefinition(*r.table, index)).Rest().Emit()) return false;
+    }
+    return true;
+  });
+}
+
+constexpr ColumnSpec kPgConstraintColumns[] = {{"oid", B},
+                                               {"conname", T},
+                                               {"connamespace", B},
+                                               {"contype", T},
+                                               {"conrelid", B},
+                                               {"conindid", B},
+                                               {"confrelid", B},
+                                               {"confdeltype", T},
+                                               {"confupdtype", T},
+                                               {"confmatchtype", T},
+                                               {"conkey", T, kNullable},
+                                               {"confkey", T, kNullable},
+                                               {"condef", T},
+                                               {"convalidated", Flag},
+                                               {"conislocal", Flag},
+                                               {"condeferrable", Flag},
+                                               {"condeferred", Flag},
+                                               {"connoinherit", Flag},
+                                               {"coninhcount", I},
+                                               {"contypid", B},
+                                               {"conparentid", B},
+                                               {"conbin", T, kNullable}};
+
+struct PgConstraint {
+  int64_t number = 0;  // of its table
+  std::string_view name;
+  std::string_view type;
+  int64_t index = 0, referred = 0;
+  std::string_view on_delete = " ";
+  std::vector<size_t> columns, referred_columns;
+  std::string definition;
+};
+
+std::vector<size_t> PgColumnNumbers(const Schema& schema, const std::vector<uint32_t>& ids) {
+  std::vector<size_t> numbers;
+  for (const uint32_t id : ids) numbers.push_back(PgColumnNumber(schema, id));
+  return numbers;
+}
+
+PgConstraint Referring(const catalog::TableInfo& table, const catalog::ReferenceInfo& reference,
+                       const catalog::TableInfo& referred, int64_t referred_oid) {
+  PgConstraint c;
+  c.name = reference.name;
+  c.type = "f";
+  c.referred = referred_oid;
+  c.columns = PgColumnNumbers(*table.schema, reference.columns);
+  const std::vector<uint32_t> key = referred.KeyColumns(reference.key);
+  c.referred_columns = PgColumnNumbers(*referred.schema, key);
+  std::string_view action;
+  c.on_delete = "a";
+  if (reference.on_delete == OnDelete::kCascade) {
+    c.on_delete = "c";
+    action = " ON DELETE CASCADE";
+  } else if (reference.on_delete == OnDelete::kSetNull) {
+    c.on_delete = "n";
+    action = " ON DELETE SET NULL";
+  }
+  c.definition = fmt::format("FOREIGN KEY ({}) REFERENCES {}({}){}",
+                             fmt::join(catalog::ColumnNames(table, reference.columns), ", "),
+                             referred.qualified(),
+                             fmt::join(catalog::ColumnNames(referred, key), ", "), action);
+  return c;
+}
+
+Status FillPgConstraints(const ScanContext& context, RowWriter& rows) {
+  const auto emit = [&](const PgRelation& r, const PgConstraint& c) {
+    rows.Number(r.oid * 4096 + c.number).Text(c.name).Number(PgNamespaceOid(r.ns)).Text(c.type);
+    rows.Number(r.oid).Number(c.index).Number(c.referred).Text(c.on_delete);
+    rows.Text(c.type == "f" ? "a" : " ").Text(c.type == "f" ? "s" : " ");
+    c.columns.empty() ? rows.Null() : rows.Owned(PgNumbers(c.columns));
+    c.referred_columns.empty() ? rows.Null() : rows.Owned(PgNumbers(c.referred_columns));
+    return rows.Text(c.definition).Bool(true).Bool(true).Rest().Emit();
+  };
+  return ForEachPgRelation(context, [&](const PgRelation& r) {
+    if (r.table == nullptr) return true;
+    int64_t number = 0;
+    for (const PgIndex& index : PgIndexes(*r.table)) {
+      if (!index.constraint) continue;
+      PgConstraint c;
+      c.number = ++number;
+      c.name = index.name;
+      c.type = index.primary ? "p" : "u";
+      c.index = index.oid;
+      c.columns = index.columns;
+      c.definition = fmt::format("{} ({})", index.primary ? "PRIMARY KEY" : "UNIQUE",
+                                 fmt::join(index.parts, ", "));
+      if (!emit(r, c)) return false;
+    }
+    for (const catalog::CheckInfo& check : r.table->checks) {
+      PgConstraint c;
+      c.number = ++number;
+      c.name = check.name;
+      c.type = "c";
+      c.definition = fmt::format("CHECK (({}))", check.text);
+      if (!emit(r, c)) return false;
+    }
+    for (const catalog::ReferenceInfo& reference : r.table->references) {
+      catalog::TablePtr other;
+      if (reference.table != 0) {
+        const auto found = context.sources.catalog->FindTableById(reference.table);
+        if (!found.ok() || *found == nullptr) continue;
+        other = *found;
+      }
+      const catalog::TableInfo& referred = other == nullptr ? *r.table : *other;
+      PgConstraint c = Referring(*r.table, reference, referred, PgTableOid(referred.id));
+      c.number = ++number;
+      if (!emit(r, c)) return false;
+    }
+    return true;
+  });
+}
+
+constexpr ColumnSpec kPgPolicyColumns[] = {{"oid", B},
+                                           {"polname", T},
+                                           {"polrelid", B},
+                                           {"polcmd", T},
+                                           {"polpermissive", Flag},
+                                           {"polroles", T},
+                                           {"polqual", T, kNullable},
+                                           {"polwithcheck", T, kNullable}};
+
+std::string_view PgCommandOf(catalog::PolicyInfo::Command command) {
+  switch (command) {
+    case catalog::PolicyInfo::Command::kAll:
+      return "*";
+    case catalog::PolicyInfo::Command::kSelect:
+      return "r";
+    case catalog::PolicyInfo::Command::kInsert:
+      return "a";
+    case catalog::PolicyInfo::Command::kUpdate:
+      return "w";
+    case catalog::PolicyInfo::Command::kDelete:
+      break;
+  }
+  return "d";
+}
+
+Status FillPgPolicies(const ScanContext& context, RowWriter& rows) {
+  return ForEachPgRelation(context, [&](const PgRelation& r) {
+    if (r.table == nullptr) return true;
+    int64_t number = 0;
+    for (const catalog::PolicyInfo& policy : r.table->policies) {
+      rows.Number(r.oid * 4096 + ++number).Text(policy.name).Number(r.oid);
+      rows.Text(PgCommandOf(policy.command)).Bool(true).Text("{0}");
+      if (!rows.TextOrNull(policy.using_text).TextOrNull(policy.check_text).Emit()) return false;
+    }
+    return true;
+  });
+}
+
+constexpr ColumnSpec kPgTablesColumns[] = {
+    {"schemaname", T},     {"tablename", T},   {"tableowner", T},     {"hasindexes", Flag},
+    {"rowsecurity", Flag}, {"hasrules", Flag}, {"hastriggers", Flag}, {"tablespace", T, kNullable}};
+
+Status FillPgTables(const ScanContext& context, RowWriter& rows) {
+  return ForEachPgRelation(context, [&](const PgRelation& r) {
+    if (r.table == nullptr) return true;
+    return rows.Text(r.ns)
+        .Text(r.name)
+        .Text(r.owner)
+        .Bool(true)
+        .Bool(r.table->row_security)
+        .Rest()
+        .Emit();
+  });
+}
+
+constexpr ColumnSpec kPgViewsColumns[] = {
+    {"schemaname", T}, {"viewname", T}, {"viewowner", T}, {"definition", T, kNullable}};
+
+Status FillPgViews(const ScanContext& context, RowWriter& rows) {
+  return ForEachPgRelation(context, [&](const PgRelation& r) {
+    if (r.kind != 'v') return true;
+    return rows.Text(r.ns).Text(r.name).Text(r.owner).TextOrNull(r.definition).Emit();
+  });
+}
+
+constexpr ColumnSpec kPgIndexesColumns[] = {{"schemaname", T},
+                                            {"tablename", T},
+                                            {"indexname", T},
+                                            {"indexdef", T},
+                                            {"tablespace", T, kNullable}};
+
+Status FillPgIndexViews(const ScanContext& context, RowWriter& rows) {
+  return ForEachPgRelation(context, [&](const PgRelation& r) {
+    if (r.table == nullptr) return true;
+    for (const PgIndex& index : PgIndexes(*r.table)) {
+      if (!rows.Text(r.ns)
+               .Text(r.name)
+               .Text(index.name)
+               .Owned(IndexDefinition(*r.table, index))
+               .Rest()
+               .Emit()) {
+        return false;
+      }
+    }
+    return true;
+  });
+}
+
+constexpr ColumnSpec kPgRoleColumns[] = {{"oid", B},
+                                         {"rolname", T},
+                                         {"rolsuper", Flag},
+                                         {"rolinherit", Flag},
+                                         {"rolcanlogin", Flag},
+                                         {"rolconnlimit", I},
+                                         {"rolcreaterole", Flag},
+                                         {"rolcreatedb", Flag},
+                                         {"rolreplication", Flag},
+                                         {"rolbypassrls", Flag},
+                                         {"rolpassword", T, kNullable},
+                                         {"rolvaliduntil", Ts, kNullable},
+                                         {"rolconfig", T, kNullable}};
+
+// An account knows of itself, administrators of all.
+Status ForEachRole(const ScanContext& context,
+                   const std::function<bool(std::string_view name, bool admin)>& visit) {
+  if (!IsAdmin(context.role)) {
+    if (visit("root", true)) visit(context.user, false);
+    return {};
+  }
+  if (context.sources.users == nullptr) return {};
+  return context.sources.users->ForEach(
+      [&](const auth::User& user) { return user.deleted() || visit(user.id, IsAdmin(user.role)); });
+}
+
+Status FillPgRoles(const ScanContext& context, RowWriter& rows) {
+  return ForEachRole(context, [&](std::string_view name, bool admin) {
+    return rows.Number(PgRoleOid(name))
+        .Text(name)
+        .Bool(admin)
+        .Bool(true)
+        .Bool(true)
+        .Number(-1)
+        .Bool(admin)
+        .Bool(admin)
+        .Rest()
+        .Emit();
+  });
+}
+
+constexpr ColumnSpec kPgUserColumns[] = {{"usename", T},
+                                         {"usesysid", B},
+                                         {"usesuper", Flag},
+                                         {"usecreatedb", Flag},
+                                         {"userepl", Flag},
+                                         {"usebypassrls", Flag},
+                                         {"passwd", T, kNullable},
+                                         {"valuntil", Ts, kNullable},
+                                         {"useconfig", T, kNullable}};
+
+Status FillPgUsers(const ScanContext& context, RowWriter& rows) {
+  return ForEachRole(context, [&](std::string_view name, bool admin) {
+    return rows.Text(name).Number(PgRoleOid(name)).Bool(admin).Bool(admin).Rest().Emit();
+  });
+}
+
+constexpr ColumnSpec kPgDatabaseColumns[] = {{"oid", B},
+                                             {"datname", T},
+                                             {"datdba", B},
+                                             {"encoding", I},
+                                             {"datcollate", T},
+                                             {"datctype", T},
+                                             {"datallowconn", Flag},
+                                             {"datconnlimit", I},
+                                             {"datlocprovider", T},
+                                             {"dattablespace", B},
+                                             {"datistemplate", Flag},
+                                             {"datfrozenxid", B},
+                                             {"datminmxid", B},
+                                             {"daticulocale", T, kNullable},
+                                             {"datcollversion", T, kNullable},
+                                             {"datacl", T, kNullable}};
+
+Status FillPgDatabases(const ScanContext& /*context*/, RowWriter& rows) {
+  constexpr int kUtf8 = 6;
+  rows.Number(kDatabaseOid).Text("kalam").Number(kRootOid).Number(kUtf8).Text("C").Text("C.UTF-8");
+  rows.Bool(true).Number(-1).Text("c").Rest().Emit();
+  return {};
+}
+
+constexpr ColumnSpec kPgAmColumns[] = {{"oid", B}, {"amname", T}, {"amtype", T}, {"amhandler", T}};
+
+Status FillPgAms(const ScanContext& /*context*/, RowWriter& rows) {
+  if (rows.Number(kHeapOid).Text("heap").Text("t").Rest().Emit()) {
+    rows.Number(kBtreeOid).Text("btree").Text("i").Rest().Emit();
+  }
+  return {};
+}
+
+// --- what there is none of: the columns by which clients look
+
+constexpr ColumnSpec kPgInheritsColumns[] = {
+    {"inhrelid", B}, {"inhparent", B}, {"inhseqno", I}, {"inhdetachpending", Flag}};
+constexpr ColumnSpec kPgDependColumns[] = {{"classid", B},    {"objid", B},    {"objsubid", I},
+                                           {"refclassid", B}, {"refobjid", B}, {"refobjsubid", I},
+                                           {"deptype", T}};
+constexpr ColumnSpec kPgProcColumns[] = {
+    {"oid", B},          {"proname", T},        {"pronamespace", B}, {"proowner", B},
+    {"prolang", B},      {"prokind", T},        {"prorettype", B},   {"proargtypes", T},
+    {"proretset", Flag}, {"provolatile", T},    {"proparallel", T},  {"prosecdef", Flag},
+    {"prosrc", T},       {"probin", T},         {"proargnames", T},  {"proacl", T},
+    {"pronargs", I},     {"proisstrict", Flag}, {"provariadic", B},  {"proallargtypes", T},
+    {"proargmodes", T}};
+constexpr ColumnSpec kPgTriggerColumns[] = {
+    {"oid", B},        {"tgrelid", B},         {"tgname", T},           {"tgfoid", B},
+    {"tgtype", I},     {"tgenabled", T},       {"tgisinternal", Flag},  {"tgconstraint", B},
+    {"tgparentid", B}, {"tgdeferrable", Flag}, {"tginitdeferred", Flag}};
+constexpr ColumnSpec kPgEnumColumns[] = {
+    {"oid", B}, {"enumtypid", B}, {"enumsortorder", F}, {"enumlabel", T}};
+constexpr ColumnSpec kPgRangeColumns[] = {{"rngtypid", B},
+                                          {"rngsubtype", B},
+                                          {"rngmultitypid", B},
+                                          {"rngcollation", B},
+                                          {"rngsubopc", B}};
+constexpr ColumnSpec kPgCollationColumns[] = {
+    {"oid", B},          {"collname", T},     {"collnamespace", B},
+    {"collowner", B},    {"collprovider", T}, {"collcollate", T},
+    {"collctype", T},    {"collencoding", I}, {"collisdeterministic", Flag},
+    {"colliculocale", T}};
+constexpr ColumnSpec kPgExtensionColumns[] = {
+    {"oid", B},          {"extname", T},           {"extowner", B},
+    {"extnamespace", B}, {"extrelocatable", Flag}, {"extversion", T}};
+constexpr ColumnSpec kPgSequenceColumns[] = {
+    {"seqrelid", B}, {"seqtypid", B}, {"seqstart", B}, {"seqincrement", B},
+    {"seqmax", B},   {"seqmin", B},   {"seqcache", B}, {"seqcycle", Flag}};
+constexpr ColumnSpec kPgSequencesColumns[] = {
+    {"schemaname", T},  {"sequencename", T}, {"sequenceowner", T}, {"data_type", B},
+    {"start_value", B}, {"min_value", B},    {"max_value", B},     {"increment_by", B},
+    {"cycle", Flag},    {"cache_size", B},   {"last_value", B}};
+constexpr ColumnSpec kPgCastColumns[] = {{"oid", B},      {"castsource", B},  {"casttarget", B},
+                                         {"castfunc", B}, {"castcontext", T}, {"castmethod", T}};
+constexpr ColumnSpec kPgPartitionedColumns[] = {
+    {"partrelid", B}, {"partstrat", T}, {"partnatts", I}, {"partdefid", B}, {"partattrs", T}};
+constexpr ColumnSpec kPgForeignTableColumns[] = {{"ftrelid", B}, {"ftserver", B}, {"ftoptions", T}};
+constexpr ColumnSpec kPgForeignServerColumns[] = {
+    {"oid", B}, {"srvname", T}, {"srvowner", B}, {"srvfdw", B}, {"srvoptions", T}};
+constexpr ColumnSpec kPgRewriteColumns[] = {{"oid", B},        {"rulename", T},
+                                            {"ev_class", B},   {"ev_type", T},
+                                            {"ev_enabled", T}, {"is_instead", Flag}};
+constexpr ColumnSpec kPgStatisticColumns[] = {
+    {"oid", B},     {"stxrelid", B},      {"stxname", T}, {"stxnamespace", B},
+    {"stxkind", T}, {"stxstattarget", I}, {"stxkeys", T}, {"stxowner", B}};
+constexpr ColumnSpec kPgPublicationColumns[] = {
+    {"oid", B},          {"pubname", T},      {"pubowner", B},     {"puballtables", Flag},
+    {"pubinsert", Flag}, {"pubupdate", Flag}, {"pubdelete", Flag}, {"pubtruncate", Flag},
+    {"pubviaroot", Flag}};
+constexpr ColumnSpec kPgPublicationRelColumns[] = {
+    {"oid", B}, {"prpubid", B}, {"prrelid", B}, {"prqual", T}, {"prattrs", T}};
+constexpr ColumnSpec kPgPublicationNamespaceColumns[] = {
+    {"oid", B}, {"pnpubid", B}, {"pnnspid", B}};
+constexpr ColumnSpec kPgMembersColumns[] = {
+    {"roleid", B}, {"member", B}, {"grantor", B}, {"admin_option", Flag}};
+constexpr ColumnSpec kPgTablespaceColumns[] = {
+    {"oid", B}, {"spcname", T}, {"spcowner", B}, {"spcacl", T}, {"spcoptions", T}};
+constexpr ColumnSpec kPgLanguageColumns[] = {{"oid", B}, {"lanname", T}, {"lanowner", B}};
+constexpr ColumnSpec kPgMatviewColumns[] = {
+    {"schemaname", T},    {"matviewname", T},    {"matviewowner", T}, {"tablespace", T},
+    {"hasindexes", Flag}, {"ispopulated", Flag}, {"definition", T}};
+constexpr ColumnSpec kPgOpclassColumns[] = {
+    {"oid", B}, {"opcname", T}, {"opcmethod", B}, {"opcnamespace", B}, {"opcdefault", Flag}};
+constexpr ColumnSpec kPgShdescriptionColumns[] = {
+    {"objoid", B}, {"classoid", B}, {"description", T}};
+constexpr ColumnSpec kPgEventTriggerColumns[] = {{"oid", B}, {"evtname", T}, {"evtevent", T}};
+constexpr ColumnSpec kPgStatActivityColumns[] = {
+    {"pid", I},         {"datname", T}, {"usename", T}, {"application_name", T},
+    {"client_addr", T}, {"state", T},   {"query", T}};
+
+constexpr TableSpec kPgCatalogTables[] = {
+    {kPgNs, "pg_namespace", false, kPgNamespaceColumns, FillPgNamespaces},
+    {kPgNs, "pg_class", false, kPgClassColumns, FillPgClass},
+    {kPgNs, "pg_attribute", false, kPgAttributeColumns, FillPgAttributes},
+    {kPgNs, "pg_attrdef", false, kPgAttrdefColumns, FillPgAttrdefs},
+    {kPgNs, "pg_description", false, kPgDescriptionColumns, FillPgDescriptions},
+    {kPgNs, "pg_type", false, kPgTypeColumns, FillPgTypes},
+    {kPgNs, "pg_index", false, kPgIndexColumns, FillPgIndexes},
+    {kPgNs, "pg_constraint", false, kPgConstraintColumns, FillPgConstraints},
+    {kPgNs, "pg_tables", false, kPgTablesColumns, FillPgTables},
+    {kPgNs, "pg_views", false, kPgViewsColumns, FillPgViews},
+    {kPgNs, "pg_indexes", false, kPgIndexesColumns, FillPgIndexViews},
+    {kPgNs, "pg_roles", false, kPgRoleColumns, FillPgRoles},
+    {kPgNs, "pg_authid", false, kPgRoleColumns, FillPgRoles},
+    {kPgNs, "pg_user", false, kPgUserColumns, FillPgUsers},
+    {kPgNs, "pg_database", false, kPgDatabaseColumns, FillPgDatabases},
+    {kPgNs, "pg_am", false, kPgAmColumns, FillPgAms},
+    {kPgNs, "pg_inherits", false, kPgInheritsColumns, nullptr},
+    {kPgNs, "pg_depend", false, kPgDependColumns, nullptr},
+    {kPgNs, "pg_proc", false, kPgProcColumns, nullptr},
+    {kPgNs, "pg_trigger", false, kPgTriggerColumns, nullptr},
+    {kPgNs, "pg_enum", false, kPgEnumColumns, nullptr},
+    {kPgNs, "pg_range", false, kPgRangeColumns, nullptr},
+    {kPgNs, "pg_collation", false, kPgCollationColumns, nullptr},
+    {kPgNs, "pg_extension", false, kPgExtensionColumns, nullptr},
+    {kPgNs, "pg_sequence", false, kPgSequenceColumns, nullptr},
+    {kPgNs, "pg_sequences", false, kPgSequencesColumns, nullptr},
+    {kPgNs, "pg_policy", false, kPgPolicyColumns, FillPgPolicies},
+    {kPgNs, "pg_cast", false, kPgCastColumns, nullptr},
+    {kPgNs, "pg_partitioned_table", false, kPgPartitionedColumns, nullptr},
+    {kPgNs, "pg_foreign_table", false, kPgForeignTableColumns, nullptr},
+    {kPgNs, "pg_foreign_server", false, kPgForeignServerColumns, nullptr},
+    {kPgNs, "pg_rewrite", false, kPgRewriteColumns, nullptr},
+    {kPgNs, "pg_statistic_ext", false, kPgStatisticColumns, nullptr},
+    {kPgNs, "pg_publication", false, kPgPublicationColumns, nullptr},
+    {kPgNs, "pg_publication_rel", false, kPgPublicationRelColumns, nullptr},
+    {kPgNs, "pg_publication_namespace", false, kPgPublicationNamespaceColumns, nullptr},
+    {kPgNs, "pg_auth_members", false, kPgMembersColumns, nullptr},
+    {kPgNs, "pg_tablespace", false, kPgTablespaceColumns, nullptr},
+    {kPgNs, "pg_language", false, kPgLanguageColumns, nullptr},
+    {kPgNs, "pg_matviews", false, kPgMatviewColumns, nullptr},
+    {kPgNs, "pg_opclass", false, kPgOpclassColumns, nullptr},
+    {kPgNs, "pg_shdescription", false, kPgShdescriptionColumns, nullptr},
+    {kPgNs, "pg_event_trigger", false, kPgEventTriggerColumns, nullptr},
+    {kPgNs, "pg_stat_activity", false, kPgStatActivityColumns, nullptr}};
+
+}  // namespace
+
+std::span<const TableSpec> PgCatalogTables() { return kPgCatalogTables; }
+
+}  // namespace kalamdb::system

@@ -1,0 +1,138 @@
+#include "system/pg_relations.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "catalog/index_key.h"
+#include "query/binder.h"
+#include "system/table_families.h"
+
+namespace kalamdb::system {
+
+namespace {
+
+// Numbers of things that have only a name here. They are apart from those of tables, which are small.
+constexpr int64_t kNamespaceOids = 1 << 28, kRoleOids = 2 << 28, kViewOids = 3 << 28,
+                  kIndexOids = int64_t{1} << 32;
+constexpr int64_t kTableOids = 1 << 20, kComputedOids = 1 << 16;
+constexpr int64_t kIndexesOfTable = 1 << 12;
+
+int64_t HashOf(std::string_view a, std::string_view b = {}) {
+  uint64_t hash = 14695981039346656037ULL;
+  const auto add = [&](std::string_view text) {
+    for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 1099511628211ULL;
+  };
+  add(a);
+  add(std::string_view("\0", 1));
+  add(b);
+  return static_cast<int64_t>((hash ^ hash >> 32) % (1 << 28));
+}
+
+}  // namespace
+
+int64_t PgNamespaceOid(std::string_view name) {
+  if (name == "pg_catalog") return 11;
+  if (name == "public") return 2200;
+  return kNamespaceOids + HashOf(name);
+}
+
+int64_t PgTableOid(TableId table) { return kTableOids + static_cast<int64_t>(table); }
+
+int64_t PgRoleOid(std::string_view user) {
+  return user == "root" ? kRootOid : kRoleOids + HashOf(user);
+}
+
+int64_t PgIndexOid(TableId table, uint32_t number) {
+  return kIndexOids + static_cast<int64_t>(table) * kIndexesOfTable + number;
+}
+
+Status ForEachPgRelation(const ScanContext& context,
+                         const std::function<bool(const PgRelation&)>& visit) {
+  bool more = true;
+  if (catalog::Catalog* const catalog = context.sources.catalog; catalog != nullptr) {
+    KDB_RETURN_IF_ERROR(catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+      if (!query::MayRead(table, context.role)) return true;
+      PgRelation r;
+      r.oid = PgTableOid(table.id);
+      r.ns = table.ns;
+      r.name = table.name;
+      r.schema = table.schema.get();
+      r.table = &table;
+      if (!table.created_by.empty()) r.owner = table.created_by;
+      return more = visit(r);
+    }));
+    // Names and texts of views tell of tables that not everybody may know of.
+    if (more && IsAdmin(context.role)) {
+      KDB_ASSIGN_OR_RETURN(const auto views, catalog->ListViews());
+      for (size_t i = 0; more && i < views.size(); ++i) {
+        PgRelation r;
+        r.oid = kViewOids + HashOf(views[i].ns, views[i].name);
+        r.ns = views[i].ns;
+        r.name = views[i].name;
+        r.kind = 'v';
+        r.definition = views[i].text;
+        more = visit(r);
+      }
+    }
+  }
+  if (!more) return {};
+  int64_t number = 0;
+  ForEachTableSpec([&](const TableSpec& spec) {
+    ++number;
+    if (spec.ns == "pg_catalog" || (spec.ns == "system" && !IsAdmin(context.role))) return true;
+    const SchemaPtr schema = SchemaOf(spec);
+    PgRelation r;
+    r.oid = kComputedOids + number;
+    r.ns = spec.ns;
+    r.name = spec.name;
+    r.kind = 'v';
+    r.schema = schema.get();
+    return visit(r);
+  });
+  return {};
+}
+
+size_t PgColumnNumber(const Schema& schema, uint32_t column_id) {
+  const std::optional<size_t> ordinal = schema.FindById(column_id);
+  return ordinal ? *ordinal + 1 : 0;
+}
+
+std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table) {
+  std::vector<PgIndex> indexes;
+  const Schema& schema = *table.schema;
+  for (size_t i = 0; i < schema.size(); ++i) {
+    const Column& column = schema.column(i);
+    if (!column.primary_key || column.is_system()) continue;
+    PgIndex key;
+    key.oid = PgIndexOid(table.id, 0);
+    key.name = table.name + "_pkey";
+    key.unique = key.primary = key.constraint = true;
+    key.columns = {i + 1};
+    key.parts = {column.name};
+    indexes.push_back(std::move(key));
+  }
+  for (const catalog::IndexInfo& info : table.indexes) {
+    PgIndex index;
+    index.oid = PgIndexOid(table.id, info.number);
+    index.name = info.name;
+    index.unique = info.unique;
+    index.primary = info.primary;
+    index.ready = !info.building;
+    index.plain = info.plain();
+    index.constraint = info.unique && info.plain();
+    index.parts = catalog::IndexParts(table, info);
+    index.condition = info.condition.text;
+    for (const uint32_t id : info.columns) {
+      index.columns.push_back(id == 0 ? 0 : PgColumnNumber(schema, id));
+    }
+    indexes.push_back(std::move(index));
+  }
+  return indexes;
+}
+
+std::string PgNumbers(const std::vector<size_t>& numbers) {
+  return fmt::format("{}", fmt::join(numbers, " "));
+}
+
+}  // namespace kalamdb::system

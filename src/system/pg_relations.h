@@ -1,0 +1,56 @@
+// Tables, views and indexes as PostgreSQL's catalog counts them: each has a number of its own, which
+// stays as long as the thing does.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "system/computed_table.h"
+
+namespace kalamdb::system {
+
+inline constexpr int64_t kRootOid = 10;
+inline constexpr int64_t kClassOid = 1259;  // of pg_class itself: what descriptions are about
+inline constexpr int64_t kDatabaseOid = 5;
+inline constexpr int64_t kHeapOid = 2, kBtreeOid = 403;  // access methods
+
+// Of a namespace, a stored table, an account, an index of a table.
+int64_t PgNamespaceOid(std::string_view name);
+int64_t PgTableOid(TableId table);
+int64_t PgRoleOid(std::string_view user);
+int64_t PgIndexOid(TableId table, uint32_t number);  // 0: of the storage key
+
+struct PgRelation {
+  int64_t oid = 0;
+  std::string_view ns, name;
+  char kind = 'r';                            // as pg_class.relkind: r, v
+  const Schema* schema = nullptr;             // null for views that somebody made
+  const catalog::TableInfo* table = nullptr;  // of a stored table
+  std::string_view definition = {};           // of a view
+  std::string_view owner = "root";
+};
+// What the reader may read; `visit` returns false to stop.
+Status ForEachPgRelation(const ScanContext& context,
+                         const std::function<bool(const PgRelation&)>& visit);
+
+// An index of a stored table, that of its storage key included.
+struct PgIndex {
+  int64_t oid = 0;
+  std::string name;
+  bool unique = false, primary = false, ready = true;
+  bool plain = true;               // by columns alone
+  std::vector<size_t> columns;     // positions in the table, from 1; 0: an expression
+  std::vector<std::string> parts;  // as SQL has them
+  std::string condition;
+  bool constraint = false;  // made by UNIQUE or PRIMARY KEY
+};
+std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table);
+
+// "1 3", as int2vector is written.
+std::string PgNumbers(const std::vector<size_t>& numbers);
+// Position of a column in its table, from 1.
+size_t PgColumnNumber(const Schema& schema, uint32_t column_id);
+
+}  // namespace kalamdb::system

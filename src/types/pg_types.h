@@ -1,0 +1,59 @@
+// The types as PostgreSQL's catalog has them: its clients go by the numbers.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include "types/data_type.h"
+
+namespace kalamdb {
+
+enum PgOid : int32_t {
+  kBoolOid = 16,
+  kByteaOid = 17,
+  kCharOid = 18,
+  kNameOid = 19,
+  kInt8Oid = 20,
+  kInt2Oid = 21,
+  kInt4Oid = 23,
+  kTextOid = 25,
+  kOidOid = 26,
+  kJsonOid = 114,
+  kFloat4Oid = 700,
+  kFloat8Oid = 701,
+  kUnknownOid = 705,
+  kBpcharOid = 1042,
+  kVarcharOid = 1043,
+  kDateOid = 1082,
+  kTimeOid = 1083,
+  kTimestampOid = 1114,
+  kTimestampTzOid = 1184,
+  kNumericOid = 1700,
+  kUuidOid = 2950,
+  kJsonbOid = 3802
+};
+
+struct PgType {
+  int32_t oid, array;         // `array`: of arrays of it
+  std::string_view name;      // int4
+  std::string_view sql_name;  // integer
+  int16_t size;               // bytes; -1: it varies
+  char category;              // as pg_type.typcategory
+  TypeKind kind;              // what its values are here
+};
+std::span<const PgType> PgTypes();
+
+struct WireType {
+  int32_t oid = kTextOid;
+  int16_t size = -1;
+  int32_t modifier = -1;  // of NUMERIC: precision and scale
+};
+WireType WireTypeOf(const DataType& type);
+// Nothing: values of it are not understood. 0 is text.
+std::optional<DataType> TypeOfOid(int32_t oid);
+// Of arrays: the type of their elements; 0: it is no array.
+int32_t ElementOid(int32_t oid);
+
+}  // namespace kalamdb
