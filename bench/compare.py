@@ -69,7 +69,7 @@ def main():
     parser.add_argument("other")
     parser.add_argument("--rounds", type=int, default=7)
     options = parser.parse_args()
-    builds = (BINARIES, options.other)
+    builds = (BINARIES, os.path.abspath(options.other))
     for name, binaries in zip(("this build", "the other"), builds):
         print("%s, idle for %d s: %s, %s anonymous" % (name, IDLE_SECONDS, *map(mib, idle(binaries))), flush=True)
     logged = []

@@ -11,6 +11,7 @@ while read -r kind package; do
   case "$package" in
     npm|cmake|curl) command -v "$package" >/dev/null && continue ;;
     golang-go) command -v go >/dev/null && continue ;;
+    default-jdk-headless) command -v javac >/dev/null && continue ;;
   esac
   dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing+=("$package")
 done < scripts/packages.txt

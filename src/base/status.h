@@ -61,16 +61,20 @@ constexpr bool IsOurFault(ErrorCode code) {
 class [[nodiscard]] Status {
  public:
   Status() = default;
-  Status(ErrorCode code, std::string message)
-      : rep_(code == ErrorCode::kOk ? nullptr
-                                    : std::make_unique<Rep>(Rep{code, std::move(message)})) {}
-  Status(const Status& other) : rep_(other.rep_ ? std::make_unique<Rep>(*other.rep_) : nullptr) {}
-  Status& operator=(const Status& other) {
-    if (this != &other) rep_ = other.rep_ ? std::make_unique<Rep>(*other.rep_) : nullptr;
+  // What makes, copies and frees an error is not inline: nearly every function has such a path, and it
+  // is seldom taken.
+  [[gnu::cold]] Status(ErrorCode code, std::string_view message);
+  Status(const Status& other) : rep_(other.rep_ ? Copy(*other.rep_) : nullptr) {}
+  Status& operator=(const Status& other) { return *this = Status(other); }
+  Status(Status&& other) noexcept : rep_(other.rep_) { other.rep_ = nullptr; }
+  Status& operator=(Status&& other) noexcept {
+    Status taken(std::move(other));
+    std::swap(rep_, taken.rep_);
     return *this;
   }
-  Status(Status&&) noexcept = default;
-  Status& operator=(Status&&) noexcept = default;
+  ~Status() {
+    if (rep_ != nullptr) Free(rep_);
+  }
 
   static Status Ok() { return {}; }
 
@@ -99,7 +103,10 @@ class [[nodiscard]] Status {
     std::string message;
     int64_t position = -1;
   };
-  std::unique_ptr<Rep> rep_;
+  [[gnu::cold]] static Rep* Copy(const Rep& rep);
+  [[gnu::cold]] static void Free(Rep* rep) noexcept;
+
+  Rep* rep_ = nullptr;  // owned
 };
 
 // A value or the Status that says why there is none. Never holds an OK status.
@@ -127,23 +134,19 @@ class [[nodiscard]] Result {
   Status status_;
 };
 
-inline Status InvalidSql(std::string m) { return {ErrorCode::kInvalidSql, std::move(m)}; }
-inline Status InvalidOperation(std::string m) {
-  return {ErrorCode::kInvalidOperation, std::move(m)};
-}
-inline Status NotFound(std::string m) { return {ErrorCode::kNotFound, std::move(m)}; }
-inline Status AlreadyExists(std::string m) { return {ErrorCode::kAlreadyExists, std::move(m)}; }
-inline Status ExecutionError(std::string m) { return {ErrorCode::kExecution, std::move(m)}; }
-inline Status LimitExceeded(std::string m) { return {ErrorCode::kLimit, std::move(m)}; }
-inline Status PermissionDenied(std::string m) {
-  return {ErrorCode::kPermissionDenied, std::move(m)};
-}
-inline Status Unauthorized(std::string m) { return {ErrorCode::kUnauthorized, std::move(m)}; }
-inline Status NotImplemented(std::string m) { return {ErrorCode::kNotImplemented, std::move(m)}; }
-inline Status Corruption(std::string m) { return {ErrorCode::kCorruption, std::move(m)}; }
-inline Status InternalError(std::string m) { return {ErrorCode::kInternal, std::move(m)}; }
-inline Status StorageError(std::string m) { return {ErrorCode::kStorage, std::move(m)}; }
-inline Status NeedsAnalytics(std::string m) { return {ErrorCode::kNeedsAnalytics, std::move(m)}; }
+[[gnu::cold]] Status InvalidSql(std::string_view message);
+[[gnu::cold]] Status InvalidOperation(std::string_view message);
+[[gnu::cold]] Status NotFound(std::string_view message);
+[[gnu::cold]] Status AlreadyExists(std::string_view message);
+[[gnu::cold]] Status ExecutionError(std::string_view message);
+[[gnu::cold]] Status LimitExceeded(std::string_view message);
+[[gnu::cold]] Status PermissionDenied(std::string_view message);
+[[gnu::cold]] Status Unauthorized(std::string_view message);
+[[gnu::cold]] Status NotImplemented(std::string_view message);
+[[gnu::cold]] Status Corruption(std::string_view message);
+[[gnu::cold]] Status InternalError(std::string_view message);
+[[gnu::cold]] Status StorageError(std::string_view message);
+[[gnu::cold]] Status NeedsAnalytics(std::string_view message);
 
 #define KDB_CONCAT_(a, b) a##b
 #define KDB_CONCAT(a, b) KDB_CONCAT_(a, b)

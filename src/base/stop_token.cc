@@ -20,6 +20,14 @@ void StopToken::LimitTime(const Clock* clock, uint64_t seconds) {
   deadline_micros_ = now + static_cast<int64_t>(std::min(seconds, most)) * kMicros;
 }
 
+void StopToken::LimitForClient(const Clock* clock, uint32_t millis) {
+  const int64_t deadline = clock->MonotonicMicros() + int64_t{millis} * 1000;
+  if (clock_ != nullptr && deadline >= deadline_micros_) return;
+  clock_ = clock;
+  seconds_ = 0;
+  deadline_micros_ = deadline;
+}
+
 Status StopToken::Check() const {
   if (stopping_ != nullptr && stopping_->load(std::memory_order_relaxed)) {
     return {ErrorCode::kUnavailable, "the server is shutting down"};
@@ -32,6 +40,7 @@ Status StopToken::Check() const {
   }
   if (clock_ != nullptr &&
       clock_->MonotonicMicros() >= deadline_micros_.load(std::memory_order_relaxed)) {
+    if (seconds_ == 0) return {ErrorCode::kTimeout, "the statement exceeded statement_timeout"};
     return {ErrorCode::kTimeout,
             fmt::format("the statement exceeded execution.handler_timeout_seconds ({})", seconds_)};
   }

@@ -18,6 +18,8 @@ class StopToken {
 
   // `seconds` from now on; 0: as long as it takes.
   void LimitTime(const Clock* clock, uint64_t seconds);
+  // The client allows less time than the server.
+  void LimitForClient(const Clock* clock, uint32_t millis);
   void WatchServer(const std::atomic<bool>* stopping) { stopping_ = stopping; }
   void WatchClient(const std::atomic<bool>* gone) { gone_ = gone; }
   // Null: nobody can end it by hand.
@@ -36,7 +38,7 @@ class StopToken {
  private:
   const Clock* clock_ = nullptr;  // null: no limit
   std::atomic<int64_t> deadline_micros_{0};
-  uint64_t seconds_ = 0;
+  uint64_t seconds_ = 0;  // 0: the limit is the client's
   const std::atomic<bool>* stopping_ = nullptr;
   const std::atomic<bool>* gone_ = nullptr;
   const std::atomic<bool>* killed_ = nullptr;

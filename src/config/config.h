@@ -127,7 +127,8 @@ struct RateLimitSection {
 
 // The listener for clients of PostgreSQL.
 struct PostgresSection {
-  uint16_t port = 0;  // of server.host; 0: there is none
+  uint16_t port = 0;                              // of server.host; 0: there is none
+  uint64_t max_session_memory_bytes = 268435456;  // that all sessions keep between statements
 };
 
 // Signs tokens that are trusted beside the server's own (OpenID Connect).

@@ -52,6 +52,7 @@ Status ShareOutMemory(RawConfig* raw) {
   share("storage.rocksdb.block_cache_size", rest / 16, &c.storage.rocksdb.block_cache_size);
   share("performance.max_request_memory_bytes", rest / 4 / kParsedSizeFactor,
         &c.performance.max_request_memory_bytes);
+  share("postgres.max_session_memory_bytes", rest / 8, &c.postgres.max_session_memory_bytes);
   // One body has to fit while its buffer grows.
   const uint64_t body = c.performance.max_request_memory_bytes / 2;
   share("security.max_request_body_size", body, &c.security.max_request_body_size);

@@ -25,6 +25,7 @@ void ReadServer(Section s, ServerSection* c) {
 void ReadPostgres(Section s, PostgresSection* c) {
   s.Require("port");
   s.Get("port", &c->port);
+  s.Get("max_session_memory_bytes", &c->max_session_memory_bytes);
 }
 
 void ReadCluster(Section s, ClusterSection* c) {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "engine/explain.h"
+#include "engine/transaction_statements.h"
 #include "sql/parser.h"
 #include "sql/redact.h"
 
@@ -36,6 +37,30 @@ Call::Call(const EngineDeps& d, SqlRequest r, AnswerPtr a)
 const Result<std::vector<std::string_view>>& Call::Texts() {
   if (!texts_) texts_ = sql::SplitBatch(request.sql);
   return *texts_;
+}
+
+Result<sql::Statement> Call::Parse(std::string_view text, bool must_be_short) {
+  Result<sql::Statement> statement = sql::ParseStatement(text, request.role, request.dialect);
+  if (!statement.ok() || request.translator == nullptr) return statement;
+  KDB_ASSIGN_OR_RETURN(const Translator::Use use,
+                       request.translator->Translate(
+                           {request.params, request.declared, must_be_short}, &*statement));
+  if (use == Translator::Use::kOnce) cache_key.clear();
+  return statement;
+}
+
+Status Call::EnterLasting() {
+  if (!request.transaction.empty()) {
+    KDB_ASSIGN_OR_RETURN(TransactionPtr transaction,
+                         deps.transactions->Take(request.transaction, request.user, request.role));
+    session.transaction = TransactionLease(deps.transactions, std::move(transaction));
+  }
+  return request.begins_transaction ? BeginTransaction(deps, &session, true).status() : Status();
+}
+
+void Call::LeaveLasting() {
+  if (request.transaction.empty()) session.transaction.End();
+  session.transaction = {};
 }
 
 Ending Call::MakeEnding(ErrorCode outcome) {
@@ -87,7 +112,8 @@ void Call::KeepPlan(StatementCache* cache, CachedStatementPtr plan) {
   const bool again =
       plan->select ||
       (plan->dml && (plan->dml->kind() != query::DmlKind::kInsert || request.has_params));
-  if (again) cache->Insert(std::exchange(cache_key, {}), std::move(plan), started_micros);
+  if (again && !cache_key.empty())
+    cache->Insert(std::exchange(cache_key, {}), std::move(plan), started_micros);
 }
 
 void Call::Fail(const Status& status, bool running, size_t number, std::string_view text) {
@@ -117,10 +143,12 @@ void Call::BreakOff(Status status) {
 void Call::Limit(int64_t since, bool for_client) {
   stop.emplace();
   stop->LimitTime(deps.clock, deps.config->execution.handler_timeout_seconds);
+  if (request.timeout_millis != 0) stop->LimitForClient(deps.clock, request.timeout_millis);
   stop->Extend(since - deps.clock->MonotonicMicros());
   stop->WatchServer(deps.stopping);
   if (listed != nullptr) stop->WatchKill(&listed->killed());
-  if (for_client) stop->WatchClient(answer->gone());
+  // Clients of PostgreSQL cancel writes too.
+  if (for_client || request.dialect == sql::Dialect::kPostgres) stop->WatchClient(answer->gone());
 }
 
 void Call::ReportSlow(double took_millis) const {

@@ -40,6 +40,13 @@ struct Call {
 
   // The statements of the request, as sql::SplitBatch cuts it; cut at the first call.
   const Result<std::vector<std::string_view>>& Texts();
+  // One of them, parsed and translated. `must_be_short`: see Translator.
+  Result<sql::Statement> Parse(std::string_view text, bool must_be_short);
+  // Takes the transaction over several requests that the request names, or begins one if it asks
+  // for that.
+  Status EnterLasting();
+  // Undoes that, when no statement has run.
+  void LeaveLasting();
 
   // --- what is known of its only statement before it moves to a worker
   // EXECUTE AS USER that was allowed, and recorded.

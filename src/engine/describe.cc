@@ -1,11 +1,8 @@
 #include "engine/describe.h"
 
-#include <fmt/format.h>
-
 #include "engine/statement_runner.h"
 #include "engine/transaction_statements.h"
 #include "query/parameter_types.h"
-#include "sql/parameters.h"
 #include "sql/parser.h"
 
 namespace kalamdb::engine {
@@ -32,16 +29,6 @@ class ColumnsOnly final : public Answer {
   std::vector<query::ResultColumn> columns_;
 };
 
-// A NULL of the kind in which a value of such a parameter comes.
-Value ValueOfNobody(const DataType& type) {
-  if (type.kind == TypeKind::kBoolean || type.kind == TypeKind::kBytes) {
-    return Value(Datum::Null(type.kind));
-  }
-  if (IsInteger(type.kind)) return Value(Datum::Null(TypeKind::kBigInt));
-  if (IsFloating(type.kind)) return Value(Datum::Null(TypeKind::kDouble));
-  return Value(Datum::Null(TypeKind::kText));
-}
-
 // Of a SELECT and of all that shows something.
 Result<std::vector<query::ResultColumn>> ColumnsOf(StatementRunner* runner,
                                                    const sql::Statement& statement, Scope scope,
@@ -58,42 +45,39 @@ Result<std::vector<query::ResultColumn>> ColumnsOf(StatementRunner* runner,
 
 }  // namespace
 
+Value NullParameter(const DataType& type) {
+  if (type.kind == TypeKind::kBoolean || type.kind == TypeKind::kBytes) {
+    return Value(Datum::Null(type.kind));
+  }
+  if (IsInteger(type.kind)) return Value(Datum::Null(TypeKind::kBigInt));
+  if (IsFloating(type.kind)) return Value(Datum::Null(TypeKind::kDouble));
+  return Value(Datum::Null(TypeKind::kText));
+}
+
 Result<Description> DescribeStatement(const EngineDeps& deps, Session* session,
                                       const sql::Statement& written, const Scope& scope,
-                                      const std::vector<DataType>& declared,
-                                      const StopToken& stop) {
+                                      const SqlRequest& request, const StopToken& stop) {
   Description described;
-  sql::Statement other;
   StatementRunner runner(deps, session);
-  described.parameters = query::ParameterTypes(written, runner.sources(), scope.ns, declared,
-                                               static_cast<size_t>(written.max_param));
+  described.parameters =
+      query::ParameterTypes(written, runner.sources(), scope.ns, request.declared,
+                            static_cast<size_t>(written.max_param));
   std::vector<Value> params;
-  bool lists = false;
-  for (const DataType& type : described.parameters) {
-    params.push_back(ValueOfNobody(type));
-    lists = lists || type.kind == TypeKind::kList;
+  for (const DataType& type : described.parameters) params.push_back(NullParameter(type));
+  // A copy, translated as it will be when its parameters have these types.
+  KDB_ASSIGN_OR_RETURN(sql::Statement statement,
+                       sql::ParseStatement(written.text, request.role, request.dialect));
+  if (request.translator != nullptr) {
+    KDB_RETURN_IF_ERROR(
+        request.translator->Translate({params, described.parameters}, &statement).status());
   }
-  if (lists) {
-    // The engine has no arrays as parameters; whoever does writes them into the text.
-    const std::string text =
-        sql::ReplaceParameters(written.text, [&](size_t i) -> std::optional<std::string> {
-          if (described.parameters[i].kind != TypeKind::kList) return std::nullopt;
-          return fmt::format("CAST(NULL AS {}[])", SqlTypeName(described.parameters[i].element()));
-        });
-    KDB_ASSIGN_OR_RETURN(other, sql::ParseStatement(text, scope.role));
-  }
-  const sql::Statement& statement = lists ? other : written;
-  const sql::StatementVariant& body = statement.body;
-  if (std::holds_alternative<sql::SelectPtr>(body)) {
-    // Its own copy, of which no row is asked for.
-    KDB_ASSIGN_OR_RETURN(sql::Statement brief, sql::ParseStatement(statement.text, scope.role));
-    auto* select = std::get_if<sql::SelectPtr>(&brief.body);
-    if (select == nullptr) return InternalError("a SELECT is no SELECT any more");
+  sql::StatementVariant& body = statement.body;
+  if (auto* select = std::get_if<sql::SelectPtr>(&body)) {
     (*select)->limit = std::make_unique<sql::Expr>();
     (*select)->limit->value = Datum::BigInt(0);
     (*select)->offset = nullptr;
     (*select)->with_ties = false;
-    KDB_ASSIGN_OR_RETURN(described.columns, ColumnsOf(&runner, brief, scope, params, stop));
+    KDB_ASSIGN_OR_RETURN(described.columns, ColumnsOf(&runner, statement, scope, params, stop));
   } else if (std::holds_alternative<sql::Insert>(body) ||
              std::holds_alternative<sql::Update>(body) ||
              std::holds_alternative<sql::Delete>(body)) {

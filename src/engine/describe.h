@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "engine/session.h"
+#include "engine/sql_service.h"
 #include "query/context.h"
 #include "sql/statement.h"
 
@@ -14,10 +15,13 @@ struct Description {
   std::vector<query::ResultColumn> columns;  // empty: it gives no rows
 };
 
-// Nothing is changed, and no more is read than DuckDB needs to know its types. `declared`: see
-// SqlRequest. Worker threads only.
+// A NULL of the kind in which values of such a parameter come.
+Value NullParameter(const DataType& type);
+
+// Nothing is changed, and no more is read than DuckDB needs to know its types.
+// Worker threads only.
 Result<Description> DescribeStatement(const EngineDeps& deps, Session* session,
                                       const sql::Statement& statement, const Scope& scope,
-                                      const std::vector<DataType>& declared, const StopToken& stop);
+                                      const SqlRequest& request, const StopToken& stop);
 
 }  // namespace kalamdb::engine

@@ -6,6 +6,7 @@
 
 #include "engine/request_run.h"
 #include "engine/statement_runner.h"
+#include "engine/transaction_statements.h"
 #include "sql/parser.h"
 
 namespace kalamdb::engine {
@@ -15,8 +16,13 @@ namespace {
 // Rows of RETURNING that the commit thread may write into an answer, and their bytes.
 constexpr size_t kInlineReturningRows = 64;
 constexpr size_t kInlineReturningBytes = 128 << 10;
+// Rows of a transaction whose end an I/O thread sees to.
+constexpr size_t kInlineCommitRows = 64;
 // Longer texts are planned each time, on a worker.
 constexpr size_t kLongestKept = 16 << 10;
+
+// Bytes that the key of a cached plan usually has beside its text.
+constexpr size_t kKeyBesideText = 48;
 
 // Not errors: the statement starts again where it may take longer.
 bool BelongsOnWorker(ErrorCode code) {
@@ -24,7 +30,14 @@ bool BelongsOnWorker(ErrorCode code) {
          code == ErrorCode::kNeedsAnalytics;
 }
 
-bool ReturningIsLong(const std::vector<shard::RowCommand>& rows) {
+// False: a worker finds the same error again, and sees to what it means for the transaction.
+bool FailInline(Call* call, const Status& status) {
+  if (call->session.transaction) return false;
+  call->Fail(status, true, 1, call->request.sql);
+  return true;
+}
+
+bool IsLong(const std::vector<shard::RowCommand>& rows) {
   size_t count = 0, bytes = 0;
   for (const shard::RowCommand& part : rows) {
     count += part.writes.size();
@@ -65,7 +78,12 @@ void Engine::Execute(SqlRequest request, AnswerPtr answer) {
   if (!HasRoom(call, call->started_micros, MemoryGuard::Room::kLittle)) return;
   call->Guard([&] {
     const InlineLimits& limits = pace_.LimitsAt(call->started_micros);
-    if (!TryInline(call, limits) && !TryTransaction(call, limits)) MoveToWorker(call);
+    const SqlRequest& asked = call->request;
+    const bool lasting = asked.begins_transaction || !asked.transaction.empty();
+    const bool taken =
+        !asked.describes && (lasting ? TryInLasting(call, limits)
+                                     : TryInline(call, limits) || TryTransaction(call, limits));
+    if (!taken) MoveToWorker(call);
   });
   pace_.Note(call->started_micros, deps_.clock->MonotonicMicros());
 }
@@ -78,10 +96,64 @@ bool Engine::HasRoom(const CallPtr& call, int64_t now_micros, MemoryGuard::Room 
   return false;
 }
 
+bool Engine::TryInLasting(const CallPtr& call, const InlineLimits& limits) {
+  const SqlRequest& request = call->request;
+  if (request.atomic) return false;
+  if (call->EnterLasting().ok()) {
+    const OpenTransaction& t = *call->session.transaction;
+    // Cached plans know the committed tables only.
+    if (t.ddl == nullptr && t.end == OpenTransaction::End::kNone) {
+      if (request.sql == "COMMIT" || request.sql == "ROLLBACK") {
+        if (t.work->rows() <= kInlineCommitRows) {
+          EndInline(call);
+          return true;
+        }
+      } else if (!t.failed && TryInline(call, limits)) {
+        return true;
+      }
+    }
+  }
+  call->LeaveLasting();
+  return false;
+}
+
+void Engine::EndInline(const CallPtr& call) {
+  const auto answer = [call](const Result<std::string>& message) {
+    if (!message.ok()) return call->Fail(message.status(), true, 1, call->request.sql);
+    call->answer->Start(Pace::kAtOnce, nullptr);
+    call->answer->Message(*message, call->request.user);
+    call->End();
+  };
+  if (call->request.sql == "ROLLBACK") {
+    return answer(RollbackTransaction(&call->session));
+  }
+  std::string id = call->session.transaction->id;
+  Result<std::vector<shard::RowCommand>> rows = BeginCommit(deps_, &call->session);
+  call->session.transaction.End();
+  if (!rows.ok()) return answer(rows.status());
+  shard::Command command;
+  command.rows = rows.Take();
+  command.done = [call, answer, id = std::move(id)](const shard::CommandOutcome& outcome) {
+    call->Guard([&] { answer(EndCommit(&call->session, id, outcome.status)); });
+  };
+  Submit(std::move(command));
+}
+
+void Engine::Submit(shard::Command command) {
+  if (command.rows.empty()) return command.done({});
+  deps_.executor->Submit(std::move(command));
+}
+
 bool Engine::TryInline(const CallPtr& call, const InlineLimits& limits) {
   const SqlRequest& request = call->request;
-  const bool in_transaction = request.begins_transaction || !request.transaction.empty();
-  if (request.sql.size() > kLongestKept || in_transaction || request.describes) return false;
+  if (request.sql.size() > kLongestKept) return false;
+  call->cache_key.reserve(request.sql.size() + kKeyBesideText);
+  call->cache_key += static_cast<char>(request.dialect);
+  AppendVarint(&call->cache_key, request.declared.size());
+  for (const DataType& type : request.declared) {
+    call->cache_key += {static_cast<char>(type.kind), static_cast<char>(type.precision),
+                        static_cast<char>(type.scale)};
+  }
   StatementCache::AppendKey(&call->cache_key, request.sql, request.ns, request.params);
   // What was planned with a view that has changed since is not found again.
   AppendVarint(&call->cache_key, deps_.sources.catalog->views_version());
@@ -97,9 +169,10 @@ bool Engine::TryInline(const CallPtr& call, const InlineLimits& limits) {
     call->KeepPlan(&cache_, call->planned);
   }
   call->cache_key.clear();
-  if (Status bad = CheckParams(*deps_.config, request.params); !bad.ok()) {
-    call->Fail(bad, true, 1, request.sql);
-    return true;
+  if (request.read_only && call->planned->dml != nullptr) return false;
+  if (call->session.transaction && call->planned->execute_as) return false;
+  if (Status bad = CheckParams(*deps_.config, request.params, request.dialect); !bad.ok()) {
+    return FailInline(call.get(), bad);
   }
   call->kind = call->planned->select ? StatementKind::kSelect : KindOf(call->planned->dml->kind());
   Scope scope = call->session.caller;
@@ -117,11 +190,7 @@ bool Engine::TryInline(const CallPtr& call, const InlineLimits& limits) {
 }
 
 bool Engine::TryTransaction(const CallPtr& call, const InlineLimits& limits) {
-  const SqlRequest& request = call->request;
-  if (request.sql.size() > limits.transaction_bytes || request.begins_transaction ||
-      !request.transaction.empty() || request.describes) {
-    return false;
-  }
+  if (call->request.sql.size() > limits.transaction_bytes || call->request.read_only) return false;
   return std::make_shared<RequestRun>(call, &cache_)->TryAtOnce(limits.units, [this, call] {
     MoveToWorker(call);
   });
@@ -133,7 +202,7 @@ Status Engine::PlanInline(Call* call, uint64_t units) {
   if (!texts.ok()) return texts.status();
   if (texts->size() != 1) return {ErrorCode::kNeedsPool, ""};
   KDB_ASSIGN_OR_RETURN(const sql::Statement statement,
-                       sql::ParseStatement(texts->front(), call->request.role));
+                       call->Parse(texts->front(), /*must_be_short=*/true));
   auto cached = std::make_shared<CachedStatement>();
   cached->execute_as = statement.execute_as;
   const StatementRunner runner(deps_, &call->session);
@@ -162,10 +231,7 @@ bool Engine::RunInlineSelect(Call* call, const Scope& scope, uint64_t units) {
   bool truncated = false;
   const Status status = plan.Run(context, rows, &truncated);
   if (BelongsOnWorker(status.code())) return false;
-  if (!status.ok()) {
-    call->Fail(status, true, 1, call->request.sql);
-    return true;
-  }
+  if (!status.ok()) return FailInline(call, status);
   rows.End(scope.user, truncated);
   call->End();
   return true;
@@ -174,39 +240,43 @@ bool Engine::RunInlineSelect(Call* call, const Scope& scope, uint64_t units) {
 bool Engine::RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t units) {
   const query::DmlPlan& plan = *call->planned->dml;
   if (Status bad = CheckImpersonatedWrite(scope, *plan.table()); !bad.ok()) {
-    call->Fail(bad, true, 1, call->request.sql);
-    return true;
+    return FailInline(call.get(), bad);
   }
+  const TransactionLease& transaction = call->session.transaction;
+  if (transaction && plan.table()->kind == TableKind::kStream) return false;
   const StatementRunner runner(deps_, &call->session);
   WorkMeter work(nullptr, units, ErrorCode::kNeedsPool);
   query::RunContext context = runner.ContextFor(scope, call->request.params, &work);
   if (plan.needs_snapshot()) context.view = context.view.Fixed();
+  context.decide_outside = static_cast<bool>(transaction);
   Result<query::PreparedDml> prepared = plan.Prepare(context);
   if (BelongsOnWorker(prepared.code())) return false;
-  if (!prepared.ok()) {
-    call->Fail(prepared.status(), true, 1, call->request.sql);
-    return true;
-  }
+  if (!prepared.ok()) return FailInline(call.get(), prepared.status());
   // The answer is written on the commit thread, where every other write waits for it.
   if (prepared->returning_computes()) return false;
-  if (prepared->returning() && ReturningIsLong(prepared->rows)) return false;
+  if (prepared->returning() && IsLong(prepared->rows)) return false;
+  if (transaction) {
+    // Staging computes the entries of indexes.
+    if (IsLong(prepared->rows) ||
+        !std::ranges::all_of(plan.table()->indexes, &catalog::IndexInfo::plain))
+      return false;
+    const shard::CommandOutcome staged = transaction->work->Write(std::move(prepared->rows));
+    if (staged.status.ok()) AnswerDml(call, *prepared, staged, scope.user, scope.role);
+    return staged.status.ok();
+  }
   shard::Command command;
   command.rows = std::move(prepared->rows);
   command.done = [this, call, prepared = std::move(*prepared), user = scope.user,
                   role = scope.role](const shard::CommandOutcome& outcome) {
     call->Guard([&] { AnswerDml(call, prepared, outcome, user, role); });
   };
-  if (command.rows.empty()) {
-    command.done({});
-  } else {
-    deps_.executor->Submit(std::move(command));
-  }
+  Submit(std::move(command));
   return true;
 }
 
 void Engine::AnswerDml(const CallPtr& call, const query::PreparedDml& prepared,
                        const shard::CommandOutcome& outcome, const std::string& user, Role role) {
-  call->session.took_effect = outcome.status.ok();
+  call->session.took_effect = outcome.status.ok() && !call->session.transaction;
   if (outcome.status.code() == ErrorCode::kRetry ||
       outcome.status.code() == ErrorCode::kNeedsPool) {
     call->decide_outside = outcome.status.code() == ErrorCode::kNeedsPool;

@@ -22,6 +22,10 @@ class Engine final : public SqlService {
   // Returns false when the request has to move to a worker thread. I/O threads.
   bool TryInline(const CallPtr& call, const InlineLimits& limits);
   bool TryTransaction(const CallPtr& call, const InlineLimits& limits);  // likewise
+  // Likewise for a request of a transaction over several requests.
+  bool TryInLasting(const CallPtr& call, const InlineLimits& limits);
+  void EndInline(const CallPtr& call);  // its COMMIT or ROLLBACK
+  void Submit(shard::Command command);
   Status PlanInline(Call* call, uint64_t units);
   bool RunInlineSelect(Call* call, const Scope& scope, uint64_t units);
   bool RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t units);

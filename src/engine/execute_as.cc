@@ -65,9 +65,11 @@ Status CheckImpersonatedWrite(const Scope& scope, const catalog::TableInfo& tabl
                   table.ns, table.name));
 }
 
-Status CheckParams(const ServerConfig& config, std::span<const Value> params) {
+Status CheckParams(const ServerConfig& config, std::span<const Value> params,
+                   sql::Dialect dialect) {
   const uint32_t max_count = config.execution.max_parameters;
-  if (params.size() > max_count) {
+  // PostgreSQL's protocol has a bound of its own, up to which its clients go.
+  if (params.size() > max_count && dialect != sql::Dialect::kPostgres) {
     return {ErrorCode::kParameterBinding,
             fmt::format("Parameter count exceeded: maximum {} parameters allowed, got {}",
                         max_count, params.size())};

@@ -72,7 +72,7 @@ bool RequestRun::ParseShortTransaction() {
   const Result<std::vector<std::string_view>>& texts = call_.Texts();
   if (!texts.ok() || texts->size() < 2 || texts->size() > kMostAtOnce) return false;
   for (const std::string_view text : *texts) {
-    if (!ParseOne(text).ok()) return false;
+    if (!ParseOne(text, /*must_be_short=*/true).ok()) return false;
     const sql::Statement& s = statements_.back();
     bool fits = false;
     if (!request.atomic && statements_.size() == 1) {
@@ -226,14 +226,14 @@ Status RequestRun::ParseAll() {
   if (texts->size() > 1 && request.has_params) {
     return {ErrorCode::kParamsWithBatch, "Parameters not supported with multi-statement batches"};
   }
-  for (const std::string_view text : *texts) KDB_RETURN_IF_ERROR(ParseOne(text));
+  for (const std::string_view text : *texts)
+    KDB_RETURN_IF_ERROR(ParseOne(text, /*must_be_short=*/false));
   return {};
 }
 
-Status RequestRun::ParseOne(std::string_view text) {
+Status RequestRun::ParseOne(std::string_view text, bool must_be_short) {
   const auto offset = static_cast<size_t>(text.data() - call_.request.sql.data());
-  Result<sql::Statement> statement =
-      sql::ParseStatement(text, call_.request.role, call_.request.dialect);
+  Result<sql::Statement> statement = call_.Parse(text, must_be_short);
   if (!statement.ok()) return Status(statement.status()).Shifted(offset);
   statement->offset = offset;
   reads_ = reads_ && std::holds_alternative<sql::SelectPtr>(statement->body);
@@ -246,12 +246,7 @@ Status RequestRun::EnterTransaction() {
   if (request.atomic && (request.begins_transaction || !request.transaction.empty())) {
     return InvalidOperation("a request of a transaction over several requests cannot be atomic");
   }
-  if (!request.transaction.empty()) {
-    KDB_ASSIGN_OR_RETURN(
-        TransactionPtr transaction,
-        call_.deps.transactions->Take(request.transaction, request.user, request.role));
-    call_.session.transaction = TransactionLease(call_.deps.transactions, std::move(transaction));
-  }
+  KDB_RETURN_IF_ERROR(call_.EnterLasting());
   // One statement is atomic by itself.
   const bool atomic = request.atomic && statements_.size() > 1;
   for (const sql::Statement& s : statements_) {
@@ -261,8 +256,7 @@ Status RequestRun::EnterTransaction() {
       return InvalidOperation("an atomic request has no BEGIN, COMMIT or ROLLBACK of its own");
     }
   }
-  if (!atomic && !request.begins_transaction) return {};
-  return BeginTransaction(call_.deps, &call_.session, request.begins_transaction).status();
+  return atomic ? BeginTransaction(call_.deps, &call_.session, false).status() : Status();
 }
 
 Status RequestRun::LeaveTransaction() {
@@ -325,6 +319,10 @@ bool RequestRun::RunStatement(size_t i) {
     scope = std::move(*impersonated);
   }
   if (call_.request.describes) return Describe(statement, scope);
+  if (call_.request.read_only && !ChangesNothing(statement)) {
+    Fail(InvalidOperation("a read-only transaction cannot change anything"), true, i);
+    return false;
+  }
   if (single) call_.answer->Start(Pace::kStreamed, reads_ ? &stop : nullptr);
   StatementRows rows(call_.answer.get(), scope.role);
   StatementRunner runner(call_.deps, &call_.session, budget_);
@@ -335,7 +333,8 @@ bool RequestRun::RunStatement(size_t i) {
       runner.Run(statement, &scope, call_.request.params, rows, &truncated, stop);
   call_.NoteTables(runner.planned(statement), call_.deps.clock->MonotonicMicros() - begun,
                    !result.ok());
-  if (single && result.ok() && !call_.cache_key.empty()) {
+  const TransactionLease& open = call_.session.transaction;
+  if (single && result.ok() && !call_.cache_key.empty() && !(open && open->ddl != nullptr)) {
     call_.KeepPlan(cache_, std::make_shared<const CachedStatement>(runner.planned(statement)));
   }
   rows.End(scope.user, truncated);
@@ -356,8 +355,8 @@ bool RequestRun::RunStatement(size_t i) {
 
 bool RequestRun::Describe(const sql::Statement& statement, const Scope& scope) {
   call_.answer->Start(Pace::kTogether, nullptr);
-  Result<Description> description = DescribeStatement(call_.deps, &call_.session, statement, scope,
-                                                      call_.request.declared, *call_.stop);
+  Result<Description> description =
+      DescribeStatement(call_.deps, &call_.session, statement, scope, call_.request, *call_.stop);
   if (!description.ok()) {
     Fail(Status(description.status()).Shifted(statement.offset), true, 0);
     return false;

@@ -35,7 +35,7 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   Status Parse();
   Status ParseAll();
   // `text` is part of the request's.
-  Status ParseOne(std::string_view text);
+  Status ParseOne(std::string_view text, bool must_be_short);
   // False: it is something else, or has an error.
   bool ParseShortTransaction();
   // What the statements of that transaction write; false: they take more than `budget`, or fail.

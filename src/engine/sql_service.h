@@ -11,6 +11,7 @@
 
 #include "base/ids.h"
 #include "engine/answer.h"
+#include "engine/translator.h"
 #include "sql/dialect.h"
 #include "types/datum.h"
 
@@ -26,6 +27,9 @@ struct SqlRequest {
   std::string client_ip;
   std::string request_id;
   sql::Dialect dialect = sql::Dialect::kKalam;
+  std::shared_ptr<const Translator> translator;  // may be null
+  bool read_only = false;                        // statements that change anything are refused
+  uint32_t timeout_millis = 0;  // of a statement, if the server allows more; 0: none
 
   // All of its statements take effect, or none. Each alone does by itself.
   bool atomic = false;

@@ -55,7 +55,8 @@ Status AdminOnly(const Scope& scope, std::string_view what) {
 }  // namespace
 
 void StatementRunner::BeginWith(const Call& call) {
-  if (call.planned != nullptr) {
+  // Another request may have changed the transaction's tables while this one waited.
+  if (call.planned != nullptr && &deps() == &deps_) {
     select_ = call.planned->select;
     dml_ = call.planned->dml;
   }
@@ -76,6 +77,8 @@ query::PlanOptions StatementRunner::OptionsFor(const Scope& scope, std::span<con
   options.default_limit = deps_.config->limits.default_query_limit;
   options.max_limit = deps_.config->limits.max_query_limit;
   options.work = work;
+  options.dialect = scope.dialect;
+  options.declared_columns = scope.dialect == sql::Dialect::kPostgres;
   options.reader = scope.actor_role;
   return options;
 }
@@ -262,19 +265,19 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
   return std::visit(
       Overloaded{
           [&](const sql::SelectPtr& s) -> Result<StatementResult> {
-            KDB_RETURN_IF_ERROR(CheckParams(*d.config, params));
+            KDB_RETURN_IF_ERROR(CheckParams(*d.config, params, scope->dialect));
             return RunSelect(*s, *scope, params, rows, truncated, stop);
           },
           [&](const sql::Insert&) -> Result<StatementResult> {
-            KDB_RETURN_IF_ERROR(CheckParams(*d.config, params));
+            KDB_RETURN_IF_ERROR(CheckParams(*d.config, params, scope->dialect));
             return RunDml(statement, *scope, params, rows, stop);
           },
           [&](const sql::Update&) -> Result<StatementResult> {
-            KDB_RETURN_IF_ERROR(CheckParams(*d.config, params));
+            KDB_RETURN_IF_ERROR(CheckParams(*d.config, params, scope->dialect));
             return RunDml(statement, *scope, params, rows, stop);
           },
           [&](const sql::Delete&) -> Result<StatementResult> {
-            KDB_RETURN_IF_ERROR(CheckParams(*d.config, params));
+            KDB_RETURN_IF_ERROR(CheckParams(*d.config, params, scope->dialect));
             return RunDml(statement, *scope, params, rows, stop);
           },
           [&](const sql::CreateNamespace& s) { return Message(CreateNamespace(d, *scope, s)); },
@@ -324,7 +327,7 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
                 "SET {}: this server has no settings that a request can change", s.name));
           },
           [&](const sql::Explain& s) -> Result<StatementResult> {
-            KDB_RETURN_IF_ERROR(CheckParams(*d.config, params));
+            KDB_RETURN_IF_ERROR(CheckParams(*d.config, params, scope->dialect));
             Status explained = Explain(d, *this, *scope, s, params, stop, rows);
             return Rows(std::move(explained).Shifted(statement.text.find(s.query)), rows);
           },

@@ -80,6 +80,6 @@ Result<Scope> ImpersonatedScope(const EngineDeps& deps, const Scope& actor,
 // Writes to SHARED tables are on nobody's behalf.
 Status CheckImpersonatedWrite(const Scope& scope, const catalog::TableInfo& table);
 // Number and size of parameters (execution.max_parameters and max_parameter_size_bytes).
-Status CheckParams(const ServerConfig& config, std::span<const Value> params);
+Status CheckParams(const ServerConfig& config, std::span<const Value> params, sql::Dialect dialect);
 
 }  // namespace kalamdb::engine

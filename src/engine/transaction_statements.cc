@@ -165,6 +165,12 @@ bool OnlyShows(const sql::Statement& statement) {
                  sql::ShowColumns, sql::DescribeQueryEngine, sql::ShowAll>(statement.body);
 }
 
+bool ChangesNothing(const sql::Statement& statement) {
+  return OnlyShows(statement) ||
+         IsOneOf<sql::SelectPtr, sql::Explain, sql::Commit, sql::Rollback, sql::SetSavepoint,
+                 sql::RollbackTo, sql::ReleaseSavepoint, sql::UseNamespace>(statement.body);
+}
+
 bool ReadsOrWritesRows(const sql::Statement& statement) {
   return OnlyShows(statement) ||
          IsOneOf<sql::SelectPtr, sql::Insert, sql::Update, sql::Delete, sql::Explain,

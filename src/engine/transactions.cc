@@ -58,7 +58,8 @@ Status TransactionBook::TakePlace(OpenTransaction* t) {
     ++theirs;
     t->memory = other->memory;
   }
-  if (theirs >= kMaxOfAccount || lasting_ >= kMaxLasting) {
+  if (theirs >= (t->role >= Role::kService ? kMaxOfService : kMaxOfAccount) ||
+      lasting_ >= kMaxLasting) {
     return {ErrorCode::kTooMany, "Too many transactions are open. Commit them, or roll them back."};
   }
   if (t->memory == nullptr && deps_.memory != nullptr) {

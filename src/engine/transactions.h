@@ -71,6 +71,8 @@ class TransactionBook {
  public:
   // Over several requests, of one account and of all.
   static constexpr size_t kMaxOfAccount = 32;
+  static constexpr size_t kMaxOfService =
+      256;  // and of roles above: they have pools of connections
   static constexpr size_t kMaxLasting = 1024;
   // How often transaction_timeout_secs one may take in all: its snapshot keeps old rows on the
   // disk.

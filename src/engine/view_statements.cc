@@ -25,14 +25,7 @@ Status CheckReading(const EngineDeps& deps, const Scope& scope, const catalog::V
   KDB_RETURN_IF_ERROR(staged.Stage(change));
   query::Sources sources = deps.sources;
   sources.catalog = &staged;
-  KDB_ASSIGN_OR_RETURN(
-      const sql::Statement query,
-      sql::ParseStatement(fmt::format("SELECT * FROM \"{}\".\"{}\"", view.ns, view.name),
-                          Role::kSystem));
-  query::PlanOptions options;
-  options.reader = scope.role;
-  return query::PlanSelect(*std::get<sql::SelectPtr>(query.body), sources, deps.analytics, options)
-      .status();
+  return query::PlanView(view, sources, deps.analytics, {.reader = scope.role}).status();
 }
 
 }  // namespace

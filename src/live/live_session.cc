@@ -61,6 +61,11 @@ const HubDeps& LiveSession::deps() const { return loop_->deps(); }
 
 void LiveSession::OnOpen() {
   std::lock_guard lock(loop_->mutex);
+  if (!request_->identity.user.empty()) {
+    auth_started_ = true;
+    return FinishAuthentication({.identity = request_->identity, .expires_seconds = INT64_MAX},
+                                Serialization::kJson, /*gzip=*/false);
+  }
   if (request_->bearer_token.empty()) return;
   Authenticate(request_->bearer_token,
                Option(request_->query, "serialization") == "msgpack" ? Serialization::kMsgpack

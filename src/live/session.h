@@ -102,7 +102,13 @@ struct SessionRequest {
   std::string client_ip;     // after the proxy rules; empty: unknown
   std::string bearer_token;  // of `Authorization: Bearer `, empty: none, or another scheme
   std::string query;         // raw query string of the URL, without '?'
+  auth::Identity identity;   // of a connection that has checked it by itself; no user: it has not
 };
+
+// Of a message of the type "error": after RESUME_TOO_OLD the subscription goes on.
+inline bool EndsSubscription(std::string_view error) {
+  return error.find(R"("RESUME_TOO_OLD")") == std::string_view::npos;
+}
 
 // Implemented by the hub. The server is given none when it is built without live queries.
 class SessionFactory {

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <charconv>
+
 #include "postgres/messages.h"
 #include "postgres/values.h"
 #include "types/convert.h"
@@ -10,7 +12,10 @@ namespace kalamdb::postgres {
 
 namespace {
 
-constexpr size_t kLongestLine = 1 << 20;
+constexpr size_t kLongestRow = 1 << 20;
+// Of one INSERT.
+constexpr size_t kInsertBytes = 48 << 10, kInsertRows = 500;
+constexpr std::string_view kSignature("PGCOPY\n\377\r\n\0", 11);
 
 // What a backslash and the next character mean in the text format.
 struct Escape {
@@ -18,8 +23,6 @@ struct Escape {
 };
 constexpr Escape kEscapes[] = {{'b', '\b'}, {'f', '\f'}, {'n', '\n'},
                                {'r', '\r'}, {'t', '\t'}, {'v', '\v'}};
-
-int OctalDigit(char c) { return c >= '0' && c <= '7' ? c - '0' : -1; }
 
 std::string Unescape(std::string_view text) {
   std::string out;
@@ -29,12 +32,14 @@ std::string Unescape(std::string_view text) {
       continue;
     }
     const char c = text[++i];
-    if (OctalDigit(c) >= 0) {
-      int value = OctalDigit(c);
-      for (int k = 0; k < 2 && i + 1 < text.size() && OctalDigit(text[i + 1]) >= 0; ++k) {
-        value = value * 8 + OctalDigit(text[++i]);
-      }
+    // Up to three octal digits, or x and up to two hexadecimal ones.
+    const std::string_view digits = c == 'x' ? text.substr(i + 1, 2) : text.substr(i, 3);
+    unsigned value = 0;
+    const auto [end, error] =
+        std::from_chars(digits.data(), digits.data() + digits.size(), value, c == 'x' ? 16 : 8);
+    if (error == std::errc()) {
       out += static_cast<char>(value);
+      i = static_cast<size_t>(end - text.data()) - 1;
       continue;
     }
     const auto* known = std::ranges::find(kEscapes, c, &Escape::letter);
@@ -45,71 +50,123 @@ std::string Unescape(std::string_view text) {
 
 }  // namespace
 
-size_t CopyReader::FindEnd() {
-  for (; scanned_ < rest_.size(); ++scanned_) {
-    const char c = rest_[scanned_];
-    if (copy_.csv && in_quotes_ && c == copy_.escape && copy_.escape != copy_.quote) {
-      if (scanned_ + 1 == rest_.size()) return std::string::npos;
-      ++scanned_;
-    } else if (copy_.csv && c == copy_.quote) {
-      in_quotes_ = !in_quotes_;
-    } else if (c == '\n' && !in_quotes_) {
-      return scanned_;
+void AppendCopyResponse(std::string* out, char type, const CopyFormat& format, size_t columns) {
+  MessageWriter message(out, type);
+  message.Byte(format.binary ? 1 : 0).Int16(static_cast<int>(columns));
+  for (size_t i = 0; i < columns; ++i) message.Int16(format.binary ? 1 : 0);
+}
+
+CopyReader::CopyReader(CopyFormat format, std::string_view table,
+                       const std::vector<query::ResultColumn>& columns)
+    : format_(std::move(format)),
+      head_(fmt::format("INSERT INTO {} ", table)),
+      heading_(format_.header || format_.binary) {
+  for (const query::ResultColumn& column : columns) {
+    head_ += fmt::format("{}\"{}\"", types_.empty() ? '(' : ',', column.name);
+    types_.push_back(WireTypeOf(column.type).oid);
+  }
+  head_ += ") VALUES ";
+}
+
+void CopyReader::Append(std::string_view bytes) {
+  if (!closed_) bytes_.erase(0, std::exchange(read_, 0)).append(bytes);
+}
+
+bool CopyReader::ready() const {
+  return ended_ || bytes_.size() - read_ >= incomplete_ + kInsertBytes;
+}
+
+Status CopyReader::Malformed(std::string_view why) const {
+  return {ErrorCode::kInvalidParameter, fmt::format("COPY, row {}: {}", rows_ + 1, why)};
+}
+
+Result<std::string> CopyReader::NextInsert() {
+  std::string values;
+  incomplete_ = 0;
+  for (const uint64_t first = rows_;
+       read_ < bytes_.size() && rows_ - first < kInsertRows && values.size() < kInsertBytes;) {
+    Row row;
+    KDB_ASSIGN_OR_RETURN(const bool complete, format_.binary ? ReadBinary(&row) : ReadLine(&row));
+    if (!complete) {
+      incomplete_ = bytes_.size() - read_;
+      if (incomplete_ > kLongestRow) return LimitExceeded("a row of COPY may have 1 MiB");
+      if (ended_) return Malformed("the data ends within it");
+      break;
+    }
+    if (closed_) read_ = bytes_.size();
+    if (closed_ || std::exchange(heading_, false)) continue;
+    if (row.size() != types_.size())
+      return Malformed(fmt::format("{} fields are expected", types_.size()));
+    values += values.empty() ? "(" : ",(";
+    for (const std::optional<std::string>& field : row)
+      values += field ? QuoteText(*field) + ',' : "NULL,";
+    values.back() = ')';
+    ++rows_;
+  }
+  return values.empty() ? values : head_ + values;
+}
+
+Result<bool> CopyReader::ReadBinary(Row* row) {
+  MessageReader in(std::string_view(bytes_).substr(read_));
+  if (heading_) {
+    const bool known = in.Bytes(kSignature.size()) == kSignature && in.Int32() >> 16 == 0;
+    if (in.ok() && !known) return Malformed("the binary heading is not recognized");
+    in.Field();
+  } else {
+    const int fields = in.Int16();
+    closed_ = fields == -1;
+    // With another number of fields the row has none, which is refused.
+    for (size_t i = 0; std::cmp_equal(fields, types_.size()) && i < types_.size(); ++i) {
+      const std::optional<std::string_view> field = in.Field();
+      std::optional<std::string>& text = row->emplace_back();
+      if (!field || !in.ok()) continue;
+      KDB_ASSIGN_OR_RETURN(text, TextOfBinary(*field, types_[i]));
     }
   }
-  return std::string::npos;
+  if (in.ok()) read_ = bytes_.size() - in.rest().size();
+  return in.ok();
 }
 
-Status CopyReader::Feed(std::string_view bytes, std::vector<Row>* rows) {
-  rest_.append(bytes);
-  size_t begin = 0;
-  for (size_t end = FindEnd(); end != std::string::npos; end = FindEnd()) {
-    KDB_RETURN_IF_ERROR(ReadLine(std::string_view(rest_).substr(begin, end - begin), rows));
-    begin = ++scanned_;
+size_t CopyReader::EndOfLine(std::string_view rest) const {
+  bool quoted = false;
+  for (size_t i = 0; i < rest.size(); ++i) {
+    const char c = rest[i];
+    if (format_.csv ? quoted && c == format_.escape && c != format_.quote : c == '\\') {
+      ++i;
+    } else if (format_.csv && c == format_.quote) {
+      quoted = !quoted;
+    } else if (c == '\n' && !quoted) {
+      return i;
+    }
   }
-  rest_.erase(0, begin);
-  scanned_ -= begin;
-  if (rest_.size() <= kLongestLine) return {};
-  return LimitExceeded(fmt::format("line {} of COPY is longer than 1 MiB", line_ + 1));
+  return std::string_view::npos;
 }
 
-Status CopyReader::Finish(std::vector<Row>* rows) {
-  if (rest_.empty()) return {};
-  const std::string last = std::exchange(rest_, {});
-  scanned_ = 0;
-  return ReadLine(last, rows);
-}
-
-Status CopyReader::ReadLine(std::string_view line, std::vector<Row>* rows) {
-  ++line_;
+Result<bool> CopyReader::ReadLine(Row* row) {
+  const std::string_view rest = std::string_view(bytes_).substr(read_);
+  const size_t end = EndOfLine(rest);
+  if (end == std::string_view::npos && !ended_) return false;
+  std::string_view line = rest.substr(0, end);
+  read_ += std::min(line.size() + 1, rest.size());
   if (line.ends_with('\r')) line.remove_suffix(1);
-  if (ended_ || std::exchange(skips_, false)) return {};
-  if (line == "\\.") {
-    ended_ = true;
-    return {};
-  }
-  if (!copy_.csv) {
-    rows->push_back(SplitText(line));
-    return {};
-  }
-  KDB_ASSIGN_OR_RETURN(Row row, SplitCsv(line));
-  rows->push_back(std::move(row));
-  return {};
+  closed_ = line == "\\.";
+  KDB_ASSIGN_OR_RETURN(*row, format_.csv ? SplitCsv(line) : SplitText(line));
+  return true;
 }
 
 CopyReader::Row CopyReader::SplitText(std::string_view line) const {
   Row row;
   for (size_t begin = 0;;) {
     size_t end = begin;
-    while (end < line.size() && line[end] != copy_.delimiter) end += line[end] == '\\' ? 2 : 1;
+    while (end < line.size() && line[end] != format_.delimiter) end += line[end] == '\\' ? 2 : 1;
     end = std::min(end, line.size());
     const std::string_view field = line.substr(begin, end - begin);
-    if (field == copy_.null_text) {
+    if (field == format_.null_text) {
       row.emplace_back();
     } else {
       row.emplace_back(Unescape(field));
     }
-    if (end == line.size()) return row;
+    if (end == line.size() || row.size() > types_.size()) return row;
     begin = end + 1;
   }
 }
@@ -120,100 +177,89 @@ Result<CopyReader::Row> CopyReader::SplitCsv(std::string_view line) const {
     std::string field;
     bool quoted = false;
     bool inside = false;
-    for (; i < line.size() && (inside || line[i] != copy_.delimiter); ++i) {
+    for (; i < line.size() && (inside || line[i] != format_.delimiter); ++i) {
       const char c = line[i];
-      const bool escapes = inside && c == copy_.escape && i + 1 < line.size() &&
-                           (line[i + 1] == copy_.quote || line[i + 1] == copy_.escape);
+      const bool escapes = inside && c == format_.escape && i + 1 < line.size() &&
+                           (line[i + 1] == format_.quote || line[i + 1] == format_.escape);
       if (escapes) {
         field += line[++i];
-      } else if (c == copy_.quote) {
+      } else if (c == format_.quote) {
         inside = !inside;
         quoted = true;
       } else {
         field += c;
       }
     }
-    if (inside) {
-      return Status(ErrorCode::kInvalidParameter,
-                    fmt::format("line {} of COPY: a quote is not closed", line_));
-    }
-    if (!quoted && field == copy_.null_text) {
+    if (inside) return Malformed("a quote is not closed");
+    if (!quoted && field == format_.null_text) {
       row.emplace_back();
     } else {
       row.emplace_back(std::move(field));
     }
-    if (i >= line.size()) return row;
+    if (i >= line.size() || row.size() > types_.size()) return row;
   }
-}
-
-std::string InsertOf(const CopyStatement& copy, const std::vector<CopyReader::Row>& rows,
-                     size_t begin, size_t end) {
-  std::string sql = fmt::format("INSERT INTO {} {} VALUES ", copy.table, copy.columns);
-  for (size_t i = begin; i < end; ++i) {
-    sql += i == begin ? "(" : ",(";
-    for (size_t k = 0; k < rows[i].size(); ++k) {
-      if (k != 0) sql += ',';
-      sql += rows[i][k] ? QuoteText(*rows[i][k]) : "NULL";
-    }
-    sql += ')';
-  }
-  return sql;
 }
 
 void CopyMessages::Begin(std::string* out, const std::vector<query::ResultColumn>& columns) {
-  places_.clear();
-  for (size_t i = 0; i < columns.size(); ++i) {
-    // What a table has beside its declared columns cannot be written back.
-    if (copy_.query.empty() && columns[i].name.starts_with('_')) continue;
-    places_.push_back({i, columns[i].type});
-  }
-  {
-    MessageWriter message(out, 'H');
-    message.Byte('\0').Int16(static_cast<int>(places_.size()));
-    for (size_t i = 0; i < places_.size(); ++i) message.Int16(0);
-  }
-  if (!copy_.header) return;
-  MessageWriter message(out, 'd');
-  for (size_t i = 0; i < places_.size(); ++i) {
-    if (i != 0) message.Byte(copy_.delimiter);
-    AppendField(out, columns[places_[i].ordinal].name);
-  }
-  message.Byte('\n');
+  types_.clear();
+  for (const query::ResultColumn& column : columns) types_.push_back(column.type);
+  headed_ = false;
+  AppendCopyResponse(out, 'H', format_, columns.size());
+  if (!format_.header) return;
+  std::vector<Datum> names;
+  for (const query::ResultColumn& column : columns) names.push_back(Datum::Text(column.name));
+  Row(out, names);
+}
+
+void CopyMessages::AppendBinaryHeading(MessageWriter* message) {
+  if (!std::exchange(headed_, true)) message->Raw(kSignature).Int32(0).Int32(0);
 }
 
 void CopyMessages::Row(std::string* out, std::span<const Datum> cells) {
   MessageWriter message(out, 'd');
-  for (size_t i = 0; i < places_.size(); ++i) {
-    const Datum& cell = cells[places_[i].ordinal];
-    if (i != 0) message.Byte(copy_.delimiter);
-    if (cell.null) {
-      out->append(copy_.null_text);
+  if (format_.binary) {
+    AppendBinaryHeading(&message);
+    message.Int16(static_cast<int>(cells.size()));
+    for (size_t i = 0; i < cells.size(); ++i) AppendCell(out, cells[i], types_[i], true);
+    return;
+  }
+  for (size_t i = 0; i < cells.size(); ++i) {
+    if (i != 0) message.Byte(format_.delimiter);
+    if (cells[i].null) {
+      out->append(format_.null_text);
       continue;
     }
     cell_.clear();
-    AppendCellText(&cell_, cell, places_[i].type);
+    AppendCellText(&cell_, cells[i], types_[i]);
     AppendField(out, cell_);
   }
   message.Byte('\n');
 }
 
-void CopyMessages::End(std::string* out) { MessageWriter(out, 'c'); }
+void CopyMessages::End(std::string* out) {
+  if (format_.binary) {
+    MessageWriter message(out, 'd');
+    AppendBinaryHeading(&message);
+    message.Int16(-1);
+  }
+  MessageWriter(out, 'c');
+}
 
 void CopyMessages::AppendField(std::string* out, std::string_view text) const {
-  if (copy_.csv) {
-    const char special[] = {copy_.delimiter, copy_.quote, '\n', '\r'};
+  if (format_.csv) {
+    const char special[] = {format_.delimiter, format_.quote, '\n', '\r'};
     const bool plain = text.find_first_of({special, sizeof special}) == std::string_view::npos &&
-                       text != copy_.null_text && text != "\\.";
+                       text != format_.null_text && text != "\\.";
     if (plain) {
       out->append(text);
       return;
     }
-    out->push_back(copy_.quote);
+    out->push_back(format_.quote);
     for (const char c : text) {
-      if (c == copy_.quote || c == copy_.escape) out->push_back(copy_.escape);
+      if (c == format_.quote || c == format_.escape) out->push_back(format_.escape);
       out->push_back(c);
     }
-    out->push_back(copy_.quote);
+    out->push_back(format_.quote);
     return;
   }
   for (const char c : text) {
@@ -223,7 +269,7 @@ void CopyMessages::AppendField(std::string* out, std::string_view text) const {
       out->push_back(known->letter);
       continue;
     }
-    if (c == '\\' || c == copy_.delimiter) out->push_back('\\');
+    if (c == '\\' || c == format_.delimiter) out->push_back('\\');
     out->push_back(c);
   }
 }

@@ -1,4 +1,7 @@
-// The rows of COPY: lines of text or CSV, from the client and to it.
+// The rows of COPY, from the client and to it: lines of text or CSV, or binary.
+//
+//   binary: signature (11) | flags (4) | length (4) | so many bytes | rows | -1 (2)
+//   a row:  fields (2) | for each: length (4; -1: NULL) | bytes
 #pragma once
 
 #include <optional>
@@ -6,60 +9,72 @@
 #include <string_view>
 #include <vector>
 
+#include "postgres/messages.h"
 #include "postgres/result_writer.h"
 #include "postgres/session_statements.h"
 
 namespace kalamdb::postgres {
 
-// Cuts what a client sends into rows. The pieces in which it comes mean nothing.
+// 'G' or 'H', with which rows begin.
+void AppendCopyResponse(std::string* out, char type, const CopyFormat& format, size_t columns);
+
+// Makes INSERTs of what a client sends. The pieces in which that comes mean nothing.
 class CopyReader {
  public:
-  using Row = std::vector<std::optional<std::string>>;
+  // `table`: as SQL names it.
+  CopyReader(CopyFormat format, std::string_view table,
+             const std::vector<query::ResultColumn>& columns);
 
-  explicit CopyReader(CopyStatement copy) : copy_(std::move(copy)), skips_(copy_.header) {}
-  // Appends the rows that are complete. kInvalidParameter.
-  Status Feed(std::string_view bytes, std::vector<Row>* rows);
-  // What is left without an end of line is the last row.
-  Status Finish(std::vector<Row>* rows);
-  [[nodiscard]] uint64_t line() const { return line_; }
+  void Append(std::string_view bytes);
+  void End() { ended_ = true; }
+  [[nodiscard]] bool ended() const { return ended_; }
+  // Whether NextInsert has enough to do.
+  [[nodiscard]] bool ready() const;
+  // Of some hundred rows; empty: none is complete. kInvalidParameter, kLimit. Not for I/O threads.
+  Result<std::string> NextInsert();
+  [[nodiscard]] size_t memory_bytes() const {
+    return head_.size() + format_.null_text.size() + bytes_.capacity();
+  }
 
  private:
-  // The end of the line in front of `rest_`; npos: it has not come.
-  size_t FindEnd();
-  Status ReadLine(std::string_view line, std::vector<Row>* rows);
+  using Row = std::vector<std::optional<std::string>>;
+
+  // Each takes the next row or heading off `bytes_`; false: it is not complete.
+  Result<bool> ReadLine(Row* row);
+  Result<bool> ReadBinary(Row* row);
+  [[nodiscard]] size_t EndOfLine(std::string_view rest) const;
   [[nodiscard]] Row SplitText(std::string_view line) const;
   Result<Row> SplitCsv(std::string_view line) const;
+  [[nodiscard]] Status Malformed(std::string_view why) const;
 
-  const CopyStatement copy_;
-  std::string rest_;
-  size_t scanned_ = 0;      // bytes of rest_ without an end of line
-  bool in_quotes_ = false;  // there; CSV only
-  bool skips_;              // the next line is a heading
-  bool ended_ = false;      // by \.
-  uint64_t line_ = 0;
+  const CopyFormat format_;
+  std::string head_;            // of each INSERT
+  std::vector<int32_t> types_;  // of the columns
+  std::string bytes_;
+  size_t read_ = 0;        // of them
+  size_t incomplete_ = 0;  // of those behind, that are known to be no whole row
+  uint64_t rows_ = 0;
+  bool heading_;         // comes next
+  bool closed_ = false;  // by a mark within the data
+  bool ended_ = false;
 };
-
-// INSERT of some rows into the table of a COPY.
-std::string InsertOf(const CopyStatement& copy, const std::vector<CopyReader::Row>& rows,
-                     size_t begin, size_t end);
 
 // Rows as 'd' messages between 'H' and 'c'.
 class CopyMessages final : public RowFormat {
  public:
-  explicit CopyMessages(CopyStatement copy) : copy_(std::move(copy)) {}
+  explicit CopyMessages(CopyFormat format) : format_(std::move(format)) {}
   void Begin(std::string* out, const std::vector<query::ResultColumn>& columns) override;
   void Row(std::string* out, std::span<const Datum> cells) override;
   void End(std::string* out) override;
 
  private:
   void AppendField(std::string* out, std::string_view text) const;
+  // Clients expect it in one message with what follows.
+  void AppendBinaryHeading(MessageWriter* message);
 
-  const CopyStatement copy_;
-  struct Place {
-    size_t ordinal;
-    DataType type;
-  };
-  std::vector<Place> places_;  // of the columns that are written
+  const CopyFormat format_;
+  std::vector<DataType> types_;
+  bool headed_ = false;
   std::string cell_;
 };
 

@@ -9,42 +9,51 @@ namespace kalamdb::postgres {
 
 namespace {
 
-bool Says(const Status& status, std::string_view part) {
-  return status.message().find(part) != std::string_view::npos;
-}
+constexpr size_t kLongestMessage = 4096;
 
-std::string_view OfConstraint(const Status& status) {
-  if (Says(status, "foreign key")) return "23503";
-  if (Says(status, "CHECK")) return "23514";
-  if (Says(status, "NOT NULL") || Says(status, "not null") || Says(status, "null value") ||
-      Says(status, "cannot be NULL")) {
-    return "23502";
-  }
-  if (Says(status, "nique") || Says(status, "rimary key") || Says(status, "uplicate")) {
-    return "23505";
-  }
-  return "23000";
-}
+// Messages name their topic before they quote a name or a value, so the first of these counts.
+constexpr std::pair<std::string_view, std::string_view> kTopics[] = {
+    {"Primary key violation", "23505"},
+    {"Unique constraint violation", "23505"},
+    {"violates foreign key", "23503"},
+    {"CHECK constraint violation", "23514"},
+    {"NOT NULL constraint violation", "23502"},
+    {"has rows that are NULL", "23502"},
+    {"division by zero", "22012"},
+    {"out of range", "22003"},
+    {"invalid input", "22P02"},
+    {"Cannot cast", "22P02"},
+    {"cast value", "22P02"},
+    {"read-only transaction", "25006"},
+    {"inside explicit transaction", "25001"}};
 
-// Of an expression that cannot be evaluated.
-std::string_view OfExecution(const Status& status) {
-  if (Says(status, "division by zero")) return "22012";
-  if (Says(status, "out of range")) return "22003";
-  if (Says(status, "nvalid input") || Says(status, "annot cast") || Says(status, "to cast")) {
-    return "22P02";
+std::string_view StateOfTopic(const Status& status, std::string_view otherwise) {
+  const std::string_view message = status.message().substr(0, 512);
+  size_t first = std::string_view::npos;
+  for (const auto& [words, state] : kTopics) {
+    const size_t at = message.find(words);
+    if (at >= first) continue;
+    first = at;
+    otherwise = state;
   }
-  return OfConstraint(status) == "23000" ? "22000" : OfConstraint(status);
+  return otherwise;
 }
 
 }  // namespace
+
+Status SessionsHoldTooMuch() {
+  return {ErrorCode::kTooMany,
+          "sessions hold too much memory in cursors, prepared statements and messages "
+          "(postgres.max_session_memory_bytes)"};
+}
 
 std::string_view SqlStateOf(const Status& status) {
   switch (status.code()) {
     case ErrorCode::kInvalidSql:
     case ErrorCode::kBatchParse:
     case ErrorCode::kEmptySql:
-      if (Says(status, "nvalid function") || Says(status, "function ")) return "42883";
-      return "42601";
+      if (status.message().starts_with("Unsupported")) return kNotSupported;
+      return status.message().starts_with("Invalid function") ? "42883" : "42601";
     case ErrorCode::kInvalidInput:
       return kProtocolViolation;
     case ErrorCode::kInvalidParameter:
@@ -56,10 +65,9 @@ std::string_view SqlStateOf(const Status& status) {
     case ErrorCode::kUnauthorized:
       return "42501";
     case ErrorCode::kAlreadyExists:
-      // Of a row, and of what has a name.
-      return OfConstraint(status) == "23000" ? "42P07" : "23505";
+      return StateOfTopic(status, status.message().starts_with("Namespace ") ? "42P06" : "42P07");
     case ErrorCode::kConstraintViolation:
-      return OfConstraint(status);
+      return StateOfTopic(status, "23000");
     case ErrorCode::kConflict:
     case ErrorCode::kIdempotentConflict:
     case ErrorCode::kRetry:
@@ -75,12 +83,11 @@ std::string_view SqlStateOf(const Status& status) {
     case ErrorCode::kSystemColumn:
       return "42939";
     case ErrorCode::kInvalidOperation:
-      if (OfConstraint(status) != "23000") return OfConstraint(status);
-      return Says(status, "cast value") ? "22P02" : "55000";
+      return StateOfTopic(status, "55000");
     case ErrorCode::kInvalidSchemaEvolution:
       return "55000";
     case ErrorCode::kExecution:
-      return OfExecution(status);
+      return StateOfTopic(status, "22000");
     case ErrorCode::kLimit:
       return "54000";
     case ErrorCode::kTimeout:
@@ -102,9 +109,13 @@ std::string_view SqlStateOf(const Status& status) {
 
 void AppendError(std::string* out, const ErrorFields& fields) {
   const bool error = fields.severity == "ERROR" || fields.severity == "FATAL";
+  // It may quote what the client has sent.
+  size_t end = std::min(fields.message.size(), kLongestMessage);
+  while (end > 0 && end < fields.message.size() && (fields.message[end] & '\xc0') == '\x80') --end;
   MessageWriter message(out, error ? 'E' : 'N');
   message.Byte('S').Text(fields.severity).Byte('V').Text(fields.severity);
-  message.Byte('C').Text(fields.state).Byte('M').Text(fields.message);
+  message.Byte('C').Text(fields.state).Byte('M').Text(fields.message.substr(0, end));
+  if (fields.message == kStalePlan) message.Byte('R').Text("RevalidateCachedQuery");
   if (!fields.hint.empty()) message.Byte('H').Text(fields.hint);
   if (fields.position != 0) message.Byte('P').Text(std::to_string(fields.position));
   message.Byte('\0');
@@ -118,7 +129,7 @@ void AppendError(std::string* out, const Status& status, Role reader, std::strin
   if (fields.message.empty()) {
     fields.message = status.message();
     const int64_t position = status.position();
-    if (position >= 0 && position <= static_cast<int64_t>(sql.size())) {
+    if (!sql.empty() && position >= 0 && position <= static_cast<int64_t>(sql.size())) {
       fields.position = before + CountCharacters(sql.substr(0, static_cast<size_t>(position))) + 1;
     }
   }

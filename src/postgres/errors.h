@@ -10,6 +10,10 @@
 namespace kalamdb::postgres {
 
 // Those that do not come from a Status.
+inline constexpr std::string_view kSuccess = "00000";
+inline constexpr std::string_view kWarning = "01000";
+inline constexpr std::string_view kTransactionOpen = "25001";
+inline constexpr std::string_view kCursorExists = "42P03";
 inline constexpr std::string_view kProtocolViolation = "08P01";
 inline constexpr std::string_view kInvalidPassword = "28P01";
 inline constexpr std::string_view kNoSuchDatabase = "3D000";
@@ -18,13 +22,17 @@ inline constexpr std::string_view kNoTransaction = "25P01";
 inline constexpr std::string_view kNoSuchStatement = "26000";
 inline constexpr std::string_view kNoSuchCursor = "34000";
 inline constexpr std::string_view kStatementExists = "42P05";
-inline constexpr std::string_view kNoSuchSetting = "42704";
 inline constexpr std::string_view kBadValue = "22023";
 inline constexpr std::string_view kCancelled = "57014";
 inline constexpr std::string_view kAdminShutdown = "57P01";
 inline constexpr std::string_view kCannotConnect = "57P03";
 inline constexpr std::string_view kTooManyConnections = "53300";
 inline constexpr std::string_view kNotSupported = "0A000";
+
+// Drivers that read this message prepare their statement anew.
+inline constexpr std::string_view kStalePlan = "cached plan must not change result type";
+
+Status SessionsHoldTooMuch();
 
 // The SQLSTATE of an error; its message tells apart what one code of ours stands for.
 std::string_view SqlStateOf(const Status& status);

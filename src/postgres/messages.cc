@@ -1,5 +1,7 @@
 #include "postgres/messages.h"
 
+#include "base/json_text.h"
+
 namespace kalamdb::postgres {
 
 namespace {
@@ -61,6 +63,30 @@ std::string_view MessageReader::Text() {
   return text;
 }
 
+std::optional<std::string_view> MessageReader::Field() {
+  const int32_t size = Int32();
+  if (size == -1) return std::nullopt;
+  return Bytes(static_cast<uint32_t>(size));
+}
+
+namespace {
+
+// "-c name=value --other=value"; a backslash keeps the character behind it.
+void ReadOptions(std::string_view options, StartUp* start) {
+  for (size_t i = 0; i < options.size(); ++i) {
+    std::string word;
+    for (; i < options.size() && options[i] != ' '; ++i) {
+      word += options[options[i] == '\\' && i + 1 < options.size() ? ++i : i];
+    }
+    if (word.starts_with("-c") || word.starts_with("--")) word.erase(0, 2);
+    const size_t equals = word.find('=');
+    if (!word.empty())
+      start->settings.emplace_back(word.substr(0, equals), word.substr(equals + 1));
+  }
+}
+
+}  // namespace
+
 Result<StartUp> ReadStartUp(std::string_view body) {
   MessageReader in(body);
   StartUp start;
@@ -84,6 +110,8 @@ Result<StartUp> ReadStartUp(std::string_view body) {
           start.user = value;
         } else if (name == "database") {
           start.database = value;
+        } else if (name == "options") {
+          ReadOptions(value, &start);
         } else if (name.starts_with("_pq_.")) {
           start.unknown_options.emplace_back(name);
         } else {
@@ -91,7 +119,9 @@ Result<StartUp> ReadStartUp(std::string_view body) {
         }
       }
   }
-  if (!in.ok() || !in.empty()) return Malformed("start-up");
+  if (!in.ok() || !in.empty() ||
+      (start.kind == StartUp::Kind::kSession && !IsValidUtf8(body.substr(4))))
+    return Malformed("start-up");
   return start;
 }
 
@@ -111,11 +141,7 @@ Result<Bind> ReadBind(std::string_view body) {
   bind.portal = in.Text();
   bind.statement = in.Text();
   bind.formats = ReadList<int16_t>(&in, [&] { return in.Int16(); });
-  bind.values = ReadList<Bind::Value>(&in, [&] {
-    const int32_t size = in.Int32();
-    if (size == -1) return Bind::Value{{}, true};
-    return Bind::Value{in.Bytes(static_cast<uint32_t>(size)), false};
-  });
+  bind.values = ReadList<Bind::Value>(&in, [&] { return in.Field(); });
   bind.result_formats = ReadList<int16_t>(&in, [&] { return in.Int16(); });
   const bool counts = bind.formats.size() <= 1 || bind.formats.size() == bind.values.size();
   if (!in.ok() || !in.empty() || !counts || !AreFormats(bind.formats) ||

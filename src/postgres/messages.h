@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,6 +27,8 @@ class MessageReader {
   int32_t Int32();
   std::string_view Text();
   std::string_view Bytes(size_t n);
+  // A length and so many bytes; nothing: NULL.
+  std::optional<std::string_view> Field();
 
  private:
   std::string_view rest_;
@@ -95,10 +98,7 @@ Result<Parse> ReadParse(std::string_view body);
 
 // 'B'. Formats: 0 text, 1 binary; none: all text; one: of all.
 struct Bind {
-  struct Value {
-    std::string_view bytes;
-    bool null = false;
-  };
+  using Value = std::optional<std::string_view>;  // nothing: NULL
   std::string_view portal, statement;
   std::vector<int16_t> formats;
   std::vector<Value> values;

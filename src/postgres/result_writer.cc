@@ -6,6 +6,7 @@
 
 #include "postgres/errors.h"
 #include "postgres/messages.h"
+#include "postgres/statement.h"
 #include "postgres/values.h"
 
 namespace kalamdb::postgres {
@@ -18,27 +19,12 @@ using engine::Pace;
 constexpr size_t kAtOnceBytes = 128 << 10;
 constexpr size_t kStreamChunkBytes = 64 << 10;
 constexpr size_t kUsualBytes = 256;
-// Of rows that wait here for the client, or for the end of their statement.
-constexpr size_t kMostKeptBytes = 32 << 20;
 
-std::string TagOf(query::DmlKind kind, uint64_t rows) {
-  switch (kind) {
-    case query::DmlKind::kInsert:
-      return fmt::format("INSERT 0 {}", rows);
-    case query::DmlKind::kUpdate:
-      return fmt::format("UPDATE {}", rows);
-    case query::DmlKind::kDelete:
-      break;
-  }
-  return fmt::format("DELETE {}", rows);
-}
-
-// Programs go by the name that PostgreSQL gives to a call without an alias: count(*) is "count".
-std::string_view ColumnLabel(std::string_view name) {
-  const size_t end =
-      name.find_first_not_of("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_");
-  const bool call = end != 0 && end < name.size() && name[end] == '(' && name.ends_with(')');
-  return call ? name.substr(0, end) : name;
+// asyncpg asks the catalog about array types, and insists on two types in the answer that we have not.
+WireType AnnouncedType(const query::ResultColumn& column) {
+  if (column.type.kind == TypeKind::kList && column.name == "attrtypoids") return {kOidArrayOid};
+  if (column.type.kind == TypeKind::kText && column.name == "elemdelim") return {kCharOid, 1};
+  return WireTypeOf(column.type);
 }
 
 }  // namespace
@@ -48,8 +34,8 @@ void AppendRowDescription(std::string* out, const std::vector<query::ResultColum
   MessageWriter message(out, 'T');
   message.Int16(static_cast<int>(columns.size()));
   for (size_t i = 0; i < columns.size(); ++i) {
-    const WireType type = WireTypeOf(columns[i].type);
-    message.Text(ColumnLabel(columns[i].name)).Int32(0).Int16(0);  // of no table with an id
+    const WireType type = AnnouncedType(columns[i]);
+    message.Text(columns[i].name).Int32(0).Int16(0);  // of no table with an id
     message.Int32(type.oid).Int16(type.size).Int32(type.modifier);
     message.Int16(IsBinary(formats, i) ? 1 : 0);
   }
@@ -71,40 +57,57 @@ void RowMessages::Row(std::string* out, std::span<const Datum> cells) {
   }
 }
 
+size_t BytesOf(const std::vector<query::ResultColumn>& columns) {
+  size_t bytes = 0;
+  for (const query::ResultColumn& column : columns) bytes += sizeof column + column.name.size();
+  return bytes;
+}
+
+// The engine drops a request unanswered when it ends. It takes no ROLLBACK then.
+ResultWriter::~ResultWriter() {
+  if (wish_.keeper.use_count() == 1) wish_.keeper->id.clear();
+}
+
 void ResultWriter::Start(Pace pace, StopToken* stop) {
   pace_ = pace;
   stop_ = stop;
   body_.clear();
   outcome_ = {};
-  rows_begun_ = false;
 }
 
 Status ResultWriter::Begin(const std::vector<query::ResultColumn>& columns) {
-  if (format_ == nullptr) {
+  if (wish_.format == nullptr) {
     outcome_.columns = columns;
     return {};
   }
-  if (body_.empty()) body_.reserve(kUsualBytes);
-  rows_begun_ = true;
-  if (wish_.keeps) outcome_.columns = columns;
-  format_->Begin(&body_, columns);
-  return {};
+  const auto oid = [](const query::ResultColumn& column) { return WireTypeOf(column.type).oid; };
+  if (!wish_.promised.empty() && !std::ranges::equal(wish_.promised, columns, {}, {}, oid)) {
+    // Drivers run a statement again after that error, which a write must not.
+    if (wish_.tag == "SELECT") return NotImplemented(std::string(kStalePlan));
+    return {ErrorCode::kOutcomeUnknown,
+            "the rows were written, but the columns of RETURNING have changed: prepare the "
+            "statement anew"};
+  }
+  body_.reserve(kUsualBytes);
+  wish_.format->Begin(&body_, columns);
+  if (wish_.keeps_in == nullptr) return {};
+  outcome_.kept = std::make_unique<KeptRows>(KeptRows{columns});
+  column_bytes_ = BytesOf(columns);
+  return Keep();
+}
+
+Status ResultWriter::Keep() {
+  return outcome_.kept->memory.Resize(wish_.keeps_in, column_bytes_ + body_.capacity())
+             ? Status()
+             : SessionsHoldTooMuch();
 }
 
 Status ResultWriter::Row(std::span<const Datum> cells) {
   ++outcome_.rows;
-  format_->Row(&body_, cells);
-  if (pace_ == Pace::kAtOnce) {
-    return body_.size() > kAtOnceBytes ? Status(ErrorCode::kNeedsPool, "") : Status();
-  }
-  if (wish_.keeps || pace_ == Pace::kTogether) {
-    if (body_.size() <= kMostKeptBytes) return {};
-    return LimitExceeded(
-        fmt::format("a cursor keeps its rows, and no more than {} MiB of them; "
-                    "ask for fewer, in the order of a key",
-                    kMostKeptBytes >> 20));
-  }
-  if (body_.size() < kStreamChunkBytes) return {};
+  wish_.format->Row(&body_, cells);
+  if (pace_ == Pace::kAtOnce && body_.size() > kAtOnceBytes) return {ErrorCode::kNeedsPool, ""};
+  if (outcome_.kept != nullptr) return Keep();
+  if (pace_ != Pace::kStreamed || body_.size() < kStreamChunkBytes) return {};
   streaming_ = true;
   std::string chunk = std::exchange(body_, {});
   body_.reserve(kStreamChunkBytes + 4096);
@@ -112,62 +115,64 @@ Status ResultWriter::Row(std::span<const Datum> cells) {
   return stop_ != nullptr ? stop_->Check() : Status();
 }
 
-void ResultWriter::EndRows(std::string_view /*as_user*/, bool /*truncated*/) {
-  if (format_ == nullptr) return;
-  format_->End(&body_);
-  if (!wish_.keeps) {
-    AppendComplete(&body_, fmt::format("{} {}", wish_.rows_tag, outcome_.rows));
-  }
+void ResultWriter::EndRows(std::string_view /*as_user*/, bool truncated) {
+  if (wish_.format == nullptr) return;
+  if (outcome_.kept != nullptr) outcome_.kept->messages = std::exchange(body_, {});
+  if (truncated)
+    AppendError(&body_, {.severity = "WARNING",
+                         .state = kWarning,
+                         .message = "[limits] of the server have cut the result"});
+  wish_.format->End(&body_);
+  if (outcome_.kept == nullptr) AppendComplete(&body_, TagOfRows(wish_.tag, outcome_.rows));
+}
+
+void ResultWriter::Complete(std::string_view tag) {
+  if (wish_.tag.empty()) return;
+  if (wish_.tells_no_data) MessageWriter(&body_, 'n');
+  AppendComplete(&body_, tag);
 }
 
 void ResultWriter::Changed(query::DmlKind kind, uint64_t rows, std::string_view /*as_user*/) {
   outcome_.rows = rows;
-  if (wish_.silent) return;
-  if (wish_.tells_no_rows) MessageWriter(&body_, 'n');
-  AppendComplete(&body_, TagOf(kind, rows));
+  Complete(TagOfRows(kind == query::DmlKind::kInsert   ? "INSERT"
+                     : kind == query::DmlKind::kUpdate ? "UPDATE"
+                                                       : "DELETE",
+                     rows));
 }
 
-void ResultWriter::Message(std::string_view /*text*/, std::string_view /*as_user*/) {
-  if (wish_.silent) return;
-  if (wish_.tells_no_rows) MessageWriter(&body_, 'n');
-  AppendComplete(&body_, wish_.tag);
+void ResultWriter::Message(std::string_view text, std::string_view /*as_user*/) {
+  const auto says = [&](std::string_view part) {
+    return text.find(part) != std::string_view::npos;
+  };
+  if (wish_.tells_message || says("without effect") || says("Job ID")) {
+    AppendError(&body_, {.severity = "NOTICE", .state = kSuccess, .message = text});
+  }
+  Complete(wish_.tag);
 }
 
 void ResultWriter::Takes(std::vector<DataType> parameters) {
   outcome_.parameters = std::move(parameters);
 }
 
-void ResultWriter::KeepTransaction(const engine::Ending& ending) {
-  if (wish_.keeper != nullptr && !ending.transaction.empty()) {
-    wish_.keeper->Put(std::string(ending.transaction));
-  }
-}
-
-void ResultWriter::Finish() {
-  if (wish_.keeps && !outcome_.failed && rows_begun_) {
-    outcome_.kept = std::move(body_);
-    body_.clear();
-  }
+void ResultWriter::Finish(const engine::Ending& ending) {
+  if (wish_.keeper != nullptr && wish_.keeper->id.empty()) wish_.keeper->id = ending.transaction;
+  wish_.keeper = nullptr;
   streaming_ ? outlet_->End(std::move(body_)) : outlet_->Complete(std::move(body_));
 }
 
-void ResultWriter::End(const engine::Ending& ending) {
-  KeepTransaction(ending);
-  Finish();
-}
+void ResultWriter::End(const engine::Ending& ending) { Finish(ending); }
 
 void ResultWriter::Fail(const engine::Failure& failure, const engine::Ending& ending) {
-  KeepTransaction(ending);
   outcome_.failed = true;
-  // Rows that have left are followed by the error; what waits here is worth nothing.
-  if (!streaming_) body_.clear();
-  if (gone() != nullptr && gone()->load(std::memory_order_relaxed)) {
+  body_.clear();  // it may say that the rows are complete
+  if (failure.status.code() == ErrorCode::kUnavailable && gone()->load(std::memory_order_relaxed)) {
     AppendError(&body_,
                 {.state = kCancelled, .message = "canceling statement due to user request"});
   } else {
-    AppendError(&body_, failure.status, wish_.reader, wish_.sql, wish_.before);
+    AppendError(&body_, failure.status, wish_.reader,
+                wish_.before ? failure.request : std::string_view(), wish_.before.value_or(0));
   }
-  Finish();
+  Finish(ending);
 }
 
 }  // namespace kalamdb::postgres

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/memory_share.h"
 #include "engine/answer.h"
 #include "postgres/transaction_keeper.h"
 
@@ -56,6 +57,16 @@ void AppendRowDescription(std::string* out, const std::vector<query::ResultColum
 // 'C'
 void AppendComplete(std::string* out, std::string_view tag);
 
+size_t BytesOf(const std::vector<query::ResultColumn>& columns);
+
+// Of a client that takes some at a time.
+struct KeptRows {
+  std::vector<query::ResultColumn> columns;
+  std::string messages;  // 'D'
+  size_t sent = 0;       // bytes of them
+  MemoryShare memory;
+};
+
 // What its session learns of a statement that has ended.
 struct Outcome {
   bool failed = false;
@@ -63,26 +74,24 @@ struct Outcome {
   // Of a request that describes.
   std::vector<DataType> parameters;
   std::vector<query::ResultColumn> columns;
-  // Of rows that are kept here, for a client that takes some at a time: 'D' messages.
-  std::string kept;
+  std::unique_ptr<KeptRows> kept;
 };
 
 class ResultWriter final : public engine::Answer {
  public:
   struct Wish {
-    Role reader = Role::kAnonymous;        // whose errors these are
-    std::string sql;                       // of the statement, for the places of errors
-    size_t before = 0;                     // characters of the query in front of it
-    std::string tag;                       // of results without rows
-    std::string_view rows_tag = "SELECT";  // in front of their number
-    bool tells_no_rows = false;            // 'n' is owed if there are none
-    bool keeps = false;   // rows stay here, and nothing says that they are complete
-    bool silent = false;  // nobody is told, unless it fails
-    // Has the transaction that goes on; null: there can be none.
-    std::shared_ptr<TransactionKeeper> keeper = nullptr;
+    std::string tag;  // of the statement; empty: the client hears of it only if it fails
+    std::optional<size_t> before;            // see Statement; nothing: the client did not write it
+    std::unique_ptr<RowFormat> format;       // null: only the columns are wanted
+    std::vector<int32_t> promised;           // types that the client was told before, if any
+    bool tells_no_data = false;              // 'n' is owed if there are no rows
+    bool tells_message = false;              // what the engine says in words is a notice
+    Role reader = Role::kAnonymous;          // of errors
+    std::shared_ptr<MemoryBudget> keeps_in;  // not null: rows go to Outcome::kept
+    std::shared_ptr<TransactionKeeper> keeper;  // null: outside of blocks
   };
-  ResultWriter(Wish wish, std::unique_ptr<RowFormat> format)
-      : wish_(std::move(wish)), format_(std::move(format)) {}
+  explicit ResultWriter(Wish wish) : wish_(std::move(wish)) {}
+  ~ResultWriter() override;
   // Before it is given to the engine.
   void set_outlet(std::unique_ptr<Outlet> outlet) { outlet_ = std::move(outlet); }
 
@@ -101,18 +110,19 @@ class ResultWriter final : public engine::Answer {
   [[nodiscard]] const std::atomic<bool>* gone() const override { return outlet_->gone(); }
 
  private:
-  void KeepTransaction(const engine::Ending& ending);
-  void Finish();
+  void Complete(std::string_view tag);
+  // Counts what body_ holds as kept rows.
+  Status Keep();
+  void Finish(const engine::Ending& ending);
 
-  const Wish wish_;
-  const std::unique_ptr<RowFormat> format_;
+  Wish wish_;
   std::unique_ptr<Outlet> outlet_;
   Outcome outcome_;
   engine::Pace pace_ = engine::Pace::kAtOnce;
   StopToken* stop_ = nullptr;
   std::string body_;
   bool streaming_ = false;
-  bool rows_begun_ = false;
+  size_t column_bytes_ = 0;
 };
 
 }  // namespace kalamdb::postgres

@@ -1,9 +1,9 @@
-// What a client of PostgreSQL's protocol says after its login, and what it hears: queries, prepared
-// statements, portals, COPY, transactions.
+// What a client of PostgreSQL's protocol says after its login, and what it hears.
 //
-//   message -> OnMessage -> Host::out()           the answer, where it is known at once
-//                        -> Host::Run -> engine   a statement; its results go by themselves
-//                                 OnFinished, Step <- they have gone
+//   message -> OnMessage -> Host::out()            the answer, where it is known at once
+//                        -> Host::Run -> engine    a statement; its results go by themselves
+//                        -> Host::Compute          what is long to read
+//                           OnFinished, Step    <- either has ended
 #pragma once
 
 #include <functional>
@@ -14,191 +14,234 @@
 #include <string_view>
 #include <vector>
 
+#include "base/memory_share.h"
 #include "engine/sql_service.h"
 #include "postgres/copy.h"
 #include "postgres/errors.h"
 #include "postgres/messages.h"
 #include "postgres/result_writer.h"
-#include "postgres/session_statements.h"
 #include "postgres/settings.h"
+#include "postgres/statement.h"
 #include "postgres/transaction_keeper.h"
 
 namespace kalamdb::postgres {
 
-// Of the connection; all calls on its thread.
+// The connection of a session; all calls are on its thread. Run, Compute and Listen end with a call of
+// Session::OnFinished, perhaps before they return.
 class Host {
  public:
   virtual ~Host() = default;
   // Bytes for the client, in their order.
   virtual std::string& out() = 0;
-  // Session::OnFinished is called once the results have gone, perhaps before this returns.
   virtual void Run(engine::SqlRequest request, std::shared_ptr<ResultWriter> writer) = 0;
-  // After what out() has.
-  virtual void End() = 0;
-  // kInvalidSql: not a query that can be followed. `channel` is what notifications are called.
-  virtual Status Listen(const std::string& channel) = 0;
+  // On a worker. `work` holds `bytes` of memory, and may outlive the session.
+  virtual void Compute(size_t bytes, std::function<void()> work) = 0;
+  virtual void Listen(const std::string& channel) = 0;
   virtual void Unlisten(const std::string& channel) = 0;  // empty: all
-  virtual void Notify(const std::string& channel, const std::string& payload) = 0;
+  // Takes the price of one notification from the account's rate; kTooMany.
+  virtual Status AdmitNotification() = 0;
+  virtual void Publish(const Notify& notification) = 0;
+  // Ends the connection behind what out() has.
+  virtual void End() = 0;
 };
 
 struct Account {
   std::string user;
   Role role = Role::kAnonymous;
+  std::shared_ptr<MemoryBudget> memory;  // of what all its sessions keep
 };
 
 // One thread.
 class Session {
  public:
-  // Both outlive it. `ns`: of unqualified names.
-  Session(Host* host, engine::SqlService* engine, Account account, std::string ns);
-  ~Session();
+  // `host` and `engine` outlive it. RESET goes back to `settings`.
+  Session(Host* host, engine::SqlService* engine, Account account, SettingsPtr settings);
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  // A setting of the start-up message.
-  Status Set(std::string_view name, std::string_view value);
   // The login is done: tells the settings, the key for cancelling, and that it waits for queries.
-  void Open(uint32_t process, uint32_t secret);
-  // Whether something runs: the next message has to wait.
-  [[nodiscard]] bool busy() const { return writer_ != nullptr && !finished_; }
-  // `body` is needed for the call only.
-  void OnMessage(char type, std::string_view body);
-  void OnFinished() { finished_ = true; }
-  // Goes on after OnFinished; to be called until it is busy() or returns false: nothing is left.
+  void Open(uint32_t secret);
+  // Whether it waits for OnFinished.
+  [[nodiscard]] bool busy() const { return busy_; }
+  // `status`: why the host could not do what it was asked.
+  void OnFinished(Status status);
+  // Does one piece of work; not while it is busy. False: there is none, and it takes the next message.
   bool Step();
+  // `body` is needed for the call only. False: other work comes first; offer the message again after it.
+  bool OnMessage(char type, std::string_view body);
   [[nodiscard]] const Account& account() const { return account_; }
-  // What it keeps between messages.
-  [[nodiscard]] size_t memory_bytes() const;
 
  private:
-  enum class Block : uint8_t { kNone, kOpen, kFailed };  // BEGIN ... COMMIT
+  using Columns = std::vector<query::ResultColumn>;
+  using Then = std::function<void(Outcome& outcome)>;  // unless the statement failed
 
   struct Prepared {
-    std::string sql;
-    std::vector<int32_t> types;  // of the first parameters; 0: not said
+    Statement statement;
+    std::vector<int32_t> types;  // of the first parameters; 0: not known
     bool described = false;
-    std::vector<DataType> parameters;
-    std::vector<query::ResultColumn> columns;
+    Columns columns;
+    MemoryShare memory, columns_memory;
   };
   using PreparedPtr = std::shared_ptr<Prepared>;
-  struct Rows {
-    std::string messages;  // 'D'
-    size_t sent = 0;       // bytes of them
-    std::vector<query::ResultColumn> columns;
-  };
+  // A statement with all that it needs to run; also a cursor.
   struct Portal {
     PreparedPtr prepared;
     std::vector<Value> values;
-    std::vector<int16_t> formats;
-    bool owes_description = false;  // it was asked for, and comes with the rows
-    std::unique_ptr<Rows> rows;     // that the client takes some at a time
+    std::vector<DataType> types;   // of the values
+    std::vector<int16_t> formats;  // of the columns
+    enum class Owes : uint8_t { kNothing, kColumns, kColumnsOrNoData } owes = Owes::kNothing;
+    bool ran = false;
+    bool held = false;  // beyond its transaction
+    MemoryShare memory;
+    std::unique_ptr<KeptRows> rows;  // that the client takes some at a time
   };
-  // Where results go, and how.
-  struct Target {
-    std::vector<int16_t> formats;
-    bool describes = true;       // rows are described before they come
-    bool tells_no_rows = false;  // 'n' is owed where there are none
-    size_t before = 0;           // characters of the query in front of the statement
+  using PortalPtr = std::shared_ptr<Portal>;
+  // A Query message.
+  struct Script {
+    std::vector<Statement> statements;
+    size_t next = 0;
+    MemoryShare memory;
   };
-  using Then = std::function<void(Outcome& outcome)>;
+  // BEGIN ... COMMIT
+  struct Block {
+    // The part of the session that ROLLBACK takes back.
+    struct Mark {
+      std::string savepoint;
+      SettingsPtr settings, lasting;
+      size_t notifications = 0;
+      MemoryShare memory;
+    };
+    bool implicit = false;  // of a script, a pipeline or a COPY; it ends with that
+    bool failed = false;
+    SettingsPtr before, lasting;  // the settings after ROLLBACK, and after COMMIT
+    std::vector<Mark> savepoints;
+    std::vector<std::pair<Notify, MemoryShare>> notifications;
+    std::shared_ptr<TransactionKeeper> keeper;  // null: the engine knows nothing of it yet
+  };
+  struct Copying {
+    CopyReader reader;
+    MemoryShare memory;
+    uint64_t stored = 0;
+  };
 
-  // --- messages
+  // --- session.cc
   void OnQuery(std::string_view sql);
-  void OnParse(std::string_view body);
-  void OnBind(std::string_view body);
-  void OnDescribe(std::string_view body);
-  void OnExecute(std::string_view body);
-  void OnClose(std::string_view body);
-  void OnSync();
-  void OnCopyMessage(char type, std::string_view body);
-
-  // --- statements
-  void RunNextOfQuery();
-  void RunStatement(std::string_view sql, std::vector<Value> values, Target target);
-  // False: it is the engine's.
-  bool RunOwn(const SessionStatement& statement, const Target& target);
-  void RunInEngine(std::string sql, std::vector<Value> values, ResultWriter::Wish wish,
-                   std::unique_ptr<RowFormat> format, Then then);
-  void RunRequest(engine::SqlRequest request, ResultWriter::Wish wish,
-                  std::unique_ptr<RowFormat> format, Then then);
-  void FollowSearchPath();
-  void Commit(const Target& target);
-  void RollBack(const Target& target, std::string_view tag);
-  void BeginCopy(CopyStatement copy, const Target& target);
-  void StoreCopied(bool all);
-  void EndCopy();
-  void AbandonCopy();
-  // `suspends`: a portal's, which says whether there are more.
-  void FetchFrom(Rows* rows, uint64_t count, bool moves, bool suspends);
-  void ShowRows(const Target& target, const std::vector<std::string>& names,
-                const std::vector<std::vector<std::string>>& rows, std::string_view tag);
-
-  // --- prepared statements
-  PreparedPtr FindPrepared(std::string_view name);
-  // Runs `then` once it is known what the statement takes and gives.
-  void Describe(const PreparedPtr& prepared, std::function<void()> then);
-  void TellDescription(const Prepared& prepared, const std::vector<int16_t>& formats,
-                       bool parameters);
-  Result<std::vector<Value>> ReadValues(const Prepared& prepared, const Bind& bind) const;
-  // Answers what a portal owes before another message is looked at; false: that takes a while, and
-  // the message is kept.
-  bool SettleDebt(char type, std::string_view body);
-
-  // --- answers
-  void Complete(std::string_view tag, const Target& target);
+  void RunNextOfScript();
+  // `alone`: no other statement follows before the client waits. `most`: rows, 0: all.
+  void RunPortal(const PortalPtr& portal, bool alone, uint64_t most);
+  void RunInEngine(const PortalPtr& portal, Then then = nullptr);
+  // Runs `sql` with the values of the portal, which keeps its rows.
+  void RunKeeping(const PortalPtr& portal, const std::string& sql, std::function<void()> then);
+  static engine::SqlRequest RequestOf(Portal* portal, std::string sql);
+  static ResultWriter::Wish WishOf(const Portal& portal, bool describes);
+  void Submit(engine::SqlRequest request, ResultWriter::Wish wish, Then then);
+  // Sends up to `count` kept rows, a piece at each Step, and then tells how many they were.
+  void SendRows(const PortalPtr& portal, uint64_t count, bool skips,
+                std::function<void(uint64_t)> then, uint64_t sent = 0);
+  // Has `read` make a T of the message: here if that is short, else on a worker.
+  template <typename T, typename Reader, typename Next>
+  void Read(std::string_view body, Reader read, Next then);
+  void Await(std::function<void()> then);
+  // False: the account's sessions hold too much, and the statement has failed.
+  bool Hold(MemoryShare* share, size_t bytes);
+  void Complete(const Portal& portal, std::string_view tag);
   void Fail(const ErrorFields& fields);
-  void Fail(const Status& status, std::string_view sql = {}, size_t before = 0);
-  // What an error does to the messages and statements behind it.
-  void FailBlock();
+  void Fail(const Status& status);
+  // What an error does to the block, and to the messages and statements behind it.
+  void Abort();
   void Warn(std::string_view state, std::string_view message);
+  // Ends an implicit block, and tells that it waits for the client.
   void Ready();
-  ResultWriter::Wish WishFor(std::string_view sql, const Target& target) const;
-  TransactionKeeper& keeper();
-  // The statement in the words of the engine (dialect.h).
-  std::string ToEngine(std::string_view sql, const std::vector<Value>& values);
-  // Of a function that is about the session: the literal that it comes to.
-  std::optional<std::string> Answer(std::string_view name, std::span<const std::string> arguments);
+
+  // --- session_prepared.cc
+  void OnParse(std::string_view body);
+  bool OnBind(std::string_view body);
+  void OnDescribe(char kind, std::string_view name);
+  void OnExecute(std::string_view name, int32_t most);
+  void OnClose(char kind, std::string_view name);
+  // Does what was put off until the next message showed how. False: there was nothing.
+  bool SettlePending(char type, std::string_view body);
+  // These fail the statement where they return null or false.
+  PreparedPtr FindPrepared(std::string_view name);
+  PortalPtr FindPortal(std::string_view name);
+  bool Keep(const std::string& name, const PreparedPtr& prepared);
+  bool Keep(const std::string& name, const PortalPtr& portal);
+  void ClosePortals();  // that end with their transaction
+  static Result<PortalPtr> BindValues(const PreparedPtr& prepared, const Bind& bind);
+  void Describe(const PreparedPtr& prepared, std::function<void()> then);
+  void TellColumns(const Columns& columns, const std::vector<int16_t>& formats);
+
+  // --- session_blocks.cc
+  // Where these return false, they have failed the statement.
+  bool CheckBlock(const Statement& statement);
+  void OpenBlock(bool implicit);
+  void Commit(std::function<void()> then);
+  void RollBack();
+  void EndBlock(SettingsPtr settings);
+  void Adopt(SettingsPtr settings);
+  bool Change(const SetSetting& change);
+  bool Send(Notify notification);
+  void Run(const BeginBlock& s, const PortalPtr& portal);
+  void Run(const EndOfBlock& s, const PortalPtr& portal);
+  void Run(const Savepoint& s, const PortalPtr& portal);
+
+  // --- session_commands.cc
+  [[nodiscard]] Columns ColumnsOf(const SessionStatement& statement) const;
+  void ShowRows(const Portal& portal, const std::vector<std::vector<std::string>>& rows,
+                std::string_view tag);
+  void Run(const SetSettings& s, const PortalPtr& portal);
+  void Run(const ShowSetting& s, const PortalPtr& portal);
+  void Run(const SessionCalls& s, const PortalPtr& portal);
+  void Run(const DiscardAll& s, const PortalPtr& portal);
+  void Run(const PrepareStatement& s, const PortalPtr& portal);
+  void Run(const ExecutePrepared& s, const PortalPtr& portal);
+  void Run(const Deallocate& s, const PortalPtr& portal);
+  void Run(const DeclareCursor& s, const PortalPtr& portal);
+  void Run(const FetchRows& s, const PortalPtr& portal);
+  void Run(const CloseCursor& s, const PortalPtr& portal);
+  void Run(const Listen& s, const PortalPtr& portal);
+  void Run(const Unlisten& s, const PortalPtr& portal);
+  void Run(const Notify& s, const PortalPtr& portal);
+  void Run(const UseNamespace& s, const PortalPtr& portal);
+  void Run(const Nothing& s, const PortalPtr& portal);
+
+  // --- session_copy.cc
+  void Run(const CopyStatement& s, const PortalPtr& portal);
+  void OnCopyMessage(char type, std::string_view body);
+  void StoreCopied();
+
+  // Bytes that an I/O thread reads itself, and that are not counted while nothing names them.
+  static constexpr size_t kShortMessage = 4096;
 
   Host* const host_;
   engine::SqlService* const engine_;
   const Account account_;
-  std::string ns_;
-  Settings settings_;
-  uint32_t process_ = 0;
-  Block block_ = Block::kNone;
-  bool implicit_ = false;  // the block is that of one query with several statements
-  bool skipping_ = false;  // after an error, until Sync
-  bool finished_ = false;
-  std::shared_ptr<ResultWriter> writer_;  // of the statement that runs
-  Then then_;
-  std::shared_ptr<TransactionKeeper> keeper_;  // null: no transaction was begun yet
-
-  // What exists while it is needed only.
-  struct Query {
-    std::string text;
-    std::vector<std::string_view> statements;
-    size_t next = 0;
-  };
-  std::unique_ptr<Query> query_;
-  struct Copying {
-    CopyStatement copy;
-    CopyReader reader;
-    std::vector<CopyReader::Row> rows;
-    size_t bytes = 0;
-    uint64_t stored = 0;
-    bool own_block = false;  // the transaction is that of the COPY alone
-    bool ending = false;
-    Target target;
-  };
-  std::unique_ptr<Copying> copying_;
-  struct Waiting {
-    char type;
-    std::string body;
-  };
-  std::unique_ptr<Waiting> waiting_;  // a message that something has to be found out for
+  const SettingsPtr initial_;
+  SettingsPtr settings_;
+  bool busy_ = false;
+  bool skipping_ = false;      // after an error, until Sync
+  bool owes_ready_ = false;    // once the work at hand is done
+  bool pending_runs_ = false;  // pending_ was executed, and not only described
+  uint32_t pending_rows_ = 0;  // that it may give; 0: all
+  PortalPtr pending_;
+  Status refusal_;              // of the host
+  std::function<void()> next_;  // Step
+  std::unique_ptr<Script> script_;
+  std::unique_ptr<Block> block_;
+  std::shared_ptr<Copying> copying_;
   std::map<std::string, PreparedPtr, std::less<>> prepared_;
-  std::map<std::string, Portal, std::less<>> portals_;
-  Portal* indebted_ = nullptr;
+  std::map<std::string, PortalPtr, std::less<>> portals_;
 };
+
+template <typename T, typename Reader, typename Next>
+void Session::Read(std::string_view body, Reader read, Next then) {
+  const auto go_on = [this, then](Result<T> made) {
+    made.ok() ? then(made.Take()) : Fail(made.status());
+  };
+  if (body.size() <= kShortMessage) return go_on(read(body));
+  const auto made = std::make_shared<std::optional<Result<T>>>();
+  Await([made, go_on] { go_on(std::move(**made)); });
+  host_->Compute(body.size(), [made, read, body = std::string(body)] { *made = read(body); });
+}
 
 }  // namespace kalamdb::postgres

@@ -2,9 +2,12 @@
 
 #include <fmt/format.h>
 
-#include "postgres/settings.h"
+#include "postgres/statement.h"
+#include "postgres/words.h"
+#include "sql/column_spec.h"
 #include "sql/lexer.h"
 #include "sql/token_cursor.h"
+#include "types/pg_types.h"
 
 namespace kalamdb::postgres {
 
@@ -14,14 +17,18 @@ using sql::Token;
 using sql::TokenCursor;
 using sql::TokenKind;
 
-using Parsed = Result<std::optional<SessionStatement>>;
+using Parsed = Result<std::unique_ptr<const SessionStatement>>;
 
-template <typename Statement>
-Parsed Is(Statement statement) {
-  return std::optional<SessionStatement>(std::move(statement));
+// Of a list of modes, calls or values, through which an I/O thread goes.
+constexpr size_t kMostListed = 64;
+constexpr size_t kLongestOwn = 32 << 10;  // bytes of such a statement, unless it holds a query
+
+template <typename Own>
+Parsed Is(Own statement) {
+  return std::make_unique<const SessionStatement>(std::move(statement));
 }
 
-Parsed IsTheEngines() { return std::optional<SessionStatement>(); }
+Parsed IsTheEngines() { return std::unique_ptr<const SessionStatement>(); }
 
 // A text, or whatever one token is.
 std::string ValueOf(TokenCursor* cursor) {
@@ -35,106 +42,187 @@ std::string ValueOf(TokenCursor* cursor) {
   return value;
 }
 
-Parsed ParseSet(TokenCursor* cursor) {
-  if (cursor->AcceptAll({"SESSION", "CHARACTERISTICS"}) || cursor->Is("TRANSACTION")) {
-    return Is(Nothing{"SET"});
+// ISOLATION LEVEL x, READ ONLY ... as the settings `prefix`isolation and `prefix`read_only.
+Result<std::vector<SetSetting>> ParseModes(TokenCursor* cursor, const std::string& prefix) {
+  std::vector<SetSetting> modes;
+  for (; !cursor->AtEnd() && modes.size() < kMostListed; cursor->AcceptSymbol(',')) {
+    if (cursor->AcceptAll({"ISOLATION", "LEVEL"})) {
+      std::string level = sql::FoldCase(ValueOf(cursor));
+      if (level != "serializable") level += " " + ValueOf(cursor);
+      modes.push_back({prefix + "isolation", level});
+    } else if (cursor->AcceptAll({"READ", "ONLY"})) {
+      modes.push_back({prefix + "read_only", "on"});
+    } else if (cursor->AcceptAll({"READ", "WRITE"})) {
+      modes.push_back({prefix + "read_only", "off"});
+    } else if (!cursor->Accept("DEFERRABLE") && !cursor->AcceptAll({"NOT", "DEFERRABLE"})) {
+      break;
+    }
   }
-  if (cursor->Accept("NAMESPACE")) return Is(UseNamespace{ValueOf(cursor)});
-  if (!cursor->Accept("SESSION")) cursor->Accept("LOCAL");
-  SetSetting set;
-  if (cursor->AcceptAll({"TIME", "ZONE"})) {
-    set.name = "timezone";
-  } else if (cursor->Accept("NAMES")) {
-    set.name = "client_encoding";
-  } else if (cursor->Accept("ROLE") || cursor->AcceptAll({"SESSION", "AUTHORIZATION"})) {
-    if (cursor->Is("DEFAULT") || cursor->Is("NONE")) return Is(Nothing{"SET"});
-    return NotImplemented("SET ROLE: use EXECUTE AS USER");
-  } else {
-    do {
-      KDB_ASSIGN_OR_RETURN(const std::string part, cursor->Name("a setting"));
-      if (!set.name.empty()) set.name += '.';
-      set.name += part;
-    } while (cursor->AcceptSymbol('.'));
-    if (!cursor->AcceptSymbol('=') && !cursor->Accept("TO")) return cursor->Expected("TO");
-  }
-  if (cursor->AtEnd()) return cursor->Expected("a value");
-  if (cursor->Accept("DEFAULT")) {
-    set.to_default = true;
-    return Is(std::move(set));
-  }
-  do {
-    if (!set.value.empty()) set.value += ", ";
-    set.value += ValueOf(cursor);
-  } while (cursor->AcceptSymbol(','));
   KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
-  return Is(std::move(set));
+  return modes;
+}
+
+// Empty: ALL.
+Result<std::string> ParseSettingName(TokenCursor* cursor) {
+  std::string name;
+  if (cursor->Accept("ALL")) return name;
+  if (cursor->AcceptAll({"TIME", "ZONE"})) return name + "timezone";
+  if (cursor->AcceptAll({"TRANSACTION", "ISOLATION", "LEVEL"}))
+    return name + "transaction_isolation";
+  if (cursor->Accept("NAMES")) return name + "client_encoding";
+  if (cursor->Accept("SCHEMA")) return name + "search_path";
+  do {
+    KDB_ASSIGN_OR_RETURN(const std::string part, cursor->Name("a setting"));
+    name += name.empty() ? part : "." + part;
+  } while (cursor->AcceptSymbol('.'));
+  return name;
+}
+
+Parsed ParseSet(TokenCursor* cursor) {
+  const bool defaults = cursor->AcceptAll({"SESSION", "CHARACTERISTICS", "AS"});
+  if (cursor->Accept("TRANSACTION")) {
+    KDB_ASSIGN_OR_RETURN(auto modes,
+                         ParseModes(cursor, defaults ? "default_transaction_" : "transaction_"));
+    return Is(SetSettings{std::move(modes)});
+  }
+  // References are looked at when a transaction ends, whatever it says.
+  if (cursor->Accept("CONSTRAINTS")) return Is(Nothing{});
+  if (cursor->Accept("NAMESPACE")) return Is(UseNamespace{ValueOf(cursor)});
+  SetSetting set;
+  set.local = !cursor->Accept("SESSION") && cursor->Accept("LOCAL");
+  if (cursor->Accept("ROLE") || cursor->Accept("AUTHORIZATION")) {
+    if (cursor->Is("DEFAULT") || cursor->Is("NONE")) return Is(Nothing{});
+    return NotImplemented("SET ROLE is not supported: use EXECUTE AS USER");
+  }
+  KDB_ASSIGN_OR_RETURN(set.name, ParseSettingName(cursor));
+  if (!cursor->AcceptSymbol('=')) cursor->Accept("TO");
+  if (cursor->AtEnd() || set.name.empty()) return cursor->Expected("a setting and its value");
+  if (!cursor->Accept("DEFAULT")) {
+    set.value = ValueOf(cursor);
+    while (cursor->AcceptSymbol(',')) *set.value += ", " + ValueOf(cursor);
+  }
+  KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
+  return Is(SetSettings{{std::move(set)}});
 }
 
 Parsed ParseShow(TokenCursor* cursor) {
-  if (cursor->AcceptAll({"TRANSACTION", "ISOLATION", "LEVEL"})) {
-    return Is(ShowSetting{"transaction_isolation"});
+  KDB_ASSIGN_OR_RETURN(std::string name, ParseSettingName(cursor));
+  if (!cursor->AtEnd() || IsAmong(name, "tables namespaces storages manifest export"))
+    return IsTheEngines();
+  return Is(ShowSetting{std::move(name)});
+}
+
+// (constant or $n, ...); casts are passed over. Nothing: something else stands there.
+std::optional<std::vector<Argument>> ParseArguments(TokenCursor* cursor) {
+  std::vector<Argument> arguments;
+  if (!cursor->AcceptSymbol('(')) return std::nullopt;
+  do {
+    const TokenKind kind = cursor->Peek(cursor->IsSymbol('-') ? 1 : 0).kind;
+    Argument& argument = arguments.emplace_back();
+    if (cursor->Peek().kind == TokenKind::kParam) {
+      argument.parameter = ParameterNumber(ValueOf(cursor));
+    } else if (kind == TokenKind::kString || kind == TokenKind::kNumber || cursor->Is("TRUE") ||
+               cursor->Is("FALSE")) {
+      argument.text = ValueOf(cursor);
+    } else if (!cursor->Accept("NULL")) {
+      return std::nullopt;
+    }
+    if (cursor->Text(cursor->Peek()) == "::") cursor->Skip(2);
+  } while (arguments.size() < kMostListed && cursor->AcceptSymbol(','));
+  if (!cursor->AcceptSymbol(')')) return std::nullopt;
+  return arguments;
+}
+
+Parsed ParseCalls(TokenCursor* cursor) {
+  SessionCalls select;
+  bool acts = false;
+  do {
+    if (cursor->Is("PG_CATALOG")) cursor->Skip(2);
+    const size_t takes = cursor->Is("SET_CONFIG")        ? 3
+                         : cursor->Is("PG_NOTIFY")       ? 2
+                         : cursor->Is("CURRENT_SETTING") ? 1
+                                                         : 0;
+    const std::string function = sql::FoldCase(ValueOf(cursor));
+    std::optional<std::vector<Argument>> arguments = ParseArguments(cursor);
+    if (!arguments || arguments->size() != takes) return IsTheEngines();
+    acts = acts || takes > 1;
+    select.calls.push_back(
+        {function, cursor->Accept("AS") ? ValueOf(cursor) : function, std::move(*arguments)});
+  } while (select.calls.size() < kMostListed && cursor->AcceptSymbol(','));
+  return acts && cursor->AtEnd() ? Is(std::move(select)) : IsTheEngines();
+}
+
+Parsed ParseSavepoint(TokenCursor* cursor, Savepoint::Deed deed) {
+  if (cursor->Peek(1).kind != TokenKind::kEnd) cursor->Accept("SAVEPOINT");
+  KDB_ASSIGN_OR_RETURN(std::string name, cursor->Name("the name of a savepoint"));
+  return Is(Savepoint{deed, std::move(name)});
+}
+
+// Behind BEGIN, START, COMMIT, END, ROLLBACK or ABORT.
+Parsed ParseBlockWord(TokenCursor* cursor, std::string_view word) {
+  if (!cursor->Accept("WORK")) cursor->Accept("TRANSACTION");
+  if (IsAmong(word, "BEGIN START")) {
+    KDB_ASSIGN_OR_RETURN(auto modes, ParseModes(cursor, "transaction_"));
+    return Is(BeginBlock{std::move(modes)});
   }
-  if (cursor->AcceptAll({"TIME", "ZONE"})) return Is(ShowSetting{"timezone"});
-  if (cursor->Is("ALL")) return Is(ShowSetting{});
-  std::string name;
-  while (!cursor->AtEnd()) {
-    name += sql::FoldCase(cursor->Text(cursor->Peek()));
-    cursor->Skip();
-  }
-  if (Settings().Get(name).ok() || name.find('.') != std::string::npos) {
-    return Is(ShowSetting{std::move(name)});
-  }
-  return IsTheEngines();
+  if (word == "ROLLBACK" && cursor->Accept("TO"))
+    return ParseSavepoint(cursor, Savepoint::Deed::kRollBack);
+  cursor->AcceptAll({"AND", "NO", "CHAIN"});
+  KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
+  return Is(EndOfBlock{IsAmong(word, "COMMIT END")});
+}
+
+// Of a statement, a cursor or a channel. It keeps its case when it is quoted, as in messages.
+Result<std::string> ParseName(TokenCursor* cursor) {
+  const TokenKind kind = cursor->Peek().kind;
+  if (kind == TokenKind::kWord) return sql::FoldCase(ValueOf(cursor));
+  if (kind == TokenKind::kQuotedName && cursor->Peek().length > 2) return ValueOf(cursor);
+  return cursor->Expected("a name");
 }
 
 Parsed ParsePrepare(TokenCursor* cursor) {
+  if (cursor->Is("TRANSACTION")) return NotImplemented("two-phase commit is not supported");
   PrepareStatement prepare;
-  KDB_ASSIGN_OR_RETURN(prepare.name, cursor->Name("the name of a statement"));
-  if (cursor->IsSymbol('(') && !cursor->SkipParentheses()) return cursor->Expected(")");
-  if (!cursor->Accept("AS")) return cursor->Expected("AS");
+  KDB_ASSIGN_OR_RETURN(prepare.name, ParseName(cursor));
+  if (cursor->AcceptSymbol('(')) {
+    do {
+      KDB_ASSIGN_OR_RETURN(const sql::ParsedType type, sql::ParseColumnType(cursor));
+      prepare.types.push_back(WireTypeOf(type.type).oid);
+    } while (cursor->AcceptSymbol(','));
+    KDB_RETURN_IF_ERROR(cursor->ExpectSymbol(')'));
+  }
+  KDB_RETURN_IF_ERROR(cursor->Expect("AS"));
   prepare.sql = cursor->Rest();
+  prepare.tag = TagOfStatement(prepare.sql);
+  if (!IsAmong(prepare.tag, "SELECT INSERT UPDATE DELETE")) return cursor->Expected("a query");
+  CompleteParameterTypes(prepare.sql, &prepare.types);
   return Is(std::move(prepare));
 }
 
 Parsed ParseExecute(TokenCursor* cursor) {
-  // EXECUTE AS USER is the engine's.
-  if (cursor->AcceptAll({"AS", "USER"})) return IsTheEngines();
   ExecutePrepared execute;
-  KDB_ASSIGN_OR_RETURN(execute.name, cursor->Name("the name of a statement"));
-  if (cursor->AcceptSymbol('(')) {
-    size_t begin = cursor->position();
-    while (!cursor->IsSymbol(')')) {
-      if (cursor->AtEnd()) return cursor->Expected(")");
-      if (cursor->IsSymbol('(')) {
-        if (!cursor->SkipParentheses()) return cursor->Expected(")");
-        continue;
-      }
-      if (cursor->IsSymbol(',')) {
-        execute.values.emplace_back(cursor->Between(begin, cursor->position()));
-        begin = cursor->position() + 1;
-      }
-      cursor->Skip();
-    }
-    execute.values.emplace_back(cursor->Between(begin, cursor->position()));
-    cursor->Skip();
-  }
+  KDB_ASSIGN_OR_RETURN(execute.name, ParseName(cursor));
+  if (cursor->AtEnd()) return Is(std::move(execute));
+  std::optional<std::vector<Argument>> values = ParseArguments(cursor);
+  if (!values || std::ranges::any_of(*values, &Argument::parameter))
+    return NotImplemented(fmt::format("EXECUTE takes up to {} constants", kMostListed));
+  execute.values = std::move(*values);
   KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
   return Is(std::move(execute));
 }
 
 Parsed ParseDeclare(TokenCursor* cursor) {
   DeclareCursor declare;
-  KDB_ASSIGN_OR_RETURN(declare.name, cursor->Name("the name of a cursor"));
-  while (!cursor->Accept("CURSOR")) {
-    if (cursor->AtEnd()) return cursor->Expected("CURSOR");
-    if (cursor->Is("BINARY")) return NotImplemented("BINARY cursors are not supported");
-    cursor->Skip();
-  }
-  while (!cursor->Accept("FOR")) {
-    if (cursor->AtEnd()) return cursor->Expected("FOR");
-    cursor->Skip();
-  }
+  KDB_ASSIGN_OR_RETURN(declare.name, ParseName(cursor));
+  if (cursor->Is("BINARY") || cursor->Is("SCROLL"))
+    return NotImplemented("cursors give text, and go forward only");
+  cursor->Accept("INSENSITIVE");
+  cursor->AcceptAll({"NO", "SCROLL"});
+  KDB_RETURN_IF_ERROR(cursor->Expect("CURSOR"));
+  declare.held = !cursor->AcceptAll({"WITHOUT", "HOLD"}) && cursor->AcceptAll({"WITH", "HOLD"});
+  KDB_RETURN_IF_ERROR(cursor->Expect("FOR"));
   declare.sql = cursor->Rest();
+  if (TagOfStatement(declare.sql) != "SELECT") return cursor->Expected("a query");
   return Is(std::move(declare));
 }
 
@@ -156,35 +244,24 @@ Parsed ParseFetch(TokenCursor* cursor, bool moves) {
     cursor->Accept("NEXT");
   }
   if (!cursor->Accept("FROM")) cursor->Accept("IN");
-  KDB_ASSIGN_OR_RETURN(fetch.cursor, cursor->Name("the name of a cursor"));
+  KDB_ASSIGN_OR_RETURN(fetch.cursor, ParseName(cursor));
   KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
   return Is(std::move(fetch));
 }
 
-template <typename Statement>
-Parsed ParseNameOrAll(TokenCursor* cursor, std::string_view what) {
-  Statement statement;
+template <typename Own>
+Parsed ParseNameOrAll(TokenCursor* cursor) {
+  Own statement;
   if (!cursor->Accept("ALL") && !cursor->AcceptSymbol('*')) {
-    KDB_ASSIGN_OR_RETURN(std::string name, cursor->Name(what));
-    statement = Statement{std::move(name)};
+    KDB_ASSIGN_OR_RETURN(std::string name, ParseName(cursor));
+    statement = Own{std::move(name)};
   }
   KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
   return Is(std::move(statement));
 }
 
-// A channel keeps its case when it is quoted: it may be a query.
-Result<std::string> ParseChannel(TokenCursor* cursor) {
-  const Token& token = cursor->Peek();
-  if (token.kind != TokenKind::kWord && token.kind != TokenKind::kQuotedName) {
-    return cursor->Expected("the name of a channel");
-  }
-  const std::string_view written = cursor->Text(token);
-  cursor->Skip();
-  return token.kind == TokenKind::kWord ? sql::FoldCase(written) : sql::NameValue(written);
-}
-
-Status ParseCopyOptions(TokenCursor* cursor, CopyStatement* copy) {
-  bool delimiter = false, null_text = false;
+Status ParseCopyOptions(TokenCursor* cursor, CopyFormat* copy) {
+  bool delimiter = false, escape = false, null_text = false;
   const auto one = [&](char* out) -> Status {
     cursor->Accept("AS");
     const std::optional<std::string> text = cursor->String();
@@ -202,9 +279,11 @@ Status ParseCopyOptions(TokenCursor* cursor, CopyStatement* copy) {
   while (!cursor->AtEnd() && !cursor->IsSymbol(')')) {
     if (cursor->Accept("FORMAT")) {
       const std::string format = sql::FoldCase(ValueOf(cursor));
-      if (format == "binary") return NotImplemented("COPY in binary format is not supported");
+      copy->binary = format == "binary";
       copy->csv = format == "csv";
-      if (!copy->csv && format != "text") return cursor->Expected("text or csv");
+      if (!IsAmong(format, "text csv binary")) return cursor->Expected("text, csv or binary");
+    } else if (cursor->Accept("BINARY")) {
+      copy->binary = true;
     } else if (cursor->Accept("CSV")) {
       copy->csv = true;
     } else if (cursor->Accept("HEADER")) {
@@ -215,11 +294,12 @@ Status ParseCopyOptions(TokenCursor* cursor, CopyStatement* copy) {
     } else if (cursor->Accept("QUOTE")) {
       KDB_RETURN_IF_ERROR(one(&copy->quote));
     } else if (cursor->Accept("ESCAPE")) {
+      escape = true;
       KDB_RETURN_IF_ERROR(one(&copy->escape));
     } else if (cursor->Accept("NULL")) {
       cursor->Accept("AS");
       std::optional<std::string> text = cursor->String();
-      if (!text) return cursor->Expected("a text");
+      if (!text || text->size() > kMostListed) return cursor->Expected("a short text");
       copy->null_text = std::move(*text);
       null_text = true;
     } else if (cursor->Accept("ENCODING")) {
@@ -233,6 +313,9 @@ Status ParseCopyOptions(TokenCursor* cursor, CopyStatement* copy) {
     cursor->AcceptSymbol(',');
   }
   if (listed) KDB_RETURN_IF_ERROR(cursor->ExpectSymbol(')'));
+  if (copy->binary && (copy->header || copy->csv || delimiter || null_text))
+    return InvalidSql("binary COPY has no other options");
+  if (!escape) copy->escape = copy->quote;
   if (copy->csv && !delimiter) copy->delimiter = ',';
   if (copy->csv && !null_text) copy->null_text.clear();
   return cursor->ExpectEnd();
@@ -243,29 +326,36 @@ Parsed ParseCopy(TokenCursor* cursor) {
   size_t begin = cursor->position();
   if (cursor->IsSymbol('(')) {
     if (!cursor->SkipParentheses()) return cursor->Expected(")");
-    const std::string_view query = cursor->Between(begin, cursor->position());
-    copy.query = query.substr(1, query.size() - 2);
+    if (cursor->position() > begin + 2)
+      copy.query = cursor->Between(begin + 1, cursor->position() - 1);
+    if (TagOfStatement(copy.query) != "SELECT" || !cursor->Is("TO"))
+      return InvalidSql("Expected: COPY (SELECT ...) TO STDOUT");
   } else {
     KDB_RETURN_IF_ERROR(cursor->Table().status());
     copy.table = cursor->Between(begin, cursor->position());
-    begin = cursor->position();
-    if (cursor->IsSymbol('(')) {
-      if (!cursor->SkipParentheses()) return cursor->Expected(")");
-      copy.columns = cursor->Between(begin, cursor->position());
+    std::string_view columns = "*";
+    if (cursor->AcceptSymbol('(')) {
+      begin = cursor->position();
+      do {
+        KDB_RETURN_IF_ERROR(cursor->Name("a column").status());
+      } while (cursor->AcceptSymbol(','));
+      columns = cursor->Between(begin, cursor->position());
+      KDB_RETURN_IF_ERROR(cursor->ExpectSymbol(')'));
     }
+    copy.query = fmt::format("SELECT {} FROM {}", columns, copy.table);
   }
   copy.from_client = cursor->Accept("FROM");
   if (!copy.from_client && !cursor->Accept("TO")) return cursor->Expected("FROM or TO");
   if (!cursor->Accept(copy.from_client ? "STDIN" : "STDOUT")) {
     return NotImplemented("COPY reads and writes files of the client only: STDIN, STDOUT");
   }
-  KDB_RETURN_IF_ERROR(ParseCopyOptions(cursor, &copy));
+  KDB_RETURN_IF_ERROR(ParseCopyOptions(cursor, &copy.format));
   return Is(std::move(copy));
 }
 
 Parsed ParseNotify(TokenCursor* cursor) {
   Notify notify;
-  KDB_ASSIGN_OR_RETURN(notify.channel, ParseChannel(cursor));
+  KDB_ASSIGN_OR_RETURN(notify.channel, ParseName(cursor));
   if (cursor->AcceptSymbol(',')) {
     std::optional<std::string> payload = cursor->String();
     if (!payload) return cursor->Expected("a text");
@@ -277,97 +367,53 @@ Parsed ParseNotify(TokenCursor* cursor) {
 
 }  // namespace
 
-Parsed ParseSessionStatement(std::string_view text) {
-  // Most are long and none of these, which the first word tells.
-  const size_t begin = std::min(text.find_first_not_of(" \t\r\n("), text.size());
-  const size_t end =
-      text.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz", begin);
-  const std::string_view first = text.substr(begin, end - begin);
-  for (const std::string_view word : {"SELECT", "INSERT", "UPDATE", "DELETE", "WITH", "CREATE"}) {
-    if (sql::IsWord(first, word)) return IsTheEngines();
-  }
+Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
+  // Most statements are the engine's, and are not read here.
+  if (tag == "SELECT" ? text.size() > kLongestOwn || text.find('(') == std::string_view::npos
+                      : IsAmong(tag, "INSERT UPDATE DELETE"))
+    return IsTheEngines();
   std::vector<Token> tokens;
   KDB_RETURN_IF_ERROR(sql::Lex(text, &tokens));
-  while (!tokens.empty() && tokens.back().symbol == ';') tokens.pop_back();
-  TokenCursor cursor(text, tokens);
-  if (cursor.Accept("SET")) return ParseSet(&cursor);
-  if (cursor.Accept("RESET")) {
-    if (cursor.Accept("ALL")) return Is(SetSetting{{}, {}, true});
-    SetSetting reset;
-    reset.to_default = true;
-    KDB_ASSIGN_OR_RETURN(reset.name, cursor.Name("a setting"));
-    return Is(std::move(reset));
+  TokenCursor cursor(text, tokens, sql::Dialect::kPostgres);
+  if (cursor.Accept("SELECT")) return ParseCalls(&cursor);
+  cursor.Skip();
+  if (IsAmong(tag, "BEGIN START COMMIT END ROLLBACK ABORT")) return ParseBlockWord(&cursor, tag);
+  if (tag == "SAVEPOINT") return ParseSavepoint(&cursor, Savepoint::Deed::kSet);
+  if (tag == "RELEASE") return ParseSavepoint(&cursor, Savepoint::Deed::kRelease);
+  if (tag == "SET") return ParseSet(&cursor);
+  if (tag == "RESET") {
+    KDB_ASSIGN_OR_RETURN(std::string name, ParseSettingName(&cursor));
+    KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
+    return Is(SetSettings{{{std::move(name)}}});
   }
-  if (cursor.Accept("SHOW")) return ParseShow(&cursor);
-  if (cursor.Is("BEGIN") || (cursor.Is("START") && cursor.Is("TRANSACTION", 1))) {
-    return Is(BeginBlock{});
+  if (tag == "SHOW") return ParseShow(&cursor);
+  if (tag == "DISCARD") return cursor.Is("ALL") ? Is(DiscardAll{}) : Is(Nothing{});
+  if (tag == "PREPARE") return ParsePrepare(&cursor);
+  if (tag == "DECLARE") return ParseDeclare(&cursor);
+  if (tag == "COPY") return ParseCopy(&cursor);
+  if (tag == "EXECUTE" && cursor.Is("AS")) return IsTheEngines();
+  if (text.size() > kLongestOwn && IsAmong(tag, "EXECUTE LISTEN UNLISTEN NOTIFY")) {
+    return LimitExceeded(fmt::format("{} may have {} bytes", tag, kLongestOwn));
   }
-  if (cursor.Is("COMMIT") || cursor.Is("END")) return Is(CommitBlock{});
-  if (cursor.Is("ROLLBACK") || cursor.Is("ABORT")) {
-    for (size_t i = 0; i < tokens.size(); ++i) {
-      if (cursor.Is("TO", i)) return Is(RollbackToSavepoint{});
-    }
-    return Is(RollbackBlock{});
-  }
-  if (cursor.Accept("DISCARD")) return Is(Discard{!cursor.Is("ALL")});
-  if (cursor.Accept("PREPARE")) return ParsePrepare(&cursor);
-  if (cursor.Accept("EXECUTE")) return ParseExecute(&cursor);
-  if (cursor.Accept("DEALLOCATE")) {
+  if (tag == "EXECUTE") return ParseExecute(&cursor);
+  if (tag == "DEALLOCATE") {
     cursor.Accept("PREPARE");
-    return ParseNameOrAll<Deallocate>(&cursor, "the name of a statement");
+    return ParseNameOrAll<Deallocate>(&cursor);
   }
-  if (cursor.Accept("DECLARE")) return ParseDeclare(&cursor);
-  if (cursor.Accept("FETCH")) return ParseFetch(&cursor, false);
-  if (cursor.Accept("MOVE")) return ParseFetch(&cursor, true);
-  if (cursor.Accept("CLOSE")) return ParseNameOrAll<CloseCursor>(&cursor, "the name of a cursor");
-  if (cursor.Accept("LISTEN")) {
-    KDB_ASSIGN_OR_RETURN(std::string channel, ParseChannel(&cursor));
+  if (IsAmong(tag, "FETCH MOVE")) return ParseFetch(&cursor, tag == "MOVE");
+  if (tag == "CLOSE") return ParseNameOrAll<CloseCursor>(&cursor);
+  if (tag == "LISTEN") {
+    KDB_ASSIGN_OR_RETURN(std::string channel, ParseName(&cursor));
+    KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
     return Is(Listen{std::move(channel)});
   }
-  if (cursor.Accept("UNLISTEN")) {
-    if (cursor.AcceptSymbol('*')) return Is(Unlisten{});
-    KDB_ASSIGN_OR_RETURN(std::string channel, ParseChannel(&cursor));
-    return Is(Unlisten{std::move(channel)});
-  }
-  if (cursor.Accept("NOTIFY")) return ParseNotify(&cursor);
-  if (cursor.Accept("COPY")) return ParseCopy(&cursor);
-  if (cursor.Accept("USE")) {
+  if (tag == "UNLISTEN") return ParseNameOrAll<Unlisten>(&cursor);
+  if (tag == "NOTIFY") return ParseNotify(&cursor);
+  if (tag == "USE") {
     if (cursor.Peek(1).kind != TokenKind::kEnd) cursor.Accept("NAMESPACE");
     return Is(UseNamespace{ValueOf(&cursor)});
   }
-  for (const std::string_view word : {"VACUUM", "ANALYZE", "REINDEX", "CHECKPOINT"}) {
-    if (cursor.Is(word)) return Is(Nothing{std::string(word)});
-  }
-  return IsTheEngines();
-}
-
-std::string TagOfStatement(std::string_view text) {
-  std::vector<Token> tokens;
-  (void)sql::Lex(text.substr(0, 256), &tokens);
-  const TokenCursor cursor(text, tokens);
-  const auto word = [&](size_t i) {
-    std::string upper(cursor.Text(cursor.Peek(i)));
-    for (char& c : upper) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-    return upper;
-  };
-  std::string tag = word(0);
-  for (const std::string_view verb : {"CREATE", "ALTER", "DROP", "TRUNCATE"}) {
-    if (tag != verb) continue;
-    size_t i = 1;
-    // Words that say of which kind the thing is.
-    while (cursor.Is("OR", i) || cursor.Is("REPLACE", i) || cursor.Is("UNIQUE", i) ||
-           cursor.Is("SHARED", i) || cursor.Is("STREAM", i) ||
-           (cursor.Is("USER", i) && cursor.Is("TABLE", i + 1))) {
-      ++i;
-    }
-    return fmt::format("{} {}", verb, verb == "TRUNCATE" ? "TABLE" : word(i));
-  }
-  return tag;
-}
-
-bool IsAboutRows(std::string_view text) {
-  const std::string tag = TagOfStatement(text);
-  return tag == "SELECT" || tag == "INSERT" || tag == "UPDATE" || tag == "DELETE" || tag == "WITH";
+  return IsAmong(tag, "VACUUM ANALYZE CHECKPOINT") ? Is(Nothing{}) : IsTheEngines();
 }
 
 }  // namespace kalamdb::postgres

@@ -2,6 +2,7 @@
 // session sees them.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,31 +14,55 @@
 namespace kalamdb::postgres {
 
 struct SetSetting {
-  std::string name, value;
-  bool to_default = false;  // also RESET; of everything when there is no name
+  std::string name;                  // empty: all are reset
+  std::optional<std::string> value;  // nothing: what it was at the login
+  bool local = false;                // until the end of the transaction
+};
+struct SetSettings {
+  std::vector<SetSetting> changes;
 };
 struct ShowSetting {
   std::string name;  // empty: all
 };
-struct BeginBlock {};
-struct CommitBlock {};
-struct RollbackBlock {};
-struct RollbackToSavepoint {};  // the engine's, but allowed after an error
-struct Discard {
-  bool plans_only = false;
+// A constant, or $n.
+struct Argument {
+  std::optional<std::string> text;  // nothing: NULL
+  size_t parameter = 0;
 };
+// A SELECT of nothing but set_config, pg_notify and current_setting, the last not alone.
+struct SessionCalls {
+  struct Call {
+    std::string function, label;
+    std::vector<Argument> arguments;  // as many as the function takes
+  };
+  std::vector<Call> calls;
+};
+struct BeginBlock {
+  std::vector<SetSetting> modes;
+};
+struct EndOfBlock {
+  bool commits = false;
+};
+// The engine runs it too.
+struct Savepoint {
+  enum class Deed : uint8_t { kSet, kRelease, kRollBack } deed;
+  std::string name;
+};
+struct DiscardAll {};
 struct PrepareStatement {
-  std::string name, sql;
+  std::string name, sql, tag;
+  std::vector<int32_t> types;
 };
 struct ExecutePrepared {
   std::string name;
-  std::vector<std::string> values;  // expressions as they were written
+  std::vector<Argument> values;
 };
 struct Deallocate {
   std::string name;  // empty: all
 };
 struct DeclareCursor {
   std::string name, sql;
+  bool held = false;  // WITH HOLD
 };
 struct FetchRows {
   std::string cursor;
@@ -55,12 +80,10 @@ struct Unlisten {
 };
 struct Notify {
   std::string channel, payload;
+  friend bool operator==(const Notify&, const Notify&) = default;
 };
-struct CopyStatement {
-  std::string table;    // as it was written, with its columns; empty: a query
-  std::string columns;  // in parentheses, or nothing
-  std::string query;
-  bool from_client = false;
+struct CopyFormat {
+  bool binary = false;
   bool csv = false;
   bool header = false;
   char delimiter = '\t';
@@ -68,27 +91,26 @@ struct CopyStatement {
   char escape = '"';
   std::string null_text = "\\N";
 };
+struct CopyStatement {
+  std::string table;  // as it was written; empty: a query
+  std::string query;  // that gives the columns
+  bool from_client = false;
+  CopyFormat format;
+};
 struct UseNamespace {
   std::string name;
 };
-// Upkeep that this server does by itself, and modes that make no difference: VACUUM, ANALYZE, SET
-// TRANSACTION ... The tag of the answer.
-struct Nothing {
-  std::string tag;
-};
+// Upkeep that this server does by itself: VACUUM, ANALYZE ...
+struct Nothing {};
 
 using SessionStatement =
-    std::variant<SetSetting, ShowSetting, BeginBlock, CommitBlock, RollbackBlock,
-                 RollbackToSavepoint, Discard, PrepareStatement, ExecutePrepared, Deallocate,
-                 DeclareCursor, FetchRows, CloseCursor, Listen, Unlisten, Notify, CopyStatement,
-                 UseNamespace, Nothing>;
+    std::variant<SetSettings, ShowSetting, SessionCalls, BeginBlock, EndOfBlock, Savepoint,
+                 DiscardAll, PrepareStatement, ExecutePrepared, Deallocate, DeclareCursor,
+                 FetchRows, CloseCursor, Listen, Unlisten, Notify, CopyStatement, UseNamespace,
+                 Nothing>;
 
-// Nothing: the statement is the engine's.
-Result<std::optional<SessionStatement>> ParseSessionStatement(std::string_view sql);
-
-// What 'C' says of a statement that gives no rows: "CREATE TABLE". `sql` is the engine's.
-std::string TagOfStatement(std::string_view sql);
-// Whether it only reads or writes rows.
-bool IsAboutRows(std::string_view sql);
+// Null: the statement is the engine's. `tag`: see Statement.
+Result<std::unique_ptr<const SessionStatement>> ParseSessionStatement(std::string_view sql,
+                                                                      std::string_view tag);
 
 }  // namespace kalamdb::postgres

@@ -2,150 +2,196 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
+#include <charconv>
 
 #include "postgres/messages.h"
+#include "postgres/translation.h"
+#include "postgres/words.h"
 #include "sql/lexer.h"
+#include "types/convert.h"
 
 namespace kalamdb::postgres {
 
 namespace {
 
-const SettingInfo* Find(std::string_view name) {
-  const std::vector<SettingInfo>& all = Settings::All();
-  const auto found = std::ranges::find(all, name, &SettingInfo::name);
-  return found == all.end() ? nullptr : &*found;
+enum class Takes : uint8_t {
+  kNothing,
+  kAnything,  // and shows it
+  kSwitch,    // on or off
+  kSynonyms,  // only other words for the value that it has
+  kInVain     // anything, and keeps the value that it has
+};
+
+struct SettingInfo {
+  std::string_view name, value;
+  Takes takes;
+  std::string_view synonyms = {};  // separated by |
+};
+
+constexpr std::string_view kWeakerIsolation = "read committed|read uncommitted";
+constexpr SettingInfo kSettings[] = {
+    {"application_name", "", Takes::kAnything},
+    {"bytea_output", "hex", Takes::kSynonyms},
+    {"check_function_bodies", "on", Takes::kSwitch},
+    {"client_encoding", "UTF8", Takes::kSynonyms, "utf-8|'utf-8'|unicode|sql_ascii"},
+    {"client_min_messages", "notice", Takes::kAnything},
+    {"copy_in_parts", "off", Takes::kSwitch},
+    {"datestyle", "ISO, MDY", Takes::kSynonyms, "iso|iso,mdy|iso, ymd"},
+    {"default_table_access_method", "heap", Takes::kSynonyms},
+    {"default_tablespace", "", Takes::kSynonyms},
+    {"default_transaction_isolation", "repeatable read", Takes::kSynonyms, kWeakerIsolation},
+    {"default_transaction_read_only", "off", Takes::kSwitch},
+    {"extra_float_digits", "1", Takes::kInVain, "2|3"},
+    {"idle_in_transaction_session_timeout", "0", Takes::kInVain},
+    {"in_hot_standby", "off", Takes::kNothing},
+    {"integer_datetimes", "on", Takes::kNothing},
+    {"intervalstyle", "postgres", Takes::kInVain},
+    {"jit", "off", Takes::kInVain},
+    {"lc_collate", "C", Takes::kNothing},
+    {"lc_ctype", "C.UTF-8", Takes::kNothing},
+    {"lock_timeout", "0", Takes::kAnything},  // nobody waits for a lock
+    {"max_identifier_length", "63", Takes::kNothing},
+    {"max_index_keys", "32", Takes::kNothing},
+    {"row_security", "on", Takes::kSynonyms, "off"},  // policies always hold
+    {"search_path", "public", Takes::kAnything},
+    {"server_encoding", "UTF8", Takes::kNothing},
+    {"server_version", "15.0", Takes::kNothing},  // whose grammar reads the queries
+    {"server_version_num", "150000", Takes::kNothing},
+    {"standard_conforming_strings", "on", Takes::kSynonyms, "true|1"},
+    {"statement_timeout", "0", Takes::kAnything},
+    {"synchronous_commit", "on", Takes::kInVain},
+    {"timezone", "UTC", Takes::kInVain, "etc/utc|gmt|0|+00:00"},
+    {"transaction_isolation", "repeatable read", Takes::kSynonyms, kWeakerIsolation},
+    {"transaction_read_only", "off", Takes::kSwitch},
+    {"transaction_timeout", "0", Takes::kInVain},
+    {"xmloption", "content", Takes::kSynonyms}};
+
+// Clients are told these, and every change of them.
+constexpr std::string_view kReported =
+    "application_name client_encoding DateStyle default_transaction_read_only in_hot_standby "
+    "integer_datetimes IntervalStyle server_encoding server_version standard_conforming_strings "
+    "TimeZone";
+
+const SettingInfo* FindSetting(std::string_view folded) {
+  const auto* found = std::ranges::find(kSettings, folded, &SettingInfo::name);
+  return found == std::end(kSettings) ? nullptr : found;
 }
 
-// Whether answers are as they are with that value.
-bool Fits(std::string_view name, std::string_view value) {
-  std::string lower = sql::FoldCase(value);
-  std::erase(lower, '\'');  // some clients quote what is a text already
-  const auto is_one_of = [&](std::initializer_list<std::string_view> values) {
-    return std::find(values.begin(), values.end(), lower) != values.end();
-  };
-  if (name == "client_encoding") {
-    return is_one_of({"utf8", "utf-8", "unicode", "sql_ascii", "auto"});
-  }
-  if (name == "datestyle") return lower.starts_with("iso");
-  if (name == "standard_conforming_strings") return is_one_of({"on", "true", "1", "yes"});
-  if (name == "bytea_output") return lower == "hex";
-  if (name == "intervalstyle") return lower == "postgres";
-  if (name == "transaction_isolation" || name == "default_transaction_isolation") {
-    return is_one_of({"repeatable read", "read committed", "read uncommitted"});
-  }
-  return true;
+bool IsSynonym(const SettingInfo& info, std::string_view value) {
+  const std::string lower = sql::FoldCase(value);
+  return lower == sql::FoldCase(info.value) ||
+         std::ranges::count(WordsOf(info.synonyms, '|'), lower) != 0;
 }
 
-// That never change.
-bool IsFixed(std::string_view name) {
-  return name.starts_with("server_") || name == "integer_datetimes" || name == "is_superuser" ||
-         name == "max_identifier_length" || name == "in_hot_standby";
+Status NoSuchSetting(std::string_view name) {
+  return NotFound(fmt::format("unrecognized configuration parameter \"{}\"", name));
+}
+
+// "500", "2s", "1 min"
+std::optional<uint32_t> MillisOf(std::string_view text) {
+  uint32_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  const std::string_view unit = TrimBlanks(text.substr(static_cast<size_t>(end - text.data())));
+  const uint32_t factor = unit.empty() || unit == "ms" ? 1
+                          : unit == "s"                ? 1000
+                          : unit == "min"              ? 60'000
+                          : unit == "h"                ? 3'600'000
+                                                       : 0;
+  if (error != std::errc() || factor == 0 || number > UINT32_MAX / factor) return std::nullopt;
+  return number * factor;
+}
+
+std::string FirstOfPath(std::string_view path) {
+  for (const std::string_view part : WordsOf(path, ',')) {
+    std::string name = sql::FoldCase(TrimBlanks(part));
+    std::erase(name, '"');
+    if (!name.empty() && !IsAmong(name, "$user pg_catalog")) return name;
+  }
+  return "pg_catalog";
 }
 
 }  // namespace
 
-const std::vector<SettingInfo>& Settings::All() {
-  static const std::vector<SettingInfo> kAll = {
-      {"application_name", "", "What the client calls itself.", "application_name"},
-      {"bytea_output", "hex", "How BYTES are written."},
-      {"check_function_bodies", "on", "Without effect."},
-      {"client_encoding", "UTF8", "Of all texts.", "client_encoding"},
-      {"client_min_messages", "notice", "Without effect."},
-      {"datestyle", "ISO, MDY", "How dates are written.", "DateStyle"},
-      {"default_table_access_method", "heap", "Without effect."},
-      {"default_tablespace", "", "Without effect."},
-      {"default_toast_compression", "lz4", "Without effect."},
-      {"default_transaction_isolation", "repeatable read", "There is no other."},
-      {"default_transaction_read_only", "off", "Without effect.", "default_transaction_read_only"},
-      {"extra_float_digits", "1", "Numbers are always written so that they are read as they were."},
-      {"idle_in_transaction_session_timeout", "0", "See transaction_timeout_secs of the server."},
-      {"in_hot_standby", "off", "Whether this server only reads.", "in_hot_standby"},
-      {"integer_datetimes", "on", "Times are counted in microseconds.", "integer_datetimes"},
-      {"intervalstyle", "postgres", "How intervals are written.", "IntervalStyle"},
-      {"is_superuser", "off", "Roles are in system.users.", "is_superuser"},
-      {"jit", "off", "Without effect."},
-      {"lc_collate", "C", "Texts are in the order of their bytes."},
-      {"lc_ctype", "C.UTF-8", "Of upper and lower case."},
-      {"lc_messages", "C", "Without effect."},
-      {"lc_monetary", "C", "Without effect."},
-      {"lock_timeout", "0", "Nobody waits for locks."},
-      {"max_identifier_length", "63", "Of names, in bytes."},
-      {"max_index_keys", "32", "Columns of an index."},
-      {"row_security", "on", "Policies always hold."},
-      {"search_path", "\"$user\", public",
-       "The first namespace that there is has unqualified names."},
-      {"server_encoding", "UTF8", "Of all texts.", "server_encoding"},
-      {"server_version", kServerVersion, "The PostgreSQL whose dialect this is.", "server_version"},
-      {"server_version_num", "150000", "The same as a number."},
-      {"session_authorization", "default", "Without effect."},
-      {"standard_conforming_strings", "on", "A backslash is one in plain strings.",
-       "standard_conforming_strings"},
-      {"statement_timeout", "0", "See execution.handler_timeout_seconds of the server."},
-      {"synchronous_commit", "on", "What is answered is on the disk."},
-      {"timezone", "UTC", "Instants are written in UTC.", "TimeZone"},
-      {"transaction_isolation", "repeatable read", "There is no other."},
-      {"transaction_read_only", "off", "Without effect."},
-      {"wal_level", "replica", "Without effect."},
-      {"xmloption", "content", "Without effect."}};
-  return kAll;
-}
-
 Status Settings::Set(std::string_view name, std::string_view value) {
-  std::string key = sql::FoldCase(name);
-  const SettingInfo* info = Find(key);
+  if (name.size() + value.size() > kMostBytes) return LimitExceeded("the setting is too long");
+  const std::string key = sql::FoldCase(name);
+  const SettingInfo* info = FindSetting(key);
   // Names with a point belong to the application.
-  if (info == nullptr && key.find('.') == std::string::npos) {
-    return NotFound(fmt::format("unrecognized configuration parameter \"{}\"", name));
+  if (info == nullptr)
+    return key.find('.') == std::string::npos ? NoSuchSetting(name) : Keep(key, std::string(value));
+  const Status invalid(ErrorCode::kInvalidParameter,
+                       fmt::format("invalid value for parameter \"{}\": \"{}\"", key, value));
+  switch (info->takes) {
+    case Takes::kNothing:
+      return InvalidOperation(fmt::format("parameter \"{}\" cannot be changed", key));
+    case Takes::kSynonyms:
+      return IsSynonym(*info, value)
+                 ? Status()
+                 : NotImplemented(fmt::format("{} is always \"{}\" here", key, info->value));
+    case Takes::kInVain:
+      return {};
+    case Takes::kSwitch: {
+      bool on = false;
+      if (!ParseBool(value, &on)) return invalid;
+      if (key.ends_with("transaction_read_only")) read_only_ = on;
+      return Keep(key, on ? "on" : "off");
+    }
+    case Takes::kAnything:
+      break;
   }
-  if (IsFixed(key)) {
-    return {ErrorCode::kInvalidParameter, fmt::format("parameter \"{}\" cannot be changed", key)};
+  if (key == "statement_timeout") {
+    const std::optional<uint32_t> millis = MillisOf(value);
+    if (!millis) return invalid;
+    timeout_millis_ = *millis;
   }
-  if (!Fits(key, value)) {
-    return {ErrorCode::kInvalidParameter,
-            fmt::format("invalid value for parameter \"{}\": \"{}\"", key, value)};
-  }
-  const auto found = std::ranges::find(changed_, key, &std::pair<std::string, std::string>::first);
-  if (found != changed_.end()) {
-    found->second = value;
-    return {};
-  }
-  constexpr size_t kMost = 64, kLongest = 4096;
-  if (changed_.size() >= kMost || key.size() + value.size() > kLongest) {
-    return LimitExceeded("too many settings in one session, or too long ones");
-  }
-  if (info == nullptr || info->value != value) changed_.emplace_back(std::move(key), value);
-  return {};
+  if (key == "search_path") ns_ = FirstOfPath(value);
+  return Keep(key, std::string(value));
 }
 
-Status Settings::Reset(std::string_view name) {
-  const std::string key = sql::FoldCase(name);
-  std::erase_if(changed_, [&](const auto& setting) { return setting.first == key; });
-  return Find(key) != nullptr || key.find('.') != std::string::npos
-             ? Status()
-             : NotFound(fmt::format("unrecognized configuration parameter \"{}\"", name));
+Status Settings::Keep(std::string name, std::string value) {
+  std::erase_if(changed_, [&](const auto& entry) { return entry.first == name; });
+  if (const SettingInfo* info = FindSetting(name); info != nullptr && info->value == value)
+    return {};
+  changed_.emplace_back(std::move(name), std::move(value));
+  size_t bytes = 0;
+  for (const auto& entry : changed_)
+    bytes += sizeof entry + entry.first.size() + entry.second.size();
+  return bytes <= kMostBytes ? Status() : LimitExceeded("the session has too many settings");
+}
+
+bool Settings::Ignores(std::string_view name, std::string_view value) {
+  const SettingInfo* info = FindSetting(sql::FoldCase(name));
+  return info != nullptr && info->takes == Takes::kInVain && !IsSynonym(*info, value);
 }
 
 Result<std::string> Settings::Get(std::string_view name) const {
-  const std::string key = sql::FoldCase(name);
+  const std::string key = sql::FoldCase(name.substr(0, kMostBytes));
+  if (key == "transaction_read_only") return std::string(read_only_ ? "on" : "off");
   for (const auto& [changed, value] : changed_) {
     if (changed == key) return value;
   }
-  const SettingInfo* info = Find(key);
-  if (info == nullptr) {
-    return NotFound(fmt::format("unrecognized configuration parameter \"{}\"", name));
-  }
+  const SettingInfo* info = FindSetting(key);
+  if (info == nullptr) return NoSuchSetting(key);
   return std::string(info->value);
 }
 
-void Settings::Report(std::string* out, std::string_view name) const {
-  const SettingInfo* info = Find(sql::FoldCase(name));
-  if (info == nullptr || info->reported_as.empty()) return;
-  MessageWriter(out, 'S').Text(info->reported_as).Text(*Get(info->name));
+Settings::Entries Settings::All() const {
+  Entries all;
+  for (const SettingInfo& info : kSettings) all.emplace_back(info.name, *Get(info.name));
+  return all;
 }
 
-void Settings::Report(std::string* out) const {
-  for (const SettingInfo& info : All()) Report(out, info.name);
+void Settings::Report(const Settings* before, std::string* out) const {
+  for (const std::string_view name : WordsOf(kReported)) {
+    const std::string value = *Get(name);
+    if (before == nullptr || *before->Get(name) != value)
+      MessageWriter(out, 'S').Text(name).Text(value);
+  }
+}
+
+Result<engine::Translator::Use> Settings::Translate(const Input& input,
+                                                    sql::Statement* statement) const {
+  return TranslateStatement(*this, input, statement);
 }
 
 }  // namespace kalamdb::postgres

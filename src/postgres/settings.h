@@ -1,43 +1,54 @@
-// The settings of a session that clients set and ask for. Most change nothing here: drivers set them to
-// what is so anyway.
+// The settings of a session. A change makes a new object, so statements on other threads keep theirs,
+// and a transaction goes back to an older one.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "base/status.h"
+#include "engine/translator.h"
 
 namespace kalamdb::postgres {
 
-struct SettingInfo {
-  std::string_view name;  // lower case
-  std::string_view value;
-  std::string_view description;
-  // Clients are told of every change.
-  std::string_view reported_as = {};
-};
-
-class Settings {
+// Its statements are translated with these values (translation.h).
+class Settings final : public engine::Translator {
  public:
-  // kNotFound: no such setting. kInvalidParameter: this server has no such value.
-  Status Set(std::string_view name, std::string_view value);
-  // Back to what it is at the beginning of a session.
-  Status Reset(std::string_view name);
-  void ResetAll() { changed_.clear(); }
-  [[nodiscard]] Result<std::string> Get(std::string_view name) const;
-  // 'S' messages: of all settings that are reported, or of one, if it is.
-  void Report(std::string* out) const;
-  void Report(std::string* out, std::string_view name) const;
+  using Entries = std::vector<std::pair<std::string, std::string>>;
+  // Of all names and values that a session has set.
+  static constexpr size_t kMostBytes = 4096;
 
-  static const std::vector<SettingInfo>& All();
+  // `process`: the number by which the client knows its session.
+  explicit Settings(uint32_t process) : process_(process) {}
+
+  // kNotFound: no such setting. kInvalidParameter, kNotImplemented: this server has no such value.
+  Status Set(std::string_view name, std::string_view value);
+  [[nodiscard]] Result<std::string> Get(std::string_view name) const;
+  [[nodiscard]] Entries All() const;
+  // Whether such a value is accepted, because drivers set it unasked, and has no effect.
+  static bool Ignores(std::string_view name, std::string_view value);
+  // Appends 'S' messages for what clients are told and `before` has otherwise; null: for all of that.
+  void Report(const Settings* before, std::string* out) const;
+
+  [[nodiscard]] uint32_t process() const { return process_; }
+  // Of unqualified names: the first of search_path.
+  [[nodiscard]] const std::string& ns() const { return ns_; }
+  [[nodiscard]] bool read_only() const { return read_only_; }
+  [[nodiscard]] uint32_t timeout_millis() const { return timeout_millis_; }
+  [[nodiscard]] bool copies_in_parts() const { return *Get("copy_in_parts") == "on"; }
+
+  Result<Use> Translate(const Input& input, sql::Statement* statement) const override;
 
  private:
-  std::vector<std::pair<std::string, std::string>> changed_;
-};
+  Status Keep(std::string name, std::string value);
 
-// What clients take this server for: its dialect is that of this PostgreSQL.
-inline constexpr std::string_view kServerVersion = "15.0";
+  Entries changed_;
+  std::string ns_ = "public";
+  uint32_t process_;
+  uint32_t timeout_millis_ = 0;
+  bool read_only_ = false;
+};
+using SettingsPtr = std::shared_ptr<const Settings>;
 
 }  // namespace kalamdb::postgres

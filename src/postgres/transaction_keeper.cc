@@ -21,40 +21,18 @@ class NobodysAnswer final : public engine::Answer {
 
 }  // namespace
 
-void TransactionKeeper::Put(std::string id) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (!ended_) {
-      id_ = std::move(id);
-      return;
-    }
-  }
-  RollBack(std::move(id));
-}
-
-std::string TransactionKeeper::Take() {
-  const std::lock_guard lock(mutex_);
-  return std::exchange(id_, {});
-}
-
-void TransactionKeeper::End() {
-  std::string id;
-  {
-    const std::lock_guard lock(mutex_);
-    ended_ = true;
-    id.swap(id_);
-  }
-  RollBack(std::move(id));
-}
-
-void TransactionKeeper::RollBack(std::string id) {
+TransactionKeeper::~TransactionKeeper() {
   if (id.empty()) return;
-  engine::SqlRequest request;
-  request.sql = "ROLLBACK";
-  request.transaction = std::move(id);
-  request.user = user_;
-  request.role = role_;
-  engine_->Execute(std::move(request), std::make_shared<NobodysAnswer>());
+  try {
+    engine::SqlRequest request;
+    request.sql = "ROLLBACK";
+    request.transaction = std::move(id);
+    request.user = user_;
+    request.role = role_;
+    engine_->Execute(std::move(request), std::make_shared<NobodysAnswer>());
+  } catch (const std::exception&) {
+    // There is no memory for it. The transaction times out.
+  }
 }
 
 }  // namespace kalamdb::postgres

@@ -1,8 +1,7 @@
-// The open transaction of a session between its statements. Whoever has the last word rolls it back:
-// the session, when it ends, or the statement that was still at work then.
+// The engine's transaction behind a block. The session and its running statement share it, and the
+// last of them to let go rolls it back.
 #pragma once
 
-#include <mutex>
 #include <string>
 
 #include "engine/sql_service.h"
@@ -14,23 +13,17 @@ class TransactionKeeper {
   // `engine` outlives it.
   TransactionKeeper(engine::SqlService* engine, std::string user, Role role)
       : engine_(engine), user_(std::move(user)), role_(role) {}
+  ~TransactionKeeper();
+  TransactionKeeper(const TransactionKeeper&) = delete;
+  TransactionKeeper& operator=(const TransactionKeeper&) = delete;
 
-  // A statement has left it open. Any thread.
-  void Put(std::string id);
-  // For the next statement; empty: there is none, or not yet.
-  std::string Take();
-  // The session is over.
-  void End();
+  // Empty: none is open. It belongs to the running statement, and otherwise to the session.
+  std::string id;
 
  private:
-  void RollBack(std::string id);
-
   engine::SqlService* const engine_;
   const std::string user_;
   const Role role_;
-  std::mutex mutex_;
-  std::string id_;      // under mutex_
-  bool ended_ = false;  // under mutex_
 };
 
 }  // namespace kalamdb::postgres

@@ -6,7 +6,10 @@
 
 #include "base/bytes.h"
 #include "base/int128.h"
+#include "base/json_text.h"
+#include "engine/describe.h"
 #include "postgres/messages.h"
+#include "sql/lexer.h"
 #include "types/convert.h"
 
 namespace kalamdb::postgres {
@@ -66,7 +69,7 @@ Result<std::string> NumericText(std::string_view bytes) {
   const int weight = in.Int16();
   const auto sign = static_cast<uint16_t>(in.Int16());
   const int scale = in.Int16();
-  if (!in.ok() || count < 0 || scale < 0 || std::abs(weight) > 64 || scale > 256 ||
+  if (!in.ok() || count < 0 || count > 128 || scale < 0 || std::abs(weight) > 16 || scale > 64 ||
       (sign != 0 && sign != 0x4000)) {
     return Status(ErrorCode::kInvalidParameter, "this number cannot be a NUMERIC here");
   }
@@ -87,6 +90,13 @@ Result<std::string> NumericText(std::string_view bytes) {
 Datum ListElement(const boost::json::value& v, const DataType& type, std::string* text,
                   Arena* arena) {
   if (v.is_null()) return Datum::Null(type.kind);
+  if (v.is_int64() && KindIn(type.kind, kInt64Kinds)) return Datum::Int(type.kind, v.get_int64());
+  if (v.is_array() && type.kind == TypeKind::kBytes) {
+    text->clear();
+    for (const boost::json::value& byte : v.get_array())
+      *text += static_cast<char>(byte.as_int64());
+    return Datum::Bytes(type.kind, *text);
+  }
   if (v.is_string()) {
     text->assign(v.get_string().data(), v.get_string().size());
   } else {
@@ -132,13 +142,17 @@ void AppendList(std::string* out, const Datum& list, const DataType& type, bool 
   for (size_t i = 0; i < count; ++i) {
     if (i != 0) out->push_back(',');
     const Datum d = ListElement((*members)[i], element, &text, &arena);
+    if (type.element().kind == TypeKind::kNull && (*members)[i].is_array()) {
+      AppendList(out, d, type, false);
+      continue;
+    }
     if (d.null) {
       out->append("NULL");
       continue;
     }
     std::string cell;
     AppendCellText(&cell, d, element);
-    const bool plain = !cell.empty() && cell != "NULL" &&
+    const bool plain = !cell.empty() && !sql::IsWord(cell, "NULL") &&
                        cell.find_first_of(" \t\n\r{},\"\\") == std::string::npos;
     plain ? void(out->append(cell)) : AppendQuotedElement(out, cell);
   }
@@ -180,168 +194,109 @@ void AppendBinary(std::string* out, const Datum& d, const DataType& type) {
   }
 }
 
-// A literal like {1,"two",NULL} as JSON; false when it is none, or has more than one dimension.
-bool ArrayTextToJson(std::string_view text, const DataType& element, boost::json::array* out) {
-  text = TrimBlanks(text);
-  if (!text.starts_with('{') || !text.ends_with('}')) return false;
-  text = text.substr(1, text.size() - 2);
-  const bool number = IsNumeric(element.kind);
-  while (!text.empty()) {
-    std::string member;
-    const bool quoted = text.front() == '"';
-    size_t i = quoted ? 1 : 0;
-    for (; i < text.size() && text[i] != (quoted ? '"' : ','); ++i) {
-      if (!quoted && (text[i] == '{' || text[i] == '}')) return false;
-      if (text[i] == '\\' && ++i == text.size()) return false;
-      member += text[i];
-    }
-    if (quoted && i++ == text.size()) return false;
-    boost::json::error_code error;
-    if (!quoted && member == "NULL") {
-      out->emplace_back(nullptr);
-    } else if (number) {
-      out->emplace_back(boost::json::parse(member, error));
-      if (error) return false;
-    } else {
-      out->emplace_back(member);
-    }
-    if (i == text.size()) break;
-    if (text[i] != ',') return false;
-    text.remove_prefix(i + 1);
-  }
-  return true;
-}
-
 Status BadParameter(std::string_view why) {
   return {ErrorCode::kInvalidParameter, std::string(why)};
 }
 
-// See ReadParameter.
-Value AsSent(const Datum& d) {
-  if (IsInteger(d.kind)) return Value(Datum::BigInt(d.i));
-  if (IsFloating(d.kind)) return Value(Datum::Real(TypeKind::kDouble, d.d));
-  if (KindIn(d.kind,
-             KindSet(TypeKind::kBoolean, TypeKind::kBytes, TypeKind::kText, TypeKind::kList))) {
-    return Value(d);
-  }
-  std::string text;
-  AppendCellText(&text, d, DataType::Of(d.kind));
-  return Value(Datum::Text(text));
-}
-
-Value ListValue(const boost::json::array& members) {
-  const std::string json = boost::json::serialize(members);
-  return Value(Datum::Bytes(TypeKind::kList, json));
-}
-
-Result<Value> ReadBinaryArray(std::string_view bytes) {
+Result<std::string> ArrayText(std::string_view bytes, int32_t element) {
+  constexpr size_t kMostBytes = 1 << 20;
   MessageReader in(bytes);
   const int32_t dimensions = in.Int32();
-  in.Int32();
-  const int32_t element = in.Int32();
-  boost::json::array members;
-  if (dimensions > 1) return BadParameter("arrays of more than one dimension are not supported");
-  if (dimensions == 1) {
-    const int32_t count = in.Int32();
-    in.Int32();
-    for (int32_t i = 0; i < count && in.ok(); ++i) {
-      const int32_t size = in.Int32();
-      if (size == -1) {
-        members.emplace_back(nullptr);
-        continue;
-      }
-      const std::string_view cell = in.Bytes(static_cast<uint32_t>(size));
-      if (!in.ok()) break;
-      KDB_ASSIGN_OR_RETURN(const Value value, ReadParameter(cell, true, element));
-      const Datum& d = value.datum();
-      if (IsInteger(d.kind)) {
-        members.emplace_back(d.i);
-      } else if (IsFloating(d.kind)) {
-        members.emplace_back(d.d);
-      } else if (d.kind == TypeKind::kBoolean) {
-        members.emplace_back(d.b);
-      } else {
-        std::string text;
-        AppendText(&text, d);
-        members.emplace_back(text);
-      }
+  in.Bytes(8);  // whether it has NULLs, and the type of its elements again
+  if (dimensions > 1) return NotImplemented("arrays have one dimension here");
+  const int32_t count = dimensions == 1 ? in.Int32() : 0;
+  if (dimensions == 1) in.Int32();  // the first subscript
+  std::string text = "{";
+  for (int32_t i = 0; i < count && in.ok(); ++i) {
+    if (text.size() > kMostBytes) return LimitExceeded("the array is too long");
+    if (i != 0) text += ',';
+    if (const std::optional<std::string_view> field = in.Field()) {
+      KDB_ASSIGN_OR_RETURN(const std::string member, TextOfBinary(*field, element));
+      AppendQuotedElement(&text, member);
+    } else {
+      text += "NULL";
     }
   }
   if (!in.ok() || !in.empty()) return BadParameter("malformed array");
-  return ListValue(members);
+  return text + "}";
 }
 
-Result<Value> ReadBinary(std::string_view bytes, int32_t oid) {
-  MessageReader in(bytes);
-  Value value;
+int64_t ReadInt64(MessageReader* in) {
+  const std::string_view eight = in->Bytes(8);
+  return in->ok() ? static_cast<int64_t>(LoadBigEndian64(eight.data())) : 0;
+}
+
+// Of the types whose binary form is a value as we hold it.
+Result<Datum> ReadBinaryDatum(MessageReader* in, int32_t oid) {
+  const auto within = [&](int64_t n, int64_t epoch, int64_t first, int64_t last) -> Result<Datum> {
+    if (n < first - epoch || n > last - epoch) return BadParameter("date or time out of range");
+    return Datum::Int(TypeOfOid(oid).kind, n + epoch);
+  };
   switch (oid) {
     case kBoolOid:
-      value = Datum::Bool(in.Byte() != 0);
-      break;
+      return Datum::Bool(in->Byte() != 0);
     case kInt2Oid:
-      value = Datum::Int(TypeKind::kSmallInt, in.Int16());
-      break;
+      return Datum::BigInt(in->Int16());
     case kInt4Oid:
-      value = Datum::Int(TypeKind::kInt, in.Int32());
-      break;
+      return Datum::BigInt(in->Int32());
     case kOidOid:
-      value = Datum::BigInt(static_cast<uint32_t>(in.Int32()));
-      break;
-    case kFloat4Oid:
-      value =
-          Datum::Real(TypeKind::kFloat, std::bit_cast<float>(static_cast<uint32_t>(in.Int32())));
-      break;
-    case kDateOid:
-      value = Datum::Int(TypeKind::kDate, in.Int32() + kEpochDays);
-      break;
+      return Datum::BigInt(static_cast<uint32_t>(in->Int32()));
     case kInt8Oid:
+      return Datum::BigInt(ReadInt64(in));
+    case kFloat4Oid:
+      return Datum::Real(TypeKind::kFloat, std::bit_cast<float>(in->Int32()));
     case kFloat8Oid:
+      return Datum::Real(TypeKind::kDouble, std::bit_cast<double>(ReadInt64(in)));
+    case kDateOid:
+      return within(in->Int32(), kEpochDays, kFirstDay, kLastDay);
     case kTimeOid:
+      return within(ReadInt64(in), 0, 0, kMicrosPerDay);
     case kTimestampOid:
-    case kTimestampTzOid: {
-      const std::string_view eight = in.Bytes(8);
-      if (!in.ok()) break;
-      const auto n = static_cast<int64_t>(LoadBigEndian64(eight.data()));
-      if (oid == kInt8Oid) value = Datum::BigInt(n);
-      if (oid == kFloat8Oid) value = Datum::Real(TypeKind::kDouble, std::bit_cast<double>(n));
-      if (oid == kTimeOid) value = Datum::Int(TypeKind::kTime, n);
-      if (oid == kTimestampOid || oid == kTimestampTzOid) {
-        int64_t micros = 0;
-        if (__builtin_add_overflow(n, kEpochMicros, &micros)) {
-          return BadParameter("an infinite time is not supported");
-        }
-        value =
-            Datum::Int(oid == kTimestampOid ? TypeKind::kTimestamp : TypeKind::kDateTime, micros);
-      }
-      break;
-    }
+    case kTimestampTzOid:
+      return within(ReadInt64(in), kEpochMicros, kFirstDay * kMicrosPerDay, INT64_MAX);
     case kByteaOid:
-      return Value(Datum::Bytes(TypeKind::kBytes, bytes));
+      return Datum::Bytes(TypeKind::kBytes, in->Bytes(in->rest().size()));
     case kUuidOid:
-      value = Datum::Bytes(TypeKind::kUuid, in.Bytes(16));
-      break;
-    case kNumericOid: {
-      KDB_ASSIGN_OR_RETURN(const std::string text, NumericText(bytes));
-      return ReadParameter(text, false, kNumericOid);
-    }
+      return Datum::Bytes(TypeKind::kUuid, in->Bytes(16));
     case kJsonbOid:
-      if (in.Byte() != 1) return BadParameter("malformed jsonb");
-      return ReadParameter(in.rest(), false, kJsonOid);
-    case 0:
-    case kTextOid:
-    case kVarcharOid:
-    case kBpcharOid:
-    case kNameOid:
-    case kCharOid:
-    case kUnknownOid:
-    case kJsonOid:
-      return ReadParameter(bytes, false, oid);
+      if (in->Byte() != 1) return BadParameter("malformed jsonb");
+      break;
     default:
-      if (ElementOid(oid) != 0) return ReadBinaryArray(bytes);
-      return BadParameter(fmt::format("binary values of type {} are not understood", oid));
+      if (!IsTextual(TypeOfOid(oid).kind))
+        return NotImplemented(fmt::format("binary values of type {} are not supported", oid));
   }
-  if (!in.ok() || !in.empty()) return BadParameter(fmt::format("malformed value of type {}", oid));
-  return value;
+  return Datum::Text(in->Bytes(in->rest().size()));
+}
+
+// Widens a DECIMAL until it holds the number.
+void FitDecimal(std::string_view number, DataType* type) {
+  constexpr int64_t kLeastDigits = 18, kMost = kMaxDecimalPrecision;
+  int64_t exponent = 0;
+  if (const size_t e = number.find_first_of("eE"); e != std::string_view::npos) {
+    exponent =
+        ParseInt64(number.substr(e + 1), &exponent) ? std::clamp(exponent, -kMost, kMost) : 0;
+    number = number.substr(0, e);
+  }
+  number.remove_prefix(std::min(number.find_first_not_of("+-0"), number.size()));
+  const auto size = static_cast<int64_t>(number.size());
+  const auto point = static_cast<int64_t>(std::min(number.find('.'), number.size()));
+  const int64_t whole = std::clamp<int64_t>(point + exponent, type->precision - type->scale, kMost);
+  const int64_t scale =
+      std::min(std::max<int64_t>(std::max<int64_t>(size - point - 1, 0) - exponent, type->scale),
+               kMost - whole);
+  *type = DataType::Decimal(static_cast<uint8_t>(std::max(whole + scale, kLeastDigits)),
+                            static_cast<uint8_t>(scale));
+}
+
+Result<Value> ValueOfText(std::string_view text, const DataType& type) {
+  const TypeKind kind = engine::NullParameter(type).datum().kind;
+  if (kind == TypeKind::kText) return Value(Datum::Text(text));
+  Arena arena;
+  const Result<Datum> cast = CastDatum(Datum::Text(text), type, &arena);
+  if (!cast.ok()) return BadParameter(cast.status().message());
+  Datum widened = *cast;
+  widened.kind = kind;
+  return Value(widened);
 }
 
 }  // namespace
@@ -379,32 +334,72 @@ void AppendCell(std::string* out, const Datum& cell, const DataType& type, bool 
              __builtin_bswap32(static_cast<uint32_t>(out->size() - begin - sizeof(int32_t))));
 }
 
-Result<Value> ReadParameter(std::string_view bytes, bool binary, int32_t oid) {
+Result<std::string> TextOfBinary(std::string_view bytes, int32_t oid) {
+  if (oid == kNumericOid) return NumericText(bytes);
+  if (const int32_t element = ElementOid(oid); element != 0) return ArrayText(bytes, element);
+  MessageReader in(bytes);
+  std::string text;
+  if (oid == kIntervalOid) {
+    const int64_t micros = ReadInt64(&in);
+    const int32_t days = in.Int32();
+    text = fmt::format("{} months {} days {} microseconds", in.Int32(), days, micros);
+  } else {
+    KDB_ASSIGN_OR_RETURN(const Datum value, ReadBinaryDatum(&in, oid));
+    if (in.ok()) AppendCellText(&text, value, DataType::Of(value.kind));
+  }
+  if (!in.ok() || !in.empty()) return BadParameter(fmt::format("malformed value of type {}", oid));
+  return text;
+}
+
+Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool binary, int32_t oid) {
+  DataType type = TypeOfOid(oid);
+  if (!bytes)
+    return Parameter{type.kind == TypeKind::kNull ? Value() : engine::NullParameter(type), type};
+  if (binary && oid == kByteaOid)
+    return Parameter{Value(Datum::Bytes(TypeKind::kBytes, *bytes)), type};
+  std::string converted;
   if (binary) {
-    KDB_ASSIGN_OR_RETURN(const Value value, ReadBinary(bytes, oid));
-    return AsSent(value.datum());
+    KDB_ASSIGN_OR_RETURN(converted, TextOfBinary(*bytes, oid));
+    bytes = converted;
   }
-  const std::optional<DataType> type = TypeOfOid(oid);
-  if (!type) return Value(Datum::Text(bytes));
-  if (type->kind == TypeKind::kText) return Value(Datum::Text(bytes));
-  if (type->kind == TypeKind::kList) {
-    boost::json::array members;
-    if (!ArrayTextToJson(bytes, type->element(), &members)) {
-      return BadParameter(fmt::format("malformed array literal: \"{}\"", bytes));
+  if (!IsValidUtf8(*bytes) || bytes->find('\0') != std::string_view::npos)
+    return BadParameter("invalid byte sequence for encoding \"UTF8\"");
+  if (type.kind == TypeKind::kDecimal) FitDecimal(*bytes, &type);
+  KDB_ASSIGN_OR_RETURN(Value value, ValueOfText(*bytes, type));
+  return Parameter{std::move(value), type};
+}
+
+Result<std::vector<Value>> ReadArray(std::string_view text, DataType* element) {
+  const auto malformed = [] {
+    return BadParameter("malformed array literal, or one of several dimensions");
+  };
+  text = TrimBlanks(text);
+  if (!text.starts_with('{') || !text.ends_with('}')) return malformed();
+  const bool fits = element->kind == TypeKind::kDecimal && element->precision == 0;
+  std::vector<Value> values;
+  for (text = TrimBlanks(text.substr(1, text.size() - 2)); !text.empty();) {
+    std::string member;
+    const bool quoted = text.front() == '"';
+    size_t i = quoted ? 1 : 0;
+    for (; i < text.size() && text[i] != (quoted ? '"' : ','); ++i) {
+      if (!quoted && (text[i] == '{' || text[i] == '}')) return malformed();
+      if (text[i] == '\\' && ++i == text.size()) return malformed();
+      member += text[i];
     }
-    return ListValue(members);
+    if (quoted ? i++ == text.size() : i == 0) return malformed();
+    const std::string_view plain = quoted ? member : TrimBlanks(member);
+    if (!quoted && sql::IsWord(plain, "NULL")) {
+      values.emplace_back();
+    } else {
+      if (fits) FitDecimal(plain, element);
+      KDB_ASSIGN_OR_RETURN(values.emplace_back(), ValueOfText(plain, *element));
+    }
+    text = TrimBlanks(text.substr(i));
+    if (text.empty()) break;
+    if (text[0] != ',' || text.size() == 1) return malformed();
+    text = TrimBlanks(text.substr(1));
   }
-  if (type->kind == TypeKind::kBytes) {
-    std::string plain;
-    if (!ParseBytes(bytes, &plain)) return BadParameter("malformed bytea");
-    return Value(Datum::Bytes(TypeKind::kBytes, plain));
-  }
-  const bool plain =
-      type->kind == TypeKind::kBoolean || IsInteger(type->kind) || IsFloating(type->kind);
-  if (!plain) return Value(Datum::Text(bytes));
-  Arena arena;
-  KDB_ASSIGN_OR_RETURN(const Datum cast, CastDatum(Datum::Text(bytes), *type, &arena));
-  return AsSent(cast);
+  return values;
 }
 
 }  // namespace kalamdb::postgres

@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/status.h"
 #include "types/datum.h"
@@ -16,9 +18,19 @@ void AppendCell(std::string* out, const Datum& cell, const DataType& type, bool 
 // Only the text.
 void AppendCellText(std::string* out, const Datum& cell, const DataType& type);
 
-// The value of a parameter, in one of the kinds that clients of the other wires send too: BOOLEAN,
-// BIGINT, DOUBLE, BYTES, or else text that takes the type of what it meets. Arrays are kList. `oid` 0:
-// its type was not said. kInvalidParameter.
-Result<Value> ReadParameter(std::string_view bytes, bool binary, int32_t oid);
+// The text of a value of this type in its binary form. kInvalidParameter, as below.
+Result<std::string> TextOfBinary(std::string_view bytes, int32_t oid);
+
+struct Parameter {
+  // Of a kind that clients of the other wire send too: BOOLEAN, BIGINT, DOUBLE, BYTES, or else TEXT.
+  Value value;
+  DataType type;  // what it stands for; kNull: whatever it meets
+};
+// No `bytes`: NULL. `oid` 0: its type was not said.
+Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool binary, int32_t oid);
+
+// The elements of a text like {1,"two",NULL}, as values of parameters. A DECIMAL `element` that has no
+// digits yet gets those that all of them need.
+Result<std::vector<Value>> ReadArray(std::string_view text, DataType* element);
 
 }  // namespace kalamdb::postgres

@@ -50,6 +50,13 @@ AnalyticalPlan::AnalyticalPlan(AnalyticalEngine::Impl* engine, AnalyticalStateme
       statement_(std::move(statement)),
       row_limit_(ConfiguredLimit(options, statement_.has_limit)) {}
 
+std::vector<ResultColumn> AnalyticalPlan::ExpectedColumns() const {
+  std::vector<ResultColumn> columns;
+  for (const StatementColumn& c : statement_.columns)
+    columns.push_back({c.name, c.type.value_or(DataType())});
+  return columns;
+}
+
 bool AnalyticalPlan::stale() const {
   bool stale = false;
   ForEachTable([&stale](const catalog::TableInfo& table) {

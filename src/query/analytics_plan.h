@@ -74,6 +74,7 @@ class AnalyticalPlan final : public SelectPlan {
 
   Status Run(const RunContext& context, ResultSink& sink, bool* truncated) const override;
   [[nodiscard]] const std::vector<ResultColumn>& columns() const override { return no_columns_; }
+  [[nodiscard]] std::vector<ResultColumn> ExpectedColumns() const override;
   [[nodiscard]] bool analytical() const override { return true; }
   [[nodiscard]] bool stale() const override;
   void ForEachTable(const TableVisitor& visit) const override;

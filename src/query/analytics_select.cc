@@ -322,6 +322,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
                                                 Rows rows) {
   LevelState level;
   level.declared_columns = rows == Rows::kValues || select.distinct ||
+                           options_.dialect == sql::Dialect::kPostgres ||
                            (rows == Rows::kResult && options_.declared_columns);
   Scope scope;
   scope.parent = &outer;

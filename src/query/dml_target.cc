@@ -310,7 +310,7 @@ std::string OwnerOf(const catalog::TableInfo& table, const RunContext& context) 
 
 Result<std::shared_ptr<const ReturningList>> ReturningList::Bind(
     const std::vector<sql::SelectItem>& items, const Sources& sources, catalog::TablePtr table,
-    const BindScope& scope) {
+    const BindScope& scope, sql::Dialect dialect) {
   auto list = std::make_shared<ReturningList>();
   list->sources_ = sources;
   auto add = [&](ExprPtr bound, std::string name) {
@@ -331,6 +331,7 @@ Result<std::shared_ptr<const ReturningList>> ReturningList::Bind(
     if (item.expr->kind == sql::ExprKind::kStar) {
       for (size_t i = 0; i < table->schema->size(); ++i) {
         const Column& column = table->schema->column(i);
+        if (column.is_system() && dialect == sql::Dialect::kPostgres) continue;
         const auto& except = item.expr->except;
         if (std::find(except.begin(), except.end(), column.name) != except.end()) continue;
         add(expr::MakeColumn(i, column.type), column.name);

@@ -123,7 +123,7 @@ class ReturningList {
  public:
   static Result<std::shared_ptr<const ReturningList>> Bind(
       const std::vector<sql::SelectItem>& items, const Sources& sources, catalog::TablePtr table,
-      const BindScope& scope);
+      const BindScope& scope, sql::Dialect dialect);
   [[nodiscard]] const std::vector<ResultColumn>& columns() const { return columns_; }
   [[nodiscard]] bool computes() const { return computes_; }
   Status Emit(const RunContext& context, const std::vector<std::string>& stored,

@@ -440,9 +440,9 @@ class InsertPlanner {
     scope_.work = options_.work;
     KDB_RETURN_IF_ERROR(BindOnConflict());
     if (!insert_.returning.empty()) {
-      KDB_ASSIGN_OR_RETURN(
-          plan_->returning_,
-          ReturningList::Bind(insert_.returning, plan_->sources_, plan_->table_, scope_));
+      KDB_ASSIGN_OR_RETURN(plan_->returning_,
+                           ReturningList::Bind(insert_.returning, plan_->sources_, plan_->table_,
+                                               scope_, options_.dialect));
     }
     size_t bytes = sizeof(InsertPlan) + plan_->table_->memory_bytes() +
                    plan_->targets_.size() * sizeof(size_t);

@@ -14,9 +14,20 @@ using sql::Expr;
 using sql::ExprKind;
 
 constexpr DataType kUnknown{};
+// Nested queries are looked at several times. After so many nodes and columns the rest is TEXT.
+constexpr int64_t kMostSteps = 200'000;
 
 bool IsOneOf(std::string_view name, std::initializer_list<std::string_view> names) {
   return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+// Whether this argument of the function is a length, a position or the like.
+bool TakesCount(std::string_view function, size_t argument) {
+  if (IsOneOf(function, {"generate_series", "ntile", "chr", "make_date"})) return true;
+  if (IsOneOf(function, {"substr", "substring"})) return argument > 0;
+  if (function == "split_part") return argument == 2;
+  return argument == 1 && IsOneOf(function, {"left", "right", "repeat", "lpad", "rpad", "round",
+                                             "trunc", "lag", "lead", "nth_value"});
 }
 
 class Inference {
@@ -25,6 +36,7 @@ class Inference {
       : sources_(sources), ns_(ns), types_(*types) {}
 
   void Visit(const sql::Select& select, const std::vector<DataType>& written_into = {}) {
+    if (!Spend(1)) return;
     const size_t scopes = tables_.size();
     const size_t commons = common_.size();
     for (const sql::CommonTable& with : select.with) {
@@ -103,13 +115,16 @@ class Inference {
     }
   };
 
+  bool Spend(size_t steps) { return (steps_left_ -= static_cast<int64_t>(steps)) > 0; }
+
   Table Named(const std::string& schema, const std::string& name, const std::string& alias) {
     Table table;
+    if (!Spend(1 + common_.size())) return table;
     table.name = alias.empty() ? name : alias;
     if (schema.empty()) {
       for (size_t i = common_.size(); i-- > 0;) {
         if (common_[i].name != name) continue;
-        table.columns = common_[i].columns;
+        if (Spend(common_[i].columns.size())) table.columns = common_[i].columns;
         return table;
       }
     }
@@ -117,6 +132,7 @@ class Inference {
     if (!found.ok()) return table;
     const SchemaPtr columns =
         found->table != nullptr ? found->table->schema : found->virtual_table->schema();
+    if (!Spend(columns->size())) return table;
     for (const Column& c : columns->columns()) table.columns.emplace_back(c.name, c.type);
     return table;
   }
@@ -125,13 +141,14 @@ class Inference {
                 const std::vector<std::string>& aliases) {
     Table table;
     table.name = name;
+    if (!Spend(1 + select.items.size())) return table;
     const sql::Select* plain = &select;
     while (plain->left != nullptr) plain = plain->left.get();
     const size_t scopes = tables_.size();
     for (const sql::TableRefPtr& from : plain->from) Enter(from.get());
     for (const sql::SelectItem& item : plain->items) {
       if (item.expr->kind == ExprKind::kStar) {
-        for (size_t i = scopes; i < tables_.size(); ++i) {
+        for (size_t i = scopes; i < tables_.size() && Spend(1 + tables_[i].columns.size()); ++i) {
           table.columns.insert(table.columns.end(), tables_[i].columns.begin(),
                                tables_[i].columns.end());
         }
@@ -149,7 +166,7 @@ class Inference {
   }
 
   void Enter(const sql::TableRef* ref) {
-    if (ref == nullptr) return;
+    if (ref == nullptr || !Spend(1)) return;
     switch (ref->kind) {
       case sql::TableRef::Kind::kTable:
         tables_.push_back(Named(ref->schema, ref->table, ref->alias));
@@ -181,6 +198,7 @@ class Inference {
   }
 
   void Visit(const Expr& e, const DataType& expected) {
+    if (!Spend(1)) return;
     switch (e.kind) {
       case ExprKind::kParam:
         if (e.number >= 1 && static_cast<size_t>(e.number) <= types_.size()) {
@@ -255,13 +273,16 @@ class Inference {
       }
       if (common.kind == TypeKind::kNull) common = expected;
     }
-    for (const sql::ExprPtr& arg : e.args) Visit(arg, common);
+    for (size_t i = 0; i < e.args.size(); ++i) {
+      Visit(e.args[i], TakesCount(e.name, i) ? DataType::Of(TypeKind::kInt) : common);
+    }
     for (const sql::OrderItem& item : e.order_by) Visit(item.expr);
     Visit(e.filter, DataType::Of(TypeKind::kBoolean));
   }
 
   // As far as the names tell; kNull: not known.
   DataType TypeOf(const Expr& e) {
+    if (!Spend(1)) return kUnknown;
     switch (e.kind) {
       case ExprKind::kLiteral:
         return DataType::Of(e.value.datum().kind == TypeKind::kText ? TypeKind::kNull
@@ -301,16 +322,18 @@ class Inference {
     }
   }
 
-  DataType TypeOfColumn(const std::vector<std::string>& path) const {
+  DataType TypeOfColumn(const std::vector<std::string>& path) {
     if (path.empty()) return kUnknown;
     for (size_t i = tables_.size(); i-- > 0;) {
       const Table& table = tables_[i];
+      if (!Spend(1 + table.columns.size() / 16)) break;
       if (path.size() > 1 && path[path.size() - 2] != table.name) continue;
       if (const DataType type = table.Find(path.back()); type.kind != TypeKind::kNull) return type;
     }
     return kUnknown;
   }
 
+  int64_t steps_left_ = kMostSteps;
   const Sources& sources_;
   const std::string& ns_;
   std::vector<DataType>& types_;

@@ -8,6 +8,7 @@
 
 #include "query/context.h"
 #include "sql/ast.h"
+#include "sql/dialect.h"
 
 namespace kalamdb::query {
 
@@ -26,6 +27,7 @@ struct PlanOptions {
   uint64_t default_limit = 0;     // limits.default_query_limit, limits.max_query_limit; 0: none
   uint64_t max_limit = 0;
   EngineChoice engine = EngineChoice::kAuto;
+  sql::Dialect dialect = sql::Dialect::kKalam;
   // Whether * stands for the columns that were declared, without _seq and _deleted.
   bool declared_columns = false;
   // Types of the columns that the rows of VALUES are written into: numbers go to these directly,
@@ -50,6 +52,8 @@ class SelectPlan {
   virtual Status Run(const RunContext& context, ResultSink& sink, bool* truncated) const = 0;
   [[nodiscard]] virtual const std::vector<ResultColumn>& columns()
       const = 0;  // empty when known only by running
+  // The same as far as planning tells; a type that it does not is kNull.
+  [[nodiscard]] virtual std::vector<ResultColumn> ExpectedColumns() const { return columns(); }
   [[nodiscard]] virtual bool analytical() const = 0;
   [[nodiscard]] virtual bool stale() const = 0;  // a table it read was changed
   // Those that are stored.

@@ -29,7 +29,7 @@ struct KeyedChange {
   ExprPtr predicate;
   std::vector<BoundAssignment> set;
   DmlKind kind;
-  bool returning;  // a row that matches is written, even when nothing in it changes
+  bool writes_matches;  // see RowSelectionPlan
 };
 
 class KeyedMutation final : public shard::Mutation {
@@ -50,7 +50,7 @@ class KeyedMutation final : public shard::Mutation {
     if (!match) return Action::kNothing;
     if (change_->kind == DmlKind::kDelete) return Action::kDelete;
     KDB_RETURN_IF_ERROR(ApplyAssignments(table, old, change_->set, change_->context.rules.get(),
-                                         frame, change_->returning, row));
+                                         frame, change_->writes_matches, row));
     if (!frame.Spend(row->size())) return std::move(frame.error);
     return row->empty() ? Action::kNothing : Action::kUpdate;
   }
@@ -107,6 +107,7 @@ class RowSelectionPlan final : public DmlPlan {
   ScanSpec scan_;
   std::vector<BoundAssignment> set_;
   bool keyed_ = false;
+  bool writes_matches_ = false;  // a row that matches is written, even when nothing in it changes
   // The columns of `selection_` are key, _seq, and one per entry of `selected_`: an index into
   // set_.
   SelectPlanPtr selection_;
@@ -170,7 +171,7 @@ class RowSelectionPlan::Builder {
         }
       }
       KDB_RETURN_IF_ERROR(ApplyValues(*plan_.table_, row, plan_.set_, values_, rules_, frame_,
-                                      plan_.returning_ != nullptr, &write.row));
+                                      plan_.writes_matches_, &write.row));
       if (write.row.empty()) return Status::Ok();
       if (gate_) {
         StoredRow fresh(*plan_.table_);
@@ -273,7 +274,7 @@ Result<std::shared_ptr<KeyedMutation>> RowSelectionPlan::PrepareMutation(
     const RunContext& context, size_t found_rows, expr::EvalFrame& frame) const {
   auto change = std::make_shared<KeyedChange>(
       KeyedChange{WriterContext(table_, sources_, context, found_rows), scan_.predicate, set_,
-                  kind_, returning_ != nullptr});
+                  kind_, writes_matches_});
   // The writer's work is a function of the row: time is settled here, chance is not sent at all.
   auto settle = [&](ExprPtr* e) -> Result<bool> {
     if (*e == nullptr || (*e)->deterministic()) return true;
@@ -411,6 +412,7 @@ class SelectionPlanner {
   }
 
   Result<DmlPlanPtr> Plan(const Selection& s) {
+    const bool postgres = options_.dialect == sql::Dialect::kPostgres;
     const bool update = kind_ == DmlKind::kUpdate;
     KDB_ASSIGN_OR_RETURN(plan_->table_, FindTarget(plan_->sources_, update ? "update" : "delete",
                                                    s.schema, s.table, options_)
@@ -440,16 +442,19 @@ class SelectionPlanner {
         return InvalidSql(
             fmt::format("WHERE needs a boolean expression, not {}", SqlTypeName(e.type())));
       }
-      if (e.node() == expr::Node::kConstant && !e.constant().null() && e.constant().datum().b) {
+      if (!postgres && e.node() == expr::Node::kConstant && !e.constant().null() &&
+          e.constant().datum().b) {
         return missing;
       }
       plan_->scan_.predicate = *predicate;
     }
     if (s.set != nullptr) KDB_RETURN_IF_ERROR(BindSet(*s.set));
     if (!s.returning.empty()) {
-      KDB_ASSIGN_OR_RETURN(plan_->returning_, ReturningList::Bind(s.returning, plan_->sources_,
-                                                                  plan_->table_, scope_));
+      KDB_ASSIGN_OR_RETURN(plan_->returning_,
+                           ReturningList::Bind(s.returning, plan_->sources_, plan_->table_, scope_,
+                                               options_.dialect));
     }
+    plan_->writes_matches_ = postgres || plan_->returning_ != nullptr;
     select = select || !plan_->selected_.empty() || options_.engine == EngineChoice::kAnalyticsOnly;
     if (select) {
       KDB_RETURN_IF_ERROR(PlanSelection(s));

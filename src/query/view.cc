@@ -217,4 +217,13 @@ Result<ThroughViews> ReadThroughViews(const Sources& sources, const sql::Select&
   return through;
 }
 
+Result<SelectPlanPtr> PlanView(const catalog::ViewInfo& view, const Sources& sources,
+                               AnalyticalEngine* analytics, const PlanOptions& options) {
+  KDB_ASSIGN_OR_RETURN(
+      const sql::Statement query,
+      sql::ParseStatement(fmt::format("SELECT * FROM \"{}\".\"{}\"", view.ns, view.name),
+                          Role::kSystem));
+  return PlanSelect(*std::get<sql::SelectPtr>(query.body), sources, analytics, options);
+}
+
 }  // namespace kalamdb::query

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "query/context.h"
+#include "query/select.h"
 #include "sql/ast.h"
 
 namespace kalamdb::query {
@@ -33,5 +34,9 @@ struct ThroughViews {
 };
 Result<ThroughViews> ReadThroughViews(const Sources& sources, const sql::Select& select,
                                       std::string_view default_ns);
+
+// SELECT * of a view.
+Result<SelectPlanPtr> PlanView(const catalog::ViewInfo& view, const Sources& sources,
+                               AnalyticalEngine* analytics, const PlanOptions& options);
 
 }  // namespace kalamdb::query

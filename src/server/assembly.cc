@@ -31,6 +31,7 @@
 #include "jobs/jobs.h"
 #include "jobs/purge.h"
 #include "query/index_terms.h"
+#include "query/view.h"
 #include "server/client_address.h"
 #include "server/features.h"
 #include "server/file_budget.h"
@@ -447,6 +448,9 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
 #endif
     if (analytics != nullptr) add("analytics", "duckdb", analytics->memory_bytes());
   };
+  s.plan_view = [this](const catalog::ViewInfo& view, const query::PlanOptions& how) {
+    return query::PlanView(view, sources, analytics.get(), how);
+  };
   s.cached_plans = [this] { return engine == nullptr ? size_t{0} : engine->cache().entries(); };
   return s;
 }
@@ -618,7 +622,8 @@ Status Assembly::Impl::OpenRooms() {
   KDB_RETURN_IF_ERROR(authenticator->EnsureRoot(config.auth.root_password));
   KDB_RETURN_IF_ERROR(users->LinkOldAccounts());
   KDB_RETURN_IF_ERROR(system::EnsureDbaTables(catalog.get(), executor.get(), clock.WallMillis()));
-  return {};
+  if (config.postgres.port == 0) return {};
+  return system::EnsurePublicNamespace(catalog.get(), executor.get(), clock.WallMillis());
 }
 
 Status Assembly::Impl::Open() {

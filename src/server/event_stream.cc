@@ -140,9 +140,7 @@ void EventStream::Queue(Message message) {
       return;
     }
   }
-  // After RESUME_TOO_OLD the subscription goes on. Any other error ends it.
-  if (error && message.head.find(R"("RESUME_TOO_OLD")") == std::string::npos)
-    phase_ = Phase::kEnded;
+  if (error && live::EndsSubscription(message.head)) phase_ = Phase::kEnded;
   std::string_view seq = HighestSeq(message.head, {});
   if (message.body) seq = HighestSeq(*message.body, seq);
   seq = HighestSeq(message.tail, seq);

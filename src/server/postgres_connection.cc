@@ -3,15 +3,11 @@
 #include <utility>
 
 #include "postgres/errors.h"
-#include "server/login_reports.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
 
 namespace {
-
-using auth::AuthFailure;
-using postgres::MessageWriter;
 
 constexpr size_t kLengthBytes = 4;
 constexpr size_t kHeadBytes = 1 + kLengthBytes;
@@ -19,10 +15,12 @@ constexpr size_t kHeadBytes = 1 + kLengthBytes;
 constexpr size_t kMaxLoginMessage = postgres::kMaxStartUp;
 // Bytes that may wait without being counted.
 constexpr size_t kSmallMessage = 4096;
-constexpr std::string_view kMechanism = "SCRAM-SHA-256";
-
-// 'R', with what the client is asked for.
-constexpr int kAskPassword = 3, kAskMechanism = 10, kContinue = 11, kFinal = 12;
+// A client may send thousands of statements at once. Others get their turn after so long, though not
+// within the steps of the first statement.
+constexpr int64_t kPassMicros = 200;
+constexpr int kStepsOfStatement = 10;
+// A notification costs as much of the account's rate as one statement for so many listeners.
+constexpr size_t kListenersPerStatement = 8;
 
 // The results of a statement on their way back. Where they are dropped, the connection ends.
 class ChannelOutlet final : public postgres::Outlet {
@@ -100,29 +98,37 @@ void PostgresConnection::Drive(std::string_view in) {
     } else {
       if (rest.size() != kept.size()) kept.erase(0, kept.size() - rest.size());
       kept_ = std::move(kept);
+      if (kept_.size() < kept_.capacity() / 4) kept_.shrink_to_fit();
     }
   }
   if (FlushAnswers()) Settle();
 }
 
 std::string_view PostgresConnection::Consume(std::string_view in) {
-  while (!closed() && phase_ != Phase::kEnding && phase_ != Phase::kChecking && !blocked()) {
+  const Clock& clock = *loop_->context()->deps.clock;
+  const int64_t until = clock.MonotonicMicros() + kPassMicros;
+  for (int steps = 1; !closed() && phase_ != Phase::kEnding && phase_ != Phase::kChecking &&
+                      !blocked() && !yielded_;
+       ++steps) {
     if (loop_->answers().size() >= kFlushAnswersAt && !FlushAnswers()) break;
-    if (session_ != nullptr) {
-      if (session_->busy()) break;
-      if (session_->Step()) continue;
+    if (session_ != nullptr && session_->busy()) break;
+    if (steps > kStepsOfStatement && clock.MonotonicMicros() > until) {
+      yielded_ = true;
+      loop_->FlushSoon(this);
+      break;
     }
-    const size_t used = in.empty() ? 0 : ReadMessage(in);
-    if (used == 0) break;
-    in.remove_prefix(used);
+    if (session_ != nullptr && session_->Step()) continue;
+    const std::optional<size_t> used = ReadMessage(in);
+    if (!used) break;
+    in.remove_prefix(*used);
   }
   return closed() || phase_ == Phase::kEnding ? std::string_view() : in;
 }
 
-size_t PostgresConnection::ReadMessage(std::string_view in) {
+std::optional<size_t> PostgresConnection::ReadMessage(std::string_view in) {
   const bool greeting = phase_ == Phase::kGreeting;
   const size_t head = greeting ? kLengthBytes : kHeadBytes;
-  if (in.size() < head) return 0;
+  if (in.size() < head) return std::nullopt;
   const uint32_t length = LoadBigEndian32(in.data() + head - kLengthBytes);
   const size_t most = phase_ == Phase::kOpen
                           ? loop_->context()->config.security.max_request_body_size
@@ -134,212 +140,23 @@ size_t PostgresConnection::ReadMessage(std::string_view in) {
     return in.size();
   }
   const size_t size = head - kLengthBytes + length;
-  if (in.size() < size) return 0;
+  if (in.size() < size) return std::nullopt;
   const std::string_view body = in.substr(head, size - head);
   if (greeting) {
-    OnGreeting(body);
-    if (encrypted() && in.size() > size) Close();  // sent in the clear, to be taken for encrypted
+    // A client waits for the answer. What it sent ahead in the clear could be taken for encrypted.
+    if (in.size() > size) {
+      Refuse(postgres::kProtocolViolation, "unexpected data behind the start-up message");
+    } else {
+      OnGreeting(body);
+    }
   } else if (phase_ == Phase::kOpen) {
-    loop_->CountRequest();
-    session_->OnMessage(in[0], body);
+    if (!session_->OnMessage(in[0], body)) return 0;
   } else if (in[0] == 'p') {
     OnLoginMessage(body);
   } else {
     Refuse(postgres::kProtocolViolation, "expected the client to prove who it is");
   }
   return size;
-}
-
-void PostgresConnection::OnGreeting(std::string_view body) {
-  using Kind = postgres::StartUp::Kind;
-  Result<postgres::StartUp> start = postgres::ReadStartUp(body);
-  if (!start.ok()) return Refuse(postgres::kProtocolViolation, start.status().message());
-  ServerContext& context = *loop_->context();
-  switch (start->kind) {
-    case Kind::kCancel:
-      // No answer, whether there was such a statement or not.
-      context.cancel_keys.Cancel({start->process, start->secret});
-      phase_ = Phase::kEnding;
-      return;
-    case Kind::kEncryptGss:
-      loop_->answers() += 'N';
-      return;
-    case Kind::kEncrypt: {
-      std::unique_ptr<TlsSession> tls =
-          context.tls == nullptr || encrypted() ? nullptr : context.tls->Accept(fd());
-      if (tls == nullptr) {
-        loop_->answers() += 'N';
-        return;
-      }
-      if (SendNow("S") != 1) return Close();
-      return Encrypt(std::move(tls));
-    }
-    case Kind::kSession:
-      return BeginLogin(start.Take());
-  }
-}
-
-void PostgresConnection::BeginLogin(postgres::StartUp start) {
-  constexpr int32_t kMajor = 3;
-  ServerContext& context = *loop_->context();
-  if (start.version >> 16 != kMajor) {
-    return Refuse(postgres::kNotSupported, "unsupported frontend protocol: this server has 3.0");
-  }
-  if ((start.version & 0xffff) != 0 || !start.unknown_options.empty()) {
-    MessageWriter message(&loop_->answers(), 'v');
-    message.Int32(0).Int32(static_cast<int64_t>(start.unknown_options.size()));
-    for (const std::string& option : start.unknown_options) message.Text(option);
-  }
-  const bool private_line = encrypted() || peer_.loopback();
-  if (context.tls != nullptr && !private_line) {
-    return Refuse("28000", "this server takes encrypted connections only", "Use sslmode=require.");
-  }
-  if (context.deps.forwarder != nullptr) {
-    return Refuse(
-        postgres::kCannotConnect,
-        fmt::format("this node of the cluster follows {}", context.deps.cluster->LeaderAddress()),
-        "Name all nodes in the connection string: clients try one after the other.");
-  }
-  if (!context.auth_limiter.Allow(peer_.Network().ToString(), IoLoop::NowMillis())) {
-    return Refuse(postgres::kTooManyConnections, "too many logins; try again in a second");
-  }
-  login_ = std::make_unique<Login>();
-  Login& login = *login_;
-  login.start = std::move(start);
-  login.attempt.user = login.start.user;
-  login.attempt.network = peer_.Network().ToString();
-  login.attempt.local = peer_.loopback();
-  login.attempt.connects = true;
-  login.scram = context.deps.authenticator->BeginScram(login.start.user, private_line);
-  MessageWriter ask(&loop_->answers(), 'R');
-  if (login.scram) {
-    ask.Int32(kAskMechanism).Text(kMechanism).Byte('\0');
-    phase_ = Phase::kChallenge;
-  } else {
-    ask.Int32(kAskPassword);
-    phase_ = Phase::kPassword;
-  }
-}
-
-void PostgresConnection::OnLoginMessage(std::string_view body) {
-  postgres::MessageReader in(body);
-  Login& login = *login_;
-  switch (phase_) {
-    case Phase::kPassword:
-      login.attempt.password = in.Text();
-      if (!in.ok() || !in.empty()) break;
-      return Compare();
-    case Phase::kChallenge: {
-      const std::string_view mechanism = in.Text();
-      const int32_t size = in.Int32();
-      const std::string_view first = in.Bytes(size < 0 ? 0 : static_cast<size_t>(size));
-      if (!in.ok() || !in.empty() || mechanism != kMechanism) break;
-      const Result<std::string> challenge = login.scram->Challenge(first);
-      if (!challenge.ok()) break;
-      MessageWriter(&loop_->answers(), 'R').Int32(kContinue).Raw(*challenge);
-      phase_ = Phase::kProof;
-      return;
-    }
-    default:
-      if (!login.scram->ReadAnswer(body).ok()) break;
-      login.attempt.proof = &*login.scram;
-      return Compare();
-  }
-  Refuse(postgres::kProtocolViolation, "malformed answer to the request for a password");
-}
-
-void PostgresConnection::Compare() {
-  const ServerDeps& deps = loop_->context()->deps;
-  Login& login = *login_;
-  const auth::LoginOutlook ahead = deps.authenticator->LookAhead(login.attempt);
-  if (ahead.wait_seconds != 0) {
-    return Refuse(postgres::kInvalidPassword,
-                  fmt::format("too many wrong passwords; try again in {} s", ahead.wait_seconds));
-  }
-  phase_ = Phase::kChecking;
-  DisarmRead();
-  engine::WorkerPool* const pool =
-      ahead.known && deps.known_passwords != nullptr ? deps.known_passwords : deps.passwords;
-  const std::shared_ptr<ReplyChannel> channel = Defer();
-  // The worker's own: the connection may end meanwhile.
-  const auto work = std::make_shared<Login>(std::move(login));
-  if (work->attempt.proof != nullptr) work->attempt.proof = &*work->scram;
-  const bool taken = pool->TryRun(work->attempt.network, [work, channel, &deps,
-                                                          ip = peer_.ToString()] {
-    const ChannelOutlet guard(channel);  // ends the connection should this end with an exception
-    work->result = deps.authenticator->Login(work->attempt);
-    if (work->result.failure == AuthFailure::kInvalid) ReportWrongPassword(deps, work->result, ip);
-    channel->Complete({});
-  });
-  checked_ = work;
-  if (taken) return;
-  work->refused = true;
-  channel->Complete({});
-}
-
-void PostgresConnection::FinishLogin() {
-  const std::shared_ptr<Login> login = std::exchange(checked_, nullptr);
-  login_ = nullptr;
-  const ServerDeps& deps = loop_->context()->deps;
-  const auth::LoginResult& result = login->result;
-  if (login->refused) return Refuse(postgres::kTooManyConnections, "too many logins; try again");
-  switch (result.failure) {
-    case AuthFailure::kNone:
-      break;
-    case AuthFailure::kTooMany:
-      return Refuse(
-          postgres::kInvalidPassword,
-          fmt::format("too many wrong passwords; try again in {} s", result.wait_seconds));
-    case AuthFailure::kSetupRequired:
-      return Refuse("28000", "this server is not set up: root has no password yet");
-    case AuthFailure::kBackend:
-      return Refuse("58030", "accounts cannot be read");
-    default:
-      return Refuse(
-          postgres::kInvalidPassword,
-          fmt::format("password authentication failed for user \"{}\"", login->start.user),
-          encrypted() || peer_.loopback()
-              ? std::string_view()
-              : "A password that was set before this server had [postgres] is good over "
-                "TLS only, until it is set again.");
-  }
-  const auth::User& user = *result.user;
-  access_ = user.oldest_access;
-  if (IsAdmin(user.role)) AuditLogin(deps, "LOGIN", user.id, user, peer_.ToString());
-  const std::optional<std::string> ns = NamespaceOf(login->start);
-  if (!ns) {
-    return Refuse(postgres::kNoSuchDatabase,
-                  fmt::format("database \"{}\" does not exist", login->start.database),
-                  "A database is a namespace here; \"kalam\" is always there.");
-  }
-  session_ = std::make_unique<postgres::Session>(this, deps.sql,
-                                                 postgres::Account{user.id, user.role}, *ns);
-  for (const auto& [name, value] : login->start.settings) {
-    if (name == "options" || name == "replication") continue;
-    const Status set = session_->Set(name, value);
-    if (!set.ok()) return Refuse(postgres::kBadValue, set.message());
-  }
-  if (login->scram) {
-    MessageWriter(&loop_->answers(), 'R').Int32(kFinal).Raw(login->scram->Conclusion());
-  }
-  key_ = loop_->context()->cancel_keys.Add(loop_, this);
-  phase_ = Phase::kOpen;
-  session_->Open(key_.process, key_.secret);
-}
-
-std::optional<std::string> PostgresConnection::NamespaceOf(const postgres::StartUp& start) const {
-  const std::string& database = start.database;
-  const ServerDeps& deps = loop_->context()->deps;
-  const auto there = [&](const std::string& name) {
-    if (deps.catalog == nullptr) return name == "default";
-    const auto found = deps.catalog->FindNamespace(name);
-    return found.ok() && found->has_value();
-  };
-  // What clients say that were not told.
-  const bool any =
-      database.empty() || database == "kalam" || database == "postgres" || database == start.user;
-  if (!any || there(database)) return there(database) ? std::optional(database) : std::nullopt;
-  return there("public") ? "public" : "default";
 }
 
 std::string_view PostgresConnection::WhyNot() const {
@@ -354,26 +171,60 @@ std::string_view PostgresConnection::WhyNot() const {
   return same ? std::string_view() : "the account was changed: log in again";
 }
 
+Status PostgresConnection::Admit(size_t statements) {
+  ServerContext& context = *loop_->context();
+  if (const std::string_view why = WhyNot(); !why.empty()) {
+    Refuse(postgres::kAdminShutdown, why);
+    return Unauthorized(std::string(why));
+  }
+  for (size_t i = 0; i < statements; ++i) {
+    if (context.sql_limiter.Allow(session_->account().user, IoLoop::NowMillis())) continue;
+    return {
+        ErrorCode::kTooMany,
+        fmt::format("Too many queries per second. The limit is rate_limit.max_queries_per_sec ({})",
+                    context.config.rate_limit.max_queries_per_sec)};
+  }
+  return {};
+}
+
 void PostgresConnection::Run(engine::SqlRequest request,
                              std::shared_ptr<postgres::ResultWriter> writer) {
+  if (const std::string_view why = WhyNot(); !why.empty())
+    return Refuse(postgres::kAdminShutdown, why);
   ServerContext& context = *loop_->context();
+  // Drivers retry nothing when they hear of a rate, so their statements wait for it.
+  if (!context.sql_limiter.Allow(request.user, IoLoop::NowMillis())) {
+    throttled_ = std::make_unique<Throttled>(Throttled{std::move(request), std::move(writer)});
+    return context.postgres_sessions.ResumeLater(process_);
+  }
+  loop_->CountRequest();
   request.client_ip = peer_.ToString();
   writer->set_outlet(std::make_unique<ChannelOutlet>(Defer()));
-  const auto refuse = [&](ErrorCode code, std::string_view why) {
-    writer->Start(engine::Pace::kTogether, nullptr);
-    writer->Fail({Status(code, std::string(why)), false, 1, {}, {}}, {0, request.transaction});
-  };
-  if (const std::string_view why = WhyNot(); !why.empty()) {
-    refuse(ErrorCode::kUnauthorized, why);
-    Refuse(postgres::kAdminShutdown, why);
-    return;
-  }
-  if (!context.sql_limiter.Allow(request.user, IoLoop::NowMillis())) {
-    return refuse(ErrorCode::kTooMany, fmt::format("Too many queries per second. The limit is "
-                                                   "rate_limit.max_queries_per_sec ({})",
-                                                   context.config.rate_limit.max_queries_per_sec));
-  }
   context.deps.sql->Execute(std::move(request), std::move(writer));
+}
+
+void PostgresConnection::Resume() {
+  const std::unique_ptr<Throttled> waited = std::move(throttled_);
+  if (waited == nullptr || phase_ != Phase::kOpen) return;
+  Run(std::move(waited->request), std::move(waited->writer));
+  if (FlushAnswers()) Settle();
+}
+
+void PostgresConnection::Compute(size_t bytes, std::function<void()> work) {
+  if (RunOn(loop_->context()->deps.bodies, {session_->account().user, std::move(work), bytes}))
+    return;
+  session_->OnFinished({ErrorCode::kUnavailable, "too many long messages are waiting; retry"});
+}
+
+bool PostgresConnection::RunOn(engine::WorkerPool* pool, engine::Job job) {
+  job.run = [run = std::move(job.run), channel = Defer()] {
+    ChannelOutlet outlet(channel);  // ends the connection should `run` throw
+    run();
+    outlet.Complete({});
+  };
+  if (pool->Submit(std::move(job)) == engine::WorkerPool::Admission::kTaken) return true;
+  std::exchange(channel_, nullptr)->Detach();
+  return false;
 }
 
 std::shared_ptr<ReplyChannel> PostgresConnection::Defer() {
@@ -398,7 +249,7 @@ void PostgresConnection::OnFinished() {
   if (phase_ == Phase::kChecking) {
     FinishLogin();
   } else if (session_ != nullptr) {
-    session_->OnFinished();
+    session_->OnFinished({});
   }
   if (loop_->driver != this) Drive({});
 }
@@ -421,12 +272,15 @@ void PostgresConnection::OnStreamChunks(std::vector<std::string> chunks, bool en
 void PostgresConnection::Settle() {
   if (closed() || lingering()) return;
   if (phase_ == Phase::kEnding) {
+    channels_ = nullptr;
     if (!blocked()) Linger();
     return;
   }
   const size_t held = kept_.capacity() > kSmallMessage ? kept_.capacity() : 0;
-  if (held != memory_.bytes() && !memory_.Resize(loop_->context()->request_memory, held)) {
-    kept_ = {};
+  const std::shared_ptr<MemoryBudget>& budget =
+      session_ != nullptr ? session_->account().memory : loop_->context()->request_memory;
+  if (held != memory_.bytes() && !memory_.Resize(budget, held)) {
+    std::string().swap(kept_);
     Refuse("53200", "too many large messages at once; try again");
     if (FlushAnswers()) Settle();
     return;
@@ -435,11 +289,29 @@ void PostgresConnection::Settle() {
       !session_->busy()) {
     return OnShutdown();
   }
-  // What it sends ahead is kept once.
-  if (kept_.empty() || (channel_ == nullptr && !blocked())) WaitReadable();
+  // While it cannot go on it reads a little, to learn whether the client has gone.
+  const bool waits = blocked() || yielded_ || phase_ == Phase::kChecking ||
+                     (session_ != nullptr && session_->busy());
+  if (!waits || kept_.size() < kSmallMessage) WaitReadable();
 }
 
-void PostgresConnection::OnDrained() { Drive({}); }
+void PostgresConnection::OnDrained() {
+  if (channels_ != nullptr) channels_->OnDrained(/*was_blocked=*/true);
+  Drive({});
+}
+
+void PostgresConnection::FlushTurn() {
+  const bool was_blocked = blocked();
+  if (lingering() || !Flush()) return;
+  if (channels_ != nullptr && phase_ == Phase::kOpen) {
+    if (!blocked()) channels_->OnDrained(was_blocked);
+    if (std::optional<Status> outcome = channels_->TakeOutcome())
+      session_->OnFinished(std::move(*outcome));
+    if (!channels_->end_reason().empty()) Refuse(postgres::kAdminShutdown, channels_->end_reason());
+  }
+  yielded_ = false;
+  Drive({});
+}
 
 void PostgresConnection::OnProgress() {
   if (channel_) channel_->SetUnsent(queue_.bytes());
@@ -450,14 +322,13 @@ void PostgresConnection::OnReadDeadline(DeadlineClass) { Close(); }
 void PostgresConnection::OnClose() {
   if (channel_) channel_->Detach();
   channel_.reset();
-  if (key_.process != 0) loop_->context()->cancel_keys.Remove(key_);
-  key_ = {};
+  if (process_ != 0) loop_->context()->postgres_sessions.Remove(process_);
   if (std::exchange(counted_, false)) loop_->context()->http_connections.Close(peer_);
-  session_.reset();
+  channels_ = nullptr;
 }
 
 void PostgresConnection::OnShutdown() {
-  if (session_ != nullptr && session_->busy()) return;
+  if (phase_ == Phase::kEnding || (session_ != nullptr && session_->busy())) return;
   Refuse(postgres::kAdminShutdown, "terminating connection due to administrator command");
   if (FlushAnswers()) Settle();
 }
@@ -469,10 +340,38 @@ void PostgresConnection::Refuse(std::string_view state, std::string_view message
   phase_ = Phase::kEnding;
 }
 
-Status PostgresConnection::Listen(const std::string&) {
-  return NotImplemented("LISTEN is not supported yet");
+void PostgresConnection::Listen(const std::string& channel) {
+  if (Status refused = Admit(1); !refused.ok()) return session_->OnFinished(std::move(refused));
+  if (channels_ == nullptr)
+    channels_ = std::make_unique<PostgresChannels>(loop_, this, &queue_, &session_->account(),
+                                                   peer_.ToString());
+  channels_->Listen(channel);
+  loop_->context()->postgres_sessions.SetListening(process_, channels_->has_names());
 }
-void PostgresConnection::Unlisten(const std::string&) {}
-void PostgresConnection::Notify(const std::string&, const std::string&) {}
+
+void PostgresConnection::Unlisten(const std::string& channel) {
+  if (channels_ == nullptr) return;
+  channel.empty() ? channels_.reset() : channels_->Unlisten(channel);
+  loop_->context()->postgres_sessions.SetListening(process_,
+                                                   channels_ != nullptr && channels_->has_names());
+}
+
+Status PostgresConnection::AdmitNotification() {
+  return Admit(1 +
+               loop_->context()->postgres_sessions.Listeners(process_) / kListenersPerStatement);
+}
+
+void PostgresConnection::Publish(const postgres::Notify& notification) {
+  loop_->context()->postgres_sessions.Publish(process_, notification);
+}
+
+void PostgresConnection::OnNotification(const std::string& channel,
+                                        std::shared_ptr<const std::string> message) {
+  if (channels_ == nullptr) return;
+  const std::string_view why = WhyNot();
+  if (why.empty()) return channels_->Offer(channel, std::move(message));
+  Refuse(postgres::kAdminShutdown, why);
+  if (FlushAnswers()) Settle();
+}
 
 }  // namespace kalamdb::server

@@ -8,10 +8,11 @@
 #include <string_view>
 
 #include "auth/authenticator.h"
+#include "base/memory_share.h"
+#include "engine/worker_pool.h"
 #include "postgres/session.h"
-#include "server/cancel_keys.h"
+#include "server/postgres_channels.h"
 #include "server/reply_channel.h"
-#include "server/request_memory.h"
 
 namespace kalamdb::server {
 
@@ -19,8 +20,12 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
  public:
   // `crowded`: the server has as many connections as it may have, and this one is told so.
   static void Begin(IoLoop* loop, Transport transport, const IpAddress& peer, bool crowded);
-  // Ends the statement that runs, if it only reads.
+  // Ends the statement that runs, unless the writer has it already.
   void CancelStatement();
+  // Tries the statement again that waits for the account's rate.
+  void Resume();
+  // A session of its account has sent `message`, an 'A'.
+  void OnNotification(const std::string& channel, std::shared_ptr<const std::string> message);
 
   // --- AnsweredStream
   void OnAnswer(Response response) override;
@@ -43,7 +48,11 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
     std::optional<auth::ScramExchange> scram;
     auth::LoginAttempt attempt;
     auth::LoginResult result;
-    bool refused = false;  // there was no worker
+  };
+
+  struct Throttled {
+    engine::SqlRequest request;
+    std::shared_ptr<postgres::ResultWriter> writer;
   };
 
   PostgresConnection(IoLoop* loop, Transport transport, const IpAddress& peer);
@@ -57,45 +66,56 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void OnSendStalled() override { Close(); }
   void OnClose() override;
   void OnShutdown() override;
+  void FlushTurn() override;
 
   // --- postgres::Host, which its session alone calls
   std::string& out() override { return loop_->answers(); }
   void Run(engine::SqlRequest request, std::shared_ptr<postgres::ResultWriter> writer) override;
   void End() override { phase_ = Phase::kEnding; }
-  Status Listen(const std::string& channel) override;
+  void Compute(size_t bytes, std::function<void()> work) override;
+  void Listen(const std::string& channel) override;
   void Unlisten(const std::string& channel) override;
-  void Notify(const std::string& channel, const std::string& payload) override;
+  Status AdmitNotification() override;
+  void Publish(const postgres::Notify& notification) override;
 
   // One pass: handles the messages that are complete, sends the answers, keeps the rest.
   void Drive(std::string_view in);
   std::string_view Consume(std::string_view in);
-  // The bytes of `in` that it used; 0: the message is not complete.
-  size_t ReadMessage(std::string_view in);
+  // The bytes of `in` that it used; nothing: the message is not complete.
+  std::optional<size_t> ReadMessage(std::string_view in);
   void Settle();
 
+  // --- postgres_login.cc
   void OnGreeting(std::string_view body);
   void BeginLogin(postgres::StartUp start);
   void OnLoginMessage(std::string_view body);
   // Has a worker compare what the client has shown.
   void Compare();
   void FinishLogin();
+  void OpenSession(Login* login);
+
   // Why the account may not go on; empty: it may.
   [[nodiscard]] std::string_view WhyNot() const;
-  [[nodiscard]] std::optional<std::string> NamespaceOf(const postgres::StartUp& start) const;
+  // Takes so many statements from the account's rate. Ends the connection if the account has changed.
+  Status Admit(size_t statements);
   void Refuse(std::string_view state, std::string_view message, std::string_view hint = {});
   std::shared_ptr<ReplyChannel> Defer();
+  // Runs `job` on `pool`, and then OnFinished here. False: the pool is full.
+  bool RunOn(engine::WorkerPool* pool, engine::Job job);
   // What was computed has gone to the client.
   void OnFinished();
 
   Phase phase_ = Phase::kGreeting;
-  bool counted_ = false;  // in ServerContext::http_connections
-  uint32_t access_ = 0;   // auth::User::oldest_access at the login
-  CancelKey key_;         // process 0: none yet
-  std::string kept_;      // bytes that wait
-  MemoryShare memory_;    // of them
-  std::unique_ptr<Login> login_;
-  std::shared_ptr<Login> checked_;  // with a worker
+  bool yielded_ = false;          // it has more to do, after others
+  bool counted_ = false;          // in ServerContext::http_connections
+  uint32_t access_ = 0;           // auth::User::oldest_access at the login
+  uint32_t process_ = 0;          // in ServerContext::postgres_sessions; 0: not yet
+  std::string kept_;              // bytes that wait
+  MemoryShare memory_;            // of them
+  std::shared_ptr<Login> login_;  // a worker has it during kChecking
   std::unique_ptr<postgres::Session> session_;
+  std::unique_ptr<PostgresChannels> channels_;  // null: it listens to nothing
+  std::unique_ptr<Throttled> throttled_;
   std::shared_ptr<ReplyChannel> channel_;  // of what is computed for it
 };
 

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "base/memory_share.h"
 #include "base/stop_token.h"
 #include "server/io_loop.h"
 #include "server/reply.h"
-#include "server/request_memory.h"
 #include "server/response.h"
 #include "server/stream.h"
 

@@ -6,9 +6,9 @@
 #include <string_view>
 
 #include "auth/authenticator.h"
+#include "base/memory_share.h"
 #include "server/client_address.h"
 #include "server/request.h"
-#include "server/request_memory.h"
 #include "server/response.h"
 
 namespace kalamdb::server {

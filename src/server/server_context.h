@@ -6,14 +6,14 @@
 #include <memory>
 #include <string>
 
-#include "server/cancel_keys.h"
+#include "base/memory_share.h"
 #include "server/client_address.h"
 #include "server/cors.h"
 #include "server/http_server.h"
 #include "server/io_loop.h"
 #include "server/live_tickets.h"
+#include "server/postgres_sessions.h"
 #include "server/rate_limiter.h"
-#include "server/request_memory.h"
 #include "server/tls.h"
 
 namespace kalamdb::server {
@@ -27,7 +27,7 @@ struct ServerContext {
   const ServerDeps deps;
   const ServerConfig& config;
   const size_t max_sockets;     // connections of all kinds
-  const size_t max_websockets;  // of them
+  const size_t max_websockets;  // of them; sessions of PostgreSQL's wire count too
   ProxyRules proxies;
   const Cors cors;
   KeyedLimiter sql_limiter;   // by user
@@ -37,7 +37,7 @@ struct ServerContext {
   AddressGuard guard;
   ConnectionCounts http_connections;
   LiveTickets live_tickets;
-  CancelKeys cancel_keys;
+  PostgresSessions postgres_sessions{config.postgres.max_session_memory_bytes};
   const std::shared_ptr<MemoryBudget> request_memory;
   std::unique_ptr<Router> router;
   std::unique_ptr<TlsEndpoint> tls;  // null: connections are not encrypted

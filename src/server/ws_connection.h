@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/memory_share.h"
 #include "server/live_connection.h"
-#include "server/request_memory.h"
 #include "server/ws_frame.h"
 
 namespace kalamdb::server {

@@ -38,7 +38,7 @@ void Bridge::TargetTable(const PgQuery__RangeVar& relation, std::string* schema,
   if (!catalog.empty() && catalog != "kalam") {
     Refuse(fmt::format("Unknown catalog '{}'", catalog), *location);
   }
-  if (!relation.inh) Unsupported("ONLY");
+  if (!relation.inh && dialect_ != Dialect::kPostgres) Unsupported("ONLY");
   *schema = Name(relation.schemaname);
   *table = Name(relation.relname);
   if (relation.alias == nullptr) return;

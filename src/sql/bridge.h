@@ -79,6 +79,7 @@ class Bridge {
   ExprPtr Make(ExprKind kind, int location) const;
   ExprPtr MakeOperator(std::string_view name, int location, ExprPtr a, ExprPtr b = nullptr,
                        ExprPtr c = nullptr) const;
+  ExprPtr MakeSyntaxCall(std::string_view name, std::string text, ExprPtr operand) const;
   ExprPtr Negated(ExprPtr e) const;
   std::vector<ExprPtr> ToExprs(PgNodes elements);
   ExprPtr ToConstant(const PgQuery__AConst& m);

@@ -68,7 +68,8 @@ ExprPtr Bridge::ToCall(const PgQuery__FuncCall& m) {
   const int location = Location(m.location);
   const std::vector<std::string> name = Names({m.funcname, m.n_funcname});
   if (failed() || name.empty()) return nullptr;
-  const bool internal = name.size() == 2 && name[0] == "pg_catalog";
+  const bool internal =
+      name.size() == 2 && (name[0] == "pg_catalog" || name[0] == "information_schema");
   if (name.size() > 1 && !internal) {
     Refuse(fmt::format("Invalid function '{}'.", fmt::join(name, ".")), location);
     return nullptr;

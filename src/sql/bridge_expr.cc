@@ -83,6 +83,14 @@ ExprPtr Bridge::MakeOperator(std::string_view name, int location, ExprPtr a, Exp
   return e;
 }
 
+ExprPtr Bridge::MakeSyntaxCall(std::string_view name, std::string text, ExprPtr operand) const {
+  ExprPtr e = Make(ExprKind::kCall, operand ? operand->location : -1);
+  e->name = name;
+  e->text = std::move(text);
+  e->args.push_back(std::move(operand));
+  return e;
+}
+
 ExprPtr Bridge::Negated(ExprPtr e) const {
   const int location = e ? e->location : -1;
   return MakeOperator("not", location, std::move(e));
@@ -279,6 +287,10 @@ ExprPtr Bridge::ToIndex(const PgQuery__AIndirection& m) {
   ExprPtr e = ToExpr(m.arg);
   for (const PgNode* step : PgNodes(m.indirection, m.n_indirection)) {
     if (failed()) break;
+    if (CaseOf(step) == PG_QUERY__NODE__NODE_STRING && dialect_ == Dialect::kPostgres &&
+        m.n_indirection == 1) {
+      return MakeSyntaxCall(kFieldCall, NameOf(step), std::move(e));
+    }
     if (CaseOf(step) != PG_QUERY__NODE__NODE_A_INDICES) {
       Unsupported("fields of composite values");
       break;

@@ -114,6 +114,14 @@ std::vector<SelectItem> Bridge::ToItems(PgNodes targets) {
     SelectItem item;
     item.expr = ToExpr(target.val);
     item.alias = AliasName(target.name);
+    // Names are folded, and clients look for "createdAt" as they wrote it.
+    if (dialect_ == Dialect::kPostgres && item.alias.empty() && !failed() &&
+        CaseOf(target.val) == PG_QUERY__NODE__NODE_COLUMN_REF &&
+        item.expr->kind == ExprKind::kColumn) {
+      const PgQuery__ColumnRef& column = *target.val->column_ref;
+      std::string written = AliasName(column.fields[column.n_fields - 1]->string->sval);
+      if (written != item.expr->path.back()) item.alias = std::move(written);
+    }
     items.push_back(std::move(item));
   }
   CheckWidth("A select list", items.size());
@@ -217,7 +225,7 @@ TableRefPtr Bridge::ToTable(const PgNode* node) {
       if (!catalog.empty() && catalog != "kalam") {
         Refuse(fmt::format("Unknown catalog '{}'", catalog), Location(m.location));
       }
-      if (!m.inh) Unsupported("ONLY");
+      if (!m.inh && dialect_ != Dialect::kPostgres) Unsupported("ONLY");
       table->schema = Name(m.schemaname);
       table->table = Name(m.relname);
       table->location = Location(m.location);

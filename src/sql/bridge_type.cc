@@ -144,6 +144,9 @@ ExprPtr Bridge::ToCast(const PgQuery__TypeCast& m) {
   if (!names.empty() && names.back() == "interval" && type.n_array_bounds == 0) {
     return IntervalLiteral(type, arg, location);
   }
+  if (dialect_ == Dialect::kPostgres && !names.empty() && names.back().starts_with("reg")) {
+    return MakeSyntaxCall(kReferenceCastCall, names.back(), ToExpr(arg));
+  }
   ExprPtr e = Make(ExprKind::kCast, location);
   if (!ToType(type, &e->type, &e->array_depth)) return nullptr;
   e->is_try = text_.IsTryCast(offset);

@@ -38,7 +38,9 @@ class Classifier {
   // First, since nearly everything is one of these.
   [[nodiscard]] bool IsQuery() const {
     return cursor_.Is("SELECT") || cursor_.Is("INSERT") || cursor_.Is("UPDATE") ||
-           cursor_.Is("DELETE") || cursor_.Is("WITH") || cursor_.IsSymbol('(');
+           cursor_.Is("DELETE") || cursor_.Is("WITH") || cursor_.IsSymbol('(') ||
+           (cursor_.dialect() == Dialect::kPostgres &&
+            (cursor_.Is("VALUES") || cursor_.Is("TABLE")));
   }
 
   Result<ClassifiedStatement> Query() const {

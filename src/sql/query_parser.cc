@@ -37,7 +37,7 @@ Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens, Dialect dia
 }
 
 Result<ParsedQuery> ParseByGrammar(std::string_view text, Tokens tokens, Dialect dialect) {
-  PgText prepared;
+  PgText prepared(dialect);
   if (Status bad = prepared.Prepare(text, tokens); !bad.ok()) return bad;
   Result<StatementVariant> body = Status(ErrorCode::kInternal, "not parsed");
   const Status ran = RunWithStackFor(prepared.depth(), [&] {

@@ -91,7 +91,7 @@ void PgText::ScanWord(std::string_view word, const Token& token, Tokens tokens, 
     long_names_.emplace_back(FoldCase(word));
     Replace(token.offset, token.length,
             QuoteName(fmt::format("{}{}", kStandIn, long_names_.size() - 1)));
-  } else if (word.size() == 4 && IsWord(word, "USER")) {
+  } else if (word.size() == 4 && IsWord(word, "USER") && dialect_ == Dialect::kKalam) {
     Replace(token.offset, token.length, QuoteName("user"));
   } else if (word.size() == 7 && next_symbol(1) == '.' && IsWord(word, "DEFAULT")) {
     // The namespace, not the keyword.

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "sql/dialect.h"
 #include "sql/lexer.h"
 
 namespace kalamdb::sql {
@@ -30,6 +31,7 @@ inline constexpr uint32_t kMaxTreeDepth = 2500;
 
 class PgText {
  public:
+  explicit PgText(Dialect dialect = Dialect::kKalam) : dialect_(dialect) {}
   // Rewrites the statement that `tokens` (of `text`) form. `text` must outlive this object.
   // Errors: kInvalidSql when it is too deep, or for a rewritten form that is malformed.
   Status Prepare(std::string_view text, Tokens tokens);
@@ -72,6 +74,7 @@ class PgText {
   void Replace(uint32_t offset, uint32_t length, std::string replacement);
   void Build(std::string_view prefix, uint32_t begin, uint32_t end);
 
+  const Dialect dialect_;
   std::string_view text_;
   std::string_view statement_;
   std::string sql_;

@@ -85,4 +85,14 @@ Status EnsureDbaTables(catalog::Catalog* catalog, shard::CommandExecutor* execut
   return Ensure(catalog, executor, now_millis, kStatsTable, StatsColumns(), stats);
 }
 
+Status EnsurePublicNamespace(catalog::Catalog* catalog, shard::CommandExecutor* executor,
+                             int64_t now_millis) {
+  const std::lock_guard lock(catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const auto found, catalog->FindNamespace("public"));
+  if (found) return {};
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       catalog->PrepareCreateNamespace({"public", now_millis}));
+  return executor->Execute(std::move(change));
+}
+
 }  // namespace kalamdb::system

@@ -16,4 +16,8 @@ inline constexpr std::string_view kStatsTable = "stats";
 Status EnsureDbaTables(catalog::Catalog* catalog, shard::CommandExecutor* executor,
                        int64_t now_millis);
 
+// Likewise the namespace `public`, which clients of PostgreSQL take for granted.
+Status EnsurePublicNamespace(catalog::Catalog* catalog, shard::CommandExecutor* executor,
+                             int64_t now_millis);
+
 }  // namespace kalamdb::system

@@ -1,12 +1,13 @@
 // pg_catalog: what drivers, shells and design tools of PostgreSQL ask a database about itself. Columns
 // that mean something come first; the others are there because somebody names them.
 //
-// Lists of columns are texts like "1 3". What PostgreSQL computes with functions of the catalog
-// (pg_get_indexdef and the like) stands in columns of its own: src/postgres/dialect.cc puts them into
+// Lists are texts, "1 3" or "[1,3]". What PostgreSQL computes with functions of the catalog
+// (pg_get_indexdef and the like) stands in columns of its own: src/postgres/catalog_words.cc puts them into
 // the place of the calls.
 #include <fmt/format.h>
 
 #include "catalog/index_key.h"
+#include "query/binder.h"
 #include "sql/names.h"
 #include "system/pg_relations.h"
 #include "system/table_families.h"
@@ -94,6 +95,8 @@ Status FillPgClass(const ScanContext& context, RowWriter& rows) {
         .Text("d")
         .Bool(true)
         .TextOrNull(r.definition)
+        // PostgreSQL keeps foreign keys with triggers, and psql looks for them only then.
+        .Bool(kind == "r" && !(table->references.empty() && table->referrers.empty()))
         .Rest()
         .Emit();
   };
@@ -159,6 +162,15 @@ Status FillPgAttributes(const ScanContext& context, RowWriter& rows) {
         .Emit();
   };
   return ForEachPgRelation(context, [&](const PgRelation& r) {
+    if (r.view != nullptr && context.sources.plan_view) {
+      const auto plan = context.sources.plan_view(
+          *r.view, {.dialect = sql::Dialect::kPostgres, .declared_columns = true});
+      if (!plan.ok()) return true;  // one of its tables is gone
+      size_t number = 0;
+      for (const query::ResultColumn& c : (*plan)->ExpectedColumns()) {
+        if (!emit(r.oid, c.name, ++number, c.type, false, false)) return false;
+      }
+    }
     if (r.schema == nullptr) return true;
     for (size_t i = 0; i < r.schema->size(); ++i) {
       const Column& c = r.schema->column(i);
@@ -191,11 +203,8 @@ Status FillPgAttrdefs(const ScanContext& context, RowWriter& rows) {
       std::optional<std::string> text = catalog::DefaultText(c);
       if (c.is_system() || !text) continue;
       const auto number = static_cast<int64_t>(i) + 1;
-      const bool more = rows.Number(r.oid * 4096 + number)
-                            .Number(r.oid)
-                            .Number(number)
-                            .Owned(std::move(*text))
-                            .Emit();
+      const bool more =
+          rows.Number(r.oid + number).Number(r.oid).Number(number).Owned(std::move(*text)).Emit();
       if (!more) return false;
     }
     return true;
@@ -403,18 +412,18 @@ PgConstraint Referring(const catalog::TableInfo& table, const catalog::Reference
   }
   c.definition = fmt::format("FOREIGN KEY ({}) REFERENCES {}({}){}",
                              fmt::join(catalog::ColumnNames(table, reference.columns), ", "),
-                             referred.qualified(),
+                             referred.ns == "public" ? referred.name : referred.qualified(),
                              fmt::join(catalog::ColumnNames(referred, key), ", "), action);
   return c;
 }
 
 Status FillPgConstraints(const ScanContext& context, RowWriter& rows) {
   const auto emit = [&](const PgRelation& r, const PgConstraint& c) {
-    rows.Number(r.oid * 4096 + c.number).Text(c.name).Number(PgNamespaceOid(r.ns)).Text(c.type);
+    rows.Number(r.oid + c.number).Text(c.name).Number(PgNamespaceOid(r.ns)).Text(c.type);
     rows.Number(r.oid).Number(c.index).Number(c.referred).Text(c.on_delete);
     rows.Text(c.type == "f" ? "a" : " ").Text(c.type == "f" ? "s" : " ");
-    c.columns.empty() ? rows.Null() : rows.Owned(PgNumbers(c.columns));
-    c.referred_columns.empty() ? rows.Null() : rows.Owned(PgNumbers(c.referred_columns));
+    c.columns.empty() ? rows.Null() : rows.Owned(PgArray(c.columns));
+    c.referred_columns.empty() ? rows.Null() : rows.Owned(PgArray(c.referred_columns));
     return rows.Text(c.definition).Bool(true).Bool(true).Rest().Emit();
   };
   return ForEachPgRelation(context, [&](const PgRelation& r) {
@@ -444,7 +453,7 @@ Status FillPgConstraints(const ScanContext& context, RowWriter& rows) {
       catalog::TablePtr other;
       if (reference.table != 0) {
         const auto found = context.sources.catalog->FindTableById(reference.table);
-        if (!found.ok() || *found == nullptr) continue;
+        if (!found.ok() || *found == nullptr || !query::MayRead(**found, context.role)) continue;
         other = *found;
       }
       const catalog::TableInfo& referred = other == nullptr ? *r.table : *other;
@@ -483,11 +492,12 @@ std::string_view PgCommandOf(catalog::PolicyInfo::Command command) {
 
 Status FillPgPolicies(const ScanContext& context, RowWriter& rows) {
   return ForEachPgRelation(context, [&](const PgRelation& r) {
-    if (r.table == nullptr) return true;
+    // Their conditions name tables that not everybody may know of.
+    if (r.table == nullptr || !IsAdmin(context.role)) return true;
     int64_t number = 0;
     for (const catalog::PolicyInfo& policy : r.table->policies) {
-      rows.Number(r.oid * 4096 + ++number).Text(policy.name).Number(r.oid);
-      rows.Text(PgCommandOf(policy.command)).Bool(true).Text("{0}");
+      rows.Number(r.oid + ++number).Text(policy.name).Number(r.oid);
+      rows.Text(PgCommandOf(policy.command)).Bool(true).Text("[0]");
       if (!rows.TextOrNull(policy.using_text).TextOrNull(policy.check_text).Emit()) return false;
     }
     return true;
@@ -636,37 +646,11 @@ Status FillPgAms(const ScanContext& /*context*/, RowWriter& rows) {
 
 // --- what there is none of: the columns by which clients look
 
-constexpr ColumnSpec kPgInheritsColumns[] = {
-    {"inhrelid", B}, {"inhparent", B}, {"inhseqno", I}, {"inhdetachpending", Flag}};
 constexpr ColumnSpec kPgDependColumns[] = {{"classid", B},    {"objid", B},    {"objsubid", I},
                                            {"refclassid", B}, {"refobjid", B}, {"refobjsubid", I},
                                            {"deptype", T}};
-constexpr ColumnSpec kPgProcColumns[] = {
-    {"oid", B},          {"proname", T},        {"pronamespace", B}, {"proowner", B},
-    {"prolang", B},      {"prokind", T},        {"prorettype", B},   {"proargtypes", T},
-    {"proretset", Flag}, {"provolatile", T},    {"proparallel", T},  {"prosecdef", Flag},
-    {"prosrc", T},       {"probin", T},         {"proargnames", T},  {"proacl", T},
-    {"pronargs", I},     {"proisstrict", Flag}, {"provariadic", B},  {"proallargtypes", T},
-    {"proargmodes", T}};
-constexpr ColumnSpec kPgTriggerColumns[] = {
-    {"oid", B},        {"tgrelid", B},         {"tgname", T},           {"tgfoid", B},
-    {"tgtype", I},     {"tgenabled", T},       {"tgisinternal", Flag},  {"tgconstraint", B},
-    {"tgparentid", B}, {"tgdeferrable", Flag}, {"tginitdeferred", Flag}};
 constexpr ColumnSpec kPgEnumColumns[] = {
     {"oid", B}, {"enumtypid", B}, {"enumsortorder", F}, {"enumlabel", T}};
-constexpr ColumnSpec kPgRangeColumns[] = {{"rngtypid", B},
-                                          {"rngsubtype", B},
-                                          {"rngmultitypid", B},
-                                          {"rngcollation", B},
-                                          {"rngsubopc", B}};
-constexpr ColumnSpec kPgCollationColumns[] = {
-    {"oid", B},          {"collname", T},     {"collnamespace", B},
-    {"collowner", B},    {"collprovider", T}, {"collcollate", T},
-    {"collctype", T},    {"collencoding", I}, {"collisdeterministic", Flag},
-    {"colliculocale", T}};
-constexpr ColumnSpec kPgExtensionColumns[] = {
-    {"oid", B},          {"extname", T},           {"extowner", B},
-    {"extnamespace", B}, {"extrelocatable", Flag}, {"extversion", T}};
 constexpr ColumnSpec kPgSequenceColumns[] = {
     {"seqrelid", B}, {"seqtypid", B}, {"seqstart", B}, {"seqincrement", B},
     {"seqmax", B},   {"seqmin", B},   {"seqcache", B}, {"seqcycle", Flag}};
@@ -674,43 +658,6 @@ constexpr ColumnSpec kPgSequencesColumns[] = {
     {"schemaname", T},  {"sequencename", T}, {"sequenceowner", T}, {"data_type", B},
     {"start_value", B}, {"min_value", B},    {"max_value", B},     {"increment_by", B},
     {"cycle", Flag},    {"cache_size", B},   {"last_value", B}};
-constexpr ColumnSpec kPgCastColumns[] = {{"oid", B},      {"castsource", B},  {"casttarget", B},
-                                         {"castfunc", B}, {"castcontext", T}, {"castmethod", T}};
-constexpr ColumnSpec kPgPartitionedColumns[] = {
-    {"partrelid", B}, {"partstrat", T}, {"partnatts", I}, {"partdefid", B}, {"partattrs", T}};
-constexpr ColumnSpec kPgForeignTableColumns[] = {{"ftrelid", B}, {"ftserver", B}, {"ftoptions", T}};
-constexpr ColumnSpec kPgForeignServerColumns[] = {
-    {"oid", B}, {"srvname", T}, {"srvowner", B}, {"srvfdw", B}, {"srvoptions", T}};
-constexpr ColumnSpec kPgRewriteColumns[] = {{"oid", B},        {"rulename", T},
-                                            {"ev_class", B},   {"ev_type", T},
-                                            {"ev_enabled", T}, {"is_instead", Flag}};
-constexpr ColumnSpec kPgStatisticColumns[] = {
-    {"oid", B},     {"stxrelid", B},      {"stxname", T}, {"stxnamespace", B},
-    {"stxkind", T}, {"stxstattarget", I}, {"stxkeys", T}, {"stxowner", B}};
-constexpr ColumnSpec kPgPublicationColumns[] = {
-    {"oid", B},          {"pubname", T},      {"pubowner", B},     {"puballtables", Flag},
-    {"pubinsert", Flag}, {"pubupdate", Flag}, {"pubdelete", Flag}, {"pubtruncate", Flag},
-    {"pubviaroot", Flag}};
-constexpr ColumnSpec kPgPublicationRelColumns[] = {
-    {"oid", B}, {"prpubid", B}, {"prrelid", B}, {"prqual", T}, {"prattrs", T}};
-constexpr ColumnSpec kPgPublicationNamespaceColumns[] = {
-    {"oid", B}, {"pnpubid", B}, {"pnnspid", B}};
-constexpr ColumnSpec kPgMembersColumns[] = {
-    {"roleid", B}, {"member", B}, {"grantor", B}, {"admin_option", Flag}};
-constexpr ColumnSpec kPgTablespaceColumns[] = {
-    {"oid", B}, {"spcname", T}, {"spcowner", B}, {"spcacl", T}, {"spcoptions", T}};
-constexpr ColumnSpec kPgLanguageColumns[] = {{"oid", B}, {"lanname", T}, {"lanowner", B}};
-constexpr ColumnSpec kPgMatviewColumns[] = {
-    {"schemaname", T},    {"matviewname", T},    {"matviewowner", T}, {"tablespace", T},
-    {"hasindexes", Flag}, {"ispopulated", Flag}, {"definition", T}};
-constexpr ColumnSpec kPgOpclassColumns[] = {
-    {"oid", B}, {"opcname", T}, {"opcmethod", B}, {"opcnamespace", B}, {"opcdefault", Flag}};
-constexpr ColumnSpec kPgShdescriptionColumns[] = {
-    {"objoid", B}, {"classoid", B}, {"description", T}};
-constexpr ColumnSpec kPgEventTriggerColumns[] = {{"oid", B}, {"evtname", T}, {"evtevent", T}};
-constexpr ColumnSpec kPgStatActivityColumns[] = {
-    {"pid", I},         {"datname", T}, {"usename", T}, {"application_name", T},
-    {"client_addr", T}, {"state", T},   {"query", T}};
 
 constexpr TableSpec kPgCatalogTables[] = {
     {kPgNs, "pg_namespace", false, kPgNamespaceColumns, FillPgNamespaces},
@@ -729,34 +676,11 @@ constexpr TableSpec kPgCatalogTables[] = {
     {kPgNs, "pg_user", false, kPgUserColumns, FillPgUsers},
     {kPgNs, "pg_database", false, kPgDatabaseColumns, FillPgDatabases},
     {kPgNs, "pg_am", false, kPgAmColumns, FillPgAms},
-    {kPgNs, "pg_inherits", false, kPgInheritsColumns, nullptr},
     {kPgNs, "pg_depend", false, kPgDependColumns, nullptr},
-    {kPgNs, "pg_proc", false, kPgProcColumns, nullptr},
-    {kPgNs, "pg_trigger", false, kPgTriggerColumns, nullptr},
     {kPgNs, "pg_enum", false, kPgEnumColumns, nullptr},
-    {kPgNs, "pg_range", false, kPgRangeColumns, nullptr},
-    {kPgNs, "pg_collation", false, kPgCollationColumns, nullptr},
-    {kPgNs, "pg_extension", false, kPgExtensionColumns, nullptr},
     {kPgNs, "pg_sequence", false, kPgSequenceColumns, nullptr},
     {kPgNs, "pg_sequences", false, kPgSequencesColumns, nullptr},
-    {kPgNs, "pg_policy", false, kPgPolicyColumns, FillPgPolicies},
-    {kPgNs, "pg_cast", false, kPgCastColumns, nullptr},
-    {kPgNs, "pg_partitioned_table", false, kPgPartitionedColumns, nullptr},
-    {kPgNs, "pg_foreign_table", false, kPgForeignTableColumns, nullptr},
-    {kPgNs, "pg_foreign_server", false, kPgForeignServerColumns, nullptr},
-    {kPgNs, "pg_rewrite", false, kPgRewriteColumns, nullptr},
-    {kPgNs, "pg_statistic_ext", false, kPgStatisticColumns, nullptr},
-    {kPgNs, "pg_publication", false, kPgPublicationColumns, nullptr},
-    {kPgNs, "pg_publication_rel", false, kPgPublicationRelColumns, nullptr},
-    {kPgNs, "pg_publication_namespace", false, kPgPublicationNamespaceColumns, nullptr},
-    {kPgNs, "pg_auth_members", false, kPgMembersColumns, nullptr},
-    {kPgNs, "pg_tablespace", false, kPgTablespaceColumns, nullptr},
-    {kPgNs, "pg_language", false, kPgLanguageColumns, nullptr},
-    {kPgNs, "pg_matviews", false, kPgMatviewColumns, nullptr},
-    {kPgNs, "pg_opclass", false, kPgOpclassColumns, nullptr},
-    {kPgNs, "pg_shdescription", false, kPgShdescriptionColumns, nullptr},
-    {kPgNs, "pg_event_trigger", false, kPgEventTriggerColumns, nullptr},
-    {kPgNs, "pg_stat_activity", false, kPgStatActivityColumns, nullptr}};
+    {kPgNs, "pg_policy", false, kPgPolicyColumns, FillPgPolicies}};
 
 }  // namespace
 

@@ -12,11 +12,11 @@ namespace kalamdb::system {
 
 namespace {
 
-// Numbers of things that have only a name here. They are apart from those of tables, which are small.
-constexpr int64_t kNamespaceOids = 1 << 28, kRoleOids = 2 << 28, kViewOids = 3 << 28,
-                  kIndexOids = int64_t{1} << 32;
-constexpr int64_t kTableOids = 1 << 20, kComputedOids = 1 << 16;
-constexpr int64_t kIndexesOfTable = 1 << 12;
+// Where the numbers of each kind of thing begin. Clients keep them in 32 bits with a sign.
+constexpr int64_t kComputedOids = 1 << 16, kNamespaceOids = 1 << 28, kRoleOids = 2 << 28,
+                  kViewOids = 3 << 28, kTableOids = 4 << 28;
+// Indexes and constraints have the numbers behind that of their table.
+constexpr int64_t kOidsOfTable = 256;
 
 int64_t HashOf(std::string_view a, std::string_view b = {}) {
   uint64_t hash = 14695981039346656037ULL;
@@ -37,14 +37,16 @@ int64_t PgNamespaceOid(std::string_view name) {
   return kNamespaceOids + HashOf(name);
 }
 
-int64_t PgTableOid(TableId table) { return kTableOids + static_cast<int64_t>(table); }
+int64_t PgTableOid(TableId table) {
+  return kTableOids + static_cast<int64_t>(table) * kOidsOfTable;
+}
 
 int64_t PgRoleOid(std::string_view user) {
   return user == "root" ? kRootOid : kRoleOids + HashOf(user);
 }
 
 int64_t PgIndexOid(TableId table, uint32_t number) {
-  return kIndexOids + static_cast<int64_t>(table) * kIndexesOfTable + number;
+  return PgTableOid(table) + 1 + number % (kOidsOfTable - 1);
 }
 
 Status ForEachPgRelation(const ScanContext& context,
@@ -71,6 +73,7 @@ Status ForEachPgRelation(const ScanContext& context,
         r.ns = views[i].ns;
         r.name = views[i].name;
         r.kind = 'v';
+        r.view = &views[i];
         r.definition = views[i].text;
         more = visit(r);
       }
@@ -129,6 +132,10 @@ std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table) {
     indexes.push_back(std::move(index));
   }
   return indexes;
+}
+
+std::string PgArray(const std::vector<size_t>& numbers) {
+  return fmt::format("[{}]", fmt::join(numbers, ","));
 }
 
 std::string PgNumbers(const std::vector<size_t>& numbers) {

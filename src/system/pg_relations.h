@@ -28,6 +28,7 @@ struct PgRelation {
   char kind = 'r';                            // as pg_class.relkind: r, v
   const Schema* schema = nullptr;             // null for views that somebody made
   const catalog::TableInfo* table = nullptr;  // of a stored table
+  const catalog::ViewInfo* view = nullptr;    // of one that somebody made
   std::string_view definition = {};           // of a view
   std::string_view owner = "root";
 };
@@ -50,6 +51,8 @@ std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table);
 
 // "1 3", as int2vector is written.
 std::string PgNumbers(const std::vector<size_t>& numbers);
+// "[1,3]", which can be cast to an array.
+std::string PgArray(const std::vector<size_t>& numbers);
 // Position of a column in its table, from 1.
 size_t PgColumnNumber(const Schema& schema, uint32_t column_id);
 

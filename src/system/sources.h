@@ -17,6 +17,7 @@
 #include "catalog/catalog.h"
 #include "config/config.h"
 #include "jobs/jobs.h"
+#include "query/select.h"
 #include "shard/row_counts.h"
 #include "storage/hot_store.h"
 #include "system/cost_book.h"
@@ -110,6 +111,9 @@ struct SystemSources {
   const CostBook* costs = nullptr;
   const RunningStatements* running = nullptr;
   std::function<size_t()> cached_plans;
+  // query::PlanView; may be empty.
+  std::function<Result<query::SelectPlanPtr>(const catalog::ViewInfo&, const query::PlanOptions&)>
+      plan_view;
   // Calls `add` for what rooms that this one does not know hold in memory.
   using AddMemory =
       std::function<void(std::string_view subsystem, std::string_view part, uint64_t bytes)>;

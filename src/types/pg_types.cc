@@ -57,12 +57,11 @@ WireType WireTypeOf(const DataType& type) {
   return {pg.oid, pg.size, sized ? (type.precision << 16 | type.scale) + kModifierBase : -1};
 }
 
-std::optional<DataType> TypeOfOid(int32_t oid) {
-  if (oid == 0) return DataType::Of(K::kText);
+DataType TypeOfOid(int32_t oid) {
+  if (oid == 0) return {};
   if (const PgType* type = Find(oid)) return DataType::Of(type->kind);
   const PgType* element = Find(ElementOid(oid));
-  return element == nullptr ? std::nullopt
-                            : std::optional(DataType::ListOf(DataType::Of(element->kind)));
+  return element == nullptr ? DataType() : DataType::ListOf(DataType::Of(element->kind));
 }
 
 int32_t ElementOid(int32_t oid) {

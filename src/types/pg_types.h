@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <span>
 #include <string_view>
 
@@ -24,12 +23,14 @@ enum PgOid : int32_t {
   kFloat4Oid = 700,
   kFloat8Oid = 701,
   kUnknownOid = 705,
+  kOidArrayOid = 1028,
   kBpcharOid = 1042,
   kVarcharOid = 1043,
   kDateOid = 1082,
   kTimeOid = 1083,
   kTimestampOid = 1114,
   kTimestampTzOid = 1184,
+  kIntervalOid = 1186,
   kNumericOid = 1700,
   kUuidOid = 2950,
   kJsonbOid = 3802
@@ -51,8 +52,8 @@ struct WireType {
   int32_t modifier = -1;  // of NUMERIC: precision and scale
 };
 WireType WireTypeOf(const DataType& type);
-// Nothing: values of it are not understood. 0 is text.
-std::optional<DataType> TypeOfOid(int32_t oid);
+// kNull: there is no such type here.
+DataType TypeOfOid(int32_t oid);
 // Of arrays: the type of their elements; 0: it is no array.
 int32_t ElementOid(int32_t oid);
 

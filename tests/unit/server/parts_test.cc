@@ -1,6 +1,7 @@
 // The pieces that need no socket.
 #include <gtest/gtest.h>
 
+#include "base/memory_share.h"
 #include "server/client_address.h"
 #include "server/deadlines.h"
 #include "server/file_budget.h"
@@ -8,7 +9,6 @@
 #include "server/known_heads.h"
 #include "server/multipart.h"
 #include "server/rate_limiter.h"
-#include "server/request_memory.h"
 #include "server/request_parser.h"
 #include "server/response.h"
 #include "server/ws_frame.h"

@@ -1,5 +1,4 @@
-// What one request holds of the memory that requests of all connections may hold, from its first
-// byte that has to wait until its answer is made.
+// What one request or session holds of the memory that those of all connections may hold.
 #pragma once
 
 #include <cstddef>
@@ -8,7 +7,7 @@
 
 #include "base/memory_budget.h"
 
-namespace kalamdb::server {
+namespace kalamdb {
 
 // Given back at the end. One thread at a time.
 class MemoryShare {
@@ -48,4 +47,4 @@ class MemoryShare {
   size_t bytes_ = 0;
 };
 
-}  // namespace kalamdb::server
+}  // namespace kalamdb

@@ -1,0 +1,239 @@
+#include "postgres/catalog_words.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <span>
+
+#include "postgres/words.h"
+
+namespace kalamdb::postgres {
+
+namespace {
+
+struct Definition {
+  std::string_view names;  // separated by blanks
+  std::string_view sql;
+};
+
+std::string_view Defined(std::span<const Definition> all, std::string_view name) {
+  for (const Definition& definition : all) {
+    if (IsAmong(name, definition.names)) return definition.sql;
+  }
+  return {};
+}
+
+// The value of the pair whose key is `key`. The names of the pairs hide no column that `key` may name.
+std::string LookUp(std::string_view pairs, std::string_view key = "$1") {
+  return fmt::format(
+      "(SELECT MIN(kdb_value) FROM (SELECT {}) kdb_pairs(kdb_key, kdb_value) WHERE kdb_key = {})",
+      pairs, key);
+}
+
+// Of the first argument.
+constexpr Definition kLookUps[] = {
+    {"pg_get_userbyid", "oid, rolname FROM pg_roles"},
+    {"pg_get_constraintdef", "oid, condef FROM pg_constraint"},
+    {"pg_get_indexdef", "indexrelid, indexdef FROM pg_index"},
+    {"pg_get_viewdef", "oid, viewdef FROM pg_class"},
+    {"obj_description", "objoid, description FROM pg_description WHERE objsubid = 0"}};
+
+constexpr Definition kExpressions[] = {
+    {"pg_table_is_visible",
+     "$1 IN (SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE "
+     "n.nspname = current_schema())"},
+    {"pg_type_is_visible",
+     "$1 IN (SELECT t.oid FROM pg_type t JOIN pg_namespace n ON n.oid = t.typnamespace WHERE "
+     "n.nspname IN ('pg_catalog', current_schema()))"},
+    {"current_schemas",
+     "CASE WHEN $1 THEN ARRAY['pg_catalog', current_schema()] ELSE ARRAY[current_schema()] END"},
+    {"version",
+     "'PostgreSQL ' || current_setting('server_version') || ' (KalamDB) on Linux, 64-bit'"},
+    {"pg_get_expr", "$1"},
+    {"pg_stat_get_numscans", "NULL::bigint"},
+    {"pg_encoding_to_char pg_client_encoding getdatabaseencoding", "'UTF8'"},
+    {"pg_size_pretty", "$1::text || ' bytes'"},
+    {"array_upper", "array_length($1)"},
+    {"array_lower", "CASE WHEN cardinality($1) > 0 THEN 1 END"},
+    {"pg_my_temp_schema", "0"},
+    {"pg_is_in_recovery pg_is_other_temp_schema pg_relation_is_publishable pg_function_is_visible "
+     "pg_collation_is_visible",
+     "false"},
+    // Sizes are not known here; SHOW STATS tells them.
+    {"pg_relation_size pg_total_relation_size pg_table_size pg_indexes_size pg_database_size "
+     "pg_partition_ancestors",
+     "NULL::bigint"},
+    // About things that this server does not have.
+    {"shobj_description pg_get_triggerdef pg_get_ruledef pg_get_partkeydef pg_get_functiondef "
+     "pg_get_function_result pg_get_function_arguments pg_get_function_identity_arguments "
+     "pg_get_statisticsobjdef_columns pg_tablespace_location pg_advisory_unlock_all "
+     "pg_get_serial_sequence",
+     "NULL::text"}};
+
+// The columns of each constraint, in rows.
+constexpr std::string_view kKeyUsage =
+    "SELECT 'kalam' AS constraint_catalog, n.nspname AS constraint_schema, k.conname AS "
+    "constraint_name, 'kalam' AS table_catalog, tn.nspname AS table_schema, c.relname AS "
+    "table_name, a.attname AS column_name, array_position({1}, a.attnum) AS ordinal_position, CASE "
+    "WHEN k.contype = 'f' THEN array_position({1}, a.attnum) END AS position_in_unique_constraint "
+    "FROM pg_constraint k JOIN pg_namespace n ON n.oid = k.connamespace JOIN pg_class c ON c.oid = "
+    "{0} JOIN pg_namespace tn ON tn.oid = c.relnamespace JOIN pg_attribute a ON a.attrelid = c.oid "
+    "WHERE a.attnum = ANY ({1})";
+
+constexpr Definition kStandardViews[] = {
+    {"columns",
+     "SELECT 'kalam' AS table_catalog, n.nspname AS table_schema, c.relname AS table_name, "
+     "a.attname AS column_name, a.attnum AS ordinal_position, d.adbin AS column_default, CASE WHEN "
+     "a.attnotnull THEN 'NO' ELSE 'YES' END AS is_nullable, t.typformat AS data_type, CASE WHEN "
+     "t.typname = 'varchar' AND a.atttypmod > 0 THEN a.atttypmod - 4 END AS "
+     "character_maximum_length, CASE t.typname WHEN 'numeric' THEN (a.atttypmod - 4) / 65536 WHEN "
+     "'int2' THEN 16 WHEN 'int4' THEN 32 WHEN 'int8' THEN 64 WHEN 'float4' THEN 24 WHEN 'float8' "
+     "THEN 53 END AS numeric_precision, CASE WHEN t.typname = 'numeric' THEN (a.atttypmod - 4) % "
+     "65536 WHEN t.typname LIKE 'int_' THEN 0 END AS numeric_scale, CASE WHEN t.typname LIKE "
+     "'time%' THEN 6 WHEN t.typname = 'date' THEN 0 END AS datetime_precision, NULL::text AS "
+     "collation_name, NULL::text AS domain_name, 'kalam' AS udt_catalog, 'pg_catalog' AS "
+     "udt_schema, t.typname AS udt_name, CASE WHEN a.attidentity = '' THEN 'NO' ELSE 'YES' END AS "
+     "is_identity, 'NEVER' AS is_generated, NULL::text AS generation_expression FROM pg_attribute "
+     "a JOIN pg_class c ON c.oid = a.attrelid JOIN pg_namespace n ON n.oid = c.relnamespace JOIN "
+     "pg_type t ON t.oid = a.atttypid LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum "
+     "= a.attnum WHERE c.relkind IN ('r', 'v')"},
+    {"table_constraints",
+     "SELECT 'kalam' AS constraint_catalog, n.nspname AS constraint_schema, k.conname AS "
+     "constraint_name, 'kalam' AS table_catalog, n.nspname AS table_schema, c.relname AS "
+     "table_name, CASE k.contype WHEN 'p' THEN 'PRIMARY KEY' WHEN 'u' THEN 'UNIQUE' WHEN 'f' THEN "
+     "'FOREIGN KEY' ELSE 'CHECK' END AS constraint_type, 'NO' AS is_deferrable, 'NO' AS "
+     "initially_deferred FROM pg_constraint k JOIN pg_class c ON c.oid = k.conrelid JOIN "
+     "pg_namespace n ON n.oid = c.relnamespace"}};
+
+// What this server has none of, with the columns that clients name: # marks numbers, ? booleans.
+constexpr Definition kEmptyTables[] = {
+    {"pg_inherits", "inhrelid# inhparent# inhseqno# inhdetachpending?"},
+    {"pg_proc",
+     "oid# proname pronamespace# proowner# prolang# prokind prorettype# proargtypes proretset? "
+     "provolatile proparallel prosecdef? prosrc probin proargnames proacl pronargs# proisstrict? "
+     "provariadic# proallargtypes proargmodes"},
+    {"pg_trigger",
+     "oid# tgrelid# tgname tgfoid# tgtype# tgenabled tgisinternal? tgconstraint# tgparentid# "
+     "tgdeferrable? tginitdeferred?"},
+    {"pg_range", "rngtypid# rngsubtype# rngmultitypid# rngcollation# rngsubopc#"},
+    {"pg_collation",
+     "oid# collname collnamespace# collowner# collprovider collcollate collctype collencoding# "
+     "collisdeterministic? colliculocale"},
+    {"pg_extension", "oid# extname extowner# extnamespace# extrelocatable? extversion"},
+    {"pg_cast", "oid# castsource# casttarget# castfunc# castcontext castmethod"},
+    {"pg_partitioned_table", "partrelid# partstrat partnatts# partdefid# partattrs"},
+    {"pg_foreign_table", "ftrelid# ftserver# ftoptions"},
+    {"pg_foreign_server", "oid# srvname srvowner# srvfdw# srvoptions"},
+    {"pg_rewrite", "oid# rulename ev_class# ev_type ev_enabled is_instead?"},
+    {"pg_statistic_ext",
+     "oid# stxrelid# stxname stxnamespace# stxkind stxstattarget# stxkeys stxowner#"},
+    {"pg_publication",
+     "oid# pubname pubowner# puballtables? pubinsert? pubupdate? pubdelete? pubtruncate? "
+     "pubviaroot?"},
+    {"pg_publication_rel", "oid# prpubid# prrelid# prqual prattrs"},
+    {"pg_publication_namespace", "oid# pnpubid# pnnspid#"},
+    {"pg_auth_members", "roleid# member# grantor# admin_option?"},
+    {"pg_tablespace", "oid# spcname spcowner# spcacl spcoptions"},
+    {"pg_language", "oid# lanname lanowner#"},
+    {"pg_matviews",
+     "schemaname matviewname matviewowner tablespace hasindexes? ispopulated? definition"},
+    {"pg_opclass", "oid# opcname opcmethod# opcnamespace# opcdefault?"},
+    {"pg_shdescription", "objoid# classoid# description"},
+    {"pg_event_trigger", "oid# evtname evtevent"},
+    {"pg_partition_ancestors", "relid# depth#"},
+    {"pg_options_to_table", "option_name option_value"},
+    {"pg_get_keywords", "word catcode catdesc"}};
+
+std::string EmptyTable(std::string_view columns) {
+  std::string list;
+  for (std::string_view column : WordsOf(columns)) {
+    const std::string_view type = column.ends_with('#')   ? "bigint"
+                                  : column.ends_with('?') ? "bool"
+                                                          : "text";
+    if (type != "text") column.remove_suffix(1);
+    list += fmt::format("{}NULL::{} AS {}", list.empty() ? "" : ", ", type, column);
+  }
+  return fmt::format("SELECT {} WHERE false", list);
+}
+
+// Number, namespace, name and the name for people of the things of a kind.
+constexpr Definition kReferenceTypes[] = {
+    {"regclass",
+     "SELECT c.oid, n.nspname, c.relname, CASE WHEN n.nspname = current_schema() THEN c.relname "
+     "ELSE n.nspname || '.' || c.relname END FROM pg_class c JOIN pg_namespace n ON n.oid = "
+     "c.relnamespace UNION ALL VALUES (1259, 'pg_catalog', 'pg_class', 'pg_class'), (1247, "
+     "'pg_catalog', 'pg_type', 'pg_type'), (2615, 'pg_catalog', 'pg_namespace', 'pg_namespace')"},
+    {"regtype",
+     "SELECT t.oid, n.nspname, t.typname, t.typformat FROM pg_type t JOIN pg_namespace n ON n.oid "
+     "= t.typnamespace"},
+    {"regnamespace", "SELECT oid, 'pg_catalog', nspname, nspname AS shown FROM pg_namespace"},
+    {"regrole", "SELECT oid, 'pg_catalog', rolname, rolname AS shown FROM pg_roles"}};
+
+constexpr Definition kArrayColumns[] = {{"conkey confkey prattrs", "CAST($1 AS int[])"},
+                                        {"polroles proallargtypes", "CAST($1 AS bigint[])"},
+                                        {"reloptions attoptions attfdwoptions stxkind relacl "
+                                         "attacl nspacl datacl typacl proacl spcacl rolconfig",
+                                         "CAST($1 AS text[])"}};
+
+}  // namespace
+
+std::string CatalogFunction(std::string_view name, size_t arguments) {
+  constexpr std::string_view kOfColumn = "$1::bigint * 4096 + $2";
+  if (name == "col_description")
+    return LookUp("objoid * 4096 + objsubid, description FROM pg_description", kOfColumn);
+  if (name == "pg_get_indexdef" && arguments > 1) {
+    return LookUp(
+        "indexrelid * 4096, indexdef FROM pg_index UNION ALL SELECT attrelid * 4096 + attnum, "
+        "attname FROM pg_attribute",
+        kOfColumn);
+  }
+  if (name == "format_type") {
+    return LookUp("oid, typformat FROM pg_type") +
+           " || CASE WHEN COALESCE($2::int, -1) < 0 THEN '' WHEN $1 = 1700 THEN '(' || ($2::int - "
+           "4) / 65536 || ',' || ($2::int - 4) % 65536 || ')' ELSE '(' || $2::int - 4 || ')' END";
+  }
+  // The catalog lists only what the caller may read. It knows nothing of other rights.
+  if (name.starts_with("has_") && name.ends_with("_privilege") && arguments == 2) {
+    return "CASE WHEN $2 ~* 'select|usage|connect' THEN true END";
+  }
+  if (name.starts_with("to_reg")) return ReferenceCast(name.substr(3), name != "to_regtype");
+  if (const std::string_view pairs = Defined(kLookUps, name); !pairs.empty()) return LookUp(pairs);
+  return std::string(Defined(kExpressions, name));
+}
+
+std::string ReferenceCast(std::string_view type, bool as_name) {
+  // The tables of the catalog hold the names of functions.
+  if (IsAmong(type, "regproc regprocedure")) return "replace($1::text, 'pg_catalog.', '')";
+  const std::string_view things = Defined(kReferenceTypes, type);
+  if (things.empty()) return {};
+  return LookUp(
+      fmt::format(
+          "spelling, {} FROM ({}) things(id, ns, name, shown), unnest(ARRAY[id::text, shown, ns || "
+          "'.' || name, CASE WHEN ns IN ('pg_catalog', current_schema()) THEN name END]) spelling",
+          as_name ? "shown" : "id", things),
+      "lower(replace($1::text, '\"', ''))");
+}
+
+std::string CatalogView(std::string_view ns, std::string_view name) {
+  if (ns == "information_schema") {
+    if (name == "key_column_usage") return fmt::format(kKeyUsage, "k.conrelid", "k.conkey");
+    if (name == "constraint_column_usage") {
+      return fmt::format(kKeyUsage, "COALESCE(NULLIF(k.confrelid, 0), k.conrelid)",
+                         "COALESCE(k.confkey, k.conkey)");
+    }
+    return std::string(Defined(kStandardViews, name));
+  }
+  const std::string_view columns = ns == "pg_catalog" ? Defined(kEmptyTables, name) : "";
+  return columns.empty() ? std::string() : EmptyTable(columns);
+}
+
+bool IsCatalogVector(std::string_view column) {
+  return IsAmong(column, "indkey indoption indclass indcollation proargtypes stxkeys");
+}
+
+std::string_view CatalogArray(std::string_view column) {
+  return IsCatalogVector(column) ? "CAST('[' || replace($1, ' ', ',') || ']' AS int[])"
+                                 : Defined(kArrayColumns, column);
+}
+
+}  // namespace kalamdb::postgres

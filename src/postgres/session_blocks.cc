@@ -1,0 +1,156 @@
+// Transaction blocks, and what takes part in them beside rows: settings and notifications.
+#include <fmt/format.h>
+
+#include "postgres/session.h"
+
+namespace kalamdb::postgres {
+
+namespace {
+
+constexpr size_t kMostPayloadBytes = 7999, kMostChannelBytes = 63;  // as PostgreSQL
+constexpr size_t kMostNotifications = 256;                          // of one transaction
+
+}  // namespace
+
+bool Session::CheckBlock(const Statement& statement) {
+  if (block_ == nullptr || !block_->failed || statement.repairs_block()) return true;
+  Fail({.state = kTransactionFailed,
+        .message =
+            "current transaction is aborted, commands ignored until end of transaction block"});
+  return false;
+}
+
+void Session::OpenBlock(bool implicit) {
+  block_ = std::make_unique<Block>();
+  block_->implicit = implicit;
+  block_->before = block_->lasting = settings_;
+}
+
+void Session::Commit(std::function<void()> then) {
+  const auto committed = [this, then = std::move(then)] {
+    for (const auto& notification : block_->notifications) host_->Publish(notification.first);
+    EndBlock(block_->lasting);
+    then();
+  };
+  if (block_->keeper == nullptr || block_->keeper->id.empty()) return committed();
+  block_->implicit = true;  // so an error ends it too
+  engine::SqlRequest request;
+  request.sql = "COMMIT";
+  Submit(std::move(request), {}, [this, committed](Outcome&) {
+    block_->keeper->id.clear();
+    committed();
+  });
+}
+
+void Session::RollBack() { EndBlock(block_->before); }
+
+void Session::EndBlock(SettingsPtr settings) {
+  block_ = nullptr;
+  ClosePortals();
+  Adopt(std::move(settings));
+}
+
+void Session::Adopt(SettingsPtr settings) {
+  if (settings != settings_) settings->Report(settings_.get(), &host_->out());
+  settings_ = std::move(settings);
+}
+
+bool Session::Change(const SetSetting& change) {
+  const bool local = change.local || change.name.starts_with("transaction_");
+  const auto changed = [&](const SettingsPtr& from) -> Result<SettingsPtr> {
+    if (change.name.empty()) return initial_;
+    const Result<std::string> first = initial_->Get(change.name);
+    auto to = std::make_shared<Settings>(*from);
+    KDB_RETURN_IF_ERROR(to->Set(change.name, change.value.value_or(first.ok() ? *first : "")));
+    return SettingsPtr(std::move(to));
+  };
+  Result<SettingsPtr> now = changed(settings_);
+  Result<SettingsPtr> later = block_ == nullptr || local ? now : changed(block_->lasting);
+  if (!now.ok() || !later.ok()) {
+    Fail(now.ok() ? later.status() : now.status());
+    return false;
+  }
+  if (change.value && Settings::Ignores(change.name, *change.value)) {
+    Warn(kWarning, fmt::format("{} stays \"{}\" here", change.name, *settings_->Get(change.name)));
+  }
+  if (block_ == nullptr && local) {
+    Warn(kNoTransaction, "this setting holds within a transaction block only");
+    return true;
+  }
+  if (block_ != nullptr && !local) block_->lasting = later.Take();
+  Adopt(now.Take());
+  return true;
+}
+
+bool Session::Send(Notify notification) {
+  Status refused = host_->AdmitNotification();
+  if (notification.channel.size() > kMostChannelBytes ||
+      notification.payload.size() > kMostPayloadBytes) {
+    refused = LimitExceeded(fmt::format("a channel may have {} bytes, and a payload {}",
+                                        kMostChannelBytes, kMostPayloadBytes));
+  } else if (block_ != nullptr && block_->notifications.size() >= kMostNotifications) {
+    refused =
+        LimitExceeded(fmt::format("a transaction may send {} notifications", kMostNotifications));
+  }
+  if (!refused.ok()) {
+    Fail(refused);
+    return false;
+  }
+  if (block_ == nullptr) {
+    host_->Publish(notification);
+    return true;
+  }
+  for (const auto& earlier : block_->notifications) {
+    if (earlier.first == notification) return true;
+  }
+  MemoryShare memory;
+  if (!Hold(&memory, sizeof notification + kMostChannelBytes + notification.payload.size()))
+    return false;
+  block_->notifications.emplace_back(std::move(notification), std::move(memory));
+  return true;
+}
+
+void Session::Run(const BeginBlock& s, const PortalPtr& portal) {
+  // It is implicit until its modes are accepted, so that an error leaves no block behind.
+  if (block_ == nullptr) OpenBlock(/*implicit=*/true);
+  if (!block_->implicit) Warn(kTransactionOpen, "there is already a transaction in progress");
+  for (const SetSetting& mode : s.modes) {
+    if (!Change(mode)) return;
+  }
+  block_->implicit = false;
+  Complete(*portal, "BEGIN");
+}
+
+void Session::Run(const EndOfBlock& s, const PortalPtr& portal) {
+  if (block_ == nullptr || block_->implicit)
+    Warn(kNoTransaction, "there is no transaction in progress");
+  if (block_ == nullptr) return Complete(*portal, s.commits ? "COMMIT" : "ROLLBACK");
+  if (s.commits && !block_->failed) return Commit([this, portal] { Complete(*portal, "COMMIT"); });
+  RollBack();
+  Complete(*portal, "ROLLBACK");
+}
+
+void Session::Run(const Savepoint& s, const PortalPtr& portal) {
+  if (block_ == nullptr || block_->implicit) {
+    return Fail(
+        {.state = kNoTransaction, .message = "savepoints can only be used in transaction blocks"});
+  }
+  std::vector<Block::Mark>& marks = block_->savepoints;
+  if (s.deed == Savepoint::Deed::kSet) {
+    Block::Mark mark{s.name, settings_, block_->lasting, block_->notifications.size()};
+    if (!Hold(&mark.memory, s.name.size() + 2 * Settings::kMostBytes)) return;
+    marks.push_back(std::move(mark));
+    return RunInEngine(portal);
+  }
+  RunInEngine(portal, [this, s, &marks](Outcome&) {
+    while (!marks.empty() && marks.back().savepoint != s.name) marks.pop_back();
+    if (marks.empty()) return;
+    if (s.deed == Savepoint::Deed::kRelease) return marks.pop_back();
+    block_->failed = false;
+    block_->lasting = marks.back().lasting;
+    block_->notifications.resize(marks.back().notifications);
+    Adopt(marks.back().settings);
+  });
+}
+
+}  // namespace kalamdb::postgres

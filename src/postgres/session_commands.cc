@@ -1,0 +1,198 @@
+// Statements that the session answers itself: settings, PREPARE, cursors, channels.
+#include <fmt/format.h>
+
+#include "postgres/session.h"
+#include "types/convert.h"
+
+namespace kalamdb::postgres {
+
+namespace {
+
+// NULL is no text.
+std::string TextOf(const Argument& argument, const std::vector<Value>& values) {
+  if (argument.parameter == 0 || argument.parameter > values.size())
+    return argument.text.value_or("");
+  std::string text;
+  if (const Value& value = values[argument.parameter - 1]; !value.null())
+    AppendText(&text, value.datum());
+  return text;
+}
+
+}  // namespace
+
+Session::Columns Session::ColumnsOf(const SessionStatement& statement) const {
+  Columns columns;
+  const auto add = [&](const std::string& name) {
+    columns.push_back({name, DataType::Of(TypeKind::kText)});
+  };
+  if (const auto* show = std::get_if<ShowSetting>(&statement)) {
+    add(show->name.empty() ? "name" : show->name);
+    if (show->name.empty()) add("setting");
+  } else if (const auto* select = std::get_if<SessionCalls>(&statement)) {
+    for (const SessionCalls::Call& call : select->calls) add(call.label);
+  } else if (const auto* fetch = std::get_if<FetchRows>(&statement);
+             fetch != nullptr && !fetch->moves) {
+    const auto cursor = portals_.find(fetch->cursor);
+    if (cursor != portals_.end() && cursor->second->rows != nullptr)
+      return cursor->second->rows->columns;
+  }
+  return columns;
+}
+
+void Session::ShowRows(const Portal& portal, const std::vector<std::vector<std::string>>& rows,
+                       std::string_view tag) {
+  std::string& out = host_->out();
+  RowMessages format(portal.formats, portal.owes != Portal::Owes::kNothing);
+  format.Begin(&out, ColumnsOf(*portal.prepared->statement.own));
+  for (const std::vector<std::string>& row : rows) {
+    std::vector<Datum> cells;
+    for (const std::string& cell : row) cells.push_back(Datum::Text(cell));
+    format.Row(&out, cells);
+  }
+  AppendComplete(&out, tag);
+}
+
+void Session::Run(const SetSettings& s, const PortalPtr& portal) {
+  for (const SetSetting& change : s.changes) {
+    if (!Change(change)) return;
+  }
+  Complete(*portal, portal->prepared->statement.tag);
+}
+
+void Session::Run(const ShowSetting& s, const PortalPtr& portal) {
+  std::vector<std::vector<std::string>> rows;
+  if (s.name.empty()) {
+    for (const auto& [name, value] : settings_->All()) rows.push_back({name, value});
+  } else {
+    const Result<std::string> value = settings_->Get(s.name);
+    if (!value.ok()) return Fail(value.status());
+    rows.push_back({*value});
+  }
+  ShowRows(*portal, rows, "SHOW");
+}
+
+void Session::Run(const SessionCalls& s, const PortalPtr& portal) {
+  std::vector<std::string> row;
+  for (const SessionCalls::Call& call : s.calls) {
+    const auto argument = [&](size_t i) { return TextOf(call.arguments[i], portal->values); };
+    if (call.function == "pg_notify") {
+      if (!Send({argument(0), argument(1)})) return;
+      row.emplace_back();
+      continue;
+    }
+    if (call.function == "set_config") {
+      bool local = false;
+      if (argument(0).empty() || !ParseBool(argument(2), &local))
+        return Fail(InvalidSql("set_config takes a name, a value and a boolean"));
+      if (block_ == nullptr) OpenBlock(/*implicit=*/true);
+      if (!Change({argument(0), argument(1), local})) return;
+    }
+    Result<std::string> value = settings_->Get(argument(0));
+    if (!value.ok()) return Fail(value.status());
+    row.push_back(value.Take());
+  }
+  ShowRows(*portal, {row}, "SELECT 1");
+}
+
+void Session::Run(const DiscardAll&, const PortalPtr& portal) {
+  Change({});
+  prepared_.clear();
+  portals_.clear();
+  host_->Unlisten({});
+  Complete(*portal, "DISCARD ALL");
+}
+
+void Session::Run(const PrepareStatement& s, const PortalPtr& portal) {
+  if (Keep(s.name, std::make_shared<Prepared>(Prepared{{s.sql, s.tag}, s.types})))
+    Complete(*portal, "PREPARE");
+}
+
+void Session::Run(const ExecutePrepared& s, const PortalPtr& portal) {
+  const PreparedPtr prepared = FindPrepared(s.name);
+  if (prepared == nullptr) return;
+  if (prepared->statement.own != nullptr || portal->owes == Portal::Owes::kNothing) {
+    return Fail(
+        NotImplemented("EXECUTE runs queries and changes of rows, and cannot be prepared itself"));
+  }
+  Bind bind;
+  for (const Argument& value : s.values) bind.values.emplace_back(value.text);
+  const Result<PortalPtr> bound = BindValues(prepared, bind);
+  if (!bound.ok()) return Fail(bound.status());
+  (*bound)->owes = portal->owes;
+  (*bound)->formats = portal->formats;
+  RunInEngine(*bound);
+}
+
+void Session::Run(const Deallocate& s, const PortalPtr& portal) {
+  if (s.name.empty()) {
+    prepared_.clear();
+    Complete(*portal, "DEALLOCATE ALL");
+  } else if (FindPrepared(s.name) != nullptr) {
+    prepared_.erase(s.name);
+    Complete(*portal, "DEALLOCATE");
+  }
+}
+
+void Session::Run(const DeclareCursor& s, const PortalPtr& portal) {
+  if (block_ == nullptr && !s.held) {
+    return Fail({.state = kNoTransaction,
+                 .message = "DECLARE CURSOR can only be used in transaction blocks"});
+  }
+  const auto cursor = std::make_shared<Portal>(
+      Portal{portal->prepared, std::move(portal->values), std::move(portal->types)});
+  cursor->held = s.held;
+  cursor->ran = true;
+  RunKeeping(cursor, s.sql, [this, portal, cursor, name = s.name] {
+    if (Keep(name, cursor)) Complete(*portal, "DECLARE CURSOR");
+  });
+}
+
+void Session::Run(const FetchRows& s, const PortalPtr& portal) {
+  const PortalPtr cursor = FindPortal(s.cursor);
+  if (cursor == nullptr) return;
+  if (cursor->rows == nullptr) return Fail(InvalidOperation("the portal has no rows to fetch"));
+  for (size_t i = 0; !s.moves && i < cursor->rows->columns.size(); ++i) {
+    if (IsBinary(portal->formats, i) != IsBinary(cursor->formats, i))
+      return Fail(NotImplemented("FETCH gives rows as text"));
+  }
+  if (!s.moves && std::exchange(portal->owes, {}) != Portal::Owes::kNothing)
+    TellColumns(cursor->rows->columns, cursor->formats);
+  SendRows(cursor, s.count, s.moves, [this, portal](uint64_t sent) {
+    Complete(*portal, fmt::format("{} {}", portal->prepared->statement.tag, sent));
+  });
+}
+
+void Session::Run(const CloseCursor& s, const PortalPtr& portal) {
+  if (s.name.empty()) {
+    portals_.clear();
+  } else if (FindPortal(s.name) == nullptr) {
+    return;
+  }
+  portals_.erase(s.name);
+  Complete(*portal, "CLOSE CURSOR");
+}
+
+void Session::Run(const Listen& s, const PortalPtr& portal) {
+  Await([this, portal] { Complete(*portal, "LISTEN"); });
+  host_->Listen(s.channel);
+}
+
+void Session::Run(const Unlisten& s, const PortalPtr& portal) {
+  host_->Unlisten(s.channel);
+  Complete(*portal, "UNLISTEN");
+}
+
+void Session::Run(const Notify& s, const PortalPtr& portal) {
+  if (Send(s)) Complete(*portal, "NOTIFY");
+}
+
+// The engine says whether there is such a namespace.
+void Session::Run(const UseNamespace& s, const PortalPtr& portal) {
+  RunInEngine(portal, [this, name = s.name](Outcome&) { Change({"search_path", name}); });
+}
+
+void Session::Run(const Nothing&, const PortalPtr& portal) {
+  Complete(*portal, portal->prepared->statement.tag);
+}
+
+}  // namespace kalamdb::postgres

@@ -1,0 +1,71 @@
+// COPY. To the client it is a query; rows from the client become INSERTs of one transaction.
+#include <fmt/format.h>
+
+#include "postgres/session.h"
+
+namespace kalamdb::postgres {
+
+void Session::Run(const CopyStatement& s, const PortalPtr& portal) {
+  if (portal->owes == Portal::Owes::kColumnsOrNoData) MessageWriter(&host_->out(), 'n');
+  engine::SqlRequest request;
+  request.sql = s.query;
+  if (!s.from_client) {
+    return Submit(std::move(request),
+                  {.tag = "COPY", .format = std::make_unique<CopyMessages>(s.format)}, nullptr);
+  }
+  request.describes = true;
+  Submit(std::move(request), {}, [this, s](Outcome& outcome) {
+    if (block_ == nullptr && !settings_->copies_in_parts()) OpenBlock(/*implicit=*/true);
+    AppendCopyResponse(&host_->out(), 'G', s.format, outcome.columns.size());
+    copying_ = std::make_shared<Copying>(Copying{CopyReader(s.format, s.table, outcome.columns)});
+    Hold(&copying_->memory, copying_->reader.memory_bytes());
+  });
+}
+
+void Session::OnCopyMessage(char type, std::string_view body) {
+  CopyReader& reader = copying_->reader;
+  switch (type) {
+    case 'd':
+      reader.Append(body);
+      if (Hold(&copying_->memory, reader.memory_bytes()) && reader.ready()) StoreCopied();
+      return;
+    case 'c':
+      reader.End();
+      return StoreCopied();
+    case 'f':
+      return Fail(
+          {.state = kCancelled,
+           .message = fmt::format("COPY from stdin failed: {}", MessageReader(body).Text())});
+    case 'H':
+    case 'S':
+      return;
+    default:
+      return Fail(
+          {.state = kProtocolViolation, .message = "unexpected message during COPY from stdin"});
+  }
+}
+
+void Session::StoreCopied() {
+  const auto insert = std::make_shared<Result<std::string>>(std::string());
+  Await([this, insert] {
+    if (!insert->ok()) return Fail(insert->status());
+    if (!(*insert)->empty()) {
+      engine::SqlRequest request;
+      request.sql = insert->Take();
+      return Submit(std::move(request), {}, [this](Outcome& outcome) {
+        copying_->stored += outcome.rows;
+        if (copying_->reader.ready()) StoreCopied();
+      });
+    }
+    if (!copying_->reader.ended()) return;
+    const auto tell = [this, stored = std::exchange(copying_, nullptr)->stored] {
+      AppendComplete(&host_->out(), TagOfRows("COPY", stored));
+    };
+    // Clients take the tag for success, and keys are compared at the commit.
+    const bool last = script_ != nullptr && script_->next == script_->statements.size();
+    last&& block_ != nullptr && block_->implicit ? Commit(tell) : tell();
+  });
+  host_->Compute(0, [insert, copying = copying_] { *insert = copying->reader.NextInsert(); });
+}
+
+}  // namespace kalamdb::postgres

@@ -1,0 +1,215 @@
+// The extended protocol: prepared statements and portals.
+#include <fmt/format.h>
+
+#include "postgres/session.h"
+#include "postgres/values.h"
+
+namespace kalamdb::postgres {
+
+namespace {
+
+// Of one session, beside the bound of its memory: the end of each transaction looks at them.
+constexpr size_t kMostPortals = 256;
+
+}  // namespace
+
+void Session::OnParse(std::string_view body) {
+  using Named = std::pair<std::string, PreparedPtr>;
+  const auto read = [](std::string_view bytes) -> Result<Named> {
+    KDB_ASSIGN_OR_RETURN(Parse parse, ReadParse(bytes));
+    KDB_ASSIGN_OR_RETURN(std::vector<Statement> statements, ReadStatements(parse.sql));
+    if (statements.size() > 1)
+      return InvalidSql("cannot insert multiple commands into a prepared statement");
+    CompleteParameterTypes(statements[0].sql, &parse.types);
+    return Named(parse.name, std::make_shared<Prepared>(
+                                 Prepared{std::move(statements[0]), std::move(parse.types)}));
+  };
+  Read<Named>(body, read, [this](const Named& made) {
+    if (Keep(made.first, made.second)) MessageWriter(&host_->out(), '1');
+  });
+}
+
+bool Session::Keep(const std::string& name, const PreparedPtr& prepared) {
+  if (!name.empty() && prepared_.contains(name)) {
+    Fail({.state = kStatementExists,
+          .message = fmt::format("prepared statement \"{}\" already exists", name)});
+    return false;
+  }
+  const size_t bytes = sizeof(Prepared) + name.size() + prepared->statement.memory_bytes() +
+                       prepared->types.size() * sizeof(int32_t);
+  if ((!name.empty() || bytes > kShortMessage) && !Hold(&prepared->memory, bytes)) return false;
+  prepared_.insert_or_assign(name, prepared);
+  return true;
+}
+
+bool Session::Keep(const std::string& name, const PortalPtr& portal) {
+  if (!name.empty() && portals_.contains(name)) {
+    Fail({.state = kCursorExists, .message = fmt::format("cursor \"{}\" already exists", name)});
+    return false;
+  }
+  if (!name.empty() && portals_.size() >= kMostPortals) {
+    Fail(LimitExceeded(fmt::format("a session may have {} cursors", kMostPortals)));
+    return false;
+  }
+  size_t bytes = sizeof(Portal) + name.size() + portal->formats.size() * sizeof(int16_t);
+  if (!name.empty()) bytes += portal->prepared->statement.memory_bytes();
+  for (const Value& value : portal->values) {
+    bytes += sizeof value + sizeof(DataType) +
+             (value.datum().has_bytes() ? value.datum().text().size() : 0);
+  }
+  if ((!name.empty() || bytes > kShortMessage) && !Hold(&portal->memory, bytes)) return false;
+  portals_.insert_or_assign(name, portal);
+  return true;
+}
+
+void Session::ClosePortals() {
+  std::erase_if(portals_, [](const auto& named) { return !named.second->held; });
+}
+
+Session::PreparedPtr Session::FindPrepared(std::string_view name) {
+  if (const auto found = prepared_.find(name); found != prepared_.end()) return found->second;
+  Fail({.state = kNoSuchStatement,
+        .message = fmt::format("prepared statement \"{}\" does not exist", name)});
+  return nullptr;
+}
+
+Session::PortalPtr Session::FindPortal(std::string_view name) {
+  if (const auto found = portals_.find(name); found != portals_.end()) return found->second;
+  Fail({.state = kNoSuchCursor, .message = fmt::format("cursor \"{}\" does not exist", name)});
+  return nullptr;
+}
+
+bool Session::OnBind(std::string_view body) {
+  MessageReader in(body);
+  const std::string name(in.Text());
+  const PreparedPtr prepared = FindPrepared(in.Text());
+  if (prepared == nullptr) return true;
+  // Binary values can be read only when their types are known.
+  const auto formats = static_cast<uint16_t>(in.Int16());
+  bool binary = false;
+  for (size_t i = 0; !prepared->described && i < prepared->types.size() && i < body.size(); ++i) {
+    if (i < formats) binary = in.Int16() == 1;
+    if (!binary || prepared->types[i] != 0) continue;
+    Describe(prepared, [] {});
+    return false;
+  }
+  const auto read = [prepared](std::string_view bytes) -> Result<PortalPtr> {
+    KDB_ASSIGN_OR_RETURN(Bind bind, ReadBind(bytes));
+    KDB_ASSIGN_OR_RETURN(PortalPtr portal, BindValues(prepared, bind));
+    portal->formats = std::move(bind.result_formats);
+    return portal;
+  };
+  Read<PortalPtr>(body, read, [this, name](const PortalPtr& portal) {
+    if (Keep(name, portal)) MessageWriter(&host_->out(), '2');
+  });
+  return true;
+}
+
+Result<Session::PortalPtr> Session::BindValues(const PreparedPtr& prepared, const Bind& bind) {
+  if (bind.values.size() != prepared->types.size()) {
+    return Status(ErrorCode::kInvalidInput,
+                  fmt::format("{} parameters were supplied, but the prepared statement requires {}",
+                              bind.values.size(), prepared->types.size()));
+  }
+  auto portal = std::make_shared<Portal>();
+  portal->prepared = prepared;
+  portal->values.reserve(bind.values.size());
+  portal->types.reserve(bind.values.size());
+  for (size_t i = 0; i < bind.values.size(); ++i) {
+    KDB_ASSIGN_OR_RETURN(
+        Parameter parameter,
+        ReadParameter(bind.values[i], IsBinary(bind.formats, i), prepared->types[i]));
+    portal->values.push_back(std::move(parameter.value));
+    portal->types.push_back(parameter.type);
+  }
+  return portal;
+}
+
+void Session::OnDescribe(char kind, std::string_view name) {
+  if (kind == 'P') {
+    pending_ = FindPortal(name);
+    pending_runs_ = false;
+    if (pending_ != nullptr) pending_->owes = Portal::Owes::kColumnsOrNoData;
+  } else if (const PreparedPtr prepared = FindPrepared(name)) {
+    Describe(prepared, [this, prepared] {
+      {
+        MessageWriter message(&host_->out(), 't');
+        message.Int16(static_cast<int>(prepared->types.size()));
+        for (const int32_t type : prepared->types) message.Int32(type);
+      }
+      TellColumns(prepared->columns, {});
+    });
+  }
+}
+
+void Session::OnExecute(std::string_view name, int32_t most) {
+  pending_ = FindPortal(name);
+  pending_runs_ = true;
+  pending_rows_ = static_cast<uint32_t>(std::max(most, 0));
+}
+
+// A portal that runs right after it was described is planned once: its rows tell its columns. One that
+// Sync follows needs no transaction around it.
+bool Session::SettlePending(char type, std::string_view body) {
+  if (pending_ == nullptr) return false;
+  const PortalPtr portal = std::exchange(pending_, nullptr);
+  if (pending_runs_) {
+    RunPortal(portal, type == 'S', pending_rows_);
+    return true;
+  }
+  if (type == 'E') {
+    const auto named = portals_.find(MessageReader(body).Text());
+    if (named != portals_.end() && named->second == portal) return false;
+  }
+  portal->owes = Portal::Owes::kNothing;
+  if (portal->rows != nullptr) {
+    TellColumns(portal->rows->columns, portal->formats);
+  } else {
+    Describe(portal->prepared,
+             [this, portal] { TellColumns(portal->prepared->columns, portal->formats); });
+  }
+  return true;
+}
+
+void Session::TellColumns(const Columns& columns, const std::vector<int16_t>& formats) {
+  if (!columns.empty()) return AppendRowDescription(&host_->out(), columns, formats);
+  MessageWriter(&host_->out(), 'n');
+}
+
+void Session::Describe(const PreparedPtr& prepared, std::function<void()> then) {
+  const Statement& statement = prepared->statement;
+  if (!CheckBlock(statement)) return;
+  const auto learn = [this, prepared, then = std::move(then)](Outcome& outcome) {
+    const SessionStatement* own = prepared->statement.own.get();
+    Columns columns = own != nullptr ? ColumnsOf(*own) : std::move(outcome.columns);
+    const size_t bytes = BytesOf(columns);
+    if ((prepared->memory.bytes() != 0 || bytes > kShortMessage) &&
+        !Hold(&prepared->columns_memory, bytes))
+      return;
+    prepared->columns = std::move(columns);
+    outcome.parameters.resize(prepared->types.size());
+    for (size_t i = 0; i < prepared->types.size(); ++i) {
+      if (prepared->types[i] == 0) prepared->types[i] = WireTypeOf(outcome.parameters[i]).oid;
+    }
+    prepared->described = true;
+    then();
+  };
+  engine::SqlRequest request;
+  if (statement.own == nullptr) request.sql = statement.sql;
+  if (const auto* cursor = std::get_if<DeclareCursor>(statement.own.get()))
+    request.sql = cursor->sql;
+  if (request.sql.empty()) {
+    Outcome nothing;
+    return learn(nothing);
+  }
+  request.describes = true;
+  for (const int32_t type : prepared->types) request.declared.push_back(TypeOfOid(type));
+  Submit(std::move(request), {.before = statement.before}, learn);
+}
+
+void Session::OnClose(char kind, std::string_view name) {
+  kind == 'S' ? prepared_.erase(std::string(name)) : portals_.erase(std::string(name));
+  MessageWriter(&host_->out(), '3');
+}
+
+}  // namespace kalamdb::postgres

@@ -1,0 +1,112 @@
+#include "postgres/statement.h"
+
+#include <fmt/format.h>
+
+#include <charconv>
+
+#include "base/ascii.h"
+#include "postgres/errors.h"
+#include "postgres/words.h"
+#include "sql/parser.h"
+#include "sql/token_cursor.h"
+#include "types/pg_types.h"
+
+namespace kalamdb::postgres {
+
+namespace {
+
+constexpr size_t kMostStatements = 20'000;  // of one message
+constexpr size_t kTagWithinBytes = 256;
+
+}  // namespace
+
+bool Statement::joins_blocks() const {
+  std::string_view object = tag;
+  const std::string_view verb = TakeWord(&object);
+  return own != nullptr ||
+         IsAmong(verb, "SELECT INSERT UPDATE DELETE EXECUTE SHOW DESCRIBE EXPLAIN") ||
+         (object == "TABLE" && verb != "TRUNCATE");
+}
+
+bool Statement::repairs_block() const {
+  const auto* savepoint = std::get_if<Savepoint>(own.get());
+  return sql.empty() || std::get_if<EndOfBlock>(own.get()) != nullptr ||
+         (savepoint != nullptr && savepoint->deed == Savepoint::Deed::kRollBack);
+}
+
+size_t Statement::memory_bytes() const {
+  // Each few characters of the session's own statements may have become a string.
+  constexpr size_t kParsedFactor = 24;
+  return sizeof *this + sql.size() +
+         (own == nullptr
+              ? 0
+              : sizeof *own + kParsedFactor * std::min<size_t>(sql.size(), 1024) + sql.size());
+}
+
+Result<std::vector<Statement>> ReadStatements(std::string_view text) {
+  const Result<std::vector<std::string_view>> texts = sql::SplitBatch(text);
+  if (texts.code() == ErrorCode::kEmptySql) return std::vector<Statement>(1);
+  KDB_RETURN_IF_ERROR(texts.status());
+  if (texts->size() > kMostStatements)
+    return LimitExceeded(fmt::format("a message may have {} statements", kMostStatements));
+  std::vector<Statement> statements;
+  statements.reserve(texts->size());
+  const char* counted = text.data();
+  size_t before = 0;
+  for (const std::string_view sql : *texts) {
+    before += CountCharacters({std::exchange(counted, sql.data()), sql.data()});
+    Statement& statement =
+        statements.emplace_back(Statement{std::string(sql), TagOfStatement(sql), before});
+    KDB_ASSIGN_OR_RETURN(statement.own, ParseSessionStatement(sql, statement.tag));
+  }
+  return statements;
+}
+
+std::string TagOfStatement(std::string_view text) {
+  std::vector<sql::Token> tokens;
+  (void)sql::Lex(text.substr(0, kTagWithinBytes), &tokens);  // it may end within a quote
+  const sql::TokenCursor cursor(text, tokens);
+  const auto word = [&](size_t i) { return AsciiUpper(cursor.Text(cursor.Peek(i))); };
+  std::string verb = word(0);
+  if (IsAmong(verb, "WITH VALUES TABLE (")) return "SELECT";
+  if (verb == "TRUNCATE") return "TRUNCATE TABLE";
+  if (!IsAmong(verb, "CREATE ALTER DROP")) return verb;
+  size_t i = 1;
+  while (IsAmong(word(i), "OR REPLACE UNIQUE") || (i == 1 && cursor.Is("TABLE", 2))) ++i;
+  return verb + " " + word(i);
+}
+
+std::string TagOfRows(std::string_view tag, uint64_t rows) {
+  return fmt::format("{} {}",
+                     tag == "INSERT"                             ? "INSERT 0"
+                     : IsAmong(tag, "SELECT UPDATE DELETE COPY") ? tag
+                                                                 : "SELECT",
+                     rows);
+}
+
+uint16_t ParameterNumber(std::string_view token) {
+  uint16_t number = 0;
+  std::from_chars(token.data() + 1, token.data() + token.size(), number);
+  return number;
+}
+
+void CompleteParameterTypes(std::string_view text, std::vector<int32_t>* types) {
+  std::ranges::replace(*types, kUnknownOid, 0);
+  std::vector<sql::Token> tokens;
+  if (text.find('$') == std::string_view::npos || !sql::Lex(text, &tokens).ok()) return;
+  sql::TokenCursor cursor(text, tokens);
+  if (cursor.Is("PREPARE")) return;  // they are those of the statement within
+  for (; !cursor.AtEnd(); cursor.Skip()) {
+    if (cursor.Peek().kind != sql::TokenKind::kParam) continue;
+    const uint16_t number = ParameterNumber(cursor.Text(cursor.Peek()));
+    // A text cannot name all parameters up to a higher one; the engine refuses it.
+    if (number == 0 || number > text.size()) continue;
+    if (types->size() < number) types->resize(number);
+    int32_t& type = (*types)[number - 1U];
+    if (type == 0 && cursor.Text(cursor.Peek(1)) == "::" && cursor.Is("OID", 2)) {
+      type = cursor.IsSymbol('[', 3) ? kOidArrayOid : kOidOid;
+    }
+  }
+}
+
+}  // namespace kalamdb::postgres

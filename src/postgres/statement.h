@@ -1,0 +1,38 @@
+// The statements of a message, read as far as a session needs it. The engine parses its own itself.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "postgres/session_statements.h"
+
+namespace kalamdb::postgres {
+
+struct Statement {
+  std::string sql;    // empty: the message has no statement
+  std::string tag;    // its first words, as its answer repeats them: "CREATE TABLE"
+  size_t before = 0;  // characters of the message in front of it
+  std::unique_ptr<const SessionStatement> own;  // null: it is the engine's
+
+  // Whether it can be part of a transaction.
+  [[nodiscard]] bool joins_blocks() const;
+  // Whether it may follow an error in one.
+  [[nodiscard]] bool repairs_block() const;
+  [[nodiscard]] size_t memory_bytes() const;
+};
+
+// At least one.
+Result<std::vector<Statement>> ReadStatements(std::string_view text);
+
+std::string TagOfStatement(std::string_view sql);
+// What 'C' says of so many rows of a statement with this tag.
+std::string TagOfRows(std::string_view tag, uint64_t rows);
+
+// Gives each $n of `sql` a place in `types`: 0, or the type of $n::oid, for which the engine has no word.
+void CompleteParameterTypes(std::string_view sql, std::vector<int32_t>* types);
+// The n of a token $n; 0: the protocol has no such parameter.
+uint16_t ParameterNumber(std::string_view token);
+
+}  // namespace kalamdb::postgres

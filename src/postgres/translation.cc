@@ -1,0 +1,469 @@
+#include "postgres/translation.h"
+
+#include <fmt/format.h>
+
+#include <functional>
+
+#include "postgres/catalog_words.h"
+#include "postgres/values.h"
+#include "postgres/words.h"
+#include "query/clone_ast.h"
+#include "sql/parser.h"
+#include "sql/tree_walk.h"
+#include "types/convert.h"
+
+namespace kalamdb::postgres {
+
+namespace {
+
+using engine::Translator;
+using sql::Expr;
+using sql::ExprKind;
+using sql::ExprPtr;
+
+// Bytes that translating may add to a tree: on a worker, and on an I/O thread.
+constexpr size_t kMostAdded = 16 << 20, kMostAddedInline = 32 << 10;
+
+ExprPtr Node(ExprKind kind, std::string_view name = {}, ExprPtr operand = nullptr) {
+  auto e = std::make_unique<Expr>();
+  e->kind = kind;
+  e->name = name;
+  if (operand == nullptr) return e;
+  e->location = operand->location;
+  e->args.push_back(std::move(operand));
+  return e;
+}
+
+ExprPtr Literal(const Datum& value) {
+  ExprPtr e = Node(ExprKind::kLiteral);
+  e->value = value;
+  return e;
+}
+
+ExprPtr CastTo(const DataType& type, ExprPtr operand, int array_depth = 0) {
+  ExprPtr e = Node(ExprKind::kCast, {}, std::move(operand));
+  e->type = type;
+  // A NUMERIC whose digits nobody knows: it is NULL.
+  if (type.kind == TypeKind::kDecimal && type.precision == 0) e->type = DataType::Decimal(18, 0);
+  e->array_depth = array_depth;
+  return e;
+}
+
+// Values of these kinds come as text (values.h).
+bool NeedsCast(TypeKind kind) {
+  using K = TypeKind;
+  return KindIn(kind, KindSet(K::kDate, K::kTime, K::kTimestamp, K::kDateTime, K::kUuid, K::kJson,
+                              K::kDecimal));
+}
+
+bool IsCall(const Expr& e, std::string_view names) {
+  return e.kind == ExprKind::kCall && !e.args.empty() && IsAmong(e.name, names);
+}
+bool IsArrayCast(const Expr& e) { return e.kind == ExprKind::kCast && e.array_depth == 1; }
+bool IsVector(const Expr& e) {
+  return e.kind == ExprKind::kColumn && IsCatalogVector(e.path.back());
+}
+
+// The name that an expression brings along; empty: none.
+std::string NameOf(const Expr& e) {
+  if (IsCall(e, sql::kFieldCall)) return e.text;
+  if (IsCall(e, sql::kReferenceCastCall) || e.kind == ExprKind::kCast || e.kind == ExprKind::kIndex)
+    return NameOf(*e.args[0]);
+  switch (e.kind) {
+    case ExprKind::kColumn:
+      return e.path.back();
+    case ExprKind::kCall:
+      return e.name;
+    case ExprKind::kCase:
+      return e.else_ == nullptr ? "" : NameOf(*e.else_);
+    case ExprKind::kArray:
+      return "array";
+    case ExprKind::kRow:
+      return "row";
+    case ExprKind::kExtract:
+      return "extract";
+    case ExprKind::kSubquery: {
+      if (e.sublink == sql::SubLink::kExists) return "exists";
+      if (e.sublink == sql::SubLink::kArray) return "array";
+      if (e.sublink != sql::SubLink::kScalar || e.subquery->items.empty()) return {};
+      const sql::SelectItem& item = e.subquery->items[0];
+      return item.alias.empty() ? NameOf(*item.expr) : item.alias;
+    }
+    default:
+      return {};
+  }
+}
+
+std::string LabelOf(const Expr& e) {
+  if (std::string name = NameOf(e); !name.empty()) return name;
+  if (e.kind == ExprKind::kCast) {
+    return std::string(std::ranges::find(PgTypes(), WireTypeOf(e.type).oid, &PgType::oid)->name);
+  }
+  return e.kind == ExprKind::kCase ? "case" : "?column?";
+}
+
+// Calls a function for each expression of a tree, the innermost first.
+class EachExpr final : public sql::TreeWalk {
+ public:
+  explicit EachExpr(std::function<void(ExprPtr*)> visit) : visit_(std::move(visit)) {}
+
+ private:
+  void LeaveExpr(ExprPtr* e) override { visit_(e); }
+  const std::function<void(ExprPtr*)> visit_;
+};
+
+// The first error sticks, and nothing is added after it.
+class Translation final : public sql::TreeWalk {
+ public:
+  // `text_bytes`: of the statement.
+  Translation(const Settings& settings, const Translator::Input& input, size_t text_bytes)
+      : settings_(settings), input_(input), text_bytes_(text_bytes) {}
+
+  [[nodiscard]] Result<Translator::Use> outcome() const {
+    if (!error_.ok()) return error_;
+    return use_;
+  }
+
+ private:
+  void EnterItem(sql::SelectItem* item) override {
+    const Expr& e = *item->expr;
+    if (IsVector(e)) shown_vector_ = &e;
+    const bool named =
+        e.kind == ExprKind::kStar || (e.kind == ExprKind::kColumn && !reads_catalog_);
+    if (item->alias.empty() && !named) item->alias = LabelOf(e);
+  }
+
+  // What has to be seen before the operands are translated.
+  void EnterExpr(ExprPtr* e) override {
+    Expr& node = **e;
+    if (node.args.empty()) return;
+    Expr& first = *node.args[0];
+    if (node.kind == ExprKind::kCast && IsCall(first, sql::kReferenceCastCall))
+      first.type = node.type;
+    if (!reads_catalog_ || !IsVector(first)) return;
+    if (IsCall(node, "generate_subscripts")) node.text = "0";  // the first subscript
+    if (node.kind == ExprKind::kIndex) {
+      node.args[1] = Node(ExprKind::kOperator, "+", std::move(node.args[1]));
+      node.args[1]->args.push_back(Literal(Datum::Int(TypeKind::kInt, 1)));
+    }
+  }
+
+  void LeaveExpr(ExprPtr* e) override {
+    if (!error_.ok()) return;
+    Expr& node = **e;
+    switch (node.kind) {
+      case ExprKind::kParam:
+        return TranslateParameter(e);
+      case ExprKind::kCall:
+        return TranslateCall(e);
+      case ExprKind::kOperator:
+        return TranslateOperator(e);
+      case ExprKind::kCast:
+        if (node.array_depth == 1) MakeArray(&node.args[0], node.type);
+        return;
+      case ExprKind::kColumn:
+        if (reads_catalog_ && std::exchange(shown_vector_, nullptr) != &node) {
+          Expand(e, CatalogArray(node.path.back()), {e, 1});
+        }
+        return;
+      default:
+        return;
+    }
+  }
+
+  void LeaveTable(sql::TableRef* table) override {
+    using Kind = sql::TableRef::Kind;
+    if (table->kind != Kind::kTable && table->kind != Kind::kFunction) return;
+    const std::string name = table->kind == Kind::kTable ? table->table : table->function->name;
+    if (table->schema.empty() && name.starts_with("pg_")) table->schema = "pg_catalog";
+    if (table->kind == Kind::kFunction && name == "unnest") return ZipArrays(table);
+    if (table->kind == Kind::kFunction && name == "string_to_array") {
+      return Derive(table, name, "SELECT $1", {&table->function, 1});
+    }
+    if (!IsAmong(table->schema, "pg_catalog information_schema")) return;
+    reads_catalog_ = true;
+    if (name == "pg_constraint" && !in_definition_) {  // so that * gives arrays too
+      return Derive(table, name,
+                    "SELECT * EXCEPT (conkey, confkey), conkey, confkey FROM pg_constraint", {});
+    }
+    Derive(table, name, name == "pg_settings" ? SettingsView() : CatalogView(table->schema, name),
+           {});
+  }
+
+  // Functions that give rows in a select list go in step, as long as the longest.
+  void LeaveSelect(sql::Select* select) override {
+    if (!calls_for_rows_) return;
+    std::vector<ExprPtr> arrays;
+    EachExpr each([&](ExprPtr* e) {
+      Expr& call = **e;
+      if (!IsCall(call, kRowFunctions)) return;
+      if (call.name == "generate_series") return MoveToFrom(e, select);
+      arrays.push_back(Copy(&call.args[0]));
+      Expand(e,
+             call.name == "unnest"            ? "($1)[kdb_step]"
+             : call.name == "_pg_expandarray" ? "ARRAY[($1)[kdb_step], kdb_step]"
+             : call.text == "0"               ? "kdb_step::int - 1"
+                                              : "kdb_step::int",
+             call.args);
+    });
+    for (sql::SelectItem& item : select->items) each.Walk(&item.expr);
+    if (arrays.empty()) return;
+    select->from.push_back(std::make_unique<sql::TableRef>());
+    Derive(select->from.back().get(), "kdb_step", "SELECT kdb_step FROM " + Steps(arrays.size()),
+           arrays);
+  }
+  static constexpr std::string_view kRowFunctions =
+      "unnest generate_subscripts generate_series _pg_expandarray";
+
+  void MoveToFrom(ExprPtr* call, sql::Select* select) {
+    auto table = std::make_unique<sql::TableRef>();
+    table->kind = sql::TableRef::Kind::kFunction;
+    table->alias = "kdb_step";  // two of them clash: they would not go in step
+    table->function = std::exchange(*call, Node(ExprKind::kColumn));
+    (*call)->path = {table->alias};
+    select->from.push_back(std::move(table));
+  }
+
+  // A table of the positions in the arrays $1, $2 ...
+  static std::string Steps(size_t arrays) {
+    std::string lengths = "0";
+    for (size_t i = 1; i <= arrays; ++i) lengths += fmt::format(", cardinality(${})", i);
+    return fmt::format("generate_series(1, GREATEST({})) kdb_step", lengths);
+  }
+
+  // FROM unnest(a, b) WITH ORDINALITY
+  void ZipArrays(sql::TableRef* table) {
+    std::vector<ExprPtr>& arrays = table->function->args;
+    if (arrays.empty() || (arrays.size() == 1 && !table->with_ordinality)) return;
+    std::string items;
+    for (size_t i = 1; i <= arrays.size(); ++i)
+      items += fmt::format("{}(${})[kdb_step]", i > 1 ? ", " : "", i);
+    if (table->with_ordinality) items += ", kdb_step AS ordinality";
+    Derive(table, "unnest", fmt::format("SELECT {} FROM {}", items, Steps(arrays.size())), arrays);
+  }
+
+  // Makes a derived table of `table`, unless `query` is empty.
+  void Derive(sql::TableRef* table, const std::string& name, const std::string& query,
+              std::span<ExprPtr> arguments) {
+    if (query.empty()) return;
+    ExprPtr e;
+    Expand(&e, "(" + query + ")", arguments);
+    if (e == nullptr) return;
+    if (table->alias.empty()) table->alias = name;
+    // The column of a function is called like the function, or like its alias.
+    if (!arguments.empty()) e->subquery->items[0].alias = table->alias;
+    table->kind = sql::TableRef::Kind::kSubquery;
+    table->lateral = !arguments.empty();
+    table->subquery = std::move(e->subquery);
+    table->function = nullptr;
+    table->with_ordinality = false;
+  }
+
+  std::string SettingsView() {
+    use_ = Translator::Use::kOnce;
+    std::string rows;
+    for (const auto& [name, value] : settings_.All()) {
+      rows +=
+          fmt::format("{}({}, {})", rows.empty() ? "" : ", ", QuoteText(name), QuoteText(value));
+    }
+    return fmt::format(
+        "SELECT name, setting, 'user' AS context, 'string' AS vartype FROM (VALUES {}) s(name, "
+        "setting)",
+        rows);
+  }
+
+  void TranslateParameter(ExprPtr* e) {
+    const auto i = static_cast<size_t>((*e)->number - 1);
+    if (in_definition_ || i >= input_.declared.size()) return;
+    const DataType& type = input_.declared[i];
+    if (type.kind == TypeKind::kList) {
+      MakeArray(e, type.element());
+    } else if (NeedsCast(type.kind)) {
+      *e = CastTo(type, std::move(*e));
+    }
+  }
+
+  // Of a literal or a parameter; null for anything else, and while parameters have no values.
+  const Datum* ConstantOf(const Expr& e) {
+    if (e.kind == ExprKind::kLiteral) return &e.value.datum();
+    const auto i = static_cast<size_t>(e.number - 1);
+    if (e.kind != ExprKind::kParam || in_definition_ || i >= input_.params.size()) return nullptr;
+    use_ = Translator::Use::kOnce;
+    return &input_.params[i].datum();
+  }
+
+  // A constant like '{1,2}' becomes an array. `element` kNull: of texts that take the type they meet.
+  void MakeArray(ExprPtr* e, DataType element) {
+    const Datum* constant = ConstantOf(**e);
+    if (constant == nullptr) return;
+    ExprPtr array = Literal({});
+    if (!constant->null) {
+      if (constant->kind != TypeKind::kText || !constant->text().starts_with('{')) return;
+      const std::string_view text = constant->text();
+      if (!Add(text.size()) ||
+          !Add(static_cast<size_t>(std::ranges::count(text, ',') + 1) * sizeof(Expr)))
+        return;
+      Result<std::vector<Value>> values = ReadArray(text, &element);
+      if (!values.ok()) {
+        error_ = Status(values.status()).At((*e)->location);
+        return;
+      }
+      array = Node(ExprKind::kArray);
+      for (const Value& value : *values) array->args.push_back(Literal(value.datum()));
+      array->type = element;  // marks it for TranslateOperator
+    }
+    *e = element.kind == TypeKind::kNull ? std::move(array) : CastTo(element, std::move(array), 1);
+  }
+
+  void TranslateOperator(ExprPtr* e) {
+    Expr& node = **e;
+    if (node.args.size() != 2) return;
+    if (node.name != "any" && node.name != "all") {
+      if (IsArrayCast(*node.args[0])) MakeArray(&node.args[1], node.args[0]->type);
+      return;
+    }
+    MakeArray(&node.args[1], {});
+    // IN finds rows by their keys, and needs no analytical engine.
+    Expr* array = node.args[1].get();
+    const TypeKind kind = IsArrayCast(*array) ? array->type.kind : TypeKind::kNull;
+    while (IsArrayCast(*array) && array->type.kind == kind) array = array->args[0].get();
+    const bool any = node.name == "any";
+    if (array->kind != ExprKind::kArray || array->type.kind != kind ||
+        node.text != (any ? "=" : "<>"))
+      return;
+    if (array->args.empty()) {
+      *e = Literal(Datum::Bool(!any));
+      return;
+    }
+    ExprPtr in = Node(ExprKind::kOperator, "in", std::move(node.args[0]));
+    for (ExprPtr& item : array->args) {
+      in->args.push_back(NeedsCast(kind) ? CastTo(array->type, std::move(item)) : std::move(item));
+    }
+    *e = any ? std::move(in) : Node(ExprKind::kOperator, "not", std::move(in));
+  }
+
+  void TranslateCall(ExprPtr* e) {
+    Expr& call = **e;
+    if (call.name == "current_schema") {
+      *e = Literal(Datum::Text(settings_.ns()));
+    } else if (call.name == "pg_backend_pid") {
+      use_ = Translator::Use::kOnce;
+      *e = Literal(Datum::Int(TypeKind::kInt, settings_.process()));
+    } else if (IsCall(call, "current_setting")) {
+      TranslateSetting(e);
+    } else if (IsCall(call, kRowFunctions)) {
+      calls_for_rows_ = true;
+    } else if (IsCall(call, sql::kFieldCall)) {
+      // Those of _pg_expandarray, which gives an array here.
+      if (!IsAmong(call.text, "x n")) error_ = NotImplemented("composite values are not supported");
+      Expand(e, call.text == "x" ? "($1)[1]" : "($1)[2]", call.args);
+    } else if (IsCall(call, sql::kReferenceCastCall)) {
+      // What is cast further becomes that. Else a constant asks for a number, and a column for a name.
+      const ExprKind operand = call.args[0]->kind;
+      const bool as_name = call.type.kind != TypeKind::kNull ? IsTextual(call.type.kind)
+                                                             : operand == ExprKind::kColumn;
+      const std::string cast = ReferenceCast(call.text, as_name);
+      if (cast.empty()) error_ = InvalidSql("Unsupported data type: " + call.text);
+      Expand(e, cast, call.args);
+    } else {
+      Expand(e, CatalogFunction(call.name, call.args.size()), call.args);
+    }
+  }
+
+  // current_setting(name [, missing_ok])
+  void TranslateSetting(ExprPtr* e) {
+    const std::vector<ExprPtr>& args = (*e)->args;
+    const Datum* name = ConstantOf(*args[0]);
+    if (name == nullptr || name->kind != TypeKind::kText) return;
+    use_ = Translator::Use::kOnce;
+    Value value;
+    if (!name->null) {
+      const Datum* lenient = args.size() > 1 ? ConstantOf(*args[1]) : nullptr;
+      const Result<std::string> found = settings_.Get(name->text());
+      if (found.ok()) {
+        if (Add(found->size())) value = Datum::Text(*found);
+      } else if (lenient == nullptr || lenient->kind != TypeKind::kBoolean || !lenient->b) {
+        error_ = found.status();
+      }
+    }
+    *e = CastTo(DataType::Of(TypeKind::kText), Literal(value.datum()));
+  }
+
+  // Puts `definition`, unless that is empty, into the place of `e`; $1, $2 ... are the arguments.
+  void Expand(ExprPtr* e, std::string_view definition, std::span<ExprPtr> arguments) {
+    constexpr size_t kTreeBytesPerByte = 64;
+    if (definition.empty() || !Add(kMostAddedInline + definition.size() * kTreeBytesPerByte))
+      return;
+    Result<ExprPtr> parsed = sql::ParseExpression(definition);
+    if (!parsed.ok()) {
+      error_ = InvalidSql(std::string(parsed.status().message()));
+      return;
+    }
+    ExprPtr tree = parsed.Take();
+    const bool outer = std::exchange(in_definition_, true);
+    Walk(&tree);
+    in_definition_ = outer;
+    EachExpr([&](ExprPtr* part) {
+      (*part)->location = -1;
+      if ((*part)->kind != ExprKind::kParam) return;
+      const auto i = static_cast<size_t>((*part)->number - 1);
+      if (i >= arguments.size()) error_ = InvalidSql("Invalid function call: too few arguments");
+      *part = i < arguments.size() ? Copy(&arguments[i]) : Literal({});
+    }).Walk(&tree);
+    *e = std::move(tree);
+  }
+
+  ExprPtr Copy(ExprPtr* e) {
+    if (!error_.ok()) return Literal({});
+    EachExpr([this](ExprPtr* part) {
+      const Expr& node = **part;
+      const Datum& value = node.value.datum();
+      size_t bytes = sizeof(Expr) + node.name.size() + node.text.size() +
+                     (value.has_bytes() ? value.text().size() : 0);
+      for (const std::string& name : node.path) bytes += name.size();
+      // The tables and names of a query are no more than the text can hold.
+      if (node.subquery != nullptr || node.over != nullptr || !node.except.empty())
+        bytes += 8 * text_bytes_;
+      Add(bytes);
+    }).Walk(e);
+    return error_.ok() ? query::CloneExpr(**e) : Literal({});
+  }
+
+  // Whether the tree may grow by so many bytes.
+  bool Add(size_t bytes) {
+    added_ += bytes;
+    if (error_.ok() && input_.must_be_short && added_ > kMostAddedInline) {
+      error_ = Status(ErrorCode::kNeedsPool, "");
+    } else if (error_.ok() && added_ > kMostAdded) {
+      error_ = LimitExceeded(
+          "the statement has too many elements of arrays, or calls of functions of pg_catalog");
+    }
+    return error_.ok();
+  }
+
+  const Settings& settings_;
+  const Translator::Input& input_;
+  const size_t text_bytes_;
+  Status error_;
+  Translator::Use use_ = Translator::Use::kAgain;
+  size_t added_ = 0;
+  bool reads_catalog_ = false;
+  bool calls_for_rows_ = false;
+  bool in_definition_ = false;          // $1 is an argument there, and none of the client's values
+  const Expr* shown_vector_ = nullptr;  // an item of a select list, which stays a text
+};
+
+}  // namespace
+
+Result<Translator::Use> TranslateStatement(const Settings& settings, const Translator::Input& input,
+                                           sql::Statement* statement) {
+  ExprPtr* where = nullptr;
+  if (auto* update = std::get_if<sql::Update>(&statement->body)) where = &update->where;
+  if (auto* del = std::get_if<sql::Delete>(&statement->body)) where = &del->where;
+  if (where != nullptr && *where == nullptr) *where = Literal(Datum::Bool(true));
+  Translation translation(settings, input, statement->text.size());
+  translation.Walk(&statement->body);
+  return translation.outcome();
+}
+
+}  // namespace kalamdb::postgres

@@ -1,0 +1,21 @@
+// What PostgreSQL's clients write and the engine does not know, put into its words on the syntax tree:
+//
+//   SELECT count(*), 1                     the names that PostgreSQL gives to columns
+//   $1 that the client declared a date     CAST($1 AS DATE)
+//   = ANY ($1), '{1,2}'::int[]             IN (1, 2), ARRAY[1, 2]
+//   SELECT unnest(a)                       a function in FROM
+//   UPDATE t SET ...                       WHERE true
+//   current_setting('x'), pg_settings      the values of the session
+//   pg_get_indexdef(x), x::regclass        look-ups in pg_catalog (catalog_words.h)
+#pragma once
+
+#include "engine/translator.h"
+#include "postgres/settings.h"
+
+namespace kalamdb::postgres {
+
+Result<engine::Translator::Use> TranslateStatement(const Settings& settings,
+                                                   const engine::Translator::Input& input,
+                                                   sql::Statement* statement);
+
+}  // namespace kalamdb::postgres

@@ -1,0 +1,142 @@
+#include "server/postgres_channels.h"
+
+#include <boost/json.hpp>
+
+#include "base/json_text.h"
+#include "server/server_context.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+constexpr size_t kMostChannels = 1024;
+constexpr size_t kChannelBesideName = 128;  // bytes
+// Notifications cannot be read from storage later, as changes can: who is so far behind is given up.
+constexpr size_t kMostUnreadBytes = 2 << 20;
+
+// Quotes within values are escaped, and ids are numbers.
+std::string_view SubscriptionOf(std::string_view json) {
+  constexpr std::string_view kName = R"("subscription_id":")";
+  const size_t at = json.find(kName);
+  if (at == std::string_view::npos) return {};
+  json.remove_prefix(at + kName.size());
+  return json.substr(0, json.find('"'));
+}
+
+// Of a live session's message of the type "error".
+Status RefusalOf(const std::string& json) {
+  const boost::json::value error = boost::json::parse(json);
+  std::string message(error.at("message").as_string().c_str());
+  return error.at("code") == "UNAUTHORIZED" ? PermissionDenied(std::move(message))
+                                            : InvalidOperation(std::move(message));
+}
+
+}  // namespace
+
+PostgresChannels::~PostgresChannels() {
+  if (live_ != nullptr) live_->OnClosed();
+}
+
+void PostgresChannels::Listen(const std::string& channel) {
+  loop_->FlushSoon(stream_);
+  outcome_ = Status();
+  if (names_.contains(channel) || Find(channel) != queries_.end()) return;
+  MemoryShare memory;
+  if (names_.size() + queries_.size() >= kMostChannels) {
+    outcome_ = LimitExceeded(fmt::format("a session may listen to {} channels", kMostChannels));
+  } else if (!memory.Resize(account_.memory, channel.size() + kChannelBesideName)) {
+    outcome_ = postgres::SessionsHoldTooMuch();
+  } else if (channel.find_first_of(" \n") != std::string::npos &&
+             postgres::TagOfStatement(channel) == "SELECT") {
+    Follow(channel, std::move(memory));
+  } else {
+    names_.emplace(channel, std::move(memory));
+  }
+}
+
+void PostgresChannels::Follow(const std::string& query, MemoryShare memory) {
+  live::SessionFactory* const sessions = loop_->context()->deps.sessions;
+  if (sessions == nullptr) {
+    outcome_ = NotImplemented("this build has no live queries");
+    return;
+  }
+  if (live_ == nullptr) {
+    live_ = sessions->NewSession(
+        loop_, this, {.client_ip = client_ip_, .identity = {account_.user, account_.role}});
+    live_->OnOpen();
+  }
+  outcome_.reset();
+  asked_ = std::to_string(++last_id_);
+  queries_.emplace(asked_, Followed{std::make_shared<const std::string>(query), std::move(memory)});
+  std::string message = R"({"type":"subscribe","subscription":{"id":")" + asked_ + R"(","sql":)";
+  AppendJsonString(&message, query);
+  live_->OnText(message + "}}");
+}
+
+PostgresChannels::Queries::iterator PostgresChannels::Find(const std::string& query) {
+  return std::ranges::find_if(
+      queries_, [&](const auto& followed) { return *followed.second.query == query; });
+}
+
+void PostgresChannels::Unlisten(const std::string& channel) {
+  names_.erase(channel);
+  const auto found = Find(channel);
+  if (found == queries_.end()) return;
+  const std::string message = R"({"type":"unsubscribe","subscription_id":")" + found->first + "\"}";
+  queries_.erase(found);
+  live_->OnText(message);
+}
+
+void PostgresChannels::Offer(const std::string& channel,
+                             std::shared_ptr<const std::string> message) {
+  if (!names_.contains(channel) || !end_reason_.empty()) return;
+  if (queue_.bytes() > kMostUnreadBytes)
+    return Close(0, "the client does not read its notifications");
+  queue_.AppendShared(std::move(message));
+  loop_->FlushSoon(stream_);
+}
+
+void PostgresChannels::SendShared(std::string head, std::shared_ptr<const std::string> body,
+                                  std::string tail) {
+  if (!end_reason_.empty()) return;
+  loop_->FlushSoon(stream_);
+  const std::string_view id = SubscriptionOf(head);
+  const bool error = head.starts_with(R"({"type":"error")");
+  if (!asked_.empty() && (id == asked_ || id == "rate_limit")) {
+    outcome_ = error ? RefusalOf(head) : Status();
+    if (error) queries_.erase(asked_);
+    return asked_.clear();
+  }
+  const auto found = queries_.find(id);
+  if (found == queries_.end() || head.starts_with(R"({"type":"initial_data_batch")")) return;
+  const std::shared_ptr<const std::string> query = found->second.query;
+  if (error && live::EndsSubscription(head)) queries_.erase(found);
+  // 'A' | length | process (none) | channel, 0 | payload, 0
+  head.insert(head.begin(), '\0');
+  tail += '\0';
+  std::string front = "A";
+  AppendBigEndian32(&front, static_cast<uint32_t>(8 + query->size() + head.size() +
+                                                  (body ? body->size() : 0) + tail.size()));
+  AppendBigEndian32(&front, 0);
+  queue_.Append(front);
+  queue_.AppendShared(query);
+  queue_.AppendOwned(std::move(head));
+  if (body) queue_.AppendShared(std::move(body));
+  queue_.Append(tail);
+}
+
+void PostgresChannels::Close(int /*code*/, std::string_view reason) {
+  end_reason_ = reason;
+  loop_->FlushSoon(stream_);
+}
+
+void PostgresChannels::NotifyWhenDrained() {
+  drain_wanted_ = true;
+  loop_->FlushSoon(stream_);
+}
+
+void PostgresChannels::OnDrained(bool was_blocked) {
+  if ((std::exchange(drain_wanted_, false) || was_blocked) && live_ != nullptr) live_->OnDrained();
+}
+
+}  // namespace kalamdb::server

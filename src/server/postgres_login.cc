@@ -1,0 +1,204 @@
+// A connection of PostgreSQL's wire until its client is known: encryption, start-up, password.
+#include "server/login_reports.h"
+#include "server/postgres_connection.h"
+#include "server/server_context.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+using auth::AuthFailure;
+using postgres::MessageWriter;
+
+constexpr std::string_view kMechanism = "SCRAM-SHA-256";
+
+// 'R', with what the client is asked for.
+constexpr int kAskPassword = 3, kAskMechanism = 10, kContinue = 11, kFinal = 12;
+
+// What clients say that were told no database.
+bool NamesNoDatabase(const postgres::StartUp& start) {
+  const std::string& name = start.database;
+  return name.empty() || name == "kalam" || name == "postgres" || name == start.user;
+}
+
+}  // namespace
+
+void PostgresConnection::OnGreeting(std::string_view body) {
+  using Kind = postgres::StartUp::Kind;
+  Result<postgres::StartUp> start = postgres::ReadStartUp(body);
+  if (!start.ok()) return Refuse(postgres::kProtocolViolation, start.status().message());
+  ServerContext& context = *loop_->context();
+  switch (start->kind) {
+    case Kind::kCancel:
+      // No answer, whether there was such a statement or not.
+      context.postgres_sessions.Cancel({start->process, start->secret});
+      phase_ = Phase::kEnding;
+      return;
+    case Kind::kEncryptGss:
+      loop_->answers() += 'N';
+      return;
+    case Kind::kEncrypt: {
+      std::unique_ptr<TlsSession> tls =
+          context.tls == nullptr || encrypted() ? nullptr : context.tls->Accept(fd());
+      if (tls == nullptr) {
+        loop_->answers() += 'N';
+        return;
+      }
+      if (SendNow("S") != 1) return Close();
+      return Encrypt(std::move(tls));
+    }
+    case Kind::kSession:
+      return BeginLogin(start.Take());
+  }
+}
+
+void PostgresConnection::BeginLogin(postgres::StartUp start) {
+  constexpr int32_t kMajor = 3;
+  ServerContext& context = *loop_->context();
+  if (start.version >> 16 != kMajor) {
+    return Refuse(postgres::kNotSupported, "unsupported frontend protocol: this server has 3.0");
+  }
+  if ((start.version & 0xffff) != 0 || !start.unknown_options.empty()) {
+    MessageWriter message(&loop_->answers(), 'v');
+    message.Int32(0).Int32(static_cast<int64_t>(start.unknown_options.size()));
+    for (const std::string& option : start.unknown_options) message.Text(option);
+  }
+  const bool private_line = encrypted() || peer_.loopback();
+  if (context.tls != nullptr && !private_line) {
+    return Refuse("28000", "this server takes encrypted connections only", "Use sslmode=require.");
+  }
+  if (context.deps.forwarder != nullptr) {
+    return Refuse(
+        postgres::kCannotConnect,
+        fmt::format("this node of the cluster follows {}", context.deps.cluster->LeaderAddress()),
+        "Name all nodes in the connection string: clients try one after the other.");
+  }
+  if (!context.auth_limiter.Allow(peer_.Network().ToString(), IoLoop::NowMillis())) {
+    return Refuse(postgres::kTooManyConnections, "too many logins; try again in a second");
+  }
+  login_ = std::make_shared<Login>();
+  Login& login = *login_;
+  login.start = std::move(start);
+  login.attempt.user = login.start.user;
+  login.attempt.network = peer_.Network().ToString();
+  login.attempt.local = peer_.loopback();
+  login.attempt.connects = true;
+  login.scram = context.deps.authenticator->BeginScram(login.start.user, private_line);
+  MessageWriter ask(&loop_->answers(), 'R');
+  if (login.scram) {
+    ask.Int32(kAskMechanism).Text(kMechanism).Byte('\0');
+    phase_ = Phase::kChallenge;
+  } else {
+    ask.Int32(kAskPassword);
+    phase_ = Phase::kPassword;
+  }
+}
+
+void PostgresConnection::OnLoginMessage(std::string_view body) {
+  postgres::MessageReader in(body);
+  Login& login = *login_;
+  switch (phase_) {
+    case Phase::kPassword:
+      login.attempt.password = in.Text();
+      if (!in.ok() || !in.empty()) break;
+      return Compare();
+    case Phase::kChallenge: {
+      const std::string_view mechanism = in.Text();
+      const int32_t size = in.Int32();
+      const std::string_view first = in.Bytes(size < 0 ? 0 : static_cast<size_t>(size));
+      if (!in.ok() || !in.empty() || mechanism != kMechanism) break;
+      const Result<std::string> challenge = login.scram->Challenge(first);
+      if (!challenge.ok()) break;
+      MessageWriter(&loop_->answers(), 'R').Int32(kContinue).Raw(*challenge);
+      phase_ = Phase::kProof;
+      return;
+    }
+    default:
+      if (!login.scram->ReadAnswer(body).ok()) break;
+      login.attempt.proof = &*login.scram;
+      return Compare();
+  }
+  Refuse(postgres::kProtocolViolation, "malformed answer to the request for a password");
+}
+
+void PostgresConnection::Compare() {
+  const ServerDeps& deps = loop_->context()->deps;
+  Login& login = *login_;
+  const auth::LoginOutlook ahead = deps.authenticator->LookAhead(login.attempt);
+  if (ahead.wait_seconds != 0) {
+    return Refuse(postgres::kInvalidPassword,
+                  fmt::format("too many wrong passwords; try again in {} s", ahead.wait_seconds));
+  }
+  phase_ = Phase::kChecking;
+  DisarmRead();
+  engine::WorkerPool* const pool =
+      ahead.known && deps.known_passwords != nullptr ? deps.known_passwords : deps.passwords;
+  const auto compare = [work = login_, &deps, ip = peer_.ToString()] {
+    work->result = deps.authenticator->Login(work->attempt);
+    if (work->result.failure == AuthFailure::kInvalid) ReportWrongPassword(deps, work->result, ip);
+  };
+  if (!RunOn(pool, {login.attempt.network, compare}))
+    Refuse(postgres::kTooManyConnections, "too many logins; try again");
+}
+
+void PostgresConnection::FinishLogin() {
+  const std::shared_ptr<Login> login = std::exchange(login_, nullptr);
+  const auth::LoginResult& result = login->result;
+  switch (result.failure) {
+    case AuthFailure::kNone:
+      return OpenSession(login.get());
+    case AuthFailure::kTooMany:
+      return Refuse(
+          postgres::kInvalidPassword,
+          fmt::format("too many wrong passwords; try again in {} s", result.wait_seconds));
+    case AuthFailure::kSetupRequired:
+      return Refuse("28000", "this server is not set up: root has no password yet");
+    case AuthFailure::kBackend:
+      return Refuse("58030", "accounts cannot be read");
+    default:
+      return Refuse(
+          postgres::kInvalidPassword,
+          fmt::format("password authentication failed for user \"{}\"", login->start.user),
+          encrypted() || peer_.loopback()
+              ? std::string_view()
+              : "A password that was set before this server had [postgres] is good over "
+                "TLS only, until it is set again.");
+  }
+}
+
+void PostgresConnection::OpenSession(Login* login) {
+  ServerContext& context = *loop_->context();
+  const ServerDeps& deps = context.deps;
+  const auth::User& user = *login->result.user;
+  access_ = user.oldest_access;
+  if (IsAdmin(user.role)) AuditLogin(deps, "LOGIN", user.id, user, peer_.ToString());
+  if (login->scram)
+    MessageWriter(&loop_->answers(), 'R').Int32(kFinal).Raw(login->scram->Conclusion());
+  postgres::StartUp& start = login->start;
+  if (const auto ns = deps.catalog->FindNamespace(start.database); ns.ok() && ns->has_value()) {
+    start.settings.emplace(start.settings.begin(), "search_path", start.database);
+  } else if (!NamesNoDatabase(start)) {
+    return Refuse(postgres::kNoSuchDatabase,
+                  fmt::format("database \"{}\" does not exist", start.database),
+                  "A database is a namespace here; \"kalam\" is always there.");
+  }
+  postgres::Account account{user.id, user.role};
+  const size_t most =
+      context.max_websockets - std::min(context.max_websockets, context.websockets.load());
+  const std::optional<CancelKey> key = context.postgres_sessions.Add(loop_, this, most, &account);
+  if (!key)
+    return Refuse(postgres::kTooManyConnections, "too many sessions (performance.max_connections)");
+  process_ = key->process;
+  auto settings = std::make_shared<postgres::Settings>(process_);
+  for (const auto& [name, value] : start.settings) {
+    if (const Status set = settings->Set(name, value); !set.ok())
+      return Refuse(postgres::kBadValue, set.message());
+  }
+  memory_ = {};  // it is the account's from here on
+  session_ =
+      std::make_unique<postgres::Session>(this, deps.sql, std::move(account), std::move(settings));
+  phase_ = Phase::kOpen;
+  session_->Open(key->secret);
+}
+
+}  // namespace kalamdb::server

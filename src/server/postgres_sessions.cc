@@ -1,0 +1,103 @@
+#include "server/postgres_sessions.h"
+
+#include "base/id_source.h"
+#include "server/io_loop.h"
+#include "server/postgres_connection.h"
+
+namespace kalamdb::server {
+
+std::optional<CancelKey> PostgresSessions::Add(IoLoop* loop, PostgresConnection* connection,
+                                               size_t most, postgres::Account* account) {
+  // An ordinary account gets one part in so many, of sessions and of their memory.
+  const size_t parts = account->role < Role::kService ? 4 : 1;
+  CancelKey key;
+  RandomBytes(&key.secret, sizeof key.secret);
+  const std::lock_guard lock(mutex_);
+  if (places_.size() >= most) return std::nullopt;
+  const auto [at, first] = accounts_.try_emplace(account->user);
+  Shared& shared = at->second;
+  if (!first && shared.sessions >= most / parts) return std::nullopt;
+  if (shared.memory == nullptr) {
+    // Statements hold it, and may outlive the server: the part keeps the whole.
+    shared.memory.reset(new MemoryBudget(memory_->limit() / parts, memory_.get()),
+                        [all = memory_](MemoryBudget* part) { delete part; });
+  }
+  // Clients take it for a signed number, and for one that is not 0.
+  do {
+    last_ = last_ % INT32_MAX + 1;
+  } while (places_.contains(last_));
+  key.process = last_;
+  places_.emplace(key.process, Place{key.secret, loop, connection, at});
+  size_ = places_.size();
+  ++shared.sessions;
+  account->memory = shared.memory;
+  return key;
+}
+
+void PostgresSessions::Remove(uint32_t process) {
+  const std::lock_guard lock(mutex_);
+  const Accounts::iterator account = places_.at(process).account;
+  places_.erase(process);
+  size_ = places_.size();
+  account->second.listeners.erase(process);
+  if (--account->second.sessions == 0) accounts_.erase(account);
+}
+
+void PostgresSessions::Visit(uint32_t process, std::function<void(PostgresConnection*)> visit) {
+  places_.at(process).loop->Post([this, process, visit = std::move(visit)] {
+    std::unique_lock lock(mutex_);
+    const auto found = places_.find(process);
+    if (found == places_.end()) return;
+    PostgresConnection* const connection = found->second.connection;
+    lock.unlock();
+    connection->Guard([&] { visit(connection); });
+  });
+}
+
+void PostgresSessions::ResumeLater(uint32_t process) {
+  const std::lock_guard lock(mutex_);
+  const Place& place = places_.at(process);
+  // A millisecond for each session: an account asks again a thousand times a second at most.
+  constexpr int64_t kLeastMillis = 10;
+  place.loop->PostAfter(kLeastMillis + static_cast<int64_t>(place.account->second.sessions),
+                        [this, process] {
+                          const std::lock_guard later(mutex_);
+                          if (places_.contains(process))
+                            Visit(process, &PostgresConnection::Resume);
+                        });
+}
+
+void PostgresSessions::Cancel(const CancelKey& key) {
+  const std::lock_guard lock(mutex_);
+  const auto found = places_.find(key.process);
+  if (found == places_.end() || found->second.secret != key.secret) return;
+  Visit(key.process, &PostgresConnection::CancelStatement);
+}
+
+void PostgresSessions::SetListening(uint32_t process, bool listens) {
+  const std::lock_guard lock(mutex_);
+  std::set<uint32_t>& listeners = places_.at(process).account->second.listeners;
+  listeners.erase(process);
+  if (listens) listeners.insert(process);
+}
+
+size_t PostgresSessions::Listeners(uint32_t process) {
+  const std::lock_guard lock(mutex_);
+  return places_.at(process).account->second.listeners.size();
+}
+
+void PostgresSessions::Publish(uint32_t process, const postgres::Notify& notification) {
+  const auto message = std::make_shared<std::string>();
+  postgres::MessageWriter(message.get(), 'A')
+      .Int32(process)
+      .Text(notification.channel)
+      .Text(notification.payload);
+  const std::lock_guard lock(mutex_);
+  for (const uint32_t listener : places_.at(process).account->second.listeners) {
+    Visit(listener, [message, channel = notification.channel](PostgresConnection* connection) {
+      connection->OnNotification(channel, message);
+    });
+  }
+}
+
+}  // namespace kalamdb::server

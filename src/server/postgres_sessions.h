@@ -1,0 +1,71 @@
+// The sessions of PostgreSQL's wire on all I/O threads: how they find each other, to cancel a statement
+// or to notify, and what those of one account share.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <set>
+#include <string>
+
+#include "base/memory_budget.h"
+#include "postgres/session.h"
+
+namespace kalamdb::server {
+
+class IoLoop;
+class PostgresConnection;
+
+struct CancelKey {
+  uint32_t process = 0, secret = 0;
+};
+
+// Thread-safe.
+class PostgresSessions {
+ public:
+  // `memory_bytes`: that all sessions may keep.
+  explicit PostgresSessions(uint64_t memory_bytes)
+      : memory_(std::make_shared<MemoryBudget>(memory_bytes)) {}
+
+  // Sets account->memory. Nothing: there are `most` sessions, or the account has its part of them.
+  std::optional<CancelKey> Add(IoLoop* loop, PostgresConnection* connection, size_t most,
+                               postgres::Account* account);
+  void Remove(uint32_t process);
+  [[nodiscard]] size_t size() const { return size_.load(std::memory_order_relaxed); }
+
+  // Calls Resume of the session after a pause; on its thread.
+  void ResumeLater(uint32_t process);
+  void Cancel(const CancelKey& key);
+  // From now on the session is offered the notifications of its account, or no longer.
+  void SetListening(uint32_t process, bool listens);
+  // Of the account of this session.
+  size_t Listeners(uint32_t process);
+  void Publish(uint32_t process, const postgres::Notify& notification);
+
+ private:
+  struct Shared {
+    size_t sessions = 0;
+    std::shared_ptr<MemoryBudget> memory;
+    std::set<uint32_t> listeners;
+  };
+  using Accounts = std::map<std::string, Shared>;
+  struct Place {
+    uint32_t secret;
+    IoLoop* loop;
+    PostgresConnection* connection;
+    Accounts::iterator account;
+  };
+  // Calls `visit` on the session's thread, if it is still there then. The caller holds mutex_.
+  void Visit(uint32_t process, std::function<void(PostgresConnection*)> visit);
+
+  const std::shared_ptr<MemoryBudget> memory_;
+  std::atomic<size_t> size_{0};
+  std::mutex mutex_;
+  Accounts accounts_;
+  std::map<uint32_t, Place> places_;  // by process
+  uint32_t last_ = 0;
+};
+
+}  // namespace kalamdb::server

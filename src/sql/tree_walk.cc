@@ -1,0 +1,52 @@
+#include "sql/tree_walk.h"
+
+namespace kalamdb::sql {
+
+void TreeWalk::Walk(StatementVariant* statement) {
+  if (auto* select = std::get_if<SelectPtr>(statement)) {
+    Walk(select);
+  } else if (auto* insert = std::get_if<Insert>(statement)) {
+    WalkEach(insert->source, insert->returning);
+    if (insert->on_conflict) WalkEach(insert->on_conflict->set, insert->on_conflict->where);
+  } else if (auto* update = std::get_if<Update>(statement)) {
+    WalkEach(update->from, update->set, update->where, update->returning);
+  } else if (auto* del = std::get_if<Delete>(statement)) {
+    WalkEach(del->from, del->where, del->returning);
+  }
+}
+
+void TreeWalk::Walk(ExprPtr* e) {
+  if (*e == nullptr) return;
+  EnterExpr(e);
+  Expr& node = **e;
+  WalkEach(node.operand, node.args, node.else_, node.order_by, node.filter, node.subquery);
+  if (node.over != nullptr) Walk(node.over.get());
+  LeaveExpr(e);
+}
+
+void TreeWalk::Walk(SelectPtr* select) {
+  if (*select == nullptr) return;
+  Select& s = **select;
+  WalkEach(s.with, s.left, s.right, s.values, s.from, s.distinct_on, s.items, s.where, s.group_by,
+           s.having, s.windows, s.order_by, s.limit, s.offset);
+  LeaveSelect(&s);
+}
+
+void TreeWalk::Walk(TableRefPtr* table) {
+  if (*table == nullptr) return;
+  TableRef& t = **table;
+  WalkEach(t.subquery, t.left, t.right, t.on);
+  if (t.function != nullptr) Walk(&t.function->args);
+  LeaveTable(&t);
+}
+
+void TreeWalk::Walk(Window* window) {
+  WalkEach(window->partition_by, window->order_by, window->start.offset, window->end.offset);
+}
+
+void TreeWalk::Walk(SelectItem* item) {
+  EnterItem(item);
+  Walk(&item->expr);
+}
+
+}  // namespace kalamdb::sql

@@ -1,0 +1,114 @@
+"""What psql, DBeaver and Grafana ask of PostgreSQL's catalog."""
+import os
+import pty
+import select
+import subprocess
+import unittest
+
+from pgwire import PgTest
+
+SCHEMA = ["CREATE TABLE authors (id INT PRIMARY KEY, name TEXT NOT NULL UNIQUE)",
+          "CREATE TABLE books (id BIGINT PRIMARY KEY, author INT REFERENCES authors ON DELETE CASCADE, "
+          "price NUMERIC(8, 2) DEFAULT 0 CHECK (price >= 0), sold TIMESTAMPTZ)",
+          "CREATE INDEX by_price ON books (price, sold)", "CREATE POLICY cheap ON books FOR SELECT USING (price < 10)",
+          "CREATE VIEW titles AS SELECT id FROM books", "INSERT INTO books (id, price, sold) VALUES (1, 5, '2024-01-01 00:07:00+00')"]
+
+# A command, and parts of what it shows.
+PSQL = {
+    r"\d": ["public|books|table|root", "public|titles|view"], r"\dt": ["authors"], r"\dt+": ["authors"], r"\dt dba.*": ["dba|stats"],
+    r"\di": ["by_price|index|root|books"], r"\dv": ["titles"], r"\dn": ["public|root"], r"\dn+": ["public"], r"\l": ["kalam|root|UTF8"],
+    r"\du": ["ann|", "root|Superuser"], r"\df": [], r"\ds": [], r"\dT": [], r"\dx": [], r"\dp": ["cheap"],
+    r"\d books": ["id|bigint||not null", "price|numeric(8,2)", "sold|timestamp with time zone", '"books_pkey" PRIMARY KEY, btree (id)',
+                  '"by_price" btree (price, sold)', "price >= 0", "FOREIGN KEY (author) REFERENCES authors(id) ON DELETE CASCADE",
+                  'POLICY "cheap" FOR SELECT'],
+    r"\d+ authors": ["UNIQUE CONSTRAINT, btree (name)", 'TABLE "books" CONSTRAINT'], r"\d by_price": ["price|numeric(8,2)|yes|price"],
+    r"\d+ titles": ["id|bigint", "SELECT id FROM books"],
+}
+
+SEARCH_PATH = """(SELECT CASE WHEN trim(s[i]) = '"$user"' THEN user ELSE trim(s[i]) END
+  FROM generate_series(array_lower(string_to_array(current_setting('search_path'), ','), 1),
+                       array_upper(string_to_array(current_setting('search_path'), ','), 1)) AS i,
+       string_to_array(current_setting('search_path'), ',') s)"""
+# Queries of the forms that these tools send, and a value that each answer has.
+GRAFANA = {
+    "SELECT current_setting('server_version_num')::int / 100 AS version": 1500,
+    "SELECT count(extversion) FROM pg_extension WHERE extname = 'timescaledb'": 0,
+    "SELECT quote_ident(table_name) AS \"table\" FROM information_schema.tables WHERE quote_ident(table_schema) NOT IN "
+    "('information_schema', 'pg_catalog') AND quote_ident(table_schema) IN " + SEARCH_PATH: "books",
+    "SELECT quote_ident(column_name) AS \"column\", data_type AS \"type\" FROM information_schema.columns "
+    "WHERE quote_ident(table_name) = 'books' AND quote_ident(table_schema) IN " + SEARCH_PATH: "timestamp with time zone",
+    "SELECT floor(extract(epoch FROM sold) / 300) * 300 AS \"time\", avg(price) FROM books "
+    "WHERE sold BETWEEN '2024-01-01T00:00:00Z' AND '2024-01-02T00:00:00Z' GROUP BY 1 ORDER BY 1": 1704067500,
+}
+DBEAVER = {
+    "SELECT current_schema(), session_user": "public",
+    "SELECT db.oid, db.* FROM pg_catalog.pg_database db WHERE datname = 'kalam'": "kalam",
+    "SELECT * FROM pg_catalog.pg_settings WHERE name = 'standard_conforming_strings'": "on",
+    "SELECT n.oid, n.*, d.description FROM pg_catalog.pg_namespace n LEFT OUTER JOIN pg_catalog.pg_description d ON d.objoid = n.oid "
+    "AND d.objsubid = 0 AND d.classoid = 'pg_namespace'::regclass ORDER BY nspname": "public",
+    "SELECT t.oid, t.*, c.relkind, format_type(nullif(t.typbasetype, 0), t.typtypmod) AS base_type_name FROM pg_catalog.pg_type t "
+    "LEFT OUTER JOIN pg_catalog.pg_class c ON c.oid = t.typrelid WHERE c.relkind IS NULL OR c.relkind = 'c'": "int4",
+    "SELECT c.oid, c.*, d.description, pg_catalog.pg_get_expr(c.relpartbound, c.oid), pg_catalog.pg_get_partkeydef(c.oid) "
+    "FROM pg_catalog.pg_class c LEFT OUTER JOIN pg_catalog.pg_description d ON d.objoid = c.oid AND d.classoid = 'pg_class'::regclass "
+    "WHERE c.relnamespace = 2200 AND c.relkind NOT IN ('i', 'I', 'c')": "books",
+    "SELECT c.relname, a.*, pg_catalog.pg_get_expr(ad.adbin, ad.adrelid, true) AS def_value, dep.objid FROM pg_catalog.pg_attribute a "
+    "JOIN pg_catalog.pg_class c ON a.attrelid = c.oid LEFT JOIN pg_catalog.pg_attrdef ad ON a.attrelid = ad.adrelid AND a.attnum = ad.adnum "
+    "LEFT JOIN pg_depend dep ON dep.refobjid = a.attrelid AND dep.deptype = 'i' AND dep.refobjsubid = a.attnum "
+    "WHERE NOT a.attisdropped AND c.oid = 'books'::regclass ORDER BY a.attnum": "price",
+    "SELECT c.oid, c.*, t.relname, CASE WHEN c.contype = 'c' THEN \"substring\"(pg_get_constraintdef(c.oid), 7) END "
+    "FROM pg_catalog.pg_constraint c JOIN pg_catalog.pg_class t ON t.oid = c.conrelid WHERE t.relname = 'books' ORDER BY c.oid": [2],
+    "SELECT i.*, i.indkey AS keys, c.relname, pg_catalog.pg_get_expr(i.indpred, i.indrelid), pg_catalog.pg_relation_size(i.indexrelid), "
+    "pg_catalog.pg_stat_get_numscans(i.indexrelid) FROM pg_catalog.pg_index i JOIN pg_catalog.pg_class c ON c.oid = i.indexrelid": "3 4",
+}
+
+
+class TestCatalog(PgTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.server.psql(text=";\n".join(SCHEMA))
+
+    def test_commands_of_psql(self):
+        for command, parts in PSQL.items():
+            with self.subTest(command):
+                shown = self.server.psql("-A", "-c", command)
+                for part in parts:
+                    self.assertIn(part, shown)
+
+    def test_psql_completes_names(self):
+        ours, theirs = pty.openpty()
+        with subprocess.Popen(["psql", "-X", self.server.url()], stdin=theirs, stdout=theirs, stderr=theirs) as psql:
+            try:
+                for keys, shown in ((b"", b"kalam="), (b"SELECT * FROM boo\t", b"ks "), (b"WHERE pr\t", b"ice ")):
+                    os.write(ours, keys)
+                    screen = b""
+                    while shown not in screen:
+                        self.assertTrue(select.select([ours], [], [], 20)[0], screen)
+                        screen += os.read(ours, 4096)
+            finally:
+                psql.kill()
+                os.close(ours)
+                os.close(theirs)
+
+    def test_queries_of_other_tools(self):
+        for sql, value in {**GRAFANA, **DBEAVER}.items():
+            with self.subTest(sql[:80]):
+                self.assertIn(value, [cell for row in self.rows(sql) for cell in row])
+
+    def test_keys_in_the_standard_views(self):
+        self.assertEqual(self.rows("SELECT k.column_name, u.table_name, u.column_name FROM information_schema.table_constraints c "
+                                   "JOIN information_schema.key_column_usage k USING (constraint_name) JOIN "
+                                   "information_schema.constraint_column_usage u USING (constraint_name) WHERE constraint_type = 'FOREIGN KEY'"),
+                         [("author", "authors", "id")])
+
+    def test_it_names_only_what_the_reader_may_read(self):
+        ann = self.session("ann")
+        for table in ("pg_class", "pg_attribute", "pg_constraint", "pg_index", "pg_indexes", "pg_tables", "pg_views", "pg_roles", "pg_policy"):
+            shown = str(ann.execute("SELECT * FROM " + table).fetchall())
+            for hidden in ("authors", "titles", "bob", "cheap"):
+                self.assertNotIn(hidden, shown, table)
+        self.assertEqual(ann.execute("SELECT to_regclass('authors'), to_regclass('public.books')").fetchall(), [(None, "books")])
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,295 @@
+"""PostgreSQL's wire: logins, messages, transactions, values, COPY, notifications."""
+import datetime
+import decimal
+import json
+import socket
+import struct
+import tempfile
+import threading
+import unittest
+import uuid
+
+from kalamdb import PASSWORD, Server
+from pgwire import SYNC, PgServer, PgTest, Wire, bind, execute, message, parse, psycopg
+from test_jobs import wait_for
+from tlsproxy import Authority
+
+LONG = "SELECT max(length(md5(i::text))) FROM generate_series(1, 10000000000) i"
+
+
+class TestLogins(PgTest):
+    def test_everybody_sees_rows_of_their_own(self):
+        self.db.execute("CREATE USER TABLE notes (id INT PRIMARY KEY, v TEXT); CREATE TABLE hidden (id INT)")
+        for user in ("ann", "bob"):
+            self.session(user).execute("INSERT INTO notes VALUES (1, %s)", [user])
+        self.assertEqual(self.server.psql("-At", "-c", "SELECT * FROM notes", user="ann"), "1|ann\n")
+        for sql in ("SELECT * FROM hidden", "COPY hidden TO STDOUT", "COPY hidden FROM STDIN", 'LISTEN "SELECT * FROM public.hidden"'):
+            self.assertEqual(self.state(sql, db=self.session("ann")), "42501", sql)
+
+    def test_wrong_passwords_and_databases_are_refused(self):
+        for user in ("ann", "nobody"):
+            with self.assertRaisesRegex(psycopg.OperationalError, "password authentication failed"):
+                self.server.pg(user, password="wrong")
+        with self.assertRaisesRegex(psycopg.OperationalError, 'database "nowhere" does not exist'):
+            self.server.pg(database="nowhere")
+
+    def test_the_database_and_options_choose_the_namespace(self):
+        for db in (self.session(database="dba"), self.session(options="-c search_path=dba")):
+            db.execute("SET search_path = public; RESET ALL")
+            self.assertEqual(db.execute("SELECT current_schema(), count(*) FROM notifications").fetchall(), [("dba", 0)])
+
+    def test_a_session_ends_with_its_account(self):
+        self.db.execute("CREATE USER cat WITH PASSWORD '%s' ROLE service" % PASSWORD)
+        cat = Wire(self.server, "cat")
+        self.db.execute("ALTER USER cat SET ROLE user")
+        cat.send(message("Q", "SELECT 1"))
+        self.assertIn(b"57P01", cat.read()[1])
+        self.assertRaises(ConnectionError, cat.read)
+
+    def test_an_older_password_is_asked_for_in_the_clear(self):
+        with Server() as before:
+            before.stop()
+            with PgServer(directory=before.directory) as server, server.pg() as db:
+                db.execute("ALTER USER root SET PASSWORD '%s'" % PASSWORD)
+                Wire(server).close()
+                server.login()
+
+    def test_tls(self):
+        with tempfile.TemporaryDirectory() as directory:
+            authority = Authority(directory, "authority")
+            with PgServer(tls=(*authority.issue("server", "IP:127.0.0.1"), authority.file)) as server:
+                with server.pg(sslmode="verify-full", sslrootcert=authority.file) as db:
+                    self.assertEqual(len(db.execute("SELECT repeat('x', 1000000)").fetchone()[0]), 1000000)
+                with socket.create_connection(("127.0.0.1", server.pg_port)) as s:
+                    s.sendall(struct.pack("!ii", 8, 80877103) + b"sent ahead in the clear")
+                    self.assertEqual(s.recv(1), b"E")
+
+    def test_statements_wait_for_the_rate_of_their_account(self):
+        with PgServer("[rate_limit]\nmax_queries_per_sec = 100\n") as server, server.pg() as db:
+            begun = datetime.datetime.now()
+            for _ in range(160):
+                db.execute("SELECT 1")
+            self.assertGreater((datetime.datetime.now() - begun).total_seconds(), 0.4)
+
+    def test_the_server_ends_with_sessions_at_work(self):
+        with PgServer() as server:
+            idle, busy = Wire(server), Wire(server)
+            idle.ask(message("Q", "BEGIN; SELECT 1"))
+            busy.send(message("Q", "BEGIN; SELECT 1; " + LONG))
+            busy.read()
+            self.assertEqual(server.stop(5), 0)
+            self.assertIn(b"57P01", idle.read()[1])
+
+
+class TestMessages(PgTest):
+    def setUp(self):
+        super().setUp()
+        self.wire = Wire(self.server)
+        self.addCleanup(self.wire.close)
+        self.db.execute("DROP TABLE IF EXISTS t")
+        self.db.execute("CREATE TABLE t (id INT PRIMARY KEY, n INT NOT NULL DEFAULT 0 CHECK (n >= 0))")
+        self.db.execute("INSERT INTO t (id) VALUES (1), (2), (3)")
+
+    def test_a_portal_gives_some_rows_at_a_time(self):
+        self.assertEqual(self.wire.ask(parse("SELECT id FROM t"), bind(), message("D", b"P", ""), execute(most=2), execute(most=2), SYNC),
+                         "1 2 T D D s D C Z")
+        self.assertEqual(self.wire.ask(execute(), SYNC), "E34000 Z")
+
+    def test_a_portal_writes_once(self):
+        self.assertEqual(self.wire.ask(parse("UPDATE t SET n = n + 1"), bind(), execute(), execute(), SYNC), "1 2 C E55000 Z")
+
+    def test_what_is_empty_or_malformed(self):
+        self.assertEqual(self.wire.ask(message("Q", "; -- nothing")), "I Z")
+        self.assertEqual(self.wire.ask(parse(""), message("D", b"S", ""), bind(), execute(), SYNC), "1 t n 2 I Z")
+        self.assertEqual(self.wire.ask(parse("SELECT $1"), bind(), execute(), SYNC), "1 E08P01 Z")
+        self.assertEqual(self.wire.ask(bind(b"\xff"), execute(), SYNC), "E22P02 Z")
+        self.assertEqual(self.wire.ask(parse("SELECT 1; SELECT 2"), SYNC), "E42601 Z")
+
+    def test_binary_values_of_types_that_nobody_named(self):
+        self.assertEqual(self.wire.ask(parse("SELECT n FROM t WHERE id = $1"), bind(struct.pack("!i", 2), binary=True), execute(), SYNC),
+                         "1 2 D C Z")
+
+    def test_a_pipeline_and_a_script_are_all_or_nothing(self):
+        inserts = [part for key in (b"4", b"1", b"5") for part in (bind(key), execute())]
+        self.assertEqual(self.wire.ask(parse("INSERT INTO t (id) VALUES ($1)"), *inserts, SYNC), "1 2 C 2 E23505 Z")
+        self.assertEqual(self.wire.ask(message("Q", "DELETE FROM t; SELECT 1 / 0; SELECT 1")), "C E22012 Z")
+        self.assertEqual(self.value("SELECT count(*) FROM t"), 3)
+        self.assertEqual(self.wire.ask(*inserts[:2], *inserts[4:], SYNC), "2 C 2 C Z")
+        self.assertEqual(self.value("SELECT count(*) FROM t"), 5)
+
+    def test_a_described_statement_never_gives_other_columns(self):
+        self.wire.ask(parse("SELECT * FROM t", "all"), message("D", b"S", "all"), SYNC)
+        self.db.execute("ALTER TABLE t ADD COLUMN v TEXT")
+        self.assertEqual(self.wire.ask(bind(statement="all"), execute(), SYNC), "2 E0A000 Z")
+
+    def test_errors_have_a_state_and_a_position(self):
+        for sql, state in {"INSERT INTO t VALUES (9, NULL)": "23502", "INSERT INTO t VALUES (9, -1)": "23514", "SELECT x FROM t": "42703",
+                           "SELECT * FROM nowhere": "42P01", "SELECT nothing()": "42883", "SELEC": "42601", "SELECT 'x'::int": "22P02",
+                           "CREATE TABLE t (id INT)": "42P07", "BEGIN ISOLATION LEVEL SERIALIZABLE": "0A000", "SET nothing = 1": "42704",
+                           "SELECT 2147483647 + id FROM t": "22003", "SAVEPOINT a": "25P01"}.items():
+            self.assertEqual(self.state(sql), state, sql)
+        with self.assertRaises(psycopg.Error) as raised:
+            self.db.execute("SELECT 'ü'; SELECT x FROM t")
+        self.assertEqual(raised.exception.diag.statement_position, "20")
+
+    def test_the_second_committer_has_to_retry(self):
+        self.assertEqual(self.value("SHOW transaction_isolation"), "repeatable read")
+        self.db.execute("BEGIN; UPDATE t SET n = 1 WHERE id = 1")
+        self.session().execute("UPDATE t SET n = 2")
+        self.assertEqual(self.rows("SELECT n FROM t"), [(1,), (0,), (0,)])
+        self.assertEqual(self.state("COMMIT"), "40001")
+        self.assertEqual(self.value("SELECT sum(n) FROM t"), 6)
+
+    def test_a_savepoint_repairs_any_error(self):
+        self.db.execute("BEGIN; DELETE FROM t WHERE id = 1; SAVEPOINT a")
+        for wrong in ("SELEC", "SELECT 1 / 0", "SET nothing = 1"):
+            self.db.execute("DELETE FROM t; SET application_name = 'gone'")
+            self.state(wrong)
+            self.assertEqual(self.state("SELECT 1"), "25P02")
+            self.db.execute("ROLLBACK TO a")
+        self.db.execute("COMMIT")
+        self.assertEqual(self.rows("SELECT count(*), current_setting('application_name') FROM t"), [(2, "")])
+
+    def test_a_transaction_ends_with_its_connection(self):
+        self.wire.ask(message("Q", "BEGIN; DELETE FROM t"))
+        self.wire.send(message("Q", LONG))
+        self.wire.close()
+        wait_for(lambda: self.value("SELECT count(*) FROM system.transactions") == 0)
+        self.assertEqual(self.value("SELECT count(*) FROM t"), 3)
+
+    def test_read_only(self):
+        for begin in ("BEGIN READ ONLY", "SET default_transaction_read_only = on"):
+            self.db.execute("DELETE FROM t WHERE id = 9")
+            self.db.execute(begin)
+            self.assertEqual(self.state("DELETE FROM t WHERE id = 9"), "25006")
+            self.db.execute("ROLLBACK")
+
+    def test_settings_belong_to_their_session_and_transaction(self):
+        self.db.execute("BEGIN; SET app.kept = 'a'")
+        self.db.execute("SELECT set_config('app.local', %s, true)", ["b"])
+        both = "SELECT current_setting('app.kept', true), current_setting('app.local', true)"
+        self.assertEqual(self.rows(both), [("a", "b")])
+        self.db.execute("COMMIT")
+        self.assertEqual(self.rows(both), [("a", None)])
+        self.assertEqual(self.session().execute(both).fetchall(), [(None, None)])
+
+    def test_statements_are_cancelled_and_time_out(self):
+        def cancel():
+            wait_for(lambda: len(self.root.rows("SELECT * FROM system.running_statements")) > 1)
+            self.db.cancel()
+        threading.Thread(target=cancel).start()
+        self.assertEqual(self.state(LONG), "57014")
+        self.db.execute("SET statement_timeout = '100ms'")
+        with self.assertRaisesRegex(psycopg.errors.QueryCanceled, "statement_timeout"):
+            self.db.execute(LONG)
+
+    def test_cursors(self):
+        with self.db.transaction(), self.db.cursor("Some") as cursor:
+            cursor.execute("SELECT i FROM generate_series(1, %s) i ORDER BY i", [20000])
+            self.assertEqual(cursor.fetchmany(2), [(1,), (2,)])
+            cursor.scroll(7)
+            self.assertEqual(cursor.fetchall(), [(i,) for i in range(10, 20001)])
+        self.db.execute("DECLARE kept CURSOR WITH HOLD FOR SELECT id FROM t")
+        self.assertEqual(self.rows("FETCH 2 FROM kept"), [(1,), (2,)])
+
+    def test_prepare_in_sql(self):
+        self.assertEqual(self.server.psql("-qAt", "-c", "PREPARE p (int) AS SELECT id + $1 FROM t WHERE id = $2; EXECUTE p (-5, 2)"), "-3\n")
+
+    def test_the_dialect_is_that_of_the_wire(self):
+        same = "UPDATE public.t SET n = n WHERE id = 1"
+        self.assertEqual((self.root.sql(same)[0]["row_count"], self.db.execute(same).rowcount), (0, 1))
+        self.assertEqual(len(self.root.rows("SELECT * FROM t", ns="public")[0]), 4)
+        self.db.execute("CREATE OR REPLACE VIEW v AS SELECT * FROM t")
+        for sql, names in {"SELECT * FROM t": "id n", "SELECT * FROM (SELECT * FROM t) s": "id n", "SELECT * FROM v": "id n",
+                           "DELETE FROM t RETURNING *": "id n", 'SELECT "Id", 1, 2, abs(n), 1::int, n::text FROM t': "Id ?column? ?column? abs int4 n"}.items():
+            self.assertEqual(" ".join(column.name for column in self.db.execute(sql).description), names, sql)
+
+    def test_arrays_as_parameters(self):
+        for keys in ([1, 3], [2], [], list(range(3, 5000))):
+            for mark in ("%t", "%b"):
+                self.assertEqual(self.rows("SELECT id FROM t WHERE id = ANY (" + mark + ")", [keys]), [(k,) for k in keys if k < 4])
+        self.assertEqual(self.rows("SELECT * FROM unnest(%s::int[], %s::text[]) ORDER BY 1", [[1, 2], ["a"]]), [(1, "a"), (2, None)])
+        self.assertEqual(self.rows("SELECT unnest('{b,a}'::text[]) AS x ORDER BY x"), [("a",), ("b",)])
+
+
+VALUES = {
+    "bool": [True, False], "smallint": [-32768, 1], "int": [2**31 - 1, 0], "bigint": [-2**63, 2**53 + 1], "real": [1.5, -0.25],
+    "float8": [0.1, 1e300], "numeric(30, 7)": [decimal.Decimal("-12345678901234567890.0000001"), decimal.Decimal("0.0001")],
+    "text": ["", 'ü \t\n\\ "N", \'😀'], "bytea": [b"", bytes(range(256))], "uuid": [uuid.UUID(int=7), uuid.UUID(int=2**128 - 1)],
+    "date": [datetime.date(1, 1, 1), datetime.date(2024, 2, 29)], "time": [datetime.time(0), datetime.time(23, 59, 59, 999999)],
+    "timestamp": [datetime.datetime(1969, 12, 31, 23, 59, 59, 1), datetime.datetime(9999, 1, 1)],
+    "timestamptz": [datetime.datetime(2024, 1, 1, tzinfo=datetime.timezone(datetime.timedelta(hours=h))) for h in (0, 5)],
+}
+
+
+class TestValues(PgTest):
+    def test_every_type_comes_back_as_text_and_binary(self):
+        for kind, values in VALUES.items():
+            for mark in ("%t", "%b"):
+                with self.subTest(kind=kind, mark=mark):
+                    cursor = self.db.cursor(binary=mark == "%b")
+                    for value in values + [None]:
+                        self.assertEqual(cursor.execute("SELECT %s, %s::%s" % (mark, mark, kind), [value] * 2).fetchone(), (value,) * 2)
+                    self.assertEqual(cursor.execute("SELECT %s::%s[]" % (mark, kind), [values + [None]]).fetchone()[0], values + [None])
+
+    def test_copy_reads_what_it_writes(self):
+        rows = [*zip(*VALUES.values()), (None,) * len(VALUES)]
+        self.db.execute("CREATE TABLE every (%s)" % ", ".join("c%d %s" % column for column in enumerate(VALUES)))
+        self.db.cursor().executemany("INSERT INTO every VALUES (%s)" % ", ".join(["%s"] * len(VALUES)), rows)
+        for options in ("FORMAT text", "FORMAT csv, HEADER", "FORMAT csv, DELIMITER ';', QUOTE '''', NULL 'x'", "FORMAT binary"):
+            with self.db.cursor().copy("COPY every TO STDOUT (%s)" % options) as copy:
+                data = b"".join(copy)
+            self.db.execute("DELETE FROM every")
+            with self.db.cursor().copy("COPY every FROM STDIN (%s)" % options) as copy:
+                for at in range(0, len(data), 7):
+                    copy.write(data[at:at + 7])
+            self.assertEqual(self.rows("SELECT * FROM every"), rows, options)
+
+    def test_copy_is_all_or_nothing_unless_it_is_told_otherwise(self):
+        self.db.execute("CREATE TABLE many (id INT PRIMARY KEY, v TEXT)")
+        lines = "".join("%d\trow\n" % i for i in range(20000))
+
+        def load(text):
+            with self.db.cursor().copy("COPY many FROM STDIN") as copy:
+                copy.write(text)
+        for last in ("0\tagain\n", "too few\n", "-1\ttoo\tmany\n"):
+            self.assertRaises(psycopg.Error, load, lines + last)
+            self.assertEqual(self.value("SELECT count(*) FROM many"), 0)
+        load(lines)
+        self.assertEqual(self.db.execute("DELETE FROM many").rowcount, 20000)
+        self.db.execute("SET copy_in_parts = on")
+        self.assertRaises(psycopg.Error, load, lines + "too few\n")
+        self.assertGreater(self.value("SELECT count(*) FROM many"), 19000)
+
+
+class TestNotifications(PgTest):
+    def heard(self, db, count):
+        return [(note.channel, note.payload) for note in db.notifies(timeout=20, stop_after=count)]
+
+    def test_sessions_of_one_account_hear_what_is_committed(self):
+        listener, ann = self.session("ann"), self.session("ann")
+        listener.execute("LISTEN news; LISTEN old; UNLISTEN old")
+        self.session("bob").execute("NOTIFY news, 'of somebody else'")
+        ann.execute("BEGIN; NOTIFY news, 'taken back'; ROLLBACK; NOTIFY old")
+        ann.execute("BEGIN; NOTIFY news, 'first'; SAVEPOINT a; NOTIFY news, 'taken back'; ROLLBACK TO a; COMMIT")
+        ann.execute("SELECT pg_notify('news', %s)", ["second"])
+        self.assertEqual(self.heard(listener, 2), [("news", "first"), ("news", "second")])
+
+    def test_a_query_is_a_channel(self):
+        self.db.execute("CREATE USER TABLE tasks (id INT PRIMARY KEY, done BOOL)")
+        listener, ann = self.session("ann"), self.session("ann")
+        for query in ("SELECT id FROM public.tasks WHERE NOT done", "SELECT id FROM public.tasks WHERE NOT done" + " AND id > 0" * 200):
+            listener.execute('LISTEN "%s"' % query)
+            self.session("bob").execute("INSERT INTO tasks VALUES (7, false) ON CONFLICT DO NOTHING")
+            for sql in ("INSERT INTO tasks VALUES (1, false), (2, true)", "UPDATE tasks SET done = true", "DELETE FROM tasks"):
+                ann.execute(sql)
+            changes = [(channel, json.loads(payload)) for channel, payload in self.heard(listener, 2)]
+            self.assertEqual([(channel, c["change_type"], [row["id"] for row in c.get("rows") or c["old_values"]]) for channel, c in changes],
+                             [(query, "insert", [1]), (query, "delete", [1])])
+            listener.execute('UNLISTEN "%s"' % query)
+            self.assertEqual(self.value("SELECT count(*) FROM system.live"), 0)
+        self.assertEqual(self.state('LISTEN "SELECT count(*) FROM public.tasks"'), "55000")
+
+
+if __name__ == "__main__":
+    unittest.main()
