@@ -16,11 +16,16 @@ export interface ConnectOptions {
   bigints?: boolean;
   /** TIMESTAMP, DATETIME and DATE as Date, in UTC. Otherwise they are microseconds, or days, since 1970. */
   dates?: boolean;
+  /** Keeps the login for the next page, where the server's cookie does not: `sessionStorage` or `localStorage`. */
+  storage?: {getItem(key: string): string | null; setItem(key: string, value: string): void; removeItem(key: string): void};
+  /** Live queries have reached the server, or lost it and try again. */
+  onStatus?: (status: 'online' | 'offline') => void;
 }
 
 export type Value = string | number | boolean | bigint | null | Date | number[] | unknown[];
 export type Row = Record<string, any>;
-export type Parameter = string | number | boolean | bigint | null | Date;
+/** Objects and arrays are sent as JSON, which suits JSON and EMBEDDING columns. */
+export type Parameter = string | number | boolean | bigint | null | Date | object;
 
 export interface Column {
   name: string;
@@ -55,7 +60,7 @@ export interface SqlOptions {
 export interface LiveOptions {
   /** Values of $1, $2, ... */
   args?: Parameter[];
-  /** The column that rows are sorted by, the lowest first; otherwise by their key. */
+  /** The column that rows are sorted by, the lowest first unless it is like 'id DESC'; otherwise by their key. */
   orderBy?: string;
   /** Only so many rows: those at the end of that order. Without `orderBy` those that changed last. */
   last?: number;

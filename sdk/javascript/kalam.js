@@ -36,6 +36,9 @@ async function answerOf(response, isGood) {
   throw new KalamError(message ?? `HTTP ${response.status}`, code, response.status, details);
 }
 
+const parameter = value => value instanceof Date ? value.toISOString() : typeof value === 'bigint' ? `${value}`
+  : Object(value) === value ? JSON.stringify(value) : value;
+
 class Database {
   #options;
   #base;
@@ -50,6 +53,11 @@ class Database {
     this.#options = options;
     this.#base = new URL(options.url ?? globalThis.location.origin).href.replace(/\/$/, '');
   }
+
+  get #key() { return `kalamdb ${this.#base}`; }
+
+  // Another tab may have stored a newer one.
+  get #refresh() { return this.#options.storage?.getItem(this.#key) ?? this.#token?.refresh; }
 
   async login(user, password) {
     return this.#enter(await this.#auth('login', {user, password}));
@@ -70,12 +78,13 @@ class Database {
     return this.user;
   }
 
-  #connect() { this.#connection ??= new Connection(this, this.#base, this.#queries); }
+  #connect() { this.#connection ??= new Connection(this, this.#base, this.#queries, this.#options.onStatus); }
 
   async logout() {
-    const token = this.#token?.refresh;
+    const token = this.#refresh;
     this.close();
     this.#token = this.user = null;
+    this.#options.storage?.removeItem(this.#key);
     await this.#auth('logout', undefined, token);
   }
 
@@ -90,7 +99,7 @@ class Database {
   }
 
   async ask(text, args, {namespace = this.#options.namespace, signal, ...more} = {}) {
-    const params = args?.map(value => value instanceof Date ? value.toISOString() : typeof value === 'bigint' ? `${value}` : value);
+    const params = args?.map(parameter);
     const body = JSON.stringify({...more, sql: text, params, namespace_id: namespace});
     const ask = async fresh => post(`${this.#base}/v1/api/sql`, {
       body, signal, headers: {'content-type': 'application/json', authorization: `Bearer ${await this.token(fresh)}`}
@@ -137,9 +146,10 @@ class Database {
     }
     if (this.#token || user === undefined) {  // in a browser the cookie of an earlier login does as well
       try {
-        return this.#take(await this.#auth('refresh', undefined, this.#token?.refresh));
+        return this.#take(await this.#auth('refresh', undefined, this.#refresh));
       } catch (error) {
-        if (user === undefined || error.status !== 401) throw error;
+        if (error.status !== 401) throw error;
+        if (user === undefined) throw new KalamError('Not logged in', error.code, 401);
       }
     }
     this.#take(await this.#auth('login', {user, password}));
@@ -148,6 +158,7 @@ class Database {
   #take({user, access_token: access, refresh_token: refresh, expires_at: until}) {
     this.user = user;
     this.#token = {access, refresh, until: Date.parse(until)};
+    this.#options.storage?.setItem(this.#key, refresh);
   }
 
   async #auth(what, body, token) {
@@ -180,13 +191,16 @@ class Connection {
   #base;
   #queries;
   #socket;
+  #tell;
   #pause = MIN_PAUSE;
   #timer;
   #refusals = 0;
   #ended = false;
   ready = false;
 
-  constructor(db, base, queries) {
+  constructor(db, base, queries, onStatus = status => status === 'offline' && console.warn(`${base} cannot be reached; trying again`)) {
+    let told;
+    this.#tell = status => told !== status && onStatus(told = status);
     this.#db = db;
     this.#base = base;
     this.#queries = queries;
@@ -245,12 +259,14 @@ class Connection {
   }
 
   #later(refused) {
+    if (this.#ended) return;
     // A new token may be worth nothing again when it arrives, but not time after time.
     this.#refusals = refused ? this.#refusals + 1 : 0;
     if (this.#refusals > MOST_REFUSALS) return this.#fail(new KalamError('The server refuses the token', 'UNAUTHORIZED', 401));
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#open(refused), this.#pause * (0.5 + Math.random() / 2));
     this.#pause = Math.min(this.#pause * 2, MAX_PAUSE);
+    this.#tell('offline');
   }
 
   #fail(error) {
@@ -261,6 +277,7 @@ class Connection {
     const id = message.subscription_id;
     // Too many messages at once: the server has skipped some.
     if (id === 'rate_limit') return void setTimeout(() => { for (const query of this.#queries.values()) query.retry(); }, PAUSE);
+    if (message.type === 'subscription_ack') this.#tell('online');
     if (message.type !== 'auth_success') return this.#queries.get(id?.split('.')[0])?.take(message);
     this.ready = true;
     this.#pause = MIN_PAUSE;
@@ -318,7 +335,7 @@ class EventSocket {
 const isLater = (a, b) => a.length > b.length || (a.length === b.length && a > b);  // of two _seq
 const quoted = value => typeof value === 'boolean' || value === null ? `${value}`
   : typeof value === 'bigint' || Number.isFinite(value) ? `(${value})`  // -(-1), not --1
-  : `'${(value instanceof Date ? value.toISOString() : `${value}`).replaceAll("'", "''")}'`;
+  : `'${`${parameter(value)}`.replaceAll("'", "''")}'`;
 const names = columns => columns.map(({name}) => name);
 
 /**
@@ -331,6 +348,7 @@ class LiveQuery {
   #text;
   #show;
   #options;
+  #descending;
   #size;  // of a window
   #rows = new Map();  // {seq, row, rank} by key
   #seq;  // the highest that was seen; undefined: everything has to be read
@@ -350,7 +368,10 @@ class LiveQuery {
     this.#db = db;
     this.#id = id;
     this.#show = show;
-    this.#options = options;
+    // Rows are kept ascending; what is shown first is then at their end.
+    const [orderBy, direction] = options.orderBy?.split(/\s+(?=(?:asc|desc)$)/i) ?? [];
+    this.#descending = /desc/i.test(direction);
+    this.#options = {...options, orderBy, ...(this.#descending && {first: options.last, last: options.first})};
     this.#size = options.last ?? options.first;
     // A subscription has no parameters.
     this.#text = text.replace(/'(?:[^']|'')*'|"[^"]*"|\$(\d+)/g, (all, n) => n ? quoted(options.args?.[n - 1] ?? null) : all)
@@ -510,7 +531,8 @@ class LiveQuery {
     setTimeout(() => {
       this.#planned = false;
       if (this.stopped || !this.#complete) return;
-      this.#show(this.#sorted().map(([, {row}]) => row), this.#changes.splice(0));
+      const rows = this.#sorted().map(([, {row}]) => row);
+      this.#show(this.#descending ? rows.reverse() : rows, this.#changes.splice(0));
     });
   }
 }

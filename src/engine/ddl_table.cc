@@ -36,13 +36,15 @@ Status CheckRoom(const EngineDeps& deps, const Scope& scope, const std::string& 
   return CheckTableLimit(deps, ns, tables);
 }
 
-// An option of the namespace, for applications whose users write SQL of their own.
-bool MayHoldTablesOfUsers(const catalog::NamespaceInfo& ns) {
+// An option of the namespace, for applications whose users write SQL of their own. Where strangers
+// can become users, it has to be given.
+bool MayHoldTablesOfUsers(const ServerConfig& config, const catalog::NamespaceInfo& ns) {
+  const bool unsaid = config.auth.signup != "open";
   boost::system::error_code error;
   const boost::json::value options = boost::json::parse(ns.options_json, error);
-  if (error || !options.is_object()) return true;
+  if (error || !options.is_object()) return unsaid;
   const boost::json::value* allowed = options.get_object().if_contains("users_create_tables");
-  return allowed == nullptr || !allowed->is_bool() || allowed->get_bool();
+  return allowed != nullptr && allowed->is_bool() ? allowed->get_bool() : unsaid;
 }
 
 std::string CreatedMessage(TableKind kind, std::string_view ns, std::string_view table) {
@@ -83,7 +85,7 @@ Result<std::string> CreateTable(const EngineDeps& deps, const Scope& scope,
     return NotFound(fmt::format(
         "Namespace '{}' does not exist. Create it first with CREATE NAMESPACE {}", ns, ns));
   }
-  if (scope.role < Role::kService && !MayHoldTablesOfUsers(*found_ns)) {
+  if (scope.role < Role::kService && !MayHoldTablesOfUsers(*deps.config, *found_ns)) {
     return PermissionDenied(
         fmt::format("Only service, dba and system accounts create tables in '{}'", ns));
   }

@@ -58,7 +58,7 @@ class RegexNode final : public Operation {
     return frame.error.ok() ? Datum::Bool(matched != negated_) : Null();
   }
 
-  std::shared_ptr<const RegexPattern> compiled_;  // null: the pattern comes with the row
+  std::shared_ptr<const RegexPattern> compiled_;  // null: it is compiled at the first row
   LastPattern last_;
   bool negated_;
   bool ignore_case_;

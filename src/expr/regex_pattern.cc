@@ -150,7 +150,8 @@ RegexPattern::~RegexPattern() = default;
 Result<std::shared_ptr<const RegexPattern>> RegexPattern::Compile(std::string_view name,
                                                                   std::string_view pattern,
                                                                   std::string_view escape,
-                                                                  bool ignore_case) {
+                                                                  bool ignore_case,
+                                                                  EvalFrame* frame) {
   if (pattern.size() > kMaxPatternBytes) {
     return BadRegex(fmt::format("longer than {} bytes", kMaxPatternBytes));
   }
@@ -160,6 +161,13 @@ Result<std::shared_ptr<const RegexPattern>> RegexPattern::Compile(std::string_vi
   syntax.ignore_case = ignore_case;
   KDB_RETURN_IF_ERROR(similar ? TranslateSimilar(pattern, escape, &syntax)
                               : TranslateAdvanced(pattern, &syntax));
+  // PCRE2 looks for the other case of each character of a range.
+  constexpr size_t kFreeRanged = 4096, kMostRanged = 4 << 20, kUnitsPerRanged = 5;
+  if (syntax.ignore_case && syntax.ranged > kFreeRanged) {
+    if (syntax.ranged > kMostRanged) return BadRegex("its ranges are too wide to ignore case");
+    if (frame == nullptr || !frame->Spend(syntax.ranged * kUnitsPerRanged))
+      return std::shared_ptr<const RegexPattern>();
+  }
   // $ stands for the end of the text alone, . for any character; letters are Unicode's.
   uint32_t options = PCRE2_UTF | PCRE2_UCP | PCRE2_DOTALL | PCRE2_DOLLAR_ENDONLY |
                      PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT;
@@ -247,11 +255,12 @@ std::shared_ptr<const RegexPattern> LastPattern::Get(std::string_view name,
   if (!frame.Spend(kUnitsPerPatternByte * std::min(pattern.size(), kMaxPatternBytes))) {
     return nullptr;
   }
-  auto compiled = RegexPattern::Compile(name, pattern, escape, ignore_case);
+  auto compiled = RegexPattern::Compile(name, pattern, escape, ignore_case, &frame);
   if (!compiled.ok()) {
     frame.Fail(compiled.status());
     return nullptr;
   }
+  if (*compiled == nullptr) return nullptr;
   // Known only now, so that one pattern may take more than there was; no second one begins.
   const size_t bytes = (*compiled)->compiled_bytes();
   if (!frame.Spend(kUnitsPerCompiledByte * bytes)) return nullptr;

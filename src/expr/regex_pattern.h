@@ -26,11 +26,13 @@ class RegexPattern {
   RegexPattern& operator=(const RegexPattern&) = delete;
 
   // The pattern of an operator (~ and its kin, similar to) or of a function that searches (any
-  // other name).
+  // other name). `frame` pays for what takes long although the pattern is short; without one the
+  // result is then null.
   static Result<std::shared_ptr<const RegexPattern>> Compile(std::string_view name,
                                                              std::string_view pattern,
                                                              std::string_view escape,
-                                                             bool ignore_case);
+                                                             bool ignore_case,
+                                                             EvalFrame* frame = nullptr);
   [[nodiscard]] bool has_groups() const;
   [[nodiscard]] size_t compiled_bytes() const;
   [[nodiscard]] bool Matches(std::string_view text, EvalFrame& frame) const;

@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <utility>
 
+#include <charconv>
 #include "base/ascii.h"
+
 #include "expr/utf8.h"
 
 namespace kalamdb::expr {
@@ -28,6 +30,15 @@ void AppendLiteral(std::string* out, std::string_view c) {
   out->append(c);
 }
 
+// Of a member of brackets as PCRE2 reads it. Escaped ASCII counts as the backslash.
+uint32_t CodePointOf(std::string_view member) {
+  size_t bytes = 0;
+  uint32_t code_point = DecodeChar(member, &bytes);
+  if (member.starts_with("\\x{"))
+    std::from_chars(member.data() + 3, member.data() + member.size(), code_point, 16);
+  return code_point;
+}
+
 class Translator {
  public:
   explicit Translator(std::string_view pattern) : p_(pattern) {}
@@ -36,6 +47,7 @@ class Translator {
     KDB_RETURN_IF_ERROR(Options(&out->ignore_case));
     while (!p_.empty()) KDB_RETURN_IF_ERROR(AdvancedPart());
     out->translated = std::move(out_);
+    out->ranged = ranged_;
     out->shortest = lazy_ && !alternatives_;
     return Status::Ok();
   }
@@ -265,8 +277,10 @@ class Translator {
       return front;
     };
     if (!p.empty() && p[0] == '^') out_ += take(1);
+    bool ends_range = false;
     for (bool first = true; first || (!p.empty() && p[0] != ']'); first = false) {
       if (p.empty()) break;
+      const size_t written = out_.size();
       if (p[0] == '[' && p.size() > 1 && (p[1] == ':' || p[1] == '.' || p[1] == '=')) {
         const char end[] = {p[1], ']'};
         const size_t close = p.find(std::string_view(end, 2), 2);
@@ -293,6 +307,8 @@ class Translator {
       } else {
         AppendLiteral(&out_, take(CharBytes(p)));
       }
+      const std::string_view member = std::string_view(out_).substr(written);
+      if (std::exchange(ends_range, member == "-")) ranged_ += CodePointOf(member);
     }
     if (p.empty()) return BadRegex("brackets [] not balanced");
     p_ = p;
@@ -335,6 +351,7 @@ class Translator {
 
   std::string_view p_;  // what is left
   std::string out_;
+  size_t ranged_ = 0;
   bool repeatable_ = false;  // whether a quantifier may follow
   bool quantified_ = false;
   bool lazy_ = false;  // the first quantifier

@@ -13,6 +13,7 @@ Status BadRegex(std::string_view why);
 struct RegexSyntax {
   std::string translated;
   bool ignore_case = false;
+  size_t ranged = 0;      // at least as many as the characters in all ranges of brackets
   bool shortest = false;  // of the matches that begin at one place the shortest is meant
 };
 // PostgreSQL's own notation. `ignore_case` is changed when the pattern asks for it.

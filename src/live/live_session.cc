@@ -19,9 +19,10 @@ constexpr size_t kMaxTextBytesPerConnection = 1 << 20;
 // What a client may send behind a long subscription.
 constexpr size_t kMostBehind = 1000;
 constexpr size_t kMostBehindBytes = 2 << 20;
-// Of a subscription's SQL; longer texts than the second are read by a worker.
+// A client that goes on after so many more refused messages than taken ones does not listen.
+constexpr uint16_t kMostRefusals = 1000;
+// Of a subscription's SQL.
 constexpr size_t kMaxSqlBytes = 32 << 10;
-constexpr size_t kReadAtOnceBytes = 1 << 10;
 // As many bytes count as one message.
 constexpr size_t kBytesPerToken = 16 << 10;
 // Of a message that came compressed.
@@ -112,8 +113,13 @@ bool LiveSession::TakeMessageTokens(size_t bytes) {
   if (tokens_ < cost) {
     frames_.Error("rate_limit", "RATE_LIMIT_EXCEEDED",
                   fmt::format("Too many messages: rate_limit.max_messages_per_sec is {}", rate));
+    if (++refusals_ == kMostRefusals) {
+      closing_ = true;
+      outbox_->Close(1008, "Too many messages");
+    }
     return false;
   }
+  if (refusals_ > 0) --refusals_;
   tokens_ -= cost;
   return true;
 }
@@ -153,16 +159,18 @@ void LiveSession::OnBinary(std::string_view bytes) {
   if (bytes.starts_with(kGzipMagic)) {
     const size_t most =
         std::min<size_t>(kMaxInflatedBytes, deps().config->security.max_ws_message_size);
-    switch (InflateGzip(bytes, most, &plain)) {
+    const InflateOutcome outcome = InflateGzip(bytes, most, &plain);
+    // The work is done, so it is paid whatever came of it, with a debt if need be.
+    tokens_ -= static_cast<double>((outcome == InflateOutcome::kOk ? plain.size() : most) /
+                                   kBytesPerToken);
+    switch (outcome) {
       case InflateOutcome::kOk:
         break;
       case InflateOutcome::kMalformed:
         return refuse("Failed to decompress binary msgpack");
       case InflateOutcome::kTooLarge:
-        if (TakeMessageTokens(most)) SayTooLarge();
-        return;
+        return SayTooLarge();
     }
-    if (!TakeMessageTokens(plain.size())) return;
     bytes = plain;
   }
   auto message = ParseClientMessage(Serialization::kMsgpack, bytes);
@@ -310,14 +318,13 @@ void LiveSession::Subscribe(ClientMessage message) {
                               kMaxSqlBytes));
     return;
   }
-  if (message.sql.size() > kReadAtOnceBytes) return BindElsewhere(std::move(message));
   Refusal refusal;
   SubscriptionQueryPtr query = Bind(message.sql, &refusal);
   FinishSubscribe(std::move(message), std::move(query), refusal);
 }
 
 SubscriptionQueryPtr LiveSession::Bind(std::string_view sql, Refusal* refusal) const {
-  return BindSubscription(deps().sources, sql, {identity_.user, identity_.role},
+  return BindSubscription(deps().sources, sql, {identity_.user, identity_.role, /*on_loop=*/true},
                           deps().clock->WallMicros(), refusal);
 }
 
@@ -359,6 +366,7 @@ void LiveSession::FinishSubscribe(ClientMessage message, SubscriptionQueryPtr qu
   if (query != nullptr && query->table->stale.load(std::memory_order_acquire)) {
     query = Bind(message.sql, &refusal);
   }
+  if (query == nullptr && refusal.code == kTooLongForLoop) return BindElsewhere(std::move(message));
   const bool replaces = PlaceOf(id) != subscriptions_.end();
   if (!replaces && !loop_->hub()->CountIn(identity_.user)) {
     frames_.Error(id, "SUBSCRIPTION_LIMIT_EXCEEDED",

@@ -107,6 +107,7 @@ class LiveSession final : public Session {
   bool compress_ = true;  // false: ?compress=false
   bool gzip_ = false;     // negotiated, whatever compress_ says
   bool closing_ = false;
+  uint16_t refusals_ = 0;
   double tokens_;
   int64_t tokens_micros_ = 0;
   std::atomic<int64_t> last_activity_millis_{0};  // read by threads that list

@@ -30,7 +30,8 @@ size_t BytesOutsideQuotes(std::string_view sql) {
   return bytes;
 }
 // Likewise: for binding a filter and computing what is constant in it.
-constexpr uint64_t kBindUnits = 4 << 20;
+constexpr uint64_t kBindUnits = 4 << 20, kLoopBindUnits = 128 << 10;
+constexpr size_t kLoopSqlBytes = 1 << 10;
 // Of a bound filter: some two thousand comparisons, or more values in one IN.
 constexpr size_t kMaxFilterBytes = 512 << 10;
 
@@ -47,6 +48,8 @@ Refusal OfBinding(const Status& status) {
       return {"INVALID_SQL",
               fmt::format("Invalid SQL: the filter cannot be evaluated on a single row: {}",
                           status.message())};
+    case ErrorCode::kNeedsPool:
+      return {kTooLongForLoop, {}};
     case ErrorCode::kInvalidSql:
       return {"INVALID_SQL", fmt::format("Invalid SQL: {}", status.message())};
     default:
@@ -57,7 +60,8 @@ Refusal OfBinding(const Status& status) {
 bool BindFilter(const sql::Select& select, const query::BindScope& scope, const Subscriber& who,
                 int64_t now_micros, SubscriptionQuery* query, Refusal* refusal) {
   if (select.where == nullptr) return true;
-  WorkMeter work(nullptr, kBindUnits, ErrorCode::kExecution,
+  WorkMeter work(nullptr, who.on_loop ? kLoopBindUnits : kBindUnits,
+                 who.on_loop ? ErrorCode::kNeedsPool : ErrorCode::kExecution,
                  "the filter of the subscription takes too much work");
   query::BindScope metered = scope;
   metered.work = &work;
@@ -327,6 +331,7 @@ sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sq
 
 SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string_view sql,
                                       const Subscriber& who, int64_t now_micros, Refusal* refusal) {
+  if (who.on_loop && sql.size() > kLoopSqlBytes) return Refuse(refusal, kTooLongForLoop, {});
   if (BytesOutsideQuotes(sql) > kMaxSubscriptionSqlBytes) {
     return Refuse(refusal, "INVALID_SQL",
                   fmt::format("Invalid SQL: a subscription may have {} bytes of SQL beside texts",

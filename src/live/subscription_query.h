@@ -72,7 +72,10 @@ Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row,
 struct Subscriber {
   std::string_view user;
   Role role;
+  bool on_loop = false;  // others wait while its query is bound
 };
+// The code of a refusal that no client sees: the query takes more work than `on_loop` allows.
+inline constexpr std::string_view kTooLongForLoop = "TOO_LONG_FOR_LOOP";
 
 // Null, with `refusal` filled in, when the text is no subscription that this subscriber may have.
 SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string_view sql,

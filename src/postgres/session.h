@@ -166,6 +166,8 @@ class Session {
   PortalPtr FindPortal(std::string_view name);
   bool Keep(const std::string& name, const PreparedPtr& prepared);
   bool Keep(const std::string& name, const PortalPtr& portal);
+  // Reads the values again whose types were not known before Describe.
+  static Status Retype(Portal* portal);
   void ClosePortals();  // that end with their transaction
   static Result<PortalPtr> BindValues(const PreparedPtr& prepared, const Bind& bind);
   void Describe(const PreparedPtr& prepared, std::function<void()> then);

@@ -100,9 +100,35 @@ bool Session::OnBind(std::string_view body) {
     return portal;
   };
   Read<PortalPtr>(body, read, [this, name](const PortalPtr& portal) {
-    if (Keep(name, portal)) MessageWriter(&host_->out(), '2');
+    if (!Keep(name, portal)) return;
+    MessageWriter(&host_->out(), '2');
+    for (size_t i = 0; i < portal->values.size(); ++i) {
+      const Value& value = portal->values[i];
+      if (portal->prepared->types[i] != 0 || value.null() || !HasOffset(value.datum().text()))
+        continue;
+      return Describe(portal->prepared, [this, portal] {
+        const auto typed = std::make_shared<Status>();
+        Await([this, typed] {
+          if (!typed->ok()) Fail(*typed);
+        });
+        host_->Compute(0, [portal, typed] { *typed = Retype(portal.get()); });
+      });
+    }
   });
   return true;
+}
+
+Status Session::Retype(Portal* portal) {
+  for (size_t i = 0; i < portal->values.size(); ++i) {
+    if (portal->types[i].kind != TypeKind::kNull) continue;
+    Value& value = portal->values[i];
+    KDB_ASSIGN_OR_RETURN(Parameter parameter,
+                         ReadParameter(value.null() ? Bind::Value() : value.datum().text(), false,
+                                       portal->prepared->types[i]));
+    value = std::move(parameter.value);
+    portal->types[i] = parameter.type;
+  }
+  return {};
 }
 
 Result<Session::PortalPtr> Session::BindValues(const PreparedPtr& prepared, const Bind& bind) {

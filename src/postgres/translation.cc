@@ -309,7 +309,11 @@ class Translation final : public sql::TreeWalk {
         return;
       }
       array = Node(ExprKind::kArray);
-      for (const Value& value : *values) array->args.push_back(Literal(value.datum()));
+      for (const Value& value : *values) {
+        ExprPtr item = Literal(value.datum());
+        array->args.push_back(NeedsCast(element.kind) ? CastTo(element, std::move(item))
+                                                      : std::move(item));
+      }
       array->type = element;  // marks it for TranslateOperator
     }
     *e = element.kind == TypeKind::kNull ? std::move(array) : CastTo(element, std::move(array), 1);
@@ -337,7 +341,7 @@ class Translation final : public sql::TreeWalk {
     }
     ExprPtr in = Node(ExprKind::kOperator, "in", std::move(node.args[0]));
     for (ExprPtr& item : array->args) {
-      in->args.push_back(NeedsCast(kind) ? CastTo(array->type, std::move(item)) : std::move(item));
+      in->args.push_back(std::move(item));
     }
     *e = any ? std::move(in) : Node(ExprKind::kOperator, "not", std::move(in));
   }

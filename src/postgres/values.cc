@@ -288,7 +288,19 @@ void FitDecimal(std::string_view number, DataType* type) {
                             static_cast<uint8_t>(scale));
 }
 
+// Where the +05:30 behind a date or a time begins; npos: it has none.
+size_t OffsetAt(std::string_view text) {
+  constexpr size_t kLongest = 40;
+  if (text.size() > kLongest || text.find_first_not_of("0123456789+-:. T") != text.npos)
+    return text.npos;
+  return text.find_first_of("+-", text.find_first_of(" :"));
+}
+
 Result<Value> ValueOfText(std::string_view text, const DataType& type) {
+  if (KindIn(type.kind, KindSet(TypeKind::kDate, TypeKind::kTime, TypeKind::kTimestamp))) {
+    text = TrimBlanks(text);
+    text = text.substr(0, OffsetAt(text));
+  }
   const TypeKind kind = engine::NullParameter(type).datum().kind;
   if (kind == TypeKind::kText) return Value(Datum::Text(text));
   Arena arena;
@@ -367,6 +379,13 @@ Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool bina
   if (type.kind == TypeKind::kDecimal) FitDecimal(*bytes, &type);
   KDB_ASSIGN_OR_RETURN(Value value, ValueOfText(*bytes, type));
   return Parameter{std::move(value), type};
+}
+
+bool HasOffset(std::string_view text) {
+  const size_t at = OffsetAt(text);
+  int64_t micros = 0;
+  return at != text.npos &&
+         (text.find_first_of("123456789", at) != text.npos || !ParseTimestampMicros(text, &micros));
 }
 
 Result<std::vector<Value>> ReadArray(std::string_view text, DataType* element) {

@@ -29,6 +29,10 @@ struct Parameter {
 // No `bytes`: NULL. `oid` 0: its type was not said.
 Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool binary, int32_t oid);
 
+// Whether the text is a date or a time with an offset that matters. Drivers append their own zone to
+// all of them, and rely on columns without a zone to drop it.
+bool HasOffset(std::string_view text);
+
 // The elements of a text like {1,"two",NULL}, as values of parameters. A DECIMAL `element` that has no
 // digits yet gets those that all of them need.
 Result<std::vector<Value>> ReadArray(std::string_view text, DataType* element);

@@ -37,6 +37,10 @@ class QueryResult {
 DataType WireType(const std::optional<DataType>& known, const DataType& read) {
   if (!known) return read;
   if (known->kind == TypeKind::kNull) return *known;  // INTEGER there
+  if (read.kind == TypeKind::kList && known->kind == read.kind &&
+      known->element().kind != TypeKind::kNull) {
+    return DataType::ListOf(WireType(known->element(), read.element()));
+  }
   const bool same_text = read.kind == TypeKind::kText && IsTextual(known->kind);
   const bool same_instant = read.kind == TypeKind::kTimestamp && IsDateTimeKind(known->kind);
   return same_text || same_instant ? *known : read;

@@ -2,6 +2,7 @@
 #include "server/http_connection.h"
 
 #include "base/inflate.h"
+#include "server/input_turn.h"
 #include "server/protection.h"
 #include "server/router.h"
 #include "server/server_context.h"
@@ -11,6 +12,8 @@ namespace kalamdb::server {
 
 namespace {
 
+// Of a body on the I/O thread. Routes that take more unpack it themselves, on a worker.
+constexpr size_t kMostUnpackedHere = 16 << 10;
 constexpr size_t kLargeBody = 32768;  // sent from where it lies, without a copy
 // A body may take twice the time for a head, and a second for each of these.
 constexpr int64_t kSlowestBytesPerSecond = 1024;
@@ -121,7 +124,13 @@ void HttpConnection::Drive(std::string_view in) {
 }
 
 std::string_view HttpConnection::Consume(std::string_view in) {
-  while (!in.empty() && !ending_ && !closed() && answered_ && !blocked()) {
+  InputTurn turn(loop_->context()->deps.clock);
+  for (bool first = true; !in.empty() && !ending_ && !closed() && answered_ && !blocked();
+       first = false) {
+    if (yielded() || (!first && turn.Over())) {
+      Yield();
+      break;
+    }
     if (pending_ && pending_->reading_body()) {
       in.remove_prefix(ContinueBody(in));
       if (pending_ && pending_->reading_body()) break;
@@ -337,7 +346,7 @@ void HttpConnection::HandleWithBody(Exchange* exchange, const Route* route, std:
     return handle(body);
   }
   std::string plain;
-  const size_t limit = BodyLimit(*route, exchange->head);
+  const size_t limit = std::min(BodyLimit(*route, exchange->head), kMostUnpackedHere);
   const InflateOutcome outcome =
       EqualsIgnoreCase(encoding, "gzip") || EqualsIgnoreCase(encoding, "x-gzip")
           ? InflateGzip(body, limit, &plain)
@@ -503,7 +512,7 @@ void HttpConnection::Settle() {
     if (blocked()) return;
     return unread_ ? Linger() : Close();
   }
-  if (!answered_ || blocked()) {
+  if (!answered_ || blocked() || yielded()) {
     DisarmRead();
     // Notices when the client goes while its answer is computed. What it sends ahead is kept once.
     if (channel_ && (!pending_ || pending_->bytes.empty())) WaitReadable();

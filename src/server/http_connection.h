@@ -60,6 +60,7 @@ class HttpConnection final : public AnsweredStream {
   ~HttpConnection() override;
 
   void OnReadable() override;
+  void OnResume() override { DrivePending(); }
   void OnDrained() override;
   void OnProgress() override;
   void OnReadDeadline(DeadlineClass which) override;

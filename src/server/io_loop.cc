@@ -21,6 +21,8 @@ namespace kalamdb::server {
 
 namespace {
 
+// Of a turn, for streams that have more input than one read or one InputTurn takes.
+constexpr int64_t kBacklogSliceMicros = 1000;
 // Deadlines are met late by up to this, so that one wake-up serves many.
 constexpr int64_t kTimerGridMillis = 32;
 // Lists go back for the next turn unless a burst has blown them up.
@@ -133,7 +135,7 @@ void IoLoop::ReportFailure(std::string_view what) {
 void IoLoop::Run() {
   while (running_) Guard([this] { Turn(); });
   // What is left in the lists is closed.
-  ReadOn();
+  while (!unread_.empty()) ReadOn();
   while (!dirty_.empty() || !flushing_.empty()) FlushDirty();
   after_dirty_.clear();
   delayed_.clear();
@@ -345,14 +347,18 @@ void IoLoop::ReadSoon(Stream* stream) {
 
 void IoLoop::ReadOn() {
   if (unread_.empty()) return;
-  std::vector<Stream*> unread;
-  unread.swap(unread_);
-  for (Stream* s : unread) {
+  const Clock& clock = *context_->deps.clock;
+  const int64_t until = clock.MonotonicMicros() + kBacklogSliceMicros;
+  size_t done = 0;
+  for (const size_t waiting = unread_.size();
+       done < waiting && (done == 0 || clock.MonotonicMicros() < until); ++done) {
+    Stream* const s = unread_[done];
     s->in_read_list_ = false;
     s->Guard([s] { s->ReadOn(); });
     s->Unref();
   }
-  GiveBack(&unread, &unread_);
+  unread_.erase(unread_.begin(), unread_.begin() + static_cast<std::ptrdiff_t>(done));
+  if (unread_.empty() && unread_.capacity() > kKeptEntries) std::vector<Stream*>().swap(unread_);
 }
 
 void IoLoop::FlushDirty() {

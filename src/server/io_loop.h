@@ -1,7 +1,8 @@
 // One I/O thread: the connections that live on it, their deadlines, and the way in for other
 // threads.
 //
-// A turn: wait -> events -> streams that had more to read -> what other threads posted -> deadlines
+// A turn: wait -> events -> streams that had more to read, for a slice of time
+//         -> what other threads posted -> deadlines
 //         -> unless requests go first: what was posted for later, flush what was queued, for a
 //            slice of time -> let go of what was closed
 //
@@ -85,7 +86,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   // Whether a TLS handshake may go on in this turn: one does, for it can take a millisecond, and the
   // requests of others come between two of them.
   bool TakeHandshake() { return !std::exchange(shook_hands_, true); }
-  // Goes on with reading in the next turn. The stream puts itself here once at a time.
+  // Goes on with reading in one of the next turns. The stream puts itself here once at a time.
   void ReadSoon(Stream* stream);
   [[nodiscard]] static int64_t NowMillis();
   // The read buffer that all connections of the loop share. Only its pages that were used take

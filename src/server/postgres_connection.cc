@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "postgres/errors.h"
+#include "server/input_turn.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -15,9 +16,7 @@ constexpr size_t kHeadBytes = 1 + kLengthBytes;
 constexpr size_t kMaxLoginMessage = postgres::kMaxStartUp;
 // Bytes that may wait without being counted.
 constexpr size_t kSmallMessage = 4096;
-// A client may send thousands of statements at once. Others get their turn after so long, though not
-// within the steps of the first statement.
-constexpr int64_t kPassMicros = 200;
+// Messages and steps of the session that one statement takes at most.
 constexpr int kStepsOfStatement = 10;
 // A notification costs as much of the account's rate as one statement for so many listeners.
 constexpr size_t kListenersPerStatement = 8;
@@ -105,16 +104,14 @@ void PostgresConnection::Drive(std::string_view in) {
 }
 
 std::string_view PostgresConnection::Consume(std::string_view in) {
-  const Clock& clock = *loop_->context()->deps.clock;
-  const int64_t until = clock.MonotonicMicros() + kPassMicros;
+  InputTurn turn(loop_->context()->deps.clock);
   for (int steps = 1; !closed() && phase_ != Phase::kEnding && phase_ != Phase::kChecking &&
-                      !blocked() && !yielded_;
+                      !blocked() && !yielded();
        ++steps) {
     if (loop_->answers().size() >= kFlushAnswersAt && !FlushAnswers()) break;
     if (session_ != nullptr && session_->busy()) break;
-    if (steps > kStepsOfStatement && clock.MonotonicMicros() > until) {
-      yielded_ = true;
-      loop_->FlushSoon(this);
+    if (steps > kStepsOfStatement && turn.Over()) {
+      Yield();
       break;
     }
     if (session_ != nullptr && session_->Step()) continue;
@@ -290,7 +287,7 @@ void PostgresConnection::Settle() {
     return OnShutdown();
   }
   // While it cannot go on it reads a little, to learn whether the client has gone.
-  const bool waits = blocked() || yielded_ || phase_ == Phase::kChecking ||
+  const bool waits = blocked() || yielded() || phase_ == Phase::kChecking ||
                      (session_ != nullptr && session_->busy());
   if (!waits || kept_.size() < kSmallMessage) WaitReadable();
 }
@@ -309,7 +306,6 @@ void PostgresConnection::FlushTurn() {
       session_->OnFinished(std::move(*outcome));
     if (!channels_->end_reason().empty()) Refuse(postgres::kAdminShutdown, channels_->end_reason());
   }
-  yielded_ = false;
   Drive({});
 }
 

@@ -60,6 +60,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
 
   // --- Stream
   void OnReadable() override;
+  void OnResume() override { Drive({}); }
   void OnDrained() override;
   void OnProgress() override;
   void OnReadDeadline(DeadlineClass which) override;
@@ -106,7 +107,6 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void OnFinished();
 
   Phase phase_ = Phase::kGreeting;
-  bool yielded_ = false;          // it has more to do, after others
   bool counted_ = false;          // in ServerContext::http_connections
   uint32_t access_ = 0;           // auth::User::oldest_access at the login
   uint32_t process_ = 0;          // in ServerContext::postgres_sessions; 0: not yet

@@ -26,12 +26,11 @@ constexpr size_t kMaxTicketBytes = 4096;
 // may.
 std::string_view BadChoiceReason(std::string_view user) {
   const auto plain = [](char c) {
-    const char lower = AsciiLower(c);
-    return IsDigit(c) || (lower >= 'a' && lower <= 'z') ||
+    return IsDigit(c) || (c >= 'a' && c <= 'z') ||
            std::string_view("._-+@").find(c) != std::string_view::npos;
   };
   if (!std::all_of(user.begin(), user.end(), plain)) {
-    return "Choose a name of letters a to z, digits, and . _ - + @";
+    return "Choose a name of small letters a to z, digits, and . _ - + @";
   }
   return auth::IsOperatorsName(user) ? "This name means who runs the server" : "";
 }

@@ -69,6 +69,11 @@ void Stream::WaitReadable() {
   }
 }
 
+void Stream::Yield() {
+  if (!in_read_list_) loop_->ReadSoon(this);
+  yielded_ = true;
+}
+
 void Stream::OnEvents(uint32_t events) {
   if (closed_) return;
   constexpr uint32_t kEnded = EPOLLRDHUP | EPOLLHUP | EPOLLERR;
@@ -78,11 +83,15 @@ void Stream::OnEvents(uint32_t events) {
   if (events & (EPOLLIN | kEnded)) readable_ = true;
   Guard([&] {
     if (events & (EPOLLOUT | EPOLLHUP | EPOLLERR)) OnWriteReady();
-    ReadOn();
+    if (!in_read_list_) ReadOn();  // new bytes give a backlog no better place
   });
 }
 
 void Stream::ReadOn() {
+  if (std::exchange(yielded_, false) && !closed_) {
+    OnResume();
+    if (in_read_list_) return;
+  }
   if (closed_ || !wants_read_ || !readable_) return;
   if (transport_.shaking_hands() && !loop_->TakeHandshake()) {
     if (!in_read_list_) loop_->ReadSoon(this);

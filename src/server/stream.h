@@ -64,6 +64,8 @@ class Stream : private Deadline, private Pollable {
 
   // --- events
   virtual void OnReadable() = 0;
+  // Others had their turn after Yield.
+  virtual void OnResume() {}
   // The queue was blocked and is empty now.
   virtual void OnDrained() = 0;
   virtual void OnReadDeadline(DeadlineClass which) = 0;
@@ -84,6 +86,9 @@ class Stream : private Deadline, private Pollable {
   // Bytes read, 0 when nothing is there now, -1 at the end of the stream, -2 on errors.
   ssize_t Receive(char* buffer, size_t size);
   void WaitReadable();
+  // Nothing is read until OnResume, which comes when the loop has time for backlogs.
+  void Yield();
+  [[nodiscard]] bool yielded() const { return yielded_; }
   // False when the connection broke; it is closed then.
   bool Flush();
   // Sends what this pass has written into the loop's buffer for answers; likewise.
@@ -128,6 +133,7 @@ class Stream : private Deadline, private Pollable {
   uint32_t references_ = 1;
   bool closed_ = false;
   bool wants_read_ = false;
+  bool yielded_ = false;
   bool readable_ = false;  // recv has not said yet that nothing is there
   bool peer_ended_ = false;
   bool blocked_ = false;

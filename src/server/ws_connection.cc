@@ -1,6 +1,7 @@
 // Life of a WebSocket connection.
 #include "server/ws_connection.h"
 
+#include "server/input_turn.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -10,6 +11,8 @@ namespace {
 constexpr uint64_t kMaxFirstMessage = 16 << 10;
 // Beyond it a message that arrives in parts counts among the requests that take memory.
 constexpr size_t kSmallMessage = 16 << 10;
+// Between two looks at the clock.
+constexpr size_t kFedAtOnce = 256;
 
 }  // namespace
 
@@ -43,13 +46,27 @@ void WsConnection::OnReadable() {
   Receive(loop_->scratch(), static_cast<size_t>(n));
 }
 
+void WsConnection::OnResume() {
+  const std::unique_ptr<std::string> bytes = std::move(backlog_);
+  if (phase_ != Phase::kEnded) Receive(bytes->data(), bytes->size());
+}
+
 void WsConnection::Receive(char* bytes, size_t size) {
   if (session_) {
     session_->OnActivity();
     const uint64_t most = loop_->context()->config.security.max_ws_message_size;
     reader_.set_max_message(session_->user().empty() ? std::min(most, kMaxFirstMessage) : most);
   }
-  const int code = reader_.Feed(bytes, size, this);
+  InputTurn turn(loop_->context()->deps.clock);
+  int code = 0;
+  for (size_t fed = 0; fed < size && code == 0 && phase_ != Phase::kEnded; fed += kFedAtOnce) {
+    if (fed != 0 && turn.Over()) {
+      backlog_ = std::make_unique<std::string>(bytes + fed, size - fed);
+      Yield();
+      break;
+    }
+    code = reader_.Feed(bytes + fed, std::min(kFedAtOnce, size - fed), this);
+  }
   const size_t held = reader_.held();
   if (code == 0 && (held > kSmallMessage || memory_.bytes() != 0) &&
       !memory_.Resize(loop_->context()->request_memory, held > kSmallMessage ? held : 0)) {

@@ -30,6 +30,7 @@ class WsConnection final : public LiveConnection, private MessageSink {
 
   // --- Stream
   void OnReadable() override;
+  void OnResume() override;
   void OnReadDeadline(DeadlineClass which) override;
 
   // --- MessageSink
@@ -44,7 +45,8 @@ class WsConnection final : public LiveConnection, private MessageSink {
   void ArmForActivity();
 
   MessageReader reader_;
-  MemoryShare memory_;  // of a long message that is not complete
+  std::unique_ptr<std::string> backlog_;  // bytes for its next turn
+  MemoryShare memory_;                    // of a long message that is not complete
 };
 
 }  // namespace kalamdb::server

@@ -11,10 +11,19 @@ void Bridge::Refuse(std::string message, int location) {
   if (error_.ok()) error_ = InvalidSql(std::move(message)).At(location);
 }
 
-std::string Bridge::Name(std::string_view name) const { return FoldCase(text_.RealName(name)); }
+std::string Bridge::Name(std::string_view name) const { return FoldCase(AliasName(name)); }
 
 std::string Bridge::AliasName(std::string_view name) const {
-  return std::string(text_.RealName(name));
+  name = text_.RealName(name);
+  if (!name.empty()) CountRepeated(name.size());
+  return std::string(name);
+}
+
+void Bridge::CheckRepeated() {
+  constexpr size_t kLeastNodes = 512, kMostNodes = 50'000;
+  const size_t nodes = std::min(kLeastNodes + 2 * text_.statement().size(), kMostNodes);
+  if (repeated_bytes_ > nodes * sizeof(Expr))
+    Refuse("The comparisons of rows in this statement are too large");
 }
 
 std::string Bridge::NameOf(const PgNode* node) {

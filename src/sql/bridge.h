@@ -143,10 +143,16 @@ class Bridge {
     int& depth_;
   };
   static constexpr int kMaxTwiceConverted = 4;
+  // Counts a node or a name. What is converted again and again has to stay in proportion to the text.
+  void CountRepeated(size_t text_bytes) const {
+    if (twice_converted_ > 0) repeated_bytes_ += sizeof(Expr) + text_bytes;
+  }
+  void CheckRepeated();
 
   const PgText& text_;
   const Dialect dialect_;
   int twice_converted_ = 0;
+  mutable size_t repeated_bytes_ = 0;  // of the tree, made while that was not 0
   Status error_;
 };
 

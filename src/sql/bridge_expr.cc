@@ -114,6 +114,8 @@ ExprPtr Bridge::ToList(ExprKind kind, std::string_view name, PgNodes elements, i
 }
 
 ExprPtr Bridge::ToExpr(const PgNode* node) {
+  CountRepeated(0);
+  CheckRepeated();
   if (failed()) return nullptr;
   switch (CaseOf(node)) {
     case PG_QUERY__NODE__NODE_A_CONST:
@@ -170,6 +172,7 @@ ExprPtr Bridge::ToExpr(const PgNode* node) {
 
 ExprPtr Bridge::ToNumber(std::string_view digits, int location) {
   ExprPtr e = Make(ExprKind::kLiteral, location);
+  CountRepeated(digits.size());
   std::string spelled(digits);
   const std::optional<Datum> number = NumberValue(spelled);
   if (!number) {
@@ -208,6 +211,7 @@ ExprPtr Bridge::ToConstant(const PgQuery__AConst& m) {
     default:
       if (m.isnull == 0) Unsupported("this constant");
   }
+  if (e->value.datum().has_bytes()) CountRepeated(e->value.datum().text().size());
   return e;
 }
 
@@ -218,6 +222,7 @@ ExprPtr Bridge::ToColumn(const PgQuery__ColumnRef& m) {
     if (CaseOf(part) == PG_QUERY__NODE__NODE_A_STAR) {
       e->kind = ExprKind::kStar;
       if (const auto* except = text_.StarExcept(offset)) e->except = *except;
+      for (const std::string& name : e->except) CountRepeated(name.size());
     } else {
       e->path.push_back(NameOf(part));
     }
@@ -284,6 +289,8 @@ ExprPtr Bridge::ToCase(const PgQuery__CaseExpr& m) {
 }
 
 ExprPtr Bridge::ToIndex(const PgQuery__AIndirection& m) {
+  constexpr size_t kMostSubscripts = 64;  // each is a level of the tree
+  if (m.n_indirection > kMostSubscripts) Unsupported("so many subscripts");
   ExprPtr e = ToExpr(m.arg);
   for (const PgNode* step : PgNodes(m.indirection, m.n_indirection)) {
     if (failed()) break;

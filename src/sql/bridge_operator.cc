@@ -171,6 +171,8 @@ ExprPtr Bridge::InList(const PgQuery__AExpr& m, int location) {
   if (rows) e->name = "or";
   for (const PgNode* item : ItemsOf(m.rexpr)) {
     if (failed()) break;
+    std::optional<TwiceConverted> again;  // a comparison of two rows counts for itself
+    if (rows && CaseOf(item) != PG_QUERY__NODE__NODE_ROW_EXPR) again.emplace(this);
     e->args.push_back(rows ? Comparison("=", needle, item, location) : ToExpr(item));
   }
   if (rows && e->args.size() == 1) e = std::move(e->args[0]);

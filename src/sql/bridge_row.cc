@@ -10,6 +10,9 @@ namespace kalamdb::sql {
 
 namespace {
 
+// Each makes the tree two levels deeper. An index has as many columns.
+constexpr size_t kMostOrderedMembers = 32;
+
 PgNodes Members(const PgNode* row) { return {row->row_expr->args, row->row_expr->n_args}; }
 
 }  // namespace
@@ -38,6 +41,10 @@ ExprPtr Bridge::RowComparison(std::string_view op, const PgNode* left, const PgN
   }
   if (op != "<" && op != "<=" && op != ">" && op != ">=") {
     Unsupported(fmt::format("rows as operands of '{}'", op));
+    return nullptr;
+  }
+  if (a.size() > kMostOrderedMembers) {
+    Unsupported(fmt::format("'{}' of rows with more than {} members", op, kMostOrderedMembers));
     return nullptr;
   }
   // a < c OR (a = c AND b <= d)

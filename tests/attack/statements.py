@@ -86,6 +86,11 @@ STATEMENTS = {
     "INSERT of long texts": "INSERT INTO bag.t (id, n, v) SELECT {fresh} + i, i, REPEAT('x', 1000000) FROM generate_series(1, 2000) s(i)",
     "INSERT of many rows": "INSERT INTO bag.t (id, n, v) SELECT {fresh} + i, i, 'x' FROM generate_series(1, 100000000) s(i)",
     "RETURNING long texts": "UPDATE bag.t SET n = n + 1 WHERE id < 100 RETURNING %s" % ", ".join(["REPEAT(v, 1000000)"] * 20),
+    # Trees that are larger or deeper than their text.
+    "wide rows in order": "SELECT COUNT(*) FROM bag.t a, bag.t b WHERE (%s) < (%s)" % ((",".join(["1"] * 24000),) * 2),
+    "rows in lists of rows": "SELECT " + "((" * 4 + "true" + (",1) IN (%s))" % ",".join(["(true,1)"] * 60)) * 4,
+    "rows in lists of values": "SELECT " + "((" * 30 + "true" + ",1) IN (1,2))" * 30,
+    "wide ranges in either case": "SELECT " + ",".join(["'a' ~* '%s'" % ("[ -\U0010ffff]" * 3)] * 60),
     # Many statements in one.
     "a batch of searches": "; ".join(["SELECT " + SEARCH_OF_ROW.replace("v", "'a'")] * 200),
 }

@@ -1,4 +1,4 @@
-"""Each hostile statement in turn, four copies at once from one ordinary account. Nobody else may notice."""
+"""Each hostile statement in turn, four copies at once from one ordinary account, half of them over PostgreSQL's wire. Nobody else may notice."""
 import json
 import os
 import signal
@@ -7,7 +7,8 @@ import time
 import unittest
 
 from bystanders import AttackTest, Bystanders, Connection, TookLong
-from kalamdb import GENEROUS, PASSWORD, Live, Server
+from kalamdb import GENEROUS, PASSWORD, Live
+from pgwire import PgServer, Wire, message
 from statements import LIVE_FILTER, ROWS, STATEMENTS
 
 COPIES = 4
@@ -48,19 +49,30 @@ class Attack:
     def __init__(self, server, token, sql):
         self.server, self.token, self.sql = server, token, sql
         self.answers = []  # (seconds, status, code or None)
+        self.wires = {copy: Wire(server, "mallory") for copy in range(1, COPIES, 2)}
         self.threads = [threading.Thread(target=self._send, args=(i,)) for i in range(COPIES)]
         for t in self.threads:
             t.start()
+
+    def _ask_http(self, sql):
+        connection = Connection(self.server.port)
+        connection.socket.settimeout(SECONDS + 60)
+        status, body = connection.ask("POST", "/v1/api/sql", json.dumps({"sql": sql}), self.token)
+        connection.close()
+        return status, None if status == 200 else json.loads(body)["error"]["code"]
+
+    @staticmethod
+    def _ask_wire(wire, sql):
+        """The status that HTTP has for such an end."""
+        last = wire.ask(message("Q", sql)).split()[-2]
+        wire.close()
+        return 200 if last == "C" else 500 if last.startswith(("EXX", "E58", "E08")) else 400, last
 
     def _send(self, copy):
         sql = self.sql.replace("{fresh}", str((copy + 1) * 10**12 + time.time_ns() % 10**9 * 1000))
         begun = time.monotonic()
         try:
-            connection = Connection(self.server.port)
-            connection.socket.settimeout(SECONDS + 60)
-            status, body = connection.ask("POST", "/v1/api/sql", json.dumps({"sql": sql}), self.token)
-            connection.close()
-            code = None if status == 200 else json.loads(body)["error"]["code"]
+            status, code = self._ask_wire(self.wires[copy], sql) if copy in self.wires else self._ask_http(sql)
         except (OSError, StopIteration) as e:
             status, code = 0, repr(e)
         self.answers.append((time.monotonic() - begun, status, code))
@@ -83,7 +95,7 @@ class TestStatements(AttackTest):
 
     @classmethod
     def setUpClass(cls):
-        cls.server = Server(CONFIG, bcrypt_cost=12, under=UNDER).start()
+        cls.server = PgServer(CONFIG, bcrypt_cost=12, under=UNDER).start()
         cls.root, cls.mallory = prepare(cls.server)
 
     @classmethod
@@ -133,7 +145,7 @@ for _name, _sql in STATEMENTS.items():
 class TestStop(unittest.TestCase):
     def test_ends_the_server_whatever_runs(self):
         """SIGTERM while copies of each statement run."""
-        server = Server(CONFIG.replace("handler_timeout_seconds = %d" % SECONDS, "handler_timeout_seconds = 60"), under=UNDER)
+        server = PgServer(CONFIG.replace("handler_timeout_seconds = %d" % SECONDS, "handler_timeout_seconds = 60"), under=UNDER)
         server.start()
         try:
             root, mallory = prepare(server)

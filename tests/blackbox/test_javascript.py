@@ -40,6 +40,11 @@ class Javascript(unittest.TestCase):
         self.root.sql("INSERT INTO js.scores VALUES (1, 1), (2, 2), (3, 3)")
         self.assertEqual(self.run_script("interrupted.mjs"), [1, 3])
 
+    def test_options(self):
+        self.root.sql("CREATE USER TABLE js.docs (id INT PRIMARY KEY, doc JSON)")
+        self.assertEqual(self.run_script("options.mjs"), {"user": "reader", "newest": ['{"id":3}', '{"id":2}'], "status": ["online", "offline"],
+                                                          "after": "Not logged in"})
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -23,6 +23,7 @@ class Page(unittest.TestCase):
             root.sql("CREATE TABLE app.notes (id INT PRIMARY KEY, body TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'public')")
             root.sql("INSERT INTO app.notes VALUES (1, 'first')")
             root.sql("CREATE USER 'ann' WITH PASSWORD 'pw-of-ann-12' ROLE user")
+            root.sql("CREATE USER TABLE app.diary (id INT PRIMARY KEY, body TEXT); EXECUTE AS USER 'ann' (INSERT INTO app.diary VALUES (1, 'dear diary'))")
             for i, text in enumerate(MARKUP):
                 root.sql("INSERT INTO app.notes VALUES ($1, $2)", [i + 10, text])
                 # Names that the server refuses cannot hurt.

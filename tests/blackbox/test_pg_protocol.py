@@ -232,6 +232,12 @@ class TestValues(PgTest):
                         self.assertEqual(cursor.execute("SELECT %s, %s::%s" % (mark, mark, kind), [value] * 2).fetchone(), (value,) * 2)
                     self.assertEqual(cursor.execute("SELECT %s::%s[]" % (mark, kind), [values + [None]]).fetchone()[0], values + [None])
 
+    def test_columns_without_a_zone_drop_that_of_a_parameter(self):
+        self.db.execute("CREATE TABLE moments (d DATE, t TIMESTAMP, z TIMESTAMPTZ, v TEXT)")
+        sent = "2024-01-01T00:30:00.000+05:00"
+        self.assertEqual(self.rows("INSERT INTO moments VALUES (%s, %s, %s, %s) RETURNING d::text, t::text, z::timestamp::text, v", [sent] * 4),
+                         [("2024-01-01", "2024-01-01 00:30:00", "2023-12-31 19:30:00", sent)])
+
     def test_copy_reads_what_it_writes(self):
         rows = [*zip(*VALUES.values()), (None,) * len(VALUES)]
         self.db.execute("CREATE TABLE every (%s)" % ", ".join("c%d %s" % column for column in enumerate(VALUES)))

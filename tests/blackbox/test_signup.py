@@ -36,7 +36,8 @@ class Signup(unittest.TestCase):
         ann = Client(server, "ann", answer["access_token"])
         self.assertEqual(ann.rows("SELECT CURRENT_USER()"), [["ann"]])
         server.login("ann")
-        for body, error in (({"user": "ann", "password": OTHER}, "user_exists"), ({"user": "Root", "password": OTHER}, "invalid_user"),
+        for body, error in (({"user": "ann", "password": OTHER}, "user_exists"), ({"user": "admin", "password": OTHER}, "invalid_user"),
+                            ({"user": "Ann", "password": OTHER}, "invalid_user"),
                             ({"user": "a\u202enn", "password": OTHER}, "invalid_user"), ({"user": "", "password": OTHER}, "invalid_user"),
                             ({"user": "bob", "password": "12345678"}, "weak_password"), ({"user": "a/b", "password": OTHER}, "invalid_user")):
             self.assertEqual(self.post(server, "signup", body)[1]["error"], error, body)
@@ -45,7 +46,9 @@ class Signup(unittest.TestCase):
         self.assertEqual(root.value("SELECT COUNT(*) FROM system.audit_log WHERE action = 'SIGN_UP'"), "1")
         answers = [self.post(server, "signup", {"user": "u%d" % i, "password": OTHER})[0] for i in range(3)]
         self.assertIn(429, answers)
-        # They may be kept out of making tables.
+        # Strangers make tables only where that is allowed.
+        self.assertEqual(ann.error("CREATE TABLE default.a (id INT PRIMARY KEY) WITH (TYPE = 'USER')").status, 403)
+        root.sql("ALTER NAMESPACE default SET OPTIONS (users_create_tables = true)")
         ann.sql("CREATE TABLE default.a (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
         root.sql("ALTER NAMESPACE default SET OPTIONS (users_create_tables = false)")
         self.assertEqual(ann.error("CREATE TABLE default.b (id INT PRIMARY KEY) WITH (TYPE = 'USER')").status, 403)

@@ -60,6 +60,13 @@ try {
     await page.getByLabel('WHERE').fill("body LIKE 'written%'");
     await page.getByRole('button', {name: 'Filter'}).click();
     await page.getByRole('cell', {name: 'first', exact: true}).waitFor({state: 'detached'});
+    // The rows that somebody else has.
+    await page.getByRole('link', {name: 'Tables', exact: true}).click();
+    await page.getByRole('link', {name: 'diary', exact: true}).click();
+    await page.getByLabel('Rows of the user').fill('ann');
+    await page.getByRole('button', {name: 'Show', exact: true}).click();
+    await page.getByRole('cell', {name: 'dear diary'}).waitFor();
+    await look(page, `${name} rows of a user`);
     // The editor runs what is written.
     await page.getByRole('link', {name: 'SQL', exact: true}).click();
     await page.getByLabel('SQL', {exact: true}).click();

@@ -191,7 +191,7 @@ def same_json(a, b):
 
 def same(a_kind, a, b_kind, b, bits):
     if isinstance(a, float) and not math.isfinite(a):
-        a = None  # as the wire shows it
+        return b is None or str(a) == str(b)  # JSON has no such numbers
     if a is None or b is None:
         return a is b
     if FAMILIES.get(a_kind, a_kind) != FAMILIES.get(b_kind, b_kind):

@@ -1,4 +1,4 @@
-"""The three that are asked: PostgreSQL, KalamDB's row engine, KalamDB's analytical engine."""
+"""Who is asked: PostgreSQL, KalamDB's row engine and analytical engine, and KalamDB over PostgreSQL's wire."""
 import re
 
 import psycopg2
@@ -7,6 +7,7 @@ import psycopg2.errors
 import answers
 import tables
 from kalamdb import SqlError
+from postgres import connect_for_text
 from test_jobs import wait_for
 
 # What PostgreSQL says of a statement that is none to it, or whose types do not fit: such a statement judges nobody.
@@ -70,6 +71,17 @@ class PostgresEngine:
         except psycopg2.errors.QueryCanceled:
             return None
         return [int(row) for row in self.cursor.fetchone()[0].split()]
+
+
+class WireEngine:
+    """KalamDB, asked as PostgreSQL is."""
+
+    name = "over PostgreSQL's wire"
+    analytical = False
+    ask = PostgresEngine.ask
+
+    def __init__(self, server, schema):
+        self.cursor = connect_for_text(server.url(database=schema)).cursor()
 
 
 def with_parameters(text):

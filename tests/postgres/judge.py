@@ -69,7 +69,8 @@ class Judge:
         self.rows.prepare(rows)
         self.analytical = engines.KalamEngine(client.clone(), schema, analytical=True)
         self.parameters = engines.KalamEngine(client.clone(), schema, parameters=True)
-        self.engines = (self.rows, self.analytical, self.parameters)
+        self.wire = engines.WireEngine(client.server, schema)
+        self.engines = (self.rows, self.analytical, self.parameters, self.wire)
         self.contents = None  # of the tables that are changed, before they are
         self.counts = {"asked": 0, "no statement": 0, "undecided": 0, "failing": 0}
 
@@ -219,7 +220,7 @@ class Judge:
             self.counts["no statement" if want.code in engines.NO_STATEMENT else "undecided"] += 1
             return []
         found = []
-        asked = [self.rows] + [self.analytical] * query.plain
+        asked = [self.rows, self.wire] + [self.analytical] * query.plain
         if engines.with_parameters(query.text)[1]:
             asked.append(self.parameters)
         for engine in asked:
@@ -281,16 +282,17 @@ class Judge:
             table = TABLES.index(re.match(r"(?:INSERT INTO|UPDATE|DELETE FROM) (\w+)", statement)[1])
             if want.error is not None and want.code.startswith(DATA_EXCEPTION) and TABLES[table] != "strict":
                 return "undecided"
-            got = self.rows.ask(statement)
+            engine = self.wire if len(done) % 2 else self.rows
+            got = engine.ask(statement)
             done.append(statement)
             before, after = contents[table], self.postgres.ask(CONTENTS[table])
             contents[table] = after
-            if statement.startswith("UPDATE") and want.error is None:
-                # KalamDB counts rows that have other values than before.
+            if statement.startswith("UPDATE") and want.error is None and engine is self.rows:
+                # Over HTTP KalamDB counts rows that have other values than before.
                 want = answers.Answer(("int",), [[changed_rows(before, after)]])
             what = answers.difference(want, got, ordered=False)
             if what:
-                return Finding(self.rows.name, "; ".join(done), want, got, "(answer) " + what)
+                return Finding(engine.name, "; ".join(done), want, got, "(answer) " + what)
             got = self.rows.ask(CONTENTS[table])
             what = answers.difference(after, got, bits=BITS)
             if what:

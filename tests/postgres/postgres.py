@@ -70,12 +70,16 @@ class Postgres:
             raise RuntimeError("%s: %s" % (program, done.stdout))
 
     def connect(self):
-        """A connection that commits each statement and gives every value as PostgreSQL's own text of it."""
-        connection = psycopg2.connect(host="127.0.0.1", port=self.port, user="judge", dbname="postgres")
-        connection.autocommit = True
-        with connection.cursor() as cursor:
-            cursor.execute("SELECT oid FROM pg_type")
-            oids = tuple(row[0] for row in cursor.fetchall())
-        as_text = psycopg2.extensions.new_type(oids, "AS_TEXT", lambda value, cursor: value)
-        psycopg2.extensions.register_type(as_text, connection)
-        return connection
+        return connect_for_text("postgresql://judge@127.0.0.1:%d/postgres" % self.port)
+
+
+def connect_for_text(url):
+    """A connection that commits each statement and gives every value as the server's own text of it."""
+    connection = psycopg2.connect(url)
+    connection.autocommit = True
+    with connection.cursor() as cursor:
+        cursor.execute("SELECT oid FROM pg_type")
+        oids = tuple(row[0] for row in cursor.fetchall())
+    as_text = psycopg2.extensions.new_type(oids, "AS_TEXT", lambda value, cursor: value)
+    psycopg2.extensions.register_type(as_text, connection)
+    return connection

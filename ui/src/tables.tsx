@@ -84,14 +84,17 @@ function Table({schema, table}: {schema: string; table: string}) {
   const [open, setOpen] = useState<Row | 'new' | null>(null);
   const columns = useMemo(() => visible(shape?.columns ?? []), [shape]);
   const keys = useMemo(() => columns.filter(({flags}) => flags?.includes('pk')).map(column => column.name), [columns]);
-  const live = !isSystem(schema) && shape !== null;
+  const [ownerDraft, setOwnerDraft] = useState('');
+  const [owner, setOwner] = useState('');
+  const live = !isSystem(schema) && shape !== null && !owner;
   const from = filter ? `${full} WHERE ${filter}` : full;
   const window = useWindow(from, order, size, keys, live);
-  // System tables send no changes.
+  // System tables send no changes, and neither do rows of others. Each look at those is in the audit log.
   const sorted = order ? ` ORDER BY ${name(order.by)} ${order.descending ? 'DESC' : 'ASC'}` : '';
-  const [asked, askedProblem] = useRows(live || !shape ? null : `SELECT * FROM ${from}${sorted} LIMIT ${size}`, 5);
+  const select = `SELECT * FROM ${from}${sorted} LIMIT ${size}`;
+  const [asked, askedProblem, askAgain] = useRows(live || !shape ? null : owner ? `EXECUTE AS USER ${quote(owner)} (${select})` : select, owner ? 0 : 5);
   const rows = live ? window.rows : asked;
-  const [everybody] = useRows(isAdmin() && live ? `SELECT logical_rows FROM system.tables WHERE table_type = 'user' AND namespace_id = ${quote(schema)}
+  const [everybody] = useRows(isAdmin() && !isSystem(schema) ? `SELECT logical_rows FROM system.tables WHERE table_type = 'user' AND namespace_id = ${quote(schema)}
     AND table_name = ${quote(table)}` : null, 10);
   const problem = shapeProblem || window.problem || askedProblem;
   const sort = (by: string) => setOrder(order?.by === by && order.descending ? null : {by, descending: order?.by === by});
@@ -102,12 +105,15 @@ function Table({schema, table}: {schema: string; table: string}) {
         <Field label="WHERE" value={draft} change={setDraft} placeholder="id > 10 AND body LIKE 'a%'" spellcheck={false} />
         <button>Filter</button>
         {live && <button type="button" onClick={() => setOpen('new')}>New row</button>}
-        <span class="state" role="status">{rows ? `${rows.length}${rows.length === size ? '+' : ''} rows${live ? `, live, as ${db.user?.id} sees them` : ''}` : ''}</span>
+        <span class="state" role="status">{rows ? `${rows.length}${rows.length === size ? '+' : ''} rows${live ? `, live, as ${db.user?.id} sees them` : owner && ` of ${owner}`}` : ''}</span>
       </form>
       <Problem text={problem} />
       {everybody?.[0] && (
-        <p>Every user has rows of their own here, and you see yours. {everybody[0].logical_rows !== null && `All users together have ${everybody[0].logical_rows}. `}
-          Those of ann: <code>EXECUTE AS USER 'ann' (SELECT * FROM {full})</code></p>
+        <form class="bar" onSubmit={event => { event.preventDefault(); owner === ownerDraft ? askAgain() : setOwner(ownerDraft); }}>
+          <Field label="Rows of the user" value={ownerDraft} change={setOwnerDraft} placeholder={db.user?.id} spellcheck={false} />
+          <button>Show</button>
+          <span class="state">Every user has rows of their own here. {everybody[0].logical_rows !== null && `All together have ${everybody[0].logical_rows}.`}</span>
+        </form>
       )}
       {rows && !problem && (
         <Grid caption={`Rows of ${schema}.${table}`} columns={columns} rows={rows} keyOf={live ? window.keyOf : undefined}

@@ -42,7 +42,10 @@ func cell(value any) string {
 
 // The rows, or the count as one.
 func ask(db *pgx.Conn, sql string, values ...any) ([][]any, error) {
-	result, _ := db.Query(context.Background(), sql, values...) // CollectRows has the error
+	result, err := db.Query(context.Background(), sql, values...)
+	if err != nil {
+		return nil, err
+	}
 	counts := len(result.FieldDescriptions()) == 0
 	rows, err := pgx.CollectRows(result, pgx.CollectableRow.Values)
 	if counts {
