@@ -48,5 +48,6 @@ endif()
 find_program(KDB_CCACHE ccache)
 if(KDB_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
+      CCACHE_DEPEND=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1  # one pass over each file; fewer page faults
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${KDB_CCACHE})
 endif()

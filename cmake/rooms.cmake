@@ -1,8 +1,9 @@
-# kdb_room(<name> [DEPS rooms...] [LINK libraries...] [EXCLUDE regexes of file names...]): the static
-# library of src/<name>.
+# kdb_room(<name> [DEPS rooms...] [LINK libraries...] [EXCLUDE regexes of file names...] [SELDOM regexes...]):
+# the static library of src/<name>. SELDOM names files whose speed nobody notices. A release optimises them
+# little, which compiles them in three fifths of the time (docs/decisions/027-what-runs-seldom.md).
 # kdb_unit_test(<room> [LINK ...]): the test program of tests/unit/<room>.
 function(kdb_room name)
-  cmake_parse_arguments(R "" "" "DEPS;LINK;EXCLUDE" ${ARGN})
+  cmake_parse_arguments(R "" "" "DEPS;LINK;EXCLUDE;SELDOM" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${name}/*.cc)
   foreach(ex ${R_EXCLUDE})
     list(FILTER sources EXCLUDE REGEX "/${ex}$")
@@ -11,6 +12,24 @@ function(kdb_room name)
     message(STATUS "room ${name} is empty")
     add_library(kdb_${name} INTERFACE)
     return()
+  endif()
+  if(R_SELDOM AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_FLAGS_RELEASE MATCHES "-O2")
+    list(JOIN R_SELDOM "|" names)
+    set(seldom ${sources})
+    list(FILTER seldom INCLUDE REGEX "/src/${name}/(${names})\\.cc$")
+    list(REMOVE_ITEM sources ${seldom})
+    add_library(kdb_${name}_seldom OBJECT ${seldom})
+    if(sources)
+      set_target_properties(kdb_${name}_seldom PROPERTIES UNITY_BUILD_BATCH_SIZE 32)
+      set_property(GLOBAL APPEND PROPERTY KDB_OPTIMISED_OBJECTS $<TARGET_OBJECTS:kdb_${name}>)
+    endif()
+    target_compile_options(kdb_${name}_seldom PRIVATE -Og)
+    target_include_directories(kdb_${name}_seldom SYSTEM PRIVATE
+      $<FILTER:$<TARGET_PROPERTY:kdb_${name},INCLUDE_DIRECTORIES>,EXCLUDE,/src$>)
+    target_precompile_headers(kdb_${name}_seldom REUSE_FROM kdb_base)
+    list(APPEND sources $<TARGET_OBJECTS:kdb_${name}_seldom>)
+  else()
+    set_property(GLOBAL APPEND PROPERTY KDB_OPTIMISED_OBJECTS $<TARGET_OBJECTS:kdb_${name}>)
   endif()
   add_library(kdb_${name} STATIC ${sources})
   foreach(dep ${R_DEPS})

@@ -20,7 +20,7 @@ if(KDB_GIT)
 endif()
 
 kdb_room(base LINK libz.a)
-kdb_room(config DEPS base LINK libcrypto.a)
+kdb_room(config DEPS base LINK libcrypto.a SELDOM ".*")
 kdb_room(types DEPS base LINK libboost_json.a)
 kdb_room(expr DEPS types LINK libpcre2-8.a)
 if(KDB_SANITIZE)
@@ -31,15 +31,21 @@ endif()
 kdb_room(storage DEPS types LINK librocksdb.a libsnappy.a liblz4.a libzstd.a libbz2.a libz.a dl)
 kdb_room(catalog DEPS expr storage)
 kdb_room(sql DEPS expr LINK libpg_query.a -Wl,--wrap=pg_query__parse_result__get_packed_size
-         -Wl,--wrap=pg_query__parse_result__pack)
+         -Wl,--wrap=pg_query__parse_result__pack
+         SELDOM ".*_statements" "alter_.*" column_spec create_table named_type redact storage_ddl table_options)
 kdb_room(shard DEPS catalog)
-kdb_room(jobs DEPS shard catalog)
-kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libminizip.a libz.a)
-kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a)
+kdb_room(jobs DEPS shard catalog SELDOM ".*")
+kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libminizip.a libz.a
+         SELDOM "backup.*" bucket_settings "file_.*" flush_job ".*_store" object_answer "segment_(paths|remover)" "storage.*"
+         user_export zip_file)
+kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
+         SELDOM external_link issuers key_set "login_.*" password scram)
 # It asks OpenSSL for an older interface than its neighbours.
 set_source_files_properties(auth/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(KDB_ANALYTICS)
-  kdb_room(query DEPS sql cold shard catalog EXCLUDE analytics_absent.cc)
+  kdb_room(query DEPS sql cold shard catalog EXCLUDE analytics_absent.cc
+           SELDOM "analytics_(aggregate|arithmetic|call|cast|condition|explain|expr|from|scope|select)"
+           clone_ast "duckdb_(database|library)" explanation expr_text "interval_.*" parameter_types row_explain view)
   # The C API's header only: the library is opened at run time, never linked.
   target_include_directories(kdb_query SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
 else()
@@ -48,14 +54,17 @@ else()
            parquet_files.cc run_watch.cc)
   target_sources(kdb_query PRIVATE query/analytics_absent.cc)
 endif()
-kdb_room(system DEPS query auth jobs config)
-kdb_room(engine DEPS system query auth jobs sql shard config)
+kdb_room(system DEPS query auth jobs config
+         SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
+kdb_room(engine DEPS system query auth jobs sql shard config
+         SELDOM "alter_.*" "ddl_.*" "(cluster|index|reference|rule|sequence|show|storage|type|user|view)_statements"
+         change_owner column_change create_statement describe explain transaction_tables truncate_table user_erasure)
 set(server_rooms engine auth jobs config)
 if(KDB_LIVE)
   kdb_room(live DEPS query shard sql auth config)
   list(APPEND server_rooms live)
 endif()
-kdb_room(client DEPS types LINK libssl.a libcrypto.a libz.a)
+kdb_room(client DEPS types LINK libssl.a libcrypto.a libz.a SELDOM ".*")
 # The consensus library (scripts/fetch-raft.sh): a state machine without threads, sockets or files.
 set(raft ${CMAKE_SOURCE_DIR}/build/deps/raft)
 set(raft_parts byte.c client.c compress.c configuration.c convert.c election.c entry.c err.c heap.c
@@ -69,11 +78,14 @@ set_target_properties(raft PROPERTIES UNITY_BUILD OFF)
 target_include_directories(raft SYSTEM PUBLIC ${raft}/include)
 # An invariant that does not hold ends the node: the others have the data.
 target_compile_options(raft PRIVATE -w -Wno-error -UNDEBUG)
-kdb_room(cluster DEPS shard auth client LINK raft)
+kdb_room(cluster DEPS shard auth client LINK raft SELDOM contacts formation store_copy)
 list(APPEND server_rooms cluster)
-kdb_room(postgres DEPS engine auth sql config)
+kdb_room(postgres DEPS engine auth sql config
+         SELDOM catalog_words errors "session_(commands|copy|statements)" settings translation)
 list(APPEND server_rooms postgres)
-kdb_room(server DEPS ${server_rooms} EXCLUDE main.cc)
+kdb_room(server DEPS ${server_rooms} EXCLUDE main.cc
+         SELDOM assembly auth_answers ending file_budget foreign_page login_reports options postgres_login telemetry
+         "routes_(absent|auth|export|live|metrics|oidc|setup|signup|web)")
 # What it has for browsers.
 set(web ${CMAKE_BINARY_DIR}/web)
 file(GLOB_RECURSE web_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/ui/src/* ${CMAKE_SOURCE_DIR}/sdk/javascript/*)
@@ -99,18 +111,16 @@ install(FILES ${CMAKE_BINARY_DIR}/generated/kalamdb-client.pc DESTINATION lib/pk
 
 file(GLOB server_main CONFIGURE_DEPENDS server/main.cc)
 if(server_main)
-  add_executable(kalamdb-server server/main.cc)
+  # The linker keeps the first copy of a template that it meets, so the optimised ones come first.
+  get_property(optimised GLOBAL PROPERTY KDB_OPTIMISED_OBJECTS)
+  add_executable(kalamdb-server server/main.cc ${optimised})
   target_link_libraries(kalamdb-server PRIVATE kdb_server)
   # RocksDB's one timer that has no switch (src/storage/rocksdb_wakeups.cc).
   target_link_options(kalamdb-server PRIVATE
     -Wl,--wrap=_ZN7rocksdb6DBImpl26StartPeriodicTaskSchedulerEv)
   set_target_properties(kalamdb-server PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 endif()
-kdb_room(cli DEPS client config LINK libreadline.a libtinfo.a EXCLUDE main.cc)
-if(CMAKE_BUILD_TYPE STREQUAL "Release")
-  # It waits for people and for the network; this is a third less to compile.
-  target_compile_options(kdb_cli PRIVATE -O1)
-endif()
+kdb_room(cli DEPS client config LINK libreadline.a libtinfo.a EXCLUDE main.cc SELDOM ".*")
 string(TIMESTAMP build_time "%Y-%m-%d %H:%M:%S UTC" UTC)
 set_source_files_properties(cli/version.cc PROPERTIES COMPILE_DEFINITIONS
   "KDB_VERSION=\"${PROJECT_VERSION}\";KDB_GIT_COMMIT=\"${git_commit}\";KDB_GIT_BRANCH=\"${git_branch}\";KDB_BUILD_TIME=\"${build_time}\"")

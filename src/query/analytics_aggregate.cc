@@ -167,6 +167,19 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
                           type);
     }
   }
+  if (e.name == "corr" || e.name == "regr_slope" || e.name == "regr_intercept") {
+    // Where all values are the same DuckDB divides by zero, and PostgreSQL says NULL.
+    const auto varies = [&](size_t i) {
+      return fmt::format(
+          "min(CASE WHEN {1} IS NOT NULL THEN {0} END){2} < max(CASE WHEN {1} IS NOT NULL THEN {0} "
+          "END){2}",
+          args[i].sql, args[1 - i].sql, behind);
+    };
+    return Fragment::Of(
+        fmt::format("(CASE WHEN {}{} THEN {}({}){} END)", varies(1),
+                    e.name == "corr" ? " AND " + varies(0) : "", function.duckdb, inside, behind),
+        DataType::Of(TypeKind::kDouble));
+  }
   const bool spread = e.name.starts_with("stddev") || e.name.starts_with("var");
   if (spread && args[0].type && IsFloating(args[0].type->kind)) {
     // One NaN or infinity is an error there, or nothing.

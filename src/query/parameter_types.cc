@@ -10,7 +10,6 @@ namespace kalamdb::query {
 
 namespace {
 
-using sql::Expr;
 using sql::ExprKind;
 
 constexpr DataType kUnknown{};
@@ -197,7 +196,7 @@ class Inference {
     if (e != nullptr) Visit(*e, expected);
   }
 
-  void Visit(const Expr& e, const DataType& expected) {
+  void Visit(const sql::Expr& e, const DataType& expected) {
     if (!Spend(1)) return;
     switch (e.kind) {
       case ExprKind::kParam:
@@ -237,7 +236,7 @@ class Inference {
     }
   }
 
-  void VisitOperator(const Expr& e, const DataType& expected) {
+  void VisitOperator(const sql::Expr& e, const DataType& expected) {
     const std::string_view op = e.name;
     const DataType text = DataType::Of(TypeKind::kText);
     if (IsOneOf(op, {"and", "or", "not"})) {
@@ -265,7 +264,7 @@ class Inference {
     for (const sql::ExprPtr& arg : e.args) Visit(arg, common);
   }
 
-  void VisitCall(const Expr& e, const DataType& expected) {
+  void VisitCall(const sql::Expr& e, const DataType& expected) {
     DataType common;
     if (IsOneOf(e.name, {"coalesce", "nullif", "greatest", "least"})) {
       for (const sql::ExprPtr& arg : e.args) {
@@ -281,7 +280,7 @@ class Inference {
   }
 
   // As far as the names tell; kNull: not known.
-  DataType TypeOf(const Expr& e) {
+  DataType TypeOf(const sql::Expr& e) {
     if (!Spend(1)) return kUnknown;
     switch (e.kind) {
       case ExprKind::kLiteral:

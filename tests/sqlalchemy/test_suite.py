@@ -1,0 +1,2 @@
+"""The cases are SQLAlchemy's."""
+from sqlalchemy.testing.suite import *  # noqa: F403
