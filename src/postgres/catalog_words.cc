@@ -228,7 +228,8 @@ std::string CatalogView(std::string_view ns, std::string_view name) {
 }
 
 bool IsCatalogVector(std::string_view column) {
-  return IsAmong(column, "indkey indoption indclass indcollation proargtypes stxkeys");
+  // The last is what JDBC calls one of them in a derived table.
+  return IsAmong(column, "indkey indoption indclass indcollation proargtypes stxkeys i_indoption");
 }
 
 std::string_view CatalogArray(std::string_view column) {

@@ -1,5 +1,6 @@
 """Clients that send as fast as they can, without waiting for answers, over HTTP, WebSocket and PostgreSQL's wire; and sessions of that
 wire that keep as much as they can."""
+import contextlib
 import gzip
 import json
 import multiprocessing
@@ -118,7 +119,8 @@ class TestStreams(AttackTest):
         for keep in (lambda name: parse("SELECT '%s'" % ("x" * 1000000), name) + SYNC,
                      lambda name: message("Q", "DECLARE %s CURSOR WITH HOLD FOR SELECT repeat(v, 1000) FROM bag.t" % name)):
             sessions = [Wire(self.server, "mallory") for _ in range(4)]
-            self.assertTrue(any("E53400" in sessions[i % 4].ask(keep("k%d" % i)) for i in range(100)))
+            with contextlib.suppress(ConnectionError):  # there was no room for the message itself
+                self.assertTrue(any("E53400" in sessions[i % 4].ask(keep("k%d" % i)) for i in range(100)))
             self.assertNotIn("E", Wire(self.server, "calm").ask(keep("other")))
             for session in sessions:
                 session.close()
