@@ -303,6 +303,7 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
     statement_.scans[static_cast<size_t>(column.scan)].spec.include_deleted = true;
   }
   tainted_ = tainted_ || column.masked;
+  if (column.scan >= 0) named_columns_.insert(column.sql);
   Fragment fragment = Fragment::Of(column.sql, column.type);
   fragment.column = column;
   fragment.shape = column.shape;

@@ -376,6 +376,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   query.sql += from;
   if (!where.empty()) query.sql += " WHERE " + where;
   KDB_RETURN_IF_ERROR(WriteGroupBy(select, scope, items, query.columns, &query.sql));
+  const size_t behind_groups = query.sql.size();
   level.outputs = &outputs;
   if (select.having != nullptr) {
     KDB_ASSIGN_OR_RETURN(Fragment having, WriteExpr(*select.having, scope));
@@ -388,6 +389,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     query.sql += QuoteIdentifier(window.name) + " AS (" + body + ")";
   }
   KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, &scope, query.columns, &query.sql));
+  query.sql.insert(behind_groups, DependentGroups(select, scope, items));
   const bool grouped = level.aggregates || !select.group_by.empty() || select.having != nullptr;
   if (grouped || select.distinct || select.limit != nullptr) query.tables.joined = 1;
   if (rows == Rows::kResult && !ordered_ && !grouped && select.distinct_on.empty()) {
@@ -395,20 +397,6 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   }
   KDB_RETURN_IF_ERROR(WriteLimit(select, outer, &query.sql));
   return query;
-}
-
-// A result that nobody ordered comes by the key of the first stored table that shows it, else by
-// `_seq` of one without key.
-void SqlWriter::AppendDefaultOrder(const std::vector<ScopeColumn>& columns, std::string* sql) {
-  size_t position = 0;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    if (columns[i].order == OrderRole::kKey) {
-      position = i + 1;
-      break;
-    }
-    if (columns[i].order == OrderRole::kSeqWithoutKey && position == 0) position = i + 1;
-  }
-  if (position != 0) *sql += fmt::format(" ORDER BY {} ASC NULLS LAST", position);
 }
 
 Result<std::string> SqlWriter::WriteKey(const sql::Expr& e, const Scope& scope) {

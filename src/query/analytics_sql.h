@@ -3,6 +3,7 @@
 // values are literals written here or bound. Internal to the analytical engine.
 //
 //   analytics_select.cc     SELECT, VALUES, set operations, WITH, GROUP BY, ORDER BY, LIMIT
+//   analytics_keys.cc       what primary keys add to GROUP BY and ORDER BY
 //   analytics_from.cc       FROM: tables, joins, derived tables
 //   analytics_condition.cc  WHERE and ON, AND and OR: what guards what, what a scan decides
 //   analytics_expr.cc       columns, literals, operators, CASE, subqueries
@@ -14,6 +15,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -137,6 +139,10 @@ class SqlWriter {
                     std::vector<ScopeColumn>* columns);
   Status WriteGroupBy(const sql::Select& select, Scope& scope, const std::vector<Fragment>& items,
                       const std::vector<ScopeColumn>& columns, std::string* sql);
+  // Who groups by a table's primary key may name its other columns. DuckDB wants them in GROUP BY:
+  // this gives them, each behind a comma, once the whole SELECT is written.
+  std::string DependentGroups(const sql::Select& select, const Scope& scope,
+                              const std::vector<Fragment>& items) const;
   Status WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* scope,
                       const std::vector<ScopeColumn>& columns, std::string* sql);
   Status WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql);
@@ -275,8 +281,9 @@ class SqlWriter {
   bool negates_subquery_ = false;  // the subquery that is written next is the operand of NOT
   size_t tables_ = 0, operations_ = 0, expressions_ = 0;  // written so far
   bool ordered_ = false;                                  // an ORDER BY of a query was seen
-  bool tainted_ = false;  // the expression being written uses a masked column
-  int depth_ = 0;         // of queries and expressions together
+  bool tainted_ = false;                 // the expression being written uses a masked column
+  std::set<std::string> named_columns_;  // ScopeColumn::sql of those that expressions name
+  int depth_ = 0;                        // of queries and expressions together
   int subquery_depth_ = 0;
   // Of the operands of the expression being written.
   struct Operands {
