@@ -190,6 +190,7 @@ void AppendBinary(std::string* out, const Datum& d, const DataType& type) {
     case TypeKind::kList:
       return AppendList(out, d, type, true);
     default:
+      if (WireTypeOf(type).oid == kJsonbOid) out->push_back('\1');  // the version of its format
       AppendText(out, d);
   }
 }

@@ -8,7 +8,7 @@ namespace {
 
 using K = TypeKind;
 
-// The first of a kind is the one that columns have.
+// The first of a kind is the one that columns have. Django reads JSON only as jsonb.
 constexpr PgType kTypes[] = {
     {kBoolOid, 1000, "bool", "boolean", 1, 'B', K::kBoolean},
     {kByteaOid, 1001, "bytea", "bytea", -1, 'U', K::kBytes},
@@ -16,7 +16,7 @@ constexpr PgType kTypes[] = {
     {kInt2Oid, 1005, "int2", "smallint", 2, 'N', K::kSmallInt},
     {kInt4Oid, 1007, "int4", "integer", 4, 'N', K::kInt},
     {kTextOid, 1009, "text", "text", -1, 'S', K::kText},
-    {kJsonOid, 199, "json", "json", -1, 'U', K::kJson},
+    {kJsonbOid, 3807, "jsonb", "jsonb", -1, 'U', K::kJson},
     {kFloat4Oid, 1021, "float4", "real", 4, 'N', K::kFloat},
     {kFloat8Oid, 1022, "float8", "double precision", 8, 'N', K::kDouble},
     {kDateOid, 1182, "date", "date", 4, 'D', K::kDate},
@@ -31,7 +31,7 @@ constexpr PgType kTypes[] = {
     {kUnknownOid, 0, "unknown", "unknown", -2, 'X', K::kText},
     {kBpcharOid, 1014, "bpchar", "character", -1, 'S', K::kText},
     {kVarcharOid, 1015, "varchar", "character varying", -1, 'S', K::kText},
-    {kJsonbOid, 3807, "jsonb", "jsonb", -1, 'U', K::kJson}};
+    {kJsonOid, 199, "json", "json", -1, 'U', K::kJson}};
 
 const PgType* Find(int32_t oid) {
   const auto* found = std::ranges::find(kTypes, oid, &PgType::oid);
