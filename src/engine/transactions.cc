@@ -64,7 +64,9 @@ Status TransactionBook::TakePlace(OpenTransaction* t) {
   }
   if (t->memory == nullptr && deps_.memory != nullptr) {
     const uint64_t all = deps_.memory->limit();
-    t->memory = std::make_shared<MemoryBudget>(all / 4, deps_.memory, all / 2);
+    // Administrators load dumps.
+    const uint64_t own = IsAdmin(t->role) ? all / 2 : all / 4;
+    t->memory = std::make_shared<MemoryBudget>(own, deps_.memory, all / 2);
   }
   return {};
 }
