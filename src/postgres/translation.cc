@@ -162,6 +162,10 @@ class Translation final : public sql::TreeWalk {
         if (node.array_depth == 1) MakeArray(&node.args[0], node.type);
         return;
       case ExprKind::kColumn:
+        // Its table may have become a derived one, which has no namespace.
+        if (node.path.size() == 3 && IsAmong(node.path[0], "pg_catalog information_schema")) {
+          node.path.erase(node.path.begin());
+        }
         if (reads_catalog_ && std::exchange(shown_vector_, nullptr) != &node) {
           Expand(e, CatalogArray(node.path.back()), {e, 1});
         }
