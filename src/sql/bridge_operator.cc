@@ -91,6 +91,16 @@ ExprPtr Bridge::Quantified(const PgQuery__AExpr& m, std::string_view quantifier,
   ExprPtr value = ToExpr(m.lexpr);
   ExprPtr array = ToExpr(m.rexpr);
   if (failed()) return nullptr;
+  // Dumps write a list of VARCHARs as ARRAY['a'::varchar, ...]::text[], which converts nothing.
+  const auto casts_to_text = [](const ExprPtr& e, int depth = 0) {
+    return e->kind == ExprKind::kCast && e->type.kind == TypeKind::kText && e->array_depth == depth;
+  };
+  if (casts_to_text(array, 1) && array->args[0]->kind == ExprKind::kArray) {
+    const std::vector<ExprPtr>& items = array->args[0]->args;
+    if (!items.empty() && std::all_of(items.begin(), items.end(), casts_to_text)) {
+      array = std::move(array->args[0]);
+    }
+  }
   // = ANY (ARRAY[a, b]) is IN (a, b), <> ALL (ARRAY[a, b]) is NOT IN.
   const bool any = quantifier == "any";
   if (array->kind == ExprKind::kArray && !array->args.empty() && op == (any ? "=" : "<>")) {

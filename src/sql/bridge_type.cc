@@ -147,6 +147,12 @@ ExprPtr Bridge::ToCast(const PgQuery__TypeCast& m) {
   if (dialect_ == Dialect::kPostgres && !names.empty() && names.back().starts_with("reg")) {
     return MakeSyntaxCall(kReferenceCastCall, names.back(), ToExpr(arg));
   }
+  // Dumps write the label of an enum as 'open'::public.state. A text takes the type that it meets.
+  const bool is_text = CaseOf(arg) == PG_QUERY__NODE__NODE_A_CONST &&
+                       arg->a_const->val_case == PG_QUERY__A__CONST__VAL_SVAL;
+  if (is_text && names.size() == 2 && names[0] != "pg_catalog" && type.n_array_bounds == 0) {
+    return ToExpr(arg);
+  }
   ExprPtr e = Make(ExprKind::kCast, location);
   if (!ToType(type, &e->type, &e->array_depth)) return nullptr;
   e->is_try = text_.IsTryCast(offset);
