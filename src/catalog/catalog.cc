@@ -65,6 +65,21 @@ void DeleteTable(const TableInfo& table, storage::WriteBatch* batch) {
   batch->Delete(Family::kMeta, RowCountKey(table.id));
 }
 
+// Makes the table a referrer of itself for those of `references` that stay within it.
+void AddOwnReferrers(const std::vector<ReferenceInfo>& references, TableInfo* table) {
+  for (const ReferenceInfo& r : references) {
+    if (r.table != 0) continue;
+    table->referrers.push_back({r.name, 0, r.entries, table->KeyColumns(r.key), r.on_delete});
+  }
+}
+
+TableInfo WithoutReferencesOf(TableInfo table, const TableInfo& other) {
+  for (const ReferenceInfo& known : other.references) {
+    std::erase_if(table.references, [&](const ReferenceInfo& r) { return r.name == known.name; });
+  }
+  return table;
+}
+
 Status NoSuchNamespace(std::string_view ns) {
   return NotFound(fmt::format("Namespace '{}' not found", ns));
 }
@@ -191,53 +206,15 @@ struct Catalog::Impl {
     return table;
   }
 
-  Result<bool> Exists(std::string_view key) const {
-    std::string ignored;
-    return store->Get(Family::kMeta, key, nullptr, &ignored);
-  }
-
   // Ids of the tables of `ns` (all when empty) in order of names.
   Status WalkNames(std::string_view ns, const storage::Snapshot* snapshot,
                    const std::function<bool(TableId)>& visit) const {
-    const std::string prefix = ns.empty() ? std::string("n") : TableNamePrefix(ns);
+    const std::string prefix = TableNamePrefix(ns);
     storage::Iterator it =
         store->NewIterator(Family::kMeta, prefix, storage::PrefixEnd(prefix), snapshot);
     for (it.SeekToFirst(); it.Valid(); it.Next()) {
       if (it.value().size() != sizeof(TableId)) return Corruption("table name entry is damaged");
       if (!visit(LoadBigEndian32(it.value().data()))) return Status::Ok();
-    }
-    return it.status();
-  }
-
-  // The record of `key`, decoded; nothing: there is none.
-  template <typename T, typename Decode>
-  Result<std::optional<T>> Find(std::string_view key, Decode&& decode) const {
-    std::string record;
-    KDB_ASSIGN_OR_RETURN(const bool found, store->Get(Family::kMeta, key, nullptr, &record));
-    if (!found) return std::optional<T>();
-    KDB_ASSIGN_OR_RETURN(T decoded, decode(record));
-    return std::optional<T>(std::move(decoded));
-  }
-  // All records of one kind; decode(rest of the key, record).
-  template <typename T, typename Decode>
-  Result<std::vector<T>> List(char kind, Decode&& decode) const {
-    std::vector<T> all;
-    KDB_RETURN_IF_ERROR(WalkKind(kind, [&](std::string_view rest, std::string_view record) {
-      KDB_ASSIGN_OR_RETURN(T decoded, decode(rest, record));
-      all.push_back(std::move(decoded));
-      return Status::Ok();
-    }));
-    return all;
-  }
-
-  // Calls visit(rest of the key, value) for every record of one kind.
-  Status WalkKind(char kind,
-                  const std::function<Status(std::string_view, std::string_view)>& visit) const {
-    const std::string prefix(1, kind);
-    storage::Iterator it =
-        store->NewIterator(Family::kMeta, prefix, storage::PrefixEnd(prefix), nullptr);
-    for (it.SeekToFirst(); it.Valid(); it.Next()) {
-      KDB_RETURN_IF_ERROR(visit(it.key().substr(1), it.value()));
     }
     return it.status();
   }
@@ -267,7 +244,7 @@ Catalog::~Catalog() = default;
 
 Result<MetaChange> Catalog::PrepareFirstRecords(const LocalStorage& local, int64_t now_millis) {
   MetaChange change;
-  KDB_ASSIGN_OR_RETURN(const bool there, impl_->Exists(NamespaceKey("default")));
+  KDB_ASSIGN_OR_RETURN(const bool there, Exists(NamespaceKey("default")));
   if (there) {
     // The data directory may have been moved, or come from a backup.
     KDB_ASSIGN_OR_RETURN(std::optional<StorageInfo> known, FindStorage(kLocalStorage));
@@ -310,6 +287,9 @@ void Catalog::OnRecordChanged(const MetaRecordChange& change) {
   if (change.after) {
     current = impl_->TakePrepared(id, *change.after);
     if (current == nullptr) current = impl_->Decode(id, *change.after);
+    if (old != nullptr && current != nullptr && NoteNewIndexes(*old, *current)) {
+      current = impl_->Decode(id, *change.after);
+    }
   }
   if (!change.before && current != nullptr && current->emptied_id != 0) {
     impl_->emptied = current->emptied_id;
@@ -318,6 +298,16 @@ void Catalog::OnRecordChanged(const MetaRecordChange& change) {
   }
   impl_->cache.Replace(id, current);
   if (old != nullptr && impl_->on_changed) impl_->on_changed(*old, current);
+}
+
+bool Catalog::NoteNewIndexes(const TableInfo& old, const TableInfo& current) {
+  bool any = false;
+  for (const IndexInfo& index : current.indexes) {
+    if (index.building || index.number <= old.last_index) continue;
+    NoteIndexReady(current.id, index.number);
+    any = true;
+  }
+  return any;
 }
 
 void Catalog::NoteIndexReady(TableId id, uint32_t index) {
@@ -345,16 +335,6 @@ Result<TablePtr> Catalog::FindTableById(TableId id) {
   });
 }
 
-Result<std::optional<NamespaceInfo>> Catalog::FindNamespace(std::string_view name) {
-  return impl_->Find<NamespaceInfo>(NamespaceKey(name), [name](std::string_view record) {
-    return DecodeNamespace(name, record);
-  });
-}
-
-Result<std::vector<NamespaceInfo>> Catalog::ListNamespaces() {
-  return impl_->List<NamespaceInfo>('N', DecodeNamespace);
-}
-
 Status Catalog::ForEachTable(std::string_view ns,
                              const std::function<bool(const TableInfo&)>& visit) {
   const storage::SnapshotPtr snapshot = impl_->store->GetSnapshot();
@@ -369,20 +349,24 @@ Status Catalog::ForEachTable(std::string_view ns,
 
 Result<size_t> Catalog::CountTables(std::string_view ns) {
   size_t n = 0;
-  KDB_RETURN_IF_ERROR(impl_->WalkNames(ns, nullptr, [&](TableId) {
+  KDB_RETURN_IF_ERROR(WalkRecords(TableNamePrefix(ns), [&](std::string_view, std::string_view) {
     ++n;
-    return true;
+    return Status();
   }));
   return n;
 }
 
-Result<std::optional<ViewInfo>> Catalog::FindView(std::string_view ns, std::string_view name) {
-  return impl_->Find<ViewInfo>(ViewKey(ns, name), DecodeView);
+Result<Catalog::Record> Catalog::ReadRecord(std::string_view key) const {
+  std::string value;
+  KDB_ASSIGN_OR_RETURN(const bool found, impl_->store->Get(Family::kMeta, key, nullptr, &value));
+  return found ? Record(std::move(value)) : Record();
 }
 
-Result<std::vector<ViewInfo>> Catalog::ListViews() {
-  return impl_->List<ViewInfo>(
-      'V', [](std::string_view, std::string_view record) { return DecodeView(record); });
+Status Catalog::WalkRecords(const std::string& prefix, const RecordVisitor& visit) const {
+  storage::Iterator it =
+      impl_->store->NewIterator(Family::kMeta, prefix, storage::PrefixEnd(prefix), nullptr);
+  for (it.SeekToFirst(); it.Valid(); it.Next()) KDB_RETURN_IF_ERROR(visit(it.key(), it.value()));
+  return it.status();
 }
 
 uint64_t Catalog::views_version() const {
@@ -390,79 +374,18 @@ uint64_t Catalog::views_version() const {
 }
 
 Result<MetaChange> Catalog::PrepareView(const ViewInfo& view) {
-  KDB_ASSIGN_OR_RETURN(const bool has_ns, impl_->Exists(NamespaceKey(view.ns)));
+  KDB_ASSIGN_OR_RETURN(const bool has_ns, Exists(NamespaceKey(view.ns)));
   if (!has_ns) return NoSuchNamespace(view.ns);
-  KDB_ASSIGN_OR_RETURN(const bool taken, HasTable(view.ns, view.name));
-  if (taken) return AlreadyExists(fmt::format("Table {}.{} already exists", view.ns, view.name));
+  KDB_ASSIGN_OR_RETURN(const bool replaces, Exists(ViewKey(view.ns, view.name)));
+  if (!replaces) KDB_RETURN_IF_ERROR(CheckFree(view.ns, view.name));
   MetaChange change;
   change.batch.Put(Family::kMeta, ViewKey(view.ns, view.name), EncodeView(view));
   return change;
 }
 
-MetaChange Catalog::PrepareDropView(const ViewInfo& view) {
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, ViewKey(view.ns, view.name));
-  return change;
-}
-
-Result<std::optional<TypeInfo>> Catalog::FindType(std::string_view ns,
-                                                  std::string_view name) const {
-  return impl_->Find<TypeInfo>(TypeKey(ns, name), DecodeType);
-}
-
-Result<std::vector<TypeInfo>> Catalog::ListTypes() const {
-  return impl_->List<TypeInfo>(
-      'Y', [](std::string_view, std::string_view record) { return DecodeType(record); });
-}
-
-MetaChange Catalog::PrepareType(const TypeInfo& type) {
-  MetaChange change;
-  change.batch.Put(Family::kMeta, TypeKey(type.ns, type.name), EncodeType(type));
-  return change;
-}
-
-MetaChange Catalog::PrepareDropType(const TypeInfo& type) {
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, TypeKey(type.ns, type.name));
-  return change;
-}
-
-Result<std::optional<StorageInfo>> Catalog::FindStorage(std::string_view id) {
-  return impl_->Find<StorageInfo>(
-      StorageKey(id), [id](std::string_view record) { return DecodeStorage(id, record); });
-}
-
-MetaChange Catalog::PrepareStorage(const StorageInfo& storage) {
-  MetaChange change;
-  change.batch.Put(Family::kMeta, StorageKey(storage.id), EncodeStorage(storage));
-  return change;
-}
-
-MetaChange Catalog::PrepareDropStorage(std::string_view id) {
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, StorageKey(id));
-  return change;
-}
-
-Result<std::vector<StorageInfo>> Catalog::ListStorages() {
-  return impl_->List<StorageInfo>('G', DecodeStorage);
-}
-
 std::mutex& Catalog::ddl_lock() { return impl_->ddl; }
 
 Result<TableId> Catalog::TakeTableId() { return impl_->NextTableId(); }
-
-Result<bool> Catalog::HasTable(std::string_view ns, std::string_view name) {
-  return impl_->Exists(TableNameKey(ns, name));
-}
-
-Status Catalog::CheckFree(std::string_view ns, std::string_view name) {
-  KDB_ASSIGN_OR_RETURN(const bool is_table, HasTable(ns, name));
-  if (is_table) return AlreadyExists(fmt::format("Table {}.{} already exists", ns, name));
-  KDB_ASSIGN_OR_RETURN(const bool is_view, impl_->Exists(ViewKey(ns, name)));
-  if (is_view) return AlreadyExists(fmt::format("View {}.{} already exists", ns, name));
-  return {};
-}
 
 Status Catalog::ChangeReferrers(const std::vector<const TableInfo*>& tables, TableId id,
                                 storage::WriteBatch* batch) {
@@ -519,7 +442,7 @@ Result<MetaChange> Catalog::PrepareTableId(TableId* id) {
 }
 
 Result<MetaChange> Catalog::PrepareCreateNamespace(const NamespaceInfo& ns) {
-  KDB_ASSIGN_OR_RETURN(const bool exists, impl_->Exists(NamespaceKey(ns.name)));
+  KDB_ASSIGN_OR_RETURN(const bool exists, Exists(NamespaceKey(ns.name)));
   if (exists) return AlreadyExists(fmt::format("Namespace '{}' already exists", ns.name));
   MetaChange change;
   change.batch.Put(Family::kMeta, NamespaceKey(ns.name), EncodeNamespace(ns));
@@ -527,7 +450,7 @@ Result<MetaChange> Catalog::PrepareCreateNamespace(const NamespaceInfo& ns) {
 }
 
 Result<MetaChange> Catalog::PrepareAlterNamespace(const NamespaceInfo& ns) {
-  KDB_ASSIGN_OR_RETURN(const bool exists, impl_->Exists(NamespaceKey(ns.name)));
+  KDB_ASSIGN_OR_RETURN(const bool exists, Exists(NamespaceKey(ns.name)));
   if (!exists) return NoSuchNamespace(ns.name);
   MetaChange change;
   change.batch.Put(Family::kMeta, NamespaceKey(ns.name), EncodeNamespace(ns));
@@ -536,27 +459,20 @@ Result<MetaChange> Catalog::PrepareAlterNamespace(const NamespaceInfo& ns) {
 
 Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
                                                  std::vector<TableId>* dropped) {
-  KDB_ASSIGN_OR_RETURN(const bool exists, impl_->Exists(NamespaceKey(ns)));
+  KDB_ASSIGN_OR_RETURN(const bool exists, Exists(NamespaceKey(ns)));
   if (!exists) return NoSuchNamespace(ns);
   MetaChange change;
   change.batch.Delete(Family::kMeta, NamespaceKey(ns));
 
   std::vector<TableId> ids;
-  KDB_RETURN_IF_ERROR(impl_->WalkNames(ns, nullptr, [&](TableId id) {
-    ids.push_back(id);
-    return true;
-  }));
-  const storage::SnapshotPtr snapshot = impl_->store->GetSnapshot();
   std::vector<TablePtr> tables;
   std::vector<const TableInfo*> referring;
-  for (const TableId id : ids) {
-    TablePtr table = impl_->cache.Find(id);
-    if (table == nullptr) {
-      KDB_ASSIGN_OR_RETURN(table, impl_->ReadTable(id, *snapshot, &impl_->interner));
-    }
-    if (!table->references.empty()) referring.push_back(table.get());
-    tables.push_back(std::move(table));
-  }
+  KDB_RETURN_IF_ERROR(ForEachTable(ns, [&](const TableInfo& table) {
+    ids.push_back(table.id);
+    tables.push_back(std::make_shared<TableInfo>(table));
+    if (!table.references.empty()) referring.push_back(tables.back().get());
+    return true;
+  }));
   // Before the tables are deleted, for they may refer to each other.
   KDB_RETURN_IF_ERROR(ChangeReferrers(referring, 0, &change.batch));
   for (const TablePtr& table : tables) DeleteTable(*table, &change.batch);
@@ -568,6 +484,10 @@ Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
   for (const TypeInfo& type : types) {
     if (type.ns == ns) change.batch.Delete(Family::kMeta, TypeKey(ns, type.name));
   }
+  KDB_ASSIGN_OR_RETURN(const std::vector<SequenceInfo> sequences, ListSequences());
+  for (const SequenceInfo& sequence : sequences) {
+    if (sequence.ns == ns) change.batch.Append(PrepareDropSequence(sequence).batch);
+  }
   dropped->insert(dropped->end(), ids.begin(), ids.end());
   DeleteRows(std::move(ids), &change.batch);
   return change;
@@ -576,7 +496,7 @@ Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
 Result<MetaChange> Catalog::PrepareCreateTable(TableInfo table_without_schema,
                                                std::vector<Column> columns, TablePtr* created) {
   auto table = std::make_shared<TableInfo>(std::move(table_without_schema));
-  KDB_ASSIGN_OR_RETURN(const bool has_ns, impl_->Exists(NamespaceKey(table->ns)));
+  KDB_ASSIGN_OR_RETURN(const bool has_ns, Exists(NamespaceKey(table->ns)));
   if (!has_ns) return NoSuchNamespace(table->ns);
   KDB_RETURN_IF_ERROR(CheckFree(table->ns, table->name));
   KDB_RETURN_IF_ERROR(CheckRowWidth("A table", columns.size()));
@@ -595,10 +515,7 @@ Result<MetaChange> Catalog::PrepareCreateTable(TableInfo table_without_schema,
   MetaChange change;
   PutTableId(table->id, &change.batch);
   PutTableName(*table, &change.batch);
-  for (const ReferenceInfo& r : table->references) {
-    if (r.table != 0) continue;
-    table->referrers.push_back({r.name, 0, r.entries, table->KeyColumns(r.key), r.on_delete});
-  }
+  AddOwnReferrers(table->references, table.get());
   KDB_RETURN_IF_ERROR(ChangeReferrers({table.get()}, table->id, &change.batch));
   KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
   *created = table;
@@ -607,12 +524,14 @@ Result<MetaChange> Catalog::PrepareCreateTable(TableInfo table_without_schema,
 
 Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr schema,
                                               const TableOptions& options, int64_t now_millis,
-                                              TablePtr* altered,
-                                              const std::vector<CheckInfo>* checks) {
+                                              TablePtr* altered, const TableInfo* rules) {
   if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
   auto table = std::make_shared<TableInfo>(*old);
   table->options = options;
-  if (checks != nullptr) table->checks = *checks;
+  if (rules != nullptr) {
+    table->checks = rules->checks;
+    table->sequences = rules->sequences;
+  }
   if (options.access_level != old->options.access_level) ++table->policy_version;
   if (schema != old->schema && !SameColumns(*schema, *old->schema)) {
     KDB_RETURN_IF_ERROR(CheckRowWidth("A table", schema->stored().size()));
@@ -639,11 +558,13 @@ Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wa
   }
   ++table->policy_version;
   MetaChange change;
-  TableInfo gone = *old;
-  std::erase_if(gone.references, [&](const ReferenceInfo& before) {
-    return std::any_of(table->references.begin(), table->references.end(),
-                       [&](const ReferenceInfo& now) { return now.name == before.name; });
-  });
+  const TableInfo gone = WithoutReferencesOf(*old, *table);
+  const TableInfo added = WithoutReferencesOf(*table, *old);
+  if (!gone.references.empty() && !added.references.empty()) {
+    return InternalError("one change adds references, or drops them");
+  }
+  AddOwnReferrers(added.references, table.get());
+  KDB_RETURN_IF_ERROR(ChangeReferrers({&added}, table->id, &change.batch));
   for (const ReferenceInfo& r : gone.references) {
     std::erase_if(table->referrers,
                   [&](const ReferrerInfo& own) { return own.table == 0 && own.name == r.name; });

@@ -83,17 +83,31 @@ class Catalog : public MetaListener {
   Result<std::vector<NamespaceInfo>> ListNamespaces();
   // In order of namespace and name; `ns` empty: all. Not cached: walks the store, calling `visit`
   // for each.
-  Status ForEachTable(std::string_view ns, const std::function<bool(const TableInfo&)>& visit);
-  virtual Result<size_t> CountTables(std::string_view ns);
+  virtual Status ForEachTable(std::string_view ns,
+                              const std::function<bool(const TableInfo&)>& visit);
+  Result<size_t> CountTables(std::string_view ns);
   // Views are not cached: what is planned with one is (views_version).
-  virtual Result<std::optional<ViewInfo>> FindView(std::string_view ns, std::string_view name);
+  Result<std::optional<ViewInfo>> FindView(std::string_view ns, std::string_view name);
   Result<std::vector<ViewInfo>> ListViews();
   Result<std::optional<TypeInfo>> FindType(std::string_view ns, std::string_view name) const;
   Result<std::vector<TypeInfo>> ListTypes() const;
+  Result<std::optional<SequenceInfo>> FindSequence(std::string_view ns,
+                                                   std::string_view name) const;
+  Result<std::vector<SequenceInfo>> ListSequences() const;
+  // kAlreadyExists: a table, a view or a sequence has the name.
+  Status CheckFree(std::string_view ns, std::string_view name) const;
   // Rises with every change of a view.
   [[nodiscard]] uint64_t views_version() const;
   Result<std::optional<StorageInfo>> FindStorage(std::string_view id);
   Result<std::vector<StorageInfo>> ListStorages();
+
+  // A record of kMeta; none: it is not there.
+  using Record = std::optional<std::string>;
+  using RecordVisitor = std::function<Status(std::string_view key, std::string_view value)>;
+  // All that is not cached is read through these two, so that a StagedCatalog can lay its own
+  // records over them. The walk is in order of keys.
+  virtual Result<Record> ReadRecord(std::string_view key) const;
+  virtual Status WalkRecords(const std::string& prefix, const RecordVisitor& visit) const;
 
   [[nodiscard]] bool Keeps(std::string_view key) const override;
   void OnRecordChanged(const MetaRecordChange& change) override;
@@ -113,13 +127,12 @@ class Catalog : public MetaListener {
   // `table.id` and `schema` are set here from `columns` (ids 1..n, then those of the system).
   Result<MetaChange> PrepareCreateTable(TableInfo table_without_schema, std::vector<Column> columns,
                                         TablePtr* created);
-  // A new version (or, with the same schema, new options) of `old`. `checks`: instead of those that
-  // it has; null: they stay.
+  // A new version (or, with the same schema, new options) of `old`. It takes the checks and
+  // sequences of `rules`; null: they stay.
   Result<MetaChange> PrepareAlterTable(const TablePtr& old, SchemaPtr schema,
                                        const TableOptions& options, int64_t now_millis,
-                                       TablePtr* altered,
-                                       const std::vector<CheckInfo>* checks = nullptr);
-  // The same table with other indexes, checks or policies, or fewer references: those of `wanted`,
+                                       TablePtr* altered, const TableInfo* rules = nullptr);
+  // The same table with other indexes, checks, policies or references: those of `wanted`,
   // a copy of it. New indexes have the number 0; the entries of those that are left out go.
   Result<MetaChange> PrepareChangeRules(const TablePtr& old, TableInfo wanted, TablePtr* changed);
   // The same table under another name of its namespace. kAlreadyExists when that is taken.
@@ -138,6 +151,9 @@ class Catalog : public MetaListener {
   // Makes the type, or changes it.
   static MetaChange PrepareType(const TypeInfo& type);
   static MetaChange PrepareDropType(const TypeInfo& type);
+  // Makes the sequence, or changes it. The caller changes the copies that tables have.
+  static MetaChange PrepareSequence(const SequenceInfo& sequence);
+  static MetaChange PrepareDropSequence(const SequenceInfo& sequence);
   // An id that no other table will get, whether or not one is made with it.
   Result<MetaChange> PrepareTableId(TableId* id);
   // Makes the storage, or changes it.
@@ -168,12 +184,12 @@ class Catalog : public MetaListener {
  private:
   // Where a StagedCatalog knows more than the store.
   virtual Result<TableId> TakeTableId();
-  virtual Result<bool> HasTable(std::string_view ns, std::string_view name);
+  Result<bool> Exists(std::string_view key) const;
   // Tells the tables that `tables` refer to; `id`: the one that they have from now on, 0: none.
   Status ChangeReferrers(const std::vector<const TableInfo*>& tables, TableId id,
                          storage::WriteBatch* batch);
-  // kAlreadyExists: a table or a view has the name.
-  Status CheckFree(std::string_view ns, std::string_view name);
+  // Whether `current` has a complete index that `old` lacks; earlier snapshots may not read it.
+  bool NoteNewIndexes(const TableInfo& old, const TableInfo& current);
 
   struct Impl;
   std::unique_ptr<Impl> impl_;

@@ -68,11 +68,25 @@ std::string SupersededKey(std::string_view scope, int64_t seq) {
 std::string OldFileKey(std::string_view storage, std::string_view path) {
   return Key('O', storage, path);
 }
-std::string TableNamePrefix(std::string_view ns) { return Key('n', ns, {}); }
+std::string TableNamePrefix(std::string_view ns) { return ns.empty() ? "n" : Key('n', ns, {}); }
 std::string TableNameKey(std::string_view ns, std::string_view table) {
   return Key('n', ns, table);
 }
 std::string ViewKey(std::string_view ns, std::string_view view) { return Key('V', ns, view); }
 std::string TypeKey(std::string_view ns, std::string_view type) { return Key('Y', ns, type); }
+
+std::string SequenceKey(std::string_view ns, std::string_view sequence) {
+  return Key('Q', ns, sequence);
+}
+
+std::string SequenceCounterKey(int64_t counter) {
+  std::string key(1, 'q');
+  AppendBigEndian64(&key, static_cast<uint64_t>(counter));
+  return key;
+}
+
+bool IsDependencyKey(std::string_view key) {
+  return key.starts_with('N') || key.starts_with('Y') || key.starts_with('Q');
+}
 
 }  // namespace kalamdb::catalog

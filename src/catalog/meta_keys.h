@@ -4,6 +4,9 @@
 //   'T' table id, 4 bytes big-endian       -> TableRecord
 //   'n' namespace, escaped | table name    -> table id, 4 bytes big-endian
 //   'V' namespace, escaped | view name     -> ViewRecord
+//   'Y' namespace, escaped | type name     -> TypeRecord
+//   'Q' namespace, escaped | sequence name -> its definition (sequence.h)
+//   'q' counter id, 8 bytes big-endian     -> how far a sequence has counted (shard/counters.h)
 //   'U' user id                            -> auth's user record
 //   'E' digest of an identity elsewhere    -> id of the user whose it is; stays when he goes
 //   'G' storage id                         -> StorageRecord
@@ -41,10 +44,14 @@ bool IsTableKey(std::string_view key);
 TableId TableOfKey(std::string_view table_key);
 std::string TableNameKey(std::string_view ns, std::string_view table);
 bool IsTableNameKey(std::string_view key);
-std::string TableNamePrefix(std::string_view ns);
+std::string TableNamePrefix(std::string_view ns);  // empty: of all namespaces
 std::string ViewKey(std::string_view ns, std::string_view view);
 bool IsViewKey(std::string_view key);
 std::string TypeKey(std::string_view ns, std::string_view type);
+std::string SequenceKey(std::string_view ns, std::string_view sequence);
+std::string SequenceCounterKey(int64_t counter);
+// Whether `key` is that of a namespace, a type or a sequence: tables depend on these.
+bool IsDependencyKey(std::string_view key);
 std::string UserKey(std::string_view user);
 // Whether `key` is a UserKey, and of which account.
 bool IsUserKey(std::string_view key);

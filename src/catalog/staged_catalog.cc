@@ -1,6 +1,7 @@
 #include "catalog/staged_catalog.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/bytes.h"
@@ -14,9 +15,17 @@ using storage::BatchedWrite;
 using storage::Family;
 using storage::WriteKind;
 
+namespace {
+
+Status ChangedByOthers(std::string_view what) {
+  return {ErrorCode::kConflict, fmt::format("{} was changed by somebody else since; retry", what)};
+}
+
+}  // namespace
+
 StagedCatalog::StagedCatalog(Catalog* below, storage::HotStore* store,
                              std::function<Result<TableId>()> take_id)
-    : Catalog(store), below_(below), store_(store), take_id_(std::move(take_id)) {
+    : Catalog(store), below_(below), take_id_(std::move(take_id)) {
   set_term_binder([below](TableInfo* table) { return below->Complete(table); });
 }
 
@@ -33,123 +42,220 @@ Result<TablePtr> StagedCatalog::FindTable(std::string_view ns, std::string_view 
 Result<TablePtr> StagedCatalog::FindTableById(TableId id) {
   const auto staged = tables_.find(id);
   if (staged == tables_.end()) return below_->FindTableById(id);
-  if (staged->second == nullptr) return Status(ErrorCode::kTableNotFound, fmt::format("#{}", id));
+  if (staged->second.now != nullptr) return staged->second.now;
+  return Status(ErrorCode::kTableNotFound, fmt::format("#{}", id));
+}
+
+Status StagedCatalog::ForEachTable(std::string_view ns,
+                                   const std::function<bool(const TableInfo&)>& visit) {
+  bool wanted = true;
+  return WalkRecords(TableNamePrefix(ns), [&](std::string_view, std::string_view value) -> Status {
+    if (!wanted) return {};
+    if (value.size() != sizeof(TableId)) return Corruption("table name entry is damaged");
+    const TableId id = LoadBigEndian32(value.data());
+    KDB_ASSIGN_OR_RETURN(const Record record, ReadRecord(TableKey(id)));
+    if (!record) return {};  // somebody has dropped it during the walk
+    KDB_ASSIGN_OR_RETURN(const auto table, DecodeTable(id, *record, nullptr));
+    wanted = visit(*table);
+    return {};
+  });
+}
+
+Result<Catalog::Record> StagedCatalog::ReadRecord(std::string_view key) const {
+  const auto staged = records_.find(key);
+  if (staged == records_.end()) return below_->ReadRecord(key);
   return staged->second;
 }
 
-Result<std::optional<ViewInfo>> StagedCatalog::FindView(std::string_view ns,
-                                                        std::string_view name) {
-  const auto staged = records_.find(ViewKey(ns, name));
-  if (staged == records_.end()) return below_->FindView(ns, name);
-  if (!staged->second) return std::optional<ViewInfo>();
-  KDB_ASSIGN_OR_RETURN(ViewInfo view, DecodeView(*staged->second));
-  return std::optional<ViewInfo>(std::move(view));
+Status StagedCatalog::WalkRecords(const std::string& prefix, const RecordVisitor& visit) const {
+  auto own = records_.lower_bound(prefix);
+  const auto visit_own_before = [&](std::string_view end) -> Status {
+    for (; own != records_.end() && own->first < end; ++own) {
+      if (own->second) KDB_RETURN_IF_ERROR(visit(own->first, *own->second));
+    }
+    return {};
+  };
+  const auto merge = [&](std::string_view key, std::string_view value) -> Status {
+    KDB_RETURN_IF_ERROR(visit_own_before(key));
+    return records_.contains(key) ? Status() : visit(key, value);
+  };
+  KDB_RETURN_IF_ERROR(below_->WalkRecords(prefix, merge));
+  return visit_own_before(storage::PrefixEnd(prefix));
 }
 
-Result<size_t> StagedCatalog::CountTables(std::string_view ns) {
-  KDB_ASSIGN_OR_RETURN(size_t n, below_->CountTables(ns));
-  const std::string prefix = TableNamePrefix(ns);
-  for (auto it = replaced_.lower_bound(prefix);
-       it != replaced_.end() && it->first.starts_with(prefix); ++it) {
-    const bool is = records_.find(it->first)->second.has_value();
-    if (is && !it->second) ++n;
-    if (!is && it->second && n > 0) --n;
-  }
-  return n;
-}
-
-Result<bool> StagedCatalog::HasTable(std::string_view ns, std::string_view name) {
-  const Result<TablePtr> found = FindTable(ns, name);
-  if (found.ok()) return true;
-  if (found.code() == ErrorCode::kTableNotFound) return false;
-  return found.status();
-}
-
-Result<StagedCatalog::Record> StagedCatalog::Committed(std::string_view key) const {
-  std::string value;
-  KDB_ASSIGN_OR_RETURN(const bool found, store_->Get(Family::kMeta, key, nullptr, &value));
-  return found ? Record(std::move(value)) : Record();
+Status StagedCatalog::RelyOn(const std::string& key) {
+  if (replaced_.contains(key)) return {};
+  KDB_ASSIGN_OR_RETURN(Record committed, below_->ReadRecord(key));
+  bytes_ += key.size() + (committed ? committed->size() : 0);
+  replaced_.emplace(key, std::move(committed));
+  return {};
 }
 
 Status StagedCatalog::Stage(const MetaChange& change) {
-  Status failed;
+  Status status;
   change.batch.ForEach([&](const BatchedWrite& w) {
-    if (!failed.ok()) return;
-    if (w.kind == WriteKind::kDeleteRange) {
-      ranges_.DeleteRange(w.family, w.key, w.value);
-      return;
-    }
-    // The id was taken for good.
-    if (w.key == CounterKey(kTableIdCounter)) return;
-    std::string key(w.key);
-    if (IsTableKey(key) || IsTableNameKey(key)) {
-      if (replaced_.find(key) == replaced_.end()) {
-        Result<Record> committed = Committed(key);
-        if (!committed.ok()) {
-          failed = committed.status();
-          return;
-        }
-        replaced_.emplace(key, committed.Take());
-      }
-    }
-    if (IsTableKey(key)) {
-      TablePtr table;
-      if (w.kind == WriteKind::kPut) {
-        auto decoded = DecodeTable(TableOfKey(key), w.value, nullptr);
-        if (!decoded.ok()) {
-          failed = decoded.status();
-          return;
-        }
-        failed = Complete(decoded->get());
-        if (!failed.ok()) return;
-        table = decoded.Take();
-      }
-      tables_[TableOfKey(key)] = std::move(table);
-    }
-    bytes_ += key.size() + w.value.size();
-    records_[std::move(key)] = w.kind == WriteKind::kPut ? Record(w.value) : Record();
+    if (status.ok()) status = StageWrite(w);
   });
-  return failed;
+  return status;
 }
 
-Result<MetaChange> StagedCatalog::Combine() const {
+Status StagedCatalog::StageWrite(const BatchedWrite& w) {
+  if (w.kind == WriteKind::kDeleteRange) {
+    ranges_.DeleteRange(w.family, w.key, w.value);
+    return {};
+  }
+  // The id was taken for good.
+  if (w.key == CounterKey(kTableIdCounter)) return {};
+  std::string key(w.key);
+  if (IsTableKey(key) || IsTableNameKey(key) || IsViewKey(key) || IsDependencyKey(key)) {
+    KDB_RETURN_IF_ERROR(RelyOn(key));
+  }
+  if (IsTableKey(key)) KDB_RETURN_IF_ERROR(StageTable(w));
+  bytes_ += key.size() + w.value.size();
+  records_[std::move(key)] = w.kind == WriteKind::kPut ? Record(w.value) : Record();
+  return {};
+}
+
+Status StagedCatalog::StageTable(const BatchedWrite& w) {
+  const TableId id = TableOfKey(w.key);
+  StagedTable staged;
+  if (w.kind == WriteKind::kPut) {
+    KDB_ASSIGN_OR_RETURN(const auto decoded, DecodeTable(id, w.value, nullptr));
+    KDB_RETURN_IF_ERROR(Complete(decoded.get()));
+    staged.now = decoded;
+  }
+  if (const auto known = tables_.find(id); known != tables_.end()) {
+    known->second.now = std::move(staged.now);
+    return {};
+  }
+  if (replaced_.find(w.key)->second) {
+    KDB_ASSIGN_OR_RETURN(staged.committed, below_->FindTableById(id));
+  } else if (staged.now != nullptr) {
+    const auto former = tables_.find(staged.now->emptied_id);
+    const bool was_staged = former != tables_.end() && former->second.committed == nullptr;
+    staged.empties = was_staged ? former->second.empties : staged.now->emptied_id;
+  }
+  tables_.emplace(id, std::move(staged));
+  return {};
+}
+
+Status StagedCatalog::CheckPlace(const std::string& ns, const std::string& name) {
+  KDB_ASSIGN_OR_RETURN(const auto found, FindNamespace(ns));
+  if (!found) {
+    if (records_.contains(NamespaceKey(ns))) return ChangedByOthers("namespace " + ns);
+    return {ErrorCode::kConflict,
+            fmt::format("namespace '{}' was dropped since the transaction began", ns)};
+  }
+  int holders = 0;
+  for (const std::string& key :
+       {TableNameKey(ns, name), ViewKey(ns, name), SequenceKey(ns, name)}) {
+    KDB_ASSIGN_OR_RETURN(const Record record, ReadRecord(key));
+    if (record) ++holders;
+  }
+  return holders > 1 ? ChangedByOthers(ns + "." + name) : Status();
+}
+
+Status StagedCatalog::CheckDependencies(const TableInfo& table) {
+  KDB_RETURN_IF_ERROR(CheckPlace(table.ns, table.name));
+  KDB_ASSIGN_OR_RETURN(const auto storage, FindStorage(table.options.storage_id));
+  if (!storage) {
+    return {ErrorCode::kConflict,
+            fmt::format("storage '{}' was dropped since the transaction began",
+                        table.options.storage_id)};
+  }
+  for (const ColumnSequence& copy : table.sequences) {
+    KDB_ASSIGN_OR_RETURN(const auto sequence, FindSequence(copy.sequence.ns, copy.sequence.name));
+    if (sequence != copy.sequence) {
+      return ChangedByOthers(fmt::format("sequence {}", copy.sequence.qualified()));
+    }
+  }
+  for (const CheckInfo& check : table.checks) {
+    if (check.type.empty()) continue;
+    const size_t dot = check.type.find('.');
+    const std::string ns = check.type.substr(0, dot), name = check.type.substr(dot + 1);
+    KDB_ASSIGN_OR_RETURN(const auto type, FindType(ns, name));
+    KDB_ASSIGN_OR_RETURN(const auto committed, below_->FindType(ns, name));
+    // ALTER TYPE has staged all tables that had the type then.
+    const bool missed = type && committed && type->definition != committed->definition &&
+                        !tables_.contains(table.id);
+    if (!type || missed) return ChangedByOthers("a table with type " + check.type);
+  }
+  return {};
+}
+
+Status StagedCatalog::CheckConflicts() {
+  bool only_tables = true, concerns_all_tables = false;
   for (const auto& [key, before] : replaced_) {
-    KDB_ASSIGN_OR_RETURN(const Record now, Committed(key));
-    if (now == before) continue;
-    return Status(ErrorCode::kConflict,
-                  "a table that the transaction creates, alters or drops was changed by somebody "
-                  "else since; retry");
+    KDB_ASSIGN_OR_RETURN(const Record now, below_->ReadRecord(key));
+    const bool of_table = IsTableKey(key) || IsTableNameKey(key);
+    if (now != before) {
+      return ChangedByOthers(of_table ? "a table that the transaction creates, alters or drops"
+                                      : "a namespace, view, type or sequence of the transaction");
+    }
+    only_tables &= of_table;
+    concerns_all_tables |= before && IsDependencyKey(key) && records_.contains(key);
   }
   for (const auto& [id, table] : tables_) {
-    if (table == nullptr) continue;
-    KDB_ASSIGN_OR_RETURN(const auto storage, below_->FindStorage(table->options.storage_id));
-    if (!storage) {
-      return Status(ErrorCode::kConflict,
-                    fmt::format("storage '{}' was dropped since the transaction began",
-                                table->options.storage_id));
-    }
-    KDB_ASSIGN_OR_RETURN(const auto ns, below_->FindNamespace(table->ns));
-    if (ns) continue;
-    return Status(ErrorCode::kConflict,
-                  fmt::format("namespace '{}' was dropped since the transaction began", table->ns));
+    if (table.now != nullptr) KDB_RETURN_IF_ERROR(CheckDependencies(*table.now));
+  }
+  if (only_tables) return {};
+  const auto check_places = [this](const auto& all) -> Status {
+    KDB_RETURN_IF_ERROR(all.status());
+    for (const auto& one : *all) KDB_RETURN_IF_ERROR(CheckPlace(one.ns, one.name));
+    return {};
+  };
+  KDB_RETURN_IF_ERROR(check_places(ListViews()));
+  KDB_RETURN_IF_ERROR(check_places(ListTypes()));
+  KDB_RETURN_IF_ERROR(check_places(ListSequences()));
+  if (!concerns_all_tables) return {};
+  Status status;
+  KDB_RETURN_IF_ERROR(ForEachTable("", [&](const TableInfo& table) {
+    status = CheckDependencies(table);
+    return status.ok();
+  }));
+  return status;
+}
+
+Result<MetaChange> StagedCatalog::Combine(int64_t emptied_millis) {
+  KDB_RETURN_IF_ERROR(CheckConflicts());
+  std::set<TableId> emptied;
+  for (const auto& [id, staged] : tables_) {
+    if (staged.now != nullptr) emptied.insert(staged.empties);
   }
   MetaChange change;
-  change.batch.Append(ranges_);
   for (const auto& [key, value] : records_) {
+    if (IsTableKey(key) && (value || emptied.contains(TableOfKey(key)))) continue;
     if (value) {
       change.batch.Put(Family::kMeta, key, *value);
     } else if (const auto it = replaced_.find(key); it == replaced_.end() || it->second) {
       change.batch.Delete(Family::kMeta, key);
     }
   }
+  for (const auto& [id, staged] : tables_) {
+    if (staged.now == nullptr) continue;
+    TableInfo table = *staged.now;
+    for (IndexInfo& index : table.indexes) index.building &= !staged.IsNew(index);
+    if (staged.committed == nullptr) {
+      table.emptied_id = staged.empties;
+      table.emptied_millis = staged.empties == 0 ? 0 : emptied_millis;
+    }
+    change.batch.Put(Family::kMeta, TableKey(id), EncodeTable(table));
+    // OnRecordChanged expects an emptied table right behind its successor.
+    if (staged.empties != 0) change.batch.Delete(Family::kMeta, TableKey(staged.empties));
+  }
+  return change;
+}
+
+MetaChange StagedCatalog::Leftovers() const {
+  MetaChange change;
+  change.batch.Append(ranges_);
   return change;
 }
 
 std::vector<std::string> StagedCatalog::GrownNamespaces() const {
   std::vector<std::string> grown;
   for (const auto& [id, table] : tables_) {
-    const auto before = replaced_.find(TableKey(id));
-    if (table != nullptr && !before->second) grown.push_back(table->ns);
+    if (table.now != nullptr && table.committed == nullptr) grown.push_back(table.now->ns);
   }
   std::sort(grown.begin(), grown.end());
   grown.erase(std::unique(grown.begin(), grown.end()), grown.end());

@@ -1,4 +1,4 @@
-// The catalog as one transaction sees it: what is committed, and above it the tables that the
+// The catalog as one transaction sees it: what is committed, and above it all that the
 // transaction has created, altered and dropped. Nobody else sees these before they are committed.
 #pragma once
 
@@ -20,37 +20,57 @@ class StagedCatalog final : public Catalog {
 
   Result<TablePtr> FindTable(std::string_view ns, std::string_view name) override;
   Result<TablePtr> FindTableById(TableId id) override;
-  Result<std::optional<ViewInfo>> FindView(std::string_view ns, std::string_view name) override;
-  Result<size_t> CountTables(std::string_view ns) override;
+  Status ForEachTable(std::string_view ns,
+                      const std::function<bool(const TableInfo&)>& visit) override;
+  Result<Record> ReadRecord(std::string_view key) const override;
+  Status WalkRecords(const std::string& prefix, const RecordVisitor& visit) const override;
   std::mutex& ddl_lock() override { return below_->ddl_lock(); }
 
   // Takes in what one of the Prepare functions has made, in the place of committing it. With
   // ddl_lock() held.
   Status Stage(const MetaChange& change);
-  // All that was staged. kConflict: somebody else has changed one of the tables, taken a name or
-  // dropped a namespace. With ddl_lock() held, until it is committed.
-  [[nodiscard]] Result<MetaChange> Combine() const;
+  // Combine fails if somebody else changes this record from now on.
+  Status RelyOn(const std::string& key);
+  // All records that were staged. The transaction's indexes count as built in them, and its emptied
+  // tables have `emptied_millis`. kConflict: somebody else has changed one of the records, or has
+  // made something that does not fit them. With ddl_lock() held, until it is committed.
+  Result<MetaChange> Combine(int64_t emptied_millis);
+  // Deletes the rows and index entries that nobody reads once Combine's records are committed.
+  [[nodiscard]] MetaChange Leftovers() const;
+
+  struct StagedTable {
+    TablePtr now;         // null: it was dropped
+    TablePtr committed;   // what the transaction found under this id; null: the id is new
+    TableId empties = 0;  // the committed table whose place it takes; 0: none
+
+    // Whether the transaction has made the index.
+    [[nodiscard]] bool IsNew(const IndexInfo& index) const {
+      return committed == nullptr || index.number > committed->last_index;
+    }
+  };
+  [[nodiscard]] const std::map<TableId, StagedTable>& tables() const { return tables_; }
   // Namespaces that have more tables once it is committed.
   [[nodiscard]] std::vector<std::string> GrownNamespaces() const;
   [[nodiscard]] size_t bytes() const { return bytes_; }
 
  private:
-  // A record of kMeta; none: it is not there, or deleted.
-  using Record = std::optional<std::string>;
-
   Result<TableId> TakeTableId() override { return take_id_(); }
-  Result<bool> HasTable(std::string_view ns, std::string_view name) override;
-  [[nodiscard]] Result<Record> Committed(std::string_view key) const;
+  Status StageWrite(const storage::BatchedWrite& write);
+  Status StageTable(const storage::BatchedWrite& write);
+  Status CheckConflicts();
+  // Whether all that the table depends on is there, and is as the table knows it.
+  Status CheckDependencies(const TableInfo& table);
+  // Whether the namespace is there, and at most one table, view or sequence in it has the name.
+  Status CheckPlace(const std::string& ns, const std::string& name);
 
   Catalog* const below_;
-  storage::HotStore* const store_;
+
   const std::function<Result<TableId>()> take_id_;
   std::map<std::string, Record, std::less<>> records_;
-  // Of tables and their names among records_: what was committed when the transaction changed them
-  // first.
+  // What was committed when the transaction first changed a definition, or relied on it.
   std::map<std::string, Record, std::less<>> replaced_;
-  std::map<TableId, TablePtr> tables_;  // null: dropped
-  storage::WriteBatch ranges_;          // deletes of the rows of tables
+  std::map<TableId, StagedTable> tables_;
+  storage::WriteBatch ranges_;  // deletes of the rows of tables
   size_t bytes_ = 0;
 };
 

@@ -22,6 +22,8 @@ std::string_view FunctionName(ColumnDefault::Function f) {
       return "CURRENT_USER";
     case ColumnDefault::Function::kRandomUuid:
       return "GEN_RANDOM_UUID";
+    case ColumnDefault::Function::kNextValue:
+      return "NEXTVAL";
   }
   return "NOW";
 }
@@ -85,6 +87,7 @@ void AppendFlushPolicy(std::string* out, const TableOptions& o) {
 
 size_t TableInfo::memory_bytes() const {
   size_t bytes = sizeof *this + indexes.capacity() * sizeof(IndexInfo);
+  bytes += sequences.capacity() * sizeof(ColumnSequence) + comment.size();
   for (const IndexInfo& index : indexes) {
     for (const IndexTerm& term : index.terms) bytes += sizeof term + 4 * term.text.size();
     bytes += 4 * index.condition.text.size();
@@ -102,6 +105,12 @@ const IndexInfo* TableInfo::FindIndex(std::string_view lower_name) const {
   const auto found = std::find_if(indexes.begin(), indexes.end(),
                                   [&](const IndexInfo& i) { return i.name == lower_name; });
   return found == indexes.end() ? nullptr : &*found;
+}
+
+const ColumnSequence* TableInfo::SequenceOf(uint32_t column) const {
+  const auto found = std::find_if(sequences.begin(), sequences.end(),
+                                  [&](const ColumnSequence& s) { return s.column == column; });
+  return found == sequences.end() ? nullptr : &*found;
 }
 
 bool TableInfo::IsReferenceIndex(const IndexInfo& index) const {
@@ -240,6 +249,9 @@ std::optional<std::string> DefaultText(const Column& column) {
     case ColumnDefault::Kind::kNone:
       return std::nullopt;
     case ColumnDefault::Kind::kFunction:
+      if (value.counts()) {
+        return fmt::format("nextval({}::regclass)", QuoteText(value.literal.datum().text()));
+      }
       return fmt::format("{}()", FunctionName(value.function));
     case ColumnDefault::Kind::kLiteral:
       break;

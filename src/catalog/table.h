@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "catalog/sequence.h"
 #include "expr/expr.h"
 #include "types/schema.h"
 
@@ -93,6 +94,8 @@ struct ReferenceInfo {
   uint32_t key = 0;               // number of the unique index there; 0: its storage key
   uint32_t entries = 0;           // number of the index here by which a key's referrers are found
   OnDelete on_delete = OnDelete::kNothing;
+
+  bool operator==(const ReferenceInfo&) const = default;
 };
 
 // The other side: rows of `table` may name this table's.
@@ -137,6 +140,25 @@ class StaleFlag : public std::atomic<bool> {
   using std::atomic<bool>::operator=;
 };
 
+// Counts the commands that write to one version of a table, from the moment that somebody asks.
+// Until then it costs the writer one load. A copy of a table starts anew.
+class WriteWatch {
+ public:
+  WriteWatch() = default;
+  WriteWatch(const WriteWatch&) {}
+  WriteWatch& operator=(const WriteWatch&) { return *this; }
+
+  // Two calls give the same number if the writer has taken no command between them.
+  uint64_t Look() { return state_.fetch_or(kWatched) | kWatched; }
+  void NoteWrite() {
+    if (state_.load() != 0) state_.fetch_add(kOneWrite);
+  }
+
+ private:
+  static constexpr uint64_t kWatched = 1, kOneWrite = 2;
+  std::atomic<uint64_t> state_{0};
+};
+
 struct TableInfo {
   TableId id = 0;
   std::string ns;
@@ -157,6 +179,8 @@ struct TableInfo {
   std::vector<CheckInfo> checks;
   std::vector<ReferenceInfo> references;
   std::vector<ReferrerInfo> referrers;
+  std::vector<ColumnSequence> sequences;  // at most one for a column
+  std::string comment;
   std::vector<PolicyInfo> policies;
   // Since its first policy a table shows nothing to users and services that none allows. For good:
   // dropping the last policy hides all.
@@ -168,6 +192,7 @@ struct TableInfo {
   // statements and commands that hold it prepare themselves again. There is at most one unflagged
   // TableInfo of a table.
   mutable StaleFlag stale;
+  mutable WriteWatch watch;
 
   [[nodiscard]] std::string qualified() const { return ns + "." + name; }
   [[nodiscard]] const Schema* version(uint32_t v) const {
@@ -181,6 +206,8 @@ struct TableInfo {
   [[nodiscard]] size_t memory_bytes() const;
   // Null: there is none of that name.
   [[nodiscard]] const IndexInfo* FindIndex(std::string_view lower_name) const;
+  // Null: the column with this id has none.
+  [[nodiscard]] const ColumnSequence* SequenceOf(uint32_t column) const;
   // Whether a FOREIGN KEY needs the index, of this table or of one that refers to it.
   [[nodiscard]] bool IsReferenceIndex(const IndexInfo& index) const;
   // Ids of the columns of a unique index, by its number, or of the storage key (0).

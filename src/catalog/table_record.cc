@@ -8,8 +8,9 @@
 namespace kalamdb::catalog {
 namespace {
 
-constexpr uint8_t kTableRecordVersion = 6;
-constexpr uint8_t kNullable = 1, kPrimaryKey = 2, kHasComment = 4, kIsSeq = 8, kIsDeleted = 16;
+constexpr uint8_t kTableRecordVersion = 7, kVersionWithoutSequences = 6;
+constexpr uint8_t kNullable = 1, kPrimaryKey = 2, kHasComment = 4, kIsSeq = 8, kIsDeleted = 16,
+                  kHasLength = 32;
 // A record that claims more is damaged; nothing is allocated for it.
 constexpr uint64_t kMaxColumns = 65535;
 constexpr uint64_t kMaxVersions = 1 << 20;
@@ -70,6 +71,7 @@ void EncodeColumn(std::string* out, const Column& c) {
     return;
   }
   if (!c.comment.empty()) flags |= kHasComment;
+  if (c.max_length != 0) flags |= kHasLength;
   AppendByte(out, flags);
   AppendLengthPrefixed(out, c.name);
   AppendByte(out, static_cast<uint8_t>(c.type.kind));
@@ -84,8 +86,10 @@ void EncodeColumn(std::string* out, const Column& c) {
     EncodeLiteral(out, c.default_value.literal.datum());
   } else if (c.default_value.kind == ColumnDefault::Kind::kFunction) {
     AppendByte(out, static_cast<uint8_t>(c.default_value.function));
+    if (c.default_value.counts()) AppendLengthPrefixed(out, c.default_value.literal.datum().text());
   }
   if (!c.comment.empty()) AppendLengthPrefixed(out, c.comment);
+  if (c.max_length != 0) AppendVarint(out, c.max_length);
 }
 
 Column DecodeColumn(ByteReader* in) {
@@ -110,8 +114,12 @@ Column DecodeColumn(ByteReader* in) {
     c.default_value.literal = DecodeLiteral(in);
   } else if (c.default_value.kind == ColumnDefault::Kind::kFunction) {
     c.default_value.function = static_cast<ColumnDefault::Function>(in->Byte());
+    if (c.default_value.counts()) {
+      c.default_value.literal = Value(Datum::Text(in->LengthPrefixed()));
+    }
   }
   if ((flags & kHasComment) != 0) c.comment = in->LengthPrefixed();
+  if ((flags & kHasLength) != 0) c.max_length = static_cast<uint32_t>(in->Varint());
   return c;
 }
 
@@ -280,6 +288,36 @@ void DecodeReferences(uint8_t version, ByteReader* in, TableInfo* table) {
   }
 }
 
+bool NeedsNewestVersion(const TableInfo& table) {
+  for (const SchemaPtr& schema : table.versions) {
+    for (const Column& column : schema->columns()) {
+      if (column.default_value.counts() || column.max_length != 0) return true;
+    }
+  }
+  return !table.sequences.empty() || !table.comment.empty();
+}
+
+void EncodeSequences(std::string* out, const TableInfo& table) {
+  AppendVarint(out, table.sequences.size());
+  for (const ColumnSequence& s : table.sequences) {
+    AppendVarint(out, s.column);
+    AppendByte(out, s.owned ? 1 : 0);
+    AppendByte(out, static_cast<uint8_t>(s.identity));
+    AppendLengthPrefixed(out, EncodeSequence(s.sequence));
+  }
+}
+
+Status DecodeSequences(ByteReader* in, TableInfo* table) {
+  for (uint64_t left = in->Varint(); left > 0 && in->ok(); --left) {
+    ColumnSequence& s = table->sequences.emplace_back();
+    s.column = static_cast<uint32_t>(in->Varint());
+    s.owned = in->Byte() != 0;
+    s.identity = static_cast<Identity>(in->Byte());
+    KDB_ASSIGN_OR_RETURN(s.sequence, DecodeSequence(in->LengthPrefixed()));
+  }
+  return {};
+}
+
 }  // namespace
 
 Column RowIdColumn(uint32_t id) {
@@ -334,7 +372,8 @@ Result<std::vector<Column>> DecodeColumns(std::string_view bytes) {
 
 std::string EncodeTable(const TableInfo& table) {
   std::string out;
-  AppendByte(&out, kTableRecordVersion);
+  const bool newest = NeedsNewestVersion(table);
+  AppendByte(&out, newest ? kTableRecordVersion : kVersionWithoutSequences);
   AppendByte(&out, static_cast<uint8_t>(table.kind));
   AppendLengthPrefixed(&out, table.ns);
   AppendLengthPrefixed(&out, table.name);
@@ -355,6 +394,10 @@ std::string EncodeTable(const TableInfo& table) {
   EncodeIndexes(&out, table);
   EncodeConditions(&out, table);
   EncodeReferences(&out, table);
+  if (newest) {
+    AppendLengthPrefixed(&out, table.comment);
+    EncodeSequences(&out, table);
+  }
   return out;
 }
 
@@ -400,6 +443,10 @@ Result<std::shared_ptr<TableInfo>> DecodeTable(TableId id, std::string_view reco
     DecodeConditions(version, &in, table.get());
   }
   if (version >= 5) DecodeReferences(version, &in, table.get());
+  if (version >= 7) {
+    table->comment = in.LengthPrefixed();
+    KDB_RETURN_IF_ERROR(DecodeSequences(&in, table.get()));
+  }
   if (!in.ok() || !in.empty()) return Corruption(fmt::format("table record #{} is damaged", id));
   table->schema = table->versions.back();
   return table;

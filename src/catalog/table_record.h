@@ -1,6 +1,7 @@
 // The stored form of a table: everything but its id, which is the key.
 //
-//   byte      format version: 6; earlier ones lack what is marked with a later one
+//   byte      format version: 7; earlier ones lack what is marked with a later one. A table that
+//             needs nothing of 7 is written as 6, which earlier servers read
 //   byte      kind (TableKind)
 //   text      namespace, name                   text: varint length, bytes
 //   varint    created, milliseconds
@@ -30,12 +31,14 @@
 //             varint column ids; varint table, key, entries; 6: byte OnDelete
 //   varint    5: the number of referrers, and for each: text name; varint table, entries; varint
 //             number of columns, varint column ids; 6: byte OnDelete
+//   text      7: the comment; varint number of sequences, and for each: varint column id; byte
+//             owned; byte Identity; text definition (sequence.h)
 //
 // Columns of one schema version:
 //
 //   varint    number of columns, then for each:
 //   varint    column id
-//   byte      flags: 1 nullable, 2 primary key, 4 has a comment, 8 _seq, 16 _deleted
+//   byte      flags: 1 nullable, 2 primary key, 4 has a comment, 8 _seq, 16 _deleted, 32 has a length
 //   the rest is left out for _seq and _deleted, which are alike everywhere:
 //   text      name
 //   byte      type (TypeKind); DECIMAL: bytes precision and scale; EMBEDDING: varint dimension
@@ -43,8 +46,9 @@
 //   literal:  byte kind, byte NULL or not, then the value: BOOLEAN a byte, integers and times
 //             a zigzag varint, FLOAT and DOUBLE 8 bytes, DECIMAL a byte scale and 16 bytes,
 //             the rest text
-//   function: byte (ColumnDefault::Function)
+//   function: byte (ColumnDefault::Function); kNextValue: text name of the sequence
 //   text      comment, if flagged
+//   varint    7: the most characters, if flagged
 #pragma once
 
 #include <memory>

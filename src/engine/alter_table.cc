@@ -4,11 +4,14 @@
 #include "engine/column_change.h"
 #include "engine/ddl.h"
 #include "engine/ddl_checks.h"
+#include "engine/existing_rows.h"
 #include "engine/rule_statements.h"
+#include "engine/sequence_statements.h"
 #include "engine/type_statements.h"
 #include "query/dml_target.h"
 #include "query/row_rules.h"
 #include "query/scan.h"
+#include "sql/named_type.h"
 #include "sql/names.h"
 
 namespace kalamdb::engine {
@@ -21,22 +24,17 @@ using Op = sql::AlterTable::Op;
 Status CheckRows(const EngineDeps& deps, const catalog::TableInfo& table,
                  const ColumnChange& change, const StopToken& stop) {
   if (change.rows == ColumnChange::Rows::kAny) return {};
-  if (deps.transaction_tables != nullptr) {
-    return InvalidOperation(fmt::format(
-        "{} looks at every row, which a transaction cannot: do it outside of one", change.what));
-  }
+
   Status refusal;
   KDB_RETURN_IF_ERROR(query::ScanAllOwners(
-      deps.sources, table, stop,
+      RowsToJudge(deps, table), table, stop,
       [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
         if (change.rows == ColumnChange::Rows::kNone) {
           refusal = {ErrorCode::kInvalidSchemaEvolution,
-                     "a column whose default differs from row to row can be added to an empty "
-                     "table only"};
+                     "a column that is NOT NULL without a default, or whose default differs from "
+                     "row to row, can be added to an empty table only"};
         } else if (row.Column(change.not_null).null) {
-          refusal = {ErrorCode::kConstraintViolation,
-                     fmt::format("column '{}' has rows that are NULL",
-                                 table.schema->column(change.not_null).name)};
+          refusal = HasNullRows(table.schema->column(change.not_null));
         }
         return refusal.ok();
       }));
@@ -47,25 +45,30 @@ Status CheckRows(const EngineDeps& deps, const catalog::TableInfo& table,
 class Alteration {
  public:
   Alteration(const EngineDeps& deps, const Scope& scope, catalog::TablePtr table)
-      : deps_(deps), scope_(scope), table_(std::move(table)), checks_(table_->checks) {}
+      : deps_(deps), scope_(scope), table_(std::move(table)), next_(*table_) {}
 
   // `checks`: of the new column's type. `change`: what the rows that are there have still to be
   // looked at for.
   Result<std::string> ChangeColumn(const sql::AlterTable& s,
                                    const std::vector<sql::CheckSpec>& checks,
                                    ColumnChange* change) {
-    KDB_ASSIGN_OR_RETURN(*change, ChangeColumns(*table_, s));
+    KDB_ASSIGN_OR_RETURN(*change, ChangeColumns(*table_, s, scope_.dialect));
     if (!change->changes) {
       change->rows = ColumnChange::Rows::kAny;
       return Unchanged(change->what);
     }
     // Conditions of named types go with their columns.
     if (s.op == Op::kDropColumn) {
-      std::erase_if(checks_, [&](const auto& check) { return check.column == s.column.name; });
+      std::erase_if(next_.checks, [&](const auto& check) { return check.column == s.column.name; });
     }
-    for (catalog::CheckInfo& check : checks_) {
-      if (s.op == Op::kRenameColumn && check.column == s.column.name) check.column = s.new_name;
+    for (catalog::CheckInfo& check : next_.checks) {
+      if (s.op != Op::kRenameColumn) break;
+      if (check.column == s.column.name) check.column = s.new_name;
+      if (check.column.empty() && scope_.dialect == sql::Dialect::kPostgres) {
+        check.text = sql::WithColumnRenamed(check.text, s.column.name, s.new_name);
+      }
     }
+    KDB_RETURN_IF_ERROR(ChangeSequences(s, &change->columns));
     if (!checks.empty()) KDB_RETURN_IF_ERROR(AddChecks(checks, *change, s.column.name));
     KDB_RETURN_IF_ERROR(Commit(change->what, change->columns, table_->options));
     return Altered(change->what);
@@ -88,19 +91,41 @@ class Alteration {
   Result<std::string> Rename(const std::string& name) {
     const std::string what = fmt::format("RENAME TO {}", name);
     if (name == table_->name) return Unchanged(what);
-    if (std::string reason = sql::BadTableNameReason(name); !reason.empty()) {
+    if (std::string reason = sql::BadTableNameReason(name, scope_.dialect); !reason.empty()) {
       return InvalidOperation(std::move(reason));
     }
     KDB_RETURN_IF_ERROR(CheckNotLookedInto(deps_, *table_));
     catalog::TablePtr renamed;
     KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                          deps_.sources.catalog->PrepareRenameTable(table_, name, &renamed));
+    KDB_RETURN_IF_ERROR(CheckRules(*renamed));
     std::string answer = Altered(what);
     KDB_RETURN_IF_ERROR(CommitWithAudit(what, std::move(change)));
     return answer;
   }
 
+  Result<std::string> Comment(const std::string& text) {
+    next_.comment = text;
+    catalog::TablePtr changed;
+    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                         deps_.sources.catalog->PrepareChangeRules(table_, next_, &changed));
+    KDB_RETURN_IF_ERROR(CommitWithAudit("COMMENT", std::move(change)));
+    return Altered("COMMENT");
+  }
+
  private:
+  Status ChangeSequences(const sql::AlterTable& s, std::vector<Column>* columns) {
+    if (s.op == Op::kDropColumn || s.op == Op::kDropIdentity) {
+      return sequences_.Drop(table_->schema->column(*table_->schema->Find(s.column.name)).id);
+    }
+    const bool sets_default = s.op == Op::kAddColumn || s.op == Op::kAddIdentity ||
+                              s.op == Op::kSetDefault || s.op == Op::kDropDefault;
+    for (Column& column : *columns) {
+      if (sets_default && column.name == s.column.name) return sequences_.Define(s.column, &column);
+    }
+    return {};
+  }
+
   // The rows that are there have the default of the new column, which has to pass.
   Status AddChecks(const std::vector<sql::CheckSpec>& checks, const ColumnChange& change,
                    const std::string& name) {
@@ -116,10 +141,13 @@ class Alteration {
     expr::EvalFrame frame = query::MakeFrame(deps_.sources, context, &arena);
     const size_t ordinal = *fresh.schema->Find(name);
     std::vector<Datum> row(ordinal + 1);
-    KDB_ASSIGN_OR_RETURN(row[ordinal], query::EvalDefault(fresh.schema->column(ordinal), frame));
-    KDB_RETURN_IF_ERROR(rules->Check(fresh, frame, expr::DatumRow(row)));
-    NameChecks(table_->name, checks, &checks_);
-    fresh.checks = checks_;
+    if (change.rows != ColumnChange::Rows::kNone) {
+      KDB_ASSIGN_OR_RETURN(
+          row[ordinal], query::EvalDefault(fresh, fresh.schema->column(ordinal), nullptr, frame));
+      KDB_RETURN_IF_ERROR(rules->Check(fresh, frame, expr::DatumRow(row)));
+    }
+    NameChecks(table_->name, checks, &next_.checks);
+    fresh.checks = next_.checks;
     fresh.policies = table_->policies;
     return CheckRuleBytes(fresh);
   }
@@ -137,25 +165,23 @@ class Alteration {
   Status Commit(const std::string& what, std::vector<Column> columns,
                 const catalog::TableOptions& options) {
     catalog::TablePtr altered;
-    KDB_RETURN_IF_ERROR(CheckRules(columns));
+
     KDB_ASSIGN_OR_RETURN(
         catalog::MetaChange change,
         deps_.sources.catalog->PrepareAlterTable(
             table_,
             std::make_shared<const Schema>(table_->schema->version() + 1, std::move(columns)),
-            options, deps_.clock->WallMillis(), &altered, &checks_));
+            options, deps_.clock->WallMillis(), &altered, &next_));
+    KDB_RETURN_IF_ERROR(CheckRules(*altered));
+    sequences_.AddTo(&change);
     KDB_RETURN_IF_ERROR(CommitWithAudit(
         fmt::format("{}, New Version: {}", what, altered->schema->version()), std::move(change)));
     table_ = altered;
     return {};
   }
 
-  // Checks and policies have to understand the table's columns still.
-  Status CheckRules(const std::vector<Column>& columns) {
-    if (checks_.empty() && table_->policies.empty()) return {};
-    catalog::TableInfo wanted = *table_;
-    wanted.checks = checks_;
-    wanted.schema = std::make_shared<const Schema>(table_->schema->version() + 1, columns);
+  // Checks and policies have to understand the table's name and columns still.
+  Status CheckRules(const catalog::TableInfo& wanted) {
     const auto rules = query::RowRules::Compile(deps_.sources, wanted, nullptr);
     if (rules.ok()) return {};
     return InvalidOperation(fmt::format("A constraint or policy of {} does not allow that: {}",
@@ -171,16 +197,19 @@ class Alteration {
   const EngineDeps& deps_;
   const Scope& scope_;
   catalog::TablePtr table_;
-  std::vector<catalog::CheckInfo> checks_;  // of the next version
+  catalog::TableInfo next_;  // has the checks and sequences of the next version
+  ColumnSequences sequences_{deps_, scope_, &next_};
 };
 
 // Finds rows that are against the change before it counts, so that the look after it seldom has
 // anything to undo.
 Status LookAhead(const EngineDeps& deps, const Scope& scope, const sql::AlterTable& s,
                  const StopToken& stop) {
-  if (s.op == Op::kRenameTable || s.op == Op::kSetAccessLevel) return {};
+  if (s.op == Op::kRenameTable || s.op == Op::kSetAccessLevel || s.op == Op::kCommentOnTable) {
+    return {};
+  }
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
-  KDB_ASSIGN_OR_RETURN(const ColumnChange change, ChangeColumns(*table, s));
+  KDB_ASSIGN_OR_RETURN(const ColumnChange change, ChangeColumns(*table, s, scope.dialect));
   if (!change.changes || change.rows == ColumnChange::Rows::kAny) return {};
   KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
   return CheckRows(deps, *table, change, stop);
@@ -197,8 +226,8 @@ sql::AlterTable Undo(const sql::AlterTable& s) {
 
 }  // namespace
 
-Result<std::string> AlterTable(const EngineDeps& deps, const Scope& scope,
-                               const sql::AlterTable& given, const StopToken& stop) {
+Result<std::string> AlterDefinition(const EngineDeps& deps, const Scope& scope,
+                                    const sql::AlterTable& given, const StopToken& stop) {
   sql::AlterTable s = given;
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   const std::string ns(NamespaceOf(s.name, scope));
@@ -220,13 +249,14 @@ Result<std::string> AlterTable(const EngineDeps& deps, const Scope& scope,
     Alteration alteration(deps, scope, before);
     if (s.op == Op::kSetAccessLevel) return alteration.SetAccessLevel(s.access_level);
     if (s.op == Op::kRenameTable) return alteration.Rename(s.new_name);
+    if (s.op == Op::kCommentOnTable) return alteration.Comment(s.text);
     KDB_ASSIGN_OR_RETURN(answer, alteration.ChangeColumn(s, checks, &change));
   }
   // What is written from now on keeps the new rule. Should the process end before the look, a NULL
   // may stay in a column that is NOT NULL; reading it is no error.
   const Status late = CheckRows(deps, *before, change, stop);
   if (late.ok()) return answer;
-  KDB_RETURN_IF_ERROR(AlterTable(deps, scope, Undo(s), stop).status());
+  KDB_RETURN_IF_ERROR(AlterDefinition(deps, scope, Undo(s), stop).status());
   return late;
 }
 

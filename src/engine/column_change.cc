@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "catalog/index_key.h"
 #include "sql/column_spec.h"
@@ -35,8 +36,8 @@ bool DiffersByRow(const ColumnDefault& value) {
 
 class Change {
  public:
-  Change(const catalog::TableInfo& table, const sql::AlterTable& s)
-      : table_(table), schema_(*table.schema), s_(s) {
+  Change(const catalog::TableInfo& table, const sql::AlterTable& s, sql::Dialect dialect)
+      : table_(table), schema_(*table.schema), s_(s), dialect_(dialect) {
     out_.columns = schema_.columns();
   }
 
@@ -56,7 +57,7 @@ class Change {
     if (sql::IsReservedColumn(spec.name)) {
       return Refuse(fmt::format("Cannot add column '{}': reserved system column name", spec.name));
     }
-    if (std::string reason = sql::BadColumnNameReason(spec.name); !reason.empty()) {
+    if (std::string reason = sql::BadColumnNameReason(spec.name, dialect_); !reason.empty()) {
       return InvalidOperation(std::move(reason));
     }
     if (schema_.Find(spec.name)) {
@@ -67,16 +68,22 @@ class Change {
     const bool has_default = spec.default_value.kind != ColumnDefault::Kind::kNone;
     const bool null_default = spec.default_value.kind == ColumnDefault::Kind::kLiteral &&
                               spec.default_value.literal.null();
-    if (spec.not_null && (!has_default || null_default)) {
+    const bool lacks_value = spec.not_null && (!has_default || null_default);
+    if (lacks_value && dialect_ == sql::Dialect::kKalam) {
       return Refuse(fmt::format(
           "Cannot add column '{}': NOT NULL needs a DEFAULT for the rows that are there",
           spec.name));
     }
-    if (DiffersByRow(spec.default_value)) out_.rows = ColumnChange::Rows::kNone;
+    if (lacks_value || DiffersByRow(spec.default_value)) out_.rows = ColumnChange::Rows::kNone;
+    // Nobody would look at the length of the text that NOW() gives the rows that are there.
+    if (spec.max_length != 0 && spec.default_value.kind == ColumnDefault::Kind::kFunction) {
+      out_.rows = ColumnChange::Rows::kNone;
+    }
     Column column;
     column.id = NextColumnId(table_);
     column.name = spec.name;
     column.type = spec.type;
+    column.max_length = spec.max_length;
     column.nullable = !spec.not_null;
     column.default_value = spec.default_value;
     KDB_RETURN_IF_ERROR(FitDefault(&column));
@@ -104,6 +111,10 @@ class Change {
       return {};
     }
     Column& column = out_.columns[*ordinal];
+    if (IsIdentity(column) &&
+        (s_.op == Op::kSetDefault || s_.op == Op::kDropDefault || s_.op == Op::kDropNotNull)) {
+      return Refuse(fmt::format("Column '{}' is an identity column: DROP IDENTITY first", name));
+    }
     switch (s_.op) {
       case Op::kDropColumn:
         return Drop(*ordinal);
@@ -118,6 +129,13 @@ class Change {
         return SetNullable(*ordinal, &column, s_.op == Op::kDropNotNull);
       case Op::kSetDefault:
         return SetDefault(&column);
+      case Op::kAddIdentity:
+      case Op::kDropIdentity:
+        return ChangeIdentity(&column);
+      case Op::kCommentOnColumn:
+        out_.what = fmt::format("COMMENT ON COLUMN {}", name);
+        out_.changes = std::exchange(column.comment, s_.text) != s_.text;
+        return {};
       case Op::kDropDefault:
         out_.what = fmt::format("ALTER COLUMN {} DROP DEFAULT", name);
         out_.changes = column.default_value.kind != ColumnDefault::Kind::kNone;
@@ -126,6 +144,27 @@ class Change {
       default:
         return InternalError("no operation on a column");
     }
+  }
+
+  [[nodiscard]] bool IsIdentity(const Column& column) const {
+    const catalog::ColumnSequence* const its = table_.SequenceOf(column.id);
+    return its != nullptr && its->identity != Identity::kNone;
+  }
+
+  // The caller sees to the sequence.
+  Status ChangeIdentity(Column* column) {
+    const bool adds = s_.op == Op::kAddIdentity;
+    out_.what = fmt::format("ALTER COLUMN {} {} IDENTITY", column->name, adds ? "ADD" : "DROP");
+    if (adds) {
+      if (!column->nullable && column->default_value.kind == ColumnDefault::Kind::kNone) return {};
+      return Refuse(
+          fmt::format("Column '{}' has to be NOT NULL and without a default to become an identity",
+                      column->name));
+    }
+    out_.changes = IsIdentity(*column);
+    column->default_value = {};
+    if (out_.changes || s_.if_exists) return {};
+    return Refuse(fmt::format("Column '{}' is not an identity column", column->name));
   }
 
   Status Drop(size_t ordinal) {
@@ -168,7 +207,7 @@ class Change {
       return Refuse(fmt::format("Cannot rename column '{}': an expression of index '{}' names it",
                                 column->name, index->name));
     }
-    if (std::string reason = sql::BadColumnNameReason(s_.new_name); !reason.empty()) {
+    if (std::string reason = sql::BadColumnNameReason(s_.new_name, dialect_); !reason.empty()) {
       return InvalidOperation(std::move(reason));
     }
     column->name = s_.new_name;
@@ -178,7 +217,7 @@ class Change {
   Status Modify(size_t ordinal, Column* column) {
     const DataType to = s_.column.type;
     out_.what = fmt::format("MODIFY COLUMN {} {}", column->name, SqlTypeName(to));
-    bool changes = false;
+    bool changes = std::exchange(column->max_length, s_.column.max_length) != s_.column.max_length;
     if (column->type != to) {
       // Expressions may have other values over a wider type, and their entries would be wrong.
       for (const catalog::IndexInfo& index : table_.indexes) {
@@ -232,6 +271,7 @@ class Change {
   const catalog::TableInfo& table_;
   const Schema& schema_;
   const sql::AlterTable& s_;
+  const sql::Dialect dialect_;
   ColumnChange out_;
 };
 
@@ -255,11 +295,12 @@ Status FitDefault(Column* column) {
   KDB_ASSIGN_OR_RETURN(const Datum fitted,
                        CoerceForColumn(value.literal.datum(), column->type, column->name, &arena));
   value.literal = Value(fitted);
-  return {};
+  return CheckTextLength(*column, value.literal.datum());
 }
 
-Result<ColumnChange> ChangeColumns(const catalog::TableInfo& table, const sql::AlterTable& s) {
-  return Change(table, s).Make();
+Result<ColumnChange> ChangeColumns(const catalog::TableInfo& table, const sql::AlterTable& s,
+                                   sql::Dialect dialect) {
+  return Change(table, s, dialect).Make();
 }
 
 }  // namespace kalamdb::engine

@@ -21,7 +21,7 @@ struct ColumnChange {
   // What rows that are there have to fulfil, which the caller looks at before it commits.
   enum class Rows : uint8_t {
     kAny,
-    kNone,    // the new column's default differs from row to row: there must be no rows
+    kNone,    // the new column has no one value for them: there must be no rows
     kNotNull  // none may have NULL in the column `not_null`
   };
   Rows rows = Rows::kAny;
@@ -33,6 +33,7 @@ Status FitDefault(Column* column);
 
 // `s` is an operation on one column. Column ids are given out here: one above all that any version
 // of the table has had.
-Result<ColumnChange> ChangeColumns(const catalog::TableInfo& table, const sql::AlterTable& s);
+Result<ColumnChange> ChangeColumns(const catalog::TableInfo& table, const sql::AlterTable& s,
+                                   sql::Dialect dialect);
 
 }  // namespace kalamdb::engine

@@ -8,18 +8,23 @@
 #include "base/ascii.h"
 #include "catalog/index_key.h"
 #include "sql/named_type.h"
+#include "types/convert.h"
 
 namespace kalamdb::engine {
 
 namespace {
 
-std::string ColumnText(const Column& column) {
-  std::string text = fmt::format("  {} {}", column.name, SqlTypeName(column.type));
+std::string ColumnText(const catalog::TableInfo& table, const Column& column) {
+  std::string text = column.max_length == 0
+                         ? fmt::format("  {} {}", column.name, SqlTypeName(column.type))
+                         : fmt::format("  {} VARCHAR({})", column.name, column.max_length);
   if (column.primary_key) {
     text += " PRIMARY KEY";
   } else if (!column.nullable) {
     text += " NOT NULL";
   }
+  const catalog::ColumnSequence* const its = table.SequenceOf(column.id);
+  if (its != nullptr && its->identity != Identity::kNone) return text;
   if (const auto value = catalog::DefaultText(column)) text += " DEFAULT " + *value;
   return text;
 }
@@ -74,6 +79,37 @@ std::string_view ActionText(OnDelete action) {
   return "";
 }
 
+// Adds the statements that give a column its sequence: before the table is made, and afterwards.
+void AddSequenceTexts(const catalog::TableInfo& table, const catalog::ColumnSequence& its,
+                      std::string* before, std::vector<std::string>* later) {
+  const catalog::SequenceInfo& s = its.sequence;
+  const std::string column = NamesOf(table, {its.column});
+  const std::string options = fmt::format("START {} INCREMENT {} MINVALUE {} MAXVALUE {}", s.start,
+                                          s.increment, s.min, s.max);
+  if (its.identity != Identity::kNone) {
+    later->push_back(fmt::format(
+        "ALTER TABLE {} ALTER COLUMN {} ADD GENERATED {} AS IDENTITY ({})", table.qualified(),
+        column, its.identity == Identity::kAlways ? "ALWAYS" : "BY DEFAULT", options));
+  } else if (its.owned) {
+    *before += fmt::format("CREATE SEQUENCE {} AS {} {};\n", s.qualified(),
+                           SqlTypeName(DataType::Of(s.type)), options);
+    later->push_back(
+        fmt::format("ALTER SEQUENCE {} OWNED BY {}.{}", s.qualified(), table.qualified(), column));
+  }
+}
+
+void AddCommentTexts(const catalog::TableInfo& table, std::vector<std::string>* later) {
+  if (!table.comment.empty()) {
+    later->push_back(
+        fmt::format("COMMENT ON TABLE {} IS {}", table.qualified(), QuoteText(table.comment)));
+  }
+  for (const Column& column : table.schema->columns()) {
+    if (column.is_system() || column.comment.empty()) continue;
+    later->push_back(fmt::format("COMMENT ON COLUMN {}.{} IS {}", table.qualified(), column.name,
+                                 QuoteText(column.comment)));
+  }
+}
+
 std::string PolicyText(const catalog::TableInfo& table, const catalog::PolicyInfo& policy) {
   std::string text =
       fmt::format("CREATE POLICY {} ON {}.{} FOR {} TO {}", policy.name, table.ns, table.name,
@@ -89,7 +125,7 @@ std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
                             const FindTable& find) {
   std::vector<std::string> lines;
   for (const Column& column : table.schema->columns()) {
-    if (!column.is_system()) lines.push_back(ColumnText(column));
+    if (!column.is_system()) lines.push_back(ColumnText(table, column));
   }
   for (const catalog::ReferenceInfo& r : table.references) {
     const auto other = r.table == 0 ? nullptr : find(r.table);
@@ -124,8 +160,11 @@ std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
   for (const catalog::PolicyInfo& policy : table.policies) {
     if (with_policies) later.push_back(PolicyText(table, policy));
   }
-  std::string text = fmt::format("CREATE TABLE {}.{} (\n{}\n) WITH ({})", table.ns, table.name,
-                                 fmt::join(lines, ",\n"), fmt::join(OptionTexts(table), ", "));
+  std::string text;
+  for (const auto& its : table.sequences) AddSequenceTexts(table, its, &text, &later);
+  AddCommentTexts(table, &later);
+  text += fmt::format("CREATE TABLE {}.{} (\n{}\n) WITH ({})", table.ns, table.name,
+                      fmt::join(lines, ",\n"), fmt::join(OptionTexts(table), ", "));
   for (const std::string& statement : later) text += ";\n" + statement;
   return text;
 }

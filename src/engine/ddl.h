@@ -19,8 +19,24 @@ Result<std::string> CreateTable(const EngineDeps& deps, const Scope& scope,
                                 const sql::CreateTable& s);
 Result<std::string> AlterTable(const EngineDeps& deps, const Scope& scope, const sql::AlterTable& s,
                                const StopToken& stop);
-Result<std::string> DropTable(const EngineDeps& deps, const Scope& scope, const sql::DropTable& s);
+Result<std::string> DropTable(const EngineDeps& deps, const Scope& scope, const sql::DropTable& s,
+                              const StopToken& stop);
 Result<std::string> TruncateTable(const EngineDeps& deps, const Scope& scope,
-                                  const sql::TruncateTable& s);
+                                  const sql::TruncateTable& s, const StopToken& stop);
+
+Result<std::string> AlterSteps(const EngineDeps& deps, const Scope& scope, const sql::AlterSteps& s,
+                               const StopToken& stop);
+Result<std::string> ChangeOwner(const EngineDeps& deps, const Scope& scope,
+                                const sql::ChangeOwner& s, const StopToken& stop);
+
+// The operation alone: AlterTable also sees to what depends on the column.
+Result<std::string> AlterDefinition(const EngineDeps& deps, const Scope& scope,
+                                    const sql::AlterTable& s, const StopToken& stop);
+
+// TableInfo::emptied_millis has to lie behind the commit that empties a table, or a client that saw
+// the last rows could resume without noticing. The first guesses such a time. The second sets a
+// later one if the commit took longer; it needs the catalog's lock.
+Result<int64_t> TimeBehindCommit(const EngineDeps& deps);
+Status CorrectEmptiedTime(const EngineDeps& deps, TableId table, int64_t guessed_millis);
 
 }  // namespace kalamdb::engine

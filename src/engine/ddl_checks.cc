@@ -62,4 +62,12 @@ Result<catalog::TablePtr> FindToAlter(const EngineDeps& deps, const Scope& scope
   return found;
 }
 
+Status ReplaceTable(const EngineDeps& deps, const catalog::TablePtr& table,
+                    catalog::TableInfo wanted) {
+  catalog::TablePtr changed;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
+                                                       table, std::move(wanted), &changed));
+  return deps.executor->Execute(std::move(change));
+}
+
 }  // namespace kalamdb::engine

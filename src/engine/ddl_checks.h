@@ -24,4 +24,9 @@ Status CheckMayJudgeRows(const EngineDeps& deps, const Scope& scope,
 Result<catalog::TablePtr> FindToAlter(const EngineDeps& deps, const Scope& scope,
                                       const sql::TableName& name);
 
+// Commits `wanted`, a changed copy of the table (Catalog::PrepareChangeRules), as a part of a
+// statement that has its audit entry elsewhere. With the catalog's lock held.
+Status ReplaceTable(const EngineDeps& deps, const catalog::TablePtr& table,
+                    catalog::TableInfo wanted);
+
 }  // namespace kalamdb::engine

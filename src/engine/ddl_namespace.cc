@@ -4,8 +4,11 @@
 
 #include "engine/ddl.h"
 #include "engine/rule_statements.h"
+#include "engine/transaction_tables.h"
 #include "jobs/cleanup.h"
 #include "sql/names.h"
+
+#include <algorithm>
 
 namespace kalamdb::engine {
 
@@ -31,6 +34,13 @@ Status CheckNothingNeeds(const EngineDeps& deps, const std::string& ns) {
     for (const catalog::ReferenceInfo& r : table.references) {
       const auto other = deps.sources.catalog->FindTableById(r.table);
       if (other.ok() && (*other)->ns == ns) return refuse(table, "refers to");
+    }
+    for (const catalog::ColumnSequence& its : table.sequences) {
+      if (its.sequence.ns != ns) continue;
+      refusal =
+          InvalidOperation(fmt::format("{} takes values of sequence {}: drop that default first",
+                                       table.qualified(), its.sequence.qualified()));
+      return false;
     }
     const auto is_wanted = [&](const catalog::TableInfo& other) { return other.ns == ns; };
     const std::string types = ns + ".";
@@ -112,6 +122,13 @@ Result<std::string> DropNamespace(const EngineDeps& deps, const Scope& scope,
     KDB_ASSIGN_OR_RETURN(size_t tables, deps.sources.catalog->CountTables(s.name));
     KDB_ASSIGN_OR_RETURN(const auto views, deps.sources.catalog->ListViews());
     for (const catalog::ViewInfo& view : views) tables += view.ns == s.name ? 1 : 0;
+    KDB_ASSIGN_OR_RETURN(const auto sequences, deps.sources.catalog->ListSequences());
+    const auto is_inside = [&](const catalog::SequenceInfo& one) { return one.ns == s.name; };
+    if (tables == 0 && std::any_of(sequences.begin(), sequences.end(), is_inside)) {
+      return InvalidOperation(fmt::format(
+          "Namespace '{0}' is not empty: it has sequences; use DROP NAMESPACE {0} CASCADE",
+          s.name));
+    }
     if (tables > 0) {
       return InvalidOperation(fmt::format(
           "Namespace '{}' is not empty: it has {} table(s); use DROP NAMESPACE {} CASCADE", s.name,
@@ -134,6 +151,7 @@ Result<std::string> DropNamespace(const EngineDeps& deps, const Scope& scope,
   if (cleanup) entry.details += fmt::format(", Cleanup Job: {}", cleanup->id());
   deps.audit->AddTo(&change, std::move(entry));
   KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  if (cleanup) ReleaseJob(deps, std::move(*cleanup));
   return fmt::format("Namespace '{}' dropped successfully", s.name);
 }
 

@@ -8,6 +8,7 @@
 #include "engine/index_statements.h"
 #include "engine/reference_statements.h"
 #include "engine/rule_statements.h"
+#include "engine/sequence_statements.h"
 #include "engine/transaction_tables.h"
 #include "engine/type_statements.h"
 #include "jobs/cleanup.h"
@@ -15,13 +16,15 @@
 #include "query/row_rules.h"
 #include "sql/names.h"
 
+#include <map>
+
 namespace kalamdb::engine {
 
 namespace {
 
-Status CheckColumnNames(const sql::CreateTable& s) {
+Status CheckColumnNames(const sql::CreateTable& s, sql::Dialect dialect) {
   for (const sql::ColumnSpec& c : s.columns) {
-    if (std::string reason = sql::BadColumnNameReason(c.name); !reason.empty()) {
+    if (std::string reason = sql::BadColumnNameReason(c.name, dialect); !reason.empty()) {
       return InvalidOperation(std::move(reason));
     }
   }
@@ -74,7 +77,7 @@ Result<std::string> CreateTable(const EngineDeps& deps, const Scope& scope,
     return Unauthorized("Insufficient privileges to create shared tables with ACCESS_LEVEL DBA");
   }
   KDB_RETURN_IF_ERROR(CheckNotSystem(ns, name, "create"));
-  if (std::string reason = sql::BadTableNameReason(name); !reason.empty()) {
+  if (std::string reason = sql::BadTableNameReason(name, scope.dialect); !reason.empty()) {
     return InvalidOperation(std::move(reason));
   }
 
@@ -102,7 +105,7 @@ Result<std::string> CreateTable(const EngineDeps& deps, const Scope& scope,
   if (s.storage_id != catalog::kLocalStorage && scope.role < Role::kService) {
     return PermissionDenied("STORAGE_ID requires the role service, dba or system");
   }
-  KDB_RETURN_IF_ERROR(CheckColumnNames(s));
+  KDB_RETURN_IF_ERROR(CheckColumnNames(s, scope.dialect));
   for (sql::ColumnSpec& column : s.columns) {
     const Status known = ResolveType(deps, scope, name, &column, &s.checks);
     if (known.ok()) continue;
@@ -128,23 +131,27 @@ Result<std::string> CreateTable(const EngineDeps& deps, const Scope& scope,
   table.options.max_stream_size_bytes = s.max_stream_size_bytes;
   table.options.deleted_retention_hours = s.deleted_retention_hours;
 
+  ColumnSequences sequences(deps, scope, &table);
   std::vector<Column> columns;
   columns.reserve(s.columns.size());
   for (const sql::ColumnSpec& c : s.columns) {
     Column column;
+    column.id = static_cast<uint32_t>(columns.size()) + 1;
     column.name = c.name;
     column.type = c.type;
+    column.max_length = c.max_length;
     column.nullable = !c.not_null && !c.primary_key;
     column.primary_key = c.primary_key;
     column.default_value = c.default_value;
     KDB_RETURN_IF_ERROR(FitDefault(&column));
+    KDB_RETURN_IF_ERROR(sequences.Define(c, &column));
     columns.push_back(std::move(column));
   }
   if (!s.indexes.empty() && kind == TableKind::kStream) {
     return InvalidOperation(
         "STREAM tables have no indexes, and so no UNIQUE and no PRIMARY KEY of several columns");
   }
-  KDB_ASSIGN_OR_RETURN(table.indexes, IndexesOfNewTable(deps, ns, s));
+  KDB_ASSIGN_OR_RETURN(table.indexes, IndexesOfNewTable(deps, scope, ns, s));
   table.last_index = static_cast<uint32_t>(table.indexes.size());
   KDB_RETURN_IF_ERROR(AddReferences(deps, scope, s, columns, &table));
   NameChecks(name, s.checks, &table.checks);
@@ -153,6 +160,7 @@ Result<std::string> CreateTable(const EngineDeps& deps, const Scope& scope,
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareCreateTable(std::move(table), std::move(columns), &created));
   KDB_RETURN_IF_ERROR(query::RowRules::Of(deps.sources, *created).status());
+  sequences.AddTo(&change);
   deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_TABLE", ns + "." + name,
                                             fmt::format("Type: {}", TableKindName(kind))));
   KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
@@ -166,36 +174,81 @@ Result<std::string> CreateTable(const EngineDeps& deps, const Scope& scope,
   return message;
 }
 
-Result<std::string> DropTable(const EngineDeps& deps, const Scope& scope, const sql::DropTable& s) {
-  const std::string ns(NamespaceOf(s.name, scope));
-  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, s.name.table, "drop"));
-  catalog::Catalog& catalog = *deps.sources.catalog;
-  std::lock_guard lock(catalog.ddl_lock());
-  auto found = catalog.FindTable(ns, s.name.table);
+namespace {
+
+// Null: it is not there, and need not be.
+Result<catalog::TablePtr> FindToDrop(const EngineDeps& deps, const Scope& scope,
+                                     const sql::TableName& name, bool if_exists) {
+  const std::string_view ns = NamespaceOf(name, scope);
+  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, name.table, "drop"));
+  auto found = deps.sources.catalog->FindTable(ns, name.table);
   if (!IsAdmin(scope.role) &&
       (!found.ok() || !(*found)->owned() || (*found)->created_by != scope.user)) {
     return Unauthorized("Insufficient privileges to drop this table");
   }
-  if (found.code() == ErrorCode::kTableNotFound) {
-    if (s.if_exists) return fmt::format("Table {}.{} does not exist (skipped)", ns, s.name.table);
-    return NotFound(fmt::format("Table '{}' not found in namespace '{}'", s.name.table, ns));
+  if (found.code() != ErrorCode::kTableNotFound) return found;
+  if (if_exists) return catalog::TablePtr();
+  return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns));
+}
+
+Result<std::string> DropOneTable(const EngineDeps& deps, const Scope& scope,
+                                 const sql::TableName& name, bool if_exists) {
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  std::lock_guard lock(catalog.ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToDrop(deps, scope, name, if_exists));
+  if (table == nullptr) {
+    return fmt::format("Table {}.{} does not exist (skipped)", NamespaceOf(name, scope),
+                       name.table);
   }
-  KDB_RETURN_IF_ERROR(found.status());
-  KDB_RETURN_IF_ERROR(CheckNotLookedInto(deps, **found));
-  KDB_RETURN_IF_ERROR(CheckNotReferredTo(deps, **found));
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareDropTable(*found));
-  jobs::JobRequest request = jobs::CleanupOfTable("drop_table", **found);
+  KDB_RETURN_IF_ERROR(CheckNotLookedInto(deps, *table));
+  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
+  if (!referrers.empty()) return StillReferredTo(*table, referrers.front());
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareDropTable(table));
+  KDB_RETURN_IF_ERROR(DropOwnedSequences(deps, *table, &change));
+  jobs::JobRequest request = jobs::CleanupOfTable("drop_table", *table);
   request.account = CountedAccount(scope);
   KDB_ASSIGN_OR_RETURN(jobs::JobTicket cleanup, deps.jobs->AddTo(&change, std::move(request)));
-  deps.audit->AddTo(&change,
-                    MakeAuditEntry(scope, "DROP_TABLE", ns + "." + s.name.table,
-                                   fmt::format("Type: {}, Cleanup Job: {}",
-                                               TableKindTitle((*found)->kind), cleanup.id())));
+  const std::string job = cleanup.id();
+  deps.audit->AddTo(&change, MakeAuditEntry(scope, "DROP_TABLE", table->qualified(),
+                                            fmt::format("Type: {}, Cleanup Job: {}",
+                                                        TableKindTitle(table->kind), job)));
   KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
-  std::string message = fmt::format("Table {}.{} dropped successfully. Cleanup job: {}", ns,
-                                    s.name.table, cleanup.id());
-  if (deps.transaction_tables != nullptr) deps.transaction_tables->Keep(std::move(cleanup));
-  return message;
+  ReleaseJob(deps, std::move(cleanup));
+  return fmt::format("Table {} dropped successfully. Cleanup job: {}", table->qualified(), job);
+}
+
+// Drops the FOREIGN KEYs between the tables and, with CASCADE, those of other tables to them.
+Status DropReferencesTo(const EngineDeps& deps, const Scope& scope, const sql::DropTable& s) {
+  std::map<TableId, catalog::TablePtr> tables;
+  for (const sql::TableName& name : s.names) {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToDrop(deps, scope, name, s.if_exists));
+    if (table != nullptr) tables.emplace(table->id, table);
+  }
+  for (const auto& [id, table] : tables) {
+    KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
+    for (const Referrer& r : referrers) {
+      if (!s.cascade && !tables.contains(r.table->id)) continue;
+      KDB_RETURN_IF_ERROR(
+          DropReference(deps, scope, {r.table->ns, r.table->name, r.constraint.name}).status());
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> DropTable(const EngineDeps& deps, const Scope& scope, const sql::DropTable& s,
+                              const StopToken& stop) {
+  if (s.names.size() == 1 && !s.cascade) return DropOneTable(deps, scope, s.names[0], s.if_exists);
+  return Atomically(deps, scope, stop, [&](const EngineDeps& staged) -> Result<std::string> {
+    KDB_RETURN_IF_ERROR(DropReferencesTo(staged, scope, s));
+    std::vector<std::string> messages;
+    for (const sql::TableName& name : s.names) {
+      KDB_RETURN_IF_ERROR(stop.Check());
+      KDB_ASSIGN_OR_RETURN(messages.emplace_back(), DropOneTable(staged, scope, name, s.if_exists));
+    }
+    return fmt::format("{}", fmt::join(messages, "; "));
+  });
 }
 
 }  // namespace kalamdb::engine

@@ -10,8 +10,10 @@
 #include "catalog/index_key.h"
 #include "engine/ddl.h"
 #include "engine/ddl_checks.h"
+#include "engine/existing_rows.h"
 #include "engine/reference_statements.h"
 #include "engine/rule_statements.h"
+#include "engine/transaction_tables.h"
 #include "jobs/parameters.h"
 #include "query/scan.h"
 #include "sql/names.h"
@@ -44,18 +46,19 @@ std::string DefaultName(const std::string& table, const sql::IndexSpec& spec) {
 }
 
 // Checks what was given and finds a name for what was not. `others`: indexes made along with it.
-Result<std::string> NameFor(catalog::Catalog& catalog, const std::string& ns,
+Result<std::string> NameFor(catalog::Catalog& catalog, sql::Dialect dialect, const std::string& ns,
                             const std::string& table, const sql::IndexSpec& spec,
                             const std::vector<catalog::IndexInfo>& others) {
   std::set<std::string, std::less<>> names;
   for (const catalog::IndexInfo& other : others) names.insert(other.name);
   KDB_RETURN_IF_ERROR(catalog.ForEachTable(ns, [&](const catalog::TableInfo& info) {
+    if (spec.of_reference && info.name != table) return true;
     for (const catalog::IndexInfo& index : info.indexes) names.insert(index.name);
     return true;
   }));
   const std::string wanted = spec.name.empty() ? DefaultName(table, spec) : spec.name;
-  if (!spec.name.empty()) {
-    if (std::string reason = sql::BadTableNameReason(wanted); !reason.empty()) {
+  if (!spec.name.empty() && !spec.of_reference) {
+    if (std::string reason = sql::BadTableNameReason(wanted, dialect); !reason.empty()) {
       return InvalidOperation(std::move(reason));
     }
   }
@@ -111,61 +114,6 @@ jobs::JobRequest JobFor(const catalog::TableInfo& table, const catalog::IndexInf
           fmt::format("index-{}-{}", table.id, index.number)};
 }
 
-// Enters rows in small commands.
-class IndexBuilder {
- public:
-  IndexBuilder(const EngineDeps& deps, catalog::TablePtr table, std::string index)
-      : deps_(deps), table_(std::move(table)), index_(std::move(index)) {}
-
-  Result<size_t> Build(const StopToken& stop) {
-    const catalog::TablePtr begun = table_;
-    KDB_RETURN_IF_ERROR(query::ScanAllOwners(
-        deps_.sources, *begun, stop,
-        [this](std::string_view key, const query::StoredRow& row) -> Result<bool> {
-          std::string owner;
-          if (!ReadEscaped(&key, &owner)) return Corruption("the key of a row is damaged");
-          if (parts_.empty() || parts_.back().owner != owner) {
-            parts_.push_back({table_, std::move(owner), {}, false});
-          }
-          shard::RowWrite& enter = parts_.back().writes.emplace_back();
-          enter.op = shard::WriteOp::kEnterIndexes;
-          enter.key = key;
-          enter.row = row.view().bytes();
-          enter.expected_seq = row.view().seq();
-          if (++waiting_ == shard::kBackgroundWrites) KDB_RETURN_IF_ERROR(Commit());
-          return true;
-        }));
-    KDB_RETURN_IF_ERROR(Commit());
-    return rows_;
-  }
-
- private:
-  Status Commit() {
-    while (waiting_ > 0) {
-      shard::Command command;
-      for (const shard::RowCommand& part : parts_) {
-        command.rows.push_back({table_, part.owner, part.writes, false});
-      }
-      const Status status = deps_.executor->Execute(std::move(command)).status;
-      if (status.ok()) break;
-      if (status.code() != ErrorCode::kRetry) return status;
-      // The table was altered at this moment.
-      KDB_ASSIGN_OR_RETURN(table_, deps_.sources.catalog->FindTableById(table_->id));
-      if (table_->FindIndex(index_) == nullptr) return NotFound("The index was dropped");
-    }
-    rows_ += waiting_;
-    waiting_ = 0;
-    parts_.clear();
-    return {};
-  }
-
-  const EngineDeps& deps_;
-  catalog::TablePtr table_;
-  const std::string index_;
-  std::vector<shard::RowCommand> parts_;
-  size_t waiting_ = 0, rows_ = 0;
-};
-
 // Makes an index known as built, or takes it away.
 Status EndBuilding(const EngineDeps& deps, TableId id, const std::string& name, bool built) {
   catalog::Catalog& catalog = *deps.sources.catalog;
@@ -182,10 +130,7 @@ Status EndBuilding(const EngineDeps& deps, TableId id, const std::string& name, 
   } else {
     indexes.erase(index);
   }
-  catalog::TablePtr changed;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       catalog.PrepareChangeRules(table, std::move(wanted), &changed));
-  return deps.executor->Execute(std::move(change));
+  return ReplaceTable(deps, table, std::move(wanted));
 }
 
 Result<jobs::JobOutcome> RunIndexJob(const EngineDeps& deps, jobs::JobContext* context) {
@@ -199,7 +144,13 @@ Result<jobs::JobOutcome> RunIndexJob(const EngineDeps& deps, jobs::JobContext* c
   }
   KDB_RETURN_IF_ERROR(table.status());
   if (!index->building) return jobs::JobOutcome::Skipped("The index is built");
-  const Result<size_t> rows = IndexBuilder(deps, *table, name).Build(context->stop);
+  const auto renew = [&]() -> Result<catalog::TablePtr> {
+    KDB_ASSIGN_OR_RETURN(catalog::TablePtr altered, deps.sources.catalog->FindTableById(id));
+    if (altered->FindIndex(name) == nullptr) return NotFound("The index was dropped");
+    return altered;
+  };
+  const Result<size_t> rows =
+      PresentInSteps(deps, *table, /*proves_references=*/false, context->stop, renew);
   if (!rows.ok()) {
     // What stopped the job lets it begin again; with anything else the rows are at odds.
     const bool stopped = !context->stop.Check().ok();
@@ -217,7 +168,7 @@ Result<jobs::JobOutcome> RunIndexJob(const EngineDeps& deps, jobs::JobContext* c
 }  // namespace
 
 Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const EngineDeps& deps,
-                                                          const std::string& ns,
+                                                          const Scope& scope, const std::string& ns,
                                                           const sql::CreateTable& s) {
   std::vector<catalog::IndexInfo> indexes;
   for (const sql::IndexSpec& spec : s.indexes) {
@@ -238,8 +189,8 @@ Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const EngineDeps& deps
       only_key = only_key && column->primary_key;
     }
     if (only_key) continue;  // it is unique as it is
-    KDB_ASSIGN_OR_RETURN(index.name,
-                         NameFor(*deps.sources.catalog, ns, s.name.table, spec, indexes));
+    KDB_ASSIGN_OR_RETURN(
+        index.name, NameFor(*deps.sources.catalog, scope.dialect, ns, s.name.table, spec, indexes));
     index.number = static_cast<uint32_t>(indexes.size()) + 1;
     indexes.push_back(std::move(index));
   }
@@ -274,11 +225,11 @@ Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const 
     catalog::IndexInfo index;
     index.primary = s.index.primary;
     KDB_ASSIGN_OR_RETURN(index.columns, ColumnIds(*table, s.index.columns));
-    KDB_ASSIGN_OR_RETURN(index.name, NameFor(catalog, ns, table->name, s.index, {}));
+    KDB_ASSIGN_OR_RETURN(index.name, NameFor(catalog, scope.dialect, ns, table->name, s.index, {}));
     index.unique = s.index.unique;
     for (const std::string& text : s.index.expressions) index.terms.push_back({text, nullptr});
     index.condition.text = s.index.condition;
-    index.building = true;
+    index.building = HasRowsToEnter(deps, *table);
     catalog::TableInfo wanted = *table;
     wanted.indexes.push_back(std::move(index));
     KDB_RETURN_IF_ERROR(CheckRoom(wanted.indexes.size()));
@@ -288,17 +239,28 @@ Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const 
                          catalog.PrepareChangeRules(table, std::move(wanted), &changed));
     const catalog::IndexInfo& made = changed->indexes.back();
     name = made.name;
+
+    deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_INDEX", ns + "." + name,
+                                              fmt::format("Table: {}", changed->qualified())));
+    if (deps.transaction_tables != nullptr) {
+      // COMMIT enters the rows.
+      KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+      return fmt::format("Index {}.{} created successfully", ns, name);
+    }
     jobs::JobRequest request = JobFor(*changed, made);
     request.account = CountedAccount(scope);
     KDB_ASSIGN_OR_RETURN(const jobs::JobTicket ticket,
                          deps.jobs->AddTo(&change, std::move(request)));
-    deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_INDEX", ns + "." + name,
-                                              fmt::format("Table: {}", changed->qualified())));
     KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
     job = ticket.id();
   }
   KDB_ASSIGN_OR_RETURN(const std::optional<jobs::JobRecord> done, deps.jobs->Wait(job, stop));
-  if (!done) return fmt::format("Index {}.{} is being built. Job ID: {}", ns, name, job);
+  if (!done) {
+    std::string message = fmt::format("Index {}.{} is being built. Job ID: {}", ns, name, job);
+    // PostgreSQL's clients read no message of a success, and would rely on the index.
+    if (scope.dialect == sql::Dialect::kPostgres) return Status(ErrorCode::kTimeout, message);
+    return message;
+  }
   if (done->status == jobs::JobStatus::kFailed) return InvalidOperation(done->message);
   if (done->status == jobs::JobStatus::kCancelled) {
     return InvalidOperation(fmt::format("Job {} was killed; DROP INDEX {}.{}", job, ns, name));
@@ -340,10 +302,7 @@ Result<catalog::TablePtr> StopReading(const EngineDeps& deps, const catalog::Tab
                                       std::string_view name) {
   catalog::TableInfo wanted = *table;
   for (catalog::IndexInfo& index : wanted.indexes) index.building |= index.name == name;
-  catalog::TablePtr changed;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
-                                                       table, std::move(wanted), &changed));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(ReplaceTable(deps, table, std::move(wanted)));
   return deps.sources.catalog->FindTableById(table->id);
 }
 

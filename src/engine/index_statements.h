@@ -17,7 +17,7 @@ Result<std::string> DropIndex(const EngineDeps& deps, const Scope& scope, const 
 
 // The indexes of a new table, whose columns get the ids 1, 2, ...; with the catalog's lock held.
 Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const EngineDeps& deps,
-                                                          const std::string& ns,
+                                                          const Scope& scope, const std::string& ns,
                                                           const sql::CreateTable& s);
 
 // Enters the rows of a table into its index that is being built.

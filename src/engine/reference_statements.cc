@@ -7,7 +7,11 @@
 #include <optional>
 #include <utility>
 
+#include "catalog/index_key.h"
 #include "engine/ddl_checks.h"
+#include "engine/existing_rows.h"
+#include "engine/index_statements.h"
+#include "engine/transaction_tables.h"
 #include "query/binder.h"
 
 namespace kalamdb::engine {
@@ -21,9 +25,8 @@ constexpr size_t kMaxReferences = 32;
 
 // A table as references see it: the new one has no schema yet.
 struct Referred {
-  TableId id = 0;  // 0: the new table itself
   const std::vector<Column>& columns;
-  const std::vector<IndexInfo>& indexes;
+  std::vector<IndexInfo> indexes;  // of ReliableIndexes
 
   [[nodiscard]] const Column* Find(std::string_view name) const {
     const auto found = std::find_if(columns.begin(), columns.end(), [&](const Column& c) {
@@ -31,10 +34,17 @@ struct Referred {
     });
     return found == columns.end() ? nullptr : &*found;
   }
-  [[nodiscard]] uint32_t IdOf(const Column& column) const {
-    return id != 0 ? column.id : static_cast<uint32_t>(&column - columns.data()) + 1;
-  }
 };
+
+// Those that have all rows, at the latest when the statement's change is committed.
+std::vector<IndexInfo> ReliableIndexes(const EngineDeps& deps, const TableInfo& table) {
+  const TransactionTables* const own = deps.transaction_tables;
+  std::vector<IndexInfo> indexes = table.indexes;
+  std::erase_if(indexes, [&](const IndexInfo& index) {
+    return !index.plain() || (index.building && (own == nullptr || !own->HasMade(table.id, index)));
+  });
+  return indexes;
+}
 
 // Values are compared as they are stored.
 bool SameForm(const DataType& a, const DataType& b) {
@@ -52,7 +62,7 @@ Result<std::vector<std::string>> PrimaryKeyOf(const Referred& table, std::string
     std::vector<std::string> names;
     for (const uint32_t id : index.columns) {
       for (const Column& column : table.columns) {
-        if (table.IdOf(column) == id) names.push_back(column.name);
+        if (column.id == id) names.push_back(column.name);
       }
     }
     return names;
@@ -85,7 +95,7 @@ Status FindKey(const sql::ReferenceSpec& spec, const Referred& own, const Referr
           fmt::format("Columns '{}' and '{}' of a FOREIGN KEY are of types {} and {}", from->name,
                       to->name, SqlTypeName(from->type), SqlTypeName(to->type)));
     }
-    pairs.emplace_back(other.IdOf(*to), own.IdOf(*from));
+    pairs.emplace_back(to->id, from->id);
     is_storage_key = to->primary_key;
   }
   if (pairs.size() == 1 && is_storage_key) {
@@ -93,8 +103,7 @@ Status FindKey(const sql::ReferenceSpec& spec, const Referred& own, const Referr
     return {};
   }
   for (const IndexInfo& index : other.indexes) {
-    if (!index.unique || !index.plain() || index.building || index.columns.size() != pairs.size())
-      continue;
+    if (!index.unique || index.columns.size() != pairs.size()) continue;
     std::vector<uint32_t> columns;
     for (const uint32_t id : index.columns) {
       const auto pair =
@@ -111,91 +120,172 @@ Status FindKey(const sql::ReferenceSpec& spec, const Referred& own, const Referr
                   spec.table.table));
 }
 
-// The index by which the rows that name a key are found.
-uint32_t EntriesFor(const std::string& name, const std::vector<uint32_t>& columns,
-                    TableInfo* table) {
-  for (const IndexInfo& index : table->indexes) {
-    if (index.plain() && index.columns == columns) return index.number;
+// The table of another name that `spec` refers to.
+Result<catalog::TablePtr> FindReferred(const EngineDeps& deps, const Scope& scope,
+                                       const sql::ReferenceSpec& spec, TableKind kind) {
+  // It holds on to that table and its rows.
+  KDB_ASSIGN_OR_RETURN(catalog::TablePtr other, FindToAlter(deps, scope, spec.table));
+  if (other->referrers.size() >= kMaxReferences) {
+    return InvalidOperation(
+        fmt::format("{} foreign keys refer to {} already", kMaxReferences, other->qualified()));
   }
-  IndexInfo& index = table->indexes.emplace_back();
-  index.number = ++table->last_index;
-  index.name = name;
-  index.columns = columns;
-  return index.number;
+  if (other->kind == kind) return other;
+  return InvalidOperation(
+      "REFERENCES goes from a USER table to a USER table, between rows of one user, or from a "
+      "SHARED table to a SHARED table");
+}
+
+// `entries` is 0 when the table has no index by which the rows that name a key are found.
+Result<catalog::ReferenceInfo> ResolveReference(const EngineDeps& deps, const Scope& scope,
+                                                const sql::ReferenceSpec& spec,
+                                                const std::vector<Column>& columns,
+                                                const TableInfo& table) {
+  if (table.kind == TableKind::kStream) {
+    return InvalidOperation("Events of STREAM tables refer to nothing");
+  }
+  if (table.references.size() >= kMaxReferences) {
+    return InvalidOperation(fmt::format("A table may have {} foreign keys", kMaxReferences));
+  }
+  // Tools make names of the tables and columns on both sides.
+  constexpr size_t kMaxNameBytes = 512;
+  if (spec.name.size() > kMaxNameBytes) {
+    return InvalidOperation(
+        fmt::format("The name of a FOREIGN KEY may have {} bytes", kMaxNameBytes));
+  }
+  const Referred own{columns, ReliableIndexes(deps, table)};
+  catalog::ReferenceInfo reference;
+  reference.name = spec.name.empty()
+                       ? fmt::format("{}_{}_fkey", table.name, fmt::join(spec.columns, "_"))
+                       : spec.name;
+  if (NamespaceOf(spec.table, scope) == table.ns && spec.table.table == table.name) {
+    KDB_RETURN_IF_ERROR(FindKey(spec, own, own, &reference));
+  } else {
+    KDB_ASSIGN_OR_RETURN(const auto other, FindReferred(deps, scope, spec, table.kind));
+    const Referred there{other->schema->columns(), ReliableIndexes(deps, *other)};
+    KDB_RETURN_IF_ERROR(FindKey(spec, own, there, &reference));
+    reference.table = other->id;
+  }
+  reference.on_delete = spec.on_delete;
+  // The column that the storage goes by never changes.
+  if (spec.follows_updates && reference.key != 0) {
+    return NotImplemented(
+        "ON UPDATE with CASCADE or SET NULL is for references to a PRIMARY KEY of one column, "
+        "which never changes");
+  }
+  for (const IndexInfo& index : own.indexes) {
+    if (reference.entries == 0 && index.columns == reference.columns) {
+      reference.entries = index.number;
+    }
+  }
+  const auto has_name = [&](const catalog::ReferenceInfo& r) { return r.name == reference.name; };
+  if (std::any_of(table.references.begin(), table.references.end(), has_name)) {
+    return AlreadyExists(fmt::format("Constraint '{}' already exists", reference.name));
+  }
+  return reference;
+}
+
+// Has the writer look up what the committed rows refer to.
+Status ProveReference(const EngineDeps& deps, TableId id, const catalog::ReferenceInfo& reference,
+                      const StopToken& stop) {
+  const auto with_it_alone = [&]() -> Result<catalog::TablePtr> {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableById(id));
+    auto copy = std::make_shared<TableInfo>(*table);
+    copy->indexes.clear();
+    copy->references = {reference};
+    return catalog::TablePtr(std::move(copy));
+  };
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, with_it_alone());
+  return PresentInSteps(deps, table, /*proves_references=*/true, stop, with_it_alone).status();
+}
+
+// The table has the index that the reference needs. Gives the table with the reference as its last.
+Result<catalog::TablePtr> CommitReference(const EngineDeps& deps, const Scope& scope,
+                                          const sql::AddReference& s) {
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  const std::lock_guard lock(catalog.ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
+  KDB_ASSIGN_OR_RETURN(
+      const catalog::ReferenceInfo reference,
+      ResolveReference(deps, scope, s.reference, table->schema->columns(), *table));
+  if (reference.entries == 0) {
+    return InvalidOperation(fmt::format(
+        "Index {} is not built yet; add the FOREIGN KEY again when it is", reference.name));
+  }
+  TableInfo wanted = *table;
+  wanted.references.push_back(reference);
+  catalog::TablePtr changed;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       catalog.PrepareChangeRules(table, std::move(wanted), &changed));
+  deps.audit->AddTo(&change, MakeAuditEntry(scope, "ADD_REFERENCE", table->qualified(),
+                                            fmt::format("Name: {}", reference.name)));
+  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  return changed;
 }
 
 }  // namespace
 
 Status AddReferences(const EngineDeps& deps, const Scope& scope, const sql::CreateTable& s,
                      const std::vector<Column>& columns, TableInfo* table) {
-  if (!s.references.empty() && table->kind == TableKind::kStream) {
-    return InvalidOperation("Events of STREAM tables refer to nothing");
-  }
-  if (s.references.size() > kMaxReferences) {
-    return InvalidOperation(fmt::format("A table may have {} foreign keys", kMaxReferences));
-  }
-  // Indexes that are made for them are no keys, and may move the others.
-  const std::vector<IndexInfo> own_indexes = table->indexes;
-  const Referred own{0, columns, own_indexes};
   for (const sql::ReferenceSpec& spec : s.references) {
-    catalog::ReferenceInfo reference;
-    reference.name = spec.name.empty()
-                         ? fmt::format("{}_{}_fkey", table->name, fmt::join(spec.columns, "_"))
-                         : spec.name;
-    const std::string ns(NamespaceOf(spec.table, scope));
-    if (ns == table->ns && spec.table.table == table->name) {
-      KDB_RETURN_IF_ERROR(FindKey(spec, own, own, &reference));
-    } else {
-      auto found = deps.sources.catalog->FindTable(ns, spec.table.table);
-      if (found.code() == ErrorCode::kTableNotFound) {
-        return NotFound(
-            fmt::format("Table '{}' not found in namespace '{}'", spec.table.table, ns));
-      }
-      KDB_RETURN_IF_ERROR(found.status());
-      const TableInfo& other = **found;
-      if (other.referrers.size() >= kMaxReferences) {
-        return InvalidOperation(
-            fmt::format("{} foreign keys refer to {} already", kMaxReferences, other.qualified()));
-      }
-      // It holds on to that table and its rows.
-      KDB_RETURN_IF_ERROR(CheckMayAlter(scope, other));
-      if (other.kind != table->kind) {
-        return InvalidOperation(
-            "REFERENCES goes from a USER table to a USER table, between rows of one user, or from "
-            "a "
-            "SHARED table to a SHARED table");
-      }
-      const Referred there{other.id, other.schema->columns(), other.indexes};
-      KDB_RETURN_IF_ERROR(FindKey(spec, own, there, &reference));
-      reference.table = other.id;
+    KDB_ASSIGN_OR_RETURN(catalog::ReferenceInfo reference,
+                         ResolveReference(deps, scope, spec, columns, *table));
+    if (reference.entries == 0) {
+      IndexInfo& index = table->indexes.emplace_back();
+      reference.entries = index.number = ++table->last_index;
+      index.name = reference.name;
+      index.columns = reference.columns;
     }
-    reference.on_delete = spec.on_delete;
-    // The column that the storage goes by never changes.
-    if (spec.follows_updates && reference.key != 0) {
-      return NotImplemented(
-          "ON UPDATE with CASCADE or SET NULL is for references to a PRIMARY KEY of "
-          "one column, which never changes");
-    }
-    for (const catalog::ReferenceInfo& before : table->references) {
-      if (before.name == reference.name) {
-        return AlreadyExists(fmt::format("Constraint '{}' already exists", reference.name));
-      }
-    }
-    reference.entries = EntriesFor(reference.name, reference.columns, table);
     table->references.push_back(std::move(reference));
   }
   return {};
 }
 
-Status CheckNotReferredTo(const EngineDeps& deps, const TableInfo& table) {
+// Outside of a transaction the rows are looked at twice, as for a check: before the reference
+// counts, and again for what was written meanwhile.
+Result<std::string> AddReference(const EngineDeps& deps, const Scope& scope,
+                                 const sql::AddReference& s, const StopToken& stop) {
+  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
+  KDB_RETURN_IF_ERROR(CheckNotSystem(NamespaceOf(s.table, scope), s.table.table, "alter"));
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
+  KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
+  KDB_ASSIGN_OR_RETURN(
+      const catalog::ReferenceInfo planned,
+      ResolveReference(deps, scope, s.reference, table->schema->columns(), *table));
+  const bool proves_now = deps.transaction_tables == nullptr;
+  if (proves_now) KDB_RETURN_IF_ERROR(ProveReference(deps, table->id, planned, stop));
+  if (planned.entries == 0) {
+    const auto columns = catalog::ColumnNames(*table, planned.columns);
+    sql::CreateIndex create{s.table, {planned.name, {columns.begin(), columns.end()}}};
+    create.index.of_reference = true;
+    KDB_RETURN_IF_ERROR(CreateIndex(deps, scope, create, stop).status());
+  }
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr changed, CommitReference(deps, scope, s));
+  const Status late =
+      proves_now ? ProveReference(deps, changed->id, changed->references.back(), stop) : Status();
+  if (late.ok()) {
+    return fmt::format("Constraint {} of {} created successfully", planned.name,
+                       table->qualified());
+  }
+  KDB_RETURN_IF_ERROR(DropReference(deps, scope, {table->ns, table->name, planned.name}).status());
+  return late;
+}
+
+Result<std::vector<Referrer>> ReferrersOf(const EngineDeps& deps, const TableInfo& table) {
+  std::vector<Referrer> all;
   for (const catalog::ReferrerInfo& referrer : table.referrers) {
     if (referrer.table == 0) continue;
     const auto other = deps.sources.catalog->FindTableById(referrer.table);
-    if (!other.ok()) continue;  // it went with its namespace
-    return InvalidOperation(fmt::format("{} refers to {} (constraint {}): drop that first",
-                                        (*other)->qualified(), table.qualified(), referrer.name));
+    if (other.code() == ErrorCode::kTableNotFound) continue;  // it went with its namespace
+    KDB_RETURN_IF_ERROR(other.status());
+    all.push_back({*other, referrer});
   }
-  return {};
+  return all;
+}
+
+Status StillReferredTo(const TableInfo& table, const Referrer& referrer) {
+  return InvalidOperation(fmt::format("{} refers to {} (constraint {}): drop that first",
+                                      referrer.table->qualified(), table.qualified(),
+                                      referrer.constraint.name));
 }
 
 Result<bool> DropReference(const EngineDeps& deps, const Scope& scope, const sql::DropIndex& s) {

@@ -1,4 +1,4 @@
-// FOREIGN KEYs: which rows of a new table may name rows of another one, and what that holds on to.
+// FOREIGN KEYs: which rows of a table may name rows of another one, and what that holds on to.
 #pragma once
 
 #include <vector>
@@ -9,12 +9,22 @@
 namespace kalamdb::engine {
 
 // Resolves what `s` refers to, and adds the indexes by which referring rows are found. `table` has its
-// kind and indexes; `columns` get the ids 1, 2, ... With the catalog's lock held.
+// kind and indexes; `columns` have their ids. With the catalog's lock held.
 Status AddReferences(const EngineDeps& deps, const Scope& scope, const sql::CreateTable& s,
                      const std::vector<Column>& columns, catalog::TableInfo* table);
 
-// Whether other tables refer to this one, which then has to stay, and to keep its rows.
-Status CheckNotReferredTo(const EngineDeps& deps, const catalog::TableInfo& table);
+// ALTER TABLE ... ADD FOREIGN KEY. In a transaction COMMIT looks at the rows that are there.
+Result<std::string> AddReference(const EngineDeps& deps, const Scope& scope,
+                                 const sql::AddReference& s, const StopToken& stop);
+
+struct Referrer {
+  catalog::TablePtr table;
+  catalog::ReferrerInfo constraint;
+};
+// The other tables that refer to this one, once for each FOREIGN KEY.
+Result<std::vector<Referrer>> ReferrersOf(const EngineDeps& deps, const catalog::TableInfo& table);
+// Why the table has to stay, and to keep its rows.
+Status StillReferredTo(const catalog::TableInfo& table, const Referrer& referrer);
 
 // Whether the table of `s` has such a FOREIGN KEY, which is then gone.
 Result<bool> DropReference(const EngineDeps& deps, const Scope& scope, const sql::DropIndex& s);

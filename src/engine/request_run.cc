@@ -137,7 +137,7 @@ bool RequestRun::PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand
     planned.dml = *plan;
     call_.NoteTables(planned, call_.deps.clock->MonotonicMicros() - begun, false);
   }
-  return CheckWriteCount(call_.deps, call_.session, *writes).ok();
+  return CheckWriteCount(call_.deps, call_.session.caller, *writes).ok();
 }
 
 bool RequestRun::RunToCommit(WorkMeter* budget, std::vector<shard::RowCommand>* writes) {
@@ -263,7 +263,7 @@ Status RequestRun::LeaveTransaction() {
   const TransactionLease& transaction = call_.session.transaction;
   if (!transaction) return {};
   if (call_.request.atomic) {
-    KDB_RETURN_IF_ERROR(CommitTransaction(call_.deps, &call_.session).status());
+    KDB_RETURN_IF_ERROR(CommitTransaction(call_.deps, &call_.session, *call_.stop).status());
   } else if (!transaction->lasting) {
     call_.session.transaction.End();
     return ExecutionError(

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "engine/ddl_checks.h"
+#include "engine/existing_rows.h"
 #include "query/row_rules.h"
 #include "query/scan.h"
 
@@ -285,30 +286,6 @@ void NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& spe
   }
 }
 
-namespace {
-
-// Whether the rows of `table` pass its checks.
-Status CheckRowsOf(const EngineDeps& deps, const catalog::TableInfo& table,
-                   const query::RowRules& rules, const StopToken& stop) {
-  query::RunContext context;
-  context.role = Role::kSystem;
-  WorkMeter work(&stop);
-  context.work = &work;
-  Arena arena;
-  expr::EvalFrame frame = query::MakeFrame(deps.sources, context, &arena);
-  Status refusal;
-  KDB_RETURN_IF_ERROR(
-      query::ScanAllOwners(deps.sources, table, stop,
-                           [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
-                             if (arena.bytes() > 0) arena.Reset();
-                             if (!row.view().deleted()) refusal = rules.Check(table, frame, row);
-                             return refusal.ok();
-                           }));
-  return refusal;
-}
-
-}  // namespace
-
 // The rows are looked at twice, with nothing locked: before the check counts, so that it stands in
 // nobody's way for nothing, and for what was written meanwhile.
 Result<std::string> AddCheck(const EngineDeps& deps, const Scope& scope, const sql::AddCheck& s,
@@ -330,8 +307,7 @@ Result<std::string> AddCheck(const EngineDeps& deps, const Scope& scope, const s
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToRule(deps, scope, s.table));
     KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
     KDB_ASSIGN_OR_RETURN(const catalog::TableInfo wanted, with_check(*table));
-    KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps.sources, wanted, nullptr));
-    KDB_RETURN_IF_ERROR(CheckRowsOf(deps, wanted, *rules, stop));
+    KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, wanted), wanted, stop));
   }
   catalog::TablePtr changed;
   {
@@ -341,8 +317,7 @@ Result<std::string> AddCheck(const EngineDeps& deps, const Scope& scope, const s
     KDB_ASSIGN_OR_RETURN(changed,
                          Commit(deps, scope, table, std::move(wanted), "ADD_CHECK", name, nullptr));
   }
-  KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Of(deps.sources, *changed));
-  const Status late = CheckRowsOf(deps, *changed, *rules, stop);
+  const Status late = CheckExistingRows(deps.sources, RowsToJudge(deps, *changed), *changed, stop);
   if (late.ok()) {
     return fmt::format("Constraint {} of {} created successfully", name, changed->qualified());
   }

@@ -50,11 +50,12 @@ Status EmitVirtual(const EngineDeps& deps, std::string_view ns, std::string_view
     return InternalError(fmt::format("system table {}.{} is missing", ns, name));
   KDB_RETURN_IF_ERROR(rows.Begin(ColumnsOf(*table->schema())));
   Status stopped;
-  KDB_RETURN_IF_ERROR(table->Scan("system", role, [&](std::span<const Datum> cells) {
-    if (filter && !filter(cells)) return true;
-    stopped = rows.Row(cells);
-    return stopped.ok();
-  }));
+  KDB_RETURN_IF_ERROR(
+      table->Scan(deps.sources.catalog, "system", role, [&](std::span<const Datum> cells) {
+        if (filter && !filter(cells)) return true;
+        stopped = rows.Row(cells);
+        return stopped.ok();
+      }));
   return stopped;
 }
 
@@ -99,13 +100,14 @@ Status ShowStorages(const EngineDeps& deps, const Scope& scope, StatementRows& r
   if (table == nullptr) return InternalError("system table system.storages is missing");
   KDB_RETURN_IF_ERROR(rows.Begin(ColumnsOf(*table->schema())));
   Status stopped;
-  KDB_RETURN_IF_ERROR(table->Scan("system", Role::kSystem, [&](std::span<const Datum> cells) {
-    std::vector<Datum> shown(cells.begin(), cells.end());
-    // A configuration may hold secrets under any name: others than admins do not see it.
-    if (!IsAdmin(scope.role) && !shown[config].null) shown[config] = Datum::Text("***");
-    stopped = rows.Row(shown);
-    return stopped.ok();
-  }));
+  KDB_RETURN_IF_ERROR(
+      table->Scan(deps.sources.catalog, "system", Role::kSystem, [&](std::span<const Datum> cells) {
+        std::vector<Datum> shown(cells.begin(), cells.end());
+        // A configuration may hold secrets under any name: others than admins do not see it.
+        if (!IsAdmin(scope.role) && !shown[config].null) shown[config] = Datum::Text("***");
+        stopped = rows.Row(shown);
+        return stopped.ok();
+      }));
   return stopped;
 }
 
@@ -209,11 +211,12 @@ Status ShowAll(const EngineDeps& deps, StatementRows& rows) {
   const auto table = deps.sources.virtual_tables->Find("system", "settings");
   if (table == nullptr) return InternalError("system table system.settings is missing");
   Status stopped;
-  KDB_RETURN_IF_ERROR(table->Scan("system", Role::kSystem, [&](std::span<const Datum> cells) {
-    const Datum shown[] = {cells[name], cells[value]};
-    stopped = rows.Row(shown);
-    return stopped.ok();
-  }));
+  KDB_RETURN_IF_ERROR(
+      table->Scan(deps.sources.catalog, "system", Role::kSystem, [&](std::span<const Datum> cells) {
+        const Datum shown[] = {cells[name], cells[value]};
+        stopped = rows.Row(shown);
+        return stopped.ok();
+      }));
   return stopped;
 }
 
@@ -233,13 +236,15 @@ Status ShowColumns(const EngineDeps& deps, const Scope& scope, const sql::ShowCo
   const auto table = deps.sources.virtual_tables->Find("information_schema", "columns");
   if (table == nullptr) return InternalError("information_schema.columns is missing");
   Status stopped;
-  KDB_RETURN_IF_ERROR(table->Scan("system", Role::kSystem, [&](std::span<const Datum> cells) {
-    if (cells[ordinals[1]].text() != ns || cells[ordinals[2]].text() != s.name.table) return true;
-    Datum shown[std::size(kColumns)];
-    for (size_t i = 0; i < std::size(kColumns); ++i) shown[i] = cells[ordinals[i]];
-    stopped = rows.Row(shown);
-    return stopped.ok();
-  }));
+  KDB_RETURN_IF_ERROR(
+      table->Scan(deps.sources.catalog, "system", Role::kSystem, [&](std::span<const Datum> cells) {
+        if (cells[ordinals[1]].text() != ns || cells[ordinals[2]].text() != s.name.table)
+          return true;
+        Datum shown[std::size(kColumns)];
+        for (size_t i = 0; i < std::size(kColumns); ++i) shown[i] = cells[ordinals[i]];
+        stopped = rows.Row(shown);
+        return stopped.ok();
+      }));
   return stopped;
 }
 

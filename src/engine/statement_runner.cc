@@ -7,7 +7,9 @@
 #include "engine/ddl_storage.h"
 #include "engine/explain.h"
 #include "engine/index_statements.h"
+#include "engine/reference_statements.h"
 #include "engine/rule_statements.h"
+#include "engine/sequence_statements.h"
 #include "engine/show_statements.h"
 #include "engine/storage_statements.h"
 #include "engine/transaction_statements.h"
@@ -15,6 +17,7 @@
 #include "engine/user_statements.h"
 #include "engine/view_statements.h"
 #include "query/scan.h"
+#include "query/sequences.h"
 #include "sql/names.h"
 
 namespace kalamdb::engine {
@@ -97,6 +100,7 @@ query::RunContext StatementRunner::ContextFor(const Scope& scope, std::span<cons
   }
   if (session_.transaction) {
     context.view = session_.transaction->work->view();
+    context.catalog = sources().catalog;
   } else {
     context.view = storage::ReadView(deps_.sources.store);
   }
@@ -124,6 +128,8 @@ Result<StatementResult> StatementRunner::RunSelect(const sql::Select& select, co
   WorkMeter* const work = budget_ != nullptr ? budget_ : &unbounded;
   query::RunContext context = ContextFor(scope, params, work);
   context.stop = &stop;
+  const query::Sequences sequences(sources(), scope.ns);
+  context.sequences = &sequences;
   const storage::ReadView newest = context.view;
   query::PlanOptions options = OptionsFor(scope, params, work);
   options.engine = engine_;
@@ -182,6 +188,8 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
   WorkMeter* const work = budget_ != nullptr ? budget_ : &unbounded;
   query::RunContext context = ContextFor(scope, params, work);
   context.stop = &stop;
+  const query::Sequences sequences(sources(), scope.ns);
+  context.sequences = &sequences;
   const storage::ReadView newest = context.view;
   const bool in_transaction = static_cast<bool>(session_.transaction);
   // Nothing is left for the writer: the next statement sees what this one came to.
@@ -257,7 +265,8 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
   KDB_RETURN_IF_ERROR(CheckTransaction(session_, statement));
   if (session_.transaction && ChangesTables(statement)) {
     OpenTransaction& t = *session_.transaction;
-    if (t.ddl == nullptr) t.ddl = std::make_unique<TransactionTables>(deps_, t.memory.get());
+    if (t.ddl == nullptr)
+      t.ddl = std::make_unique<TransactionTables>(deps_, t.work.get(), t.memory.get());
     t.work->ForgetSavepoints();
   }
   session_.took_effect = session_.took_effect || !ReadsOrWritesRows(statement);
@@ -303,9 +312,15 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
           [&](const sql::CreateType& s) { return Message(CreateType(d, *scope, s)); },
           [&](const sql::AlterType& s) { return Message(AlterType(d, *scope, s)); },
           [&](const sql::DropType& s) { return Message(DropType(d, *scope, s)); },
-          [&](const sql::DropTable& s) { return Message(DropTable(d, *scope, s)); },
-          [&](const sql::TruncateTable& s) { return Message(TruncateTable(d, *scope, s)); },
+          [&](const sql::DropTable& s) { return Message(DropTable(d, *scope, s, stop)); },
+          [&](const sql::TruncateTable& s) { return Message(TruncateTable(d, *scope, s, stop)); },
           [&](const sql::AlterTable& s) { return Message(AlterTable(d, *scope, s, stop)); },
+          [&](const sql::AlterSteps& s) { return Message(AlterSteps(d, *scope, s, stop)); },
+          [&](const sql::AddReference& s) { return Message(AddReference(d, *scope, s, stop)); },
+          [&](const sql::CreateSequence& s) { return Message(CreateSequence(d, *scope, s, stop)); },
+          [&](const sql::AlterSequence& s) { return Message(AlterSequence(d, *scope, s, stop)); },
+          [&](const sql::DropSequence& s) { return Message(DropSequence(d, *scope, s, stop)); },
+          [&](const sql::ChangeOwner& s) { return Message(ChangeOwner(d, *scope, s, stop)); },
           [&](const sql::DescribeTable& s) {
             return Rows(DescribeTable(d, *scope, s, rows), rows);
           },
@@ -335,7 +350,7 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
           [&](const sql::AlterUser& s) { return Message(AlterUser(d, *scope, s)); },
           [&](const sql::DropUser& s) { return Message(DropUser(d, *scope, s)); },
           [&](const sql::Begin&) { return Message(BeginTransaction(deps_, &session_, false)); },
-          [&](const sql::Commit&) { return Message(CommitTransaction(deps_, &session_)); },
+          [&](const sql::Commit&) { return Message(CommitTransaction(deps_, &session_, stop)); },
           [&](const sql::Rollback&) { return Message(RollbackTransaction(&session_)); },
           [&](const sql::SetSavepoint& s) { return Message(SetSavepoint(&session_, s)); },
           [&](const sql::RollbackTo& s) { return Message(RollbackToSavepoint(&session_, s)); },

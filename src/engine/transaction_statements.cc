@@ -37,12 +37,19 @@ Status Lost(const OpenTransaction& t, std::string_view action) {
   return {};
 }
 
+Status CheckMayCommit(const OpenTransaction& t) {
+  KDB_RETURN_IF_ERROR(Lost(t, "commit"));
+  if (!t.failed) return {};
+  return InvalidOperation(fmt::format(
+      "transaction '{}' was rolled back, because one of its statements had failed", t.id));
+}
+
 }  // namespace
 
-Status CheckWriteCount(const EngineDeps& deps, const Session& session,
+Status CheckWriteCount(const EngineDeps& deps, const Scope& caller,
                        const std::vector<shard::RowCommand>& rows) {
   const uint64_t most = deps.config->execution.max_user_writes;
-  if (most == 0 || session.caller.actor_role >= Role::kService) return {};
+  if (most == 0 || caller.actor_role >= Role::kService) return {};
   uint64_t writes = 0;
   for (const shard::RowCommand& part : rows) {
     writes += part.writes.size() * part.table->writes_per_row();
@@ -67,20 +74,19 @@ Result<std::string> BeginTransaction(const EngineDeps& deps, Session* session, b
   return TransactionStarted(session->transaction->id);
 }
 
-Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session) {
-  shard::Command command;
-  KDB_ASSIGN_OR_RETURN(command.rows, BeginCommit(deps, session));
+Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session,
+                                      const StopToken& stop) {
   Status outcome;
-  std::unique_lock<std::mutex> ddl;
-  if (const TransactionTables* tables = session->transaction->ddl.get()) {
-    ddl = std::unique_lock(deps.sources.catalog->ddl_lock());
-    Result<catalog::MetaChange> change = tables->Combine(IsAdmin(session->caller.role));
-    outcome = change.status();
-    if (change.ok()) command.meta = change.Take();
-  }
-  if (outcome.ok() && (!command.rows.empty() || command.meta)) {
-    const WorkerPool::Pause pause(kPausedByCommits);
-    outcome = deps.executor->Execute(std::move(command)).status;
+  if (session->transaction && session->transaction->ddl != nullptr) {
+    outcome = CheckMayCommit(*session->transaction);
+    if (outcome.ok()) outcome = session->transaction->ddl->Commit(session->caller, stop);
+  } else {
+    shard::Command command;
+    KDB_ASSIGN_OR_RETURN(command.rows, BeginCommit(deps, session));
+    if (!command.rows.empty()) {
+      const WorkerPool::Pause pause(kPausedByCommits);
+      outcome = deps.executor->Execute(std::move(command)).status;
+    }
   }
   const std::string id = session->transaction->id;
   session->transaction.End();
@@ -90,14 +96,10 @@ Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session) 
 Result<std::vector<shard::RowCommand>> BeginCommit(const EngineDeps& deps, Session* session) {
   if (!session->transaction) return NoTransaction("COMMIT");
   OpenTransaction& t = *session->transaction;
-  Status refused = Lost(t, "commit");
-  if (refused.ok() && t.failed) {
-    refused = InvalidOperation(fmt::format(
-        "transaction '{}' was rolled back, because one of its statements had failed", t.id));
-  }
+  Status refused = CheckMayCommit(t);
   if (refused.ok()) {
     std::vector<shard::RowCommand> writes = t.work->TakeWrites();
-    refused = CheckWriteCount(deps, *session, writes);
+    refused = CheckWriteCount(deps, session->caller, writes);
     if (refused.ok()) return writes;
   }
   session->transaction.End();
@@ -179,7 +181,11 @@ bool ReadsOrWritesRows(const sql::Statement& statement) {
 }
 
 bool ChangesTables(const sql::Statement& statement) {
-  return IsOneOf<sql::CreateTable, sql::AlterTable, sql::DropTable>(statement.body);
+  return IsOneOf<sql::CreateTable, sql::AlterTable, sql::DropTable, sql::AlterSteps,
+                 sql::TruncateTable, sql::CreateIndex, sql::DropIndex, sql::AddCheck,
+                 sql::AddReference, sql::CreateType, sql::AlterType, sql::DropType, sql::CreateView,
+                 sql::DropView, sql::CreateNamespace, sql::DropNamespace, sql::CreateSequence,
+                 sql::AlterSequence, sql::DropSequence, sql::ChangeOwner>(statement.body);
 }
 
 Status CheckTransaction(const Session& session, const sql::Statement& statement) {

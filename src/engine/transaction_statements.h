@@ -14,13 +14,14 @@ namespace kalamdb::engine {
 Result<std::string> BeginTransaction(const EngineDeps& deps, Session* session, bool lasting);
 // The transaction is over, whatever it returns. kConflict: somebody else committed first. Worker
 // threads only.
-Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session);
+Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session,
+                                      const StopToken& stop);
 // The same for who must not wait: what the writer has to commit; and, when the transaction `id` has
 // been ended by its owner, what came of it. Nothing to commit is kOk. An error of the first ends
 // the transaction.
 Result<std::vector<shard::RowCommand>> BeginCommit(const EngineDeps& deps, Session* session);
 // Refuses what an ordinary account may not write at once (execution.max_user_writes).
-Status CheckWriteCount(const EngineDeps& deps, const Session& session,
+Status CheckWriteCount(const EngineDeps& deps, const Scope& caller,
                        const std::vector<shard::RowCommand>& rows);
 // What BEGIN answers.
 std::string TransactionStarted(std::string_view id);

@@ -1,19 +1,68 @@
 #include "engine/transaction_tables.h"
+#include "catalog/meta_keys.h"
+#include "engine/ddl.h"
+#include "engine/existing_rows.h"
+#include "engine/transaction_statements.h"
+#include "shard/counters.h"
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace kalamdb::engine {
 
-TransactionTables::TransactionTables(const EngineDeps& deps, MemoryBudget* memory)
+namespace {
+
+using StagedTable = catalog::StagedCatalog::StagedTable;
+
+// How often a statement with a transaction of its own begins, while it meets conflicts.
+constexpr int kMaxDdlAttempts = 8;
+
+bool HasNewReferences(const StagedTable& table) {
+  const auto& known = table.committed->references;
+  const auto is_new = [&](const catalog::ReferenceInfo& r) {
+    return std::find(known.begin(), known.end(), r) == known.end();
+  };
+  return std::any_of(table.now->references.begin(), table.now->references.end(), is_new);
+}
+
+}  // namespace
+
+TransactionTables::TransactionTables(const EngineDeps& deps, shard::Transaction* work,
+                                     MemoryBudget* memory)
     : deps_(deps),
+      work_(*work),
       catalog_(deps.sources.catalog, deps.sources.store, [this] { return TakeTableId(); }),
       staged_(deps),
       memory_(memory) {
   staged_.sources.catalog = &catalog_;
   staged_.executor = this;
   staged_.transaction_tables = this;
+}
+
+TransactionTables::~TransactionTables() {
+  if (counters_.empty()) return;
+  try {
+    deps_.sources.counters->Discard(counters_);
+  } catch (const std::bad_alloc&) {
+    // A few bytes stay in the store, which nobody reads.
+  }
+}
+
+storage::ReadView TransactionTables::RowsToJudge(TableId table) {
+  judged_.insert(table);
+  return work_.view();
+}
+
+bool TransactionTables::HasMade(TableId table) const {
+  const auto staged = catalog_.tables().find(table);
+  return staged != catalog_.tables().end() && staged->second.committed == nullptr;
+}
+
+bool TransactionTables::HasMade(TableId table, const catalog::IndexInfo& index) const {
+  const auto staged = catalog_.tables().find(table);
+  return staged != catalog_.tables().end() && staged->second.IsNew(index);
 }
 
 Result<TableId> TransactionTables::TakeTableId() {
@@ -31,25 +80,131 @@ void TransactionTables::Submit(shard::Command command) {
 
 Status TransactionTables::Stage(const shard::Command& command) {
   if (!command.meta || !command.rows.empty()) return InternalError("rows are not staged here");
-  // Each table is kept as its record, and decoded.
-  const uint64_t bytes = 2 * (catalog_.bytes() + command.meta->batch.bytes());
-  const uint64_t most = deps_.config->max_transaction_buffer_bytes;
-  if (bytes > most) {
-    return InvalidOperation(fmt::format(
-        "the changes of tables exceed the transaction's buffer limit of {} bytes", most));
-  }
-  if (!memory_.Hold(bytes)) return OutOfMemory();
-  return catalog_.Stage(*command.meta);
+  KDB_RETURN_IF_ERROR(Hold(2 * command.meta->batch.bytes()));
+  Status status = catalog_.Stage(*command.meta);
+  command.meta->batch.ForEach([&](const storage::BatchedWrite& w) {
+    if (!status.ok() || w.family != storage::Family::kMeta || !catalog::IsTableKey(w.key)) return;
+    const TableId id = catalog::TableOfKey(w.key);
+    status = work_.Follow(id, catalog_.tables().at(id).now);
+  });
+  return status;
 }
 
-Result<catalog::MetaChange> TransactionTables::Combine(bool may_grow) const {
-  if (!may_grow) {
-    for (const std::string& ns : catalog_.GrownNamespaces()) {
-      KDB_ASSIGN_OR_RETURN(const size_t tables, staged_.sources.catalog->CountTables(ns));
-      if (tables > 0) KDB_RETURN_IF_ERROR(CheckTableLimit(deps_, ns, tables - 1));
-    }
+Status TransactionTables::Hold(uint64_t more) {
+  // Each table is kept as its record, and decoded.
+  const uint64_t bytes = 2 * catalog_.bytes() + presented_bytes_ + more;
+  const uint64_t most = deps_.config->max_transaction_buffer_bytes;
+  if (bytes <= most && memory_.Hold(bytes)) return {};
+  if (presented_bytes_ > 0) {
+    return LimitExceeded(
+        "the rows for new indexes and FOREIGN KEYs do not fit the transaction's memory: make each "
+        "in a statement of its own, outside of transactions");
   }
-  return catalog_.Combine();
+  if (bytes <= most) return OutOfMemory();
+  return InvalidOperation(
+      fmt::format("the changes of tables exceed the transaction's buffer limit of {} bytes", most));
+}
+
+Status TransactionTables::Prove(const StagedTable& table, const StopToken& stop,
+                                std::vector<shard::RowCommand>* rows) {
+  const auto& indexes = table.now->indexes;
+  const bool presents =
+      HasNewReferences(table) || (!indexes.empty() && table.IsNew(indexes.back()));
+  const bool judges = judged_.contains(table.now->id);
+  if (!presents && !judges) return {};
+  shard::RowCommand& unwritten = rows->emplace_back();
+  unwritten.table = table.committed;
+  unwritten.watched = table.committed->watch.Look();
+  // What the writer took before that look is in the store once it answers.
+  KDB_RETURN_IF_ERROR(deps_.executor->Execute(shard::Command()).status);
+  const storage::ReadView newest = work_.NewestView();
+  if (judges) KDB_RETURN_IF_ERROR(CheckExistingRows(staged_.sources, newest, *table.now, stop));
+  if (!presents) return {};
+  return PresentRows(newest, table.now, stop, rows, [this](const shard::RowWrite& w) {
+    presented_bytes_ += sizeof w + w.key.size() + w.row.size();
+    return Hold(0);
+  });
+}
+
+Status TransactionTables::Complete(shard::RowCommand* part, const StopToken& stop) {
+  const auto staged = catalog_.tables().find(part->table->id);
+  if (staged == catalog_.tables().end() || staged->second.committed == nullptr) return {};
+  part->proves_references = HasNewReferences(staged->second);
+  if (!part->table->compares_rows()) return {};
+  const storage::ReadView committed = storage::ReadView(deps_.sources.store).Fixed();
+  const std::string scope = storage::OwnerPrefix(part->table->id, part->owner);
+  WorkMeter work(&stop);
+  for (shard::RowWrite& w : part->writes) {
+    const bool replaces = w.op == shard::WriteOp::kUpdate || w.op == shard::WriteOp::kDelete;
+    if (!replaces || !w.replaced.empty()) continue;
+    KDB_RETURN_IF_ERROR(committed.Get(scope + w.key, &w.replaced, &work).status());
+    presented_bytes_ += w.replaced.size();
+    KDB_RETURN_IF_ERROR(Hold(0));
+  }
+  return {};
+}
+
+Status TransactionTables::CheckTableLimits() {
+  for (const std::string& ns : catalog_.GrownNamespaces()) {
+    KDB_ASSIGN_OR_RETURN(const size_t tables, catalog_.CountTables(ns));
+    if (tables > 0) KDB_RETURN_IF_ERROR(CheckTableLimit(deps_, ns, tables - 1));
+  }
+  return {};
+}
+
+Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
+  // Rows are read before the lock is taken, so that nobody's DDL waits for that.
+  shard::Command command;
+  for (const auto& [id, table] : catalog_.tables()) {
+    if (table.now == nullptr || table.committed == nullptr) continue;
+    KDB_RETURN_IF_ERROR(Prove(table, stop, &command.rows));
+  }
+  for (shard::RowCommand& part : work_.TakeWrites()) command.rows.push_back(std::move(part));
+  KDB_RETURN_IF_ERROR(CheckWriteCount(deps_, caller, command.rows));
+  for (shard::RowCommand& part : command.rows) KDB_RETURN_IF_ERROR(Complete(&part, stop));
+
+  const std::lock_guard lock(catalog_.ddl_lock());
+  if (!IsAdmin(caller.role)) KDB_RETURN_IF_ERROR(CheckTableLimits());
+  KDB_ASSIGN_OR_RETURN(const int64_t emptied_millis, TimeBehindCommit(deps_));
+  KDB_ASSIGN_OR_RETURN(command.meta, catalog_.Combine(emptied_millis));
+  const WorkerPool::Pause pause(kPausedByCommits);
+  const Status outcome = deps_.executor->Execute(std::move(command)).status;
+  if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) counters_.clear();
+  KDB_RETURN_IF_ERROR(outcome);
+  const Status finished = Finish(emptied_millis);
+  if (!finished.ok()) deps_.log->Warn("engine", "rows are left: {}", finished.message());
+  return {};
+}
+
+Status TransactionTables::Finish(int64_t emptied_millis) {
+  for (const auto& [id, table] : catalog_.tables()) {
+    if (table.now == nullptr || table.empties == 0) continue;
+    KDB_RETURN_IF_ERROR(CorrectEmptiedTime(deps_, id, emptied_millis));
+  }
+  // Only now are the plans stale that would read them.
+  catalog::MetaChange leftovers = catalog_.Leftovers();
+  return leftovers.batch.empty() ? Status() : deps_.executor->Execute(std::move(leftovers));
+}
+
+Result<std::string> Atomically(const EngineDeps& deps, const Scope& scope, const StopToken& stop,
+                               const DdlSteps& steps) {
+  if (deps.transaction_tables != nullptr) return steps(deps);
+  for (int attempt = 1;; ++attempt) {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    shard::Transaction no_rows(deps.sources.store, shard::ShardMap(), 0, nullptr);
+    TransactionTables tables(deps, &no_rows, deps.sources.memory);
+    KDB_ASSIGN_OR_RETURN(std::string message, steps(tables.deps()));
+    const Status outcome = tables.Commit(scope, stop);
+    if (outcome.ok()) return message;
+    if (outcome.code() != ErrorCode::kConflict && outcome.code() != ErrorCode::kRetry)
+      return outcome;
+    if (attempt == kMaxDdlAttempts)
+      return Status(ErrorCode::kConflict, std::string(outcome.message()));
+  }
+}
+
+void ReleaseJob(const EngineDeps& deps, jobs::JobTicket job) {
+  if (deps.transaction_tables != nullptr) deps.transaction_tables->Keep(std::move(job));
 }
 
 Status CheckTableLimit(const EngineDeps& deps, const std::string& ns, size_t tables) {

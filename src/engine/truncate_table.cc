@@ -1,11 +1,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "base/snowflake.h"
 #include "engine/ddl.h"
 #include "engine/ddl_checks.h"
 #include "engine/reference_statements.h"
+#include "engine/sequence_statements.h"
+#include "engine/transaction_tables.h"
 #include "jobs/cleanup.h"
 #include "shard/shard_map.h"
 
@@ -23,47 +26,102 @@ Result<int64_t> NewestTime(const EngineDeps& deps) {
   return std::max(SnowflakeMillis(newest), deps.clock->WallMillis());
 }
 
+// The tables that are named and, with CASCADE, all that refer to them.
+Result<std::vector<TableId>> TablesToEmpty(const EngineDeps& deps, const Scope& scope,
+                                           const sql::TruncateTable& s) {
+  std::vector<TableId> ids;
+  std::set<TableId> known;
+  for (const sql::TableName& name : s.names) {
+    KDB_RETURN_IF_ERROR(CheckNotSystem(NamespaceOf(name, scope), name.table, "truncate"));
+    if (!IsAdmin(scope.role)) return Unauthorized("Insufficient privileges to truncate this table");
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, name));
+    if (known.insert(table->id).second) ids.push_back(table->id);
+  }
+  for (size_t i = 0; i < ids.size(); ++i) {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
+                         deps.sources.catalog->FindTableById(ids[i]));
+    KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
+    for (const Referrer& referrer : referrers) {
+      if (!known.insert(referrer.table->id).second) continue;
+      if (!s.cascade) return StillReferredTo(*table, referrer);
+      ids.push_back(referrer.table->id);
+    }
+  }
+  return ids;
+}
+
+// An emptied table has another id, which the tables that refer to it have to learn.
+Status RedirectReferences(const EngineDeps& deps, const catalog::TableInfo& emptied) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, emptied));
+  for (const Referrer& referrer : referrers) {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
+                         deps.sources.catalog->FindTableById(referrer.table->id));
+    catalog::TableInfo wanted = *table;
+    for (catalog::ReferenceInfo& reference : wanted.references) {
+      if (reference.table == emptied.emptied_id) reference.table = emptied.id;
+    }
+    KDB_RETURN_IF_ERROR(ReplaceTable(deps, table, std::move(wanted)));
+  }
+  return {};
+}
+
+// In a transaction, whose COMMIT sets the time.
+Result<std::string> EmptyTable(const EngineDeps& deps, const Scope& scope, TableId id,
+                               bool restart_identity) {
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
+  catalog::TablePtr emptied;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareEmptyTable(table, 0, &emptied));
+  change.batch.Append(catalog::Catalog::PrepareDeleteRows(id).batch);
+  jobs::JobRequest request = jobs::CleanupOfTable("truncate", *table);
+  // Several transactions may be about to empty the table; one of them will commit.
+  request.idempotency_key += fmt::format("-{}", emptied->id);
+  KDB_ASSIGN_OR_RETURN(jobs::JobTicket cleanup, deps.jobs->AddTo(&change, std::move(request)));
+  const std::string job = cleanup.id();
+  deps.audit->AddTo(&change, MakeAuditEntry(scope, "TRUNCATE_TABLE", table->qualified(),
+                                            fmt::format("Type: {}, Cleanup Job: {}",
+                                                        TableKindTitle(table->kind), job)));
+  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  ReleaseJob(deps, std::move(cleanup));
+  KDB_RETURN_IF_ERROR(RedirectReferences(deps, *emptied));
+  sql::SequenceOptions restart;
+  restart.restart.given = true;
+  for (const catalog::ColumnSequence& its : table->sequences) {
+    if (restart_identity && its.owned) {
+      KDB_RETURN_IF_ERROR(ChangeSequence(deps, its.sequence, restart));
+    }
+  }
+  return fmt::format("Table {} truncated successfully. Cleanup job: {}", table->qualified(), job);
+}
+
 }  // namespace
 
+Result<int64_t> TimeBehindCommit(const EngineDeps& deps) {
+  KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps));
+  return now + kCommitMillis;
+}
+
+Status CorrectEmptiedTime(const EngineDeps& deps, TableId id, int64_t guessed_millis) {
+  KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps));
+  if (now < guessed_millis) return {};
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableById(id));
+  catalog::TableInfo wanted = *table;
+  wanted.emptied_millis = now + 1;
+  return ReplaceTable(deps, table, std::move(wanted));
+}
+
 Result<std::string> TruncateTable(const EngineDeps& deps, const Scope& scope,
-                                  const sql::TruncateTable& s) {
-  const std::string ns(NamespaceOf(s.name, scope));
-  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, s.name.table, "truncate"));
-  if (!IsAdmin(scope.role)) return Unauthorized("Insufficient privileges to truncate this table");
-  catalog::Catalog& catalog = *deps.sources.catalog;
-  std::lock_guard lock(catalog.ddl_lock());
-  for (int64_t wait = kCommitMillis;; wait *= 2) {
-    const auto found = catalog.FindTable(ns, s.name.table);
-    if (found.code() == ErrorCode::kTableNotFound) {
-      return NotFound(fmt::format("Table '{}' not found in namespace '{}'", s.name.table, ns));
+                                  const sql::TruncateTable& s, const StopToken& stop) {
+  return Atomically(deps, scope, stop, [&](const EngineDeps& staged) -> Result<std::string> {
+    const std::lock_guard lock(staged.sources.catalog->ddl_lock());
+    KDB_ASSIGN_OR_RETURN(const std::vector<TableId> ids, TablesToEmpty(staged, scope, s));
+    std::vector<std::string> messages;
+    for (const TableId id : ids) {
+      KDB_ASSIGN_OR_RETURN(messages.emplace_back(),
+                           EmptyTable(staged, scope, id, s.restart_identity));
     }
-    KDB_RETURN_IF_ERROR(found.status());
-    KDB_RETURN_IF_ERROR(CheckNotReferredTo(deps, **found));
-    KDB_ASSIGN_OR_RETURN(const int64_t begun_millis, NewestTime(deps));
-    const int64_t emptied_millis = begun_millis + wait;
-    catalog::TablePtr emptied;
-    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                         catalog.PrepareEmptyTable(*found, emptied_millis, &emptied));
-    jobs::JobRequest request = jobs::CleanupOfTable("truncate", **found);
-    request.account = CountedAccount(scope);
-    KDB_ASSIGN_OR_RETURN(const jobs::JobTicket cleanup,
-                         deps.jobs->AddTo(&change, std::move(request)));
-    deps.audit->AddTo(&change,
-                      MakeAuditEntry(scope, "TRUNCATE_TABLE", (*found)->qualified(),
-                                     fmt::format("Type: {}, Cleanup Job: {}",
-                                                 TableKindTitle((*found)->kind), cleanup.id())));
-    KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
-    // The clean-up deletes them too, should this fail.
-    const Status deleted =
-        deps.executor->Execute(catalog::Catalog::PrepareDeleteRows((*found)->id));
-    if (!deleted.ok()) deps.log->Warn("engine", "rows are left: {}", deleted.message());
-    // `emptied_millis` has to lie behind the commit, or a client that saw the last rows could
-    // resume without noticing. A commit that took longer is made again with a later time.
-    KDB_ASSIGN_OR_RETURN(const int64_t ended_millis, NewestTime(deps));
-    if (ended_millis >= emptied_millis) continue;
-    return fmt::format("Table {}.{} truncated successfully. Cleanup job: {}", ns, s.name.table,
-                       cleanup.id());
-  }
+    return fmt::format("{}", fmt::join(messages, "; "));
+  });
 }
 
 }  // namespace kalamdb::engine

@@ -6,8 +6,10 @@
 #include <mutex>
 #include <utility>
 
+#include "catalog/meta_keys.h"
 #include "engine/ddl_checks.h"
 #include "engine/rule_statements.h"
+#include "engine/transaction_tables.h"
 #include "query/binder.h"
 #include "sql/column_spec.h"
 #include "sql/named_type.h"
@@ -77,7 +79,7 @@ Result<std::string> CreateType(const EngineDeps& deps, const Scope& scope,
   type.created_by = scope.user;
   type.created_millis = deps.clock->WallMillis();
   KDB_RETURN_IF_ERROR(CheckMayDefine(scope, type.ns, type.name, "create"));
-  if (std::string reason = sql::BadTableNameReason(type.name); !reason.empty()) {
+  if (std::string reason = sql::BadTableNameReason(type.name, scope.dialect); !reason.empty()) {
     return InvalidOperation(std::move(reason));
   }
   if (IsSqlTypeName(type.name)) {
@@ -164,10 +166,7 @@ Result<std::string> DropType(const EngineDeps& deps, const Scope& scope, const s
 Status ResolveType(const EngineDeps& deps, const Scope& scope, const std::string& table,
                    sql::ColumnSpec* column, std::vector<sql::CheckSpec>* checks) {
   if (column->type_name.table.empty()) return {};
-  if (deps.transaction_tables != nullptr) {
-    return InvalidOperation(
-        "Columns of named types are made outside of transactions, in which the type may change");
-  }
+
   const sql::TableName name = std::exchange(column->type_name, {});
   const std::string ns(NamespaceOf(name, scope));
   const Result<catalog::TypeInfo> type = FindType(deps, ns, name.table);
@@ -177,6 +176,9 @@ Status ResolveType(const EngineDeps& deps, const Scope& scope, const std::string
         .At(column->type_offset);
   }
   KDB_RETURN_IF_ERROR(type.status());
+  if (deps.transaction_tables != nullptr) {
+    KDB_RETURN_IF_ERROR(deps.transaction_tables->RelyOn(catalog::TypeKey(ns, name.table)));
+  }
   KDB_ASSIGN_OR_RETURN(sql::NamedType known, sql::ParseNamedType(type->definition));
   column->type = known.column.type;
   column->not_null = column->not_null || known.column.not_null;

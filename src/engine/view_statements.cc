@@ -41,7 +41,7 @@ Result<std::string> CreateView(const EngineDeps& deps, const Scope& scope,
   view.created_by = scope.user;
   view.created_millis = deps.clock->WallMillis();
   KDB_RETURN_IF_ERROR(CheckNotSystem(view.ns, view.name, "create"));
-  if (std::string reason = sql::BadTableNameReason(view.name); !reason.empty()) {
+  if (std::string reason = sql::BadTableNameReason(view.name, scope.dialect); !reason.empty()) {
     return InvalidOperation(std::move(reason));
   }
   if (view.text.size() > kMaxQueryBytes) {

@@ -2,6 +2,7 @@
 #include <string>
 
 #include "expr/scalar.h"
+#include "expr/sequence_source.h"
 
 namespace kalamdb::expr {
 namespace {
@@ -38,6 +39,41 @@ Datum RandomUuid(const ScalarCall& call, Args) {
 Datum RandomUuidText(const ScalarCall& call, Args) {
   IdSource* ids = Ids(call);
   return ids == nullptr ? call.Null() : call.Copy(FormatUuid(ids->UuidV4().data()));
+}
+
+const SequenceSource* SequencesOf(const ScalarCall& call) {
+  EvalFrame& frame = call.frame;
+  if (frame.work != nullptr && frame.work->bounded()) {
+    (void)frame.Spend(UINT64_MAX);  // they wait for the disk
+    return nullptr;
+  }
+  if (frame.sequences == nullptr) {
+    frame.Fail(NotImplemented("functions of sequences cannot be called in this place"));
+  }
+  return frame.sequences;
+}
+Datum Failed(const ScalarCall& call, const Status& status) {
+  call.frame.Fail(status);
+  return call.Null();
+}
+Datum NextValue(const ScalarCall& call, Args a) {
+  const SequenceSource* sequences = SequencesOf(call);
+  if (sequences == nullptr) return call.Null();
+  const Result<int64_t> value = sequences->Next(call.frame, a[0].text());
+  return value.ok() ? call.Int(*value) : Failed(call, value.status());
+}
+Datum SetValue(const ScalarCall& call, Args a) {
+  const SequenceSource* sequences = SequencesOf(call);
+  if (sequences == nullptr) return call.Null();
+  const Status set = sequences->Set(call.frame, a[0].text(), a[1].i, a.size() < 3 || a[2].b);
+  return set.ok() ? call.Int(a[1].i) : Failed(call, set);
+}
+Datum SerialSequence(const ScalarCall& call, Args a) {
+  const SequenceSource* sequences = SequencesOf(call);
+  if (sequences == nullptr) return call.Null();
+  const Result<std::string> name = sequences->OwnedBy(call.frame, a[0].text(), a[1].text());
+  if (!name.ok()) return Failed(call, name.status());
+  return name->empty() ? call.Null() : call.Copy(*name);
 }
 
 // PostgreSQL's names of the types.
@@ -102,6 +138,10 @@ constexpr Overload kContextFunctions[] = {
     {"ulid", "", 't', kPerRow, Ulid},
     {"gen_random_uuid", "", 'u', kPerRow, RandomUuid},
     {"uuid", "", 't', kPerRow, RandomUuidText},
+    {"nextval", "t", 'l', kPerRow, NextValue},
+    {"setval", "ti", 'l', kPerRow, SetValue},
+    {"setval", "tio", 'l', kPerRow, SetValue},
+    {"pg_get_serial_sequence", "tt", 't', kPerRow, SerialSequence},
     {"pg_typeof", "a", 't', kTakesNull, PgTypeOf},
 };
 

@@ -47,6 +47,8 @@ class EvalContext {
   virtual ~EvalContext() = default;
 };
 
+class SequenceSource;
+
 // One evaluation. Not shared between threads.
 struct EvalFrame {
   const ColumnSource* row = nullptr;       // null where no column may occur
@@ -59,7 +61,8 @@ struct EvalFrame {
   Arena* arena = nullptr;                  // computed bytes; required
   WorkMeter* work = nullptr;               // what the evaluation may cost; null: no bound
   EvalContext* context = nullptr;          // for Node::kLookUp
-  Status error;                            // the first failure; evaluation then returns NULL
+  const SequenceSource* sequences = nullptr;  // null on threads that others wait for
+  Status error;                               // the first failure; evaluation then returns NULL
   void Fail(Status status) {
     if (error.ok()) error = std::move(status);
   }

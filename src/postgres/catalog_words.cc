@@ -66,8 +66,7 @@ constexpr Definition kExpressions[] = {
     // About things that this server does not have.
     {"shobj_description pg_get_triggerdef pg_get_ruledef pg_get_partkeydef pg_get_functiondef "
      "pg_get_function_result pg_get_function_arguments pg_get_function_identity_arguments "
-     "pg_get_statisticsobjdef_columns pg_tablespace_location pg_advisory_unlock_all "
-     "pg_get_serial_sequence",
+     "pg_get_statisticsobjdef_columns pg_tablespace_location pg_advisory_unlock_all",
      "NULL::text"}};
 
 // The columns of each constraint, in rows.

@@ -65,7 +65,7 @@ CopyReader::CopyReader(CopyFormat format, std::string_view table,
     head_ += fmt::format("{}\"{}\"", types_.empty() ? '(' : ',', column.name);
     types_.push_back(WireTypeOf(column.type).oid);
   }
-  head_ += ") VALUES ";
+  head_ += ") OVERRIDING SYSTEM VALUE VALUES ";
 }
 
 void CopyReader::Append(std::string_view bytes) {

@@ -140,6 +140,11 @@ class Translation final : public sql::TreeWalk {
     Expr& first = *node.args[0];
     if (node.kind == ExprKind::kCast && IsCall(first, sql::kReferenceCastCall))
       first.type = node.type;
+    // Sequences are found by their names.
+    if (IsCall(node, "nextval setval") && IsCall(first, sql::kReferenceCastCall)) {
+      node.args[0] = std::move(first.args[0]);
+      return;
+    }
     if (!reads_catalog_ || !IsVector(first)) return;
     if (IsCall(node, "generate_subscripts")) node.text = "0";  // the first subscript
     if (node.kind == ExprKind::kIndex) {

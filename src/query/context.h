@@ -20,6 +20,10 @@ namespace kalamdb::cold {
 class Storages;
 }
 
+namespace kalamdb::shard {
+class Counters;
+}
+
 namespace kalamdb::query {
 
 // The parts of the server that queries read. Not owned; outlives every plan.
@@ -33,6 +37,7 @@ struct Sources {
   MemoryBudget* memory = nullptr;
   // Ends runs that have no token of their own; null: nothing does.
   const StopToken* stop = nullptr;
+  shard::Counters* counters = nullptr;  // of sequences; null in some tests
 };
 
 // Of a WorkMeter: to look at one row, beside its bytes.
@@ -66,12 +71,19 @@ struct RunContext {
   // The writer has sent this statement back before. It may have made keys that rows have already,
   // so this time each is looked up in `view`.
   bool sent_back = false;
+  const expr::SequenceSource* sequences = nullptr;  // as in expr::EvalFrame
+  // What virtual tables tell of, where a transaction has DDL; null: that of Sources.
+  catalog::Catalog* catalog = nullptr;
 
   [[nodiscard]] bool must_be_short() const { return work != nullptr && work->bounded(); }
 };
 
 inline const StopToken* StopOf(const Sources& sources, const RunContext& context) {
   return context.stop != nullptr ? context.stop : sources.stop;
+}
+
+inline catalog::Catalog* CatalogOf(const Sources& sources, const RunContext& context) {
+  return context.catalog != nullptr ? context.catalog : sources.catalog;
 }
 
 // Gives a run without a meter one that knows its token.

@@ -4,6 +4,7 @@
 #include "catalog/index_key.h"
 #include "query/expr_binder.h"
 #include "query/visibility.h"
+#include "shard/counters.h"
 #include "sql/names.h"
 #include "types/convert.h"
 
@@ -57,7 +58,18 @@ bool GeneratesNewKeys(const Column& key) {
           key.type.kind == TypeKind::kBigInt);
 }
 
-Result<Datum> EvalDefault(const Column& column, expr::EvalFrame& frame) {
+Status CheckTakesValues(const catalog::TableInfo& table, size_t ordinal) {
+  const Column& column = table.schema->column(ordinal);
+  const catalog::ColumnSequence* const its = table.SequenceOf(column.id);
+  if (its == nullptr || its->identity != Identity::kAlways) return {};
+  return InvalidOperation(
+      fmt::format("column \"{}\" is GENERATED ALWAYS: it takes DEFAULT, or an INSERT with "
+                  "OVERRIDING SYSTEM VALUE",
+                  column.name));
+}
+
+Result<Datum> EvalDefault(const catalog::TableInfo& table, const Column& column,
+                          shard::Counters* counters, expr::EvalFrame& frame) {
   using Function = ColumnDefault::Function;
   const ColumnDefault& value = column.default_value;
   Datum d;
@@ -72,6 +84,17 @@ Result<Datum> EvalDefault(const Column& column, expr::EvalFrame& frame) {
         case Function::kNow:
           d = Datum::Int(TypeKind::kTimestamp, frame.now_micros);
           break;
+        case Function::kNextValue: {
+          const catalog::ColumnSequence* const its = table.SequenceOf(column.id);
+          if (its == nullptr || counters == nullptr) {
+            return NotImplemented(fmt::format(
+                "SET {} = DEFAULT takes no value of a sequence; call nextval()", column.name));
+          }
+          const bool may_wait = frame.work == nullptr || !frame.work->bounded();
+          KDB_ASSIGN_OR_RETURN(const int64_t next, counters->Next(its->sequence, may_wait));
+          d = Datum::BigInt(next);
+          break;
+        }
         case Function::kCurrentUser:
           d = Datum::Text(frame.user);
           break;
@@ -142,7 +165,8 @@ Status ApplyAssignments(const catalog::TableInfo& table, const StoredRow& old,
   values.reserve(assignments.size());
   for (const BoundAssignment& assignment : assignments) {
     if (assignment.value == nullptr) {
-      KDB_ASSIGN_OR_RETURN(Datum d, EvalDefault(table.schema->column(assignment.ordinal), frame));
+      KDB_ASSIGN_OR_RETURN(
+          Datum d, EvalDefault(table, table.schema->column(assignment.ordinal), nullptr, frame));
       values.push_back(d);
     } else {
       values.push_back(expr::EvalPaid(*assignment.value, frame));

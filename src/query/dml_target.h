@@ -24,7 +24,11 @@ Result<catalog::TablePtr> FindTarget(const Sources& sources, std::string_view ve
 Result<size_t> FindTargetColumn(const catalog::TableInfo& table, const std::string& name);
 
 // The DEFAULT of a column, already of its type; NULL when it has none. Ids are fresh each time.
-Result<Datum> EvalDefault(const Column& column, expr::EvalFrame& frame);
+// `counters` is null for an assignment, which takes no value of a sequence.
+Result<Datum> EvalDefault(const catalog::TableInfo& table, const Column& column,
+                          shard::Counters* counters, expr::EvalFrame& frame);
+// Refuses a value of the statement for a column that is GENERATED ALWAYS.
+Status CheckTakesValues(const catalog::TableInfo& table, size_t ordinal);
 // Whether the default is another id each time.
 bool IsGeneratedId(const ColumnDefault& value);
 // Whether the default of a key is one that no row has, unless somebody gave it to one.

@@ -522,6 +522,12 @@ std::string EvaluatedCall(std::string_view name, const std::vector<std::string>&
   const bool decimal = type.kind == TypeKind::kDecimal;
   if (function == nullptr) function = as_text;
   std::string sql = fmt::format("{}('{}", function->function, name);
+  if (name == "nextval" || name == "setval") {
+    // DuckDB would call them once for all rows, and while it plans.
+    sql += fmt::format("', {}(CAST({} AS VARCHAR))", kLateFunction, args[0]);
+    for (size_t i = 1; i < args.size(); ++i) sql += ", " + ForAnything(args[i]);
+    return sql + ")";
+  }
   if (!json_args.empty() || !constant_args.empty()) {
     sql += fmt::format(":{}", fmt::join(json_args, ","));
   }

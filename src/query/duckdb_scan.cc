@@ -36,7 +36,8 @@ class BufferedRows {
     StopProbe stop(StopOf(run.sources, run.context));
     Status error;
     Status scanned = source.lookup.virtual_table->Scan(
-        run.context.user, run.context.role, [&](std::span<const Datum> cells) {
+        CatalogOf(run.sources, run.context), run.context.user, run.context.role,
+        [&](std::span<const Datum> cells) {
           error = stop.Step();
           if (!error.ok()) return false;
           const expr::DatumRow row(cells);

@@ -1,4 +1,5 @@
 // INSERT: VALUES, SELECT and DEFAULT VALUES; ON CONFLICT on the primary key; RETURNING.
+#include <algorithm>
 #include <unordered_set>
 
 #include "catalog/index_key.h"
@@ -221,6 +222,14 @@ class InsertPlan::Builder final : public ResultSink {
     given_[slot] = 1;
   }
 
+  Result<Datum> DefaultOf(const Column& column) {
+    // A statement that moved to a worker half-way would leave a gap in the sequence.
+    if (!single_ && column.default_value.counts() && context_.must_be_short()) {
+      return Status(ErrorCode::kNeedsPool, "several rows take values of a sequence");
+    }
+    return EvalDefault(*plan_.table_, column, plan_.sources_.counters, frame_);
+  }
+
   Status FinishRow() {
     const std::optional<size_t> pk = stream_ ? std::nullopt : schema_.primary_key();
     bool generated = false;
@@ -228,7 +237,7 @@ class InsertPlan::Builder final : public ResultSink {
       const size_t ordinal = schema_.stored()[slot];
       const Column& column = schema_.column(ordinal);
       if (given_[slot] == 0) {
-        KDB_ASSIGN_OR_RETURN(slots_[slot], EvalDefault(column, frame_));
+        KDB_ASSIGN_OR_RETURN(slots_[slot], DefaultOf(column));
         if (pk == ordinal) generated = GeneratesNewKeys(column);
         if (slots_[slot].null && !column.nullable) {
           if (column.default_value.kind != ColumnDefault::Kind::kNone) {
@@ -354,7 +363,7 @@ class InsertPlan::Builder final : public ResultSink {
       KDB_ASSIGN_OR_RETURN(const bool taken, context_.view.GetHeader(key, &row));
       if (!taken) return {};
       if (!frame_.Spend(kUnitsPerRow)) return std::move(frame_.error);
-      KDB_ASSIGN_OR_RETURN(value, EvalDefault(schema_.column(ordinal), frame_));
+      KDB_ASSIGN_OR_RETURN(value, DefaultOf(schema_.column(ordinal)));
       key.resize(prefix);
     }
   }
@@ -433,6 +442,7 @@ class InsertPlanner {
                                             .At(insert_.location));
     KDB_RETURN_IF_ERROR(BindColumns());
     KDB_RETURN_IF_ERROR(BindSource());
+    KDB_RETURN_IF_ERROR(CheckIdentities());
     scope_.schema = plan_->table_->schema.get();
     scope_.ns = plan_->table_->ns;
     scope_.table = plan_->table_->name;
@@ -481,6 +491,17 @@ class InsertPlanner {
   Status FitWidth(size_t width) {
     if (insert_.columns.empty() && width < plan_->targets_.size()) plan_->targets_.resize(width);
     return InsertPlan::Builder::CheckWidth(width, plan_->targets_.size());
+  }
+
+  Status CheckIdentities() const {
+    if (insert_.overriding || plan_->table_->sequences.empty()) return {};
+    for (size_t i = 0; i < plan_->targets_.size(); ++i) {
+      const auto is_default = [i](const std::vector<ExprPtr>& row) { return row[i] == nullptr; };
+      const auto& rows = plan_->values_;
+      if (plan_->source_ == nullptr && std::all_of(rows.begin(), rows.end(), is_default)) continue;
+      KDB_RETURN_IF_ERROR(CheckTakesValues(*plan_->table_, plan_->targets_[i]));
+    }
+    return {};
   }
 
   Status BindSource() {
@@ -588,6 +609,9 @@ class InsertPlanner {
         KDB_ASSIGN_OR_RETURN(
             item.ordinal,
             FindTargetColumn(*plan_->table_, assignment.column).At(assignment.location));
+        if (assignment.value != nullptr) {
+          KDB_RETURN_IF_ERROR(CheckTakesValues(*plan_->table_, item.ordinal));
+        }
         const Column& column = schema.column(item.ordinal);
         if (item.ordinal == *pk) {
           return InvalidOperation(

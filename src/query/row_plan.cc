@@ -92,21 +92,22 @@ Status RowPlan::ForEachRow(const RunContext& context, const Visit& visit) const 
   frame.row = &row;
   StopProbe stop(StopOf(sources_, context));
   Status failure;
-  KDB_RETURN_IF_ERROR(from_.virtual_table->Scan(
-      context.user, context.role, [&](std::span<const Datum> cells) -> bool {
-        failure = stop.Step();
-        if (!failure.ok()) return false;
-        row.Set(cells);
-        if (predicate != nullptr) {
-          const bool match = expr::EvalPredicate(*predicate, frame);
-          if (!frame.error.ok()) return false;
-          if (arena.bytes() > kArenaBytes) arena.Reset();
-          if (!match) return true;
-        }
-        Result<bool> more = visit(&row);
-        if (!more.ok()) failure = more.status();
-        return more.ok() && *more;
-      }));
+  KDB_RETURN_IF_ERROR(
+      from_.virtual_table->Scan(CatalogOf(sources_, context), context.user, context.role,
+                                [&](std::span<const Datum> cells) -> bool {
+                                  failure = stop.Step();
+                                  if (!failure.ok()) return false;
+                                  row.Set(cells);
+                                  if (predicate != nullptr) {
+                                    const bool match = expr::EvalPredicate(*predicate, frame);
+                                    if (!frame.error.ok()) return false;
+                                    if (arena.bytes() > kArenaBytes) arena.Reset();
+                                    if (!match) return true;
+                                  }
+                                  Result<bool> more = visit(&row);
+                                  if (!more.ok()) failure = more.status();
+                                  return more.ok() && *more;
+                                }));
   if (!frame.error.ok()) return frame.error;
   return failure;
 }

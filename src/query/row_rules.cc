@@ -83,6 +83,9 @@ Result<std::shared_ptr<const RowRules>> RowRules::Compile(const Sources& sources
     KDB_ASSIGN_OR_RETURN(ExprPtr bound, BindCondition("CHECK", check.name, text, scope, nullptr));
     rules->checks_.push_back({check.name, std::move(bound)});
   }
+  for (size_t i = 0; i < table.schema->size(); ++i) {
+    if (table.schema->column(i).max_length != 0) rules->with_lengths_.push_back(i);
+  }
   LookUpBinder look_ups(sources, table.ns);
   scope.outer = &look_ups;
   for (const PolicyInfo& policy : table.policies) {
@@ -126,6 +129,17 @@ std::vector<uint32_t> RowRules::PolicyColumns(const Schema& schema) const {
   return ids;
 }
 
+std::vector<std::string> RowRules::ChecksThatRead(size_t ordinal) const {
+  const auto is_it = [ordinal](const expr::Expr& e) {
+    return e.node() == expr::Node::kColumn && e.index() == ordinal;
+  };
+  std::vector<std::string> names;
+  for (const Condition& check : checks_) {
+    if (expr::HasNode(*check.expr, is_it)) names.push_back(check.name);
+  }
+  return names;
+}
+
 bool RowRules::stale() const {
   return std::any_of(looked_up_.begin(), looked_up_.end(), [](const LookedUpTable& other) {
     return other.table->stale.load(std::memory_order_acquire);
@@ -134,7 +148,9 @@ bool RowRules::stale() const {
 
 Result<std::shared_ptr<const RowRules>> RowRules::Of(const Sources& sources,
                                                      const catalog::TableInfo& table) {
-  if (table.checks.empty() && table.policies.empty()) return std::shared_ptr<const RowRules>();
+  if (table.checks.empty() && table.policies.empty() && !table.schema->has_lengths()) {
+    return std::shared_ptr<const RowRules>();
+  }
   auto kept = std::static_pointer_cast<const RowRules>(table.row_rules.load());
   if (kept != nullptr && !kept->stale()) return kept;
   KDB_ASSIGN_OR_RETURN(kept, Compile(sources, table, nullptr));
@@ -144,6 +160,9 @@ Result<std::shared_ptr<const RowRules>> RowRules::Of(const Sources& sources,
 
 Status RowRules::Check(const catalog::TableInfo& table, expr::EvalFrame& frame,
                        const expr::ColumnSource& row) const {
+  for (const size_t ordinal : with_lengths_) {
+    KDB_RETURN_IF_ERROR(CheckTextLength(table.schema->column(ordinal), row.Column(ordinal)));
+  }
   const expr::ColumnSource* const before = std::exchange(frame.row, &row);
   Status failed;
   for (const Condition& check : checks_) {

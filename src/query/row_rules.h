@@ -19,7 +19,7 @@ inline bool IsSubject(const catalog::TableInfo& table, Role role) {
 
 class RowRules final : public catalog::TableExtension {
  public:
-  // Null: the table has neither checks nor policies. Errors are those of a text that does not fit
+  // Null: the table has no checks, lengths or policies. Errors are those of a text that does not fit
   // the table any more, or of a table that is gone which a policy looks into.
   static Result<std::shared_ptr<const RowRules>> Of(const Sources& sources,
                                                     const catalog::TableInfo& table);
@@ -33,6 +33,8 @@ class RowRules final : public catalog::TableExtension {
   [[nodiscard]] const std::vector<LookedUpTable>& looked_up() const { return looked_up_; }
   // Ids of the columns that policies go by.
   [[nodiscard]] std::vector<uint32_t> PolicyColumns(const Schema& schema) const;
+  // Names of the checks that read a column.
+  [[nodiscard]] std::vector<std::string> ChecksThatRead(size_t ordinal) const;
   // kConstraintViolation for a row that fails a check.
   Status Check(const catalog::TableInfo& table, expr::EvalFrame& frame,
                const expr::ColumnSource& row) const;
@@ -53,6 +55,7 @@ class RowRules final : public catalog::TableExtension {
   }
   [[nodiscard]] bool stale() const;
 
+  std::vector<size_t> with_lengths_;  // ordinals
   std::vector<Condition> checks_;
   Policies users_, services_;
   std::vector<LookedUpTable> looked_up_;

@@ -79,6 +79,7 @@ expr::EvalFrame MakeFrame(const Sources& sources, const RunContext& context, Are
   frame.role = context.role;
   frame.now_micros = context.now_micros;
   frame.ids = sources.ids;
+  frame.sequences = context.sequences;
   frame.arena = arena;
   arena->set_budget(sources.memory);
   frame.work = context.work;
@@ -109,13 +110,13 @@ void PassDeleted(const Sources& sources, const catalog::TablePtr& table, const R
       .Next();
 }
 
-Status ScanAllOwners(const Sources& sources, const catalog::TableInfo& table, const StopToken& stop,
-                     const RowVisitor& visit) {
+Status ScanAllOwners(const storage::ReadView& rows, const catalog::TableInfo& table,
+                     const StopToken& stop, const RowVisitor& visit) {
   storage::RowRange all;
   all.prefix = all.lower = storage::TablePrefix(table.id);
   all.upper = storage::PrefixEnd(all.prefix);
   WorkMeter work(&stop);
-  storage::ViewWalk walk(storage::ReadView(sources.store), std::move(all), &work);
+  storage::ViewWalk walk(rows, std::move(all), &work);
   StoredRow row(table);
   while (true) {
     KDB_ASSIGN_OR_RETURN(const bool found, walk.Next());

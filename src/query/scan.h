@@ -71,8 +71,8 @@ void PassDeleted(const Sources& sources, const catalog::TablePtr& table, const R
 
 // The newest version of every live row of a table, whoever owns it: for a change of the table
 // itself, never for an answer. Only rows that versions of the table up to `table` wrote.
-Status ScanAllOwners(const Sources& sources, const catalog::TableInfo& table, const StopToken& stop,
-                     const RowVisitor& visit);
+Status ScanAllOwners(const storage::ReadView& rows, const catalog::TableInfo& table,
+                     const StopToken& stop, const RowVisitor& visit);
 
 // The frame that a statement's expressions run in. `context` and `arena` outlive it.
 expr::EvalFrame MakeFrame(const Sources& sources, const RunContext& context, Arena* arena);

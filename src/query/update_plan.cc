@@ -164,7 +164,7 @@ class RowSelectionPlan::Builder {
           const Datum& d = selected[static_cast<size_t>(at - plan_.selected_.begin())];
           KDB_ASSIGN_OR_RETURN(values_[i], CoerceForColumn(d, column.type, column.name, &arena_));
         } else if (item.value == nullptr) {
-          KDB_ASSIGN_OR_RETURN(values_[i], EvalDefault(column, frame_));
+          KDB_ASSIGN_OR_RETURN(values_[i], EvalDefault(*plan_.table_, column, nullptr, frame_));
         } else {
           values_[i] = expr::EvalPaid(*item.value, frame_);
           if (!frame_.error.ok()) return std::move(frame_.error);
@@ -501,6 +501,7 @@ class SelectionPlanner {
       BoundAssignment item;
       item.ordinal = *ordinal;
       if (assignment.value != nullptr) {
+        KDB_RETURN_IF_ERROR(CheckTakesValues(*plan_->table_, *ordinal));
         Result<ExprPtr> value = plan_->joined_
                                     ? NeedsAnalytics("other tables")
                                     : ExprBinder(scope_).BindForColumn(*assignment.value, column);

@@ -9,6 +9,10 @@
 #include "base/ids.h"
 #include "types/schema.h"
 
+namespace kalamdb::catalog {
+class Catalog;
+}
+
 namespace kalamdb::query {
 
 class VirtualTable {
@@ -21,8 +25,8 @@ class VirtualTable {
   // Only dba and system may read it.
   [[nodiscard]] virtual bool admin_only() const = 0;
   // Calls `emit` for each row; its Datums need to live for the call only. `emit` returns false to
-  // stop.
-  virtual Status Scan(std::string_view user, Role role,
+  // stop. `catalog` is the statement's: it has the DDL of its transaction.
+  virtual Status Scan(catalog::Catalog* catalog, std::string_view user, Role role,
                       const std::function<bool(std::span<const Datum>)>& emit) const = 0;
 };
 

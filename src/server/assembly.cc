@@ -54,6 +54,7 @@
 #endif
 #if KDB_LIVE
 #include "live/hub.h"
+#include "shard/counters.h"
 #endif
 
 namespace kalamdb::server {
@@ -135,6 +136,7 @@ struct Assembly::Impl {
   std::unique_ptr<catalog::Catalog> catalog;
   std::unique_ptr<cold::Storages> storages;
   std::unique_ptr<shard::LocalExecutor> executor;
+  std::unique_ptr<shard::Counters> counters;
   std::unique_ptr<jobs::Jobs> jobs;
   // Set before the first request.
   jobs::RecurringWork* purge = nullptr;
@@ -506,6 +508,8 @@ Status Assembly::Impl::OpenRooms() {
   sources.catalog = catalog.get();
   sources.storages = storages.get();
   sources.ids = ids.get();
+  counters = std::make_unique<shard::Counters>(store.get(), executor.get());
+  sources.counters = counters.get();
   server_stop.WatchServer(&stopping);
   sources.stop = &server_stop;
   if (config.memory.budget != 0) {
@@ -726,6 +730,10 @@ void Assembly::Impl::Stop() {
     if (done && row_counts != nullptr && (node == nullptr || node->MayRead())) {
       const Status saved = row_counts->Save();
       if (!saved.ok()) log->Warn("shard", "row counts are not saved: {}", saved.message());
+    }
+    if (done && counters != nullptr) {
+      const Status returned = counters->ReturnReserves();
+      if (!returned.ok()) log->Info("shard", "sequences will have gaps: {}", returned.message());
     }
     if (done && ids != nullptr) ids->ReturnReserve();
     executor->Stop();

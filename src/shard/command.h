@@ -80,6 +80,12 @@ struct RowCommand {
   // ON CONFLICT on a unique index: a row with the same values, which was not there when the command
   // was prepared, sends it back.
   bool duplicates_retry = false;
+  // The table has a new FOREIGN KEY: the writer looks up what each row refers to, also where the
+  // row keeps its values or is only entered into indexes.
+  bool proves_references = false;
+  // The command rests on all rows of the table: it is a conflict unless WriteWatch::Look still
+  // gives this number. 0: it does not.
+  uint64_t watched = 0;
 };
 
 struct CommandOutcome {

@@ -90,9 +90,16 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
   const catalog::TableInfo& table = *rows->table;
   if (table.stale.load(std::memory_order_acquire))
     return {ErrorCode::kRetry, fmt::format("{}: the table changed", table.qualified())};
+  if (rows->watched != 0 && rows->watched != table.watch.Look()) {
+    return {ErrorCode::kConflict,
+            fmt::format(
+                "rows of {} were written while its new indexes and constraints were checked; retry",
+                table.qualified())};
+  }
+  table.watch.NoteWrite();
   const auto shard = static_cast<size_t>(shards_map_.Of(table, rows->owner));
-  const Target to{&table, rows->owner, storage::OwnerPrefix(table.id, rows->owner), &shards_[shard],
-                  index};
+  const Target to{&table,          rows->owner, storage::OwnerPrefix(table.id, rows->owner),
+                  &shards_[shard], index,       rows->proves_references};
   int64_t purged = 0;
   for (uint32_t i = 0; i < rows->writes.size(); ++i) {
     RowWrite* w = &rows->writes[i];
@@ -122,11 +129,7 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   }
   if (w->op == WriteOp::kErase) return Erase(to, *w, index, newest, purged);
   if (w->op == WriteOp::kMoveToSegment) return MoveToSegment(to, w, newest);
-  if (w->op == WriteOp::kEnterIndexes) {
-    if (newest == nullptr || newest->deleted() || newest->seq() != w->expected_seq) return {};
-    return index_entries_.Change(*to.table, {to.owner, w->key, {}, w->row}, /*building=*/true,
-                                 &record_.writes());
-  }
+  if (w->op == WriteOp::kEnterIndexes) return EnterIndexes(to, *w, newest);
   KDB_ASSIGN_OR_RETURN(const Mutation::Action action, DecideWrite(*to.table, w, newest));
   switch (action) {
     case Mutation::Action::kInsert:
@@ -147,6 +150,25 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
       break;
   }
   return {};
+}
+
+Status ShardWriter::EnterIndexes(const Target& to, const RowWrite& w, const RowView* newest) {
+  if (newest == nullptr || newest->deleted()) return {};
+  const bool is_newest = newest->seq() == w.expected_seq;
+  if (to.proves_references) {
+    if (newest->schema_version() > to.table->schema->version()) {
+      return {ErrorCode::kRetry, "the table was altered"};
+    }
+    // A later version has entered the indexes by itself, but may have kept a wrong reference.
+    const std::string_view row = is_newest ? std::string_view(w.row) : newest->bytes();
+    if (IsColdHeader(row)) {
+      return {ErrorCode::kConflict, "a row changed and went to a segment meanwhile; retry"};
+    }
+    KDB_RETURN_IF_ERROR(references_.Change(*to.table, {to.owner, w.key, {}, row}));
+  }
+  if (!is_newest) return {};
+  return index_entries_.Change(*to.table, {to.owner, w.key, {}, w.row}, /*building=*/true,
+                               &record_.writes());
 }
 
 Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange::Kind kind,
@@ -195,6 +217,7 @@ Status ShardWriter::ChangeIndexes(const Target& to, const RowWrite& w, bool remo
   IndexedRow row{to.owner, w.key, {}, {}};
   if (!removed) row.after = w.row;
   if (newest != nullptr && !newest->deleted()) {
+    if (to.proves_references) KDB_RETURN_IF_ERROR(references_.Change(*to.table, row));
     // What is written, be it a tombstone, may have values that only its transaction knew.
     row.before = newest->bytes();
     if (IsColdHeader(row.before)) row.before = w.replaced.empty() ? w.row : w.replaced;

@@ -72,6 +72,7 @@ class ShardWriter {
     std::string scope;  // storage::OwnerPrefix of the owner's part of the table
     Shard* shard;
     uint32_t row_command;
+    bool proves_references;
   };
 
   ShardWriter(storage::HotStore* store, const Clock* clock, const PipelineOptions& options)
@@ -87,6 +88,7 @@ class ShardWriter {
   Status AddRows(RowCommand* rows, uint32_t index);
   // `purged` rises to the _seq of a tombstone that goes for good.
   Status AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* purged);
+  Status EnterIndexes(const Target& to, const RowWrite& w, const RowView* newest);
   Status AddStreamWrite(const Target& to, RowWrite* w, uint32_t index);
 
   // The newest version of the row whose key is in row_key_: of this record, or of the store. Empty:

@@ -29,6 +29,11 @@ class FirstCommitterWins final : public Mutation {
   const catalog::TablePtr table_;
 };
 
+Status TableChangedSinceBegin(const catalog::TableInfo& table) {
+  return {ErrorCode::kConflict,
+          fmt::format("table {} changed since the transaction began; retry", table.qualified())};
+}
+
 }  // namespace
 
 Transaction::Transaction(const storage::HotStore* store, const ShardMap& shards, uint64_t max_bytes,
@@ -69,12 +74,7 @@ Status Transaction::WritePart(RowCommand* part, CommandOutcome* outcome) {
   if (is_new) {
     known->second = {part->table, part->owner};
   } else if (known->second.table != part->table) {
-    if (known->second.table->stale.load(std::memory_order_acquire)) {
-      return {
-          ErrorCode::kConflict,
-          fmt::format("table {} changed since the transaction began; retry", table.qualified())};
-    }
-    known->second.table = part->table;  // the transaction itself has altered it
+    return TableChangedSinceBegin(table);
   }
   KDB_ASSIGN_OR_RETURN(int64_t* const last_seq, LastSeq(table, part->owner));
   const Target to{&table, part->owner, known->first, last_seq};
@@ -145,14 +145,46 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
     }
   }
   if (!deleted && !to.table->indexes.empty()) KDB_RETURN_IF_ERROR(EnterIndexes(to, row.get()));
+  KDB_RETURN_IF_ERROR(Keep(row));
+  return row.get();
+}
+
+Status Transaction::Keep(const storage::StagedRowPtr& row) {
   const uint64_t bytes = staged_.bytes() + row->bytes();
   if (bytes > max_bytes_) {
     return Status(ErrorCode::kLimit, fmt::format("exceeded buffer limit of {} bytes", max_bytes_));
   }
   if (!memory_.Hold(bytes)) return OutOfMemory();
-  const storage::StagedRow* const written = row.get();
   staged_.Put(row);
-  return written;
+  return {};
+}
+
+Status Transaction::Follow(TableId id, const catalog::TablePtr& table) {
+  const std::string prefix = storage::TablePrefix(id);
+  for (auto at = parts_.lower_bound(prefix); at != parts_.end() && at->first.starts_with(prefix);
+       ++at) {
+    const catalog::TablePtr before = std::exchange(at->second.table, table);
+    if (before == nullptr || table == nullptr) continue;
+    // The rows know nothing of the rules that somebody else has made since.
+    if (before->stale.load(std::memory_order_acquire)) return TableChangedSinceBegin(*table);
+    if (table->last_index == before->last_index) continue;
+    KDB_RETURN_IF_ERROR(Reindex({table.get(), at->second.owner, at->first, nullptr}));
+  }
+  return {};
+}
+
+Status Transaction::Reindex(const Target& to) {
+  claims_.clear();
+  const storage::StagedRows::Order& rows = staged_.by_key();
+  for (auto at = rows.lower_bound(to.scope); at != rows.end() && at->first.starts_with(to.scope);) {
+    const auto row = std::make_shared<storage::StagedRow>(*(at++)->second);
+    if (IsTombstone(row->row)) continue;
+    row->entries.clear();
+    KDB_RETURN_IF_ERROR(EnterIndexes(to, row.get()));
+    KDB_RETURN_IF_ERROR(Keep(row));
+    staged_.ForgetHistory();
+  }
+  return CheckUnique(to);
 }
 
 Status Transaction::EnterIndexes(const Target& to, storage::StagedRow* row) {
@@ -245,8 +277,9 @@ std::vector<RowCommand> Transaction::TakeWrites() {
     const bool deleted = IsTombstone(staged->row);
     if (deleted && staged->replaces == 0) continue;
     if (commands.empty() || staged->scope() != scope) {
+      const Part& part = parts_.find(staged->scope())->second;
+      if (part.table == nullptr) continue;
       scope = staged->scope();
-      const Part& part = parts_.find(scope)->second;
       commands.push_back({part.table, part.owner, {}, false});
       conflict = std::make_shared<FirstCommitterWins>(part.table);
     }

@@ -36,6 +36,16 @@ class Transaction {
     return storage::ReadView(store_, snapshot_, &staged_);
   }
 
+  // What it wrote, above the store as it is now.
+  [[nodiscard]] storage::ReadView NewestView() const {
+    return storage::ReadView(store_, store_->GetSnapshot(), &staged_);
+  }
+
+  // The transaction itself has changed the table, or dropped it (null). The rows that it wrote
+  // enter new indexes, and are committed under this version, or not at all. There may be no
+  // savepoints. After an error the transaction is of no use.
+  Status Follow(TableId id, const catalog::TablePtr& table);
+
   // Does all of `rows` or nothing, and answers as the writer does; nothing in it may be for a
   // STREAM table. kRetry: the table changed, or a generated key was there already. kLimit: beyond
   // `max_bytes`.
@@ -65,7 +75,7 @@ class Transaction {
 
  private:
   struct Part {
-    catalog::TablePtr table;
+    catalog::TablePtr table;  // null: the transaction has dropped it
     std::string owner;
   };
   struct Savepoint {
@@ -84,6 +94,9 @@ class Transaction {
   // What was staged for `w`; null: it changes nothing.
   Result<const storage::StagedRow*> WriteRow(const Target& to, RowWrite* w,
                                              CommandOutcome* outcome);
+  Status Keep(const storage::StagedRowPtr& row);
+  // Stages the rows of a part again, with the entries of the indexes that it has now.
+  Status Reindex(const Target& to);
   // Sets the entries of a row, and remembers those that no other may have.
   Status EnterIndexes(const Target& to, storage::StagedRow* row);
   // kAlreadyExists: another row has the same values in a unique index as one of those just written.

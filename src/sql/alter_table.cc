@@ -1,9 +1,12 @@
-// ALTER [USER | SHARED | STREAM] TABLE [ns.]t <one operation>, and DROP TABLE.
+// ALTER [USER | SHARED | STREAM] TABLE [IF EXISTS] [ONLY] [ns.]t operation, ...; DROP TABLE and
+// TRUNCATE.
 #include <fmt/format.h>
 
 #include "sql/column_spec.h"
 #include "sql/own_statements.h"
 #include "sql/table_options.h"
+
+#include <utility>
 
 namespace kalamdb::sql {
 
@@ -11,25 +14,28 @@ namespace {
 
 using Op = AlterTable::Op;
 
+// Parses one operation.
 class AlterTableParser {
  public:
-  explicit AlterTableParser(TokenCursor* cursor) : cursor_(*cursor) {}
+  AlterTableParser(TokenCursor* cursor, const TableName& table) : cursor_(*cursor) {
+    alter_.name = table;
+  }
 
-  Result<StatementVariant> Parse() {
-    // ALTER TABLE IF EXISTS t: refused rather than taken for a table called IF.
-    if (cursor_.Is("IF")) return InvalidSql("ALTER TABLE IF EXISTS is not supported");
-    Result<TableName> name = cursor_.Table();
-    if (!name.ok()) return name.status();
-    alter_.name = std::move(*name);
-    if (Status bad = ParseOperation(); !bad.ok()) return bad;
-    if (cursor_.IsSymbol(',')) {
-      return InvalidSql("Only one ALTER TABLE operation is supported per statement");
+  Status AddTo(std::vector<AlterSteps::Step>* steps) {
+    KDB_RETURN_IF_ERROR(ParseOperation());
+    if (drop_index_) {
+      steps->emplace_back(std::move(*drop_index_));
+    } else if (add_check_) {
+      steps->emplace_back(std::move(*add_check_));
+    } else if (create_index_) {
+      steps->emplace_back(std::move(*create_index_));
+    } else if (add_reference_) {
+      steps->emplace_back(std::move(*add_reference_));
+    } else {
+      steps->emplace_back(std::move(alter_));
     }
-    if (Status bad = cursor_.ExpectEnd(); !bad.ok()) return bad;
-    if (drop_index_) return StatementVariant(std::move(*drop_index_));
-    if (add_check_) return StatementVariant(std::move(*add_check_));
-    if (create_index_) return StatementVariant(std::move(*create_index_));
-    return StatementVariant(std::move(alter_));
+    steps->insert(steps->end(), constraints_.begin(), constraints_.end());
+    return {};
   }
 
  private:
@@ -65,17 +71,24 @@ class AlterTableParser {
       }
       return column.status();
     }
-    if (column->spec.primary_key) {
-      return InvalidSql(fmt::format("Column '{}' cannot become a PRIMARY KEY", alter_.column.name));
+    const std::string& name = alter_.column.name;
+    if (std::exchange(column->spec.primary_key, false)) {
+      if (cursor_.dialect() == Dialect::kKalam) {
+        return InvalidSql(fmt::format("Column '{}' cannot become a PRIMARY KEY", name));
+      }
+      constraints_.emplace_back(CreateIndex{alter_.name, {"", {name}, true, true}});
     }
-    if (!column->references.empty()) {
-      return NotImplemented("REFERENCES is for CREATE TABLE, whose rows are yet to come");
+    if (column->unique) {
+      constraints_.emplace_back(CreateIndex{alter_.name, {column->unique_name, {name}, true}});
     }
-    if (column->unique || !column->checks.empty()) {
-      return InvalidSql(fmt::format("Change the column first, then ALTER TABLE {} ADD {}",
-                                    alter_.name.table,
-                                    column->unique ? "UNIQUE (column)" : "CHECK (condition)"));
+    for (CheckSpec& check : column->checks) {
+      check.subject = name;
+      constraints_.emplace_back(AddCheck{alter_.name, std::move(check)});
     }
+    for (ReferenceSpec& reference : column->references) {
+      constraints_.emplace_back(AddReference{alter_.name, std::move(reference)});
+    }
+    alter_.constraints = constraints_.size();
     if (alter_.op == Op::kModifyColumn && !column->spec.type_name.table.empty()) {
       return NoNamedType();
     }
@@ -87,10 +100,10 @@ class AlterTableParser {
   Status ParseAdd() {
     if (IsUnique()) return ParseAddUnique();
     if (IsCheck()) return ParseAddCheck();
+    if (IsForeignKey()) return ParseAddForeignKey();
     const bool is_column = cursor_.Accept("COLUMN");
-    if (!is_column &&
-        (cursor_.Is("CONSTRAINT") || (cursor_.Is("FOREIGN") && cursor_.Is("KEY", 1)) ||
-         ((cursor_.Is("UNIQUE") || cursor_.Is("CHECK")) && cursor_.IsSymbol('(', 1)))) {
+    if (!is_column && (cursor_.Is("CONSTRAINT") || ((cursor_.Is("UNIQUE") || cursor_.Is("CHECK")) &&
+                                                    cursor_.IsSymbol('(', 1)))) {
       return UnsupportedOperation();
     }
     if (cursor_.IsSymbol('(')) return UnsupportedOperation();
@@ -112,6 +125,18 @@ class AlterTableParser {
   bool IsCheck() {
     const size_t at = cursor_.Is("CONSTRAINT") ? 2 : 0;
     return cursor_.Is("CHECK", at) && cursor_.IsSymbol('(', at + 1);
+  }
+
+  bool IsForeignKey() {
+    const size_t at = cursor_.Is("CONSTRAINT") ? 2 : 0;
+    return cursor_.Is("FOREIGN", at) && cursor_.Is("KEY", at + 1);
+  }
+
+  Status ParseAddForeignKey() {
+    KDB_ASSIGN_OR_RETURN(std::string name, ParseConstraintName(&cursor_));
+    KDB_ASSIGN_OR_RETURN(ReferenceSpec reference, ParseForeignKey(&cursor_, std::move(name)));
+    add_reference_ = AddReference{alter_.name, std::move(reference)};
+    return {};
   }
 
   Status ParseAddCheck() {
@@ -156,7 +181,7 @@ class AlterTableParser {
     Result<std::string> name = cursor_.Name("a constraint name");
     if (!name.ok()) return name.status();
     drop.name = std::move(*name);
-    if (!cursor_.Accept("CASCADE")) cursor_.Accept("RESTRICT");
+    cursor_.AcceptCascade();
     return Status::Ok();
   }
 
@@ -170,9 +195,7 @@ class AlterTableParser {
     if (!if_exists.ok()) return if_exists.status();
     alter_.if_exists = *if_exists;
     if (Status bad = ColumnName(); !bad.ok()) return bad;
-    if (cursor_.Is("CASCADE") || cursor_.Is("RESTRICT")) {
-      return InvalidSql("DROP COLUMN CASCADE/RESTRICT is not supported");
-    }
+    alter_.cascade = cursor_.AcceptCascade();
     return Status::Ok();
   }
 
@@ -182,7 +205,7 @@ class AlterTableParser {
     if (Status bad = ColumnName(); !bad.ok()) return bad;
     if (Status bad = Definition(); !bad.ok()) return bad;
     // Only type and nullability are modified here; a default has its own operation.
-    if (alter_.column.default_value.kind != ColumnDefault::Kind::kNone) {
+    if (alter_.column.default_value.kind != ColumnDefault::Kind::kNone || alter_.column.sequence) {
       return InvalidSql(
           "MODIFY COLUMN takes a type and [NOT] NULL; use ALTER COLUMN ... SET DEFAULT");
     }
@@ -203,7 +226,21 @@ class AlterTableParser {
       Result<ParsedType> type = ParseColumnType(&cursor_);
       if (!type.ok()) return type.status();
       if (!type->name.table.empty()) return NoNamedType();
+      if (type->serial && cursor_.dialect() == Dialect::kPostgres) {
+        return InvalidSql("SERIAL is for new columns; ADD GENERATED ... AS IDENTITY does the same");
+      }
       alter_.column.type = type->type;
+      alter_.column.max_length = type->max_length;
+      if (cursor_.Accept("USING")) return ParseUsing();
+    } else if (cursor_.Accept("ADD")) {
+      alter_.op = Op::kAddIdentity;
+      alter_.column.identity = AcceptGenerated(&cursor_);
+      if (alter_.column.identity == Identity::kNone) return cursor_.Expected("GENERATED");
+      KDB_RETURN_IF_ERROR(cursor_.Expect("IDENTITY"));
+      KDB_ASSIGN_OR_RETURN(alter_.column.sequence, ParseIdentityOptions(&cursor_));
+    } else if (cursor_.AcceptAll({"DROP", "IDENTITY"})) {
+      alter_.op = Op::kDropIdentity;
+      KDB_ASSIGN_OR_RETURN(alter_.if_exists, cursor_.AcceptIfExists());
     } else if (cursor_.AcceptAll({"SET", "DEFAULT"})) {
       alter_.op = Op::kSetDefault;
       Result<ColumnDefault> value = ParseDefault(&cursor_, alter_.column);
@@ -213,6 +250,20 @@ class AlterTableParser {
       return InvalidSql("Unsupported ALTER COLUMN operation");
     }
     return Status::Ok();
+  }
+
+  // No row is rewritten, so that USING can only say what happens without it.
+  Status ParseUsing() {
+    const Result<std::string> name = cursor_.Name("a column name");
+    bool plain = name.ok() && *name == alter_.column.name;
+    if (plain && cursor_.AcceptCast()) {
+      KDB_ASSIGN_OR_RETURN(const ParsedType type, ParseColumnType(&cursor_));
+      plain = type.type == alter_.column.type;
+    }
+    if (plain && (cursor_.AtEnd() || cursor_.IsSymbol(','))) return {};
+    return NotImplemented(
+        "USING takes the column itself, cast to its new type; compute other values into a new "
+        "column");
   }
 
   Status ParseRename() {
@@ -322,27 +373,58 @@ class AlterTableParser {
   std::optional<CreateIndex> create_index_;
   std::optional<AddCheck> add_check_;
   std::optional<DropIndex> drop_index_;
+  std::optional<AddReference> add_reference_;
+  std::vector<AlterSteps::Step> constraints_;  // of the column that is defined
 };
+
+Status CheckDdlParts(size_t parts) {
+  if (parts <= kMaxDdlParts) return {};
+  return InvalidSql(fmt::format("A statement may name {} tables or operations", kMaxDdlParts));
+}
+
+Result<std::vector<TableName>> ParseTableList(TokenCursor* cursor) {
+  std::vector<TableName> names;
+  do {
+    KDB_ASSIGN_OR_RETURN(names.emplace_back(), cursor->OnlyTable());
+    KDB_RETURN_IF_ERROR(CheckDdlParts(names.size()));
+  } while (cursor->AcceptSymbol(','));
+  return names;
+}
 
 }  // namespace
 
 Result<StatementVariant> ParseAlterTable(TokenCursor cursor) {
-  return AlterTableParser(&cursor).Parse();
+  AlterSteps alter;
+  KDB_ASSIGN_OR_RETURN(alter.if_exists, cursor.AcceptIfExists());
+  KDB_ASSIGN_OR_RETURN(alter.table, cursor.OnlyTable());
+  do {
+    KDB_RETURN_IF_ERROR(AlterTableParser(&cursor, alter.table).AddTo(&alter.steps));
+    KDB_RETURN_IF_ERROR(CheckDdlParts(alter.steps.size()));
+  } while (cursor.AcceptSymbol(','));
+  KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
+  if (alter.if_exists || alter.steps.size() > 1) return StatementVariant(std::move(alter));
+  return std::visit([](auto& step) { return StatementVariant(std::move(step)); }, alter.steps[0]);
 }
 
 Result<StatementVariant> ParseDropTable(TokenCursor cursor) {
   DropTable drop;
-  KDB_ASSIGN_OR_RETURN(drop.if_exists, cursor.RestOfDrop(&drop.name));
+  KDB_ASSIGN_OR_RETURN(drop.if_exists, cursor.AcceptIfExists());
+  KDB_ASSIGN_OR_RETURN(drop.names, ParseTableList(&cursor));
+  drop.cascade = cursor.AcceptCascade();
+  KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
   return StatementVariant(std::move(drop));
 }
 
 Result<StatementVariant> ParseTruncateTable(TokenCursor cursor) {
   // A table may be called "table".
   if (cursor.Peek(1).kind != TokenKind::kEnd) cursor.Accept("TABLE");
-  Result<TableName> name = cursor.Table();
-  if (!name.ok()) return name.status();
-  if (Status bad = cursor.ExpectEnd(); !bad.ok()) return bad;
-  return StatementVariant(TruncateTable{std::move(*name)});
+  TruncateTable truncate;
+  KDB_ASSIGN_OR_RETURN(truncate.names, ParseTableList(&cursor));
+  truncate.restart_identity = cursor.AcceptAll({"RESTART", "IDENTITY"});
+  if (!truncate.restart_identity) cursor.AcceptAll({"CONTINUE", "IDENTITY"});
+  truncate.cascade = cursor.AcceptCascade();
+  KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
+  return StatementVariant(std::move(truncate));
 }
 
 }  // namespace kalamdb::sql

@@ -192,6 +192,7 @@ struct Insert {
   std::vector<int> column_locations;  // one for each of columns
   SelectPtr
       source;  // VALUES or SELECT; null: DEFAULT VALUES. A DEFAULT among values is a null ExprPtr
+  bool overriding = false;  // OVERRIDING SYSTEM VALUE
   std::optional<OnConflict> on_conflict;
   std::vector<SelectItem> returning;
 };

@@ -51,7 +51,10 @@ Insert Bridge::ToInsert(const PgQuery__InsertStmt& m) {
   std::string alias;
   TargetTable(*m.relation, &insert.schema, &insert.table, &alias, &insert.location);
   if (!alias.empty()) Unsupported("an alias of the target of INSERT");
-  if (m.override != PG_QUERY__OVERRIDING_KIND__OVERRIDING_NOT_SET) Unsupported("OVERRIDING");
+  if (m.override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_USER_VALUE) {
+    Unsupported("OVERRIDING USER VALUE");
+  }
+  insert.overriding = m.override == PG_QUERY__OVERRIDING_KIND__OVERRIDING_SYSTEM_VALUE;
   std::unordered_set<std::string> seen;
   for (const PgNode* e : PgNodes(m.cols, m.n_cols)) {
     if (failed()) break;

@@ -63,6 +63,7 @@ class Classifier {
     if (cursor_.Accept("ALTER")) return Alter();
     if (cursor_.Accept("DROP")) return Drop();
     if (cursor_.Accept("TRUNCATE")) return ParseTruncateTable(cursor_);
+    if (cursor_.AcceptAll({"COMMENT", "ON"})) return ParseComment(cursor_);
     if (cursor_.Accept("SHOW")) return Show();
     if (cursor_.Is("DESCRIBE") || cursor_.Is("DESC")) return Describe();
     if (cursor_.Accept("BEGIN") || cursor_.AcceptAll({"START", "TRANSACTION"})) {
@@ -163,6 +164,7 @@ class Classifier {
       return ParseCreateIndex(cursor_);
     }
     if (cursor_.Accept("POLICY")) return ParseCreatePolicy(cursor_);
+    if (cursor_.Accept("SEQUENCE")) return ParseCreateSequence(cursor_);
     if (cursor_.Accept("TYPE")) return ParseCreateType(cursor_, /*domain=*/false);
     if (cursor_.Accept("DOMAIN")) return ParseCreateType(cursor_, /*domain=*/true);
     for (std::string_view what : {"FUNCTION", "PROCEDURE"}) {
@@ -172,6 +174,7 @@ class Classifier {
   }
 
   Parsed Alter() {
+    if (Parsed owner = ParseChangeOwner(cursor_)) return owner;
     std::optional<TableKind> prefix;
     if (AcceptTable(&prefix)) return ParseAlterTable(cursor_);
     if (cursor_.Accept("NAMESPACE")) {
@@ -186,6 +189,7 @@ class Classifier {
     }
     if (cursor_.Is("TOPIC")) return AdminNotYet("ALTER TOPIC", "topic management");
     if (cursor_.Accept("POLICY")) return ParseAlterPolicy(cursor_);
+    if (cursor_.Accept("SEQUENCE")) return ParseAlterSequence(cursor_);
     if (cursor_.Accept("TYPE")) return ParseAlterType(cursor_);
     for (std::string_view what : {"DOMAIN", "FUNCTION", "PROCEDURE"}) {
       if (cursor_.Is(what)) return DbaNotYet(fmt::format("ALTER {}", what));
@@ -211,6 +215,7 @@ class Classifier {
     if (cursor_.Is("TOPIC")) return AdminNotYet("DROP TOPIC", "topic management");
     if (cursor_.Accept("INDEX")) return ParseDropIndex(cursor_);
     if (cursor_.Accept("POLICY")) return ParseDropPolicy(cursor_);
+    if (cursor_.Accept("SEQUENCE")) return ParseDropSequence(cursor_);
     if (cursor_.Accept("VIEW")) {
       if (!IsAdmin(role_)) return ViewsDenied("drop");
       return ParseDropView(cursor_);

@@ -13,6 +13,7 @@ namespace kalamdb::sql {
 namespace {
 
 constexpr size_t kMaxDefaultBytes = 16 << 10;
+constexpr uint32_t kMaxVarcharLength = 10 << 20;  // as in PostgreSQL
 
 using Function = ColumnDefault::Function;
 
@@ -71,6 +72,7 @@ std::string TimeZoneSuffix(TokenCursor* cursor) {
 
 std::optional<Function> FunctionNamed(std::string_view word) {
   if (IsWord(word, "NOW") || IsWord(word, "CURRENT_TIMESTAMP")) return Function::kNow;
+  if (IsWord(word, "STATEMENT_TIMESTAMP")) return Function::kNow;
   if (IsWord(word, "SNOWFLAKE_ID")) return Function::kSnowflakeId;
   if (IsWord(word, "UUID_V7")) return Function::kUuidV7;
   if (IsWord(word, "ULID")) return Function::kUlid;
@@ -79,7 +81,36 @@ std::optional<Function> FunctionNamed(std::string_view word) {
   return std::nullopt;
 }
 
+// Behind NEXTVAL: ('name'[::regclass])
+Result<ColumnDefault> ParseNextValue(TokenCursor* cursor) {
+  KDB_RETURN_IF_ERROR(cursor->ExpectSymbol('('));
+  const std::optional<std::string> name = cursor->String();
+  if (!name) return cursor->Expected("the name of a sequence in quotes");
+  if (cursor->AcceptCast()) KDB_RETURN_IF_ERROR(cursor->Expect("REGCLASS"));
+  KDB_RETURN_IF_ERROR(cursor->ExpectSymbol(')'));
+  ColumnDefault value = FunctionDefault(Function::kNextValue);
+  value.literal = Value(Datum::Text(*name));
+  return value;
+}
+
+// Applies the casts behind a literal, and closes those of the `open` parentheses that end between
+// them. A named type leaves the value as it is: the column's own type judges it.
+Status ApplyCasts(TokenCursor* cursor, size_t* open, Value* literal) {
+  constexpr int kMaxCasts = 4;
+  for (int casts = 0; casts < kMaxCasts; ++casts) {
+    while (*open > 0 && cursor->AcceptSymbol(')')) --*open;
+    if (!cursor->AcceptCast()) break;
+    KDB_ASSIGN_OR_RETURN(const ParsedType type, ParseColumnType(cursor));
+    if (literal->null() || !type.name.table.empty()) continue;
+    Arena arena;
+    KDB_ASSIGN_OR_RETURN(const Datum cast, CastDatum(literal->datum(), type.type, &arena));
+    *literal = Value(cast);
+  }
+  return {};
+}
+
 Result<ColumnDefault> ParseFunctionDefault(TokenCursor* cursor, const ColumnSpec& column) {
+  if (cursor->Accept("NEXTVAL")) return ParseNextValue(cursor);
   const std::string word(cursor->Text(cursor->Peek()));
   std::optional<Function> function = FunctionNamed(word);
   // The part of NOW() that such a column keeps.
@@ -154,6 +185,7 @@ bool DefaultFunctionFits(Function function, TypeKind kind) {
     case Function::kNow:
       return IsDateTimeKind(kind) || kind == TypeKind::kDate || kind == TypeKind::kTime ||
              IsTextual(kind);
+    case Function::kNextValue:
     case Function::kSnowflakeId:
       // A floating point number would round ids until two are the same.
       return IsInteger(kind) || kind == TypeKind::kDecimal || IsTextual(kind);
@@ -191,8 +223,10 @@ Result<ParsedType> CustomType(TokenCursor* cursor, TableName name) {
 
 Result<ParsedType> ParseColumnType(TokenCursor* cursor) {
   const Token& first = cursor->Peek();
-  if (first.kind != TokenKind::kWord) return cursor->Expected("a data type");
-  std::string name = FoldCase(cursor->Text(first));
+  if (first.kind != TokenKind::kWord && first.kind != TokenKind::kQuotedName) {
+    return cursor->Expected("a data type");
+  }
+  std::string name = FoldCase(NameValue(cursor->Text(first)));
   cursor->Skip();
   if (name == "double" && cursor->Accept("PRECISION")) {
     name += " precision";
@@ -226,15 +260,24 @@ Result<ParsedType> ParseColumnType(TokenCursor* cursor) {
   if (cursor->Is("UNSIGNED")) {
     return InvalidSql(fmt::format("Unsupported data type: {} UNSIGNED", name));
   }
-  if (args->empty() && name != "enum" && name != "set" && !IsSqlTypeName(name)) {
+  Result<DataType> type = ResolveTypeSpelling(name, *args, cursor->dialect());
+  if (!type.ok() && args->empty() && !IsSqlTypeName(name)) {
     return CustomType(cursor, {"", std::move(name)});
   }
-  Result<DataType> type = ResolveTypeSpelling(name, *args, cursor->dialect());
   if (!type.ok()) return type.status();
   ParsedType parsed{*type, IsSerialTypeName(name)};
   Result<bool> array = AcceptArray(cursor);
   if (!array.ok()) return array.status();
   if (*array) parsed.type = DataType::Of(TypeKind::kText);
+  const bool has_length = (name == "varchar" || name == "character varying") && !args->empty();
+  if (has_length && !*array && cursor->dialect() == Dialect::kPostgres) {
+    const std::string& digits = args->front();
+    std::from_chars(digits.data(), digits.data() + digits.size(), parsed.max_length);
+    if (parsed.max_length == 0 || parsed.max_length > kMaxVarcharLength) {
+      return InvalidSql(
+          fmt::format("length for type varchar must be between 1 and {}", kMaxVarcharLength));
+    }
+  }
   return parsed;
 }
 
@@ -250,6 +293,7 @@ Result<ColumnDefault> ParseDefault(TokenCursor* cursor, const ColumnSpec& column
   } else {
     Result<Value> literal = ParseLiteral(cursor, column);
     if (!literal.ok()) return literal.status();
+    KDB_RETURN_IF_ERROR(ApplyCasts(cursor, &open, &*literal));
     result->kind = ColumnDefault::Kind::kLiteral;
     if (literal->null()) {
       result->literal = Value(Datum::Null(column.type.kind));
@@ -307,6 +351,7 @@ Result<bool> ParseConstraint(TokenCursor* cursor, ParsedColumn* column, bool* id
   } else if (cursor->Accept("UNIQUE")) {
     cursor->Accept("KEY");
     column->unique = true;
+    column->unique_name = std::move(*name);
   } else if (cursor->Accept("DEFAULT")) {
     Result<ColumnDefault> value = ParseDefault(cursor, spec);
     if (!value.ok()) return value.status();
@@ -314,12 +359,17 @@ Result<bool> ParseConstraint(TokenCursor* cursor, ParsedColumn* column, bool* id
   } else if (cursor->Accept("AUTO_INCREMENT") || cursor->Accept("AUTOINCREMENT") ||
              cursor->AcceptAll({"AUTO", "INCREMENT"})) {
     *identity = true;
-  } else if (cursor->AcceptAll({"GENERATED", "ALWAYS", "AS"}) ||
-             cursor->AcceptAll({"GENERATED", "BY", "DEFAULT", "AS"}) || cursor->Is("IDENTITY")) {
+  } else if (const Identity kind = AcceptGenerated(cursor);
+             kind != Identity::kNone || cursor->Is("IDENTITY")) {
     if (!cursor->Accept("IDENTITY")) {
       return InvalidSql(fmt::format("Generated column '{}' is not supported", spec.name));
     }
-    if (cursor->IsSymbol('(') && !cursor->SkipParentheses()) return cursor->Expected(")");
+    if (cursor->dialect() == Dialect::kPostgres) {
+      spec.identity = kind;
+      KDB_ASSIGN_OR_RETURN(spec.sequence, ParseIdentityOptions(cursor));
+    } else if (cursor->IsSymbol('(') && !cursor->SkipParentheses()) {
+      return cursor->Expected(")");
+    }
     *identity = true;
   } else if (cursor->Is("CHECK") && cursor->IsSymbol('(', 1)) {
     Result<std::string> text = ParseCheck(cursor);
@@ -403,6 +453,23 @@ Result<ReferenceSpec> ParseReferences(TokenCursor* cursor) {
   }
 }
 
+Result<ReferenceSpec> ParseForeignKey(TokenCursor* cursor, std::string name) {
+  cursor->Skip();  // FOREIGN
+  KDB_RETURN_IF_ERROR(cursor->Expect("KEY"));
+  KDB_ASSIGN_OR_RETURN(std::vector<std::string> columns, ParseIndexColumns(cursor));
+  KDB_RETURN_IF_ERROR(cursor->Expect("REFERENCES"));
+  KDB_ASSIGN_OR_RETURN(ReferenceSpec reference, ParseReferences(cursor));
+  reference.name = std::move(name);
+  reference.columns = std::move(columns);
+  return reference;
+}
+
+Identity AcceptGenerated(TokenCursor* cursor) {
+  if (cursor->AcceptAll({"GENERATED", "ALWAYS", "AS"})) return Identity::kAlways;
+  if (cursor->AcceptAll({"GENERATED", "BY", "DEFAULT", "AS"})) return Identity::kByDefault;
+  return Identity::kNone;
+}
+
 bool WidenForIds(ColumnSpec* column) {
   const ColumnDefault& value = column->default_value;
   const TypeKind kind = column->type.kind;
@@ -420,6 +487,7 @@ Result<ParsedColumn> ParseColumnDefinition(TokenCursor* cursor, std::string name
   Result<ParsedType> type = ParseColumnType(cursor).At(type_offset);
   if (!type.ok()) return type.status();
   column.spec.type = type->type;
+  column.spec.max_length = type->max_length;
   column.spec.type_name = std::move(type->name);
   column.spec.type_offset = type_offset;
   bool identity = type->serial;
@@ -433,7 +501,14 @@ Result<ParsedColumn> ParseColumnDefinition(TokenCursor* cursor, std::string name
     return cursor->Expected("',' or ')' after column definition");
   }
   if (column.spec.primary_key) column.spec.not_null = true;
-  if (identity && column.spec.default_value.kind == ColumnDefault::Kind::kNone) {
+  if (identity && cursor->dialect() == Dialect::kPostgres) {
+    if (column.spec.default_value.kind != ColumnDefault::Kind::kNone) {
+      return InvalidSql(
+          fmt::format("multiple default values specified for column \"{}\"", column.spec.name));
+    }
+    if (!column.spec.sequence) column.spec.sequence = SequenceOptions();
+    column.spec.not_null = true;
+  } else if (identity && column.spec.default_value.kind == ColumnDefault::Kind::kNone) {
     if (!DefaultFunctionFits(Function::kSnowflakeId, column.spec.type.kind)) {
       return InvalidSql(fmt::format("Column '{}' of type {} cannot generate its values",
                                     column.spec.name, SqlTypeName(column.spec.type)));

@@ -138,15 +138,8 @@ class CreateTableParser {
       table_.checks.push_back({std::move(*name), std::move(*text)});
       return Status::Ok();
     }
-    cursor_.Skip(2);  // FOREIGN KEY
-    Result<std::vector<std::string>> columns = ParseIndexColumns(&cursor_);
-    if (!columns.ok()) return columns.status();
-    if (Status bad = cursor_.Expect("REFERENCES"); !bad.ok()) return bad;
-    Result<ReferenceSpec> reference = ParseReferences(&cursor_);
-    if (!reference.ok()) return reference.status();
-    reference->name = std::move(*name);
-    reference->columns = std::move(*columns);
-    table_.references.push_back(std::move(*reference));
+    KDB_ASSIGN_OR_RETURN(ReferenceSpec reference, ParseForeignKey(&cursor_, std::move(*name)));
+    table_.references.push_back(std::move(reference));
     return Status::Ok();
   }
 
@@ -203,7 +196,7 @@ class CreateTableParser {
     for (ReferenceSpec& reference : column->references) {
       table_.references.push_back(std::move(reference));
     }
-    if (column->unique) table_.indexes.push_back({"", {column->spec.name}, true});
+    if (column->unique) table_.indexes.push_back({column->unique_name, {column->spec.name}, true});
     table_.columns.push_back(std::move(column->spec));
     for (std::string& what : column->without_effect)
       table_.without_effect.push_back(std::move(what));

@@ -23,11 +23,25 @@ Result<std::string> ParseExpression(TokenCursor* cursor) {
   return text;
 }
 
-// (column or expression [ASC | DESC], ...)
+// Takes the classes that mean the order which every index has: texts by their bytes.
+Status SkipOperatorClass(TokenCursor* cursor) {
+  const std::string word = FoldCase(cursor->Text(cursor->Peek()));
+  if (!word.ends_with("_ops")) return {};
+  const std::string type = word.substr(0, word.rfind(word.ends_with("_pattern_ops") ? "_p" : "_"));
+  if (!IsSqlTypeName(type) && type != "bpchar" && type != "enum") {
+    return NotImplemented(fmt::format("The operator class {} is not supported", word));
+  }
+  cursor->Skip();
+  return {};
+}
+
+// (column or expression [operator class] [ASC | DESC], ...)
 Status ParseParts(TokenCursor* cursor, IndexSpec* index) {
   if (Status bad = cursor->ExpectSymbol('('); !bad.ok()) return bad;
   std::vector<std::string>& columns = index->columns;
   size_t descending = 0;
+  // The order of an index changes no answer, and migrations that were made for PostgreSQL name any.
+  const bool any_order = cursor->dialect() == Dialect::kPostgres;
   do {
     Result<std::string> expression = ParseExpression(cursor);
     if (!expression.ok()) return expression.status();
@@ -42,15 +56,17 @@ Status ParseParts(TokenCursor* cursor, IndexSpec* index) {
       }
       columns.push_back(std::move(*column));
     }
+    KDB_RETURN_IF_ERROR(SkipOperatorClass(cursor));
     if (cursor->Accept("DESC")) {
       ++descending;
     } else {
       cursor->Accept("ASC");
     }
+    if (any_order && !cursor->AcceptAll({"NULLS", "FIRST"})) cursor->AcceptAll({"NULLS", "LAST"});
   } while (cursor->AcceptSymbol(','));
   if (Status bad = cursor->ExpectSymbol(')'); !bad.ok()) return bad;
   // It is read in both directions.
-  if (descending != 0 && descending != columns.size()) {
+  if (!any_order && descending != 0 && descending != columns.size()) {
     return NotImplemented("An index with columns in different directions is not supported");
   }
   return Status::Ok();
@@ -82,7 +98,7 @@ Result<StatementVariant> ParseCreateIndex(TokenCursor cursor) {
     create.index.name = std::move(*name);
   }
   if (Status bad = cursor.Expect("ON"); !bad.ok()) return bad;
-  Result<TableName> table = cursor.Table();
+  Result<TableName> table = cursor.OnlyTable();
   if (!table.ok()) return table.status();
   create.table = std::move(*table);
   if (cursor.Accept("USING") && !cursor.Accept("BTREE")) {

@@ -81,14 +81,25 @@ std::string EnumDefinition(const std::vector<std::string>& labels) {
 }
 
 std::string ConditionOn(std::string_view condition, std::string_view column) {
+  return WithColumnRenamed(condition, "value", column);
+}
+
+std::string WithColumnRenamed(std::string_view condition, std::string_view from,
+                              std::string_view to) {
   std::vector<Token> tokens;
   std::string text;
   size_t copied = 0;
   if (!Lex(condition, &tokens).ok()) return std::string(condition);
-  for (const Token& token : tokens) {
-    if (token.kind != TokenKind::kWord || !IsWord(token.In(condition), "VALUE")) continue;
+  for (size_t i = 0; i < tokens.size(); ++i) {
+    const Token& token = tokens[i];
+    if (token.kind != TokenKind::kWord && token.kind != TokenKind::kQuotedName) continue;
+    if (FoldCase(NameValue(token.In(condition))) != from) continue;
+    // A function, a table or a type may have the same name.
+    const Token next = i + 1 < tokens.size() ? tokens[i + 1] : Token();
+    if (next.symbol == '(' || next.symbol == '.' || next.kind == TokenKind::kString) continue;
+    if (i > 0 && tokens[i - 1].In(condition) == "::") continue;
     text += condition.substr(copied, token.offset - copied);
-    text += fmt::format("\"{}\"", column);
+    text += fmt::format("\"{}\"", to);
     copied = token.end();
   }
   return text.append(condition.substr(copied));

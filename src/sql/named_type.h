@@ -24,4 +24,8 @@ std::string EnumDefinition(const std::vector<std::string>& labels);
 // The condition with a column in the place of VALUE.
 std::string ConditionOn(std::string_view condition, std::string_view column);
 
+// The condition with another name for a column.
+std::string WithColumnRenamed(std::string_view condition, std::string_view from,
+                              std::string_view to);
+
 }  // namespace kalamdb::sql

@@ -51,7 +51,7 @@ bool Contains(const std::array<std::string_view, N>& list, std::string_view fold
 }
 
 // The rules that namespaces, tables and columns share.
-std::string CommonReason(std::string_view name) {
+std::string CommonReason(std::string_view name, Dialect dialect, bool leading_underscore = false) {
   if (name.empty()) return "Name cannot be empty";
   size_t characters = 0;
   for (char c : name) characters += (c & 0xc0) != 0x80;
@@ -59,7 +59,9 @@ std::string CommonReason(std::string_view name) {
     return fmt::format("Name is too long ({} characters, max {})", characters, kMaxNameLength);
   }
   if (name.find(' ') != std::string_view::npos) return "Name cannot contain spaces";
-  if (name[0] == '_') return "Name cannot start with underscore (reserved for system columns)";
+  if (name[0] == '_' && !leading_underscore) {
+    return "Name cannot start with underscore (reserved for system columns)";
+  }
   if (name[0] >= '0' && name[0] <= '9') return "Name cannot start with a number";
   for (char c : name) {
     const bool fine =
@@ -69,7 +71,7 @@ std::string CommonReason(std::string_view name) {
           "Name '{}' contains invalid characters (only alphanumeric and underscore allowed)", name);
     }
   }
-  if (IsReservedWord(name)) {
+  if (dialect == Dialect::kKalam && IsReservedWord(name)) {
     return fmt::format("Name '{}' is a reserved SQL keyword and cannot be used", name);
   }
   return {};
@@ -81,15 +83,17 @@ std::string BadNamespaceNameReason(std::string_view name) {
   if (Contains(kReservedNamespaces, FoldCase(name))) {
     return fmt::format("Namespace '{}' is reserved and cannot be used", name);
   }
-  return CommonReason(name);
+  return CommonReason(name, Dialect::kKalam);
 }
 
-std::string BadTableNameReason(std::string_view name) { return CommonReason(name); }
+std::string BadTableNameReason(std::string_view name, Dialect dialect) {
+  return CommonReason(name, dialect, dialect == Dialect::kPostgres);
+}
 
-std::string BadColumnNameReason(std::string_view name) {
+std::string BadColumnNameReason(std::string_view name, Dialect dialect) {
   std::string reason = IsReservedColumn(name)
                            ? fmt::format("Column name '{}' is reserved and cannot be used", name)
-                           : CommonReason(name);
+                           : CommonReason(name, dialect);
   if (reason.empty()) return reason;
   return fmt::format("Invalid column name '{}': {}", name, reason);
 }

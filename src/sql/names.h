@@ -4,16 +4,18 @@
 #include <string>
 #include <string_view>
 
+#include "sql/dialect.h"
+
 namespace kalamdb::sql {
 
 inline constexpr size_t kMaxNameLength = 64;
 
 // Each returns the reason why the name cannot be given to something new, empty when it can. Any
-// case.
+// case. PostgreSQL's clients quote names: they may use reserved words, and tables may begin with _.
 std::string BadNamespaceNameReason(std::string_view name);
-std::string BadTableNameReason(std::string_view name);
+std::string BadTableNameReason(std::string_view name, Dialect dialect = Dialect::kKalam);
 // Complete: "Invalid column name 'c': <reason>".
-std::string BadColumnNameReason(std::string_view name);
+std::string BadColumnNameReason(std::string_view name, Dialect dialect = Dialect::kKalam);
 
 // Letters, digits, - and _.
 bool IsStorageId(std::string_view id);

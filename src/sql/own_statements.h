@@ -17,6 +17,19 @@ Result<StatementVariant> ParseAlterTable(TokenCursor cursor);
 Result<StatementVariant> ParseDropTable(TokenCursor cursor);
 Result<StatementVariant> ParseTruncateTable(TokenCursor cursor);
 
+// --- sequence_statements.cc
+Result<StatementVariant> ParseCreateSequence(TokenCursor cursor);
+Result<StatementVariant> ParseAlterSequence(TokenCursor cursor);
+Result<StatementVariant> ParseDropSequence(TokenCursor cursor);
+// Behind IDENTITY: its options in parentheses, if it has any.
+Result<SequenceOptions> ParseIdentityOptions(TokenCursor* cursor);
+
+// --- object_statements.cc
+// Behind COMMENT ON.
+Result<StatementVariant> ParseComment(TokenCursor cursor);
+// Behind ALTER. Nothing: the statement is no OWNER TO.
+std::optional<Result<StatementVariant>> ParseChangeOwner(TokenCursor cursor);
+
 // --- index_statements.cc
 // The cursor stands on UNIQUE or INDEX, and behind INDEX.
 Result<StatementVariant> ParseCreateIndex(TokenCursor cursor);

@@ -6,7 +6,9 @@
 #include "sql/classify.h"
 #include "sql/execute_as.h"
 #include "sql/lexer.h"
+#include "sql/names.h"
 #include "sql/query_parser.h"
+#include "sql/token_cursor.h"
 
 namespace kalamdb::sql {
 
@@ -80,6 +82,17 @@ Result<ExprPtr> ParseExpression(std::string_view text) {
   } catch (const std::exception&) {
     return OutOfMemory();
   }
+}
+
+Result<TableName> ParseTableName(std::string_view text, std::string_view ns) {
+  std::vector<Token> tokens;
+  if (text.size() <= 4 * kMaxNameLength && Lex(text, &tokens).ok()) {
+    TokenCursor cursor(text, tokens);
+    Result<TableName> name = cursor.Table();
+    if (name.ok() && name->schema.empty()) name->schema = ns;
+    if (name.ok() && cursor.AtEnd()) return name;
+  }
+  return InvalidSql("invalid name syntax");
 }
 
 }  // namespace kalamdb::sql

@@ -35,4 +35,7 @@ Result<SelectPtr> ParseSubscription(std::string_view text);
 // A scalar expression alone, for tests and stored filters.
 Result<ExprPtr> ParseExpression(std::string_view text);
 
+// A name within a text, as nextval() takes it. It gets the namespace `ns` if it has none.
+Result<TableName> ParseTableName(std::string_view text, std::string_view ns);
+
 }  // namespace kalamdb::sql

@@ -26,6 +26,7 @@ class PlainInsert {
 
   std::optional<Insert> Read() {
     if (!cursor_.AcceptAll({"INSERT", "INTO"}) || !Table() || !Columns()) return std::nullopt;
+    insert_.overriding = cursor_.AcceptAll({"OVERRIDING", "SYSTEM", "VALUE"});
     if (!cursor_.Accept("VALUES")) return std::nullopt;
     insert_.source = std::make_unique<Select>();
     do {

@@ -37,6 +37,21 @@ struct UseNamespace {
   std::string name;
 };
 
+// Nothing: the option was not given.
+struct SequenceOptions {
+  // Given without a number: NO MINVALUE, NO MAXVALUE, RESTART.
+  struct Number {
+    bool given = false;
+    std::optional<int64_t> value;
+  };
+  std::optional<TypeKind> type;
+  std::optional<int64_t> start, increment;
+  Number min, max, restart;
+  TableName name;                  // SEQUENCE NAME of an identity; no table: one is made
+  std::optional<TableName> owner;  // OWNED BY; no table: NONE
+  std::string owner_column;
+};
+
 struct ColumnSpec {
   std::string name;  // lower case
   DataType type;
@@ -47,6 +62,10 @@ struct ColumnSpec {
   // the type that it was written with. No table: it has none.
   TableName type_name = {};
   uint32_t type_offset = 0;  // where the type stands in the statement
+  // SERIAL and IDENTITY in PostgreSQL's dialect: the column gets a sequence of its own.
+  std::optional<SequenceOptions> sequence = {};
+  Identity identity = Identity::kNone;
+  uint32_t max_length = 0;  // as in Column
 };
 // "rows:N", "interval:S" or both; 0 = not given.
 struct FlushPolicy {
@@ -67,6 +86,7 @@ struct IndexSpec {
   bool primary = false;  // the PRIMARY KEY, where that is no single column of CREATE TABLE
   std::vector<std::string> expressions = {};
   std::string condition = {};  // of a partial index
+  bool of_reference = false;   // it has the name of a FOREIGN KEY, which counts within the table
 };
 // FOREIGN KEY (columns) REFERENCES table (referred)
 struct ReferenceSpec {
@@ -107,6 +127,10 @@ struct CreateIndex {
 struct AddCheck {
   TableName table;
   CheckSpec check;
+};
+struct AddReference {
+  TableName table;
+  ReferenceSpec reference;
 };
 // Also of a constraint: then `table` is given.
 struct DropIndex {
@@ -160,12 +184,40 @@ struct DropType {
   TableName name;
   bool if_exists = false;
 };
-struct DropTable {
+struct CreateSequence {
+  TableName name;
+  bool if_not_exists = false;
+  SequenceOptions options;
+};
+struct AlterSequence {
   TableName name;
   bool if_exists = false;
+  SequenceOptions options;
+};
+struct DropSequence {
+  TableName name;
+  bool if_exists = false;
+  bool cascade = false;  // columns lose their default
+};
+// ALTER ... OWNER TO
+struct ChangeOwner {
+  enum class Of : uint8_t { kRelation, kType, kNamespace } of = Of::kRelation;
+  TableName name;    // of a namespace: `table`
+  std::string user;  // empty: CURRENT_USER
+};
+
+// The tables of one DROP or TRUNCATE, and the operations of one ALTER TABLE.
+inline constexpr size_t kMaxDdlParts = 1000;
+
+struct DropTable {
+  std::vector<TableName> names;
+  bool if_exists = false;
+  bool cascade = false;  // other tables lose their FOREIGN KEYs to these
 };
 struct TruncateTable {
-  TableName name;
+  std::vector<TableName> names;
+  bool restart_identity = false;
+  bool cascade = false;  // tables that refer to these are emptied too
 };
 struct AlterTable {
   TableName name;
@@ -180,6 +232,10 @@ struct AlterTable {
     kRenameColumn,
     kRenameTable,
     kSetAccessLevel,
+    kAddIdentity,
+    kDropIdentity,
+    kCommentOnColumn,
+    kCommentOnTable,
     kOther
   } op = Op::kOther;
   bool if_exists = false;  // IF EXISTS / IF NOT EXISTS of the operation
@@ -187,7 +243,16 @@ struct AlterTable {
   bool nullability_given = false;
   std::string new_name;  // kRenameColumn, kRenameTable
   AccessLevel access_level = AccessLevel::kPrivate;
-  std::string text;  // kOther: what was asked for, for the refusal
+  std::string text;        // the comment; kOther: what was asked for, for the refusal
+  bool cascade = false;    // kDropColumn
+  size_t constraints = 0;  // kAddColumn: so many of the next AlterSteps belong to the column
+};
+// An ALTER TABLE with IF EXISTS or with several operations. All take effect, or none.
+struct AlterSteps {
+  using Step = std::variant<AlterTable, CreateIndex, AddCheck, AddReference, DropIndex>;
+  TableName table;
+  bool if_exists = false;
+  std::vector<Step> steps;
 };
 struct DescribeTable {
   TableName name;
@@ -338,8 +403,9 @@ using StatementVariant =
     std::variant<SelectPtr, Insert, Update, Delete, CreateNamespace, DropNamespace, AlterNamespace,
                  UseNamespace, CreateTable, CreateIndex, AddCheck, DropIndex, CreatePolicy,
                  AlterPolicy, DropPolicy, CreateView, DropView, CreateType, AlterType, DropType,
-                 DropTable, TruncateTable, AlterTable, DescribeTable, ShowCreateTable, ShowTables,
-                 ShowNamespaces, ShowStorages, ShowManifest, ShowStats, ShowColumns,
+                 DropTable, TruncateTable, AlterTable, AlterSteps, AddReference, CreateSequence,
+                 AlterSequence, DropSequence, ChangeOwner, DescribeTable, ShowCreateTable,
+                 ShowTables, ShowNamespaces, ShowStorages, ShowManifest, ShowStats, ShowColumns,
                  DescribeQueryEngine, ShowAll, SetOption, Explain, CreateUser, AlterUser, DropUser,
                  Begin, Commit, Rollback, SetSavepoint, RollbackTo, ReleaseSavepoint,
                  KillTransaction, KillStatement, SubscribeTo, KillLiveQuery, KillJob, ClusterChange,

@@ -118,6 +118,8 @@ Status TakeOption(std::string_view key, const std::string& value, TableOptions* 
     uint64_t bytes = 0;
     if (!ParseWhole(value, &bytes)) return InvalidSql("Invalid MAX_STREAM_SIZE_BYTES");
     options->max_stream_size_bytes = bytes;
+  } else if (IsWord(key, "FILLFACTOR")) {
+    options->fillfactor = true;
   } else {
     return InvalidSql(fmt::format("Unknown table option '{}'", key));
   }
@@ -175,6 +177,7 @@ Result<TableOptions> ParseTableOptions(TokenCursor* cursor) {
 
 Status ApplyTableOptions(TableOptions options, CreateTable* table) {
   table->deleted_retention_hours = options.deleted_retention_hours;
+  if (options.fillfactor) table->without_effect.emplace_back("FILLFACTOR");
   const TableKind kind = table->kind;
   if (options.storage_id) table->storage_id = std::move(*options.storage_id);
   if (options.use_user_storage) {

@@ -21,6 +21,7 @@ struct TableOptions {
   std::optional<std::string> eviction_strategy;
   std::optional<uint64_t> max_stream_size_bytes;
   std::optional<uint32_t> deleted_retention_hours;
+  bool fillfactor = false;  // it was given; there are no pages to fill
 };
 
 // The cursor stands on the opening parenthesis.

@@ -83,10 +83,39 @@ Result<TableName> TokenCursor::Table() {
   return name;
 }
 
+Result<TableName> TokenCursor::OnlyTable() {
+  // A table may be called "only": then no name follows, but an operation or nothing.
+  bool name_follows = Peek(1).kind == TokenKind::kWord || Peek(1).kind == TokenKind::kQuotedName;
+  for (std::string_view word : {"ADD", "DROP", "ALTER", "MODIFY", "RENAME", "SET", "CREATE",
+                                "USING", "CASCADE", "RESTRICT"}) {
+    name_follows = name_follows && !Is(word, 1);
+  }
+  if (name_follows) Accept("ONLY");
+  return Table();
+}
+
+Result<std::string> TokenCursor::ColumnOf(TableName* table) {
+  if (IsSymbol('.', 1) && IsSymbol('.', 3)) {
+    KDB_ASSIGN_OR_RETURN(table->schema, Name("a namespace"));
+    Skip();
+  }
+  KDB_ASSIGN_OR_RETURN(table->table, Name("a table name"));
+  KDB_RETURN_IF_ERROR(ExpectSymbol('.'));
+  return Name("a column name");
+}
+
+bool TokenCursor::AcceptCascade() { return !Accept("RESTRICT") && Accept("CASCADE"); }
+
+bool TokenCursor::AcceptCast() {
+  if (Text(Peek()) != "::") return false;
+  Skip();
+  return true;
+}
+
 Result<bool> TokenCursor::RestOfDrop(TableName* name) {
   KDB_ASSIGN_OR_RETURN(const bool if_exists, AcceptIfExists());
   KDB_ASSIGN_OR_RETURN(*name, Table());
-  if (!Accept("CASCADE")) Accept("RESTRICT");
+  AcceptCascade();
   KDB_RETURN_IF_ERROR(ExpectEnd());
   return if_exists;
 }

@@ -46,7 +46,15 @@ class TokenCursor {
   // [namespace.]table. Errors: `Invalid table reference '...'. Expected 'table' or
   // 'namespace.table'`.
   Result<TableName> Table();
-  // What ends DROP TABLE, VIEW and INDEX: [IF EXISTS] [namespace.]name [CASCADE | RESTRICT]. Gives
+  // [ONLY] [namespace.]table. No table inherits from another, so that ONLY changes nothing.
+  Result<TableName> OnlyTable();
+  // [namespace.]table.column; gives the column.
+  Result<std::string> ColumnOf(TableName* table);
+  // [CASCADE | RESTRICT]; gives whether it is CASCADE.
+  bool AcceptCascade();
+  // The operator `::`.
+  bool AcceptCast();
+  // What ends DROP TYPE, VIEW and INDEX: [IF EXISTS] [namespace.]name [CASCADE | RESTRICT]. Gives
   // whether IF EXISTS stands there. Both last words mean the same: what is still needed stays.
   Result<bool> RestOfDrop(TableName* name);
   // A quoted string or name, or the run of characters up to the next blank or bracket, its case

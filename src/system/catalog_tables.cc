@@ -18,7 +18,7 @@ constexpr ColumnSpec kNamespaces[] = {{"namespace_id", T, kKey},
                                       {"table_count", I}};
 
 Status FillNamespaces(const ScanContext& context, RowWriter& rows) {
-  catalog::Catalog* catalog = context.sources.catalog;
+  catalog::Catalog* catalog = context.catalog;
   if (catalog == nullptr) return {};
   KDB_ASSIGN_OR_RETURN(const std::vector<catalog::NamespaceInfo> all, catalog->ListNamespaces());
   const std::string none;  // options may hold secrets
@@ -40,7 +40,7 @@ Status FillNamespaces(const ScanContext& context, RowWriter& rows) {
 // as the namespace `default`: both came with the data directory.
 Status ForEachCatalogTable(const ScanContext& context,
                            const std::function<bool(const TableInfo&)>& visit) {
-  catalog::Catalog* catalog = context.sources.catalog;
+  catalog::Catalog* catalog = context.catalog;
   if (catalog == nullptr) return {};
   bool more = true;
   KDB_RETURN_IF_ERROR(
@@ -273,9 +273,9 @@ constexpr ColumnSpec kStorages[] = {{"storage_id", T, kKey},
                                     {"updated_at", Ts}};
 
 Status FillStorages(const ScanContext& context, RowWriter& rows) {
-  if (context.sources.catalog == nullptr) return {};
+  if (context.catalog == nullptr) return {};
   KDB_ASSIGN_OR_RETURN(const std::vector<catalog::StorageInfo> all,
-                       context.sources.catalog->ListStorages());
+                       context.catalog->ListStorages());
   for (const catalog::StorageInfo& storage : all) {
     if (!rows.Text(storage.id)
              .Text(storage.name)
@@ -302,9 +302,8 @@ constexpr ColumnSpec kTypes[] = {{"namespace_id", T, kKey},
                                  {"created_at", Ts}};
 
 Status FillTypes(const ScanContext& context, RowWriter& rows) {
-  if (context.sources.catalog == nullptr) return {};
-  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TypeInfo> all,
-                       context.sources.catalog->ListTypes());
+  if (context.catalog == nullptr) return {};
+  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TypeInfo> all, context.catalog->ListTypes());
   for (const catalog::TypeInfo& type : all) {
     if (!rows.Text(type.ns)
              .Text(type.name)

@@ -89,10 +89,11 @@ ComputedTable::ComputedTable(const TableSpec& spec, const SystemSources* sources
 
 bool ComputedTable::admin_only() const { return spec_.ns == "system"; }
 
-Status ComputedTable::Scan(std::string_view user, Role role, const EmitRow& emit) const {
+Status ComputedTable::Scan(catalog::Catalog* catalog, std::string_view user, Role role,
+                           const EmitRow& emit) const {
   if (spec_.fill == nullptr) return {};
   RowWriter rows(spec_.columns, emit);
-  return spec_.fill(ScanContext{*sources_, user, role}, rows);
+  return spec_.fill(ScanContext{*sources_, catalog, user, role}, rows);
 }
 
 }  // namespace kalamdb::system

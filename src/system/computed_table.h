@@ -70,6 +70,7 @@ class RowWriter {
 
 struct ScanContext {
   const SystemSources& sources;
+  catalog::Catalog* catalog;  // as the statement sees it
   std::string_view user;
   Role role;
 };
@@ -93,7 +94,8 @@ class ComputedTable final : public query::VirtualTable {
   [[nodiscard]] std::string_view ns() const override { return spec_.ns; }
   [[nodiscard]] std::string_view name() const override { return spec_.name; }
   [[nodiscard]] bool admin_only() const override;
-  Status Scan(std::string_view user, Role role, const EmitRow& emit) const override;
+  Status Scan(catalog::Catalog* catalog, std::string_view user, Role role,
+              const EmitRow& emit) const override;
 
  private:
   const TableSpec& spec_;

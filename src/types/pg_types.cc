@@ -49,8 +49,9 @@ const PgType& OfKind(TypeKind kind) {
 
 std::span<const PgType> PgTypes() { return kTypes; }
 
-WireType WireTypeOf(const DataType& type) {
+WireType WireTypeOf(const DataType& type, uint32_t max_length) {
   constexpr int32_t kModifierBase = 4;
+  if (max_length != 0) return {kVarcharOid, -1, static_cast<int32_t>(max_length) + kModifierBase};
   if (type.kind == K::kList) return {OfKind(type.element().kind).array, -1, -1};
   const PgType& pg = OfKind(type.kind);
   const bool sized = type.kind == K::kDecimal && type.precision != 0;

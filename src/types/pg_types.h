@@ -51,7 +51,8 @@ struct WireType {
   int16_t size = -1;
   int32_t modifier = -1;  // of NUMERIC: precision and scale
 };
-WireType WireTypeOf(const DataType& type);
+// `max_length`: as Column has it.
+WireType WireTypeOf(const DataType& type, uint32_t max_length = 0);
 // kNull: there is no such type here.
 DataType TypeOfOid(int32_t oid);
 // Of arrays: the type of their elements; 0: it is no array.

@@ -1,6 +1,7 @@
 // Positions that a schema works out once, so that rows need not search.
 #include "types/schema.h"
 
+#include <algorithm>
 #include <cassert>
 #include <limits>
 #include <utility>
@@ -12,8 +13,20 @@ Status CheckRowWidth(std::string_view what, size_t columns) {
   return InvalidSql(fmt::format("{} can have {} columns, not {}", what, kMaxRowWidth, columns));
 }
 
+Status CheckTextLength(const Column& column, const Datum& value) {
+  if (column.max_length == 0 || value.null || value.text().size() <= column.max_length) return {};
+  // A character has at most 4 bytes, so that what lies behind these decides nothing.
+  const std::string_view text = value.text().substr(0, 4 * size_t{column.max_length} + 1);
+  const auto begins_character = [](char c) { return (c & 0xc0) != 0x80; };
+  if (std::count_if(text.begin(), text.end(), begins_character) <= column.max_length) return {};
+  return {ErrorCode::kConstraintViolation,
+          fmt::format("value too long for type character varying({}) in column '{}'",
+                      column.max_length, column.name)};
+}
+
 Schema::Schema(uint32_t version, std::vector<Column> columns)
     : version_(version), columns_(std::move(columns)) {
+  for (const Column& column : columns_) has_lengths_ |= column.max_length != 0;
   assert(columns_.size() <= std::numeric_limits<int16_t>::max());
   seq_ = deleted_ = columns_.size();
   slots_.reserve(columns_.size());

@@ -32,6 +32,9 @@ inline constexpr size_t kMaxRowWidth = 1600;
 // kInvalidSql when `what` ("A table", "A select list") has more.
 Status CheckRowWidth(std::string_view what, size_t columns);
 
+// GENERATED ... AS IDENTITY. kAlways: statements give the column no values of their own.
+enum class Identity : uint8_t { kNone = 0, kByDefault = 1, kAlways = 2 };
+
 struct ColumnDefault {
   enum class Kind : uint8_t { kNone = 0, kLiteral = 1, kFunction = 2 };
   enum class Function : uint8_t {
@@ -40,16 +43,23 @@ struct ColumnDefault {
     kUuidV7 = 3,
     kUlid = 4,
     kCurrentUser = 5,
-    kRandomUuid = 6
+    kRandomUuid = 6,
+    kNextValue = 7  // of the sequence that `literal` names
+
   };
   Kind kind = Kind::kNone;
   Value literal;  // already of the column's type
   Function function = Function::kNow;
+
+  [[nodiscard]] bool counts() const {
+    return kind == Kind::kFunction && function == Function::kNextValue;
+  }
 };
 
 struct Column {
-  uint32_t id = 0;   // 1..n, never used again within a table
-  std::string name;  // lower case
+  uint32_t id = 0;          // 1..n, never used again within a table
+  uint32_t max_length = 0;  // characters of a VARCHAR(n); 0: any number
+  std::string name;         // lower case
   DataType type;
   bool nullable = true;
   bool primary_key = false;  // the storage's; see catalog::TableInfo::IsInPrimaryKey
@@ -58,6 +68,9 @@ struct Column {
   // Not declared by whoever made the table.
   [[nodiscard]] bool is_system() const { return !name.empty() && name[0] == '_'; }
 };
+
+// kConstraintViolation: the value has more characters than the column takes.
+Status CheckTextLength(const Column& column, const Datum& value);
 
 // Immutable; shared between tables that look alike.
 class Schema {
@@ -74,6 +87,8 @@ class Schema {
   [[nodiscard]] std::optional<size_t> Find(std::string_view lower_name) const;
   [[nodiscard]] std::optional<size_t> FindById(uint32_t column_id) const;
   [[nodiscard]] std::optional<size_t> primary_key() const { return primary_key_; }
+  // Whether a column has a max_length.
+  [[nodiscard]] bool has_lengths() const { return has_lengths_; }
   // Ordinals of _seq and _deleted; size() in a schema without them.
   [[nodiscard]] size_t seq_ordinal() const { return seq_; }
   [[nodiscard]] size_t deleted_ordinal() const { return deleted_; }
@@ -86,6 +101,7 @@ class Schema {
 
  private:
   uint32_t version_;
+  bool has_lengths_ = false;
   std::vector<Column> columns_;
   std::vector<uint16_t> stored_;
   std::vector<int16_t> slots_;

@@ -414,11 +414,11 @@ class Tables(unittest.TestCase):
             self.assertRegex(refused.exception.message, "was changed by somebody else since|was dropped since")
 
     def test_what_is_refused(self):
-        for sql in ("TRUNCATE TABLE d.a", "CREATE NAMESPACE f", "ALTER TABLE d.a ALTER COLUMN v SET NOT NULL",
+        for sql in ("CREATE POLICY p ON d.a USING (true)", "DROP USER nobody",
                     "ALTER TABLE d.a ADD COLUMN u BIGINT DEFAULT SNOWFLAKE_ID()"):
             with self.assertRaises(SqlError) as refused:
                 self.open()(sql)
-            self.assertRegex(refused.exception.message, "DDL is not allowed inside|looks at every row")
+            self.assertRegex(refused.exception.message, "DDL is not allowed inside|empty table only")
         run = self.open()
         run("SAVEPOINT s")
         run("CREATE TABLE d.b (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")

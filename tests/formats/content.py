@@ -182,5 +182,12 @@ def rules(clients):
             "root: SELECT id, author FROM f.halls ORDER BY id", "root: SELECT id FROM f.rooms WHERE name = 'attic'", "root: SHOW CREATE TABLE f.messages"]
 
 
+def sequences(clients):
+    """Sequences, their counters, and comments."""
+    clients["root"].sql("CREATE SEQUENCE f.tens START 10 INCREMENT 10; CREATE TABLE f.counted (id INT PRIMARY KEY DEFAULT nextval('f.tens'), v TEXT);"
+                        "ALTER SEQUENCE f.tens OWNED BY f.counted.id; COMMENT ON TABLE f.counted IS 'by tens'; INSERT INTO f.counted (v) VALUES ('a'), ('b')")
+    return ["root: SELECT id, v FROM f.counted ORDER BY id", "root: SHOW CREATE TABLE f.counted"]
+
+
 PARTS = {part.__name__: part for part in
-         (accounts, namespaces, types, keys, owners, events, catalog, altered, history, rules, counts)}
+         (accounts, namespaces, types, keys, owners, events, catalog, altered, history, rules, sequences, counts)}

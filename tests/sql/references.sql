@@ -119,9 +119,6 @@ CREATE TABLE bad (id INT PRIMARY KEY, r TEXT REFERENCES rooms) WITH (TYPE = 'SHA
 statement error to a USER table
 CREATE TABLE bad (id INT PRIMARY KEY, r INT REFERENCES rooms) WITH (TYPE = 'USER')
 
-statement error CREATE TABLE
-ALTER TABLE rooms ADD COLUMN r INT REFERENCES rooms
-
 statement ok
 DROP TABLE messages
 

@@ -36,7 +36,7 @@ class ColumnChangeTest : public ::testing::Test {
   Result<ColumnChange> Change(const std::string& operation) {
     auto parsed = sql::ParseStatement("ALTER TABLE n.t " + operation, Role::kSystem);
     if (!parsed.ok()) return parsed.status();
-    return ChangeColumns(table_, std::get<sql::AlterTable>(parsed->body));
+    return ChangeColumns(table_, std::get<sql::AlterTable>(parsed->body), sql::Dialect::kKalam);
   }
 
   catalog::TableInfo table_;

@@ -72,7 +72,7 @@ TEST_F(AnalyticsTest, NothingOfTheMachineIsReachable) {
            "SELECT current_setting('memory_limit')",
            "SELECT set_config('threads', '1', false)",
            "SELECT getvariable('x')",
-           "SELECT nextval('s')",
+           "SELECT currval('s')",
            "SELECT version()",
            "SELECT error('x')",
            "SELECT sleep_ms(1000)",

@@ -409,6 +409,8 @@ TEST_F(AnalyticsTest, EveryFunctionOfTheTableExistsInDuckDb) {
   const char* const values[] = {"'abc'", "2", "1.5", "a.opened", "ARRAY[1, 2]", "TRUE", "a.doc"};
   for (const expr::FunctionInfo& function : expr::AllFunctions()) {
     if (function.name == "vector_search") continue;  // refused as not implemented
+    // These need a sequence: tests/sql/sequences.sql.
+    if (function.name == "nextval" || function.name == "pg_get_serial_sequence") continue;
     std::string last;
     bool accepted = false;
     const int args = special.contains(function.name) ? 0 : function.min_args;
@@ -439,16 +441,16 @@ class Planets final : public VirtualTable {
  public:
   Planets() {
     std::vector<Column> columns(3);
-    columns[0] = {1, "name", DataType::Of(TypeKind::kText), false, true, {}, ""};
-    columns[1] = {2, "moons", DataType::Of(TypeKind::kInt), true, false, {}, ""};
-    columns[2] = {3, "password_hash", DataType::Of(TypeKind::kText), true, false, {}, ""};
+    columns[0] = {1, 0, "name", DataType::Of(TypeKind::kText), false, true, {}, ""};
+    columns[1] = {2, 0, "moons", DataType::Of(TypeKind::kInt), true, false, {}, ""};
+    columns[2] = {3, 0, "password_hash", DataType::Of(TypeKind::kText), true, false, {}, ""};
     schema_ = std::make_shared<const Schema>(1, std::move(columns));
   }
   [[nodiscard]] const SchemaPtr& schema() const override { return schema_; }
   [[nodiscard]] std::string_view ns() const override { return "system"; }
   [[nodiscard]] std::string_view name() const override { return "planets"; }
   [[nodiscard]] bool admin_only() const override { return true; }
-  Status Scan(std::string_view user, Role,
+  Status Scan(catalog::Catalog*, std::string_view user, Role,
               const std::function<bool(std::span<const Datum>)>& emit) const override {
     for (const auto& [name, moons] : {std::pair{"venus", 0}, {"mars", 2}, {"earth", 1}}) {
       const std::string text = name;  // gone when emit returns

@@ -359,7 +359,7 @@ class Accounts final : public VirtualTable, public VirtualTables {
   [[nodiscard]] std::string_view ns() const override { return "system"; }
   [[nodiscard]] std::string_view name() const override { return "users"; }
   [[nodiscard]] bool admin_only() const override { return true; }
-  Status Scan(std::string_view, Role,
+  Status Scan(catalog::Catalog*, std::string_view, Role,
               const std::function<bool(std::span<const Datum>)>& emit) const override {
     for (std::string name : {"zoe", "ann", "max"}) {
       const Datum cells[] = {Datum::Text(name), Datum::Text("h")};

@@ -28,8 +28,7 @@ TEST(AlterTableStatement, AddColumn) {
   EXPECT_EQ(Error("ADD COLUMN a INT PRIMARY KEY"), "Column 'a' cannot become a PRIMARY KEY");
   EXPECT_EQ(Error("ADD COLUMN a INT FIRST"),
             "Column position modifiers (FIRST/AFTER) are not supported");
-  EXPECT_EQ(Error("ADD COLUMN a INT, ADD COLUMN b INT"),
-            "Only one ALTER TABLE operation is supported per statement");
+  EXPECT_EQ(ParseAs<AlterSteps>("ALTER TABLE t ADD a INT, ADD b INT")->steps.size(), 2U);
   EXPECT_EQ(Error("ADD CONSTRAINT c EXCLUDE (a WITH =)"), "Unsupported ALTER TABLE operation");
 }
 
@@ -39,7 +38,7 @@ TEST(AlterTableStatement, DropColumn) {
   EXPECT_TRUE(a.if_exists);
   EXPECT_EQ(a.column.name, "a");
   EXPECT_EQ(Alter("DROP a").op, Op::kDropColumn);
-  EXPECT_EQ(Error("DROP COLUMN a CASCADE"), "DROP COLUMN CASCADE/RESTRICT is not supported");
+  EXPECT_TRUE(ParseAs<AlterTable>("ALTER TABLE t DROP COLUMN a CASCADE")->cascade);
 }
 
 TEST(AlterTableStatement, ModifyColumn) {
@@ -124,7 +123,7 @@ TEST(AlterTableStatement, IndexesAndConstraints) {
   EXPECT_EQ(drop->table + "." + drop->name, "t.c");
   EXPECT_TRUE(drop->if_exists);
   EXPECT_EQ(ParseAs<DropIndex>("ALTER TABLE t DROP INDEX i")->name, "i");
-  EXPECT_TRUE(Error("ADD COLUMN a INT UNIQUE").starts_with("Change the column first"));
+  EXPECT_EQ(ParseAs<AlterSteps>("ALTER TABLE t ADD a INT UNIQUE")->steps.size(), 2U);
 }
 
 TEST(IndexStatement, Forms) {
@@ -193,9 +192,9 @@ TEST(DropTableStatement, Forms) {
   Result<DropTable> d = ParseAs<DropTable>("DROP STREAM TABLE IF EXISTS Ns.T CASCADE");
   ASSERT_TRUE(d.ok());
   EXPECT_TRUE(d->if_exists);
-  EXPECT_EQ(d->name.schema + "." + d->name.table, "ns.t");
+  EXPECT_EQ(d->names[0].schema + "." + d->names[0].table, "ns.t");
   EXPECT_FALSE(ParseAs<DropTable>("DROP TABLE \"T\"")->if_exists);
-  EXPECT_TRUE(ErrorText("DROP TABLE a, b").starts_with("sql parser error"));
+  EXPECT_EQ(ParseAs<DropTable>("DROP TABLE a, b")->names.size(), 2U);
   EXPECT_TRUE(ErrorText("DROP TABLE a b").starts_with("sql parser error"));
   EXPECT_TRUE(ErrorText("DROP TABLE IF t").starts_with("sql parser error: Expected: EXISTS"));
 }

@@ -173,7 +173,7 @@ TEST(CreateTableStatement, DefaultsThatCannotWorkAreRefusedAtOnce) {
                   .starts_with("Unsupported DEFAULT expression 'upper' for column 'a'"));
   EXPECT_TRUE(Reason("CREATE TABLE t (a INT DEFAULT 1 + 2)")
                   .starts_with("Unsupported DEFAULT expression for column 'a'"));
-  EXPECT_TRUE(Reason("CREATE TABLE t (a TEXT DEFAULT 'x'::text)")
+  EXPECT_TRUE(Reason("CREATE TABLE t (a TEXT DEFAULT 'x'::text || 'y')")
                   .starts_with("Unsupported DEFAULT expression for column 'a'"));
   EXPECT_FALSE(Reason("CREATE TABLE t (a BIGINT DEFAULT SNOWFLAKE_ID)").empty());
 }

@@ -108,24 +108,25 @@ class SystemTablesTest : public testing::Test {
     const auto table = tables_->Find(ns, name);
     EXPECT_NE(table, nullptr) << ns << "." << name;
     if (table == nullptr) return rows;
-    const Status s = table->Scan("root", role, [&](std::span<const Datum> cells) {
-      EXPECT_EQ(cells.size(), table->schema()->size());
-      Row& row = rows.emplace_back();
-      for (size_t i = 0; i < cells.size(); ++i) {
-        EXPECT_EQ(cells[i].kind, table->schema()->column(i).type.kind)
-            << name << "." << table->schema()->column(i).name;
-        std::string text;
-        if (cells[i].null) {
-          text = "NULL";
-        } else if (IsDateTimeKind(cells[i].kind)) {
-          text = std::to_string(cells[i].i);
-        } else {
-          AppendText(&text, cells[i]);
-        }
-        row.push_back(std::move(text));
-      }
-      return true;
-    });
+    const Status s =
+        table->Scan(tables_->sources().catalog, "root", role, [&](std::span<const Datum> cells) {
+          EXPECT_EQ(cells.size(), table->schema()->size());
+          Row& row = rows.emplace_back();
+          for (size_t i = 0; i < cells.size(); ++i) {
+            EXPECT_EQ(cells[i].kind, table->schema()->column(i).type.kind)
+                << name << "." << table->schema()->column(i).name;
+            std::string text;
+            if (cells[i].null) {
+              text = "NULL";
+            } else if (IsDateTimeKind(cells[i].kind)) {
+              text = std::to_string(cells[i].i);
+            } else {
+              AppendText(&text, cells[i]);
+            }
+            row.push_back(std::move(text));
+          }
+          return true;
+        });
     EXPECT_TRUE(s.ok()) << s.message();
     return rows;
   }
@@ -168,10 +169,11 @@ TEST_F(SystemTablesTest, AReaderMayStopAfterOneRowOfAnyTable) {
   ForEachTableSpec([&](const TableSpec& spec) {
     int rows = 0;
     const Status s =
-        tables_->Find(spec.ns, spec.name)->Scan("root", Role::kSystem, [&](std::span<const Datum>) {
-          ++rows;
-          return false;
-        });
+        tables_->Find(spec.ns, spec.name)
+            ->Scan(tables_->sources().catalog, "root", Role::kSystem, [&](std::span<const Datum>) {
+              ++rows;
+              return false;
+            });
     EXPECT_TRUE(s.ok());
     EXPECT_LE(rows, 1) << spec.name;
     return true;
@@ -194,9 +196,8 @@ TEST_F(SystemTablesTest, WorkWithoutAnySource) {
   const SystemTables bare(std::move(sources));
   ForEachTableSpec([&](const TableSpec& spec) {
     const Status s =
-        bare.Find(spec.ns, spec.name)->Scan("root", Role::kSystem, [](std::span<const Datum>) {
-          return true;
-        });
+        bare.Find(spec.ns, spec.name)
+            ->Scan(nullptr, "root", Role::kSystem, [](std::span<const Datum>) { return true; });
     EXPECT_TRUE(s.ok()) << spec.name;
     return true;
   });

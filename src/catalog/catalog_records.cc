@@ -1,0 +1,144 @@
+// The part of Catalog that caches nothing: namespaces, views, types, sequences and storages.
+#include <fmt/format.h>
+
+#include "catalog/catalog.h"
+#include "catalog/meta_keys.h"
+#include "catalog/records.h"
+
+namespace kalamdb::catalog {
+namespace {
+
+using storage::Family;
+
+template <typename T, typename Decode>
+Result<std::optional<T>> FindDecoded(const Catalog& catalog, std::string_view key,
+                                     Decode&& decode) {
+  KDB_ASSIGN_OR_RETURN(const Catalog::Record record, catalog.ReadRecord(key));
+  if (!record) return std::optional<T>();
+  KDB_ASSIGN_OR_RETURN(T decoded, decode(*record));
+  return std::optional<T>(std::move(decoded));
+}
+
+// All records of one kind; decode(rest of the key, record).
+template <typename T, typename Decode>
+Result<std::vector<T>> ListDecoded(const Catalog& catalog, char kind, Decode&& decode) {
+  std::vector<T> all;
+  const auto add = [&](std::string_view key, std::string_view record) -> Status {
+    KDB_ASSIGN_OR_RETURN(T decoded, decode(key.substr(1), record));
+    all.push_back(std::move(decoded));
+    return {};
+  };
+  KDB_RETURN_IF_ERROR(catalog.WalkRecords(std::string(1, kind), add));
+  return all;
+}
+
+}  // namespace
+
+Result<bool> Catalog::Exists(std::string_view key) const {
+  KDB_ASSIGN_OR_RETURN(const Record record, ReadRecord(key));
+  return record.has_value();
+}
+
+Status Catalog::CheckFree(std::string_view ns, std::string_view name) const {
+  for (const auto& [what, key] :
+       {std::pair("Table", TableNameKey(ns, name)), std::pair("View", ViewKey(ns, name)),
+        std::pair("Sequence", SequenceKey(ns, name))}) {
+    KDB_ASSIGN_OR_RETURN(const bool taken, Exists(key));
+    if (taken) return AlreadyExists(fmt::format("{} {}.{} already exists", what, ns, name));
+  }
+  return {};
+}
+
+Result<std::optional<NamespaceInfo>> Catalog::FindNamespace(std::string_view name) {
+  return FindDecoded<NamespaceInfo>(*this, NamespaceKey(name), [name](std::string_view record) {
+    return DecodeNamespace(name, record);
+  });
+}
+
+Result<std::vector<NamespaceInfo>> Catalog::ListNamespaces() {
+  return ListDecoded<NamespaceInfo>(*this, 'N', DecodeNamespace);
+}
+
+Result<std::optional<ViewInfo>> Catalog::FindView(std::string_view ns, std::string_view name) {
+  return FindDecoded<ViewInfo>(*this, ViewKey(ns, name), DecodeView);
+}
+
+Result<std::vector<ViewInfo>> Catalog::ListViews() {
+  return ListDecoded<ViewInfo>(
+      *this, 'V', [](std::string_view, std::string_view record) { return DecodeView(record); });
+}
+
+MetaChange Catalog::PrepareDropView(const ViewInfo& view) {
+  MetaChange change;
+  change.batch.Delete(Family::kMeta, ViewKey(view.ns, view.name));
+  return change;
+}
+
+Result<std::optional<TypeInfo>> Catalog::FindType(std::string_view ns,
+                                                  std::string_view name) const {
+  return FindDecoded<TypeInfo>(*this, TypeKey(ns, name), DecodeType);
+}
+
+Result<std::vector<TypeInfo>> Catalog::ListTypes() const {
+  return ListDecoded<TypeInfo>(
+      *this, 'Y', [](std::string_view, std::string_view record) { return DecodeType(record); });
+}
+
+MetaChange Catalog::PrepareType(const TypeInfo& type) {
+  MetaChange change;
+  change.batch.Put(Family::kMeta, TypeKey(type.ns, type.name), EncodeType(type));
+  return change;
+}
+
+MetaChange Catalog::PrepareDropType(const TypeInfo& type) {
+  MetaChange change;
+  change.batch.Delete(Family::kMeta, TypeKey(type.ns, type.name));
+  return change;
+}
+
+Result<std::optional<StorageInfo>> Catalog::FindStorage(std::string_view id) {
+  return FindDecoded<StorageInfo>(
+      *this, StorageKey(id), [id](std::string_view record) { return DecodeStorage(id, record); });
+}
+
+MetaChange Catalog::PrepareStorage(const StorageInfo& storage) {
+  MetaChange change;
+  change.batch.Put(Family::kMeta, StorageKey(storage.id), EncodeStorage(storage));
+  return change;
+}
+
+MetaChange Catalog::PrepareDropStorage(std::string_view id) {
+  MetaChange change;
+  change.batch.Delete(Family::kMeta, StorageKey(id));
+  return change;
+}
+
+Result<std::vector<StorageInfo>> Catalog::ListStorages() {
+  return ListDecoded<StorageInfo>(*this, 'G', DecodeStorage);
+}
+
+Result<std::optional<SequenceInfo>> Catalog::FindSequence(std::string_view ns,
+                                                          std::string_view name) const {
+  return FindDecoded<SequenceInfo>(*this, SequenceKey(ns, name), DecodeSequence);
+}
+
+Result<std::vector<SequenceInfo>> Catalog::ListSequences() const {
+  return ListDecoded<SequenceInfo>(
+      *this, 'Q', [](std::string_view, std::string_view record) { return DecodeSequence(record); });
+}
+
+MetaChange Catalog::PrepareSequence(const SequenceInfo& sequence) {
+  MetaChange change;
+  change.batch.Put(Family::kMeta, SequenceKey(sequence.ns, sequence.name),
+                   EncodeSequence(sequence));
+  return change;
+}
+
+MetaChange Catalog::PrepareDropSequence(const SequenceInfo& sequence) {
+  MetaChange change;
+  change.batch.Delete(Family::kMeta, SequenceKey(sequence.ns, sequence.name));
+  change.batch.Delete(Family::kMeta, SequenceCounterKey(sequence.counter));
+  return change;
+}
+
+}  // namespace kalamdb::catalog

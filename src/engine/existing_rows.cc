@@ -1,0 +1,100 @@
+#include "engine/existing_rows.h"
+
+#include <fmt/format.h>
+
+#include "engine/transaction_tables.h"
+#include "query/scan.h"
+#include "types/row_codec.h"
+
+namespace kalamdb::engine {
+
+storage::ReadView RowsToJudge(const EngineDeps& deps, const catalog::TableInfo& table) {
+  if (deps.transaction_tables == nullptr) return storage::ReadView(deps.sources.store);
+  return deps.transaction_tables->RowsToJudge(table.id);
+}
+
+bool HasRowsToEnter(const EngineDeps& deps, const catalog::TableInfo& table) {
+  return deps.transaction_tables == nullptr || !deps.transaction_tables->HasMade(table.id);
+}
+
+Status HasNullRows(const Column& column) {
+  return {ErrorCode::kConstraintViolation,
+          fmt::format("column '{}' has rows that are NULL", column.name)};
+}
+
+Status CheckExistingRows(const query::Sources& sources, const storage::ReadView& rows,
+                         const catalog::TableInfo& table, const StopToken& stop) {
+  KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Of(sources, table));
+  query::RunContext context;
+  context.role = Role::kSystem;
+  WorkMeter work(&stop);
+  context.work = &work;
+  Arena arena;
+  expr::EvalFrame frame = query::MakeFrame(sources, context, &arena);
+  const auto check = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
+    if (arena.bytes() > 0) arena.Reset();
+    for (const size_t ordinal : table.schema->stored()) {
+      const Column& column = table.schema->column(ordinal);
+      if (!column.nullable && row.Column(ordinal).null) return HasNullRows(column);
+    }
+    if (rules != nullptr) KDB_RETURN_IF_ERROR(rules->Check(table, frame, row));
+    return true;
+  };
+  return query::ScanAllOwners(rows, table, stop, check);
+}
+
+Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table,
+                   const StopToken& stop, std::vector<shard::RowCommand>* parts,
+                   const std::function<Status(const shard::RowWrite&)>& added) {
+  const auto present = [&](std::string_view key, const query::StoredRow& row) -> Result<bool> {
+    if (rows.Replaces(storage::TablePrefix(table->id).append(key))) return true;
+    std::string owner;
+    if (!ReadEscaped(&key, &owner)) return Corruption("the key of a row is damaged");
+    if (parts->empty() || parts->back().table != table || parts->back().owner != owner) {
+      parts->push_back({table, std::move(owner), {}, false});
+    }
+    shard::RowWrite& enter = parts->back().writes.emplace_back();
+    enter.op = shard::WriteOp::kEnterIndexes;
+    enter.key = key;
+    enter.row = row.view().bytes();
+    enter.expected_seq = row.view().seq();
+    KDB_RETURN_IF_ERROR(added(enter));
+    return true;
+  };
+  return query::ScanAllOwners(rows, *table, stop, present);
+}
+
+Result<size_t> PresentInSteps(const EngineDeps& deps, const catalog::TablePtr& table,
+                              bool proves_references, const StopToken& stop,
+                              const std::function<Result<catalog::TablePtr>()>& renew) {
+  catalog::TablePtr current = table;
+  std::vector<shard::RowCommand> parts;
+  const auto submit = [&]() -> Status {
+    while (!parts.empty()) {
+      KDB_RETURN_IF_ERROR(stop.Check());
+      shard::Command command;
+      command.rows = parts;
+      for (shard::RowCommand& part : command.rows) {
+        part.table = current;
+        part.proves_references = proves_references;
+      }
+      Status status = deps.executor->Execute(std::move(command)).status;
+      if (status.code() != ErrorCode::kRetry) {
+        parts.clear();
+        return status;
+      }
+      KDB_ASSIGN_OR_RETURN(current, renew());
+    }
+    return {};
+  };
+  size_t rows = 0;
+  const auto added = [&](const shard::RowWrite&) {
+    return ++rows % shard::kBackgroundWrites == 0 ? submit() : Status();
+  };
+  KDB_RETURN_IF_ERROR(
+      PresentRows(storage::ReadView(deps.sources.store), table, stop, &parts, added));
+  KDB_RETURN_IF_ERROR(submit());
+  return rows;
+}
+
+}  // namespace kalamdb::engine

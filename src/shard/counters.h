@@ -1,0 +1,53 @@
+// How far sequences have counted. A value is given out only after a mark at or beyond it has been
+// committed, so that no value comes twice after a crash or under another leader.
+//
+//   catalog::SequenceCounterKey -> byte version 1 | 8 bytes value, little-endian | byte given
+#pragma once
+
+#include <map>
+#include <mutex>
+#include <optional>
+#include <span>
+
+#include "catalog/sequence.h"
+#include "shard/executor.h"
+
+namespace kalamdb::shard {
+
+// Thread-safe.
+class Counters {
+ public:
+  // Both outlive it.
+  Counters(const storage::HotStore* store, CommandExecutor* executor)
+      : store_(store), executor_(executor) {}
+
+  // kNeedsPool: a mark has to be committed first, and the caller may not wait for that.
+  Result<int64_t> Next(const catalog::SequenceInfo& sequence, bool may_wait);
+  // The next value is `value`, or the one behind it if that counts as `given`. Waits.
+  Status Set(const catalog::SequenceInfo& sequence, int64_t value, bool given);
+  // Deletes the counters of sequences that were never committed. Does not wait.
+  void Discard(std::span<const int64_t> counters);
+  // Before the server ends: its next run then leaves no gaps. Waits.
+  Status ReturnReserves();
+
+ private:
+  struct Counter {
+    int64_t value = 0;
+    bool given = false;  // whether `value` was given out
+    int64_t mark = 0;    // the values from `value` up to here are reserved
+    int64_t uses = 0;    // since it was read from the store
+  };
+
+  // Nothing: no value is reserved.
+  std::optional<int64_t> TakeReserved(const catalog::SequenceInfo& sequence);
+  // Takes the counter out of memory, or reads it. If a commit fails then, the store decides.
+  Result<Counter> Withdraw(const catalog::SequenceInfo& sequence);
+
+  const storage::HotStore* const store_;
+  CommandExecutor* const executor_;
+  std::mutex committing_;  // held while a mark is committed; taken before mutex_
+  std::mutex mutex_;       // never held while waiting
+  std::map<int64_t, Counter> counters_;
+};
+
+}  // namespace kalamdb::shard

@@ -1,0 +1,115 @@
+# Sequences, and columns that count.
+
+statement ok
+CREATE SEQUENCE tens AS smallint START 10 INCREMENT BY 10 MAXVALUE 40; CREATE SEQUENCE down INCREMENT -1;
+CREATE TABLE t (id INT PRIMARY KEY DEFAULT nextval('tens'), v TEXT)
+
+query
+INSERT INTO t (v) VALUES ('a'), ('b') RETURNING id
+----
+10
+20
+
+query
+SELECT nextval('tens'), nextval('{ns}.down'), nextval('"down"'), setval('tens', 40, false), nextval('tens')
+----
+30|-1|-2|40|40
+
+statement error reached maximum value
+INSERT INTO t (v) VALUES ('c')
+
+statement error out of bounds
+SELECT setval('tens', 41)
+
+statement ok
+ALTER SEQUENCE tens NO MAXVALUE INCREMENT 1
+
+query
+INSERT INTO t (v) VALUES ('c') RETURNING id
+----
+41
+
+statement error already exists
+CREATE TABLE tens (id INT)
+
+statement error CYCLE is not supported
+CREATE SEQUENCE round CYCLE
+
+statement error must not be zero
+CREATE SEQUENCE still INCREMENT 0
+
+statement error depend on sequence
+DROP SEQUENCE tens
+
+statement ok
+ALTER SEQUENCE tens OWNED BY t.id; TRUNCATE t RESTART IDENTITY; CREATE TABLE u (id INT PRIMARY KEY DEFAULT nextval('tens'), n INT NOT NULL)
+
+query
+INSERT INTO t (v) VALUES ('d') RETURNING id
+----
+10
+
+statement error depend on sequence
+DROP TABLE t
+
+statement ok
+ALTER TABLE u ALTER id SET DEFAULT nextval('down'); DROP TABLE t; DROP SEQUENCE down CASCADE
+
+statement error does not exist
+SELECT nextval('tens')
+
+statement error NOT NULL
+INSERT INTO u (n) VALUES (1)
+
+statement ok
+ALTER TABLE u ALTER n ADD GENERATED ALWAYS AS IDENTITY (START WITH 5); INSERT INTO u VALUES (1, DEFAULT)
+
+statement error GENERATED ALWAYS
+INSERT INTO u VALUES (2, 9)
+
+statement error GENERATED ALWAYS
+UPDATE u SET n = 9 WHERE id = 1
+
+statement ok
+INSERT INTO u OVERRIDING SYSTEM VALUE VALUES (2, 9)
+
+query
+SELECT setval(pg_get_serial_sequence('u', 'n'), coalesce(max(n), 1), max(n) IS NOT NULL) FROM u
+----
+9
+
+query
+SELECT count(DISTINCT nextval('u_n_seq')), count(*) FROM generate_series(1, 3000)
+----
+3000|3000
+
+query
+SELECT setval('u_n_seq', (SELECT max(n) FROM u))
+----
+9
+
+user service
+
+query
+SELECT nextval('u_n_seq')
+----
+10
+
+statement error permission denied
+SELECT setval('u_n_seq', 1)
+
+user alice
+
+statement error permission denied
+SELECT nextval('u_n_seq')
+
+statement error permission denied
+CREATE USER TABLE mine (id INT PRIMARY KEY DEFAULT nextval('u_n_seq'))
+
+statement error are for service
+CREATE SEQUENCE mine
+
+user root
+
+statement ok
+ALTER TABLE u ALTER n DROP IDENTITY; CREATE SEQUENCE u_n_seq; INSERT INTO u VALUES (3, 1)
