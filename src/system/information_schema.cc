@@ -31,15 +31,15 @@ struct Listed {
 Status ForEachVisible(const ScanContext& context, bool with_columns,
                       const std::function<bool(const Listed&)>& visit) {
   bool more = true;
-  if (context.sources.catalog != nullptr) {
-    KDB_RETURN_IF_ERROR(context.sources.catalog->ForEachTable("", [&](const TableInfo& table) {
+  if (context.catalog != nullptr) {
+    KDB_RETURN_IF_ERROR(context.catalog->ForEachTable("", [&](const TableInfo& table) {
       if (!query::MayRead(table, context.role)) return true;
       return more = visit({table.ns, table.name, false, table.schema.get()});
     }));
   }
   // Names and texts of views tell of tables that not everybody may know of.
-  if (more && !with_columns && context.sources.catalog != nullptr && IsAdmin(context.role)) {
-    KDB_ASSIGN_OR_RETURN(const auto views, context.sources.catalog->ListViews());
+  if (more && !with_columns && context.catalog != nullptr && IsAdmin(context.role)) {
+    KDB_ASSIGN_OR_RETURN(const auto views, context.catalog->ListViews());
     for (size_t i = 0; more && i < views.size(); ++i) {
       more = visit({views[i].ns, views[i].name, true, nullptr, views[i].text});
     }
@@ -169,9 +169,9 @@ Status FillSchemata(const ScanContext& context, RowWriter& rows) {
   const auto emit = [&](std::string_view name) {
     return rows.Text(kCatalog).Text(name).Null().Null().Null().Null().Null().Emit();
   };
-  if (context.sources.catalog != nullptr) {
+  if (context.catalog != nullptr) {
     KDB_ASSIGN_OR_RETURN(const std::vector<catalog::NamespaceInfo> all,
-                         context.sources.catalog->ListNamespaces());
+                         context.catalog->ListNamespaces());
     for (const catalog::NamespaceInfo& ns : all) {
       if (!emit(ns.name)) return {};
     }

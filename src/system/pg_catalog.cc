@@ -8,16 +8,17 @@
 
 #include "catalog/index_key.h"
 #include "query/binder.h"
+#include "query/row_rules.h"
 #include "sql/names.h"
 #include "system/pg_relations.h"
 #include "system/table_families.h"
 #include "types/pg_types.h"
 
+#include <map>
+
 namespace kalamdb::system {
 
 namespace {
-
-constexpr std::string_view kPgNs = "pg_catalog";
 
 constexpr ColumnSpec kPgNamespaceColumns[] = {
     {"oid", B}, {"nspname", T}, {"nspowner", B}, {"nspacl", T, kNullable}};
@@ -26,8 +27,8 @@ Status FillPgNamespaces(const ScanContext& context, RowWriter& rows) {
   const auto emit = [&](std::string_view name) {
     return rows.Number(PgNamespaceOid(name)).Text(name).Number(kRootOid).Rest().Emit();
   };
-  if (context.sources.catalog != nullptr) {
-    KDB_ASSIGN_OR_RETURN(const auto all, context.sources.catalog->ListNamespaces());
+  if (context.catalog != nullptr) {
+    KDB_ASSIGN_OR_RETURN(const auto all, context.catalog->ListNamespaces());
     for (const catalog::NamespaceInfo& ns : all) {
       if (!sql::IsSystemNamespace(ns.name) && !emit(ns.name)) return {};
     }
@@ -103,7 +104,7 @@ Status FillPgClass(const ScanContext& context, RowWriter& rows) {
   return ForEachPgRelation(context, [&](const PgRelation& r) {
     const std::vector<PgIndex> indexes =
         r.table == nullptr ? std::vector<PgIndex>() : PgIndexes(*r.table);
-    const std::string_view kind = r.kind == 'r' ? "r" : "v";
+    const std::string_view kind(&r.kind, 1);
     if (!emit(r.oid, r.name, kind, r, r.schema == nullptr ? 0 : r.schema->size(),
               !indexes.empty())) {
       return false;
@@ -142,10 +143,17 @@ constexpr ColumnSpec kPgAttributeColumns[] = {{"attrelid", B},
                                               {"attfdwoptions", T, kNullable},
                                               {"attmissingval", T, kNullable}};
 
+// As pg_attribute.attidentity.
+std::string_view PgIdentityOf(const PgRelation& r, const Column& column) {
+  const auto* const its = r.table == nullptr ? nullptr : r.table->SequenceOf(column.id);
+  if (its == nullptr || its->identity == Identity::kNone) return "";
+  return its->identity == Identity::kAlways ? "a" : "d";
+}
+
 Status FillPgAttributes(const ScanContext& context, RowWriter& rows) {
   const auto emit = [&](int64_t relation, std::string_view name, size_t number,
-                        const DataType& data_type, bool not_null, bool has_default) {
-    const WireType type = WireTypeOf(data_type);
+                        const WireType& type, bool not_null, bool has_default,
+                        std::string_view identity = "") {
     return rows.Number(relation)
         .Text(name)
         .Number(static_cast<int64_t>(number))
@@ -153,11 +161,12 @@ Status FillPgAttributes(const ScanContext& context, RowWriter& rows) {
         .Number(type.modifier)
         .Number(type.size)
         .Bool(not_null)
-        .Bool(has_default)
+        .Bool(has_default && identity.empty())
         .Bool(true)
         .Text(type.size < 0 ? "x" : "p")
         .Text("i")
         .Number(-1)
+        .Text(identity)
         .Rest()
         .Emit();
   };
@@ -168,7 +177,7 @@ Status FillPgAttributes(const ScanContext& context, RowWriter& rows) {
       if (!plan.ok()) return true;  // one of its tables is gone
       size_t number = 0;
       for (const query::ResultColumn& c : (*plan)->ExpectedColumns()) {
-        if (!emit(r.oid, c.name, ++number, c.type, false, false)) return false;
+        if (!emit(r.oid, c.name, ++number, WireTypeOf(c.type), false, false)) return false;
       }
     }
     if (r.schema == nullptr) return true;
@@ -176,8 +185,8 @@ Status FillPgAttributes(const ScanContext& context, RowWriter& rows) {
       const Column& c = r.schema->column(i);
       // _seq and _deleted are to tables what xmin and ctid are to those of PostgreSQL.
       const bool hidden = r.table != nullptr && c.is_system();
-      if (!hidden &&
-          !emit(r.oid, c.name, i + 1, c.type, !c.nullable, catalog::DefaultText(c).has_value())) {
+      if (!hidden && !emit(r.oid, c.name, i + 1, WireTypeOf(c.type, c.max_length), !c.nullable,
+                           catalog::DefaultText(c).has_value(), PgIdentityOf(r, c))) {
         return false;
       }
     }
@@ -186,7 +195,7 @@ Status FillPgAttributes(const ScanContext& context, RowWriter& rows) {
       for (size_t i = 0; i < index.columns.size(); ++i) {
         const DataType type = index.columns[i] == 0 ? DataType::Of(TypeKind::kText)
                                                     : r.schema->column(index.columns[i] - 1).type;
-        if (!emit(index.oid, index.parts[i], i + 1, type, false, false)) return false;
+        if (!emit(index.oid, index.parts[i], i + 1, WireTypeOf(type), false, false)) return false;
       }
     }
     return true;
@@ -201,7 +210,7 @@ Status FillPgAttrdefs(const ScanContext& context, RowWriter& rows) {
     for (size_t i = 0; i < r.schema->size(); ++i) {
       const Column& c = r.schema->column(i);
       std::optional<std::string> text = catalog::DefaultText(c);
-      if (c.is_system() || !text) continue;
+      if (c.is_system() || !text || !PgIdentityOf(r, c).empty()) continue;
       const auto number = static_cast<int64_t>(i) + 1;
       const bool more =
           rows.Number(r.oid + number).Number(r.oid).Number(number).Owned(std::move(*text)).Emit();
@@ -216,6 +225,10 @@ constexpr ColumnSpec kPgDescriptionColumns[] = {
 
 Status FillPgDescriptions(const ScanContext& context, RowWriter& rows) {
   return ForEachPgRelation(context, [&](const PgRelation& r) {
+    if (r.table != nullptr && !r.table->comment.empty() &&
+        !rows.Number(r.oid).Number(kClassOid).Number(0).Text(r.table->comment).Emit()) {
+      return false;
+    }
     for (size_t i = 0; r.table != nullptr && i < r.schema->size(); ++i) {
       const Column& c = r.schema->column(i);
       if (c.comment.empty() || c.is_system()) continue;
@@ -229,70 +242,6 @@ Status FillPgDescriptions(const ScanContext& context, RowWriter& rows) {
     }
     return true;
   });
-}
-
-constexpr ColumnSpec kPgTypeColumns[] = {{"oid", B},
-                                         {"typname", T},
-                                         {"typnamespace", B},
-                                         {"typlen", I},
-                                         {"typtype", T},
-                                         {"typcategory", T},
-                                         {"typelem", B},
-                                         {"typarray", B},
-                                         {"typinput", T},
-                                         {"typowner", B},
-                                         {"typisdefined", Flag},
-                                         {"typdelim", T},
-                                         {"typtypmod", I},
-                                         {"typformat", T},
-                                         {"typbyval", Flag},
-                                         {"typispreferred", Flag},
-                                         {"typnotnull", Flag},
-                                         {"typrelid", B},
-                                         {"typbasetype", B},
-                                         {"typndims", I},
-                                         {"typcollation", B},
-                                         {"typoutput", T},
-                                         {"typreceive", T},
-                                         {"typsend", T},
-                                         {"typmodin", T},
-                                         {"typmodout", T},
-                                         {"typanalyze", T},
-                                         {"typsubscript", T},
-                                         {"typalign", T},
-                                         {"typstorage", T},
-                                         {"typdefaultbin", T, kNullable},
-                                         {"typdefault", T, kNullable},
-                                         {"typacl", T, kNullable}};
-
-Status FillPgTypes(const ScanContext& /*context*/, RowWriter& rows) {
-  const auto emit = [&](int64_t oid, std::string name, int64_t size, char category, int64_t element,
-                        int64_t array, std::string format) {
-    const std::string input = element != 0 ? "array_in" : name + "in";
-    return rows.Number(oid)
-        .Owned(std::move(name))
-        .Number(PgNamespaceOid(kPgNs))
-        .Number(size)
-        .Text(category == 'X' ? "p" : "b")
-        .Owned(std::string(1, category))
-        .Number(element)
-        .Number(array)
-        .Owned(input)
-        .Number(kRootOid)
-        .Bool(true)
-        .Text(",")
-        .Number(-1)
-        .Owned(std::move(format))
-        .Rest()
-        .Emit();
-  };
-  for (const PgType& type : PgTypes()) {
-    const std::string name(type.name), format(type.sql_name);
-    if (!emit(type.oid, name, type.size, type.category, 0, type.array, format)) break;
-    if (type.array != 0 && !emit(type.array, "_" + name, -1, 'A', type.oid, 0, format + "[]"))
-      break;
-  }
-  return {};
 }
 
 constexpr ColumnSpec kPgIndexColumns[] = {{"indexrelid", B},
@@ -418,6 +367,17 @@ PgConstraint Referring(const catalog::TableInfo& table, const catalog::Reference
   return c;
 }
 
+// The columns that each check reads, by its name: tools find the check of a column in this way.
+std::map<std::string, std::vector<size_t>> ColumnsOfChecks(catalog::TableInfo table) {
+  table.policies.clear();  // checks need no other table
+  const auto rules = query::RowRules::Compile({}, table, nullptr);
+  std::map<std::string, std::vector<size_t>> columns;
+  for (size_t i = 0; rules.ok() && i < table.schema->size(); ++i) {
+    for (const std::string& name : (*rules)->ChecksThatRead(i)) columns[name].push_back(i + 1);
+  }
+  return columns;
+}
+
 Status FillPgConstraints(const ScanContext& context, RowWriter& rows) {
   const auto emit = [&](const PgRelation& r, const PgConstraint& c) {
     rows.Number(r.oid + c.number).Text(c.name).Number(PgNamespaceOid(r.ns)).Text(c.type);
@@ -442,18 +402,20 @@ Status FillPgConstraints(const ScanContext& context, RowWriter& rows) {
                                  fmt::join(index.parts, ", "));
       if (!emit(r, c)) return false;
     }
+    auto checked = ColumnsOfChecks(*r.table);
     for (const catalog::CheckInfo& check : r.table->checks) {
       PgConstraint c;
       c.number = ++number;
       c.name = check.name;
       c.type = "c";
+      c.columns = std::move(checked[check.name]);
       c.definition = fmt::format("CHECK (({}))", check.text);
       if (!emit(r, c)) return false;
     }
     for (const catalog::ReferenceInfo& reference : r.table->references) {
       catalog::TablePtr other;
       if (reference.table != 0) {
-        const auto found = context.sources.catalog->FindTableById(reference.table);
+        const auto found = context.catalog->FindTableById(reference.table);
         if (!found.ok() || *found == nullptr || !query::MayRead(**found, context.role)) continue;
         other = *found;
       }
@@ -645,28 +607,13 @@ Status FillPgAms(const ScanContext& /*context*/, RowWriter& rows) {
   return {};
 }
 
-// --- what there is none of: the columns by which clients look
-
-constexpr ColumnSpec kPgDependColumns[] = {{"classid", B},    {"objid", B},    {"objsubid", I},
-                                           {"refclassid", B}, {"refobjid", B}, {"refobjsubid", I},
-                                           {"deptype", T}};
-constexpr ColumnSpec kPgEnumColumns[] = {
-    {"oid", B}, {"enumtypid", B}, {"enumsortorder", F}, {"enumlabel", T}};
-constexpr ColumnSpec kPgSequenceColumns[] = {
-    {"seqrelid", B}, {"seqtypid", B}, {"seqstart", B}, {"seqincrement", B},
-    {"seqmax", B},   {"seqmin", B},   {"seqcache", B}, {"seqcycle", Flag}};
-constexpr ColumnSpec kPgSequencesColumns[] = {
-    {"schemaname", T},  {"sequencename", T}, {"sequenceowner", T}, {"data_type", B},
-    {"start_value", B}, {"min_value", B},    {"max_value", B},     {"increment_by", B},
-    {"cycle", Flag},    {"cache_size", B},   {"last_value", B}};
-
 constexpr TableSpec kPgCatalogTables[] = {
     {kPgNs, "pg_namespace", false, kPgNamespaceColumns, FillPgNamespaces},
     {kPgNs, "pg_class", false, kPgClassColumns, FillPgClass},
     {kPgNs, "pg_attribute", false, kPgAttributeColumns, FillPgAttributes},
     {kPgNs, "pg_attrdef", false, kPgAttrdefColumns, FillPgAttrdefs},
     {kPgNs, "pg_description", false, kPgDescriptionColumns, FillPgDescriptions},
-    {kPgNs, "pg_type", false, kPgTypeColumns, FillPgTypes},
+
     {kPgNs, "pg_index", false, kPgIndexColumns, FillPgIndexes},
     {kPgNs, "pg_constraint", false, kPgConstraintColumns, FillPgConstraints},
     {kPgNs, "pg_tables", false, kPgTablesColumns, FillPgTables},
@@ -677,10 +624,7 @@ constexpr TableSpec kPgCatalogTables[] = {
     {kPgNs, "pg_user", false, kPgUserColumns, FillPgUsers},
     {kPgNs, "pg_database", false, kPgDatabaseColumns, FillPgDatabases},
     {kPgNs, "pg_am", false, kPgAmColumns, FillPgAms},
-    {kPgNs, "pg_depend", false, kPgDependColumns, nullptr},
-    {kPgNs, "pg_enum", false, kPgEnumColumns, nullptr},
-    {kPgNs, "pg_sequence", false, kPgSequenceColumns, nullptr},
-    {kPgNs, "pg_sequences", false, kPgSequencesColumns, nullptr},
+
     {kPgNs, "pg_policy", false, kPgPolicyColumns, FillPgPolicies}};
 
 }  // namespace

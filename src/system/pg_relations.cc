@@ -6,6 +6,7 @@
 
 #include "catalog/index_key.h"
 #include "query/binder.h"
+#include "query/sequences.h"
 #include "system/table_families.h"
 
 namespace kalamdb::system {
@@ -13,8 +14,8 @@ namespace kalamdb::system {
 namespace {
 
 // Where the numbers of each kind of thing begin. Clients keep them in 32 bits with a sign.
-constexpr int64_t kComputedOids = 1 << 16, kNamespaceOids = 1 << 28, kRoleOids = 2 << 28,
-                  kViewOids = 3 << 28, kTableOids = 4 << 28;
+constexpr int64_t kComputedOids = 1 << 16, kTypeOids = 1 << 27, kNamespaceOids = 1 << 28,
+                  kRoleOids = 2 << 28, kViewOids = 3 << 28, kTableOids = 4 << 28;
 // Indexes and constraints have the numbers behind that of their table.
 constexpr int64_t kOidsOfTable = 256;
 
@@ -41,6 +42,14 @@ int64_t PgTableOid(TableId table) {
   return kTableOids + static_cast<int64_t>(table) * kOidsOfTable;
 }
 
+int64_t PgNamedOid(std::string_view ns, std::string_view name) {
+  return kViewOids + HashOf(ns, name);
+}
+
+int64_t PgTypeOid(const catalog::TypeInfo& type) {
+  return kTypeOids + HashOf(type.ns, type.name) % kTypeOids;
+}
+
 int64_t PgRoleOid(std::string_view user) {
   return user == "root" ? kRootOid : kRoleOids + HashOf(user);
 }
@@ -52,7 +61,7 @@ int64_t PgIndexOid(TableId table, uint32_t number) {
 Status ForEachPgRelation(const ScanContext& context,
                          const std::function<bool(const PgRelation&)>& visit) {
   bool more = true;
-  if (catalog::Catalog* const catalog = context.sources.catalog; catalog != nullptr) {
+  if (catalog::Catalog* const catalog = context.catalog; catalog != nullptr) {
     KDB_RETURN_IF_ERROR(catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
       if (!query::MayRead(table, context.role)) return true;
       PgRelation r;
@@ -64,16 +73,26 @@ Status ForEachPgRelation(const ScanContext& context,
       if (!table.created_by.empty()) r.owner = table.created_by;
       return more = visit(r);
     }));
+    KDB_ASSIGN_OR_RETURN(const auto sequences, catalog->ListSequences());
+    for (const catalog::SequenceInfo& s : sequences) {
+      if (!more || !query::MayUse(s, context.user, context.role, query::SequenceUse::kTake))
+        continue;
+      PgRelation r{PgNamedOid(s.ns, s.name), s.ns, s.name, 'S'};
+      r.sequence = &s;
+      r.owner = s.created_by;
+      more = visit(r);
+    }
     // Names and texts of views tell of tables that not everybody may know of.
     if (more && IsAdmin(context.role)) {
       KDB_ASSIGN_OR_RETURN(const auto views, catalog->ListViews());
       for (size_t i = 0; more && i < views.size(); ++i) {
         PgRelation r;
-        r.oid = kViewOids + HashOf(views[i].ns, views[i].name);
+        r.oid = PgNamedOid(views[i].ns, views[i].name);
         r.ns = views[i].ns;
         r.name = views[i].name;
         r.kind = 'v';
         r.view = &views[i];
+        r.owner = views[i].created_by;
         r.definition = views[i].text;
         more = visit(r);
       }
@@ -93,6 +112,18 @@ Status ForEachPgRelation(const ScanContext& context,
     r.schema = schema.get();
     return visit(r);
   });
+  return {};
+}
+
+Status ForEachPgType(
+    const ScanContext& context,
+    const std::function<bool(const catalog::TypeInfo&, const sql::NamedType&)>& visit) {
+  if (context.catalog == nullptr || context.role < Role::kService) return {};
+  KDB_ASSIGN_OR_RETURN(const auto types, context.catalog->ListTypes());
+  for (const catalog::TypeInfo& type : types) {
+    KDB_ASSIGN_OR_RETURN(const sql::NamedType parsed, sql::ParseNamedType(type.definition));
+    if (!visit(type, parsed)) break;
+  }
   return {};
 }
 

@@ -7,10 +7,12 @@
 #include <string_view>
 #include <vector>
 
+#include "sql/named_type.h"
 #include "system/computed_table.h"
 
 namespace kalamdb::system {
 
+inline constexpr std::string_view kPgNs = "pg_catalog";
 inline constexpr int64_t kRootOid = 10;
 inline constexpr int64_t kClassOid = 1259;  // of pg_class itself: what descriptions are about
 inline constexpr int64_t kDatabaseOid = 5;
@@ -22,19 +24,29 @@ int64_t PgTableOid(TableId table);
 int64_t PgRoleOid(std::string_view user);
 int64_t PgIndexOid(TableId table, uint32_t number);  // 0: of the storage key
 
+// Of a view or a sequence, and of a named type.
+int64_t PgNamedOid(std::string_view ns, std::string_view name);
+int64_t PgTypeOid(const catalog::TypeInfo& type);
+
 struct PgRelation {
   int64_t oid = 0;
   std::string_view ns, name;
-  char kind = 'r';                            // as pg_class.relkind: r, v
+  char kind = 'r';                            // as pg_class.relkind: r, v, S
   const Schema* schema = nullptr;             // null for views that somebody made
   const catalog::TableInfo* table = nullptr;  // of a stored table
   const catalog::ViewInfo* view = nullptr;    // of one that somebody made
-  std::string_view definition = {};           // of a view
+  const catalog::SequenceInfo* sequence = nullptr;
+  std::string_view definition = {};  // of a view
   std::string_view owner = "root";
 };
 // What the reader may read; `visit` returns false to stop.
 Status ForEachPgRelation(const ScanContext& context,
                          const std::function<bool(const PgRelation&)>& visit);
+
+// The named types that the reader may know of.
+Status ForEachPgType(
+    const ScanContext& context,
+    const std::function<bool(const catalog::TypeInfo&, const sql::NamedType&)>& visit);
 
 // An index of a stored table, that of its storage key included.
 struct PgIndex {

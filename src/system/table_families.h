@@ -23,7 +23,9 @@ std::span<const TableSpec> ServerLogTables();          // server_logs
 std::span<const TableSpec> ClusterTables();            // cluster, cluster_groups
 std::span<const TableSpec> DatatypeTables();           // datatypes
 std::span<const TableSpec> InformationSchemaTables();  // information_schema.*
-std::span<const TableSpec> PgCatalogTables();          // pg_catalog.*
+std::span<const TableSpec> PgCatalogTables();          // pg_catalog.*, but for:
+std::span<const TableSpec> PgTypeTables();             // pg_type, pg_enum
+std::span<const TableSpec> PgSequenceTables();         // pg_sequence, pg_sequences, pg_depend
 
 // All of them; `visit` returns false to stop.
 void ForEachTableSpec(const std::function<bool(const TableSpec&)>& visit);

@@ -1,0 +1,103 @@
+// The tables of pg_catalog about types: those of the server, enums and domains.
+#include "system/pg_relations.h"
+#include "system/table_families.h"
+#include "types/pg_types.h"
+
+namespace kalamdb::system {
+namespace {
+
+constexpr ColumnSpec kPgTypeColumns[] = {{"oid", B},
+                                         {"typname", T},
+                                         {"typnamespace", B},
+                                         {"typlen", I},
+                                         {"typtype", T},
+                                         {"typcategory", T},
+                                         {"typelem", B},
+                                         {"typarray", B},
+                                         {"typinput", T},
+                                         {"typowner", B},
+                                         {"typisdefined", Flag},
+                                         {"typdelim", T},
+                                         {"typtypmod", I},
+                                         {"typformat", T},
+                                         {"typbyval", Flag},
+                                         {"typispreferred", Flag},
+                                         {"typnotnull", Flag},
+                                         {"typrelid", B},
+                                         {"typbasetype", B},
+                                         {"typndims", I},
+                                         {"typcollation", B},
+                                         {"typoutput", T},
+                                         {"typreceive", T},
+                                         {"typsend", T},
+                                         {"typmodin", T},
+                                         {"typmodout", T},
+                                         {"typanalyze", T},
+                                         {"typsubscript", T},
+                                         {"typalign", T},
+                                         {"typstorage", T},
+                                         {"typdefaultbin", T, kNullable},
+                                         {"typdefault", T, kNullable},
+                                         {"typacl", T, kNullable}};
+
+Status FillPgTypes(const ScanContext& context, RowWriter& rows) {
+  const auto emit = [&](int64_t oid, std::string name, int64_t size, char category, int64_t element,
+                        int64_t array, std::string format) {
+    const std::string input = element != 0 ? "array_in" : name + "in";
+    return rows.Number(oid)
+        .Owned(std::move(name))
+        .Number(PgNamespaceOid(kPgNs))
+        .Number(size)
+        .Text(category == 'X' ? "p" : "b")
+        .Owned(std::string(1, category))
+        .Number(element)
+        .Number(array)
+        .Owned(input)
+        .Number(kRootOid)
+        .Bool(true)
+        .Text(",")
+        .Number(-1)
+        .Owned(std::move(format))
+        .Rest()
+        .Emit();
+  };
+  for (const PgType& type : PgTypes()) {
+    const std::string name(type.name), format(type.sql_name);
+    if (!emit(type.oid, name, type.size, type.category, 0, type.array, format)) return {};
+    if (type.array != 0 && !emit(type.array, "_" + name, -1, 'A', type.oid, 0, format + "[]"))
+      return {};
+  }
+  return ForEachPgType(context, [&](const catalog::TypeInfo& type, const sql::NamedType& parsed) {
+    const bool is_enum = !parsed.labels.empty();
+    const WireType base = WireTypeOf(parsed.column.type);
+    rows.Number(PgTypeOid(type)).Text(type.name).Number(PgNamespaceOid(type.ns)).Number(base.size);
+    rows.Text(is_enum ? "e" : "d").Text(is_enum ? "E" : "U").Number(0).Number(0);
+    rows.Text(is_enum ? "enum_in" : "domain_in").Number(PgRoleOid(type.created_by));
+    rows.Bool(true).Text(",").Number(base.modifier).Text(type.name).Bool(false).Bool(false);
+    return rows.Bool(parsed.column.not_null).Number(0).Number(is_enum ? 0 : base.oid).Rest().Emit();
+  });
+}
+
+constexpr ColumnSpec kPgEnumColumns[] = {
+    {"oid", B}, {"enumtypid", B}, {"enumsortorder", F}, {"enumlabel", T}};
+
+Status FillPgEnums(const ScanContext& context, RowWriter& rows) {
+  return ForEachPgType(context, [&](const catalog::TypeInfo& type, const sql::NamedType& parsed) {
+    const int64_t oid = PgTypeOid(type);
+    int place = 0;
+    for (const std::string& label : parsed.labels) {
+      ++place;
+      if (!rows.Number(oid + place).Number(oid).Real(place).Text(label).Emit()) return false;
+    }
+    return true;
+  });
+}
+
+constexpr TableSpec kPgTypeTables[] = {{kPgNs, "pg_type", false, kPgTypeColumns, FillPgTypes},
+                                       {kPgNs, "pg_enum", false, kPgEnumColumns, FillPgEnums}};
+
+}  // namespace
+
+std::span<const TableSpec> PgTypeTables() { return kPgTypeTables; }
+
+}  // namespace kalamdb::system

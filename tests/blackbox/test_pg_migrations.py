@@ -1,0 +1,195 @@
+"""DDL in transactions beside other writers, and sequences through crashes."""
+import itertools
+import threading
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+from clusters import Cluster
+from kalamdb import Live, SqlError
+from pgwire import PgServer, PgTest, psycopg
+
+
+class TestTransactionalDdl(PgTest):
+    def setUp(self):
+        self.root.sql("DROP NAMESPACE IF EXISTS m CASCADE; CREATE NAMESPACE m")
+        self.db, self.other = self.session(database="m"), self.session(database="m")
+        self.db.execute("CREATE TABLE p (id int PRIMARY KEY); CREATE TABLE t (id int PRIMARY KEY, n int);"
+                        "INSERT INTO p VALUES (1), (2), (3); INSERT INTO t VALUES (1, 1), (2, 2)")
+
+    def begin(self, *statements):
+        for sql in ("BEGIN", *statements):
+            self.db.execute(sql)
+
+    def assert_index_has_all_rows(self):
+        by_index = "SELECT id, n FROM t WHERE n >= 0"
+        self.assertIn("by_n", str(self.rows("EXPLAIN " + by_index)))
+        self.assertEqual(sorted(self.rows(by_index)), sorted(self.rows("SELECT id, n FROM t")))
+
+    def test_nobody_else_sees_it_before_commit(self):
+        names = "SELECT relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE nspname = 'fresh' ORDER BY 1"
+        for end in ("ROLLBACK", "COMMIT"):
+            self.begin("CREATE SCHEMA fresh", "CREATE TYPE fresh.mood AS ENUM ('calm')", "CREATE TABLE fresh.a (id serial, m fresh.mood)",
+                       "INSERT INTO fresh.a (m) VALUES ('calm')", "CREATE INDEX i ON fresh.a (m)", "CREATE VIEW fresh.v AS SELECT * FROM fresh.a")
+            self.assertEqual(self.value("SELECT id FROM fresh.v WHERE m = 'calm'"), 1)
+            self.assertEqual(self.rows(names), [("a",), ("a_id_seq",), ("i",), ("v",)])
+            self.assertEqual(self.other.execute(names).fetchall(), [])
+            self.db.execute(end)
+        self.assertEqual(self.value("SELECT id FROM fresh.v WHERE m = 'calm'"), 1)
+        self.begin("INSERT INTO fresh.a DEFAULT VALUES", "DROP SCHEMA fresh CASCADE", "COMMIT")
+        self.assertEqual(self.rows(names), [])
+
+    def test_a_rule_fails_on_what_others_wrote_meanwhile(self):
+        for rule, value, state in (("ADD UNIQUE (n)", "1", "23505"), ("ADD CHECK (n > 0)", "0", "23514"), ("ALTER n SET NOT NULL", "NULL", "23502"),
+                                   ("ADD FOREIGN KEY (n) REFERENCES p", "9", "23503")):
+            self.begin("INSERT INTO p VALUES (4)", "ALTER TABLE t " + rule)
+            self.other.execute("INSERT INTO t VALUES (3, %s)" % value)
+            self.assertEqual(self.state("COMMIT"), state, rule)
+            self.assertEqual(self.value("SELECT count(*) FROM p"), 3)
+            self.other.execute("DELETE FROM t WHERE id = 3")
+
+    def test_a_reference_fails_on_a_row_that_went_meanwhile(self):
+        self.begin("ALTER TABLE t ADD x int", "UPDATE t SET x = 1", "ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES p")
+        self.other.execute("DELETE FROM p WHERE id = 2")
+        self.assertEqual(self.state("COMMIT"), "23503")
+
+    def test_an_index_has_cold_rows_own_rows_and_those_of_others(self):
+        self.db.execute("INSERT INTO t VALUES (3, 1), (4, 1)")
+        self.root.sql("STORAGE FLUSH TABLE m.t")
+        while self.root.rows("SELECT 1 FROM system.jobs WHERE job_type = 'flush' AND finished_at IS NULL"):
+            time.sleep(0.01)
+        self.begin("UPDATE t SET n = 3 WHERE id = 3", "DELETE FROM t WHERE id = 4", "INSERT INTO t VALUES (5, 5)",
+                   "CREATE UNIQUE INDEX by_n ON t (n)", "INSERT INTO t VALUES (6, 6)")
+        self.assertEqual(self.value("SELECT id FROM t WHERE n = 2"), 2)
+        self.other.execute("INSERT INTO t VALUES (7, 7); UPDATE t SET n = 8 WHERE id = 2")
+        self.db.execute("COMMIT")
+        self.assert_index_has_all_rows()
+
+    def test_an_index_misses_no_row_beside_a_stream_of_writes(self):
+        self.db.execute("INSERT INTO t SELECT n, n FROM generate_series(3, 500) n")
+        ids = itertools.count(1000)
+
+        def write(done):
+            for _ in range(40):
+                if not done.is_set():
+                    self.other.execute("INSERT INTO t VALUES (%s, 1)", [next(ids)])
+
+        for _ in range(8):
+            done = threading.Event()
+            with ThreadPoolExecutor() as pool:
+                writer = pool.submit(write, done)
+                while not done.is_set():
+                    try:
+                        self.begin("DROP INDEX IF EXISTS by_n", "CREATE INDEX by_n ON t (n)", "COMMIT")
+                        done.set()
+                    except psycopg.errors.SerializationFailure:
+                        pass
+                writer.result()
+            self.assert_index_has_all_rows()
+
+    def test_earlier_transactions_neither_read_nor_pass_a_new_index(self):
+        for first, last in (("SELECT * FROM p", "SELECT id FROM t WHERE n = 1"), ("INSERT INTO t VALUES (3, 1)", "COMMIT"),
+                            ("INSERT INTO t VALUES (3, 1)", "ALTER TABLE t ADD x int")):
+            self.begin(first)
+            self.other.execute("BEGIN; CREATE UNIQUE INDEX by_n ON t (n); COMMIT")
+            self.assertEqual(self.state(last), "40001", last)
+            self.db.execute("ROLLBACK")
+            self.db.execute("DROP INDEX by_n")
+
+    def test_ddl_that_does_not_fit_that_of_others_is_a_conflict(self):
+        self.db.execute("CREATE TYPE mood AS ENUM ('calm'); CREATE SEQUENCE s")
+        for mine, theirs in (("DROP TYPE mood", "CREATE TABLE a (m mood)"), ("ALTER TYPE mood ADD VALUE 'x'", "CREATE TABLE b (m mood)"),
+                             ("CREATE TABLE c (m mood)", "ALTER TYPE mood ADD VALUE 'y'"), ("CREATE VIEW d AS SELECT 1", "CREATE TABLE d (n int)"),
+                             ("DROP SEQUENCE s", "CREATE TABLE e (n int DEFAULT nextval('s'))"),
+                             ("CREATE TABLE f (n int DEFAULT nextval('s'))", "ALTER SEQUENCE s RESTART"),
+                             ("TRUNCATE p", "CREATE TABLE g (n int REFERENCES p)"), ("DROP SCHEMA m CASCADE", "CREATE TABLE h (n int)")):
+            self.begin(mine)
+            self.other.execute(theirs)
+            self.assertEqual(self.state("COMMIT"), "40001", mine)
+
+    def test_live_queries_hear_of_truncate_at_commit(self):
+        live = Live(self.server, self.root.token)
+        self.addCleanup(live.close)
+        watched = live.subscribe("SELECT * FROM m.t")
+        self.begin("TRUNCATE t", "ROLLBACK")
+        self.begin("INSERT INTO t VALUES (3, 3)", "TRUNCATE t", "INSERT INTO t VALUES (4, 4)", "TRUNCATE t", "INSERT INTO t VALUES (5, 5)", "COMMIT")
+        self.assertEqual([(kind, row["id"]) for kind, row in watched.changes(3)], [("delete", 1), ("delete", 2), ("insert", 5)])
+        self.assertEqual(self.rows("SELECT id FROM t"), [(5,)])
+
+    def test_restart_is_rolled_back_and_counting_is_not(self):
+        self.db.execute('CREATE TABLE "order" (id smallserial PRIMARY KEY)')
+        insert = 'INSERT INTO "order" DEFAULT VALUES RETURNING id'
+        self.begin(insert, 'TRUNCATE "order" RESTART IDENTITY')
+        self.assertEqual(self.value(insert), 1)
+        self.db.execute("ROLLBACK")
+        self.assertEqual(self.value(insert), 2)
+        self.assertEqual(self.value("SELECT nextval('order_id_seq'::regclass)"), 3)
+        self.assertEqual(self.value('SELECT pg_typeof(id) FROM "order"'), "smallint")
+
+    def test_a_varchar_keeps_its_length(self):
+        self.db.execute("ALTER TABLE t ADD v varchar(3) DEFAULT 'äöü'")
+        for sql in ("INSERT INTO t VALUES (3, 3, 'four')", "UPDATE t SET v = v || 'x' WHERE id = 1", "UPDATE t SET v = 'four'",
+                    "INSERT INTO t VALUES (1) ON CONFLICT (id) DO UPDATE SET v = 'four'", "ALTER TABLE t ALTER v TYPE varchar(2)",
+                    "ALTER TABLE t ADD w varchar(1) DEFAULT 'two'"):
+            self.assertEqual(self.state(sql), "22001", sql)
+        self.db.execute("ALTER TABLE t ALTER v TYPE varchar(4)")
+        self.begin("ALTER TABLE t ALTER v TYPE varchar(3)")
+        self.other.execute("UPDATE t SET v = 'four'")
+        self.assertEqual(self.state("COMMIT"), "22001")
+        self.assertIn("character varying(4)", self.server.psql("-c", "\\d m.t"))
+
+    def test_show_create_table_makes_sequences_and_comments_again(self):
+        self.db.execute("CREATE TABLE a (id serial PRIMARY KEY, n int GENERATED ALWAYS AS IDENTITY (START 7)); COMMENT ON COLUMN a.n IS 'it''s'")
+        text = self.root.rows("SHOW CREATE TABLE m.a")[0][-1]
+        self.root.sql("DROP TABLE m.a; " + text)
+        self.assertEqual(self.root.rows("SHOW CREATE TABLE m.a")[0][-1], text)
+        self.assertEqual(self.rows("INSERT INTO a DEFAULT VALUES RETURNING id, n"), [(1, 7)])
+
+
+class TestCounters(unittest.TestCase):
+    def test_no_value_comes_twice_after_a_crash_and_none_is_left_out_after_a_stop(self):
+        server = self.enterContext(PgServer())
+        server.psql("-c", "CREATE TABLE t (id serial PRIMARY KEY)")
+
+        def take(count, commits=True):
+            with server.pg(autocommit=commits) as db:
+                ids = [db.execute("INSERT INTO t DEFAULT VALUES RETURNING id").fetchone()[0] for _ in range(count)]
+                db.rollback()
+            return ids
+
+        with ThreadPoolExecutor() as pool:
+            ids = sorted(sum(pool.map(take, [50] * 4), []))
+        server.stop()
+        server.start()
+        self.assertEqual(ids + take(1), list(range(1, 202)))
+        for count in (1, 33, 34, 100):
+            ids += take(count, commits=False)
+            server.kill()
+            server.start()
+        ids += take(1)
+        self.assertEqual(ids, sorted(set(ids)))
+
+    def test_no_value_comes_twice_under_another_leader(self):
+        cluster = self.enterContext(Cluster(3))
+        cluster.leader().login().sql("CREATE SEQUENCE s")
+        values = []
+
+        def take():
+            deadline = time.monotonic() + 30
+            while True:
+                try:
+                    return values.append(int(cluster.leader().login().value("SELECT nextval('s')")))
+                except (SqlError, ConnectionError) as error:  # a node changes its part
+                    if getattr(error, "status", 503) != 503 or time.monotonic() > deadline:
+                        raise
+
+        for node in (2, 1):
+            take()
+            former = cluster.leader()
+            former.login().sql("CLUSTER TRANSFER-LEADER %d" % node)
+            cluster.leader(without=former)
+        take()
+        self.assertEqual([node.process.poll() for node in cluster.nodes], [None] * 3)
+        cluster.leader().kill()
+        take()
+        self.assertEqual(values, sorted(set(values)))
