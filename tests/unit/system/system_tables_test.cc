@@ -161,7 +161,7 @@ TEST_F(SystemTablesTest, EveryTableCanBeReadAndKeepsItsShape) {
     EXPECT_EQ(tables_->Find(spec.ns, spec.name)->admin_only(), spec.ns == "system");
     return true;
   });
-  EXPECT_EQ(names.size(), 28U + 7U);
+  EXPECT_EQ(names.size(), 28U + 7U + 21U);
 }
 
 TEST_F(SystemTablesTest, AReaderMayStopAfterOneRowOfAnyTable) {
@@ -187,7 +187,7 @@ TEST_F(SystemTablesTest, AliasesMeanTheRealTableInsideSystemOnly) {
   EXPECT_EQ(tables_->Find("system", "live_queries"), nullptr);
   EXPECT_EQ(tables_->Find("system", "audit_logs"), nullptr);
   EXPECT_EQ(tables_->Find("system", "table_schemas"), nullptr);
-  EXPECT_EQ(tables_->Find("pg_catalog", "pg_class"), nullptr);
+  EXPECT_EQ(tables_->Find("pg_catalog", "system_users"), nullptr);
 }
 
 TEST_F(SystemTablesTest, WorkWithoutAnySource) {
