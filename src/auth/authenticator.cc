@@ -479,7 +479,7 @@ LoginResult Authenticator::Login(const LoginAttempt& attempt) {
     // record end with its generation.
     for (int i = 1;; ++i) {
       right = attempt.proof != nullptr
-                  ? attempt.proof->IsRight()
+                  ? attempt.proof->Proves(ScramPart(HashOf(user)))
                   : impl_->Compare(attempt.password, std::string(BcryptPart(HashOf(user))));
       const Result<UserPtr> newest = impl_->users->Find(id);
       if (!newest.ok()) return fail(AuthFailure::kBackend);
@@ -519,11 +519,7 @@ std::optional<ScramExchange> Authenticator::BeginScram(const std::string& user,
   const Result<UserPtr> found = impl_->users->Find(user);
   const UserPtr account = found.ok() ? WithPassword(*found) : nullptr;
   const std::string_view secret = ScramPart(HashOf(account));
-  if (secret.empty() && may_say_password) {
-    // What is asked for says nothing of whether there is such an account.
-    const bool odd = (HmacSha256(impl_->secret, user)[0] & 1) != 0;
-    if (account != nullptr || odd) return std::nullopt;
-  }
+  if (account != nullptr && secret.empty() && may_say_password) return std::nullopt;
   return ScramExchange(secret, user, impl_->secret);
 }
 

@@ -133,7 +133,7 @@ class Authenticator {
   Result<std::string> HashPassword(std::string_view password, int cost);
   // For a client that wants to prove its password; it looks the same for names that there are not.
   // Nothing: the account has no SCRAM secret, and a client that cannot be overheard is to say its
-  // password instead. For some names that there are not it is nothing too.
+  // password instead.
   std::optional<ScramExchange> BeginScram(const std::string& user, bool may_say_password);
   // Basic policy of setup; with `complexity` the configured one of CREATE and ALTER USER. The
   // message starts "Weak password: ".

@@ -118,7 +118,8 @@ std::string_view ScramPart(std::string_view password_hash) {
 }
 
 ScramExchange::ScramExchange(std::string_view secret, std::string_view name,
-                             std::string_view pepper) {
+                             std::string_view pepper)
+    : secret_(secret) {
   std::string_view rest = secret;
   if (rest.starts_with(kScheme)) {
     rest.remove_prefix(kScheme.size());
@@ -137,7 +138,9 @@ ScramExchange::ScramExchange(std::string_view secret, std::string_view name,
   }
   if (genuine_) return;
   iterations_ = kScramIterations;
-  salt_ = AsBytes(HmacSha256(pepper, name)).substr(0, kSaltBytes);
+  // Anybody chooses the name and reads the salt, so it must be no signature under the pepper itself.
+  const Digest key = HmacSha256(pepper, "salts of unknown names");
+  salt_ = AsBytes(HmacSha256(AsBytes(key), name)).substr(0, kSaltBytes);
 }
 
 Result<std::string> ScramExchange::Challenge(std::string_view client_first) {
@@ -173,7 +176,8 @@ Status ScramExchange::ReadAnswer(std::string_view client_final) {
   return {};
 }
 
-bool ScramExchange::IsRight() const {
+bool ScramExchange::Proves(std::string_view secret) const {
+  if (secret != secret_) return false;
   if (proof_.size() != sizeof(Digest)) return false;
   const Digest signature = HmacSha256(AsBytes(stored_key_), conversation_);
   Digest proof;

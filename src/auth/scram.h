@@ -36,12 +36,13 @@ class ScramExchange {
   Result<std::string> Challenge(std::string_view client_first);
   // What the client's last message proves it by; kInvalidInput when it does not fit.
   Status ReadAnswer(std::string_view client_final);
-  // Whether it knows the password.
-  [[nodiscard]] bool IsRight() const;
+  // Whether it knows the password of `secret`, which may have changed since the challenge.
+  [[nodiscard]] bool Proves(std::string_view secret) const;
   // The server's last message, by which the client knows that the server knew the password too.
   [[nodiscard]] std::string Conclusion() const;
 
  private:
+  std::string secret_;
   std::string salt_;
   uint32_t iterations_ = kScramIterations;
   Digest stored_key_{}, server_key_{};

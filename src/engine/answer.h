@@ -37,6 +37,9 @@ enum class Pace : uint8_t {
   kTogether   // nothing leaves before End, however much it is
 };
 
+// What may be answered at once: some 500 rows.
+inline constexpr size_t kAtOnceBytes = 128 << 10;
+
 // For one thread at a time. If it goes without End or Fail, the client is told that its request was
 // dropped.
 //

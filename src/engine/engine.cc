@@ -223,7 +223,7 @@ bool Engine::RunInlineSelect(Call* call, const Scope& scope, uint64_t units) {
   const query::SelectPlan& plan = *call->planned->select;
   if (plan.analytical()) return false;
   call->answer->Start(Pace::kAtOnce, nullptr);
-  StatementRows rows(call->answer.get(), scope.role);
+  StatementRows rows(call->answer.get(), scope.role, /*at_once=*/true);
   const StatementRunner runner(deps_, &call->session);
   WorkMeter work(nullptr, units, ErrorCode::kNeedsPool);
   query::RunContext context = runner.ContextFor(scope, call->request.params, &work);
@@ -296,7 +296,8 @@ void Engine::AnswerDml(const CallPtr& call, const query::PreparedDml& prepared,
     context.params = call->request.params;
     context.now_micros = deps_.clock->WallMicros();
     if (Status bad = prepared.EmitRows(context, outcome.rows, rows); !bad.ok()) {
-      call->Fail(bad, true, 1, call->request.sql);
+      call->Fail(call->session.took_effect ? WrittenWithoutAnswer(bad) : bad, true, 1,
+                 call->request.sql);
       return;
     }
     rows.End(user, false);

@@ -1,5 +1,7 @@
 #include "engine/statement_rows.h"
 
+#include <fmt/format.h>
+
 namespace kalamdb::engine {
 
 Status StatementRows::Begin(const std::vector<query::ResultColumn>& columns) {
@@ -12,6 +14,13 @@ Status StatementRows::Begin(const std::vector<query::ResultColumn>& columns) {
 }
 
 Status StatementRows::Row(std::span<const Datum> cells) {
+  // A row is written in one piece, and may name one long value a thousand times.
+  constexpr size_t kMaxRowMebibytes = 64;
+  size_t bytes = 0;
+  for (const Datum& cell : cells) bytes += !cell.null && cell.has_bytes() ? cell.text().size() : 0;
+  if (at_once_ && bytes > kAtOnceBytes) return {ErrorCode::kNeedsPool, ""};
+  if (bytes > kMaxRowMebibytes << 20)
+    return LimitExceeded(fmt::format("a row of a result may have {} MiB", kMaxRowMebibytes));
   ++rows_;
   if (masked_.empty()) return answer_->Row(cells);
   shown_.assign(cells.begin(), cells.end());
@@ -23,6 +32,11 @@ Status StatementRows::Row(std::span<const Datum> cells) {
 
 void StatementRows::End(std::string_view as_user, bool truncated) {
   if (begun_) answer_->EndRows(as_user, truncated);
+}
+
+Status WrittenWithoutAnswer(const Status& why) {
+  return {ErrorCode::kOutcomeUnknown,
+          fmt::format("the rows were written, but RETURNING failed: {}", why.message())};
 }
 
 std::vector<query::ResultColumn> HandmadeColumns(std::span<const HandmadeColumn> columns) {

@@ -11,11 +11,12 @@
 
 namespace kalamdb::engine {
 
-// Counts them, and hides credentials from those who may not read them.
+// Counts them, bounds their width, and hides credentials from those who may not read them.
 class StatementRows final : public query::ResultSink {
  public:
-  // For a statement that runs as `reader`.
-  StatementRows(Answer* answer, Role reader) : answer_(answer), masks_(!IsAdmin(reader)) {}
+  // For a statement that runs as `reader`. `at_once`: see Pace::kAtOnce.
+  StatementRows(Answer* answer, Role reader, bool at_once = false)
+      : answer_(answer), masks_(!IsAdmin(reader)), at_once_(at_once) {}
 
   Status Begin(const std::vector<query::ResultColumn>& columns) override;
   Status Row(std::span<const Datum> cells) override;
@@ -27,11 +28,15 @@ class StatementRows final : public query::ResultSink {
  private:
   Answer* const answer_;
   const bool masks_;
+  const bool at_once_;
   bool begun_ = false;
   uint64_t rows_ = 0;
   std::vector<size_t> masked_;  // columns
   std::vector<Datum> shown_;    // a row with masked columns
 };
+
+// What a client hears if RETURNING fails after the commit: every other error means "not written".
+Status WrittenWithoutAnswer(const Status& why);
 
 // Columns of results that are rows made by hand: SHOW, DESCRIBE and the like.
 struct HandmadeColumn {

@@ -243,7 +243,8 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
     }
     StatementResult r;
     if (prepared->returning()) {
-      KDB_RETURN_IF_ERROR(prepared->EmitRows(context, outcome.rows, rows));
+      if (Status bad = prepared->EmitRows(context, outcome.rows, rows); !bad.ok())
+        return in_transaction || outcome.rows.empty() ? bad : WrittenWithoutAnswer(bad);
       r.kind = StatementResult::Kind::kRows;
       r.count = rows.rows();
     } else {

@@ -15,8 +15,6 @@ namespace {
 
 using engine::Pace;
 
-// As for answers in JSON.
-constexpr size_t kAtOnceBytes = 128 << 10;
 constexpr size_t kStreamChunkBytes = 64 << 10;
 constexpr size_t kUsualBytes = 256;
 
@@ -82,11 +80,7 @@ Status ResultWriter::Begin(const std::vector<query::ResultColumn>& columns) {
   }
   const auto oid = [](const query::ResultColumn& column) { return WireTypeOf(column.type).oid; };
   if (!wish_.promised.empty() && !std::ranges::equal(wish_.promised, columns, {}, {}, oid)) {
-    // Drivers run a statement again after that error, which a write must not.
-    if (wish_.tag == "SELECT") return NotImplemented(std::string(kStalePlan));
-    return {ErrorCode::kOutcomeUnknown,
-            "the rows were written, but the columns of RETURNING have changed: prepare the "
-            "statement anew"};
+    return NotImplemented(std::string(kStalePlan));
   }
   body_.reserve(kUsualBytes);
   wish_.format->Begin(&body_, columns);
@@ -105,7 +99,8 @@ Status ResultWriter::Keep() {
 Status ResultWriter::Row(std::span<const Datum> cells) {
   ++outcome_.rows;
   wish_.format->Row(&body_, cells);
-  if (pace_ == Pace::kAtOnce && body_.size() > kAtOnceBytes) return {ErrorCode::kNeedsPool, ""};
+  if (pace_ == Pace::kAtOnce && body_.size() > engine::kAtOnceBytes)
+    return {ErrorCode::kNeedsPool, ""};
   if (outcome_.kept != nullptr) return Keep();
   if (pace_ != Pace::kStreamed || body_.size() < kStreamChunkBytes) return {};
   streaming_ = true;

@@ -142,7 +142,9 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
   };
   if (portal->rows != nullptr) return send_some();
   if (block_ != nullptr && block_->implicit && !statement.joins_blocks()) {
-    return Commit([this, portal, alone, most] { RunPortal(portal, alone, most); });
+    // The engine reads it first: a slip of the pen must not commit half a script.
+    return Describe(portal->prepared,
+                    [=, this] { Commit([=, this] { RunPortal(portal, alone, most); }); });
   }
   if (std::exchange(portal->ran, true)) return Fail(InvalidOperation("the portal has run already"));
   if (block_ == nullptr && !alone && statement.joins_blocks()) OpenBlock(/*implicit=*/true);

@@ -78,8 +78,9 @@ bool Session::Change(const SetSetting& change) {
     return true;
   }
   if (block_ != nullptr && !local) block_->lasting = later.Take();
+  const bool stays_read_only = change.name.empty() && block_ != nullptr && settings_->read_only();
   Adopt(now.Take());
-  return true;
+  return !stays_read_only || Change({"transaction_read_only", "on"});
 }
 
 bool Session::Send(Notify notification) {

@@ -24,7 +24,7 @@ bool Statement::joins_blocks() const {
   std::string_view object = tag;
   const std::string_view verb = TakeWord(&object);
   return own != nullptr ||
-         IsAmong(verb, "SELECT INSERT UPDATE DELETE EXECUTE SHOW DESCRIBE EXPLAIN COMMENT") ||
+         IsAmong(verb, "SELECT INSERT UPDATE DELETE EXECUTE SHOW DESC DESCRIBE EXPLAIN COMMENT") ||
          IsAmong(object, "TABLE INDEX VIEW TYPE DOMAIN SEQUENCE SCHEMA");
 }
 

@@ -240,9 +240,8 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
 Result<std::string> SqlWriter::WriteOver(const sql::Window& window, const Scope& scope) {
   const bool only_name = !window.refname.empty() && window.partition_by.empty() &&
                          window.order_by.empty() && !window.has_frame;
-  if (only_name) return QuoteIdentifier(window.refname);
   KDB_ASSIGN_OR_RETURN(std::string body, WriteWindow(window, scope));
-  return "(" + body + ")";
+  return only_name ? body : "(" + body + ")";
 }
 
 Result<std::string> SqlWriter::WriteWindow(const sql::Window& window, const Scope& scope) {
@@ -251,7 +250,10 @@ Result<std::string> SqlWriter::WriteWindow(const sql::Window& window, const Scop
     if (!sql.empty()) sql.push_back(' ');
     sql += part;
   };
-  if (!window.refname.empty()) add(QuoteIdentifier(window.refname));
+  if (!window.refname.empty()) {
+    add(QuoteIdentifier(window.refname));
+    if (scope.level != nullptr) ++scope.level->window_uses;
+  }
   for (size_t i = 0; i < window.partition_by.size(); ++i) {
     KDB_ASSIGN_OR_RETURN(const std::string key, WriteKey(*window.partition_by[i], scope));
     if (i == 0) add("PARTITION BY");

@@ -291,6 +291,8 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
       if (SameName(column.name, e.path[0])) output = &column;
     }
     if (output != nullptr) {
+      expressions_ += output->sql.size() / kBytesPerExpression;
+      KDB_RETURN_IF_ERROR(CheckSize());
       tainted_ = tainted_ || output->masked;
       Fragment fragment = Fragment::Of("(" + output->sql + ")", output->type);
       fragment.shape = output->shape;

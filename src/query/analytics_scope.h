@@ -81,6 +81,7 @@ struct LevelState {
   bool in_select_list = false;    // set-returning functions are allowed
   bool aggregates = false;        // one was seen outside a window
   bool declared_columns = false;  // * leaves out what the server adds to each row
+  size_t window_uses = 0;         // of those that have a name
   // ORDER BY and HAVING may name an output: expression texts by output name.
   const std::vector<ScopeColumn>* outputs = nullptr;
 };

@@ -382,13 +382,18 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     KDB_ASSIGN_OR_RETURN(Fragment having, WriteExpr(*select.having, scope));
     query.sql += " HAVING " + having.sql;
   }
+  const auto written = [&] { return expressions_ + query.sql.size() / kBytesPerExpression; };
+  const size_t before_windows = written();
   for (size_t i = 0; i < select.windows.size(); ++i) {
     const sql::Window& window = select.windows[i];
     KDB_ASSIGN_OR_RETURN(std::string body, WriteWindow(window, scope));
     query.sql += i > 0 ? ", " : " WINDOW ";
     query.sql += QuoteIdentifier(window.name) + " AS (" + body + ")";
   }
+  const size_t of_windows = written() - before_windows;
   KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, &scope, query.columns, &query.sql));
+  expressions_ += level.window_uses * of_windows;  // DuckDB copies a window for each use
+  KDB_RETURN_IF_ERROR(CheckSize());
   query.sql.insert(behind_groups, DependentGroups(select, scope, items));
   const bool grouped = level.aggregates || !select.group_by.empty() || select.having != nullptr;
   if (grouped || select.distinct || select.limit != nullptr) query.tables.joined = 1;

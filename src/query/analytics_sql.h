@@ -47,6 +47,8 @@ inline constexpr int kMaxExpressionDepth = 160;
 inline constexpr int kMaxSubqueryDepth = 12;
 inline constexpr size_t kMaxOperations = 5000;     // operators, calls and queries
 inline constexpr size_t kMaxExpressions = 50'000;  // and columns and values
+// A text that is copied counts as one expression for so many bytes.
+inline constexpr size_t kBytesPerExpression = 16;
 // Of one value; the answer shows no more levels either.
 inline constexpr size_t kMaxValueParts = 4096;
 inline constexpr int kMaxValueLevels = 64;

@@ -38,7 +38,7 @@ class PreparedDml {
   // The statement's row_count once the command was committed.
   [[nodiscard]] size_t ChangedRows(const shard::CommandOutcome& outcome) const;
   [[nodiscard]] bool returning() const { return returning_ != nullptr; }
-  // Whether RETURNING has expressions to evaluate, not only columns.
+  // Whether RETURNING may cost more than the rows are long: it has expressions, or repeats a column.
   [[nodiscard]] bool returning_computes() const;
   // RETURNING: writes the result for CommandOutcome::rows (none when nothing was submitted). Needs
   // nothing of `rows`, which may have been moved into the command.

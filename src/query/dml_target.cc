@@ -337,6 +337,7 @@ Result<std::shared_ptr<const ReturningList>> ReturningList::Bind(
     const BindScope& scope, sql::Dialect dialect) {
   auto list = std::make_shared<ReturningList>();
   list->sources_ = sources;
+  std::vector<bool> named(table->schema->size());
   auto add = [&](ExprPtr bound, std::string name) {
     ResultColumn column;
     column.name = std::move(name);
@@ -345,6 +346,8 @@ Result<std::shared_ptr<const ReturningList>> ReturningList::Bind(
       const Column& source = table->schema->column(bound->index());
       column.primary_key = source.primary_key;
       column.not_null = !source.nullable;
+      list->computes_ = list->computes_ || named[bound->index()];
+      named[bound->index()] = true;
     }
     column.masked = ReadsSecret(*bound, *table->schema);
     list->computes_ = list->computes_ || bound->node() != expr::Node::kColumn;

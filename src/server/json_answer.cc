@@ -12,8 +12,6 @@ namespace {
 
 using engine::Pace;
 
-// What may be answered from a thread that must not wait: some 500 rows.
-constexpr size_t kAtOnceBytes = 128 << 10;
 constexpr size_t kStreamChunkBytes = 64 << 10;
 constexpr size_t kMemoryBytes = 8 << 20;
 
@@ -76,7 +74,7 @@ Status JsonAnswer::Row(std::span<const Datum> cells) {
   AppendRow(&body, rows_++ == 0, cells);
   switch (pace_) {
     case Pace::kAtOnce:
-      return body.size() > kAtOnceBytes ? Status(ErrorCode::kNeedsPool, "") : Status();
+      return body.size() > engine::kAtOnceBytes ? Status(ErrorCode::kNeedsPool, "") : Status();
     case Pace::kStreamed:
       return body.size() < kStreamChunkBytes ? Status() : SendChunk();
     case Pace::kTogether:

@@ -108,9 +108,10 @@ std::string_view PostgresConnection::Consume(std::string_view in) {
   for (int steps = 1; !closed() && phase_ != Phase::kEnding && phase_ != Phase::kChecking &&
                       !blocked() && !yielded();
        ++steps) {
-    if (loop_->answers().size() >= kFlushAnswersAt && !FlushAnswers()) break;
+    const bool wrote_much = loop_->answers().size() >= kFlushAnswersAt;
+    if (wrote_much && !FlushAnswers()) break;
     if (session_ != nullptr && session_->busy()) break;
-    if (steps > kStepsOfStatement && turn.Over()) {
+    if (wrote_much || (steps > kStepsOfStatement && turn.Over())) {
       Yield();
       break;
     }

@@ -114,7 +114,8 @@ class TestStatements(AttackTest):
         print("       %-36s %5.1f s, %4.0f MiB; %s" % (name, max(a[0] for a in answers), peak, others.summary()), flush=True)
         others.check(self)
         for seconds, status, code in answers:
-            self.assertIn(status, (200, 400, 429, 503), code)
+            if not ("RETURNING" in sql and code in ("OUTCOME_UNKNOWN", "E08007")):
+                self.assertIn(status, (200, 400, 429, 503), code)
             if seconds >= SECONDS + GRACE_SECONDS:
                 raise TookLong("its time was over %.1f s ago" % (seconds - SECONDS))
         self.assertLess(peak, MEMORY_LIMIT_MIB + MEMORY_BESIDE_MIB, "MiB at the peak")

@@ -89,11 +89,11 @@ SYNC = message("S")
 
 
 class Wire:
-    """A session that has logged in by SCRAM."""
+    """A session that has logged in by SCRAM. `before_proof` is called in the middle of that."""
 
     salted = {}
 
-    def __init__(self, server, user="root"):
+    def __init__(self, server, user="root", before_proof=lambda: None):
         self.socket = socket.create_connection(("127.0.0.1", server.pg_port), timeout=60)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.input = self.socket.makefile("rb")
@@ -107,6 +107,7 @@ class Wire:
             self.salted[salt] = hashlib.pbkdf2_hmac("sha256", PASSWORD.encode(), base64.b64decode(salt), int(rounds))
         key, last = hmac.digest(self.salted[salt], b"Client Key", "sha256"), b"c=biws,r=" + nonce
         signature = hmac.digest(hashlib.sha256(key).digest(), b",".join((first, challenge, last)), "sha256")
+        before_proof()
         self.ask(message("p", last + b",p=" + base64.b64encode(bytes(a ^ b for a, b in zip(key, signature)))))
 
     def send(self, *messages):

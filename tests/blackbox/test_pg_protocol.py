@@ -46,6 +46,11 @@ class TestLogins(PgTest):
         self.assertIn(b"57P01", cat.read()[1])
         self.assertRaises(ConnectionError, cat.read)
 
+    def test_a_proof_ends_with_its_password(self):
+        self.db.execute("CREATE USER dan WITH PASSWORD '%s' ROLE user" % PASSWORD)
+        with self.assertRaises(ConnectionError):
+            Wire(self.server, "dan", lambda: self.db.execute("ALTER USER dan SET PASSWORD 'new-%s'" % PASSWORD))
+
     def test_an_older_password_is_asked_for_in_the_clear(self):
         with Server() as before:
             before.stop()
@@ -113,6 +118,8 @@ class TestMessages(PgTest):
         inserts = [part for key in (b"4", b"1", b"5") for part in (bind(key), execute())]
         self.assertEqual(self.wire.ask(parse("INSERT INTO t (id) VALUES ($1)"), *inserts, SYNC), "1 2 C 2 E23505 Z")
         self.assertEqual(self.wire.ask(message("Q", "DELETE FROM t; SELECT 1 / 0; SELECT 1")), "C E22012 Z")
+        for wrong in ("SELEC 1", "CREATE USER", "DESC nothing", "MERGE INTO t"):
+            self.state("DELETE FROM t; " + wrong)
         self.assertEqual(self.value("SELECT count(*) FROM t"), 3)
         self.assertEqual(self.wire.ask(*inserts[:2], *inserts[4:], SYNC), "2 C 2 C Z")
         self.assertEqual(self.value("SELECT count(*) FROM t"), 5)
@@ -157,8 +164,18 @@ class TestMessages(PgTest):
         wait_for(lambda: self.value("SELECT count(*) FROM system.transactions") == 0)
         self.assertEqual(self.value("SELECT count(*) FROM t"), 3)
 
+    def test_an_error_behind_the_commit_says_so(self):
+        self.assertEqual(self.state("DELETE FROM t RETURNING 1 / (id - id); SELECT 1"), "22012")
+        self.assertEqual(self.state("DELETE FROM t RETURNING 1 / (id - id)"), "08007")
+        self.assertEqual(self.value("SELECT count(*) FROM t"), 0)
+
+    def test_a_row_is_bounded_however_often_it_names_a_value(self):
+        self.db.execute("CREATE TABLE wide (id INT PRIMARY KEY, v TEXT); INSERT INTO wide VALUES (1, repeat('x', 100000))")
+        for rest in ("WHERE id = 1", "ORDER BY length(v)"):
+            self.assertIn(self.state("SELECT %s FROM wide %s" % (",".join("v" * 1500), rest))[:2], ("53", "54"))
+
     def test_read_only(self):
-        for begin in ("BEGIN READ ONLY", "SET default_transaction_read_only = on"):
+        for begin in ("BEGIN READ ONLY", "BEGIN READ ONLY; RESET ALL", "SET default_transaction_read_only = on"):
             self.db.execute("DELETE FROM t WHERE id = 9")
             self.db.execute(begin)
             self.assertEqual(self.state("DELETE FROM t WHERE id = 9"), "25006")
