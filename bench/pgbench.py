@@ -23,6 +23,7 @@ CLIENTS = 16
 SESSIONS = 5000
 # pgbench loads its 100 000 rows in one transaction.
 ROOMY = "[execution]\nmemory_limit = 536870912\n"
+LARGE_CACHE = "[storage.rocksdb]\nblock_cache_size = 134217728\n"
 
 
 def pgbench(url, *arguments):
@@ -51,18 +52,22 @@ def idle_sessions():
 def main():
     given = options(__doc__, rounds=5)
     rows = []
-    with PgServer(GENEROUS + ROOMY) as server, Postgres({"listen_addresses": "127.0.0.1"}) as postgres:
-        urls = server.url(), "postgresql://judge@127.0.0.1:%d/postgres" % postgres.port
+    with PgServer(GENEROUS + ROOMY) as lean, PgServer(GENEROUS + ROOMY + LARGE_CACHE, env={"KALAMDB_SERVER_WORKERS": str(os.cpu_count())}) as equal, \
+            Postgres({"listen_addresses": "127.0.0.1"}) as postgres:
+        urls = lean.url(), equal.url(), "postgresql://judge@127.0.0.1:%d/postgres" % postgres.port
         for url in urls:
             pgbench(url, "-i")
         for script in ("select-only", "simple-update"):
-            pairs = [[rate(url, script, 1 if given.quick else 3) for url in urls] for _ in range(given.rounds)]
-            ratios = sorted(ours / theirs for ours, theirs in pairs)
-            rows.append([script, *(thousands(statistics.median(side)) for side in zip(*pairs)),
-                         "%.2f (%.2f to %.2f)" % (statistics.median(ratios), ratios[0], ratios[-1])])
+            *ours, theirs = zip(*([rate(url, script, 1 if given.quick else 3) for url in urls] for _ in range(given.rounds)))
+            for name, rates in zip(("defaults", "equal resources"), ours):
+                ratios = sorted(a / b for a, b in zip(rates, theirs))
+                rows.append(["%s, %s" % (script, name), thousands(statistics.median(rates)), thousands(statistics.median(theirs)),
+                             "%.2f (%.2f to %.2f)" % (statistics.median(ratios), ratios[0], ratios[-1])])
     kib = idle_sessions()
     text = ("# pgbench\n\n`bench/pgbench.py`, %s, commit %s, %d cores, which pgbench shares. Scale 1, %d clients, prepared statements, commits synced;\n"
-            "medians of %d alternating rounds.\n\n%s\n\n%s idle sessions take %s, %.0f bytes each.\n"
+            "medians of %d alternating rounds. With equal resources KalamDB has a cache of 128 MiB instead of 2, and an I/O thread for each core.\n"
+            "pgbench adds its primary keys after loading, which makes them unique indexes here: each look-up reads an entry and then the row."
+            "\n\n%s\n\n%s idle sessions take %s, %.0f bytes each.\n"
             % (datetime.date.today(), commit(), os.cpu_count(), CLIENTS, given.rounds,
                table(["transactions a second", "KalamDB", "PostgreSQL", "ratio"], rows), thousands(SESSIONS), mib(kib), kib * 1024 / SESSIONS))
     print(text)

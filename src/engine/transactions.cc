@@ -41,7 +41,6 @@ Result<TransactionPtr> TransactionBook::Begin(const std::string& owner, Role rol
       std::min(deps_.config->max_transaction_buffer_bytes, deps_.config->execution.max_write_bytes),
       lasting ? t->memory.get() : deps_.memory);
   if (lasting) {
-    KDB_ASSIGN_OR_RETURN(t->snapshot_seq, t->work->SnapshotSeq());
     ++lasting_;
   } else {
     lock.lock();
@@ -187,8 +186,8 @@ void TransactionBook::ForEach(const std::function<bool(const Info&)>& visit) con
   const std::lock_guard lock(mutex_);
   for (const auto& [id, t] : open_) {
     const int64_t idle = t->taken ? 0 : now - t->used_micros;
-    int64_t snapshot_seq = t->snapshot_seq;
-    if (!t->lasting) {
+    int64_t snapshot_seq = 0;
+    if (t->work != nullptr) {
       const Result<int64_t> read = t->work->SnapshotSeq();
       snapshot_seq = read.ok() ? *read : 0;
     }

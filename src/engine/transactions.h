@@ -31,7 +31,6 @@ struct OpenTransaction {
   Role role = Role::kAnonymous;      // that it had then
   bool lasting = false;              // over several requests
   int64_t begun_micros = 0;          // monotonic
-  int64_t snapshot_seq = 0;          // read when it is `lasting`, otherwise when somebody asks
   std::atomic<End> end{End::kNone};  // why it came to nothing, although nobody rolled it back
 
   std::shared_ptr<MemoryBudget>

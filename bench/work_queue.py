@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """A queue of jobs that is written, then read in order and deleted, 1 000 at a time: what the next job costs to find.
 
-  bench/queue.py [--jobs N]
+  bench/work_queue.py [--jobs N]
 
 For a SHARED and a USER table: milliseconds of `SELECT ... ORDER BY id LIMIT 1` before the first job was deleted and
 behind the last one, each the median of 21, and the slowest that was asked between two deletions; what it takes to add a column to all
