@@ -7,6 +7,7 @@
 #include "engine/existing_rows.h"
 #include "engine/rule_statements.h"
 #include "engine/sequence_statements.h"
+#include "engine/transaction_tables.h"
 #include "engine/type_statements.h"
 #include "query/dml_target.h"
 #include "query/row_rules.h"
@@ -24,6 +25,8 @@ using Op = sql::AlterTable::Op;
 Status CheckRows(const EngineDeps& deps, const catalog::TableInfo& table,
                  const ColumnChange& change, const StopToken& stop) {
   if (change.rows == ColumnChange::Rows::kAny) return {};
+  if (change.rows == ColumnChange::Rows::kNone && deps.transaction_tables != nullptr)
+    deps.transaction_tables->RelyOnRows(table.id);
 
   Status refusal;
   KDB_RETURN_IF_ERROR(query::ScanAllOwners(

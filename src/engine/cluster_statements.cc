@@ -18,7 +18,7 @@ constexpr const char* kGroup = "meta";
 Status ChangeCluster(const EngineDeps& deps, const Scope& scope, const sql::ClusterChange& change,
                      StatementRows& rows) {
   if (!deps.change_cluster) {
-    return InvalidOperation("this server is alone: its configuration has no [cluster] section");
+    return InvalidOperation("This server is alone: its configuration has no [cluster] section");
   }
   const Status done = deps.change_cluster(change);
   if (done.ok()) {

@@ -43,6 +43,26 @@ Status CheckExistingRows(const query::Sources& sources, const storage::ReadView&
   return query::ScanAllOwners(rows, table, stop, check);
 }
 
+Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& after,
+                     const catalog::TableInfo& table, const StopToken& stop) {
+  storage::RowRange all;
+  all.prefix = all.lower = storage::TablePrefix(table.id);
+  all.upper = storage::PrefixEnd(all.prefix);
+  WorkMeter work(&stop);
+  storage::ViewWalk earlier(before, all, &work), later(after, all, &work);
+  while (work.Spend(query::kUnitsPerRow)) {
+    KDB_ASSIGN_OR_RETURN(const bool had, earlier.Next());
+    KDB_ASSIGN_OR_RETURN(const bool has, later.Next());
+    if (!had && !has) return {};
+    if (had != has || earlier.key() != later.key() || earlier.row() != later.row()) {
+      return {ErrorCode::kConflict,
+              fmt::format("rows of {} were written since the transaction began; retry",
+                          table.qualified())};
+    }
+  }
+  return work.status();
+}
+
 Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table,
                    const StopToken& stop, std::vector<shard::RowCommand>* parts,
                    const std::function<Status(const shard::RowWrite&)>& added) {

@@ -21,6 +21,10 @@ Status CheckExistingRows(const query::Sources& sources, const storage::ReadView&
                          const catalog::TableInfo& table, const StopToken& stop);
 Status HasNullRows(const Column& column);
 
+// kConflict: the two views differ in a row of the table.
+Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& after,
+                     const catalog::TableInfo& table, const StopToken& stop);
+
 // Adds a write to `parts` for each committed row that the view has not replaced, and calls `added`
 // after each. The writer enters such a row into the indexes that are being built.
 Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table,

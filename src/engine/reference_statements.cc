@@ -298,7 +298,7 @@ Result<bool> DropReference(const EngineDeps& deps, const Scope& scope, const sql
   if (std::erase_if(wanted.references, is_it) == 0) return false;
   // Its index goes with it, where that was made for it.
   std::erase_if(wanted.indexes, [&](const IndexInfo& index) {
-    return index.name == s.name && !wanted.IsReferenceIndex(index);
+    return index.name == s.name && !index.unique && !wanted.IsReferenceIndex(index);
   });
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,

@@ -268,7 +268,7 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
     OpenTransaction& t = *session_.transaction;
     if (t.ddl == nullptr)
       t.ddl = std::make_unique<TransactionTables>(deps_, t.work.get(), t.memory.get());
-    t.work->ForgetSavepoints();
+    t.work->SealSavepoints();
   }
   session_.took_effect = session_.took_effect || !ReadsOrWritesRows(statement);
   const EngineDeps& d = deps();

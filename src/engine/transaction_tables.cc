@@ -1,6 +1,7 @@
 #include "engine/transaction_tables.h"
 #include "catalog/meta_keys.h"
 #include "engine/ddl.h"
+#include "engine/ddl_checks.h"
 #include "engine/existing_rows.h"
 #include "engine/transaction_statements.h"
 #include "shard/counters.h"
@@ -25,6 +26,20 @@ bool HasNewReferences(const StagedTable& table) {
     return std::find(known.begin(), known.end(), r) == known.end();
   };
   return std::any_of(table.now->references.begin(), table.now->references.end(), is_new);
+}
+
+bool MayRefuseRows(const StagedTable& table) {
+  return HasNewReferences(table) ||
+         std::ranges::any_of(table.now->indexes, [&](const catalog::IndexInfo& index) {
+           return table.IsNew(index) && (index.unique || !index.plain());
+         });
+}
+
+bool DropsValues(const StagedTable& table) {
+  return table.now == nullptr ||
+         std::ranges::any_of(table.committed->schema->columns(), [&](const Column& column) {
+           return !table.now->schema->FindById(column.id);
+         });
 }
 
 }  // namespace
@@ -105,19 +120,29 @@ Status TransactionTables::Hold(uint64_t more) {
       fmt::format("the changes of tables exceed the transaction's buffer limit of {} bytes", most));
 }
 
-Status TransactionTables::Prove(const StagedTable& table, const StopToken& stop,
-                                std::vector<shard::RowCommand>* rows) {
-  const auto& indexes = table.now->indexes;
+Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
+                                const StopToken& stop, std::vector<shard::RowCommand>* rows) {
+  const TableId id = table.committed->id;
+  const bool stays = table.now != nullptr;
+  const auto is_new = [&](const catalog::IndexInfo& index) { return table.IsNew(index); };
   const bool presents =
-      HasNewReferences(table) || (!indexes.empty() && table.IsNew(indexes.back()));
-  const bool judges = judged_.contains(table.now->id);
-  if (!presents && !judges) return {};
+      stays && (HasNewReferences(table) || std::ranges::any_of(table.now->indexes, is_new));
+  const bool judges = stays && judged_.contains(id);
+  // The rows that it writes may be a copy of what it drops, which lacks the writes of others.
+  const bool relies = relied_on_.contains(id) || (work_.rows() > 0 && DropsValues(table));
+  if (!presents && !judges && !relies) return {};
   shard::RowCommand& unwritten = rows->emplace_back();
   unwritten.table = table.committed;
   unwritten.watched = table.committed->watch.Look();
   // What the writer took before that look is in the store once it answers.
   KDB_RETURN_IF_ERROR(deps_.executor->Execute(shard::Command()).status);
   const storage::ReadView newest = work_.NewestView();
+  if (relies)
+    KDB_RETURN_IF_ERROR(CheckSameRows(
+        work_.FirstView(), storage::ReadView(deps_.sources.store).Fixed(), *table.committed, stop));
+  // Others may have put rows there since the statement was allowed, and errors tell of rows.
+  if (judges || (presents && MayRefuseRows(table)))
+    KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps_, caller, *table.committed));
   if (judges) KDB_RETURN_IF_ERROR(CheckExistingRows(staged_.sources, newest, *table.now, stop));
   if (!presents) return {};
   return PresentRows(newest, table.now, stop, rows, [this](const shard::RowWrite& w) {
@@ -129,6 +154,7 @@ Status TransactionTables::Prove(const StagedTable& table, const StopToken& stop,
 Status TransactionTables::Complete(shard::RowCommand* part, const StopToken& stop) {
   const auto staged = catalog_.tables().find(part->table->id);
   if (staged == catalog_.tables().end() || staged->second.committed == nullptr) return {};
+  if (staged->second.now == nullptr) return {};  // the part only watches a table that is dropped
   part->proves_references = HasNewReferences(staged->second);
   if (!part->table->compares_rows()) return {};
   const storage::ReadView committed = storage::ReadView(deps_.sources.store).Fixed();
@@ -156,8 +182,8 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   // Rows are read before the lock is taken, so that nobody's DDL waits for that.
   shard::Command command;
   for (const auto& [id, table] : catalog_.tables()) {
-    if (table.now == nullptr || table.committed == nullptr) continue;
-    KDB_RETURN_IF_ERROR(Prove(table, stop, &command.rows));
+    if (table.committed == nullptr) continue;
+    KDB_RETURN_IF_ERROR(Prove(table, caller, stop, &command.rows));
   }
   for (shard::RowCommand& part : work_.TakeWrites()) command.rows.push_back(std::move(part));
   KDB_RETURN_IF_ERROR(CheckWriteCount(deps_, caller, command.rows));

@@ -30,6 +30,8 @@ class TransactionTables final : public shard::CommandExecutor {
   void KeepCounter(int64_t counter) { counters_.push_back(counter); }
   // COMMIT fails if somebody else changes this record of the catalog.
   Status RelyOn(const std::string& key) { return catalog_.RelyOn(key); }
+  // The same for the rows of this table.
+  void RelyOnRows(TableId table) { relied_on_.insert(table); }
   // See existing_rows.h.
   storage::ReadView RowsToJudge(TableId table);
   // Whether the table has no committed rows, because the transaction has created or emptied it.
@@ -49,8 +51,8 @@ class TransactionTables final : public shard::CommandExecutor {
  private:
   // Tries the new rules of a table on its newest rows, and adds to `rows` what the writer has to
   // do for its new indexes and references.
-  Status Prove(const catalog::StagedCatalog::StagedTable& table, const StopToken& stop,
-               std::vector<shard::RowCommand>* rows);
+  Status Prove(const catalog::StagedCatalog::StagedTable& table, const Scope& caller,
+               const StopToken& stop, std::vector<shard::RowCommand>* rows);
   // Gives the writer what the final version of a table needs for rows that were staged earlier.
   Status Complete(shard::RowCommand* part, const StopToken& stop);
   Status CheckTableLimits();
@@ -68,7 +70,7 @@ class TransactionTables final : public shard::CommandExecutor {
   MemoryClaim memory_;
   std::vector<jobs::JobTicket> jobs_;
   std::vector<int64_t> counters_;
-  std::set<TableId> judged_;
+  std::set<TableId> judged_, relied_on_;
   uint64_t presented_bytes_ = 0;
 };
 

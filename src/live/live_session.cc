@@ -127,7 +127,13 @@ bool LiveSession::TakeMessageTokens(size_t bytes) {
 void LiveSession::OnTooLarge() {
   std::lock_guard lock(loop_->mutex);
   if (closing_ || !TakeMessageTokens(0)) return;
+  if (!authenticated_ && waiting_ != nullptr) return CloseImpatient();
   SayTooLarge();
+}
+
+void LiveSession::CloseImpatient() {
+  closing_ = true;
+  outbox_->Close(1008, "Too many messages before the one at hand was answered");
 }
 
 void LiveSession::SayTooLarge() {
@@ -189,8 +195,7 @@ void LiveSession::Handle(ClientMessage message) {
     if (waiting_->messages.size() < waiting_->most && waiting_->bytes <= waiting_->most_bytes) {
       waiting_->messages.push_back(std::move(message));
     } else {
-      closing_ = true;
-      outbox_->Close(1008, "Too many messages before the one at hand was answered");
+      CloseImpatient();
     }
     return;
   }

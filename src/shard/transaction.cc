@@ -250,6 +250,8 @@ Status Transaction::SetSavepoint(std::string name) {
 Status Transaction::RollbackTo(std::string_view name) {
   const auto found = Find(name);
   if (found == savepoints_.end()) return NotFound(fmt::format("Savepoint '{}' not found", name));
+  if (found->sealed)
+    return NotImplemented("ROLLBACK TO cannot take back DDL: roll back the whole transaction");
   staged_.Rollback(found->mark);
   savepoints_.erase(std::next(found), savepoints_.end());
   return {};
@@ -263,8 +265,8 @@ Status Transaction::ReleaseSavepoint(std::string_view name) {
   return {};
 }
 
-void Transaction::ForgetSavepoints() {
-  savepoints_.clear();
+void Transaction::SealSavepoints() {
+  for (Savepoint& savepoint : savepoints_) savepoint.sealed = true;
   staged_.ForgetHistory();
 }
 

@@ -36,14 +36,17 @@ class Transaction {
     return storage::ReadView(store_, snapshot_, &staged_);
   }
 
+  // The same without what it wrote.
+  [[nodiscard]] storage::ReadView FirstView() const { return storage::ReadView(store_, snapshot_); }
+
   // What it wrote, above the store as it is now.
   [[nodiscard]] storage::ReadView NewestView() const {
     return storage::ReadView(store_, store_->GetSnapshot(), &staged_);
   }
 
   // The transaction itself has changed the table, or dropped it (null). The rows that it wrote
-  // enter new indexes, and are committed under this version, or not at all. There may be no
-  // savepoints. After an error the transaction is of no use.
+  // enter new indexes, and are committed under this version, or not at all. Savepoints must be
+  // sealed. After an error the transaction is of no use.
   Status Follow(TableId id, const catalog::TablePtr& table);
 
   // Does all of `rows` or nothing, and answers as the writer does; nothing in it may be for a
@@ -61,7 +64,8 @@ class Transaction {
   // Forgets the savepoint and those that were set after it.
   Status ReleaseSavepoint(std::string_view name);
 
-  void ForgetSavepoints();
+  // Those that are set can only be released from now on.
+  void SealSavepoints();
 
   // What commits everything; empty when there is nothing to. The transaction is of no use
   // afterwards. kRetry from the writer means that a table was changed since the first write to it.
@@ -81,6 +85,7 @@ class Transaction {
   struct Savepoint {
     std::string name;
     size_t mark;
+    bool sealed = false;
   };
   // Where the write at hand goes.
   struct Target {

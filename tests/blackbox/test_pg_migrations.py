@@ -48,6 +48,34 @@ class TestTransactionalDdl(PgTest):
             self.assertEqual(self.value("SELECT count(*) FROM p"), 3)
             self.other.execute("DELETE FROM t WHERE id = 3")
 
+    def test_no_rule_is_tried_on_rows_that_others_keep_by_now(self):
+        ann, bob = self.session("ann", "m"), self.session("bob", "m")
+        for i, rule in enumerate(("UNIQUE (v)", "CHECK (v <> 'secret')")):
+            ann.execute("CREATE TABLE own%d (id int PRIMARY KEY, v text) WITH (TYPE = 'USER')" % i)
+            ann.execute("BEGIN; ALTER TABLE own%d ADD %s" % (i, rule))
+            bob.execute("INSERT INTO own%d VALUES (1, 'secret'), (2, 'secret')" % i)
+            self.assertEqual(self.state("COMMIT", db=ann), "42501")
+
+    def test_a_migration_loses_no_write_of_others(self):
+        for write, steps in (
+                ("INSERT INTO t VALUES (3, 3)", "ALTER TABLE t ADD x int; UPDATE t SET x = n; ALTER TABLE t DROP n"),
+                ("UPDATE t SET x = 9", "CREATE TABLE c (id int PRIMARY KEY, x int); INSERT INTO c SELECT id, x FROM t; DROP TABLE t")):
+            self.begin(steps)
+            self.other.execute(write)
+            self.assertEqual(self.state("COMMIT"), "40001")
+            self.begin(steps, "COMMIT")
+        self.assertEqual(self.rows("SELECT * FROM c ORDER BY id"), [(1, 9), (2, 9), (3, 9)])
+
+    def test_a_table_that_had_to_be_empty_stays_so(self):
+        self.db.execute("DELETE FROM t")
+        self.begin("ALTER TABLE t ADD u uuid DEFAULT gen_random_uuid()")
+        self.other.execute("INSERT INTO t VALUES (3, 3)")
+        self.assertEqual(self.state("COMMIT"), "40001")
+
+    def test_a_savepoint_before_ddl_can_only_be_released(self):
+        self.begin("SAVEPOINT a", "SAVEPOINT b", "ALTER TABLE t ADD x int", "RELEASE b")
+        self.assertEqual(self.state("ROLLBACK TO a"), "0A000")
+
     def test_a_reference_fails_on_a_row_that_went_meanwhile(self):
         self.begin("ALTER TABLE t ADD x int", "UPDATE t SET x = 1", "ALTER TABLE t ADD FOREIGN KEY (n) REFERENCES p")
         self.other.execute("DELETE FROM p WHERE id = 2")

@@ -81,7 +81,9 @@ def uncalled(postgres, root):
         theirs = {row[0] for row in cursor.fetchall()}
     text = " ".join([shape.text for shape in shapes.GRAMMAR.shapes] + [call for _, call in queries.AGGREGATES] +
                     [call for _, call in queries.WINDOWS] + queries.TABLE_FUNCTIONS)
-    return sorted((ours & theirs) - set(re.findall(r"\w+", text.lower())))
+    # Their results depend on earlier calls and on the catalog: tests/sql has their cases.
+    of_sequences = {"nextval", "setval", "pg_get_serial_sequence"}
+    return sorted((ours & theirs) - of_sequences - set(re.findall(r"\w+", text.lower())))
 
 
 def report(findings, seed):

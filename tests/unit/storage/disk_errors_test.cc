@@ -318,7 +318,11 @@ TEST_F(DiskErrors, AFlushThatFailsWhileIdleIsRecoveredFromWithoutAWrite) {
   EXPECT_FALSE(store_->FlushMemtables().ok());
   EXPECT_NE(store_->WriteProblem(), "");
   disk_.fs->SetFull(false);
-  store_->TryToRecover();
+  // A flush that began on the full disk may still fail during the first attempt.
+  (void)UntilTaken([&] {
+    store_->TryToRecover();
+    return store_->WriteProblem().empty() ? Status() : InternalError("stopped");
+  });
   EXPECT_EQ(store_->WriteProblem(), "");
   EXPECT_TRUE(store_->FlushMemtables().ok());
   EXPECT_EQ(Get("a"), "1");
