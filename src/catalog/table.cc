@@ -113,6 +113,11 @@ const ColumnSequence* TableInfo::SequenceOf(uint32_t column) const {
   return found == sequences.end() ? nullptr : &*found;
 }
 
+Identity TableInfo::IdentityOf(uint32_t column) const {
+  const ColumnSequence* const its = SequenceOf(column);
+  return its == nullptr ? Identity::kNone : its->identity;
+}
+
 bool TableInfo::IsReferenceIndex(const IndexInfo& index) const {
   const auto needs = [&](const ReferenceInfo& r) {
     return r.entries == index.number || (r.table == 0 && r.key == index.number);

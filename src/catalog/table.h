@@ -208,6 +208,7 @@ struct TableInfo {
   [[nodiscard]] const IndexInfo* FindIndex(std::string_view lower_name) const;
   // Null: the column with this id has none.
   [[nodiscard]] const ColumnSequence* SequenceOf(uint32_t column) const;
+  [[nodiscard]] Identity IdentityOf(uint32_t column) const;
   // Whether a FOREIGN KEY needs the index, of this table or of one that refers to it.
   [[nodiscard]] bool IsReferenceIndex(const IndexInfo& index) const;
   // Ids of the columns of a unique index, by its number, or of the storage key (0).

@@ -147,8 +147,7 @@ class Change {
   }
 
   [[nodiscard]] bool IsIdentity(const Column& column) const {
-    const catalog::ColumnSequence* const its = table_.SequenceOf(column.id);
-    return its != nullptr && its->identity != Identity::kNone;
+    return table_.IdentityOf(column.id) != Identity::kNone;
   }
 
   // The caller sees to the sequence.

@@ -23,8 +23,7 @@ std::string ColumnText(const catalog::TableInfo& table, const Column& column) {
   } else if (!column.nullable) {
     text += " NOT NULL";
   }
-  const catalog::ColumnSequence* const its = table.SequenceOf(column.id);
-  if (its != nullptr && its->identity != Identity::kNone) return text;
+  if (table.IdentityOf(column.id) != Identity::kNone) return text;
   if (const auto value = catalog::DefaultText(column)) text += " DEFAULT " + *value;
   return text;
 }

@@ -97,24 +97,21 @@ bool Engine::HasRoom(const CallPtr& call, int64_t now_micros, MemoryGuard::Room 
 }
 
 bool Engine::TryInLasting(const CallPtr& call, const InlineLimits& limits) {
-  const SqlRequest& request = call->request;
-  if (request.atomic) return false;
-  if (call->EnterLasting().ok()) {
-    const OpenTransaction& t = *call->session.transaction;
-    // Cached plans know the committed tables only.
-    if (t.ddl == nullptr && t.end == OpenTransaction::End::kNone) {
-      if (request.sql == "COMMIT" || request.sql == "ROLLBACK") {
-        if (t.work->rows() <= kInlineCommitRows) {
-          EndInline(call);
-          return true;
-        }
-      } else if (!t.failed && TryInline(call, limits)) {
-        return true;
-      }
-    }
-  }
+  if (call->request.atomic) return false;
+  if (call->EnterLasting().ok() && TryInEntered(call, limits)) return true;
   call->LeaveLasting();
   return false;
+}
+
+bool Engine::TryInEntered(const CallPtr& call, const InlineLimits& limits) {
+  const OpenTransaction& t = *call->session.transaction;
+  // Cached plans know the committed tables only.
+  if (t.ddl != nullptr || t.end != OpenTransaction::End::kNone) return false;
+  const bool ends = call->request.sql == "COMMIT" || call->request.sql == "ROLLBACK";
+  if (!ends) return !t.failed && TryInline(call, limits);
+  if (t.work->rows() > kInlineCommitRows) return false;
+  EndInline(call);
+  return true;
 }
 
 void Engine::EndInline(const CallPtr& call) {

@@ -24,7 +24,8 @@ class Engine final : public SqlService {
   bool TryTransaction(const CallPtr& call, const InlineLimits& limits);  // likewise
   // Likewise for a request of a transaction over several requests.
   bool TryInLasting(const CallPtr& call, const InlineLimits& limits);
-  void EndInline(const CallPtr& call);  // its COMMIT or ROLLBACK
+  bool TryInEntered(const CallPtr& call, const InlineLimits& limits);  // once the call holds it
+  void EndInline(const CallPtr& call);                                 // its COMMIT or ROLLBACK
   void Submit(shard::Command command);
   Status PlanInline(Call* call, uint64_t units);
   bool RunInlineSelect(Call* call, const Scope& scope, uint64_t units);

@@ -45,9 +45,7 @@ Status CheckExistingRows(const query::Sources& sources, const storage::ReadView&
 
 Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& after,
                      const catalog::TableInfo& table, const StopToken& stop) {
-  storage::RowRange all;
-  all.prefix = all.lower = storage::TablePrefix(table.id);
-  all.upper = storage::PrefixEnd(all.prefix);
+  storage::RowRange all = storage::RowsWithPrefix(storage::TablePrefix(table.id));
   WorkMeter work(&stop);
   storage::ViewWalk earlier(before, all, &work), later(after, all, &work);
   while (work.Spend(query::kUnitsPerRow)) {

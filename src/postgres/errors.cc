@@ -1,7 +1,6 @@
 #include "postgres/errors.h"
 
-#include <algorithm>
-
+#include "base/characters.h"
 #include "engine/withheld_errors.h"
 #include "postgres/messages.h"
 
@@ -113,11 +112,10 @@ std::string_view SqlStateOf(const Status& status) {
 void AppendError(std::string* out, const ErrorFields& fields) {
   const bool error = fields.severity == "ERROR" || fields.severity == "FATAL";
   // It may quote what the client has sent.
-  size_t end = std::min(fields.message.size(), kLongestMessage);
-  while (end > 0 && end < fields.message.size() && (fields.message[end] & '\xc0') == '\x80') --end;
+  const std::string_view text = CutAtCharacter(fields.message, kLongestMessage);
   MessageWriter message(out, error ? 'E' : 'N');
   message.Byte('S').Text(fields.severity).Byte('V').Text(fields.severity);
-  message.Byte('C').Text(fields.state).Byte('M').Text(fields.message.substr(0, end));
+  message.Byte('C').Text(fields.state).Byte('M').Text(text);
   if (fields.message == kStalePlan) message.Byte('R').Text("RevalidateCachedQuery");
   if (!fields.hint.empty()) message.Byte('H').Text(fields.hint);
   if (fields.position != 0) message.Byte('P').Text(std::to_string(fields.position));
@@ -137,11 +135,6 @@ void AppendError(std::string* out, const Status& status, Role reader, std::strin
     }
   }
   AppendError(out, fields);
-}
-
-size_t CountCharacters(std::string_view text) {
-  return static_cast<size_t>(
-      std::ranges::count_if(text, [](char c) { return (c & '\xc0') != '\x80'; }));
 }
 
 }  // namespace kalamdb::postgres

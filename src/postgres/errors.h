@@ -51,7 +51,4 @@ void AppendError(std::string* out, const ErrorFields& fields);
 void AppendError(std::string* out, const Status& status, Role reader, std::string_view sql,
                  size_t before = 0);
 
-// Characters of UTF-8.
-size_t CountCharacters(std::string_view text);
-
 }  // namespace kalamdb::postgres

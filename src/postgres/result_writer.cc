@@ -149,13 +149,11 @@ void ResultWriter::Takes(std::vector<DataType> parameters) {
   outcome_.parameters = std::move(parameters);
 }
 
-void ResultWriter::Finish(const engine::Ending& ending) {
+void ResultWriter::End(const engine::Ending& ending) {
   if (wish_.keeper != nullptr && wish_.keeper->id.empty()) wish_.keeper->id = ending.transaction;
   wish_.keeper = nullptr;
   streaming_ ? outlet_->End(std::move(body_)) : outlet_->Complete(std::move(body_));
 }
-
-void ResultWriter::End(const engine::Ending& ending) { Finish(ending); }
 
 void ResultWriter::Fail(const engine::Failure& failure, const engine::Ending& ending) {
   outcome_.failed = true;
@@ -167,7 +165,7 @@ void ResultWriter::Fail(const engine::Failure& failure, const engine::Ending& en
     AppendError(&body_, failure.status, wish_.reader,
                 wish_.before ? failure.request : std::string_view(), wish_.before.value_or(0));
   }
-  Finish(ending);
+  End(ending);
 }
 
 }  // namespace kalamdb::postgres

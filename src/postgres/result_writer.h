@@ -113,7 +113,6 @@ class ResultWriter final : public engine::Answer {
   void Complete(std::string_view tag);
   // Counts what body_ holds as kept rows.
   Status Keep();
-  void Finish(const engine::Ending& ending);
 
   Wish wish_;
   std::unique_ptr<Outlet> outlet_;

@@ -63,7 +63,8 @@ void Session::StoreCopied() {
     };
     // Clients take the tag for success, and keys are compared at the commit.
     const bool last = script_ != nullptr && script_->next == script_->statements.size();
-    last&& block_ != nullptr && block_->implicit ? Commit(tell) : tell();
+    if (last && block_ != nullptr && block_->implicit) return Commit(tell);
+    tell();
   });
   host_->Compute(0, [insert, copying = copying_] { *insert = copying->reader.NextInsert(); });
 }

@@ -127,7 +127,7 @@ std::optional<std::vector<Argument>> ParseArguments(TokenCursor* cursor) {
     } else if (!cursor->Accept("NULL")) {
       return std::nullopt;
     }
-    if (cursor->Text(cursor->Peek()) == "::") cursor->Skip(2);
+    if (cursor->AcceptCast()) cursor->Skip();
   } while (arguments.size() < kMostListed && cursor->AcceptSymbol(','));
   if (!cursor->AcceptSymbol(')')) return std::nullopt;
   return arguments;

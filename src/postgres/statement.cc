@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "base/ascii.h"
+#include "base/characters.h"
 #include "postgres/errors.h"
 #include "postgres/words.h"
 #include "sql/parser.h"

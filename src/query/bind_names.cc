@@ -1,5 +1,6 @@
 // Which table a name means, who may touch it, and what an output column is called.
 #include "base/ascii.h"
+#include "base/characters.h"
 #include "expr/functions.h"
 #include "query/binder.h"
 #include "types/convert.h"
@@ -129,11 +130,7 @@ std::string DefaultColumnName(const sql::Expr& ast) {
     case sql::ExprKind::kIndex:
       return ast.args.empty() ? "array" : DefaultColumnName(*ast.args[0]);
   }
-  if (name.size() > kMaxColumnNameBytes) {
-    size_t cut = kMaxColumnNameBytes;
-    while (cut > 0 && (static_cast<unsigned char>(name[cut]) & 0xC0) == 0x80) --cut;
-    name.resize(cut);
-  }
+  name.resize(CutAtCharacter(name, kMaxColumnNameBytes).size());
   return name;
 }
 

@@ -60,8 +60,7 @@ bool GeneratesNewKeys(const Column& key) {
 
 Status CheckTakesValues(const catalog::TableInfo& table, size_t ordinal) {
   const Column& column = table.schema->column(ordinal);
-  const catalog::ColumnSequence* const its = table.SequenceOf(column.id);
-  if (its == nullptr || its->identity != Identity::kAlways) return {};
+  if (table.IdentityOf(column.id) != Identity::kAlways) return {};
   return InvalidOperation(
       fmt::format("column \"{}\" is GENERATED ALWAYS: it takes DEFAULT, or an INSERT with "
                   "OVERRIDING SYSTEM VALUE",

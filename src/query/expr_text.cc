@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
+#include "base/characters.h"
 #include "types/convert.h"
 
 namespace kalamdb::query {
@@ -51,9 +52,7 @@ class Writer {
   }
   std::string Take() {
     if (out_.size() > kMaxTextBytes) {
-      size_t end = kMaxTextBytes;
-      while ((out_[end] & 0xc0) == 0x80) --end;  // not within a character
-      out_.resize(end);
+      out_.resize(CutAtCharacter(out_, kMaxTextBytes).size());
       out_ += " ...";
     }
     return std::move(out_);

@@ -112,9 +112,7 @@ void PassDeleted(const Sources& sources, const catalog::TablePtr& table, const R
 
 Status ScanAllOwners(const storage::ReadView& rows, const catalog::TableInfo& table,
                      const StopToken& stop, const RowVisitor& visit) {
-  storage::RowRange all;
-  all.prefix = all.lower = storage::TablePrefix(table.id);
-  all.upper = storage::PrefixEnd(all.prefix);
+  storage::RowRange all = storage::RowsWithPrefix(storage::TablePrefix(table.id));
   WorkMeter work(&stop);
   storage::ViewWalk walk(rows, std::move(all), &work);
   StoredRow row(table);

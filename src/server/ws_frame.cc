@@ -3,6 +3,7 @@
 
 #include <cstring>
 
+#include "base/characters.h"
 #include "base/json_text.h"
 
 namespace kalamdb::server {
@@ -97,10 +98,7 @@ void AppendFrameHeader(std::string* out, Opcode opcode, uint64_t payload_size) {
 void AppendCloseFrame(std::string* out, int code, std::string_view reason) {
   if (code == 0) return AppendFrameHeader(out, Opcode::kClose, 0);
   constexpr size_t kMaxReason = kMaxControlPayload - 2;
-  size_t n = std::min(reason.size(), kMaxReason);
-  if (n < reason.size()) {
-    while (n > 0 && (static_cast<unsigned char>(reason[n]) & 0xC0U) == 0x80U) --n;
-  }
+  const size_t n = CutAtCharacter(reason, kMaxReason).size();
   AppendFrameHeader(out, Opcode::kClose, n + 2);
   out->push_back(static_cast<char>(code >> 8));
   out->push_back(static_cast<char>(code));

@@ -78,9 +78,7 @@ Result<std::vector<std::string>> OwnerEraser::IndexScopes(TableId id) const {
 }
 
 Result<size_t> OwnerEraser::EraseRows(TableId id, const StopToken& stop) {
-  storage::RowRange all;
-  all.prefix = all.lower = storage::OwnerPrefix(id, owner_);
-  all.upper = storage::PrefixEnd(all.prefix);
+  storage::RowRange all = storage::RowsWithPrefix(storage::OwnerPrefix(id, owner_));
   all.with_tombstones = true;
   WorkMeter work(&stop);
   size_t rows = 0;

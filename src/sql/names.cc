@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/characters.h"
 #include "sql/lexer.h"
 
 namespace kalamdb::sql {
@@ -53,8 +54,7 @@ bool Contains(const std::array<std::string_view, N>& list, std::string_view fold
 // The rules that namespaces, tables and columns share.
 std::string CommonReason(std::string_view name, Dialect dialect, bool leading_underscore = false) {
   if (name.empty()) return "Name cannot be empty";
-  size_t characters = 0;
-  for (char c : name) characters += (c & 0xc0) != 0x80;
+  const size_t characters = CountCharacters(name);
   if (characters > kMaxNameLength) {
     return fmt::format("Name is too long ({} characters, max {})", characters, kMaxNameLength);
   }

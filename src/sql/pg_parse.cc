@@ -9,6 +9,7 @@
 #include <exception>
 #include <vector>
 
+#include "base/characters.h"
 #include "sql/lexer.h"
 
 // The grammar's keywords, which the library's headers do not show: a number for each, or -1, and
@@ -61,8 +62,7 @@ void QuoteOriginal(std::string_view original, std::string* message) {
   const std::string_view quoted =
       std::string_view(*message).substr(begin, message->size() - 1 - begin);
   if (original.starts_with(quoted)) return;
-  size_t end = std::min(original.size(), kMaxQuoted);
-  while (end < original.size() && (original[end] & 0xc0) == 0x80) --end;
+  const size_t end = CutAtCharacter(original, kMaxQuoted).size();
   std::vector<Token> tokens;
   // An open quote leaves no token, and the message as it is.
   static_cast<void>(Lex(original.substr(0, end), &tokens).ok());

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/characters.h"
 #include "sql/bridge.h"
 #include "sql/pg_parse.h"
 #include "sql/plain_insert.h"
@@ -17,10 +18,7 @@ constexpr size_t kMaxTokens = 100'000;
 
 Status UnsupportedStatement(std::string_view statement) {
   constexpr size_t kMaxBytes = 256;
-  size_t end = statement.size();
-  if (end > kMaxBytes) {
-    for (end = kMaxBytes; (statement[end] & 0xc0) == 0x80;) --end;
-  }
+  const size_t end = CutAtCharacter(statement, kMaxBytes).size();
   return InvalidSql(fmt::format("Unsupported statement type: {}{}", statement.substr(0, end),
                                 end < statement.size() ? "..." : ""));
 }

@@ -23,6 +23,8 @@ ScanKind KindOf(const RowRange& range) {
 
 }  // namespace
 
+RowRange RowsWithPrefix(const std::string& prefix) { return {prefix, prefix, PrefixEnd(prefix)}; }
+
 RowWalk::RowWalk(const HotStore& store, RowRange range, SnapshotPtr snapshot, WorkMeter* work)
     : store_(&store),
       range_(std::move(range)),

@@ -24,6 +24,8 @@ struct RowRange {
   bool reverse = false;
   bool with_tombstones = false;
 };
+// All rows of an owner or of a table, in the order of their keys.
+RowRange RowsWithPrefix(const std::string& prefix);
 
 // Not shared between threads; may move between them from call to call.
 class RowWalk {

@@ -15,11 +15,6 @@ using catalog::TableInfo;
 constexpr std::string_view kCatalog = "kalam";
 constexpr std::string_view kNs = "information_schema";
 
-// What PostgreSQL's clients ask of pg_catalog is nothing that anybody wants to have listed.
-bool MaySee(const TableSpec& spec, Role role) {
-  return spec.ns != "pg_catalog" && (spec.ns != "system" || IsAdmin(role));
-}
-
 // A table of either kind, as these views need it.
 struct Listed {
   std::string_view ns, name;
@@ -46,7 +41,7 @@ Status ForEachVisible(const ScanContext& context, bool with_columns,
   }
   if (!more) return {};
   ForEachTableSpec([&](const TableSpec& spec) {
-    if (!MaySee(spec, context.role)) return true;
+    if (!IsListed(spec, context.role)) return true;
     const SchemaPtr schema = with_columns ? SchemaOf(spec) : nullptr;
     return visit({spec.ns, spec.name, !spec.persisted, schema.get()});
   });

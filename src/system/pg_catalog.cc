@@ -145,9 +145,9 @@ constexpr ColumnSpec kPgAttributeColumns[] = {{"attrelid", B},
 
 // As pg_attribute.attidentity.
 std::string_view PgIdentityOf(const PgRelation& r, const Column& column) {
-  const auto* const its = r.table == nullptr ? nullptr : r.table->SequenceOf(column.id);
-  if (its == nullptr || its->identity == Identity::kNone) return "";
-  return its->identity == Identity::kAlways ? "a" : "d";
+  const Identity identity = r.table == nullptr ? Identity::kNone : r.table->IdentityOf(column.id);
+  if (identity == Identity::kNone) return "";
+  return identity == Identity::kAlways ? "a" : "d";
 }
 
 Status FillPgAttributes(const ScanContext& context, RowWriter& rows) {

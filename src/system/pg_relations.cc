@@ -102,7 +102,7 @@ Status ForEachPgRelation(const ScanContext& context,
   int64_t number = 0;
   ForEachTableSpec([&](const TableSpec& spec) {
     ++number;
-    if (spec.ns == "pg_catalog" || (spec.ns == "system" && !IsAdmin(context.role))) return true;
+    if (!IsListed(spec, context.role)) return true;
     const SchemaPtr schema = SchemaOf(spec);
     PgRelation r;
     r.oid = kComputedOids + number;
@@ -153,7 +153,6 @@ std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table) {
     index.unique = info.unique;
     index.primary = info.primary;
     index.ready = !info.building;
-    index.plain = info.plain();
     index.constraint = info.unique && info.plain();
     index.parts = catalog::IndexParts(table, info);
     index.condition = info.condition.text;

@@ -53,7 +53,6 @@ struct PgIndex {
   int64_t oid = 0;
   std::string name;
   bool unique = false, primary = false, ready = true;
-  bool plain = true;               // by columns alone
   std::vector<size_t> columns;     // positions in the table, from 1; 0: an expression
   std::vector<std::string> parts;  // as SQL has them
   std::string condition;

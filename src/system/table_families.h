@@ -27,6 +27,11 @@ std::span<const TableSpec> PgCatalogTables();          // pg_catalog.*, but for:
 std::span<const TableSpec> PgTypeTables();             // pg_type, pg_enum
 std::span<const TableSpec> PgSequenceTables();         // pg_sequence, pg_sequences, pg_depend
 
+// Whether lists of tables show it to this role. Those of pg_catalog would only clutter them.
+inline bool IsListed(const TableSpec& spec, Role role) {
+  return spec.ns != "pg_catalog" && (spec.ns != "system" || IsAdmin(role));
+}
+
 // All of them; `visit` returns false to stop.
 void ForEachTableSpec(const std::function<bool(const TableSpec&)>& visit);
 

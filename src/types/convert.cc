@@ -4,6 +4,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/characters.h"
 #include "base/id_source.h"
 #include "types/decimal.h"
 #include "types/float_text.h"
@@ -42,8 +43,7 @@ struct Conversion {
     return text;
   }
   static std::string Cut(std::string_view text) {
-    size_t n = std::min(text.size(), kPreviewBytes);
-    while (n > 0 && n < text.size() && (static_cast<unsigned char>(text[n]) & 0xc0) == 0x80) --n;
+    const size_t n = CutAtCharacter(text, kPreviewBytes).size();
     return std::string(text.substr(0, n)) + (n < text.size() ? "..." : "");
   }
   [[nodiscard]] Status Refuse(std::string_view reason) const {

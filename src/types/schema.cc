@@ -6,6 +6,8 @@
 #include <limits>
 #include <utility>
 
+#include "base/characters.h"
+
 namespace kalamdb {
 
 Status CheckRowWidth(std::string_view what, size_t columns) {
@@ -17,8 +19,7 @@ Status CheckTextLength(const Column& column, const Datum& value) {
   if (column.max_length == 0 || value.null || value.text().size() <= column.max_length) return {};
   // A character has at most 4 bytes, so that what lies behind these decides nothing.
   const std::string_view text = value.text().substr(0, 4 * size_t{column.max_length} + 1);
-  const auto begins_character = [](char c) { return (c & 0xc0) != 0x80; };
-  if (std::count_if(text.begin(), text.end(), begins_character) <= column.max_length) return {};
+  if (CountCharacters(text) <= column.max_length) return {};
   return {ErrorCode::kConstraintViolation,
           fmt::format("value too long for type character varying({}) in column '{}'",
                       column.max_length, column.name)};

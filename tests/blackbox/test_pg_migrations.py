@@ -8,6 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from clusters import Cluster
 from kalamdb import Live, SqlError
 from pgwire import PgServer, PgTest, psycopg
+from test_jobs import wait_for
 
 
 class TestTransactionalDdl(PgTest):
@@ -84,8 +85,7 @@ class TestTransactionalDdl(PgTest):
     def test_an_index_has_cold_rows_own_rows_and_those_of_others(self):
         self.db.execute("INSERT INTO t VALUES (3, 1), (4, 1)")
         self.root.sql("STORAGE FLUSH TABLE m.t")
-        while self.root.rows("SELECT 1 FROM system.jobs WHERE job_type = 'flush' AND finished_at IS NULL"):
-            time.sleep(0.01)
+        wait_for(lambda: not self.root.rows("SELECT 1 FROM system.jobs WHERE job_type = 'flush' AND finished_at IS NULL"))
         self.begin("UPDATE t SET n = 3 WHERE id = 3", "DELETE FROM t WHERE id = 4", "INSERT INTO t VALUES (5, 5)",
                    "CREATE UNIQUE INDEX by_n ON t (n)", "INSERT INTO t VALUES (6, 6)")
         self.assertEqual(self.value("SELECT id FROM t WHERE n = 2"), 2)
