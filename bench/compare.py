@@ -9,9 +9,9 @@ Prints for each measurement the median of this build's rate divided by the other
 And how many bytes of the store's log an insert costs in each.
 """
 import argparse
-import glob
 import json
 import os
+import pathlib
 import statistics
 import time
 
@@ -51,7 +51,7 @@ class Side:
         self.log_per_insert = (self.log_bytes() - before) / LOGGED_INSERTS
 
     def log_bytes(self):
-        return sum(map(os.path.getsize, glob.glob(os.path.join(self.server.directory, "data", "**", "*.log"), recursive=True)))
+        return sum(len(log.read_bytes().rstrip(b"\0")) for log in pathlib.Path(self.server.directory, "data").rglob("*.log"))
 
     def rate(self, kind, in_flight, requests, seed):
         args = ["http", "127.0.0.1:%d" % self.server.port, "/health" if kind == "health" else "/v1/api/sql",

@@ -67,6 +67,12 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
   return std::optional(std::move(range));
 }
 
+bool NamesOneEntry(const catalog::TableInfo& table, const AccessPath& path) {
+  const catalog::IndexInfo& index = table.indexes[path.index];
+  return index.unique && path.keys.size() == index.columns.size() && path.lower == nullptr &&
+         path.upper == nullptr;
+}
+
 Result<bool> HasEntry(const Sources& sources, const storage::RowRange& range,
                       const storage::ReadView& view) {
   if (view.HasOwnEntry(range.lower, range.upper)) return true;

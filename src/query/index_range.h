@@ -16,6 +16,10 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
                                                     const RunContext& context,
                                                     expr::EvalFrame& frame);
 
+// Whether a kIndex path fixes every column of a unique index. The lower end of its range is then the
+// only entry that there can be, which a point read finds at half the cost of an iterator.
+bool NamesOneEntry(const catalog::TableInfo& table, const AccessPath& path);
+
 // Whether there is a row in the range, as `view` sees it. Reads no row.
 Result<bool> HasEntry(const Sources& sources, const storage::RowRange& range,
                       const storage::ReadView& view);

@@ -92,7 +92,11 @@ class LookUpExpr final : public expr::Expr {
       expr::EvalFrame frame = MakeFrame(sources_, inner, &arena);
       KDB_ASSIGN_OR_RETURN(const std::optional<storage::RowRange> range,
                            IndexRange(*scan.table, scan.path, inner, frame));
-      return range ? HasEntry(sources_, *range, inner.view) : Result<bool>(false);
+      if (!range) return false;
+      std::string key;
+      return NamesOneEntry(*scan.table, scan.path)
+                 ? inner.view.FindByEntry(range->lower, range->prefix, &key)
+                 : HasEntry(sources_, *range, inner.view);
     }
     bool found = false;
     KDB_RETURN_IF_ERROR(

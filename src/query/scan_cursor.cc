@@ -158,6 +158,14 @@ Status ScanCursor::StartIndex() {
                        IndexRange(*spec_->table, spec_->path, context_, frame_));
   nothing_ = !range;
   if (nothing_) return {};
+  if (NamesOneEntry(*spec_->table, spec_->path)) {
+    by_key_ = true;
+    context_.view = context_.view.Fixed();  // the entry and its row are of one moment
+    KDB_ASSIGN_OR_RETURN(const bool found,
+                         context_.view.FindByEntry(range->lower, prefix_, &value_));
+    if (found) keys_.push_back(prefix_ + value_);
+    return {};
+  }
   range->reverse = spec_->reverse;
   walk_.emplace(context_.view, std::move(*range), frame_.work);
   return {};
@@ -193,6 +201,9 @@ Result<bool> ScanCursor::NextKey() {
       if (next_key_ == keys_.size()) return false;
       key = &keys_[next_key_++];
       KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(*key, &value_));
+      if (!found && spec_->path.kind == AccessPath::Kind::kIndex) {
+        return Corruption("a row named by an index is missing");
+      }
       if (!found) continue;
       if (IsColdHeader(value_)) {
         KDB_RETURN_IF_ERROR(ReadTogether(*key));

@@ -64,7 +64,7 @@ class ScanCursor {
   bool nothing_ = false;  // a key or bound was NULL
   uint64_t units_per_row_ = kUnitsPerRow;
 
-  bool by_key_ = false;            // kPoint, kKeys
+  bool by_key_ = false;            // kPoint, kKeys, one entry of a unique index
   std::vector<std::string> keys_;  // full storage keys in the order of the scan
   size_t next_key_ = 0;
   std::string value_;  // what was read by key

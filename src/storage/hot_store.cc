@@ -3,7 +3,6 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
-#include <rocksdb/utilities/checkpoint.h>
 #include <rocksdb/write_batch.h>
 
 #include <chrono>
@@ -14,6 +13,7 @@
 #include <optional>
 
 #include "base/process_memory.h"
+#include "storage/checkpoint.h"
 #include "storage/flusher.h"
 #include "storage/log_ledger.h"
 #include "storage/log_scan.h"
@@ -43,6 +43,14 @@ bool IsLockHeld(const rocksdb::Status& s) {
   const std::string text = s.ToString();
   return text.find("While lock file") != std::string::npos ||
          text.find("lock hold by current process") != std::string::npos;
+}
+
+Status OpeningStatus(const rocksdb::Status& s, const std::string& path) {
+  if (IsLockHeld(s)) {
+    return {ErrorCode::kUnavailable,
+            fmt::format("the store in '{}' is in use by another process", path)};
+  }
+  return ToStatus(s, fmt::format("open the store in '{}'", path));
 }
 
 // All threads of a pool at one time, so that each gets one of the jobs.
@@ -196,7 +204,11 @@ Status HotStore::Impl::Open(const std::string& path, const StoreOptions& options
   env = rocksdb::NewCompositeEnv(ledger);
   db_options.env = env.get();
   db_options.listeners.push_back(health);
-  if (const Status logs = ledger->Check(); !logs.ok()) {
+  rocksdb::FileLock* lock = nullptr;
+  KDB_RETURN_IF_ERROR(OpeningStatus(env->LockFile(path + "/LOCK", &lock), path));
+  const Status logs = ledger->CheckAndTrim(options.log);
+  (void)env->UnlockFile(lock);
+  if (!logs.ok()) {
     if (logs.code() != ErrorCode::kCorruption || !options.accept_lost_writes) return logs;
     if (options.log != nullptr) {
       options.log->Error("storage", "writes are lost, and this start accepts it: {}",
@@ -218,11 +230,7 @@ Status HotStore::Impl::Open(const std::string& path, const StoreOptions& options
   }
   db.reset(opened);
   if (s.ok()) flusher.emplace(opened, families, health.get(), ledger.get());
-  if (IsLockHeld(s)) {
-    return {ErrorCode::kUnavailable,
-            fmt::format("the store in '{}' is in use by another process", path)};
-  }
-  return ToStatus(s, fmt::format("open the store in '{}'", path));
+  return OpeningStatus(s, path);
 }
 
 Status HotStore::Impl::Build(const WriteBatch& batch, bool sync,
@@ -390,14 +398,9 @@ Status HotStore::FlushMemtables() {
 }
 
 Status HotStore::Checkpoint(const std::string& directory) {
-  // RocksDB would wait for ever behind a flush that failed. What is written meanwhile is in logs,
-  // which are copied.
-  constexpr uint64_t kNoFlush = UINT64_MAX;
+  // What is written behind the flush is in logs, which are copied.
   KDB_RETURN_IF_ERROR(impl_->flusher->Flush());
-  rocksdb::Checkpoint* made = nullptr;
-  KDB_RETURN_IF_ERROR(ToStatus(rocksdb::Checkpoint::Create(impl_->db.get(), &made), "checkpoint"));
-  const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
-  return ToStatus(checkpoint->CreateCheckpoint(directory, kNoFlush), "checkpoint");
+  return WriteCheckpoint(impl_->db.get(), impl_->ledger.get(), directory);
 }
 
 uint64_t HotStore::LastWrite() const { return impl_->db->GetLatestSequenceNumber(); }

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <atomic>
 #include <charconv>
+#include <filesystem>
 
+#include "storage/log_padding.h"
 #include "storage/log_scan.h"
 
 namespace kalamdb::storage {
@@ -66,8 +68,11 @@ struct LogLedger::Log {
 class LogLedger::LogFile final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
   LogFile(std::unique_ptr<rocksdb::FSWritableFile> target, std::shared_ptr<Log> log,
-          LogLedger* ledger)
-      : FSWritableFileOwnerWrapper(std::move(target)), log_(std::move(log)), ledger_(ledger) {}
+          LogLedger* ledger, const std::string& path)
+      : FSWritableFileOwnerWrapper(std::move(target)),
+        log_(std::move(log)),
+        ledger_(ledger),
+        padding_(ledger->target(), path) {}
   ~LogFile() override { ledger_->Forget(this); }
   IOStatus Append(const rocksdb::Slice& data, const IOOptions& options,
                   IODebugContext* dbg) override {
@@ -115,6 +120,7 @@ class LogLedger::LogFile final : public rocksdb::FSWritableFileOwnerWrapper {
     const IOStatus s = append();
     if (!s.ok()) return Fail(s);
     log_->written += data.size();
+    padding_.Extend(log_->written);
     return s;
   }
   template <typename Sync>
@@ -124,7 +130,7 @@ class LogLedger::LogFile final : public rocksdb::FSWritableFileOwnerWrapper {
     if (log_->ended && log_->synced == written) return {};
     const IOStatus s = sync();
     if (!s.ok()) return Fail(s);
-    log_->synced = written;
+    padding_.NoteSync(written - log_->synced.exchange(written));
     return s;
   }
   IOStatus Fail(const IOStatus& error) {
@@ -138,6 +144,7 @@ class LogLedger::LogFile final : public rocksdb::FSWritableFileOwnerWrapper {
 
   const std::shared_ptr<Log> log_;
   LogLedger* const ledger_;
+  LogPadding padding_;
   uint64_t last_write_ = 0;   // LogLedger::writes_ when something was last appended
   uint64_t last_record_ = 0;  // where what that write appended begins
 };
@@ -169,7 +176,7 @@ IOStatus LogLedger::NewWritableFile(const std::string& path, const rocksdb::File
   // RocksDB does not get over a log that cannot be created, so it gets one that takes nothing.
   if (log->failed) file = std::make_unique<NoFile>();
   if (newest_ != nullptr) newest_->log().ended = true;
-  auto created = std::make_unique<LogFile>(std::move(file), log, this);
+  auto created = std::make_unique<LogFile>(std::move(file), log, this, path);
   newest_ = created.get();
   *result = std::move(created);
   return {};
@@ -186,6 +193,14 @@ IOStatus LogLedger::CreateLog(uint64_t number, const rocksdb::FileOptions& optio
   if (s.ok()) s = WriteLedger();
   if (!s.ok()) logs_.erase(number);
   return s;
+}
+
+std::map<std::string, uint64_t> LogLedger::Logs() {
+  std::lock_guard lock(mutex_);
+  std::map<std::string, uint64_t> logs;
+  for (const auto& [number, log] : logs_)
+    logs[PathOf(number).substr(directory_.size())] = log->written;
+  return logs;
 }
 
 bool LogLedger::NewestFailed() {
@@ -287,7 +302,7 @@ Result<std::map<uint64_t, uint64_t>> LogLedger::ReadLedger() {
   return logs;
 }
 
-Status LogLedger::CheckLog(uint64_t number, uint64_t synced) {
+Result<LogScan> LogLedger::CheckLog(uint64_t number, uint64_t synced) {
   const std::string path = PathOf(number);
   std::unique_ptr<rocksdb::FSSequentialFile> file;
   const IOStatus opened = target()->NewSequentialFile(path, {}, &file, nullptr);
@@ -315,7 +330,7 @@ Status LogLedger::CheckLog(uint64_t number, uint64_t synced) {
                          block->resize(filled);
                          return {};
                        }));
-  if (scan.intact >= synced && !scan.continues) return {};
+  if (scan.intact >= synced && !scan.continues) return scan;
   if (scan.size < synced) {
     return Corruption(fmt::format(
         "the write-ahead log '{}' is cut: {} bytes are there, {} or more were written and answered",
@@ -327,7 +342,7 @@ Status LogLedger::CheckLog(uint64_t number, uint64_t synced) {
       path, scan.intact, scan.size - scan.intact));
 }
 
-Status LogLedger::Check() {
+Status LogLedger::CheckAndTrim(Logger* logger) {
   KDB_ASSIGN_OR_RETURN(auto logs, ReadLedger());
   std::vector<std::string> names;
   const IOStatus s = target()->GetChildren(directory_, {}, &names, nullptr);
@@ -341,7 +356,27 @@ Status LogLedger::Check() {
     log->synced = logs.emplace(number, 0).first->second;
     logs_[number] = std::move(log);
   }
-  for (const auto& [number, synced] : logs) KDB_RETURN_IF_ERROR(CheckLog(number, synced));
+  std::map<std::string, uint64_t> ends;
+  for (const auto& [number, synced] : logs) {
+    KDB_ASSIGN_OR_RETURN(const LogScan scan, CheckLog(number, synced));
+    logs_.at(number)->written = scan.intact;
+    const bool torn = scan.used > scan.intact;
+    if (torn && logger != nullptr) {
+      logger->Warn("storage",
+                   "the write-ahead log '{}' ends with {} bytes of an incomplete write, as after a "
+                   "crash; they are dropped",
+                   PathOf(number), scan.used - scan.intact);
+    }
+    // RocksDB has to see a torn end that another log follows: it goes on only if no write is missing.
+    if (torn && number != logs.rbegin()->first) continue;
+    if (scan.intact < scan.size) ends[PathOf(number)] = scan.intact;
+  }
+  // RocksDB passes over zeros, and would apply a record behind one that was lost.
+  for (const auto& [path, end] : ends) {
+    std::error_code error;
+    std::filesystem::resize_file(path, end, error);
+    if (error) return StorageError(fmt::format("cut '{}': {}", path, error.message()));
+  }
   return {};
 }
 

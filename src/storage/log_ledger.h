@@ -21,6 +21,7 @@
 #include <string>
 
 #include "base/status.h"
+#include "storage/log_scan.h"
 #include "storage/store_health.h"
 
 namespace kalamdb::storage {
@@ -35,12 +36,15 @@ class LogLedger final : public rocksdb::FileSystemWrapper {
 
   // Before the store opens: kCorruption, saying which log is missing, cut or damaged and how much
   // lies behind the damage. A log that ends in the middle of its last record is whole: a power loss
-  // does that to writes that nobody was answered.
-  Status Check();
+  // does that to writes that nobody was answered. If all logs are whole, it cuts off what lies behind
+  // their last records, so the caller holds the lock of the store.
+  Status CheckAndTrim(Logger* logger);
   // Before each write to RocksDB; one at a time.
   void BeginWrite() { writes_.fetch_add(1, std::memory_order_relaxed); }
   // After a write that failed: no restart finds it, and nothing more goes to its log.
   void GiveUpWrite();
+  // Their names, each with a slash before it, and where their records end.
+  std::map<std::string, uint64_t> Logs();
   // Whether the newest log takes nothing.
   bool NewestFailed();
   // Only then may a log follow one that failed: what is in memory goes to files, and nothing is
@@ -69,7 +73,7 @@ class LogLedger final : public rocksdb::FileSystemWrapper {
   rocksdb::IOStatus WriteLedger();
   rocksdb::IOStatus SyncDirectory();
   Result<std::map<uint64_t, uint64_t>> ReadLedger();
-  Status CheckLog(uint64_t number, uint64_t synced);
+  Result<LogScan> CheckLog(uint64_t number, uint64_t synced);
 
   const std::string directory_;
   StoreHealth* const health_;

@@ -38,9 +38,17 @@ std::optional<uint64_t> SequenceOf(std::string_view bytes, size_t size) {
   return LoadFixed<uint64_t>(bytes.data() + kFragmentHead);
 }
 
+constexpr char kLogData = 3;  // the tag of kUnsyncedMark; its length and its text follow
+
+// Whether the record at the front of `bytes`, which may be damaged, begins with another entry than
+// kUnsyncedMark. A zero tells nothing: its sector may be lost.
+bool LooksSynced(std::string_view bytes) {
+  constexpr size_t kTag = kFragmentHead + kRecordHead;
+  return bytes.size() > kTag && bytes[kTag] != 0 && bytes[kTag] != kLogData;
+}
+
 // Whether the record whose first fragment is the front of `bytes` was written without a sync.
 bool IsUnsynced(std::string_view bytes) {
-  constexpr char kLogData = 3;  // the tag of such an entry; its length and its text follow
   bytes.remove_prefix(kFragmentHead + kRecordHead);
   return bytes.size() > 2 + kUnsyncedMark.size() && bytes[0] == kLogData &&
          static_cast<size_t>(bytes[1]) == kUnsyncedMark.size() &&
@@ -50,21 +58,22 @@ bool IsUnsynced(std::string_view bytes) {
 // Looks at what lies behind damage, block by block.
 class Remains {
  public:
-  // `last`: sequence number of the last record before the damage.
-  explicit Remains(std::optional<uint64_t> last) : last_(last) {}
+  // `last`: sequence number of the last record before the damage. `synced`: somebody waited for
+  // the damaged record, so that nothing followed it before it was on the disk.
+  Remains(std::optional<uint64_t> last, bool synced) : last_(last), synced_(synced) {}
 
   // Whether `block`, from `begin` on, shows that the damaged part had been on the disk.
   bool Show(std::string_view block, size_t begin) {
     size_t next = begin;  // where a record may begin
     for (size_t at = begin; at < block.size(); ++at) {
-      if (at == begin || at % kPageBytes == 0) {
-        const size_t page_end = (at / kPageBytes + 1) * kPageBytes;
-        lost_page_ |= block.find_first_not_of('\0', at) >= page_end;
+      if (at == begin || at % kSectorBytes == 0) {
+        const size_t sector_end = (at / kSectorBytes + 1) * kSectorBytes;
+        lost_sector_ |= block.substr(0, sector_end).find_first_not_of('\0', at) == block.npos;
       }
       if (at < next) continue;
       const size_t size = RecordAt(block.substr(at));
       if (size == 0) continue;
-      if (!lost_page_ || synced_) return true;
+      if (!lost_sector_ || synced_) return true;
       synced_ = !IsUnsynced(block.substr(at, size));
       next = at + size;
     }
@@ -72,7 +81,7 @@ class Remains {
   }
 
  private:
-  static constexpr size_t kPageBytes = 4096;
+  static constexpr size_t kSectorBytes = 512;
 
   // The size of the first fragment of a record that came after `last`; 0: none begins here. Users'
   // rows are in the log as they are, and may spell records too: those of another time count for
@@ -88,8 +97,8 @@ class Remains {
   }
 
   const std::optional<uint64_t> last_;
-  bool lost_page_ = false;
-  bool synced_ = false;  // a record was read that somebody waited for
+  bool lost_sector_ = false;
+  bool synced_;  // a record was read that somebody waited for
 };
 
 }  // namespace
@@ -98,6 +107,7 @@ Result<LogScan> ScanLog(const std::function<Status(std::string*)>& next_block) {
   LogScan scan;
   bool damaged = false;
   bool in_record = false;
+  bool synced = false;           // the record at hand
   std::optional<uint64_t> last;  // sequence number of the last record that began intact
   std::optional<Remains> remains;
   std::string block;
@@ -109,10 +119,9 @@ Result<LogScan> ScanLog(const std::function<Status(std::string*)>& next_block) {
       const auto type = static_cast<uint8_t>(rest[6]);
       const size_t used = IntactFragment(rest);
       const bool begins = type == kWhole || type == kFirst;
+      if (!in_record) synced = LooksSynced(rest);
       if (used == 0 || begins == in_record) {
         damaged = true;
-        // The record that is broken off may be followed by this one.
-        if (used == 0) rest.remove_prefix(1);
         break;
       }
       if (begins) {
@@ -122,9 +131,12 @@ Result<LogScan> ScanLog(const std::function<Status(std::string*)>& next_block) {
       in_record = type == kFirst || type == kMiddle;
       if (!in_record) scan.intact = scan.size + block.size() - rest.size();
     }
-    if (damaged && !remains) remains.emplace(last);
+    if (damaged && !remains) remains.emplace(last, synced);
     if (damaged && !scan.continues)
       scan.continues = remains->Show(block, block.size() - rest.size());
+    if (const size_t last_byte = block.find_last_not_of('\0'); last_byte != block.npos) {
+      scan.used = scan.size + last_byte + 1;
+    }
     scan.size += block.size();
   }
 }

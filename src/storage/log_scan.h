@@ -1,6 +1,6 @@
 // Finds damage in a write-ahead log of RocksDB.
 //
-//   a log     blocks of 32 KiB, the last one shorter
+//   a log     blocks of 32 KiB, the last one shorter; zeros may follow (log_padding.h)
 //   a block   fragments; less than 7 bytes at its end are zeros
 //   fragment  4 bytes   masked CRC-32C of type and data
 //             2 bytes   length of the data
@@ -10,7 +10,7 @@
 //             4 bytes   number of entries
 //             entries   first kUnsyncedMark, if nobody waited for the disk
 //
-// After a power loss any page that was not synced may be missing and read as zeros, also when later
+// After a power loss any sector that was not synced may be missing and read as zeros, also when later
 // ones are there. What is readable behind it then was not synced either, but for the last record,
 // which the power loss may have kept from its sync.
 #pragma once
@@ -30,6 +30,7 @@ inline constexpr std::string_view kUnsyncedMark = "unsynced";
 
 struct LogScan {
   uint64_t intact = 0;  // bytes up to the end of the last record before any damage
+  uint64_t used = 0;    // bytes up to the last one that is not zero
   uint64_t size = 0;
   // A later record shows that what is damaged had been on the disk: no power loss did that.
   bool continues = false;

@@ -77,6 +77,9 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
   table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
   table.partition_filters = true;
   table.metadata_block_size = 4 << 10;
+  // Index entries share their prefixes instead of being compressed: they stay small in the cache.
+  table.index_block_restart_interval = 8;
+  table.enable_index_compression = false;
   table.format_version = 5;
   table.block_size = 4 << 10;
   if (family == Family::kSeqs) {

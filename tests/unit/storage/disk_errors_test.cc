@@ -6,6 +6,7 @@
 #include <chrono>
 #include <functional>
 #include <random>
+#include <thread>
 
 #include "storage/hot_store.h"
 #include "storage/log_scan.h"
@@ -68,6 +69,18 @@ class DiskErrors : public ::testing::Test {
       if (entry.path().extension() == ".log") last = std::max(last, entry.path());
     }
     return last;
+  }
+  std::string LogBytes() {
+    std::ifstream in(Log(), std::ios::binary);
+    return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
+  }
+  // So many short writes that the log gets padding. Returns where its records end.
+  uint64_t PadLog() {
+    for (int i = 0; i < 40; ++i) EXPECT_TRUE(Put("short", "x").ok());
+    const std::string log = LogBytes();
+    const uint64_t end = log.find_last_not_of('\0') + 1;
+    EXPECT_GT(log.size(), end + kLogBlockBytes);
+    return end;
   }
   void Overwrite(const fs::path& path, uint64_t offset, std::string_view bytes) {
     std::fstream file(path, std::ios::in | std::ios::out | std::ios::binary);
@@ -425,6 +438,58 @@ TEST_F(DiskErrors, HolesInWhatNobodyWaitedForAreNoDamage) {
   }
 }
 
+// In padding the disk keeps any part of what nobody waited for. Here a lost record begins behind
+// the last synced one, and one that was kept begins with the next block.
+TEST_F(DiskErrors, NoRecordBehindALostOneIsApplied) {
+  const uint64_t end = PadLog();
+  const auto put = [this](std::string_view key, size_t bytes) {
+    WriteBatch batch;
+    batch.Put(Family::kRows, key, std::string(bytes, 'x'));
+    ASSERT_TRUE(store_->Write(batch, false).ok());
+  };
+  constexpr size_t kBesideValue = 39;
+  put("lost", kLogBlockBytes - end - kBesideValue);
+  put("kept", 1);
+  const fs::path log = Log();
+  disk_.fs->Crash();
+  store_.reset();
+  std::ifstream in(log, std::ios::binary);
+  ASSERT_EQ(in.seekg(kLogBlockBytes + 6).get(), 1) << "a whole record begins the block";
+  UnsyncedFs::LosePage(log, end, kLogBlockBytes);
+  options_.env = nullptr;
+  ASSERT_TRUE(Open().ok());
+  EXPECT_EQ(Get("short") + Get("lost") + Get("kept"), "xnonenone");
+}
+
+TEST_F(DiskErrors, PaddingSurvivesAPowerLossAndASecondOpen) {
+  PadLog();
+  const uint64_t size = fs::file_size(Log());
+  EXPECT_EQ(HotStore::Open(path_, options_).code(), ErrorCode::kUnavailable);
+  ASSERT_TRUE(Put("a", "1").ok());
+  EXPECT_EQ(fs::file_size(Log()), size);
+  const fs::path log = Log();
+  LosePower();
+  fs::resize_file(log, size);  // closing has cut it
+  ASSERT_TRUE(Open().ok());
+  EXPECT_EQ(Get("a"), "1");
+}
+
+TEST_F(DiskErrors, ACheckpointBesideShortWritesOpens) {
+  std::atomic<int> answered{0};
+  const std::jthread writer([&](const std::stop_token& stop) {
+    while (!stop.stop_requested() && Put("n", std::to_string(answered + 1)).ok()) ++answered;
+  });
+  for (int round = 0; round < 20; ++round) {
+    const std::string directory = fmt::format("{}/copy-{}", dir_.path(), round);
+    const int before = answered;
+    ASSERT_TRUE(store_->Checkpoint(directory).ok());
+    const auto copy = HotStore::Open(directory, {});
+    ASSERT_TRUE(copy.ok()) << copy.status().message();
+    std::string n;
+    EXPECT_GE(*(*copy)->Get(Family::kRows, "n", nullptr, &n) ? std::stoi(n) : 0, before);
+  }
+}
+
 std::function<Status(std::string*)> Blocks(std::string_view log) {
   return [log](std::string* block) mutable -> Status {
     *block = log.substr(0, kLogBlockBytes);
@@ -437,8 +502,7 @@ TEST_F(DiskErrors, AScanTellsATornEndFromDamageInTheMiddle) {
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(Put(fmt::format("{}", i), std::string(5000, 'x')).ok());
   const uint64_t before_last = fs::file_size(Log());
   ASSERT_TRUE(Put("large", std::string(100'000, 'y')).ok());
-  std::ifstream in(Log(), std::ios::binary);
-  const std::string log{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
+  const std::string log = LogBytes();
   const LogScan all = *ScanLog(Blocks(log));
   EXPECT_EQ(all.intact, log.size());
   EXPECT_FALSE(all.continues);
@@ -461,19 +525,55 @@ TEST_F(DiskErrors, AScanTellsATornEndFromDamageInTheMiddle) {
   }
 }
 
+TEST_F(DiskErrors, ZerosInARowExcuseNoDamage) {
+  ASSERT_TRUE(Put("a", "x" + std::string(9000, '\0')).ok());
+  ASSERT_TRUE(Put("b", "2").ok());
+  Overwrite(Log(), 100, "#");
+  EXPECT_TRUE(ScanLog(Blocks(LogBytes()))->continues);
+}
+
+TEST_F(DiskErrors, AnySectorThatNobodyWaitedForMayBeLost) {
+  std::vector<size_t> begins;
+  WriteBatch batch;
+  batch.Put(Family::kRows, "a", "x");
+  for (int i = 0; i < 600; ++i) {
+    begins.push_back(fs::file_size(Log()));
+    ASSERT_TRUE(store_->Write(batch, false).ok());
+  }
+  ASSERT_EQ((begins[1] - begins[0]) % 2, 1u) << "records begin at every place of a sector";
+  const std::string log = LogBytes();
+  for (const size_t begin : std::span(begins).first(512)) {
+    std::string torn = log.substr(0, begin + 1024);
+    std::fill_n(torn.data() + begin, 512 - begin % 512, '\0');
+    EXPECT_FALSE(ScanLog(Blocks(torn))->continues) << begin;
+  }
+}
+
+TEST_F(DiskErrors, NoLogIsAppliedBehindOneThatLostAWrite) {
+  ASSERT_TRUE(Put("a", "1").ok());
+  ASSERT_TRUE(Put("b", "2").ok());
+  const fs::path first = Log();
+  const size_t end = fs::file_size(first);
+  ASSERT_TRUE(Put("c", "3").ok());
+  store_.reset();
+  const std::string last_record = LogBytes().substr(end);
+  std::ofstream(path_ + "/000099.log", std::ios::binary) << last_record;
+  fs::resize_file(first, end);
+  Overwrite(first, end - 1, "#");
+  fs::remove(path_ + "/WAL_LEDGER");
+  ASSERT_TRUE(Open().ok());
+  EXPECT_EQ(Get("a") + Get("b") + Get("c"), "1nonenone");
+}
+
 TEST_F(DiskErrors, AScanTakesNoRowForARecord) {
   ASSERT_TRUE(Put("a", "1").ok());
   ASSERT_TRUE(Put("b", "2").ok());
-  const auto log = [&] {
-    std::ifstream in(Log(), std::ios::binary);
-    return std::string{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
-  };
   // Records as they stand in a log, as the value of a row, many times.
   std::string row;
-  for (const std::string records = log(); row.size() < 100'000;) row += records;
+  for (const std::string records = LogBytes(); row.size() < 100'000;) row += records;
   const uint64_t before = fs::file_size(Log());
   ASSERT_TRUE(Put("c", row).ok());
-  const std::string written = log();
+  const std::string written = LogBytes();
   for (size_t n = before + 1; n < written.size(); n += 997) {
     EXPECT_FALSE(ScanLog(Blocks(std::string_view(written).substr(0, n)))->continues) << n;
   }

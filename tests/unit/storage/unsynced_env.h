@@ -4,7 +4,7 @@
 // Data goes to real files, and the sizes up to which they were synced are kept here. Crash() is the
 // moment the power fails: from then on every change fails. After the store over it is closed,
 // LosePower() makes the files what a disk would hold: cut to what was synced (or to somewhere
-// behind it, as a page cache may have written a part, and not in order: pages in between are
+// behind it, as a page cache may have written a part, and not in order: sectors in between are
 // zeros), files whose directory entry was never synced gone, renames that were never synced undone.
 #pragma once
 
@@ -75,9 +75,12 @@ class UnsyncedFs : public rocksdb::FileSystemWrapper {
     for (const auto& [path, file] : files_) {
       uint64_t kept = file->synced;
       if (file->written > kept && !lost()) kept += (*random)() % (file->written - kept + 1);
+      const uint64_t size = std::filesystem::file_size(path, ignored);
+      const bool padded = !ignored && size > file->written;
       if (kept < file->written) std::filesystem::resize_file(path, kept, ignored);
+      if (padded) std::filesystem::resize_file(path, size, ignored);
       for (uint64_t at = file->synced; at < kept;) {
-        const uint64_t next = std::min(kept, (at / kPageBytes + 1) * kPageBytes);
+        const uint64_t next = std::min(kept, (at / kSectorBytes + 1) * kSectorBytes);
         if (lost()) LosePage(path, at, next);
         at = next;
       }
@@ -179,7 +182,7 @@ class UnsyncedFs : public rocksdb::FileSystemWrapper {
   }
 
  private:
-  static constexpr uint64_t kPageBytes = 4096;
+  static constexpr uint64_t kSectorBytes = 512;
 
   struct FileState {
     uint64_t written = 0, synced = 0;

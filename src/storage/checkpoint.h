@@ -1,0 +1,17 @@
+// A copy of an open store. RocksDB's own checkpoint would read the padding of a log while records
+// overwrite it, and it remembers every log that it has ever seen. Internal to this room.
+#pragma once
+
+#include <rocksdb/db.h>
+
+#include <string>
+
+#include "base/status.h"
+#include "storage/log_ledger.h"
+
+namespace kalamdb::storage {
+
+// Makes `directory`, and syncs what is in it; after an error it is gone. Writes go on.
+Status WriteCheckpoint(rocksdb::DB* db, LogLedger* ledger, const std::string& directory);
+
+}  // namespace kalamdb::storage
