@@ -83,7 +83,7 @@ list(APPEND server_rooms cluster)
 kdb_room(postgres DEPS engine auth sql config
          SELDOM catalog_words errors "session_(commands|copy|statements)" settings translation)
 list(APPEND server_rooms postgres)
-kdb_room(server DEPS ${server_rooms} EXCLUDE main.cc
+kdb_room(server DEPS ${server_rooms} EXCLUDE main.cc operator_new.cc
          SELDOM assembly auth_answers ending file_budget foreign_page login_reports options postgres_login telemetry
          "routes_(absent|auth|export|live|metrics|oidc|setup|signup|web)")
 # What it has for browsers.
@@ -115,6 +115,10 @@ if(server_main)
   get_property(optimised GLOBAL PROPERTY KDB_OPTIMISED_OBJECTS)
   add_executable(kalamdb-server server/main.cc ${optimised})
   target_link_libraries(kalamdb-server PRIVATE kdb_server)
+  if(NOT KDB_SANITIZE)
+    target_sources(kalamdb-server PRIVATE server/operator_new.cc)
+    target_link_options(kalamdb-server PRIVATE -Wl,--wrap=malloc_usable_size)
+  endif()
   # RocksDB's one timer that has no switch (src/storage/rocksdb_wakeups.cc).
   target_link_options(kalamdb-server PRIVATE
     -Wl,--wrap=_ZN7rocksdb6DBImpl26StartPeriodicTaskSchedulerEv)

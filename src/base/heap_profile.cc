@@ -36,8 +36,10 @@ Result<Control> RequireControl() {
 
 }  // namespace
 
+bool HasHeapProfiles() { return FindControl() != nullptr; }
+
 Status StartWithHeapProfiles(char** argv) {
-  if (FindControl() != nullptr) return {};
+  if (HasHeapProfiles()) return {};
   // Of the two variables below the loader takes the first one away from privileged programs.
   if (const char* set = getenv("MALLOC_CONF"); set && std::string_view(set) == kSettings) {
     return InvalidOperation(

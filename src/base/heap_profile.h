@@ -11,6 +11,8 @@ namespace kalamdb {
 // Replaces the program by itself with that allocator. For main, before there are threads. Returns
 // at once when it is there already, else only with the reason why it cannot be.
 Status StartWithHeapProfiles(char** argv);
+// Whether this process was started so.
+bool HasHeapProfiles();
 
 // --- kInvalidOperation in a process that was not started so
 // Begins anew with what is allocated from now on, or stops. Any thread.

@@ -12,13 +12,40 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <exception>
 #include <string_view>
-#include <thread>
+
+#include "base/small_heap.h"
 
 namespace kalamdb {
 
 namespace {
+
+// The heap belongs to the process, as that of malloc does.
+constinit SmallHeap small_heap;
+constinit pthread_key_t thread_end{};
+constinit bool small_heap_open = false;
+
+struct ThreadHeap {
+  enum class State : uint8_t { kNew, kRunning, kEnding };
+  State state = State::kNew;
+  SmallHeap::Cache cache;
+};
+constinit thread_local ThreadHeap thread_heap;
+
+// Whether the thread may keep objects in its cache: somebody flushes it when the thread ends.
+bool MayCache() {
+  if (thread_heap.state == ThreadHeap::State::kRunning) [[likely]]
+    return true;
+  if (thread_heap.state == ThreadHeap::State::kEnding || !small_heap_open) return false;
+  if (pthread_setspecific(thread_end, &thread_heap) != 0) return false;
+  thread_heap.state = ThreadHeap::State::kRunning;
+  return true;
+}
+
+void EndThreadHeap(void*) {
+  thread_heap.state = ThreadHeap::State::kEnding;
+  small_heap.Flush(&thread_heap.cache);
+}
 
 // Drops the resident pages of one loaded object's read-only segments. A segment without PF_W is
 // backed by its file alone: RELRO data lies in a writable segment (only its protection changes
@@ -36,25 +63,72 @@ int DropCodePages(dl_phdr_info* info, size_t, void*) {
   return 0;
 }
 
-// Not of the first thread, whose stack the kernel makes as it grows.
-void ReleaseUnusedStack() {
-  if (gettid() == getpid()) return;
+[[gnu::noinline]] void ReleaseUnusedStack() {
   pthread_attr_t attributes;
   if (pthread_getattr_np(pthread_self(), &attributes) != 0) return;
   void* lowest = nullptr;
   size_t size = 0;
   pthread_attr_getstack(&attributes, &lowest, &size);
   pthread_attr_destroy(&attributes);
+  // Without a limit, what is called the first thread's stack reaches down to the heap.
+  constexpr size_t kLargestStack = 64 << 20;
+  if (size > kLargestStack) return;
   // The call below needs a little of it.
   const auto page = static_cast<uintptr_t>(sysconf(_SC_PAGESIZE));
-  const uintptr_t below = 2 * page;
+  const uintptr_t below = page;
   const uintptr_t begin = (reinterpret_cast<uintptr_t>(lowest) + page - 1) & ~(page - 1);
   const uintptr_t end =
       (reinterpret_cast<uintptr_t>(__builtin_frame_address(0)) - below) & ~(page - 1);
+  // The first thread's stack is mapped only as far as it has grown; the kernel passes over the rest.
   if (begin < end) madvise(reinterpret_cast<void*>(begin), end - begin, MADV_DONTNEED);
 }
 
+// glibc keeps up to 7 freed pieces of each of 64 sizes for a thread, and takes them back into the
+// heap from a thread that ends. It also keeps 40 MiB of the stacks of threads that have ended, with
+// their upper pages resident: a larger stack pushes all of them out.
+[[gnu::noinline]] void EmptyCachesOfGlibc() {
+  constexpr size_t kPieces = 7, kStep = 16, kSmallest = 24, kLargest = 1032;
+  constexpr size_t kStackBytes = 41 << 20;
+  using Pieces = std::array<void*, kPieces*((kLargest - kSmallest) / kStep + 1)>;
+  Pieces kept{};
+  size_t n = 0;
+  for (size_t size = kSmallest; size <= kLargest; size += kStep) {
+    for (size_t i = 0; i < kPieces; ++i) kept[n++] = std::malloc(size);
+  }
+  const auto free_all = [](void* pieces) -> void* {
+    for (void* piece : *static_cast<Pieces*>(pieces)) std::free(piece);
+    return nullptr;
+  };
+  pthread_attr_t attributes;
+  pthread_attr_init(&attributes);
+  pthread_attr_setstacksize(&attributes, kStackBytes);
+  if (pthread_t thread; pthread_create(&thread, &attributes, free_all, &kept) == 0) {
+    pthread_join(thread, nullptr);
+  } else {
+    free_all(&kept);
+  }
+  pthread_attr_destroy(&attributes);
+}
+
 }  // namespace
+
+void OpenSmallHeap() {
+  small_heap_open = pthread_key_create(&thread_end, EndThreadHeap) == 0;
+  small_heap.Open();
+}
+
+void* AllocateObject(size_t bytes) {
+  void* const p = MayCache() ? small_heap.Allocate(bytes, &thread_heap.cache) : nullptr;
+  return p != nullptr ? p : std::malloc(bytes);
+}
+
+void FreeObject(void* p) {
+  if (!small_heap.Owns(p)) return std::free(p);
+  small_heap.Free(p, &thread_heap.cache);
+  if (!MayCache()) small_heap.Flush(&thread_heap.cache);
+}
+
+size_t SmallObjectBytes(const void* p) { return small_heap.Owns(p) ? small_heap.BytesOf(p) : 0; }
 
 ProcessMemory ReadProcessMemory() {
   ProcessMemory m;
@@ -88,7 +162,7 @@ MemoryMap ReadMemoryMap() {
     if (std::sscanf(line, "%llx-%llx %7s %*s %*s %*s %n", &begin, &end, rights, &path) == 3 &&
         path > 0) {
       const std::string_view name(line + path);
-      if (name.starts_with("[heap]")) {
+      if (name.starts_with("[heap]") || small_heap.Owns(reinterpret_cast<void*>(begin))) {
         kind = &map.heap;
       } else if (name.starts_with("[stack")) {
         kind = &map.stacks;
@@ -109,7 +183,9 @@ MemoryMap ReadMemoryMap() {
 
 HeapUse ReadHeapUse() {
   const struct mallinfo2 info = mallinfo2();
-  return {info.uordblks, info.hblkhd, info.fordblks};
+  const SmallHeap::Use small = small_heap.use();
+  return {info.uordblks + small.allocated, info.hblkhd,
+          info.fordblks + small.resident - small.allocated};
 }
 
 uint64_t ReadAnonymousBytes() {
@@ -126,30 +202,19 @@ uint64_t ReadAnonymousBytes() {
   return (resident - of_files) * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
 }
 
-void ReturnFreeHeap() { malloc_trim(0); }
+void ReturnFreeHeap() {
+  small_heap.Trim();
+  malloc_trim(0);
+}
 
 void ReleaseThreadMemory() {
-  // glibc: up to 7 pieces of each of 64 sizes. It takes them back into the heap from a thread that
-  // ends.
-  constexpr size_t kPieces = 7, kStep = 16, kSmallest = 24, kLargest = 1032;
-  std::array<void*, kPieces*((kLargest - kSmallest) / kStep + 1)> kept{};
-  size_t n = 0;
-  for (size_t size = kSmallest; size <= kLargest; size += kStep) {
-    for (size_t i = 0; i < kPieces; ++i) kept[n++] = std::malloc(size);
-  }
-  const auto free_all = [&kept] {
-    for (void* piece : kept) std::free(piece);
-  };
-  try {
-    std::thread(free_all).join();
-  } catch (const std::exception&) {
-    free_all();
-  }
+  EmptyCachesOfGlibc();
+  small_heap.Flush(&thread_heap.cache);
   ReleaseUnusedStack();
 }
 
 void ReleaseIdleMemory() {
-  malloc_trim(0);
+  ReturnFreeHeap();
   dl_iterate_phdr(DropCodePages, nullptr);
 }
 

@@ -1,6 +1,7 @@
 // The process's own memory: what it is, and giving it back.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 
 namespace kalamdb {
@@ -34,6 +35,14 @@ HeapUse ReadHeapUse();
 // anonymous_bytes without what is in swap: a few microseconds, for whoever looks often. 0 when the
 // system does not tell.
 uint64_t ReadAnonymousBytes();
+
+// For a program's operator new. Once it is open, small objects come from the one SmallHeap of the
+// process, and all others from malloc. Null: there is no memory.
+void OpenSmallHeap();
+void* AllocateObject(size_t bytes);
+void FreeObject(void* p);
+// 0: `p` is not of the small heap.
+size_t SmallObjectBytes(const void* p);
 
 // Gives the kernel back what is free of the heap. Some milliseconds when that is much.
 void ReturnFreeHeap();

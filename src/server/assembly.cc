@@ -6,7 +6,6 @@
 
 #include <atomic>
 #include <filesystem>
-#include <future>
 
 #include "auth/audit.h"
 #include "auth/authenticator.h"
@@ -66,7 +65,7 @@ constexpr std::string_view kRestoredCounter = "restored";  // HubDeps::restored_
 constexpr int kSegmentBitsOfTerm = 24;
 constexpr int64_t kStatsPeriodMicros = 30'000'000;
 // Memtables below this stay: a flush would cost more than it gives back.
-constexpr size_t kFlushWorthBytes = 64 << 10;
+constexpr size_t kFlushWorthBytes = 32 << 10;
 // How much larger than its text an INSERT of many short rows is while it is parsed and bound.
 constexpr uint64_t kParsedSizeFactor = 16;
 
@@ -807,15 +806,8 @@ void Assembly::Impl::ShedCaches() {
 void Assembly::BecomeQuiet() {
   impl_->ShedCaches();
   impl_->store->ReleaseMemory();
+  impl_->executor->ReleaseMemory();
   ReleaseThreadMemory();
-  std::promise<void> done;
-  shard::Command nothing;
-  nothing.done = [&done](const shard::CommandOutcome&) {
-    ReleaseThreadMemory();  // of the commit thread
-    done.set_value();
-  };
-  impl_->executor->Submit(std::move(nothing));
-  done.get_future().wait();
   ReleaseIdleMemory();
 }
 

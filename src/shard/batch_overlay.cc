@@ -56,9 +56,9 @@ void BatchOverlay::Clear() {
   keys_.clear();
 }
 
-void BatchOverlay::Shrink() {
+void BatchOverlay::Shrink(size_t max_bytes) {
   assert(versions_.empty());
-  if (slots_.size() <= 256 && keys_.capacity() <= (16 << 10)) return;
+  if (versions_.capacity() * sizeof(Version) + keys_.capacity() <= max_bytes) return;
   std::vector<uint32_t>().swap(slots_);
   std::vector<Version>().swap(versions_);
   std::string().swap(keys_);

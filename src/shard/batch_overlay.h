@@ -29,7 +29,7 @@ class BatchOverlay {
   void Rollback(size_t size);
   void Clear();
   // Returns buffers that grew large; only when clear.
-  void Shrink();
+  void Shrink(size_t max_bytes);
 
  private:
   static constexpr uint32_t kNone = UINT32_MAX;

@@ -3,9 +3,11 @@
 
 #include <condition_variable>
 #include <deque>
+#include <future>
 #include <mutex>
 #include <thread>
 
+#include "base/process_memory.h"
 #include "catalog/meta_keys.h"
 #include "shard/local_executor.h"
 #include "shard/record_applier.h"
@@ -18,6 +20,8 @@ using Done = std::function<void(CommandOutcome)>;
 
 // Above this many slots an idle queue gives its memory back.
 constexpr size_t kKeptSlots = 64;
+// The writer keeps buffers up to this size between two batches.
+constexpr size_t kKeptBytes = 64 << 10;
 // A clock that is put right in small steps goes back by less.
 constexpr int64_t kHarmlessMillis = 1000;
 size_t BytesOf(const RowWrite& write) {
@@ -126,6 +130,7 @@ struct LocalExecutor::Impl {
   size_t held_bytes = 0;
   bool holds_oversized = false;  // one that weighs more than max_queued_bytes; not in held_bytes
   bool sleeping = false;
+  std::optional<std::promise<void>> releasing;  // of the thread that waits in ReleaseMemory
   bool stopping = false;
 
   // Written by the commit thread.
@@ -207,13 +212,20 @@ bool LocalExecutor::Impl::Take(std::vector<Pending>* taken, std::vector<Done>* t
   std::unique_lock lock(mutex);
   if (IsIdle()) {
     lock.unlock();
-    writer->Shrink();
+    writer->Shrink(kKeptBytes);
     if (taken->capacity() > kKeptSlots) std::vector<Pending>().swap(*taken);
     lock.lock();
     if (queue.empty() && queue.capacity() > kKeptSlots) std::vector<Pending>().swap(queue);
     while (IsIdle()) {
       sleeping = true;
       wake.wait(lock, [this] { return !sleeping; });
+      if (auto done = std::exchange(releasing, std::nullopt)) {
+        lock.unlock();
+        writer->Shrink(0);
+        ReleaseThreadMemory();
+        done->set_value();
+        lock.lock();
+      }
     }
   }
   taken->swap(queue);
@@ -460,6 +472,18 @@ void LocalExecutor::Stop() {
   impl_->wake.notify_one();
   if (impl_->options.follows) impl_->options.log->Interrupt();
   if (impl_->thread.joinable()) impl_->thread.join();
+}
+
+void LocalExecutor::ReleaseMemory() {
+  std::promise<void> done;
+  const std::future<void> released = done.get_future();
+  {
+    std::lock_guard lock(impl_->mutex);
+    if (!std::exchange(impl_->sleeping, false)) return;
+    impl_->releasing = std::move(done);
+  }
+  impl_->wake.notify_one();
+  released.wait();
 }
 
 void LocalExecutor::Submit(Command command) { impl_->Submit(std::move(command)); }

@@ -59,6 +59,8 @@ class LocalExecutor final : public CommandExecutor {
   // Finishes what was submitted and ends the commit thread; what comes later is refused. Nobody is
   // called back any more once it returns, so that those who are may end then. Safe to call again.
   void Stop();
+  // The commit thread gives its buffers back, unless it is at work; for the quiet step. Blocks.
+  void ReleaseMemory();
   void Submit(Command command) override;
   void AddMetaListener(catalog::MetaListener* listener) override;
   // Set before the first Submit; not owned. Null: none.

@@ -13,9 +13,6 @@ namespace {
 
 using storage::Family;
 
-// Buffers up to this size are kept while idle.
-constexpr size_t kKeptBytes = 64 << 10;
-
 Status NotEnoughMemory(const std::exception& e) {
   return {ErrorCode::kUnavailable, fmt::format("not enough memory for this write ({})", e.what())};
 }
@@ -356,11 +353,11 @@ void ShardWriter::Clear(bool applied) {
   purge_due_millis_ = eviction_due_millis_ = flush_due_millis_ = kNeverDue;
 }
 
-void ShardWriter::Shrink() {
-  overlay_.Shrink();
-  record_.Shrink(kKeptBytes);
-  if (origins_.capacity() * sizeof(Origin) > kKeptBytes) std::vector<Origin>().swap(origins_);
-  if (read_buffer_.capacity() > kKeptBytes) std::string().swap(read_buffer_);
+void ShardWriter::Shrink(size_t max_bytes) {
+  overlay_.Shrink(max_bytes);
+  record_.Shrink(max_bytes);
+  if (origins_.capacity() * sizeof(Origin) > max_bytes) std::vector<Origin>().swap(origins_);
+  if (read_buffer_.capacity() > max_bytes) std::string().swap(read_buffer_);
 }
 
 int64_t ShardWriter::last_seq() const {

@@ -38,7 +38,7 @@ class ShardWriter {
   // After Finish: whether the record was applied. What was not is as if it had never been added.
   void Clear(bool applied);
   // Returns buffers that grew large. After Clear.
-  void Shrink();
+  void Shrink(size_t max_bytes);
 
   // Of all commands since Clear.
   [[nodiscard]] const CommitRecord& record() const { return record_; }

@@ -39,7 +39,7 @@ TEST(BatchOverlay, RollsBackToWhatItWas) {
         marks.pop_back();
       } else if (dice == 2 && step % 7 == 0) {
         overlay.Clear();
-        overlay.Shrink();
+        overlay.Shrink(0);
         model.clear();
         marks.clear();
       } else {

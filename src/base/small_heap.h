@@ -1,0 +1,99 @@
+// A heap for small objects that keeps the survivors of a burst on few pages
+// (docs/decisions/030-small-objects-lie-together.md).
+//
+// A page holds objects of one size, a multiple of 16 bytes. The heap always gives out the free
+// place with the lowest address. It keeps its books in bitmaps, never in freed objects.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <mutex>
+
+namespace kalamdb {
+
+// Thread-safe. It never allocates and has no destructor, so operator new can use it at any time.
+class SmallHeap {
+ public:
+  static constexpr size_t kStep = 16, kLargest = 256;
+  static constexpr size_t kPageBytes = 4096, kPages = 8192;
+  static constexpr size_t kSizes = kLargest / kStep;
+
+  // Freed objects that one thread keeps, so that it seldom takes the lock.
+  class Cache {
+    friend class SmallHeap;
+    static constexpr size_t kPlaces = 16;
+    std::array<uint8_t, kSizes> counts_{};
+    std::array<std::array<uint32_t, kPlaces>, kSizes> offsets_{};
+  };
+
+  struct Use {
+    uint64_t allocated = 0;  // bytes, those in caches included
+    uint64_t resident = 0;
+  };
+
+  // Reserves addresses; before any other thread uses the heap. Without them it gives out nothing.
+  void Open();
+
+  // Null: `bytes` is 0 or above kLargest, or the heap is full.
+  void* Allocate(size_t bytes, Cache* cache) {
+    const size_t size = (bytes - 1) / kStep;
+    if (size >= kSizes || (cache->counts_[size] == 0 && !Refill(size, cache))) return nullptr;
+    return begin_ + cache->offsets_[size][--cache->counts_[size]];
+  }
+  [[nodiscard]] bool Owns(const void* p) const { return OffsetOf(p) < reserved_; }
+  // The next two take an object that it Owns.
+  [[nodiscard]] size_t BytesOf(const void* p) const {
+    return (pages_[OffsetOf(p) / kPageBytes].size + 1) * kStep;
+  }
+  void Free(void* p, Cache* cache) {
+    const size_t size = pages_[OffsetOf(p) / kPageBytes].size;
+    uint8_t& count = cache->counts_[size];
+    if (count != 0 && cache->offsets_[size][count - 1] == OffsetOf(p)) AbortOnBadFree();
+    if (count == Cache::kPlaces) Drain(size, Cache::kPlaces / 2, cache);
+    cache->offsets_[size][count++] = static_cast<uint32_t>(OffsetOf(p));
+  }
+  // Takes back all that the cache holds. An object that comes back twice ends the process.
+  void Flush(Cache* cache);
+  // Gives empty pages back to the kernel. The heap does it by itself when they are many.
+  void Trim();
+  [[nodiscard]] Use use();
+
+ private:
+  static constexpr size_t kWordBits = 64;
+  // Sets of pages: for each size those with a free place, and these two.
+  static constexpr size_t kEmpty = kSizes, kEmptyResident = kSizes + 1, kSets = kSizes + 2;
+
+  struct Page {
+    std::array<uint64_t, kPageBytes / kStep / kWordBits> taken{};
+    uint16_t count = 0;
+    uint8_t size = 0;  // 0: kStep bytes, 1: twice that, ...
+  };
+
+  [[nodiscard]] uintptr_t OffsetOf(const void* p) const {
+    return reinterpret_cast<uintptr_t>(p) - reinterpret_cast<uintptr_t>(begin_);
+  }
+  [[noreturn]] static void AbortOnBadFree();
+  bool Refill(size_t size, Cache* cache);
+  void Drain(size_t size, size_t kept, Cache* cache);
+  // The rest is called under mutex_. A page number of kPages means none.
+  size_t PageWithRoom(size_t size);
+  void Release(uint32_t offset);
+  void TrimLocked();
+  size_t Lowest(size_t set);
+  void Insert(size_t set, size_t page);
+  bool Erase(size_t set, size_t page);
+
+  char* begin_ = nullptr;
+  size_t reserved_ = 0;
+
+  alignas(64) std::mutex mutex_;
+  size_t used_pages_ = 0;  // those behind were never touched
+  size_t empty_resident_ = 0;
+  Use use_;
+  std::array<uint16_t, kSets> first_words_{};  // a set has no page in the words before
+  std::array<std::array<uint64_t, kSets>, kPages / kWordBits> sets_{};
+  std::array<Page, kPages> pages_{};
+};
+
+}  // namespace kalamdb
