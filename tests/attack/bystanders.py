@@ -77,11 +77,13 @@ class Bystanders:
         root.sql("CREATE TABLE IF NOT EXISTS calm.notes (id BIGINT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")
         root.sql("CREATE USER 'calm' WITH PASSWORD '%s' ROLE user" % PASSWORD)
         values = ", ".join("(%d, 'note %d')" % (i, i) for i in range(KEYS))
-        root.server.login("calm").sql("INSERT INTO calm.notes (id, v) VALUES " + values)
+        calm = root.server.login("calm")
+        root.server.bystander_token = calm.token
+        calm.sql("INSERT INTO calm.notes (id, v) VALUES " + values)
 
     def __init__(self, server):
         self.server = server
-        self.token = server.login("calm").token
+        self.token = server.bystander_token
         self.seconds = {kind: [] for kind in MOST_SECONDS}
         self.errors = []
         self.over = threading.Event()

@@ -1,4 +1,5 @@
 """sdk/javascript/kalam.js in Node and in Chromium, against the server."""
+import gzip
 import json
 import os
 import subprocess
@@ -39,6 +40,12 @@ class Javascript(unittest.TestCase):
         self.root.sql("CREATE TABLE js.scores (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'public')")
         self.root.sql("INSERT INTO js.scores VALUES (1, 1), (2, 2), (3, 3)")
         self.assertEqual(self.run_script("interrupted.mjs"), [1, 3])
+
+    def test_the_library_is_small(self):
+        _, _, packed = self.server.request("GET", "/kalam.js", headers={"Accept-Encoding": "gzip"})
+        print("       /kalam.js, compressed: %d bytes" % len(packed))
+        self.assertIn(b"connect", gzip.decompress(packed))
+        self.assertLessEqual(len(packed), 6 << 10)
 
     def test_options(self):
         self.root.sql("CREATE USER TABLE js.docs (id INT PRIMARY KEY, doc JSON)")
