@@ -323,10 +323,24 @@ Status Consensus::Receive(uint64_t from, std::string_view message, int64_t now) 
   raft_event event{};
   event.type = RAFT_RECEIVE;
   event.receive.message = &received->message;
-  return Step(&event, now);
+  return received->message.type == RAFT_REQUEST_VOTE ? StepAsVoter(&event, now) : Step(&event, now);
+}
+
+// A candidate asks the voters of its own log, and this node may not have heard of its promotion.
+// The library would refuse the vote then, and no leader could ever tell the node.
+Status Consensus::StepAsVoter(raft_event* event, int64_t now) {
+  const std::span servers(raft_->configuration.servers, raft_->configuration.n);
+  const auto self = std::ranges::find(servers, raft_->id, &raft_server::id);
+  if (self == servers.end()) return Step(event, now);
+  const int role = std::exchange(self->role, RAFT_VOTER);
+  const Status answered = Step(event, now);  // a vote changes no members
+  self->role = role;
+  return answered;
 }
 
 Status Consensus::OnTime(int64_t now) {
+  // A voter becomes a candidate now. Others would keep the silent leader, and refuse every vote.
+  if (role() == Role::kFollower && now >= due()) raft_->follower_state.current_leader.id = 0;
   raft_event event{};
   event.type = RAFT_TIMEOUT;
   return Step(&event, now);
@@ -395,6 +409,10 @@ std::vector<Member> Consensus::members() const { return ToMembers(raft_->configu
 uint64_t Consensus::match(uint64_t member) const {
   raft_index index = 0;
   return raft_match_index(raft_.get(), member, &index) == 0 ? index : 0;
+}
+
+bool Consensus::KnowsMembers(uint64_t member) const {
+  return match(member) >= raft_->configuration_committed_index;
 }
 
 Result<LogBase> Consensus::BaseAt(uint64_t index) const {

@@ -82,12 +82,15 @@ class Consensus {
   [[nodiscard]] Result<LogBase> BaseAt(uint64_t index) const;
   // How far the log of a member is known to agree; 0 on followers.
   [[nodiscard]] uint64_t match(uint64_t member) const;
+  // Of a leader: whether that log has the last committed change of members.
+  [[nodiscard]] bool KnowsMembers(uint64_t member) const;
   // The log was cut to a new base.
   Status OnBase(const LogBase& base, int64_t now);
   Result<LogEntry> Read(uint64_t index) const;
 
  private:
   Consensus(ReplicaLog* log, ConsensusHost* host);
+  Status StepAsVoter(raft_event* event, int64_t now);
   Status Step(raft_event* event, int64_t now);
   // What the library wants done. Any error ends the replica: kStorage.
   Status CarryOut(const raft_update& update, int64_t now);

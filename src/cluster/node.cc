@@ -198,7 +198,7 @@ void Node::TendMembers(int64_t now) {
     // Without a match it copies the data, and could not agree to anything.
     const uint64_t match = replica_->match(member.id);
     if (changed || member.votes || match == 0 || match + kCaughtUp < committed_) continue;
-    member.votes = changed = true;
+    if (replica_->KnowsMembers(member.id)) member.votes = changed = true;
   }
   if (!changed) return;
   const Status status = replica_->ChangeMembers(members, now);

@@ -1,6 +1,6 @@
 #include "server/forwarder.h"
 
-#include <sys/eventfd.h>
+#include <sys/timerfd.h>
 #include <unistd.h>
 
 #include "server/error_reply.h"
@@ -26,11 +26,16 @@ Response Refusal(int status, std::string_view code, std::string_view message) {
 }  // namespace
 
 Forwarder::Forwarder(std::chrono::milliseconds patience)
-    : patience_(patience), interrupt_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
+    : patience_(patience),
+      interrupt_(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {}
 
 Forwarder::~Forwarder() { close(interrupt_); }
 
-void Forwarder::Stop() { (void)eventfd_write(interrupt_, 1); }
+void Forwarder::Stop() {
+  // A leader that has handed its lead to this node is about to answer.
+  constexpr itimerspec kGrace{.it_value = {.tv_nsec = 200'000'000}};
+  timerfd_settime(interrupt_, 0, &kGrace, nullptr);
+}
 
 Response Forwarder::Failed() {
   return Refusal(503, "FORWARD_FAILED", "Failed to forward request to cluster leader");

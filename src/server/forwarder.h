@@ -27,7 +27,7 @@ class Forwarder {
   // 500 OUTCOME_UNKNOWN when it got the request and no answer came.
   Response Ask(const std::string& leader, ForwardedRequest request);
   static Response Failed();
-  // Nobody waits for the leader any more, which may be gone.
+  // After a moment nobody waits for the leader any more, which may be gone.
   void Stop();
 
  private:

@@ -22,6 +22,22 @@ TEST(Consensus, EntriesReachEveryNode) {
   EXPECT_GE(world.history().size(), 100U);
 }
 
+// The leader makes the second node a voter, and loses the lead before that node hears of it.
+TEST(Consensus, ANodeThatMissedItsPromotionHelpsToElect) {
+  for (unsigned seed = 0; seed < 20; ++seed) {
+    Simulator world(seed, 2);
+    Simulator::Trouble trouble;
+    trouble.members = 1000;
+    trouble.partition = 300;
+    world.set_trouble(trouble);
+    world.Run(30'000);
+    world.Heal();
+    world.Run(10'000);
+    EXPECT_EQ(world.fault(), "") << seed;
+    EXPECT_TRUE(world.Propose("behind the trouble")) << seed << ": " << world.Describe();
+  }
+}
+
 // SIMULATED_SEEDS: how many courses; SIMULATED_SEED: only this one.
 TEST(Consensus, NothingThatWasCommittedChanges) {
   const char* const only = std::getenv("SIMULATED_SEED");

@@ -164,10 +164,10 @@ void Simulator::MakeTrouble() {
     if (Happens(trouble_.members) && node->replica->role() == Consensus::Role::kLeader) {
       std::vector<Member> members = node->replica->members();
       Member& changed = members[random_() % members.size()];
-      // A majority of three has to stay.
+      // Two voters stay, or one in a cluster of two.
       const auto voting =
           std::count_if(members.begin(), members.end(), [](auto& m) { return m.votes; });
-      if (!changed.votes || (voting > 2 && changed.id != node->id)) {
+      if (!changed.votes || ((voting > 2 || nodes_.size() == 2) && changed.id != node->id)) {
         changed.votes = !changed.votes;
         Try(node.get(), node->replica->ChangeMembers(members, now_));
       }
@@ -182,8 +182,19 @@ void Simulator::MakeTrouble() {
   }
 }
 
+// The next millisecond in which something happens.
+int64_t Simulator::NextMoment() const {
+  int64_t next = (now_ / 1000 + 1) * 1000;
+  if (!letters_.empty()) next = std::min(next, letters_.begin()->first);
+  for (const auto& node : nodes_) {
+    if (node->replica != nullptr) next = std::min(next, node->replica->due());
+  }
+  return std::max(next, now_ + 1);
+}
+
 void Simulator::Run(int64_t millis) {
-  for (const int64_t end = now_ + millis; now_ < end && fault_.empty(); ++now_) {
+  for (const int64_t end = now_ + millis; now_ < end && fault_.empty();
+       now_ = std::min(end, NextMoment())) {
     while (!letters_.empty() && letters_.begin()->first <= now_) {
       const Letter letter = std::move(letters_.begin()->second);
       letters_.erase(letters_.begin());

@@ -73,6 +73,7 @@ class Simulator {
   void Stop(Node* node);
   void CopyFromLeader(Node* node);
   void Deliver(const Letter& letter);
+  [[nodiscard]] int64_t NextMoment() const;
   void MakeTrouble();
   void Check(Node* node, uint64_t committed);
   void Expect(bool holds, const std::string& rule);
