@@ -4,6 +4,7 @@ The WebSocket client is the package websocket-client, so that our frames are jud
 """
 import collections
 import gzip
+import glob
 import http.client
 import json
 import os
@@ -53,6 +54,11 @@ max_auth_requests_per_ip_per_sec = 1000000
 
 # Files of a certificate, its key and its issuer, separated by commas: every server then speaks TLS.
 TLS = os.environ["KALAMDB_TEST_TLS"].split(",") if "KALAMDB_TEST_TLS" in os.environ else None
+
+
+def faketime_library():
+    """For LD_PRELOAD of a server whose clock a test sets."""
+    return glob.glob("/usr/lib/*/faketime/libfaketime.so.1")[0]
 
 
 def free_port():
@@ -127,7 +133,8 @@ class Server(Address):
                 if self.process.poll() is not None:
                     raise RuntimeError("the server ended: " + self.process.stderr.read())
                 if time.time() > deadline:
-                    raise RuntimeError("the server does not get ready")
+                    logs = "".join(open(path).read()[-2000:] for path in glob.glob(self.directory + "/logs/*"))
+                    raise RuntimeError("the server does not get ready\n" + logs)
         finally:
             os.close(fd)
         return self

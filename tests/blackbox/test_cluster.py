@@ -18,6 +18,13 @@ def until(condition, what):
         time.sleep(0.02)
 
 
+def takes_logins(node):
+    try:
+        return node.login() is not None
+    except (OSError, AssertionError):
+        return False
+
+
 class Writer:
     """Inserts one row after the other at whatever node answers, and keeps the keys of those that were acknowledged."""
 
@@ -103,10 +110,13 @@ class TestCluster(unittest.TestCase):
         leader = cluster.leader()
         other = next(node for node in cluster.nodes if node is not leader)
         number = cluster.nodes.index(other) + 1
+        # The answer passes through the node that is taking the lead.
         done = other.login().dicts("CLUSTER TRANSFER-LEADER %d" % number)[0]
         self.assertEqual((done["action"], done["success"], done["error"]), ("transfer-leader", True, None))
         until(lambda: cluster.leader() is other, "it leads")
-        self.assertFalse(leader.login().dicts("CLUSTER TRANSFER LEADER 9")[0]["success"])
+        # Both nodes put a new server together for their new duties.
+        until(lambda: takes_logins(other) and takes_logins(leader), "both answer again")
+        self.assertFalse(other.login().dicts("CLUSTER TRANSFER LEADER 9")[0]["success"])
 
     def test_a_node_that_is_gone_is_removed_and_may_come_back(self):
         cluster = self.serve()

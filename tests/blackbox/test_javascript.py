@@ -6,24 +6,36 @@ import subprocess
 import unittest
 
 import npm
-from kalamdb import GENEROUS, PASSWORD, Server
+from kalamdb import GENEROUS, PASSWORD, Server, faketime_library
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
 
 class Javascript(unittest.TestCase):
+    restarts = 0
+
     def setUp(self):
         self.server = self.enterContext(Server(extra=GENEROUS))
         self.root = self.server.login()
         self.root.sql("CREATE NAMESPACE js; CREATE USER 'reader' WITH PASSWORD 'pw-of-the-reader' ROLE user")
 
+    def restart(self):
+        """Killed and stopped in turn. After every third time its clock is two days on, so that all access tokens have expired."""
+        self.restarts += 1
+        self.server.kill() if self.restarts % 2 else self.server.stop()
+        self.server.env.update(LD_PRELOAD=faketime_library(), FAKETIME="+%dd" % (self.restarts // 3 * 2), FAKETIME_DONT_FAKE_MONOTONIC="1")
+        self.server.start()
+
     def run_script(self, name, *args, flags=(), timeout=60, **env):
         """What it prints as JSON."""
-        done = subprocess.run(["node", "--no-warnings", *flags, os.path.join(HERE, "..", "javascript", name),
+        with subprocess.Popen(["timeout", str(timeout), "node", "--no-warnings", *flags, os.path.join(HERE, "..", "javascript", name),
                                "http://127.0.0.1:%d" % self.server.port, PASSWORD, *args],
-                              env={**os.environ, **env}, stdout=subprocess.PIPE, text=True, timeout=timeout)
-        print(done.stdout.strip())
-        return json.loads(done.stdout)
+                              env={**os.environ, **env}, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as script:
+            while (line := script.stdout.readline()) == "restart\n":
+                self.restart()
+                print(file=script.stdin, flush=True)
+        print(line.strip())
+        return json.loads(line)
 
     def test_rows_are_those_of_the_table_whatever_breaks(self):
         self.root.sql("CREATE TABLE js.items (id INT PRIMARY KEY, n INT, body TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'public')")

@@ -2,18 +2,13 @@
 import json
 import os
 import socket
-import threading
 import time
 import unittest
 
-from kalamdb import GENEROUS, PASSWORD, Server, SqlError
-
-MEASURES = True
+from kalamdb import GENEROUS, PASSWORD, Server
 
 MIB = 1 << 20
 ROWS = int(os.environ.get("MEMORY_ROWS", "200000"))
-SECONDS = int(os.environ.get("MEMORY_SECONDS", "12"))
-BUDGET = 32
 
 
 def status(server, *names):
@@ -41,7 +36,7 @@ def fill(client, rows, table="m.rows"):
                    ", ".join("(%d, 'room-%d', 'a message of ordinary length, number %d')" % (i, i % 31, i) for i in range(first, first + 1000)))
 
 
-class TestMemory(unittest.TestCase):
+class MemoryTest(unittest.TestCase):
     def start(self, extra=""):
         server = Server(GENEROUS + extra)
         self.addCleanup(server.__exit__)
@@ -55,6 +50,8 @@ class TestMemory(unittest.TestCase):
         print("       %s: %.1f MiB (at most %.1f)" % (what, figure, most))
         self.assertLessEqual(figure, most, what)
 
+
+class TestMemory(MemoryTest):
     def test_at_rest_before_and_after_work(self):
         server, root = self.start()
         # Which pages of the program are resident depends on how they lie in the page cache.
@@ -69,7 +66,7 @@ class TestMemory(unittest.TestCase):
         sockets = [socket.create_connection(("127.0.0.1", server.port)) for _ in range(900)]
         for s in sockets:
             s.close()
-        self.say("more at rest after inserts, analytics, flush and disconnects", settled(server, before + 3.5) - before, 3.5)
+        self.say("more at rest after inserts, analytics, flush and disconnects", settled(server, before + 3) - before, 3)
 
     def test_a_slow_client_reads_a_large_answer(self):
         server, root = self.start()
@@ -105,51 +102,6 @@ class TestMemory(unittest.TestCase):
         self.assertEqual(ask(Authorization="Bearer " + server.login("ann").token), 403)
         self.assertEqual(ask(Authorization="Bearer " + root.token), 200)
         self.assertEqual(ask(**{"X-Forwarded-For": "10.1.1.1"}), 401)
-
-    def test_a_budget_is_kept_under_every_load(self):
-        server, root = self.start("[memory]\nbudget = \"%dMiB\"\n" % BUDGET)
-        fill(root, 50000)
-        over = threading.Event()
-        asked, refused, wrong, most = {}, {}, [], [0.0]
-
-        def work(kind, statement):
-            client, turn = server.login(), 0
-            while not over.is_set():
-                turn += 1
-                asked[kind] = asked.get(kind, 0) + 1
-                try:
-                    client.sql(*statement(turn))
-                except SqlError as e:
-                    if e.status not in (413, 503) and "memory limit" not in e.message:
-                        wrong.append(str(e))
-                    refused[kind] = refused.get(kind, 0) + 1
-
-        def watch():
-            while not over.is_set():
-                most[0] = max(most[0], anonymous(server))
-                time.sleep(0.01)
-
-        many = ", ".join("(%%d%04d, 'r', 'one of many rows in a statement')" % i for i in range(5000))
-        loads = {"read": lambda n: ("SELECT body FROM m.rows WHERE id = $1", [n * 37 % 50000]),
-                 "insert": lambda n: ("INSERT INTO m.rows (id, room, body) VALUES ($1, 'x', 'new')", [10**12 + n]),
-                 "insert many": lambda n: ("INSERT INTO m.rows (id, room, body) VALUES " + many.replace("%d", str(10**6 + n)),),
-                 "group": lambda n: ("SELECT room, COUNT(*), MAX(body) FROM m.rows GROUP BY room",),
-                 "sort": lambda n: ("SELECT body FROM m.rows ORDER BY body, id LIMIT 10",),
-                 "texts": lambda n: ("SELECT COUNT(DISTINCT REPEAT(body, 10)) FROM m.rows",),
-                 "update": lambda n: ("UPDATE m.rows SET body = body || '.' WHERE room = 'room-%d'" % (n % 31),)}
-        threads = [threading.Thread(target=work, args=load) for load in loads.items()] + [threading.Thread(target=watch)]
-        for t in threads:
-            t.start()
-        time.sleep(SECONDS)
-        over.set()
-        for t in threads:
-            t.join()
-        print("       asked %s, refused %s" % (asked, refused))
-        self.assertIsNone(server.process.poll())
-        self.assertEqual(wrong[:3], [])
-        for kind in ("read", "insert"):
-            self.assertLess(refused.get(kind, 0), asked[kind] / 100, kind)
-        self.say("peak with a budget", most[0], BUDGET)
 
 
 if __name__ == "__main__":

@@ -35,6 +35,7 @@ class Package(unittest.TestCase):
         self.addCleanup(lambda: self.run_in("sh", "-c", "dpkg --purge kalamdb && rm -rf /var/lib/kalamdb /var/log/kalamdb"))
         subprocess.run(["mount", "-t", "proc", "proc", self.system + "/proc"], check=True)
         self.addCleanup(lambda: subprocess.run(["umount", self.system + "/proc"], check=True))
+        begun = time.monotonic()
         self.run_in("dpkg", "-i", "/kalamdb.deb")
         with open(self.system + "/lib/systemd/system/kalamdb.service") as unit:
             settings = dict(re.findall(r"^(\w+)=(.*)$", unit.read(), re.M))
@@ -55,6 +56,7 @@ class Package(unittest.TestCase):
                     break
                 except urllib.error.URLError:
                     self.assertTrue(server.poll() is None and time.time() < deadline, "the server does not answer")
+            print("       from dpkg -i to the page: %.1f s" % (time.monotonic() - begun))
             ask("/v1/api/auth/setup", {"user": "admin", "password": PASSWORD, "root_password": PASSWORD})
             # One statement for each engine.
             for statement, answer in (("SELECT 41 + 1 AS n", "42"), ("SELECT COUNT(*) + 40 AS n FROM (SELECT 1 AS a UNION SELECT 2) t", "42")):

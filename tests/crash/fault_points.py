@@ -2,6 +2,7 @@
 """Kills the server at every named step of a flush and of a compaction (src/base/fault_point.h), and compares what the next start
 has with what it should have. Uses the server of the build for tests. Last line: N passed, N failed.
 """
+import concurrent.futures
 import http.client
 import os
 import sys
@@ -91,8 +92,7 @@ def run(point):
 
 def main():
     passed = failed = 0
-    for point in POINTS:
-        problems = run(point)
+    for point, problems in zip(POINTS, concurrent.futures.ThreadPoolExecutor(2).map(run, POINTS)):
         print("%s - %s%s" % ("FAIL" if problems else "ok  ", point, ": " + "; ".join(problems[:5]) if problems else ""), flush=True)
         passed, failed = passed + (not problems), failed + bool(problems)
     print("%d passed, %d failed" % (passed, failed))

@@ -1,7 +1,8 @@
 // Follows queries over connections that break all the time, while rows change, and compares what is shown at the end with what
-// the table has. Prints one line of JSON.
+// the table has. Prints one line of JSON. Before that, a line "restart" asks for a restart of the server, and waits for a line.
 //   node follow.mjs URL ROOT_PASSWORD BREAKS [chromium]
 // With the last word the queries are followed in a browser; PACKAGES has playwright-core then.
+import {once} from 'node:events';
 import {createRequire} from 'node:module';
 import {connect} from '../../sdk/javascript/kalam.js';
 import {proxyTo} from './proxy.mjs';
@@ -32,7 +33,7 @@ const queries = [
 // Runs here or in a page, and leaves what the queries show in globalThis.seen.
 async function follow({library, url, queries}) {
   const {connect} = await import(library);
-  const db = connect({url, user: 'reader', password: 'pw-of-the-reader'});
+  const db = connect({url, user: 'reader', password: 'pw-of-the-reader', onStatus() {}});
   const seen = globalThis.seen = {calls: 0, problems: [], rows: []};
   queries.forEach(({text, options}, i) => db.live(text, (rows, changes) => {
     ++seen.calls;
@@ -55,6 +56,7 @@ if (place === 'chromium') {
 }
 
 let id = Number((await root.sql('SELECT COALESCE(MAX(id), 0) AS id FROM js.items'))[0].id), writing = true;
+const unlessAway = error => { if (error.code !== 'UNREACHABLE' && error.status !== 503) throw error; };
 const write = async () => {
   while (writing) {
     const n = random(100), old = random(Math.max(1, id));
@@ -63,7 +65,7 @@ const write = async () => {
       ['INSERT INTO js.items VALUES ($1, $2, $3)', [++id, n, body]], ['UPDATE js.items SET n = $1 WHERE id = $2', [n, old]],
       ['DELETE FROM js.items WHERE id = $1', [old]], ['INSERT INTO js.big (body) VALUES ($1)', [body]]
     ][random(4)];
-    await root.sql(text, args);
+    await root.sql(text, args).catch(unlessAway);
     await pause(random(4));
   }
 };
@@ -72,6 +74,10 @@ for (let i = 0; i < Number(breaks); ++i) {
   await pause(random(400));
   for (const end of [...connections]) if (random(3)) end();
   if (i % 10 === 9) await root.sql("ALTER USER 'reader' LOGOUT");  // its tokens are worth nothing any more
+  if (i % 20 === 13) {
+    console.log('restart');
+    await once(process.stdin, 'data');
+  }
 }
 writing = false;
 await writer;

@@ -11,6 +11,7 @@ import sys
 
 from rounds import USERS, Round, Wrong, main, text
 from kalamdb import Live
+from test_jobs import ended, job_of
 
 ROOMS = ["'a'", "'b'", "'c'", "NULL"]
 COLUMNS = "id, room, author, n"
@@ -42,12 +43,14 @@ class Policies(Round):
         self.as_root("CREATE TABLE {t} (id INT PRIMARY KEY, room TEXT, author TEXT, n INT)", " WITH (TYPE = 'SHARED')")
         self.as_root("CREATE TABLE {m} (id INT PRIMARY KEY, room TEXT, member TEXT, level INT)", " WITH (TYPE = 'SHARED')")
         self.pg.execute(self.fill("GRANT ALL ON {t} TO PUBLIC; GRANT SELECT ON {m} TO PUBLIC; ALTER TABLE {t} ENABLE ROW LEVEL SECURITY"))
-        if self.chance.random() < 0.5:
-            self.as_root("CREATE INDEX of_members ON {m} (member, room)")
+        index = self.chance.choice([None, "INDEX", "UNIQUE INDEX"])
+        if index:
+            self.as_root("CREATE %s of_members ON {m} (member, room)" % index)
+        self.unique = index == "UNIQUE INDEX"
         if self.chance.random() < 0.5:
             self.as_root("CREATE INDEX of_rooms ON {t} (room)")
         for i in range(8):
-            self.as_root("INSERT INTO {m} (id, room, member, level) VALUES (%d, %s, '%s', {n})" % (
+            self.as_root("INSERT INTO {m} (id, room, member, level) VALUES (%d, %s, '%s', {n}) ON CONFLICT DO NOTHING" % (
                 i, self.chance.choice(ROOMS[:3]), self.chance.choice(USERS)))
         for i in range(0, 20, 2):
             self.as_root("INSERT INTO {t} (id, room, author, n) VALUES (%d, {r}, '{o}', {n})" % i)
@@ -65,6 +68,14 @@ class Policies(Round):
         if self.chance.random() < 0.5:
             self.root.sql("STORAGE FLUSH ALL IN " + self.ns)
         self.followed(15, server)
+        self.exported(self.clients[self.chance.choice(USERS)])
+
+    def exported(self, client):
+        """An export holds an account's own rows, and no policy makes a row of a SHARED table one of them."""
+        job = job_of(client.sql("EXPORT USER DATA"))
+        message = ended(self.root, job)["message"]
+        if "No data found" not in message:
+            raise Wrong("an export of SHARED rows: " + message)
 
     def condition(self):
         one = lambda: self.chance.choice(CONDITIONS)  # noqa: E731
@@ -88,7 +99,7 @@ class Policies(Round):
         for _ in range(steps):
             if self.chance.random() < 0.1:
                 self.as_root(self.chance.choice(["DELETE FROM {m} WHERE id = %d" % self.chance.randrange(8),
-                                                 "UPDATE {m} SET room = {r}, level = {n} WHERE id = %d" % self.chance.randrange(8)]))
+                                                 "UPDATE {m} SET room = %s, level = {n} WHERE id = %d" % ("NULL" if self.unique else "{r}", self.chance.randrange(8))]))
             elif self.chance.random() < 0.05:
                 self.policy()
             else:

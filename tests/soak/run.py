@@ -18,8 +18,8 @@ import time
 import traceback
 
 from load import ACCOUNTS, BALANCE, Analyst, Keeper, Rows, Transfers, Visitors, known_rows, seeded
-from trouble import FAKETIME, Troubles
-from kalamdb import GENEROUS, PASSWORD, Server
+from trouble import Troubles
+from kalamdb import GENEROUS, PASSWORD, Server, faketime_library
 from resumes import Client as Subscriber, difference
 from s3server import S3Server
 from test_jobs import ended, job_of, wait_for
@@ -77,7 +77,7 @@ class Site:
         self.server = Server(extra=GENEROUS + "[flush]\ncheck_interval_seconds = 5\n")
         self.backup = self.server.directory + "/backup"
         self.clock = self.server.directory + "/clock"
-        self.server.env.update(LD_PRELOAD=FAKETIME, FAKETIME_TIMESTAMP_FILE=self.clock, FAKETIME_CACHE_DURATION="1",
+        self.server.env.update(LD_PRELOAD=faketime_library(), FAKETIME_TIMESTAMP_FILE=self.clock, FAKETIME_CACHE_DURATION="1",
                                FAKETIME_DONT_FAKE_MONOTONIC="1")
         self.set_clock(0)
         self.rested = []  # anonymous KiB, and how much of it RocksDB caches; of the process that lives long

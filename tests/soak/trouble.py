@@ -1,6 +1,5 @@
 """What goes wrong during the soak: the server is killed or restarted, its disk is full, its bucket hangs, its clock jumps."""
 import collections
-import glob
 import signal
 import subprocess
 import threading
@@ -9,7 +8,6 @@ import traceback
 from load import seeded
 from test_jobs import wait_for
 
-FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketime.so.1")[0]
 # Seconds that the server's clock may be ahead of the time at which tokens were issued; behind it by less than a minute, for
 # a token of the future is refused.
 CLOCK = (-50, 7200)

@@ -1,0 +1,64 @@
+"""[memory] budget under all kinds of load at once. MEMORY_SECONDS: for how long (12)."""
+import os
+import threading
+import time
+import unittest
+
+from kalamdb import SqlError
+from test_memory import MemoryTest, anonymous, fill
+
+MEASURES = True
+
+SECONDS = int(os.environ.get("MEMORY_SECONDS", "12"))
+BUDGET = 32
+
+
+class TestBudget(MemoryTest):
+    def test_a_budget_is_kept_under_every_load(self):
+        server, root = self.start("[memory]\nbudget = \"%dMiB\"\n" % BUDGET)
+        fill(root, 50000)
+        over = threading.Event()
+        asked, refused, wrong, most = {}, {}, [], [0.0]
+
+        def work(kind, statement):
+            client, turn = server.login(), 0
+            while not over.is_set():
+                turn += 1
+                asked[kind] = asked.get(kind, 0) + 1
+                try:
+                    client.sql(*statement(turn))
+                except SqlError as e:
+                    if e.status not in (413, 503) and "memory limit" not in e.message:
+                        wrong.append(str(e))
+                    refused[kind] = refused.get(kind, 0) + 1
+
+        def watch():
+            while not over.is_set():
+                most[0] = max(most[0], anonymous(server))
+                time.sleep(0.01)
+
+        many = ", ".join("(%%d%04d, 'r', 'one of many rows in a statement')" % i for i in range(5000))
+        loads = {"read": lambda n: ("SELECT body FROM m.rows WHERE id = $1", [n * 37 % 50000]),
+                 "insert": lambda n: ("INSERT INTO m.rows (id, room, body) VALUES ($1, 'x', 'new')", [10**12 + n]),
+                 "insert many": lambda n: ("INSERT INTO m.rows (id, room, body) VALUES " + many.replace("%d", str(10**6 + n)),),
+                 "group": lambda n: ("SELECT room, COUNT(*), MAX(body) FROM m.rows GROUP BY room",),
+                 "sort": lambda n: ("SELECT body FROM m.rows ORDER BY body, id LIMIT 10",),
+                 "texts": lambda n: ("SELECT COUNT(DISTINCT REPEAT(body, 10)) FROM m.rows",),
+                 "update": lambda n: ("UPDATE m.rows SET body = body || '.' WHERE room = 'room-%d'" % (n % 31),)}
+        threads = [threading.Thread(target=work, args=load) for load in loads.items()] + [threading.Thread(target=watch)]
+        for t in threads:
+            t.start()
+        time.sleep(SECONDS)
+        over.set()
+        for t in threads:
+            t.join()
+        print("       asked %s, refused %s" % (asked, refused))
+        self.assertIsNone(server.process.poll())
+        self.assertEqual(wrong[:3], [])
+        for kind in ("read", "insert"):
+            self.assertLess(refused.get(kind, 0), asked[kind] / 100, kind)
+        self.say("peak with a budget", most[0], BUDGET)
+
+
+if __name__ == "__main__":
+    unittest.main()
