@@ -339,7 +339,8 @@ Status Consensus::StepAsVoter(raft_event* event, int64_t now) {
 }
 
 Status Consensus::OnTime(int64_t now) {
-  // A voter becomes a candidate now. Others would keep the silent leader, and refuse every vote.
+  // A voter becomes a candidate now. A standby would keep the silent leader, and refuse every vote.
+  // The library reads the address that stays only while entries are being stored, never across calls.
   if (role() == Role::kFollower && now >= due()) raft_->follower_state.current_leader.id = 0;
   raft_event event{};
   event.type = RAFT_TIMEOUT;

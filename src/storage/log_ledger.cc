@@ -339,7 +339,7 @@ Result<LogScan> LogLedger::CheckLog(uint64_t number, uint64_t synced) {
   return Corruption(fmt::format(
       "the write-ahead log '{}' is damaged at byte {}: it and the {} bytes of writes behind it "
       "cannot be trusted",
-      path, scan.intact, scan.size - scan.intact));
+      path, scan.intact, std::max({scan.used, synced, scan.intact}) - scan.intact));
 }
 
 Status LogLedger::CheckAndTrim(Logger* logger) {

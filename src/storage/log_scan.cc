@@ -47,14 +47,6 @@ bool LooksSynced(std::string_view bytes) {
   return bytes.size() > kTag && bytes[kTag] != 0 && bytes[kTag] != kLogData;
 }
 
-// Whether the record whose first fragment is the front of `bytes` was written without a sync.
-bool IsUnsynced(std::string_view bytes) {
-  bytes.remove_prefix(kFragmentHead + kRecordHead);
-  return bytes.size() > 2 + kUnsyncedMark.size() && bytes[0] == kLogData &&
-         static_cast<size_t>(bytes[1]) == kUnsyncedMark.size() &&
-         bytes.substr(2).starts_with(kUnsyncedMark);
-}
-
 // Looks at what lies behind damage, block by block.
 class Remains {
  public:
@@ -74,7 +66,7 @@ class Remains {
       const size_t size = RecordAt(block.substr(at));
       if (size == 0) continue;
       if (!lost_sector_ || synced_) return true;
-      synced_ = !IsUnsynced(block.substr(at, size));
+      synced_ = LooksSynced(block.substr(at, size));
       next = at + size;
     }
     return false;
