@@ -124,7 +124,8 @@ void LookAtDisk(std::string_view what, const std::string& directory, Report* rep
   const std::string free =
       fmt::format("{} free for {} ({})", Size(space.available), what, directory);
   const double share = static_cast<double>(space.available) / static_cast<double>(space.capacity);
-  if (share >= kLittleDisk) return report->Good(free);
+  constexpr uint64_t kRoomToWork = 256 << 20;  // for logs, and for files that are rewritten
+  if (share >= kLittleDisk && space.available >= kRoomToWork) return report->Good(free);
   const std::string_view advice =
       "Make room: old backups, old logs, files of other programs. A full disk refuses writes and "
       "loses nothing.";
