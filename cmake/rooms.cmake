@@ -53,6 +53,9 @@ function(kdb_unit_test room)
   target_link_libraries(test_${room} PRIVATE kdb_${room} ${T_LINK} GTest::gtest GTest::gtest_main)
   # The checks are a third of what is compiled, and no test waits for them.
   target_compile_options(test_${room} PRIVATE -O0)
+  if(KDB_SANITIZE MATCHES "fuzzer")
+    target_compile_options(test_${room} PRIVATE -fno-sanitize=fuzzer-no-link)  # no fuzzer runs them
+  endif()
   if(room STREQUAL "base")
     target_precompile_headers(test_base PRIVATE ${CMAKE_SOURCE_DIR}/src/base/pch.h <gtest/gtest.h>)
   else()

@@ -5,6 +5,8 @@ import unittest
 
 from kalamdb import ROOT, Server, SqlError
 
+MEASURES = False
+
 TABLE = os.path.join(ROOT, "src", "expr", "function_table.cc")
 PLACES = {
     "select": "SELECT {}",

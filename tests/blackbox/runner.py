@@ -45,14 +45,15 @@ def run_module(name):
 
 def run(folder, wanted, lanes=1):
     """The modules test_*.py of the folder, or those whose names hold one of `wanted`, as many at once as there are lanes. A module
-    with MEASURES = True runs when nothing else does. --measuring and --not-measuring choose one kind."""
+    with MEASURES = True runs when nothing else does, which is the default with one lane.
+    --measuring and --not-measuring choose one kind."""
     kinds = [w for w in wanted if w in ("--measuring", "--not-measuring")]
     wanted = [w for w in wanted if w not in kinds]
     sys.path.insert(0, folder)
     names = [os.path.basename(path)[:-3] for path in sorted(glob.glob(os.path.join(folder, "test_*.py")))]
     if wanted:
         names = [name for name in names if any(w in name or name in w for w in wanted)]
-    alone = [name for name in names if lanes == 1 or getattr(importlib.import_module(name), "MEASURES", False)]
+    alone = [name for name in names if getattr(importlib.import_module(name), "MEASURES", lanes == 1)]
     if "--measuring" in kinds:
         names = alone
     if "--not-measuring" in kinds:
