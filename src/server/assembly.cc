@@ -38,6 +38,7 @@
 #include "server/http_server.h"
 #include "server/telemetry.h"
 #include "server/version.h"
+#include "shard/counters.h"
 #include "shard/local_executor.h"
 #include "storage/format_file.h"
 #include "system/dba_stats.h"
