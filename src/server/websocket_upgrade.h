@@ -8,6 +8,7 @@
 #include "server/io_loop.h"
 #include "server/response.h"
 #include "server/route.h"
+#include "server/transport.h"
 
 namespace kalamdb::server {
 
