@@ -75,10 +75,9 @@ int DropCodePages(dl_phdr_info* info, size_t, void*) {
   if (size > kLargestStack) return;
   // The call below needs a little of it.
   const auto page = static_cast<uintptr_t>(sysconf(_SC_PAGESIZE));
-  const uintptr_t below = page;
   const uintptr_t begin = (reinterpret_cast<uintptr_t>(lowest) + page - 1) & ~(page - 1);
   const uintptr_t end =
-      (reinterpret_cast<uintptr_t>(__builtin_frame_address(0)) - below) & ~(page - 1);
+      (reinterpret_cast<uintptr_t>(__builtin_frame_address(0)) - page) & ~(page - 1);
   // The first thread's stack is mapped only as far as it has grown; the kernel passes over the rest.
   if (begin < end) madvise(reinterpret_cast<void*>(begin), end - begin, MADV_DONTNEED);
 }

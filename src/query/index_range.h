@@ -17,7 +17,7 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
                                                     expr::EvalFrame& frame);
 
 // Whether a kIndex path fixes every column of a unique index. The lower end of its range is then the
-// only entry that there can be, which a point read finds at half the cost of an iterator.
+// only entry that there can be, which a point read finds without an iterator.
 bool NamesOneEntry(const catalog::TableInfo& table, const AccessPath& path);
 
 // Whether there is a row in the range, as `view` sees it. Reads no row.

@@ -681,7 +681,9 @@ Status Assembly::Impl::Open() {
     deps.forwards = &workers->forwards;
   }
   if (follows) {
+    KDB_ASSIGN_OR_RETURN(std::unique_ptr<Alarm> interrupt, Alarm::Create());
     forwarder = std::make_unique<Forwarder>(
+        std::move(interrupt),
         std::chrono::seconds(config.execution.handler_timeout_seconds == 0
                                  ? 3600
                                  : config.execution.handler_timeout_seconds + 5));

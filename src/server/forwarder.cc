@@ -1,8 +1,5 @@
 #include "server/forwarder.h"
 
-#include <sys/timerfd.h>
-#include <unistd.h>
-
 #include "server/error_reply.h"
 
 namespace kalamdb::server {
@@ -25,16 +22,13 @@ Response Refusal(int status, std::string_view code, std::string_view message) {
 
 }  // namespace
 
-Forwarder::Forwarder(std::chrono::milliseconds patience)
-    : patience_(patience),
-      interrupt_(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {}
-
-Forwarder::~Forwarder() { close(interrupt_); }
+Forwarder::Forwarder(std::unique_ptr<Alarm> interrupt, std::chrono::milliseconds patience)
+    : patience_(patience), interrupt_(std::move(interrupt)) {}
 
 void Forwarder::Stop() {
   // A leader that has handed its lead to this node is about to answer.
-  constexpr itimerspec kGrace{.it_value = {.tv_nsec = 200'000'000}};
-  timerfd_settime(interrupt_, 0, &kGrace, nullptr);
+  constexpr int64_t kGraceMicros = 200'000;
+  interrupt_->Set(kGraceMicros);
 }
 
 Response Forwarder::Failed() {
@@ -61,7 +55,7 @@ Response Forwarder::Ask(const std::string& leader, ForwardedRequest request) {
     timeouts.connect = std::chrono::milliseconds(1000);
     timeouts.request = timeouts.receive = patience_;
     http = std::make_unique<client::HttpClient>(*endpoint, timeouts);
-    http->SetInterrupt(interrupt_);
+    http->SetInterrupt(interrupt_->fd());
   }
   client::HttpRequest asked;
   asked.method = std::move(request.method);

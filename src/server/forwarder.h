@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/alarm.h"
 #include "client/http_client.h"
 #include "server/response.h"
 
@@ -19,8 +20,7 @@ struct ForwardedRequest {
 // Keeps connections to the leader. Thread-safe; Ask blocks for as long as the statement runs.
 class Forwarder {
  public:
-  explicit Forwarder(std::chrono::milliseconds patience);
-  ~Forwarder();
+  Forwarder(std::unique_ptr<Alarm> interrupt, std::chrono::milliseconds patience);
   Forwarder(const Forwarder&) = delete;
   Forwarder& operator=(const Forwarder&) = delete;
   // The leader's answer as it is. 503 FORWARD_FAILED when `leader`, a URL, is empty or not reached;
@@ -32,7 +32,7 @@ class Forwarder {
 
  private:
   const std::chrono::milliseconds patience_;
-  const int interrupt_;
+  const std::unique_ptr<Alarm> interrupt_;
   std::mutex mutex_;
   std::string leader_;                                     // whose `idle_` are
   std::vector<std::unique_ptr<client::HttpClient>> idle_;  // under mutex_

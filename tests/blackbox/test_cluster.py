@@ -116,7 +116,7 @@ class TestCluster(unittest.TestCase):
         until(lambda: cluster.leader() is other, "it leads")
         # Both nodes put a new server together for their new duties.
         until(lambda: takes_logins(other) and takes_logins(leader), "both answer again")
-        self.assertFalse(other.login().dicts("CLUSTER TRANSFER LEADER 9")[0]["success"])
+        self.assertFalse(leader.login().dicts("CLUSTER TRANSFER LEADER 9")[0]["success"])
 
     def test_a_node_that_is_gone_is_removed_and_may_come_back(self):
         cluster = self.serve()
