@@ -29,8 +29,12 @@ struct Call {
   const SqlRequest request;
   const AnswerPtr answer;
   const int64_t started_micros;
-  int64_t queued_micros = 0;                   // when it began to wait for a worker; 0: it did not
-  int64_t waited_micros = 0;                   // for that
+  int64_t queued_micros = 0;  // when it began to wait for a worker; 0: it did not
+  int64_t waited_micros = 0;  // for that
+  // When the time limit of its first statement began.
+  [[nodiscard]] int64_t limited_since() const {
+    return request.arrived_micros != 0 ? request.arrived_micros : queued_micros;
+  }
   StatementKind kind = StatementKind::kOther;  // of its only statement, once that is known
   Session session;
   // While a worker has it; null: it is not listed.

@@ -30,9 +30,9 @@ StatementKind KindOf(const sql::StatementVariant& body) {
 
 void RequestRun::Run() {
   const uint64_t seconds = call_.deps.config->execution.handler_timeout_seconds;
-  const int64_t waited = call_.deps.clock->MonotonicMicros() - call_.queued_micros;
-  call_.waited_micros = waited;
-  if (seconds > 0 && waited > static_cast<int64_t>(seconds) * 1'000'000) {
+  const int64_t now = call_.deps.clock->MonotonicMicros();
+  call_.waited_micros = now - call_.queued_micros;
+  if (seconds > 0 && now - call_.limited_since() > static_cast<int64_t>(seconds) * 1'000'000) {
     // Nobody expects the answer any more, and who would only adds to the load.
     call_.Fail(
         Status(ErrorCode::kUnavailable, fmt::format("the statement waited for its turn longer than "
@@ -298,7 +298,7 @@ bool RequestRun::RunStatement(size_t i) {
     return false;
   }
   // What RETURNING tells of was done: its time is no reason to keep it back.
-  call_.Limit(i == 0 ? call_.queued_micros : call_.deps.clock->MonotonicMicros(), reads_);
+  call_.Limit(i == 0 ? call_.limited_since() : call_.deps.clock->MonotonicMicros(), reads_);
   StopToken& stop = *call_.stop;
   if (i == 0 && call_.request.begins_transaction &&
       std::holds_alternative<sql::Begin>(statement.body)) {

@@ -30,6 +30,9 @@ struct SqlRequest {
   std::shared_ptr<const Translator> translator;  // may be null
   bool read_only = false;                        // statements that change anything are refused
   uint32_t timeout_millis = 0;  // of a statement, if the server allows more; 0: none
+  // Monotonic, of a request that has already waited for a worker to read it: its time limit runs from
+  // then. 0: it has not.
+  int64_t arrived_micros = 0;
 
   // All of its statements take effect, or none. Each alone does by itself.
   bool atomic = false;

@@ -196,6 +196,7 @@ void PostgresConnection::Run(engine::SqlRequest request,
     return context.postgres_sessions.ResumeLater(process_);
   }
   loop_->CountRequest();
+  request.arrived_micros = std::exchange(arrived_micros_, 0);
   request.client_ip = peer_.ToString();
   writer->set_outlet(std::make_unique<ChannelOutlet>(Defer()));
   context.deps.sql->Execute(std::move(request), std::move(writer));
@@ -209,6 +210,7 @@ void PostgresConnection::Resume() {
 }
 
 void PostgresConnection::Compute(size_t bytes, std::function<void()> work) {
+  arrived_micros_ = loop_->context()->deps.clock->MonotonicMicros();
   if (RunOn(loop_->context()->deps.bodies, {session_->account().user, std::move(work), bytes}))
     return;
   session_->OnFinished({ErrorCode::kUnavailable, "too many long messages are waiting; retry"});
@@ -290,6 +292,7 @@ void PostgresConnection::Settle() {
   // While it cannot go on it reads a little, to learn whether the client has gone.
   const bool waits = blocked() || yielded() || phase_ == Phase::kChecking ||
                      (session_ != nullptr && session_->busy());
+  if (!waits || blocked()) arrived_micros_ = 0;  // the time of the client does not count
   if (!waits || kept_.size() < kSmallMessage) WaitReadable();
 }
 

@@ -110,6 +110,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   bool counted_ = false;          // in ServerContext::http_connections
   uint32_t access_ = 0;           // auth::User::oldest_access at the login
   uint32_t process_ = 0;          // in ServerContext::postgres_sessions; 0: not yet
+  int64_t arrived_micros_ = 0;    // for the next SqlRequest, if a worker reads its message
   std::string kept_;              // bytes that wait
   MemoryShare memory_;            // of them
   std::shared_ptr<Login> login_;  // a worker has it during kChecking

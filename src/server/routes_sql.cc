@@ -96,6 +96,7 @@ class SqlRoute final : public Route {
     if (!packed && body.size() <= kReadAtOnce) return Read(std::move(asked), body);
     // Unpacking and reading a long body would hold up the thread's other connections.
     engine::WorkerPool* const workers = asked.context->deps.bodies;
+    asked.request.arrived_micros = asked.context->deps.clock->MonotonicMicros();
     const auto shared = std::make_shared<Asked>(std::move(asked));
     engine::Job job;
     job.account = shared->request.user;

@@ -121,6 +121,15 @@ class TestStatements(AttackTest):
         self.assertLess(peak, MEMORY_LIMIT_MIB + MEMORY_BESIDE_MIB, "MiB at the peak")
         type(self).hurt = False
 
+    def test_waiting_to_be_read_counts_as_time_of_a_long_statement(self):
+        endless = "SELECT count(*) FROM " + ", ".join("generate_series(1, 100000) " + name for name in "abc")
+        first = Attack(self.server, self.mallory.token, endless)
+        first.wait_until_at_work()
+        answers = Attack(self.server, self.mallory.token, endless + " /* %s */" % ("x" * 100_000)).wait()
+        first.wait()
+        if max(seconds for seconds, _, _ in answers) >= SECONDS + GRACE_SECONDS:
+            raise TookLong(str(answers))
+
     def test_a_live_filter(self):
         fill(self.root, self.mallory)
         live = Live(self.server, self.mallory.token)
