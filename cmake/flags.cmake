@@ -16,7 +16,7 @@ else()
 endif()
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # It takes a .cc that is compiled with others for a header; presets without unity build check it.
-  add_compile_options(-Wno-subobject-linkage)
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage>)
   # And inlines as sparingly as in one large file; each of them is a small one.
   add_compile_options(--param=large-unit-insns=1000000)
 endif()
