@@ -6,10 +6,12 @@
 import http.client
 import json
 import os
+import shutil
 import signal
 import statistics
 import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import ROOT, Server, commit, free_port, kload, mib, options, save, table, thousands
 
@@ -68,16 +70,19 @@ class Load:
     def __init__(self, server, nodes):
         self.server, self.nodes, self.next_key = server, nodes, 10_000_000
 
-    def run(self, kind, in_flight, requests):
-        """Requests per second, and per second of processor time."""
+    def send(self, kind, in_flight, requests, *more):
         args = ["http", "127.0.0.1:%d" % self.server.port, "/v1/api/sql", "-c", in_flight, "-n", requests, "-t", self.server.token]
         if kind == "read":
             args += ["-b", READ, "--random", 0, ROWS, "--seed", self.next_key]
         else:
             args += ["-b", INSERT, "--from", self.next_key]
         self.next_key += requests
+        return kload(*args, *more)
+
+    def run(self, kind, in_flight, requests):
+        """Requests per second, and per second of processor time."""
         before = sum(node.busy() for node in self.nodes)
-        rate = kload(*args)["per_second"]
+        rate = self.send(kind, in_flight, requests)["per_second"]
         return rate, requests / (sum(node.busy() for node in self.nodes) - before)
 
 
@@ -139,6 +144,43 @@ def answers_as_leader(node):
         return False
 
 
+def catch_up(nodes, load, writes, empty):
+    """A node misses `writes` and returns, while others insert. Seconds until it is current; their p99 meanwhile and afterwards."""
+    leader = leader_of(nodes)
+    away = next(node for node in nodes if node is not leader)
+    away.end(signal.SIGKILL)
+    load.send("insert", 64, writes)
+    if empty:
+        shutil.rmtree(os.path.join(away.directory, "data"))
+
+    def come_back():
+        away.start()
+        while not takes_live_queries(away):
+            time.sleep(0.05)
+        return time.monotonic()
+
+    def others():
+        return load.send("insert", 4, 500, "--rate", 1000)["p99_ms"]
+    begin = time.monotonic()
+    with ThreadPoolExecutor() as pool:
+        back, meanwhile = pool.submit(come_back), []
+        while not back.done():
+            meanwhile.append(others())
+    return back.result() - begin, statistics.median(meanwhile), statistics.median(others() for _ in range(7))
+
+
+def takes_live_queries(node):
+    connection = http.client.HTTPConnection("127.0.0.1", node.port, timeout=5)
+    try:
+        connection.request("GET", "/v1/ws", headers={"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13",
+                                                     "Sec-WebSocket-Key": "A" * 22 + "=="})
+        return connection.getresponse().status == 101
+    except (OSError, http.client.HTTPException):
+        return False
+    finally:
+        connection.close()
+
+
 def main():
     chosen = options(__doc__, 5)
     rounds, requests = (1, 5_000) if chosen.quick else (chosen.rounds, 40_000)
@@ -166,6 +208,9 @@ def main():
                          thousands(rates[0]), thousands(rates[1]),
                          "%.0f %%" % (100 * statistics.median(pair[1][0] / pair[0][0] for pair in found)),
                          "%.0f %%" % (100 * statistics.median(pair[1][1] / pair[0][1] for pair in found))])
+        missed = 20_000 if chosen.quick else 1_000_000
+        returns = [("after %s inserts" % thousands(missed), *catch_up(nodes, sides[1], missed, False)),
+                   ("without its disk", *catch_up(nodes, sides[1], 1000, True))]
         pauses = {how: sorted(pause(nodes, how) for _ in range(2 if chosen.quick else 2 * rounds + 1)) for how in (signal.SIGTERM, signal.SIGKILL)}
     finally:
         for server in [alone, *nodes]:
@@ -181,13 +226,19 @@ Each insert is decided, stored and applied three times here. On three machines t
 %s
 
 %s
+
+%s
+
+The others insert 1 000 rows a second; their figures are medians over half seconds.
 """ % (time.strftime("%Y-%m-%d"), commit(), os.cpu_count(), rounds,
        table(["per second", "alone", "cluster", "of it", "of it per second of processor time, all nodes together"], rows),
        table(["a node without requests", "RSS", "of it anonymous", "of a core"],
              [["the leader" if node is leader else "a follower", mib(m[0]), mib(m[1]), "%.2f %%" % busy] for node, m, busy in zip(nodes, memory, idle)]),
        table(["one writer waits, when the leader", "median", "at most"],
              [[name, "%.0f ms" % (1000 * statistics.median(pauses[how])), "%.0f ms" % (1000 * pauses[how][-1])]
-              for how, name in ((signal.SIGTERM, "is stopped"), (signal.SIGKILL, "is killed"))]))
+              for how, name in ((signal.SIGTERM, "is stopped"), (signal.SIGKILL, "is killed"))]),
+       table(["a node returns", "current after", "p99 of others meanwhile", "afterwards", "ratio"],
+             [[name, "%.1f s" % took, "%.1f ms" % during, "%.1f ms" % after, "%.1f" % (during / after)] for name, took, during, after in returns]))
     print(text)
     if not chosen.only_print:
         save({os.path.join(ROOT, "docs", "benchmarks-cluster.md"): text})

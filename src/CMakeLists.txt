@@ -78,13 +78,13 @@ set_target_properties(raft PROPERTIES UNITY_BUILD OFF)
 target_include_directories(raft SYSTEM PUBLIC ${raft}/include)
 # An invariant that does not hold ends the node: the others have the data.
 target_compile_options(raft PRIVATE -w -Wno-error -UNDEBUG)
-kdb_room(cluster DEPS shard auth client LINK raft SELDOM contacts formation store_copy)
+kdb_room(cluster DEPS cold shard auth client LINK raft SELDOM file_entry formation store_copy)
 list(APPEND server_rooms cluster)
 kdb_room(postgres DEPS engine auth sql config
          SELDOM catalog_words errors "session_(commands|copy|statements)" settings translation)
 list(APPEND server_rooms postgres)
 kdb_room(server DEPS ${server_rooms} EXCLUDE main.cc operator_new.cc
-         SELDOM assembly auth_answers ending file_budget foreign_page login_reports options postgres_login telemetry
+         SELDOM assembly auth_answers cluster_control ending file_budget foreign_page login_reports options postgres_login telemetry
          "routes_(absent|auth|export|live|metrics|oidc|setup|signup|web)")
 # What it has for browsers.
 set(web ${CMAKE_BINARY_DIR}/web)

@@ -312,10 +312,12 @@ Status RunClusterCommand(Context* context, std::string_view rest) {
     if (!IsNumber(number)) return ParseError("\\cluster transfer-leader requires a node id");
     return RunAction(context, fmt::format("CLUSTER TRANSFER-LEADER {}", number));
   }
-  if (command == "remove") {
+  if (command == "remove" || command == "drain") {
     const std::string_view number = TakeWord(&rest);
-    if (!IsNumber(number)) return ParseError("\\cluster remove requires a node id");
-    return RunAction(context, fmt::format("CLUSTER REMOVE {}", number));
+    if (!IsNumber(number))
+      return ParseError(fmt::format("\\cluster {} requires a node id", command));
+    return RunAction(context,
+                     fmt::format("CLUSTER {} {}", command == "drain" ? "DRAIN" : "REMOVE", number));
   }
   if (command == "join") {
     const std::string_view id = TakeWord(&rest);

@@ -43,7 +43,7 @@ Cluster Commands (for administrators)
   \cluster list                 nodes
   \cluster list groups          raft groups
   \cluster snapshot | purge N | trigger-election | transfer-leader N | rebalance | stepdown
-  \cluster clear | join ID RPC API | remove N
+  \cluster clear | join ID RPC API | drain N | remove N
 
 Credentials
   \show-credentials             what is stored for this instance

@@ -42,7 +42,8 @@ Result<HttpResponse> HttpClient::Send(const HttpRequest& request) {
     const bool reused = socket_.IsOpen();
     if (!reused) {
       KDB_ASSIGN_OR_RETURN(
-          socket_, Socket::Connect(endpoint_, std::min(timeouts_.connect, timeouts_.request)));
+          socket_, Socket::Connect(endpoint_, std::min(timeouts_.connect, timeouts_.request),
+                                   interrupt_fd_));
     }
     reached_ = true;
     bool unanswered = false;
@@ -62,12 +63,12 @@ Status HttpClient::Write(const HttpRequest& request, Deadline deadline) {
   if (request.method != "GET") body = request.body;
   if (body.size() <= kSmallBodyBytes) {
     head += body;
-    return socket_.Write(head, deadline);
+    return socket_.Write(head, deadline, interrupt_fd_);
   }
-  KDB_RETURN_IF_ERROR(socket_.Write(head, deadline));
+  KDB_RETURN_IF_ERROR(socket_.Write(head, deadline, interrupt_fd_));
   for (size_t sent = 0; sent < body.size();) {
     const std::string_view piece = body.substr(sent, kPieceBytes);
-    KDB_RETURN_IF_ERROR(socket_.Write(piece, deadline));
+    KDB_RETURN_IF_ERROR(socket_.Write(piece, deadline, interrupt_fd_));
     sent += piece.size();
     if (request.progress) request.progress(sent);
   }

@@ -26,21 +26,22 @@ int Milliseconds(Deadline deadline) {
 }
 
 Status Broken(std::string_view what, int error) {
+  if (error == ECANCELED) return InvalidOperation("Command cancelled");
   return {ErrorCode::kUnavailable, fmt::format("{}: {}", what, std::strerror(error))};
 }
 
-// 0 when `fd` is ready, ETIMEDOUT, or the error of poll().
-int WaitFor(int fd, short events, Deadline deadline) {
-  pollfd entry{fd, events, 0};
+// 0 when `fd` is ready, ETIMEDOUT, ECANCELED, or the error of poll().
+int WaitFor(int fd, short events, Deadline deadline, int interrupt_fd) {
+  pollfd entries[2] = {{fd, events, 0}, {interrupt_fd, POLLIN, 0}};
   for (;;) {
-    const int n = poll(&entry, 1, Milliseconds(deadline));
-    if (n > 0) return 0;
+    const int n = poll(entries, 2, Milliseconds(deadline));
+    if (n > 0) return entries[0].revents != 0 ? 0 : ECANCELED;
     if (n == 0) return ETIMEDOUT;
     if (errno != EINTR) return errno;
   }
 }
 
-int ConnectOne(const addrinfo& address, Deadline deadline, int* error) {
+int ConnectOne(const addrinfo& address, Deadline deadline, int interrupt_fd, int* error) {
   const int fd = socket(address.ai_family, address.ai_socktype | SOCK_NONBLOCK | SOCK_CLOEXEC,
                         address.ai_protocol);
   if (fd < 0) {
@@ -51,7 +52,7 @@ int ConnectOne(const addrinfo& address, Deadline deadline, int* error) {
   if (connect(fd, address.ai_addr, address.ai_addrlen) != 0) {
     *error = errno;
     if (errno == EINPROGRESS || errno == EINTR) {
-      *error = WaitFor(fd, POLLOUT, deadline);
+      *error = WaitFor(fd, POLLOUT, deadline, interrupt_fd);
       socklen_t size = sizeof *error;
       if (*error == 0) getsockopt(fd, SOL_SOCKET, SO_ERROR, error, &size);
     }
@@ -77,7 +78,8 @@ Socket& Socket::operator=(Socket&& other) noexcept {
   return *this;
 }
 
-Result<Socket> Socket::Connect(const Endpoint& endpoint, std::chrono::milliseconds timeout) {
+Result<Socket> Socket::Connect(const Endpoint& endpoint, std::chrono::milliseconds timeout,
+                               int interrupt_fd) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* list = nullptr;
@@ -94,11 +96,11 @@ Result<Socket> Socket::Connect(const Endpoint& endpoint, std::chrono::millisecon
                                 timeout.count() / 1000.0));
   int error = EADDRNOTAVAIL;
   for (const addrinfo* a = list; a != nullptr; a = a->ai_next) {
-    const int fd = ConnectOne(*a, deadline, &error);
+    const int fd = ConnectOne(*a, deadline, interrupt_fd, &error);
     if (fd < 0) continue;
     Socket socket(fd);
     if (endpoint.tls) {
-      const Status status = socket.StartTls(endpoint, deadline);
+      const Status status = socket.StartTls(endpoint, deadline, interrupt_fd);
       if (status.code() == ErrorCode::kTimeout) return late;
       KDB_RETURN_IF_ERROR(status);
     }
@@ -108,14 +110,14 @@ Result<Socket> Socket::Connect(const Endpoint& endpoint, std::chrono::millisecon
   return Broken(fmt::format("cannot connect to {}", endpoint.Authority()), error);
 }
 
-Status Socket::StartTls(const Endpoint& endpoint, Deadline deadline) {
+Status Socket::StartTls(const Endpoint& endpoint, Deadline deadline, int interrupt_fd) {
   KDB_ASSIGN_OR_RETURN(tls_, TlsChannel::Make(fd_, endpoint));
   for (;;) {
     Transfer t = tls_->Handshake();
     if (t.kind == Transfer::Kind::kDone) return Status::Ok();
     if (t.kind == Transfer::Kind::kFailed) return std::move(t.status);
     if (t.kind == Transfer::Kind::kEnd) return Broken("TLS handshake", ECONNRESET);
-    if (const int error = WaitFor(fd_, t.events, deadline); error != 0) {
+    if (const int error = WaitFor(fd_, t.events, deadline, interrupt_fd); error != 0) {
       return error == ETIMEDOUT ? Status(ErrorCode::kTimeout, "timeout in the TLS handshake")
                                 : Broken("TLS handshake", error);
     }
@@ -145,7 +147,7 @@ Transfer Socket::TryRead(char* buffer, size_t size) {
   return {Transfer::Kind::kFailed, 0, 0, Broken("cannot receive", errno)};
 }
 
-Status Socket::Write(std::string_view bytes, Deadline deadline) {
+Status Socket::Write(std::string_view bytes, Deadline deadline, int interrupt_fd) {
   while (!bytes.empty()) {
     Transfer t = TryWrite(bytes);
     if (t.kind == Transfer::Kind::kFailed) return std::move(t.status);
@@ -154,7 +156,7 @@ Status Socket::Write(std::string_view bytes, Deadline deadline) {
       bytes.remove_prefix(t.bytes);
       continue;
     }
-    if (const int error = WaitFor(fd_, t.events, deadline); error == ETIMEDOUT) {
+    if (const int error = WaitFor(fd_, t.events, deadline, interrupt_fd); error == ETIMEDOUT) {
       return {ErrorCode::kTimeout, "timeout while sending"};
     } else if (error != 0) {
       return Broken("cannot send", error);

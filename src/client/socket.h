@@ -30,10 +30,12 @@ class Socket {
 
   // Tries every address of the host until one answers; a TLS handshake counts for the timeout. The
   // errors' texts are for people: kUnavailable and kTimeout, of the network; kExecution for what
-  // trying again does not change, as a certificate that does not hold.
-  static Result<Socket> Connect(const Endpoint& endpoint, std::chrono::milliseconds timeout);
+  // trying again does not change, as a certificate that does not hold; kInvalidOperation when
+  // `interrupt_fd` became readable, also in Write.
+  static Result<Socket> Connect(const Endpoint& endpoint, std::chrono::milliseconds timeout,
+                                int interrupt_fd = -1);
 
-  Status Write(std::string_view bytes, Deadline deadline);
+  Status Write(std::string_view bytes, Deadline deadline, int interrupt_fd = -1);
   // Waits for bytes, the end of the stream, the deadline, or until interrupt_fd (-1: none) is
   // readable.
   Result<Arrival> Read(char* buffer, size_t size, Deadline deadline, int interrupt_fd = -1);
@@ -45,7 +47,7 @@ class Socket {
 
  private:
   explicit Socket(int fd) : fd_(fd) {}
-  Status StartTls(const Endpoint& endpoint, Deadline deadline);
+  Status StartTls(const Endpoint& endpoint, Deadline deadline, int interrupt_fd);
   Transfer TryWrite(std::string_view bytes);
   Transfer TryRead(char* buffer, size_t size);
 

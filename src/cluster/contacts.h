@@ -28,6 +28,8 @@ class Contacts {
     uint64_t committed = 0;  // entries, as far as it said
     int64_t stamp = 0;       // of the newest request that was worked on, by its clock
     int64_t confirms = 0;    // when this node, as leader, sent what it has answered to
+    unsigned version = 0;    // of the entries that it understands; 0: it has not answered yet
+    std::string zone;
   };
 
   explicit Contacts(Peer self) : self_(std::move(self)) {}

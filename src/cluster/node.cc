@@ -5,10 +5,12 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <charconv>
 
 #include "auth/sha256.h"
 #include "base/bytes.h"
 #include "catalog/meta_keys.h"
+#include "cluster/file_entry.h"
 
 namespace kalamdb::cluster {
 namespace {
@@ -20,15 +22,14 @@ constexpr uint64_t kKeptBytes = 1ULL << 30;
 // A node that catches up holds the log back until it is so long.
 constexpr uint64_t kMostBytes = 8 * kKeptBytes;
 constexpr int64_t kHoldMillis = 60'000;
-constexpr int64_t kAskMillis = 1'000;
 // Without a word of the leader a node is no longer current.
 constexpr int64_t kSilentMillis = 3'000;
 // Entries that a node may have to apply still while it serves live queries.
 constexpr uint64_t kMostBehind = 10'000;
-// A node votes once it is so close to the leader.
-constexpr uint64_t kCaughtUp = 100;
-
-Status NotLeader() { return {ErrorCode::kUnavailable, "this node does not lead the cluster"}; }
+// What entries a node understands: 1 commit records, 2 also files (file_entry.h).
+constexpr unsigned kLogVersion = 2;
+// Between two attempts to write a file.
+constexpr std::chrono::milliseconds kFilePause{500};
 
 }  // namespace
 
@@ -43,6 +44,8 @@ Node::Node(const NodeOptions& options, std::unique_ptr<StoredLog> log, const Clo
       clock_(clock),
       logger_(logger),
       alarm_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+      started_(Now()),
+      watch_(options.id, static_cast<uint64_t>(clock->WallMicros())),
       log_(std::move(log)),
       contacts_({options.id, options.address}) {}
 
@@ -146,6 +149,10 @@ bool Node::Keep(const Status& status) {
 void Node::SetDuty(Duty duty) {
   duty_ = duty;
   ++epoch_;
+  {
+    const std::lock_guard lock(inbox_mutex_);
+    may_lead_ = false;
+  }
   changed_.notify_all();
   (void)eventfd_write(alarm_, 1);
 }
@@ -158,6 +165,7 @@ void Node::Tend(int64_t now) {
     return AskToJoin(now);
   }
   const uint64_t term = replica_->term();
+  if (hands_over_) return;
   if (barrier_term_ != term) {
     const Result<uint64_t> barrier = replica_->Propose(EntryKind::kBarrier, {}, now);
     if (barrier.code() == ErrorCode::kUnavailable || !Keep(barrier.status())) return;
@@ -167,42 +175,12 @@ void Node::Tend(int64_t now) {
   if (committed_ < barrier_) return;
   if (duty_ != Duty::kLead || leads_in_ != term) {
     leads_in_ = term;
+    leads_since_ = now;
+    drained_.clear();
     logger_->Info("cluster", "node {} leads in term {}", options_.id, term);
     SetDuty(Duty::kLead);
   }
   TendMembers(now);
-}
-
-void Node::TendMembers(int64_t now) {
-  std::vector<Member> members = replica_->members();
-  bool changed = false;
-  {
-    const std::lock_guard lock(inbox_mutex_);
-    for (const auto& [id, address] : std::exchange(joining_, {})) {
-      const auto known = std::ranges::find(members, id, &Member::id);
-      if (known == members.end()) {
-        members.push_back({id, address, false});
-      } else if (known->address != address) {
-        known->address = address;
-      } else {
-        continue;
-      }
-      changed = true;
-    }
-  }
-  for (Member& member : members) {
-    if (member.id == options_.id && member.address != options_.address) {
-      member.address = options_.address;
-      changed = true;
-    }
-    // Without a match it copies the data, and could not agree to anything.
-    const uint64_t match = replica_->match(member.id);
-    if (changed || member.votes || match == 0 || match + kCaughtUp < committed_) continue;
-    if (replica_->KnowsMembers(member.id)) member.votes = changed = true;
-  }
-  if (!changed) return;
-  const Status status = replica_->ChangeMembers(members, now);
-  if (status.code() != ErrorCode::kUnavailable) (void)Keep(status);
 }
 
 void Node::TendReaders() {
@@ -214,17 +192,6 @@ void Node::TendReaders() {
   serves_readers_ = current;
 }
 
-void Node::AskToJoin(int64_t now) {
-  if (now < asks_again_) return;
-  asks_again_ = now + kAskMillis;
-  for (const Member& member : replica_->members()) {
-    if (member.id == options_.id && member.address == options_.address) return;
-  }
-  for (const Peer& peer : options_.peers) {
-    if (PeerLink* const link = LinkTo(peer.id); link != nullptr) link->Send({});
-  }
-}
-
 void Node::Compact(int64_t now) {
   if (now < holds_log_until_) return;
   const uint64_t last = replica_->last();
@@ -232,6 +199,17 @@ void Node::Compact(int64_t now) {
   const uint64_t too_long = log_->Behind(kKeptBytes);
   uint64_t cut = std::max(too_long, last > kKeptEntries ? last - kKeptEntries : 0);
   if (cut <= begins || (cut < begins + kEntriesPerCut && cut != too_long)) return;
+  (void)CutLog(cut, now);  // the next turn tries again
+}
+
+Result<uint64_t> Node::Purge(uint64_t upto) {
+  const std::lock_guard lock(mutex_);
+  KDB_RETURN_IF_ERROR(CutLog(upto, Now()));
+  Publish();
+  return log_->state().base.index;
+}
+
+Status Node::CutLog(uint64_t cut, int64_t now) {
   {
     const std::lock_guard lock(inbox_mutex_);
     for (const Member& member : contacts_.members()) {
@@ -240,9 +218,11 @@ void Node::Compact(int64_t now) {
     }
   }
   cut = std::min(std::max(cut, log_->Behind(kMostBytes)), durable_);
-  if (cut <= begins) return;
-  const Result<LogBase> base = replica_->BaseAt(cut);
-  if (base.ok()) (void)Keep(replica_->OnBase(*base, now));
+  if (cut <= log_->state().base.index) return {};
+  KDB_ASSIGN_OR_RETURN(const LogBase base, replica_->BaseAt(cut));
+  const Status done = replica_->OnBase(base, now);
+  (void)Keep(done);
+  return done;
 }
 
 void Node::Publish() {
@@ -250,7 +230,11 @@ void Node::Publish() {
   term_ = replica_->term();
   leader_ = replica_->leader();
   contacts_.SetMembers(replica_->members());
-  may_lead_ = duty_ == Duty::kLead && replica_->role() == Consensus::Role::kLeader && !hands_over_;
+  may_lead_ = Serves(Duty::kLead) && replica_->role() == Consensus::Role::kLeader && !hands_over_ &&
+              leads_in_ == term_ && barrier_term_ == term_ && committed_ >= barrier_;
+  // The library names no leader during a hand-over.
+  const uint64_t leading = replica_->role() == Consensus::Role::kLeader ? options_.id : leader_;
+  watch_.Update({term_, leading, contacts_.AddressOf(leading), may_lead_}, committed_);
   if (leader_ == options_.id) {
     led_at_ = Now();
   } else if (const Contacts::Contact* const leader = contacts_.Find(leader_); leader != nullptr) {
@@ -268,7 +252,7 @@ void Node::Publish() {
   published_.leads = may_lead_;
   for (const Member& member : contacts_.members()) {
     const uint64_t match = member.id == options_.id ? published_.last : replica_->match(member.id);
-    published_.members.push_back({member, match, -1});
+    published_.members.push_back({member, match});
   }
 }
 
@@ -288,8 +272,23 @@ PeerLink* Node::LinkTo(uint64_t id) {
   link.address = address;
   link.link = std::make_unique<PeerLink>(
       *endpoint, options_.key, [this, id] { return Envelope(id); },
-      [this](std::string_view answer) { (void)Receive(answer, nullptr); }, logger_);
+      [this, id](std::string_view traits, std::string_view answer) {
+        OnTraits(id, traits);
+        (void)Receive(answer, nullptr);
+      },
+      logger_);
   return link.link.get();
+}
+
+std::string Node::traits() const { return fmt::format("{} {}", kLogVersion, options_.zone); }
+
+void Node::OnTraits(uint64_t id, std::string_view traits) {
+  const std::lock_guard lock(inbox_mutex_);
+  Contacts::Contact& contact = contacts_[id];
+  contact.version = 1;  // such a node tells nothing
+  std::from_chars(traits.data(), traits.data() + traits.size(), contact.version);
+  const size_t blank = traits.find(' ');
+  contact.zone = blank == std::string_view::npos ? "" : traits.substr(blank + 1);
 }
 
 void Node::Send(uint64_t to, std::string message) {
@@ -360,9 +359,39 @@ Status Node::Receive(std::string_view body, Reply reply) {
 
 bool Node::MayRead() const {
   const std::lock_guard lock(inbox_mutex_);
+  return HasLease();
+}
+
+bool Node::HasLease() const {
   // Nobody who took this node for the leader then votes for another one so soon; a tenth is for
   // clocks that run at different speeds.
   return may_lead_ && Now() < contacts_.QuorumContact(Now()) + options_.election_millis * 9 / 10;
+}
+
+bool Node::Admit(const std::optional<Ticket>& ticket) {
+  const std::lock_guard lock(inbox_mutex_);
+  if (!HasLease() || (ticket && ticket->term != term_)) return false;
+  if (ticket) marks_.Take(*ticket);
+  ++admitted_;
+  return true;
+}
+
+void Node::Release() {
+  const std::lock_guard lock(inbox_mutex_);
+  --admitted_;
+  released_.notify_all();
+}
+
+TicketOutcome Node::Outcome(const LeaderWatch::Attempt& attempt) const {
+  const std::lock_guard lock(mutex_);
+  if (replica_->term() == attempt.ticket.term) return TicketOutcome::kOpen;
+  return OutcomeOf(attempt.ticket, attempt.issued, committed_,
+                   [this](uint64_t index) { return replica_->Read(index); });
+}
+
+int64_t Node::MillisWithoutLeader() const {
+  const std::lock_guard lock(inbox_mutex_);
+  return Now() - std::max(led_at_, started_);
 }
 
 bool Node::IsCurrent() const {
@@ -377,84 +406,7 @@ std::string Node::LeaderAddress() const {
   return contacts_.AddressOf(leader_);
 }
 
-Status Node::Join(const Peer& peer) {
-  // One that was overtaken would give away a log that lacks what others have agreed on.
-  if (!MayRead()) return NotLeader();
-  {
-    const std::lock_guard lock(inbox_mutex_);
-    KDB_RETURN_IF_ERROR(contacts_.CheckIdentity(peer, Now()));
-    joining_[peer.id] = peer.address;
-    work_waits_ = true;
-  }
-  wake_.notify_one();
-  return {};
-}
-
 void Node::HoldLog() { holds_log_until_ = Now() + kHoldMillis; }
-
-uint64_t Node::Successor() const {
-  const std::lock_guard lock(inbox_mutex_);
-  uint64_t best = 0, most = 0;
-  for (const Member& member : contacts_.members()) {
-    const Contacts::Contact* const contact = contacts_.Find(member.id);
-    if (!member.votes || member.id == options_.id || contact == nullptr) continue;
-    const uint64_t match = replica_->match(member.id);
-    if (Now() > contact->confirms + options_.election_millis || match < most) continue;
-    best = member.id;
-    most = match;
-  }
-  return best;
-}
-
-Status Node::HandOver(uint64_t to) {
-  std::unique_lock lock(mutex_);
-  if (to == options_.id) return {};
-  if (duty_ != Duty::kLead || replica_->role() != Consensus::Role::kLeader) return NotLeader();
-  if (to == 0) to = Successor();
-  const std::vector<Member> members = replica_->members();
-  if (std::ranges::none_of(members, [to](const Member& m) { return m.id == to && m.votes; })) {
-    return {ErrorCode::kUnavailable, to == 0 ? "no other node can lead now"
-                                             : "there is no such node, or it cannot lead yet"};
-  }
-  hands_over_ = true;
-  Publish();
-  Status done = replica_->Transfer(to, Now());
-  if (done.ok()) {
-    changed_.wait_for(lock, std::chrono::milliseconds(options_.election_millis),
-                      [this] { return duty_ != Duty::kLead; });
-    if (duty_ == Duty::kLead) done = {ErrorCode::kUnavailable, "that node does not take the lead"};
-  }
-  hands_over_ = false;
-  Publish();
-  return done;
-}
-
-Status Node::Remove(uint64_t id) {
-  std::unique_lock lock(mutex_);
-  if (duty_ != Duty::kLead || replica_->role() != Consensus::Role::kLeader) return NotLeader();
-  std::vector<Member> members = replica_->members();
-  if (std::erase_if(members, [id](const Member& m) { return m.id == id; }) == 0) {
-    return NotFound(fmt::format("node {} does not belong to the cluster", id));
-  }
-  {
-    const std::lock_guard inbox(inbox_mutex_);
-    if (id == options_.id || contacts_.IsAtWork(id, Now())) {
-      return InvalidOperation(
-          fmt::format("node {} is at work: stop it, and say this again after {} seconds", id,
-                      Contacts::kGoneMillis / 1000));
-    }
-    contacts_.Forget(id);
-    joining_.erase(id);
-  }
-  KDB_RETURN_IF_ERROR(replica_->ChangeMembers(members, Now()));
-  const uint64_t index = replica_->last();
-  links_.erase(id);
-  changed_.wait_for(lock, std::chrono::milliseconds(Contacts::kGoneMillis),
-                    [&] { return committed_ >= index || duty_ != Duty::kLead; });
-  return committed_ >= index
-             ? Status()
-             : Status(ErrorCode::kOutcomeUnknown, "the other nodes have not agreed to it yet");
-}
 
 Duty Node::duty() const {
   const std::lock_guard lock(mutex_);
@@ -471,6 +423,7 @@ Duty Node::Begin() {
   served_ = epoch_;
   reached_ = false;
   interrupted_ = false;
+  Publish();
   return duty_;
 }
 
@@ -505,6 +458,10 @@ Status Node::Open(storage::HotStore* store) {
       KDB_ASSIGN_OR_RETURN(entry, replica_->Read(++position));
     }
     if (entry.kind != EntryKind::kRecord) continue;
+    if (IsFileEntry(entry.data)) {
+      KDB_RETURN_IF_ERROR(ApplyFileEntry(entry.data, options_.files));
+      continue;
+    }
     KDB_ASSIGN_OR_RETURN(const shard::CommitRecord record, shard::CommitRecord::Parse(entry.data));
     KDB_RETURN_IF_ERROR(store->Write(record.writes(), false));
   }
@@ -512,19 +469,40 @@ Status Node::Open(storage::HotStore* store) {
 
 Status Node::Agree(shard::CommitRecord* record) {
   std::unique_lock lock(mutex_);
+  std::string position;
+  AppendFixed<uint64_t>(&position, replica_->last() + 1);
+  record->writes().Put(storage::Family::kMeta, catalog::CounterKey(shard::kLogPosition), position);
+  {
+    const std::lock_guard inbox(inbox_mutex_);
+    marks_.AddTo(record);
+  }
+  return Commit(record->Serialize(), &lock);
+}
+
+Status Node::AgreeOnFiles(std::string entry) {
+  std::unique_lock lock(mutex_);
+  {
+    const std::lock_guard inbox(inbox_mutex_);
+    for (const Member& member : contacts_.members()) {
+      if (!contacts_.IsAtWork(member.id, Now()) || contacts_[member.id].version != 1) continue;
+      return InvalidOperation(fmt::format(
+          "node {} is too old to keep files of the storage 'local': upgrade it", member.id));
+    }
+  }
+  return Commit(std::move(entry), &lock);
+}
+
+Status Node::Commit(std::string data, std::unique_lock<std::mutex>* lock) {
   if (!Serves(Duty::kLead) || replica_->term() != leads_in_) {
     return {ErrorCode::kUnavailable, "another node of the cluster leads; retry"};
   }
   const uint64_t term = leads_in_;
-  std::string position;
-  AppendFixed<uint64_t>(&position, replica_->last() + 1);
-  record->writes().Put(storage::Family::kMeta, catalog::CounterKey(shard::kLogPosition), position);
-  const Result<uint64_t> index = replica_->Propose(EntryKind::kRecord, record->Serialize(), Now());
+  const Result<uint64_t> index = replica_->Propose(EntryKind::kRecord, std::move(data), Now());
   if (index.code() == ErrorCode::kUnavailable) return index.status();
   if (!Keep(index.status())) {
     return {ErrorCode::kOutcomeUnknown, "the log of the cluster failed on this node"};
   }
-  changed_.wait(lock, [&] {
+  changed_.wait(*lock, [&] {
     return committed_ >= *index || !Serves(Duty::kLead) || replica_->term() != term;
   });
   const Result<LogEntry> entry =
@@ -536,7 +514,7 @@ Status Node::Agree(shard::CommitRecord* record) {
 
 Result<std::string> Node::Next(uint64_t* position) {
   std::unique_lock lock(mutex_);
-  for (;;) {
+  for (bool files_fail = false;;) {
     applied_ = *position;
     changed_.wait(lock,
                   [&] { return committed_ > *position || interrupted_ || !Serves(Duty::kFollow); });
@@ -551,6 +529,19 @@ Result<std::string> Node::Next(uint64_t* position) {
                      entry.status().message());
       SetDuty(Duty::kCopy);
       return entry.status();
+    }
+    if (entry->kind == EntryKind::kRecord && IsFileEntry(entry->data)) {
+      lock.unlock();
+      const Status applied = ApplyFileEntry(entry->data, options_.files);
+      lock.lock();
+      if (applied.ok()) {
+        ++*position;
+      } else if (!std::exchange(files_fail, true)) {
+        logger_->Error("cluster", "this node falls behind: {}", applied.message());
+      } else {
+        changed_.wait_for(lock, kFilePause, [this] { return interrupted_; });
+      }
+      continue;
     }
     ++*position;
     if (entry->kind == EntryKind::kRecord) return std::move(entry->data);
@@ -572,25 +563,9 @@ void Node::OnBehind() {
   const std::lock_guard lock(mutex_);
   if (duty_ == Duty::kFollow) return SetDuty(Duty::kCopy);
   if (const uint64_t successor = Successor(); successor != 0) {
-    (void)replica_->Transfer(successor, Now());
+    (void)Transfer(successor);
   }
   SetDuty(duty_);
-}
-
-NodeStatus Node::status() const {
-  const std::lock_guard lock(inbox_mutex_);
-  NodeStatus out = published_;
-  const int64_t now = Now();
-  if (out.leads) out.millis_since_quorum = now - contacts_.QuorumContact(now);
-  for (NodeStatus::Other& other : out.members) {
-    const Contacts::Contact* const contact = contacts_.Find(other.member.id);
-    if (other.member.id == options_.id) {
-      other.silent_millis = 0;
-    } else if (contact != nullptr && contact->heard >= 0) {
-      other.silent_millis = now - contact->heard;
-    }
-  }
-  return out;
 }
 
 }  // namespace kalamdb::cluster

@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -21,7 +22,9 @@
 #include "client/endpoint.h"
 #include "cluster/consensus.h"
 #include "cluster/contacts.h"
+#include "cluster/leader_watch.h"
 #include "cluster/peer_link.h"
+#include "cluster/placement.h"
 #include "cluster/stored_log.h"
 #include "shard/record_log.h"
 
@@ -37,6 +40,9 @@ struct NodeOptions {
   std::vector<Peer> peers;
   unsigned election_millis = 500, heartbeat_millis = 100;
   std::string key;  // what nodes show each other
+  std::string zone;
+  unsigned voters = 3;
+  std::string files;  // the directory of the storage `local`
 };
 
 // The key of a cluster, from the secret that all its nodes share.
@@ -57,7 +63,7 @@ struct NodeStatus {
   struct Other {
     Member member;
     uint64_t match = 0;
-    int64_t silent_millis = -1;  // -1: never heard of
+    std::string_view role = "leader", status = "active";  // as system.cluster shows them
   };
   std::vector<Other> members;  // this node among them
 };
@@ -94,14 +100,32 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Status Join(const Peer& peer);
   // The log stays as long as it is for a while: somebody copies the data.
   void HoldLog();
-  // The leader: `to` leads from here on, or whoever can when it is 0. Waits for it.
-  Status HandOver(uint64_t to);
+  // The leader: `to` leads from here on, or whoever can when it is 0. New requests wait, and
+  // those at work may end first, but for `own_requests`, which wait for this call.
+  Status HandOver(uint64_t to, size_t own_requests);
+  // The leader: a standby votes in the place of that node. Waits for it.
+  Status Drain(uint64_t id);
+  // Cuts the log up to `upto`, but for entries that the store (OnDurable) or a running node lacks.
+  // Returns the last entry that is gone.
+  Result<uint64_t> Purge(uint64_t upto);
+  // The leader: as Agree, for an entry of file_entry.h.
+  Status AgreeOnFiles(std::string entry);
   // The leader: a node that is gone does not belong to the cluster any more. Waits until that is
   // agreed on. A removed node that is started again joins again.
   Status Remove(uint64_t id);
   Status CheckpointLog(const std::string& directory) { return log_->Checkpoint(directory); }
 
+  // --- threads that forward requests
+  LeaderWatch& watch() { return watch_; }
+  [[nodiscard]] TicketOutcome Outcome(const LeaderWatch::Attempt& attempt) const;
+  [[nodiscard]] int64_t MillisWithoutLeader() const;
+
   // --- I/O threads
+  // Whether this node may answer a request as the leader. If so, Release follows the answer.
+  [[nodiscard]] bool Admit(const std::optional<Ticket>& ticket);
+  void Release();
+  // The value of kTraitsHeader.
+  [[nodiscard]] std::string traits() const;
   // The body of a request to kMessagesPath, or of its answer. `reply` gets the answer, later and on
   // another thread: so a node hears from the others while its own server is put together.
   using Reply = std::function<void(std::string body)>;
@@ -132,7 +156,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   void Work(int64_t now);
   // What a node sees to besides the log.
   void Tend(int64_t now);
-  // The leader: takes in who has asked, and lets vote who has the log.
+  std::vector<Replica> Replicas(int64_t now);
+  // The leader: takes in who has asked, and moves votes (placement.h).
   void TendMembers(int64_t now);
   // Ends the live queries of a node that hears nothing of a leader any more.
   void TendReaders();
@@ -149,6 +174,12 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Tells the threads that do not take mutex_ what has changed.
   void Publish();
   void Compact(int64_t now);
+  Status CutLog(uint64_t cut, int64_t now);
+  Status Transfer(uint64_t to);
+  // Appends an entry and waits until it is committed; errors as of Agree.
+  Status Commit(std::string data, std::unique_lock<std::mutex>* lock);
+  void OnTraits(uint64_t id, std::string_view traits);
+  [[nodiscard]] bool HasLease() const;  // the caller holds inbox_mutex_
   [[nodiscard]] int64_t Now() const { return clock_->MonotonicMicros() / 1000; }
   [[nodiscard]] bool Serves(Duty duty) const { return duty_ == duty && served_ == epoch_; }
 
@@ -156,6 +187,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   const Clock* const clock_;
   Logger* const logger_;
   const int alarm_;
+  const int64_t started_;
+  LeaderWatch watch_;
 
   // Held while the log is written: not for I/O threads.
   mutable std::mutex mutex_;
@@ -181,6 +214,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   uint64_t answers_ = 0;       // whose request is being answered, with `answer_`
   std::vector<std::string> answer_;
   int64_t asks_again_ = 0;  // when it asks to join once more
+  int64_t leads_since_ = 0;
+  std::set<uint64_t> drained_;  // in this term
   bool left_behind_ = false;
   bool hands_over_ = false;
   bool interrupted_ = false;
@@ -189,7 +224,10 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Held for moments only; taken after mutex_.
   mutable std::mutex inbox_mutex_;
   std::condition_variable wake_;  // of the thread
+  std::condition_variable released_;
   // --- under inbox_mutex_
+  size_t admitted_ = 0;  // requests between Admit and Release
+  TicketMarks marks_;
   std::vector<Arrival> arrived_;
   Contacts contacts_;
   std::map<uint64_t, std::string> joining_;

@@ -28,8 +28,7 @@ client::Timeouts LinkTimeouts() {
 }  // namespace
 
 PeerLink::PeerLink(client::Endpoint endpoint, std::string key,
-                   std::function<std::string()> envelope,
-                   std::function<void(std::string_view)> on_answer, Logger* log)
+                   std::function<std::string()> envelope, OnAnswer on_answer, Logger* log)
     : endpoint_(std::move(endpoint)),
       key_(std::move(key)),
       envelope_(std::move(envelope)),
@@ -83,7 +82,10 @@ void PeerLink::Run() {
     for (const std::string& message : messages) AppendLengthPrefixed(&request.body, message);
     const Result<client::HttpResponse> response = http.Send(request);
     const bool arrived = response.ok() && response->status == 200;
-    if (arrived) on_answer_(response->body);
+    if (arrived) {
+      const std::string* const traits = response->Header(kTraitsHeader);
+      on_answer_(traits == nullptr ? "" : *traits, response->body);
+    }
     if (arrived != reachable) {
       if (arrived) {
         log_->Info("cluster", "{} is reached again", endpoint_.Url());

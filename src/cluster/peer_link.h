@@ -13,6 +13,8 @@
 
 namespace kalamdb::cluster {
 
+// In answers to messages: the version of the entries that the node understands, a blank, its zone.
+inline constexpr std::string_view kTraitsHeader = "x-kalamdb-node";
 // The routes between nodes, all of which take the cluster's key as a bearer token.
 inline constexpr char kMessagesPath[] = "/v1/api/cluster/messages";
 inline constexpr char kLeaderPath[] = "/v1/api/cluster/leader";
@@ -22,10 +24,12 @@ inline constexpr char kCopyPath[] = "/v1/api/cluster/copy";
 // Thread-safe. What cannot be sent is dropped: the consensus library repeats what matters.
 class PeerLink {
  public:
+  using OnAnswer = std::function<void(std::string_view traits, std::string_view body)>;
+
   // `envelope`: what goes before the messages of one request, made when it is sent. `on_answer` gets
   // what the node answers, on a thread of this object.
   PeerLink(client::Endpoint endpoint, std::string key, std::function<std::string()> envelope,
-           std::function<void(std::string_view)> on_answer, Logger* log);
+           OnAnswer on_answer, Logger* log);
   ~PeerLink();
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;
@@ -37,7 +41,7 @@ class PeerLink {
   const client::Endpoint endpoint_;
   const std::string key_;
   const std::function<std::string()> envelope_;
-  const std::function<void(std::string_view)> on_answer_;
+  const OnAnswer on_answer_;
   Logger* const log_;
   const int interrupt_;  // an eventfd: nothing is waited for any more
   std::mutex mutex_;

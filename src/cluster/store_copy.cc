@@ -8,7 +8,9 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/secret_file.h"
 #include "client/http_client.h"
+#include "cluster/file_entry.h"
 #include "cluster/peer_link.h"
 
 namespace kalamdb::cluster {
@@ -20,17 +22,11 @@ using std::chrono::milliseconds;
 constexpr int kRetryMillis = 300;
 // Of nodes that join at the same time, and of one that has given up.
 constexpr uint64_t kKeptCopies = 4;
-constexpr const char* kParts[] = {"log",      "rocksdb", "storage",
-                                  "restored", "FORMAT",  "FIRST_SEGMENT"};
+constexpr const char* kParts[] = {"log",    "rocksdb",       "storage", "restored",
+                                  "FORMAT", "FIRST_SEGMENT", "OWNER"};
 
 Status FileError(std::string_view what, const std::string& path, const std::error_code& error) {
   return StorageError(fmt::format("cannot {} '{}': {}", what, path, error.message()));
-}
-
-// Below its directory, whatever it says.
-bool IsInside(std::string_view name) {
-  return !name.empty() && name.front() != '/' && name.find("..") == std::string_view::npos &&
-         name.find_first_of("\r\n\\") == std::string_view::npos;
 }
 
 Status LinkTree(const std::string& from, const std::string& to) {
@@ -45,6 +41,7 @@ Status LinkTree(const std::string& from, const std::string& to) {
     } else if (fs::create_hard_link(entry->path(), target, error); error) {
       fs::copy_file(entry->path(), target, error);
     }
+    if (error == std::errc::no_such_file_or_directory) error.clear();  // deleted meanwhile
     if (error) return FileError("copy", entry->path(), error);
   }
   return error ? FileError("read", from, error) : Status();
@@ -187,6 +184,8 @@ Result<std::string> CopySource::Begin() {
   fs::remove_all(all / fmt::to_string(number_ - kKeptCopies), error);
   fs::create_directories(directory, error);
   if (error) return FileError("make", directory, error);
+  // Storages know all nodes by one name (cold::Storages::Claim).
+  KDB_RETURN_IF_ERROR(ReadOrCreateSecret(data_path_ + "/OWNER").status());
   // In this order: the log goes back to something that the store has.
   node_->HoldLog();
   KDB_RETURN_IF_ERROR(node_->CheckpointLog(directory / "log"));

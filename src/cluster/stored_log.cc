@@ -23,9 +23,11 @@ std::string EntryKey(uint64_t index) {
 
 }  // namespace
 
-Result<std::unique_ptr<StoredLog>> StoredLog::Open(const std::string& directory, Logger* log) {
+Result<std::unique_ptr<StoredLog>> StoredLog::Open(const std::string& directory, Logger* log,
+                                                   void* env) {
   storage::StoreOptions options;
   options.log = log;
+  options.env = env;
   options.max_open_files = 64;
   options.max_background_jobs = 1;
   options.block_cache_bytes = 256 << 10;

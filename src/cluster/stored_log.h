@@ -18,7 +18,9 @@ namespace kalamdb::cluster {
 class StoredLog final : public ReplicaLog {
  public:
   // Opens or makes the log in `directory`. It was never used when state().term is 0.
-  static Result<std::unique_ptr<StoredLog>> Open(const std::string& directory, Logger* log);
+  // `env`: see storage::StoreOptions.
+  static Result<std::unique_ptr<StoredLog>> Open(const std::string& directory, Logger* log,
+                                                 void* env = nullptr);
 
   // The first use. `term` and `vote` as in SetVote.
   Status Begin(const LogBase& base, uint64_t term, uint64_t vote);

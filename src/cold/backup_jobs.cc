@@ -6,6 +6,7 @@
 
 #include "base/json_text.h"
 #include "jobs/parameters.h"
+#include "shard/record_log.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -38,9 +39,13 @@ void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source, TurnMutex*
     KDB_ASSIGN_OR_RETURN(const std::string directory, DirectoryOf(context));
     const std::unique_lock lock(*working, std::try_to_lock);
     if (!lock.owns_lock()) return jobs::JobOutcome::Again(kLookAgainMillis);
+    KDB_ASSIGN_OR_RETURN(const uint64_t position, shard::ReadLogPosition(*source.store));
     KDB_ASSIGN_OR_RETURN(const uint64_t bytes, WriteBackup(source, directory, context.stop));
-    return jobs::JobOutcome::Completed(fmt::format("Backup completed: '{}' ({:.2f} MB)", directory,
-                                                   static_cast<double>(bytes) / 1e6));
+    std::string message = fmt::format("Backup completed: '{}' ({:.2f} MB)", directory,
+                                      static_cast<double>(bytes) / 1e6);
+    if (source.storages->in_cluster())
+      message += fmt::format(", with the log at least up to entry {}", position);
+    return jobs::JobOutcome::Completed(std::move(message));
   };
   // The backup contains the record of this job, which must not run again after a restore.
   backup.resumes = false;

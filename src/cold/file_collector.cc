@@ -19,17 +19,20 @@ Result<Collected> FileCollector::Collect() {
   change.durable = false;  // what is deleted already is no error
   Collected done;
   std::set<std::string> away;  // storages that have failed
-  std::map<std::string, uint64_t> still;
-  const uint64_t now = store_->LastWrite();
+  std::map<std::string, Waiting> still;
+  const Waiting now{store_->LastWrite(), clock_->MonotonicMicros()};
+  // The other nodes of a cluster read pages of live queries, of which this node knows nothing.
+  const int64_t least_micros = storages_->in_cluster() ? 30'000'000 : 0;
   storage::Iterator it =
       store_->NewIterator(Family::kMeta, begin, storage::PrefixEnd(begin), nullptr);
   for (it.SeekToFirst(); it.Valid(); it.Next()) {
     std::string key(it.key());
     const auto known = waiting_.find(key);
-    const uint64_t gone_since = known == waiting_.end() ? now : known->second;
-    if (store_->IsReadBefore(gone_since)) {
+    const Waiting file = known == waiting_.end() ? now : known->second;
+    if (store_->IsReadBefore(file.gone_since) ||
+        now.found_micros < file.found_micros + least_micros) {
       ++done.left;
-      still.emplace(std::move(key), gone_since);
+      still.emplace(std::move(key), file);
       continue;
     }
     std::string storage_id;

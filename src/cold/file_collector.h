@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "base/clock.h"
 #include "cold/storages.h"
 #include "shard/executor.h"
 #include "storage/hot_store.h"
@@ -19,8 +20,9 @@ struct Collected {
 // Not thread-safe.
 class FileCollector {
  public:
-  FileCollector(storage::HotStore* store, Storages* storages, shard::CommandExecutor* executor)
-      : store_(store), storages_(storages), executor_(executor) {}
+  FileCollector(storage::HotStore* store, Storages* storages, shard::CommandExecutor* executor,
+                const Clock* clock)
+      : store_(store), storages_(storages), executor_(executor), clock_(clock) {}
 
   Result<Collected> Collect();
 
@@ -28,9 +30,12 @@ class FileCollector {
   storage::HotStore* const store_;
   Storages* const storages_;
   shard::CommandExecutor* const executor_;
-  // Old files by the key of their record, with the last write before which a reader may still see
-  // them.
-  std::map<std::string, uint64_t> waiting_;
+  const Clock* const clock_;
+  struct Waiting {
+    uint64_t gone_since;  // the last write before which a reader may still see the file
+    int64_t found_micros;
+  };
+  std::map<std::string, Waiting> waiting_;  // by the key of the file's record
 };
 
 }  // namespace kalamdb::cold

@@ -29,7 +29,7 @@ class FlushJobs {
         max_segments_(max_segments),
         flusher_(deps),
         compactor_(deps),
-        collector_(deps.store, deps.storages, deps.executor) {}
+        collector_(deps.store, deps.storages, deps.executor, deps.clock) {}
 
   // Everything that `table` has outside of segments. While such a job is open, another one is
   // refused.

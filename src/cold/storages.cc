@@ -92,6 +92,8 @@ Result<std::shared_ptr<FileStore>> Storages::OpenKnown(const catalog::StorageInf
 }
 
 Result<std::string> Storages::MountOf(const catalog::StorageInfo& storage) {
+  if (IsReplicated(storage.id))
+    return options_.data_path + "/storage";  // the record has the leader's
   if (storage.id == catalog::kLocalStorage) return storage.base_directory;
   const std::string link = options_.data_path + "/mounts/" + storage.id;
   std::lock_guard lock(mutex_);
@@ -168,11 +170,11 @@ Result<std::string> Storages::NewFile(const catalog::StorageInfo& storage,
                                       const std::string& path) {
   std::string file;
   if (InDirectory(storage)) {
-    if (options_.in_cluster) {
-      return InvalidOperation(fmt::format(
-          "Storage '{}' is a directory of this node, which the others of the cluster cannot read: "
-          "segments need an object store",
-          storage.id));
+    if (in_cluster() && !IsReplicated(storage.id) && !options_.shared_directories) {
+      return InvalidOperation(
+          fmt::format("Storage '{}' is a directory of this node, and the others need its files. If "
+                      "all nodes mount it, set cluster.shared_directories",
+                      storage.id));
     }
     KDB_ASSIGN_OR_RETURN(const std::string base, MountOf(storage));
     file = base + "/" + path;
@@ -189,7 +191,9 @@ Result<std::string> Storages::NewFile(const catalog::StorageInfo& storage,
 
 Status Storages::Save(std::span<const Segment* const> segments, const StopToken* stop) {
   std::set<std::string_view> directories;
+  std::vector<std::string> replicated;
   for (const Segment* segment : segments) {
+    if (IsReplicated(segment->storage_id)) replicated.push_back(segment->path);
     KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(segment->storage_id));
     KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
     if (!InDirectory(storage)) {
@@ -200,13 +204,15 @@ Status Storages::Save(std::span<const Segment* const> segments, const StopToken*
       KDB_RETURN_IF_ERROR(files->Sync());
     }
   }
-  return {};
+  return replicated.empty() ? Status() : options_.replicas->Copy(replicated, true, stop);
 }
 
 void Storages::Discard(const Segment& segment) {
   const auto storage = Find(segment.storage_id);
   if (!storage.ok()) return;
   if (!InDirectory(*storage)) return cache_.Remove(CacheName(segment.storage_id, segment.path));
+  // A copy that stays takes only space.
+  if (IsReplicated(storage->id)) (void)options_.replicas->Remove(segment.path);
   const auto base = MountOf(*storage);
   std::error_code ignored;
   if (base.ok()) fs::remove(*base + "/" + segment.path, ignored);
@@ -223,7 +229,9 @@ Status Storages::WriteText(const std::string& storage_id, const std::string& pat
   if (!file) return StorageError(fmt::format("cannot write {}", fresh));
   if (InDirectory(storage)) {
     fs::rename(fresh, fresh.substr(0, fresh.size() - 4), error);
-    return error ? FileError("write", path, error) : Status();
+    if (error) return FileError("write", path, error);
+    return IsReplicated(storage_id) ? options_.replicas->Copy({&path, 1}, false, nullptr)
+                                    : Status();
   }
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
   const Status put = files->Put(path, fresh, nullptr);
@@ -241,6 +249,7 @@ Status Storages::Remove(const std::string& storage_id, const std::string& path) 
     std::error_code error;
     fs::remove(RestoredPath(storage_id, path), error);
   }
+  if (IsReplicated(storage_id)) KDB_RETURN_IF_ERROR(options_.replicas->Remove(path));
   return files->Remove(path, nullptr);
 }
 
@@ -254,6 +263,7 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
     std::error_code error;
     fs::remove_all(RestoredPath(storage_id, directory), error);
   }
+  if (IsReplicated(storage_id)) KDB_RETURN_IF_ERROR(options_.replicas->Remove(directory));
   return files->RemoveAll(directory, nullptr);
 }
 

@@ -16,6 +16,7 @@
 #include "catalog/catalog.h"
 #include "cold/checked_files.h"
 #include "cold/file_cache.h"
+#include "cold/file_replicas.h"
 #include "cold/file_store.h"
 #include "cold/segment.h"
 
@@ -30,8 +31,9 @@ struct StorageOptions {
   uint64_t cache_bytes = 1 << 30;
   // Of object stores: to connect, and for a transfer in which nothing moves.
   uint64_t connect_seconds = 10, stall_seconds = 60;
-  // Other nodes read the same segments: none is written to a directory of this machine.
-  bool in_cluster = false;
+  FileReplicas* replicas = nullptr;  // outlives the storages; null: this server is alone
+  // In a cluster: directories other than that of `local` are the same on all nodes.
+  bool shared_directories = false;
 };
 
 // Thread-safe. Calls block, those about object stores for as long as these take.
@@ -40,7 +42,7 @@ class Storages {
   // `catalog` outlives it.
   Storages(catalog::Catalog* catalog, StorageOptions options);
 
-  [[nodiscard]] bool in_cluster() const { return options_.in_cluster; }
+  [[nodiscard]] bool in_cluster() const { return options_.replicas != nullptr; }
   // The directories that contain every file returned by Fetch and NewFile.
   [[nodiscard]] std::vector<std::string> Directories() const;
   // kStorage: there is no such storage.
@@ -85,6 +87,9 @@ class Storages {
   Result<LocalFile> FindFile(const Segment& segment, const StopToken* stop);
   // The files of a storage that this server may change.
   Result<std::shared_ptr<FileStore>> OpenOwn(const catalog::StorageInfo& storage);
+  [[nodiscard]] bool IsReplicated(std::string_view storage_id) const {
+    return in_cluster() && storage_id == catalog::kLocalStorage;
+  }
   [[nodiscard]] std::string OwnerPath() const;
   Result<std::shared_ptr<FileStore>> OpenKnown(const catalog::StorageInfo& storage);
   Result<std::shared_ptr<FileStore>> MakeObjectStore(const catalog::StorageInfo& storage);

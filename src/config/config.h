@@ -274,6 +274,9 @@ struct ClusterSection {
   bool allow_http = false;
   std::vector<Peer> peers;
   uint32_t heartbeat_interval_ms = 100;
+  uint32_t voters = 3;
+  std::string zone;
+  bool shared_directories = false;
 };
 
 struct ServerConfig {

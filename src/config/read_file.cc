@@ -34,6 +34,9 @@ void ReadCluster(Section s, ClusterSection* c) {
   s.GetBounded<uint64_t>("node_id", &c->node_id, 1, 1023);
   s.Get("api_addr", &c->api_addr);
   s.Get("allow_http", &c->allow_http);
+  s.GetBounded<uint32_t>("voters", &c->voters, 3, 7);
+  s.Get("zone", &c->zone);
+  s.Get("shared_directories", &c->shared_directories);
   s.GetBounded<uint32_t>("heartbeat_interval_ms", &c->heartbeat_interval_ms, 10, 200);
   s.ForEach("peers", [c](Section& peer) {
     ClusterSection::Peer p;

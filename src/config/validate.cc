@@ -262,6 +262,10 @@ Status CheckCluster(ServerConfig* config) {
     return Refuse(problem + "auth.jwt_secret has to be set, to the same text on all nodes");
   }
   if (c.cluster_id.empty()) return Refuse(problem + "cluster_id is empty");
+  if (c.zone.size() > 64 ||
+      std::ranges::any_of(c.zone, [](char b) { return b < '!' || b > '~'; })) {
+    return Refuse(problem + "zone has at most 64 ASCII characters, and no blank");
+  }
   if (c.api_addr.empty()) {
     c.api_addr = fmt::format("{}://{}:{}", config->server.tls_cert.empty() ? "http" : "https",
                              config->server.host, config->server.port);

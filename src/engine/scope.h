@@ -65,7 +65,8 @@ struct EngineDeps {
   const std::atomic<bool>* stopping = nullptr;
   // Ends a live query by its id; errors as KILL LIVE QUERY reports them. Null without live queries.
   std::function<Status(std::string_view live_id)> kill_live_query;
-  std::function<Status(const sql::ClusterChange& change)> change_cluster;  // empty: it is alone
+  // Returns the index of the log that a snapshot or purge has reached. Empty: the server is alone.
+  std::function<Result<uint64_t>(const sql::ClusterChange& change)> change_cluster;
 };
 
 // One statement's identity. `actor` asked; `user` with `role` is who it runs as (EXECUTE AS USER).

@@ -18,6 +18,7 @@
 #include "base/secret_file.h"
 #include "base/stop_token.h"
 #include "catalog/meta_keys.h"
+#include "cluster/file_entry.h"
 #include "cold/backup_jobs.h"
 #include "cold/flush_job.h"
 #include "cold/segment_remover.h"
@@ -32,6 +33,7 @@
 #include "query/index_terms.h"
 #include "query/view.h"
 #include "server/client_address.h"
+#include "server/cluster_control.h"
 #include "server/features.h"
 #include "server/file_budget.h"
 #include "server/forwarder.h"
@@ -123,7 +125,7 @@ struct Assembly::Impl {
   Logger* log = nullptr;
   cluster::Node* node = nullptr;  // null: this server is alone
   bool follows = false;           // another node decides
-  bool keeps_store = false;       // see StopForNext
+  Succession* next = nullptr;     // see StopForNext
   SystemClock clock;
   std::unique_ptr<ActivityMonitor> activity;
   std::unique_ptr<Alarm> job_alarm;
@@ -134,6 +136,7 @@ struct Assembly::Impl {
   FileBudget files;
   std::unique_ptr<storage::HotStore> store;
   std::unique_ptr<catalog::Catalog> catalog;
+  std::unique_ptr<cold::FileReplicas> file_replicas;  // null: this server is alone
   std::unique_ptr<cold::Storages> storages;
   std::unique_ptr<shard::LocalExecutor> executor;
   std::unique_ptr<shard::Counters> counters;
@@ -180,7 +183,7 @@ struct Assembly::Impl {
   ~Impl() { Stop(); }
   void Stop();
   void RecordStatsIfDue(int64_t now);
-  Status Open();
+  Status Open(OpenSockets* sockets);
   bool restored = false;  // a backup took the data's place
   Status OpenFiles();
   Status OpenStore();
@@ -239,7 +242,13 @@ Status Assembly::Impl::OpenStore() {
   catalog->set_term_binder(query::BindIndexTerms);
   cold::StorageOptions storage_options;
   storage_options.data_path = data;
-  storage_options.in_cluster = node != nullptr;
+  if (node != nullptr) {
+    file_replicas = std::make_unique<cluster::FileEntryWriter>(
+        node->options().files,
+        [this](std::string entry) { return node->AgreeOnFiles(std::move(entry)); });
+  }
+  storage_options.replicas = file_replicas.get();
+  storage_options.shared_directories = config.cluster.shared_directories;
   storage_options.cache_bytes = config.storage.remote_cache_bytes;
   storage_options.connect_seconds = config.storage.connect_timeout_secs;
   storage_options.stall_seconds = config.storage.request_timeout_secs;
@@ -260,8 +269,7 @@ Status Assembly::Impl::OpenStore() {
     if (eviction != nullptr) eviction->DueBy(due_millis);
   };
   pipeline.on_flush_due = [this](int64_t due_millis) {
-    // In a cluster tables are flushed by command.
-    if (flush_jobs != nullptr && node == nullptr) flush_jobs->DueBy(due_millis);
+    if (flush_jobs != nullptr) flush_jobs->DueBy(due_millis);
   };
   pipeline.on_purge_due = [this](int64_t due_millis) {
     if (purge != nullptr) purge->DueBy(due_millis);
@@ -362,23 +370,7 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
   s.build.git_commit = kGitCommit;
   if (node != nullptr) {
     s.node_id = static_cast<int64_t>(node->options().id);
-    s.cluster = [this] {
-      const cluster::NodeStatus status = node->status();
-      system::ClusterState out;
-      out.id = node->options().cluster_id;
-      out.term = static_cast<int64_t>(status.term);
-      out.leader = static_cast<int64_t>(status.leader);
-      out.last = static_cast<int64_t>(status.last);
-      out.committed = static_cast<int64_t>(status.committed);
-      out.base = static_cast<int64_t>(status.base);
-      out.millis_since_quorum = status.millis_since_quorum;
-      for (const cluster::NodeStatus::Other& other : status.members) {
-        out.members.push_back({static_cast<int64_t>(other.member.id), other.member.address,
-                               other.member.votes, static_cast<int64_t>(other.match),
-                               other.silent_millis});
-      }
-      return out;
-    };
+    s.cluster = [this] { return ClusterStateOf(*node); };
   }
   s.build.parts = {{"analytics", KDB_ANALYTICS != 0}, {"live", KDB_LIVE != 0}};
 #if KDB_LIVE
@@ -484,8 +476,7 @@ engine::EngineDeps Assembly::Impl::MakeEngineDeps() {
 #endif
   if (node != nullptr) {
     d.change_cluster = [this](const sql::ClusterChange& change) {
-      return change.kind == sql::ClusterChange::Kind::kRemove ? node->Remove(change.node)
-                                                              : node->HandOver(change.node);
+      return ChangeCluster(node, store.get(), change);
     };
   }
   return d;
@@ -630,7 +621,7 @@ Status Assembly::Impl::OpenRooms() {
   return system::EnsurePublicNamespace(catalog.get(), executor.get(), clock.WallMillis());
 }
 
-Status Assembly::Impl::Open() {
+Status Assembly::Impl::Open(OpenSockets* sockets) {
   started_micros = clock.MonotonicMicros();
   KDB_ASSIGN_OR_RETURN(activity, ActivityMonitor::Create());
   KDB_ASSIGN_OR_RETURN(files, ShareOutFiles(RaiseOpenFileLimit(), config));
@@ -679,19 +670,16 @@ Status Assembly::Impl::Open() {
     deps.cluster = node;
     deps.copy = copy.get();
     deps.forwards = &workers->forwards;
-  }
-  if (follows) {
-    KDB_ASSIGN_OR_RETURN(std::unique_ptr<Alarm> interrupt, Alarm::Create());
+    deps.follows = follows;
     forwarder = std::make_unique<Forwarder>(
-        std::move(interrupt),
-        std::chrono::seconds(config.execution.handler_timeout_seconds == 0
-                                 ? 3600
-                                 : config.execution.handler_timeout_seconds + 5));
+        node, std::chrono::seconds(config.execution.handler_timeout_seconds == 0
+                                       ? 3600
+                                       : config.execution.handler_timeout_seconds + 5));
     deps.forwarder = forwarder.get();
   }
   deps.version = kVersion;
   deps.build_date = BuildDate();
-  KDB_ASSIGN_OR_RETURN(http, HttpServer::Start(deps));
+  KDB_ASSIGN_OR_RETURN(http, HttpServer::Start(deps, sockets));
   serving = http.get();
   if (!follows) jobs->Start(restored);
   return {};
@@ -700,15 +688,14 @@ Status Assembly::Impl::Open() {
 Assembly::Assembly(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Result<std::unique_ptr<Assembly>> Assembly::Open(ServerConfig config, Logger* log,
-                                                 cluster::Node* node,
-                                                 std::unique_ptr<storage::HotStore> store) {
+                                                 cluster::Node* node, Succession* before) {
   auto impl = std::make_unique<Impl>();
-  impl->store = std::move(store);
+  impl->store = std::move(before->store);
   impl->node = node;
   impl->follows = node != nullptr && node->Begin() != cluster::Duty::kLead;
   impl->config = std::move(config);
   impl->log = log;
-  KDB_RETURN_IF_ERROR(impl->Open());
+  KDB_RETURN_IF_ERROR(impl->Open(&before->sockets));
   return std::unique_ptr<Assembly>(new Assembly(std::move(impl)));
 }
 
@@ -720,8 +707,9 @@ Assembly::~Assembly() = default;
 // why both outlive it.
 void Assembly::Impl::Stop() {
   stopping = true;  // statements that run look at it and answer while connections still wait
-  if (forwarder != nullptr) forwarder->Stop();
-  if (http != nullptr) http->Stop();
+  const bool keeps_store = next != nullptr;
+  if (forwarder != nullptr) forwarder->Stop(keeps_store);
+  if (http != nullptr) http->Stop(keeps_store ? &next->sockets : nullptr);
   if (jobs != nullptr) jobs->Stop();
   if (store != nullptr) keeps_store ? store->EndWaits() : store->PrepareToClose();
   if (workers != nullptr) workers->Stop();
@@ -745,12 +733,12 @@ void Assembly::Impl::Stop() {
 
 void Assembly::Stop() { impl_->Stop(); }
 
-std::unique_ptr<storage::HotStore> Assembly::StopForNext() {
-  impl_->keeps_store = true;
+void Assembly::StopForNext(Succession* next) {
+  impl_->next = next;
   impl_->Stop();
   impl_->store->set_cold_rows(nullptr);
   impl_->store->Resume();
-  return std::move(impl_->store);
+  next->store = std::move(impl_->store);
 }
 
 std::string Assembly::Unfinished() const {

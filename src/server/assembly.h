@@ -10,25 +10,31 @@
 #include "base/status.h"
 #include "cluster/node.h"
 #include "config/config.h"
+#include "server/open_sockets.h"
 #include "storage/hot_store.h"
 
 namespace kalamdb::server {
+
+// What a server of a cluster's node leaves to the next one. Empty before the first.
+struct Succession {
+  std::unique_ptr<storage::HotStore> store;
+  OpenSockets sockets;
+};
 
 class Assembly {
  public:
   // `config` is kept; `log` outlives the server, and so does `node`, which is null without a
   // cluster. Serves from the moment it returns. Errors: data directory of another format or in use,
-  // address taken, ... `store`: of the server before, whose data is in memory already; may be null.
+  // address taken, ... It takes what it needs out of `before`.
   static Result<std::unique_ptr<Assembly>> Open(ServerConfig config, Logger* log,
-                                                cluster::Node* node = nullptr,
-                                                std::unique_ptr<storage::HotStore> store = nullptr);
+                                                cluster::Node* node, Succession* before);
   // Stops if Stop was not called, and closes the store.
   ~Assembly();
 
   // Stops serving, ends statements and finishes what was submitted.
   void Stop();
-  // The same, and gives the store to the next server. It has to outlive this one.
-  std::unique_ptr<storage::HotStore> StopForNext();
+  // The same, and fills `next`, which has to outlive this server.
+  void StopForNext(Succession* next);
   // What Stop waits for, in words. Any thread.
   [[nodiscard]] std::string Unfinished() const;
 

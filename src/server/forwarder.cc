@@ -6,6 +6,12 @@ namespace kalamdb::server {
 namespace {
 
 constexpr size_t kMostIdle = 64;
+// A request waits so long for a leader: enough for several elections.
+constexpr std::chrono::milliseconds kLeaderWait{5000};
+// Between two looks at what LeaderWatch does not announce: leases, commits, a leader's port.
+constexpr std::chrono::milliseconds kLookAgain{20};
+// What a node answers to a ticket of a term that it does not lead: Misdirected Request.
+constexpr int kDeclined = 421;
 // What is of the connection, or is written anew.
 constexpr std::string_view kOwnHeaders[] = {"content-length",    "connection", "keep-alive",
                                             "transfer-encoding", "date",       "server"};
@@ -20,60 +26,105 @@ Response Refusal(int status, std::string_view code, std::string_view message) {
   return response;
 }
 
+Response Requeue(ForwardedRequest request) {
+  Response response;
+  response.requeued = true;
+  response.body = std::move(request.head);
+  const std::string& body = request.http.body;
+  if (!request.chunked) {
+    response.body += body;
+    return response;
+  }
+  if (!body.empty()) response.body += fmt::format("{:x}\r\n{}\r\n", body.size(), body);
+  response.body += "0\r\n\r\n";
+  return response;
+}
+
 }  // namespace
 
-Forwarder::Forwarder(std::unique_ptr<Alarm> interrupt, std::chrono::milliseconds patience)
-    : patience_(patience), interrupt_(std::move(interrupt)) {}
-
-void Forwarder::Stop() {
-  // A leader that has handed its lead to this node is about to answer.
-  constexpr int64_t kGraceMicros = 200'000;
-  interrupt_->Set(kGraceMicros);
+void Forwarder::Stop(bool has_successor) {
+  state_ = has_successor ? State::kChanges : State::kEnds;
+  node_->watch().Interrupt();
 }
 
 Response Forwarder::Failed() {
   return Refusal(503, "FORWARD_FAILED", "Failed to forward request to cluster leader");
 }
 
-Response Forwarder::Ask(const std::string& leader, ForwardedRequest request) {
+Response Forwarder::Ask(ForwardedRequest request) {
+  cluster::LeaderWatch& watch = node_->watch();
+  for (;;) {
+    const uint64_t version = watch.version();
+    if (request.ticket && !watch.LeadsHere(request.ticket->term)) return Response::Empty(kDeclined);
+    // Taken before the state is read, so that Stop interrupts every attempt that is made.
+    const std::optional<Attempt> attempt = request.ticket ? std::nullopt : watch.NextAttempt();
+    if (state_ == State::kEnds) break;
+    if (state_ == State::kChanges || node_->MayRead()) return Requeue(std::move(request));
+    if (attempt) {
+      if (std::optional<Response> answer = Try(*attempt, &request.http)) return std::move(*answer);
+    }
+    if (watch.version() != version && attempt) continue;
+    if (std::chrono::steady_clock::now() > request.arrived + kLeaderWait ||
+        node_->MillisWithoutLeader() > kLeaderWait.count()) {
+      break;
+    }
+    watch.WaitForChange(version, kLookAgain);
+  }
+  return request.ticket ? Response::Empty(kDeclined) : Failed();
+}
+
+bool Forwarder::HadNoEffect(const Attempt& attempt) {
+  const auto deadline = std::chrono::steady_clock::now() + kLeaderWait;
+  for (;;) {
+    const uint64_t version = node_->watch().version();
+    const bool last = state_ != State::kRuns || std::chrono::steady_clock::now() > deadline;
+    const cluster::TicketOutcome outcome = node_->Outcome(attempt);
+    if (last || outcome != cluster::TicketOutcome::kOpen) {
+      return outcome == cluster::TicketOutcome::kNoEffect;
+    }
+    node_->watch().WaitForChange(version, kLookAgain);
+  }
+}
+
+std::unique_ptr<client::HttpClient> Forwarder::Connection(const std::string& leader) {
+  const std::lock_guard lock(mutex_);
+  if (leader_ != leader) {
+    leader_ = leader;
+    idle_.clear();
+  }
+  if (!idle_.empty()) {
+    std::unique_ptr<client::HttpClient> http = std::move(idle_.back());
+    idle_.pop_back();
+    return http;
+  }
   const Result<client::Endpoint> endpoint = client::ParseServerUrl(leader);
-  if (leader.empty() || !endpoint.ok()) return Failed();
-  std::unique_ptr<client::HttpClient> http;
-  {
-    const std::lock_guard lock(mutex_);
-    if (leader_ != leader) {
-      leader_ = leader;
-      idle_.clear();
-    }
-    if (!idle_.empty()) {
-      http = std::move(idle_.back());
-      idle_.pop_back();
-    }
-  }
-  if (http == nullptr) {
-    client::Timeouts timeouts;
-    timeouts.connect = std::chrono::milliseconds(1000);
-    timeouts.request = timeouts.receive = patience_;
-    http = std::make_unique<client::HttpClient>(*endpoint, timeouts);
-    http->SetInterrupt(interrupt_->fd());
-  }
-  client::HttpRequest asked;
-  asked.method = std::move(request.method);
-  asked.path = std::move(request.target);
-  asked.content_type = std::move(request.content_type);
-  asked.headers = std::move(request.headers);
-  asked.body = std::move(request.body);
-  Result<client::HttpResponse> answer = http->Send(asked);
+  if (leader.empty() || !endpoint.ok()) return nullptr;
+  client::Timeouts timeouts;
+  timeouts.connect = std::chrono::milliseconds(1000);
+  timeouts.request = timeouts.receive = patience_;
+  return std::make_unique<client::HttpClient>(*endpoint, timeouts);
+}
+
+std::optional<Response> Forwarder::Try(const Attempt& attempt, client::HttpRequest* request) {
+  std::unique_ptr<client::HttpClient> http = Connection(attempt.address);
+  if (http == nullptr) return std::nullopt;
+  http->SetInterrupt(attempt.give_up->fd());
+  const size_t own_headers = request->headers.size();
+  request->headers += fmt::format("X-KalamDB-Ticket: {}\r\n",
+                                  cluster::TicketHeader(attempt.ticket, node_->options().key));
+  Result<client::HttpResponse> answer = http->Send(*request);
+  request->headers.resize(own_headers);
   if (!answer.ok()) {
-    if (!http->reached()) return Failed();
+    if (!http->reached() || HadNoEffect(attempt)) return std::nullopt;
     return Refusal(
         500, "OUTCOME_UNKNOWN",
         "The leader of the cluster got the request and did not answer: it may have been done");
   }
   {
     const std::lock_guard lock(mutex_);
-    if (leader_ == leader && idle_.size() < kMostIdle) idle_.push_back(std::move(http));
+    if (leader_ == attempt.address && idle_.size() < kMostIdle) idle_.push_back(std::move(http));
   }
+  if (answer->status == kDeclined) return std::nullopt;
   Response response;
   response.status = answer->status;
   response.body = std::move(answer->body);

@@ -1,38 +1,56 @@
-// Requests that another node has to answer: the leader of the cluster.
+// Requests that this node cannot answer now wait for a leader, go to it, and get its answer.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "base/alarm.h"
 #include "client/http_client.h"
+#include "cluster/node.h"
 #include "server/response.h"
 
 namespace kalamdb::server {
 
 struct ForwardedRequest {
-  std::string method, target, content_type, body;
-  std::string headers;  // further lines, each with its CRLF
+  client::HttpRequest http;  // for the leader
+  std::string head;          // as the client sent it
+  bool chunked = false;
+  std::optional<cluster::Ticket> ticket;  // another node has forwarded it; it goes no further
+  std::chrono::steady_clock::time_point arrived = std::chrono::steady_clock::now();
 };
 
 // Keeps connections to the leader. Thread-safe; Ask blocks for as long as the statement runs.
 class Forwarder {
  public:
-  Forwarder(std::unique_ptr<Alarm> interrupt, std::chrono::milliseconds patience);
-  Forwarder(const Forwarder&) = delete;
-  Forwarder& operator=(const Forwarder&) = delete;
-  // The leader's answer as it is. 503 FORWARD_FAILED when `leader`, a URL, is empty or not reached;
-  // 500 OUTCOME_UNKNOWN when it got the request and no answer came.
-  Response Ask(const std::string& leader, ForwardedRequest request);
+  // `node` outlives it. `patience`: for an answer of the leader.
+  Forwarder(cluster::Node* node, std::chrono::milliseconds patience)
+      : node_(node), patience_(patience) {}
+
+  // The leader's answer as it is, or the request itself (Response::requeued) when this node or its
+  // next server is to look at it again. 503 FORWARD_FAILED: no leader took it. 500 OUTCOME_UNKNOWN:
+  // a leader may have done it, and did not answer.
+  Response Ask(ForwardedRequest request);
   static Response Failed();
-  // After a moment nobody waits for the leader any more, which may be gone.
-  void Stop();
+  // The server ends: nobody waits for a leader any more, and for its answer only a moment.
+  void Stop(bool has_successor);
 
  private:
+  enum class State : uint8_t { kRuns, kChanges, kEnds };
+  using Attempt = cluster::LeaderWatch::Attempt;
+
+  // Nothing: the request has had no effect, and may be sent again.
+  std::optional<Response> Try(const Attempt& attempt, client::HttpRequest* request);
+  // Waits until the log tells.
+  bool HadNoEffect(const Attempt& attempt);
+  // Null: the address is none.
+  std::unique_ptr<client::HttpClient> Connection(const std::string& leader);
+
+  cluster::Node* const node_;
   const std::chrono::milliseconds patience_;
-  const std::unique_ptr<Alarm> interrupt_;
+  std::atomic<State> state_ = State::kRuns;
   std::mutex mutex_;
   std::string leader_;                                     // whose `idle_` are
   std::vector<std::unique_ptr<client::HttpClient>> idle_;  // under mutex_

@@ -46,19 +46,30 @@ std::shared_ptr<ReplyChannel> Exchange::Defer() {
   return channel;
 }
 
-void HttpConnection::Begin(IoLoop* loop, Transport transport, const IpAddress& peer) {
+HttpConnection* HttpConnection::Accept(IoLoop* loop, Transport transport, const IpAddress& peer) {
   ServerContext& context = *loop->context();
   const bool limited = context.http_connections.Limits(peer) && !context.proxies.Trusted(peer);
   uint32_t current = 0;
   if (limited && !context.http_connections.Open(peer, &current)) {
-    return TurnAway(loop, std::move(transport), peer,
-                    TooManyConnections(current, context.http_connections.limit()));
+    TurnAway(loop, std::move(transport), peer,
+             TooManyConnections(current, context.http_connections.limit()));
+    return nullptr;
   }
   auto* connection = new HttpConnection(loop, std::move(transport), peer);  // the loop's reference
   connection->counted_ = limited;
-  if (!connection->Open()) return;
+  return connection->Open() ? connection : nullptr;
+}
+
+void HttpConnection::Begin(IoLoop* loop, Transport transport, const IpAddress& peer) {
+  HttpConnection* const connection = Accept(loop, std::move(transport), peer);
+  if (connection == nullptr) return;
   connection->ArmRead(DeadlineClass::kFirstByte);
   connection->WaitReadable();
+}
+
+void HttpConnection::Resume(IoLoop* loop, ParkedConnection parked) {
+  HttpConnection* const connection = Accept(loop, std::move(parked.transport), parked.peer);
+  if (connection != nullptr) connection->Guard([&] { connection->Drive(parked.input); });
 }
 
 void HttpConnection::TurnAway(IoLoop* loop, Transport transport, const IpAddress& peer,
@@ -136,6 +147,7 @@ std::string_view HttpConnection::Consume(std::string_view in) {
       if (pending_ && pending_->reading_body()) break;
       continue;
     }
+    if (loop_->context()->has_successor) break;
     if (in.starts_with("\r\n")) {  // a blank line before the request line means nothing
       in.remove_prefix(2);
       if (pending_) pending_->scanned = 0;
@@ -175,6 +187,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   ServerContext& context = *loop_->context();
   exchange.context = &context;
   exchange.connection = this;
+  exchange.head_bytes = head_bytes;
   const ClientAddress client = context.proxies.Resolve(peer_, head);
   exchange.client = client.address;
   exchange.local = client.local;
@@ -235,7 +248,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   if (!anew) {
     if (auto refusal = Protect(&context, head, exchange.client)) return refuse(std::move(*refusal));
   }
-  const Route* route = context.router->Find(head.method, head.path());
+  const Route* route = FindRoute(head);
   if (route == nullptr) return refuse(Response::Empty(404));
   if (auto refusal = route->Admit(&exchange)) return refuse(std::move(*refusal));
   const size_t limit = BodyLimit(*route, head);
@@ -253,6 +266,20 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   answered_ = true;  // so that its body is read
   KeepForBody(std::move(exchange), route, head_bytes, limit);
   return head_size;
+}
+
+const Route* HttpConnection::FindRoute(const RequestHead& head) {
+  const ServerContext& context = *loop_->context();
+  const Route* const route = context.router->Find(head.method, head.path());
+  if (context.leader_router == nullptr || route == nullptr || !route->forwards()) return route;
+  admitted_ = context.deps.cluster->Admit(TicketOf(context, head));
+  return admitted_ ? context.leader_router->Find(head.method, head.path()) : route;
+}
+
+void HttpConnection::EndRequest() {
+  answered_ = true;
+  answer_.span.reset();
+  if (std::exchange(admitted_, false)) loop_->context()->deps.cluster->Release();
 }
 
 void HttpConnection::AskIssuer(const Exchange& exchange) {
@@ -283,6 +310,7 @@ void HttpConnection::KeepForBody(Exchange exchange, const Route* route, std::str
   p.head_bytes = head_bytes;
   p.exchange = std::move(exchange);
   p.exchange.head.Rebase(head_bytes.data(), p.head_bytes.data());
+  p.exchange.head_bytes = p.head_bytes;
   p.route = route;
   p.answer = std::move(answer_);
   p.body_limit = body_limit;
@@ -395,12 +423,16 @@ void HttpConnection::OnAnswer(Response response) {
     channel_.reset();
   }
   issuer_answer_ = std::move(response.issuer_answer);
-  const bool anew = issuer_answer_ != nullptr;
+  const bool anew = issuer_answer_ != nullptr || response.requeued;
+  if (response.requeued) {
+    if (!pending_) pending_ = std::make_unique<Pending>();
+    pending_->bytes = std::move(response.body.append(pending_->bytes));
+    pending_->scanned = 0;
+  }
   // Another answer while the request still lies unread: it must not be answered again.
   if (std::exchange(asks_issuer_, false) && !anew) answer_.keep_alive = false;
   if (!anew) Write(std::move(response));
-  answered_ = true;
-  answer_.span.reset();
+  EndRequest();
   if (!anew && !answer_.keep_alive) ending_ = true;
   if (loop_->driver != this) DrivePending();
 }
@@ -425,8 +457,7 @@ void HttpConnection::OnStreamChunks(std::vector<std::string> chunks, bool end, b
   if (Flush() && end) {
     channel_->Detach();
     channel_.reset();
-    answered_ = true;
-    answer_.span.reset();
+    EndRequest();
     if (!answer_.keep_alive) ending_ = true;
     DrivePending();
   }
@@ -434,7 +465,7 @@ void HttpConnection::OnStreamChunks(std::vector<std::string> chunks, bool end, b
 
 void HttpConnection::WriteHead(std::string* out, int status, std::string_view content_type,
                                std::string_view headers, size_t content_length, bool streaming) {
-  if (loop_->context()->shutting_down.load(std::memory_order_relaxed)) answer_.keep_alive = false;
+  if (loop_->context()->ends()) answer_.keep_alive = false;
   loop_->context()->CountResponse(status);
   if (answer_.span != nullptr) answer_.span->status = status;
   AppendStatusLine(out, status);
@@ -480,7 +511,7 @@ void HttpConnection::Fail(Response response) {
   answer_ = {};
   answer_.keep_alive = false;
   Write(std::move(response));
-  answered_ = true;
+  EndRequest();
   ending_ = true;
   unread_ = true;
 }
@@ -518,12 +549,15 @@ void HttpConnection::Settle() {
     if (channel_ && (!pending_ || pending_->bytes.empty())) WaitReadable();
     return;
   }
+  if (loop_->context()->has_successor && !(pending_ && pending_->reading_body())) {
+    return loop_->Park({HandOver(), peer_, pending_ ? std::move(pending_->bytes) : ""});
+  }
   if (pending_ && pending_->bytes.empty() && !pending_->reading_body()) pending_.reset();
   if (pending_) {
     if (auto refusal = CheckArrival()) return GiveUp(std::move(*refusal));
   }
   if (!pending_) {
-    if (loop_->context()->shutting_down.load(std::memory_order_relaxed)) return Close();
+    if (loop_->context()->ends()) return Close();
     ArmRead(DeadlineClass::kKeepAlive);
   } else if (pending_->reading_body()) {
     ArmRead(DeadlineClass::kRequest);  // anew: the body moves
@@ -548,12 +582,14 @@ void HttpConnection::OnReadDeadline(DeadlineClass which) {
 }
 
 void HttpConnection::OnClose() {
+  EndRequest();
   if (channel_) channel_->Detach();
   channel_.reset();
   if (std::exchange(counted_, false)) loop_->context()->http_connections.Close(peer_);
 }
 
 void HttpConnection::OnShutdown() {
+  if (loop_->context()->has_successor) return Settle();
   if (answered_ && !blocked() && !(pending_ && pending_->reading_body()) && !lingering()) Close();
 }
 

@@ -25,6 +25,7 @@ namespace kalamdb::server {
 class HttpConnection final : public AnsweredStream {
  public:
   static void Begin(IoLoop* loop, Transport transport, const IpAddress& peer);
+  static void Resume(IoLoop* loop, ParkedConnection parked);
   // Answers whatever is asked with `refusal`, and ends. Who speaks TLS is only hung up on.
   static void TurnAway(IoLoop* loop, Transport transport, const IpAddress& peer, Response refusal);
 
@@ -58,6 +59,8 @@ class HttpConnection final : public AnsweredStream {
 
   HttpConnection(IoLoop* loop, Transport transport, const IpAddress& peer);
   ~HttpConnection() override;
+  // Null: it was turned away.
+  static HttpConnection* Accept(IoLoop* loop, Transport transport, const IpAddress& peer);
 
   void OnReadable() override;
   void OnResume() override { DrivePending(); }
@@ -75,6 +78,9 @@ class HttpConnection final : public AnsweredStream {
   std::string_view Consume(std::string_view in);
   // One request whose head ends at `head_size`; the bytes of `in` that it used.
   size_t BeginRequest(std::string_view in, size_t head_size);
+  // Null: 404. The leader of a cluster counts the request until EndRequest.
+  const Route* FindRoute(const RequestHead& head);
+  void EndRequest();
   // The request at hand waits for the issuer of its token, and is begun anew.
   void AskIssuer(const Exchange& exchange);
   void KeepForBody(Exchange exchange, const Route* route, std::string_view head_bytes,
@@ -107,7 +113,8 @@ class HttpConnection final : public AnsweredStream {
   bool asks_issuer_ = false;               // the request at hand will be begun anew
   bool ending_ = false;                    // nothing more is read; closed once the queue is empty
   bool unread_ = false;                    // ... and bytes of the client may lie unread: linger
-  bool moved_ = false;                     // became a WebSocket
+  bool moved_ = false;                     // its socket has another owner
+  bool admitted_ = false;                  // by cluster::Node::Admit
   bool counted_ = false;                   // in ServerContext::http_connections
 };
 

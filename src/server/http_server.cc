@@ -19,6 +19,7 @@ namespace kalamdb::server {
 namespace {
 
 constexpr int64_t kGraceMillis = 2500;
+constexpr int64_t kGraceBeforeNextMillis = 1000;
 constexpr int kAcceptsPerTurn = 64;
 constexpr int64_t kBetweenWarningsMillis = 60'000;
 
@@ -99,7 +100,9 @@ class Acceptor final : private Pollable, private Deadline {
   // Before the loops run.
   [[nodiscard]] bool Begin() { return own_loop()->poller().Add(socket_.fd(), this); }
   // The acceptor's loop.
-  void Close() {
+  void End(OpenSockets* left) {
+    own_loop()->poller().Remove(socket_.fd());
+    if (left != nullptr) (door_ == Door::kHttp ? left->http : left->postgres) = std::move(socket_);
     socket_.Close();
     own_loop()->Disarm(this);
   }
@@ -190,20 +193,25 @@ HttpServer::HttpServer(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 HttpServer::~HttpServer() { Stop(); }
 
-Result<std::unique_ptr<HttpServer>> HttpServer::Start(const ServerDeps& deps) {
+Result<std::unique_ptr<HttpServer>> HttpServer::Start(const ServerDeps& deps,
+                                                      OpenSockets* inherited) {
   auto impl = std::make_unique<Impl>(deps);
   ServerContext& context = impl->context;
   const ServerConfig& config = *deps.config;
   KDB_ASSIGN_OR_RETURN(context.proxies, ProxyRules::Parse(config.security.trusted_proxy_ranges));
-  context.router = MakeRouter(deps.cluster != nullptr, deps.forwarder != nullptr);
+  context.router = deps.cluster == nullptr ? MakeRouter() : MakeNodeRouter();
+  if (deps.cluster != nullptr && !deps.follows) context.leader_router = MakeRouter();
   if (!config.server.tls_cert.empty()) {
     KDB_ASSIGN_OR_RETURN(
         context.tls,
         TlsEndpoint::Open(config.server.tls_cert, config.server.tls_key, deps.clock, deps.log));
   }
-  KDB_ASSIGN_OR_RETURN(Socket socket,
-                       Listen(config.server.host, config.server.port, config.performance.backlog));
-  impl->port = BoundPort(socket.fd());
+  OpenSockets sockets = inherited == nullptr ? OpenSockets() : std::move(*inherited);
+  if (!sockets.http.open()) {
+    KDB_ASSIGN_OR_RETURN(
+        sockets.http, Listen(config.server.host, config.server.port, config.performance.backlog));
+  }
+  impl->port = BoundPort(sockets.http.fd());
   context.api_address = fmt::format("{}:{}", config.server.host, impl->port);
   const unsigned threads = std::max(1U, config.io_threads());
   for (unsigned i = 0; i < threads; ++i) {
@@ -211,35 +219,51 @@ Result<std::unique_ptr<HttpServer>> HttpServer::Start(const ServerDeps& deps) {
     if (!impl->loops.back()->poller().ok()) return OutOfDescriptors();
   }
   impl->acceptors.push_back(
-      std::make_unique<Acceptor>(std::move(socket), Door::kHttp, &impl->loops, &context));
+      std::make_unique<Acceptor>(std::move(sockets.http), Door::kHttp, &impl->loops, &context));
   if (config.postgres.port != 0) {
-    KDB_ASSIGN_OR_RETURN(Socket postgres, Listen(config.server.host, config.postgres.port,
-                                                 config.performance.backlog));
-    KeepAlive(postgres.fd());
-    impl->acceptors.push_back(
-        std::make_unique<Acceptor>(std::move(postgres), Door::kPostgres, &impl->loops, &context));
+    if (!sockets.postgres.open()) {
+      KDB_ASSIGN_OR_RETURN(sockets.postgres, Listen(config.server.host, config.postgres.port,
+                                                    config.performance.backlog));
+      KeepAlive(sockets.postgres.fd());
+    }
+    impl->acceptors.push_back(std::make_unique<Acceptor>(std::move(sockets.postgres),
+                                                         Door::kPostgres, &impl->loops, &context));
   }
   for (const auto& acceptor : impl->acceptors) {
     if (!acceptor->Begin()) return OutOfDescriptors();
+  }
+  for (size_t i = 0; i < sockets.connections.size(); ++i) {
+    IoLoop* const loop = impl->loops[i % threads].get();
+    loop->Post(
+        [loop, parked = std::make_shared<ParkedConnection>(std::move(sockets.connections[i]))] {
+          HttpConnection::Resume(loop, std::move(*parked));
+        });
   }
   for (const auto& loop : impl->loops) loop->Start();
   return std::unique_ptr<HttpServer>(new HttpServer(std::move(impl)));
 }
 
-void HttpServer::Stop() {
+void HttpServer::Stop(OpenSockets* left) {
   if (impl_->stopped) return;
   impl_->stopped = true;
+  impl_->context.has_successor = left != nullptr;
   impl_->context.shutting_down = true;
   for (const auto& acceptor : impl_->acceptors) {
-    impl_->loops[0]->Post([a = acceptor.get()] { a->Close(); });
+    impl_->loops[0]->Post([a = acceptor.get(), left] { a->End(left); });
   }
   for (const auto& loop : impl_->loops) loop->Post([l = loop.get()] { l->BeginShutdown(); });
-  const int64_t until = IoLoop::NowMillis() + kGraceMillis;
+  const int64_t until =
+      IoLoop::NowMillis() + (left == nullptr ? kGraceMillis : kGraceBeforeNextMillis);
   for (const auto& loop : impl_->loops) {
     loop->WaitUntilEmpty(std::max<int64_t>(0, until - IoLoop::NowMillis()));
   }
   for (const auto& loop : impl_->loops) loop->StopAndJoin();
   impl_->acceptors.clear();
+  if (left == nullptr) return;
+  for (const auto& loop : impl_->loops) {
+    for (ParkedConnection& parked : loop->TakeParked())
+      left->connections.push_back(std::move(parked));
+  }
 }
 
 uint16_t HttpServer::port() const { return impl_->port; }

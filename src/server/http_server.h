@@ -21,6 +21,7 @@
 #include "engine/sql_service.h"
 #include "engine/worker_pool.h"
 #include "live/session.h"
+#include "server/open_sockets.h"
 #include "storage/hot_store.h"
 
 namespace kalamdb::server {
@@ -49,8 +50,9 @@ struct ServerDeps {
   live::SessionFactory* sessions = nullptr;
   // In a cluster; null: this server is alone.
   cluster::Node* cluster = nullptr;
-  cluster::CopySource* copy = nullptr;           // for nodes that join
-  Forwarder* forwarder = nullptr;                // null: this node leads, or is alone
+  cluster::CopySource* copy = nullptr;  // for nodes that join
+  bool follows = false;                 // another node decides
+  Forwarder* forwarder = nullptr;
   engine::WorkerPool* forwards = nullptr;        // where it waits for the leader
   Telemetry* telemetry = nullptr;                // may be null
   ActivityMonitor* activity = nullptr;           // may be null; touched by every request
@@ -82,14 +84,17 @@ struct ServerStats {
 class HttpServer {
  public:
   // Binds and listens on server.host and server.port (0: any free port), and serves from then on.
-  static Result<std::unique_ptr<HttpServer>> Start(const ServerDeps& deps);
+  // It takes over `inherited`, which may be null.
+  static Result<std::unique_ptr<HttpServer>> Start(const ServerDeps& deps,
+                                                   OpenSockets* inherited = nullptr);
   // Stops if Stop was not called. Loops given to sessions end here.
   ~HttpServer();
 
   // Stops accepting, closes idle connections and WebSockets (1001), gives running requests and
   // closing handshakes 2.5 seconds, drops the rest and joins the I/O threads. Replies and posts
-  // that come later are dropped.
-  void Stop();
+  // that come later are dropped. With `left`, the listening sockets and the HTTP connections
+  // between two requests go there, and running requests get a second.
+  void Stop(OpenSockets* left = nullptr);
   [[nodiscard]] uint16_t port() const;
   [[nodiscard]] int loops() const;
   live::Loop* loop(int index);

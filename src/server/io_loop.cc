@@ -269,7 +269,7 @@ void IoLoop::CountRequest() {
 
 void IoLoop::Adopt(int fd, const IpAddress& peer, Door door, bool crowded) {
   Socket socket(fd);
-  if (context_->shutting_down.load(std::memory_order_relaxed)) return;
+  if (context_->shutting_down && (door == Door::kPostgres || !context_->has_successor)) return;
   if (door == Door::kPostgres) {
     const bool refused = crowded && !CloseOldestIdle();
     return PostgresConnection::Begin(this, Transport(std::move(socket)), peer, refused);
@@ -277,10 +277,16 @@ void IoLoop::Adopt(int fd, const IpAddress& peer, Door door, bool crowded) {
   std::unique_ptr<TlsSession> tls;
   if (context_->tls && !(tls = context_->tls->Accept(fd))) return;
   Transport transport(std::move(socket), std::move(tls));
+  if (context_->has_successor) return Park({std::move(transport), peer, {}});
   if (crowded && !CloseOldestIdle()) {
     return HttpConnection::TurnAway(this, std::move(transport), peer, NoFreeConnection());
   }
   HttpConnection::Begin(this, std::move(transport), peer);
+}
+
+void IoLoop::Park(ParkedConnection connection) {
+  poller_.Remove(connection.transport.fd());
+  parked_.push_back(std::move(connection));
 }
 
 bool IoLoop::CloseOldestIdle() {
@@ -319,6 +325,7 @@ void IoLoop::BeginShutdown() {
     all.push_back(s);
   }
   for (Stream* s : all) {
+    if (s->lingering() && context_->has_successor) s->Guard([s] { s->Close(); });
     if (!s->closed()) s->Guard([s] { s->OnShutdown(); });
     s->Unref();
   }

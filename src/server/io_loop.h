@@ -27,6 +27,7 @@
 #include "server/deadlines.h"
 #include "server/fan_out_share.h"
 #include "server/known_heads.h"
+#include "server/open_sockets.h"
 #include "server/poller.h"
 
 namespace kalamdb::server {
@@ -48,6 +49,8 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   void Start();
   // Ends the thread; connections still there are dropped. Not from the loop's own thread.
   void StopAndJoin();
+  // After that: the connections that wait for the next server.
+  std::vector<ParkedConnection> TakeParked() { return std::move(parked_); }
 
   // --- any thread
   [[nodiscard]] int index() const override { return index_; }
@@ -73,6 +76,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   // A connection that came in by `door`. `crowded`: the server has as many as it may have, so another
   // one has to go for this.
   void Adopt(int fd, const IpAddress& peer, Door door, bool crowded);
+  void Park(ParkedConnection connection);
   void Add(Stream* stream);
   // Its reference ends with the turn: events of this turn may still name it.
   void Remove(Stream* stream);
@@ -147,6 +151,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   std::atomic<bool> woken_{false};             // set under mutex_
   std::atomic<bool> has_later_{false};         // set under mutex_
 
+  std::vector<ParkedConnection> parked_;
   Deadlines deadlines_;
   std::multimap<int64_t, std::function<void()>> delayed_;  // by their time
   Stream* first_stream_ = nullptr;

@@ -138,6 +138,9 @@ void LiveConnection::GiveUp() {
 
 void LiveConnection::OnClose() { EndSession(); }
 
-void LiveConnection::OnShutdown() { Close(1001, "Server shutting down"); }
+void LiveConnection::OnShutdown() {
+  Close(1001, "Server shutting down");
+  if (loop_->context()->has_successor && Flush()) Stream::Close();
+}
 
 }  // namespace kalamdb::server

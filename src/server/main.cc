@@ -13,6 +13,7 @@
 #include "base/heap_profile.h"
 #include "cluster/formation.h"
 #include "server/assembly.h"
+#include "server/cluster_control.h"
 #include "server/ending.h"
 #include "server/options.h"
 #include "server/version.h"
@@ -24,6 +25,8 @@ using namespace kalamdb::server;  // NOLINT(google-build-using-namespace)
 
 // The server counts as quiet after one to two of these without a request.
 constexpr int kWatchMillis = 4000;
+// Of a successor, to which the requests go that wait here.
+constexpr std::chrono::milliseconds kElectionTime{200};
 
 int Fatal(std::string_view what, std::string_view after = {}) {
   fmt::print(stderr, "FATAL: {}\n", what);
@@ -58,19 +61,6 @@ void TellReady(const std::string& path) {
 bool IsReadable(int fd) {
   pollfd p = {fd, POLLIN, 0};
   return poll(&p, 1, 0) > 0;
-}
-
-cluster::NodeOptions NodeOptionsOf(const ServerConfig& config) {
-  cluster::NodeOptions o;
-  o.cluster_id = config.cluster.cluster_id;
-  o.id = config.cluster.node_id;
-  o.address = config.cluster.api_addr;
-  for (const ClusterSection::Peer& peer : config.cluster.peers) {
-    o.peers.push_back({peer.node_id, peer.api_addr});
-  }
-  o.heartbeat_millis = config.cluster.heartbeat_interval_ms;
-  o.key = cluster::ClusterKey(config.auth.jwt_secret, config.cluster.cluster_id);
-  return o;
 }
 
 // Waits for SIGTERM or SIGINT, which stay unread, and for the time of the next job. While the
@@ -114,9 +104,9 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
     KDB_ASSIGN_OR_RETURN(node, cluster::Enter(membership, config.storage.data_path,
                                               options.first_node, signals, &clock, log));
   }
-  std::unique_ptr<storage::HotStore> store;  // between two servers
+  Succession succession;
   for (bool ready = false;;) {
-    auto server = Assembly::Open(config, log, node.get(), std::move(store));
+    auto server = Assembly::Open(config, log, node.get(), &succession);
     if (!server.ok()) {
       // The node was told to do something else meanwhile.
       if (node == nullptr || !IsReadable(node->alarm())) return server.status();
@@ -130,10 +120,11 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
       const bool again = WaitForSignal(**server, signals, duties, log);
       if (!again) {
         log->Info("server", "shutting down");
-        if (node != nullptr) (void)node->HandOver(0);
+        if (node != nullptr && node->HandOver(0, 0).ok())
+          node->watch().WaitForOtherLeader(kElectionTime);
       }
       if (again) {
-        store = (*server)->StopForNext();
+        (*server)->StopForNext(&succession);
       } else {
         (*server)->Stop();
       }
@@ -146,7 +137,7 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
       return StorageError("this node had to leave the cluster; the log says why");
     }
     if (next != cluster::Duty::kCopy) continue;
-    store.reset();
+    succession = {};  // a copy takes long: clients go elsewhere
     node.reset();
     KDB_ASSIGN_OR_RETURN(
         node, cluster::EnterAgain(membership, config.storage.data_path, signals, &clock, log));

@@ -36,6 +36,8 @@ bool Poller::Hand(int fd, Pollable* pollable) {
   return Control(epoll_.fd(), EPOLL_CTL_MOD, fd, pollable, kEverything);
 }
 
+void Poller::Remove(int fd) { Control(epoll_.fd(), EPOLL_CTL_DEL, fd, nullptr, 0); }
+
 void Poller::Wait(int millis) {
   epoll_event events[kEventsPerWait];
   const int n = epoll_wait(epoll_.fd(), events, kEventsPerWait, millis);

@@ -31,6 +31,8 @@ class Poller {
   [[nodiscard]] bool Add(int fd, Pollable* pollable);
   // Events go to `pollable` from now on; what holds at the moment is told again.
   [[nodiscard]] bool Hand(int fd, Pollable* pollable);
+  // For a descriptor that stays open.
+  void Remove(int fd);
 
   // Before the last look for work that came from other threads: a Wake after it ends the Wait that
   // follows.

@@ -67,7 +67,7 @@ void PostgresConnection::BeginLogin(postgres::StartUp start) {
   if (context.tls != nullptr && !private_line) {
     return Refuse("28000", "this server takes encrypted connections only", "Use sslmode=require.");
   }
-  if (context.deps.forwarder != nullptr) {
+  if (context.deps.follows) {
     return Refuse(
         postgres::kCannotConnect,
         fmt::format("this node of the cluster follows {}", context.deps.cluster->LeaderAddress()),

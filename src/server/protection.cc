@@ -47,6 +47,10 @@ bool IsFromNode(const ServerContext& context, const RequestHead& head) {
   return key && auth::SameBytes(*key, context.deps.cluster->options().key);
 }
 
+std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const RequestHead& head) {
+  return cluster::ParseTicket(head.value(Header::kTicket), context.deps.cluster->options().key);
+}
+
 size_t LimitBody(const ServerContext& context, const RequestHead& head, size_t limit) {
   const RateLimitSection& limits = context.config.rate_limit;
   return limits.enable_connection_protection && !IsFromNode(context, head)

@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include "cluster/ticket.h"
 #include "server/client_address.h"
 #include "server/request.h"
 #include "server/response.h"
@@ -13,6 +14,8 @@ struct ServerContext;
 
 // Whether another node of the cluster has sent it: limits are for clients.
 bool IsFromNode(const ServerContext& context, const RequestHead& head);
+// In a cluster: the ticket of a request that another node has forwarded.
+std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const RequestHead& head);
 // What a body may have that the route takes up to `limit`, also once it is unpacked.
 size_t LimitBody(const ServerContext& context, const RequestHead& head, size_t limit);
 // The refusal of a request; nothing: go on.

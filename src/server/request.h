@@ -38,6 +38,7 @@ enum class Header : uint8_t {
   kAcceptEncoding,
   kIfNoneMatch,
   kLastEventId,
+  kTicket,  // cluster/ticket.h
   kCount
 };
 

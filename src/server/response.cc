@@ -31,6 +31,8 @@ std::string_view ReasonPhrase(int status) {
       return "Conflict";
     case 413:
       return "Payload Too Large";
+    case 421:
+      return "Misdirected Request";
     case 428:
       return "Precondition Required";
     case 429:

@@ -29,6 +29,8 @@ struct Response {
   std::string headers;  // further lines, each with its CRLF
   // Instead of an answer: the request is begun anew with this.
   std::shared_ptr<const IssuerAnswer> issuer_answer = {};
+  // Instead of an answer: `body` is the whole request, which is read again.
+  bool requeued = false;
 
   static Response Json(int status, std::string body) {
     return {status, kJsonType, std::move(body), {}};

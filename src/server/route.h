@@ -22,6 +22,7 @@ struct Exchange {
   ServerContext* context = nullptr;
   HttpConnection* connection = nullptr;
   RequestHead head;
+  std::string_view head_bytes;
   IpAddress client;            // after the proxy rules
   bool local = false;          // a process of this machine, as far as anybody can tell
   auth::Identity identity;     // set by Admit of routes that need a token
@@ -61,6 +62,8 @@ class Route {
   virtual void Handle(Exchange* exchange) const = 0;
   // Whether Handle takes a compressed body as it is.
   [[nodiscard]] virtual bool unpacks() const { return false; }
+  // Whether it stands in for the routes of a cluster's leader.
+  [[nodiscard]] virtual bool forwards() const { return false; }
 };
 
 }  // namespace kalamdb::server

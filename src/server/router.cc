@@ -19,18 +19,19 @@ const Route* Router::Find(Method method, std::string_view path) const {
   return nullptr;
 }
 
-std::unique_ptr<Router> MakeRouter(bool in_cluster, bool follows) {
+std::unique_ptr<Router> MakeNodeRouter() {
   auto router = std::make_unique<Router>();
-  if (in_cluster) AddClusterRoutes(router.get());
-  if (follows) {
-    // Live queries read this node's own copy.
-    AddHealthRoutes(router.get());
-    AddLiveRoutes(router.get());
-    AddWebRoutes(router.get());
-    AddMetricsRoutes(router.get());
-    AddForwardRoutes(router.get());
-    return router;
-  }
+  AddClusterRoutes(router.get());
+  AddHealthRoutes(router.get());
+  AddLiveRoutes(router.get());  // they read this node's own copy
+  AddWebRoutes(router.get());
+  AddMetricsRoutes(router.get());
+  AddForwardRoutes(router.get());
+  return router;
+}
+
+std::unique_ptr<Router> MakeRouter() {
+  auto router = std::make_unique<Router>();
   AddSqlRoute(router.get());
   AddHealthRoutes(router.get());
   AddAuthRoutes(router.get());

@@ -29,8 +29,10 @@ class Router {
   std::vector<Entry> entries_;  // a dozen: walking them beats hashing
 };
 
-// The server's routes. `in_cluster`: there are others; `follows`: one of them answers most requests.
-std::unique_ptr<Router> MakeRouter(bool in_cluster, bool follows);
+// The routes of a server that is alone, or answers as the leader of a cluster.
+std::unique_ptr<Router> MakeRouter();
+// What every node of a cluster answers itself; all other requests go to the leader.
+std::unique_ptr<Router> MakeNodeRouter();
 
 // One function per family of routes, each in a file of its own.
 void AddHealthRoutes(Router* router);

@@ -52,8 +52,9 @@ class MessagesRoute final : public NodeRoute {
     cluster::Node* const node = x->context->deps.cluster;
     const std::shared_ptr<ReplyChannel> channel = x->Defer();
     const auto reply = std::make_shared<ChannelReply>(channel);  // answers if nobody does
-    const Status taken = node->Receive(body, [reply, channel](std::string answer) {
-      channel->Complete({200, kBytesType, std::move(answer), {}});
+    const Status taken = node->Receive(body, [reply, channel, node](std::string answer) {
+      channel->Complete({200, kBytesType, std::move(answer),
+                         fmt::format("{}: {}\r\n", cluster::kTraitsHeader, node->traits())});
     });
     if (!taken.ok()) channel->Complete(Response::Empty(400));
   }

@@ -1,6 +1,7 @@
-// What a node that follows does with the requests of clients: the leader answers them.
+// What a node does with the requests that only a leader can answer, while it is none.
 #include "cluster/node.h"
 #include "server/forwarder.h"
+#include "server/protection.h"
 #include "server/reply_channel.h"
 #include "server/router.h"
 #include "server/server_context.h"
@@ -21,27 +22,31 @@ class ForwardRoute final : public Route {
   }
 
   [[nodiscard]] bool unpacks() const override { return true; }
+  [[nodiscard]] bool forwards() const override { return true; }
 
   void Handle(Exchange* x) const override {
     auto request = std::make_shared<ForwardedRequest>();
-    request->method = MethodName(x->head.method);
-    request->target = x->head.target;
-    request->content_type = x->head.value(Header::kContentType);
-    request->body = x->body;
+    request->http.method = MethodName(x->head.method);
+    request->http.path = x->head.target;
+    request->http.content_type = x->head.value(Header::kContentType);
+    request->http.body = x->body;
+    request->head = x->head_bytes;
+    request->chunked = x->head.chunked;
+    request->ticket = TicketOf(*x->context, x->head);
     constexpr std::pair<Header, const char*> kPassed[] = {
         {Header::kAuthorization, "Authorization"}, {Header::kCookie, "Cookie"},
         {Header::kRequestId, "X-Request-ID"},      {Header::kContentEncoding, "Content-Encoding"},
         {Header::kTraceParent, "traceparent"},     {Header::kIfNoneMatch, "If-None-Match"}};
     for (const auto& [header, name] : kPassed) {
       if (!x->head.has(header)) continue;
-      request->headers += fmt::format("{}: {}\r\n", name, x->head.value(header));
+      request->http.headers += fmt::format("{}: {}\r\n", name, x->head.value(header));
     }
-    request->headers += fmt::format("X-Forwarded-For: {}\r\n", x->client.ToString());
+    request->http.headers += fmt::format("X-Forwarded-For: {}\r\n", x->client.ToString());
     const ServerDeps& deps = x->context->deps;
     const std::shared_ptr<ReplyChannel> channel = x->Defer();
     const bool taken = deps.forwards->TryRun(x->network(), [channel, request, &deps] {
       const ChannelReply guard(channel);
-      channel->Complete(deps.forwarder->Ask(deps.cluster->LeaderAddress(), std::move(*request)));
+      channel->Complete(deps.forwarder->Ask(std::move(*request)));
     });
     if (!taken) channel->Complete(Forwarder::Failed());
   }

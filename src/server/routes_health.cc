@@ -65,7 +65,7 @@ class ClusterHealthRoute final : public LocalRoute {
     } else {
       status.leader = self;
       status.leads = true;
-      status.members.push_back({{self, x->context->api_address, true}, 0, 0});
+      status.members.push_back({{self, x->context->api_address, true}, 0});
     }
     const bool in_cluster = deps.cluster != nullptr;
     const char* const health = !WriteProblem(*x).empty() ? "unhealthy"
@@ -91,9 +91,6 @@ class ClusterHealthRoute final : public LocalRoute {
   }
 
  private:
-  // Others are away when nothing was heard of them for so long.
-  static constexpr int64_t kAwayMillis = 2000;
-
   static std::string OrNull(bool known, int64_t number) {
     return known ? fmt::to_string(number) : std::string("null");
   }
@@ -106,15 +103,9 @@ class ClusterHealthRoute final : public LocalRoute {
   static void AppendNode(std::string* body, const Exchange& x, const cluster::NodeStatus& status,
                          const cluster::NodeStatus::Other& other, bool self, bool in_cluster) {
     const bool leads = other.member.id == status.leader;
-    const bool away = !self && (other.silent_millis < 0 || other.silent_millis > kAwayMillis);
     fmt::format_to(std::back_inserter(*body),
                    R"({{"node_id":{},"role":"{}","status":"{}","api_addr":)", other.member.id,
-                   leads                ? "leader"
-                   : other.member.votes ? "follower"
-                                        : "learner",
-                   away                 ? "offline"
-                   : other.member.votes ? "active"
-                                        : "catching_up");
+                   other.role, other.status);
     AppendJsonString(body, other.member.address);
     fmt::format_to(
         std::back_inserter(*body),

@@ -34,15 +34,6 @@ class SqlRoute final : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override {
     if (auto refusal = RequireBearer(x)) return refusal;
-    cluster::Node* const node = x->context->deps.cluster;
-    if (node != nullptr && !node->MayRead()) {
-      // Another node may lead already, and know more.
-      Response response =
-          EnvelopeError(*x, 503, "NOT_LEADER",
-                        fmt::format("Not leader for shard. Leader: {}", node->LeaderAddress()));
-      response.headers = kRetrySoon;
-      return response;
-    }
     if (!x->context->sql_limiter.Allow(x->identity.user, IoLoop::NowMillis())) {
       return EnvelopeError(
           *x, 429, "RATE_LIMIT_EXCEEDED",

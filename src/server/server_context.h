@@ -40,13 +40,18 @@ struct ServerContext {
   PostgresSessions postgres_sessions{config.postgres.max_session_memory_bytes};
   const std::shared_ptr<MemoryBudget> request_memory;
   std::unique_ptr<Router> router;
-  std::unique_ptr<TlsEndpoint> tls;  // null: connections are not encrypted
+  std::unique_ptr<Router> leader_router;  // null unless this server leads a cluster
+  std::unique_ptr<TlsEndpoint> tls;       // null: connections are not encrypted
   const std::string temp_directory = config.storage.data_path + "/tmp";
   const std::string healthy_answer;  // of /health; monitors ask often
   std::string api_address;           // host:port, as clients reach it
   const int64_t started_micros = deps.clock->MonotonicMicros();
 
   std::atomic<bool> shutting_down{false};
+  // Set before it: the next server takes the HTTP connections, and all requests wait for that one.
+  // So nobody waits for a client to end its side of a connection.
+  std::atomic<bool> has_successor{false};
+  [[nodiscard]] bool ends() const { return shutting_down && !has_successor; }
   std::atomic<size_t> connections_peak{0};  // written by the acceptor
   std::atomic<size_t> websockets{0};
   std::atomic<size_t> websockets_peak{0};

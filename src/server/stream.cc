@@ -3,6 +3,8 @@
 
 #include <sys/epoll.h>
 
+#include "server/server_context.h"
+
 namespace kalamdb::server {
 
 namespace {
@@ -163,6 +165,7 @@ void Stream::Expired(DeadlineClass which) {
 
 void Stream::Linger() {
   if (lingering_ || closed_) return;
+  if (loop_->context()->has_successor) return Close();
   lingering_ = true;
   transport_.EndSending();
   ArmRead(DeadlineClass::kLinger);

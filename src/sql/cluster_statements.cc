@@ -30,9 +30,8 @@ Result<StatementVariant> ParseCluster(TokenCursor cursor) {
         "CLUSTER JOIN is not needed: a node joins by itself once it is started with the others in "
         "its [[cluster.peers]]");
   }
-  if (cursor.Is("SNAPSHOT") || cursor.Is("PURGE") || cursor.Is("CLEAR")) {
-    return InvalidSql(fmt::format("CLUSTER {} is not needed: each node cuts its log by itself",
-                                  cursor.Text(cursor.Peek())));
+  if (cursor.Is("CLEAR")) {
+    return InvalidSql("CLUSTER CLEAR is not needed: no files of snapshots are kept");
   }
   if (cursor.Is("LEAVE")) {
     return InvalidSql("CLUSTER LEAVE: stop the node, then say CLUSTER REMOVE and its number");
@@ -43,6 +42,20 @@ Result<StatementVariant> ParseCluster(TokenCursor cursor) {
   } else if (cursor.Accept("REMOVE")) {
     change.kind = ClusterChange::Kind::kRemove;
     change.action = "remove";
+  } else if (cursor.Accept("DRAIN")) {
+    change.kind = ClusterChange::Kind::kDrain;
+    change.action = "drain";
+  } else if (cursor.Accept("SNAPSHOT")) {
+    numbered = false;
+    change.kind = ClusterChange::Kind::kSnapshot;
+    change.action = "snapshot";
+  } else if (cursor.Accept("PURGE")) {
+    numbered = false;
+    change.kind = ClusterChange::Kind::kPurge;
+    change.action = "purge";
+    const std::optional<uint64_t> upto = cursor.Unsigned();
+    if (!upto) return cursor.Expected("an index of the log");
+    change.upto = *upto;
   } else if (AcceptWords(&cursor, "STEP", "DOWN")) {
     numbered = false;
     change.action = "stepdown";

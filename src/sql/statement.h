@@ -343,9 +343,10 @@ struct KillJob {
 };
 
 struct ClusterChange {
-  enum class Kind : uint8_t { kLead, kRemove };
+  enum class Kind : uint8_t { kLead, kRemove, kDrain, kSnapshot, kPurge };
   Kind kind = Kind::kLead;
-  uint64_t node = 0;   // who is to lead, or is removed; 0: any other
+  uint64_t node = 0;   // whom it concerns; 0: any other is to lead
+  uint64_t upto = 0;   // of kPurge: an index of the log
   std::string action;  // its name in the answer
 };
 

@@ -41,23 +41,15 @@ constexpr ColumnSpec kCluster[] = {{"cluster_id", T},
                                    {"os", T, kNullable},
                                    {"arch", T, kNullable}};
 
-// Who was not heard of for longer is away.
-constexpr int64_t kAwayMillis = 2000;
-
 Status FillMembers(const SystemSources& sources, RowWriter& rows) {
   const ClusterState cluster = sources.cluster();
   for (const ClusterState::Member& m : cluster.members) {
     const bool self = m.id == sources.node_id;
     const bool leads = m.id == cluster.leader;
-    const bool away = !self && (m.silent_millis < 0 || m.silent_millis > kAwayMillis);
     rows.Text(cluster.id)
         .Number(m.id)
-        .Text(leads     ? "leader"
-              : m.votes ? "follower"
-                        : "learner")
-        .Text(away      ? "offline"
-              : m.votes ? "active"
-                        : "catching_up")
+        .Text(m.role)
+        .Text(m.status)
         .Text(m.address)
         .Text(m.address)
         .Bool(self)

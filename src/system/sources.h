@@ -81,9 +81,8 @@ struct ClusterState {
   struct Member {
     int64_t id;
     std::string address;
-    bool votes;
-    int64_t match;          // how far its log is known to agree
-    int64_t silent_millis;  // -1: it was never heard of
+    std::string_view role, status;  // static texts
+    int64_t match;                  // how far its log is known to agree
   };
   std::string id;
   int64_t term = 0, leader = 0, last = 0, committed = 0, base = 0;

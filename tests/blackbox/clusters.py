@@ -1,8 +1,10 @@
 """A cluster of real servers on this machine."""
+import json
 import time
 
 from kalamdb import GENEROUS, Server
 
+PATIENCE = 30  # seconds, on a busy machine
 SECTION = """
 [cluster]
 cluster_id = "tests"
@@ -17,14 +19,24 @@ api_addr = "http://%s:%d"
 """
 
 
-class Cluster:
-    """`with Cluster(3) as c`: c.nodes are Servers, all of them members. `network`: each on a host of its own there."""
+def until(condition, what):
+    deadline = time.monotonic() + PATIENCE
+    while not condition():
+        if time.monotonic() > deadline:
+            raise AssertionError("not within %d s: %s" % (PATIENCE, what))
+        time.sleep(0.02)
 
-    def __init__(self, count=3, extra=GENEROUS, network=None):
-        self.nodes = [Server(extra, under=network.enter(i), host=network.address(i)) if network else Server(extra) for i in range(count)]
+
+class Cluster:
+    """`with Cluster(3) as c`: c.nodes are Servers, all of them members. `network`: each on a host of its own there.
+    `settings`: more lines of [cluster], for each node. Further arguments are those of Server."""
+
+    def __init__(self, count=3, extra=GENEROUS, network=None, settings=None, **more):
+        self.nodes = [Server(extra, under=network.enter(i), host=network.address(i)) if network else Server(extra, **more) for i in range(count)]
         for i, node in enumerate(self.nodes):
             peers = [(j, other) for j, other in enumerate(self.nodes) if j != i]
-            node.extra += SECTION % (i + 1, node.host, node.port) + "".join(PEER % (j + 1, other.host, other.port) for j, other in peers)
+            node.extra += SECTION % (i + 1, node.host, node.port) + (settings[i] if settings else "")
+            node.extra += "".join(PEER % (j + 1, other.host, other.port) for j, other in peers)
 
     def __enter__(self):
         self.nodes[0].options = ["--first-node"]
@@ -40,6 +52,20 @@ class Cluster:
     def __exit__(self, *_):
         for node in self.nodes:
             node.__exit__()
+
+    def number(self, node):
+        return self.nodes.index(node) + 1
+
+    def members(self):
+        """Role and status by number, as the leader sees them."""
+        health = json.loads(self.leader().request("GET", "/v1/api/cluster/health")[2])
+        return {node["node_id"]: (node["role"], node["status"]) for node in health["nodes"]}
+
+    def settle(self):
+        until(lambda: [status for _, status in self.members().values()] == ["active"] * len(self.nodes), "all nodes take part")
+
+    def hand_to(self, node):
+        until(lambda: node.login().dicts("CLUSTER TRANSFER-LEADER %d" % self.number(node))[0]["success"] and self.leader() is node, "it leads")
 
     def leader(self, seconds=20, without=None):
         """The node that answers as the leader."""

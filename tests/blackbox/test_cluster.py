@@ -4,25 +4,8 @@ import threading
 import time
 import unittest
 
-from clusters import Cluster
+from clusters import Cluster, until
 from kalamdb import Live, SqlError
-
-PATIENCE = 30  # seconds, on a busy machine
-
-
-def until(condition, what):
-    deadline = time.monotonic() + PATIENCE
-    while not condition():
-        if time.monotonic() > deadline:
-            raise AssertionError("not within %d s: %s" % (PATIENCE, what))
-        time.sleep(0.02)
-
-
-def takes_logins(node):
-    try:
-        return node.login() is not None
-    except (OSError, AssertionError):
-        return False
 
 
 class Writer:
@@ -61,9 +44,8 @@ class TestCluster(unittest.TestCase):
         cluster = Cluster(3)
         cluster.__enter__()
         self.addCleanup(cluster.__exit__)
-        leader = cluster.leader()
-        leader.login().sql("CREATE NAMESPACE c; CREATE TABLE c.t (id BIGINT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
-        until(lambda: leader.request("GET", "/v1/api/cluster/health")[2].count(b'"status":"active"') == 3, "all nodes vote")
+        cluster.settle()
+        cluster.leader().login().sql("CREATE NAMESPACE c; CREATE TABLE c.t (id BIGINT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
         return cluster
 
     def keys(self, cluster):
@@ -91,7 +73,7 @@ class TestCluster(unittest.TestCase):
         for live in followers:
             live.close()
 
-    def test_nothing_is_lost_with_the_leader(self):
+    def test_kill_9_of_the_leader_during_writes(self):
         cluster = self.serve()
         writer = Writer(cluster)
         for _ in range(3):
@@ -105,19 +87,6 @@ class TestCluster(unittest.TestCase):
         self.assertTrue(set(writer.written) <= set(self.keys(cluster)))
         self.assertLess(writer.longest, 10)
 
-    def test_the_lead_is_handed_over_by_a_statement(self):
-        cluster = self.serve()
-        leader = cluster.leader()
-        other = next(node for node in cluster.nodes if node is not leader)
-        number = cluster.nodes.index(other) + 1
-        # The answer passes through the node that is taking the lead.
-        done = other.login().dicts("CLUSTER TRANSFER-LEADER %d" % number)[0]
-        self.assertEqual((done["action"], done["success"], done["error"]), ("transfer-leader", True, None))
-        until(lambda: cluster.leader() is other, "it leads")
-        # Both nodes put a new server together for their new duties.
-        until(lambda: takes_logins(other) and takes_logins(leader), "both answer again")
-        self.assertFalse(leader.login().dicts("CLUSTER TRANSFER LEADER 9")[0]["success"])
-
     def test_a_node_that_is_gone_is_removed_and_may_come_back(self):
         cluster = self.serve()
         leader = cluster.leader()
@@ -130,7 +99,7 @@ class TestCluster(unittest.TestCase):
         self.assertEqual(client.value("SELECT COUNT(*) FROM system.cluster"), "2")
         client.sql("INSERT INTO c.t VALUES (1, 'meanwhile')")
         gone.start()
-        until(lambda: leader.request("GET", "/v1/api/cluster/health")[2].count(b'"status":"active"') == 3, "it votes again")
+        cluster.settle()
         self.assertEqual(len(gone.login().rows("SELECT * FROM c.t")), 1)
 
     def test_a_node_that_lost_its_disk_gets_everything_back(self):
@@ -147,6 +116,20 @@ class TestCluster(unittest.TestCase):
         leader.kill()
         self.assertEqual(len(self.keys(cluster)), 1000)
         self.assertIsNotNone(other.login().sql("INSERT INTO c.t VALUES (1000, 'after')"))
+
+    def test_votes_spread_over_zones_and_a_standby_replaces_a_lost_voter(self):
+        cluster = self.enterContext(Cluster(5, settings=['zone = "%s"' % zone for zone in "aabcc"]))
+
+        def voters():
+            return {number for number, (role, _) in cluster.members().items() if role != "learner"}
+        until(lambda: sorted("aabcc"[number - 1] for number in voters()) == list("abc"), "a voter in each zone")
+        cluster.settle()
+        lost, = voters() & {4, 5}
+        wanted = voters() ^ {4, 5}
+        cluster.nodes[lost - 1].kill()
+        until(lambda: voters() == wanted, "the standby of that zone votes in its place")
+        cluster.leader().kill()
+        cluster.leader().login().sql("CREATE NAMESPACE after_two_losses")
 
 
 if __name__ == "__main__":

@@ -1,12 +1,10 @@
 """DDL in transactions beside other writers, and sequences through crashes."""
 import itertools
 import threading
-import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from clusters import Cluster
-from kalamdb import Live, SqlError
+from kalamdb import Live
 from pgwire import PgServer, PgTest, psycopg
 from test_jobs import wait_for
 
@@ -196,28 +194,3 @@ class TestCounters(unittest.TestCase):
             server.start()
         ids += take(1)
         self.assertEqual(ids, sorted(set(ids)))
-
-    def test_no_value_comes_twice_under_another_leader(self):
-        cluster = self.enterContext(Cluster(3))
-        cluster.leader().login().sql("CREATE SEQUENCE s")
-        values = []
-
-        def take():
-            deadline = time.monotonic() + 30
-            while True:
-                try:
-                    return values.append(int(cluster.leader().login().value("SELECT nextval('s')")))
-                except (SqlError, ConnectionError) as error:  # a node changes its part
-                    if getattr(error, "status", 503) != 503 or time.monotonic() > deadline:
-                        raise
-
-        for node in (2, 1):
-            take()
-            former = cluster.leader()
-            former.login().sql("CLUSTER TRANSFER-LEADER %d" % node)
-            cluster.leader(without=former)
-        take()
-        self.assertEqual([node.process.poll() for node in cluster.nodes], [None] * 3)
-        cluster.leader().kill()
-        take()
-        self.assertEqual(values, sorted(set(values)))

@@ -9,6 +9,7 @@ every subscriber, wherever it went on after a break, holds the rows of its query
 """
 import argparse
 import collections
+import contextlib
 import http.client
 import json
 import os
@@ -31,6 +32,7 @@ from wsloop import Loop, Socket, seeded  # noqa: E402
 
 NODES = 3
 REGISTERS = 5
+KINDS = ("read", "read", "read", "write", "swap", "append", "exchange")
 CLIENTS = 6
 SUBSCRIBERS = 9
 TABLE = "soak.r"
@@ -43,7 +45,7 @@ counts = collections.Counter()
 
 
 class Operations(threading.Thread):
-    """Reads, writes and swaps registers at one node after the other, and writes down when and with what answer."""
+    """Reads and changes registers at one node after the other, and writes down when and with what answer."""
 
     def __init__(self, cluster, token, number, seed, over):
         super().__init__(daemon=True)
@@ -60,7 +62,7 @@ class Operations(threading.Thread):
 
     def step(self):
         self.value += CLIENTS  # nobody writes a value twice
-        op = {"client": self.number, "key": self.random.randrange(REGISTERS), "kind": self.random.choice(("read", "read", "write", "swap"))}
+        op = {"client": self.number, "key": self.random.randrange(REGISTERS), "kind": self.random.choice(KINDS)}
         if op["kind"] == "read":
             sql = "SELECT v FROM soak.registers WHERE id = %d" % op["key"]
         else:
@@ -70,6 +72,10 @@ class Operations(threading.Thread):
             seen = [o["found"] for o in self.history[-20:] if o["kind"] == "read" and o["key"] == op["key"]]
             op["expected"] = seen[-1] if seen else 0
             sql += " AND v = %d" % op["expected"]
+        elif op["kind"] == "append":
+            sql = "UPDATE soak.registers SET v = (v * 31 + %d) %% 1000000007 WHERE id = %d" % (self.value, op["key"])
+        elif op["kind"] == "exchange":
+            sql = "BEGIN; SELECT v FROM soak.registers WHERE id = %d; %s; COMMIT" % (op["key"], sql)
         node = self.random.choice(self.cluster.nodes)
         op["begin"] = time.monotonic_ns()
         try:
@@ -83,8 +89,8 @@ class Operations(threading.Thread):
         if status == 200:
             counts["answers"] += 1
             op["end"] = end
-            if op["kind"] == "read":
-                op["found"] = int(answer["results"][0]["rows"][0][0])
+            if op["kind"] in ("read", "exchange"):
+                op["found"] = int(next(result["rows"] for result in answer["results"] if result.get("rows"))[0][0])
             elif op["kind"] == "swap":
                 op["changed"] = answer["results"][0]["row_count"] == 1
         elif status in (409, 429, 503):
@@ -144,15 +150,15 @@ class Roaming(Subscriber):
 class Troubles(threading.Thread):
     """One after the other. In the end all nodes are there again."""
 
-    def __init__(self, cluster, network, seed, over):
+    def __init__(self, cluster, network, token, seed, over):
         super().__init__(daemon=True)
-        self.cluster, self.network, self.over = cluster, network, over
+        self.cluster, self.network, self.token, self.over = cluster, network, token, over
         self.random, self.problem = seeded(seed, "troubles"), None
 
     def run(self):
         try:
             while not self.over.is_set():
-                kind = self.random.choice((self.kill, self.stop, self.pause, self.isolate, self.one_way))
+                kind = self.random.choice((self.kill, self.stop, self.pause, self.isolate, self.one_way, self.hand_over))
                 counts[kind.__name__.replace("_", " ")] += 1
                 kind(self.random.randrange(NODES))
                 self.over.wait(self.random.random() * 2)
@@ -171,6 +177,10 @@ class Troubles(threading.Thread):
         self.cluster.nodes[i].stop()
         self.wait(1)
         self.cluster.nodes[i].start()
+
+    def hand_over(self, i):
+        with contextlib.suppress(SqlError, *BROKEN):
+            SqlClient(self.cluster.nodes[i], "root", self.token).sql("CLUSTER STEPDOWN")
 
     def pause(self, i):
         process = self.cluster.nodes[i].process
@@ -212,7 +222,7 @@ def play(seed, seconds):
         loop.until(lambda: members(root) == NODES, PATIENCE, "a vote of every node")
         threads = [Operations(cluster, root.token, i, seed, over) for i in range(CLIENTS)]
         writers = [Writer(cluster, root.token, i, seed, over) for i in range(2)]
-        troubles = Troubles(cluster, network, seed, over)
+        troubles = Troubles(cluster, network, root.token, seed, over)
         subscribers = [Roaming(cluster, loop, root.token, i, seed) for i in range(SUBSCRIBERS)]
         for subscriber in subscribers:
             subscriber.connect()

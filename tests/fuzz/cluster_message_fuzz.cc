@@ -1,15 +1,25 @@
 // What another node may send: no crash, and what is understood is written as it was read.
 #include <cstdint>
 #include <cstdlib>
+#include <filesystem>
 #include <string_view>
 
+#include "cluster/file_entry.h"
 #include "cluster/message.h"
+#include "cluster/ticket.h"
 
 using namespace kalamdb;
 using namespace kalamdb::cluster;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
+  (void)ParseTicket(bytes, "k");
+  if (const auto changes = ParseFileEntry(bytes); changes.ok()) {
+    for (const FileChange& change : *changes) {
+      const std::string path = (std::filesystem::path("/base/") / change.path).lexically_normal();
+      if (!path.starts_with("/base/")) std::abort();
+    }
+  }
   const auto received = DecodeMessage(2, "http://b", bytes);
   if (!received.ok()) return 0;
   const raft_message& message = (*received)->message;

@@ -42,7 +42,7 @@ async function walk(user, secret, scheme, size, views) {
 }
 
 const desk = {width: 1280, height: 900}, phone = {width: 390, height: 800};
-const views = [['Tables', 'Choose a table'], ['SQL', 'Run'], ['Overview', 'Up for'], ['Activity', 'Sessions'], ['Users', 'Create'], ['Storage', 'local'], ['Logs', 'Audit']];
+const views = [['Tables', 'Choose a table'], ['SQL', 'Run'], ['Overview', 'Up for'], ['Activity', 'Sessions'], ['Users', 'Create'], ['Storage', 'local'], ['Cluster', 'leader'], ['Logs', 'Audit']];
 try {
   for (const [scheme, size] of [['light', desk], ['dark', phone]]) {
     const {context, page, name} = await walk('root', password, scheme, size, views);

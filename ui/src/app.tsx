@@ -4,6 +4,7 @@ import {useEffect, useState} from 'preact/hooks';
 import {Link, Redirect, Route, Router, Switch, useLocation} from 'wouter-preact';
 import {Account} from './account';
 import {Activity} from './activity';
+import {Cluster} from './cluster';
 import {comeBack} from './elsewhere';
 import {Login, Setup} from './entrance';
 import {lazy} from './lazy';
@@ -30,6 +31,7 @@ const views: View[] = [
   {path: '/activity', title: 'Activity', view: Activity, admins: true},
   {path: '/users', title: 'Users', view: Users, admins: true},
   {path: '/storage', title: 'Storage', view: Storage, admins: true},
+  {path: '/cluster', title: 'Cluster', view: Cluster, admins: true},
   {path: '/logs', title: 'Logs', view: Logs, admins: true}
 ];
 

@@ -1,6 +1,6 @@
 // Judges a history of registers: whether one order of its operations explains every answer (linearizability).
 //
-// Reads JSON lines: {"client":1,"key":3,"kind":"read|write|swap","value":7,"expected":6,"begin":ns,"end":ns,"found":7,
+// Reads JSON lines: {"client":1,"key":3,"kind":"read|write|swap|append|exchange","value":7,"expected":6,"begin":ns,"end":ns,"found":7,
 // "changed":true}. An operation without "end" may have been done at any time after its beginning, or never. Exit status 1: no order
 // is possible.
 package main
@@ -47,6 +47,10 @@ var register = porcupine.Model{
 			return op.Found == value, value
 		case "write":
 			return true, op.Value
+		case "append": // the register is a hash of the list, so order and repeats show
+			return true, (value*31 + op.Value) % 1000000007
+		case "exchange": // a transaction that reads and then writes
+			return op.End == nil || op.Found == value, op.Value
 		}
 		fits := value == op.Expected
 		if fits {

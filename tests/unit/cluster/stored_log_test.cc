@@ -4,6 +4,8 @@
 
 #include <filesystem>
 
+#include "../storage/unsynced_env.h"
+
 namespace kalamdb::cluster {
 namespace {
 
@@ -55,6 +57,26 @@ TEST_F(StoredLogTest, NewEntriesTakeThePlaceOfOldOnes) {
   ASSERT_TRUE(log->SetBase({2, 1, 1, "m"}).ok());
   EXPECT_EQ(log->Read(2).code(), ErrorCode::kNotFound);
   EXPECT_EQ(log->Read(3)->data, "B");
+}
+
+TEST_F(StoredLogTest, PowerLossLogDurability) {
+  UnsyncedEnv disk;
+  for (uint64_t round = 0; round < 6; ++round) {
+    {
+      const auto log = StoredLog::Open(path_, nullptr, disk.env.get());
+      ASSERT_TRUE(log.ok()) << log.status().message();
+      const ReplicaState state = (*log)->state();
+      EXPECT_EQ(state.term, (round + 1) / 2);
+      EXPECT_EQ(state.last, round / 2);
+      // Each kind of write is the last one before a loss.
+      const LogEntry entries[] = {{state.term, EntryKind::kRecord, "a"}};
+      ASSERT_TRUE((round % 2 == 0 ? (*log)->SetVote(state.term + 1, 1)
+                                  : (*log)->Append(state.last + 1, entries))
+                      .ok());
+      disk.fs->Crash();
+    }
+    disk.fs->LosePower(nullptr);
+  }
 }
 
 }  // namespace

@@ -101,7 +101,7 @@ TEST(Classification, LaterFeaturesAreNamed) {
             "Only DBA or System roles can create views");
   EXPECT_EQ(ErrorText("CREATE MATERIALIZED VIEW v AS SELECT 1"),
             "MATERIALIZED VIEWS are not supported yet");
-  EXPECT_TRUE(ErrorText("CLUSTER PURGE 7").starts_with("CLUSTER PURGE is not needed"));
+  EXPECT_TRUE(ErrorText("CLUSTER CLEAR").starts_with("CLUSTER CLEAR is not needed"));
   EXPECT_TRUE(ErrorText("CLUSTER REMOVE").find("the number of a node") != std::string::npos);
   EXPECT_TRUE(ErrorText("CLUSTER STATUS").starts_with("CLUSTER LIST is a CLI-only command"));
   EXPECT_EQ(ErrorText("EXPORT USER DATA now"), "Unexpected tokens after EXPORT USER DATA: 'now'");

@@ -1,0 +1,112 @@
+#include "cluster/file_entry.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+#include "base/bytes.h"
+#include "cold/directory_store.h"
+#include "cold/files.h"
+
+namespace kalamdb::cluster {
+namespace {
+
+constexpr char kFileEntry = '\xF1';
+// The commits of clients come between two entries of about this size.
+constexpr size_t kFileEntryBytes = 256 << 10;
+
+Status AppendChange(std::string* entry, const FileChange& change) {
+  if (!IsInside(change.path)) {
+    return StorageError(fmt::format("'{}' is no path inside of a storage", change.path));
+  }
+  if (entry->empty()) entry->push_back(kFileEntry);
+  entry->push_back(static_cast<char>(change.kind));
+  AppendLengthPrefixed(entry, change.path);
+  AppendVarint(entry, change.offset);
+  AppendLengthPrefixed(entry, change.bytes);
+  return {};
+}
+
+Status WritePiece(const std::filesystem::path& path, const FileChange& change) {
+  KDB_RETURN_IF_ERROR(cold::MakeDirectory(path.parent_path()));
+  std::error_code error;
+  // The file before may share its bytes with a backup.
+  if (change.offset == 0) std::filesystem::remove(path, error);
+  const bool exists = !error && std::filesystem::exists(path, error);
+  if (error) return cold::FileError("replace", path, error);
+  std::ofstream file(path, exists ? std::ios::binary | std::ios::in : std::ios::binary);
+  file.seekp(static_cast<std::streamoff>(change.offset));
+  file << change.bytes;
+  file.close();
+  return file ? Status() : cold::FileError("write", path, {errno, std::generic_category()});
+}
+
+}  // namespace
+
+bool IsInside(std::string_view path) {
+  return !path.empty() && path.front() != '/' &&
+         path.find_first_of(std::string_view("\0\r\n", 3)) == std::string_view::npos &&
+         fmt::format("/{}/", path).find("/../") == std::string::npos;
+}
+
+bool IsFileEntry(std::string_view entry) { return entry.starts_with(kFileEntry); }
+
+Result<std::vector<FileChange>> ParseFileEntry(std::string_view entry) {
+  const Status damaged = Corruption("an entry of the log with files is damaged");
+  if (!IsFileEntry(entry)) return damaged;
+  std::vector<FileChange> changes;
+  for (ByteReader in(entry.substr(1)); !in.empty();) {
+    FileChange& change = changes.emplace_back();
+    change.kind = static_cast<FileChange::Kind>(in.Byte());
+    change.path = in.LengthPrefixed();
+    change.offset = in.Varint();
+    change.bytes = in.LengthPrefixed();
+    if (!in.ok() || change.kind > FileChange::Kind::kRemove || !IsInside(change.path))
+      return damaged;
+  }
+  return changes;
+}
+
+Status ApplyFileEntry(std::string_view entry, const std::string& directory) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<FileChange> changes, ParseFileEntry(entry));
+  cold::DirectoryStore files(directory);
+  bool durable = false;
+  for (const FileChange& change : changes) {
+    KDB_RETURN_IF_ERROR(change.kind == FileChange::Kind::kRemove
+                            ? files.RemoveAll(std::string(change.path), nullptr)
+                            : WritePiece(std::filesystem::path(directory) / change.path, change));
+    durable = durable || change.kind == FileChange::Kind::kWriteDurably;
+  }
+  return durable ? files.Sync() : Status();
+}
+
+Status FileEntryWriter::Copy(std::span<const std::string> paths, bool durable,
+                             const StopToken* stop) {
+  const auto kind = durable ? FileChange::Kind::kWriteDurably : FileChange::Kind::kWrite;
+  std::string entry, piece(kFileEntryBytes, '\0');
+  for (const std::string& path : paths) {
+    std::ifstream file(directory_ + "/" + path, std::ios::binary);
+    for (uint64_t offset = 0; !file.eof(); offset += piece.size()) {
+      file.read(piece.data(), static_cast<std::streamsize>(piece.size()));
+      if (file.bad() || (!file && !file.eof())) {
+        return cold::FileError("read", path, {errno, std::generic_category()});
+      }
+      const std::string_view bytes(piece.data(), static_cast<size_t>(file.gcount()));
+      KDB_RETURN_IF_ERROR(AppendChange(&entry, {kind, path, offset, bytes}));
+      if (entry.size() < kFileEntryBytes) continue;
+      if (stop != nullptr) KDB_RETURN_IF_ERROR(stop->Check());
+      KDB_RETURN_IF_ERROR(agree_(std::exchange(entry, {})));
+    }
+  }
+  return entry.empty() ? Status() : agree_(std::move(entry));
+}
+
+Status FileEntryWriter::Remove(const std::string& path) {
+  std::string entry;
+  KDB_RETURN_IF_ERROR(AppendChange(&entry, {FileChange::Kind::kRemove, path}));
+  return agree_(std::move(entry));
+}
+
+}  // namespace kalamdb::cluster

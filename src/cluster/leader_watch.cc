@@ -1,0 +1,61 @@
+#include "cluster/leader_watch.h"
+
+#include <utility>
+
+namespace kalamdb::cluster {
+
+void LeaderWatch::Update(Leader leader, uint64_t committed) {
+  const std::lock_guard lock(mutex_);
+  committed_ = committed;
+  if (leader == leader_) return;
+  if (leader.term != leader_.term) GiveUpSoon();
+  leader_ = std::move(leader);
+  ++version_;
+  changed_.notify_all();
+}
+
+void LeaderWatch::Interrupt() {
+  const std::lock_guard lock(mutex_);
+  GiveUpSoon();
+  ++version_;
+  changed_.notify_all();
+}
+
+void LeaderWatch::GiveUpSoon() {
+  // A leader that has handed over its lead is about to answer.
+  constexpr int64_t kGraceMicros = 300'000;
+  if (const auto alarm = std::exchange(give_up_, nullptr)) alarm->Set(kGraceMicros);
+}
+
+std::optional<LeaderWatch::Attempt> LeaderWatch::NextAttempt() {
+  const std::lock_guard lock(mutex_);
+  if (!OtherLeads()) return {};
+  if (give_up_ == nullptr) {
+    Result<std::unique_ptr<Alarm>> alarm = Alarm::Create();
+    if (!alarm.ok()) return {};  // a connection would get no descriptor either
+    give_up_ = alarm.Take();
+  }
+  return Attempt{{self_, leader_.term, next_number_++}, committed_, leader_.address, give_up_};
+}
+
+bool LeaderWatch::LeadsHere(uint64_t term) const {
+  const std::lock_guard lock(mutex_);
+  return leader_.id == self_ && leader_.term == term;
+}
+
+uint64_t LeaderWatch::version() const {
+  const std::lock_guard lock(mutex_);
+  return version_;
+}
+
+void LeaderWatch::WaitForChange(uint64_t version, std::chrono::milliseconds most) {
+  std::unique_lock lock(mutex_);
+  changed_.wait_for(lock, most, [&] { return version_ != version; });
+}
+
+void LeaderWatch::WaitForOtherLeader(std::chrono::milliseconds most) {
+  std::unique_lock lock(mutex_);
+  changed_.wait_for(lock, most, [this] { return OtherLeads(); });
+}
+
+}  // namespace kalamdb::cluster

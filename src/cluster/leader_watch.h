@@ -1,0 +1,65 @@
+// Who leads, for the threads that wait for a leader or for its answer.
+#pragma once
+
+#include <chrono>
+#include <condition_variable>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+
+#include "base/alarm.h"
+#include "cluster/ticket.h"
+
+namespace kalamdb::cluster {
+
+// Thread-safe.
+class LeaderWatch {
+ public:
+  struct Leader {
+    uint64_t term = 0;
+    uint64_t id = 0;  // 0: unknown
+    std::string address;
+    bool serves_here = false;  // it is this node, and takes requests
+    bool operator==(const Leader&) const = default;
+  };
+  // What one attempt to forward a request needs.
+  struct Attempt {
+    Ticket ticket;
+    uint64_t issued = 0;  // see OutcomeOf
+    std::string address;
+    std::shared_ptr<Alarm> give_up;  // readable when no answer is expected any more
+  };
+
+  // `first_number`: of tickets; above those of this node's earlier runs, or fewer can be repeated.
+  LeaderWatch(uint64_t self, uint64_t first_number) : self_(self), next_number_(first_number) {}
+
+  void Update(Leader leader, uint64_t committed);
+  // Wakes everybody who waits, and gives up the attempts that are under way after a short grace.
+  void Interrupt();
+
+  // Nothing: no other node is known to lead.
+  std::optional<Attempt> NextAttempt();
+  [[nodiscard]] bool LeadsHere(uint64_t term) const;
+  // Rises with each change and interruption.
+  [[nodiscard]] uint64_t version() const;
+  void WaitForChange(uint64_t version, std::chrono::milliseconds most);
+  void WaitForOtherLeader(std::chrono::milliseconds most);
+
+ private:
+  // The caller holds mutex_ for both.
+  void GiveUpSoon();
+  [[nodiscard]] bool OtherLeads() const { return leader_.id != 0 && leader_.id != self_; }
+
+  const uint64_t self_;
+  mutable std::mutex mutex_;
+  std::condition_variable changed_;
+  // --- under mutex_
+  Leader leader_;
+  uint64_t committed_ = 0;
+  uint64_t version_ = 0;
+  uint64_t next_number_;
+  std::shared_ptr<Alarm> give_up_;  // of the attempts at this leader; null: there was none
+};
+
+}  // namespace kalamdb::cluster

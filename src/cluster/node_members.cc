@@ -1,0 +1,235 @@
+// The part of a node that changes who belongs to the cluster, who votes and who leads.
+#include <algorithm>
+
+#include "cluster/node.h"
+
+namespace kalamdb::cluster {
+namespace {
+
+constexpr int64_t kAskMillis = 1'000;
+// A node may vote once it is so few entries behind the leader.
+constexpr uint64_t kCaughtUp = 100;
+// A node that is silent for longer is shown as offline.
+constexpr int64_t kAwayMillis = 2'000;
+// Requests that are at work get so long to end before the lead is handed over.
+constexpr std::chrono::milliseconds kDrainTime{1'000};
+
+Status NotLeader() { return {ErrorCode::kUnavailable, "this node does not lead the cluster"}; }
+Status NoMember(uint64_t id) {
+  return NotFound(fmt::format("node {} does not belong to the cluster", id));
+}
+// Without a match a node copies the data, and could not agree to anything.
+bool HasLog(uint64_t match, uint64_t committed) {
+  return match != 0 && match + kCaughtUp >= committed;
+}
+
+}  // namespace
+
+std::vector<Replica> Node::Replicas(int64_t now) {
+  std::vector<Replica> replicas;
+  const std::lock_guard lock(inbox_mutex_);
+  for (const Member& member : replica_->members()) {
+    if (member.id == options_.id) {
+      replicas.push_back({member.id, options_.zone, member.votes, Replica::State::kReady});
+      continue;
+    }
+    const Contacts::Contact& contact = contacts_[member.id];
+    const bool gone = now >= std::max(contact.heard, leads_since_) + Contacts::kGoneMillis;
+    if (gone) drained_.erase(member.id);
+    const bool ready = contact.version != 0 && now < contact.confirms + options_.election_millis &&
+                       HasLog(replica_->match(member.id), committed_) &&
+                       replica_->KnowsMembers(member.id);
+    replicas.push_back({member.id, contact.zone, member.votes,
+                        gone || drained_.contains(member.id) ? Replica::State::kLeaving
+                        : ready                              ? Replica::State::kReady
+                                                             : Replica::State::kLate});
+  }
+  return replicas;
+}
+
+void Node::TendMembers(int64_t now) {
+  std::vector<Member> members = replica_->members();
+  bool changed = false;
+  {
+    const std::lock_guard lock(inbox_mutex_);
+    for (const auto& [id, address] : std::exchange(joining_, {})) {
+      const auto known = std::ranges::find(members, id, &Member::id);
+      if (known == members.end()) {
+        members.push_back({id, address, false});
+      } else if (known->address != address) {
+        known->address = address;
+      } else {
+        continue;
+      }
+      changed = true;
+    }
+  }
+  for (Member& member : members) {
+    if (member.id == options_.id && member.address != options_.address) {
+      member.address = options_.address;
+      changed = true;
+    }
+  }
+  const uint64_t id = changed ? 0 : NextVoteChange(Replicas(now), options_.id, options_.voters);
+  if (!changed && id == 0) return;
+  const auto placed = std::ranges::find(members, id, &Member::id);
+  if (id != 0) placed->votes = !placed->votes;
+  const Status status = replica_->ChangeMembers(members, now);
+  if (status.ok() && id != 0) {
+    logger_->Info("cluster", "node {} {}", id, placed->votes ? "votes" : "is a standby");
+  }
+  if (status.code() != ErrorCode::kUnavailable) (void)Keep(status);
+}
+
+void Node::AskToJoin(int64_t now) {
+  if (now < asks_again_) return;
+  asks_again_ = now + kAskMillis;
+  for (const Member& member : replica_->members()) {
+    if (member.id == options_.id && member.address == options_.address) return;
+  }
+  for (const Peer& peer : options_.peers) {
+    if (PeerLink* const link = LinkTo(peer.id); link != nullptr) link->Send({});
+  }
+}
+
+Status Node::Join(const Peer& peer) {
+  // One that was overtaken would give away a log that lacks what others have agreed on.
+  if (!MayRead()) return NotLeader();
+  {
+    const std::lock_guard lock(inbox_mutex_);
+    KDB_RETURN_IF_ERROR(contacts_.CheckIdentity(peer, Now()));
+    joining_[peer.id] = peer.address;
+    work_waits_ = true;
+  }
+  wake_.notify_one();
+  return {};
+}
+
+uint64_t Node::Successor() const {
+  const std::lock_guard lock(inbox_mutex_);
+  uint64_t best = 0, most = 0;
+  for (const Member& member : contacts_.members()) {
+    const Contacts::Contact* const contact = contacts_.Find(member.id);
+    if (!member.votes || member.id == options_.id || contact == nullptr) continue;
+    const uint64_t match = replica_->match(member.id);
+    if (Now() > contact->confirms + options_.election_millis || match < most) continue;
+    best = member.id;
+    most = match;
+  }
+  return best;
+}
+
+Status Node::Transfer(uint64_t to) {
+  // The others may elect `to` in spite of this node's lease, even much later. Only a new entry that
+  // a majority has makes the lease good again.
+  barrier_term_ = 0;
+  Publish();
+  return replica_->Transfer(to, Now());
+}
+
+Status Node::HandOver(uint64_t to, size_t own_requests) {
+  std::unique_lock lock(mutex_);
+  if (to == options_.id) return {};
+  if (duty_ != Duty::kLead || replica_->role() != Consensus::Role::kLeader) return NotLeader();
+  if (hands_over_) return {ErrorCode::kUnavailable, "the lead is being handed over already"};
+  if (to == 0) to = Successor();
+  const std::vector<Member> members = replica_->members();
+  if (std::ranges::none_of(members, [to](const Member& m) { return m.id == to && m.votes; })) {
+    return {ErrorCode::kUnavailable,
+            to == 0 ? "no other node can lead now" : "there is no such node, or it does not vote"};
+  }
+  hands_over_ = true;
+  Publish();
+  lock.unlock();
+  {
+    std::unique_lock inbox(inbox_mutex_);
+    released_.wait_for(inbox, kDrainTime, [&] { return admitted_ <= own_requests; });
+  }
+  lock.lock();
+  Status done = duty_ == Duty::kLead ? Transfer(to) : NotLeader();
+  if (done.ok()) {
+    changed_.wait_for(lock, std::chrono::milliseconds(options_.election_millis),
+                      [this] { return duty_ != Duty::kLead; });
+    if (duty_ == Duty::kLead) done = {ErrorCode::kUnavailable, "that node does not take the lead"};
+  }
+  hands_over_ = false;
+  Publish();
+  return done;
+}
+
+Status Node::Remove(uint64_t id) {
+  std::unique_lock lock(mutex_);
+  if (duty_ != Duty::kLead || replica_->role() != Consensus::Role::kLeader) return NotLeader();
+  std::vector<Member> members = replica_->members();
+  if (std::erase_if(members, [id](const Member& m) { return m.id == id; }) == 0) {
+    return NoMember(id);
+  }
+  {
+    const std::lock_guard inbox(inbox_mutex_);
+    if (id == options_.id || contacts_.IsAtWork(id, Now())) {
+      return InvalidOperation(
+          fmt::format("node {} is at work: stop it, and say this again after {} seconds", id,
+                      Contacts::kGoneMillis / 1000));
+    }
+    contacts_.Forget(id);
+    joining_.erase(id);
+  }
+  KDB_RETURN_IF_ERROR(replica_->ChangeMembers(members, Now()));
+  const uint64_t index = replica_->last();
+  links_.erase(id);
+  changed_.wait_for(lock, std::chrono::milliseconds(Contacts::kGoneMillis),
+                    [&] { return committed_ >= index || duty_ != Duty::kLead; });
+  return committed_ >= index
+             ? Status()
+             : Status(ErrorCode::kOutcomeUnknown, "the other nodes have not agreed to it yet");
+}
+
+Status Node::Drain(uint64_t id) {
+  std::unique_lock lock(mutex_);
+  if (duty_ != Duty::kLead || replica_->role() != Consensus::Role::kLeader) return NotLeader();
+  if (id == options_.id) return InvalidOperation("that node leads: say CLUSTER STEPDOWN first");
+  const std::vector<Replica> replicas = Replicas(Now());
+  if (std::ranges::find(replicas, id, &Replica::id) == replicas.end()) return NoMember(id);
+  const auto votes = [&] {
+    return std::ranges::any_of(replica_->members(),
+                               [id](const Member& m) { return m.id == id && m.votes; });
+  };
+  const auto others = std::ranges::count_if(replicas, [id](const Replica& r) {
+    return r.id != id && r.state != Replica::State::kLeaving;
+  });
+  if (votes() && others < options_.voters) {
+    return InvalidOperation("no standby can take the place of that node: start another node first");
+  }
+  drained_.insert(id);
+  changed_.wait_for(lock, std::chrono::milliseconds(Contacts::kGoneMillis),
+                    [&] { return !votes() || duty_ != Duty::kLead; });
+  return votes() ? Status(ErrorCode::kOutcomeUnknown, "no standby has taken its place yet")
+                 : Status();
+}
+
+NodeStatus Node::status() const {
+  const std::lock_guard lock(inbox_mutex_);
+  NodeStatus out = published_;
+  const int64_t now = Now();
+  if (out.leads) out.millis_since_quorum = now - contacts_.QuorumContact(now);
+  const bool enough_voters =
+      std::ranges::count(contacts_.members(), true, &Member::votes) >= options_.voters;
+  for (NodeStatus::Other& other : out.members) {
+    const Contacts::Contact* const contact = contacts_.Find(other.member.id);
+    const bool heard =
+        other.member.id == options_.id ||
+        (contact != nullptr && contact->heard >= 0 && now <= contact->heard + kAwayMillis);
+    const bool leads = other.member.id == out.leader;
+    other.role = leads ? "leader" : other.member.votes ? "follower" : "learner";
+    if (!heard) {
+      // Followers hear from the leader alone.
+      other.status = out.leader == options_.id || out.leader == 0 || leads ? "offline" : "unknown";
+    } else {
+      const bool stands_by = enough_voters && HasLog(other.match, out.committed);
+      other.status = other.member.votes || stands_by ? "active" : "catching_up";
+    }
+  }
+  return out;
+}
+
+}  // namespace kalamdb::cluster

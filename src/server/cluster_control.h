@@ -1,0 +1,17 @@
+// What configuration, statements and system tables have to do with this server's node of a cluster.
+#pragma once
+
+#include "cluster/node.h"
+#include "config/config.h"
+#include "sql/statement.h"
+#include "system/sources.h"
+
+namespace kalamdb::server {
+
+cluster::NodeOptions NodeOptionsOf(const ServerConfig& config);
+system::ClusterState ClusterStateOf(const cluster::Node& node);
+// See engine::EngineDeps::change_cluster.
+Result<uint64_t> ChangeCluster(cluster::Node* node, storage::HotStore* store,
+                               const sql::ClusterChange& change);
+
+}  // namespace kalamdb::server

@@ -1,0 +1,304 @@
+"""What clients and files go through when the leader changes, and when nodes come and go."""
+import glob
+import http.client
+import json
+import os
+import re
+import shutil
+import signal
+import socket
+import tempfile
+import threading
+import unittest
+
+from clusters import Cluster, until
+from kalamdb import GENEROUS, Client, Live
+from s3server import S3Server
+from test_history import compact, flush
+from test_jobs import ended, fill, job_of
+
+MEASURES = True  # a busy machine causes elections that nobody has planned
+
+TABLE = "CREATE TABLE t (id BIGINT PRIMARY KEY, n BIGINT) WITH (TYPE = 'SHARED')"
+
+
+class Counter(threading.Thread):
+    """Adds one to a row again and again, over one connection that may not break, and repeats nothing."""
+
+    def __init__(self, node, token, key, chunked=False):
+        super().__init__(daemon=True)
+        self.connection, self.token, self.key, self.chunked = node.connect(), token, key, chunked
+        self.connection.connect()
+        self.connection.auto_open = False
+        self.done, self.problems, self.over = 0, [], threading.Event()
+
+    def send(self):
+        body = json.dumps({"sql": "UPDATE t SET n = n + 1 WHERE id = %d" % self.key}).encode()
+        self.connection.request("POST", "/v1/api/sql", iter([body[:9], body[9:]]) if self.chunked else body,
+                                {"Authorization": "Bearer " + self.token, "Content-Type": "application/json"})
+
+    def receive(self):
+        response = self.connection.getresponse()
+        body = response.read()
+        if response.status == 200:
+            self.done += 1
+        else:
+            self.problems.append(json.loads(body)["error"])
+
+    def run(self):
+        try:
+            while not self.over.is_set():
+                self.send()
+                self.receive()
+        except (OSError, http.client.HTTPException) as error:
+            self.problems.append(repr(error))
+
+
+def own_rows(node, token, sql):
+    """From the node's own copy, which only live queries read."""
+    found = []
+
+    def read():
+        try:
+            live = Live(node, token)
+        except Exception as error:
+            if getattr(error, "status_code", None) != 503:  # it is not current yet
+                raise
+            return False
+        found.extend(live.subscribe(sql).rows)
+        live.close()
+        return True
+    until(read, "the node takes live queries")
+    return sorted(found, key=lambda row: int(row["id"]))
+
+
+def files(node):
+    base = node.directory + "/data/storage/"
+    try:
+        return {path[len(base):]: os.path.getsize(path) for path in glob.glob(base + "**/*.*", recursive=True) if os.path.isfile(path)}
+    except FileNotFoundError:
+        return None
+
+
+class ClusterTest(unittest.TestCase):
+    def serve(self, count=3, **more):
+        self.cluster = self.enterContext(Cluster(count, **more))
+        self.cluster.settle()
+        self.root = self.cluster.nodes[0].login()
+        self.root.sql(TABLE + "; INSERT INTO t VALUES " + ", ".join("(%d, 0)" % i for i in range(20)))
+        return self.cluster.nodes
+
+    def at(self, node):
+        return Client(node, "root", self.root.token)
+
+    def count_at(self, nodes):
+        counters = [Counter(node, self.root.token, key, chunked=key < len(nodes)) for key, node in enumerate(nodes * 2)]
+        self.at(nodes[0]).sql("UPDATE t SET n = 0 WHERE id >= 0")
+        for counter in counters:
+            counter.start()
+        self.go_on(counters)
+        return counters
+
+    def go_on(self, counters):
+        before = [counter.done for counter in counters]
+        until(lambda: all(c.done > n + 3 or not c.is_alive() for c, n in zip(counters, before)), "writes go on")
+
+    def finish(self, counters):
+        """What each row has counted."""
+        self.go_on(counters)
+        for counter in counters:
+            counter.over.set()
+            counter.join()
+        return [int(self.at(self.cluster.leader()).value("SELECT n FROM t WHERE id = %d" % c.key)) for c in counters]
+
+    def assert_unnoticed(self, counters):
+        counted = self.finish(counters)
+        self.assertEqual([problem for c in counters for problem in c.problems], [])
+        self.assertEqual(counted, [c.done for c in counters])
+
+
+class TestLeaders(ClusterTest):
+    def test_no_request_fails_and_no_connection_breaks_when_the_lead_is_handed_over(self):
+        nodes = self.serve()
+        counters = self.count_at(nodes)
+        for turn in range(1, 13):
+            done = self.at(nodes[turn // 4 % 3]).dicts("CLUSTER TRANSFER-LEADER %d" % (turn % 3 + 1))[0]
+            self.assertEqual((done["action"], done["success"], done["error"]), ("transfer-leader", True, None))
+            self.assertIs(self.cluster.leader(), nodes[turn % 3])
+            self.go_on(counters)
+        self.assert_unnoticed(counters)
+        self.assertFalse(self.root.dicts("CLUSTER TRANSFER LEADER 9")[0]["success"])
+        self.assertEqual(self.root.value("SELECT COUNT(*) FROM system.audit_log WHERE action = 'CLUSTER'"), "13")
+
+    def test_half_a_request_goes_on_under_the_next_leader(self):
+        nodes = self.serve()
+        with socket.create_connection((nodes[0].host, nodes[0].port), timeout=30) as client:
+            client.sendall(b"GET /v1/api/auth/me HTTP/1.1\r\nHost: localhost\r\nAuthori")
+            self.cluster.hand_to(nodes[1])
+            client.sendall(b"zation: Bearer %s\r\n\r\n" % self.root.token.encode())
+            self.assertIn(b"200 OK", client.recv(100))
+
+    def test_rolling_restart_under_load(self):
+        nodes = self.serve()
+        for node in nodes:
+            self.cluster.hand_to(node)
+            counters = self.count_at([other for other in nodes if other is not node])
+            self.assertEqual(node.stop(), 0)
+            self.go_on(counters)
+            node.start()
+            self.assert_unnoticed(counters)
+
+    def test_lost_answer_retries_what_the_leader_never_did(self):
+        leader, *others = self.serve()
+        counters = [Counter(node, self.root.token, key) for key, node in enumerate(others)]
+        leader.process.send_signal(signal.SIGSTOP)
+        for counter in counters:
+            counter.send()
+        for counter in counters:
+            counter.receive()
+        leader.process.send_signal(signal.SIGCONT)  # it finds both requests in its sockets
+        self.assertEqual([(c.done, c.problems) for c in counters], [(1, [])] * 2)
+        self.cluster.hand_to(leader)
+        self.assertEqual(self.root.rows("SELECT n FROM t WHERE id < 2"), [["1"], ["1"]])
+
+    def test_lost_answer_retries_nothing_that_the_leader_may_have_done(self):
+        leader, other, _ = self.serve()
+        endless = "SELECT count(*) FROM " + ", ".join("generate_series(1, 100000) " + name for name in "abc")
+        errors = []
+        asking = threading.Thread(target=lambda: errors.append(self.at(other).error("UPDATE t SET n = n + 1 WHERE id = 0; " + endless)))
+        asking.start()
+        until(lambda: self.root.value("SELECT n FROM t WHERE id = 0") == "1", "the first statement is done")
+        leader.kill()
+        asking.join()
+        self.assertEqual(errors[0].code, "OUTCOME_UNKNOWN")
+        self.assertEqual(self.at(other).value("SELECT n FROM t WHERE id = 0"), "1")
+
+    def test_partition_with_stale_leader_reads(self):
+        leader, other, _ = self.serve()
+        connection = leader.connect()
+        connection.connect()
+        leader.process.send_signal(signal.SIGSTOP)
+        self.at(other).sql("UPDATE t SET n = 7 WHERE id = 0")
+        connection.request("POST", "/v1/api/sql", json.dumps({"sql": "SELECT n FROM t WHERE id = 0"}),
+                           {"Authorization": "Bearer " + self.root.token, "Content-Type": "application/json"})
+        leader.process.send_signal(signal.SIGCONT)  # it takes itself for the leader
+        self.assertEqual(json.load(connection.getresponse())["results"][0]["rows"], [["7"]])
+
+    def test_a_sequence_gives_no_value_twice_under_another_leader(self):
+        nodes = self.serve()
+        client = self.at(nodes[2])
+        client.sql("CREATE SEQUENCE s")
+        values = []
+        for change in (lambda: None, lambda: self.cluster.hand_to(nodes[1]), lambda: self.cluster.hand_to(nodes[0]), nodes[0].kill):
+            change()
+            values.append(int(client.value("SELECT nextval('s')")))
+        self.assertEqual(values, sorted(set(values)))
+
+    def test_seq_equality_across_nodes(self):
+        nodes = self.serve()
+        for i, node in enumerate(nodes):
+            self.cluster.hand_to(node)
+            self.root.sql("UPDATE t SET n = n + 1 WHERE id %% 3 = %d" % i)
+        wanted = [row[0] for row in self.root.rows("SELECT _seq FROM t ORDER BY id")]
+        for node in nodes:
+            until(lambda: [str(row["_seq"]) for row in own_rows(node, self.root.token, "SELECT * FROM default.t")] == wanted, "the same _seq")
+
+
+class TestMembers(ClusterTest):
+    def test_ddl_dml_order_on_replay(self):
+        away = self.serve()[2]
+        away.kill()
+        self.root.sql("DROP TABLE t; %s; INSERT INTO t VALUES (1, 1); ALTER TABLE t ADD COLUMN v TEXT DEFAULT 'old';"
+                      "INSERT INTO t VALUES (2, 2, 'new'); ALTER TABLE t DROP COLUMN n; CREATE UNIQUE INDEX by_v ON t (v);"
+                      "INSERT INTO t VALUES (3, 'last')" % TABLE)
+        away.start()
+        self.cluster.hand_to(away)
+        self.assertEqual(self.root.rows("SELECT id, v FROM t ORDER BY id"), [["1", "old"], ["2", "new"], ["3", "last"]])
+        self.assertIn("by_v", self.root.error("INSERT INTO t VALUES (4, 'old')").message)
+
+    def test_snapshot_install_on_an_empty_node_after_compaction(self):
+        lost = self.serve()[2]
+        flush(self.root, "default.t")
+        index = self.root.dicts("CLUSTER SNAPSHOT")[0]["snapshot_index"]
+        until(lambda: self.root.dicts("CLUSTER PURGE " + index)[0]["upto"] == index, "the log is cut")
+        self.assertEqual(self.root.value("SELECT purged FROM system.cluster_groups"), index)
+        lost.kill()
+        shutil.rmtree(lost.directory + "/data")
+        lost.start()
+        self.cluster.hand_to(lost)
+        self.assertEqual(len(self.root.rows("SELECT * FROM t")), 20)
+
+    def test_join_when_leadership_has_moved_and_drain(self):
+        self.cluster = Cluster(4)
+        new = self.cluster.nodes.pop()
+        nodes = self.enterContext(self.cluster).nodes
+        self.cluster.settle()
+        self.cluster.hand_to(nodes[2])
+        self.root = nodes[0].login()
+        self.root.sql(TABLE + "; INSERT INTO t VALUES (0, 0), (1, 0)")
+        self.assertIn("no standby", self.root.dicts("CLUSTER DRAIN 2")[0]["error"])
+        counters = self.count_at(nodes[:1])
+        nodes.append(new.start())
+        self.cluster.settle()
+        self.assertIsNone(self.root.dicts("CLUSTER DRAIN 2")[0]["error"])
+        until(lambda: [role for role, _ in self.cluster.members().values()] == ["follower", "learner", "leader", "follower"], "the vote moves")
+        self.assert_unnoticed(counters)
+
+
+class TestHistory(ClusterTest):
+    def test_every_node_keeps_the_files_of_the_local_storage(self):
+        first, second, away = self.serve()
+        away.kill()
+        fill(self.root, "big", rows=100)
+        flush(self.root, "default.big")
+        self.root.sql("UPDATE big SET v = 'short' WHERE id < 10")
+        flush(self.root, "default.big")
+        compact(self.root, "default.big")
+        wanted = self.root.rows("SELECT id, v FROM big ORDER BY id")
+        away.start()
+        self.assertGreater(max(files(first).values()), 600_000)
+        until(lambda: files(first) == files(second) == files(away), "the same files")
+        shutil.rmtree(first.directory + "/data/storage")
+        self.assertEqual([row["v"] for row in own_rows(second, self.root.token, "SELECT * FROM default.big")], [v for _, v in wanted])
+        first.kill()
+        self.assertEqual(self.at(away).rows("SELECT id, v FROM big ORDER BY id"), wanted)
+        self.at(away).sql("DROP TABLE big")
+        until(lambda: files(second) == files(away) == {}, "the files are gone")
+
+    def test_a_flush_policy_holds(self):
+        nodes = self.serve(extra=GENEROUS + "[flush]\ncheck_interval_seconds = 1\n")
+        self.root.sql("CREATE TABLE due (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', FLUSH_POLICY = 'rows:2'); INSERT INTO due VALUES (1), (2), (3)")
+        until(lambda: all(files(node) for node in nodes), "a file on every node")
+
+    def test_a_flush_survives_the_loss_of_its_leader(self):
+        first, second, _ = self.serve()
+        fill(self.root, "big", rows=1000)
+        wanted = self.root.rows("SELECT id, v FROM big ORDER BY id")
+        job = job_of(self.root.sql("STORAGE FLUSH TABLE default.big"))
+        until(lambda: files(second), "the first piece has arrived")
+        first.kill()
+        self.assertEqual(ended(self.at(second), job)["status"], "completed")
+        self.assertTrue(self.at(second).rows("SELECT id, v FROM big ORDER BY id") == wanted)
+
+    def test_a_backup_states_its_position(self):
+        self.serve()
+        before = int(self.root.value("SELECT committed FROM system.cluster_groups"))
+        job = ended(self.root, job_of(self.root.sql("BACKUP DATABASE TO '%s'" % self.enterContext(tempfile.TemporaryDirectory()))))
+        self.assertGreaterEqual(int(re.search(r"entry (\d+)", job["message"])[1]), before)
+
+    def test_every_leader_writes_to_shared_storages(self):
+        s3, volume = self.enterContext(S3Server()), self.enterContext(tempfile.TemporaryDirectory())
+        nodes = self.serve(settings=["shared_directories = true"] * 3)
+        self.root.sql("CREATE STORAGE bucket TYPE s3 BUCKET 'history' CONFIG '%s'" % s3.config())
+        self.root.sql("CREATE STORAGE volume TYPE filesystem PATH '%s'" % volume)
+        for name in ("bucket", "volume"):
+            self.root.sql("CREATE TABLE %s (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED', STORAGE_ID = '%s')" % (name, name))
+            for i, node in enumerate(nodes[:2]):
+                self.cluster.hand_to(node)
+                self.root.sql("INSERT INTO %s VALUES (%d, 'x')" % (name, i))
+                self.assertIn("1 files", flush(self.root, "default." + name))
+            self.assertEqual(self.root.rows("SELECT v FROM " + name), [["x"], ["x"]])
+
+
+if __name__ == "__main__":
+    unittest.main()
