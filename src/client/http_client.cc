@@ -114,6 +114,10 @@ Result<HttpResponse> HttpClient::Exchange(const HttpRequest& request, Deadline d
     if (used < arrival->bytes) {
       return Status(ErrorCode::kUnavailable, "the server sent more than its answer");
     }
+    if (request.take_piece && !parser.done() && parser.partial()->body.size() >= kPieceBytes) {
+      if (!request.take_piece(parser.partial())) return InvalidOperation("Command cancelled");
+      deadline = In(timeouts_.request + request.extra_wait);
+    }
   }
   HttpResponse response = parser.Take();
   if (!sent.ok()) response.keep_alive = false;

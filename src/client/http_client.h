@@ -20,6 +20,9 @@ struct HttpRequest {
   std::string body;
   // Told how much of the body has been sent, again and again; may be empty.
   std::function<void(size_t sent)> progress;
+  // Takes the body out of a long answer whenever a piece of it has come; Send returns the rest. False
+  // gives the answer up. May be empty.
+  std::function<bool(HttpResponse* partial)> take_piece;
   // How much longer than usual the server may take, and keep silent.
   std::chrono::milliseconds extra_wait{0};
   // The request may be sent twice: when a kept connection ends without one byte of an answer it is

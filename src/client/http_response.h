@@ -37,6 +37,8 @@ class HttpResponseParser {
   [[nodiscard]] bool done() const { return state_ == State::kDone; }
   // No byte has been taken yet.
   [[nodiscard]] bool untouched() const { return untouched_; }
+  // What has come so far. The caller may take its body away.
+  HttpResponse* partial() { return &response_; }
   HttpResponse Take() { return std::move(response_); }
 
  private:

@@ -347,6 +347,15 @@ Status Consensus::OnTime(int64_t now) {
   return Step(&event, now);
 }
 
+Status Consensus::SendHeartbeats(int64_t now) {
+  if (role() != Role::kLeader) return {};
+  const unsigned interval = raft_->heartbeat_timeout;
+  raft_set_heartbeat_timeout(raft_.get(), 1);
+  const Status sent = OnTime(now);
+  raft_set_heartbeat_timeout(raft_.get(), interval);
+  return sent;
+}
+
 int64_t Consensus::due() const { return static_cast<int64_t>(raft_timeout(raft_.get())); }
 
 Result<uint64_t> Consensus::Propose(EntryKind kind, std::string data, int64_t now) {

@@ -64,6 +64,8 @@ class Consensus {
   Status Receive(uint64_t from, std::string_view message, int64_t now);
   // The time of due() has come.
   Status OnTime(int64_t now);
+  // A leader sends them now, before they are due.
+  Status SendHeartbeats(int64_t now);
   [[nodiscard]] int64_t due() const;
   // The index of the new entry, which may still be lost; kUnavailable when this is not the leader.
   Result<uint64_t> Propose(EntryKind kind, std::string data, int64_t now);

@@ -1,6 +1,8 @@
 #include "cluster/file_entry.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
@@ -17,8 +19,13 @@ constexpr char kFileEntry = '\xF1';
 // The commits of clients come between two entries of about this size.
 constexpr size_t kFileEntryBytes = 256 << 10;
 
+bool IsReplicatedPath(std::string_view path) {
+  return (path.starts_with("storage/") || path.starts_with("exports/")) &&
+         IsInside(path.substr(path.find('/') + 1));
+}
+
 Status AppendChange(std::string* entry, const FileChange& change) {
-  if (!IsInside(change.path)) {
+  if (!IsReplicatedPath(change.path)) {
     return StorageError(fmt::format("'{}' is no path inside of a storage", change.path));
   }
   if (entry->empty()) entry->push_back(kFileEntry);
@@ -29,18 +36,26 @@ Status AppendChange(std::string* entry, const FileChange& change) {
   return {};
 }
 
-Status WritePiece(const std::filesystem::path& path, const FileChange& change) {
+// Sets `new_names` when the caller has to sync the file system, which it does once for many files.
+Status WritePiece(const std::filesystem::path& path, const FileChange& change, bool* new_names) {
   KDB_RETURN_IF_ERROR(cold::MakeDirectory(path.parent_path()));
   std::error_code error;
   // The file before may share its bytes with a backup.
   if (change.offset == 0) std::filesystem::remove(path, error);
   const bool exists = !error && std::filesystem::exists(path, error);
   if (error) return cold::FileError("replace", path, error);
-  std::ofstream file(path, exists ? std::ios::binary | std::ios::in : std::ios::binary);
-  file.seekp(static_cast<std::streamoff>(change.offset));
-  file << change.bytes;
-  file.close();
-  return file ? Status() : cold::FileError("write", path, {errno, std::generic_category()});
+  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+  errno = fd < 0 ? errno : ENOSPC;  // of a short write
+  const bool durable = change.kind == FileChange::Kind::kWriteDurably;
+  const bool written =
+      fd >= 0 &&
+      pwrite(fd, change.bytes.data(), change.bytes.size(), static_cast<off_t>(change.offset)) ==
+          static_cast<ssize_t>(change.bytes.size()) &&
+      (!durable || !exists || fdatasync(fd) == 0);
+  error.assign(errno, std::generic_category());
+  if (fd >= 0) close(fd);
+  if (durable && !exists) *new_names = true;
+  return written ? Status() : cold::FileError("write", path, error);
 }
 
 }  // namespace
@@ -63,23 +78,26 @@ Result<std::vector<FileChange>> ParseFileEntry(std::string_view entry) {
     change.path = in.LengthPrefixed();
     change.offset = in.Varint();
     change.bytes = in.LengthPrefixed();
-    if (!in.ok() || change.kind > FileChange::Kind::kRemove || !IsInside(change.path))
+    if (!in.ok() || change.kind > FileChange::Kind::kRemove || !IsReplicatedPath(change.path))
       return damaged;
   }
   return changes;
 }
 
-Status ApplyFileEntry(std::string_view entry, const std::string& directory) {
+Status ApplyFileEntry(std::string_view entry, const std::string& data_path) {
   KDB_ASSIGN_OR_RETURN(const std::vector<FileChange> changes, ParseFileEntry(entry));
-  cold::DirectoryStore files(directory);
-  bool durable = false;
+  const std::filesystem::path base = data_path;
+  std::filesystem::path top;  // storage or exports; one entry concerns one of them
+  bool new_names = false;
   for (const FileChange& change : changes) {
+    const size_t slash = change.path.find('/');
+    top = base / change.path.substr(0, slash);
+    const std::string below(change.path.substr(slash + 1));
     KDB_RETURN_IF_ERROR(change.kind == FileChange::Kind::kRemove
-                            ? files.RemoveAll(std::string(change.path), nullptr)
-                            : WritePiece(std::filesystem::path(directory) / change.path, change));
-    durable = durable || change.kind == FileChange::Kind::kWriteDurably;
+                            ? cold::DirectoryStore(top).RemoveAll(below, nullptr)
+                            : WritePiece(top / below, change, &new_names));
   }
-  return durable ? files.Sync() : Status();
+  return new_names ? cold::SyncFileSystem(top) : Status();
 }
 
 Status FileEntryWriter::Copy(std::span<const std::string> paths, bool durable,

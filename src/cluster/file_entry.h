@@ -1,4 +1,4 @@
-// Entries of the log that carry the files of the storage `local` to every node.
+// Entries of the log that carry files to every node: those of the storage `local`, and exports.
 //
 //   1 byte   0xF1, with which no commit record begins
 //   changes  1 byte kind, the path behind its length, a varint offset, the bytes behind their length
@@ -27,9 +27,9 @@ struct FileChange {
 };
 
 bool IsFileEntry(std::string_view entry);
-// Views into `entry`. kCorruption: it is malformed, or names a path outside of the storage.
+// Views into `entry`. kCorruption: it is malformed, or names a path outside of those directories.
 Result<std::vector<FileChange>> ParseFileEntry(std::string_view entry);
-Status ApplyFileEntry(std::string_view entry, const std::string& directory);
+Status ApplyFileEntry(std::string_view entry, const std::string& data_path);
 
 // The leader's side.
 class FileEntryWriter final : public cold::FileReplicas {

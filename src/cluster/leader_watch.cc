@@ -29,13 +29,14 @@ void LeaderWatch::GiveUpSoon() {
 
 std::optional<LeaderWatch::Attempt> LeaderWatch::NextAttempt() {
   const std::lock_guard lock(mutex_);
-  if (!OtherLeads()) return {};
+  if (leader_.id == 0 || leader_.id == self_) return {};
   if (give_up_ == nullptr) {
     Result<std::unique_ptr<Alarm>> alarm = Alarm::Create();
     if (!alarm.ok()) return {};  // a connection would get no descriptor either
     give_up_ = alarm.Take();
   }
-  return Attempt{{self_, leader_.term, next_number_++}, committed_, leader_.address, give_up_};
+  return Attempt{
+      {self_, leader_.term, next_number_++}, committed_, leader_.id, leader_.address, give_up_};
 }
 
 bool LeaderWatch::LeadsHere(uint64_t term) const {
@@ -51,11 +52,6 @@ uint64_t LeaderWatch::version() const {
 void LeaderWatch::WaitForChange(uint64_t version, std::chrono::milliseconds most) {
   std::unique_lock lock(mutex_);
   changed_.wait_for(lock, most, [&] { return version_ != version; });
-}
-
-void LeaderWatch::WaitForOtherLeader(std::chrono::milliseconds most) {
-  std::unique_lock lock(mutex_);
-  changed_.wait_for(lock, most, [this] { return OtherLeads(); });
 }
 
 }  // namespace kalamdb::cluster

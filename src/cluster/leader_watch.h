@@ -27,6 +27,7 @@ class LeaderWatch {
   struct Attempt {
     Ticket ticket;
     uint64_t issued = 0;  // see OutcomeOf
+    uint64_t leader = 0;
     std::string address;
     std::shared_ptr<Alarm> give_up;  // readable when no answer is expected any more
   };
@@ -44,12 +45,9 @@ class LeaderWatch {
   // Rises with each change and interruption.
   [[nodiscard]] uint64_t version() const;
   void WaitForChange(uint64_t version, std::chrono::milliseconds most);
-  void WaitForOtherLeader(std::chrono::milliseconds most);
 
  private:
-  // The caller holds mutex_ for both.
-  void GiveUpSoon();
-  [[nodiscard]] bool OtherLeads() const { return leader_.id != 0 && leader_.id != self_; }
+  void GiveUpSoon();  // the caller holds mutex_
 
   const uint64_t self_;
   mutable std::mutex mutex_;

@@ -26,10 +26,12 @@ constexpr int64_t kHoldMillis = 60'000;
 constexpr int64_t kSilentMillis = 3'000;
 // Entries that a node may have to apply still while it serves live queries.
 constexpr uint64_t kMostBehind = 10'000;
-// What entries a node understands: 1 commit records, 2 also files (file_entry.h).
+// What a node understands: 1 commit records, 2 also files (file_entry.h) and tickets.
 constexpr unsigned kLogVersion = 2;
-// Between two attempts to write a file.
-constexpr std::chrono::milliseconds kFilePause{500};
+// Of entries that the store has not synced.
+constexpr uint64_t kUnsyncedBytes = 64 << 20;
+// Followers learn of a commit with the next entry. If none comes so soon, a heartbeat tells them.
+constexpr int64_t kAnnounceMillis = 3;
 
 }  // namespace
 
@@ -89,7 +91,7 @@ void Node::Run() {
       const std::lock_guard lock(mutex_);
       Work(Now());
       if (duty_ == Duty::kEnd) return;
-      due = replica_->due();
+      due = std::min(replica_->due(), announce_at_);
     }
     std::unique_lock lock(inbox_mutex_);
     const auto wait = std::chrono::milliseconds(std::max<int64_t>(0, due - Now()));
@@ -125,6 +127,10 @@ void Node::Work(int64_t now) {
     if (!kept) return;
   }
   if (replica_->due() <= now && !Keep(replica_->OnTime(now))) return;
+  if (announce_at_ <= now) {
+    announce_at_ = INT64_MAX;
+    if (committed_ == replica_->last() && !Keep(replica_->SendHeartbeats(now))) return;
+  }
   Tend(now);
   Compact(now);
   Publish();
@@ -147,6 +153,7 @@ bool Node::Keep(const Status& status) {
 }
 
 void Node::SetDuty(Duty duty) {
+  if (duty_ == Duty::kEnd) return;
   duty_ = duty;
   ++epoch_;
   {
@@ -162,6 +169,10 @@ void Node::Tend(int64_t now) {
   if (replica_->role() != Consensus::Role::kLeader) {
     if (duty_ == Duty::kLead) SetDuty(Duty::kFollow);
     TendReaders();
+    if (replica_->leader() != 0 &&
+        std::exchange(greeted_in_, replica_->term()) != replica_->term()) {
+      if (PeerLink* const link = LinkTo(replica_->leader()); link != nullptr) link->Send({});
+    }
     return AskToJoin(now);
   }
   const uint64_t term = replica_->term();
@@ -193,6 +204,8 @@ void Node::TendReaders() {
 }
 
 void Node::Compact(int64_t now) {
+  const uint64_t old = log_->Behind(kUnsyncedBytes);
+  wants_sync_ = old > durable_ && (duty_ == Duty::kLead || old <= applied_);
   if (now < holds_log_until_) return;
   const uint64_t last = replica_->last();
   const uint64_t begins = log_->state().base.index;
@@ -302,6 +315,7 @@ void Node::Send(uint64_t to, std::string message) {
 
 void Node::OnCommitted(uint64_t index) {
   committed_ = index;
+  if (duty_ == Duty::kLead) announce_at_ = Now() + kAnnounceMillis;
   changed_.notify_all();
 }
 
@@ -385,6 +399,12 @@ void Node::Release() {
 TicketOutcome Node::Outcome(const LeaderWatch::Attempt& attempt) const {
   const std::lock_guard lock(mutex_);
   if (replica_->term() == attempt.ticket.term) return TicketOutcome::kOpen;
+  {
+    // An older server ignores tickets, and may have sent the request on.
+    const std::lock_guard inbox(inbox_mutex_);
+    const Contacts::Contact* const leader = contacts_.Find(attempt.leader);
+    if (leader == nullptr || leader->version < 2) return TicketOutcome::kMayBeDone;
+  }
   return OutcomeOf(attempt.ticket, attempt.issued, committed_,
                    [this](uint64_t index) { return replica_->Read(index); });
 }
@@ -459,7 +479,7 @@ Status Node::Open(storage::HotStore* store) {
     }
     if (entry.kind != EntryKind::kRecord) continue;
     if (IsFileEntry(entry.data)) {
-      KDB_RETURN_IF_ERROR(ApplyFileEntry(entry.data, options_.files));
+      KDB_RETURN_IF_ERROR(ApplyFileEntry(entry.data, options_.data_path));
       continue;
     }
     KDB_ASSIGN_OR_RETURN(const shard::CommitRecord record, shard::CommitRecord::Parse(entry.data));
@@ -484,9 +504,9 @@ Status Node::AgreeOnFiles(std::string entry) {
   {
     const std::lock_guard inbox(inbox_mutex_);
     for (const Member& member : contacts_.members()) {
-      if (!contacts_.IsAtWork(member.id, Now()) || contacts_[member.id].version != 1) continue;
-      return InvalidOperation(fmt::format(
-          "node {} is too old to keep files of the storage 'local': upgrade it", member.id));
+      if (contacts_[member.id].version != 1) continue;
+      return InvalidOperation(
+          fmt::format("node {} is too old to take files from the log: upgrade it", member.id));
     }
   }
   return Commit(std::move(entry), &lock);
@@ -514,7 +534,7 @@ Status Node::Commit(std::string data, std::unique_lock<std::mutex>* lock) {
 
 Result<std::string> Node::Next(uint64_t* position) {
   std::unique_lock lock(mutex_);
-  for (bool files_fail = false;;) {
+  for (;;) {
     applied_ = *position;
     changed_.wait(lock,
                   [&] { return committed_ > *position || interrupted_ || !Serves(Duty::kFollow); });
@@ -532,15 +552,10 @@ Result<std::string> Node::Next(uint64_t* position) {
     }
     if (entry->kind == EntryKind::kRecord && IsFileEntry(entry->data)) {
       lock.unlock();
-      const Status applied = ApplyFileEntry(entry->data, options_.files);
+      const Status applied = ApplyFileEntry(entry->data, options_.data_path);
       lock.lock();
-      if (applied.ok()) {
-        ++*position;
-      } else if (!std::exchange(files_fail, true)) {
-        logger_->Error("cluster", "this node falls behind: {}", applied.message());
-      } else {
-        changed_.wait_for(lock, kFilePause, [this] { return interrupted_; });
-      }
+      if (!Keep(applied)) return applied;
+      ++*position;
       continue;
     }
     ++*position;
@@ -557,6 +572,7 @@ void Node::Interrupt() {
 void Node::OnDurable(uint64_t position) {
   const std::lock_guard lock(mutex_);
   durable_ = std::max(durable_, position);
+  wants_sync_ = false;
 }
 
 void Node::OnBehind() {

@@ -42,7 +42,7 @@ struct NodeOptions {
   std::string key;  // what nodes show each other
   std::string zone;
   unsigned voters = 3;
-  std::string files;  // the directory of the storage `local`
+  std::string data_path;
 };
 
 // The key of a cluster, from the secret that all its nodes share.
@@ -136,6 +136,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Result<std::string> Next(uint64_t* position) override;
   void Interrupt() override;
   void OnDurable(uint64_t position) override;
+  [[nodiscard]] bool WantsSync() const override { return wants_sync_; }
   void OnBehind() override;
 
  private:
@@ -215,7 +216,9 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   std::vector<std::string> answer_;
   int64_t asks_again_ = 0;  // when it asks to join once more
   int64_t leads_since_ = 0;
-  std::set<uint64_t> drained_;  // in this term
+  int64_t announce_at_ = INT64_MAX;  // when the others hear of the last commit
+  uint64_t greeted_in_ = 0;          // the term whose leader was asked for its traits
+  std::set<uint64_t> drained_;       // in this term
   bool left_behind_ = false;
   bool hands_over_ = false;
   bool interrupted_ = false;
@@ -240,6 +243,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   bool work_waits_ = false;
 
   std::atomic<int64_t> holds_log_until_ = 0;
+  std::atomic<bool> wants_sync_ = false;
   std::thread thread_;
 };
 

@@ -35,6 +35,8 @@ std::vector<Replica> Node::Replicas(int64_t now) {
     }
     const Contacts::Contact& contact = contacts_[member.id];
     const bool gone = now >= std::max(contact.heard, leads_since_) + Contacts::kGoneMillis;
+    // The place of a lost voter comes before a wish.
+    if (gone && member.votes) drained_.clear();
     if (gone) drained_.erase(member.id);
     const bool ready = contact.version != 0 && now < contact.confirms + options_.election_millis &&
                        HasLog(replica_->match(member.id), committed_) &&
@@ -167,9 +169,9 @@ Status Node::Remove(uint64_t id) {
   {
     const std::lock_guard inbox(inbox_mutex_);
     if (id == options_.id || contacts_.IsAtWork(id, Now())) {
-      return InvalidOperation(
-          fmt::format("node {} is at work: stop it, and say this again after {} seconds", id,
-                      Contacts::kGoneMillis / 1000));
+      return InvalidOperation(fmt::format(
+          "node {} is at work, or just was: it can be removed {} seconds after it has stopped", id,
+          Contacts::kGoneMillis / 1000));
     }
     contacts_.Forget(id);
     joining_.erase(id);

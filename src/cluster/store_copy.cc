@@ -8,10 +8,12 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/percent.h"
 #include "base/secret_file.h"
 #include "client/http_client.h"
 #include "cluster/file_entry.h"
 #include "cluster/peer_link.h"
+#include "cold/files.h"
 
 namespace kalamdb::cluster {
 namespace {
@@ -23,11 +25,9 @@ constexpr int kRetryMillis = 300;
 // Of nodes that join at the same time, and of one that has given up.
 constexpr uint64_t kKeptCopies = 4;
 constexpr const char* kParts[] = {"log",    "rocksdb",       "storage", "restored",
-                                  "FORMAT", "FIRST_SEGMENT", "OWNER"};
+                                  "FORMAT", "FIRST_SEGMENT", "OWNER",   "exports"};
 
-Status FileError(std::string_view what, const std::string& path, const std::error_code& error) {
-  return StorageError(fmt::format("cannot {} '{}': {}", what, path, error.message()));
-}
+using cold::FileError;
 
 Status LinkTree(const std::string& from, const std::string& to) {
   std::error_code error;
@@ -95,6 +95,15 @@ Result<std::string> AskNode(const NodeOptions& options, client::HttpClient* http
                                                      response.status, response.body));
 }
 
+// Older servers know only the first form.
+std::string NameParameter(const std::string& name) {
+  if (std::ranges::all_of(name, [](char c) { return c > ' ' && c <= '~' && c != '#'; }))
+    return "name=" + name;
+  std::string out = "file=";
+  AppendPercentEncoded(name, true, &out);
+  return out;
+}
+
 // One attempt to get everything from the node that leads.
 class Fetch {
  public:
@@ -146,7 +155,7 @@ class Fetch {
     for (uint64_t from = 0; from < size;) {
       KDB_ASSIGN_OR_RETURN(
           const std::string piece,
-          Ask(http, "GET", fmt::format("{}?from={}&name={}", kCopyPath, from, name), {}));
+          Ask(http, "GET", fmt::format("{}?from={}&{}", kCopyPath, from, NameParameter(name)), {}));
       if (piece.empty()) return {ErrorCode::kUnavailable, "a copied file has become shorter"};
       KDB_RETURN_IF_ERROR(file.Write(piece));
       from += piece.size();
@@ -262,6 +271,9 @@ Status FetchCopy(const NodeOptions& options, const std::string& data_path, uint6
       KDB_RETURN_IF_ERROR(copied->SetVote(term, vote));
     }
   }
+  // They take the place of this node's files also when the leader has none.
+  for (const char* part : {"/storage", "/exports"})
+    KDB_RETURN_IF_ERROR(cold::MakeDirectory(directory + part));
   const File complete(directory + "/COMPLETE");
   if (complete.fd < 0 || fsync(complete.fd) != 0) return StorageError("cannot finish the copy");
   log->Info("cluster", "has copied the leader's data");

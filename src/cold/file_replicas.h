@@ -1,4 +1,4 @@
-// The copies that the other nodes of a cluster keep of the storage `local`.
+// The copies that the other nodes of a cluster keep of the storage `local` and of exports.
 #pragma once
 
 #include <span>
@@ -9,7 +9,7 @@
 
 namespace kalamdb::cold {
 
-// Paths are relative to the storage. After a call has succeeded, every node makes the change before
+// Paths are relative to the data path. After a call has succeeded, every node makes the change before
 // it applies a later commit. Thread-safe; calls block.
 class FileReplicas {
  public:

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <array>
 #include <filesystem>
 #include <fstream>
 #include <set>
@@ -33,6 +34,8 @@ bool KeepRestored(const fs::path& restored) {
   if (fs::exists(restored / kReturned, error)) fs::remove_all(restored, error);
   return fs::exists(restored, error);
 }
+
+std::string ReplicaPath(const std::string& path) { return "storage/" + path; }
 
 std::string CacheName(const std::string& storage_id, const std::string& path) {
   return storage_id + "/" + path;
@@ -193,7 +196,7 @@ Status Storages::Save(std::span<const Segment* const> segments, const StopToken*
   std::set<std::string_view> directories;
   std::vector<std::string> replicated;
   for (const Segment* segment : segments) {
-    if (IsReplicated(segment->storage_id)) replicated.push_back(segment->path);
+    if (IsReplicated(segment->storage_id)) replicated.push_back(ReplicaPath(segment->path));
     KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(segment->storage_id));
     KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
     if (!InDirectory(storage)) {
@@ -212,7 +215,7 @@ void Storages::Discard(const Segment& segment) {
   if (!storage.ok()) return;
   if (!InDirectory(*storage)) return cache_.Remove(CacheName(segment.storage_id, segment.path));
   // A copy that stays takes only space.
-  if (IsReplicated(storage->id)) (void)options_.replicas->Remove(segment.path);
+  if (IsReplicated(storage->id)) (void)options_.replicas->Remove(ReplicaPath(segment.path));
   const auto base = MountOf(*storage);
   std::error_code ignored;
   if (base.ok()) fs::remove(*base + "/" + segment.path, ignored);
@@ -230,8 +233,9 @@ Status Storages::WriteText(const std::string& storage_id, const std::string& pat
   if (InDirectory(storage)) {
     fs::rename(fresh, fresh.substr(0, fresh.size() - 4), error);
     if (error) return FileError("write", path, error);
-    return IsReplicated(storage_id) ? options_.replicas->Copy({&path, 1}, false, nullptr)
-                                    : Status();
+    return IsReplicated(storage_id)
+               ? options_.replicas->Copy(std::array{ReplicaPath(path)}, false, nullptr)
+               : Status();
   }
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
   const Status put = files->Put(path, fresh, nullptr);
@@ -249,7 +253,7 @@ Status Storages::Remove(const std::string& storage_id, const std::string& path) 
     std::error_code error;
     fs::remove(RestoredPath(storage_id, path), error);
   }
-  if (IsReplicated(storage_id)) KDB_RETURN_IF_ERROR(options_.replicas->Remove(path));
+  if (IsReplicated(storage_id)) KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(path)));
   return files->Remove(path, nullptr);
 }
 
@@ -263,7 +267,8 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
     std::error_code error;
     fs::remove_all(RestoredPath(storage_id, directory), error);
   }
-  if (IsReplicated(storage_id)) KDB_RETURN_IF_ERROR(options_.replicas->Remove(directory));
+  if (IsReplicated(storage_id))
+    KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(directory)));
   return files->RemoveAll(directory, nullptr);
 }
 

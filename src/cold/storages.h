@@ -43,6 +43,7 @@ class Storages {
   Storages(catalog::Catalog* catalog, StorageOptions options);
 
   [[nodiscard]] bool in_cluster() const { return options_.replicas != nullptr; }
+  [[nodiscard]] FileReplicas* replicas() const { return options_.replicas; }
   // The directories that contain every file returned by Fetch and NewFile.
   [[nodiscard]] std::vector<std::string> Directories() const;
   // kStorage: there is no such storage.

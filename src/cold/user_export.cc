@@ -66,8 +66,11 @@ std::vector<fs::path> FilesBelow(const std::string& directory) {
   return files;
 }
 
-Status DeleteFiles(const std::vector<fs::path>& files) {
+Status DeleteFiles(const std::string& data_path, FileReplicas* replicas,
+                   const std::vector<fs::path>& files) {
   for (const fs::path& file : files) {
+    if (replicas != nullptr)
+      KDB_RETURN_IF_ERROR(replicas->Remove(file.lexically_relative(data_path)));
     std::error_code error;
     fs::remove(file, error);
     if (error) return FileError("delete", file, error);
@@ -120,13 +123,13 @@ Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
 Result<std::string> Export(const ExportSource& source, const ExportOfUser& exported,
                            const StopToken& stop) {
   const std::string directory = ExportsOf(source.data_path, exported.user);
-  KDB_RETURN_IF_ERROR(RemoveExport(source.data_path, exported.user));
+  KDB_RETURN_IF_ERROR(RemoveExport(source.data_path, source.replicas, exported.user));
   KDB_RETURN_IF_ERROR(MakeDirectory(directory));
   const std::string part = directory + "/archive.part";
   const std::string rows = directory + "/rows.part";
   const Result<size_t> files = WriteArchive(source, exported.user, part, rows, stop);
   if (!files.ok() || *files == 0) {
-    const Status removed = RemoveExport(source.data_path, exported.user);
+    const Status removed = RemoveExport(source.data_path, source.replicas, exported.user);
     KDB_RETURN_IF_ERROR(files.status());
     KDB_RETURN_IF_ERROR(removed);
     return std::string("No data found for this user in any table");
@@ -138,6 +141,10 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
   if (!error) fs::rename(part, path, error);
   if (error) return FileError("write", path, error);
   KDB_RETURN_IF_ERROR(SyncFileSystem(directory));
+  if (source.replicas != nullptr) {
+    const std::string name = fs::path(path).lexically_relative(source.data_path);
+    KDB_RETURN_IF_ERROR(source.replicas->Copy({&name, 1}, true, &stop));
+  }
   return fmt::format("Exported {} Parquet files ({} bytes) to {}.zip", *files, bytes, exported.id);
 }
 
@@ -150,7 +157,7 @@ Result<int64_t> DeleteOldExports(const ExportSource& source) {
     const auto age = fs::file_time_type::clock::now() - fs::last_write_time(file, error);
     if (error) continue;  // somebody else deleted it
     if (age >= kKept) {
-      KDB_RETURN_IF_ERROR(DeleteFiles({file}));
+      KDB_RETURN_IF_ERROR(DeleteFiles(source.data_path, source.replicas, {file}));
     } else {
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(kKept - age);
       next = std::min<int64_t>(next, now + left.count());
@@ -214,8 +221,13 @@ std::string ExportPath(const std::string& data_path, const ExportOfUser& exporte
   return fs::is_regular_file(path, error) ? path : std::string();
 }
 
-Status RemoveExport(const std::string& data_path, std::string_view user) {
-  return DeleteFiles(FilesBelow(ExportsOf(data_path, user)));
+Status RemoveExport(const std::string& data_path, FileReplicas* replicas, std::string_view user) {
+  const fs::path directory = ExportsOf(data_path, user);
+  const std::vector<fs::path> files = FilesBelow(directory);
+  // The whole directory, for a former leader may have left half an archive in it.
+  if (replicas != nullptr && !files.empty())
+    KDB_RETURN_IF_ERROR(replicas->Remove(directory.lexically_relative(data_path)));
+  return DeleteFiles(data_path, nullptr, files);
 }
 
 }  // namespace kalamdb::cold

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "catalog/catalog.h"
+#include "cold/file_replicas.h"
 #include "cold/segment_files.h"
 #include "cold/turn_mutex.h"
 #include "jobs/job.h"
@@ -25,6 +26,7 @@ struct ExportSource {
   SegmentFiles* files = nullptr;
   const Clock* clock = nullptr;
   std::string data_path;
+  FileReplicas* replicas = nullptr;  // null: this server is alone
 };
 
 jobs::JobRequest ExportOf(std::string_view user, int64_t unix_millis);
@@ -40,6 +42,6 @@ std::optional<ExportOfUser> ExportOfJob(const jobs::JobRecord& job);
 // The archive; empty when there is none (any more). `id` may be any text.
 std::string ExportPath(const std::string& data_path, const ExportOfUser& exported);
 // Deletes the archive of an account.
-Status RemoveExport(const std::string& data_path, std::string_view user);
+Status RemoveExport(const std::string& data_path, FileReplicas* replicas, std::string_view user);
 
 }  // namespace kalamdb::cold

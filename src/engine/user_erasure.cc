@@ -41,7 +41,8 @@ Result<jobs::JobOutcome> EraseUser(const EngineDeps& deps, const std::string& us
     std::unique_lock<cold::TurnMutex> working;
     if (deps.flush_jobs != nullptr) working = std::unique_lock(*deps.flush_jobs->working());
     KDB_ASSIGN_OR_RETURN(const size_t rows, eraser.Erase(context->stop));
-    KDB_RETURN_IF_ERROR(cold::RemoveExport(deps.config->storage.data_path, user));
+    KDB_RETURN_IF_ERROR(cold::RemoveExport(deps.config->storage.data_path,
+                                           deps.sources.storages->replicas(), user));
     KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
     KDB_RETURN_IF_ERROR(EraseSegments(deps, eraser));  // last: a storage may be away
     context->progress = fmt::format("{} {}", store.LastWrite(), rows);

@@ -244,8 +244,7 @@ Status Assembly::Impl::OpenStore() {
   storage_options.data_path = data;
   if (node != nullptr) {
     file_replicas = std::make_unique<cluster::FileEntryWriter>(
-        node->options().files,
-        [this](std::string entry) { return node->AgreeOnFiles(std::move(entry)); });
+        data, [this](std::string entry) { return node->AgreeOnFiles(std::move(entry)); });
   }
   storage_options.replicas = file_replicas.get();
   storage_options.shared_directories = config.cluster.shared_directories;
@@ -602,10 +601,10 @@ Status Assembly::Impl::OpenRooms() {
   cold::RegisterBackupJobs(
       jobs.get(), {store.get(), catalog.get(), storages.get(), &clock, config.storage.data_path},
       segment_jobs->working());
-  cold::RegisterExportJobs(
-      jobs.get(),
-      {store.get(), catalog.get(), segment_files.get(), &clock, config.storage.data_path},
-      segment_jobs->working());
+  cold::RegisterExportJobs(jobs.get(),
+                           {store.get(), catalog.get(), segment_files.get(), &clock,
+                            config.storage.data_path, file_replicas.get()},
+                           segment_jobs->working());
   flush_jobs = std::move(segment_jobs);
 #endif
   engine = std::make_unique<engine::Engine>(MakeEngineDeps());
@@ -672,9 +671,10 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
     deps.forwards = &workers->forwards;
     deps.follows = follows;
     forwarder = std::make_unique<Forwarder>(
-        node, std::chrono::seconds(config.execution.handler_timeout_seconds == 0
-                                       ? 3600
-                                       : config.execution.handler_timeout_seconds + 5));
+        node, follows,
+        std::chrono::seconds(config.execution.handler_timeout_seconds == 0
+                                 ? 3600
+                                 : config.execution.handler_timeout_seconds + 5));
     deps.forwarder = forwarder.get();
   }
   deps.version = kVersion;

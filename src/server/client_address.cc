@@ -119,9 +119,10 @@ std::optional<IpAddress> ProxyRules::ForwardedFor(const RequestHead& head) const
   }
 }
 
-ClientAddress ProxyRules::Resolve(const IpAddress& peer, const RequestHead& head) const {
+ClientAddress ProxyRules::Resolve(const IpAddress& peer, const RequestHead& head,
+                                  bool from_node) const {
   if (!head.proxied) return {peer, peer.loopback()};
-  if (!peer.loopback() && !Trusted(peer)) return {peer, false};
+  if (!from_node && !peer.loopback() && !Trusted(peer)) return {peer, false};
   if (const auto client = ForwardedFor(head)) return {*client, false};
   const auto client = IpAddress::Parse(TrimBlanks(head.value(Header::kRealIp)));
   return {client && !client->loopback() ? *client : peer, false};

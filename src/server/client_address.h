@@ -47,7 +47,9 @@ class ProxyRules {
   static Result<ProxyRules> Parse(const std::vector<std::string>& ranges);
   // The client behind `peer`, going by X-Forwarded-For and X-Real-IP when the peer is loopback or
   // trusted. No header makes anybody local, and each of a proxy makes everybody remote.
-  [[nodiscard]] ClientAddress Resolve(const IpAddress& peer, const RequestHead& head) const;
+  // `from_node`: the peer has shown the key of the cluster, which makes it trusted.
+  [[nodiscard]] ClientAddress Resolve(const IpAddress& peer, const RequestHead& head,
+                                      bool from_node = false) const;
   // A proxy of the configured ranges, which speaks for many clients.
   [[nodiscard]] bool Trusted(const IpAddress& peer) const;
 

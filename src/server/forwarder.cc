@@ -26,6 +26,17 @@ Response Refusal(int status, std::string_view code, std::string_view message) {
   return response;
 }
 
+Response HeadOf(const client::HttpResponse& answer) {
+  Response response;
+  response.status = answer.status;
+  for (const auto& [name, value] : answer.headers) {
+    if (std::ranges::find(kOwnHeaders, name) != std::end(kOwnHeaders)) continue;
+    if (name.starts_with("access-control-")) continue;  // of the origin, which this node has judged
+    response.headers += fmt::format("{}: {}\r\n", name, value);
+  }
+  return response;
+}
+
 Response Requeue(ForwardedRequest request) {
   Response response;
   response.requeued = true;
@@ -51,18 +62,19 @@ Response Forwarder::Failed() {
   return Refusal(503, "FORWARD_FAILED", "Failed to forward request to cluster leader");
 }
 
-Response Forwarder::Ask(ForwardedRequest request) {
+void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
   cluster::LeaderWatch& watch = node_->watch();
   for (;;) {
     const uint64_t version = watch.version();
-    if (request.ticket && !watch.LeadsHere(request.ticket->term)) return Response::Empty(kDeclined);
+    if (request.ticket && !watch.LeadsHere(request.ticket->term)) break;
     // Taken before the state is read, so that Stop interrupts every attempt that is made.
-    const std::optional<Attempt> attempt = request.ticket ? std::nullopt : watch.NextAttempt();
+    const std::optional<Attempt> attempt =
+        request.ticket || !follows_ ? std::nullopt : watch.NextAttempt();
     if (state_ == State::kEnds) break;
-    if (state_ == State::kChanges || node_->MayRead()) return Requeue(std::move(request));
-    if (attempt) {
-      if (std::optional<Response> answer = Try(*attempt, &request.http)) return std::move(*answer);
+    if (state_ == State::kChanges || node_->MayRead()) {
+      return reply->Complete(Requeue(std::move(request)));
     }
+    if (attempt && Try(*attempt, &request.http, reply)) return;
     if (watch.version() != version && attempt) continue;
     if (std::chrono::steady_clock::now() > request.arrived + kLeaderWait ||
         node_->MillisWithoutLeader() > kLeaderWait.count()) {
@@ -70,7 +82,7 @@ Response Forwarder::Ask(ForwardedRequest request) {
     }
     watch.WaitForChange(version, kLookAgain);
   }
-  return request.ticket ? Response::Empty(kDeclined) : Failed();
+  reply->Complete(request.ticket ? Response::Empty(kDeclined) : Failed());
 }
 
 bool Forwarder::HadNoEffect(const Attempt& attempt) {
@@ -105,35 +117,44 @@ std::unique_ptr<client::HttpClient> Forwarder::Connection(const std::string& lea
   return std::make_unique<client::HttpClient>(*endpoint, timeouts);
 }
 
-std::optional<Response> Forwarder::Try(const Attempt& attempt, client::HttpRequest* request) {
+bool Forwarder::Try(const Attempt& attempt, client::HttpRequest* request, ReplyChannel* reply) {
   std::unique_ptr<client::HttpClient> http = Connection(attempt.address);
-  if (http == nullptr) return std::nullopt;
+  if (http == nullptr) return false;
   http->SetInterrupt(attempt.give_up->fd());
   const size_t own_headers = request->headers.size();
   request->headers += fmt::format("X-KalamDB-Ticket: {}\r\n",
                                   cluster::TicketHeader(attempt.ticket, node_->options().key));
+  bool streams = false;
+  request->take_piece = [&](client::HttpResponse* partial) {
+    if (!std::exchange(streams, true) && !reply->Begin(HeadOf(*partial))) return false;
+    return reply->Write(std::exchange(partial->body, {}));
+  };
   Result<client::HttpResponse> answer = http->Send(*request);
   request->headers.resize(own_headers);
   if (!answer.ok()) {
-    if (!http->reached() || HadNoEffect(attempt)) return std::nullopt;
-    return Refusal(
+    if (streams) {
+      reply->BreakOff();
+      return true;
+    }
+    if (!http->reached() || HadNoEffect(attempt)) return false;
+    reply->Complete(Refusal(
         500, "OUTCOME_UNKNOWN",
-        "The leader of the cluster got the request and did not answer: it may have been done");
+        "The leader of the cluster got the request and did not answer: it may have been done"));
+    return true;
   }
   {
     const std::lock_guard lock(mutex_);
     if (leader_ == attempt.address && idle_.size() < kMostIdle) idle_.push_back(std::move(http));
   }
-  if (answer->status == kDeclined) return std::nullopt;
-  Response response;
-  response.status = answer->status;
-  response.body = std::move(answer->body);
-  for (const auto& [name, value] : answer->headers) {
-    if (std::ranges::find(kOwnHeaders, name) != std::end(kOwnHeaders)) continue;
-    if (name.starts_with("access-control-")) continue;  // of the origin, which this node has judged
-    response.headers += fmt::format("{}: {}\r\n", name, value);
+  if (answer->status == kDeclined) return false;
+  if (streams) {
+    if (reply->Write(std::move(answer->body))) reply->End();
+    return true;
   }
-  return response;
+  Response response = HeadOf(*answer);
+  response.body = std::move(answer->body);
+  reply->Complete(std::move(response));
+  return true;
 }
 
 }  // namespace kalamdb::server

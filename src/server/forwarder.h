@@ -10,7 +10,7 @@
 
 #include "client/http_client.h"
 #include "cluster/node.h"
-#include "server/response.h"
+#include "server/reply_channel.h"
 
 namespace kalamdb::server {
 
@@ -25,14 +25,15 @@ struct ForwardedRequest {
 // Keeps connections to the leader. Thread-safe; Ask blocks for as long as the statement runs.
 class Forwarder {
  public:
-  // `node` outlives it. `patience`: for an answer of the leader.
-  Forwarder(cluster::Node* node, std::chrono::milliseconds patience)
-      : node_(node), patience_(patience) {}
+  // `node` outlives it. `patience`: for an answer of the leader. `follows` false: the server was made to
+  // lead, and leaves the forwarding to the next one.
+  Forwarder(cluster::Node* node, bool follows, std::chrono::milliseconds patience)
+      : node_(node), follows_(follows), patience_(patience) {}
 
-  // The leader's answer as it is, or the request itself (Response::requeued) when this node or its
+  // Replies with the leader's answer, or the request itself (Response::requeued) when this node or its
   // next server is to look at it again. 503 FORWARD_FAILED: no leader took it. 500 OUTCOME_UNKNOWN:
   // a leader may have done it, and did not answer.
-  Response Ask(ForwardedRequest request);
+  void Ask(ForwardedRequest request, ReplyChannel* reply);
   static Response Failed();
   // The server ends: nobody waits for a leader any more, and for its answer only a moment.
   void Stop(bool has_successor);
@@ -41,14 +42,15 @@ class Forwarder {
   enum class State : uint8_t { kRuns, kChanges, kEnds };
   using Attempt = cluster::LeaderWatch::Attempt;
 
-  // Nothing: the request has had no effect, and may be sent again.
-  std::optional<Response> Try(const Attempt& attempt, client::HttpRequest* request);
+  // False: the request has had no effect, and may be sent again.
+  bool Try(const Attempt& attempt, client::HttpRequest* request, ReplyChannel* reply);
   // Waits until the log tells.
   bool HadNoEffect(const Attempt& attempt);
   // Null: the address is none.
   std::unique_ptr<client::HttpClient> Connection(const std::string& leader);
 
   cluster::Node* const node_;
+  const bool follows_;
   const std::chrono::milliseconds patience_;
   std::atomic<State> state_ = State::kRuns;
   std::mutex mutex_;

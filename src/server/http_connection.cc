@@ -67,11 +67,6 @@ void HttpConnection::Begin(IoLoop* loop, Transport transport, const IpAddress& p
   connection->WaitReadable();
 }
 
-void HttpConnection::Resume(IoLoop* loop, ParkedConnection parked) {
-  HttpConnection* const connection = Accept(loop, std::move(parked.transport), parked.peer);
-  if (connection != nullptr) connection->Guard([&] { connection->Drive(parked.input); });
-}
-
 void HttpConnection::TurnAway(IoLoop* loop, Transport transport, const IpAddress& peer,
                               Response refusal) {
   if (transport.encrypted()) return;  // a handshake would cost more than it refuses
@@ -188,7 +183,8 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   exchange.context = &context;
   exchange.connection = this;
   exchange.head_bytes = head_bytes;
-  const ClientAddress client = context.proxies.Resolve(peer_, head);
+  const ClientAddress client =
+      context.proxies.Resolve(peer_, head, TicketOf(context, head).has_value());
   exchange.client = client.address;
   exchange.local = client.local;
   const bool may_live = context.deps.sessions != nullptr && head.method == Method::kGet;
@@ -263,17 +259,9 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
       EqualsIgnoreCase(head.value(Header::kExpect), "100-continue")) {
     loop_->answers() += "HTTP/1.1 100 Continue\r\n\r\n";
   }
-  answered_ = true;  // so that its body is read
   KeepForBody(std::move(exchange), route, head_bytes, limit);
+  EndRequest();  // so that its body is read, and no hand-over waits for that
   return head_size;
-}
-
-const Route* HttpConnection::FindRoute(const RequestHead& head) {
-  const ServerContext& context = *loop_->context();
-  const Route* const route = context.router->Find(head.method, head.path());
-  if (context.leader_router == nullptr || route == nullptr || !route->forwards()) return route;
-  admitted_ = context.deps.cluster->Admit(TicketOf(context, head));
-  return admitted_ ? context.leader_router->Find(head.method, head.path()) : route;
 }
 
 void HttpConnection::EndRequest() {
@@ -312,6 +300,7 @@ void HttpConnection::KeepForBody(Exchange exchange, const Route* route, std::str
   p.exchange.head.Rebase(head_bytes.data(), p.head_bytes.data());
   p.exchange.head_bytes = p.head_bytes;
   p.route = route;
+  p.memory = {};  // the body may count against another budget than the head
   p.answer = std::move(answer_);
   p.body_limit = body_limit;
   p.body_missing = p.exchange.head.content_length;
@@ -348,14 +337,17 @@ size_t HttpConnection::ContinueBody(std::string_view in) {
   const std::unique_ptr<Pending> request = std::move(pending_);
   answer_ = std::move(request->answer);
   answered_ = false;
-  if (too_large) {
+  if (too_large || request->body.size() > request->body_limit) {
     answer_.keep_alive = false;
     unread_ = true;
     OnAnswer(request->route->RefuseBody(request->exchange, BodyFault::kTooLarge));
     return in.size();
   }
   request->exchange.memory = std::move(request->memory);
-  HandleWithBody(&request->exchange, request->route, request->body);
+  // This node may have ceased to lead meanwhile.
+  const Route* const route =
+      request->route->forwards() ? request->route : FindRoute(request->exchange.head);
+  HandleWithBody(&request->exchange, route, request->body);
   return used;
 }
 
@@ -363,7 +355,7 @@ void HttpConnection::HandleWithBody(Exchange* exchange, const Route* route, std:
   const auto handle = [&](std::string_view decoded) {
     exchange->body = decoded;
     if (decoded.size() > std::max(kSmallBody, exchange->memory.bytes()) &&
-        !exchange->memory.Resize(loop_->context()->request_memory, decoded.size())) {
+        !exchange->memory.Resize(MemoryFor(*loop_->context(), exchange->head), decoded.size())) {
       return OnAnswer(route->RefuseBody(*exchange, BodyFault::kNoMemory));
     }
     route->Handle(exchange);
@@ -523,7 +515,7 @@ void HttpConnection::GiveUp(Response response) {
 
 std::optional<Response> HttpConnection::CheckArrival() {
   Pending& p = *pending_;
-  if (!p.memory.Resize(loop_->context()->request_memory, p.held())) {
+  if (!p.memory.Resize(MemoryFor(*loop_->context(), p.exchange.head), p.held())) {
     return p.reading_body() ? p.route->RefuseBody(p.exchange, BodyFault::kNoMemory)
                             : Response::Empty(503);
   }
@@ -537,6 +529,7 @@ std::optional<Response> HttpConnection::CheckArrival() {
 // Decides what the connection waits for next.
 void HttpConnection::Settle() {
   if (closed() || moved_ || lingering()) return;
+  if (answered_ && loop_->context()->has_successor && (!ending_ || blocked())) return Park();
   if (ending_) {
     pending_.reset();
     DisarmRead();
@@ -548,9 +541,6 @@ void HttpConnection::Settle() {
     // Notices when the client goes while its answer is computed. What it sends ahead is kept once.
     if (channel_ && (!pending_ || pending_->bytes.empty())) WaitReadable();
     return;
-  }
-  if (loop_->context()->has_successor && !(pending_ && pending_->reading_body())) {
-    return loop_->Park({HandOver(), peer_, pending_ ? std::move(pending_->bytes) : ""});
   }
   if (pending_ && pending_->bytes.empty() && !pending_->reading_body()) pending_.reset();
   if (pending_) {

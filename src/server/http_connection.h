@@ -93,6 +93,7 @@ class HttpConnection final : public AnsweredStream {
   void FollowQuery(const Exchange& exchange, const EventRequest& request);
   // The socket goes on to another kind of connection.
   Transport HandOver();
+  void Park();
   void Fail(int status) { Fail(Response::Empty(status)); }
   void Fail(Response response);
   // The request that arrives is given up and answered.

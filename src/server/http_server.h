@@ -93,7 +93,7 @@ class HttpServer {
   // Stops accepting, closes idle connections and WebSockets (1001), gives running requests and
   // closing handshakes 2.5 seconds, drops the rest and joins the I/O threads. Replies and posts
   // that come later are dropped. With `left`, the listening sockets and the HTTP connections
-  // between two requests go there, and running requests get a second.
+  // go there, and running requests get a second.
   void Stop(OpenSockets* left = nullptr);
   [[nodiscard]] uint16_t port() const;
   [[nodiscard]] int loops() const;

@@ -277,7 +277,7 @@ void IoLoop::Adopt(int fd, const IpAddress& peer, Door door, bool crowded) {
   std::unique_ptr<TlsSession> tls;
   if (context_->tls && !(tls = context_->tls->Accept(fd))) return;
   Transport transport(std::move(socket), std::move(tls));
-  if (context_->has_successor) return Park({std::move(transport), peer, {}});
+  if (context_->has_successor) return Park({std::move(transport), peer});
   if (crowded && !CloseOldestIdle()) {
     return HttpConnection::TurnAway(this, std::move(transport), peer, NoFreeConnection());
   }
@@ -325,8 +325,8 @@ void IoLoop::BeginShutdown() {
     all.push_back(s);
   }
   for (Stream* s : all) {
-    if (s->lingering() && context_->has_successor) s->Guard([s] { s->Close(); });
     if (!s->closed()) s->Guard([s] { s->OnShutdown(); });
+    if (context_->has_successor && (s->lingering() || s->blocked())) s->Guard([s] { s->Close(); });
     s->Unref();
   }
 }

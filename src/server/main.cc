@@ -25,8 +25,6 @@ using namespace kalamdb::server;  // NOLINT(google-build-using-namespace)
 
 // The server counts as quiet after one to two of these without a request.
 constexpr int kWatchMillis = 4000;
-// Of a successor, to which the requests go that wait here.
-constexpr std::chrono::milliseconds kElectionTime{200};
 
 int Fatal(std::string_view what, std::string_view after = {}) {
   fmt::print(stderr, "FATAL: {}\n", what);
@@ -120,8 +118,7 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
       const bool again = WaitForSignal(**server, signals, duties, log);
       if (!again) {
         log->Info("server", "shutting down");
-        if (node != nullptr && node->HandOver(0, 0).ok())
-          node->watch().WaitForOtherLeader(kElectionTime);
+        if (node != nullptr) (void)node->HandOver(0, 0);
       }
       if (again) {
         (*server)->StopForNext(&succession);

@@ -48,7 +48,13 @@ bool IsFromNode(const ServerContext& context, const RequestHead& head) {
 }
 
 std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const RequestHead& head) {
+  if (context.deps.cluster == nullptr) return std::nullopt;
   return cluster::ParseTicket(head.value(Header::kTicket), context.deps.cluster->options().key);
+}
+
+const std::shared_ptr<MemoryBudget>& MemoryFor(const ServerContext& context,
+                                               const RequestHead& head) {
+  return IsFromNode(context, head) ? context.node_memory : context.request_memory;
 }
 
 size_t LimitBody(const ServerContext& context, const RequestHead& head, size_t limit) {

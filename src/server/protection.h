@@ -3,6 +3,7 @@
 
 #include <optional>
 
+#include "base/memory_share.h"
 #include "cluster/ticket.h"
 #include "server/client_address.h"
 #include "server/request.h"
@@ -14,7 +15,10 @@ struct ServerContext;
 
 // Whether another node of the cluster has sent it: limits are for clients.
 bool IsFromNode(const ServerContext& context, const RequestHead& head);
-// In a cluster: the ticket of a request that another node has forwarded.
+// What the body of a request counts against.
+const std::shared_ptr<MemoryBudget>& MemoryFor(const ServerContext& context,
+                                               const RequestHead& head);
+// The ticket of a request that another node has forwarded.
 std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const RequestHead& head);
 // What a body may have that the route takes up to `limit`, also once it is unpacked.
 size_t LimitBody(const ServerContext& context, const RequestHead& head, size_t limit);

@@ -1,6 +1,7 @@
 // /v1/api/cluster/*: what the nodes of a cluster tell each other. They show the cluster's key.
 #include <charconv>
 
+#include "base/percent.h"
 #include "cluster/store_copy.h"
 #include "server/protection.h"
 #include "server/reply_channel.h"
@@ -97,21 +98,21 @@ class CopyRoute final : public NodeRoute {
   }
 };
 
-// ?from=<offset>&name=<file>
+// ?from=<offset>&name=<file>, or &file=<the same, percent-encoded>
 class ReadCopyRoute final : public NodeRoute {
  public:
   void Handle(Exchange* x) const override {
     const std::string_view query = x->head.query();
-    const size_t name = query.find("&name=");
+    const size_t name = std::min(query.find("&name="), query.find("&file="));
     uint64_t from = 0;
     if (!query.starts_with("from=") || name == std::string_view::npos ||
         std::from_chars(query.data() + 5, query.data() + name, from).ec != std::errc()) {
       return x->Answer(Response::Empty(400));
     }
+    std::string file(query.substr(name + 6));
+    if (query.substr(name).starts_with("&file=")) file = PercentDecoded(file).value_or("");
     AnswerFromWorker(
-        x, [source = x->context->deps.copy, from, file = std::string(query.substr(name + 6))] {
-          return source->Read(file, from);
-        });
+        x, [source = x->context->deps.copy, from, file] { return source->Read(file, from); });
   }
 };
 

@@ -1,5 +1,6 @@
 // What a node does with the requests that only a leader can answer, while it is none.
 #include "cluster/node.h"
+#include "server/bearer.h"
 #include "server/forwarder.h"
 #include "server/protection.h"
 #include "server/reply_channel.h"
@@ -11,6 +12,15 @@ namespace kalamdb::server {
 namespace {
 
 constexpr size_t kMostForwarded = 100 << 20;
+
+// Whose share of the threads a request takes. The leader judges the token again.
+std::string ShareOf(const Exchange& x) {
+  if (const auto token = BearerToken(x.head.value(Header::kAuthorization))) {
+    const auth::TokenCheck check = x.context->deps.authenticator->CheckAccessToken(*token);
+    if (check.ok()) return "account " + check.identity.user;
+  }
+  return x.network();
+}
 
 class ForwardRoute final : public Route {
  public:
@@ -44,9 +54,9 @@ class ForwardRoute final : public Route {
     request->http.headers += fmt::format("X-Forwarded-For: {}\r\n", x->client.ToString());
     const ServerDeps& deps = x->context->deps;
     const std::shared_ptr<ReplyChannel> channel = x->Defer();
-    const bool taken = deps.forwards->TryRun(x->network(), [channel, request, &deps] {
+    const bool taken = deps.forwards->TryRun(ShareOf(*x), [channel, request, &deps] {
       const ChannelReply guard(channel);
-      channel->Complete(deps.forwarder->Ask(std::move(*request)));
+      deps.forwarder->Ask(std::move(*request), channel.get());
     });
     if (!taken) channel->Complete(Forwarder::Failed());
   }

@@ -17,6 +17,9 @@ std::string HealthyAnswer(const ServerDeps& deps) {
   return body + '}';
 }
 
+// Each node sends one request at a time; the largest takes half of this.
+constexpr size_t kNodeMemoryBytes = 1 << 30;
+
 }  // namespace
 
 ServerContext::ServerContext(const ServerDeps& d)
@@ -37,6 +40,8 @@ ServerContext::ServerContext(const ServerDeps& d)
           d.request_memory != nullptr
               ? d.request_memory
               : std::make_shared<MemoryBudget>(config.performance.max_request_memory_bytes)),
+      node_memory(d.cluster == nullptr ? nullptr
+                                       : std::make_shared<MemoryBudget>(kNodeMemoryBytes)),
       healthy_answer(HealthyAnswer(d)) {}
 
 ServerContext::~ServerContext() = default;

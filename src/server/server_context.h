@@ -39,6 +39,8 @@ struct ServerContext {
   LiveTickets live_tickets;
   PostgresSessions postgres_sessions{config.postgres.max_session_memory_bytes};
   const std::shared_ptr<MemoryBudget> request_memory;
+  // For the messages of a cluster, which clients must not crowd out; null without one.
+  const std::shared_ptr<MemoryBudget> node_memory;
   std::unique_ptr<Router> router;
   std::unique_ptr<Router> leader_router;  // null unless this server leads a cluster
   std::unique_ptr<TlsEndpoint> tls;       // null: connections are not encrypted

@@ -50,6 +50,7 @@ void Stream::Close() {
 Transport Stream::Release() {
   closed_ = true;
   DisarmRead();
+  if (send_deadline_) loop_->Disarm(send_deadline_.get());
   Transport transport = std::move(transport_);
   loop_->Remove(this);
   return transport;

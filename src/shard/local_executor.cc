@@ -323,7 +323,7 @@ Status LocalExecutor::Impl::Apply() {
 }
 
 Status LocalExecutor::Impl::ApplyAgreed(const CommitRecord& record) {
-  const bool sync = ++unsynced >= kRecordsPerSync;
+  const bool sync = ++unsynced >= kRecordsPerSync || options.log->WantsSync();
   KDB_RETURN_IF_ERROR(applier->Write(record, sync));
   if (!sync) return {};
   unsynced = 0;

@@ -38,6 +38,8 @@ class RecordLog {
   // --- both
   // The store has everything up to there on its disk.
   virtual void OnDurable(uint64_t position) = 0;
+  // Much of the log waits for that.
+  [[nodiscard]] virtual bool WantsSync() const = 0;
   // A record that was agreed on cannot be applied: this store is behind. It must not decide, and one
   // that follows is replaced by a copy.
   virtual void OnBehind() = 0;

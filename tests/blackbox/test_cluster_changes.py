@@ -1,4 +1,5 @@
 """What clients and files go through when the leader changes, and when nodes come and go."""
+import contextlib
 import glob
 import http.client
 import json
@@ -7,12 +8,14 @@ import re
 import shutil
 import signal
 import socket
+import statistics
 import tempfile
 import threading
+import time
 import unittest
 
 from clusters import Cluster, until
-from kalamdb import GENEROUS, Client, Live
+from kalamdb import GENEROUS, Client, Live, SqlError
 from s3server import S3Server
 from test_history import compact, flush
 from test_jobs import ended, fill, job_of
@@ -43,7 +46,7 @@ class Counter(threading.Thread):
         if response.status == 200:
             self.done += 1
         else:
-            self.problems.append(json.loads(body)["error"])
+            self.problems.append((response.status, body))
 
     def run(self):
         try:
@@ -65,9 +68,9 @@ def own_rows(node, token, sql):
             if getattr(error, "status_code", None) != 503:  # it is not current yet
                 raise
             return False
-        found.extend(live.subscribe(sql).rows)
-        live.close()
-        return True
+        with contextlib.closing(live), contextlib.suppress(SqlError):  # the table may be on its way
+            found.extend(live.subscribe(sql).rows)
+            return True
     until(read, "the node takes live queries")
     return sorted(found, key=lambda row: int(row["id"]))
 
@@ -132,11 +135,51 @@ class TestLeaders(ClusterTest):
 
     def test_half_a_request_goes_on_under_the_next_leader(self):
         nodes = self.serve()
-        with socket.create_connection((nodes[0].host, nodes[0].port), timeout=30) as client:
-            client.sendall(b"GET /v1/api/auth/me HTTP/1.1\r\nHost: localhost\r\nAuthori")
-            self.cluster.hand_to(nodes[1])
-            client.sendall(b"zation: Bearer %s\r\n\r\n" % self.root.token.encode())
-            self.assertIn(b"200 OK", client.recv(100))
+        head = b"POST /v1/api/sql HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nAuthorization: Bearer %s\r\n" % self.root.token.encode()
+        body = b'{"sql": "UPDATE t SET n = n + 1 WHERE id = 0"}'
+        requests = [head + b"Content-Length: %d\r\n\r\n%s" % (len(body), body),
+                    head + b"Transfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n0\r\n\r\n" % (len(body), body)]
+        halves = [(self.enterContext(socket.create_connection((node.host, node.port), timeout=30)), request[:cut], request[cut:])
+                  for node in nodes for request in requests for cut in (50, -20, -1)]
+        for client, first, _ in halves:
+            client.sendall(first)
+        self.cluster.hand_to(nodes[1])
+        for client, _, second in halves:
+            client.sendall(second)
+            self.assertIn(b"200 OK", client.recv(1000))
+        self.assertEqual(self.root.value("SELECT n FROM t WHERE id = 0"), str(len(halves)))
+
+    def test_clients_cannot_crowd_out_the_messages_of_nodes(self):
+        nodes = self.serve()
+        for node in nodes[1:]:
+            for size in [1_900_000] * 70 + [100_000] * 20:
+                client = self.enterContext(socket.create_connection((node.host, node.port)))
+                with contextlib.suppress(ConnectionError):
+                    client.sendall(b"POST /v1/api/sql HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2000000\r\n\r\n" + b" " * size)
+        fill(self.root, "big", rows=50)
+
+    def test_a_follower_does_not_hold_a_long_answer_in_memory(self):
+        follower = self.serve()[1]
+        before = follower.memory()[1]
+        connection = follower.connect()
+        connection.request("POST", "/v1/api/sql", json.dumps({"sql": "SELECT REPEAT('x', 3000000 + n) FROM t"}),
+                           {"Authorization": "Bearer " + self.root.token, "Content-Type": "application/json"})
+        response = connection.getresponse()
+        self.assertLess(follower.memory()[1] - before, 8 << 10, "KiB")
+        self.assertEqual([len(text) for text, in json.load(response)["results"][0]["rows"]], [3_000_000] * 20)
+
+    def test_a_follower_hears_of_a_commit_before_the_next_heartbeat(self):
+        follower = self.serve()[1]
+        until(lambda: len(own_rows(follower, self.root.token, "SELECT * FROM default.t")) == 20, "it has the rows")
+        live = Live(follower, self.root.token)
+        self.addCleanup(live.close)
+        subscription, delays = live.subscribe("SELECT * FROM default.t"), []
+        for _ in range(21):
+            self.root.sql("UPDATE t SET n = n + 1 WHERE id = 0")
+            begin = time.monotonic()
+            subscription.changes(1)
+            delays.append(time.monotonic() - begin)
+        self.assertLess(statistics.median(delays), 0.04)
 
     def test_rolling_restart_under_load(self):
         nodes = self.serve()
@@ -218,6 +261,7 @@ class TestMembers(ClusterTest):
 
     def test_snapshot_install_on_an_empty_node_after_compaction(self):
         lost = self.serve()[2]
+        self.root.sql("ALTER STORAGE local SET SHARED_TABLES_TEMPLATE 'my data/{namespace}/{tableName}'")
         flush(self.root, "default.t")
         index = self.root.dicts("CLUSTER SNAPSHOT")[0]["snapshot_index"]
         until(lambda: self.root.dicts("CLUSTER PURGE " + index)[0]["upto"] == index, "the log is cut")
@@ -258,7 +302,6 @@ class TestHistory(ClusterTest):
         away.start()
         self.assertGreater(max(files(first).values()), 600_000)
         until(lambda: files(first) == files(second) == files(away), "the same files")
-        shutil.rmtree(first.directory + "/data/storage")
         self.assertEqual([row["v"] for row in own_rows(second, self.root.token, "SELECT * FROM default.big")], [v for _, v in wanted])
         first.kill()
         self.assertEqual(self.at(away).rows("SELECT id, v FROM big ORDER BY id"), wanted)
@@ -279,6 +322,23 @@ class TestHistory(ClusterTest):
         first.kill()
         self.assertEqual(ended(self.at(second), job)["status"], "completed")
         self.assertTrue(self.at(second).rows("SELECT id, v FROM big ORDER BY id") == wanted)
+
+    def test_an_export_is_on_every_node_until_its_account_is_erased(self):
+        nodes = self.serve()
+        self.root.sql("CREATE USER ann WITH PASSWORD 'a-long-Password-1' ROLE user; CREATE TABLE own (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
+        ann = nodes[2].login("ann", "a-long-Password-1")
+        ann.sql("INSERT INTO own VALUES (1)")
+        ended(self.root, job_of(ann.sql("EXPORT USER DATA")))
+        self.cluster.hand_to(nodes[1])
+        self.assertEqual(ann.get(re.search("/v1/.*", ann.dicts("SHOW EXPORT")[0]["download_url"])[0])[2][:2], b"PK")
+        self.root.sql("DROP USER ann CASCADE")
+        until(lambda: not any(glob.glob(node.directory + "/data/exports/*/*") for node in nodes), "the archives are gone")
+
+    def test_a_node_that_cannot_write_a_file_ends(self):
+        broken = self.serve()[1]
+        open(broken.directory + "/data/storage/default", "w").close()
+        flush(self.root, "default.t")
+        self.assertEqual(broken.process.wait(30), 1)
 
     def test_a_backup_states_its_position(self):
         self.serve()

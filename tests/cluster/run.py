@@ -93,7 +93,7 @@ class Operations(threading.Thread):
                 op["found"] = int(next(result["rows"] for result in answer["results"] if result.get("rows"))[0][0])
             elif op["kind"] == "swap":
                 op["changed"] = answer["results"][0]["row_count"] == 1
-        elif status in (409, 429, 503):
+        elif status in (409, 429, 503) or (op["kind"] == "exchange" and status == 400 and "Conflict:" in answer["error"]["message"]):
             counts["refusals"] += 1
             return  # nothing was done
         elif op["kind"] == "read":

@@ -160,6 +160,7 @@ void Simulator::MakeTrouble() {
       const Result<LogBase> base = node->replica->BaseAt(node->checked);
       if (base.ok()) Try(node.get(), node->replica->OnBase(*base, now_));
     }
+    Try(node.get(), node->replica->SendHeartbeats(now_));
     if (Happens(trouble_.transfer)) Try(node.get(), node->replica->Transfer(0, now_));
     if (Happens(trouble_.members) && node->replica->role() == Consensus::Role::kLeader) {
       std::vector<Member> members = node->replica->members();

@@ -173,6 +173,10 @@ TEST(ProxyRules, TrustOnlyLoopbackAndTheConfiguredRanges) {
   EXPECT_EQ(resolve("10.9.9.9", forwarded), "203.0.113.8");
   EXPECT_EQ(resolve("::ffff:192.0.2.7", forwarded), "203.0.113.8");
   EXPECT_EQ(resolve("192.0.2.8", forwarded), "192.0.2.8");
+  const std::string of_node = "GET / HTTP/1.1\r\n" + forwarded + "\r\n";
+  EXPECT_EQ(
+      rules->Resolve(*IpAddress::Parse("192.0.2.8"), Parsed(of_node), true).address.ToString(),
+      "203.0.113.8");
   // The first entry is what the client made up.
   EXPECT_EQ(resolve("127.0.0.1", "X-Forwarded-For: 198.51.100.7, 203.0.113.8\r\n"), "203.0.113.8");
   EXPECT_EQ(resolve("10.9.9.9", "X-Forwarded-For: 127.0.0.2\r\nX-Real-IP: 2001:db8::1\r\n"),

@@ -1,0 +1,60 @@
+// The part of an HTTP connection that concerns a cluster: who may answer a request, and how the
+// connection passes from one server of a node to the next (docs/decisions/031).
+#include "server/http_connection.h"
+#include "server/protection.h"
+#include "server/router.h"
+#include "server/server_context.h"
+
+namespace kalamdb::server {
+
+const Route* HttpConnection::FindRoute(const RequestHead& head) {
+  const ServerContext& context = *loop_->context();
+  const Route* const route = context.router->Find(head.method, head.path());
+  if (context.leader_router == nullptr || route == nullptr || !route->forwards()) return route;
+  admitted_ = context.deps.cluster->Admit(TicketOf(context, head));
+  return admitted_ ? context.leader_router->Find(head.method, head.path()) : route;
+}
+
+void HttpConnection::Park() {
+  ParkedConnection parked{HandOver(), peer_};
+  parked.output = std::move(queue_);
+  parked.ending = ending_;
+  if (pending_ && pending_->reading_body()) {
+    parked.input = std::move(pending_->head_bytes);
+    if (pending_->chunked) {
+      parked.chunked.emplace(*pending_->chunked);
+      parked.body = std::move(pending_->body);
+    } else {
+      parked.input += pending_->body;
+    }
+  }
+  if (pending_) parked.input += pending_->bytes;
+  loop_->Park(std::move(parked));
+}
+
+void HttpConnection::Resume(IoLoop* loop, ParkedConnection parked) {
+  if (loop->context()->has_successor) return loop->Park(std::move(parked));
+  HttpConnection* const c = Accept(loop, std::move(parked.transport), parked.peer);
+  if (c == nullptr) return;
+  c->Guard([&] {
+    c->queue_ = std::move(parked.output);
+    c->ending_ = parked.ending;
+    std::string_view input = parked.input;
+    if (parked.chunked && !parked.ending) {
+      const size_t head = FindHeadEnd(input, 0);
+      loop->driver = c;
+      const size_t used = c->BeginRequest(input.substr(0, head), head);
+      loop->driver = nullptr;
+      // It waits for the issuer of its token, and would be begun anew without its body.
+      if (used == 0) return c->Close();
+      input.remove_prefix(head);
+      if (c->pending_ && c->pending_->reading_body()) {
+        c->pending_->chunked.emplace(*parked.chunked);
+        c->pending_->body = std::move(parked.body);
+      }
+    }
+    if (c->FlushAnswers() && (c->queue_.empty() || c->Flush())) c->Drive(input);
+  });
+}
+
+}  // namespace kalamdb::server
