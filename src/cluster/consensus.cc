@@ -318,6 +318,7 @@ Status Consensus::Receive(uint64_t from, std::string_view message, int64_t now) 
     }
   }
   if (received->message.type == RAFT_APPEND_ENTRIES) {
+    led_in_ = std::max<uint64_t>(led_in_, received->message.append_entries.term);
     SkipKnown(log_->state().base, &received->message.append_entries);
   }
   raft_event event{};
@@ -408,6 +409,9 @@ uint64_t Consensus::committed() const { return raft_commit_index(raft_.get()); }
 uint64_t Consensus::last() const { return raft_last_index(raft_.get()); }
 
 uint64_t Consensus::leader() const {
+  // The library names nobody during a hand-over, and after a vote the leader of the term before.
+  if (role() == Role::kLeader) return raft_->id;
+  if (led_in_ != term()) return 0;
   raft_id id = 0;
   const char* address = nullptr;
   raft_leader(raft_.get(), &id, &address);

@@ -76,7 +76,7 @@ class Consensus {
 
   [[nodiscard]] Role role() const;
   [[nodiscard]] uint64_t term() const;
-  [[nodiscard]] uint64_t leader() const;  // 0: unknown
+  [[nodiscard]] uint64_t leader() const;  // of this term; 0: unknown
   [[nodiscard]] uint64_t committed() const;
   [[nodiscard]] uint64_t last() const;  // index of the newest entry
   [[nodiscard]] std::vector<Member> members() const;
@@ -107,6 +107,7 @@ class Consensus {
   std::unique_ptr<raft> raft_;
   bool started_ = false;
   int64_t votes_from_ = 0;  // when it answers candidates
+  uint64_t led_in_ = 0;     // the latest term whose leader was heard
   uint64_t told_ = 0;       // committed, as the host knows
   // The newest entries, whether or not they are on the disk yet.
   std::deque<LogEntry> recent_;

@@ -196,7 +196,7 @@ void Node::Tend(int64_t now) {
 
 void Node::TendReaders() {
   const bool current = IsCurrent();
-  if (serves_readers_ && !current && duty_ == Duty::kFollow) {
+  if (serves_readers_ && !current && Serves(Duty::kFollow)) {
     logger_->Warn("cluster", "nobody leads, or this node is cut off: live queries go elsewhere");
     SetDuty(Duty::kFollow);
   }
@@ -245,9 +245,7 @@ void Node::Publish() {
   contacts_.SetMembers(replica_->members());
   may_lead_ = Serves(Duty::kLead) && replica_->role() == Consensus::Role::kLeader && !hands_over_ &&
               leads_in_ == term_ && barrier_term_ == term_ && committed_ >= barrier_;
-  // The library names no leader during a hand-over.
-  const uint64_t leading = replica_->role() == Consensus::Role::kLeader ? options_.id : leader_;
-  watch_.Update({term_, leading, contacts_.AddressOf(leading), may_lead_}, committed_);
+  watch_.Update({term_, leader_, contacts_.AddressOf(leader_), may_lead_}, committed_);
   if (leader_ == options_.id) {
     led_at_ = Now();
   } else if (const Contacts::Contact* const leader = contacts_.Find(leader_); leader != nullptr) {
@@ -441,8 +439,11 @@ Duty Node::Begin() {
     (void)eventfd_read(alarm_, &value);
   }
   served_ = epoch_;
-  reached_ = false;
-  interrupted_ = false;
+  reached_ = serves_readers_ = interrupted_ = false;
+  {
+    const std::lock_guard inbox(inbox_mutex_);
+    caught_up_ = false;
+  }
   Publish();
   return duty_;
 }

@@ -74,7 +74,8 @@ std::optional<Response> Protect(ServerContext* context, const RequestHead& head,
                          R"(allowed size","size_bytes":{},"max_bytes":{}}})",
                          head.content_length, limits.request_body_limit_bytes));
   }
-  if (client.loopback()) return std::nullopt;
+  // A node has counted the requests that it forwards.
+  if (client.loopback() || TicketOf(*context, head)) return std::nullopt;
   switch (context->guard.OnRequest(client, IoLoop::NowMillis())) {
     case AddressGuard::Verdict::kAllowed:
       return std::nullopt;

@@ -132,9 +132,10 @@ void Simulator::Check(Node* node, uint64_t committed) {
     Expect(known->second.term == entry->term && known->second.data == entry->data,
            fmt::format("node {} has another entry {}", node->id, index));
   }
-  if (node->replica->role() != Consensus::Role::kLeader) return;
-  const auto [first, is_new] = leaders_.try_emplace(node->replica->term(), node->id);
-  Expect(first->second == node->id, fmt::format("two leaders in term {}", first->first));
+  const uint64_t named = node->replica->leader();
+  if (named == 0) return;
+  const auto [first, is_new] = leaders_.try_emplace(node->replica->term(), named);
+  Expect(first->second == named, fmt::format("two leaders in term {}", first->first));
 }
 
 void Simulator::Deliver(const Letter& letter) {
