@@ -221,6 +221,7 @@ TEST_F(JobsOnAFullDisk, AJobThatEndedKeepsNoKeyWhileItsEndCannotBeWritten) {
   RunWorkers();
   EXPECT_EQ(All()[id].status, JobStatus::kCompleted);
   disk_.fs->SetFull(false);
+  ASSERT_TRUE(UntilTaken([&] { return store_->Write({}, true); }).ok());
   const std::string next = Submit("work", "key");
   PassTime();
   RunWorkers();

@@ -41,13 +41,6 @@ class DiskErrors : public ::testing::Test {
     if (!found.ok()) return "error";
     return *found ? value : "none";
   }
-  // A recovery is tried only now and then.
-  static Status UntilTaken(const std::function<Status()>& write) {
-    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-    Status status = write();
-    while (!status.ok() && std::chrono::steady_clock::now() < until) status = write();
-    return status;
-  }
   Status PutUntilTaken(std::string_view key, std::string_view value) {
     return UntilTaken([&] { return Put(key, value); });
   }
@@ -163,7 +156,6 @@ TEST_F(DiskErrors, EveryStepMayFailFirst) {
     (void)put("d");
     failed = disk_.fs->failing();
     disk_.fs->FailAfter(-1);
-    // A flush may still have to say that it failed.
     const Status healed = PutUntilTaken("e", "healed");
     ASSERT_TRUE(healed.ok()) << healed.message();
     EXPECT_EQ(store_->WriteProblem(), "");
@@ -331,7 +323,6 @@ TEST_F(DiskErrors, AFlushThatFailsWhileIdleIsRecoveredFromWithoutAWrite) {
   EXPECT_FALSE(store_->FlushMemtables().ok());
   EXPECT_NE(store_->WriteProblem(), "");
   disk_.fs->SetFull(false);
-  // A flush that began on the full disk may still fail during the first attempt.
   (void)UntilTaken([&] {
     store_->TryToRecover();
     return store_->WriteProblem().empty() ? Status() : InternalError("stopped");

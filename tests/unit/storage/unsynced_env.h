@@ -11,8 +11,10 @@
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 
+#include <chrono>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -20,6 +22,8 @@
 #include <set>
 #include <string>
 #include <vector>
+
+#include "base/status.h"
 
 namespace kalamdb {
 
@@ -302,5 +306,14 @@ struct UnsyncedEnv {
   std::shared_ptr<UnsyncedFs> fs = std::make_shared<UnsyncedFs>();
   std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(fs);
 };
+
+// The first write after the disk was repaired goes through this. The store tries to recover only now
+// and then, and a flush that began on the broken disk may still fail during an attempt.
+inline Status UntilTaken(const std::function<Status()>& write) {
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+  Status status = write();
+  while (!status.ok() && std::chrono::steady_clock::now() < until) status = write();
+  return status;
+}
 
 }  // namespace kalamdb
