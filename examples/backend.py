@@ -29,21 +29,25 @@ class Database:
         with urllib.request.urlopen(request, timeout=30) as answer:
             return json.load(answer)
 
-    def sql(self, text, params=(), atomic=False):
-        """The rows of the last statement, as dictionaries."""
-        body = {"sql": text, "params": list(params)} if params else {"sql": text, "atomic": atomic}
+    def call(self, path, body):
+        """A request with this account's token."""
         for attempt in (1, 2):
             if not self.token:
                 self.token = self.request("/v1/api/auth/login", self.account)["access_token"]
             try:
-                result = self.request("/v1/api/sql", body, self.token)["results"][-1]
-                names = [column["name"] for column in result.get("schema", [])]
-                return [dict(zip(names, row)) for row in result.get("rows", [])]
+                return self.request(path, body, self.token)
             except urllib.error.HTTPError as error:
                 if error.code == 401 and attempt == 1:
                     self.token = None  # it has expired
                     continue
-                raise Refused(json.load(error)["error"]["message"]) from None
+                said = json.load(error)["error"]
+                raise Refused(said if isinstance(said, str) else said["message"]) from None
+
+    def sql(self, text, params=(), atomic=False):
+        """The rows of the last statement, as dictionaries."""
+        result = self.call("/v1/api/sql", {"sql": text, "params": list(params)} if params else {"sql": text, "atomic": atomic})["results"][-1]
+        names = [column["name"] for column in result.get("schema", [])]
+        return [dict(zip(names, row)) for row in result.get("rows", [])]
 
     def for_each(self, users, statement):
         """The same statement in the rows of each of these users: for all of them, or for none."""

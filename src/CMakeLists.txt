@@ -35,6 +35,7 @@ kdb_room(sql DEPS expr LINK libpg_query.a -Wl,--wrap=pg_query__parse_result__get
          SELDOM ".*_statements" "alter_.*" column_spec create_table named_type redact storage_ddl table_options)
 kdb_room(shard DEPS catalog)
 kdb_room(jobs DEPS shard catalog SELDOM ".*")
+kdb_room(topics DEPS jobs shard catalog SELDOM retention)
 kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libminizip.a libz.a
          SELDOM "backup.*" bucket_settings "file_.*" flush_job ".*_store" object_answer "segment_(paths|remover)" "storage.*"
          user_export zip_file)
@@ -54,14 +55,14 @@ else()
            parquet_files.cc run_watch.cc)
   target_sources(kdb_query PRIVATE query/analytics_absent.cc)
 endif()
-kdb_room(system DEPS query auth jobs config
+kdb_room(system DEPS query auth topics jobs config
          SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
-kdb_room(engine DEPS system query auth jobs sql shard config
-         SELDOM "alter_.*" "ddl_.*" "(cluster|index|reference|rule|sequence|show|storage|type|user|view)_statements"
+kdb_room(engine DEPS system query auth topics jobs sql shard config
+         SELDOM "alter_.*" "ddl_.*" "(cluster|index|reference|rule|sequence|show|storage|topic|type|user|view)_statements"
          change_owner column_change create_statement describe explain transaction_tables truncate_table user_erasure)
-set(server_rooms engine auth jobs config)
+set(server_rooms engine auth topics jobs config)
 if(KDB_LIVE)
-  kdb_room(live DEPS query shard sql auth config)
+  kdb_room(live DEPS query topics shard sql auth config)
   list(APPEND server_rooms live)
 endif()
 kdb_room(client DEPS types LINK libssl.a libcrypto.a libz.a SELDOM ".*")

@@ -5,6 +5,7 @@
 
 #include <charconv>
 
+#include "base/bytes.h"
 #include "base/id_source.h"
 
 namespace kalamdb::auth {
@@ -15,24 +16,6 @@ constexpr std::string_view kScheme = "SCRAM-SHA-256$";
 constexpr size_t kSaltBytes = 16;
 constexpr size_t kNonceBytes = 18;
 constexpr size_t kMaxMessage = 4096;
-
-constexpr std::string_view kBase64 =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-std::string EncodeBase64(std::string_view bytes) {
-  std::string out;
-  out.reserve((bytes.size() + 2) / 3 * 4);
-  for (size_t i = 0; i < bytes.size(); i += 3) {
-    uint32_t word = 0;
-    for (size_t k = 0; k < 3; ++k) {
-      word = word << 8 | (i + k < bytes.size() ? static_cast<unsigned char>(bytes[i + k]) : 0);
-    }
-    for (size_t k = 0; k < 4; ++k) {
-      out += i + k > bytes.size() ? '=' : kBase64[word >> (18 - 6 * k) & 63];
-    }
-  }
-  return out;
-}
 
 std::optional<std::string> DecodeBase64(std::string_view text) {
   if (text.size() % 4 != 0) return std::nullopt;
@@ -104,8 +87,8 @@ std::string MakeScramSecret(std::string_view password, uint32_t iterations) {
   const Digest server_key = HmacSha256(AsBytes(salted), "Server Key");
   OPENSSL_cleanse(salted.data(), salted.size());
   OPENSSL_cleanse(client_key.data(), client_key.size());
-  return fmt::format("{}{}:{}${}:{}", kScheme, iterations, EncodeBase64(salt_bytes),
-                     EncodeBase64(AsBytes(stored_key)), EncodeBase64(AsBytes(server_key)));
+  return fmt::format("{}{}:{}${}:{}", kScheme, iterations, Base64Encode(salt_bytes),
+                     Base64Encode(AsBytes(stored_key)), Base64Encode(AsBytes(server_key)));
 }
 
 std::string_view BcryptPart(std::string_view password_hash) {
@@ -147,7 +130,7 @@ Result<std::string> ScramExchange::Challenge(std::string_view client_first) {
   if (client_first.size() > kMaxMessage) return Malformed();
   // "n,," or "y,,": no binding to the channel. An authorization identity is not offered.
   if (!client_first.starts_with("n,,") && !client_first.starts_with("y,,")) return Malformed();
-  bindings_ = EncodeBase64(client_first.substr(0, 3));
+  bindings_ = Base64Encode(client_first.substr(0, 3));
   const std::string_view bare = client_first.substr(3);
   std::string_view rest = bare;
   // The name is that of the start-up message.
@@ -156,8 +139,8 @@ Result<std::string> ScramExchange::Challenge(std::string_view client_first) {
   if (!client_nonce || client_nonce->empty()) return Malformed();
   char random[kNonceBytes];
   RandomBytes(random, sizeof random);
-  nonce_ = std::string(*client_nonce) + EncodeBase64({random, sizeof random});
-  std::string challenge = fmt::format("r={},s={},i={}", nonce_, EncodeBase64(salt_), iterations_);
+  nonce_ = std::string(*client_nonce) + Base64Encode({random, sizeof random});
+  std::string challenge = fmt::format("r={},s={},i={}", nonce_, Base64Encode(salt_), iterations_);
   conversation_ = fmt::format("{},{}", bare, challenge);
   return challenge;
 }
@@ -187,7 +170,7 @@ bool ScramExchange::Proves(std::string_view secret) const {
 }
 
 std::string ScramExchange::Conclusion() const {
-  return "v=" + EncodeBase64(AsBytes(HmacSha256(AsBytes(server_key_), conversation_)));
+  return "v=" + Base64Encode(AsBytes(HmacSha256(AsBytes(server_key_), conversation_)));
 }
 
 }  // namespace kalamdb::auth

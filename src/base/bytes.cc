@@ -55,6 +55,23 @@ std::string HexEncode(std::string_view bytes) {
   return out;
 }
 
+std::string Base64Encode(std::string_view bytes) {
+  std::string out((bytes.size() + 2) / 3 * 4, '=');
+  char* to = out.data();
+  for (size_t i = 0; i < bytes.size(); i += 3, to += 4) {
+    const size_t left = bytes.size() - i;
+    const auto byte = [&](size_t k) -> uint32_t {
+      return k < left ? static_cast<uint8_t>(bytes[i + k]) : 0;
+    };
+    const uint32_t word = byte(0) << 16 | byte(1) << 8 | byte(2);
+    to[0] = kBase64[word >> 18];
+    to[1] = kBase64[word >> 12 & 63];
+    if (left > 1) to[2] = kBase64[word >> 6 & 63];
+    if (left > 2) to[3] = kBase64[word & 63];
+  }
+  return out;
+}
+
 static constexpr char kBase64Url[] =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 

@@ -37,6 +37,24 @@ inline void AppendBigEndian64(std::string* out, uint64_t v) {
 inline uint32_t LoadBigEndian32(const char* p) { return __builtin_bswap32(LoadFixed<uint32_t>(p)); }
 inline uint64_t LoadBigEndian64(const char* p) { return __builtin_bswap64(LoadFixed<uint64_t>(p)); }
 
+// Small numbers of either sign become short varints.
+inline uint64_t ZigZag(int64_t v) {
+  return (static_cast<uint64_t>(v) << 1) ^ static_cast<uint64_t>(v >> 63);
+}
+inline int64_t UnZigZag(uint64_t v) {
+  return static_cast<int64_t>(v >> 1) ^ -static_cast<int64_t>(v & 1);
+}
+
+// The hash of Fowler, Noll and Vo. Stored data depends on it.
+inline uint64_t Fnv1a64(std::string_view bytes) {
+  uint64_t hash = 14695981039346656037ull;
+  for (const char c : bytes) {
+    hash ^= static_cast<uint8_t>(c);
+    hash *= 1099511628211ull;
+  }
+  return hash;
+}
+
 void AppendVarint(std::string* out, uint64_t v);
 void AppendLengthPrefixed(std::string* out, std::string_view bytes);
 
@@ -64,6 +82,10 @@ class ByteReader {
 };
 
 std::string HexEncode(std::string_view bytes);
+inline constexpr std::string_view kBase64 =
+    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+// With padding.
+std::string Base64Encode(std::string_view bytes);
 std::string Base64UrlEncode(std::string_view bytes);
 // False when `text` is no unpadded base64url.
 bool Base64UrlDecode(std::string_view text, std::string* out);

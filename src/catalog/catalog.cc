@@ -136,8 +136,10 @@ struct Catalog::Impl {
         if (at != ready_moments.end()) index.ready_moment = at->second;
       }
     }
-    const bool has_terms = std::any_of(table->indexes.begin(), table->indexes.end(),
-                                       [](const IndexInfo& index) { return !index.plain(); });
+    const bool has_terms = !std::ranges::all_of(table->indexes, &IndexInfo::plain) ||
+                           std::ranges::any_of(table->routes, [](const RouteInfo& r) {
+                             return !r.filter.text.empty();
+                           });
     if (!has_terms) return {};
     return bind_terms ? bind_terms(table) : InternalError("nobody binds expressions of indexes");
   }

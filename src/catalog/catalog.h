@@ -17,6 +17,7 @@
 #include "base/status.h"
 #include "catalog/meta_listener.h"
 #include "catalog/table.h"
+#include "catalog/topic.h"
 #include "storage/hot_store.h"
 
 namespace kalamdb::catalog {
@@ -94,6 +95,9 @@ class Catalog : public MetaListener {
   Result<std::optional<SequenceInfo>> FindSequence(std::string_view ns,
                                                    std::string_view name) const;
   Result<std::vector<SequenceInfo>> ListSequences() const;
+  // kNotFound: there is none of that name.
+  Result<TopicInfo> FindTopic(std::string_view name) const;
+  Result<std::vector<TopicInfo>> ListTopics() const;
   // kAlreadyExists: a table, a view or a sequence has the name.
   Status CheckFree(std::string_view ns, std::string_view name) const;
   // Rises with every change of a view.
@@ -154,6 +158,10 @@ class Catalog : public MetaListener {
   // Makes the sequence, or changes it. The caller changes the copies that tables have.
   static MetaChange PrepareSequence(const SequenceInfo& sequence);
   static MetaChange PrepareDropSequence(const SequenceInfo& sequence);
+  // Makes the topic, or changes it. A new one takes its id from PrepareTableId.
+  static MetaChange PrepareTopic(const TopicInfo& topic);
+  // And the routes that feed it. Its messages are the caller's to delete.
+  Result<MetaChange> PrepareDropTopic(const TopicInfo& topic);
   // An id that no other table will get, whether or not one is made with it.
   Result<MetaChange> PrepareTableId(TableId* id);
   // Makes the storage, or changes it.
@@ -167,7 +175,7 @@ class Catalog : public MetaListener {
   // once, before the server runs.
   void set_on_table_changed(std::function<void(const TableInfo& old, const TablePtr& current)> f);
 
-  // Compiles the expressions of a table's indexes for its current columns. Called with every table
+  // Compiles the expressions of a table's indexes and routes for its current columns. Called with every table
   // that is read or prepared; an error refuses it. Set once, before the server runs; without it no
   // table has any.
   using TermBinder = std::function<Status(TableInfo*)>;

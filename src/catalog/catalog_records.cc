@@ -1,4 +1,4 @@
-// The part of Catalog that caches nothing: namespaces, views, types, sequences and storages.
+// The part of Catalog that caches nothing: namespaces, views, types, sequences, topics and storages.
 #include <fmt/format.h>
 
 #include "catalog/catalog.h"
@@ -66,6 +66,43 @@ Result<std::optional<ViewInfo>> Catalog::FindView(std::string_view ns, std::stri
 Result<std::vector<ViewInfo>> Catalog::ListViews() {
   return ListDecoded<ViewInfo>(
       *this, 'V', [](std::string_view, std::string_view record) { return DecodeView(record); });
+}
+
+Result<TopicInfo> Catalog::FindTopic(std::string_view name) const {
+  KDB_ASSIGN_OR_RETURN(const Record record, ReadRecord(TopicKey(name)));
+  if (!record) return NoSuchTopic(name);
+  return DecodeTopic(name, *record);
+}
+
+Result<std::vector<TopicInfo>> Catalog::ListTopics() const {
+  return ListDecoded<TopicInfo>(*this, 'P', DecodeTopic);
+}
+
+MetaChange Catalog::PrepareTopic(const TopicInfo& topic) {
+  MetaChange change;
+  change.batch.Put(Family::kMeta, TopicKey(topic.name), EncodeTopic(topic));
+  return change;
+}
+
+Result<MetaChange> Catalog::PrepareDropTopic(const TopicInfo& topic) {
+  const auto feeds = [&](const RouteInfo& route) { return route.topic_id == topic.id; };
+  std::vector<TableId> sources;
+  KDB_RETURN_IF_ERROR(ForEachTable("", [&](const TableInfo& table) {
+    if (std::ranges::any_of(table.routes, feeds)) sources.push_back(table.id);
+    return true;
+  }));
+  MetaChange change;
+  change.batch.Delete(Family::kMeta, TopicKey(topic.name));
+  for (const TableId id : sources) {
+    KDB_ASSIGN_OR_RETURN(const TablePtr table, FindTableById(id));
+    TableInfo wanted = *table;
+    std::erase_if(wanted.routes, feeds);
+    TablePtr changed;
+    KDB_ASSIGN_OR_RETURN(const MetaChange part,
+                         PrepareChangeRules(table, std::move(wanted), &changed));
+    change.batch.Append(part.batch);
+  }
+  return change;
 }
 
 MetaChange Catalog::PrepareDropView(const ViewInfo& view) {

@@ -43,46 +43,36 @@ Status AppendIndexValue(const Datum& d, std::string* out) {
   return bad;
 }
 
+RowTerms::RowTerms(const StoredRow& row, const char* too_long)
+    : work_(nullptr, kUnits + kUnitsPerRowByte * row.view().bytes().size(), ErrorCode::kExecution,
+            too_long) {
+  frame_.row = &row;
+  frame_.arena = &arena_;
+  frame_.work = &work_;
+}
+
+Result<Datum> RowTerms::Eval(const IndexTerm& term) {
+  if (term.expr == nullptr) return InternalError("an expression of a table was not bound");
+  const Datum d = expr::EvalPaid(*term.expr, frame_);
+  if (!frame_.error.ok()) return std::move(frame_.error);
+  return d;
+}
+
+Result<bool> RowTerms::Holds(const IndexTerm& condition) {
+  if (condition.text.empty()) return true;
+  KDB_ASSIGN_OR_RETURN(const Datum d, Eval(condition));
+  return !d.null && d.b;
+}
+
 namespace {
 
-// Evaluates the expressions of indexes over one row. What is computed lives as long as this.
-class Terms {
- public:
-  explicit Terms(const StoredRow& row)
-      : work_(nullptr, kUnits + kUnitsPerRowByte * row.view().bytes().size(), ErrorCode::kExecution,
-              "An index is over an expression that takes too long to compute for this row") {
-    frame_.row = &row;
-    frame_.arena = &arena_;
-    frame_.work = &work_;
-  }
-
-  Result<Datum> Eval(const IndexTerm& term) {
-    if (term.expr == nullptr) return InternalError("an index whose expression was not bound");
-    const Datum d = expr::EvalPaid(*term.expr, frame_);
-    if (!frame_.error.ok()) return std::move(frame_.error);
-    return d;
-  }
-  Result<bool> Has(const IndexInfo& index) {
-    if (index.condition.text.empty()) return true;
-    KDB_ASSIGN_OR_RETURN(const Datum d, Eval(index.condition));
-    return !d.null && d.b;
-  }
-
- private:
-  // Of a WorkMeter, for all expressions of an index over one row: some 20 microseconds, for which
-  // every other write waits, and what a long row takes to be read.
-  static constexpr uint64_t kUnits = 16 << 10;
-  static constexpr uint64_t kUnitsPerRowByte = 8;
-
-  Arena arena_;
-  WorkMeter work_;
-  expr::EvalFrame frame_;
-};
+constexpr char kIndexTooSlow[] =
+    "An index is over an expression that takes too long to compute for this row";
 
 // Calls visit(value, what it is the value of) for each part of the index.
 template <typename Visit>
 Status ForEachValue(const TableInfo& table, const IndexInfo& index, const StoredRow& row,
-                    Terms* terms, Visit&& visit) {
+                    RowTerms* terms, Visit&& visit) {
   size_t next_term = 0;
   for (const uint32_t id : index.columns) {
     if (id == 0) {
@@ -128,7 +118,7 @@ bool IndexReads(const TableInfo& table, const IndexInfo& index, const Column& co
 Result<std::vector<Value>> IndexedValues(const TableInfo& table, const IndexInfo& index,
                                          const StoredRow& row) {
   std::vector<Value> values;
-  Terms terms(row);
+  RowTerms terms(row, kIndexTooSlow);
   KDB_RETURN_IF_ERROR(
       ForEachValue(table, index, row, &terms, [&](const Datum& value, std::string_view) -> Status {
         values.emplace_back(value);
@@ -141,8 +131,8 @@ Result<size_t> EntryBytes(const TableInfo& table, const StoredRow& row) {
   constexpr size_t kPrefixBytes = 48;  // and what the store keeps of a key beside it
   size_t bytes = 0;
   for (const IndexInfo& index : table.indexes) {
-    Terms terms(row);
-    const Result<bool> has = terms.Has(index);
+    RowTerms terms(row, kIndexTooSlow);
+    const Result<bool> has = terms.Holds(index.condition);
     if (has.ok() && !*has) continue;
     bytes += kPrefixBytes;
     const Status status =
@@ -161,8 +151,8 @@ Result<size_t> EntryBytes(const TableInfo& table, const StoredRow& row) {
 Result<std::optional<IndexEntry>> IndexEntryOf(const TableInfo& table, const IndexInfo& index,
                                                std::string_view prefix, const StoredRow& row,
                                                std::string_view key) {
-  Terms terms(row);
-  KDB_ASSIGN_OR_RETURN(const bool has, terms.Has(index));
+  RowTerms terms(row, kIndexTooSlow);
+  KDB_ASSIGN_OR_RETURN(const bool has, terms.Holds(index.condition));
   if (!has) return std::optional<IndexEntry>();
   IndexEntry entry{std::string(prefix), index.unique};
   KDB_RETURN_IF_ERROR(ForEachValue(

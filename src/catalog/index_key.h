@@ -42,4 +42,25 @@ Result<std::optional<IndexEntry>> IndexEntryOf(const TableInfo& table, const Ind
                                                std::string_view prefix, const StoredRow& row,
                                                std::string_view key);
 
+// Evaluates a table's expressions over one row, within what the writer may spend on them. What is
+// computed lives as long as this.
+class RowTerms {
+ public:
+  // `too_long`: the message of the error when that is used up; static.
+  RowTerms(const StoredRow& row, const char* too_long);
+  Result<Datum> Eval(const IndexTerm& term);
+  // One without text holds for every row.
+  Result<bool> Holds(const IndexTerm& condition);
+
+ private:
+  // Of a WorkMeter, for all expressions together: some 20 microseconds, for which every other write
+  // waits, and what a long row takes to be read.
+  static constexpr uint64_t kUnits = 16 << 10;
+  static constexpr uint64_t kUnitsPerRowByte = 8;
+
+  Arena arena_;
+  WorkMeter work_;
+  expr::EvalFrame frame_;
+};
+
 }  // namespace kalamdb::catalog

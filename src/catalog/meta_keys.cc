@@ -32,6 +32,7 @@ std::string Key(char kind, TableId id) {
 }  // namespace
 
 std::string NamespaceKey(std::string_view name) { return Key('N', name); }
+std::string TopicKey(std::string_view topic) { return Key('P', topic); }
 std::string UserKey(std::string_view user) { return Key('U', user); }
 std::string ExternalKey(std::string_view digest) { return Key('E', digest); }
 std::string StorageKey(std::string_view storage) { return Key('G', storage); }
@@ -50,6 +51,8 @@ bool IsTableKey(std::string_view key) { return key.size() == 5 && key[0] == 'T';
 TableId TableOfKey(std::string_view table_key) { return LoadBigEndian32(table_key.data() + 1); }
 bool IsTableNameKey(std::string_view key) { return key.starts_with('n'); }
 bool IsViewKey(std::string_view key) { return key.starts_with('V'); }
+bool IsTopicKey(std::string_view key) { return key.starts_with('P'); }
+std::string_view TopicOfKey(std::string_view topic_key) { return topic_key.substr(1); }
 bool IsUserKey(std::string_view key) { return key.starts_with('U'); }
 std::string_view UserOfKey(std::string_view user_key) { return user_key.substr(1); }
 

@@ -7,6 +7,7 @@
 //   'Y' namespace, escaped | type name     -> TypeRecord
 //   'Q' namespace, escaped | sequence name -> its definition (sequence.h)
 //   'q' counter id, 8 bytes big-endian     -> how far a sequence has counted (shard/counters.h)
+//   'P' topic name                         -> its definition (topic.h)
 //   'U' user id                            -> auth's user record
 //   'E' digest of an identity elsewhere    -> id of the user whose it is; stays when he goes
 //   'G' storage id                         -> StorageRecord
@@ -52,6 +53,10 @@ std::string SequenceKey(std::string_view ns, std::string_view sequence);
 std::string SequenceCounterKey(int64_t counter);
 // Whether `key` is that of a namespace, a type or a sequence: tables depend on these.
 bool IsDependencyKey(std::string_view key);
+std::string TopicKey(std::string_view topic);
+// Whether `key` is a TopicKey, and of which topic.
+bool IsTopicKey(std::string_view key);
+std::string_view TopicOfKey(std::string_view topic_key);
 std::string UserKey(std::string_view user);
 // Whether `key` is a UserKey, and of which account.
 bool IsUserKey(std::string_view key);

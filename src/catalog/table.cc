@@ -85,12 +85,30 @@ void AppendFlushPolicy(std::string* out, const TableOptions& o) {
 
 }  // namespace
 
+std::string_view OperationName(Operation operation) {
+  constexpr std::string_view kNames[] = {"insert", "update", "delete"};
+  return kNames[static_cast<size_t>(operation)];
+}
+
+std::string_view OperationTitle(Operation operation) {
+  constexpr std::string_view kTitles[] = {"Insert", "Update", "Delete"};
+  return kTitles[static_cast<size_t>(operation)];
+}
+
+std::string_view PayloadName(Payload payload) {
+  constexpr std::string_view kNames[] = {"full", "key", "diff"};
+  return kNames[static_cast<size_t>(payload)];
+}
+
 size_t TableInfo::memory_bytes() const {
   size_t bytes = sizeof *this + indexes.capacity() * sizeof(IndexInfo);
   bytes += sequences.capacity() * sizeof(ColumnSequence) + comment.size();
   for (const IndexInfo& index : indexes) {
     for (const IndexTerm& term : index.terms) bytes += sizeof term + 4 * term.text.size();
     bytes += 4 * index.condition.text.size();
+  }
+  for (const RouteInfo& route : routes) {
+    bytes += sizeof route + route.topic.size() + 4 * route.filter.text.size();
   }
   for (const SchemaPtr& version : versions) bytes += version->memory_bytes();
   // The texts of rules and what was made of them.

@@ -117,6 +117,27 @@ struct PolicyInfo {
   std::string using_text, check_text;
 };
 
+// What happened to a row.
+enum class Operation : uint8_t { kInsert = 0, kUpdate = 1, kDelete = 2 };
+std::string_view OperationName(Operation operation);   // insert
+std::string_view OperationTitle(Operation operation);  // Insert
+
+// What a message holds of its row. kDiff is a name that clients know; it holds what kFull does.
+enum class Payload : uint8_t { kFull = 0, kKey = 1, kDiff = 2 };
+std::string_view PayloadName(Payload payload);
+
+// One kind of change of the table's rows becomes messages of a topic (topic.h), in the commits of
+// the rows (shard/topic_writer.h).
+struct RouteInfo {
+  std::string topic;
+  // Of that topic; neither ever changes.
+  TableId topic_id = 0;
+  uint32_t partitions = 1;
+  Operation operation = Operation::kInsert;
+  Payload payload = Payload::kFull;
+  IndexTerm filter;  // no text: all rows
+};
+
 // What a room above makes of a table and keeps with it. Starts empty in each version of the table.
 class TableExtension {
  public:
@@ -180,6 +201,7 @@ struct TableInfo {
   std::vector<ReferenceInfo> references;
   std::vector<ReferrerInfo> referrers;
   std::vector<ColumnSequence> sequences;  // at most one for a column
+  std::vector<RouteInfo> routes;
   std::string comment;
   std::vector<PolicyInfo> policies;
   // Since its first policy a table shows nothing to users and services that none allows. For good:
@@ -224,7 +246,13 @@ struct TableInfo {
   }
   // What the writer looks up or writes for each row, the row itself included.
   [[nodiscard]] size_t writes_per_row() const {
-    return 1 + indexes.size() + references.size() + referrers.size();
+    return 1 + indexes.size() + references.size() + referrers.size() + messages_per_row();
+  }
+  // The most messages that one change of a row becomes.
+  [[nodiscard]] size_t messages_per_row() const {
+    size_t by_operation[3] = {};
+    for (const RouteInfo& route : routes) ++by_operation[static_cast<size_t>(route.operation)];
+    return std::ranges::max(by_operation);
   }
   // Rows belong to users (USER, STREAM), or to nobody (SHARED).
   [[nodiscard]] bool owned() const {

@@ -4,11 +4,13 @@
 #include <bit>
 
 #include "base/bytes.h"
+#include "catalog/topic.h"
+#include "types/datum_codec.h"
 
 namespace kalamdb::catalog {
 namespace {
 
-constexpr uint8_t kTableRecordVersion = 7, kVersionWithoutSequences = 6;
+constexpr uint8_t kTableRecordVersion = 8;
 constexpr uint8_t kNullable = 1, kPrimaryKey = 2, kHasComment = 4, kIsSeq = 8, kIsDeleted = 16,
                   kHasLength = 32;
 // A record that claims more is damaged; nothing is allocated for it.
@@ -18,50 +20,7 @@ constexpr uint64_t kMaxIndexes = 1 << 16;
 constexpr uint8_t kUnique = 1, kBuilding = 2, kPrimary = 4, kHasTerms = 8;
 constexpr uint8_t kForUsers = 1, kForServices = 2;
 
-uint64_t ZigZag(int64_t v) {
-  return (static_cast<uint64_t>(v) << 1) ^ static_cast<uint64_t>(v >> 63);
-}
-int64_t UnZigZag(uint64_t v) { return static_cast<int64_t>(v >> 1) ^ -static_cast<int64_t>(v & 1); }
-
 void AppendByte(std::string* out, uint8_t b) { out->push_back(static_cast<char>(b)); }
-
-bool HoldsInteger(TypeKind k) {
-  return IsInteger(k) || IsDateTimeKind(k) || k == TypeKind::kDate || k == TypeKind::kTime;
-}
-
-void EncodeLiteral(std::string* out, const Datum& d) {
-  AppendByte(out, static_cast<uint8_t>(d.kind));
-  AppendByte(out, d.null ? 1 : 0);
-  if (d.null) return;
-  if (d.kind == TypeKind::kBoolean) {
-    AppendByte(out, d.b ? 1 : 0);
-  } else if (HoldsInteger(d.kind)) {
-    AppendVarint(out, ZigZag(d.i));
-  } else if (IsFloating(d.kind)) {
-    AppendFixed<double>(out, d.d);
-  } else if (d.kind == TypeKind::kDecimal) {
-    AppendByte(out, d.scale);
-    AppendFixed<uint64_t>(out, d.words[0]);
-    AppendFixed<uint64_t>(out, d.words[1]);
-  } else {
-    AppendLengthPrefixed(out, d.text());
-  }
-}
-
-Value DecodeLiteral(ByteReader* in) {
-  const auto kind = static_cast<TypeKind>(in->Byte());
-  if (in->Byte() != 0) return Value(Datum::Null(kind));
-  if (kind == TypeKind::kBoolean) return Value(Datum::Bool(in->Byte() != 0));
-  if (HoldsInteger(kind)) return Value(Datum::Int(kind, UnZigZag(in->Varint())));
-  if (IsFloating(kind)) return Value(Datum::Real(kind, in->Fixed<double>()));
-  if (kind == TypeKind::kDecimal) {
-    Datum d = Datum::Decimal(0, in->Byte());
-    d.words[0] = in->Fixed<uint64_t>();
-    d.words[1] = in->Fixed<uint64_t>();
-    return Value(d);
-  }
-  return Value(Datum::Bytes(kind, in->LengthPrefixed()));
-}
 
 void EncodeColumn(std::string* out, const Column& c) {
   AppendVarint(out, c.id);
@@ -83,7 +42,7 @@ void EncodeColumn(std::string* out, const Column& c) {
   }
   AppendByte(out, static_cast<uint8_t>(c.default_value.kind));
   if (c.default_value.kind == ColumnDefault::Kind::kLiteral) {
-    EncodeLiteral(out, c.default_value.literal.datum());
+    AppendDatum(out, c.default_value.literal.datum());
   } else if (c.default_value.kind == ColumnDefault::Kind::kFunction) {
     AppendByte(out, static_cast<uint8_t>(c.default_value.function));
     if (c.default_value.counts()) AppendLengthPrefixed(out, c.default_value.literal.datum().text());
@@ -111,7 +70,7 @@ Column DecodeColumn(ByteReader* in) {
   }
   c.default_value.kind = static_cast<ColumnDefault::Kind>(in->Byte());
   if (c.default_value.kind == ColumnDefault::Kind::kLiteral) {
-    c.default_value.literal = DecodeLiteral(in);
+    c.default_value.literal = ReadDatum(in);
   } else if (c.default_value.kind == ColumnDefault::Kind::kFunction) {
     c.default_value.function = static_cast<ColumnDefault::Function>(in->Byte());
     if (c.default_value.counts()) {
@@ -288,13 +247,15 @@ void DecodeReferences(uint8_t version, ByteReader* in, TableInfo* table) {
   }
 }
 
-bool NeedsNewestVersion(const TableInfo& table) {
+// The oldest format that holds the table, so that as many earlier servers as possible read it.
+uint8_t VersionFor(const TableInfo& table) {
+  if (!table.routes.empty()) return 8;
   for (const SchemaPtr& schema : table.versions) {
     for (const Column& column : schema->columns()) {
-      if (column.default_value.counts() || column.max_length != 0) return true;
+      if (column.default_value.counts() || column.max_length != 0) return 7;
     }
   }
-  return !table.sequences.empty() || !table.comment.empty();
+  return table.sequences.empty() && table.comment.empty() ? 6 : 7;
 }
 
 void EncodeSequences(std::string* out, const TableInfo& table) {
@@ -314,6 +275,35 @@ Status DecodeSequences(ByteReader* in, TableInfo* table) {
     s.owned = in->Byte() != 0;
     s.identity = static_cast<Identity>(in->Byte());
     KDB_ASSIGN_OR_RETURN(s.sequence, DecodeSequence(in->LengthPrefixed()));
+  }
+  return {};
+}
+
+void EncodeRoutes(std::string* out, const TableInfo& table) {
+  AppendVarint(out, table.routes.size());
+  for (const RouteInfo& route : table.routes) {
+    AppendLengthPrefixed(out, route.topic);
+    AppendVarint(out, route.topic_id);
+    AppendVarint(out, route.partitions);
+    AppendByte(out, static_cast<uint8_t>(route.operation));
+    AppendByte(out, static_cast<uint8_t>(route.payload));
+    AppendLengthPrefixed(out, route.filter.text);
+  }
+}
+
+Status DecodeRoutes(ByteReader* in, TableInfo* table) {
+  for (uint64_t left = in->Varint(); left > 0 && in->ok(); --left) {
+    RouteInfo& route = table->routes.emplace_back();
+    route.topic = in->LengthPrefixed();
+    route.topic_id = static_cast<TableId>(in->Varint());
+    route.partitions = static_cast<uint32_t>(in->Varint());
+    route.operation = static_cast<Operation>(in->Byte());
+    route.payload = static_cast<Payload>(in->Byte());
+    route.filter.text = in->LengthPrefixed();
+    if (route.partitions == 0 || route.partitions > kMaxPartitions ||
+        route.operation > Operation::kDelete || route.payload > Payload::kDiff) {
+      return Corruption("table record: a route is damaged");
+    }
   }
   return {};
 }
@@ -372,8 +362,8 @@ Result<std::vector<Column>> DecodeColumns(std::string_view bytes) {
 
 std::string EncodeTable(const TableInfo& table) {
   std::string out;
-  const bool newest = NeedsNewestVersion(table);
-  AppendByte(&out, newest ? kTableRecordVersion : kVersionWithoutSequences);
+  const uint8_t version = VersionFor(table);
+  AppendByte(&out, version);
   AppendByte(&out, static_cast<uint8_t>(table.kind));
   AppendLengthPrefixed(&out, table.ns);
   AppendLengthPrefixed(&out, table.name);
@@ -394,10 +384,11 @@ std::string EncodeTable(const TableInfo& table) {
   EncodeIndexes(&out, table);
   EncodeConditions(&out, table);
   EncodeReferences(&out, table);
-  if (newest) {
+  if (version >= 7) {
     AppendLengthPrefixed(&out, table.comment);
     EncodeSequences(&out, table);
   }
+  if (version >= 8) EncodeRoutes(&out, table);
   return out;
 }
 
@@ -447,6 +438,7 @@ Result<std::shared_ptr<TableInfo>> DecodeTable(TableId id, std::string_view reco
     table->comment = in.LengthPrefixed();
     KDB_RETURN_IF_ERROR(DecodeSequences(&in, table.get()));
   }
+  if (version >= 8) KDB_RETURN_IF_ERROR(DecodeRoutes(&in, table.get()));
   if (!in.ok() || !in.empty()) return Corruption(fmt::format("table record #{} is damaged", id));
   table->schema = table->versions.back();
   return table;

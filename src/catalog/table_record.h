@@ -1,7 +1,7 @@
 // The stored form of a table: everything but its id, which is the key.
 //
-//   byte      format version: 7; earlier ones lack what is marked with a later one. A table that
-//             needs nothing of 7 is written as 6, which earlier servers read
+//   byte      format version: 8; earlier ones lack what is marked with a later one. A table that
+//             needs nothing of 8 is written as 7 or 6, which earlier servers read
 //   byte      kind (TableKind)
 //   text      namespace, name                   text: varint length, bytes
 //   varint    created, milliseconds
@@ -33,6 +33,8 @@
 //             number of columns, varint column ids; 6: byte OnDelete
 //   text      7: the comment; varint number of sequences, and for each: varint column id; byte
 //             owned; byte Identity; text definition (sequence.h)
+//   varint    8: the number of routes, and for each: text topic; varint its id, its partitions;
+//             byte Operation; byte Payload; text filter
 //
 // Columns of one schema version:
 //
@@ -43,9 +45,7 @@
 //   text      name
 //   byte      type (TypeKind); DECIMAL: bytes precision and scale; EMBEDDING: varint dimension
 //   byte      default: 0 none, 1 literal, 2 function
-//   literal:  byte kind, byte NULL or not, then the value: BOOLEAN a byte, integers and times
-//             a zigzag varint, FLOAT and DOUBLE 8 bytes, DECIMAL a byte scale and 16 bytes,
-//             the rest text
+//   literal:  the value (types/datum_codec.h)
 //   function: byte (ColumnDefault::Function); kNextValue: text name of the sequence
 //   text      comment, if flagged
 //   varint    7: the most characters, if flagged

@@ -25,6 +25,8 @@ using std::chrono::seconds;
 
 constexpr uint32_t kBatchMessages = 100;
 constexpr seconds kPollWait{30};
+// A server delivers again what stays unacknowledged for long.
+constexpr seconds kAcknowledgeAfter{1};
 constexpr int kMaxErrors = 3;
 // Between polls of a server that does not hold them, and after an error.
 constexpr milliseconds kPause{1'000};
@@ -57,7 +59,7 @@ class Consumer {
         start_(start),
         group_(options.group.empty() ? fmt::format("kalam-{}-{}", getpid(), NowNanos())
                                      : options.group),
-        consumer_(context->session.get(), options.topic, group_) {}
+        consumer_(context->session.get(), options.topic, group_, options.group.empty()) {}
 
   Status Run() {
     Announce();
@@ -103,9 +105,14 @@ class Consumer {
       }
       const uint64_t wanted = options_.limit ? *options_.limit - consumed_ : kBatchMessages;
       const auto begun = client::Clock::now();
+      if (begun >= acknowledge_by_ &&
+          consumer_.Acknowledge(*last_offset_, options_.partition).ok()) {
+        acknowledge_by_ = client::kNoDeadline;
+      }
+      const seconds wait = acknowledge_by_ == client::kNoDeadline ? kPollWait : kAcknowledgeAfter;
       const Result<client::TopicBatch> batch =
           consumer_.Poll(start_, static_cast<uint32_t>(std::min<uint64_t>(wanted, kBatchMessages)),
-                         std::min(kPollWait, left));
+                         std::min(wait, left), options_.partition);
       if (interrupt_.Take()) return Status::Ok();
       if (!batch.ok()) {
         if (IsPermanent(batch.code())) return batch.status();
@@ -119,11 +126,9 @@ class Consumer {
       }
       errors = 0;
       for (const client::TopicMessage& message : batch->messages) Print(message);
-      if (!batch->messages.empty()) {
-        start_ = {client::TopicStart::Kind::kOffset, batch->next_offset};
-      } else if (Interrupted(std::min(end, begun + kPause))) {
+      start_ = {client::TopicStart::Kind::kOffset, batch->next_offset};
+      if (batch->messages.empty() && Interrupted(std::min(end, begun + kPause)))
         return Status::Ok();
-      }
     }
     return Status::Ok();
   }
@@ -140,7 +145,10 @@ class Consumer {
 
   void Print(const client::TopicMessage& message) {
     ++consumed_;
-    last_offset_ = message.offset;
+    last_offset_ = std::max(last_offset_.value_or(0), message.offset);
+    if (!options_.group.empty()) {
+      acknowledge_by_ = std::min(acknowledge_by_, client::In(kAcknowledgeAfter));
+    }
     const std::string operation = AsciiUpper(message.op);
     const Result<boost::json::value> document = client::ParseJson(message.payload);
     const std::string payload = document.ok()
@@ -168,7 +176,8 @@ class Consumer {
       std::string line = "Committing offsets... ";
       if (!last_offset_) {
         line += "✗ Failed: Configuration error: No processed offsets to commit";
-      } else if (const Status status = consumer_.Acknowledge(*last_offset_); status.ok()) {
+      } else if (const Status status = consumer_.Acknowledge(*last_offset_, options_.partition);
+                 status.ok()) {
         line += fmt::format("✓ Committed offset: {}", *last_offset_);
       } else {
         line += fmt::format("✗ Failed: {}", status.message());
@@ -188,7 +197,8 @@ class Consumer {
   InterruptSignal interrupt_;
   client::Clock::time_point begun_ = client::Clock::now();
   uint64_t consumed_ = 0;
-  std::optional<int64_t> last_offset_;
+  std::optional<int64_t> last_offset_;  // the highest
+  client::Deadline acknowledge_by_ = client::kNoDeadline;
 };
 
 Status Invalid(std::string message) {
@@ -225,13 +235,17 @@ Result<ConsumeOptions> ParseConsume(std::string_view arguments) {
       options.topic = word;
       continue;
     }
-    if (word != "--group" && word != "--from" && word != "--limit" && word != "--timeout") {
+    if (word != "--group" && word != "--partition" && word != "--from" && word != "--limit" &&
+        word != "--timeout") {
       return Invalid(fmt::format("Unknown option for \\consume: {}", word));
     }
     const std::string_view value = take();
     if (value.empty()) return Invalid(fmt::format("{} requires a value", word));
     if (word == "--group") {
       options.group = value;
+    } else if (word == "--partition") {
+      KDB_ASSIGN_OR_RETURN(const uint64_t partition, Number(word, value));
+      options.partition = static_cast<uint32_t>(partition);
     } else if (word == "--from") {
       options.from = value;
     } else if (word == "--limit") {

@@ -8,11 +8,11 @@
 
 namespace kalamdb::cli {
 
-// TOPIC [--group G] [--from earliest|latest|N] [--limit N] [--timeout S]
+// TOPIC [--group G] [--partition N] [--from earliest|latest|N] [--limit N] [--timeout S]
 Result<ConsumeOptions> ParseConsume(std::string_view arguments);
 
-// Polls until the limit, the timeout, Ctrl+C or three errors in a row; then acknowledges what was
-// printed when there is a group.
+// Polls until the limit, the timeout, Ctrl+C or three errors in a row. With a group, what was
+// printed is acknowledged after about a second, and at the end.
 Status RunConsume(Context* context, const ConsumeOptions& options);
 
 }  // namespace kalamdb::cli

@@ -112,6 +112,9 @@ std::optional<Options> ParseOptions(int argc, char** argv, int* exit_code) {
   app.add_option("--group", options.consumer.group, "consumer group whose offsets are kept")
       ->needs(consume)
       ->group("Modes");
+  app.add_option("--partition", options.consumer.partition, "the partition to read (0)")
+      ->needs(consume)
+      ->group("Modes");
   app.add_option("--from", options.consumer.from, "earliest, latest or an offset (latest)")
       ->needs(consume)
       ->group("Modes");

@@ -16,6 +16,7 @@ namespace kalamdb::cli {
 struct ConsumeOptions {
   std::string topic;
   std::string group;  // empty: one of its own, and nothing is committed
+  uint32_t partition = 0;
   std::string from = "latest";
   std::optional<uint64_t> limit;         // messages
   std::chrono::milliseconds timeout{0};  // since the start; 0: never

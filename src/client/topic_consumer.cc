@@ -144,8 +144,9 @@ Result<TopicBatch> TopicConsumer::Poll(const TopicStart& start, uint32_t limit,
       session_->Post(
           "/v1/api/topics/consume",
           fmt::format(R"({{"topic_id":{},"group_id":{},"start":{},"limit":{},"partition_id":{},)"
-                      R"("timeout_seconds":{}}})",
-                      JsonText(topic_), JsonText(group_), from, limit, partition, wait.count()),
+                      R"("timeout_seconds":{}{}}})",
+                      JsonText(topic_), JsonText(group_), from, limit, partition, wait.count(),
+                      peeks_ ? R"(,"peek":true)" : ""),
           wait));
   if (response.status != 200) return Failure(response);
   return ParseTopicBatch(response.body);

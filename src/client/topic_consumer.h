@@ -44,8 +44,10 @@ Result<TopicBatch> ParseTopicBatch(std::string_view body);
 // Not for two threads at once. The session outlives it.
 class TopicConsumer {
  public:
-  TopicConsumer(Session* session, std::string topic, std::string group)
-      : session_(session), topic_(std::move(topic)), group_(std::move(group)) {}
+  // `peeks`: the server is asked to claim nothing for the group, so that nothing comes again. Then
+  // each Poll begins where `start` says.
+  TopicConsumer(Session* session, std::string topic, std::string group, bool peeks = false)
+      : session_(session), topic_(std::move(topic)), group_(std::move(group)), peeks_(peeks) {}
 
   // At most `limit` messages of a partition; the server may hold the request for `wait` when there
   // is nothing. Errors: kNotFound (no such topic), kPermissionDenied, kUnauthorized,
@@ -62,6 +64,7 @@ class TopicConsumer {
   Session* session_;
   std::string topic_;
   std::string group_;
+  bool peeks_;
 };
 
 }  // namespace kalamdb::client

@@ -95,6 +95,11 @@ struct StreamSection {
 
 struct TopicsSection {
   uint64_t visibility_timeout_secs = 60;
+  uint64_t retention_check_seconds = 60;
+
+  [[nodiscard]] int64_t retention_check_millis() const {
+    return static_cast<int64_t>(retention_check_seconds) * 1000;
+  }
 };
 
 struct WebSocketSection {

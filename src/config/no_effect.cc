@@ -31,7 +31,6 @@ constexpr NoEffect kNoEffect[] = {
      "what segments there are is read from the store, which has a cache of its own"},
     {"stream.default_ttl_seconds", "a STREAM table names its own time to live"},
     {"stream.default_max_buffer", "subscribers have a queue of bytes, not of events"},
-    {"topics.", "this build has no topics"},
     {"auth.min_password_length", "the least length is 8"},
     {"auth.max_password_length", "bcrypt reads 72 bytes of a password"},
     {"auth.pg_auth_token", "this build has no PostgreSQL bridge"},

@@ -134,6 +134,11 @@ void ReadStream(Section s, StreamSection* c) {
   s.GetDuration("eviction_interval_seconds", &c->eviction_interval_seconds);
 }
 
+void ReadTopics(Section s, TopicsSection* c) {
+  s.GetDuration("visibility_timeout_secs", &c->visibility_timeout_secs);
+  s.GetDuration("retention_check_seconds", &c->retention_check_seconds);
+}
+
 void ReadWebSocket(Section s, WebSocketSection* c) {
   s.GetDuration("client_timeout_secs", &c->client_timeout_secs);
   s.GetDuration("auth_timeout_secs", &c->auth_timeout_secs);
@@ -329,7 +334,7 @@ Status ReadFile(const toml::table& table, RawConfig* raw) {
     ReadManifestCache(root.Sub("manifest_cache"), &c->manifest_cache);
     ReadRetention(root.Sub("retention"), &c->retention);
     ReadStream(root.Sub("stream"), &c->stream);
-    root.Sub("topics").GetDuration("visibility_timeout_secs", &c->topics.visibility_timeout_secs);
+    ReadTopics(root.Sub("topics"), &c->topics);
     ReadWebSocket(root.Sub("websocket"), &c->websocket);
     ReadRateLimit(root.Sub("rate_limit"), &c->rate_limit);
     if (root.Has("auth") && root.Has("authentication")) {

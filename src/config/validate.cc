@@ -295,6 +295,10 @@ Status Validate(RawConfig* raw) {
   KDB_RETURN_IF_ERROR(CheckProxyRanges(&config->security.trusted_proxy_ranges));
   KDB_RETURN_IF_ERROR(CheckRpcTls(raw->rpc_tls));
   KDB_RETURN_IF_ERROR(CheckExposure(config));
+  if (config->topics.visibility_timeout_secs == 0 || config->topics.retention_check_seconds == 0) {
+    return Refuse(
+        "topics.visibility_timeout_secs and topics.retention_check_seconds must be at least 1");
+  }
   if (config->files.max_size_bytes > kMaxUploadBytes) {
     config->warnings.push_back("files.max_size_bytes is cut to 104857600");
     config->files.max_size_bytes = kMaxUploadBytes;

@@ -1,6 +1,7 @@
 #include "engine/describe.h"
 
 #include "engine/statement_runner.h"
+#include "engine/topic_statements.h"
 #include "engine/transaction_statements.h"
 #include "query/parameter_types.h"
 #include "sql/parser.h"
@@ -90,6 +91,10 @@ Result<Description> DescribeStatement(const EngineDeps& deps, Session* session,
     brief.body = sql::Explain{false, explain->query};
     brief.text = statement.text;
     KDB_ASSIGN_OR_RETURN(described.columns, ColumnsOf(&runner, brief, scope, params, stop));
+  } else if (std::holds_alternative<sql::Consume>(body)) {
+    described.columns = ConsumeColumns();
+  } else if (std::holds_alternative<sql::Ack>(body)) {
+    described.columns = AckColumns();
   } else if (OnlyShows(statement)) {
     KDB_ASSIGN_OR_RETURN(described.columns, ColumnsOf(&runner, statement, scope, params, stop));
   }

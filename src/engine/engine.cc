@@ -125,11 +125,10 @@ void Engine::EndInline(const CallPtr& call) {
     return answer(RollbackTransaction(&call->session));
   }
   std::string id = call->session.transaction->id;
-  Result<std::vector<shard::RowCommand>> rows = BeginCommit(deps_, &call->session);
+  Result<shard::Command> writes = BeginCommit(deps_, &call->session);
   call->session.transaction.End();
-  if (!rows.ok()) return answer(rows.status());
-  shard::Command command;
-  command.rows = rows.Take();
+  if (!writes.ok()) return answer(writes.status());
+  shard::Command command = writes.Take();
   command.done = [call, answer, id = std::move(id)](const shard::CommandOutcome& outcome) {
     call->Guard([&] { answer(EndCommit(&call->session, id, outcome.status)); });
   };
@@ -137,7 +136,7 @@ void Engine::EndInline(const CallPtr& call) {
 }
 
 void Engine::Submit(shard::Command command) {
-  if (command.rows.empty()) return command.done({});
+  if (command.empty()) return command.done({});
   deps_.executor->Submit(std::move(command));
 }
 

@@ -155,9 +155,9 @@ bool RequestRun::RunToCommit(WorkMeter* budget, std::vector<shard::RowCommand>* 
   bool ran = i == end;
   if (ran) {
     committing_ = call_.session.transaction->id;
-    Result<std::vector<shard::RowCommand>> rows = BeginCommit(call_.deps, &call_.session);
-    ran = rows.ok();
-    if (ran) *writes = std::move(*rows);
+    Result<shard::Command> command = BeginCommit(call_.deps, &call_.session);
+    ran = command.ok();
+    if (ran) *writes = std::move(command->rows);
   }
   // What it holds is given back here, and not on the writer's thread.
   call_.session.transaction.End();

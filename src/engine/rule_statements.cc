@@ -149,13 +149,15 @@ Status CheckRuleBytes(const catalog::TableInfo& table) {
   for (const PolicyInfo& policy : table.policies) {
     bytes += policy.using_text.size() + policy.check_text.size();
   }
+  for (const catalog::RouteInfo& route : table.routes) bytes += route.filter.text.size();
   if (table.checks.size() > kMaxChecks) {
     return InvalidOperation(fmt::format("A table may have {} checks", kMaxChecks));
   }
   if (bytes <= kMaxRuleBytes) return {};
-  return InvalidOperation(fmt::format(
-      "Checks, policies and expressions of indexes of a table may have {} bytes together",
-      kMaxRuleBytes));
+  return InvalidOperation(
+      fmt::format("Checks, policies, filters of topics and expressions of indexes of a table may "
+                  "have {} bytes together",
+                  kMaxRuleBytes));
 }
 
 Result<std::string> CreatePolicy(const EngineDeps& deps, const Scope& scope,

@@ -29,6 +29,9 @@
 namespace kalamdb::sql {
 struct ClusterChange;
 }
+namespace kalamdb::topics {
+class Broker;
+}
 namespace kalamdb::cold {
 class FlushJobs;
 }
@@ -52,6 +55,8 @@ struct EngineDeps {
   auth::AuditLog* audit = nullptr;
   jobs::Jobs* jobs = nullptr;
   cold::FlushJobs* flush_jobs = nullptr;  // null in a minimal build
+  topics::Broker* topics = nullptr;
+  jobs::RecurringWork* topic_retention = nullptr;
   TransactionBook* transactions = nullptr;
   TransactionTables* transaction_tables =
       nullptr;  // of the statement's transaction; null: DDL commits by itself

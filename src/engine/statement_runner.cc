@@ -12,6 +12,7 @@
 #include "engine/sequence_statements.h"
 #include "engine/show_statements.h"
 #include "engine/storage_statements.h"
+#include "engine/topic_statements.h"
 #include "engine/transaction_statements.h"
 #include "engine/type_statements.h"
 #include "engine/user_statements.h"
@@ -385,6 +386,13 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
           [&](const sql::ExportUserData&) { return Message(ExportUserData(d, *scope)); },
           [&](const sql::ShowExport&) { return Rows(ShowExport(d, *scope, rows), rows); },
           [&](const sql::RestoreDatabase& s) { return Message(RestoreDatabase(d, s)); },
+          [&](const sql::CreateTopic& s) { return Message(CreateTopic(d, *scope, s)); },
+          [&](const sql::AlterTopic& s) { return Message(AlterTopic(d, *scope, s)); },
+          [&](const sql::ChangeTopicSource& s) { return Message(ChangeTopicSource(d, *scope, s)); },
+          [&](const sql::EmptyTopic& s) { return Message(EmptyTopic(d, *scope, s)); },
+          [&](const sql::ResetGroup& s) { return Message(ResetGroup(d, *scope, s)); },
+          [&](const sql::Consume& s) { return Rows(Consume(d, *scope, s, rows), rows); },
+          [&](const sql::Ack& s) { return Rows(Ack(d, *scope, &session_, s, rows), rows); },
           [&](const sql::Unsupported& s) -> Result<StatementResult> {
             return NotImplemented(fmt::format("{} is not supported yet", s.what));
           },

@@ -81,9 +81,8 @@ Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session,
     outcome = CheckMayCommit(*session->transaction);
     if (outcome.ok()) outcome = session->transaction->ddl->Commit(session->caller, stop);
   } else {
-    shard::Command command;
-    KDB_ASSIGN_OR_RETURN(command.rows, BeginCommit(deps, session));
-    if (!command.rows.empty()) {
+    KDB_ASSIGN_OR_RETURN(shard::Command command, BeginCommit(deps, session));
+    if (!command.empty()) {
       const WorkerPool::Pause pause(kPausedByCommits);
       outcome = deps.executor->Execute(std::move(command)).status;
     }
@@ -93,13 +92,13 @@ Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session,
   return EndCommit(session, id, outcome);
 }
 
-Result<std::vector<shard::RowCommand>> BeginCommit(const EngineDeps& deps, Session* session) {
+Result<shard::Command> BeginCommit(const EngineDeps& deps, Session* session) {
   if (!session->transaction) return NoTransaction("COMMIT");
   OpenTransaction& t = *session->transaction;
   Status refused = CheckMayCommit(t);
   if (refused.ok()) {
-    std::vector<shard::RowCommand> writes = t.work->TakeWrites();
-    refused = CheckWriteCount(deps, session->caller, writes);
+    shard::Command writes = t.work->TakeWrites();
+    refused = CheckWriteCount(deps, session->caller, writes.rows);
     if (refused.ok()) return writes;
   }
   session->transaction.End();
@@ -177,7 +176,7 @@ bool ReadsOrWritesRows(const sql::Statement& statement) {
   return OnlyShows(statement) ||
          IsOneOf<sql::SelectPtr, sql::Insert, sql::Update, sql::Delete, sql::Explain,
                  sql::SetSavepoint, sql::ReleaseSavepoint, sql::UseNamespace, sql::SetOption,
-                 sql::SubscribeTo, sql::Unsupported>(statement.body);
+                 sql::SubscribeTo, sql::Consume, sql::Ack, sql::Unsupported>(statement.body);
 }
 
 bool ChangesTables(const sql::Statement& statement) {

@@ -19,7 +19,7 @@ Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session,
 // The same for who must not wait: what the writer has to commit; and, when the transaction `id` has
 // been ended by its owner, what came of it. Nothing to commit is kOk. An error of the first ends
 // the transaction.
-Result<std::vector<shard::RowCommand>> BeginCommit(const EngineDeps& deps, Session* session);
+Result<shard::Command> BeginCommit(const EngineDeps& deps, Session* session);
 // Refuses what an ordinary account may not write at once (execution.max_user_writes).
 Status CheckWriteCount(const EngineDeps& deps, const Scope& caller,
                        const std::vector<shard::RowCommand>& rows);

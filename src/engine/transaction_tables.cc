@@ -185,7 +185,9 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
     if (table.committed == nullptr) continue;
     KDB_RETURN_IF_ERROR(Prove(table, caller, stop, &command.rows));
   }
-  for (shard::RowCommand& part : work_.TakeWrites()) command.rows.push_back(std::move(part));
+  shard::Command written = work_.TakeWrites();
+  for (shard::RowCommand& part : written.rows) command.rows.push_back(std::move(part));
+  command.topics = std::move(written.topics);
   KDB_RETURN_IF_ERROR(CheckWriteCount(deps_, caller, command.rows));
   for (shard::RowCommand& part : command.rows) KDB_RETURN_IF_ERROR(Complete(&part, stop));
 

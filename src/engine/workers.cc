@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "sql/redact.h"
+#include "topics/broker.h"
 
 namespace kalamdb::engine {
 
@@ -100,6 +101,12 @@ PoolOptions ForwardPool(Logger* log) {
   return o;
 }
 
+PoolOptions TopicPool(Logger* log) {
+  PoolOptions o = Pool("topics", kStatementNiceness, log);
+  o.max_threads = topics::Broker::kWorkers;
+  return o;
+}
+
 PoolOptions JobPool(const ServerConfig& config, Logger* log) {
   PoolOptions o = Pool("jobs", kStatementNiceness, log);
   o.max_threads = static_cast<int>(config.jobs.max_concurrent);
@@ -117,11 +124,12 @@ Workers::Workers(const ServerConfig& config, Logger* log)
       pages(PagePool(log)),
       downloads(DownloadPool(log)),
       forwards(ForwardPool(log)),
+      topics(TopicPool(log)),
       jobs(JobPool(config, log)) {}
 
-std::array<WorkerPool*, 9> Workers::All() {
-  return {&statements, &admin,    &passwords, &known_passwords, &identities, &pages,
-          &downloads,  &forwards, &jobs};
+std::array<WorkerPool*, 10> Workers::All() {
+  return {&statements, &admin,     &passwords, &known_passwords, &identities,
+          &pages,      &downloads, &forwards,  &topics,          &jobs};
 }
 
 void Workers::Stop() {

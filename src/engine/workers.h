@@ -34,10 +34,11 @@ struct Workers {
   WorkerPool pages;       // long pages of live queries, by account
   WorkerPool downloads;   // files for clients, which read as fast as they like, by account
   WorkerPool forwards;    // what the leader of the cluster answers, by client address
+  WorkerPool topics;      // reads batches for consumers; the broker bounds how many at once
   WorkerPool jobs;        // what runs in the background
 
  private:
-  std::array<WorkerPool*, 9> All();
+  std::array<WorkerPool*, 10> All();
 };
 
 // Jobs of one account that may be paused because its clients do not read, and because of commits.

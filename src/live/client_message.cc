@@ -7,6 +7,7 @@
 
 #include "base/json_text.h"
 #include "base/msgpack.h"
+#include "topics/wire.h"
 
 namespace kalamdb::live {
 
@@ -223,6 +224,15 @@ Result<ClientMessage> ParseClientMessage(Serialization serialization, std::strin
   } else if (type == "unsubscribe") {
     m.type = ClientMessage::Type::kUnsubscribe;
     KDB_ASSIGN_OR_RETURN(m.subscription_id, RequiredText(o, "subscription_id"));
+  } else if (type == "consume") {
+    m.type = ClientMessage::Type::kConsume;
+    KDB_ASSIGN_OR_RETURN(m.subscription_id, RequiredText(o, "subscription_id"));
+    KDB_ASSIGN_OR_RETURN(m.fetch, topics::ParseFetch(o));
+    if (!o.contains("partition_id")) m.fetch->partition.reset();
+  } else if (type == "topic_ack") {
+    m.type = ClientMessage::Type::kTopicAck;
+    KDB_ASSIGN_OR_RETURN(m.subscription_id, RequiredText(o, "subscription_id"));
+    KDB_RETURN_IF_ERROR(topics::ParseAcknowledgedOffset(o, &m.ack.emplace()));
   } else {
     return Malformed("unknown `type`");
   }

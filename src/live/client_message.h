@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "live/wire_writer.h"
+#include "topics/requests.h"
 
 namespace kalamdb::live {
 
@@ -24,6 +25,8 @@ struct ClientMessage {
     kSubscribe,
     kNextBatch,
     kUnsubscribe,
+    kConsume,
+    kTopicAck,
     kPing
   } type = Type::kPing;
   bool wants_reply = false;  // kPing
@@ -31,11 +34,13 @@ struct ClientMessage {
   std::string token;
   Serialization serialization = Serialization::kJson;
   bool gzip = false;  // a client that does not say so may not expect it
-  // kSubscribe, kNextBatch, kUnsubscribe
+  // all that concern a subscription or a consumer
   std::string subscription_id;
   std::string sql;
-  std::optional<SnapshotOptions> options;  // none: changes only
-  std::optional<int64_t> last_seq;         // kNextBatch
+  std::optional<SnapshotOptions> options;      // none: changes only
+  std::optional<int64_t> last_seq;             // kNextBatch
+  std::optional<topics::Fetch> fetch;          // kConsume
+  std::optional<topics::Acknowledgement> ack;  // kTopicAck: partition and offset
 };
 
 // Any bytes. What is wrong with them is the error's message: for JSON the reason of the Close frame

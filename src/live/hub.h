@@ -21,6 +21,10 @@
 #include "query/context.h"
 #include "shard/shard_map.h"
 
+namespace kalamdb::topics {
+class Broker;
+}
+
 namespace kalamdb::live {
 
 class LoopHub;
@@ -35,6 +39,7 @@ struct HubDeps {
   int64_t restored_millis = 0;
   shard::ShardMap shards;
   auth::Authenticator* authenticator = nullptr;
+  topics::Broker* topics = nullptr;  // null: another node of the cluster leads
   // Runs a job of that user on a worker thread; false when the queue is full.
   std::function<bool(const std::string& user, std::function<void()>)> run_blocking;
   // Likewise for what waits for the issuers of tokens.

@@ -93,6 +93,7 @@ void LiveSession::OnAuthTimeout() {
 void LiveSession::OnClosed() {
   std::lock_guard lock(loop_->mutex);
   while (!subscriptions_.empty()) Remove(subscriptions_.back()->id);
+  consumers_.reset();
   loop_->Remove(this);
   closing_ = true;
 }
@@ -101,6 +102,7 @@ void LiveSession::EndForRights() {
   if (closing_) return;
   closing_ = true;
   while (!subscriptions_.empty()) Remove(subscriptions_.back()->id);
+  consumers_.reset();
   outbox_->Close(1008, "Authentication failed");
 }
 
@@ -216,7 +218,12 @@ void LiveSession::Handle(ClientMessage message) {
     case ClientMessage::Type::kNextBatch:
       if (authenticated_) NextBatch(message);
       break;
+    case ClientMessage::Type::kConsume:
+    case ClientMessage::Type::kTopicAck:
+      HandleConsumer(std::move(message));
+      break;
     case ClientMessage::Type::kUnsubscribe:
+      if (consumers_ != nullptr && consumers_->End(message.subscription_id)) break;
       if (authenticated_ && !Remove(message.subscription_id)) {
         // The full form of the id, as system.live shows it.
         const std::string prefix = fmt::format("{}-{}-", identity_.user, connection_id());
@@ -225,6 +232,22 @@ void LiveSession::Handle(ClientMessage message) {
       }
       break;
   }
+}
+
+void LiveSession::HandleConsumer(ClientMessage message) {
+  const std::string& id = message.subscription_id;
+  if (!authenticated_) {
+    return frames_.Error(id, "AUTH_REQUIRED", "Authentication required before consuming");
+  }
+  if (!topics::MayConsume(identity_.role)) {
+    return frames_.Error(id, "FORBIDDEN",
+                         "Topic consumption requires service, dba, or system role");
+  }
+  if (consumers_ == nullptr) {
+    consumers_ = std::make_unique<TopicConsumers>(&deps(), loop_->loop(), outbox_, &frames_);
+  }
+  if (message.fetch) return consumers_->Begin(id, std::move(*message.fetch));
+  consumers_->Acknowledge(id, std::move(*message.ack));
 }
 
 void LiveSession::Authenticate(std::string_view token, Serialization serialization, bool gzip) {
@@ -523,6 +546,7 @@ void LiveSession::RemoveWithError(Subscription& s, std::string_view code,
 void LiveSession::OnDrained() {
   std::lock_guard lock(loop_->mutex);
   if (closing_) return;
+  if (consumers_ != nullptr) consumers_->OnDrained();
   delivery_.ReadWaitingPages();
   CatchUp();
 }

@@ -11,6 +11,7 @@
 #include "live/delivery.h"
 #include "live/frame_writer.h"
 #include "live/loop_hub.h"
+#include "live/topic_consumers.h"
 
 namespace kalamdb::live {
 
@@ -74,6 +75,7 @@ class LiveSession final : public Session {
   // `query` null: refused, for `why`.
   void FinishSubscribe(ClientMessage message, SubscriptionQueryPtr query, const Refusal& why);
   void NextBatch(const ClientMessage& message);
+  void HandleConsumer(ClientMessage message);
 
   // Of all subscriptions but those of this id.
   [[nodiscard]] size_t TextBytesBeside(std::string_view id) const;
@@ -103,6 +105,7 @@ class LiveSession final : public Session {
   std::unique_ptr<SessionRequest> request_;  // until authenticated
   // For the issuer of the token, or for a worker that reads a long subscription; null: for nobody.
   std::unique_ptr<Waiting> waiting_;
+  std::unique_ptr<TopicConsumers> consumers_;  // null until the first
   bool authenticated_ = false;
   bool auth_started_ = false;
   bool compress_ = true;  // false: ?compress=false

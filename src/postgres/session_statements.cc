@@ -382,6 +382,7 @@ Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
   if (tag == "RELEASE") return ParseSavepoint(&cursor, Savepoint::Deed::kRelease);
   if (tag == "SET") return ParseSet(&cursor);
   if (tag == "RESET") {
+    if (cursor.Is("CONSUMER") && cursor.Is("GROUP", 1)) return IsTheEngines();
     KDB_ASSIGN_OR_RETURN(std::string name, ParseSettingName(&cursor));
     KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
     return Is(SetSettings{{{std::move(name)}}});

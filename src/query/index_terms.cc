@@ -27,27 +27,35 @@ bool DependsOnCaller(const expr::Expr& e) {
   });
 }
 
-Status Bind(const catalog::IndexInfo& index, const BindScope& scope, catalog::IndexTerm* term) {
+// `owner`: "Index 'name'", or the like.
+Status Bind(const std::string& owner, const BindScope& scope, catalog::IndexTerm* term) {
   KDB_ASSIGN_OR_RETURN(const sql::ExprPtr ast, sql::ParseExpression(term->text));
   Result<expr::ExprPtr> bound = BindExpr(*ast, scope);
   if (bound.code() == ErrorCode::kNeedsAnalytics) {
-    return InvalidSql(fmt::format("Index '{}' takes expressions over the row alone", index.name));
+    return InvalidSql(fmt::format("{} takes expressions over the row alone", owner));
   }
   if (!bound.ok()) {
-    return InvalidSql(fmt::format("Index '{}' is over ({}): {}", index.name, term->text,
-                                  bound.status().message()));
+    return InvalidSql(
+        fmt::format("{} is over ({}): {}", owner, term->text, bound.status().message()));
   }
   if (DependsOnCaller(**bound)) {
     return InvalidSql(
-        fmt::format("functions in index expression must be marked IMMUTABLE: ({}) of index '{}' is "
-                    "not the same for everybody at all times",
-                    term->text, index.name));
+        fmt::format("{} takes functions that must be marked IMMUTABLE: ({}) is not the same for "
+                    "everybody at all times",
+                    owner, term->text));
   }
   if (ReadsSystemColumn(**bound, *scope.schema)) {
-    return InvalidSql(fmt::format("Index '{}' is over a system column", index.name));
+    return InvalidSql(fmt::format("{} is over a system column", owner));
   }
   term->expr = bound.Take();
   return {};
+}
+
+Status BindCondition(const std::string& owner, const BindScope& scope, catalog::IndexTerm* term) {
+  if (term->text.empty()) return {};
+  KDB_RETURN_IF_ERROR(Bind(owner, scope, term));
+  if (term->expr->type().kind == TypeKind::kBoolean) return {};
+  return InvalidSql(fmt::format("{} needs a boolean expression behind WHERE", owner));
 }
 
 }  // namespace
@@ -61,9 +69,10 @@ Status BindIndexTerms(catalog::TableInfo* table) {
   scope.ns = table->ns;
   scope.table = table->name;
   for (catalog::IndexInfo& index : table->indexes) {
+    const std::string owner = fmt::format("Index '{}'", index.name);
     std::set<std::string> known;
     for (catalog::IndexTerm& term : index.terms) {
-      KDB_RETURN_IF_ERROR(Bind(index, scope, &term));
+      KDB_RETURN_IF_ERROR(Bind(owner, scope, &term));
       if (!known.insert(expr::FingerprintOf(*term.expr)).second) {
         return InvalidSql(fmt::format("({}) appears twice in the index", term.text));
       }
@@ -72,11 +81,11 @@ Status BindIndexTerms(catalog::TableInfo* table) {
                                             SqlTypeName(term.expr->type())));
       }
     }
-    if (index.condition.text.empty()) continue;
-    KDB_RETURN_IF_ERROR(Bind(index, scope, &index.condition));
-    if (index.condition.expr->type().kind != TypeKind::kBoolean) {
-      return InvalidSql(fmt::format("WHERE of index '{}' needs a boolean expression", index.name));
-    }
+    KDB_RETURN_IF_ERROR(BindCondition(owner, scope, &index.condition));
+  }
+  for (catalog::RouteInfo& route : table->routes) {
+    KDB_RETURN_IF_ERROR(
+        BindCondition(fmt::format("The filter of topic '{}'", route.topic), scope, &route.filter));
   }
   return {};
 }

@@ -1,4 +1,4 @@
-// The expressions that indexes go by, and the conditions of partial ones.
+// The expressions that indexes go by, the conditions of partial ones, and the filters of routes.
 #pragma once
 
 #include "base/status.h"

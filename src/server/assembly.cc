@@ -49,6 +49,8 @@
 #include "system/retention.h"
 #include "system/stats.h"
 #include "system/system_tables.h"
+#include "topics/broker.h"
+#include "topics/retention.h"
 
 #if KDB_ANALYTICS
 #include "cold/segment_reader.h"
@@ -146,6 +148,8 @@ struct Assembly::Impl {
   std::unique_ptr<engine::TransactionBook> transactions;
   jobs::RecurringWork* transaction_timeouts = nullptr;
   jobs::RecurringWork* eviction = nullptr;  // null: old events stay
+  jobs::RecurringWork* topic_retention = nullptr;
+  std::unique_ptr<topics::Broker> broker;
   std::unique_ptr<shard::RowCounts> row_counts;
   std::unique_ptr<IdSource> ids;
   std::unique_ptr<auth::Users> users;
@@ -193,6 +197,7 @@ struct Assembly::Impl {
   // Gives back what only saves time.
   void ShedCaches();
   Status OpenJobs();
+  void OpenTopics();
   system::SystemSources MakeSystemSources();
   engine::EngineDeps MakeEngineDeps();
 };
@@ -263,6 +268,10 @@ Status Assembly::Impl::OpenStore() {
   pipeline.on_record = [this](const shard::CommitRecord& record) {
     if (row_counts != nullptr) row_counts->Add(record);
     if (follows) activity->Touch();  // otherwise requests do
+  };
+  pipeline.on_topics = [this](std::span<const shard::TopicEvent> events) {
+    broker->OnCommit(events);
+    topic_retention->DueBy(clock.WallMillis() + config.topics.retention_check_millis());
   };
   pipeline.on_eviction_due = [this](int64_t due_millis) {
     if (eviction != nullptr) eviction->DueBy(due_millis);
@@ -352,6 +361,28 @@ Status Assembly::Impl::OpenJobs() {
   return {};
 }
 
+void Assembly::Impl::OpenTopics() {
+  topics::BrokerDeps d;
+  d.store = store.get();
+  d.catalog = catalog.get();
+  d.executor = executor.get();
+  d.clock = &clock;
+  d.visibility_millis = static_cast<int64_t>(config.topics.visibility_timeout_secs) * 1000;
+  d.run_on_worker = [this](std::function<void()> run) {
+    return workers->topics.TryRun("", std::move(run));
+  };
+  d.call_after = [this](int64_t millis, std::function<void()> call) {
+    serving.wait(nullptr);  // a request may come before Open has ended
+    live::Loop* const loop = serving.load()->loop(0);
+    loop->Post([loop, millis, call = std::move(call)] { loop->PostAfter(millis, call); });
+  };
+  broker = std::make_unique<topics::Broker>(std::move(d));
+  executor->AddMetaListener(broker.get());
+  jobs->Register(topics::TopicCleanupType(store.get()));
+  topic_retention = jobs->Register(topics::RetentionType(
+      store.get(), catalog.get(), executor.get(), &clock, config.topics.retention_check_millis()));
+}
+
 system::SystemSources Assembly::Impl::MakeSystemSources() {
   system::SystemSources s;
   s.store = store.get();
@@ -359,6 +390,7 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
   s.users = users.get();
   s.audit = audit.get();
   s.jobs = jobs.get();
+  s.topics = broker.get();
   s.row_counts = row_counts.get();
   s.config = &config;
   s.clock = &clock;
@@ -435,6 +467,7 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
     if (const HttpServer* server = serving.load(); server != nullptr) {
       add("requests", "connections", server->stats().connection_bytes);
     }
+    add("topics", "consumers", broker->memory_bytes());
     add("writes", "queue", executor->stats().queued_bytes);
 #if KDB_LIVE
     add("live", "subscriptions", hub->counters().memory_bytes);
@@ -462,6 +495,8 @@ engine::EngineDeps Assembly::Impl::MakeEngineDeps() {
   d.audit = audit.get();
   d.jobs = jobs.get();
   d.flush_jobs = flush_jobs.get();
+  d.topics = broker.get();
+  d.topic_retention = topic_retention;
   d.transactions = transactions.get();
   d.workers = workers.get();
   d.metrics = &metrics;
@@ -486,6 +521,7 @@ Status Assembly::Impl::OpenRooms() {
   audit = std::make_unique<auth::AuditLog>(store.get(), executor.get(), &clock);
   workers = std::make_unique<engine::Workers>(config, log);
   KDB_RETURN_IF_ERROR(OpenJobs());
+  OpenTopics();
   if (config.auth.jwt_secret.empty()) {
     KDB_ASSIGN_OR_RETURN(config.auth.jwt_secret,
                          ReadOrCreateSecret(config.storage.data_path + "/signing-key"));
@@ -533,6 +569,7 @@ Status Assembly::Impl::OpenRooms() {
   hub_deps.shards = executor->shards();
   KDB_ASSIGN_OR_RETURN(hub_deps.restored_millis, ReadCounter(*store, kRestoredCounter));
   hub_deps.authenticator = authenticator.get();
+  if (!follows) hub_deps.topics = broker.get();
   hub_deps.run_blocking = [this](const std::string& user, std::function<void()> run) {
     return workers->pages.TryRun(user, std::move(run));
   };
@@ -645,6 +682,7 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
   deps.bodies = &workers->statements;
   deps.downloads = &workers->downloads;
   deps.sql = engine.get();
+  deps.topics = broker.get();
 #if KDB_LIVE
   deps.sessions = hub.get();
 #endif
@@ -681,6 +719,7 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
   deps.build_date = BuildDate();
   KDB_ASSIGN_OR_RETURN(http, HttpServer::Start(deps, sockets));
   serving = http.get();
+  serving.notify_all();
   if (!follows) jobs->Start(restored);
   return {};
 }
@@ -708,6 +747,7 @@ Assembly::~Assembly() = default;
 void Assembly::Impl::Stop() {
   stopping = true;  // statements that run look at it and answer while connections still wait
   const bool keeps_store = next != nullptr;
+  if (broker != nullptr) broker->Stop();
   if (forwarder != nullptr) forwarder->Stop(keeps_store);
   if (http != nullptr) http->Stop(keeps_store ? &next->sockets : nullptr);
   if (jobs != nullptr) jobs->Stop();
@@ -785,6 +825,7 @@ void Assembly::Impl::ShedCaches() {
   engine->cache().Trim(0, true);
   catalog->TrimCache();
   authenticator->TrimCache();
+  broker->ReleaseMemory();
   if (HttpServer* const server = serving.load(); server != nullptr) server->ReleaseMemory();
   if (store->MemtableBytes() > kFlushWorthBytes) {
     if (const Status flushed = store->FlushMemtables(); !flushed.ok()) {

@@ -267,7 +267,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
 void HttpConnection::EndRequest() {
   answered_ = true;
   answer_.span.reset();
-  if (std::exchange(admitted_, false)) loop_->context()->deps.cluster->Release();
+  ReleaseAdmission();
 }
 
 void HttpConnection::AskIssuer(const Exchange& exchange) {

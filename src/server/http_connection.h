@@ -34,6 +34,8 @@ class HttpConnection final : public AnsweredStream {
   void OnStreamBegin(const Response& head) override;
   void OnStreamChunks(std::vector<std::string> chunks, bool end, bool broken) override;
   std::shared_ptr<ReplyChannel> Defer();
+  // A hand-over of the cluster's lead does not wait for the request at hand any more.
+  void ReleaseAdmission();
 
  private:
   struct Pending {

@@ -15,6 +15,10 @@ const Route* HttpConnection::FindRoute(const RequestHead& head) {
   return admitted_ ? context.leader_router->Find(head.method, head.path()) : route;
 }
 
+void HttpConnection::ReleaseAdmission() {
+  if (std::exchange(admitted_, false)) loop_->context()->deps.cluster->Release();
+}
+
 void HttpConnection::Park() {
   ParkedConnection parked{HandOver(), peer_};
   parked.output = std::move(queue_);

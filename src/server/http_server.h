@@ -24,6 +24,10 @@
 #include "server/open_sockets.h"
 #include "storage/hot_store.h"
 
+namespace kalamdb::topics {
+class Broker;
+}
+
 namespace kalamdb::server {
 
 class Telemetry;
@@ -47,6 +51,7 @@ struct ServerDeps {
   engine::WorkerPool* bodies = nullptr;      // what takes long to read, by account
   engine::WorkerPool* downloads = nullptr;   // what waits for clients; null: there are none
   engine::SqlService* sql = nullptr;
+  topics::Broker* topics = nullptr;
   live::SessionFactory* sessions = nullptr;
   // In a cluster; null: this server is alone.
   cluster::Node* cluster = nullptr;

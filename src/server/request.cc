@@ -38,6 +38,15 @@ std::string_view TrimBlanks(std::string_view text) {
   return text;
 }
 
+bool HasJsonBody(const RequestHead& head) {
+  constexpr std::string_view kSuffix = "+json";
+  const std::string_view header = head.value(Header::kContentType);
+  const std::string_view type = TrimBlanks(header.substr(0, header.find(';')));
+  return EqualsIgnoreCase(type, "application/json") ||
+         (type.size() > kSuffix.size() &&
+          EqualsIgnoreCase(type.substr(type.size() - kSuffix.size()), kSuffix));
+}
+
 bool ListHasToken(std::string_view list, std::string_view token) {
   while (!list.empty()) {
     const size_t comma = list.find(',');

@@ -72,6 +72,8 @@ struct RequestHead {
 bool EqualsIgnoreCase(std::string_view a, std::string_view b);
 bool StartsWithIgnoreCase(std::string_view text, std::string_view prefix);
 std::string_view TrimBlanks(std::string_view text);
+// Whether Content-Type says so.
+bool HasJsonBody(const RequestHead& head);
 // Whether a comma-separated header value names `token`, in any case.
 bool ListHasToken(std::string_view list, std::string_view token);
 

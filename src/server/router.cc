@@ -40,6 +40,7 @@ std::unique_ptr<Router> MakeRouter() {
   AddLiveRoutes(router.get());
   AddWebRoutes(router.get());
   AddExportRoute(router.get());
+  AddTopicRoutes(router.get());
   AddMetricsRoutes(router.get());
   AddAbsentRoutes(router.get());
   return router;

@@ -44,6 +44,7 @@ void AddLiveRoutes(Router* router);
 void AddWebRoutes(Router* router);
 void AddExportRoute(Router* router);
 void AddMetricsRoutes(Router* router);
+void AddTopicRoutes(Router* router);
 void AddAbsentRoutes(Router* router);
 void AddClusterRoutes(Router* router);
 void AddForwardRoutes(Router* router);

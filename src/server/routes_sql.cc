@@ -15,17 +15,6 @@ namespace {
 
 constexpr size_t kMaxJsonBody = 2097152;
 
-bool IsJson(std::string_view media_type) {
-  return EqualsIgnoreCase(media_type, "application/json") ||
-         (media_type.size() > 5 &&
-          EqualsIgnoreCase(media_type.substr(media_type.size() - 5), "+json"));
-}
-
-std::string_view MediaType(const RequestHead& head) {
-  const std::string_view type = head.value(Header::kContentType);
-  return TrimBlanks(type.substr(0, type.find(';')));
-}
-
 bool IsForm(const RequestHead& head) {
   return StartsWithIgnoreCase(head.value(Header::kContentType), "multipart/form-data");
 }
@@ -67,7 +56,7 @@ class SqlRoute final : public Route {
     asked.started_micros = x->started_micros;
     if (IsForm(x->head)) {
       asked.form = x->head.value(Header::kContentType);
-    } else if (!IsJson(MediaType(x->head))) {
+    } else if (!HasJsonBody(x->head)) {
       return x->Answer(
           EnvelopeError(*x, 400, "INVALID_INPUT", "Content-Type must be application/json"));
     }

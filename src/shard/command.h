@@ -88,6 +88,24 @@ struct RowCommand {
   uint64_t watched = 0;
 };
 
+// What a command does to a topic, beside the messages that its rows become. kNotFound refuses it when
+// the topic is gone.
+struct TopicWrite {
+  enum class Op : uint8_t {
+    kAcknowledge,      // the group's offset rises to `next`, unless it is there already
+    kAcknowledgeOnce,  // likewise; kConflict when the group has acknowledged `first` already
+    kReset,            // the group's offset becomes `next`
+    kAppend            // `message` is published; only `topic` counts beside it
+  };
+  Op op = Op::kAcknowledge;
+  std::string topic;
+  TableId topic_id = 0;
+  uint32_t partition = 0;
+  std::string group;
+  int64_t first = 0, next = 0;
+  std::string message;  // as it is stored (topic_message.h)
+};
+
 struct CommandOutcome {
   // kRetry: a version was not the expected one, or the table changed: prepare again.
   // kAlreadyExists: primary key violation (message complete).
@@ -108,9 +126,12 @@ inline constexpr size_t kBackgroundWrites = 64;
 // All or nothing, in this order. The unit that is submitted, and that a Raft group will carry.
 struct Command {
   std::vector<RowCommand> rows;
+  std::vector<TopicWrite> topics;
   std::optional<catalog::MetaChange> meta;
   // Runs on the commit thread after the sync (or on failure). Must be short and must not block.
   std::function<void(CommandOutcome)> done;
+
+  [[nodiscard]] bool empty() const { return rows.empty() && topics.empty() && !meta; }
 };
 
 }  // namespace kalamdb::shard

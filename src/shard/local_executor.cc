@@ -47,6 +47,7 @@ bool IsLong(const Command& command) {
 
 size_t BytesOf(const Command& command) {
   size_t bytes = command.meta ? command.meta->batch.bytes() : 0;
+  for (const TopicWrite& w : command.topics) bytes += sizeof w + w.message.size();
   for (const RowCommand& rows : command.rows) {
     bytes += rows.writes.size() * sizeof(RowWrite);
     for (const RowWrite& w : rows.writes) bytes += w.key.size() + BytesOf(w);
@@ -289,6 +290,9 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
       batches.fetch_add(1, std::memory_order_relaxed);
       applier->Tell(writer->record());
       if (options.on_record) options.on_record(writer->record());
+      if (options.on_topics && !writer->topic_events().empty()) {
+        options.on_topics(writer->topic_events());
+      }
       if (options.on_purge_due && writer->purge_due_millis() != kNeverDue) {
         options.on_purge_due(writer->purge_due_millis());
       }

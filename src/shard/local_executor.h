@@ -15,6 +15,7 @@
 #include "shard/record_log.h"
 #include "shard/retention_rules.h"
 #include "shard/shard_map.h"
+#include "shard/topic_writer.h"
 #include "storage/hot_store.h"
 
 namespace kalamdb::shard {
@@ -30,6 +31,9 @@ struct PipelineOptions {
   std::function<void(int64_t due_millis)> on_eviction_due;
   // Likewise for rows of tables with a flush policy.
   std::function<void(int64_t due_millis)> on_flush_due;
+  // Hears on the commit thread of the node that decides, before the commands are answered; may be
+  // empty.
+  std::function<void(std::span<const TopicEvent>)> on_topics;
   // Gets every record that was applied, on the commit thread, in order; may be empty.
   std::function<void(const CommitRecord&)> on_record;
   int worker_id = 1;  // node id, part of every _seq

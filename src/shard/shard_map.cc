@@ -10,17 +10,6 @@
 namespace kalamdb::shard {
 namespace {
 
-// FNV-1a, 64 bits (Fowler, Noll, Vo). Stored data depends on it: storage::kOwnerHashName names it
-// in FORMAT.
-uint64_t OwnerHash(std::string_view owner) {
-  uint64_t hash = 14695981039346656037ull;
-  for (const char c : owner) {
-    hash ^= static_cast<uint8_t>(c);
-    hash *= 1099511628211ull;
-  }
-  return hash;
-}
-
 // 0: there is no such record.
 Result<int64_t> ReadSeq(const storage::HotStore& store, const storage::Snapshot* snapshot,
                         const std::string& key) {
@@ -35,7 +24,8 @@ Result<int64_t> ReadSeq(const storage::HotStore& store, const storage::Snapshot*
 
 int ShardMap::Of(const catalog::TableInfo& table, std::string_view owner) const {
   if (!table.owned()) return user_shards + 1;
-  return 1 + static_cast<int>(OwnerHash(owner) % static_cast<uint64_t>(user_shards));
+  // FORMAT names this hash (storage::kOwnerHashName).
+  return 1 + static_cast<int>(Fnv1a64(owner) % static_cast<uint64_t>(user_shards));
 }
 
 std::string ShardMap::Name(int shard) const {

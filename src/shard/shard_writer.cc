@@ -17,6 +17,12 @@ Status NotEnoughMemory(const std::exception& e) {
   return {ErrorCode::kUnavailable, fmt::format("not enough memory for this write ({})", e.what())};
 }
 
+catalog::Operation OperationOf(RowChange::Kind kind) {
+  if (kind == RowChange::Kind::kInsert) return catalog::Operation::kInsert;
+  return kind == RowChange::Kind::kUpdate ? catalog::Operation::kUpdate
+                                          : catalog::Operation::kDelete;
+}
+
 }  // namespace
 
 Result<std::unique_ptr<ShardWriter>> ShardWriter::Open(storage::HotStore* store, const Clock* clock,
@@ -40,6 +46,7 @@ Result<std::unique_ptr<ShardWriter>> ShardWriter::Open(storage::HotStore* store,
 Status ShardWriter::Add(Command* command) {
   const CommitRecord::Mark mark = record_.mark();
   const size_t overlay_mark = overlay_.size(), entries_mark = index_entries_.mark();
+  const TopicWriter::Mark topics_mark = topics_.mark();
   Status status;
   try {
     status = AddAll(command);
@@ -56,6 +63,7 @@ Status ShardWriter::Add(Command* command) {
     overlay_.Rollback(overlay_mark);
     index_entries_.Rollback(entries_mark);
     references_.Clear();
+    topics_.Rollback(topics_mark);
   }
   return status;
 }
@@ -75,6 +83,7 @@ Status ShardWriter::AddAll(Command* command) {
   for (uint32_t i = 0; i < command->rows.size(); ++i) {
     KDB_RETURN_IF_ERROR(AddRows(&command->rows[i], i));
   }
+  for (const TopicWrite& write : command->topics) KDB_RETURN_IF_ERROR(topics_.Add(write));
   if (command->meta && !command->meta->batch.empty()) {
     record_.writes().Append(command->meta->batch);
     record_.NoteMetaChange();
@@ -190,6 +199,9 @@ Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange
       std::min(flush_due_millis_, FlushDue(rules_, *to.table, SnowflakeMillis(seq)));
   if (!to.table->indexes.empty() || !to.table->referrers.empty()) {
     KDB_RETURN_IF_ERROR(ChangeIndexes(to, *w, removed, newest));
+  }
+  if (!to.table->routes.empty()) {
+    KDB_RETURN_IF_ERROR(topics_.Publish(*to.table, to.owner, OperationOf(kind), w->key, w->row));
   }
   overlay_.Set(row_key_, w->row);
   AddChange(to, index, kind, seq, write, old_row);
@@ -307,7 +319,8 @@ Status ShardWriter::AddStreamWrite(const Target& to, RowWrite* w, uint32_t index
   const size_t write = record_.writes().bytes();
   record_.writes().Put(Family::kRows, row_key_, w->row);
   AddChange(to, index, RowChange::Kind::kInsert, seq, write, {});
-  return Status::Ok();
+  if (to.table->routes.empty()) return Status::Ok();
+  return topics_.Publish(*to.table, to.owner, catalog::Operation::kInsert, w->key, w->row);
 }
 
 Result<std::string_view> ShardWriter::Newest() {
@@ -337,6 +350,7 @@ Status ShardWriter::Finish() {
       record_.writes().Put(Family::kMeta, shard.counter_key, {last, sizeof(last)});
     }
     given_keys_.AddTo(&record_.writes());
+    topics_.Finish();
   } catch (const std::exception& e) {
     return NotEnoughMemory(e);
   }
@@ -350,12 +364,14 @@ void ShardWriter::Clear(bool applied) {
   origins_.clear();
   overlay_.Clear();
   index_entries_.Clear();
+  topics_.Clear(applied);
   purge_due_millis_ = eviction_due_millis_ = flush_due_millis_ = kNeverDue;
 }
 
 void ShardWriter::Shrink(size_t max_bytes) {
   overlay_.Shrink(max_bytes);
   record_.Shrink(max_bytes);
+  topics_.Shrink(max_bytes);
   if (origins_.capacity() * sizeof(Origin) > max_bytes) std::vector<Origin>().swap(origins_);
   if (read_buffer_.capacity() > max_bytes) std::string().swap(read_buffer_);
 }

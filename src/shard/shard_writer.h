@@ -16,6 +16,7 @@
 #include "shard/local_executor.h"
 #include "shard/references.h"
 #include "shard/shard_map.h"
+#include "shard/topic_writer.h"
 
 namespace kalamdb::shard {
 
@@ -56,6 +57,8 @@ class ShardWriter {
   [[nodiscard]] int64_t eviction_due_millis() const { return eviction_due_millis_; }
   // Likewise for rows that may have to be flushed.
   [[nodiscard]] int64_t flush_due_millis() const { return flush_due_millis_; }
+  // After Finish.
+  [[nodiscard]] std::span<const TopicEvent> topic_events() const { return topics_.events(); }
   // The newest version of all shards.
   [[nodiscard]] int64_t last_seq() const;
 
@@ -81,7 +84,8 @@ class ShardWriter {
         shards_map_(options.shards),
         rules_(options.retention),
         index_entries_(store, &overlay_),
-        references_(store, &overlay_, &index_entries_) {}
+        references_(store, &overlay_, &index_entries_),
+        topics_(store, clock, &record_) {}
 
   Status AddAll(Command* command);
   Status Settle(const Command& command);
@@ -125,6 +129,7 @@ class ShardWriter {
   BatchOverlay overlay_;
   IndexEntries index_entries_;
   References references_;
+  TopicWriter topics_;
   int64_t purge_due_millis_ = kNeverDue;
   int64_t eviction_due_millis_ = kNeverDue;
   int64_t flush_due_millis_ = kNeverDue;

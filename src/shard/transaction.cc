@@ -64,6 +64,15 @@ CommandOutcome Transaction::Write(std::vector<RowCommand> rows) {
   return outcome;
 }
 
+Status Transaction::Write(TopicWrite write) {
+  if (topic_writes_.size() >= kMaxTopicWrites) {
+    return InvalidOperation(
+        fmt::format("a transaction may have {} acknowledgements", kMaxTopicWrites));
+  }
+  topic_writes_.push_back(std::move(write));
+  return {};
+}
+
 Status Transaction::WritePart(RowCommand* part, CommandOutcome* outcome) {
   const catalog::TableInfo& table = *part->table;
   if (table.stale.load(std::memory_order_acquire)) {
@@ -243,7 +252,7 @@ Status Transaction::SetSavepoint(std::string name) {
         fmt::format("a transaction may have {} savepoints, with names of {} bytes", kMaxSavepoints,
                     kMaxSavepointName));
   }
-  savepoints_.push_back({std::move(name), staged_.mark()});
+  savepoints_.push_back({std::move(name), staged_.mark(), topic_writes_.size()});
   return {};
 }
 
@@ -253,6 +262,7 @@ Status Transaction::RollbackTo(std::string_view name) {
   if (found->sealed)
     return NotImplemented("ROLLBACK TO cannot take back DDL: roll back the whole transaction");
   staged_.Rollback(found->mark);
+  topic_writes_.resize(found->topic_writes);
   savepoints_.erase(std::next(found), savepoints_.end());
   return {};
 }
@@ -270,8 +280,10 @@ void Transaction::SealSavepoints() {
   staged_.ForgetHistory();
 }
 
-std::vector<RowCommand> Transaction::TakeWrites() {
-  std::vector<RowCommand> commands;
+Command Transaction::TakeWrites() {
+  Command all;
+  all.topics = std::move(topic_writes_);
+  std::vector<RowCommand>& commands = all.rows;
   std::string_view scope;
   std::shared_ptr<Mutation> conflict;
   // In the order of writing, the rows of one owner's part of a table together.
@@ -297,7 +309,7 @@ std::vector<RowCommand> Transaction::TakeWrites() {
     w.expected_seq = staged->replaces;
     w.mutation = conflict;
   }
-  return commands;
+  return all;
 }
 
 Result<int64_t> Transaction::SnapshotSeq() const {

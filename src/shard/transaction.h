@@ -54,6 +54,10 @@ class Transaction {
   // `max_bytes`.
   CommandOutcome Write(std::vector<RowCommand> rows);
 
+  // Committed with the rows. kInvalidOperation: it is one too many.
+  static constexpr size_t kMaxTopicWrites = 1000;
+  Status Write(TopicWrite write);
+
   static constexpr size_t kMaxSavepoints = 1000;
   static constexpr size_t kMaxSavepointName = 128;  // bytes
   // kInvalidOperation: it is one too many.
@@ -69,7 +73,7 @@ class Transaction {
 
   // What commits everything; empty when there is nothing to. The transaction is of no use
   // afterwards. kRetry from the writer means that a table was changed since the first write to it.
-  std::vector<RowCommand> TakeWrites();
+  Command TakeWrites();
 
   [[nodiscard]] size_t rows() const { return staged_.size(); }
   [[nodiscard]] size_t bytes() const { return staged_.bytes(); }
@@ -85,6 +89,7 @@ class Transaction {
   struct Savepoint {
     std::string name;
     size_t mark;
+    size_t topic_writes;
     bool sealed = false;
   };
   // Where the write at hand goes.
@@ -121,6 +126,7 @@ class Transaction {
   // By shard, of what was staged; 0: nothing was. Rows have these _seq for the transaction alone:
   // above those of its snapshot, and not above those that the writer will give them.
   std::vector<int64_t> last_seqs_;
+  std::vector<TopicWrite> topic_writes_;
   std::vector<Savepoint> savepoints_;
   struct Claim {
     const storage::StagedRow* row;

@@ -92,22 +92,11 @@ class Classifier {
       if (!IsAdmin(role_)) return AdminOnly("job management");
       return ParseKillJob(cursor_);
     }
-    return Later();
+    return Rare();
   }
 
   [[nodiscard]] static Result<StatementVariant> NotYet(std::string what) {
     return StatementVariant(Unsupported{std::move(what)});
-  }
-  [[nodiscard]] Result<StatementVariant> AdminNotYet(std::string what,
-                                                     std::string_view area) const {
-    if (!IsAdmin(role_)) return AdminOnly(area);
-    return NotYet(std::move(what));
-  }
-  // Refused like the statements that check the role when they run.
-  [[nodiscard]] Result<StatementVariant> ServiceNotYet(std::string what,
-                                                       std::string refusal) const {
-    if (role_ < Role::kService) return Status(ErrorCode::kPermissionDenied, std::move(refusal));
-    return NotYet(std::move(what));
   }
   [[nodiscard]] Result<StatementVariant> DbaNotYet(std::string what) const {
     if (!IsAdmin(role_)) {
@@ -148,7 +137,10 @@ class Classifier {
       if (!IsAdmin(role_)) return AdminOnly("storage operations");
       return ParseCreateStorage(cursor_);
     }
-    if (cursor_.Is("TOPIC")) return AdminNotYet("CREATE TOPIC", "topic management");
+    if (cursor_.Accept("TOPIC")) {
+      if (!IsAdmin(role_)) return AdminOnly("topic management");
+      return ParseCreateTopic(cursor_);
+    }
     const bool replace = cursor_.AcceptAll({"OR", "REPLACE"});
     if (cursor_.Is("MATERIALIZED") && cursor_.Is("VIEW", 1)) {
       return InvalidSql("MATERIALIZED VIEWS are not supported yet");
@@ -187,7 +179,10 @@ class Classifier {
       if (!IsAdmin(role_)) return AdminOnly("storage operations");
       return ParseAlterStorage(cursor_);
     }
-    if (cursor_.Is("TOPIC")) return AdminNotYet("ALTER TOPIC", "topic management");
+    if (cursor_.Accept("TOPIC")) {
+      if (!IsAdmin(role_)) return AdminOnly("topic management");
+      return ParseAlterTopic(cursor_);
+    }
     if (cursor_.Accept("POLICY")) return ParseAlterPolicy(cursor_);
     if (cursor_.Accept("SEQUENCE")) return ParseAlterSequence(cursor_);
     if (cursor_.Accept("TYPE")) return ParseAlterType(cursor_);
@@ -212,7 +207,10 @@ class Classifier {
       if (!IsAdmin(role_)) return AdminOnly("storage operations");
       return ParseDropStorage(cursor_);
     }
-    if (cursor_.Is("TOPIC")) return AdminNotYet("DROP TOPIC", "topic management");
+    if (cursor_.Accept("TOPIC")) {
+      if (!IsAdmin(role_)) return AdminOnly("topic management");
+      return ParseEmptyTopic(cursor_, /*drops=*/true);
+    }
     if (cursor_.Accept("INDEX")) return ParseDropIndex(cursor_);
     if (cursor_.Accept("POLICY")) return ParseDropPolicy(cursor_);
     if (cursor_.Accept("SEQUENCE")) return ParseDropSequence(cursor_);
@@ -263,8 +261,8 @@ class Classifier {
     return StatementVariant(std::move(explain));
   }
 
-  // What the dialect has and this server does not do yet.
-  Parsed Later() {
+  // Storages, topics, backups, clusters, and what this server does not do.
+  Parsed Rare() {
     if (cursor_.AcceptAll({"STORAGE", "CHECK"})) {
       if (!IsAdmin(role_)) return AdminOnly("storage operations");
       return ParseCheckStorage(cursor_);
@@ -283,17 +281,16 @@ class Classifier {
         }
       }
     }
-    if (cursor_.AcceptAll({"CLEAR", "TOPIC"}))
-      return AdminNotYet("CLEAR TOPIC", "topic management");
-    if (cursor_.Is("CONSUME")) {
-      return ServiceNotYet("CONSUME", "Only service, dba, or system roles can consume from topics");
+    if (cursor_.AcceptAll({"CLEAR", "TOPIC"})) {
+      if (!IsAdmin(role_)) return AdminOnly("topic management");
+      return ParseEmptyTopic(cursor_, /*drops=*/false);
     }
-    if (cursor_.Is("ACK")) {
-      return ServiceNotYet("ACK",
-                           "Only service, dba, or system roles can acknowledge topic offsets");
-    }
+    // These two check the role when they run, for EXECUTE AS USER takes it away.
+    if (cursor_.Accept("CONSUME")) return ParseConsume(cursor_);
+    if (cursor_.Accept("ACK")) return ParseAck(cursor_);
     if (cursor_.AcceptAll({"RESET", "CONSUMER", "GROUP"})) {
-      return AdminNotYet("RESET CONSUMER GROUP", "topic management");
+      if (!IsAdmin(role_)) return AdminOnly("topic management");
+      return ParseResetGroup(cursor_);
     }
     if (cursor_.AcceptAll({"BACKUP", "DATABASE"})) {
       if (!IsAdmin(role_)) return AdminOnly("backup operations");

@@ -101,6 +101,15 @@ Result<StatementVariant> ParseCheckStorage(TokenCursor cursor);
 Result<StatementVariant> ParseBackupDatabase(TokenCursor cursor);
 Result<StatementVariant> ParseRestoreDatabase(TokenCursor cursor);
 
+// --- topic_statements.cc
+Result<StatementVariant> ParseCreateTopic(TokenCursor cursor);
+Result<StatementVariant> ParseAlterTopic(TokenCursor cursor);
+// Behind DROP TOPIC or CLEAR TOPIC.
+Result<StatementVariant> ParseEmptyTopic(TokenCursor cursor, bool drops);
+Result<StatementVariant> ParseConsume(TokenCursor cursor);
+Result<StatementVariant> ParseAck(TokenCursor cursor);
+Result<StatementVariant> ParseResetGroup(TokenCursor cursor);
+
 // --- subscribe.cc
 Result<StatementVariant> ParseSubscribeTo(TokenCursor cursor);
 

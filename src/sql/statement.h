@@ -395,9 +395,63 @@ struct RestoreDatabase {
 struct ExportUserData {};
 struct ShowExport {};
 
+// Names of topics are kept as they were written. Nothing: the option was not given.
+struct TopicOptions {
+  using Limit = std::optional<int64_t>;  // nothing: NULL
+  std::optional<Limit> retention_seconds, retention_max_bytes, max_deliveries;
+  std::optional<std::string> dead_letter_topic;  // empty: NULL
+};
+struct CreateTopic {
+  std::string topic;
+  bool if_not_exists = false;
+  uint64_t partitions = 1;
+  TopicOptions options;
+};
+struct AlterTopic {
+  std::string topic;
+  TopicOptions options;
+};
+// ALTER TOPIC ... ADD SOURCE, or REMOVE SOURCE.
+struct ChangeTopicSource {
+  enum class Operation : uint8_t { kInsert, kUpdate, kDelete };
+  enum class Payload : uint8_t { kFull, kKey, kDiff };
+  std::string topic;
+  bool removes = false;
+  TableName table;
+  Operation operation = Operation::kInsert;
+  Payload payload = Payload::kFull;
+  std::string filter;  // empty: none
+};
+// DROP TOPIC, or CLEAR TOPIC.
+struct EmptyTopic {
+  std::string topic;
+  bool drops = false;
+  bool if_exists = false;
+};
+struct Consume {
+  enum class From : uint8_t { kLatest, kEarliest, kOffset };
+  std::string topic;
+  std::string group;                      // empty: none
+  std::optional<uint32_t> partition = 0;  // nothing: ANY
+  From from = From::kLatest;
+  int64_t offset = 0;
+  int64_t limit = 100;
+  bool ordered = false;
+};
+struct Ack {
+  std::string topic, group;
+  uint32_t partition = 0;
+  int64_t first = 0, upto = 0;  // without FROM OFFSET they are the same
+};
+struct ResetGroup {
+  std::string topic, group;
+  uint32_t partition = 0;
+  int64_t next = 0;
+};
+
 // Known to the dialect, not built yet: refused with NotImplemented naming `what`.
 struct Unsupported {
-  std::string what;  // "CREATE TOPIC", "STORAGE CHECK", ...
+  std::string what;  // "CREATE FUNCTION", "GRANT", ...
 };
 
 using StatementVariant =
@@ -411,7 +465,8 @@ using StatementVariant =
                  Begin, Commit, Rollback, SetSavepoint, RollbackTo, ReleaseSavepoint,
                  KillTransaction, KillStatement, SubscribeTo, KillLiveQuery, KillJob, ClusterChange,
                  CreateStorage, AlterStorage, DropStorage, CheckStorage, StorageTable, StorageAll,
-                 BackupDatabase, RestoreDatabase, ExportUserData, ShowExport, Unsupported>;
+                 BackupDatabase, RestoreDatabase, ExportUserData, ShowExport, CreateTopic,
+                 AlterTopic, ChangeTopicSource, EmptyTopic, Consume, Ack, ResetGroup, Unsupported>;
 
 // One statement of a batch, its EXECUTE AS USER wrapper taken off.
 struct Statement {

@@ -13,7 +13,8 @@
 //           table id | FF | index, 4 bytes big-endian | owner | values (catalog/index_key.h)
 //           [| primary key] -> primary key part
 //           The entries of the table's indexes: behind all owners, for no text begins with FF.
-//           Table id 0 holds the queue of what has to be purged (shard/purge_queue.h).
+//           Table id 0 holds the queue of what has to be purged (shard/purge_queue.h). Topics take
+//           their ids from the same counter as tables (shard/topic_log.h).
 //   kMeta   one byte of kind, then what the owning room defines (catalog/meta_keys.h)
 //
 // The owner of SHARED rows is the empty text. DROP TABLE is one range delete per family; ids are

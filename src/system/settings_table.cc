@@ -101,6 +101,10 @@ void AddMaintenance(const ServerConfig& c, Settings* s) {
   s->Add("stream.default_max_buffer", c.stream.default_max_buffer, "Has no effect");
   s->Add("stream.eviction_interval_seconds", c.stream.eviction_interval_seconds,
          "Seconds between removals of expired STREAM rows");
+  s->Add("topics.visibility_timeout_secs", c.topics.visibility_timeout_secs,
+         "Seconds after which unacknowledged messages are delivered again");
+  s->Add("topics.retention_check_seconds", c.topics.retention_check_seconds,
+         "Seconds between removals of old messages");
   s->Add("websocket.client_timeout_secs", c.websocket.client_timeout_secs,
          "Seconds of silence before the server sends a Ping");
   s->Add("websocket.heartbeat_interval_secs", c.websocket.heartbeat_interval_secs,

@@ -24,6 +24,10 @@
 #include "system/process_metrics.h"
 #include "system/running_statements.h"
 
+namespace kalamdb::topics {
+class Broker;
+}
+
 namespace kalamdb::system {
 
 // One subscription, as system.live shows it. Times are Unix milliseconds.
@@ -96,6 +100,7 @@ struct SystemSources {
   auth::Users* users = nullptr;
   auth::AuditLog* audit = nullptr;
   jobs::Jobs* jobs = nullptr;
+  const topics::Broker* topics = nullptr;
   shard::RowCounts* row_counts = nullptr;
   const ServerConfig* config = nullptr;
   const Clock* clock = nullptr;          // required

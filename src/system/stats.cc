@@ -176,16 +176,35 @@ void AddDisk(const ServerConfig& config, Metrics* m) {
   m->Add("disk_free_bytes", disk.available);
 }
 
-void AddCaches(const SystemSources& sources, Metrics* m) {
+// The names are those that clients know; nothing of this is a cache here.
+Status AddTopics(const SystemSources& sources, Metrics* m) {
+  size_t topics = 0, tables = 0, routes = 0;
+  if (sources.catalog != nullptr) {
+    KDB_ASSIGN_OR_RETURN(const auto list, sources.catalog->ListTopics());
+    topics = list.size();
+  }
+  if (topics != 0) {
+    KDB_RETURN_IF_ERROR(sources.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+      tables += table.routes.empty() ? 0 : 1;
+      routes += table.routes.size();
+      return true;
+    }));
+  }
+  m->Add("topic_cache_topic_count", topics);
+  m->Add("topic_cache_table_route_count", tables);
+  m->Add("topic_cache_total_routes", routes);
+  return {};
+}
+
+Status AddCaches(const SystemSources& sources, Metrics* m) {
   const size_t tables = sources.catalog == nullptr ? 0 : sources.catalog->cached_tables();
   m->Add("schema_cache_size", tables);
   m->Add("schema_registry_size", tables);
   m->Add("schema_cache_total_entries", tables);
   if (sources.cached_plans) m->Add("plan_cache_size", sources.cached_plans());
-  m->Add("topic_cache_topic_count", 0);
-  m->Add("topic_cache_table_route_count", 0);
-  m->Add("topic_cache_total_routes", 0);
+  KDB_RETURN_IF_ERROR(AddTopics(sources, m));
   m->Add("string_interner_unique_strings", 0);
+  return {};
 }
 
 void AddIdentity(const SystemSources& sources, Metrics* m) {
@@ -225,7 +244,7 @@ Status CollectStats(const SystemSources& sources,
   AddConnections(sources, counters, &metrics);
   AddWriter(sources, &metrics);
   if (sources.config != nullptr) AddDisk(*sources.config, &metrics);
-  AddCaches(sources, &metrics);
+  KDB_RETURN_IF_ERROR(AddCaches(sources, &metrics));
   AddIdentity(sources, &metrics);
   return {};
 }

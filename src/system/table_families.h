@@ -12,7 +12,7 @@ std::span<const TableSpec> AccountTables();  // users, audit_log
 std::span<const TableSpec>
 CatalogTables();                         // namespaces, schemas, storages, tables, columns, describe
 std::span<const TableSpec> JobTables();  // jobs, job_nodes
-std::span<const TableSpec> TopicTables();              // topics, topic_offsets
+std::span<const TableSpec> TopicTables();              // topics, and what is of them
 std::span<const TableSpec> ManifestTables();           // manifest
 std::span<const TableSpec> SessionTables();            // live, sessions, transactions
 std::span<const TableSpec> CostTables();               // costs, slow_statements, running_statements

@@ -1,9 +1,20 @@
-// system.topics and system.topic_offsets. This build has no topics: they have no rows.
+// system.topics and system.topic_offsets, as clients know them, and for operators
+// system.topic_partitions and system.consumer_groups.
+#include <map>
+
+#include "base/json_text.h"
+#include "shard/topic_log.h"
 #include "system/table_families.h"
+#include "topics/broker.h"
 
 namespace kalamdb::system {
 
 namespace {
+
+Result<std::vector<catalog::TopicInfo>> TopicsOf(const ScanContext& context) {
+  if (context.catalog == nullptr) return std::vector<catalog::TopicInfo>();
+  return context.catalog->ListTopics();
+}
 
 constexpr ColumnSpec kTopics[] = {{"topic_id", T, kKey},
                                   {"name", T},
@@ -13,7 +24,42 @@ constexpr ColumnSpec kTopics[] = {{"topic_id", T, kKey},
                                   {"retention_max_bytes", B, kNullable},
                                   {"routes", J},
                                   {"created_at", Ts},
-                                  {"updated_at", Ts}};
+                                  {"updated_at", Ts},
+                                  {"max_deliveries", I, kNullable},
+                                  {"dead_letter_topic", T, kNullable}};
+
+void AppendRoute(const catalog::TableInfo& table, const catalog::RouteInfo& route,
+                 std::string* json) {
+  *json += json->empty() ? R"({"table_id":)" : R"(,{"table_id":)";
+  AppendJsonString(json, table.qualified());
+  *json +=
+      fmt::format(R"(,"op":"{}","payload_mode":"{}","filter_expr":)",
+                  catalog::OperationName(route.operation), catalog::PayloadName(route.payload));
+  route.filter.text.empty() ? void(*json += "null") : AppendJsonString(json, route.filter.text);
+  *json += R"(,"partition_key_expr":null})";
+}
+
+Status FillTopics(const ScanContext& context, RowWriter& rows) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, TopicsOf(context));
+  if (all.empty()) return {};
+  std::map<TableId, std::string> routes;
+  KDB_RETURN_IF_ERROR(context.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+    for (const catalog::RouteInfo& r : table.routes) AppendRoute(table, r, &routes[r.topic_id]);
+    return true;
+  }));
+  for (const catalog::TopicInfo& topic : all) {
+    rows.Text(topic.name).Text(topic.name).Null().Number(topic.partitions);
+    for (const auto& limit : {topic.retention_seconds, topic.retention_max_bytes}) {
+      limit ? rows.Number(*limit) : rows.Null();
+    }
+    rows.Owned("[" + routes[topic.id] + "]")
+        .Millis(topic.created_millis)
+        .Millis(topic.updated_millis);
+    topic.max_deliveries != 0 ? rows.Number(topic.max_deliveries) : rows.Null();
+    if (!rows.TextOrNull(topic.dead_letter_topic).Emit()) break;
+  }
+  return {};
+}
 
 constexpr ColumnSpec kTopicOffsets[] = {{"topic_id", T, kKey},
                                         {"group_id", T, kKey},
@@ -21,8 +67,86 @@ constexpr ColumnSpec kTopicOffsets[] = {{"topic_id", T, kKey},
                                         {"last_acked_offset", B},
                                         {"updated_at", Ts}};
 
-constexpr TableSpec kTopicTables[] = {{"system", "topics", true, kTopics, nullptr},
-                                      {"system", "topic_offsets", true, kTopicOffsets, nullptr}};
+Status FillTopicOffsets(const ScanContext& context, RowWriter& rows) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, TopicsOf(context));
+  const shard::TopicLog log(context.sources.store);
+  bool more = true;
+  for (size_t i = 0; more && i < all.size(); ++i) {
+    KDB_RETURN_IF_ERROR(log.ForEachOffset(all[i].id, [&](const shard::GroupOffset& offset) {
+      rows.Text(all[i].name).Text(offset.group).Number(offset.partition).Number(offset.next - 1);
+      return more = rows.Millis(offset.updated_millis).Emit();
+    }));
+  }
+  return {};
+}
+
+constexpr ColumnSpec kTopicPartitions[] = {
+    {"topic_id", T, kKey}, {"partition_id", I, kKey},
+    {"first_offset", B},   {"next_offset", B},
+    {"bytes", B},          {"last_message_at", Ts, kNullable}};
+
+Status FillTopicPartitions(const ScanContext& context, RowWriter& rows) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, TopicsOf(context));
+  const shard::TopicLog log(context.sources.store);
+  for (const catalog::TopicInfo& topic : all) {
+    for (uint32_t partition = 0; partition < topic.partitions; ++partition) {
+      KDB_ASSIGN_OR_RETURN(const shard::Extent e, log.ExtentOf({topic.id, partition}));
+      rows.Text(topic.name).Number(partition).Number(e.begin.offset).Number(e.end.offset);
+      rows.Number(e.end.position - e.begin.position).MillisOrNull(e.last_millis);
+      if (!rows.Emit()) return {};
+    }
+  }
+  return {};
+}
+
+constexpr ColumnSpec kConsumerGroups[] = {{"topic_id", T, kKey},
+                                          {"group_id", T, kKey},
+                                          {"partition_id", I, kKey},
+                                          {"next_offset", B},
+                                          {"lag", B},
+                                          {"in_flight", B},
+                                          {"acked_at", Ts, kNullable}};
+
+// What the store knows of the groups, and above it what the broker knows.
+Status FillConsumerGroups(const ScanContext& context, RowWriter& rows) {
+  struct Progress {
+    int64_t next = 0, in_flight = 0, acked_millis = 0;
+  };
+  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, TopicsOf(context));
+  const shard::TopicLog log(context.sources.store);
+  for (const catalog::TopicInfo& topic : all) {
+    std::map<std::pair<std::string, uint32_t>, Progress> groups;
+    KDB_RETURN_IF_ERROR(log.ForEachOffset(topic.id, [&](const shard::GroupOffset& offset) {
+      groups[{offset.group, offset.partition}] = {offset.next, 0, offset.updated_millis};
+      return true;
+    }));
+    if (const topics::Broker* const broker = context.sources.topics) {
+      for (const topics::GroupProgress& known : broker->GroupsOf(topic.name)) {
+        Progress& progress = groups[{known.group, known.partition}];
+        progress.next = known.floor;
+        progress.in_flight = known.pending;
+      }
+    }
+    std::map<uint32_t, shard::Extent> extents;
+    for (const auto& [key, progress] : groups) {
+      const auto [at, is_new] = extents.try_emplace(key.second);
+      if (is_new) {
+        KDB_ASSIGN_OR_RETURN(at->second, log.ExtentOf({topic.id, key.second}));
+      }
+      const int64_t next = std::max(progress.next, at->second.begin.offset);
+      rows.Text(topic.name).Text(key.first).Number(key.second).Number(next);
+      rows.Number(std::max<int64_t>(0, at->second.end.offset - next)).Number(progress.in_flight);
+      if (!rows.MillisOrNull(progress.acked_millis).Emit()) return {};
+    }
+  }
+  return {};
+}
+
+constexpr TableSpec kTopicTables[] = {
+    {"system", "topics", true, kTopics, FillTopics},
+    {"system", "topic_offsets", true, kTopicOffsets, FillTopicOffsets},
+    {"system", "topic_partitions", false, kTopicPartitions, FillTopicPartitions},
+    {"system", "consumer_groups", false, kConsumerGroups, FillConsumerGroups}};
 
 }  // namespace
 

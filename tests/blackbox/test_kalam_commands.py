@@ -10,6 +10,7 @@ import time
 from kalamcli import ServedCase
 from kalamdb import PASSWORD
 from scripted import Script, read_head
+from test_jobs import wait_for
 
 
 class TestKalamCommands(ServedCase):
@@ -215,11 +216,22 @@ class TestKalamConsume(ServedCase):
             self.assertIn("Error: " + message, self.fails(*args, "--token", "x", login=False, url="http://127.0.0.1:1"))
         self.assertEqual(self.kalam("--topic", "a.t").returncode, 2)
 
-    def test_a_server_without_topics_says_so(self):
-        r = self.kalam("--consume", "--topic", "a.t", "--group", "g")
-        self.assertEqual(r.returncode, 1)
-        self.assertIn("Error: Server error (501): ", r.stderr)
-        self.assertIn("Consumed 0 message(s). Last offset: none.", r.stdout)
+    def test_a_group_goes_on_where_it_ended_and_looking_leaves_nothing(self):
+        root = self.server.login()
+        root.sql("CREATE NAMESPACE a; CREATE TABLE a.rows (id INT PRIMARY KEY); CREATE TOPIC a.t;"
+                 "ALTER TOPIC a.t ADD SOURCE a.rows ON INSERT WITH (payload = 'key'); INSERT INTO a.rows VALUES (1), (2), (3)")
+
+        def consumed(limit, *args):
+            r = self.kalam("--consume", "--topic", "a.t", "--from", "earliest", "--json", "--consume-limit", str(limit), *args)
+            return [json.loads(line)["payload"]["id"] for line in r.stdout.splitlines()]
+        self.assertEqual(consumed(3), [1, 2, 3])
+        self.assertEqual(root.rows("SELECT * FROM system.consumer_groups"), [])
+        self.assertEqual([consumed(2, "--group", "g"), consumed(1, "--group", "g")], [[1, 2], [3]])
+        self.assertIn("has the partitions 0 to 0", self.kalam("--consume", "--topic", "a.t", "--partition", "1").stderr)
+        # One that runs on acknowledges what it has printed.
+        running = self.start("--consume", "--topic", "a.t", "--from", "earliest", "--group", "on")
+        wait_for(lambda: root.rows("SELECT last_acked_offset FROM system.topic_offsets WHERE group_id = 'on'") == [["2"]])
+        self.assertIsNone(running.poll())
 
     def topic(self, *batches, acks=None):
         """A server that answers polls with these lists of messages (or an HTTP status), then with empty ones."""

@@ -24,7 +24,9 @@ class Page(unittest.TestCase):
             root.sql("INSERT INTO app.notes VALUES (1, 'first')")
             root.sql("CREATE USER 'ann' WITH PASSWORD 'pw-of-ann-12' ROLE user")
             root.sql("CREATE USER TABLE app.diary (id INT PRIMARY KEY, body TEXT); EXECUTE AS USER 'ann' (INSERT INTO app.diary VALUES (1, 'dear diary'))")
+            root.sql("CREATE TOPIC app.changes; ALTER TOPIC app.changes ADD SOURCE app.notes ON INSERT")
             for i, text in enumerate(MARKUP):
+                root.sql("CREATE TOPIC 'app.x{0}'; CONSUME FROM app.changes GROUP '{0}'".format(text.replace("'", "''")))
                 root.sql("INSERT INTO app.notes VALUES ($1, $2)", [i + 10, text])
                 # Names that the server refuses cannot hurt.
                 for statement in ("CREATE USER '%s' WITH PASSWORD 'pw-of-the-hacker' ROLE user" % text.replace("'", "''"),

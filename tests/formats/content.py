@@ -189,5 +189,14 @@ def sequences(clients):
     return ["root: SELECT id, v FROM f.counted ORDER BY id", "root: SHOW CREATE TABLE f.counted"]
 
 
+def topics(clients):
+    """A topic with a route, messages and the offset of a group."""
+    clients["root"].sql("CREATE TABLE f.orders (id INT PRIMARY KEY, total DECIMAL(8, 2)); CREATE TOPIC f.ordered PARTITIONS 2;"
+                        "ALTER TOPIC f.ordered ADD SOURCE f.orders ON INSERT WHERE total > 1; INSERT INTO f.orders VALUES (1, 0.5), (2, 2), (3, 3), (4, 4), (5, 5);"
+                        "ACK f.ordered GROUP g UPTO OFFSET 0")
+    return ["root: CONSUME FROM f.ordered FROM EARLIEST", "root: CONSUME FROM f.ordered PARTITION 1 FROM EARLIEST",
+            "root: SELECT topic_id, partitions, routes FROM system.topics", "root: SELECT group_id, last_acked_offset FROM system.topic_offsets"]
+
+
 PARTS = {part.__name__: part for part in
-         (accounts, namespaces, types, keys, owners, events, catalog, altered, history, rules, sequences, counts)}
+         (accounts, namespaces, types, keys, owners, events, catalog, altered, history, rules, sequences, topics, counts)}

@@ -42,7 +42,7 @@ async function walk(user, secret, scheme, size, views) {
 }
 
 const desk = {width: 1280, height: 900}, phone = {width: 390, height: 800};
-const views = [['Tables', 'Choose a table'], ['SQL', 'Run'], ['Overview', 'Up for'], ['Activity', 'Sessions'], ['Users', 'Create'], ['Storage', 'local'], ['Cluster', 'leader'], ['Logs', 'Audit']];
+const views = [['Tables', 'Choose a table'], ['SQL', 'Run'], ['Overview', 'Up for'], ['Activity', 'Sessions'], ['Users', 'Create'], ['Topics', 'app.changes'], ['Storage', 'local'], ['Cluster', 'leader'], ['Logs', 'Audit']];
 try {
   for (const [scheme, size] of [['light', desk], ['dark', phone]]) {
     const {context, page, name} = await walk('root', password, scheme, size, views);
@@ -67,6 +67,15 @@ try {
     await page.getByRole('button', {name: 'Show', exact: true}).click();
     await page.getByRole('cell', {name: 'dear diary'}).waitFor();
     await look(page, `${name} rows of a user`);
+    // What a message holds.
+    await page.getByRole('link', {name: 'Topics', exact: true}).click();
+    await page.getByRole('button', {name: 'Messages'}).first().click();
+    await page.getByRole('row', {name: /<script>/}).getByRole('button', {name: 'Open'}).first().waitFor();
+    await look(page, `${name} messages`);
+    await page.getByRole('row', {name: /<script>/}).getByRole('button', {name: 'Open'}).first().click();
+    await page.getByRole('dialog').getByText('"_table": "app.notes"').waitFor();
+    await look(page, `${name} message`);
+    await page.getByRole('button', {name: 'Close'}).click();
     // The editor runs what is written.
     await page.getByRole('link', {name: 'SQL', exact: true}).click();
     await page.getByLabel('SQL', {exact: true}).click();

@@ -14,13 +14,14 @@ import traceback
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 for folder in ("blackbox", "live", "crash"):
     sys.path.insert(0, os.path.join(ROOT, "tests", folder))
+from consumers import Consumer, TopicError, payload  # noqa: E402
 from kalamdb import SqlError  # noqa: E402
 from known_rows import KnownRows  # noqa: E402
 from wsloop import seeded  # noqa: E402
 
 ACCOUNTS = 200
 BALANCE = 100
-BROKEN = (http.client.HTTPException, OSError, ValueError)
+BROKEN = (http.client.HTTPException, OSError, ValueError, TopicError)
 
 
 class Work(threading.Thread):
@@ -94,6 +95,28 @@ class Transfers(Work):
 
     def expected(self, error):
         return "Conflict" in error.message
+
+
+class Mirror(Work):
+    """Repeats the changes of soak.shared in soak.mirror, from a topic. A message that is lost, repeated or out of order leaves a difference, or
+    makes a statement fail."""
+    pause = 0.05
+
+    def step(self):
+        consumer = Consumer(self.client, "soak.changes", "mirror", start="Earliest", partition_id="any", ordered=True, visibility_timeout_seconds=2)
+        try:
+            messages = consumer.poll()["messages"]
+        finally:
+            consumer.close()
+        if not messages:
+            return
+        statements = []
+        for message in messages:
+            row = payload(message)
+            statements.append({"Insert": "INSERT INTO soak.mirror (id, v) VALUES ({id}, '{v}')", "Update": "UPDATE soak.mirror SET v = '{v}' WHERE id = {id}",
+                               "Delete": "DELETE FROM soak.mirror WHERE id = {id}"}[message["op"]].format(**row))
+        ack = "ACK soak.changes GROUP mirror PARTITION %d FROM OFFSET %d UPTO OFFSET %d" % (messages[0]["partition_id"], messages[0]["offset"], messages[-1]["offset"])
+        self.client.sql("; ".join(["BEGIN", *statements, ack, "COMMIT"]), retry=False)
 
 
 class Analyst(Work):

@@ -17,7 +17,7 @@ import threading
 import time
 import traceback
 
-from load import ACCOUNTS, BALANCE, Analyst, Keeper, Rows, Transfers, Visitors, known_rows, seeded
+from load import ACCOUNTS, BALANCE, Analyst, Keeper, Mirror, Rows, Transfers, Visitors, known_rows, seeded
 from trouble import Troubles
 from kalamdb import GENEROUS, PASSWORD, Server, faketime_library
 from resumes import Client as Subscriber, difference
@@ -118,6 +118,10 @@ class Site:
         root.sql("CREATE TABLE soak.accounts (id INT PRIMARY KEY, balance INT) WITH (TYPE = 'SHARED')")
         root.sql("INSERT INTO soak.accounts VALUES " + ", ".join("(%d, %d)" % (i, BALANCE) for i in range(ACCOUNTS)))
         root.sql("CREATE TABLE soak.events (id BIGINT PRIMARY KEY, v TEXT) WITH (TYPE = 'STREAM', TTL_SECONDS = 30)")
+        root.sql(DDL % ("soak.mirror", "SHARED", ""))
+        root.sql("CREATE TOPIC soak.changes PARTITIONS 4 WITH (retention_seconds = NULL, retention_max_bytes = 300000)")
+        for operation in ("INSERT", "UPDATE", "DELETE"):
+            root.sql("ALTER TOPIC soak.changes ADD SOURCE soak.shared ON " + operation)
         self.known = known_rows(self)
         self.listeners = [Listener(self, i) for i in range(SUBSCRIBERS)]
         for listener in self.listeners:
@@ -133,7 +137,7 @@ class Site:
         self.round_ends.clear()
         workers = [Rows(self, known) for known in self.known]
         workers += [Transfers(self, self.client(), "transfers %d" % i) for i in range(3)]
-        workers += [kind(self, self.client(), kind.__name__.lower()) for kind in (Analyst, Keeper, Visitors)]
+        workers += [kind(self, self.client(), kind.__name__.lower()) for kind in (Analyst, Keeper, Mirror, Visitors)]
         troubles = Troubles(self, kills)
         for listener in self.listeners:
             listener.calm = False
@@ -161,6 +165,18 @@ class Site:
                 client.sql("INSERT INTO %s (id, v) VALUES (%d, '%d, 13') ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v" % (table, SENTINEL, self.round))
                 self.compare_table(client, table)
         self.compare_listeners()
+        self.compare_mirror()
+
+    def compare_mirror(self):
+        mirror = Mirror(self, self.client(), "mirror")
+
+        def caught_up():
+            mirror.step()
+            return self.root.value("SELECT SUM(lag) FROM system.consumer_groups") == "0"
+        wait_for(caught_up)
+        shared, mirrored = (self.root.rows("SELECT id, v FROM %s ORDER BY id" % table) for table in ("soak.shared", "soak.mirror"))
+        if shared != mirrored:
+            self.problems.append("the mirror differs in %s" % sorted(set(map(tuple, shared)) ^ set(map(tuple, mirrored)))[:5])
 
     def compare_table(self, client, table):
         listed = client.rows("SELECT id, v FROM %s" % table)

@@ -12,6 +12,7 @@ import {Logs} from './logs';
 import {db, isAdmin, login, needsSetup} from './server';
 import {Storage} from './storage';
 import {Tables} from './tables';
+import {Topics} from './topics';
 import {Users} from './users';
 
 const Overview = lazy(() => import('./overview').then(module => module.Overview));
@@ -30,6 +31,7 @@ const views: View[] = [
   {path: '/overview', title: 'Overview', view: Overview, admins: true},
   {path: '/activity', title: 'Activity', view: Activity, admins: true},
   {path: '/users', title: 'Users', view: Users, admins: true},
+  {path: '/topics', title: 'Topics', view: Topics, admins: true},
   {path: '/storage', title: 'Storage', view: Storage, admins: true},
   {path: '/cluster', title: 'Cluster', view: Cluster, admins: true},
   {path: '/logs', title: 'Logs', view: Logs, admins: true}

@@ -252,8 +252,6 @@ TEST_F(Routes, ClusterHealthShowsOneNode) {
 
 TEST_F(Routes, AbsentFeaturesAreRefusedClearly) {
   Start();
-  EXPECT_EQ(Ask(Post("/v1/api/topics/consume", "{}")).result_int(), 401U);
-  EXPECT_TRUE(Has(Ask(Post("/v1/api/topics/consume", "{}", Bearer())), R"("code":"FORBIDDEN")"));
   const HttpResponse r = Ask(Get("/v1/files/a/b/f0001/x.png", Bearer()));
   EXPECT_EQ(r.result_int(), 501U);
   EXPECT_TRUE(Has(r, "File downloads are not supported by this version"));

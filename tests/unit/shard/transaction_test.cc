@@ -20,7 +20,7 @@ class TransactionTest : public ShardFixture {
   }
   CommandOutcome Commit(Transaction& t) {
     Command command;
-    command.rows = t.TakeWrites();
+    command = t.TakeWrites();
     return executor_->Execute(std::move(command));
   }
   // "v" of the row as `view` has it; "-": none.

@@ -77,9 +77,7 @@ TEST(Classification, OrdinaryStatementsAreForEverybody) {
 
 TEST(Classification, LaterFeaturesAreNamed) {
   const std::pair<const char*, const char*> cases[] = {
-      {"CREATE TOPIC a.b PARTITIONS 2", "CREATE TOPIC"},
-      {"CONSUME FROM a.b GROUP 'g' LIMIT 5", "CONSUME"},
-      {"ACK a.b GROUP 'g' UPTO OFFSET 5", "ACK"},
+      {"CREATE TOPIC a.b TYPE a.t", "CREATE TOPIC ... TYPE"},
       {"CREATE TEMPORARY VIEW v AS SELECT 1", "CREATE TEMPORARY VIEW"},
       {"CREATE OR REPLACE FUNCTION a.f() RETURNS INT LANGUAGE JAVASCRIPT AS $$ a; b $$",
        "CREATE FUNCTION"},
@@ -94,9 +92,6 @@ TEST(Classification, LaterFeaturesAreNamed) {
   }
   EXPECT_EQ(ErrorText("STORAGE FLUSH TABLE a.b", Role::kUser),
             "STORAGE FLUSH TABLE requires Service, DBA, or System role");
-  EXPECT_EQ(ErrorText("CONSUME FROM a.b", Role::kUser),
-            "Only service, dba, or system roles can consume from topics");
-  EXPECT_TRUE(ParseAs<Unsupported>("CONSUME FROM a.b", Role::kService).ok());
   EXPECT_EQ(ErrorText("CREATE VIEW v AS SELECT 1", Role::kUser),
             "Only DBA or System roles can create views");
   EXPECT_EQ(ErrorText("CREATE MATERIALIZED VIEW v AS SELECT 1"),

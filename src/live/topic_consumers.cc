@@ -1,0 +1,134 @@
+#include "live/topic_consumers.h"
+
+#include <fmt/format.h>
+
+#include "base/id_source.h"
+#include "base/json_text.h"
+#include "topics/broker.h"
+#include "topics/wire.h"
+
+namespace kalamdb::live {
+namespace {
+
+// Without its closing brace.
+std::string ConsumerMessage(std::string_view type, std::string_view id) {
+  std::string message = fmt::format(R"({{"type":"{}","subscription_id":)", type);
+  AppendJsonString(&message, id);
+  return message;
+}
+
+Result<std::string> BatchMessage(std::string_view id, std::string_view topic,
+                                 const Result<topics::Batch>& batch) try {
+  KDB_RETURN_IF_ERROR(batch.status());
+  if (batch->messages.empty()) return std::string();
+  std::string message = ConsumerMessage("topic_batch", id) + ',';
+  KDB_RETURN_IF_ERROR(topics::AppendBatch(topic, *batch, &message));
+  message.push_back('}');
+  return message;
+} catch (const std::bad_alloc&) {
+  return Status(ErrorCode::kUnavailable, "not enough memory; retry");
+}
+
+}  // namespace
+
+TopicConsumers::~TopicConsumers() {
+  while (!consumers_.empty()) End(consumers_.begin()->first);
+}
+
+void TopicConsumers::Refuse(std::string_view id, const Status& status) {
+  frames_->Error(id, topics::WireErrorOf(status.code()).code, status.message());
+}
+
+void TopicConsumers::Begin(const std::string& id, topics::Fetch fetch) {
+  if (const Status bad = topics::CheckName("subscription_id", id); !bad.ok())
+    return Refuse(id, bad);
+  if (fetch.group.empty() || fetch.limit == 0) {
+    return Refuse(id, {ErrorCode::kInvalidInput, "a consumer needs a group, and a limit above 0"});
+  }
+  if (deps_->topics == nullptr) {
+    return frames_->Error(id, "NOT_LEADER", "Only the leader of the cluster pushes messages");
+  }
+  End(id);
+  if (consumers_.size() >= kMaxConsumers) {
+    return Refuse(id, {ErrorCode::kTooMany,
+                       fmt::format("A connection may have {} consumers", kMaxConsumers)});
+  }
+  const auto consumer = std::make_shared<Consumer>();
+  consumer->id = id;
+  consumer->fetch = std::move(fetch);
+  consumer->fetch.consumer = topics::ConsumerNamed(RandomHex32());
+  consumer->fetch.ordered = consumer->fetch.one_at_a_time = true;
+  consumers_[id] = consumer;
+  FetchNext(consumer);
+}
+
+bool TopicConsumers::End(const std::string& id) {
+  const auto found = consumers_.find(id);
+  if (found == consumers_.end()) return false;
+  const ConsumerPtr consumer = std::move(found->second);
+  consumers_.erase(found);
+  consumer->ended = true;
+  deps_->topics->Release(consumer->fetch);
+  return true;
+}
+
+void TopicConsumers::FetchNext(const ConsumerPtr& consumer) {
+  topics::Fetch fetch = consumer->fetch;
+  // The first fetch tells at once whether there is such a topic, and fixes where the group begins.
+  fetch.wait_millis = consumer->started ? topics::kNoTime : 0;
+  auto done = [this, consumer, loop = loop_,
+               broker = deps_->topics](const Result<topics::Batch>& batch) {
+    loop->Post([this, consumer, broker,
+                message = BatchMessage(consumer->id, consumer->fetch.topic, batch)]() mutable {
+      // `this` lives for as long as the consumer has not ended.
+      if (!consumer->ended) return OnFetched(consumer, std::move(message));
+      if (message.ok() && !message->empty()) broker->Release(consumer->fetch);
+    });
+  };
+  deps_->topics->Consume(
+      std::move(fetch), [consumer] { return !consumer->ended; }, std::move(done));
+}
+
+void TopicConsumers::OnFetched(const ConsumerPtr& consumer, Result<std::string> message) {
+  if (!message.ok()) {
+    End(consumer->id);
+    return Refuse(consumer->id, message.status());
+  }
+  if (!std::exchange(consumer->started, true)) {
+    frames_->Text(ConsumerMessage("consume_ack", consumer->id) + '}');
+  }
+  if (message->empty()) return FetchNext(consumer);
+  if (deps_->on_activity) deps_->on_activity();
+  frames_->Text(message.Take());
+  consumer->awaits_drain = true;
+  outbox_->NotifyWhenDrained();
+}
+
+void TopicConsumers::OnDrained() {
+  for (const auto& [id, consumer] : consumers_) {
+    if (std::exchange(consumer->awaits_drain, false)) FetchNext(consumer);
+  }
+}
+
+void TopicConsumers::Acknowledge(const std::string& id, topics::Acknowledgement ack) {
+  const auto found = consumers_.find(id);
+  if (found == consumers_.end()) return Refuse(id, NotFound("There is no consumer with this id"));
+  const ConsumerPtr consumer = found->second;
+  ack.topic = consumer->fetch.topic;
+  ack.group = consumer->fetch.group;
+  ack.consumer = consumer->fetch.consumer;
+  std::string answer =
+      ConsumerMessage("topic_acked", id) +
+      fmt::format(R"(,"partition_id":{},"acknowledged_offset":{}}})", ack.partition, ack.upto);
+  deps_->topics->Acknowledge(
+      ack, [this, consumer, loop = loop_, answer = std::move(answer)](const Status& status) {
+        loop->Post([this, consumer, answer, status] {
+          if (consumer->ended) return;
+          if (status.ok()) return frames_->Text(answer);
+          End(consumer->id);
+          Refuse(consumer->id, status);
+        });
+      });
+}
+
+}  // namespace kalamdb::live

@@ -1,0 +1,55 @@
+// The consumers of topics on one WebSocket: each gets a batch pushed, and the next one when it has
+// acknowledged that (docs/topics.md).
+#pragma once
+
+#include <atomic>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "live/client_message.h"
+#include "live/frame_writer.h"
+#include "live/hub.h"
+
+namespace kalamdb::live {
+
+// Belongs to the connection's loop. Its end gives the claims of its consumers to others.
+class TopicConsumers {
+ public:
+  static constexpr size_t kMaxConsumers = 100;
+
+  // All outlive it.
+  TopicConsumers(const HubDeps* deps, Loop* loop, Outbox* outbox, FrameWriter* frames)
+      : deps_(deps), loop_(loop), outbox_(outbox), frames_(frames) {}
+  ~TopicConsumers();
+
+  // Takes the place of a consumer with the same id.
+  void Begin(const std::string& id, topics::Fetch fetch);
+  void Acknowledge(const std::string& id, topics::Acknowledgement ack);
+  bool End(const std::string& id);
+  // The connection's queue is empty again.
+  void OnDrained();
+
+ private:
+  struct Consumer {
+    std::string id;
+    topics::Fetch fetch;
+    std::atomic<bool> ended{false};
+    bool started = false;       // the client was told so
+    bool awaits_drain = false;  // its next fetch does
+  };
+  using ConsumerPtr = std::shared_ptr<Consumer>;
+
+  void FetchNext(const ConsumerPtr& consumer);
+  // `message`: empty for an empty batch.
+  void OnFetched(const ConsumerPtr& consumer, Result<std::string> message);
+  void Refuse(std::string_view id, const Status& status);
+
+  const HubDeps* const deps_;
+  Loop* const loop_;
+  Outbox* const outbox_;
+  FrameWriter* const frames_;
+  std::map<std::string, ConsumerPtr> consumers_;
+};
+
+}  // namespace kalamdb::live

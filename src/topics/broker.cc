@@ -1,0 +1,452 @@
+#include "topics/broker.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/json_text.h"
+#include "catalog/meta_keys.h"
+
+namespace kalamdb::topics {
+namespace {
+
+// Waits that end at about the same time share one call of the timer.
+constexpr int64_t kTimerStepMillis = 50;
+// A group that has acknowledged nothing is known to memory alone. It is forgotten when it has not
+// asked for so long, and sooner when there is no room for a new one.
+constexpr int64_t kUnusedMillis = 24 * 3'600'000, kUnusedWhenFullMillis = 600'000;
+
+Status Stopping() { return {ErrorCode::kUnavailable, "the server is shutting down"}; }
+
+Batch EmptyBatch(const Fetch& fetch, int64_t next_offset) {
+  Batch batch;
+  batch.partition = fetch.partition.value_or(0);
+  batch.next_offset = next_offset;
+  return batch;
+}
+
+shard::TopicWrite OffsetWrite(shard::TopicWrite::Op op, const catalog::TopicInfo& topic,
+                              const std::string& group, uint32_t partition, int64_t next) {
+  return {op, topic.name, topic.id, partition, group, 0, next, {}};
+}
+
+// Adds the group's progress, if the store does not have it yet.
+void AddProgress(const catalog::TopicInfo& topic, const std::string& group, uint32_t partition,
+                 const Cursor& cursor, shard::Command* command) {
+  const int64_t next = cursor.claims.progress();
+  if (next <= cursor.stored.value_or(0)) return;
+  command->topics.push_back(
+      OffsetWrite(shard::TopicWrite::Op::kAcknowledge, topic, group, partition, next));
+}
+
+}  // namespace
+
+// ---- what is in memory
+
+Broker::Topic* Broker::Find(const std::string& name) {
+  const auto id = ids_.find(name);
+  return id == ids_.end() ? nullptr : &topics_.at(id->second);
+}
+
+Result<Broker::Topic*> Broker::Open(const std::string& name) {
+  if (Topic* const known = Find(name)) return known;
+  KDB_ASSIGN_OR_RETURN(catalog::TopicInfo info, deps_.catalog->FindTopic(name));
+  const TableId id = info.id;
+  Topic& topic = topics_.try_emplace(id, Topic{{std::move(info), &log_}, {}}).first->second;
+  ids_.emplace(name, id);
+  return &topic;
+}
+
+Status Broker::MakeRoom(TopicState* state, const std::string& group,
+                        std::optional<uint32_t> partition) {
+  if (group.empty()) return {};
+  size_t missing = 0;
+  const uint32_t first = partition.value_or(0), count = partition ? 1 : state->info.partitions;
+  for (uint32_t i = 0; i < count; ++i) missing += state->Find(group, first + i) == nullptr ? 1 : 0;
+  if (cursors_at_most_ + missing > kMaxCursors) Trim(kUnusedWhenFullMillis, state);
+  if (cursors_at_most_ + missing > kMaxCursors) {
+    return {ErrorCode::kTooMany,
+            fmt::format("Consumer groups may have {} partitions open together", kMaxCursors)};
+  }
+  cursors_at_most_ += missing;
+  return {};
+}
+
+void Broker::Trim(int64_t unused_millis, const TopicState* keep) {
+  cursors_at_most_ = 0;
+  for (auto at = topics_.begin(); at != topics_.end();) {
+    Topic& topic = at->second;
+    const int64_t now = Now();
+    for (const Poll& poll : topic.waiting) topic.state.NoteUse(poll.fetch.group, now);
+    topic.state.Trim(now - unused_millis);
+    cursors_at_most_ += topic.state.cursors().size();
+    if (&topic.state == keep || !topic.waiting.empty() || !topic.state.cursors().empty()) {
+      ++at;
+      continue;
+    }
+    ids_.erase(topic.state.info.name);
+    at = topics_.erase(at);
+  }
+}
+
+void Broker::ReleaseMemory() {
+  const std::lock_guard lock(mutex_);
+  Trim(kUnusedMillis, nullptr);
+}
+
+// ---- waiting
+
+Status Broker::Wait(Topic* topic, const Selection& selection, Polls* poll) {
+  if (waiting_ >= kMaxWaiting) {
+    return {ErrorCode::kTooMany, fmt::format("{} consumers are waiting already", kMaxWaiting)};
+  }
+  Poll& p = poll->front();
+  if (!p.empty_offset) p.empty_offset = selection.empty_offset;
+  // "Latest" is where the partition ended when it was asked.
+  if (p.fetch.partition) p.fetch.start = {Start::Kind::kOffset, *p.empty_offset};
+  p.wake = std::min(p.deadline, selection.next_expiry);
+  SetTimer(p.wake);
+  topic->waiting.splice(topic->waiting.end(), *poll);
+  ++waiting_;
+  return {};
+}
+
+void Broker::Wake(Topic* topic) {
+  waiting_ -= topic->waiting.size();
+  ready_.splice(ready_.end(), topic->waiting);
+  StartWorker();
+}
+
+void Broker::StartWorker() {
+  if (ready_.empty() || workers_ >= kWorkers) return;
+  try {
+    if (deps_.run_on_worker([this] { Work(); })) {
+      ++workers_;
+    } else if (workers_ == 0) {
+      SetTimer(Now() + kTimerStepMillis);
+    }
+  } catch (const std::bad_alloc&) {
+    // The commit thread must go on. The next commit, fetch or timer tries again.
+  }
+}
+
+void Broker::SetTimer(int64_t when) {
+  if (when == kNoTime) return;
+  when = (when / kTimerStepMillis + 1) * kTimerStepMillis;
+  if (when >= timer_) return;
+  deps_.call_after(when - Now(), [this, when] { OnTimer(when); });
+  timer_ = when;
+}
+
+void Broker::OnTimer(int64_t set_for) {
+  const std::lock_guard lock(mutex_);
+  if (set_for != timer_) return;  // an earlier one has taken its place
+  timer_ = kNoTime;
+  const int64_t now = Now();
+  int64_t next = kNoTime;
+  for (auto& [id, topic] : topics_) {
+    for (auto at = topic.waiting.begin(); at != topic.waiting.end();) {
+      const auto poll = at++;
+      if (poll->wake > now) {
+        next = std::min(next, poll->wake);
+        continue;
+      }
+      ready_.splice(ready_.end(), topic.waiting, poll);
+      --waiting_;
+    }
+  }
+  StartWorker();
+  SetTimer(next);
+}
+
+void Broker::Stop() {
+  Polls polls;
+  {
+    const std::lock_guard lock(mutex_);
+    stopped_ = true;
+    polls.swap(ready_);
+    for (auto& [id, topic] : topics_) polls.splice(polls.end(), topic.waiting);
+    waiting_ = 0;
+  }
+  for (Poll& poll : polls) {
+    poll.done(poll.empty_offset ? Result<Batch>(EmptyBatch(poll.fetch, *poll.empty_offset))
+                                : Stopping());
+  }
+}
+
+// ---- fetching
+
+void Broker::Consume(Fetch fetch, std::function<bool()> wanted,
+                     std::function<void(Result<Batch>)> done) {
+  const int64_t deadline = fetch.wait_millis == kNoTime ? kNoTime : Now() + fetch.wait_millis;
+  Polls poll;
+  poll.push_back({std::move(fetch), std::move(wanted), std::move(done), deadline, kNoTime, {}});
+  {
+    const std::lock_guard lock(mutex_);
+    if (!stopped_) {
+      ready_.splice(ready_.end(), poll);
+      return StartWorker();
+    }
+  }
+  poll.front().done(Stopping());
+}
+
+Result<Batch> Broker::ConsumeNow(const Fetch& fetch) {
+  KDB_ASSIGN_OR_RETURN(std::optional<Batch> batch, Attempt(fetch, nullptr));
+  return std::move(*batch);
+}
+
+void Broker::Work() {
+  for (;;) {
+    Polls poll;
+    {
+      const std::lock_guard lock(mutex_);
+      if (ready_.empty()) {
+        --workers_;
+        return;
+      }
+      poll.splice(poll.end(), ready_, ready_.begin());
+    }
+    try {
+      Poll& p = poll.front();
+      if (p.empty_offset && !p.wanted()) {
+        p.done(EmptyBatch(p.fetch, *p.empty_offset));
+        continue;
+      }
+      Result<std::optional<Batch>> batch = Attempt(p.fetch, &poll);
+      if (!batch.ok()) {
+        p.done(batch.status());
+      } else if (*batch) {
+        p.done(std::move(**batch));
+      }
+    } catch (const std::bad_alloc&) {
+      // What `done` holds tells its client when it ends. A claim expires by itself.
+    }
+  }
+}
+
+Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
+  for (;;) {
+    std::unique_lock lock(mutex_);
+    KDB_ASSIGN_OR_RETURN(Topic * topic, Open(fetch.topic));
+    KDB_RETURN_IF_ERROR(MakeRoom(&topic->state, fetch.group, fetch.partition));
+    Claims::Request request;
+    request.consumer = fetch.consumer;
+    request.limit = std::clamp<int64_t>(fetch.limit, 1, kMaxBatchMessages);
+    request.now = Now();
+    request.expires = request.now + (fetch.visibility_millis != 0 ? fetch.visibility_millis
+                                                                  : deps_.visibility_millis);
+    request.ordered = fetch.ordered;
+    request.max_deliveries = topic->state.info.max_deliveries;
+    KDB_ASSIGN_OR_RETURN(const Selection selection, topic->state.Select(fetch, request));
+    if (!selection.claim) {
+      if (poll == nullptr || stopped_ || fetch.limit == 0 ||
+          request.now >= poll->front().deadline) {
+        return std::optional(EmptyBatch(fetch, selection.empty_offset));
+      }
+      KDB_RETURN_IF_ERROR(Wait(topic, selection, poll));
+      return std::optional<Batch>();
+    }
+    const catalog::TopicInfo info = topic->state.info;
+    const Claims::Claim& claim = *selection.claim;
+    // Those who wait know nothing of this claim, which may expire before their time is over.
+    if (!fetch.group.empty()) WakeBy(topic, fetch.group, request.expires);
+    lock.unlock();
+
+    Result<std::vector<std::string>> read =
+        log_.Read({info.id, selection.partition}, claim.begin, claim.end, kMaxBatchBytes);
+    const int64_t end = claim.begin + (read.ok() ? std::ssize(*read) : 0);
+    if (end < claim.end) {
+      lock.lock();
+      if ((topic = Find(fetch.topic)) != nullptr && topic->state.info.id == info.id) {
+        if (Cursor* const cursor = topic->state.Find(fetch.group, selection.partition)) {
+          cursor->claims.GiveBack(request, end);
+          Wake(topic);
+        }
+        if (read.ok() && read->empty()) {
+          KDB_RETURN_IF_ERROR(topic->state.NoteDeleted(selection.partition, claim.begin));
+        }
+      }
+      lock.unlock();
+    }
+    KDB_RETURN_IF_ERROR(read.status());
+    if (read->empty()) continue;
+    if (claim.dead) {
+      KDB_RETURN_IF_ERROR(
+          MoveToDeadLetters(info, fetch, selection.partition, claim.begin, read->front()));
+      continue;
+    }
+    Batch batch;
+    batch.partition = selection.partition;
+    batch.messages = read.Take();
+    batch.next_offset = end;
+    batch.has_more = end < claim.end || end - claim.begin == request.limit ||
+                     (info.max_deliveries != 0 && claim.delivery == info.max_deliveries);
+    batch.delivery = claim.delivery;
+    return std::optional(std::move(batch));
+  }
+}
+
+void Broker::WakeBy(Topic* topic, const std::string& group, int64_t when) {
+  for (Poll& poll : topic->waiting) {
+    if (poll.wake <= when || poll.fetch.group != group) continue;
+    poll.wake = when;
+    SetTimer(when);
+  }
+}
+
+Status Broker::MoveToDeadLetters(const catalog::TopicInfo& topic, const Fetch& fetch,
+                                 uint32_t partition, int64_t offset, std::string_view stored) {
+  KDB_ASSIGN_OR_RETURN(shard::TopicMessage message, shard::TopicMessage::Parse(stored));
+  std::string origin = R"({"topic_id":)";
+  AppendJsonString(&origin, topic.name);
+  origin += R"(,"group_id":)";
+  AppendJsonString(&origin, fetch.group);
+  origin += fmt::format(R"(,"partition_id":{},"offset":{}}})", partition, offset);
+  message.origin = origin;
+  shard::Command move;
+  shard::TopicWrite& letter = move.topics.emplace_back();
+  letter.op = shard::TopicWrite::Op::kAppend;
+  letter.topic = topic.dead_letter_topic;
+  message.AppendTo(&letter.message);
+  KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::move(move)).status);
+
+  // A crash between the two commits lets the message begin its deliveries again.
+  shard::Command progress;
+  {
+    const std::lock_guard lock(mutex_);
+    Topic* const open = Find(topic.name);
+    Cursor* const cursor = open == nullptr || open->state.info.id != topic.id
+                               ? nullptr
+                               : open->state.Find(fetch.group, partition);
+    if (cursor == nullptr) return {};
+    cursor->claims.Remove(offset);
+    AddProgress(topic, fetch.group, partition, *cursor, &progress);
+    Wake(open);
+  }
+  return progress.empty() ? Status() : deps_.executor->Execute(std::move(progress)).status;
+}
+
+void Broker::Release(const Fetch& fetch) {
+  const std::lock_guard lock(mutex_);
+  if (Topic* const topic = Find(fetch.topic)) {
+    topic->state.Release(fetch.group, fetch.consumer);
+    Wake(topic);
+  }
+}
+
+// ---- offsets
+
+void Broker::Acknowledge(const Acknowledgement& ack, std::function<void(const Status&)> done) {
+  Result<shard::Command> command = BeginAcknowledge(ack);
+  if (!command.ok() || command->empty()) return done(command.status());
+  command->done = [done = std::move(done)](const shard::CommandOutcome& outcome) {
+    done(outcome.status);
+  };
+  deps_.executor->Submit(command.Take());
+}
+
+Result<shard::Command> Broker::BeginAcknowledge(const Acknowledgement& ack) {
+  const std::lock_guard lock(mutex_);
+  KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(ack.topic));
+  TopicState& state = topic->state;
+  KDB_ASSIGN_OR_RETURN(const TopicState::Span span, state.SpanOf(ack.partition));
+  shard::Command command;
+  // Messages that are not there yet are not acknowledged in advance.
+  const int64_t upto = std::min(ack.upto, span.end - 1);
+  if (upto < 0) return command;
+  KDB_RETURN_IF_ERROR(MakeRoom(&state, ack.group, ack.partition));
+  KDB_ASSIGN_OR_RETURN(Cursor* const cursor,
+                       state.CursorOf(ack.group, ack.partition, {Start::Kind::kEarliest}, Now()));
+  const size_t ranges = cursor->claims.ranges();
+  cursor->claims.Acknowledge(upto, ack.consumer);
+  if (cursor->claims.ranges() < ranges) Wake(topic);
+  AddProgress(state.info, ack.group, ack.partition, *cursor, &command);
+  return command;
+}
+
+Result<shard::TopicWrite> Broker::PrepareAcknowledgeOnce(const Acknowledgement& ack,
+                                                         int64_t first) {
+  const std::lock_guard lock(mutex_);
+  KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(ack.topic));
+  KDB_ASSIGN_OR_RETURN(const TopicState::Span span, topic->state.SpanOf(ack.partition));
+  if (ack.upto >= span.end) {
+    return Status(ErrorCode::kInvalidInput,
+                  fmt::format("Topic '{}' has no message at offset {} yet", ack.topic, ack.upto));
+  }
+  const Cursor* const cursor = topic->state.Find(ack.group, ack.partition);
+  if (cursor != nullptr && !cursor->claims.OneHolderUpTo(ack.upto)) {
+    return Status(
+        ErrorCode::kConflict,
+        fmt::format("another consumer of group '{}' has not acknowledged offset {}; retry, "
+                    "or fetch in order",
+                    ack.group, cursor->claims.floor()));
+  }
+  shard::TopicWrite write = OffsetWrite(shard::TopicWrite::Op::kAcknowledgeOnce, topic->state.info,
+                                        ack.group, ack.partition, ack.upto + 1);
+  write.first = first;
+  return write;
+}
+
+Result<shard::TopicWrite> Broker::PrepareReset(const std::string& name, const std::string& group,
+                                               uint32_t partition, int64_t next) {
+  const std::lock_guard lock(mutex_);
+  KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(name));
+  KDB_ASSIGN_OR_RETURN(const TopicState::Span span, topic->state.SpanOf(partition));
+  if (next > span.end) {
+    return Status(ErrorCode::kInvalidInput,
+                  fmt::format("Partition {} of '{}' ends at offset {}", partition, name, span.end));
+  }
+  return OffsetWrite(shard::TopicWrite::Op::kReset, topic->state.info, group, partition, next);
+}
+
+// ---- news of commits
+
+void Broker::OnCommit(std::span<const shard::TopicEvent> events) {
+  const std::lock_guard lock(mutex_);
+  for (const shard::TopicEvent& event : events) {
+    const auto topic = topics_.find(event.id.topic);
+    if (topic != topics_.end() && topic->second.state.Apply(event)) Wake(&topic->second);
+  }
+}
+
+bool Broker::Keeps(std::string_view key) const { return catalog::IsTopicKey(key); }
+
+void Broker::OnRecordChanged(const catalog::MetaRecordChange& change) {
+  const std::string_view name = catalog::TopicOfKey(change.key);
+  const std::lock_guard lock(mutex_);
+  const auto id = ids_.find(name);
+  if (id == ids_.end()) return;
+  Topic& topic = topics_.at(id->second);
+  Wake(&topic);
+  Result<catalog::TopicInfo> now = catalog::DecodeTopic(name, change.after.value_or(""));
+  if (now.ok() && now->id == id->second && now->clears == topic.state.info.clears) {
+    topic.state.info = now.Take();
+    return;
+  }
+  topics_.erase(id->second);
+  ids_.erase(id);
+}
+
+// ---- for operators
+
+std::vector<GroupProgress> Broker::GroupsOf(std::string_view topic) const {
+  std::vector<GroupProgress> groups;
+  const std::lock_guard lock(mutex_);
+  const auto id = ids_.find(topic);
+  if (id == ids_.end()) return groups;
+  for (const auto& [key, cursor] : topics_.at(id->second).state.cursors()) {
+    groups.push_back({key.first, key.second, cursor.claims.floor(), cursor.claims.pending()});
+  }
+  return groups;
+}
+
+size_t Broker::memory_bytes() const {
+  const std::lock_guard lock(mutex_);
+  size_t bytes = (waiting_ + ready_.size()) * sizeof(Poll);
+  for (const auto& [id, topic] : topics_) bytes += topic.state.memory_bytes();
+  return bytes;
+}
+
+}  // namespace kalamdb::topics

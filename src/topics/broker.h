@@ -1,0 +1,136 @@
+// Gives the messages of topics to consumers, and takes their acknowledgements.
+//
+// A fetch claims offsets under one lock and reads the messages outside of it, on a worker. One that
+// finds nothing waits in a list of its topic, without a thread, until a commit, an acknowledgement or
+// the timer moves that list back to the workers.
+#pragma once
+
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/clock.h"
+#include "catalog/catalog.h"
+#include "shard/executor.h"
+#include "topics/requests.h"
+#include "topics/topic_state.h"
+
+namespace kalamdb::topics {
+
+// Not owned; all outlive the broker.
+struct BrokerDeps {
+  const storage::HotStore* store = nullptr;
+  const catalog::Catalog* catalog = nullptr;
+  shard::CommandExecutor* executor = nullptr;
+  const Clock* clock = nullptr;
+  int64_t visibility_millis = 60'000;
+  // Runs `f` on a thread that may block; false when it will not. Neither of the two calls `f` at once.
+  std::function<bool(std::function<void()> f)> run_on_worker;
+  std::function<void(int64_t millis, std::function<void()> f)> call_after;
+};
+
+// One group in one partition, as far as memory knows it.
+struct GroupProgress {
+  std::string group;
+  uint32_t partition = 0;
+  int64_t floor = 0;    // the first offset that it has not acknowledged
+  int64_t pending = 0;  // messages that it was given and has not acknowledged
+};
+
+// Thread-safe. Errors: kNotFound (the topic), kInvalidInput (partition, offset), kTooMany, and those
+// of the store.
+class Broker final : public catalog::MetaListener {
+ public:
+  static constexpr size_t kMaxWaiting = 10'000;
+  static constexpr size_t kMaxCursors = 65'536;  // of all groups in all partitions
+  static constexpr int kWorkers = 2;
+
+  explicit Broker(BrokerDeps deps) : deps_(std::move(deps)), log_(deps_.store) {}
+
+  // Does not block. `done` is called once, on a worker, or here when the broker has stopped. `wanted`
+  // is asked there after each wait; false ends the fetch with an empty batch.
+  void Consume(Fetch fetch, std::function<bool()> wanted, std::function<void(Result<Batch>)> done);
+  // Reads on this thread, and waits for no message.
+  Result<Batch> ConsumeNow(const Fetch& fetch);
+  // The consumer is gone: others get its claims at once.
+  void Release(const Fetch& fetch);
+
+  // Consumers go by it at once. `done` is called when a restart cannot forget it: here, or on the
+  // commit thread.
+  void Acknowledge(const Acknowledgement& ack, std::function<void(const Status&)> done);
+  // The same in two steps: the caller commits the command, unless it is empty.
+  Result<shard::Command> BeginAcknowledge(const Acknowledgement& ack);
+  // For a transaction that handles the messages from `first` up to `ack.upto`: nothing changes before
+  // it commits. kConflict: another consumer holds earlier messages.
+  Result<shard::TopicWrite> PrepareAcknowledgeOnce(const Acknowledgement& ack, int64_t first);
+  Result<shard::TopicWrite> PrepareReset(const std::string& topic, const std::string& group,
+                                         uint32_t partition, int64_t next);
+
+  // --- the commit thread
+  void OnCommit(std::span<const shard::TopicEvent> events);
+  [[nodiscard]] bool Keeps(std::string_view key) const override;
+  void OnRecordChanged(const catalog::MetaRecordChange& change) override;
+
+  // Answers everybody who waits; later fetches are refused with kUnavailable.
+  void Stop();
+  // Forgets what the store knows as well; for the quiet step.
+  void ReleaseMemory();
+  [[nodiscard]] std::vector<GroupProgress> GroupsOf(std::string_view topic) const;
+  [[nodiscard]] size_t memory_bytes() const;
+
+ private:
+  struct Poll {
+    Fetch fetch;
+    std::function<bool()> wanted;
+    std::function<void(Result<Batch>)> done;
+    int64_t deadline = 0;
+    int64_t wake = kNoTime;               // when the timer is to try it again
+    std::optional<int64_t> empty_offset;  // once it has waited
+  };
+  // Nodes move between lists, so that waking takes no memory.
+  using Polls = std::list<Poll>;
+  struct Topic {
+    TopicState state;
+    Polls waiting;
+  };
+
+  [[nodiscard]] int64_t Now() const { return deps_.clock->MonotonicMicros() / 1000; }
+  void Work();
+  // Nothing: `poll`, the list of this one fetch, has moved to those that wait.
+  Result<std::optional<Batch>> Attempt(const Fetch& fetch, Polls* poll);
+  Status MoveToDeadLetters(const catalog::TopicInfo& topic, const Fetch& fetch, uint32_t partition,
+                           int64_t offset, std::string_view stored);
+  void OnTimer(int64_t set_for);
+
+  // --- with the mutex held
+  Result<Topic*> Open(const std::string& name);
+  // Null: it is not in memory.
+  Topic* Find(const std::string& name);
+  Status MakeRoom(TopicState* state, const std::string& group, std::optional<uint32_t> partition);
+  void Trim(int64_t unused_millis, const TopicState* keep);
+  Status Wait(Topic* topic, const Selection& selection, Polls* poll);
+  void Wake(Topic* topic);
+  // The group's waiting fetches are tried again by then.
+  void WakeBy(Topic* topic, const std::string& group, int64_t when);
+  void StartWorker();
+  void SetTimer(int64_t when);
+
+  const BrokerDeps deps_;
+  const shard::TopicLog log_;
+  mutable std::mutex mutex_;
+  std::map<TableId, Topic> topics_;
+  std::map<std::string, TableId, std::less<>> ids_;
+  Polls ready_;
+  size_t waiting_ = 0;          // in all topics
+  size_t cursors_at_most_ = 0;  // they are counted when this reaches the limit
+  int workers_ = 0;
+  int64_t timer_ = kNoTime;
+  bool stopped_ = false;
+};
+
+}  // namespace kalamdb::topics

@@ -1,0 +1,124 @@
+#include "topics/claims.h"
+
+#include <algorithm>
+
+namespace kalamdb::topics {
+
+Claims::Ranges::const_iterator Claims::Find(int64_t offset) const {
+  const auto behind = ranges_.upper_bound(offset);
+  if (behind == ranges_.begin() || std::prev(behind)->second.end <= offset) return ranges_.end();
+  return std::prev(behind);
+}
+
+void Claims::SplitAt(int64_t offset) {
+  const auto at = Find(offset);
+  if (at == ranges_.end() || at->first == offset) return;
+  ranges_.emplace(offset, at->second);
+  ranges_.at(at->first).end = offset;
+}
+
+std::optional<Claims::Claim> Claims::Take(const Request& request, int64_t end) {
+  if (request.ordered && NextExpiry(request.now) != kNoTime) return std::nullopt;
+  const auto expired = [&](const Ranges::value_type& r) { return r.second.expires <= request.now; };
+  const auto first = std::ranges::find_if(ranges_, expired);
+  const bool again = first != ranges_.end();
+  if (!again && (cursor_ >= end || ranges_.size() >= kMaxRanges)) return std::nullopt;
+
+  Claim claim;
+  claim.begin = again ? first->first : cursor_;
+  claim.end = again ? first->second.end : end;
+  claim.delivery = again ? first->second.deliveries + 1 : 1;
+  int64_t limit = request.limit;
+  if (request.max_deliveries != 0) {
+    if (claim.delivery >= request.max_deliveries) limit = 1;
+    claim.dead = claim.delivery > request.max_deliveries;
+  } else if (again) {
+    // Nobody counts deliveries, so the batch may go on over what follows.
+    for (auto next = std::next(first);
+         next != ranges_.end() && next->first == claim.end && expired(*next); ++next) {
+      claim.end = next->second.end;
+    }
+    if (claim.end == cursor_) claim.end = std::max(claim.end, end);
+  }
+  claim.end = std::min(claim.end, claim.begin + limit);
+
+  SplitAt(claim.end);
+  ranges_[claim.begin] = {claim.end, claim.dead ? 0 : request.consumer, request.expires,
+                          claim.delivery};
+  ranges_.erase(ranges_.upper_bound(claim.begin), ranges_.lower_bound(claim.end));
+  cursor_ = std::max(cursor_, claim.end);
+  return claim;
+}
+
+void Claims::GiveBack(const Request& request, int64_t from) {
+  const auto at = Find(from);
+  if (at == ranges_.end() || at->second.expires != request.expires) return;
+  SplitAt(from);
+  Range& rest = ranges_.at(from);
+  rest = {rest.end, 0, 0, rest.deliveries - 1};
+}
+
+void Claims::Acknowledge(int64_t upto, ConsumerId consumer) {
+  acknowledged_ = std::max(acknowledged_, upto + 1);
+  if (upto >= cursor_) return SkipTo(upto + 1);
+  SplitAt(upto + 1);
+  if (const auto named = Find(upto); named != ranges_.end()) {
+    if (consumer == 0) consumer = named->second.consumer;
+    ranges_.erase(named);
+  }
+  if (consumer == 0) return;
+  for (auto at = ranges_.begin(); at != ranges_.end() && at->first < upto;) {
+    at = at->second.consumer == consumer ? ranges_.erase(at) : std::next(at);
+  }
+}
+
+bool Claims::OneHolderUpTo(int64_t upto) const {
+  if (upto >= cursor_) return true;
+  const auto named = Find(upto);
+  const ConsumerId holder = named == ranges_.end() ? 0 : named->second.consumer;
+  for (auto at = ranges_.begin(); at != ranges_.end() && at->first <= upto; ++at) {
+    if (at != named && (holder == 0 || at->second.consumer != holder)) return false;
+  }
+  return true;
+}
+
+void Claims::Remove(int64_t offset) {
+  acknowledged_ = std::max(acknowledged_, offset + 1);
+  SplitAt(offset);
+  SplitAt(offset + 1);
+  ranges_.erase(offset);
+}
+
+void Claims::SkipTo(int64_t offset) {
+  SplitAt(offset);
+  ranges_.erase(ranges_.begin(), ranges_.lower_bound(offset));
+  cursor_ = std::max(cursor_, offset);
+}
+
+void Claims::Release(ConsumerId consumer) {
+  for (auto& [begin, range] : ranges_) {
+    if (range.consumer == consumer) range.expires = 0;
+  }
+}
+
+int64_t Claims::pending() const {
+  int64_t messages = 0;
+  for (const auto& [begin, range] : ranges_) messages += range.end - begin;
+  return messages;
+}
+
+bool Claims::HeldBy(ConsumerId consumer, int64_t now) const {
+  return std::ranges::any_of(ranges_, [&](const Ranges::value_type& r) {
+    return r.second.consumer == consumer && r.second.expires > now;
+  });
+}
+
+int64_t Claims::NextExpiry(int64_t now) const {
+  int64_t next = kNoTime;
+  for (const auto& [begin, range] : ranges_) {
+    if (range.expires > now) next = std::min(next, range.expires);
+  }
+  return next;
+}
+
+}  // namespace kalamdb::topics

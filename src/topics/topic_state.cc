@@ -1,0 +1,162 @@
+#include "topics/topic_state.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace kalamdb::topics {
+namespace {
+
+int64_t OffsetOf(const Start& start, const TopicState::Span& span) {
+  switch (start.kind) {
+    case Start::Kind::kLatest:
+      return span.end;
+    case Start::Kind::kEarliest:
+      return 0;
+    case Start::Kind::kOffset:
+      break;
+  }
+  return start.offset;
+}
+
+}  // namespace
+
+Result<TopicState::Span> TopicState::SpanOf(uint32_t partition) {
+  if (const auto known = spans_.find(partition); known != spans_.end()) return known->second;
+  if (partition >= info.partitions) {
+    return Status(ErrorCode::kInvalidInput, fmt::format("Topic '{}' has the partitions 0 to {}",
+                                                        info.name, info.partitions - 1));
+  }
+  KDB_ASSIGN_OR_RETURN(const shard::Extent extent, log_->ExtentOf({info.id, partition}));
+  return spans_[partition] = {extent.begin.offset, extent.end.offset};
+}
+
+Status TopicState::NoteDeleted(uint32_t partition, int64_t offset) {
+  spans_.erase(partition);
+  KDB_ASSIGN_OR_RETURN(const Span span, SpanOf(partition));
+  // A topic that was just dropped has nothing at all.
+  if (offset < span.begin || span.end == 0) return {};
+  return Corruption(fmt::format("partition {} of topic '{}' lacks the message at offset {}",
+                                partition, info.name, offset));
+}
+
+Cursor* TopicState::Find(const std::string& group, uint32_t partition) {
+  const auto found = cursors_.find({group, partition});
+  return found == cursors_.end() ? nullptr : &found->second;
+}
+
+Result<Cursor*> TopicState::CursorOf(const std::string& group, uint32_t partition,
+                                     const Start& start, int64_t now) {
+  Cursor* cursor = Find(group, partition);
+  if (cursor == nullptr) {
+    KDB_ASSIGN_OR_RETURN(const Span span, SpanOf(partition));
+    KDB_ASSIGN_OR_RETURN(const std::optional<int64_t> stored,
+                         log_->OffsetOf({info.id, partition}, group));
+    const Claims claims(stored.value_or(OffsetOf(start, span)));
+    cursor = &cursors_.emplace(std::pair(group, partition), Cursor{claims, stored}).first->second;
+  }
+  cursor->used = now;
+  return cursor;
+}
+
+Result<Selection> TopicState::SelectIn(uint32_t partition, const Fetch& fetch,
+                                       const Claims::Request& request, bool may_take) {
+  KDB_ASSIGN_OR_RETURN(const Span span, SpanOf(partition));
+  Selection selection;
+  selection.partition = partition;
+  selection.empty_offset = OffsetOf(fetch.start, span);
+  if (fetch.group.empty()) {
+    const int64_t begin = std::max(selection.empty_offset, span.begin);
+    if (may_take && begin < span.end) {
+      selection.claim = Claims::Claim{begin, std::min(span.end, begin + request.limit)};
+    }
+    return selection;
+  }
+  KDB_ASSIGN_OR_RETURN(Cursor* const cursor,
+                       CursorOf(fetch.group, partition, fetch.start, request.now));
+  if (cursor->stored) selection.empty_offset = *cursor->stored;
+  cursor->claims.SkipTo(span.begin);
+  if (may_take) selection.claim = cursor->claims.Take(request, span.end);
+  if (!selection.claim) selection.next_expiry = cursor->claims.NextExpiry(request.now);
+  return selection;
+}
+
+Result<Selection> TopicState::Select(const Fetch& fetch, const Claims::Request& request) {
+  bool may_take = fetch.limit > 0;
+  if (fetch.one_at_a_time) {
+    ForEachCursor(fetch.group, [&](const Cursor& cursor) {
+      may_take = may_take && !cursor.claims.HeldBy(fetch.consumer, request.now);
+    });
+  }
+  if (fetch.partition) return SelectIn(*fetch.partition, fetch, request, may_take);
+  if (fetch.group.empty() || fetch.start.kind == Start::Kind::kOffset) {
+    return Status(ErrorCode::kInvalidInput,
+                  "Any partition can be asked for only by a group, from the earliest or the latest "
+                  "message");
+  }
+  // A new group begins in all partitions at the same moment. Those take turns: the one whose turn
+  // is longest ago comes first.
+  std::vector<std::pair<uint64_t, uint32_t>> order;
+  Selection none;
+  for (uint32_t partition = 0; partition < info.partitions; ++partition) {
+    KDB_ASSIGN_OR_RETURN(const Selection looked, SelectIn(partition, fetch, request, false));
+    none.next_expiry = std::min(none.next_expiry, looked.next_expiry);
+    const Cursor& cursor = *Find(fetch.group, partition);
+    if (may_take && cursor.claims.floor() < spans_.at(partition).end) {
+      order.emplace_back(cursor.turn, partition);
+    }
+  }
+  std::ranges::sort(order);
+  for (const auto& [turn, partition] : order) {
+    KDB_ASSIGN_OR_RETURN(const Selection selection, SelectIn(partition, fetch, request, true));
+    if (!selection.claim) continue;
+    Find(fetch.group, partition)->turn = ++turns_;
+    return selection;
+  }
+  return none;
+}
+
+bool TopicState::Apply(const shard::TopicEvent& event) {
+  using Kind = shard::TopicEvent::Kind;
+  if (event.kind == Kind::kPublished) {
+    const auto span = spans_.find(event.id.partition);
+    if (span != spans_.end()) span->second.end = std::max(span->second.end, event.next);
+    return true;
+  }
+  Cursor* const cursor = Find(event.group, event.id.partition);
+  // A fetch may wait with a cursor that was trimmed.
+  if (cursor == nullptr) return event.kind == Kind::kReset;
+  const size_t ranges = cursor->claims.ranges();
+  if (event.kind == Kind::kReset) cursor->claims = Claims(event.next);
+  cursor->claims.SkipTo(event.next);
+  cursor->stored = event.next;
+  return event.kind == Kind::kReset || cursor->claims.ranges() < ranges;
+}
+
+void TopicState::Release(const std::string& group, ConsumerId consumer) {
+  ForEachCursor(group, [consumer](Cursor& cursor) { cursor.claims.Release(consumer); });
+}
+
+void TopicState::NoteUse(const std::string& group, int64_t now) {
+  ForEachCursor(group, [now](Cursor& cursor) { cursor.used = now; });
+}
+
+void TopicState::Trim(int64_t before) {
+  std::erase_if(cursors_, [before](const Cursors::value_type& entry) {
+    const Cursor& cursor = entry.second;
+    const bool in_store = cursor.claims.ranges() == 0 && cursor.stored == cursor.claims.floor();
+    return in_store || cursor.used < before;
+  });
+}
+
+size_t TopicState::memory_bytes() const {
+  constexpr size_t kNodeBytes = 32, kRangeBytes = 72;
+  size_t bytes = sizeof *this + spans_.size() * (kNodeBytes + sizeof(Span) + sizeof(size_t));
+  for (const auto& [key, cursor] : cursors_) {
+    bytes += kNodeBytes + sizeof key + key.first.size() + sizeof cursor +
+             cursor.claims.ranges() * kRangeBytes;
+  }
+  return bytes;
+}
+
+}  // namespace kalamdb::topics

@@ -1,0 +1,32 @@
+// Requests and batches as JSON, the same over HTTP and WebSocket (docs/topics.md).
+#pragma once
+
+#include <boost/json/fwd.hpp>
+#include <string>
+#include <string_view>
+
+#include "topics/requests.h"
+
+namespace kalamdb::topics {
+
+// Below the time after which the existing clients give a request up.
+inline constexpr int64_t kMaxWaitSeconds = 25;
+
+// All errors are kInvalidInput. Unknown members are ignored. `consumer` stays 0 unless the request
+// names one.
+Result<Fetch> ParseFetch(const boost::json::object& request);
+Result<Fetch> ParseFetch(std::string_view body);
+Result<Acknowledgement> ParseAcknowledgement(std::string_view body);
+// Only `partition_id` and `upto_offset`.
+Status ParseAcknowledgedOffset(const boost::json::object& request, Acknowledgement* ack);
+
+// Appends the members of a batch's object, without its braces.
+Status AppendBatch(std::string_view topic, const Batch& batch, std::string* json);
+
+struct WireError {
+  int http_status;
+  std::string_view code;
+};
+WireError WireErrorOf(ErrorCode code);
+
+}  // namespace kalamdb::topics
