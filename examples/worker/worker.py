@@ -42,9 +42,12 @@ def prepare(db):
 
 def answer(db, message):
     question = json.loads(base64.b64decode(message["payload"]))
-    insert = "INSERT INTO helpdesk.answers (question, text) VALUES (%d, %s)" % (int(question["id"]), quote(think(question["text"])))
-    db.sql("EXECUTE AS USER %s (%s); ACK %s GROUP %s PARTITION %d UPTO OFFSET %d"
-           % (quote(message["user"]), insert, TOPIC, GROUP, message["partition_id"], message["offset"]), atomic=True)
+    # A statement with parameters is a request of its own, so the transaction takes two.
+    begun = db.call("/v1/api/sql", {
+        "sql": "EXECUTE AS USER %s (INSERT INTO helpdesk.answers (question, text) VALUES ($1, $2))" % quote(message["user"]),
+        "params": [int(question["id"]), think(question["text"])], "transaction": "begin"})
+    db.call("/v1/api/sql", {"sql": "ACK %s GROUP %s PARTITION %d UPTO OFFSET %d; COMMIT" % (TOPIC, GROUP, message["partition_id"], message["offset"]),
+                            "transaction": begun["transaction"]})
 
 
 def main():

@@ -43,7 +43,7 @@ groups:
         expr: delta(kalamdb_jobs_failed[1h]) > 0
         labels: {severity: ticket}
         annotations: {summary: "A background job failed on {{ $labels.instance }}", page: "docs/operations.md#alert-jobs"}
-      - alert: KalamDBClockWentBack
-        expr: delta(kalamdb_clock_regressions[1h]) > 0
+      - alert: KalamDBClockJumped
+        expr: delta(kalamdb_clock_regressions[1h]) + delta(kalamdb_clock_leaps[1h]) > 0
         labels: {severity: ticket}
-        annotations: {summary: "The clock of {{ $labels.instance }} went back", page: "docs/operations.md#alert-clock"}
+        annotations: {summary: "The clock of {{ $labels.instance }} jumped", page: "docs/operations.md#alert-clock"}

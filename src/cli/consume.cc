@@ -27,6 +27,7 @@ constexpr uint32_t kBatchMessages = 100;
 constexpr seconds kPollWait{30};
 // A server delivers again what stays unacknowledged for long.
 constexpr seconds kAcknowledgeAfter{1};
+constexpr int64_t kMaxPartitions = 4096;  // whatever a server says
 constexpr int kMaxErrors = 3;
 // Between polls of a server that does not hold them, and after an error.
 constexpr milliseconds kPause{1'000};
@@ -72,6 +73,12 @@ class Consumer {
   }
 
  private:
+  struct Partition {
+    int64_t number;
+    client::TopicStart start;
+    std::optional<int64_t> printed;  // the highest offset that is not acknowledged yet
+  };
+
   static int64_t NowNanos() {
     return std::chrono::system_clock::now().time_since_epoch() / std::chrono::nanoseconds(1);
   }
@@ -97,6 +104,8 @@ class Consumer {
     const client::Deadline end =
         options_.timeout.count() > 0 ? client::In(options_.timeout) : client::kNoDeadline;
     int errors = 0;
+    bool answered = false;
+    size_t turn = 0, empty_in_a_row = 0;
     while (!options_.limit || consumed_ < *options_.limit) {
       const auto left = std::chrono::ceil<seconds>(end - client::Clock::now());
       if (left.count() <= 0) {
@@ -105,14 +114,14 @@ class Consumer {
       }
       const uint64_t wanted = options_.limit ? *options_.limit - consumed_ : kBatchMessages;
       const auto begun = client::Clock::now();
-      if (begun >= acknowledge_by_ &&
-          consumer_.Acknowledge(*last_offset_, options_.partition).ok()) {
-        acknowledge_by_ = client::kNoDeadline;
-      }
-      const seconds wait = acknowledge_by_ == client::kNoDeadline ? kPollWait : kAcknowledgeAfter;
-      const Result<client::TopicBatch> batch =
-          consumer_.Poll(start_, static_cast<uint32_t>(std::min<uint64_t>(wanted, kBatchMessages)),
-                         std::min(wait, left), options_.partition);
+      if (begun >= acknowledge_by_ && Acknowledge().ok()) acknowledge_by_ = client::kNoDeadline;
+      // The first answer tells how many partitions there are. With several, none is waited for.
+      seconds wait = acknowledge_by_ == client::kNoDeadline ? kPollWait : kAcknowledgeAfter;
+      if (partitions_.size() > 1 || (!answered && !options_.partition)) wait = seconds(0);
+      const Partition asked = partitions_[turn];
+      const Result<client::TopicBatch> batch = consumer_.Poll(
+          asked.start, static_cast<uint32_t>(std::min<uint64_t>(wanted, kBatchMessages)),
+          std::min(wait, left), asked.number);
       if (interrupt_.Take()) return Status::Ok();
       if (!batch.ok()) {
         if (IsPermanent(batch.code())) return batch.status();
@@ -125,12 +134,31 @@ class Consumer {
         continue;
       }
       errors = 0;
-      for (const client::TopicMessage& message : batch->messages) Print(message);
-      start_ = {client::TopicStart::Kind::kOffset, batch->next_offset};
-      if (batch->messages.empty() && Interrupted(std::min(end, begun + kPause)))
-        return Status::Ok();
+      const bool first = !std::exchange(answered, true);
+      while (!options_.partition &&
+             std::ssize(partitions_) < std::min(batch->partitions, kMaxPartitions)) {
+        partitions_.push_back({std::ssize(partitions_), start_, std::nullopt});
+      }
+      for (const client::TopicMessage& message : batch->messages)
+        Print(message, &partitions_[turn]);
+      partitions_[turn].start = {client::TopicStart::Kind::kOffset, batch->next_offset};
+      turn = (turn + 1) % partitions_.size();
+      empty_in_a_row = batch->messages.empty() && !first ? empty_in_a_row + 1 : 0;
+      if (empty_in_a_row < partitions_.size()) continue;
+      empty_in_a_row = 0;
+      if (Interrupted(std::min(end, begun + kPause))) return Status::Ok();
     }
     return Status::Ok();
+  }
+
+  // Everything that was printed.
+  Status Acknowledge() {
+    for (Partition& partition : partitions_) {
+      if (!partition.printed) continue;
+      KDB_RETURN_IF_ERROR(consumer_.Acknowledge(*partition.printed, partition.number));
+      partition.printed.reset();
+    }
+    return {};
   }
 
   // Ctrl+C before `until`.
@@ -143,9 +171,10 @@ class Consumer {
     }
   }
 
-  void Print(const client::TopicMessage& message) {
+  void Print(const client::TopicMessage& message, Partition* partition) {
     ++consumed_;
-    last_offset_ = std::max(last_offset_.value_or(0), message.offset);
+    last_offset_ = message.offset;
+    partition->printed = std::max(partition->printed.value_or(0), message.offset);
     if (!options_.group.empty()) {
       acknowledge_by_ = std::min(acknowledge_by_, client::In(kAcknowledgeAfter));
     }
@@ -155,14 +184,18 @@ class Consumer {
                                     ? client::CompactJson(*document)
                                     : client::CompactJson(boost::json::string_view(
                                           message.payload.data(), message.payload.size()));
+    const bool several = partitions_.size() > 1;
     switch (context_->output.format()) {
       case OutputFormat::kTable:
-        PrintLine(fmt::format("[offset={}] {}: {}", message.offset, operation, payload));
+        PrintLine(fmt::format("[{}offset={}] {}: {}",
+                              several ? fmt::format("partition={} ", partition->number) : "",
+                              message.offset, operation, payload));
         break;
       case OutputFormat::kJson:
       case OutputFormat::kJsonLines:
-        PrintLine(fmt::format(R"({{"offset":{},"operation":"{}","payload":{}}})", message.offset,
-                              operation, payload));
+        PrintLine(fmt::format(R"({{{}"offset":{},"operation":"{}","payload":{}}})",
+                              several ? fmt::format(R"("partition":{},)", partition->number) : "",
+                              message.offset, operation, payload));
         break;
       case OutputFormat::kCsv:
         PrintLine(fmt::format("{},{},{}", message.offset, CsvCell(operation), CsvCell(payload)));
@@ -170,14 +203,13 @@ class Consumer {
     }
   }
 
-  void Finish() const {
+  void Finish() {
     const Output& output = context_->output;
     if (!options_.group.empty()) {
       std::string line = "Committing offsets... ";
       if (!last_offset_) {
         line += "✗ Failed: Configuration error: No processed offsets to commit";
-      } else if (const Status status = consumer_.Acknowledge(*last_offset_, options_.partition);
-                 status.ok()) {
+      } else if (const Status status = Acknowledge(); status.ok()) {
         line += fmt::format("✓ Committed offset: {}", *last_offset_);
       } else {
         line += fmt::format("✗ Failed: {}", status.message());
@@ -191,13 +223,14 @@ class Consumer {
 
   Context* context_;
   const ConsumeOptions& options_;
-  client::TopicStart start_;
+  const client::TopicStart start_;
   std::string group_;
-  mutable client::TopicConsumer consumer_;
+  client::TopicConsumer consumer_;
+  std::vector<Partition> partitions_{{options_.partition.value_or(0), start_, std::nullopt}};
   InterruptSignal interrupt_;
   client::Clock::time_point begun_ = client::Clock::now();
   uint64_t consumed_ = 0;
-  std::optional<int64_t> last_offset_;  // the highest
+  std::optional<int64_t> last_offset_;
   client::Deadline acknowledge_by_ = client::kNoDeadline;
 };
 

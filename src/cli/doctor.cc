@@ -28,6 +28,7 @@ constexpr int64_t kCertificateDays = 14;
 constexpr double kLittleDisk = 0.1;
 constexpr int64_t kClockSeconds = 5;
 constexpr size_t kShownLines = 3;
+constexpr int64_t kLongStatementSeconds = 2;
 constexpr int64_t kLongTransactionMillis = 60'000;
 
 // Findings as they are made, each with what to do about it.
@@ -180,7 +181,7 @@ void LookAtData(const ServerConfig& config, Report* report) {
     report->Note(fmt::format("{} is not mine to write: {}", data, std::strerror(errno)),
                  "Right if the server runs as another user; else give it the directory (chown).");
   } else {
-    report->Good(fmt::format("{} can be written", data));
+    report->Good(fmt::format("{} has the permissions that it needs", data));
   }
   LookAtDisk("data", data, report);
   LookAtDisk("the log", config.logging.logs_path, report);
@@ -226,6 +227,10 @@ constexpr Sign kSigns[] = {
     {"clock_regressions", "times the clock went back",
      "Its log says by how much. Tokens that were issued meanwhile are refused until the clock is "
      "there again, or their people log in.",
+     false},
+    {"clock_leaps", "times the clock jumped ahead",
+     "Its log says by how much. Compare date -u with another machine's: tokens expire and old rows "
+     "are removed by this clock.",
      false},
     {"jobs_failed", "background jobs failed",
      "SELECT * FROM system.jobs WHERE status = 'failed' says why.", false},
@@ -282,6 +287,20 @@ void LookAtCosts(Server* server, Report* report) {
   }
 }
 
+// system.costs knows of a statement only when it has ended.
+void LookAtRunning(Server* server, Report* report) {
+  const auto answer = server->Ask(fmt::format(
+      "SELECT user_id, statement_id, seconds FROM system.running_statements WHERE seconds >= {} "
+      "ORDER BY seconds DESC LIMIT 5",
+      kLongStatementSeconds));
+  if (!answer || answer->rows() == nullptr) return;
+  for (size_t i = 0; i < answer->rows()->size(); ++i) {
+    report->Note(fmt::format("A statement of '{}' is running for {} s", answer->Text(i, 0),
+                             answer->Text(i, 2)),
+                 fmt::format("KILL STATEMENT '{}' ends it.", answer->Text(i, 1)));
+  }
+}
+
 void LookAtTransactions(Server* server, Report* report) {
   const auto answer = server->Ask(fmt::format(
       "SELECT transaction_id, owner_id, age_ms FROM system.transactions WHERE age_ms > {}",
@@ -334,9 +353,11 @@ void LookAtServer(Context* context, Report* report) {
     const bool refused = health.code() == ErrorCode::kExecution;
     return report->Bad(
         health.status().message(),
-        refused ? "It answers. What it shows: openssl s_client -connect HOST:PORT </dev/null | "
-                  "openssl x509 -noout -issuer -dates -ext subjectAltName"
-                : "Is it running? systemctl status kalamdb; its log says why it ended.");
+        refused
+            ? "It answers. If its certificate is for another name, give that with --url. What it "
+              "shows: openssl s_client -connect HOST:PORT </dev/null | "
+              "openssl x509 -noout -issuer -dates -ext subjectAltName"
+            : "Is it running? systemctl status kalamdb; its log says why it ended.");
   }
   if (health->status == 503) {
     const Result<boost::json::value> document = client::ParseJson(health->body);
@@ -353,6 +374,7 @@ void LookAtServer(Context* context, Report* report) {
   Server server(context);
   LookAtStats(&server, report);
   LookAtCosts(&server, report);
+  LookAtRunning(&server, report);
   LookAtTransactions(&server, report);
   LookAtClock(&server, report);
 }

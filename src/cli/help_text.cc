@@ -54,7 +54,7 @@ Topic Consumption
   \consume TOPIC                read messages of a topic until Ctrl+C
     --group G                   remember what has been read
     --from earliest|latest|N    where a new group begins (latest)
-    --partition N               which partition (0)
+    --partition N               only this partition
     --limit N, --timeout S      end after N messages, S seconds
 
 Examples

@@ -112,7 +112,7 @@ std::optional<Options> ParseOptions(int argc, char** argv, int* exit_code) {
   app.add_option("--group", options.consumer.group, "consumer group whose offsets are kept")
       ->needs(consume)
       ->group("Modes");
-  app.add_option("--partition", options.consumer.partition, "the partition to read (0)")
+  app.add_option("--partition", options.consumer.partition, "the partition to read (all)")
       ->needs(consume)
       ->group("Modes");
   app.add_option("--from", options.consumer.from, "earliest, latest or an offset (latest)")

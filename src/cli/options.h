@@ -15,8 +15,8 @@ namespace kalamdb::cli {
 // What --consume and \consume read.
 struct ConsumeOptions {
   std::string topic;
-  std::string group;  // empty: one of its own, and nothing is committed
-  uint32_t partition = 0;
+  std::string group;                  // empty: one of its own, and nothing is committed
+  std::optional<uint32_t> partition;  // nothing: all
   std::string from = "latest";
   std::optional<uint64_t> limit;         // messages
   std::chrono::milliseconds timeout{0};  // since the start; 0: never

@@ -101,6 +101,7 @@ Result<TopicBatch> ParseTopicBatch(std::string_view body) {
   if (!document->is_object()) return Malformed("no object");
   const json::object& root = document->get_object();
   static_cast<void>(ReadNumber(root, "next_offset", &batch.next_offset));
+  static_cast<void>(ReadNumber(root, "partitions", &batch.partitions));
   batch.has_more = BoolMember(root, "has_more");
   const json::array* messages = ArrayMember(root, "messages");
   if (messages == nullptr) return Malformed("no messages");

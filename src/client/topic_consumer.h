@@ -27,6 +27,7 @@ struct TopicBatch {
   std::vector<TopicMessage> messages;
   int64_t next_offset = 0;
   bool has_more = false;
+  int64_t partitions = 1;  // of the topic, where the server tells
 };
 
 // Where a group that has acknowledged nothing begins.

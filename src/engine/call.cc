@@ -86,9 +86,7 @@ Ending Call::MakeEnding(ErrorCode outcome) {
 
 void Call::End() {
   const Ending ending = MakeEnding(ErrorCode::kOk);
-  if (ending.took_millis >= static_cast<double>(deps.config->logging.slow_query_threshold_ms)) {
-    ReportSlow(ending.took_millis);
-  }
+  ReportIfSlow(ending.took_millis);
   answer->End(ending);
 }
 
@@ -124,7 +122,10 @@ void Call::Fail(const Status& status, bool running, size_t number, std::string_v
     LogSoon(LogLevel::kError,
             fmt::format("statement of user {} failed: {}", request.user, status.message()));
   }
-  answer->Fail({status, running, number, text, request.sql}, MakeEnding(status.code()));
+  const Ending ending = MakeEnding(status.code());
+  // The slowest of all are killed, or run out of time.
+  if (running) ReportIfSlow(ending.took_millis);
+  answer->Fail({status, running, number, text, request.sql}, ending);
 }
 
 void Call::BreakOff(Status status) {
@@ -151,7 +152,8 @@ void Call::Limit(int64_t since, bool for_client) {
   if (for_client || request.dialect == sql::Dialect::kPostgres) stop->WatchClient(answer->gone());
 }
 
-void Call::ReportSlow(double took_millis) const {
+void Call::ReportIfSlow(double took_millis) const {
+  if (took_millis < static_cast<double>(deps.config->logging.slow_query_threshold_ms)) return;
   system::SlowStatement slow;
   slow.ended_millis = deps.clock->WallMillis();
   slow.took_millis = took_millis;

@@ -95,7 +95,7 @@ struct Call {
   // Lets go of the transaction, so that the client's next request finds it free.
   Ending MakeEnding(ErrorCode outcome);
   void LogSoon(LogLevel level, std::string line) const;
-  void ReportSlow(double took_millis) const;
+  void ReportIfSlow(double took_millis) const;
 
   std::optional<Result<std::vector<std::string_view>>> texts_;
   std::string open_transaction_;  // for Ending

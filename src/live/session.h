@@ -31,6 +31,10 @@ class Loop {
   // The loop's thread. Runs `f` after so many milliseconds, or a little later. Dropped unrun once
   // the loop has stopped.
   virtual void PostAfter(int64_t millis, std::function<void()> f) = 0;
+  // The same from any thread.
+  void CallAfter(int64_t millis, std::function<void()> f) {
+    Post([this, millis, f = std::move(f)]() mutable { PostAfter(millis, std::move(f)); });
+  }
 };
 
 // A piece of a frame's payload. Shared bytes are written by many connections without copying.

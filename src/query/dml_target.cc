@@ -5,7 +5,7 @@
 #include "query/expr_binder.h"
 #include "query/visibility.h"
 #include "shard/counters.h"
-#include "shard/topic_message.h"
+#include "shard/decision.h"
 #include "sql/names.h"
 #include "types/convert.h"
 
@@ -244,15 +244,8 @@ Status WriteMemory::Add(const catalog::TableInfo& table, const shard::RowWrite& 
     bytes_ += entries;
     writes_ += entries / kBytesOfEntry;
   }
-  if (!table.routes.empty()) {
-    const size_t row_bytes =
-        write.row.empty() && old != nullptr ? old->view().bytes().size() : write.row.size();
-    bytes_ += table.messages_per_row() * shard::MessageBytes(table, row_bytes);
-  }
   if (max_writes_ != 0 && writes_ > max_writes_) return TooManyWrites(max_writes_);
-  if (bytes_ > limit_) {
-    return InvalidOperation(fmt::format("The statement writes more than {} bytes", limit_));
-  }
+  if (bytes_ > limit_) return shard::WritesTooMuch(limit_);
   return claim_.Hold(bytes_) ? Status::Ok() : OutOfMemory();
 }
 

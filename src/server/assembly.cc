@@ -262,6 +262,7 @@ Status Assembly::Impl::OpenStore() {
   pipeline.catalog = catalog.get();
   pipeline.retention = RetentionRulesOf(config);
   pipeline.max_queued_bytes = config.memory.write_queue_bytes;
+  pipeline.max_added_bytes = config.execution.max_write_bytes;
   pipeline.log = node;
   pipeline.follows = follows;
   if (node != nullptr) pipeline.worker_id = static_cast<int>(config.cluster.node_id);
@@ -373,8 +374,7 @@ void Assembly::Impl::OpenTopics() {
   };
   d.call_after = [this](int64_t millis, std::function<void()> call) {
     serving.wait(nullptr);  // a request may come before Open has ended
-    live::Loop* const loop = serving.load()->loop(0);
-    loop->Post([loop, millis, call = std::move(call)] { loop->PostAfter(millis, call); });
+    serving.load()->loop(0)->CallAfter(millis, std::move(call));
   };
   broker = std::make_unique<topics::Broker>(std::move(d));
   executor->AddMetaListener(broker.get());
@@ -434,8 +434,8 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
   };
   s.writer = [this] {
     const shard::LocalExecutor::Stats stats = executor->stats();
-    return system::WriterCounters{stats.batches, stats.rows, stats.conflicts,
-                                  stats.clock_regressions, stats.queued_bytes};
+    return system::WriterCounters{stats.batches,           stats.rows,        stats.conflicts,
+                                  stats.clock_regressions, stats.clock_leaps, stats.queued_bytes};
   };
   s.connections = [this] {
     system::ConnectionCounters c;

@@ -74,7 +74,7 @@ void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
     if (state_ == State::kChanges || node_->MayRead()) {
       return reply->Complete(Requeue(std::move(request)));
     }
-    if (attempt && Try(*attempt, &request.http, reply)) return;
+    if (attempt && Try(*attempt, &request, reply)) return;
     if (watch.version() != version && attempt) continue;
     if (std::chrono::steady_clock::now() > request.arrived + kLeaderWait ||
         node_->MillisWithoutLeader() > kLeaderWait.count()) {
@@ -117,7 +117,8 @@ std::unique_ptr<client::HttpClient> Forwarder::Connection(const std::string& lea
   return std::make_unique<client::HttpClient>(*endpoint, timeouts);
 }
 
-bool Forwarder::Try(const Attempt& attempt, client::HttpRequest* request, ReplyChannel* reply) {
+bool Forwarder::Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyChannel* reply) {
+  client::HttpRequest* const request = &forwarded->http;
   std::unique_ptr<client::HttpClient> http = Connection(attempt.address);
   if (http == nullptr) return false;
   http->SetInterrupt(attempt.give_up->fd());
@@ -151,6 +152,7 @@ bool Forwarder::Try(const Attempt& attempt, client::HttpRequest* request, ReplyC
     if (reply->Write(std::move(answer->body))) reply->End();
     return true;
   }
+  if (forwarded->is_repeated && forwarded->is_repeated(*answer)) return true;
   Response response = HeadOf(*answer);
   response.body = std::move(answer->body);
   reply->Complete(std::move(response));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -20,6 +21,8 @@ struct ForwardedRequest {
   bool chunked = false;
   std::optional<cluster::Ticket> ticket;  // another node has forwarded it; it goes no further
   std::chrono::steady_clock::time_point arrived = std::chrono::steady_clock::now();
+  // Whether the client is not to get this answer, because the request will be sent again. May be empty.
+  std::function<bool(const client::HttpResponse&)> is_repeated;
 };
 
 // Keeps connections to the leader. Thread-safe; Ask blocks for as long as the statement runs.
@@ -43,7 +46,7 @@ class Forwarder {
   using Attempt = cluster::LeaderWatch::Attempt;
 
   // False: the request has had no effect, and may be sent again.
-  bool Try(const Attempt& attempt, client::HttpRequest* request, ReplyChannel* reply);
+  bool Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyChannel* reply);
   // Waits until the log tells.
   bool HadNoEffect(const Attempt& attempt);
   // Null: the address is none.

@@ -51,6 +51,7 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
   void Abandon() noexcept;
   // The same for clients that have no word for it: the connection ends. Nothing after the end.
   void BreakOff() noexcept;
+  [[nodiscard]] IoLoop* loop() const { return loop_.get(); }
   // Nobody waits for the answer any more, as far as can be told.
   [[nodiscard]] const std::atomic<bool>& client_gone() const { return client_gone_; }
 

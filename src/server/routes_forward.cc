@@ -6,6 +6,7 @@
 #include "server/reply_channel.h"
 #include "server/router.h"
 #include "server/server_context.h"
+#include "topics/wire.h"
 
 namespace kalamdb::server {
 
@@ -22,6 +23,63 @@ std::string ShareOf(const Exchange& x) {
   return x.network();
 }
 
+// The leader does not hold a forwarded fetch of a topic, for that would hold a thread here. This node
+// asks again so often instead, until there are messages or the client's time is over.
+constexpr int64_t kFetchAgainMillis = 200;
+
+// How long the request waits for messages; 0: it is no such request.
+int64_t WaitOfFetch(const Exchange& x) {
+  if (x.head.path() != topics::kConsumePath) return 0;
+  const Result<topics::Fetch> fetch =
+      topics::ParseFetch(x.body.substr(0, topics::kMaxRequestBytes));
+  if (!fetch.ok() || fetch->limit == 0) return 0;
+  // Without a group, "latest" would be another place each time.
+  const bool moves = fetch->group.empty() && fetch->start.kind == topics::Start::Kind::kLatest;
+  return moves ? 0 : fetch->wait_millis;
+}
+
+// One request from its arrival to its answer. Its end answers should nothing else have.
+struct Forwarding : std::enable_shared_from_this<Forwarding> {
+  Forwarding(Exchange* x, ForwardedRequest r)
+      : deps(x->context->deps),
+        share(ShareOf(*x)),
+        request(std::move(r)),
+        wait_until(IoLoop::NowMillis() + WaitOfFetch(*x)),
+        channel(x->Defer()),
+        guard(channel) {}
+
+  void Begin() {
+    if (!deps.forwards->TryRun(share, [self = shared_from_this()] { self->Ask(); })) {
+      channel->Complete(Forwarder::Failed());
+    }
+  }
+
+  void Ask() {
+    if (IoLoop::NowMillis() >= wait_until) {
+      return deps.forwarder->Ask(std::move(request), channel.get());
+    }
+    bool again = false;
+    ForwardedRequest attempt = request;
+    attempt.is_repeated = [&again](const client::HttpResponse& answer) {
+      return again = answer.status == 200 && topics::IsEmptyBatch(answer.body);
+    };
+    deps.forwarder->Ask(std::move(attempt), channel.get());
+    if (!again) return;
+    channel->loop()->CallAfter(kFetchAgainMillis, [self = shared_from_this()] {
+      if (self->channel->client_gone()) return;
+      self->request.arrived = std::chrono::steady_clock::now();
+      self->Begin();
+    });
+  }
+
+  const ServerDeps& deps;
+  const std::string share;
+  ForwardedRequest request;
+  const int64_t wait_until;
+  const std::shared_ptr<ReplyChannel> channel;
+  const ChannelReply guard;
+};
+
 class ForwardRoute final : public Route {
  public:
   [[nodiscard]] size_t body_limit(const RequestHead&) const override { return kMostForwarded; }
@@ -35,30 +93,24 @@ class ForwardRoute final : public Route {
   [[nodiscard]] bool forwards() const override { return true; }
 
   void Handle(Exchange* x) const override {
-    auto request = std::make_shared<ForwardedRequest>();
-    request->http.method = MethodName(x->head.method);
-    request->http.path = x->head.target;
-    request->http.content_type = x->head.value(Header::kContentType);
-    request->http.body = x->body;
-    request->head = x->head_bytes;
-    request->chunked = x->head.chunked;
-    request->ticket = TicketOf(*x->context, x->head);
+    ForwardedRequest request;
+    request.http.method = MethodName(x->head.method);
+    request.http.path = x->head.target;
+    request.http.content_type = x->head.value(Header::kContentType);
+    request.http.body = x->body;
+    request.head = x->head_bytes;
+    request.chunked = x->head.chunked;
+    request.ticket = TicketOf(*x->context, x->head);
     constexpr std::pair<Header, const char*> kPassed[] = {
         {Header::kAuthorization, "Authorization"}, {Header::kCookie, "Cookie"},
         {Header::kRequestId, "X-Request-ID"},      {Header::kContentEncoding, "Content-Encoding"},
         {Header::kTraceParent, "traceparent"},     {Header::kIfNoneMatch, "If-None-Match"}};
     for (const auto& [header, name] : kPassed) {
       if (!x->head.has(header)) continue;
-      request->http.headers += fmt::format("{}: {}\r\n", name, x->head.value(header));
+      request.http.headers += fmt::format("{}: {}\r\n", name, x->head.value(header));
     }
-    request->http.headers += fmt::format("X-Forwarded-For: {}\r\n", x->client.ToString());
-    const ServerDeps& deps = x->context->deps;
-    const std::shared_ptr<ReplyChannel> channel = x->Defer();
-    const bool taken = deps.forwards->TryRun(ShareOf(*x), [channel, request, &deps] {
-      const ChannelReply guard(channel);
-      deps.forwarder->Ask(std::move(*request), channel.get());
-    });
-    if (!taken) channel->Complete(Forwarder::Failed());
+    request.http.headers += fmt::format("X-Forwarded-For: {}\r\n", x->client.ToString());
+    std::make_shared<Forwarding>(x, std::move(request))->Begin();
   }
 };
 

@@ -35,7 +35,9 @@ Response BatchResponse(std::string_view topic, const Result<topics::Batch>& batc
 class TopicRoute : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
-  [[nodiscard]] size_t body_limit(const RequestHead&) const override { return 8192; }
+  [[nodiscard]] size_t body_limit(const RequestHead&) const override {
+    return topics::kMaxRequestBytes;
+  }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
     if (fault == BodyFault::kNoMemory) {
       return TopicError({ErrorCode::kUnavailable, "Too many large requests at once; try again"});
@@ -73,15 +75,17 @@ class ConsumeRoute final : public TopicRoute {
       return x->Answer(TopicError(bad));
     }
     const ServerDeps& deps = x->context->deps;
-    // Another node holds a thread for as long as it waits for this answer.
+    // The node that has forwarded it does the waiting (routes_forward.cc).
     if (TicketOf(*x->context, x->head)) fetch->wait_millis = 0;
     const std::shared_ptr<ReplyChannel> channel = x->Defer();
     // A change of the leader ends the wait, and does not wait for it.
     if (fetch->wait_millis != 0) x->connection->ReleaseAdmission();
-    auto wanted = [channel, users = deps.users, account = x->identity.user] {
-      const Result<auth::UserPtr> user = users->Find(account);
-      return !channel->client_gone() && user.ok() && *user != nullptr && !(*user)->deleted() &&
-             topics::MayConsume((*user)->role);
+    auto wanted = [channel, authenticator = deps.authenticator,
+                   token = std::string(*BearerToken(x->head.value(Header::kAuthorization)))] {
+      if (channel->client_gone()) return false;
+      // A token that its issuer has to vouch for again ends the wait too.
+      const auth::TokenCheck check = authenticator->CheckAccessToken(token);
+      return check.ok() && topics::MayConsume(check.identity.role);
     };
     auto done = [channel, guard = std::make_shared<ChannelReply>(channel),
                  topic = fetch->topic](const Result<topics::Batch>& batch) {
@@ -112,8 +116,8 @@ class AckRoute final : public TopicRoute {
 }  // namespace
 
 void AddTopicRoutes(Router* router) {
-  router->Add(Method::kPost, "/v1/api/topics/consume", std::make_unique<ConsumeRoute>());
-  router->Add(Method::kPost, "/v1/api/topics/ack", std::make_unique<AckRoute>());
+  router->Add(Method::kPost, std::string(topics::kConsumePath), std::make_unique<ConsumeRoute>());
+  router->Add(Method::kPost, std::string(topics::kAckPath), std::make_unique<AckRoute>());
 }
 
 }  // namespace kalamdb::server

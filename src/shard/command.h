@@ -93,7 +93,7 @@ struct RowCommand {
 struct TopicWrite {
   enum class Op : uint8_t {
     kAcknowledge,      // the group's offset rises to `next`, unless it is there already
-    kAcknowledgeOnce,  // likewise; kConflict when the group has acknowledged `first` already
+    kAcknowledgeOnce,  // likewise; kConflict when `first` is acknowledged already, or deleted
     kReset,            // the group's offset becomes `next`
     kAppend            // `message` is published; only `topic` counts beside it
   };

@@ -85,6 +85,10 @@ Result<Mutation::Action> DecideWrite(const catalog::TableInfo& table, RowWrite* 
   return action;
 }
 
+Status WritesTooMuch(uint64_t most) {
+  return InvalidOperation(fmt::format("The statement writes more than {} bytes", most));
+}
+
 Status ChangedSinceBegin(const catalog::TableInfo& table, std::string_view row) {
   return {ErrorCode::kConflict,
           fmt::format("row '{}' of {} changed since the transaction began; retry",

@@ -19,6 +19,9 @@ namespace kalamdb::shard {
 Result<Mutation::Action> DecideWrite(const catalog::TableInfo& table, RowWrite* w,
                                      const RowView* newest);
 
+// Beyond execution.max_write_bytes.
+Status WritesTooMuch(uint64_t most);
+
 // A transaction wrote `row`, and somebody else committed another version of it first.
 Status ChangedSinceBegin(const catalog::TableInfo& table, std::string_view row);
 

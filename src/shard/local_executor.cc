@@ -24,6 +24,7 @@ constexpr size_t kKeptSlots = 64;
 constexpr size_t kKeptBytes = 64 << 10;
 // A clock that is put right in small steps goes back by less.
 constexpr int64_t kHarmlessMillis = 1000;
+constexpr int64_t kLeapMillis = 60'000;
 size_t BytesOf(const RowWrite& write) {
   return write.row.size() + (write.mutation == nullptr ? 0 : write.mutation->bytes());
 }
@@ -135,9 +136,12 @@ struct LocalExecutor::Impl {
   bool stopping = false;
 
   // Written by the commit thread.
-  std::atomic<uint64_t> commands{0}, batches{0}, rows{0}, retries{0}, conflicts{0}, regressions{0};
+  std::atomic<uint64_t> commands{0}, batches{0}, rows{0}, retries{0}, conflicts{0}, regressions{0},
+      leaps{0};
 
   int64_t clock_millis = 0;  // at the last commit; commit thread only, and so is the next
+  int64_t clock_monotonic_millis = 0;
+  bool clock_was_watched = false;  // since the start
   bool commits_fail = false;
   uint64_t position = 0;  // in the log of the cluster
   size_t unsynced = 0;    // records since the store was last synced, in a cluster
@@ -437,7 +441,18 @@ void LocalExecutor::Impl::Answer(const Done& done, CommandOutcome outcome) {
 void LocalExecutor::Impl::WatchClock() {
   const int64_t now = clock->WallMillis();
   const int64_t back = clock_millis - now;
+  const int64_t monotonic = clock->MonotonicMicros() / 1000;
+  const int64_t passed = monotonic - clock_monotonic_millis;
+  const bool knows_time_passed = std::exchange(clock_was_watched, true);
   clock_millis = now;
+  clock_monotonic_millis = monotonic;
+  if (knows_time_passed && -back - passed >= kLeapMillis) {
+    leaps.fetch_add(1, std::memory_order_relaxed);
+    log->Warn("shard",
+              "the clock jumped ahead by {} s, or the machine was suspended for so long: tokens "
+              "expire and old rows are removed by the new time",
+              (-back - passed) / 1000);
+  }
   if (back < kHarmlessMillis) return;
   regressions.fetch_add(1, std::memory_order_relaxed);
   log->Warn("shard",
@@ -502,8 +517,8 @@ const ShardMap& LocalExecutor::shards() const { return impl_->options.shards; }
 LocalExecutor::Stats LocalExecutor::stats() const {
   const auto get = [](const std::atomic<uint64_t>& n) { return n.load(std::memory_order_relaxed); };
   const std::lock_guard lock(impl_->mutex);
-  return {get(impl_->commands),  get(impl_->batches),     get(impl_->rows), get(impl_->retries),
-          get(impl_->conflicts), get(impl_->regressions), impl_->held_bytes};
+  return {get(impl_->commands),  get(impl_->batches),     get(impl_->rows),  get(impl_->retries),
+          get(impl_->conflicts), get(impl_->regressions), get(impl_->leaps), impl_->held_bytes};
 }
 
 }  // namespace kalamdb::shard

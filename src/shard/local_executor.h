@@ -45,6 +45,9 @@ struct PipelineOptions {
   // Keys and rows of all commands that are not finished. One more command may weigh more than this
   // alone.
   size_t max_queued_bytes = 64 << 20;
+  // Of what the writer adds to one command, which its sender cannot weigh: the values of rows that are
+  // deleted by key, and messages of topics.
+  uint64_t max_added_bytes = 64 << 20;
   size_t max_batch_bytes = 4 << 20;
 };
 
@@ -76,7 +79,7 @@ class LocalExecutor final : public CommandExecutor {
     uint64_t rows;       // inserted, updated or deleted
     uint64_t retries;    // commands sent back with kRetry
     uint64_t conflicts;  // primary key violations
-    uint64_t clock_regressions;
+    uint64_t clock_regressions, clock_leaps;
     uint64_t queued_bytes;  // of commands that wait, or are being committed
   };
   [[nodiscard]] Stats stats() const;

@@ -17,6 +17,14 @@ Status NotEnoughMemory(const std::exception& e) {
   return {ErrorCode::kUnavailable, fmt::format("not enough memory for this write ({})", e.what())};
 }
 
+// The committed row that `w` replaces, whole where its table compares rows; empty: there is none.
+// What is written, be it a tombstone, may have values that only its transaction knew.
+std::string_view RowBefore(const RowWrite& w, const RowView* newest) {
+  if (newest == nullptr || newest->deleted()) return {};
+  if (!IsColdHeader(newest->bytes())) return newest->bytes();
+  return w.replaced.empty() ? w.row : w.replaced;
+}
+
 catalog::Operation OperationOf(RowChange::Kind kind) {
   if (kind == RowChange::Kind::kInsert) return catalog::Operation::kInsert;
   return kind == RowChange::Kind::kUpdate ? catalog::Operation::kUpdate
@@ -46,7 +54,7 @@ Result<std::unique_ptr<ShardWriter>> ShardWriter::Open(storage::HotStore* store,
 Status ShardWriter::Add(Command* command) {
   const CommitRecord::Mark mark = record_.mark();
   const size_t overlay_mark = overlay_.size(), entries_mark = index_entries_.mark();
-  const TopicWriter::Mark topics_mark = topics_.mark();
+  const TopicWriter::Mark topics_mark = topics_.BeginCommand();
   Status status;
   try {
     status = AddAll(command);
@@ -80,9 +88,11 @@ Status ShardWriter::Settle(const Command& command) {
 }
 
 Status ShardWriter::AddAll(Command* command) {
+  added_bytes_ = 0;
   for (uint32_t i = 0; i < command->rows.size(); ++i) {
     KDB_RETURN_IF_ERROR(AddRows(&command->rows[i], i));
   }
+  KDB_RETURN_IF_ERROR(topics_.EndCommand(added_bytes_, max_added_bytes_));
   for (const TopicWrite& write : command->topics) KDB_RETURN_IF_ERROR(topics_.Add(write));
   if (command->meta && !command->meta->batch.empty()) {
     record_.writes().Append(command->meta->batch);
@@ -136,7 +146,10 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   if (w->op == WriteOp::kErase) return Erase(to, *w, index, newest, purged);
   if (w->op == WriteOp::kMoveToSegment) return MoveToSegment(to, w, newest);
   if (w->op == WriteOp::kEnterIndexes) return EnterIndexes(to, *w, newest);
+  const size_t brought = w->row.size();
   KDB_ASSIGN_OR_RETURN(const Mutation::Action action, DecideWrite(*to.table, w, newest));
+  added_bytes_ += std::max(brought, w->row.size()) - brought;
+  if (added_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);
   switch (action) {
     case Mutation::Action::kInsert:
       return Put(to, w, index, RowChange::Kind::kInsert, newest);
@@ -201,7 +214,8 @@ Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange
     KDB_RETURN_IF_ERROR(ChangeIndexes(to, *w, removed, newest));
   }
   if (!to.table->routes.empty()) {
-    KDB_RETURN_IF_ERROR(topics_.Publish(*to.table, to.owner, OperationOf(kind), w->key, w->row));
+    KDB_RETURN_IF_ERROR(topics_.Note({to.table, to.owner, OperationOf(kind), w->key, w->row},
+                                     RowBefore(*w, newest)));
   }
   overlay_.Set(row_key_, w->row);
   AddChange(to, index, kind, seq, write, old_row);
@@ -227,9 +241,7 @@ Status ShardWriter::ChangeIndexes(const Target& to, const RowWrite& w, bool remo
   if (!removed) row.after = w.row;
   if (newest != nullptr && !newest->deleted()) {
     if (to.proves_references) KDB_RETURN_IF_ERROR(references_.Change(*to.table, row));
-    // What is written, be it a tombstone, may have values that only its transaction knew.
-    row.before = newest->bytes();
-    if (IsColdHeader(row.before)) row.before = w.replaced.empty() ? w.row : w.replaced;
+    row.before = RowBefore(w, newest);
   }
   KDB_RETURN_IF_ERROR(references_.Change(*to.table, row));
   return index_entries_.Change(*to.table, row, /*building=*/false, &record_.writes());
@@ -320,7 +332,7 @@ Status ShardWriter::AddStreamWrite(const Target& to, RowWrite* w, uint32_t index
   record_.writes().Put(Family::kRows, row_key_, w->row);
   AddChange(to, index, RowChange::Kind::kInsert, seq, write, {});
   if (to.table->routes.empty()) return Status::Ok();
-  return topics_.Publish(*to.table, to.owner, catalog::Operation::kInsert, w->key, w->row);
+  return topics_.Note({to.table, to.owner, catalog::Operation::kInsert, w->key, w->row}, {});
 }
 
 Result<std::string_view> ShardWriter::Newest() {

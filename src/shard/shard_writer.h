@@ -83,6 +83,7 @@ class ShardWriter {
         clock_(clock),
         shards_map_(options.shards),
         rules_(options.retention),
+        max_added_bytes_(options.max_added_bytes),
         index_entries_(store, &overlay_),
         references_(store, &overlay_, &index_entries_),
         topics_(store, clock, &record_) {}
@@ -122,6 +123,8 @@ class ShardWriter {
   const Clock* clock_;
   ShardMap shards_map_;
   RetentionRules rules_;
+  const uint64_t max_added_bytes_;
+  uint64_t added_bytes_ = 0;  // to the command at hand
   std::vector<Shard> shards_;
   GivenKeys given_keys_;
   CommitRecord record_;

@@ -61,13 +61,19 @@ void TopicLog::AppendMessageKey(PartitionId id, int64_t offset, std::string* key
   AppendBigEndian64(key, static_cast<uint64_t>(offset));
 }
 
+Result<LogPoint> TopicLog::BeginOf(PartitionId id, const storage::Snapshot* snapshot) const {
+  LogPoint begin;
+  std::string value;
+  KDB_ASSIGN_OR_RETURN(const bool trimmed,
+                       store_->Get(kTopicFamily, FirstKey(id), snapshot, &value));
+  if (trimmed) KDB_RETURN_IF_ERROR(DecodeMark(value, &begin.offset, &begin.position));
+  return begin;
+}
+
 Result<Extent> TopicLog::ExtentOf(PartitionId id) const {
   const storage::SnapshotPtr snapshot = store_->GetSnapshot();
   Extent extent;
-  std::string value;
-  KDB_ASSIGN_OR_RETURN(const bool trimmed,
-                       store_->Get(kTopicFamily, FirstKey(id), snapshot.get(), &value));
-  if (trimmed) KDB_RETURN_IF_ERROR(DecodeMark(value, &extent.begin.offset, &extent.begin.position));
+  KDB_ASSIGN_OR_RETURN(extent.begin, BeginOf(id, snapshot.get()));
   extent.end = extent.begin;
   storage::Iterator it = store_->NewIterator(kTopicFamily, MessageKey(id, extent.begin.offset),
                                              MessageKey(id, INT64_MAX), snapshot.get());
@@ -104,6 +110,14 @@ Result<std::optional<int64_t>> TopicLog::OffsetOf(PartitionId id, std::string_vi
   GroupOffset offset;
   KDB_RETURN_IF_ERROR(DecodeMark(value, &offset.next, &offset.updated_millis));
   return std::optional(offset.next);
+}
+
+Result<bool> TopicLog::HasGroup(TableId topic, std::string_view group) const {
+  storage::Iterator it = store_->NewIterator(kTopicFamily, OffsetKey({topic, 0}, group),
+                                             OffsetKey({topic, UINT32_MAX}, group), nullptr);
+  it.SeekToFirst();
+  KDB_RETURN_IF_ERROR(it.status());
+  return it.Valid();
 }
 
 Status TopicLog::ForEachOffset(TableId topic,

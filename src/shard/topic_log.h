@@ -53,12 +53,16 @@ class TopicLog {
   explicit TopicLog(const storage::HotStore* store) : store_(store) {}
 
   Result<Extent> ExtentOf(PartitionId id) const;
+  // Extent::begin alone.
+  Result<LogPoint> BeginOf(PartitionId id, const storage::Snapshot* snapshot = nullptr) const;
   // Stored messages from `begin` up to `end`; they end early behind `max_bytes`. None: the one at
   // `begin` was deleted.
   Result<std::vector<std::string>> Read(PartitionId id, int64_t begin, int64_t end,
                                         size_t max_bytes) const;
   // Nothing: the group has acknowledged nothing there.
   Result<std::optional<int64_t>> OffsetOf(PartitionId id, std::string_view group) const;
+  // Whether it has an offset in any partition.
+  Result<bool> HasGroup(TableId topic, std::string_view group) const;
   // `visit` returns false to stop.
   Status ForEachOffset(TableId topic, const std::function<bool(const GroupOffset&)>& visit) const;
 

@@ -114,33 +114,33 @@ bool AppendMessageKey(const catalog::TableInfo& table, const catalog::StoredRow&
 }
 
 void AppendMessageFields(const catalog::TableInfo& table, const catalog::StoredRow& row,
-                         catalog::Payload payload, std::string* fields) {
+                         catalog::Payload payload, int64_t commit_seq, std::string* fields) {
   const Schema& schema = *table.schema;
   const bool whole = payload != catalog::Payload::kKey;
   const bool has_primary_index = table.PrimaryIndex() != nullptr;
+  std::string omitted;
   for (size_t i = 0; i < schema.size(); ++i) {
     const Column& column = schema.column(i);
     // The id of a row stands in for the primary key where there is none.
     const bool wanted =
         column.name == kRowIdColumn ? !has_primary_index : whole || table.IsInPrimaryKey(column);
-    if (wanted) AppendField(fields, column.name, row.Column(i));
+    if (!wanted) continue;
+    const Datum value = row.Column(i);
+    if (value.has_bytes() && fields->size() + value.text().size() > kMaxFieldBytes &&
+        !table.IsInPrimaryKey(column)) {
+      omitted.push_back(omitted.empty() ? '[' : ',');
+      AppendJsonString(&omitted, column.name);
+    } else {
+      AppendField(fields, column.name, value);
+    }
   }
+  if (!omitted.empty())
+    AppendField(fields, "_omitted", Datum::Bytes(TypeKind::kList, omitted + ']'));
   if (!whole) return;
   if (table.kind != TableKind::kStream) {
-    AppendField(fields, "_commit_seq", Datum::BigInt(row.view().seq()));
+    AppendField(fields, "_commit_seq", Datum::BigInt(commit_seq));
   }
   AppendField(fields, "_table", Datum::Text(table.qualified()));
-}
-
-size_t MessageBytes(const catalog::TableInfo& table, size_t row_bytes) {
-  constexpr size_t kBesideFields = 96, kBesideName = 3;
-  size_t bytes = kBesideFields + row_bytes;
-  for (const Column& column : table.schema->columns()) {
-    // A row that is older than a column does not hold its default.
-    const Datum& initial = column.default_value.literal.datum();
-    bytes += kBesideName + column.name.size() + (initial.has_bytes() ? initial.text().size() : 0);
-  }
-  return bytes;
 }
 
 }  // namespace kalamdb::shard

@@ -40,9 +40,10 @@ struct TopicMessage {
 // Appends the text of the row's primary key. False: its table has none.
 bool AppendMessageKey(const catalog::TableInfo& table, const catalog::StoredRow& row,
                       std::string* key);
+// Values that would take the fields beyond this are left out, and `_omitted` names them. The JSON of a
+// message can be eight times as long, and is made in one piece.
+inline constexpr size_t kMaxFieldBytes = 1 << 20;
 void AppendMessageFields(const catalog::TableInfo& table, const catalog::StoredRow& row,
-                         catalog::Payload payload, std::string* fields);
-// About what one message about a row of so many bytes takes.
-size_t MessageBytes(const catalog::TableInfo& table, size_t row_bytes);
+                         catalog::Payload payload, int64_t commit_seq, std::string* fields);
 
 }  // namespace kalamdb::shard

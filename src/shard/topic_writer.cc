@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "catalog/index_key.h"
 #include "catalog/meta_keys.h"
+#include "shard/decision.h"
 
 namespace kalamdb::shard {
 namespace {
@@ -22,14 +23,70 @@ uint32_t PartitionOf(std::string_view key, uint32_t partitions) {
 
 }  // namespace
 
-Status TopicWriter::Publish(const catalog::TableInfo& table, std::string_view owner,
-                            catalog::Operation operation, std::string_view row_key,
-                            std::string_view row) {
+TopicWriter::Mark TopicWriter::BeginCommand() {
+  has_commit_seq_ = false;
+  changes_.clear();
+  left_keys_.clear();
+  return {appended_.size(), events_.size()};
+}
+
+Status TopicWriter::PlaceOf(const Change& change, const catalog::StoredRow& row,
+                            std::string* place) const {
+  place->clear();
+  const catalog::IndexInfo* const index = change.table->PrimaryIndex();
+  if (index == nullptr) {
+    place->assign(change.row_key);
+    return {};
+  }
+  // In this form a key stays the same when its columns are renamed or widened.
+  for (const uint32_t id : index->columns) {
+    KDB_RETURN_IF_ERROR(
+        catalog::AppendIndexValue(row.Column(*change.table->schema->FindById(id)), place));
+  }
+  return {};
+}
+
+Status TopicWriter::Note(const Change& change, std::string_view before) {
+  // Only a primary key that is an index can change.
+  if (!before.empty() && change.table->PrimaryIndex() != nullptr) {
+    catalog::StoredRow old_row(*change.table), new_row(*change.table);
+    KDB_RETURN_IF_ERROR(old_row.Set(before));
+    KDB_RETURN_IF_ERROR(new_row.Set(change.row));
+    KDB_RETURN_IF_ERROR(PlaceOf(change, old_row, &key_));
+    KDB_RETURN_IF_ERROR(PlaceOf(change, new_row, &place_));
+    if (key_ != place_) {
+      auto& [left, tombstone] = left_keys_.emplace_back(change, before);
+      left.operation = catalog::Operation::kDelete;
+      PatchRowVersion(tombstone.data(), new_row.view().seq(), old_row.view().insert_seq(), true);
+      if (change.operation == catalog::Operation::kDelete) return {};
+    }
+  }
+  changes_.push_back(change);
+  return {};
+}
+
+Status TopicWriter::EndCommand(uint64_t added, uint64_t most) {
+  const size_t before = record_->writes().bytes();
+  const auto publish = [&](const Change& change) -> Status {
+    KDB_RETURN_IF_ERROR(Publish(change));
+    return added + record_->writes().bytes() - before > most ? WritesTooMuch(most) : Status();
+  };
+  // First, for another row of the command may have taken such a key.
+  for (auto& [left, tombstone] : left_keys_) {
+    left.row = tombstone;
+    KDB_RETURN_IF_ERROR(publish(left));
+  }
+  for (const Change& change : changes_) KDB_RETURN_IF_ERROR(publish(change));
+  return {};
+}
+
+Status TopicWriter::Publish(const Change& change) {
+  const catalog::TableInfo& table = *change.table;
   catalog::StoredRow values(table);
-  KDB_RETURN_IF_ERROR(values.Set(row));
+  KDB_RETURN_IF_ERROR(values.Set(change.row));
   catalog::RowTerms terms(values, "it takes too long to compute for this row");
   for (const catalog::RouteInfo& route : table.routes) {
-    if (route.operation != operation) continue;
+    if (route.operation != change.operation) continue;
     const Result<bool> passes = terms.Holds(route.filter);
     if (!passes.ok()) {
       return InvalidOperation(fmt::format("The filter of topic '{}' fails on a row of {}: {}",
@@ -37,15 +94,19 @@ Status TopicWriter::Publish(const catalog::TableInfo& table, std::string_view ow
                                           passes.status().message()));
     }
     if (!*passes) continue;
+    if (!std::exchange(has_commit_seq_, true)) {
+      commit_seq_ = std::max(commit_seq_ + 1, values.view().seq());
+    }
     TopicMessage message;
-    message.operation = operation;
-    message.user = owner;
+    message.operation = change.operation;
+    message.user = change.owner;
     key_.clear();
     if (AppendMessageKey(table, values, &key_)) message.key = key_;
     fields_.clear();
-    AppendMessageFields(table, values, route.payload, &fields_);
+    AppendMessageFields(table, values, route.payload, commit_seq_, &fields_);
     message.fields = fields_;
-    const uint32_t partition = PartitionOf(message.key.value_or(row_key), route.partitions);
+    KDB_RETURN_IF_ERROR(PlaceOf(change, values, &place_));
+    const uint32_t partition = PartitionOf(place_, route.partitions);
     KDB_RETURN_IF_ERROR(Append({route.topic_id, partition}, message));
   }
   return {};
@@ -109,6 +170,14 @@ Status TopicWriter::MoveOffset(const TopicWrite& write) {
               fmt::format("group '{}' has acknowledged offset {} of '{}' already", write.group,
                           write.first, write.topic)};
     }
+    if (write.op == TopicWrite::Op::kAcknowledgeOnce) {
+      // CLEAR TOPIC has also deleted what told whether the group had it already.
+      KDB_ASSIGN_OR_RETURN(const LogPoint begin, log_.BeginOf(id));
+      if (write.first < begin.offset) {
+        return {ErrorCode::kConflict,
+                fmt::format("offset {} of '{}' has been deleted", write.first, write.topic)};
+      }
+    }
     if (next >= write.next) return {};
   }
   TopicLog::PutOffset(id.topic, {write.group, id.partition, write.next, clock_->WallMillis()},
@@ -142,9 +211,11 @@ void TopicWriter::Clear(bool applied) {
 
 void TopicWriter::Shrink(size_t max_bytes) {
   if (max_bytes == 0) tails_.clear();
+  decltype(left_keys_)().swap(left_keys_);
+  if (changes_.capacity() * sizeof(Change) > max_bytes) std::vector<Change>().swap(changes_);
   if (appended_.capacity() * sizeof(Appended) > max_bytes) std::vector<Appended>().swap(appended_);
   if (events_.capacity() * sizeof(TopicEvent) > max_bytes) std::vector<TopicEvent>().swap(events_);
-  for (std::string* buffer : {&key_, &fields_, &stored_key_, &stored_}) {
+  for (std::string* buffer : {&key_, &place_, &fields_, &stored_key_, &stored_}) {
     if (buffer->capacity() > max_bytes) std::string().swap(*buffer);
   }
 }

@@ -30,17 +30,26 @@ class TopicWriter {
   TopicWriter(const storage::HotStore* store, const Clock* clock, CommitRecord* record)
       : store_(store), log_(store), clock_(clock), record_(record) {}
 
-  // Adds a message for each route of the table that takes the change. `row` is the stored row, or
-  // the tombstone; `row_key` places it when the table has no primary key. An error of a filter
-  // refuses the command.
-  Status Publish(const catalog::TableInfo& table, std::string_view owner,
-                 catalog::Operation operation, std::string_view row_key, std::string_view row);
+  // A row of a table with routes has changed. All views but `before` last until EndCommand.
+  struct Change {
+    const catalog::TableInfo* table;
+    std::string_view owner;
+    catalog::Operation operation;
+    std::string_view row_key;  // AppendKey of what the storage goes by
+    std::string_view row;      // as it is stored; of a delete the tombstone
+  };
+  // `before`: the committed row that it replaces, whole; empty: there was none.
+  Status Note(const Change& change, std::string_view before);
+  // Adds a message for each route that takes a noted change. An error of a filter refuses the command,
+  // and so do messages that bring the bytes `added` to it beyond `most`.
+  Status EndCommand(uint64_t added, uint64_t most);
   Status Add(const TopicWrite& write);
 
   struct Mark {
     size_t appended, events;
   };
-  [[nodiscard]] Mark mark() const { return {appended_.size(), events_.size()}; }
+  // Before each command; Rollback takes that back.
+  Mark BeginCommand();
   void Rollback(const Mark& mark);
   // Completes events().
   void Finish();
@@ -61,6 +70,9 @@ class TopicWriter {
     LogPoint before;
   };
 
+  Status Publish(const Change& change);
+  // The bytes that choose the row's partition.
+  Status PlaceOf(const Change& change, const catalog::StoredRow& row, std::string* place) const;
   Result<Tails::iterator> TailOf(PartitionId id);
   Status Append(PartitionId id, TopicMessage message);
   Status MoveOffset(const TopicWrite& write);
@@ -70,9 +82,16 @@ class TopicWriter {
   const Clock* const clock_;
   CommitRecord* const record_;
   Tails tails_;  // a cache of the store between two batches
+  // `_commit_seq`: the _seq of a command's first published row, or more, so that it rises over all
+  // shards.
+  int64_t commit_seq_ = 0;
+  bool has_commit_seq_ = false;  // of the command at hand
+  // Of the command at hand: its changes, and tombstones for the primary keys that rows have left.
+  std::vector<Change> changes_;
+  std::vector<std::pair<Change, std::string>> left_keys_;
   std::vector<Appended> appended_;
   std::vector<TopicEvent> events_;
-  std::string key_, fields_, stored_key_, stored_;  // buffers
+  std::string key_, place_, fields_, stored_key_, stored_;  // buffers
 };
 
 }  // namespace kalamdb::shard

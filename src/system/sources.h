@@ -69,6 +69,7 @@ struct ConnectionCounters {
 struct WriterCounters {
   uint64_t commits = 0, rows = 0, conflicts = 0;
   uint64_t clock_regressions = 0;  // times that the wall clock went back
+  uint64_t clock_leaps = 0;        // and that it jumped ahead
   uint64_t queued_bytes = 0;       // now
 };
 

@@ -166,6 +166,7 @@ void AddWriter(const SystemSources& sources, Metrics* m) {
   m->Add("write_conflicts", counters.conflicts);
   m->Add("write_queue_bytes", counters.queued_bytes);
   m->Add("clock_regressions", counters.clock_regressions);
+  m->Add("clock_leaps", counters.clock_leaps);
 }
 
 void AddDisk(const ServerConfig& config, Metrics* m) {

@@ -17,6 +17,9 @@ constexpr int64_t kTimerStepMillis = 50;
 // asked for so long, and sooner when there is no room for a new one.
 constexpr int64_t kUnusedMillis = 24 * 3'600'000, kUnusedWhenFullMillis = 600'000;
 
+// Each waits for the disk. After so many, other fetches have their turn.
+constexpr int kDeadLettersAtOnce = 8;
+
 Status Stopping() { return {ErrorCode::kUnavailable, "the server is shutting down"}; }
 
 Batch EmptyBatch(const Fetch& fetch, int64_t next_offset) {
@@ -53,7 +56,7 @@ Result<Broker::Topic*> Broker::Open(const std::string& name) {
   if (Topic* const known = Find(name)) return known;
   KDB_ASSIGN_OR_RETURN(catalog::TopicInfo info, deps_.catalog->FindTopic(name));
   const TableId id = info.id;
-  Topic& topic = topics_.try_emplace(id, Topic{{std::move(info), &log_}, {}}).first->second;
+  Topic& topic = topics_.try_emplace(id, Topic{{std::move(info), &log_}, {}, {}}).first->second;
   ids_.emplace(name, id);
   return &topic;
 }
@@ -64,10 +67,18 @@ Status Broker::MakeRoom(TopicState* state, const std::string& group,
   size_t missing = 0;
   const uint32_t first = partition.value_or(0), count = partition ? 1 : state->info.partitions;
   for (uint32_t i = 0; i < count; ++i) missing += state->Find(group, first + i) == nullptr ? 1 : 0;
-  if (cursors_at_most_ + missing > kMaxCursors) Trim(kUnusedWhenFullMillis, state);
-  if (cursors_at_most_ + missing > kMaxCursors) {
-    return {ErrorCode::kTooMany,
-            fmt::format("Consumer groups may have {} partitions open together", kMaxCursors)};
+  const auto full = [&] { return missing != 0 && cursors_at_most_ + missing > kMaxCursors; };
+  if (full() && Now() >= next_trim_) {
+    Trim(kUnusedWhenFullMillis, state);
+    next_trim_ = Now() + 1000;
+  }
+  if (full()) {
+    // New groups do not lock out those that are at work.
+    KDB_ASSIGN_OR_RETURN(const bool established, log_.HasGroup(state->info.id, group));
+    if (!established) {
+      return {ErrorCode::kTooMany,
+              fmt::format("Consumer groups may have {} partitions open together", kMaxCursors)};
+    }
   }
   cursors_at_most_ += missing;
   return {};
@@ -113,6 +124,7 @@ Status Broker::Wait(Topic* topic, const Selection& selection, Polls* poll) {
 }
 
 void Broker::Wake(Topic* topic) {
+  topic->idle.clear();
   waiting_ -= topic->waiting.size();
   ready_.splice(ready_.end(), topic->waiting);
   StartWorker();
@@ -226,24 +238,74 @@ void Broker::Work() {
   }
 }
 
+// Such a group may never acknowledge anything in a quiet partition. After a restart it would begin at
+// a later "latest" there.
+Status Broker::StoreStart(const Fetch& fetch) {
+  if (fetch.partition || fetch.group.empty() || fetch.start.kind != Start::Kind::kLatest) return {};
+  shard::Command command;
+  {
+    const std::lock_guard lock(mutex_);
+    KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(fetch.topic));
+    TopicState& state = topic->state;
+    KDB_RETURN_IF_ERROR(MakeRoom(&state, fetch.group, fetch.partition));
+    for (uint32_t partition = 0; partition < state.info.partitions; ++partition) {
+      KDB_ASSIGN_OR_RETURN(const Cursor* const cursor,
+                           state.CursorOf(fetch.group, partition, fetch.start, Now()));
+      if (cursor->stored) continue;
+      command.topics.push_back(OffsetWrite(shard::TopicWrite::Op::kAcknowledge, state.info,
+                                           fetch.group, partition, cursor->claims.floor()));
+    }
+  }
+  return command.empty() ? Status() : deps_.executor->Execute(std::move(command)).status;
+}
+
+Result<Selection> Broker::Select(Topic* topic, const Fetch& fetch, const Claims::Request& request,
+                                 bool has_waited) {
+  const bool shares = has_waited && !fetch.partition;
+  if (shares) {
+    const auto idle = topic->idle.find({fetch.group, fetch.ordered});
+    if (idle != topic->idle.end() && request.now < idle->second) {
+      return Selection{.next_expiry = idle->second};
+    }
+  }
+  KDB_RETURN_IF_ERROR(MakeRoom(&topic->state, fetch.group, fetch.partition));
+  KDB_ASSIGN_OR_RETURN(const Selection selection, topic->state.Select(fetch, request));
+  if (shares && selection.nothing_for_group) {
+    topic->idle[{fetch.group, fetch.ordered}] = selection.next_expiry;
+  }
+  return selection;
+}
+
 Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
-  for (;;) {
+  const bool has_waited = poll != nullptr && poll->front().empty_offset;
+  if (!has_waited) KDB_RETURN_IF_ERROR(StoreStart(fetch));
+  for (int dead_letters = 0;;) {
     std::unique_lock lock(mutex_);
     KDB_ASSIGN_OR_RETURN(Topic * topic, Open(fetch.topic));
-    KDB_RETURN_IF_ERROR(MakeRoom(&topic->state, fetch.group, fetch.partition));
     Claims::Request request;
     request.consumer = fetch.consumer;
-    request.limit = std::clamp<int64_t>(fetch.limit, 1, kMaxBatchMessages);
+    request.limit = std::min(fetch.limit, kMaxBatchMessages);
     request.now = Now();
     request.expires = request.now + (fetch.visibility_millis != 0 ? fetch.visibility_millis
                                                                   : deps_.visibility_millis);
     request.ordered = fetch.ordered;
     request.max_deliveries = topic->state.info.max_deliveries;
-    KDB_ASSIGN_OR_RETURN(const Selection selection, topic->state.Select(fetch, request));
+    const bool may_wait =
+        poll != nullptr && !stopped_ && fetch.limit != 0 && request.now < poll->front().deadline;
+    if (dead_letters == kDeadLettersAtOnce) {
+      if (may_wait) {
+        ready_.splice(ready_.end(), *poll);
+        return std::optional<Batch>();
+      }
+      request.limit = 0;
+    }
+    KDB_ASSIGN_OR_RETURN(const Selection selection, Select(topic, fetch, request, has_waited));
     if (!selection.claim) {
-      if (poll == nullptr || stopped_ || fetch.limit == 0 ||
-          request.now >= poll->front().deadline) {
-        return std::optional(EmptyBatch(fetch, selection.empty_offset));
+      if (!may_wait) {
+        Batch empty = EmptyBatch(fetch, selection.empty_offset);
+        empty.partitions = topic->state.info.partitions;
+        empty.has_more = dead_letters == kDeadLettersAtOnce;
+        return std::optional(std::move(empty));
       }
       KDB_RETURN_IF_ERROR(Wait(topic, selection, poll));
       return std::optional<Batch>();
@@ -275,6 +337,7 @@ Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
     if (claim.dead) {
       KDB_RETURN_IF_ERROR(
           MoveToDeadLetters(info, fetch, selection.partition, claim.begin, read->front()));
+      ++dead_letters;
       continue;
     }
     Batch batch;
@@ -283,12 +346,14 @@ Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
     batch.next_offset = end;
     batch.has_more = end < claim.end || end - claim.begin == request.limit ||
                      (info.max_deliveries != 0 && claim.delivery == info.max_deliveries);
+    batch.partitions = info.partitions;
     batch.delivery = claim.delivery;
     return std::optional(std::move(batch));
   }
 }
 
 void Broker::WakeBy(Topic* topic, const std::string& group, int64_t when) {
+  topic->idle.clear();
   for (Poll& poll : topic->waiting) {
     if (poll.wake <= when || poll.fetch.group != group) continue;
     poll.wake = when;
@@ -375,16 +440,20 @@ Result<shard::TopicWrite> Broker::PrepareAcknowledgeOnce(const Acknowledgement& 
     return Status(ErrorCode::kInvalidInput,
                   fmt::format("Topic '{}' has no message at offset {} yet", ack.topic, ack.upto));
   }
-  const Cursor* const cursor = topic->state.Find(ack.group, ack.partition);
-  if (cursor != nullptr && !cursor->claims.OneHolderUpTo(ack.upto)) {
-    return Status(
-        ErrorCode::kConflict,
-        fmt::format("another consumer of group '{}' has not acknowledged offset {}; retry, "
-                    "or fetch in order",
-                    ack.group, cursor->claims.floor()));
+  int64_t next = ack.upto + 1;
+  if (const Cursor* const cursor = topic->state.Find(ack.group, ack.partition)) {
+    Claims after = cursor->claims;
+    after.Acknowledge(ack.upto, 0);
+    if (after.floor() < next) {
+      return Status(ErrorCode::kConflict,
+                    fmt::format("another consumer of group '{}' has not acknowledged offset {}; "
+                                "retry, or fetch in order",
+                                ack.group, after.floor()));
+    }
+    next = after.progress();  // later messages may be acknowledged already
   }
   shard::TopicWrite write = OffsetWrite(shard::TopicWrite::Op::kAcknowledgeOnce, topic->state.info,
-                                        ack.group, ack.partition, ack.upto + 1);
+                                        ack.group, ack.partition, next);
   write.first = first;
   return write;
 }
@@ -421,10 +490,12 @@ void Broker::OnRecordChanged(const catalog::MetaRecordChange& change) {
   Topic& topic = topics_.at(id->second);
   Wake(&topic);
   Result<catalog::TopicInfo> now = catalog::DecodeTopic(name, change.after.value_or(""));
-  if (now.ok() && now->id == id->second && now->clears == topic.state.info.clears) {
+  if (now.ok() && now->id == id->second) {
+    if (now->clears != topic.state.info.clears) topic.state.Clear();
     topic.state.info = now.Take();
     return;
   }
+  cursors_at_most_ -= std::min(cursors_at_most_, topic.state.cursors().size());
   topics_.erase(id->second);
   ids_.erase(id);
 }

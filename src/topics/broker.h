@@ -97,12 +97,16 @@ class Broker final : public catalog::MetaListener {
   struct Topic {
     TopicState state;
     Polls waiting;
+    // Groups (and whether they fetch in order) that have found all partitions empty since the last
+    // Wake, and until when that holds. Their other waiting consumers need not look.
+    std::map<std::pair<std::string, bool>, int64_t> idle;
   };
 
   [[nodiscard]] int64_t Now() const { return deps_.clock->MonotonicMicros() / 1000; }
   void Work();
-  // Nothing: `poll`, the list of this one fetch, has moved to those that wait.
+  // Nothing: `poll`, the list of this one fetch, has moved to another list.
   Result<std::optional<Batch>> Attempt(const Fetch& fetch, Polls* poll);
+  Status StoreStart(const Fetch& fetch);
   Status MoveToDeadLetters(const catalog::TopicInfo& topic, const Fetch& fetch, uint32_t partition,
                            int64_t offset, std::string_view stored);
   void OnTimer(int64_t set_for);
@@ -113,6 +117,8 @@ class Broker final : public catalog::MetaListener {
   Topic* Find(const std::string& name);
   Status MakeRoom(TopicState* state, const std::string& group, std::optional<uint32_t> partition);
   void Trim(int64_t unused_millis, const TopicState* keep);
+  Result<Selection> Select(Topic* topic, const Fetch& fetch, const Claims::Request& request,
+                           bool has_waited);
   Status Wait(Topic* topic, const Selection& selection, Polls* poll);
   void Wake(Topic* topic);
   // The group's waiting fetches are tried again by then.
@@ -128,6 +134,7 @@ class Broker final : public catalog::MetaListener {
   Polls ready_;
   size_t waiting_ = 0;          // in all topics
   size_t cursors_at_most_ = 0;  // they are counted when this reaches the limit
+  int64_t next_trim_ = 0;
   int workers_ = 0;
   int64_t timer_ = kNoTime;
   bool stopped_ = false;

@@ -22,7 +22,11 @@ std::optional<Claims::Claim> Claims::Take(const Request& request, int64_t end) {
   const auto expired = [&](const Ranges::value_type& r) { return r.second.expires <= request.now; };
   const auto first = std::ranges::find_if(ranges_, expired);
   const bool again = first != ranges_.end();
-  if (!again && (cursor_ >= end || ranges_.size() >= kMaxRanges)) return std::nullopt;
+  if (!again && cursor_ >= end) return std::nullopt;
+  if (ranges_.size() >= kMaxRanges &&
+      ranges_.size() - static_cast<size_t>(std::ranges::count_if(ranges_, expired)) >= kMaxRanges) {
+    return std::nullopt;
+  }
 
   Claim claim;
   claim.begin = again ? first->first : cursor_;
@@ -37,6 +41,7 @@ std::optional<Claims::Claim> Claims::Take(const Request& request, int64_t end) {
     for (auto next = std::next(first);
          next != ranges_.end() && next->first == claim.end && expired(*next); ++next) {
       claim.end = next->second.end;
+      claim.delivery = std::max(claim.delivery, next->second.deliveries + 1);
     }
     if (claim.end == cursor_) claim.end = std::max(claim.end, end);
   }
@@ -44,7 +49,7 @@ std::optional<Claims::Claim> Claims::Take(const Request& request, int64_t end) {
 
   SplitAt(claim.end);
   ranges_[claim.begin] = {claim.end, claim.dead ? 0 : request.consumer, request.expires,
-                          claim.delivery};
+                          claim.delivery, request.ordered};
   ranges_.erase(ranges_.upper_bound(claim.begin), ranges_.lower_bound(claim.end));
   cursor_ = std::max(cursor_, claim.end);
   return claim;
@@ -55,31 +60,23 @@ void Claims::GiveBack(const Request& request, int64_t from) {
   if (at == ranges_.end() || at->second.expires != request.expires) return;
   SplitAt(from);
   Range& rest = ranges_.at(from);
-  rest = {rest.end, 0, 0, rest.deliveries - 1};
+  rest = {rest.end, 0, 0, rest.deliveries - 1, rest.ordered};
 }
 
 void Claims::Acknowledge(int64_t upto, ConsumerId consumer) {
   acknowledged_ = std::max(acknowledged_, upto + 1);
-  if (upto >= cursor_) return SkipTo(upto + 1);
   SplitAt(upto + 1);
-  if (const auto named = Find(upto); named != ranges_.end()) {
-    if (consumer == 0) consumer = named->second.consumer;
+  const auto named = Find(upto);
+  if (upto >= cursor_ || (named != ranges_.end() && named->second.ordered)) return SkipTo(upto + 1);
+  if (named != ranges_.end()) {
+    // Only its holder ever got a message of one delivery, whatever token that one has now.
+    if (consumer == 0 || named->second.deliveries == 1) consumer = named->second.consumer;
     ranges_.erase(named);
   }
   if (consumer == 0) return;
   for (auto at = ranges_.begin(); at != ranges_.end() && at->first < upto;) {
     at = at->second.consumer == consumer ? ranges_.erase(at) : std::next(at);
   }
-}
-
-bool Claims::OneHolderUpTo(int64_t upto) const {
-  if (upto >= cursor_) return true;
-  const auto named = Find(upto);
-  const ConsumerId holder = named == ranges_.end() ? 0 : named->second.consumer;
-  for (auto at = ranges_.begin(); at != ranges_.end() && at->first <= upto; ++at) {
-    if (at != named && (holder == 0 || at->second.consumer != holder)) return false;
-  }
-  return true;
 }
 
 void Claims::Remove(int64_t offset) {

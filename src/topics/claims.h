@@ -42,12 +42,9 @@ class Claims {
   // The part of a claim from `from` on did not reach its consumer, and does not count as delivered.
   void GiveBack(const Request& request, int64_t from);
 
-  // Acknowledges the claim that holds `upto` up to there, and the earlier claims of `consumer`;
-  // without one, of whoever holds that claim. An offset that was never given out acknowledges
-  // everything before it.
+  // Acknowledges `upto`, and what its consumer was given before it: `consumer`, or with 0 whoever holds
+  // the message. All before it is acknowledged when it was given out in order, or never.
   void Acknowledge(int64_t upto, ConsumerId consumer);
-  // Whether Acknowledge(upto, 0) would leave nothing before `upto`.
-  [[nodiscard]] bool OneHolderUpTo(int64_t upto) const;
   // One message counts as acknowledged.
   void Remove(int64_t offset);
   // Everything before `offset` is acknowledged, or deleted.
@@ -65,7 +62,7 @@ class Claims {
   // When the next claim that is held now expires, or kNoTime.
   [[nodiscard]] int64_t NextExpiry(int64_t now) const;
 
-  // With so many unacknowledged batches a group gets no new messages.
+  // A group that holds so many batches gets no more.
   static constexpr size_t kMaxRanges = 1024;
 
  private:
@@ -74,6 +71,7 @@ class Claims {
     ConsumerId consumer;
     int64_t expires;
     uint32_t deliveries;
+    bool ordered;  // whoever got it had all open messages before it
   };
   using Ranges = std::map<int64_t, Range>;  // by first offset
 

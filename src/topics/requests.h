@@ -51,7 +51,8 @@ struct Batch {
   // Behind the last message. Of an empty batch: where the group would begin after a restart.
   int64_t next_offset = 0;
   bool has_more = false;
-  uint32_t delivery = 0;  // how often the group has got its first message; 0: there is no group
+  uint32_t partitions = 0;  // of the topic; 0: not looked at
+  uint32_t delivery = 0;    // how often the group has got its first message; 0: there is no group
 
   [[nodiscard]] int64_t first_offset() const {
     return next_offset - static_cast<int64_t>(messages.size());

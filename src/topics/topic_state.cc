@@ -82,7 +82,7 @@ Result<Selection> TopicState::SelectIn(uint32_t partition, const Fetch& fetch,
 }
 
 Result<Selection> TopicState::Select(const Fetch& fetch, const Claims::Request& request) {
-  bool may_take = fetch.limit > 0;
+  bool may_take = request.limit > 0;
   if (fetch.one_at_a_time) {
     ForEachCursor(fetch.group, [&](const Cursor& cursor) {
       may_take = may_take && !cursor.claims.HeldBy(fetch.consumer, request.now);
@@ -98,6 +98,7 @@ Result<Selection> TopicState::Select(const Fetch& fetch, const Claims::Request& 
   // is longest ago comes first.
   std::vector<std::pair<uint64_t, uint32_t>> order;
   Selection none;
+  none.nothing_for_group = may_take;
   for (uint32_t partition = 0; partition < info.partitions; ++partition) {
     KDB_ASSIGN_OR_RETURN(const Selection looked, SelectIn(partition, fetch, request, false));
     none.next_expiry = std::min(none.next_expiry, looked.next_expiry);
@@ -131,6 +132,11 @@ bool TopicState::Apply(const shard::TopicEvent& event) {
   cursor->claims.SkipTo(event.next);
   cursor->stored = event.next;
   return event.kind == Kind::kReset || cursor->claims.ranges() < ranges;
+}
+
+void TopicState::Clear() {
+  spans_.clear();
+  for (auto& [key, cursor] : cursors_) cursor = {Claims(0), std::nullopt, cursor.used};
 }
 
 void TopicState::Release(const std::string& group, ConsumerId consumer) {

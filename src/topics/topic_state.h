@@ -28,6 +28,7 @@ struct Selection {
   uint32_t partition = 0;
   std::optional<Claims::Claim> claim;  // nothing: there are no messages for it now
   int64_t empty_offset = 0;            // Batch::next_offset then
+  bool nothing_for_group = false;      // in any partition, whichever consumer asks
   int64_t next_expiry = kNoTime;       // when there may be some without a commit
 };
 
@@ -39,6 +40,7 @@ class TopicState {
 
   catalog::TopicInfo info;
 
+  // With a limit of 0 in `request` it only looks.
   Result<Selection> Select(const Fetch& fetch, const Claims::Request& request);
   // `start` counts for a group that is new there. kInvalidInput: there is no such partition.
   Result<Cursor*> CursorOf(const std::string& group, uint32_t partition, const Start& start,
@@ -55,6 +57,8 @@ class TopicState {
 
   // Whether a waiting consumer may get something now.
   bool Apply(const shard::TopicEvent& event);
+  // CLEAR TOPIC: the groups go on with the first message behind it.
+  void Clear();
   void Release(const std::string& group, ConsumerId consumer);
   void NoteUse(const std::string& group, int64_t now);
   // Forgets cursors that the store knows as well, and those that nobody used since `before`.

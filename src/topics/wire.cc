@@ -159,6 +159,7 @@ Status AppendBatch(std::string_view topic, const Batch& batch, std::string* json
     json->append(R"(,"op":")").append(catalog::OperationTitle(message.operation)).append("\"}");
   }
   *json += fmt::format(R"(],"next_offset":{},"has_more":{})", batch.next_offset, batch.has_more);
+  if (batch.partitions > 1) *json += fmt::format(R"(,"partitions":{})", batch.partitions);
   if (batch.delivery != 0) *json += fmt::format(R"(,"delivery":{})", batch.delivery);
   return {};
 }

@@ -1,10 +1,12 @@
 """`kalam doctor`, where something is wrong."""
+import json
 import os
 import subprocess
 import unittest
 
 from kalamcli import KalamCase
 from kalamdb import GENEROUS, PASSWORD, Server
+from test_jobs import wait_for
 
 
 class Doctor(KalamCase):
@@ -29,6 +31,15 @@ class Doctor(KalamCase):
             root.sql("CREATE USER 'greedy' WITH PASSWORD '%s' ROLE user" % PASSWORD)
             server.login("greedy").sql("SELECT COUNT(*) FROM generate_series(1, 20000) a, generate_series(1, 20000) b WHERE a + b = 7")
             self.assertIn("The busiest account is 'greedy'", self.examine(server)[1])
+            endless = server.connect()
+            endless.request("POST", "/v1/api/sql", json.dumps({"sql": "SELECT COUNT(*) FROM generate_series(1, 100000) a, generate_series(1, 100000) b, generate_series(1, 100000) c"}),
+                            {"Content-Type": "application/json", "Authorization": "Bearer " + server.login("greedy").token})
+            [[statement]] = wait_for(lambda: root.rows("SELECT statement_id FROM system.running_statements WHERE seconds >= 2"))
+            self.assertIn("A statement of 'greedy' is running", self.examine(server)[1])
+            root.sql("KILL STATEMENT '%s'" % statement)
+            self.assertEqual(endless.getresponse().status, 400)
+            endless.close()
+            self.assertTrue(root.rows("SELECT 1 FROM system.slow_statements WHERE query LIKE '%100000) c'"))
             server.stop()
             code, text = self.examine(server, login=False)
             self.assertEqual(code, 1, text)

@@ -228,6 +228,10 @@ class TestKalamConsume(ServedCase):
         self.assertEqual(root.rows("SELECT * FROM system.consumer_groups"), [])
         self.assertEqual([consumed(2, "--group", "g"), consumed(1, "--group", "g")], [[1, 2], [3]])
         self.assertIn("has the partitions 0 to 0", self.kalam("--consume", "--topic", "a.t", "--partition", "1").stderr)
+        root.sql("CREATE TOPIC a.wide PARTITIONS 3; ALTER TOPIC a.wide ADD SOURCE a.rows ON UPDATE; ALTER TABLE a.rows ADD COLUMN n INT; UPDATE a.rows SET n = 1 WHERE id > 0")
+        r = self.kalam("--consume", "--topic", "a.wide", "--from", "earliest", "--json", "--consume-limit", "3", "--group", "wide")
+        self.assertGreater(len({json.loads(line)["partition"] for line in r.stdout.splitlines()}), 1)
+        self.assertEqual(root.value("SELECT SUM(lag) FROM system.consumer_groups WHERE group_id = 'wide'"), "0")
         # One that runs on acknowledges what it has printed.
         running = self.start("--consume", "--topic", "a.t", "--from", "earliest", "--group", "on")
         wait_for(lambda: root.rows("SELECT last_acked_offset FROM system.topic_offsets WHERE group_id = 'on'") == [["2"]])

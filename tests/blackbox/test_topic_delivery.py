@@ -144,6 +144,14 @@ class Delivery(unittest.TestCase):
                 waiting.close()
                 logs.append([node.login().rows("CONSUME FROM app.changes PARTITION %d FROM EARLIEST LIMIT 10000" % p) for p in range(PARTITIONS)])
             self.assertTrue(logs[0] == logs[1] == logs[2])
+            # More consumers wait at a follower than it has threads for one account.
+            waiting = [Consumer(cluster.nodes[0].login(), "app.changes", "late%d" % i, partition_id="any") for i in range(40)]
+            for consumer in waiting:
+                consumer.begin_poll(timeout_seconds=25)
+            root = cluster.nodes[0].login()
+            until(lambda: root.value("SELECT COUNT(*) FROM system.consumer_groups WHERE group_id LIKE 'late%'") == str(40 * PARTITIONS), "all have asked")
+            root.sql("INSERT INTO app.counts VALUES (-1, 1)")
+            self.assertEqual([[m["key"] for m in consumer.receive()["messages"]] for consumer in waiting], [["-1"]] * 40)
             until(lambda: self.refusal_of_push(cluster.nodes[0], load.root.token) == "NOT_LEADER", "a follower says that it does not push")
 
     def refusal_of_push(self, node, token):

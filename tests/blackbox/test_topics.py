@@ -11,6 +11,7 @@ from pgwire import PgServer, psycopg
 from test_jobs import ended, job_of, wait_for
 
 SETTINGS = GENEROUS + "[topics]\nretention_check_seconds = 1\n"
+SOON = 3  # seconds of a claim that has to last for the next few requests, on a busy machine too
 numbers = itertools.count()
 
 
@@ -62,7 +63,7 @@ class Publishing(TopicCase):
         self.bot.sql("EXECUTE AS USER ann (UPDATE %s SET n = 2 WHERE id = 7)" % self.table)
         self.ann.sql("UPDATE %s SET n = 3 WHERE id = 8; DELETE FROM %s WHERE id = 7" % (self.table, self.table))
         inserted, updated, deleted = self.messages()
-        self.assertEqual(payload(inserted), {"id": "7", "v": "hi", "n": 1, "_seq": seq, "_commit_seq": seq, "_deleted": False, "_table": self.table})
+        self.assertEqual({**payload(inserted), "_commit_seq": None}, {"id": "7", "v": "hi", "n": 1, "_seq": seq, "_commit_seq": None, "_deleted": False, "_table": self.table})
         self.assertLessEqual(before, inserted.pop("timestamp_ms"))
         del inserted["payload"]
         self.assertEqual(inserted, {"topic_id": self.topic, "partition_id": 0, "offset": 0, "key": "7", "user": "ann", "op": "Insert"})
@@ -103,6 +104,8 @@ class Publishing(TopicCase):
         self.root.sql("BEGIN; INSERT INTO %s (id) VALUES (6); ROLLBACK" % self.table)
         self.root.sql("BEGIN; INSERT INTO {0} (id) VALUES (8); UPDATE {0} SET v = 'x' WHERE id = 0; COMMIT".format(self.table))
         self.assertEqual([(m["offset"], m["key"]) for m in self.messages()], [(0, "0"), (1, "8"), (2, "0")])
+        first, second, third = (int(payload(m)["_commit_seq"]) for m in self.messages())
+        self.assertTrue(first < second == third)
 
     def test_messages_outlive_the_shape_and_the_name_of_their_table(self):
         self.make()
@@ -116,6 +119,48 @@ class Publishing(TopicCase):
         self.assertEqual([(m["op"], payload(m)["v"], payload(m)["n"], payload(m)["_table"]) for m in now[2:]],
                          [("Delete", "cold", 4, "app.renamed"), ("Insert", None, 4, "app.renamed")])
         self.assertEqual(self.root.value("SELECT routes FROM system.topics WHERE topic_id = $1", [self.topic]), "[]")
+
+    def test_a_key_of_several_columns_has_one_history_whatever_happens_to_them(self):
+        self.make("a INT, b DOUBLE, v INT, PRIMARY KEY (a, b)", topic="PARTITIONS 8")
+        for sql in ("INSERT INTO {0} VALUES " + ", ".join("(%d, 0.0, %d)" % (i, i) for i in range(20)),
+                    "ALTER TABLE {0} RENAME COLUMN b TO z; ALTER TABLE {0} ALTER COLUMN a TYPE BIGINT",
+                    "UPDATE {0} SET z = CAST('-0' AS DOUBLE) WHERE a >= 0",
+                    "UPDATE {0} SET a = 1 - a WHERE a < 2",
+                    "UPDATE {0} SET a = 100 WHERE a = 2",
+                    "BEGIN; UPDATE {0} SET a = 101 WHERE a = 3; DELETE FROM {0} WHERE a = 101; COMMIT",
+                    "DELETE FROM {0} WHERE a = 4; INSERT INTO {0} VALUES (4, 0, 44)"):
+            self.root.sql(sql.format(self.table))
+        mirror, partitions = {}, {}
+        for partition in range(8):
+            for m in self.messages(partition_id=partition):
+                row = payload(m)
+                self.assertEqual(partitions.setdefault(int(row["a"]), partition), partition)
+                self.assertEqual(row["_deleted"], m["op"] == "Delete")
+                if row["_deleted"]:
+                    del mirror[int(row["a"])]
+                else:
+                    mirror[int(row["a"])] = row["v"]
+        self.assertEqual(mirror, {int(a): v for a, v in self.root.rows("SELECT a, v FROM " + self.table)})
+
+    def test_a_long_value_is_left_out_and_named(self):
+        self.make("v TEXT, w TEXT, id INT PRIMARY KEY")
+        self.root.sql("INSERT INTO %s VALUES (REPEAT('x', 2000000), 'short', 1)" % self.table)
+        [row] = map(payload, self.messages())
+        self.assertEqual((row["id"], row["w"], row["_omitted"], "v" in row), (1, "short", ["v"], False))
+
+    def test_what_the_writer_adds_to_a_commit_is_bounded(self):
+        with Server(extra=GENEROUS + "[execution]\nmax_write_bytes = 1000000\n") as server:
+            root = server.login()
+            root.sql("CREATE TABLE t (id INT PRIMARY KEY, v TEXT)")
+            inserts = ["INSERT INTO t VALUES (%d, REPEAT('x', 200000))" % i for i in range(9)]
+            for insert in inserts[:6]:
+                root.sql(insert)
+            self.assertIn("writes more than 1000000 bytes", root.error("DELETE FROM t WHERE id IN (0, 1, 2, 3, 4, 5)").message)
+            for name in "ab":
+                root.sql("CREATE TOPIC default.{0}; ALTER TOPIC default.{0} ADD SOURCE t ON INSERT".format(name))
+            self.assertIn("writes more than 1000000 bytes", root.error("; ".join(["BEGIN", *inserts[6:], "COMMIT"])).message)
+            root.sql("; ".join(["BEGIN", *inserts[7:], "COMMIT"]))
+            self.assertEqual(root.rows("SELECT next_offset FROM system.topic_partitions"), [["2"], ["2"]])
 
     def test_a_key_stays_in_its_partition(self):
         self.make(topic="PARTITIONS 4")
@@ -150,7 +195,7 @@ class Groups(TopicCase):
         """It sends its position, and acknowledges several batches at once."""
         self.make()
         self.insert(6)
-        consumer = self.consumer(limit=2, visibility_timeout_seconds=1)
+        consumer = self.consumer(limit=2, visibility_timeout_seconds=SOON)
         self.assertEqual([consumer.offsets(), consumer.offsets(start={"Offset": 2}), consumer.offsets(start={"Offset": 99})], [[0, 1], [2, 3], [4, 5]])
         consumer.ack(4)
         consumer.ack(1)
@@ -164,7 +209,7 @@ class Groups(TopicCase):
     def test_expired_messages_come_again_unchanged_around_those_that_are_held(self):
         self.make()
         self.insert(20)
-        first = self.consumer().poll(limit=10, visibility_timeout_seconds=1)
+        first = self.consumer().poll(limit=10, visibility_timeout_seconds=SOON)
         self.assertEqual(self.consumer().offsets(limit=10), list(range(10, 20)))
         again = self.consumer().poll(timeout_seconds=20)
         self.assertEqual((again["messages"], again["delivery"], again["has_more"]), (first["messages"], 2, False))
@@ -172,7 +217,7 @@ class Groups(TopicCase):
     def test_an_acknowledgement_does_not_cover_what_a_dead_consumer_took(self):
         self.make()
         self.insert(4)
-        dead = self.consumer(client=self.root, limit=2, visibility_timeout_seconds=1)
+        dead = self.consumer(client=self.root, limit=2, visibility_timeout_seconds=SOON)
         alive = self.consumer()
         self.assertEqual((dead.offsets(), alive.offsets()), ([0, 1], [2, 3]))
         alive.ack(3)
@@ -210,20 +255,21 @@ class Groups(TopicCase):
     def test_a_waiting_consumer_gets_nothing_once_it_has_left_or_lost_its_role(self):
         self.make()
         self.root.sql("CREATE USER former WITH PASSWORD '%s' ROLE service" % PASSWORD)
-        left, former = self.consumer("left"), self.consumer("former", self.server.login("former"))
-        for consumer, group in ((left, "left"), (former, "former")):
+        self.root.sql("CREATE USER revoked WITH PASSWORD '%s' ROLE service" % PASSWORD)
+        left, former, revoked = self.consumer("left"), *(self.consumer(name, self.server.login(name)) for name in ("former", "revoked"))
+        for consumer, group in ((left, "left"), (former, "former"), (revoked, "revoked")):
             consumer.begin_poll(timeout_seconds=25)
             self.await_group(group)
         left.close()
-        self.root.sql("ALTER USER former SET ROLE user")
+        self.root.sql("ALTER USER former SET ROLE user; ALTER USER revoked LOGOUT")
         self.insert(1)
-        self.assertEqual(former.receive()["messages"], [])
+        self.assertEqual([former.receive()["messages"], revoked.receive()["messages"]], [[], []])
         self.assertEqual(self.consumer("left").offsets(), [0])
 
     def test_a_batch_ends_at_its_bytes_and_the_rest_follows(self):
         self.make()
         for i in range(5):
-            self.root.sql("INSERT INTO %s VALUES (%d, REPEAT('x', %d))" % (self.table, i, 2_000_000 if i == 2 else 400_000))
+            self.root.sql("INSERT INTO %s VALUES (%d, REPEAT('x', %d))" % (self.table, i, 1_000_000 if i == 2 else 400_000))
         consumer = self.consumer()
         batches = [consumer.poll() for _ in range(3)]
         self.assertEqual([([m["offset"] for m in b["messages"]], b["has_more"], b["delivery"]) for b in batches],
@@ -243,6 +289,51 @@ class Groups(TopicCase):
         self.assertEqual((letter["key"], payload(letter)["id"], payload(letter)["_origin"]),
                          ("1", 1, {"topic_id": self.topic, "group_id": "g", "partition_id": 0, "offset": 1}))
         self.assertIn("takes the dead letters", self.root.error("DROP TOPIC app.dead").message)
+
+    def test_one_fetch_moves_only_a_few_dead_letters(self):
+        self.root.sql("CREATE TOPIC app.many_dead")
+        self.make()
+        self.insert(40)
+        consumer = self.consumer(visibility_timeout_seconds=1)
+        self.assertEqual(len(consumer.offsets()), 40)
+        self.root.sql("ALTER TOPIC %s SET (max_deliveries = 1, dead_letter_topic = 'app.many_dead')" % self.topic)
+        wait_for(lambda: consumer.poll()["has_more"])
+        self.assertLess(len(self.messages(topic_id="app.many_dead")), 40)
+        consumer.begin_poll(timeout_seconds=25)
+        wait_for(lambda: len(self.messages(topic_id="app.many_dead")) == 40)
+
+    def test_a_group_of_any_partition_remembers_where_it_began(self):
+        self.make(topic="PARTITIONS 4")
+        self.insert(2)
+        self.assertEqual(self.consumer(partition_id="any", start="Latest").offsets(), [])
+        self.server.kill()
+        self.server.start()
+        self.insert(20)
+        consumer = self.consumer(partition_id="any", start="Latest")
+        self.assertEqual(sum(len(consumer.offsets()) for _ in range(4)), 20)
+
+    def test_a_group_gets_what_comes_behind_a_clear_and_nothing_from_before_commits_again(self):
+        self.make()
+        consumer = self.consumer(start="Latest")
+        consumer.poll()
+        self.insert(1)
+        once = "BEGIN; ACK %s GROUP g UPTO OFFSET %d; COMMIT" % (self.topic, consumer.offsets()[0])
+        self.bot.sql(once)
+        self.root.sql("CLEAR TOPIC " + self.topic)
+        self.insert(1)
+        self.assertEqual(consumer.offsets(), [1])
+        self.assertIn("Conflict", self.bot.error(once).message)
+
+    def test_new_groups_do_not_lock_out_one_that_is_at_work(self):
+        self.make(topic="PARTITIONS 256")
+        self.insert(1000)
+        working = self.consumer()
+        working.ack(working.offsets(limit=1)[0])
+        with self.assertRaisesRegex(TopicError, "^429"):
+            for i in range(300):
+                working.poll(group_id="junk%d" % i, partition_id="any", limit=0)
+        self.assertEqual(len(working.offsets(partition_id="any", limit=1)), 1)
+        self.root.sql("DROP TOPIC " + self.topic)
 
     def test_a_reset_replays_and_the_lag_is_shown(self):
         self.make()
@@ -316,7 +407,10 @@ class Statements(TopicCase):
         self.assertRaisesRegex(SqlError, "no message at offset 6", handle, "UPTO OFFSET 6")
         self.assertEqual((self.consumer(consumer_id="a").offsets(limit=1), self.consumer(consumer_id="b").offsets(limit=1)), ([3], [4]))
         self.assertRaisesRegex(SqlError, "another consumer", handle, "UPTO OFFSET 4")
-        self.assertEqual((self.root.value("SELECT COUNT(*) FROM app.done"), self.acknowledged()), ("2", [["g", 0, "2"]]))
+        self.consumer(consumer_id="b").ack(4)
+        self.assertEqual(self.acknowledged(), [["g", 0, "2"]])
+        handle("UPTO OFFSET 3")
+        self.assertEqual((self.root.value("SELECT COUNT(*) FROM app.done"), self.acknowledged()), ("3", [["g", 0, "4"]]))
 
     def test_a_transaction_over_several_requests_may_hold_nothing_but_an_acknowledgement(self):
         self.make()
@@ -423,7 +517,7 @@ class Pushing(TopicCase):
 
     def test_a_message_longer_than_the_queue_of_a_connection_arrives(self):
         self.make()
-        self.root.sql("INSERT INTO %s VALUES (1, REPEAT('x', 8000000))" % self.table)
+        self.root.sql("INSERT INTO %s VALUES (1, REPEAT(CHR(1), 1000000))" % self.table)
         self.assertEqual(self.offsets(self.begin()[1]), [0])
 
     def test_refusals_end_the_consumer_and_not_the_connection(self):

@@ -8,6 +8,14 @@ const payloadOf = (message: Row) => new TextDecoder().decode(Uint8Array.from(mes
 const column = (name: string, data_type: string) => ({name, data_type}) as Column;
 const messageColumns = [column('offset', 'BigInt'), column('time', 'Timestamp'), column('op', 'Text'), column('key', 'Text'),
                         column('user_id', 'Text'), column('content', 'Text')];
+const topicColumns = [column('topic_id', 'Text'), column('partitions', 'Int'), column('sources', 'Text'), column('dead_letter_topic', 'Text')];
+
+/** "app.notes (insert, delete)" */
+function sourcesOf({routes}: Row) {
+  const byTable = new Map<string, string[]>();
+  for (const {table_id: table, op} of JSON.parse(routes)) byTable.set(table, [...byTable.get(table) ?? [], op]);
+  return [...byTable].map(([table, ops]) => `${table} (${ops.join(', ')})`).join(', ');
+}
 
 /** Reads without a group, so that looking takes nothing from any consumer. */
 function Messages({topic}: {topic: string}) {
@@ -52,7 +60,9 @@ function groupActions(group: Row, again: () => void) {
 
 export function Topics() {
   const [topic, setTopic] = useState('');
-  const topicActions = ({topic_id: id}: Row) => (
+  const [topics, problem] = useRows('SELECT topic_id, partitions, routes, dead_letter_topic FROM system.topics ORDER BY topic_id', 5);
+  const rows = topics?.map(row => ({...row, sources: sourcesOf(row)}));
+  const actions = ({topic_id: id}: Row) => (
     <>
       <button type="button" onClick={() => setTopic(id)}>Messages</button>
       <Act label="Clear" ask={`Delete all messages of ${id}, and the offsets of its groups?`} action={() => db.sql(`CLEAR TOPIC ${quote(id)}`)} />
@@ -61,8 +71,8 @@ export function Topics() {
   return (
     <>
       <h1>Topics</h1>
-      <Listing title="All topics" actions={topicActions}
-               sql="SELECT topic_id, partitions, retention_seconds, retention_max_bytes, max_deliveries, dead_letter_topic, routes FROM system.topics ORDER BY topic_id" />
+      <Problem text={problem} />
+      {rows && <Grid caption="Topics" columns={topicColumns} rows={rows} actions={actions} />}
       {topic && <Messages key={topic} topic={topic} />}
       <Listing title="Consumer groups" seconds={2} actions={groupActions}
                sql="SELECT * FROM system.consumer_groups ORDER BY topic_id, group_id, partition_id LIMIT 1000" />

@@ -373,6 +373,17 @@ TEST_F(ClockTest, AStepBackIsCountedOnce) {
   EXPECT_EQ(executor_->stats().clock_regressions, 2u);
 }
 
+TEST_F(ClockTest, AJumpAheadIsToldFromTimeThatPasses) {
+  constexpr int64_t kHour = 3'600'000'000;
+  ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, 1, "a")}).status.ok());
+  manual_.Advance(kHour);
+  ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, 2, "a")}).status.ok());
+  EXPECT_EQ(executor_->stats().clock_leaps, 0u);
+  manual_.SetWall(manual_.WallMicros() + kHour);
+  ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, 3, "a")}).status.ok());
+  EXPECT_EQ(executor_->stats().clock_leaps, 1u);
+}
+
 TEST_F(ClockTest, ThousandsOfVersionsInOneMillisecondRise) {
   int64_t last = 0;
   for (int round = 0; round < 3; ++round) {
