@@ -20,7 +20,7 @@ std::string EncodeTopic(const TopicInfo& topic) {
   }
   AppendVarint(&out, topic.max_deliveries);
   AppendLengthPrefixed(&out, topic.dead_letter_topic);
-  AppendVarint(&out, topic.clears);
+  AppendVarint(&out, static_cast<uint64_t>(topic.cleared_millis));
   AppendVarint(&out, static_cast<uint64_t>(topic.created_millis));
   AppendVarint(&out, static_cast<uint64_t>(topic.updated_millis));
   return out;
@@ -39,7 +39,7 @@ Result<TopicInfo> DecodeTopic(std::string_view name, std::string_view record) {
   }
   topic.max_deliveries = static_cast<uint32_t>(in.Varint());
   topic.dead_letter_topic = in.LengthPrefixed();
-  topic.clears = in.Varint();
+  topic.cleared_millis = static_cast<int64_t>(in.Varint());
   topic.created_millis = static_cast<int64_t>(in.Varint());
   topic.updated_millis = static_cast<int64_t>(in.Varint());
   if (version != kTopicRecordVersion || !in.ok() || !in.empty() || topic.partitions == 0 ||

@@ -2,7 +2,7 @@
 // their tables (RouteInfo).
 //
 //   byte version 1 | varint id, partitions | varint retention in seconds, in bytes: plus one, or 0
-//   | varint most deliveries | text dead letter topic | varint clears | varint created, updated, ms
+//   | varint most deliveries | text dead letter topic | varint cleared, created, updated, ms
 #pragma once
 
 #include <cstdint>
@@ -30,7 +30,7 @@ struct TopicInfo {
   // 0: it is delivered for ever.
   uint32_t max_deliveries = 0;
   std::string dead_letter_topic;
-  uint64_t clears = 0;  // rises with every CLEAR TOPIC
+  int64_t cleared_millis = 0;  // of the last CLEAR TOPIC; 0: never
   int64_t created_millis = 0, updated_millis = 0;
 };
 

@@ -28,6 +28,8 @@ constexpr seconds kPollWait{30};
 // A server delivers again what stays unacknowledged for long.
 constexpr seconds kAcknowledgeAfter{1};
 constexpr int64_t kMaxPartitions = 4096;  // whatever a server says
+// Between any two polls, so that they stay below what a server allows one address.
+constexpr milliseconds kLeastPause{10};
 constexpr int kMaxErrors = 3;
 // Between polls of a server that does not hold them, and after an error.
 constexpr milliseconds kPause{1'000};
@@ -117,7 +119,7 @@ class Consumer {
       if (begun >= acknowledge_by_ && Acknowledge().ok()) acknowledge_by_ = client::kNoDeadline;
       // The first answer tells how many partitions there are. With several, none is waited for.
       seconds wait = acknowledge_by_ == client::kNoDeadline ? kPollWait : kAcknowledgeAfter;
-      if (partitions_.size() > 1 || (!answered && !options_.partition)) wait = seconds(0);
+      if (partitions_.size() > 1 || (!answered && reads_all_)) wait = seconds(0);
       const Partition asked = partitions_[turn];
       const Result<client::TopicBatch> batch = consumer_.Poll(
           asked.start, static_cast<uint32_t>(std::min<uint64_t>(wanted, kBatchMessages)),
@@ -135,8 +137,7 @@ class Consumer {
       }
       errors = 0;
       const bool first = !std::exchange(answered, true);
-      while (!options_.partition &&
-             std::ssize(partitions_) < std::min(batch->partitions, kMaxPartitions)) {
+      while (reads_all_ && std::ssize(partitions_) < std::min(batch->partitions, kMaxPartitions)) {
         partitions_.push_back({std::ssize(partitions_), start_, std::nullopt});
       }
       for (const client::TopicMessage& message : batch->messages)
@@ -144,9 +145,10 @@ class Consumer {
       partitions_[turn].start = {client::TopicStart::Kind::kOffset, batch->next_offset};
       turn = (turn + 1) % partitions_.size();
       empty_in_a_row = batch->messages.empty() && !first ? empty_in_a_row + 1 : 0;
-      if (empty_in_a_row < partitions_.size()) continue;
-      empty_in_a_row = 0;
-      if (Interrupted(std::min(end, begun + kPause))) return Status::Ok();
+      const bool all_empty = empty_in_a_row == partitions_.size();
+      if (all_empty) empty_in_a_row = 0;
+      if (Interrupted(std::min(end, begun + (all_empty ? kPause : kLeastPause))))
+        return Status::Ok();
     }
     return Status::Ok();
   }
@@ -224,6 +226,8 @@ class Consumer {
   Context* context_;
   const ConsumeOptions& options_;
   const client::TopicStart start_;
+  // An offset is of one partition.
+  const bool reads_all_ = !options_.partition && start_.kind != client::TopicStart::Kind::kOffset;
   std::string group_;
   client::TopicConsumer consumer_;
   std::vector<Partition> partitions_{{options_.partition.value_or(0), start_, std::nullopt}};

@@ -391,6 +391,7 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
           [&](const sql::ChangeTopicSource& s) { return Message(ChangeTopicSource(d, *scope, s)); },
           [&](const sql::EmptyTopic& s) { return Message(EmptyTopic(d, *scope, s)); },
           [&](const sql::ResetGroup& s) { return Message(ResetGroup(d, *scope, s)); },
+          [&](const sql::DropGroup& s) { return Message(DropGroup(d, *scope, s)); },
           [&](const sql::Consume& s) { return Rows(Consume(d, *scope, s, rows), rows); },
           [&](const sql::Ack& s) { return Rows(Ack(d, *scope, &session_, s, rows), rows); },
           [&](const sql::Unsupported& s) -> Result<StatementResult> {

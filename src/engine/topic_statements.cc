@@ -172,9 +172,9 @@ Result<std::string> EmptyTopic(const EngineDeps& deps, const Scope& scope,
     KDB_RETURN_IF_ERROR(CheckNoDeadLettersOf(catalog, s.topic));
     KDB_ASSIGN_OR_RETURN(change, catalog.PrepareDropTopic(*topic));
   } else {
-    ++topic->clears;
-    topic->updated_millis = deps.clock->WallMillis();
-    change = catalog::Catalog::PrepareTopic(*topic);
+    catalog::TopicInfo cleared = *topic;
+    cleared.cleared_millis = cleared.updated_millis = deps.clock->WallMillis();
+    change = catalog::Catalog::PrepareTopic(cleared);
   }
   KDB_ASSIGN_OR_RETURN(jobs::JobRequest cleanup,
                        topics::PrepareCleanup(*deps.sources.store, *topic, s.drops, &change));
@@ -200,6 +200,20 @@ Result<std::string> ResetGroup(const EngineDeps& deps, const Scope& scope,
                     MakeAuditEntry(scope, "RESET_CONSUMER_GROUP", s.topic, done));
   KDB_RETURN_IF_ERROR(CommitOffsets(deps, std::move(command)));
   return done;
+}
+
+Result<std::string> DropGroup(const EngineDeps& deps, const Scope& scope, const sql::DropGroup& s) {
+  KDB_RETURN_IF_ERROR(InStatement(topics::CheckName("The name of a group", s.group)));
+  KDB_ASSIGN_OR_RETURN(const catalog::TopicInfo topic, deps.sources.catalog->FindTopic(s.topic));
+  shard::Command command;
+  for (uint32_t partition = 0; partition < topic.partitions; ++partition) {
+    command.topics.push_back(
+        {shard::TopicWrite::Op::kDropGroup, topic.name, topic.id, partition, s.group});
+  }
+  deps.audit->AddTo(&command.meta.emplace(),
+                    MakeAuditEntry(scope, "DROP_CONSUMER_GROUP", s.topic, s.group));
+  KDB_RETURN_IF_ERROR(CommitOffsets(deps, std::move(command)));
+  return fmt::format("Topic '{}' has no group '{}' any more", s.topic, s.group);
 }
 
 std::vector<query::ResultColumn> ConsumeColumns() {

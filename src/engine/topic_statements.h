@@ -21,6 +21,7 @@ Result<std::string> EmptyTopic(const EngineDeps& deps, const Scope& scope,
                                const sql::EmptyTopic& s);
 Result<std::string> ResetGroup(const EngineDeps& deps, const Scope& scope,
                                const sql::ResetGroup& s);
+Result<std::string> DropGroup(const EngineDeps& deps, const Scope& scope, const sql::DropGroup& s);
 
 Status Consume(const EngineDeps& deps, const Scope& scope, const sql::Consume& s,
                StatementRows& rows);

@@ -48,10 +48,19 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
         channel(x->Defer()),
         guard(channel) {}
 
-  void Begin() {
-    if (!deps.forwards->TryRun(share, [self = shared_from_this()] { self->Ask(); })) {
-      channel->Complete(Forwarder::Failed());
-    }
+  // False: no thread takes it.
+  bool Begin() {
+    return deps.forwards->TryRun(share, [self = shared_from_this()] { self->Ask(); });
+  }
+
+  void BeginAgainSoon() {
+    channel->loop()->CallAfter(kFetchAgainMillis, [self = shared_from_this()] {
+      if (self->channel->client_gone()) return;
+      self->request.arrived = std::chrono::steady_clock::now();
+      if (self->Begin()) return;
+      if (IoLoop::NowMillis() < self->wait_until) return self->BeginAgainSoon();
+      self->channel->Complete(Forwarder::Failed());
+    });
   }
 
   void Ask() {
@@ -64,12 +73,7 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
       return again = answer.status == 200 && topics::IsEmptyBatch(answer.body);
     };
     deps.forwarder->Ask(std::move(attempt), channel.get());
-    if (!again) return;
-    channel->loop()->CallAfter(kFetchAgainMillis, [self = shared_from_this()] {
-      if (self->channel->client_gone()) return;
-      self->request.arrived = std::chrono::steady_clock::now();
-      self->Begin();
-    });
+    if (again) BeginAgainSoon();
   }
 
   const ServerDeps& deps;
@@ -110,7 +114,8 @@ class ForwardRoute final : public Route {
       request.http.headers += fmt::format("{}: {}\r\n", name, x->head.value(header));
     }
     request.http.headers += fmt::format("X-Forwarded-For: {}\r\n", x->client.ToString());
-    std::make_shared<Forwarding>(x, std::move(request))->Begin();
+    const auto forwarding = std::make_shared<Forwarding>(x, std::move(request));
+    if (!forwarding->Begin()) forwarding->channel->Complete(Forwarder::Failed());
   }
 };
 

@@ -93,7 +93,9 @@ struct RowCommand {
 struct TopicWrite {
   enum class Op : uint8_t {
     kAcknowledge,      // the group's offset rises to `next`, unless it is there already
-    kAcknowledgeOnce,  // likewise; kConflict when `first` is acknowledged already, or deleted
+    kAcknowledgeOnce,  // likewise; kConflict when `first` is acknowledged already
+    kBegin,            // as kAcknowledge, for a group that only notes where it begins
+    kDropGroup,        // the group has no offset any more
     kReset,            // the group's offset becomes `next`
     kAppend            // `message` is published; only `topic` counts beside it
   };

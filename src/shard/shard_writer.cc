@@ -17,8 +17,9 @@ Status NotEnoughMemory(const std::exception& e) {
   return {ErrorCode::kUnavailable, fmt::format("not enough memory for this write ({})", e.what())};
 }
 
-// The committed row that `w` replaces, whole where its table compares rows; empty: there is none.
-// What is written, be it a tombstone, may have values that only its transaction knew.
+// The committed row that `w` replaces; empty: there is none. The store has only the header of a cold
+// row, so the write brings it along. `w.row` is the last choice, because a transaction may have changed
+// its values before it deleted the row.
 std::string_view RowBefore(const RowWrite& w, const RowView* newest) {
   if (newest == nullptr || newest->deleted()) return {};
   if (!IsColdHeader(newest->bytes())) return newest->bytes();

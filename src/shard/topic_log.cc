@@ -61,19 +61,13 @@ void TopicLog::AppendMessageKey(PartitionId id, int64_t offset, std::string* key
   AppendBigEndian64(key, static_cast<uint64_t>(offset));
 }
 
-Result<LogPoint> TopicLog::BeginOf(PartitionId id, const storage::Snapshot* snapshot) const {
-  LogPoint begin;
-  std::string value;
-  KDB_ASSIGN_OR_RETURN(const bool trimmed,
-                       store_->Get(kTopicFamily, FirstKey(id), snapshot, &value));
-  if (trimmed) KDB_RETURN_IF_ERROR(DecodeMark(value, &begin.offset, &begin.position));
-  return begin;
-}
-
 Result<Extent> TopicLog::ExtentOf(PartitionId id) const {
   const storage::SnapshotPtr snapshot = store_->GetSnapshot();
   Extent extent;
-  KDB_ASSIGN_OR_RETURN(extent.begin, BeginOf(id, snapshot.get()));
+  std::string value;
+  KDB_ASSIGN_OR_RETURN(const bool trimmed,
+                       store_->Get(kTopicFamily, FirstKey(id), snapshot.get(), &value));
+  if (trimmed) KDB_RETURN_IF_ERROR(DecodeMark(value, &extent.begin.offset, &extent.begin.position));
   extent.end = extent.begin;
   storage::Iterator it = store_->NewIterator(kTopicFamily, MessageKey(id, extent.begin.offset),
                                              MessageKey(id, INT64_MAX), snapshot.get());
@@ -143,9 +137,8 @@ void TopicLog::PutOffset(TableId topic, const GroupOffset& offset, storage::Writ
              EncodeMark(offset.next, offset.updated_millis));
 }
 
-void TopicLog::DeleteOffsets(TableId topic, storage::WriteBatch* batch) {
-  const std::string prefix = TopicPrefix(topic, 'G');
-  batch->DeleteRange(kTopicFamily, prefix, storage::PrefixEnd(prefix));
+void TopicLog::DeleteOffset(PartitionId id, std::string_view group, storage::WriteBatch* batch) {
+  batch->Delete(kTopicFamily, OffsetKey(id, group));
 }
 
 void TopicLog::DeleteMessages(PartitionId id, int64_t begin, LogPoint kept,

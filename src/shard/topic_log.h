@@ -44,7 +44,13 @@ struct GroupOffset {
   std::string group;
   uint32_t partition = 0;
   int64_t next = 0;
-  int64_t updated_millis = 0;
+  int64_t updated_millis = 0;  // 0: the group only began there
+
+  // CLEAR TOPIC leaves offsets in place, so that their groups miss nothing that comes later. Clients
+  // see only those that were acknowledged since.
+  [[nodiscard]] bool IsListed(const catalog::TopicInfo& topic) const {
+    return updated_millis > topic.cleared_millis;
+  }
 };
 
 // Reads topics as they are now. Thread-safe.
@@ -53,8 +59,6 @@ class TopicLog {
   explicit TopicLog(const storage::HotStore* store) : store_(store) {}
 
   Result<Extent> ExtentOf(PartitionId id) const;
-  // Extent::begin alone.
-  Result<LogPoint> BeginOf(PartitionId id, const storage::Snapshot* snapshot = nullptr) const;
   // Stored messages from `begin` up to `end`; they end early behind `max_bytes`. None: the one at
   // `begin` was deleted.
   Result<std::vector<std::string>> Read(PartitionId id, int64_t begin, int64_t end,
@@ -68,7 +72,7 @@ class TopicLog {
 
   static void AppendMessageKey(PartitionId id, int64_t offset, std::string* key);
   static void PutOffset(TableId topic, const GroupOffset& offset, storage::WriteBatch* batch);
-  static void DeleteOffsets(TableId topic, storage::WriteBatch* batch);
+  static void DeleteOffset(PartitionId id, std::string_view group, storage::WriteBatch* batch);
   // Deletes the messages from `begin`, the partition's first, up to `kept`.
   static void DeleteMessages(PartitionId id, int64_t begin, LogPoint kept,
                              storage::WriteBatch* batch);

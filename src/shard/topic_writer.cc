@@ -35,7 +35,10 @@ Status TopicWriter::PlaceOf(const Change& change, const catalog::StoredRow& row,
   place->clear();
   const catalog::IndexInfo* const index = change.table->PrimaryIndex();
   if (index == nullptr) {
-    place->assign(change.row_key);
+    // An event is stored under its _seq, whether or not its table declares a key.
+    const bool has_own_key =
+        change.table->kind == TableKind::kStream && AppendMessageKey(*change.table, row, place);
+    if (!has_own_key) place->assign(change.row_key);
     return {};
   }
   // In this form a key stays the same when its columns are renamed or widened.
@@ -71,7 +74,7 @@ Status TopicWriter::EndCommand(uint64_t added, uint64_t most) {
     KDB_RETURN_IF_ERROR(Publish(change));
     return added + record_->writes().bytes() - before > most ? WritesTooMuch(most) : Status();
   };
-  // First, for another row of the command may have taken such a key.
+  // These come first, because another row of the command may have taken such a key.
   for (auto& [left, tombstone] : left_keys_) {
     left.row = tombstone;
     KDB_RETURN_IF_ERROR(publish(left));
@@ -152,39 +155,42 @@ Status TopicWriter::Add(const TopicWrite& write) {
   return topic.id == write.topic_id ? MoveOffset(write) : catalog::NoSuchTopic(write.topic);
 }
 
+Result<std::optional<int64_t>> TopicWriter::OffsetOf(PartitionId id,
+                                                     const std::string& group) const {
+  const auto in_batch = std::find_if(events_.rbegin(), events_.rend(), [&](const TopicEvent& e) {
+    return e.id == id && e.group == group;
+  });
+  if (in_batch == events_.rend()) return log_.OffsetOf(id, group);
+  if (in_batch->kind == TopicEvent::Kind::kGroupDropped) return std::optional<int64_t>();
+  return std::optional(in_batch->next);
+}
+
 Status TopicWriter::MoveOffset(const TopicWrite& write) {
+  using Op = TopicWrite::Op;
   const PartitionId id{write.topic_id, write.partition};
-  const bool resets = write.op == TopicWrite::Op::kReset;
-  if (!resets) {
-    const auto in_batch = std::find_if(events_.rbegin(), events_.rend(), [&](const TopicEvent& e) {
-      return e.id == id && e.group == write.group;
-    });
-    std::optional<int64_t> next;
-    if (in_batch != events_.rend()) {
-      next = in_batch->next;
-    } else {
-      KDB_ASSIGN_OR_RETURN(next, log_.OffsetOf(id, write.group));
-    }
-    if (write.op == TopicWrite::Op::kAcknowledgeOnce && next > write.first) {
+  TopicEvent::Kind kind = TopicEvent::Kind::kAcknowledged;
+  if (write.op == Op::kDropGroup) {
+    kind = TopicEvent::Kind::kGroupDropped;
+  } else if (write.op == Op::kReset) {
+    kind = TopicEvent::Kind::kReset;
+  } else {
+    KDB_ASSIGN_OR_RETURN(const std::optional<int64_t> next, OffsetOf(id, write.group));
+    if (write.op == Op::kAcknowledgeOnce && next > write.first) {
       return {ErrorCode::kConflict,
               fmt::format("group '{}' has acknowledged offset {} of '{}' already", write.group,
                           write.first, write.topic)};
     }
-    if (write.op == TopicWrite::Op::kAcknowledgeOnce) {
-      // CLEAR TOPIC has also deleted what told whether the group had it already.
-      KDB_ASSIGN_OR_RETURN(const LogPoint begin, log_.BeginOf(id));
-      if (write.first < begin.offset) {
-        return {ErrorCode::kConflict,
-                fmt::format("offset {} of '{}' has been deleted", write.first, write.topic)};
-      }
-    }
     if (next >= write.next) return {};
   }
-  TopicLog::PutOffset(id.topic, {write.group, id.partition, write.next, clock_->WallMillis()},
-                      &record_->writes());
+  if (write.op == Op::kDropGroup) {
+    TopicLog::DeleteOffset(id, write.group, &record_->writes());
+  } else {
+    const int64_t millis = write.op == Op::kBegin ? 0 : clock_->WallMillis();
+    TopicLog::PutOffset(id.topic, {write.group, id.partition, write.next, millis},
+                        &record_->writes());
+  }
   record_->RequireSync();
-  events_.push_back({resets ? TopicEvent::Kind::kReset : TopicEvent::Kind::kAcknowledged, id,
-                     write.next, write.group});
+  events_.push_back({kind, id, write.next, write.group});
   return {};
 }
 

@@ -17,7 +17,7 @@ namespace kalamdb::shard {
 
 // What a commit did to one partition.
 struct TopicEvent {
-  enum class Kind : uint8_t { kPublished, kAcknowledged, kReset };
+  enum class Kind : uint8_t { kPublished, kAcknowledged, kReset, kGroupDropped };
   Kind kind;
   PartitionId id;
   int64_t next;       // the offset behind the last message, or behind the last acknowledged one
@@ -75,6 +75,8 @@ class TopicWriter {
   Status PlaceOf(const Change& change, const catalog::StoredRow& row, std::string* place) const;
   Result<Tails::iterator> TailOf(PartitionId id);
   Status Append(PartitionId id, TopicMessage message);
+  // As this batch has left it.
+  Result<std::optional<int64_t>> OffsetOf(PartitionId id, const std::string& group) const;
   Status MoveOffset(const TopicWrite& write);
 
   const storage::HotStore* const store_;

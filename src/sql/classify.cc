@@ -211,6 +211,10 @@ class Classifier {
       if (!IsAdmin(role_)) return AdminOnly("topic management");
       return ParseEmptyTopic(cursor_, /*drops=*/true);
     }
+    if (cursor_.AcceptAll({"CONSUMER", "GROUP"})) {
+      if (!IsAdmin(role_)) return AdminOnly("topic management");
+      return ParseDropGroup(cursor_);
+    }
     if (cursor_.Accept("INDEX")) return ParseDropIndex(cursor_);
     if (cursor_.Accept("POLICY")) return ParseDropPolicy(cursor_);
     if (cursor_.Accept("SEQUENCE")) return ParseDropSequence(cursor_);

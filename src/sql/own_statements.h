@@ -109,6 +109,7 @@ Result<StatementVariant> ParseEmptyTopic(TokenCursor cursor, bool drops);
 Result<StatementVariant> ParseConsume(TokenCursor cursor);
 Result<StatementVariant> ParseAck(TokenCursor cursor);
 Result<StatementVariant> ParseResetGroup(TokenCursor cursor);
+Result<StatementVariant> ParseDropGroup(TokenCursor cursor);
 
 // --- subscribe.cc
 Result<StatementVariant> ParseSubscribeTo(TokenCursor cursor);

@@ -448,25 +448,27 @@ struct ResetGroup {
   uint32_t partition = 0;
   int64_t next = 0;
 };
+struct DropGroup {
+  std::string topic, group;
+};
 
 // Known to the dialect, not built yet: refused with NotImplemented naming `what`.
 struct Unsupported {
   std::string what;  // "CREATE FUNCTION", "GRANT", ...
 };
 
-using StatementVariant =
-    std::variant<SelectPtr, Insert, Update, Delete, CreateNamespace, DropNamespace, AlterNamespace,
-                 UseNamespace, CreateTable, CreateIndex, AddCheck, DropIndex, CreatePolicy,
-                 AlterPolicy, DropPolicy, CreateView, DropView, CreateType, AlterType, DropType,
-                 DropTable, TruncateTable, AlterTable, AlterSteps, AddReference, CreateSequence,
-                 AlterSequence, DropSequence, ChangeOwner, DescribeTable, ShowCreateTable,
-                 ShowTables, ShowNamespaces, ShowStorages, ShowManifest, ShowStats, ShowColumns,
-                 DescribeQueryEngine, ShowAll, SetOption, Explain, CreateUser, AlterUser, DropUser,
-                 Begin, Commit, Rollback, SetSavepoint, RollbackTo, ReleaseSavepoint,
-                 KillTransaction, KillStatement, SubscribeTo, KillLiveQuery, KillJob, ClusterChange,
-                 CreateStorage, AlterStorage, DropStorage, CheckStorage, StorageTable, StorageAll,
-                 BackupDatabase, RestoreDatabase, ExportUserData, ShowExport, CreateTopic,
-                 AlterTopic, ChangeTopicSource, EmptyTopic, Consume, Ack, ResetGroup, Unsupported>;
+using StatementVariant = std::variant<
+    SelectPtr, Insert, Update, Delete, CreateNamespace, DropNamespace, AlterNamespace, UseNamespace,
+    CreateTable, CreateIndex, AddCheck, DropIndex, CreatePolicy, AlterPolicy, DropPolicy,
+    CreateView, DropView, CreateType, AlterType, DropType, DropTable, TruncateTable, AlterTable,
+    AlterSteps, AddReference, CreateSequence, AlterSequence, DropSequence, ChangeOwner,
+    DescribeTable, ShowCreateTable, ShowTables, ShowNamespaces, ShowStorages, ShowManifest,
+    ShowStats, ShowColumns, DescribeQueryEngine, ShowAll, SetOption, Explain, CreateUser, AlterUser,
+    DropUser, Begin, Commit, Rollback, SetSavepoint, RollbackTo, ReleaseSavepoint, KillTransaction,
+    KillStatement, SubscribeTo, KillLiveQuery, KillJob, ClusterChange, CreateStorage, AlterStorage,
+    DropStorage, CheckStorage, StorageTable, StorageAll, BackupDatabase, RestoreDatabase,
+    ExportUserData, ShowExport, CreateTopic, AlterTopic, ChangeTopicSource, EmptyTopic, Consume,
+    Ack, ResetGroup, DropGroup, Unsupported>;
 
 // One statement of a batch, its EXECUTE AS USER wrapper taken off.
 struct Statement {

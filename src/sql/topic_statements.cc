@@ -245,4 +245,13 @@ Result<StatementVariant> ParseResetGroup(TokenCursor cursor) {
   return StatementVariant(std::move(reset));
 }
 
+Result<StatementVariant> ParseDropGroup(TokenCursor cursor) {
+  DropGroup drop;
+  KDB_ASSIGN_OR_RETURN(drop.group, GroupName(&cursor));
+  KDB_RETURN_IF_ERROR(cursor.Expect("ON"));
+  KDB_ASSIGN_OR_RETURN(drop.topic, TopicName(&cursor));
+  KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
+  return StatementVariant(std::move(drop));
+}
+
 }  // namespace kalamdb::sql

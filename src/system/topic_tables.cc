@@ -73,6 +73,7 @@ Status FillTopicOffsets(const ScanContext& context, RowWriter& rows) {
   bool more = true;
   for (size_t i = 0; more && i < all.size(); ++i) {
     KDB_RETURN_IF_ERROR(log.ForEachOffset(all[i].id, [&](const shard::GroupOffset& offset) {
+      if (!offset.IsListed(all[i])) return true;
       rows.Text(all[i].name).Text(offset.group).Number(offset.partition).Number(offset.next - 1);
       return more = rows.Millis(offset.updated_millis).Emit();
     }));

@@ -238,7 +238,7 @@ void Broker::Work() {
   }
 }
 
-// Such a group may never acknowledge anything in a quiet partition. After a restart it would begin at
+// A group that reads any partition may never acknowledge anything in a quiet one. After a restart it would begin at
 // a later "latest" there.
 Status Broker::StoreStart(const Fetch& fetch) {
   if (fetch.partition || fetch.group.empty() || fetch.start.kind != Start::Kind::kLatest) return {};
@@ -252,8 +252,8 @@ Status Broker::StoreStart(const Fetch& fetch) {
       KDB_ASSIGN_OR_RETURN(const Cursor* const cursor,
                            state.CursorOf(fetch.group, partition, fetch.start, Now()));
       if (cursor->stored) continue;
-      command.topics.push_back(OffsetWrite(shard::TopicWrite::Op::kAcknowledge, state.info,
-                                           fetch.group, partition, cursor->claims.floor()));
+      command.topics.push_back(OffsetWrite(shard::TopicWrite::Op::kBegin, state.info, fetch.group,
+                                           partition, cursor->claims.floor()));
     }
   }
   return command.empty() ? Status() : deps_.executor->Execute(std::move(command)).status;
@@ -281,7 +281,7 @@ Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
   if (!has_waited) KDB_RETURN_IF_ERROR(StoreStart(fetch));
   for (int dead_letters = 0;;) {
     std::unique_lock lock(mutex_);
-    KDB_ASSIGN_OR_RETURN(Topic * topic, Open(fetch.topic));
+    KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(fetch.topic));
     Claims::Request request;
     request.consumer = fetch.consumer;
     request.limit = std::min(fetch.limit, kMaxBatchMessages);
@@ -316,24 +316,10 @@ Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
     if (!fetch.group.empty()) WakeBy(topic, fetch.group, request.expires);
     lock.unlock();
 
-    Result<std::vector<std::string>> read =
-        log_.Read({info.id, selection.partition}, claim.begin, claim.end, kMaxBatchBytes);
-    const int64_t end = claim.begin + (read.ok() ? std::ssize(*read) : 0);
-    if (end < claim.end) {
-      lock.lock();
-      if ((topic = Find(fetch.topic)) != nullptr && topic->state.info.id == info.id) {
-        if (Cursor* const cursor = topic->state.Find(fetch.group, selection.partition)) {
-          cursor->claims.GiveBack(request, end);
-          Wake(topic);
-        }
-        if (read.ok() && read->empty()) {
-          KDB_RETURN_IF_ERROR(topic->state.NoteDeleted(selection.partition, claim.begin));
-        }
-      }
-      lock.unlock();
-    }
+    Result<std::vector<std::string>> read = ReadClaim(info, fetch, request, selection);
     KDB_RETURN_IF_ERROR(read.status());
     if (read->empty()) continue;
+    const int64_t end = claim.begin + std::ssize(*read);
     if (claim.dead) {
       KDB_RETURN_IF_ERROR(
           MoveToDeadLetters(info, fetch, selection.partition, claim.begin, read->front()));
@@ -350,6 +336,28 @@ Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
     batch.delivery = claim.delivery;
     return std::optional(std::move(batch));
   }
+}
+
+Result<std::vector<std::string>> Broker::ReadClaim(const catalog::TopicInfo& info,
+                                                   const Fetch& fetch,
+                                                   const Claims::Request& request,
+                                                   const Selection& selection) {
+  const Claims::Claim& claim = *selection.claim;
+  Result<std::vector<std::string>> read =
+      log_.Read({info.id, selection.partition}, claim.begin, claim.end, kMaxBatchBytes);
+  const int64_t end = claim.begin + (read.ok() ? std::ssize(*read) : 0);
+  if (end == claim.end) return read;
+  const std::lock_guard lock(mutex_);
+  const auto open = topics_.find(info.id);
+  if (open == topics_.end()) return read;
+  TopicState& state = open->second.state;
+  if (Cursor* const cursor = state.Find(fetch.group, selection.partition)) {
+    cursor->claims.GiveBack(request, end);
+    Wake(&open->second);
+  }
+  if (read.ok() && read->empty())
+    KDB_RETURN_IF_ERROR(state.NoteDeleted(selection.partition, claim.begin));
+  return read;
 }
 
 void Broker::WakeBy(Topic* topic, const std::string& group, int64_t when) {
@@ -491,8 +499,7 @@ void Broker::OnRecordChanged(const catalog::MetaRecordChange& change) {
   Wake(&topic);
   Result<catalog::TopicInfo> now = catalog::DecodeTopic(name, change.after.value_or(""));
   if (now.ok() && now->id == id->second) {
-    if (now->clears != topic.state.info.clears) topic.state.Clear();
-    topic.state.info = now.Take();
+    topic.state.Alter(now.Take());
     return;
   }
   cursors_at_most_ -= std::min(cursors_at_most_, topic.state.cursors().size());

@@ -60,8 +60,8 @@ class Broker final : public catalog::MetaListener {
   // The consumer is gone: others get its claims at once.
   void Release(const Fetch& fetch);
 
-  // Consumers go by it at once. `done` is called when a restart cannot forget it: here, or on the
-  // commit thread.
+  // Fetches see it at once. `done` is called, here or on the commit thread, when the group's first open
+  // offset is on the disk.
   void Acknowledge(const Acknowledgement& ack, std::function<void(const Status&)> done);
   // The same in two steps: the caller commits the command, unless it is empty.
   Result<shard::Command> BeginAcknowledge(const Acknowledgement& ack);
@@ -106,6 +106,10 @@ class Broker final : public catalog::MetaListener {
   void Work();
   // Nothing: `poll`, the list of this one fetch, has moved to another list.
   Result<std::optional<Batch>> Attempt(const Fetch& fetch, Polls* poll);
+  // Gives back what it does not read. No messages: they were deleted meanwhile.
+  Result<std::vector<std::string>> ReadClaim(const catalog::TopicInfo& info, const Fetch& fetch,
+                                             const Claims::Request& request,
+                                             const Selection& selection);
   Status StoreStart(const Fetch& fetch);
   Status MoveToDeadLetters(const catalog::TopicInfo& topic, const Fetch& fetch, uint32_t partition,
                            int64_t offset, std::string_view stored);

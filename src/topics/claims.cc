@@ -71,7 +71,8 @@ void Claims::Acknowledge(int64_t upto, ConsumerId consumer) {
   if (named != ranges_.end()) {
     // Only its holder ever got a message of one delivery, whatever token that one has now.
     if (consumer == 0 || named->second.deliveries == 1) consumer = named->second.consumer;
-    ranges_.erase(named);
+    // A former holder may have had only a part of this claim.
+    consumer == named->second.consumer ? void(ranges_.erase(named)) : Remove(upto);
   }
   if (consumer == 0) return;
   for (auto at = ranges_.begin(); at != ranges_.end() && at->first < upto;) {

@@ -42,8 +42,8 @@ class Claims {
   // The part of a claim from `from` on did not reach its consumer, and does not count as delivered.
   void GiveBack(const Request& request, int64_t from);
 
-  // Acknowledges `upto`, and what its consumer was given before it: `consumer`, or with 0 whoever holds
-  // the message. All before it is acknowledged when it was given out in order, or never.
+  // Acknowledges `upto` and the earlier messages that `consumer` holds; 0 stands for whoever holds
+  // `upto`. If `upto` was given out in order, or never, all earlier messages are acknowledged.
   void Acknowledge(int64_t upto, ConsumerId consumer);
   // One message counts as acknowledged.
   void Remove(int64_t offset);
@@ -81,7 +81,7 @@ class Claims {
 
   Ranges ranges_;
   int64_t cursor_;
-  int64_t acknowledged_ = 0;  // behind the highest offset that was
+  int64_t acknowledged_ = 0;  // one more than the highest acknowledged offset
 };
 
 }  // namespace kalamdb::topics

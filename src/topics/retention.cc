@@ -128,15 +128,13 @@ Result<jobs::JobRequest> PrepareCleanup(const storage::HotStore& store,
     if (!dropped)
       shard::TopicLog::DeleteMessages(id, extent.begin.offset, extent.end, &change->batch);
   }
-  KDB_RETURN_IF_ERROR(log.ForEachOffset(topic.id, [&](const shard::GroupOffset&) {
-    ++offsets;
+  KDB_RETURN_IF_ERROR(log.ForEachOffset(topic.id, [&](const shard::GroupOffset& offset) {
+    offsets += offset.IsListed(topic) ? 1 : 0;
     return true;
   }));
   if (dropped) {
     const storage::KeyRange all = shard::TopicLog::RangeOf(topic.id);
     change->batch.DeleteRange(all.family, all.begin, all.end);
-  } else if (offsets != 0) {
-    shard::TopicLog::DeleteOffsets(topic.id, &change->batch);
   }
   std::string name;
   AppendJsonString(&name, topic.name);

@@ -15,9 +15,8 @@ jobs::RecurringType RetentionType(storage::HotStore* store, catalog::Catalog* ca
                                   shard::CommandExecutor* executor, const Clock* clock,
                                   int64_t check_millis);
 
-// Adds to `change` what deletes the topic's messages and the offsets of its groups. The job gives
-// their disk space back. `dropped`: the topic goes too; otherwise its offsets go on. With the
-// catalog's lock held.
+// Adds to `change` what deletes the topic's messages, and with `dropped` all that is stored of it. The
+// job gives the disk space back. With the catalog's lock held.
 Result<jobs::JobRequest> PrepareCleanup(const storage::HotStore& store,
                                         const catalog::TopicInfo& topic, bool dropped,
                                         catalog::MetaChange* change);

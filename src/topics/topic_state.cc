@@ -124,6 +124,10 @@ bool TopicState::Apply(const shard::TopicEvent& event) {
     if (span != spans_.end()) span->second.end = std::max(span->second.end, event.next);
     return true;
   }
+  if (event.kind == Kind::kGroupDropped) {
+    cursors_.erase({event.group, event.id.partition});
+    return true;
+  }
   Cursor* const cursor = Find(event.group, event.id.partition);
   // A fetch may wait with a cursor that was trimmed.
   if (cursor == nullptr) return event.kind == Kind::kReset;
@@ -134,9 +138,9 @@ bool TopicState::Apply(const shard::TopicEvent& event) {
   return event.kind == Kind::kReset || cursor->claims.ranges() < ranges;
 }
 
-void TopicState::Clear() {
+void TopicState::Alter(catalog::TopicInfo now) {
+  info = std::move(now);
   spans_.clear();
-  for (auto& [key, cursor] : cursors_) cursor = {Claims(0), std::nullopt, cursor.used};
 }
 
 void TopicState::Release(const std::string& group, ConsumerId consumer) {

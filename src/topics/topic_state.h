@@ -57,8 +57,8 @@ class TopicState {
 
   // Whether a waiting consumer may get something now.
   bool Apply(const shard::TopicEvent& event);
-  // CLEAR TOPIC: the groups go on with the first message behind it.
-  void Clear();
+  // Its record has changed, perhaps with a CLEAR TOPIC.
+  void Alter(catalog::TopicInfo now);
   void Release(const std::string& group, ConsumerId consumer);
   void NoteUse(const std::string& group, int64_t now);
   // Forgets cursors that the store knows as well, and those that nobody used since `before`.

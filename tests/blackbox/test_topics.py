@@ -142,6 +142,12 @@ class Publishing(TopicCase):
                     mirror[int(row["a"])] = row["v"]
         self.assertEqual(mirror, {int(a): v for a, v in self.root.rows("SELECT a, v FROM " + self.table)})
 
+    def test_the_events_of_a_key_stay_in_one_partition(self):
+        self.make(kind="'STREAM', TTL_SECONDS = 60", topic="PARTITIONS 4", on=["INSERT"])
+        for _ in range(20):
+            self.root.sql("INSERT INTO %s (id) VALUES (7)" % self.table)
+        self.assertEqual(sorted(len(self.messages(partition_id=p)) for p in range(4)), [0, 0, 0, 20])
+
     def test_a_long_value_is_left_out_and_named(self):
         self.make("v TEXT, w TEXT, id INT PRIMARY KEY")
         self.root.sql("INSERT INTO %s VALUES (REPEAT('x', 2000000), 'short', 1)" % self.table)
@@ -320,8 +326,10 @@ class Groups(TopicCase):
         once = "BEGIN; ACK %s GROUP g UPTO OFFSET %d; COMMIT" % (self.topic, consumer.offsets()[0])
         self.bot.sql(once)
         self.root.sql("CLEAR TOPIC " + self.topic)
+        self.server.kill()
+        self.server.start()
         self.insert(1)
-        self.assertEqual(consumer.offsets(), [1])
+        self.assertEqual(self.consumer(start="Latest").offsets(), [1])
         self.assertIn("Conflict", self.bot.error(once).message)
 
     def test_new_groups_do_not_lock_out_one_that_is_at_work(self):
@@ -343,6 +351,8 @@ class Groups(TopicCase):
         self.root.sql("RESET CONSUMER GROUP 'g' ON %s TO 1" % self.topic)
         self.assertEqual(consumer.offsets(limit=3), [1, 2, 3])
         self.assertEqual(self.root.rows("SELECT next_offset, lag, in_flight FROM system.consumer_groups WHERE topic_id = $1", [self.topic]), [["1", "4", "3"]])
+        self.root.sql("DROP CONSUMER GROUP g ON " + self.topic)
+        self.assertEqual((self.acknowledged(), consumer.offsets(limit=1)), ([], [0]))
         self.assertIn("ends at offset 5", self.root.error("RESET CONSUMER GROUP g ON %s TO 6" % self.topic).message)
 
     def test_bad_requests_are_told_why(self):

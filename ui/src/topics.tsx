@@ -65,7 +65,7 @@ export function Topics() {
   const actions = ({topic_id: id}: Row) => (
     <>
       <button type="button" onClick={() => setTopic(id)}>Messages</button>
-      <Act label="Clear" ask={`Delete all messages of ${id}, and the offsets of its groups?`} action={() => db.sql(`CLEAR TOPIC ${quote(id)}`)} />
+      <Act label="Clear" ask={`Delete all messages of ${id}?`} action={() => db.sql(`CLEAR TOPIC ${quote(id)}`)} />
     </>
   );
   return (

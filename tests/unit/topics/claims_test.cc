@@ -61,6 +61,16 @@ TEST_F(ClaimsTest, InOrderALateAcknowledgementCoversWhatAnotherHasTakenSince) {
   EXPECT_EQ(claims_.progress(), 3);
 }
 
+TEST_F(ClaimsTest, ALateAcknowledgementCoversNothingThatItsConsumerNeverHad) {
+  end_ = 10;
+  Take(kAnn, 5);
+  Take(kBob, 5);
+  now_ += kVisibility;
+  EXPECT_EQ(Take(3, 10), Offsets(0, 10));
+  claims_.Acknowledge(9, kBob);
+  EXPECT_EQ(claims_.progress(), 0);
+}
+
 TEST_F(ClaimsTest, AConsumerWithANewTokenAcknowledgesItsBatchesFromBefore) {
   Take(kAnn, 2);
   Take(kAnn, 2);
