@@ -18,7 +18,7 @@ from kalamdb import Address, Client  # noqa: E402
 ROWS = 100
 PARTITIONS = 4
 IDLE_TOPICS = 5000
-QUIET_SECONDS = 15  # after which the server has given its memory back
+QUIET_SECONDS = 30  # after which the server has given its memory back
 COLUMNS = "(id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), room TEXT, body TEXT) WITH (TYPE = 'SHARED')"
 VALUES = "('room-7', 'a message of ordinary length')"
 

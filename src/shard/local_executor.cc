@@ -268,10 +268,10 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
     p.first = writer->record().changes();
     p.status = writer->Add(&p.command);
     p.end = writer->record().changes();
-    if (alone || p.is_long || writer->record().writes().bytes() >= options.max_batch_bytes) break;
+    if (alone || p.is_long || writer->bytes() >= options.max_batch_bytes) break;
   }
 
-  const bool wrote = !writer->record().writes().empty();
+  const bool wrote = writer->bytes() != 0;
   const Status committed = Apply();
   if (!committed.ok()) {
     // The next ones most likely fail for the same reason.

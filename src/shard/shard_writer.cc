@@ -354,7 +354,7 @@ std::string_view ShardWriter::SeqKey(const Target& to, int64_t seq) {
 }
 
 Status ShardWriter::Finish() {
-  if (record_.writes().empty()) return Status::Ok();
+  if (bytes() == 0) return Status::Ok();
   try {
     for (const Shard& shard : shards_) {
       if (!shard.written) continue;

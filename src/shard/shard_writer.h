@@ -43,6 +43,8 @@ class ShardWriter {
 
   // Of all commands since Clear.
   [[nodiscard]] const CommitRecord& record() const { return record_; }
+  // That its writes will have, but for some counters; 0: no command changed anything.
+  [[nodiscard]] size_t bytes() const { return record_.writes().bytes() + topics_.bytes(); }
   // After Finish, for who completes it.
   [[nodiscard]] CommitRecord* finished() { return &record_; }
   // Which write of a command a change of the record is the outcome of.

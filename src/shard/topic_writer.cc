@@ -69,10 +69,10 @@ Status TopicWriter::Note(const Change& change, std::string_view before) {
 }
 
 Status TopicWriter::EndCommand(uint64_t added, uint64_t most) {
-  const size_t before = record_->writes().bytes();
+  const size_t before = bytes();
   const auto publish = [&](const Change& change) -> Status {
     KDB_RETURN_IF_ERROR(Publish(change));
-    return added + record_->writes().bytes() - before > most ? WritesTooMuch(most) : Status();
+    return added + bytes() - before > most ? WritesTooMuch(most) : Status();
   };
   // These come first, because another row of the command may have taken such a key.
   for (auto& [left, tombstone] : left_keys_) {
@@ -124,14 +124,14 @@ Result<TopicWriter::Tails::iterator> TopicWriter::TailOf(PartitionId id) {
 Status TopicWriter::Append(PartitionId id, TopicMessage message) {
   KDB_ASSIGN_OR_RETURN(const Tails::iterator at, TailOf(id));
   Tail& tail = at->second;
-  appended_.push_back({at, tail.end});
+  appended_.push_back({at, tail.end, messages_.bytes()});
   message.millis = tail.last_millis = std::max(tail.last_millis, clock_->WallMillis());
   message.position = tail.end.position;
   stored_key_.clear();
   TopicLog::AppendMessageKey(id, tail.end.offset, &stored_key_);
   stored_.clear();
   message.AppendTo(&stored_);
-  record_->writes().Put(storage::Family::kSeqs, stored_key_, stored_);
+  messages_.Put(storage::Family::kSeqs, stored_key_, stored_);
   // Also for events of STREAM tables: an offset that a consumer has seen must never come again.
   record_->RequireSync();
   ++tail.end.offset;
@@ -197,12 +197,19 @@ Status TopicWriter::MoveOffset(const TopicWrite& write) {
 void TopicWriter::Rollback(const Mark& mark) {
   for (; appended_.size() > mark.appended; appended_.pop_back()) {
     appended_.back().tail->second.end = appended_.back().before;
+    messages_.Rollback(appended_.back().write);
   }
   events_.resize(mark.events);
 }
 
 void TopicWriter::Finish() {
+  // RocksDB inserts a key fastest behind the one before it. Messages between the keys of rows would
+  // slow both down.
+  std::ranges::sort(appended_, {},
+                    [](const Appended& a) { return std::pair(a.tail->first, a.write); });
   for (const Appended& appended : appended_) {
+    const storage::BatchedWrite message = messages_.At(appended.write);
+    record_->writes().Put(message.family, message.key, message.value);
     auto& [id, tail] = *appended.tail;
     if (std::exchange(tail.told, tail.end.offset) == tail.end.offset) continue;
     events_.push_back({TopicEvent::Kind::kPublished, id, tail.end.offset, {}});
@@ -211,12 +218,14 @@ void TopicWriter::Finish() {
 
 void TopicWriter::Clear(bool applied) {
   appended_.clear();
+  messages_.Clear();
   events_.clear();
   if (!applied || tails_.size() > kMaxCachedTails) tails_.clear();
 }
 
 void TopicWriter::Shrink(size_t max_bytes) {
   if (max_bytes == 0) tails_.clear();
+  messages_.ShrinkBuffer(max_bytes);
   decltype(left_keys_)().swap(left_keys_);
   if (changes_.capacity() * sizeof(Change) > max_bytes) std::vector<Change>().swap(changes_);
   if (appended_.capacity() * sizeof(Appended) > max_bytes) std::vector<Appended>().swap(appended_);

@@ -51,7 +51,9 @@ class TopicWriter {
   // Before each command; Rollback takes that back.
   Mark BeginCommand();
   void Rollback(const Mark& mark);
-  // Completes events().
+  // Of the messages that Finish will add to the record.
+  [[nodiscard]] size_t bytes() const { return messages_.bytes(); }
+  // Completes the record and events().
   void Finish();
   [[nodiscard]] std::span<const TopicEvent> events() const { return events_; }
   void Clear(bool applied);
@@ -68,6 +70,7 @@ class TopicWriter {
   struct Appended {
     Tails::iterator tail;
     LogPoint before;
+    size_t write;  // in messages_
   };
 
   Status Publish(const Change& change);
@@ -91,6 +94,7 @@ class TopicWriter {
   // Of the command at hand: its changes, and tombstones for the primary keys that rows have left.
   std::vector<Change> changes_;
   std::vector<std::pair<Change, std::string>> left_keys_;
+  storage::WriteBatch messages_;
   std::vector<Appended> appended_;
   std::vector<TopicEvent> events_;
   std::string key_, place_, fields_, stored_key_, stored_;  // buffers
