@@ -8,6 +8,7 @@
 #include <boost/json/object.hpp>
 #include <charconv>
 
+#include "base/bytes.h"
 #include "base/json_text.h"
 #include "client/json.h"
 #include "client/text.h"
@@ -37,11 +38,7 @@ std::optional<std::string> DecodeBase64(std::string_view text) {
   while (padding < 2 && text[text.size() - 1 - padding] == '=') ++padding;
   // OpenSSL takes blanks and '=' anywhere.
   const std::string_view digits = text.substr(0, text.size() - padding);
-  if (digits.find_first_not_of(
-          "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/") !=
-      std::string_view::npos) {
-    return std::nullopt;
-  }
+  if (digits.find_first_not_of(kBase64) != std::string_view::npos) return std::nullopt;
   std::string out(text.size() / 4 * 3, '\0');
   const int n = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
                                 reinterpret_cast<const unsigned char*>(text.data()),

@@ -32,27 +32,13 @@ Datum ToHex(const ScalarCall& call, Args a) {
   return call.Copy(fmt::format("{:x}", v));
 }
 
-constexpr std::string_view kBase64 =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-constexpr size_t kBase64Line = 76;
+constexpr size_t kBytesOfBase64Line = 57;  // 76 characters
 
 std::string EncodeBase64(std::string_view in) {
   std::string out;
-  size_t line = 0;
-  for (size_t i = 0; i < in.size(); i += 3) {
-    auto byte = [&](size_t k) {
-      return i + k < in.size() ? static_cast<uint32_t>(static_cast<unsigned char>(in[i + k])) : 0U;
-    };
-    if (line == kBase64Line) {
-      out.push_back('\n');
-      line = 0;
-    }
-    line += 4;
-    const uint32_t v = byte(0) << 16 | byte(1) << 8 | byte(2);
-    out.push_back(kBase64[v >> 18]);
-    out.push_back(kBase64[v >> 12 & 63]);
-    out.push_back(i + 1 < in.size() ? kBase64[v >> 6 & 63] : '=');
-    out.push_back(i + 2 < in.size() ? kBase64[v & 63] : '=');
+  for (size_t i = 0; i < in.size(); i += kBytesOfBase64Line) {
+    if (i != 0) out.push_back('\n');
+    out += Base64Encode(in.substr(i, kBytesOfBase64Line));
   }
   return out;
 }
