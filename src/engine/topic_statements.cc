@@ -62,6 +62,10 @@ Status InStatement(const Status& status) {
   return status.code() == ErrorCode::kInvalidInput ? InvalidOperation(status.message()) : status;
 }
 
+Status CheckGroupName(std::string_view group) {
+  return InStatement(topics::CheckName("The name of a group", group));
+}
+
 Status CommitOffsets(const EngineDeps& deps, shard::Command command) {
   if (command.empty()) return {};
   const WorkerPool::Pause pause(kPausedByCommits);
@@ -188,7 +192,7 @@ Result<std::string> EmptyTopic(const EngineDeps& deps, const Scope& scope,
 
 Result<std::string> ResetGroup(const EngineDeps& deps, const Scope& scope,
                                const sql::ResetGroup& s) {
-  KDB_RETURN_IF_ERROR(InStatement(topics::CheckName("The name of a group", s.group)));
+  KDB_RETURN_IF_ERROR(CheckGroupName(s.group));
   Result<shard::TopicWrite> write =
       deps.topics->PrepareReset(s.topic, s.group, s.partition, s.next);
   KDB_RETURN_IF_ERROR(InStatement(write.status()));
@@ -203,7 +207,7 @@ Result<std::string> ResetGroup(const EngineDeps& deps, const Scope& scope,
 }
 
 Result<std::string> DropGroup(const EngineDeps& deps, const Scope& scope, const sql::DropGroup& s) {
-  KDB_RETURN_IF_ERROR(InStatement(topics::CheckName("The name of a group", s.group)));
+  KDB_RETURN_IF_ERROR(CheckGroupName(s.group));
   KDB_ASSIGN_OR_RETURN(const catalog::TopicInfo topic, deps.sources.catalog->FindTopic(s.topic));
   shard::Command command;
   for (uint32_t partition = 0; partition < topic.partitions; ++partition) {
@@ -234,7 +238,7 @@ Status Consume(const EngineDeps& deps, const Scope& scope, const sql::Consume& s
     return PermissionDenied("Only service, dba, or system roles can consume from topics");
   }
   if (!s.group.empty()) {
-    KDB_RETURN_IF_ERROR(InStatement(topics::CheckName("The name of a group", s.group)));
+    KDB_RETURN_IF_ERROR(CheckGroupName(s.group));
   }
   topics::Fetch fetch;
   fetch.topic = s.topic;
@@ -280,7 +284,7 @@ Status Ack(const EngineDeps& deps, const Scope& scope, Session* session, const s
   if (!topics::MayConsume(scope.role)) {
     return PermissionDenied("Only service, dba, or system roles can acknowledge topic offsets");
   }
-  KDB_RETURN_IF_ERROR(InStatement(topics::CheckName("The name of a group", s.group)));
+  KDB_RETURN_IF_ERROR(CheckGroupName(s.group));
   const topics::Acknowledgement ack{s.topic, s.group, 0, s.partition, s.upto};
   if (session->transaction) {
     Result<shard::TopicWrite> write = deps.topics->PrepareAcknowledgeOnce(ack, s.first);

@@ -34,6 +34,13 @@ Result<std::string> GroupName(TokenCursor* cursor) {
   return std::move(*name);
 }
 
+Status ParseGroupOnTopic(TokenCursor* cursor, std::string* group, std::string* topic) {
+  KDB_ASSIGN_OR_RETURN(*group, GroupName(cursor));
+  KDB_RETURN_IF_ERROR(cursor->Expect("ON"));
+  KDB_ASSIGN_OR_RETURN(*topic, TopicName(cursor));
+  return {};
+}
+
 Result<uint32_t> PartitionNumber(TokenCursor* cursor) {
   const std::optional<uint64_t> number = cursor->Unsigned();
   if (!number || *number > UINT32_MAX)
@@ -233,9 +240,7 @@ Result<StatementVariant> ParseAck(TokenCursor cursor) {
 
 Result<StatementVariant> ParseResetGroup(TokenCursor cursor) {
   ResetGroup reset;
-  KDB_ASSIGN_OR_RETURN(reset.group, GroupName(&cursor));
-  KDB_RETURN_IF_ERROR(cursor.Expect("ON"));
-  KDB_ASSIGN_OR_RETURN(reset.topic, TopicName(&cursor));
+  KDB_RETURN_IF_ERROR(ParseGroupOnTopic(&cursor, &reset.group, &reset.topic));
   if (cursor.Accept("PARTITION")) {
     KDB_ASSIGN_OR_RETURN(reset.partition, PartitionNumber(&cursor));
   }
@@ -247,9 +252,7 @@ Result<StatementVariant> ParseResetGroup(TokenCursor cursor) {
 
 Result<StatementVariant> ParseDropGroup(TokenCursor cursor) {
   DropGroup drop;
-  KDB_ASSIGN_OR_RETURN(drop.group, GroupName(&cursor));
-  KDB_RETURN_IF_ERROR(cursor.Expect("ON"));
-  KDB_ASSIGN_OR_RETURN(drop.topic, TopicName(&cursor));
+  KDB_RETURN_IF_ERROR(ParseGroupOnTopic(&cursor, &drop.group, &drop.topic));
   KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
   return StatementVariant(std::move(drop));
 }
