@@ -29,6 +29,11 @@ if(KDB_SANITIZE)
   set_target_properties(kdb_expr PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 endif()
 kdb_room(storage DEPS types LINK librocksdb.a libsnappy.a liblz4.a libzstd.a libbz2.a libz.a dl)
+kdb_room(vectors DEPS storage SELDOM index_files)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # At -O2 gcc otherwise vectorises only loops whose length it knows.
+  target_compile_options(kdb_vectors PRIVATE -fvect-cost-model=dynamic)
+endif()
 kdb_room(catalog DEPS expr storage)
 kdb_room(sql DEPS expr LINK libpg_query.a -Wl,--wrap=pg_query__parse_result__get_packed_size
          -Wl,--wrap=pg_query__parse_result__pack
@@ -44,13 +49,14 @@ kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
 # It asks OpenSSL for an older interface than its neighbours.
 set_source_files_properties(auth/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(KDB_ANALYTICS)
-  kdb_room(query DEPS sql cold shard catalog EXCLUDE analytics_absent.cc
+  kdb_room(query DEPS sql cold vectors shard catalog EXCLUDE analytics_absent.cc
            SELDOM "analytics_(aggregate|arithmetic|call|cast|condition|explain|expr|from|keys|scope|select)"
-           clone_ast "duckdb_(database|library)" explanation expr_text "interval_.*" parameter_types row_explain view)
+           clone_ast "duckdb_(database|library)" explanation expr_text "interval_.*" parameter_types row_explain
+           vector_search view)
   # The C API's header only: the library is opened at run time, never linked.
   target_include_directories(kdb_query SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
 else()
-  kdb_room(query DEPS sql cold shard catalog
+  kdb_room(query DEPS sql cold vectors shard catalog
            EXCLUDE "analytics(_[a-z]+)?.cc" "duckdb_[a-z]+.cc" cold_scan.cc interval_arithmetic.cc
            parquet_files.cc run_watch.cc)
   target_sources(kdb_query PRIVATE query/analytics_absent.cc)

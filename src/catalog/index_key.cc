@@ -127,10 +127,19 @@ Result<std::vector<Value>> IndexedValues(const TableInfo& table, const IndexInfo
   return values;
 }
 
+Datum IndexedVector(const TableInfo& table, const IndexInfo& index, const StoredRow& row) {
+  return row.Column(*table.schema->FindById(index.columns[0]));
+}
+
 Result<size_t> EntryBytes(const TableInfo& table, const StoredRow& row) {
   constexpr size_t kPrefixBytes = 48;  // and what the store keeps of a key beside it
   size_t bytes = 0;
   for (const IndexInfo& index : table.indexes) {
+    if (index.method == IndexMethod::kVector) {
+      const Datum vector = IndexedVector(table, index, row);
+      if (!vector.null) bytes += kPrefixBytes + vector.text().size() / sizeof(float);
+      continue;
+    }
     RowTerms terms(row, kIndexTooSlow);
     const Result<bool> has = terms.Holds(index.condition);
     if (has.ok() && !*has) continue;

@@ -36,7 +36,9 @@ struct IndexEntry {
   std::string key;
   bool unique = false;  // no other row may have it
 };
-// Of a row; nothing when the index leaves it out. `prefix` is storage::IndexPrefix, `key` the
+// The EMBEDDING that a vector index has of a row; it may be NULL.
+Datum IndexedVector(const TableInfo& table, const IndexInfo& index, const StoredRow& row);
+// Of a row in an ordered index; nothing when the index leaves it out. `prefix` is storage::IndexPrefix, `key` the
 // primary key part of its key.
 Result<std::optional<IndexEntry>> IndexEntryOf(const TableInfo& table, const IndexInfo& index,
                                                std::string_view prefix, const StoredRow& row,

@@ -204,6 +204,15 @@ std::string OptionsJson(const TableInfo& table) {
   return out;
 }
 
+const IndexInfo* TableInfo::VectorIndexOf(std::string_view column) const {
+  const std::optional<size_t> ordinal = schema->Find(column);
+  for (const IndexInfo& index : indexes) {
+    if (index.method != IndexMethod::kVector || !ordinal) continue;
+    if (index.columns[0] == schema->column(*ordinal).id) return &index;
+  }
+  return nullptr;
+}
+
 std::string IndexesJson(const TableInfo& table) {
   std::string out = "[";
   for (const IndexInfo& index : table.indexes) {
@@ -217,6 +226,9 @@ std::string IndexesJson(const TableInfo& table) {
     }
     out += fmt::format(R"(],"unique":{},"building":{})", index.unique, index.building);
     if (!index.condition.text.empty()) AppendMember(&out, "where", index.condition.text);
+    if (index.method == IndexMethod::kVector) {
+      AppendMember(&out, "metric", NamesOf(index.metric).keyword);
+    }
     out += '}';
   }
   return out + "]";

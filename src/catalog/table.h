@@ -13,7 +13,9 @@
 #include "base/ids.h"
 #include "catalog/sequence.h"
 #include "expr/expr.h"
+#include "types/index_method.h"
 #include "types/schema.h"
+#include "types/vector_metric.h"
 
 namespace kalamdb::catalog {
 
@@ -65,7 +67,12 @@ struct IndexInfo {
   // The PRIMARY KEY of a table whose rows have an id of their own (kRowIdColumn). Unique, and no
   // column is NULL.
   bool primary = false;
+  // kVector: it has one column, and no more of the above than a name.
+  IndexMethod method = IndexMethod::kOrdered;
+  VectorMetric metric = VectorMetric::kCosine;
 
+  // Whether a scan can follow it.
+  [[nodiscard]] bool orders_rows() const { return method == IndexMethod::kOrdered && !building; }
   // Whether it has all rows, by columns alone: what a constraint can rely on.
   [[nodiscard]] bool plain() const { return terms.empty() && condition.text.empty(); }
   // The expression in place `i` of `columns`; null: that is a column.
@@ -228,6 +235,8 @@ struct TableInfo {
   [[nodiscard]] size_t memory_bytes() const;
   // Null: there is none of that name.
   [[nodiscard]] const IndexInfo* FindIndex(std::string_view lower_name) const;
+  // Null: there is no such column, or it has none.
+  [[nodiscard]] const IndexInfo* VectorIndexOf(std::string_view column) const;
   // Null: the column with this id has none.
   [[nodiscard]] const ColumnSequence* SequenceOf(uint32_t column) const;
   [[nodiscard]] Identity IdentityOf(uint32_t column) const;

@@ -10,14 +10,14 @@
 namespace kalamdb::catalog {
 namespace {
 
-constexpr uint8_t kTableRecordVersion = 8;
+constexpr uint8_t kTableRecordVersion = 9;
 constexpr uint8_t kNullable = 1, kPrimaryKey = 2, kHasComment = 4, kIsSeq = 8, kIsDeleted = 16,
                   kHasLength = 32;
 // A record that claims more is damaged; nothing is allocated for it.
 constexpr uint64_t kMaxColumns = 65535;
 constexpr uint64_t kMaxVersions = 1 << 20;
 constexpr uint64_t kMaxIndexes = 1 << 16;
-constexpr uint8_t kUnique = 1, kBuilding = 2, kPrimary = 4, kHasTerms = 8;
+constexpr uint8_t kUnique = 1, kBuilding = 2, kPrimary = 4, kHasTerms = 8, kHasMethod = 16;
 constexpr uint8_t kForUsers = 1, kForServices = 2;
 
 void AppendByte(std::string* out, uint8_t b) { out->push_back(static_cast<char>(b)); }
@@ -134,7 +134,12 @@ void EncodeIndexes(std::string* out, const TableInfo& table) {
     AppendVarint(out, index.number);
     AppendLengthPrefixed(out, index.name);
     AppendByte(out, (index.unique ? kUnique : 0) | (index.building ? kBuilding : 0) |
-                        (index.primary ? kPrimary : 0) | (index.plain() ? 0 : kHasTerms));
+                        (index.primary ? kPrimary : 0) | (index.plain() ? 0 : kHasTerms) |
+                        (index.method == IndexMethod::kOrdered ? 0 : kHasMethod));
+    if (index.method != IndexMethod::kOrdered) {
+      AppendByte(out, static_cast<uint8_t>(index.method));
+      AppendByte(out, static_cast<uint8_t>(index.metric));
+    }
     EncodeIds(out, index.columns);
     AppendVarint(out, 0);  // earlier versions: a time
     if (index.plain()) continue;
@@ -154,6 +159,10 @@ void DecodeIndexes(uint8_t version, ByteReader* in, TableInfo* table) {
     index.unique = (flags & kUnique) != 0;
     index.building = (flags & kBuilding) != 0;
     index.primary = (flags & kPrimary) != 0;
+    if ((flags & kHasMethod) != 0) {
+      index.method = static_cast<IndexMethod>(in->Byte());
+      index.metric = static_cast<VectorMetric>(in->Byte() % kVectorMetrics.size());
+    }
     index.columns = DecodeIds(in);
     if (version >= 6) (void)in->Varint();  // a time that earlier versions needed
     if ((flags & kHasTerms) == 0) continue;
@@ -249,6 +258,9 @@ void DecodeReferences(uint8_t version, ByteReader* in, TableInfo* table) {
 
 // The oldest format that holds the table, so that as many earlier servers as possible read it.
 uint8_t VersionFor(const TableInfo& table) {
+  for (const IndexInfo& index : table.indexes) {
+    if (index.method != IndexMethod::kOrdered) return 9;
+  }
   if (!table.routes.empty()) return 8;
   for (const SchemaPtr& schema : table.versions) {
     for (const Column& column : schema->columns()) {

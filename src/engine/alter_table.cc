@@ -235,7 +235,6 @@ Result<std::string> AlterDefinition(const EngineDeps& deps, const Scope& scope,
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   const std::string ns(NamespaceOf(s.name, scope));
   KDB_RETURN_IF_ERROR(CheckNotSystem(ns, s.name.table, "alter"));
-  if (s.op == Op::kOther) return NotImplemented(fmt::format("{} is not supported yet", s.text));
   std::vector<sql::CheckSpec> checks;
   KDB_RETURN_IF_ERROR(ResolveType(deps, scope, s.name.table, &s.column, &checks));
   KDB_RETURN_IF_ERROR(LookAhead(deps, scope, s, stop));

@@ -141,6 +141,12 @@ std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
     const auto is_its = [&](const catalog::ReferenceInfo& r) { return r.name == index.name; };
     if (std::any_of(table.references.begin(), table.references.end(), is_its)) continue;
     const std::string parts = fmt::format("{}", fmt::join(catalog::IndexParts(table, index), ", "));
+    if (index.method == IndexMethod::kVector) {
+      later.push_back(fmt::format("ALTER TABLE {} CREATE VECTOR INDEX {} USING {}",
+                                  table.qualified(), parts,
+                                  kalamdb::NamesOf(index.metric).keyword));
+      continue;
+    }
     if (index.unique && index.plain()) {
       lines.push_back(fmt::format("  CONSTRAINT {} {} ({})", index.name,
                                   index.primary ? "PRIMARY KEY" : "UNIQUE", parts));

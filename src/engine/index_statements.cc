@@ -40,6 +40,8 @@ Result<catalog::TablePtr> FindOwner(catalog::Catalog& catalog, const std::string
 
 std::string DefaultName(const std::string& table, const sql::IndexSpec& spec) {
   if (spec.primary) return table + "_pkey";
+  if (spec.method == IndexMethod::kVector)
+    return fmt::format("{}_{}_vector", table, spec.columns[0]);
   std::vector<std::string> columns = spec.columns;
   std::replace(columns.begin(), columns.end(), std::string(), std::string("expr"));
   return fmt::format("{}_{}_{}", table, fmt::join(columns, "_"), spec.unique ? "key" : "idx");
@@ -105,6 +107,44 @@ Result<std::vector<uint32_t>> ColumnIds(const catalog::TableInfo& table,
     ids.push_back(column.id);
   }
   return ids;
+}
+
+// The id of the column that is to get a vector index.
+Result<std::vector<uint32_t>> VectorColumnId(const catalog::TableInfo& table,
+                                             const std::string& name) {
+  if (table.kind == TableKind::kStream) {
+    return InvalidOperation("Vector indexing is only supported for USER/SHARED tables");
+  }
+  const std::optional<size_t> ordinal = table.schema->Find(name);
+  if (!ordinal) return InvalidOperation(fmt::format("Column '{}' does not exist", name));
+  const Column& column = table.schema->column(*ordinal);
+  if (column.type.kind != TypeKind::kEmbedding) {
+    return InvalidOperation(fmt::format("Column '{}' is not EMBEDDING", name));
+  }
+  return std::vector{column.id};
+}
+
+std::string CreatedMessage(const catalog::TableInfo& table, const sql::IndexSpec& spec,
+                           const std::string& name) {
+  if (spec.method == IndexMethod::kVector) {
+    return fmt::format("Vector index enabled on {}.{} ({})", table.qualified(), spec.columns[0],
+                       NamesOf(spec.metric).title);
+  }
+  return fmt::format("Index {}.{} created successfully", table.ns, name);
+}
+
+// The entries of a vector index are the same for all metrics.
+Status ChangeMetric(const EngineDeps& deps, const Scope& scope, const catalog::TablePtr& table,
+                    const catalog::IndexInfo& index, VectorMetric metric) {
+  if (index.metric == metric) return {};
+  catalog::TableInfo wanted = *table;
+  wanted.indexes[static_cast<size_t>(&index - table->indexes.data())].metric = metric;
+  catalog::TablePtr changed;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
+                                                       table, std::move(wanted), &changed));
+  deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_INDEX", table->ns + "." + index.name,
+                                            fmt::format("Table: {}", table->qualified())));
+  return deps.executor->Execute(std::move(change));
 }
 
 jobs::JobRequest JobFor(const catalog::TableInfo& table, const catalog::IndexInfo& index) {
@@ -203,13 +243,18 @@ namespace {
 Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const sql::CreateIndex& s,
                               const StopToken& stop) {
   const std::string ns(NamespaceOf(s.table, scope));
-  std::string name, job;
+  std::string name, job, created;
   {
     catalog::Catalog& catalog = *deps.sources.catalog;
     const std::lock_guard lock(catalog.ddl_lock());
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
-    if (table->kind == TableKind::kStream) {
+    const bool vector = s.index.method == IndexMethod::kVector;
+    if (table->kind == TableKind::kStream && !vector) {
       return InvalidOperation("STREAM tables have no indexes");
+    }
+    if (const auto* const there = vector ? table->VectorIndexOf(s.index.columns[0]) : nullptr) {
+      KDB_RETURN_IF_ERROR(ChangeMetric(deps, scope, table, *there, s.index.metric));
+      return CreatedMessage(*table, s.index, there->name);
     }
     if (s.if_not_exists && table->FindIndex(s.index.name) != nullptr) {
       return fmt::format("Index {}.{} already exists (skipped)", ns, s.index.name);
@@ -224,7 +269,10 @@ Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const 
     }
     catalog::IndexInfo index;
     index.primary = s.index.primary;
-    KDB_ASSIGN_OR_RETURN(index.columns, ColumnIds(*table, s.index.columns));
+    index.method = s.index.method;
+    index.metric = s.index.metric;
+    KDB_ASSIGN_OR_RETURN(index.columns, vector ? VectorColumnId(*table, s.index.columns[0])
+                                               : ColumnIds(*table, s.index.columns));
     KDB_ASSIGN_OR_RETURN(index.name, NameFor(catalog, scope.dialect, ns, table->name, s.index, {}));
     index.unique = s.index.unique;
     for (const std::string& text : s.index.expressions) index.terms.push_back({text, nullptr});
@@ -239,13 +287,14 @@ Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const 
                          catalog.PrepareChangeRules(table, std::move(wanted), &changed));
     const catalog::IndexInfo& made = changed->indexes.back();
     name = made.name;
+    created = CreatedMessage(*changed, s.index, name);
 
     deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_INDEX", ns + "." + name,
                                               fmt::format("Table: {}", changed->qualified())));
     if (deps.transaction_tables != nullptr) {
       // COMMIT enters the rows.
       KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
-      return fmt::format("Index {}.{} created successfully", ns, name);
+      return created;
     }
     jobs::JobRequest request = JobFor(*changed, made);
     request.account = CountedAccount(scope);
@@ -265,7 +314,7 @@ Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const 
   if (done->status == jobs::JobStatus::kCancelled) {
     return InvalidOperation(fmt::format("Job {} was killed; DROP INDEX {}.{}", job, ns, name));
   }
-  return fmt::format("Index {}.{} created successfully", ns, name);
+  return created;
 }
 
 // The columns become NOT NULL before, and nullable again when the key cannot be made.
@@ -319,6 +368,20 @@ Result<std::string> DropIndex(const EngineDeps& deps, const Scope& scope, const 
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   const std::string ns = s.schema.empty() ? scope.ns : s.schema;
   KDB_RETURN_IF_ERROR(CheckNotSystem(ns, s.name, "alter"));
+  if (s.naming != sql::DropIndex::Naming::kName) {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, {ns, s.table}));
+    const std::optional<size_t> column = table->schema->Find(s.name);
+    if (s.naming == sql::DropIndex::Naming::kColumn ||
+        (table->FindIndex(s.name) == nullptr && column &&
+         table->schema->column(*column).type.kind == TypeKind::kEmbedding)) {
+      KDB_RETURN_IF_ERROR(VectorColumnId(*table, s.name).status());
+      if (const catalog::IndexInfo* const index = table->VectorIndexOf(s.name)) {
+        KDB_RETURN_IF_ERROR(
+            DropIndex(deps, scope, {ns, s.table, index->name, /*if_exists=*/true}).status());
+      }
+      return fmt::format("Vector index disabled on {}.{}", table->qualified(), s.name);
+    }
+  }
   if (!s.table.empty()) {
     KDB_ASSIGN_OR_RETURN(const bool dropped, DropCheck(deps, scope, s));
     if (dropped) return fmt::format("Constraint {}.{} dropped successfully", s.table, s.name);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "expr/node.h"
+#include "types/vector_metric.h"
 
 namespace kalamdb::expr {
 namespace {
@@ -44,7 +45,8 @@ constexpr Construct kConstructs[] = {
     {"and", 1, -1, MakeLogic},
     {"between", 3, 3, Between},
     {"coalesce", 1, -1, MakeConditional},
-    {"cosine_distance", 2, 2, MakeCosineDistance},
+    {"cosine_distance", 2, 2, MakeDistance},
+    {"dot_distance", 2, 2, MakeDistance},
     {"greatest", 1, -1, MakeConditional},
     {"ilike", 2, 3, MakeLike},
     {"in", 2, -1, In},
@@ -58,6 +60,7 @@ constexpr Construct kConstructs[] = {
     {"is null", 1, 1, MakeIs},
     {"is true", 1, 1, MakeIs},
     {"is unknown", 1, 1, MakeIs},
+    {"l2_distance", 2, 2, MakeDistance},
     {"least", 1, -1, MakeConditional},
     {"like", 2, 3, MakeLike},
     {"mod", 2, 2, MakeArithmetic},
@@ -141,8 +144,9 @@ Result<ExprPtr> MakeCall(std::string_view name, std::vector<ExprPtr> args) {
   if (found != end && found->name == name) {
     const int n = static_cast<int>(args.size());
     if (n < found->min_args || (found->max_args >= 0 && n > found->max_args)) {
-      if (name == "cosine_distance") {
-        return InvalidSql("COSINE_DISTANCE() requires exactly two arguments");
+      if (const VectorMetricNames* distance = FindDistanceFunction(name)) {
+        return InvalidSql(
+            fmt::format("{}_DISTANCE() requires exactly two arguments", distance->keyword));
       }
       return InvalidSql(fmt::format("wrong number of arguments for '{}': {}", name, n));
     }

@@ -97,7 +97,7 @@ Result<ExprPtr> MakeLike(std::string_view name, std::vector<ExprPtr> args);
 Result<ExprPtr> MakeRegex(std::string_view name,
                           std::vector<ExprPtr> args);  // ~ family, similar to
 Result<ExprPtr> MakeRegexFunction(std::string_view name, std::vector<ExprPtr> args);  // regexp_...
-Result<ExprPtr> MakeCosineDistance(std::string_view name, std::vector<ExprPtr> args);
+Result<ExprPtr> MakeDistance(std::string_view name, std::vector<ExprPtr> args);
 Result<ExprPtr> MakeFunction(std::string_view name, std::vector<ExprPtr> args);
 
 // Brings two operands of a comparison to comparable types. `equality`: only equality is asked for.

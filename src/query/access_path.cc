@@ -242,7 +242,7 @@ class PathChooser {
     for (size_t i = 0; i < table_.indexes.size(); ++i) {
       const catalog::IndexInfo& index = table_.indexes[i];
       size_t term = std::exchange(first_term, first_term + index.terms.size());
-      if (index.building || !HasAll(index)) continue;
+      if (!index.orders_rows() || !HasAll(index)) continue;
       AccessPath found;
       found.kind = AccessPath::Kind::kIndex;
       found.index = i;

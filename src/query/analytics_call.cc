@@ -54,6 +54,8 @@ DataType UsualType(std::string_view name) {
       {"round", TypeKind::kDouble},
       {"trunc", TypeKind::kDouble},
       {"cosine_distance", TypeKind::kFloat},
+      {"dot_distance", TypeKind::kFloat},
+      {"l2_distance", TypeKind::kFloat},
       {"date_trunc", TypeKind::kTimestamp}};
   for (const auto& [known, kind] : kTypes) {
     if (known == name) return DataType::Of(kind);

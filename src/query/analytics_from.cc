@@ -5,6 +5,7 @@
 #include "base/ascii.h"
 #include "query/analytics_sql.h"
 #include "query/cold_scan.h"
+#include "query/vector_search.h"
 
 namespace kalamdb::query {
 namespace {
@@ -229,6 +230,14 @@ Result<SqlWriter::FromItem> SqlWriter::WriteView(View view, const sql::TableRef&
 Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& table,
                                                           const Scope& visible) {
   const sql::Expr& call = *table.function;
+  if (call.kind == sql::ExprKind::kCall && call.name == "vector_search") {
+    if (table.with_ordinality) return NotImplemented("vector_search takes no WITH ORDINALITY");
+    sql::TableRef derived;
+    KDB_ASSIGN_OR_RETURN(derived.subquery, ExpandVectorSearch(call, sources_, options_));
+    derived.alias = table.alias.empty() ? call.name : table.alias;
+    derived.column_aliases = table.column_aliases;
+    return WriteDerived(derived, visible);
+  }
   const expr::FunctionInfo* function =
       call.kind == sql::ExprKind::kCall ? expr::FindFunction(call.name) : nullptr;
   if (function == nullptr) return InvalidSql(fmt::format("Invalid function '{}'.", call.name));

@@ -3,6 +3,8 @@
 
 #include "query/analytics_sql.h"
 #include "query/duckdb_functions.h"
+#include "query/ranking.h"
+#include "query/row_plan.h"
 
 namespace kalamdb::query {
 namespace {
@@ -401,7 +403,23 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     AppendDefaultOrder(query.columns, &query.sql);
   }
   KDB_RETURN_IF_ERROR(WriteLimit(select, outer, &query.sql));
+  RankScan(select, scope);
   return query;
+}
+
+void SqlWriter::RankScan(const sql::Select& select, const Scope& scope) {
+  if (select.limit == nullptr || select.order_by.empty() || scope.relations.size() != 1 ||
+      scope.relations[0]->scan < 0) {
+    return;
+  }
+  ScanSource& source = statement_.scans[static_cast<size_t>(scope.relations[0]->scan)];
+  if (source.lookup.table == nullptr || !CanRank(*source.lookup.table)) return;
+  PlanOptions options = options_;
+  options.default_ns = default_ns_;
+  const Result<SelectPlanPtr> plan = PlanRowSelect(select, sources_, options);
+  if (!plan.ok()) return;
+  const ScanSpec& scan = static_cast<const RowPlan&>(**plan).scan();
+  if (scan.ranking != nullptr && scan.table == source.lookup.table) source.spec = scan;
 }
 
 Result<std::string> SqlWriter::WriteKey(const sql::Expr& e, const Scope& scope) {

@@ -135,6 +135,8 @@ class SqlWriter {
   Status MatchSides(std::string_view word, Query* left, Query* right);
   Result<Query> WriteValues(const sql::Select& select, const Scope& outer, Rows rows);
   Result<Query> WriteSelect(const sql::Select& select, const Scope& outer, Rows rows);
+  // Where the row engine could run the whole SELECT by a ranking, its table is scanned so.
+  void RankScan(const sql::Select& select, const Scope& scope);
   Status WriteItems(const sql::Select& select, Rows rows, Scope& scope,
                     std::vector<Fragment>* items, std::vector<ScopeColumn>* columns);
   Status ExpandStar(const sql::Expr& star, const Scope& scope, std::vector<Fragment>* items,

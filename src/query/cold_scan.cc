@@ -177,6 +177,7 @@ Result<std::optional<std::string>> Expand(size_t n, const Sources& sources,
   if (table == nullptr || table->kind == TableKind::kStream) return as_it_is;
   // DuckDB knows nothing of policies.
   if (IsSubject(*table, context.role)) return as_it_is;
+  if ((*scans)[n].spec.ranking != nullptr) return as_it_is;
   const AccessPath::Kind path = (*scans)[n].spec.path.kind;
   if (path == AccessPath::Kind::kPoint || path == AccessPath::Kind::kKeys) return as_it_is;
   if (path == AccessPath::Kind::kIndex) {

@@ -24,6 +24,10 @@ namespace kalamdb::shard {
 class Counters;
 }
 
+namespace kalamdb::vectors {
+class IndexFiles;
+}
+
 namespace kalamdb::query {
 
 // The parts of the server that queries read. Not owned; outlives every plan.
@@ -37,7 +41,8 @@ struct Sources {
   MemoryBudget* memory = nullptr;
   // Ends runs that have no token of their own; null: nothing does.
   const StopToken* stop = nullptr;
-  shard::Counters* counters = nullptr;  // of sequences; null in some tests
+  shard::Counters* counters = nullptr;     // of sequences; null in some tests
+  vectors::IndexFiles* vectors = nullptr;  // null: no search uses a vector index
 };
 
 // Of a WorkMeter: to look at one row, beside its bytes.

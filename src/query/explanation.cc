@@ -7,6 +7,7 @@
 #include "catalog/index_key.h"
 #include "query/expr_text.h"
 #include "query/index_range.h"
+#include "query/ranking.h"
 #include "query/visibility.h"
 #include "shard/row_estimate.h"
 #include "storage/keys.h"
@@ -99,10 +100,14 @@ Status Explanation::Table(const TableLookup& from, const ScanSpec& scan) {
   const catalog::TableInfo& table = *from.table;
   Line(depth_, fmt::format("Scan {} ({}), {}", table.qualified(), TableKindName(table.kind),
                            PathText(table, scan)));
+  if (scan.ranking != nullptr) {
+    Line(depth_ + 1,
+         fmt::format("Best rows first, by index {}", table.indexes[scan.ranking->index].name));
+  }
   if (scan.predicate != nullptr && !scan.path.exact) {
     Line(depth_ + 1, "Filter while scanning: " + ExprText(*scan.predicate, table.schema.get()));
   }
-  return Rows(table, scan);
+  return scan.ranking != nullptr ? Status() : Rows(table, scan);
 }
 
 Result<std::string> Explanation::BoundKey(const expr::ExprPtr& bound, bool seq, bool behind,

@@ -10,6 +10,10 @@
 
 namespace kalamdb::query {
 
+bool IsComplete(const catalog::IndexInfo& index, const storage::ReadView& view) {
+  return view.snapshot() == nullptr || view.snapshot()->moment().sequence >= index.ready_moment;
+}
+
 Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& table,
                                                     const AccessPath& path,
                                                     const RunContext& context,
@@ -21,8 +25,7 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
     return d;
   };
   const catalog::IndexInfo& index = table.indexes[path.index];
-  const storage::Snapshot* const snapshot = context.view.snapshot();
-  if (snapshot != nullptr && snapshot->moment().sequence < index.ready_moment) {
+  if (!IsComplete(index, context.view)) {
     if (!context.view.of_transaction()) return Status(ErrorCode::kRetry, "the table got an index");
     return Status(
         ErrorCode::kConflict,
@@ -94,12 +97,18 @@ Result<bool> LeadsToFew(const Sources& sources, const ScanSpec& scan, const RunC
   KDB_ASSIGN_OR_RETURN(const std::optional<storage::RowRange> range,
                        IndexRange(*scan.table, scan.path, context, frame));
   if (!range) return true;
-  storage::Iterator it = sources.store->NewIterator(storage::Family::kSeqs, range->lower,
-                                                    range->upper, context.view.snapshot());
-  size_t entries = 0;
-  for (it.SeekToFirst(); it.Valid() && entries < kFew; it.Next()) ++entries;
+  return HasFewerKeys(sources, *range, context.view, kFew);
+}
+
+Result<bool> HasFewerKeys(const Sources& sources, const storage::RowRange& range,
+                          const storage::ReadView& view, size_t than) {
+  storage::Iterator it = sources.store->NewIterator(
+      range.through_seqs() ? storage::Family::kSeqs : storage::Family::kRows, range.lower,
+      range.upper, view.snapshot());
+  size_t keys = 0;
+  for (it.SeekToFirst(); it.Valid() && keys < than; it.Next()) ++keys;
   KDB_RETURN_IF_ERROR(it.status());
-  return entries < kFew;
+  return keys < than;
 }
 
 }  // namespace kalamdb::query

@@ -10,6 +10,9 @@
 
 namespace kalamdb::query {
 
+// Whether the index had all its entries at the moment of the view.
+bool IsComplete(const catalog::IndexInfo& index, const storage::ReadView& view);
+
 // Of a kIndex path; nothing when no row can match. `frame` evaluates the path's values.
 Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& table,
                                                     const AccessPath& path,
@@ -26,5 +29,9 @@ Result<bool> HasEntry(const Sources& sources, const storage::RowRange& range,
 
 // Whether the path leads to so few rows that each of them is better looked up, wherever it is.
 Result<bool> LeadsToFew(const Sources& sources, const ScanSpec& scan, const RunContext& context);
+
+// Of any range of rows; counts no further than it has to.
+Result<bool> HasFewerKeys(const Sources& sources, const storage::RowRange& range,
+                          const storage::ReadView& view, size_t than);
 
 }  // namespace kalamdb::query

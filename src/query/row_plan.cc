@@ -43,6 +43,17 @@ Status EvalCells(const std::vector<OutputExpr>& exprs, const expr::ColumnSource*
   return frame.error.ok() ? Status::Ok() : std::move(frame.error);
 }
 
+// Computes once what is the same for all rows: the text of a vector, for one. What fails is left for
+// a row to report.
+std::vector<OutputExpr> Folded(std::vector<OutputExpr> exprs, expr::EvalFrame& frame) {
+  for (OutputExpr& e : exprs) {
+    if (e.plain) continue;
+    Result<expr::ExprPtr> folded = expr::Fold(e.expr, frame, false);
+    if (folded.ok()) e = OutputExpr(folded.Take());
+  }
+  return exprs;
+}
+
 Result<uint64_t> EvalCount(const expr::Expr& e, expr::EvalFrame& frame, std::string_view clause,
                            uint64_t if_null) {
   const Datum d = e.Eval(frame);
@@ -135,7 +146,7 @@ Status RowPlan::Run(const RunContext& context, ResultSink& sink, bool* truncated
 
 Result<bool> RowPlan::IsForAnalytics(const RunContext& context, const RowLimit& limit) const {
   constexpr uint64_t kFewRows = 1000;
-  if (scan_.table == nullptr) return false;
+  if (scan_.table == nullptr || scan_.ranking != nullptr) return false;
   const AccessPath::Kind path = scan_.path.kind;
   if (path == AccessPath::Kind::kPoint || path == AccessPath::Kind::kKeys) return false;
   const bool few = !aggregated_ && sort_exprs_.empty() && limit.wanted() <= kFewRows &&
@@ -173,13 +184,15 @@ Status RowPlan::RunSorted(const RunContext& context, const RowLimit& limit, Resu
   {
     Arena arena;
     expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
+    const std::vector<OutputExpr> sort_exprs = Folded(sort_exprs_, frame);
+    const std::vector<OutputExpr> outputs = Folded(outputs_, frame);
     CellBuffer keys(sort_exprs_.size());
     CellBuffer cells(outputs_.size());
     KDB_RETURN_IF_ERROR(ForEachRow(context, [&](const expr::ColumnSource* row) -> Result<bool> {
-      KDB_RETURN_IF_ERROR(EvalCells(sort_exprs_, row, frame, &keys));
+      KDB_RETURN_IF_ERROR(EvalCells(sort_exprs, row, frame, &keys));
       if (sorter.Wants(keys.cells())) {
         if (!frame.Spend(units_per_row_)) return frame.error;
-        KDB_RETURN_IF_ERROR(EvalCells(outputs_, row, frame, &cells));
+        KDB_RETURN_IF_ERROR(EvalCells(outputs, row, frame, &cells));
         KDB_RETURN_IF_ERROR(sorter.Add(keys.cells(), cells.cells()));
       }
       if (arena.bytes() > kArenaBytes) arena.Reset();

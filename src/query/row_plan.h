@@ -44,6 +44,7 @@ class RowPlan final : public SelectPlan {
   }
   [[nodiscard]] size_t memory_bytes() const override;
   Status Explain(Explanation* out) const override;
+  [[nodiscard]] const ScanSpec& scan() const { return scan_; }
 
  private:
   friend class RowPlanner;

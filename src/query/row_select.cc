@@ -1,5 +1,6 @@
 // Planning a SELECT for the row engine: what it can do is bound here, everything else is declined
 // with kNeedsAnalytics.
+#include "query/ranking.h"
 #include "query/row_plan.h"
 
 namespace kalamdb::query {
@@ -34,6 +35,10 @@ class RowPlanner {
     KDB_RETURN_IF_ERROR(BindOrder());
     KDB_RETURN_IF_ERROR(BindCount(select_.limit.get(), &plan_->limit_));
     KDB_RETURN_IF_ERROR(BindCount(select_.offset.get(), &plan_->offset_));
+    if (plan_->scan_.table != nullptr && !plan_->sort_exprs_.empty()) {
+      plan_->scan_.ranking = ChooseRanking(plan_->scan_, plan_->sort_exprs_[0].expr,
+                                           plan_->sort_keys_[0], plan_->limit_, plan_->offset_);
+    }
     plan_->memory_ = Measure();
     return SelectPlanPtr(std::move(plan_));
   }
@@ -263,7 +268,8 @@ class RowPlanner {
                      !scan.include_deleted;
     for (size_t i = 0; any && i < scan.table->indexes.size(); ++i) {
       const catalog::IndexInfo& index = scan.table->indexes[i];
-      if (index.building || (scan.predicate != nullptr && index.condition.text.empty())) continue;
+      if (!index.orders_rows() || (scan.predicate != nullptr && index.condition.text.empty()))
+        continue;
       if (!IndexHasAllOf(*scan.table, index, scan.predicate)) continue;
       AccessPath path;
       path.kind = AccessPath::Kind::kIndex;

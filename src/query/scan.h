@@ -43,6 +43,8 @@ AccessPath ChooseAccessPath(const catalog::TableInfo& table, const expr::ExprPtr
 bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,
                    const expr::ExprPtr& predicate);
 
+struct Ranking;
+
 struct ScanSpec {
   catalog::TablePtr table;
   AccessPath path;
@@ -51,6 +53,8 @@ struct ScanSpec {
   bool by_seq = false;        // in _seq order instead of key order (kOwner; kSeqRange always is)
   bool reverse = false;       // not for kPoint and kKeys
   Deed deed = Deed::kSelect;  // what is to be done to the rows
+  // Not null: only the first rows of an order are needed, and they may come in any (ranking.h).
+  std::shared_ptr<const Ranking> ranking;
 };
 
 // The columns in whose order an index gives rows to a path: those behind the ones that have one

@@ -15,7 +15,8 @@ namespace kalamdb::query {
 using storage::Family;
 
 ScanCursor::ScanCursor(const Sources& sources, const ScanSpec& spec, const RunContext& context)
-    : spec_(&spec),
+    : sources_(&sources),
+      spec_(&spec),
       own_work_(StopOf(sources, context)),
       context_(context),
       row_(*spec.table),
@@ -34,6 +35,7 @@ Result<bool> ScanCursor::Next() {
     KDB_RETURN_IF_ERROR(Start());
   }
   if (nothing_) return false;
+  if (ranked_ != nullptr) return NextRanked();
   return by_key_ ? NextKey() : NextInOrder();
 }
 
@@ -60,7 +62,7 @@ Status ScanCursor::Start() {
 }
 
 Status ScanCursor::FoldPredicate() {
-  if (spec_->predicate == nullptr || spec_->path.exact) return Status::Ok();
+  if (spec_->predicate == nullptr || (spec_->path.exact && spec_->ranking == nullptr)) return {};
   KDB_ASSIGN_OR_RETURN(predicate_, expr::Fold(spec_->predicate, frame_, false));
   units_per_row_ += predicate_->size() * expr::kUnitsPerNode;
   if (predicate_->node() == expr::Node::kConstant) {
@@ -149,8 +151,7 @@ Status ScanCursor::StartRange(Family family, const expr::ExprPtr& lower, const e
   range.by_seq = family == Family::kSeqs;
   range.reverse = spec_->reverse;
   range.with_tombstones = spec_->include_deleted;
-  walk_.emplace(context_.view, std::move(range), frame_.work);
-  return Status::Ok();
+  return StartWalk(std::move(range));
 }
 
 Status ScanCursor::StartIndex() {
@@ -167,8 +168,43 @@ Status ScanCursor::StartIndex() {
     return {};
   }
   range->reverse = spec_->reverse;
-  walk_.emplace(context_.view, std::move(*range), frame_.work);
+  return StartWalk(std::move(*range));
+}
+
+Status ScanCursor::StartWalk(storage::RowRange range) {
+  if (spec_->ranking != nullptr) {
+    context_.view = context_.view.Fixed();
+    std::unique_ptr<RankedKeys> keys;
+    KDB_ASSIGN_OR_RETURN(keys, StartRanking(*sources_, *spec_, range, context_));
+    if (keys != nullptr) {
+      ranked_ = std::make_unique<Ranked>(Ranked{std::move(keys), std::move(range)});
+      return {};
+    }
+  }
+  walk_.emplace(context_.view, std::move(range), frame_.work);
   return {};
+}
+
+Result<bool> ScanCursor::NextRanked() {
+  while (!walk_) {
+    KDB_ASSIGN_OR_RETURN(const bool found, NextKey());
+    if (found) {
+      KDB_RETURN_IF_ERROR(ranked_->keys->Accept(row_));
+      return true;
+    }
+    keys_.clear();
+    next_key_ = 0;
+    KDB_ASSIGN_OR_RETURN(const RankedKeys::Step step, ranked_->keys->Next(&keys_));
+    if (step == RankedKeys::Step::kDone) return false;
+    if (step == RankedKeys::Step::kGaveUp) {
+      walk_.emplace(context_.view, std::move(ranked_->range), frame_.work);
+    }
+  }
+  while (true) {
+    KDB_ASSIGN_OR_RETURN(const bool found, NextInOrder());
+    if (!found || !ranked_->keys->Gave(prefix_ + std::string(key_), row_.view().seq()))
+      return found;
+  }
 }
 
 Result<bool> ScanCursor::Accept(std::string_view encoded) {

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "query/ranking.h"
 #include "query/row_rules.h"
 #include "query/scan.h"
 #include "query/visibility.h"
@@ -42,6 +43,9 @@ class ScanCursor {
   // The bound as key bytes behind the owner's prefix; nothing matches when it is NULL.
   Status Bound(const expr::Expr& bound, bool seq, std::string* out, bool* empty);
   Result<Datum> Evaluate(const expr::Expr& key);
+  // Begins to read the range, or the ranked rows in it.
+  Status StartWalk(storage::RowRange range);
+  Result<bool> NextRanked();
   Result<bool> NextKey();
   // Reads the rows of the next keys, `first` among them.
   Status ReadTogether(const std::string& first);
@@ -49,6 +53,7 @@ class ScanCursor {
   // Whether the encoded row is seen by this scan.
   Result<bool> Accept(std::string_view encoded);
 
+  const Sources* sources_;
   const ScanSpec* spec_;
   WorkMeter own_work_;  // of a context without a meter
   RunContext context_;
@@ -74,6 +79,12 @@ class ScanCursor {
 
   std::optional<storage::ViewWalk> walk_;  // all other paths
   std::string_view key_;
+
+  struct Ranked {
+    std::unique_ptr<RankedKeys> keys;
+    storage::RowRange range;  // of the walk that follows when they give up
+  };
+  std::unique_ptr<Ranked> ranked_;  // null: the scan is not ranked
 };
 
 }  // namespace kalamdb::query

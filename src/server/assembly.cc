@@ -51,6 +51,7 @@
 #include "system/system_tables.h"
 #include "topics/broker.h"
 #include "topics/retention.h"
+#include "vectors/index_files.h"
 
 #if KDB_ANALYTICS
 #include "cold/segment_reader.h"
@@ -140,6 +141,7 @@ struct Assembly::Impl {
   std::unique_ptr<catalog::Catalog> catalog;
   std::unique_ptr<cold::FileReplicas> file_replicas;  // null: this server is alone
   std::unique_ptr<cold::Storages> storages;
+  std::unique_ptr<vectors::IndexFiles> vector_files;
   std::unique_ptr<shard::LocalExecutor> executor;
   std::unique_ptr<shard::Counters> counters;
   std::unique_ptr<jobs::Jobs> jobs;
@@ -257,6 +259,15 @@ Status Assembly::Impl::OpenStore() {
   storage_options.connect_seconds = config.storage.connect_timeout_secs;
   storage_options.stall_seconds = config.storage.request_timeout_secs;
   storages = std::make_unique<cold::Storages>(catalog.get(), storage_options);
+  workers = std::make_unique<engine::Workers>(config, log);
+  server_stop.WatchServer(&stopping);
+  // Within the store's directory: a restore or a copy from another node then takes them away.
+  vector_files = std::make_unique<vectors::IndexFiles>(
+      vectors::IndexFilesDeps{store.get(), data + "/rocksdb/vectors", &clock, log, &server_stop,
+                              [this](std::function<void()> run) {
+                                return workers->jobs.TryRun("vectors", std::move(run));
+                              }},
+      config.storage.rocksdb.accept_lost_writes);
   shard::PipelineOptions pipeline;
   pipeline.shards = shards;
   pipeline.catalog = catalog.get();
@@ -268,6 +279,7 @@ Status Assembly::Impl::OpenStore() {
   if (node != nullptr) pipeline.worker_id = static_cast<int>(config.cluster.node_id);
   pipeline.on_record = [this](const shard::CommitRecord& record) {
     if (row_counts != nullptr) row_counts->Add(record);
+    if (record.changes_meta()) vector_files->OnCommit(record.writes());
     if (follows) activity->Touch();  // otherwise requests do
   };
   pipeline.on_topics = [this](std::span<const shard::TopicEvent> events) {
@@ -424,6 +436,7 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
     return {};
   };
 #endif
+  s.vectors = vector_files.get();
   s.costs = &costs;
   s.running = &running;
   s.transactions = [this](const std::function<bool(const system::TransactionRow&)>& visit) {
@@ -519,7 +532,6 @@ engine::EngineDeps Assembly::Impl::MakeEngineDeps() {
 Status Assembly::Impl::OpenRooms() {
   users = std::make_unique<auth::Users>(store.get(), executor.get(), &clock);
   audit = std::make_unique<auth::AuditLog>(store.get(), executor.get(), &clock);
-  workers = std::make_unique<engine::Workers>(config, log);
   KDB_RETURN_IF_ERROR(OpenJobs());
   OpenTopics();
   if (config.auth.jwt_secret.empty()) {
@@ -536,7 +548,7 @@ Status Assembly::Impl::OpenRooms() {
   sources.ids = ids.get();
   counters = std::make_unique<shard::Counters>(store.get(), executor.get());
   sources.counters = counters.get();
-  server_stop.WatchServer(&stopping);
+  sources.vectors = vector_files.get();
   sources.stop = &server_stop;
   if (config.memory.budget != 0) {
     memory_guard = std::make_unique<MemoryGuard>(config.memory.budget, [this](bool caches) {
@@ -837,6 +849,7 @@ void Assembly::Impl::ShedCaches() {
 
 void Assembly::BecomeQuiet() {
   impl_->ShedCaches();
+  impl_->vector_files->ReleaseMemory();
   impl_->store->ReleaseMemory();
   impl_->executor->ReleaseMemory();
   ReleaseThreadMemory();

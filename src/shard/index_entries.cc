@@ -9,6 +9,7 @@
 #include "catalog/index_key.h"
 #include "shard/decision.h"
 #include "storage/keys.h"
+#include "types/vector_code.h"
 
 namespace kalamdb::shard {
 
@@ -22,6 +23,21 @@ Status IndexEntries::Change(const catalog::TableInfo& table, const IndexedRow& r
   for (const catalog::IndexInfo& index : table.indexes) {
     if (building && !index.building) continue;
     const std::string prefix = storage::IndexPrefix(table.id, index.number, row.owner);
+    if (index.method == IndexMethod::kVector) {
+      const auto key = [&prefix](int64_t seq) {
+        std::string entry = prefix;
+        storage::AppendSeqKey(&entry, seq);
+        return entry;
+      };
+      if (!row.before.empty() && !IndexedVector(table, index, before).null) {
+        writes->Delete(Family::kSeqs, key(row.before_seq));
+      }
+      if (row.after.empty()) continue;
+      if (const Datum vector = IndexedVector(table, index, after); !vector.null) {
+        writes->Put(Family::kSeqs, key(after.view().seq()), EncodeVectorCode(vector.text()));
+      }
+      continue;
+    }
     std::optional<catalog::IndexEntry> old_entry, new_entry;
     if (!row.before.empty()) {
       auto entry = IndexEntryOf(table, index, prefix, before, row.key);

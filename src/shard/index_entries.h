@@ -28,6 +28,7 @@ struct IndexedRow {
   std::string_view key;  // primary key part; has to stay until the overlay is cleared
   // Whole rows, not headers of cold ones; empty: there is none, or it is deleted.
   std::string_view before, after;
+  int64_t before_seq = 0;  // `before` may come from a statement, and then has another
 };
 
 // Belongs to the commit thread.

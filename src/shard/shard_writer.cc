@@ -243,6 +243,7 @@ Status ShardWriter::ChangeIndexes(const Target& to, const RowWrite& w, bool remo
   if (newest != nullptr && !newest->deleted()) {
     if (to.proves_references) KDB_RETURN_IF_ERROR(references_.Change(*to.table, row));
     row.before = RowBefore(w, newest);
+    row.before_seq = newest->seq();
   }
   KDB_RETURN_IF_ERROR(references_.Change(*to.table, row));
   return index_entries_.Change(*to.table, row, /*building=*/false, &record_.writes());
@@ -265,7 +266,8 @@ Status ShardWriter::Erase(const Target& to, const RowWrite& w, uint32_t index,
   if (newest->cold()) AddSuperseded(to, newest->seq());
   // The entries of a cold row go with all of its owner's (OwnerEraser).
   if (!to.table->indexes.empty() && !newest->deleted() && !IsColdHeader(newest->bytes())) {
-    KDB_RETURN_IF_ERROR(index_entries_.Change(*to.table, {to.owner, w.key, newest->bytes(), {}},
+    KDB_RETURN_IF_ERROR(index_entries_.Change(*to.table,
+                                              {to.owner, w.key, newest->bytes(), {}, newest->seq()},
                                               /*building=*/false, &record_.writes()));
   }
   // Whoever saw the tombstone knows of the deletion; of a live row nobody does.

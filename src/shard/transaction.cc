@@ -201,6 +201,7 @@ Status Transaction::EnterIndexes(const Target& to, storage::StagedRow* row) {
   KDB_RETURN_IF_ERROR(values.Set(row->row));
   const std::string_view key = std::string_view(row->key).substr(row->scope_bytes);
   for (const catalog::IndexInfo& index : to.table->indexes) {
+    if (index.method != IndexMethod::kOrdered) continue;  // a search looks at all staged rows
     const std::string prefix = storage::IndexPrefix(to.table->id, index.number, to.owner);
     KDB_ASSIGN_OR_RETURN(std::optional<catalog::IndexEntry> entry,
                          IndexEntryOf(*to.table, index, prefix, values, key));

@@ -341,7 +341,10 @@ class AlterTableParser {
     Result<bool> if_not_exists = cursor_.AcceptIfNotExists();
     if (!if_not_exists.ok()) return if_not_exists.status();
     if (Status bad = ColumnName(); !bad.ok()) return bad;
-    if (vector || !cursor_.IsSymbol('(')) return VectorIndex("CREATE");
+    if (vector || !cursor_.IsSymbol('(')) {
+      if (unique || *if_not_exists) return cursor_.Expected(vector ? "a column name" : "(");
+      return ParseVectorIndex();
+    }
     CreateIndex& create = create_index_.emplace();
     create.table = alter_.name;
     create.if_not_exists = *if_not_exists;
@@ -352,19 +355,23 @@ class AlterTableParser {
   Status ParseDropIndex() {
     const bool vector = cursor_.Accept("VECTOR");
     cursor_.Skip();  // INDEX
-    if (!vector) return ParseDropConstraint();
-    if (Status bad = ColumnName(); !bad.ok()) return bad;
-    return VectorIndex("DROP");
+    KDB_RETURN_IF_ERROR(ParseDropConstraint());
+    drop_index_->naming = vector ? DropIndex::Naming::kColumn : DropIndex::Naming::kNameOrColumn;
+    return {};
   }
 
-  Status VectorIndex(std::string_view verb) {
-    alter_.op = Op::kOther;
-    alter_.text = fmt::format("{} VECTOR INDEX", verb);
-    if (cursor_.Accept("USING") && !cursor_.Accept("COSINE") && !cursor_.Accept("L2") &&
-        !cursor_.Accept("DOT")) {
-      return cursor_.Expected("COSINE, L2 or DOT");
+  // Behind the name of the column.
+  Status ParseVectorIndex() {
+    CreateIndex& create = create_index_.emplace();
+    create.table = alter_.name;
+    create.index.columns = {alter_.column.name};
+    create.index.method = IndexMethod::kVector;
+    if (!cursor_.Accept("USING")) return {};
+    for (const VectorMetricNames& names : kVectorMetrics) {
+      create.index.metric = names.metric;
+      if (cursor_.Accept(names.keyword)) return {};
     }
-    return Status::Ok();
+    return cursor_.Expected("COSINE, L2 or DOT");
   }
 
   TokenCursor& cursor_;

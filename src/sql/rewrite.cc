@@ -46,6 +46,13 @@ std::string QuoteName(std::string_view name) {
   return quoted;
 }
 
+// Whether a value begins behind the token, so that a bracket there is no subscript.
+bool ValueFollows(const Token& token, std::string_view text) {
+  if (token.kind == TokenKind::kOperator) return token.symbol != ')' && token.symbol != ']';
+  const std::string_view word = token.kind == TokenKind::kWord ? token.In(text) : "";
+  return IsWord(word, "SELECT") || IsWord(word, "THEN") || IsWord(word, "ELSE");
+}
+
 Status TooDeep() {
   return InvalidSql(fmt::format(
       "Statement is nested too deeply (at most {} levels of parentheses and {} chained operators)",
@@ -131,6 +138,7 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
   statement_ = text.substr(tokens.front().offset, tokens.back().end() - tokens.front().offset);
   TreeDepth depth;
   ScanInsert(tokens);
+  int brackets = 0;  // within an array the grammar takes further ones as they are
   for (size_t i = 0; i < tokens.size(); ++i) {
     const Token& token = tokens[i];
     switch (token.kind) {
@@ -142,6 +150,10 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
         depth.AddSymbol(token.symbol);
         if (depth.max_nesting() > kMaxNesting || depth.max_depth() > kMaxTreeDepth) {
           return TooDeep();
+        }
+        if (token.symbol == ']') --brackets;
+        if (token.symbol == '[' && brackets++ == 0 && i > 0 && ValueFollows(tokens[i - 1], text)) {
+          Replace(token.offset, 0, " ARRAY");
         }
         if (token.symbol == '*' && i + 3 < tokens.size() && tokens[i + 2].symbol == '(' &&
             tokens[i + 1].kind == TokenKind::kWord && IsWord(tokens[i + 1].In(text), "EXCEPT")) {

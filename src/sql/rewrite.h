@@ -3,6 +3,7 @@
 //
 //   CURRENT_USER()  CURRENT_TIMESTAMP() ...   the parentheses go
 //   * EXCEPT (a, b)                           goes; the star is remembered with its columns
+//   [1, 2]                                    ARRAY[1, 2]
 //   TRY_CAST(x AS t)                          CAST, remembered
 //   INSERT [INTO] [TABLE] t                   INSERT INTO t
 //   `name`, user                              "name", "user" (a plain name in the dialect)

@@ -11,7 +11,9 @@
 #include "base/ids.h"
 #include "sql/ast.h"
 #include "sql/dialect.h"
+#include "types/index_method.h"
 #include "types/schema.h"
+#include "types/vector_metric.h"
 
 namespace kalamdb::sql {
 
@@ -87,6 +89,8 @@ struct IndexSpec {
   std::vector<std::string> expressions = {};
   std::string condition = {};  // of a partial index
   bool of_reference = false;   // it has the name of a FOREIGN KEY, which counts within the table
+  IndexMethod method = IndexMethod::kOrdered;
+  VectorMetric metric = VectorMetric::kCosine;  // kVector
 };
 // FOREIGN KEY (columns) REFERENCES table (referred)
 struct ReferenceSpec {
@@ -138,6 +142,8 @@ struct DropIndex {
   std::string table;   // empty: any of the namespace
   std::string name;
   bool if_exists = false;
+  // ALTER TABLE names a vector index by its column: DROP INDEX may do so, DROP VECTOR INDEX does.
+  enum class Naming : uint8_t { kName, kNameOrColumn, kColumn } naming = Naming::kName;
 };
 struct CreateView {
   TableName name;
@@ -235,15 +241,14 @@ struct AlterTable {
     kAddIdentity,
     kDropIdentity,
     kCommentOnColumn,
-    kCommentOnTable,
-    kOther
-  } op = Op::kOther;
+    kCommentOnTable
+  } op = Op::kAddColumn;
   bool if_exists = false;  // IF EXISTS / IF NOT EXISTS of the operation
   ColumnSpec column;       // kAddColumn, kModifyColumn; .name for the others
   bool nullability_given = false;
   std::string new_name;  // kRenameColumn, kRenameTable
   AccessLevel access_level = AccessLevel::kPrivate;
-  std::string text;        // the comment; kOther: what was asked for, for the refusal
+  std::string text;        // the comment
   bool cascade = false;    // kDropColumn
   size_t constraints = 0;  // kAddColumn: so many of the next AlterSteps belong to the column
 };

@@ -68,11 +68,14 @@ class ReadView {
   // has replaced.
   template <typename Visit>
   void ForEachReplaced(std::string_view scope, const Visit& visit) const {
-    if (staged_ == nullptr) return;
-    for (auto row = staged_->by_key().lower_bound(scope);
-         row != staged_->by_key().end() && row->first.starts_with(scope); ++row) {
-      if (row->second->replaces != 0) visit(row->second->replaces);
-    }
+    ForEachOwn(scope, [&](const StagedRow& row) {
+      if (row.replaces != 0) visit(row.replaces);
+    });
+  }
+  // Calls `visit` with the key of each row of `scope` that the transaction has written.
+  template <typename Visit>
+  void ForEachOwnKey(std::string_view scope, const Visit& visit) const {
+    ForEachOwn(scope, [&](const StagedRow& row) { visit(row.key); });
   }
   // The same, but of one moment in all its reads: now, if it was none before.
   [[nodiscard]] ReadView Fixed() const {
@@ -81,6 +84,16 @@ class ReadView {
 
  private:
   friend class ViewWalk;
+
+  template <typename Visit>
+  void ForEachOwn(std::string_view scope, const Visit& visit) const {
+    if (staged_ == nullptr) return;
+    for (auto row = staged_->by_key().lower_bound(scope);
+         row != staged_->by_key().end() && row->first.starts_with(scope); ++row) {
+      visit(*row->second);
+    }
+  }
+
   const HotStore* store_ = nullptr;
   SnapshotPtr snapshot_;
   const StagedRows* staged_ = nullptr;  // null: there is no transaction

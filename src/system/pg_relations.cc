@@ -147,6 +147,8 @@ std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table) {
     indexes.push_back(std::move(key));
   }
   for (const catalog::IndexInfo& info : table.indexes) {
+    if (info.method == IndexMethod::kVector)
+      continue;  // PostgreSQL's tools could not make it again
     PgIndex index;
     index.oid = PgIndexOid(table.id, info.number);
     index.name = info.name;

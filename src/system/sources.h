@@ -28,6 +28,10 @@ namespace kalamdb::topics {
 class Broker;
 }
 
+namespace kalamdb::vectors {
+class IndexFiles;
+}
+
 namespace kalamdb::system {
 
 // One subscription, as system.live shows it. Times are Unix milliseconds.
@@ -102,6 +106,7 @@ struct SystemSources {
   auth::AuditLog* audit = nullptr;
   jobs::Jobs* jobs = nullptr;
   const topics::Broker* topics = nullptr;
+  const vectors::IndexFiles* vectors = nullptr;
   shard::RowCounts* row_counts = nullptr;
   const ServerConfig* config = nullptr;
   const Clock* clock = nullptr;          // required

@@ -10,6 +10,7 @@
 
 #include "base/process_memory.h"
 #include "system/table_families.h"
+#include "vectors/index_files.h"
 
 namespace kalamdb::system {
 
@@ -158,6 +159,13 @@ void AddConnections(const SystemSources& sources, const ConnectionCounters& coun
   m->Add("live_delay_p99_micros", counters.live_delay_p99_micros);
 }
 
+void AddVectors(const SystemSources& sources, Metrics* m) {
+  if (sources.vectors == nullptr) return;
+  const vectors::IndexFiles::Stats stats = sources.vectors->stats();
+  m->Add("vector_files_built", stats.builds);
+  m->Add("vector_files_pending", stats.open);
+}
+
 void AddWriter(const SystemSources& sources, Metrics* m) {
   if (!sources.writer) return;
   const WriterCounters counters = sources.writer();
@@ -244,6 +252,7 @@ Status CollectStats(const SystemSources& sources,
   KDB_RETURN_IF_ERROR(AddJobsAndStorages(sources, counters, &metrics));
   AddConnections(sources, counters, &metrics);
   AddWriter(sources, &metrics);
+  AddVectors(sources, &metrics);
   if (sources.config != nullptr) AddDisk(*sources.config, &metrics);
   KDB_RETURN_IF_ERROR(AddCaches(sources, &metrics));
   AddIdentity(sources, &metrics);

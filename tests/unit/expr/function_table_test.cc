@@ -9,9 +9,11 @@ namespace kalamdb::expr::test {
 namespace {
 
 // Written by constructs of their own instead of overloads.
-const std::set<std::string_view> kConstructs = {
-    "coalesce",    "nullif",         "nvl",          "greatest",      "least",          "mod",
-    "regexp_like", "regexp_replace", "regexp_count", "regexp_substr", "cosine_distance"};
+const std::set<std::string_view> kConstructs = {"coalesce",      "nullif",          "nvl",
+                                                "greatest",      "least",           "mod",
+                                                "regexp_like",   "regexp_replace",  "regexp_count",
+                                                "regexp_substr", "cosine_distance", "dot_distance",
+                                                "l2_distance"};
 
 TEST(FunctionTable, SaysRowEngineExactlyWhereThereIsCode) {
   for (const FunctionInfo& f : AllFunctions()) {

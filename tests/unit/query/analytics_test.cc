@@ -408,7 +408,7 @@ TEST_F(AnalyticsTest, EveryFunctionOfTheTableExistsInDuckDb) {
       {"approx_percentile_cont", "approx_percentile_cont(a.id, 0.5)"}};
   const char* const values[] = {"'abc'", "2", "1.5", "a.opened", "ARRAY[1, 2]", "TRUE", "a.doc"};
   for (const expr::FunctionInfo& function : expr::AllFunctions()) {
-    if (function.name == "vector_search") continue;  // refused as not implemented
+    if (function.name == "vector_search") continue;  // needs a table: tests/sql/vectors.sql
     // These need a sequence: tests/sql/sequences.sql.
     if (function.name == "nextval" || function.name == "pg_get_serial_sequence") continue;
     std::string last;

@@ -97,10 +97,14 @@ TEST(AlterTableStatement, TypeWordIsNotNeeded) {
   EXPECT_EQ(ParseAs<AlterTable>("ALTER SHARED TABLE n.t DROP a")->name.schema, "n");
 }
 
-TEST(AlterTableStatement, VectorIndexesAreKnownButNotBuilt) {
-  EXPECT_EQ(Alter("CREATE VECTOR INDEX emb USING COSINE").text, "CREATE VECTOR INDEX");
-  EXPECT_EQ(Alter("CREATE INDEX emb").text, "CREATE VECTOR INDEX");
-  EXPECT_EQ(Alter("DROP VECTOR INDEX emb").text, "DROP VECTOR INDEX");
+TEST(AlterTableStatement, VectorIndexesAreNamedByTheirColumn) {
+  const Result<CreateIndex> made = ParseAs<CreateIndex>("ALTER TABLE t CREATE INDEX emb USING l2");
+  ASSERT_TRUE(made.ok()) << made.status().message();
+  EXPECT_EQ(made->index.method, IndexMethod::kVector);
+  EXPECT_EQ(made->index.metric, VectorMetric::kL2);
+  EXPECT_EQ(made->index.columns, std::vector<std::string>{"emb"});
+  EXPECT_EQ(ParseAs<DropIndex>("ALTER TABLE t DROP VECTOR INDEX emb")->naming,
+            DropIndex::Naming::kColumn);
   EXPECT_EQ(Alter("DROP index").op, Op::kDropColumn);
 }
 

@@ -228,6 +228,7 @@ TEST(Expressions, UnknownTypesAreRefusedByName) {
 
 TEST(Expressions, ArraysAndSubscripts) {
   EXPECT_EQ(ExprText("ARRAY[1, 2]"), "[1 2]");
+  EXPECT_EQ(ExprText("[[1], [2]]"), ExprText("ARRAY[[1], [2]]"));
   EXPECT_EQ(ExprText("a[1][2]"), "(index (index a 1) 2)");
   EXPECT_EQ(ExprText("a[1:2]"), "error: Unsupported SQL: array slices");
   EXPECT_EQ(ExprText("(a).b"), "error: Unsupported SQL: fields of composite values");

@@ -1,0 +1,52 @@
+// ORDER BY with LIMIT that an index answers: a scan then gives some rows among which the first of that
+// order are, and whoever asked for them sorts them as ever.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "query/scan.h"
+#include "query/sort.h"
+
+namespace kalamdb::query {
+
+struct Ranking {
+  size_t index = 0;             // of TableInfo::indexes
+  expr::ExprPtr order;          // what the rows are ordered by first
+  expr::ExprPtr query;          // its operand that is the same for all rows
+  expr::ExprPtr limit, offset;  // BIGINT; `offset` may be null
+};
+
+// Whether the table has an index that ranks.
+bool CanRank(const catalog::TableInfo& table);
+// Null: no index knows this order, or the scan's path is better. `limit` may be null.
+std::shared_ptr<const Ranking> ChooseRanking(const ScanSpec& scan, const expr::ExprPtr& order,
+                                             const SortKey& key, const expr::ExprPtr& limit,
+                                             const expr::ExprPtr& offset);
+
+// The keys of the rows that a ranked scan looks at, best first. For one run.
+class RankedKeys {
+ public:
+  virtual ~RankedKeys() = default;
+
+  enum class Step : uint8_t {
+    kKeys,   // here are some more
+    kDone,   // no other row comes before the last that is wanted
+    kGaveUp  // the index cannot tell: the scan has to look at all rows that it was not given
+  };
+  // Appends keys of kRows. None comes twice.
+  virtual Result<Step> Next(std::vector<std::string>* keys) = 0;
+  // The scan gives out the row of one of the keys.
+  virtual Status Accept(const StoredRow& row) = 0;
+  // Whether Next has given the row with this key and _seq.
+  [[nodiscard]] virtual bool Gave(const std::string& key, int64_t seq) const = 0;
+};
+
+// Null: this run is better off without the index. `sources`, `scan` and `context` outlive the result; the context has
+// a meter and a snapshot. `range`: what the scan's path takes.
+Result<std::unique_ptr<RankedKeys>> StartRanking(const Sources& sources, const ScanSpec& scan,
+                                                 const storage::RowRange& range,
+                                                 const RunContext& context);
+
+}  // namespace kalamdb::query

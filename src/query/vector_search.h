@@ -1,0 +1,14 @@
+// vector_search('namespace.table', 'column', vector [, k]): the keys of the k nearest rows as
+// `row_id`, and a `score` that is higher for nearer ones.
+#pragma once
+
+#include "query/select.h"
+#include "sql/ast.h"
+
+namespace kalamdb::query {
+
+// The query that the call stands for. It has no rows when the column has no vector index.
+Result<sql::SelectPtr> ExpandVectorSearch(const sql::Expr& call, const Sources& sources,
+                                          const PlanOptions& options);
+
+}  // namespace kalamdb::query

@@ -1,0 +1,248 @@
+#include "vectors/index_files.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <set>
+#include <utility>
+
+#include "vectors/index_file_writer.h"
+
+namespace kalamdb::vectors {
+namespace {
+
+namespace fs = std::filesystem;
+
+// So many entries behind the last file are worth another one.
+constexpr size_t kEntriesOfNewFile = 1024;
+// A new file takes in the one before it, unless that is more than so many times as large.
+constexpr size_t kGrowth = 4;
+constexpr size_t kMostChains = 256;
+constexpr size_t kMostBuilds = 64;
+constexpr int64_t kPauseMicros = 60'000'000;
+constexpr uint64_t kUnitsPerEntry = 256;
+
+}  // namespace
+
+IndexFiles::IndexFiles(IndexFilesDeps deps, bool lost_writes) : deps_(std::move(deps)) {
+  std::error_code error;
+  if (lost_writes) fs::remove_all(deps_.directory, error);
+  has_directory_ = fs::exists(deps_.directory, error);
+  if (has_directory_) RequestSweep();
+}
+
+std::string IndexFiles::PathOf(std::string_view prefix, int64_t after) const {
+  return fmt::format("{}/{:016x}-{}", deps_.directory, Fnv1a64(prefix), after);
+}
+
+Result<IndexFiles::Chain> IndexFiles::ReadChain(const IndexPart& part) const {
+  Chain chain;
+  for (int64_t after = 0; has_directory_; after = chain.back()->header().until) {
+    KDB_ASSIGN_OR_RETURN(IndexFilePtr file, IndexFile::Open(PathOf(part.prefix, after)));
+    if (file == nullptr || file->prefix() != part.prefix || file->header().after != after ||
+        file->header().dimension != part.dimension ||
+        file->header().metric != static_cast<uint64_t>(part.metric)) {
+      break;
+    }
+    chain.push_back(std::move(file));
+  }
+  return chain;
+}
+
+Result<IndexFiles::Chain> IndexFiles::ChainOf(const IndexPart& part) {
+  uint64_t built = 0;
+  {
+    const std::lock_guard lock(mutex_);
+    const auto known = chains_.find(part.prefix);
+    if (known != chains_.end() &&
+        known->second[0]->header().metric == static_cast<uint64_t>(part.metric)) {
+      return known->second;
+    }
+    built = built_;
+  }
+  KDB_ASSIGN_OR_RETURN(Chain chain, ReadChain(part));
+  std::map<std::string, Chain, std::less<>> forgotten;  // unmapped outside of the lock
+  const std::lock_guard lock(mutex_);
+  if (chain.empty() || built != built_) return chain;
+  if (chains_.size() == kMostChains) forgotten.swap(chains_);
+  chains_[part.prefix] = chain;
+  return chain;
+}
+
+Result<Candidates> IndexFiles::Search(const IndexPart& part, const storage::Snapshot& snapshot,
+                                      const QueryVector& query, size_t most, bool thorough,
+                                      WorkMeter* work) {
+  KDB_ASSIGN_OR_RETURN(const Chain chain, ChainOf(part));
+  Shortlist nearest(most);
+  bool all = true, whole_chain = true;
+  int64_t after = 0;
+  for (const IndexFilePtr& file : chain) {
+    // A later file lacks what was deleted between the snapshot and its making.
+    whole_chain = file->header().moment <= snapshot.moment().sequence;
+    if (!whole_chain) break;
+    KDB_ASSIGN_OR_RETURN(const bool all_of_file, file->Search(query, thorough, work, &nearest));
+    all = all && all_of_file;
+    after = file->header().until;
+  }
+  size_t entries = 0;
+  KDB_RETURN_IF_ERROR(ForEachEntry(
+      *deps_.store, snapshot, part, after, [&](int64_t seq, std::string_view code) -> Status {
+        if (++entries == kEntriesOfNewFile && whole_chain) Request(part, /*whole=*/false);
+        nearest.Offer(query.LowerBound(VectorCode(code.data()), /*certain=*/true), seq);
+        return work->Spend(kUnitsPerEntry + code.size()) ? Status() : work->status();
+      }));
+  Candidates candidates;
+  candidates.all = all && nearest.has_all();
+  candidates.nearest = nearest.Take();
+  std::ranges::sort(candidates.nearest, {}, &Shortlist::Item::key);
+  return candidates;
+}
+
+void IndexFiles::OnCommit(const storage::WriteBatch& writes) {
+  if (!has_directory_.load(std::memory_order_relaxed)) return;
+  bool deletes_range = false;
+  writes.ForEach([&](const storage::BatchedWrite& write) {
+    deletes_range |=
+        write.kind == storage::WriteKind::kDeleteRange && write.family == storage::Family::kSeqs;
+  });
+  if (deletes_range) RequestSweep();
+}
+
+void IndexFiles::ReleaseMemory() {
+  std::map<std::string, Chain, std::less<>> forgotten;
+  const std::lock_guard lock(mutex_);
+  forgotten.swap(chains_);
+}
+
+IndexFiles::Stats IndexFiles::stats() const {
+  const std::lock_guard lock(mutex_);
+  return {built_, builds_.size()};
+}
+
+void IndexFiles::Request(const IndexPart& part, bool whole) {
+  const std::lock_guard lock(mutex_);
+  const bool known =
+      std::ranges::any_of(builds_, [&](const Build& b) { return b.part.prefix == part.prefix; });
+  if (!known && builds_.size() < kMostBuilds &&
+      deps_.clock->MonotonicMicros() >= pause_until_micros_) {
+    builds_.push_back({part, whole});
+  }
+  Dispatch();
+}
+
+void IndexFiles::RequestSweep() {
+  const std::lock_guard lock(mutex_);
+  sweep_ = true;
+  Dispatch();
+}
+
+void IndexFiles::Dispatch() {
+  if (working_ || (!sweep_ && builds_.empty())) return;
+  working_ = deps_.run_on_worker([this] { Work(); });
+}
+
+void IndexFiles::Work() {
+  std::unique_lock lock(mutex_);
+  const bool sweeps = std::exchange(sweep_, false);
+  Status status;
+  try {
+    const Build build = sweeps ? Build() : builds_.front();
+    lock.unlock();
+    status = sweeps ? Sweep() : Run(build);
+  } catch (const std::bad_alloc&) {
+    status = OutOfMemory();
+  }
+  if (!status.ok() && deps_.stop->Check().ok()) {
+    deps_.log->Warn("vectors", "{}; searches read the store meanwhile", status.message());
+  }
+  if (!lock.owns_lock()) lock.lock();
+  if (!sweeps) builds_.pop_front();
+  if (!sweeps && !status.ok()) {
+    builds_.clear();
+    pause_until_micros_ = deps_.clock->MonotonicMicros() + kPauseMicros;
+  }
+  working_ = false;
+  Dispatch();
+}
+
+Status IndexFiles::Run(const Build& build) {
+  const IndexPart& part = build.part;
+  KDB_ASSIGN_OR_RETURN(const Chain chain, ReadChain(part));
+  WorkMeter work(deps_.stop);
+  storage::SnapshotPtr snapshot = deps_.store->GetSnapshot();
+  size_t kept = build.whole ? 0 : chain.size();
+  const auto end_of_kept = [&] { return kept == 0 ? 0 : chain[kept - 1]->header().until; };
+  if (kept > 0) {
+    size_t entries = 0;
+    KDB_RETURN_IF_ERROR(ForEachEntry(*deps_.store, *snapshot, part, end_of_kept(),
+                                     [&](int64_t, std::string_view) -> Status {
+                                       ++entries;
+                                       return work.Spend(kUnitsPerEntry) ? Status() : work.status();
+                                     }));
+    if (entries < kEntriesOfNewFile) return {};  // an earlier build has done it
+    while (kept > 0 && chain[kept - 1]->header().count <= kGrowth * entries) {
+      entries += chain[--kept]->header().count;
+    }
+  }
+  // No loss of power may take from the store what the file was made from.
+  KDB_RETURN_IF_ERROR(deps_.store->FlushMemtables());
+  std::error_code error;
+  fs::create_directory(deps_.directory, error);        // the writer tells of a failure
+  if (!has_directory_.exchange(true)) RequestSweep();  // OnCommit has not looked until now
+  FileHeader header;
+  header.after = end_of_kept();
+  header.moment = snapshot->moment().sequence;
+  header.dimension = part.dimension;
+  header.metric = static_cast<uint64_t>(part.metric);
+  IndexFileWriter writer(PathOf(part.prefix, header.after), header, part.prefix, &work);
+  KDB_RETURN_IF_ERROR(
+      ForEachEntry(*deps_.store, *snapshot, part, header.after,
+                   [&](int64_t seq, std::string_view code) { return writer.Add(seq, code); }));
+  snapshot.reset();
+  if (writer.count() > 0) {
+    KDB_RETURN_IF_ERROR(writer.Finish());
+    ++kept;
+  }
+  for (size_t i = kept; i < chain.size(); ++i) {
+    fs::remove(PathOf(part.prefix, chain[i]->header().after), error);
+  }
+  const std::lock_guard lock(mutex_);
+  chains_.erase(part.prefix);
+  ++built_;
+  return {};
+}
+
+// Removes every file that is in no chain, and the chains of which the store has no entry.
+Status IndexFiles::Sweep() {
+  std::vector<std::string> paths;
+  std::error_code error;
+  for (fs::directory_iterator it(deps_.directory, error), end; !error && it != end;
+       it.increment(error)) {
+    paths.push_back(it->path());
+  }
+  std::set<std::string> needed;
+  for (const std::string& path : paths) {
+    KDB_RETURN_IF_ERROR(deps_.stop->Check());
+    if (!path.ends_with("-0")) continue;
+    KDB_ASSIGN_OR_RETURN(const IndexFilePtr first, IndexFile::Open(path));
+    if (first == nullptr) continue;
+    const IndexPart part{std::string(first->prefix()), first->header().dimension,
+                         static_cast<VectorMetric>(first->header().metric)};
+    storage::Iterator it = deps_.store->NewIterator(storage::Family::kSeqs, part.prefix,
+                                                    storage::PrefixEnd(part.prefix), nullptr);
+    it.SeekToFirst();
+    KDB_RETURN_IF_ERROR(it.status());
+    if (!it.Valid()) continue;
+    KDB_ASSIGN_OR_RETURN(const Chain chain, ReadChain(part));
+    for (const IndexFilePtr& file : chain) needed.insert(PathOf(part.prefix, file->header().after));
+  }
+  if (needed.size() == paths.size()) return {};
+  for (const std::string& path : paths) {
+    if (!needed.contains(path)) fs::remove(path, error);
+  }
+  ReleaseMemory();
+  return {};
+}
+
+}  // namespace kalamdb::vectors

@@ -1,0 +1,121 @@
+# Distances, vector indexes and vector_search.
+
+query
+SELECT L2_DISTANCE('[0,3]', '[4,0]'), DOT_DISTANCE('[1,2]', '[3,4]'), COSINE_DISTANCE('[0,0]', '[1,0]'), l2_distance([1,1], ARRAY[1,3])
+----
+5.0|-10.0|1.0|2.0
+
+statement error L2_DISTANCE() dimension mismatch: row has 2, query has 3
+SELECT L2_DISTANCE('[0,3]', '[4,0,1]')
+
+statement error DOT_DISTANCE() requires exactly two arguments
+SELECT DOT_DISTANCE('[0,3]')
+
+statement ok
+CREATE TABLE notes (id INT PRIMARY KEY, kind TEXT, e EMBEDDING(2)) WITH (TYPE = 'USER')
+
+user alice
+
+statement count 5
+INSERT INTO notes (id, kind, e) VALUES (1, 'a', '[1,0]'), (2, 'b', '[4,3]'), (3, 'a', '[0,2]'), (4, 'b', NULL), (5, 'a', [-1,0])
+
+statement error Invalid embedding JSON
+INSERT INTO notes (id, e) VALUES (6, '[1e39,0]')
+
+statement error Embedding dimension mismatch
+UPDATE notes SET e = '[1]' WHERE id = 1
+
+user bob
+
+statement count 1
+INSERT INTO notes (id, e) VALUES (9, '[1,0]')
+
+user root
+
+statement error Column 'nothing' does not exist
+ALTER TABLE notes CREATE VECTOR INDEX nothing
+
+statement error Column 'kind' is not EMBEDDING
+ALTER TABLE notes CREATE INDEX kind USING COSINE
+
+statement error COSINE, L2 or DOT
+ALTER TABLE notes CREATE INDEX e USING manhattan
+
+statement error a column name
+ALTER TABLE notes CREATE VECTOR INDEX IF NOT EXISTS e
+
+statement ok
+CREATE TABLE events (id INT PRIMARY KEY, e EMBEDDING(2)) WITH (TYPE = 'STREAM', TTL_SECONDS = 60)
+
+statement error Vector indexing is only supported for USER/SHARED tables
+ALTER TABLE events CREATE VECTOR INDEX e
+
+statement ok
+ALTER TABLE notes CREATE VECTOR INDEX e
+
+user alice
+
+statement error
+ALTER TABLE notes DROP VECTOR INDEX e
+
+# Rows of before the index, in any order of the arguments; those without a vector come last.
+query
+SELECT id FROM notes ORDER BY COSINE_DISTANCE('[1,0]', e) LIMIT 9
+----
+1
+2
+3
+5
+4
+
+query
+SELECT id, COSINE_DISTANCE(e, [1,0]) AS d FROM notes WHERE kind = 'a' ORDER BY d LIMIT 1 OFFSET 1
+----
+3|1.0
+
+query
+SELECT id FROM notes ORDER BY COSINE_DISTANCE(e, '[1,0]') DESC LIMIT 2
+----
+4
+5
+
+query
+SELECT id FROM notes ORDER BY COSINE_DISTANCE(e, '[0,0]'), id DESC LIMIT 2
+----
+5
+3
+
+statement error SQL_EXECUTION_ERROR
+SELECT id FROM notes ORDER BY COSINE_DISTANCE(e, '[1]') LIMIT 2
+
+query
+SELECT n.kind, COUNT(*) FROM (SELECT kind FROM notes ORDER BY COSINE_DISTANCE(e, '[1,0]') LIMIT 3) n GROUP BY 1 ORDER BY 1
+----
+a|2
+b|1
+
+user bob
+
+query
+SELECT id FROM notes ORDER BY COSINE_DISTANCE(e, '[1,0]') LIMIT 3
+----
+9
+
+user root
+
+statement error cannot change
+ALTER TABLE notes MODIFY COLUMN e EMBEDDING(3)
+
+statement ok
+ALTER TABLE notes RENAME COLUMN e TO meaning
+
+statement ok
+ALTER TABLE notes DROP INDEX meaning
+
+statement ok
+ALTER TABLE notes DROP COLUMN meaning
+
+user alice
+
+statement count 1
+UPDATE notes SET kind = 'c' WHERE id = 1
