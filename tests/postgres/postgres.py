@@ -30,12 +30,12 @@ class Postgres:
     Text is ordered by its bytes, while letters beyond ASCII have their upper and lower case, as in KalamDB.
     """
 
-    def __init__(self, settings=None):
+    def __init__(self, settings=None, programs=None):
         self.settings = SETTINGS if settings is None else settings
-        folders = glob.glob("/usr/lib/postgresql/*/bin")
+        folders = [programs] if programs else glob.glob("/usr/lib/postgresql/*/bin")
         if not folders:
             raise RuntimeError("PostgreSQL is not installed: scripts/install.sh test")
-        self.programs = max(folders, key=lambda path: int(path.split("/")[-2]))
+        self.programs = programs or max(folders, key=lambda path: int(path.split("/")[-2]))
         self.port = free_port()
         # It refuses to run as root; its package brings this user.
         self.user = {"user": "postgres", "group": "postgres", "extra_groups": []} if os.getuid() == 0 else {}
