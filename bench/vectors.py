@@ -113,13 +113,13 @@ def cpu_seconds(pid):
 
 class Kalam:
     def __init__(self, stack, vectors):
-        self.server = stack.enter_context(Server(GENEROUS + "[memory]\nbudget = %d\n" % (BUDGET_MIB << 20)))
+        self.server = stack.enter_context(Server(GENEROUS + '[memory]\nbudget = "%dMiB"\n' % BUDGET_MIB))
         self.root = self.server.login()
         self.peak = 0
         self.root.sql("CREATE TABLE t (id INT PRIMARY KEY, e EMBEDDING(%d)); ALTER TABLE t CREATE VECTOR INDEX e" % DIMENSION)
         with self.watched():
-            for first in range(0, len(vectors), 100):
-                self.root.sql("INSERT INTO t (id, e) VALUES " + ",".join("(%d,'%s')" % row for row in enumerate(texts(vectors[first:first + 100]), first)))
+            for first in range(0, len(vectors), 50):
+                self.root.sql("INSERT INTO t (id, e) VALUES " + ",".join("(%d,'%s')" % row for row in enumerate(texts(vectors[first:first + 50]), first)))
             self.load_seconds = self.server.cpu_seconds()
             self.search(texts(vectors[:1])[0])
             while self.root.value("SELECT metric_value FROM system.stats WHERE metric_name = 'vector_files_pending'") != "0":
