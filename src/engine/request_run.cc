@@ -326,6 +326,7 @@ bool RequestRun::RunStatement(size_t i) {
   if (single) call_.answer->Start(Pace::kStreamed, reads_ ? &stop : nullptr);
   StatementRows rows(call_.answer.get(), scope.role);
   StatementRunner runner(call_.deps, &call_.session, budget_);
+  if (call_.request.read_only) runner.SetReadOnly();
   if (single) runner.BeginWith(call_);  // what is known of its only statement
   bool truncated = false;
   const int64_t begun = call_.deps.clock->MonotonicMicros();

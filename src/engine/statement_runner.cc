@@ -129,7 +129,7 @@ Result<StatementResult> StatementRunner::RunSelect(const sql::Select& select, co
   WorkMeter* const work = budget_ != nullptr ? budget_ : &unbounded;
   query::RunContext context = ContextFor(scope, params, work);
   context.stop = &stop;
-  const query::Sequences sequences(sources(), scope.ns);
+  const query::Sequences sequences(sources(), scope.ns, read_only_);
   context.sequences = &sequences;
   const storage::ReadView newest = context.view;
   query::PlanOptions options = OptionsFor(scope, params, work);

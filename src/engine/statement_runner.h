@@ -33,6 +33,8 @@ class StatementRunner {
 
   // The statement is the only one of `call`, which knows something of it.
   void BeginWith(const Call& call);
+  // A SELECT may not move a sequence.
+  void SetReadOnly() { read_only_ = true; }
   // Rows go through `rows` (Begin and Row, not End). `scope.ns` changes with USE. `stop` ends what
   // reads; a command that was submitted is waited for.
   Result<StatementResult> Run(const sql::Statement& statement, Scope* scope,
@@ -71,6 +73,7 @@ class StatementRunner {
   query::DmlPlanPtr dml_;
   query::EngineChoice engine_ = query::EngineChoice::kAuto;
   bool decide_outside_ = false;  // see query::RunContext
+  bool read_only_ = false;
 };
 
 // EXECUTE AS USER: the scope of the inner statement, or why the actor may not. Both outcomes are

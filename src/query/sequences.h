@@ -22,8 +22,10 @@ Result<catalog::SequenceInfo> FindSequence(const catalog::Catalog& catalog, std:
 // For one statement on a worker thread, and for DuckDB's threads that work for it.
 class Sequences final : public expr::SequenceSource {
  public:
-  // Both outlive it. `ns` is the namespace of names that have none.
-  Sequences(const Sources& sources, std::string_view ns) : sources_(sources), ns_(ns) {}
+  // Both outlive it. `ns` is the namespace of names that have none. `read_only`: Next and Set are
+  // refused.
+  Sequences(const Sources& sources, std::string_view ns, bool read_only = false)
+      : sources_(sources), ns_(ns), read_only_(read_only) {}
 
   Result<int64_t> Next(const expr::EvalFrame& frame, std::string_view name) const override;
   Status Set(const expr::EvalFrame& frame, std::string_view name, int64_t value,
@@ -37,6 +39,7 @@ class Sequences final : public expr::SequenceSource {
 
   const Sources& sources_;
   const std::string_view ns_;
+  const bool read_only_;
 };
 
 }  // namespace kalamdb::query

@@ -154,6 +154,7 @@ class SqlRoute final : public Route {
     request.params = std::move(body.params);
     request.has_params = body.has_params;
     request.atomic = body.atomic;
+    request.read_only = body.read_only;
     request.begins_transaction = body.begins_transaction;
     request.transaction = std::move(body.transaction);
     request.ns = std::move(body.ns);

@@ -94,6 +94,10 @@ class SqlJson final : public JsonVisitor {
       KDB_RETURN_IF_ERROR(Once(&seen_atomic_, key));
       if (item.kind != Kind::kBool) return WrongType(key, "true or false");
       out_->atomic = item.boolean;
+    } else if (key == "read_only") {
+      KDB_RETURN_IF_ERROR(Once(&seen_read_only_, key));
+      if (item.kind != Kind::kBool) return WrongType(key, "true or false");
+      out_->read_only = item.boolean;
     } else if (key == "transaction") {
       KDB_RETURN_IF_ERROR(Once(&seen_transaction_, key));
       if (item.kind == Kind::kNull) return Status::Ok();
@@ -127,7 +131,7 @@ class SqlJson final : public JsonVisitor {
   SqlBody* const out_;
   ParamsReader params_;
   bool has_sql_ = false, has_params_ = false, seen_namespace_ = false, has_namespace_ = false;
-  bool seen_atomic_ = false, seen_transaction_ = false;
+  bool seen_atomic_ = false, seen_read_only_ = false, seen_transaction_ = false;
 };
 
 class ParamsJson final : public JsonVisitor {

@@ -17,6 +17,7 @@ struct SqlBody {
   std::string ns;           // empty: not given
   // See engine::SqlRequest.
   bool atomic = false;
+  bool read_only = false;
   bool begins_transaction = false;
   std::string transaction;
 };
