@@ -35,6 +35,25 @@ Result<Page> ReadPageAnyway(const query::Sources& sources, const PageRequest& re
   }
 }
 
+// A resume from before this millisecond is too old.
+int64_t ResumableSince(const Subscription& s, int64_t restored_millis) {
+  const catalog::TableInfo& table = *s.query->table;
+  const int64_t since = std::max(table.rows_since_millis(), restored_millis);
+  // Under other policies the client saw other rows.
+  return s.query->guard == nullptr ? since : std::max(since, table.policies_millis);
+}
+
+// A _seq below all changes that follow the boundary. The boundary itself is too old for a resume when
+// its shard has had no write since ResumableSince. But TRUNCATE and policies set that time ahead of
+// their commit, so rows may get a lower _seq until it has passed.
+int64_t PositionAtBoundary(const Subscription& s, int64_t restored_millis, int64_t now_millis) {
+  constexpr int64_t kCommitMillis = 1000;
+  const int64_t since = ResumableSince(s, restored_millis);
+  const bool passed =
+      since == s.query->table->created_millis || since + kCommitMillis <= now_millis;
+  return passed ? std::max(s.boundary, SnowflakeFloor(since)) : s.boundary;
+}
+
 }  // namespace
 
 Delivery::Delivery(LiveSession* session, LoopHub* loop, Outbox* outbox, FrameWriter* frames)
@@ -89,13 +108,8 @@ void Delivery::Begin(const SubscriptionPtr& s) {
     page.known_until = s->options->from;
     // What was seen last belonged to an earlier table of this name, or went with a TRUNCATE:
     // nothing is left of it here.
-    const catalog::TableInfo& table = *s->query->table;
-    // Under other policies the client saw other rows.
-    const int64_t since = s->query->guard == nullptr
-                              ? table.rows_since_millis()
-                              : std::max(table.rows_since_millis(), table.policies_millis);
     bool too_old =
-        page.after > 0 && SnowflakeMillis(page.after) < std::max(since, deps().restored_millis);
+        page.after > 0 && SnowflakeMillis(page.after) < ResumableSince(*s, deps().restored_millis);
     if (!too_old && page.after > 0 && s->query->guard != nullptr) {
       const auto changed = SightChangedSince(*s->query->guard, page.after, *snapshot);
       too_old = !changed.ok() || *changed;
@@ -311,6 +325,10 @@ void Delivery::SendPage(Subscription& s, const Page& page, bool last, Purpose pu
   control.has_more = !last;
   control.status = last ? "ready" : purpose == Purpose::kFirst ? "loading" : "loading_batch";
   control.last_seq = page.last_seq;
+  if (s.options->last_rows == 0u && !s.options->from) {
+    // The client has no row whose _seq it could resume from.
+    control.last_seq = PositionAtBoundary(s, deps().restored_millis, deps().clock->WallMillis());
+  }
   if (purpose == Purpose::kFirst) SendAck(s, control);
   // Deletes of a resume stand before the batch: clients drop what comes for older rows once a
   // snapshot is ready.
