@@ -26,21 +26,21 @@ Status Store(Context* context) {
                             CredentialFrom(context->session->tokens(), context->endpoint.Url()));
 }
 
-Status LogInWithOptions(Context* context) {
+Status LogInWithOptions(Context* context, bool may_ask) {
   const Options& options = context->options;
   const char* const from_environment = std::getenv("KALAMDB_PASSWORD");
   std::string password = options.password.value_or(from_environment ? from_environment : "");
   if (options.password_file) {
     KDB_ASSIGN_OR_RETURN(const std::string text, ReadFile(ExpandHome(*options.password_file)));
     password = text.substr(0, text.find_first_of("\r\n"));
-  } else if (!options.password && from_environment == nullptr && InputIsTerminal()) {
+  } else if (!options.password && from_environment == nullptr && may_ask) {
     const std::optional<std::string> typed = AskPassword("Password: ");
     if (!typed) return {ErrorCode::kInvalidInput, "Configuration error: no password was given"};
     password = *typed;
   }
   const Status status = context->session->Login(*options.user, password);
   if (context->session->setup_required()) {
-    if (InputIsTerminal()) return RunSetupWizard(context);
+    if (may_ask) return RunSetupWizard(context);
     return {ErrorCode::kUnauthorized, fmt::format("Server setup required: {}", status.message())};
   }
   if (!status.ok()) return ConfigurationError(WithDiagnostics(*context, status));
@@ -66,6 +66,8 @@ Status UseStored(Context* context, const Credential& credential, bool* usable) {
     *usable = true;
     KDB_RETURN_IF_ERROR(Store(context));
     Warn(fmt::format("Successfully refreshed credentials for instance '{}'", instance));
+  } else if (status.code() != ErrorCode::kUnauthorized) {
+    return WithDiagnostics(*context, status);  // no other credentials would do better
   } else {
     Warn(fmt::format("Warning: {}", status.message()));
   }
@@ -119,7 +121,7 @@ Result<client::Endpoint> ChooseEndpoint(const Options& options, const Credential
   return client::ParseServerUrl(fmt::format("http://localhost:{}", port));
 }
 
-Status Authenticate(Context* context) {
+Status Authenticate(Context* context, Credentials which) {
   const Options& options = context->options;
   context->session = std::make_unique<client::Session>(context->endpoint, options.timeouts);
   const std::string token = options.token.value_or(context->config.jwt_token);
@@ -130,7 +132,8 @@ Status Authenticate(Context* context) {
     context->user = "jwt-user";
     return Status::Ok();
   }
-  if (options.user) return LogInWithOptions(context);
+  if (options.user)
+    return LogInWithOptions(context, which == Credentials::kAny && InputIsTerminal());
   if (const Credential* stored = context->store.Find(options.instance)) {
     const Credential credential = *stored;
     bool usable = false;
@@ -149,6 +152,12 @@ Status Authenticate(Context* context) {
       return Status::Ok();
     }
     context->user = "anonymous";
+  }
+  if (which == Credentials::kGivenOnly) {
+    return {
+        ErrorCode::kUnauthorized,
+        "Configuration error: no credentials, or they have expired. Use --user with "
+        "KALAMDB_PASSWORD or --password-file, --token, or log in once with --save-credentials."};
   }
   if (InputIsTerminal()) return AskForLogin(context);
   if (!context->endpoint.IsLoopback()) {

@@ -10,10 +10,16 @@ namespace kalamdb::cli {
 // given.
 Result<client::Endpoint> ChooseEndpoint(const Options& options, const CredentialStore& store);
 
+enum class Credentials {
+  kAny,
+  // Those of the options, the configuration or the store: nobody is asked, and root is not tried.
+  kGivenOnly,
+};
+
 // Fills context->session and context->user: a token, a login, stored credentials, or asking at a
 // terminal. Goes on without credentials where none are to be had and the server is local; requests
 // then fail with the server's own words.
-Status Authenticate(Context* context);
+Status Authenticate(Context* context, Credentials which = Credentials::kAny);
 
 // Asks the server who we are for it: an error when it cannot be reached or refuses the credentials.
 // A lack of rights is none.

@@ -7,13 +7,13 @@
 
 #include "cli/spinner.h"
 #include "cli/subscribe.h"
-#include "cli/system_columns.h"
 #include "cli/table_description.h"
 #include "cli/terminal.h"
 #include "cli/upload.h"
 #include "client/error_place.h"
 #include "client/json.h"
 #include "client/namespace_switch.h"
+#include "client/system_columns.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -128,7 +128,8 @@ Result<client::SqlReply> Execute(Context* context, std::string_view sql) {
   if (reply.ok() && reply->ok()) {
     if (auto name = client::NamespaceSwitchIn(sql)) context->namespace_id = std::move(*name);
     // The other formats are read by programs.
-    if (context->output.format() == client::OutputFormat::kTable) HideSystemColumns(sql, &*reply);
+    if (context->output.format() == client::OutputFormat::kTable)
+      client::HideSystemColumns(sql, &*reply);
   }
   return reply;
 }

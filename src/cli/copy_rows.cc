@@ -14,12 +14,12 @@
 #include <vector>
 
 #include "cli/progress_line.h"
-#include "cli/system_columns.h"
 #include "cli/terminal.h"
 #include "cli/user_files.h"
 #include "client/csv_reader.h"
 #include "client/json.h"
 #include "client/render.h"
+#include "client/system_columns.h"
 #include "client/text.h"
 
 namespace kalamdb::cli {
@@ -246,7 +246,7 @@ class Batch {
   Status Add(TextRow row) {
     // The server keeps these by itself; `kalam --csv` writes them.
     for (size_t i = row.columns.size(); i-- > 0;) {
-      if (!IsSystemColumn(row.columns[i])) continue;
+      if (!client::IsSystemColumn(row.columns[i])) continue;
       row.columns.erase(row.columns.begin() + static_cast<ptrdiff_t>(i));
       row.values.erase(row.values.begin() + static_cast<ptrdiff_t>(i));
     }
@@ -377,7 +377,7 @@ Status CopyIntoFile(Context* context, const CopyRequest& request) {
                                 : fmt::format("SELECT * FROM {}", request.subject);
   KDB_ASSIGN_OR_RETURN(client::SqlReply reply, Execute(context, sql));
   KDB_RETURN_IF_ERROR(reply.ToStatus());
-  HideSystemColumns(sql, &reply);
+  client::HideSystemColumns(sql, &reply);
   if (reply.results.size() != 1 || reply.results[0].columns.empty()) {
     return Wrong("\\copy writes the rows of one query");
   }

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "cli/output.h"
-#include "cli/system_columns.h"
 #include "client/json.h"
+#include "client/system_columns.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -21,7 +21,7 @@ std::string OneLine(boost::json::value row) {
   if (boost::json::object* members = row.if_object()) {
     boost::json::object shown;
     for (const auto& member : *members) {
-      if (!IsSystemColumn(member.key())) shown.insert(member);
+      if (!client::IsSystemColumn(member.key())) shown.insert(member);
     }
     if (!shown.empty()) *members = std::move(shown);
   }

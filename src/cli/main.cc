@@ -11,6 +11,7 @@
 #include "cli/context.h"
 #include "cli/credential_commands.h"
 #include "cli/doctor.h"
+#include "cli/mcp_command.h"
 #include "cli/meta_commands.h"
 #include "cli/script.h"
 #include "cli/shell.h"
@@ -57,6 +58,7 @@ Status Run(Context* context) {
     return Status::Ok();
   }
   if (options.doctor) return RunDoctor(context, options.doctor_config);
+  if (options.mcp.wanted) return RunMcp(context);
   if (options.consume) return RunConsume(context, options.consumer);
   std::optional<client::ScriptReader> script;
   if (options.file && !options.subscribe) {

@@ -63,6 +63,35 @@ client::Timeouts TimeoutsFrom(Seconds s, const Given& given) {
   return timeouts;
 }
 
+CLI::App* AddMcpCommand(CLI::App* app, McpOptions* options) {
+  CLI::App* mcp = app->add_subcommand(
+      "mcp", "serves the Model Context Protocol, so that an assistant can use the database");
+  mcp->fallthrough();
+  mcp->footer(
+      "Without --http it speaks on standard input and output, as the user of --user, --token or\n"
+      "the stored credentials. --url and the other options of kalam --help apply too.");
+  CLI::Option* http =
+      mcp->add_option("--http", options->http,
+                      "serve /mcp there (host: 127.0.0.1); each caller sends a token of its own")
+          ->type_name("[HOST:]PORT");
+  mcp->add_option("--allow-origin", options->origins, "pages of this origin may call it")
+      ->type_name("ORIGIN")
+      ->needs(http);
+  mcp->add_flag("--read-only", options->read_only, "offer no tool that writes");
+  mcp->add_option("--max-result-bytes", options->max_result_bytes, "size of a tool's result")
+      ->check(CLI::Range(size_t{16} << 10, size_t{4} << 20))
+      ->capture_default_str();
+  mcp->add_option("--memory-table", options->memory_table, "where remember stores texts")
+      ->capture_default_str();
+  CLI::Option* url = mcp->add_option(
+      "--embeddings-url", options->embeddings_url,
+      "OpenAI-compatible API, as http://localhost:11434/v1; its key is in KALAM_EMBEDDINGS_KEY");
+  url->needs(
+      mcp->add_option("--embeddings-model", options->embeddings_model, "the model to ask it for")
+          ->needs(url));
+  return mcp;
+}
+
 }  // namespace
 
 std::optional<Options> ParseOptions(int argc, char** argv, int* exit_code) {
@@ -152,6 +181,7 @@ std::optional<Options> ParseOptions(int argc, char** argv, int* exit_code) {
   doctor->fallthrough();
   doctor->add_option("config", options.doctor_config,
                      "server.toml (default: here, else /etc/kalamdb)");
+  const CLI::App* mcp = AddMcpCommand(&app, &options.mcp);
 
   CLI::Option* format = app.add_option("--format", options.format, "table, json, jsonl or csv")
                             ->check(CLI::IsMember({"table", "json", "jsonl", "csv"}))
@@ -235,6 +265,7 @@ std::optional<Options> ParseOptions(int argc, char** argv, int* exit_code) {
     if (!options.password_asked) options.password = password[0];
   }
   options.doctor = doctor->parsed();
+  options.mcp.wanted = mcp->parsed();
   if (json) options.format = "json";
   if (csv) options.format = "csv";
   if (json_lines) options.format = "jsonl";

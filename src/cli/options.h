@@ -22,6 +22,18 @@ struct ConsumeOptions {
   std::chrono::milliseconds timeout{0};  // since the start; 0: never
 };
 
+// What `kalam mcp` serves.
+struct McpOptions {
+  bool wanted = false;
+  std::optional<std::string> http;  // [host:]port; nothing: standard input and output
+  std::vector<std::string> origins;
+  bool read_only = false;
+  size_t max_result_bytes = 65536;
+  std::string memory_table = "default.memories";
+  std::string embeddings_url;
+  std::string embeddings_model;
+};
+
 struct Options {
   std::optional<std::string> url;
   std::optional<std::string> host;
@@ -57,6 +69,7 @@ struct Options {
   bool init_agent = false;
   bool init_agent_non_interactive = false;
   AgentOptions agent;
+  McpOptions mcp;
 };
 
 // Reads the arguments. When the program has to end at once (--help, --version, a syntax error)

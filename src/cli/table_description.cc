@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "cli/system_columns.h"
+#include "client/system_columns.h"
 #include "client/text.h"
 
 namespace kalamdb::cli {
@@ -83,7 +83,7 @@ void KeepColumns(client::SqlResult* result, Detail detail) {
   json::array shown;
   for (size_t i = 0; i < RowsOf(*result); ++i) {
     const std::string name = result->TextOf(i, "column_name");
-    if (IsSystemColumn(name)) continue;
+    if (client::IsSystemColumn(name)) continue;
     json::array row{json::string(name), json::string(result->TextOf(i, "data_type")),
                     result->TextOf(i, "is_primary_key") == "true" ? "primary key" : "",
                     result->TextOf(i, "is_nullable") == "true" ? "yes" : "no",

@@ -73,6 +73,7 @@ void ReadBatchControl(const json::object& root, LiveEvent* event) {
   if (control == nullptr) return;
   event->batch_number = IntMember(*control, "batch_num");
   event->has_more = BoolMember(*control, "has_more");
+  event->last_seq = IntMember(*control, "last_seq_id");
   event->batch_status = StringMember(*control, "status");
 }
 
@@ -202,6 +203,8 @@ Status LiveConnection::Unsubscribe(std::string_view id) {
                    std::min(kGoodbye, timeouts_.send));
 }
 
+Status LiveConnection::Ping() { return SendText(R"({"type":"ping","reply":true})"); }
+
 Status LiveConnection::SendText(std::string_view text) {
   return SendFrame(WsOpcode::kText, text, timeouts_.send);
 }
@@ -323,6 +326,8 @@ Status LiveConnection::OnText(std::string_view text, std::optional<LiveEvent>* e
                                      : LiveEvent::Kind::kDelete;
     next.rows = TakeArray(&root, "rows");
     next.old_values = TakeArray(&root, "old_values");
+  } else if (type == "pong") {
+    next.kind = LiveEvent::Kind::kPong;
   } else if (type == "error") {
     next.kind = LiveEvent::Kind::kError;
     next.code = StringMember(root, "code");

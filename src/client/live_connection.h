@@ -28,6 +28,7 @@ struct LiveEvent {
     kError,    // about a subscription: code and message
     kClosed,   // by the server: code and message of its Close frame, or of the broken connection
     kTimeout,  // the deadline of Next() passed
+    kPong,     // the answer to Ping()
     kInterrupted,  // the descriptor given to Next() became readable
   };
   Kind kind = Kind::kTimeout;
@@ -38,6 +39,7 @@ struct LiveEvent {
   int64_t batch_number = 0;
   bool has_more = false;
   std::string batch_status;  // loading, loading_batch, ready
+  int64_t last_seq = 0;      // where to resume after this batch; 0: the server names no place
   int64_t total_rows = 0;
   std::vector<ReplyColumn> columns;  // of kAck
   std::string code;
@@ -70,6 +72,8 @@ class LiveConnection {
   Status Subscribe(std::string_view id, std::string_view sql, const SubscribeOptions& options);
   // Waits at most kGoodbye for room in the socket.
   Status Unsubscribe(std::string_view id);
+  // Asks for a kPong, which comes behind everything that the server has sent so far.
+  Status Ping();
   // The next thing that happens. An error only when the server speaks another protocol.
   Result<LiveEvent> Next(Deadline deadline, int interrupt_fd = -1);
   // Says goodbye, as far as that goes within kGoodbye. The server's answer is not waited for.

@@ -35,6 +35,9 @@ class Socket {
   static Result<Socket> Connect(const Endpoint& endpoint, std::chrono::milliseconds timeout,
                                 int interrupt_fd = -1);
 
+  // Takes over a non-blocking descriptor that accept() returned.
+  static Socket Adopt(int fd) { return Socket(fd); }
+
   Status Write(std::string_view bytes, Deadline deadline, int interrupt_fd = -1);
   // Waits for bytes, the end of the stream, the deadline, or until interrupt_fd (-1: none) is
   // readable.

@@ -86,6 +86,18 @@ class Address:
             return http.client.HTTPSConnection(self.host, self.port, timeout=timeout, context=self.tls)
         return http.client.HTTPConnection(self.host, self.port, timeout=timeout)
 
+    def request(self, method, path, body=None, headers=None, timeout=60):
+        c = self.connect(timeout)
+        try:
+            if isinstance(body, (dict, list)):
+                body = json.dumps(body)
+                headers = {"Content-Type": "application/json", **(headers or {})}
+            c.request(method, path, body, headers or {})
+            r = c.getresponse()
+            return r.status, dict((k.lower(), v) for k, v in r.getheaders()), r.read()
+        finally:
+            c.close()
+
 
 class Server(Address):
     """A server process with a directory of its own. Use as a context manager.
@@ -161,18 +173,6 @@ class Server(Address):
             self.kill()
         if self.own_directory:
             shutil.rmtree(self.directory, ignore_errors=True)
-
-    def request(self, method, path, body=None, headers=None, timeout=60):
-        c = self.connect(timeout)
-        try:
-            if isinstance(body, (dict, list)):
-                body = json.dumps(body)
-                headers = {"Content-Type": "application/json", **(headers or {})}
-            c.request(method, path, body, headers or {})
-            r = c.getresponse()
-            return r.status, dict((k.lower(), v) for k, v in r.getheaders()), r.read()
-        finally:
-            c.close()
 
     def login(self, user="root", password=PASSWORD):
         status, _, body = self.request("POST", "/v1/api/auth/login", {"user": user, "password": password})

@@ -11,7 +11,8 @@ import unittest
 import pypi
 from kalamdb import GENEROUS, PASSWORD, Server, free_port
 
-pypi.use("psycopg==3.2.3", "typing_extensions==4.12.2")
+pypi.use("psycopg==3.2.3")
+pypi.use("typing_extensions==4.16.0")  # one process loads all tests, and the SDK of test_mcp_sdk.py needs this version
 import psycopg  # noqa: E402
 
 

@@ -7,7 +7,7 @@ from once import DEPENDENCIES, installing
 
 
 def use(*packages):
-    """Makes them importable; each with its version."""
+    """Makes them importable; each with its version. Returns their directory."""
     place = os.path.join(DEPENDENCIES, packages[0])
     with installing():
         if not os.path.exists(place):
@@ -15,3 +15,4 @@ def use(*packages):
             os.rename(place + ".part", place)
     if place not in sys.path:
         sys.path.insert(0, place)
+    return place

@@ -5,11 +5,11 @@
 
 #include "client/sql_reply.h"
 
-namespace kalamdb::cli {
+namespace kalamdb::client {
 
 bool IsSystemColumn(std::string_view name);
 
 // Takes them out of the rows, unless `sql` names one of them or there is nothing else.
-void HideSystemColumns(std::string_view sql, client::SqlReply* reply);
+void HideSystemColumns(std::string_view sql, SqlReply* reply);
 
-}  // namespace kalamdb::cli
+}  // namespace kalamdb::client

@@ -1,4 +1,4 @@
-#include "cli/system_columns.h"
+#include "client/system_columns.h"
 
 #include <algorithm>
 #include <array>
@@ -7,7 +7,7 @@
 
 #include "base/ascii.h"
 
-namespace kalamdb::cli {
+namespace kalamdb::client {
 namespace {
 
 namespace json = boost::json;
@@ -22,9 +22,9 @@ json::array Without(const json::array& values, const std::vector<bool>& hidden) 
   return kept;
 }
 
-void Hide(client::SqlResult* result) {
+void Hide(SqlResult* result) {
   std::vector<bool> hidden;
-  for (const client::ReplyColumn& column : result->columns) {
+  for (const ReplyColumn& column : result->columns) {
     hidden.push_back(IsSystemColumn(column.name));
   }
   const auto count = std::count(hidden.begin(), hidden.end(), true);
@@ -49,12 +49,12 @@ bool IsSystemColumn(std::string_view name) {
   return std::find(kNames.begin(), kNames.end(), name) != kNames.end();
 }
 
-void HideSystemColumns(std::string_view sql, client::SqlReply* reply) {
+void HideSystemColumns(std::string_view sql, SqlReply* reply) {
   const std::string lower = AsciiLower(sql);
   for (const std::string_view name : kNames) {
     if (lower.find(name) != std::string::npos) return;
   }
-  for (client::SqlResult& result : reply->results) Hide(&result);
+  for (SqlResult& result : reply->results) Hide(&result);
 }
 
-}  // namespace kalamdb::cli
+}  // namespace kalamdb::client

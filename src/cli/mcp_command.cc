@@ -1,0 +1,110 @@
+// From the options to the settings of the room `mcp`, and the login of the user that it acts as.
+#include "cli/mcp_command.h"
+
+#include <fmt/format.h>
+#include <sys/resource.h>
+
+#include <csignal>
+#include <cstdlib>
+
+#include "cli/connect.h"
+#include "cli/terminal.h"
+#include "cli/version.h"
+#include "mcp/transports.h"
+
+namespace kalamdb::cli {
+namespace {
+
+Status McpOptionError(std::string_view text) {
+  return {ErrorCode::kInvalidInput, fmt::format("Configuration error: {}", text)};
+}
+
+// Standard output belongs to the protocol.
+void Tell(std::string_view line) {
+  std::fputs(fmt::format("kalam mcp: {}\n", line).c_str(), stderr);
+}
+
+Result<mcp::Settings> McpSettings(const Context& context) {
+  const McpOptions& options = context.options.mcp;
+  mcp::Settings settings;
+  settings.endpoint = context.endpoint;
+  settings.timeouts = context.options.timeouts;
+  settings.version = Version();
+  settings.read_only = options.read_only;
+  settings.max_result_bytes = options.max_result_bytes;
+  settings.memory_table = options.memory_table;
+  if (!options.embeddings_url.empty()) {
+    KDB_ASSIGN_OR_RETURN(client::Endpoint endpoint, client::ParseServerUrl(options.embeddings_url));
+    constexpr std::string_view kPath = "/embeddings";
+    if (endpoint.prefix.ends_with(kPath))
+      endpoint.prefix.resize(endpoint.prefix.size() - kPath.size());
+    const char* const key = std::getenv("KALAM_EMBEDDINGS_KEY");
+    settings.embeddings = {std::move(endpoint), options.embeddings_model,
+                           key != nullptr ? key : ""};
+  }
+  return settings;
+}
+
+// A new access token: for the refresh token, or else the way the first one was got.
+Result<std::string> NewToken(Context* context) {
+  if (context->session != nullptr && !context->session->tokens().refresh_token.empty()) {
+    const Status refreshed = context->session->Refresh();
+    if (refreshed.ok()) return context->session->tokens().access_token;
+    if (refreshed.code() != ErrorCode::kUnauthorized) return refreshed;
+  }
+  // Somebody may have logged in anew with another kalam.
+  KDB_ASSIGN_OR_RETURN(context->store, CredentialStore::Load(context->store.path()));
+  KDB_RETURN_IF_ERROR(Authenticate(context, Credentials::kGivenOnly));
+  return context->session->tokens().access_token;
+}
+
+Status ServeOneUser(Context* context, mcp::Service* service) {
+  Result<std::string> token = NewToken(context);
+  // An assistant starts this program once, perhaps before the server runs.
+  if (token.code() == ErrorCode::kUnavailable || token.code() == ErrorCode::kTimeout) {
+    Tell(fmt::format("{} does not answer; the first request tries again", context->endpoint.Url()));
+    token = std::string();
+  }
+  KDB_RETURN_IF_ERROR(token.status());
+  return mcp::ServeStdio(std::make_unique<mcp::Account>(service, context->user, token.Take(),
+                                                        [context] { return NewToken(context); }));
+}
+
+Status ServeCallers(const Options& options, mcp::Service* service) {
+  if (options.user || options.token) {
+    return McpOptionError("with --http every caller sends a token; leave out --user and --token");
+  }
+  const std::string& where = *options.mcp.http;
+  const bool port_only = where.find_first_not_of("0123456789") == std::string::npos;
+  mcp::HttpOptions http;
+  KDB_ASSIGN_OR_RETURN(
+      http.address, client::ParseServerUrl((port_only ? "http://127.0.0.1:" : "http://") + where));
+  http.origins = options.mcp.origins;
+  http.on_listening = [&] {
+    Tell(fmt::format("listening on http://{}/mcp", http.address.Authority()));
+    if (!http.address.IsLoopback())
+      Tell("tokens travel unencrypted; put a proxy with TLS in front");
+  };
+  // Its bounds allow more descriptors than the usual 1024.
+  if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &files);
+  }
+  SignalQueue signals({SIGINT, SIGTERM});
+  Status status = mcp::ServeHttp(service, http, signals.fd());
+  while (signals.Take() != 0) {
+  }
+  return status;
+}
+
+}  // namespace
+
+Status RunMcp(Context* context) {
+  std::signal(SIGPIPE, SIG_IGN);
+  KDB_ASSIGN_OR_RETURN(mcp::Settings settings, McpSettings(*context));
+  mcp::Service service(std::move(settings));
+  return context->options.mcp.http ? ServeCallers(context->options, &service)
+                                   : ServeOneUser(context, &service);
+}
+
+}  // namespace kalamdb::cli

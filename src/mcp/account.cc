@@ -1,0 +1,104 @@
+// POST /v1/api/sql with a bound on the answer, and tokens that are renewed when they are refused.
+#include "mcp/account.h"
+
+#include <fmt/format.h>
+
+#include "client/json.h"
+
+namespace kalamdb::mcp {
+
+// {"results":[{"schema":[{...}],"rows":[[...],[...
+// 1          2 3                       4 5          the depth behind each bracket
+std::string CloseAfterLastRow(std::string_view beginning) {
+  constexpr int kDepthOfRows = 4;
+  int depth = 0;
+  bool in_string = false;
+  size_t end = 0;
+  for (size_t i = 0; i < beginning.size(); ++i) {
+    const char c = beginning[i];
+    if (in_string) {
+      if (c == '\\') ++i;
+      in_string = c != '"';
+    } else if (c == '"') {
+      in_string = true;
+    } else if (c == '[' || c == '{') {
+      ++depth;
+    } else if ((c == ']' || c == '}') && --depth == kDepthOfRows && c == ']') {
+      end = i + 1;
+    }
+  }
+  if (end == 0) return {};
+  return std::string(beginning.substr(0, end)) + R"(]}],"status":"success"})";
+}
+
+std::string Account::token() const {
+  const std::lock_guard lock(mutex_);
+  return token_;
+}
+
+void Account::SetToken(std::string token) {
+  const std::lock_guard lock(mutex_);
+  token_ = std::move(token);
+}
+
+template <typename Attempt>
+auto Account::WithToken(Attempt attempt) -> decltype(attempt(std::string())) {
+  const std::string first = token();
+  if (!first.empty()) {
+    auto result = attempt(first);
+    if (result.code() != ErrorCode::kUnauthorized || (!renewal_ && token() == first)) return result;
+  }
+  if (renewal_) {
+    const std::lock_guard lock(renewing_);
+    // Another thread may have renewed it meanwhile.
+    if (token() == first) {
+      KDB_ASSIGN_OR_RETURN(std::string renewed, renewal_());
+      SetToken(std::move(renewed));
+    }
+  }
+  return attempt(token());
+}
+
+Result<Answer> Account::Run(const Statement& statement, int stop) {
+  return WithToken([&](const std::string& token) { return RunWith(token, statement, stop); });
+}
+
+Result<std::unique_ptr<client::LiveConnection>> Account::OpenLive() {
+  return WithToken([this](const std::string& token) {
+    return client::LiveConnection::Open(settings().endpoint, token, settings().timeouts,
+                                        /*compress=*/false);
+  });
+}
+
+Result<Answer> Account::RunWith(const std::string& token, const Statement& statement, int stop) {
+  client::HttpRequest request;
+  request.method = "POST";
+  request.path = "/v1/api/sql";
+  request.bearer = token;
+  request.idempotent = !statement.writes;
+  request.body = fmt::format(R"({{"sql":{},"params":{},"read_only":{},"atomic":{}}})",
+                             client::JsonText(statement.sql), client::CompactJson(statement.params),
+                             !statement.writes, statement.atomic);
+  Answer answer;
+  client::HttpResponse response;
+  // Giving up the connection also ends a SELECT in the server.
+  request.take_piece = [&](client::HttpResponse* partial) {
+    answer.cut = partial->status == 200 && partial->body.size() > statement.most_bytes;
+    if (answer.cut) response.body = CloseAfterLastRow(partial->body);
+    return !answer.cut;
+  };
+  Result<client::HttpResponse> whole = service_.Send(request, stop);
+  if (!answer.cut) {
+    KDB_ASSIGN_OR_RETURN(response, std::move(whole));
+  } else if (response.body.empty()) {
+    return answer;
+  }
+  KDB_ASSIGN_OR_RETURN(answer.reply,
+                       client::ParseSqlReply(answer.cut ? 200 : response.status, response.body));
+  if (answer.reply.ok()) return answer;
+  const Status refusal = answer.reply.ToStatus();
+  if (!refusal.message().starts_with("Table not found")) return refusal;
+  return Status(ErrorCode::kTableNotFound, refusal.message());
+}
+
+}  // namespace kalamdb::mcp

@@ -1,0 +1,84 @@
+// wait_for_changes: a live query for assistants that only call tools. Nothing is kept between two
+// calls. The cursor is a _seq, from which the server resumes.
+#include <charconv>
+
+#include "client/json.h"
+#include "mcp/follower.h"
+#include "mcp/tool.h"
+
+namespace kalamdb::mcp {
+namespace json = boost::json;
+namespace {
+
+// After the first change, others of the same moment may join it for so long.
+constexpr std::chrono::milliseconds kGathering{50};
+constexpr size_t kEnoughChanges = 100;
+
+void KeepKeysOnly(const std::vector<client::ReplyColumn>& columns, json::array* changes) {
+  for (json::value& value : *changes) {
+    json::object& change = value.get_object();
+    json::object key;
+    for (const client::ReplyColumn& column : columns) {
+      if (column.key) key[column.name] = change["row"].get_object()[column.name];
+    }
+    change["row"] = std::move(key);
+    change["key_only"] = true;
+  }
+}
+
+Result<std::optional<int64_t>> CursorOf(const json::object& arguments) {
+  const std::string_view text = client::StringMember(arguments, "cursor");
+  if (text.empty()) return std::optional<int64_t>();
+  int64_t seq = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seq);
+  if (error != std::errc() || end != text.data() + text.size() || seq < 0) {
+    return InvalidOperation("'cursor' must be the cursor of an earlier result.");
+  }
+  return std::optional(seq);
+}
+
+}  // namespace
+
+ToolResult WaitForChanges(const ToolCall& call) {
+  KDB_ASSIGN_OR_RETURN(const std::optional<int64_t> from, CursorOf(call.arguments));
+  client::Deadline deadline =
+      client::In(std::chrono::seconds(client::IntMember(call.arguments, "timeout_seconds")));
+  Follower follower(&call.account, std::string(client::StringMember(call.arguments, "sql")), from,
+                    call.stop);
+  // With a cursor nothing is missed while the server is away, so the call can wait for it.
+  const Status started = follower.Start();
+  if (!started.ok() && !(from && started.code() == ErrorCode::kUnavailable)) return started;
+  int64_t cursor = follower.position();
+  ResultRoom room(call.account.settings());
+  json::array changes;
+  bool reload = false;
+  while (!reload && changes.size() < kEnoughChanges) {
+    Result<std::optional<Step>> next = follower.Next(deadline);
+    if (!next.ok() || !*next) {
+      if (!changes.empty()) break;
+      KDB_RETURN_IF_ERROR(next.ok() ? follower.outage() : next.status());
+      cursor = follower.position();
+      break;
+    }
+    Step& step = **next;
+    const bool fits = !step.reload && room.Take(step.changes);
+    if (!fits && !changes.empty()) break;  // the next call begins with it
+    if (!fits) {
+      KeepKeysOnly(follower.columns(), &step.changes);
+      reload = step.reload || !room.Take(step.changes);
+    }
+    if (changes.empty()) deadline = client::In(kGathering);
+    if (!reload) changes.insert(changes.end(), step.changes.begin(), step.changes.end());
+    cursor = step.position;
+  }
+  json::object result{{"changes", std::move(changes)}, {"cursor", std::to_string(cursor)}};
+  if (reload) {
+    result["reload"] = true;
+    result["note"] =
+        "The changes since the old cursor cannot be listed. Read the rows again with query, and go "
+        "on with the new cursor.";
+  }
+  return result;
+}
+
+}  // namespace kalamdb::mcp

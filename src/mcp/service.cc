@@ -1,0 +1,33 @@
+// A connection carries no identity, because every request has its own token. So all users share them.
+#include "mcp/service.h"
+
+#include <fmt/format.h>
+
+namespace kalamdb::mcp {
+
+Result<client::HttpResponse> Service::Send(const client::HttpRequest& request, int stop) {
+  client::HttpClient http(settings_.endpoint, settings_.timeouts);
+  {
+    const std::lock_guard lock(mutex_);
+    if (!idle_.empty()) {
+      http = std::move(idle_.back());
+      idle_.pop_back();
+    }
+  }
+  http.SetInterrupt(stop);
+  Result<client::HttpResponse> response = http.Send(request);
+  if (response.code() == ErrorCode::kUnavailable || response.code() == ErrorCode::kTimeout) {
+    return Status(
+        ErrorCode::kUnavailable,
+        fmt::format("No answer from the database at {}: {}.{}", settings_.endpoint.Url(),
+                    response.status().message(),
+                    http.reached() && !request.idempotent
+                        ? " The statement may have taken effect; check before you repeat it."
+                        : ""));
+  }
+  const std::lock_guard lock(mutex_);
+  if (idle_.size() < kIdleConnections) idle_.push_back(std::move(http));
+  return response;
+}
+
+}  // namespace kalamdb::mcp

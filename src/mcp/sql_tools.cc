@@ -1,0 +1,166 @@
+// The tools that show tables and run SQL.
+#include <fmt/format.h>
+
+#include "client/cell_text.h"
+#include "client/json.h"
+#include "client/system_columns.h"
+#include "mcp/tool.h"
+
+namespace kalamdb::mcp {
+namespace json = boost::json;
+namespace {
+
+// The server's answer is larger than the result by its system columns and its schema.
+constexpr size_t kAnswerBytesPerResultByte = 4;
+// SHOW TABLES describes every column of every table.
+constexpr size_t kTableListBytes = 16u << 20;
+
+void MarkTruncated(json::object* result, std::string_view advice) {
+  (*result)["truncated"] = true;
+  (*result)["note"] = advice;
+}
+
+// Calls `entry(result, row)` for each row of the answer, and lists what is not empty under `name`.
+template <typename Entry>
+json::object Listed(const ToolCall& call, const Answer& answer, const char* name,
+                    std::string_view advice, Entry entry) {
+  ResultRoom room(call.account.settings());
+  json::array entries;
+  bool whole = !answer.cut;
+  for (const client::SqlResult& result : answer.reply.results) {
+    for (size_t row = 0; result.rows() != nullptr && row < result.rows()->size(); ++row) {
+      json::value one = entry(result, row);
+      if (one.get_object().empty()) continue;
+      if (!room.Take(one)) {
+        whole = false;
+        break;
+      }
+      entries.push_back(std::move(one));
+    }
+  }
+  json::object listed;
+  listed[name] = std::move(entries);
+  if (!whole) MarkTruncated(&listed, advice);
+  return listed;
+}
+
+void SetUnlessEmpty(json::object* object, const char* name, const std::string& text) {
+  if (!text.empty()) (*object)[name] = text;
+}
+
+// What fits of one statement's result. *whole becomes false when something is left out.
+json::object Shown(const client::SqlResult& result, size_t max_rows, ResultRoom* room,
+                   bool* whole) {
+  json::object shown;
+  if (result.rows() == nullptr || result.columns.empty()) {
+    shown = {{"message", result.message}, {"row_count", result.row_count}};
+    if (room->Take(shown)) return shown;
+    *whole = false;
+    return {};
+  }
+  json::array columns;
+  for (const client::ReplyColumn& column : result.columns) columns.emplace_back(column.name);
+  shown = {{"columns", std::move(columns)}, {"rows", json::array()}};
+  if (!room->Take(shown)) {
+    *whole = false;
+    return {};
+  }
+  json::array& rows = shown["rows"].get_array();
+  for (const json::value& row : *result.rows()) {
+    json::array cells;
+    for (size_t i = 0;
+         row.is_array() && i < std::min(row.get_array().size(), result.columns.size()); ++i) {
+      cells.push_back(client::ReadableCell(row.get_array()[i], result.columns[i].data_type,
+                                           client::TimestampFormat::kIso8601));
+    }
+    if (rows.size() == max_rows || !room->Take(cells)) break;
+    rows.push_back(std::move(cells));
+  }
+  if (rows.size() < result.rows()->size() || client::BoolMember(result.fields, "truncated")) {
+    *whole = false;
+  }
+  return shown;
+}
+
+ToolResult RunSql(const ToolCall& call, bool writes) {
+  Statement statement{std::string(client::StringMember(call.arguments, "sql"))};
+  if (const json::array* params = client::ArrayMember(call.arguments, "params")) {
+    // JSON and EMBEDDING columns take their values as text.
+    for (const json::value& param : *params) {
+      statement.params.push_back(param.is_structured() ? json::value(client::CompactJson(param))
+                                                       : param);
+    }
+  }
+  statement.writes = writes;
+  statement.atomic = client::BoolMember(call.arguments, "atomic");
+  statement.most_bytes = kAnswerBytesPerResultByte * call.account.settings().max_result_bytes;
+  KDB_ASSIGN_OR_RETURN(Answer answer, call.account.Run(statement, call.stop));
+  client::HideSystemColumns(statement.sql, &answer.reply);
+  const auto max_rows = static_cast<size_t>(client::IntMember(call.arguments, "max_rows"));
+  ResultRoom room(call.account.settings());
+  bool whole = !answer.cut;
+  json::array results;
+  for (const client::SqlResult& result : answer.reply.results) {
+    json::object shown = Shown(result, max_rows, &room, &whole);
+    if (shown.empty()) break;
+    results.push_back(std::move(shown));
+  }
+  json::object all;
+  if (results.size() == 1) {
+    all = std::move(results[0].get_object());
+  } else {
+    all["results"] = std::move(results);
+  }
+  if (!whole) {
+    MarkTruncated(&all, writes
+                            ? "The SQL took effect in full, but not all of its answer is shown."
+                            : "There are more rows. Raise max_rows, filter, aggregate, select "
+                              "fewer or shorter columns, or page with ORDER BY, LIMIT and OFFSET.");
+  }
+  return all;
+}
+
+}  // namespace
+
+ToolResult ListTables(const ToolCall& call) {
+  const std::string_view space = client::StringMember(call.arguments, "namespace");
+  Statement statement{space.empty() ? "SHOW TABLES" : "SHOW TABLES IN " + QuotedTable(space)};
+  statement.most_bytes = kTableListBytes;
+  KDB_ASSIGN_OR_RETURN(const Answer answer, call.account.Run(statement, call.stop));
+  return Listed(call, answer, "tables", "There are more tables. Name a namespace.",
+                [&](const client::SqlResult& result, size_t row) {
+                  json::object table;
+                  const std::string type = result.TextOf(row, "table_type");
+                  if (type == "system" && space.empty()) return table;
+                  table["name"] =
+                      result.TextOf(row, "namespace_id") + "." + result.TextOf(row, "table_name");
+                  table["type"] = type;
+                  SetUnlessEmpty(&table, "comment", result.TextOf(row, "table_comment"));
+                  return table;
+                });
+}
+
+ToolResult DescribeTable(const ToolCall& call) {
+  const std::string table = QuotedTable(client::StringMember(call.arguments, "table"));
+  KDB_ASSIGN_OR_RETURN(const Answer answer,
+                       call.account.Run({"DESCRIBE TABLE " + table}, call.stop));
+  return Listed(call, answer, "columns", "There are more columns: see information_schema.columns.",
+                [](const client::SqlResult& result, size_t row) {
+                  json::object column;
+                  const std::string name = result.TextOf(row, "column_name");
+                  if (client::IsSystemColumn(name)) return column;
+                  column["name"] = name;
+                  column["type"] = result.TextOf(row, "data_type");
+                  column["nullable"] = result.TextOf(row, "is_nullable") == "true";
+                  if (result.TextOf(row, "is_primary_key") == "true") column["primary_key"] = true;
+                  SetUnlessEmpty(&column, "default", result.TextOf(row, "column_default"));
+                  SetUnlessEmpty(&column, "comment", result.TextOf(row, "column_comment"));
+                  return column;
+                });
+}
+
+ToolResult Query(const ToolCall& call) { return RunSql(call, /*writes=*/false); }
+
+ToolResult Execute(const ToolCall& call) { return RunSql(call, /*writes=*/true); }
+
+}  // namespace kalamdb::mcp

@@ -1,0 +1,110 @@
+// One thread reads lines, each request has a thread, and one more sends notifications.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+
+#include "client/text.h"
+#include "mcp/peer.h"
+#include "mcp/threads.h"
+#include "mcp/transports.h"
+
+namespace kalamdb::mcp {
+namespace {
+
+constexpr size_t kStdioRequests = 32;
+// What still runs when the input ends has so long to answer.
+constexpr std::chrono::seconds kLastAnswers{1};
+// A pipe needs no signs of life.
+constexpr std::chrono::hours kPipeSilence{24};
+
+class StdioTransport {
+ public:
+  StdioTransport(std::unique_ptr<Peer> peer, std::unique_ptr<Signal> end)
+      : peer_(std::move(peer)), end_(std::move(end)) {}
+
+  Status Run() {
+    if (!notifier_.Start([this] { peer_->Deliver(send_, end_->fd()); })) {
+      return {ErrorCode::kUnavailable, "cannot start a thread"};
+    }
+    ReadLines();
+    requests_.AwaitAll(client::In(kLastAnswers));
+    end_->Raise();
+    return {};
+  }
+
+ private:
+  void ReadLines() {
+    std::string line;  // of one that is too long, a byte more than is allowed
+    char buffer[16384];
+    for (;;) {
+      Await(STDIN_FILENO, -1, client::kNoDeadline);
+      const ssize_t n = read(STDIN_FILENO, buffer, sizeof buffer);
+      if (n < 0 && (errno == EINTR || errno == EAGAIN)) continue;
+      if (n <= 0) return OnLine(line);
+      for (const char c : std::string_view(buffer, static_cast<size_t>(n))) {
+        if (c == '\n') {
+          OnLine(line);
+          line.clear();
+        } else if (line.size() <= kMaxMessageBytes) {
+          line += c;
+        }
+      }
+    }
+  }
+
+  void OnLine(std::string_view line) {
+    if (line.size() > kMaxMessageBytes) {
+      Write(ErrorReply(nullptr, RpcCode::kInvalidRequest,
+                       fmt::format("A message may have {} bytes.", kMaxMessageBytes))
+                .text);
+      return;
+    }
+    if (client::Trim(line).empty()) return;
+    const Message message = ParseMessage(line);
+    if (message.kind == Message::Kind::kInvalid) Write(message.refusal.text);
+    if (message.kind == Message::Kind::kNotification) peer_->OnNotification(message);
+    if (message.kind != Message::Kind::kRequest) return;
+    if (const Status status = Start(message); !status.ok()) {
+      Write(ErrorReply(message.id, RpcCode::kInternalError, status.message()).text);
+    }
+  }
+
+  Status Start(const Message& request) {
+    KDB_ASSIGN_OR_RETURN(const Peer::Running running, peer_->Admit(request));
+    KDB_RETURN_IF_ERROR(running->RaiseWith(end_->fd()));
+    const bool started = requests_.Start([this, request, running] {
+      const Reply reply = peer_->Respond(request, running, send_);
+      // A cancelled request gets no answer.
+      if (PauseUntil(client::Clock::now(), running->fd())) Write(reply.text);
+    });
+    if (started) return {};
+    return LimitExceeded(fmt::format("{} requests are running already.", kStdioRequests));
+  }
+
+  bool Write(std::string_view message) {
+    if (message.empty()) return true;
+    const std::lock_guard lock(writing_);
+    return std::fwrite(message.data(), 1, message.size(), stdout) == message.size() &&
+           std::fputc('\n', stdout) != EOF && std::fflush(stdout) == 0;
+  }
+
+  const std::unique_ptr<Peer> peer_;
+  const std::unique_ptr<Signal> end_;
+  const Sender send_ = [this](std::string_view message) { return Write(message); };
+  std::mutex writing_;
+  // They use the other members, so they are destroyed first.
+  Threads notifier_{1};
+  Threads requests_{kStdioRequests};
+};
+
+}  // namespace
+
+Status ServeStdio(std::unique_ptr<Account> account) {
+  KDB_ASSIGN_OR_RETURN(std::unique_ptr<Peer> peer, Peer::Make(std::move(account), kPipeSilence));
+  KDB_ASSIGN_OR_RETURN(std::unique_ptr<Signal> end, Signal::Make());
+  return StdioTransport(std::move(peer), std::move(end)).Run();
+}
+
+}  // namespace kalamdb::mcp

@@ -1,0 +1,286 @@
+"""`kalam mcp` with messages that are written by hand: rights, bounds, refusals, and a server that goes away."""
+import json
+import socket
+import time
+
+from assistants import USER_PASSWORD, McpCase, Pipe
+from clusters import Cluster, until
+from kalamcli import KalamCase
+from kalamdb import faketime_library
+from models import Models
+
+NOTES = "SELECT id, body FROM app.notes"
+NOTES_URI = "kalam://table/app.notes"
+
+
+def insert(user, ids, body="x"):
+    user.sql("INSERT INTO app.notes (id, body) VALUES " + ",".join("(%d, $1)" % i for i in ids), [body])
+
+
+class TestMcpTools(McpCase):
+    def test_query_changes_nothing_even_for_root(self):
+        self.root.sql("CREATE SEQUENCE app.numbers; CREATE VIEW app.taking AS SELECT nextval('app.numbers') AS n")
+        insert(self.root, [1])
+        root = self.pipe(command=self.command("mcp"))
+        for sql in ("DELETE FROM app.notes WHERE id < 9999", "SELECT 1; DELETE FROM app.notes WHERE id < 9999", "BEGIN; DELETE FROM app.notes WHERE id < 9999; COMMIT",
+                    "EXECUTE AS USER 'ann' (INSERT INTO app.notes (id) VALUES (1))", "DROP TABLE app.notes", "ALTER USER 'ann' SET ROLE dba",
+                    "SELECT nextval('app.numbers')", "SELECT setval('app.numbers', 9)", "SELECT * FROM app.taking",
+                    "SELECT nextval('app.numbers') FROM app.notes a JOIN app.notes b USING (id)"):
+            self.assertIn("read-only", root.refused("query", sql=sql), sql)
+        for sql in ("COMMIT; DELETE FROM app.notes WHERE id < 9999", "WITH gone AS (DELETE FROM app.notes WHERE id < 9999 RETURNING id) SELECT * FROM gone", "EXPLAIN ANALYZE DELETE FROM app.notes WHERE id < 9999",
+                    "EXPLAIN ANALYZE SELECT nextval('app.numbers')", "SELECT * INTO app.copy FROM app.notes"):
+            root.refused("query", sql=sql)
+        # A plan that the server has kept is refused too.
+        root.tool("execute", sql="DELETE FROM app.notes WHERE id = $1", params=[2])
+        self.assertIn("read-only", root.refused("query", sql="DELETE FROM app.notes WHERE id = $1", params=[1]))
+        self.assertEqual(self.root.rows("SELECT id, nextval('app.numbers') FROM app.notes"), [[1, "1"]])
+
+    def test_a_read_only_program_has_no_tool_that_writes(self):
+        pipe = self.pipe("--read-only")
+        self.assertEqual([tool["name"] for tool in pipe.ask("tools/list")["result"]["tools"]],
+                         ["list_tables", "describe_table", "query", "wait_for_changes", "recall"])
+        self.assertEqual(pipe.ask("tools/call", name="execute", arguments={"sql": "DELETE FROM app.notes WHERE id < 9999"})["error"]["code"], -32602)
+
+    def test_writes_have_the_rights_of_the_user_and_can_be_atomic(self):
+        pipe = self.pipe()
+        for sql in ("INSERT INTO app.secrets VALUES (1)", "DROP TABLE app.notes", "EXECUTE AS USER 'bob' (DELETE FROM app.notes WHERE id < 9999)"):
+            pipe.refused("execute", sql=sql)
+        pipe.refused("describe_table", table="app.notes; SELECT 1")
+        pipe.refused("execute", sql="INSERT INTO app.notes (id) VALUES (1); INSERT INTO app.notes (id) VALUES (1)", atomic=True)
+        self.assertEqual(pipe.tool("execute", sql="INSERT INTO app.notes (id, body) VALUES (1, $1) RETURNING body", params=[{"a": [1]}])["rows"], [['{"a":[1]}']])
+
+    def test_results_are_bounded(self):
+        insert(self.ann, range(500), '"],[\\' * 400)
+        self.ann.sql("INSERT INTO app.notes (id, body) VALUES (-1, repeat('y', 300000))")
+        pipe = self.pipe("--max-result-bytes", "16384")
+        some = pipe.tool("query", sql="SELECT id FROM app.notes", max_rows=7)
+        self.assertEqual((len(some["rows"]), some["truncated"]), (7, True))
+        self.assertNotIn("truncated", pipe.tool("query", sql="SELECT id FROM app.notes LIMIT 7", max_rows=7))
+        for sql in (NOTES + " WHERE id >= 0 ORDER BY id", NOTES + " WHERE id >= 0 LIMIT 10"):
+            cut = pipe.tool("query", sql=sql)
+            self.assertTrue(cut["truncated"] and cut["rows"][0][1] == '"],[\\' * 400)
+            self.assertTrue(12000 < len(json.dumps(cut, separators=",:")) <= 16384)
+        self.assertTrue(pipe.tool("query", sql=NOTES + " WHERE id = -1")["truncated"])
+        self.assertIn("took effect", pipe.tool("execute", sql="DELETE FROM app.notes WHERE id < 9999 RETURNING body")["note"])
+        self.assertEqual(self.ann.rows(NOTES), [])
+
+    def test_a_cursor_misses_nothing_however_much_has_changed(self):
+        pipe, rows = self.pipe("--max-result-bytes", "16384"), {}
+        cursor = pipe.tool("wait_for_changes", sql=NOTES, timeout_seconds=0)["cursor"]
+
+        def catch_up():
+            nonlocal cursor
+            seen = []
+            while (result := pipe.tool("wait_for_changes", sql=NOTES, cursor=cursor, timeout_seconds=0))["changes"]:
+                cursor, seen = result["cursor"], seen + result["changes"]
+            self.assertEqual(result, {"changes": [], "cursor": cursor})
+            for change in seen:
+                rows.pop(change["row"]["id"], None)
+                if change["type"] == "written":
+                    rows[change["row"]["id"]] = change["row"].get("body")
+            return seen
+
+        insert(self.ann, range(300))
+        insert(self.bob, [1000])
+        self.assertEqual(len(catch_up()), 300)
+        self.ann.sql("DELETE FROM app.notes WHERE id < 250; UPDATE app.notes SET body = NULL WHERE id > 290; DELETE FROM app.notes WHERE id = 260")
+        self.assertEqual(len(catch_up()), 260)
+        self.assertEqual(rows, dict(self.ann.rows(NOTES)))
+        insert(self.ann, [400], "z" * 20000)
+        self.assertEqual(catch_up(), [{"type": "written", "row": {"id": 400}, "key_only": True}])
+
+    def test_a_cursor_that_is_too_old_says_so_and_brings_a_new_one(self):
+        self.root.sql("CREATE TABLE app.drafts (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
+        pipe, sql = self.pipe(), "SELECT id FROM app.drafts"
+        cursor = pipe.tool("wait_for_changes", sql=sql, timeout_seconds=0)["cursor"]
+        self.assertEqual(pipe.tool("wait_for_changes", sql=sql, cursor=cursor, timeout_seconds=0), {"changes": [], "cursor": cursor})
+        self.root.sql("TRUNCATE app.drafts")
+        # A subscriber hears of a row whose _seq lies before the time that TRUNCATE has noted.
+        pipe.ask("resources/subscribe", uri="kalam://table/app.drafts")
+        self.ann.sql("INSERT INTO app.drafts VALUES (1)")
+        self.assertEqual(pipe.updated(), "kalam://table/app.drafts")
+        result = pipe.tool("wait_for_changes", sql=sql, cursor=cursor)
+        self.assertEqual((result["changes"], result["reload"]), ([], True))
+        while "reload" in result:
+            result = pipe.tool("wait_for_changes", sql=sql, cursor=result["cursor"], timeout_seconds=0)
+        self.ann.sql("INSERT INTO app.drafts VALUES (2)")
+        self.assertEqual(pipe.tool("wait_for_changes", sql=sql, cursor=result["cursor"])["changes"], [{"type": "written", "row": {"id": 2}}])
+
+    def test_memory_says_what_it_lacks(self):
+        pipe = self.pipe("--memory-table", "app.points")
+        self.assertIn("--embeddings-url", pipe.refused("remember", text="east"))
+        self.assertIn("--embeddings-url", pipe.refused("recall", text="east"))
+        for text, vector in (("east", [1, 0]), ("north", [0, 1])):
+            pipe.tool("remember", text=text, vector=vector)
+        self.assertEqual([(m["text"], m["similarity"]) for m in pipe.tool("recall", vector=[0.6, 0.8])["memories"]], [("north", 0.8), ("east", 0.6)])
+        self.assertIn("VECTOR INDEX", str(self.root.rows("SHOW CREATE TABLE app.points")))
+        self.assertIn("3 dimensions", pipe.refused("remember", text="up", vector=[0, 0, 1]))
+        self.assertIn("3 dimensions", pipe.refused("recall", vector=[0, 0, 1]))
+        for vector in ([], [0, 0], ["a", 1]):
+            self.assertIn("'vector' must", pipe.refused("recall", vector=vector))
+        self.assertIn("CREATE TABLE", self.pipe("--memory-table", "nowhere.points").refused("remember", text="east", vector=[1]))
+        wrong = self.pipe("--embeddings-url", self.enterContext(Models()).url, "--embeddings-model", "wordllama", env={"KALAM_EMBEDDINGS_KEY": "s3cret"})
+        refusal = wrong.refused("recall", text="east")
+        self.assertTrue("refuses the key" in refusal and "s3cret" not in refusal, refusal)
+
+
+class TestMcpStdio(McpCase):
+    def test_what_is_no_request_is_refused_and_the_next_is_served(self):
+        pipe = self.pipe()
+        for line, code in (("{", -32700), ("[]", -32600), ('{"id":1,"method":"ping"}', -32600), ('{"jsonrpc":"2.0","id":{},"method":"ping"}', -32600),
+                           ("[" * 100000, -32700), (" " * 2000000 + "{}", -32600)):
+            pipe.write(line)
+            self.assertEqual(pipe.read()["error"]["code"], code, line[:50])
+        self.assertEqual(pipe.ask("prompts/list")["error"]["code"], -32601)
+        self.assertEqual(pipe.ask("resources/read", uri="file:///etc/passwd")["error"]["code"], -32002)
+        self.assertIn("error", pipe.ask("resources/subscribe", uri="kalam://table/app.secrets"))
+        self.assertEqual(pipe.ask("tools/list", _meta={"io.modelcontextprotocol/protocolVersion": "2999-01-01"})["error"]["code"], -32022)
+        for arguments, words in (({}, "needs the argument 'sql'"), ({"sql": 1}, "type string"), ({"sql": "SELECT 1", "max_rows": 0}, "from 1 to"),
+                                 ({"sql": "SELECT 1", "rows": 1}, "no argument 'rows'")):
+            self.assertIn(words, pipe.refused("query", **arguments))
+        self.assertEqual(pipe.ask("initialize", protocolVersion="2024-11-05")["result"]["protocolVersion"], "2024-11-05")
+
+    def await_live_queries(self, count):
+        deadline = time.monotonic() + 20
+        while self.root.value("SELECT count(*) FROM system.live") != str(count):
+            self.assertLess(time.monotonic(), deadline)
+
+    def test_waiting_is_bounded_and_can_be_cancelled(self):
+        pipe = self.pipe()
+        waits = [pipe.send("tools/call", name="wait_for_changes", arguments={"sql": NOTES, "timeout_seconds": 300}) for _ in range(32)]
+        self.assertIn("32 requests", pipe.ask("ping")["error"]["message"])
+        self.await_live_queries(32)
+        for wait in waits:
+            pipe.write(json.dumps({"jsonrpc": "2.0", "method": "notifications/cancelled", "params": {"requestId": wait}}))
+        self.await_live_queries(0)
+        uris = ["kalam://query/SELECT%%20id%%20FROM%%20app.notes%%20WHERE%%20id=%d" % i for i in range(33)]
+        self.assertEqual(["result" in pipe.ask("resources/subscribe", uri=uri) for uri in uris], [True] * 32 + [False])
+        pipe.ask("resources/unsubscribe", uri=uris[0])
+        self.await_live_queries(31)
+        insert(self.bob, [2])
+        insert(self.ann, [0, 5])
+        self.assertEqual(pipe.updated(), uris[5])
+        self.assertEqual((pipe.process.communicate()[0], pipe.process.returncode), ("", 0))
+
+    def test_it_needs_credentials(self):
+        self.assertIn("no credentials", self.fails("mcp", login=False))
+        self.assertIn("Login failed", self.fails("mcp", "--user", "ann", "--password", "wrong", login=False))
+        self.assertIn("every caller sends a token", self.fails("mcp", "--http", "1"))
+
+
+class TestMcpRestart(McpCase):
+    def restart(self, days):
+        self.server.env.update(LD_PRELOAD=faketime_library(), FAKETIME="+%dd" % days, FAKETIME_DONT_FAKE_MONOTONIC="1")
+        self.server.start()
+        return self.server.login("ann", USER_PASSWORD)
+
+    def test_it_outlives_the_server_and_its_tokens(self):
+        self.ok("--user", "ann", "--password", USER_PASSWORD, "--save-credentials", "-c", "SELECT 1", login=False)
+        stored, with_password = self.pipe(command=self.command("mcp", login=False)), self.pipe()
+        for pipe in (stored, with_password):
+            self.assertIn("result", pipe.ask("resources/subscribe", uri=NOTES_URI))
+        cursor = stored.tool("wait_for_changes", sql=NOTES, timeout_seconds=0)["cursor"]
+        self.server.kill()
+        late = self.pipe()
+        for pipe in (stored, late):
+            self.assertIn(str(self.server.port), pipe.refused("query", sql=NOTES))
+        insert(self.restart(days=2), [1])  # access tokens have expired
+        self.assertEqual([stored.updated(), with_password.updated()], [NOTES_URI] * 2)
+        self.assertEqual(stored.tool("wait_for_changes", sql=NOTES, cursor=cursor)["changes"], [{"type": "written", "row": {"id": 1, "body": "x"}}])
+        self.assertEqual(late.tool("query", sql=NOTES)["rows"], [[1, "x"]])
+        self.server.stop()
+        insert(self.restart(days=30), [2])  # refresh tokens too
+        self.assertEqual(with_password.updated(), NOTES_URI)
+        self.assertEqual(len(with_password.tool("query", sql=NOTES)["rows"]), 2)
+        self.assertIn("credentials", stored.refused("query", sql=NOTES))
+
+
+class TestMcpCluster(KalamCase):
+    def test_any_node_serves(self):
+        cluster = self.enterContext(Cluster())
+        follower = next(node for node in cluster.nodes if node is not cluster.leader())
+        pipe = Pipe(self.command("mcp", url="http://127.0.0.1:%d" % follower.port), self.environment())
+        self.addCleanup(pipe.close)
+        pipe.tool("remember", text="east", vector=[1, 0])
+        sql = "SELECT content FROM default.memories"
+        # Live queries are answered from the node's own copy, which may be behind.
+        until(lambda: pipe.ask("tools/call", name="wait_for_changes", arguments={"sql": sql, "cursor": "0"})["result"].get("structuredContent"),
+              "the follower has the row")
+        cursor = pipe.tool("wait_for_changes", sql=sql, timeout_seconds=0)["cursor"]
+        self.assertIn("read-only", pipe.refused("query", sql="DELETE FROM default.memories WHERE id > 0"))
+        pipe.tool("remember", text="north", vector=[0, 1])
+        self.assertEqual(pipe.tool("wait_for_changes", sql=sql, cursor=cursor)["changes"][-1]["row"]["content"], "north")
+        self.assertEqual(pipe.tool("recall", vector=[0, 2])["memories"][0]["text"], "north")
+
+
+class TestMcpHttp(McpCase):
+    def setUp(self):
+        super().setUp()
+        self.mcp = self.serve_http("--allow-origin", "https://app.example")
+
+    def headers(self, user, session=None, **more):
+        return {"Authorization": "Bearer " + user.token, **({"Mcp-Session-Id": session} if session else {}), **more}
+
+    def post(self, user, session=None, method="ping", params=None, **headers):
+        return self.mcp.request("POST", "/mcp", {"jsonrpc": "2.0", "id": 1, "method": method, "params": params}, self.headers(user, session, **headers))
+
+    def open(self, user):
+        return self.post(user, method="initialize")[1]["mcp-session-id"]
+
+    def stream(self, user, session):
+        connection = self.mcp.connect()
+        connection.request("GET", "/mcp", headers=self.headers(user, session))
+        return self.enterContext(connection.getresponse())
+
+    def next_uri(self, stream):
+        return next(json.loads(line[6:]) for line in stream if line.startswith(b"data: "))["params"]["uri"]
+
+    def test_a_session_is_its_owners(self):
+        session = self.open(self.ann)
+        self.assertEqual([self.post(self.ann, session)[0], self.post(self.bob, session)[0], self.post(self.ann)[0]], [200, 404, 400])
+        for method in ("GET", "DELETE"):
+            self.assertEqual(self.mcp.request(method, "/mcp", headers=self.headers(self.bob, session))[0], 404)
+        for token in ("", "Bearer nonsense", "Basic YW5uOng="):
+            status, headers, _ = self.post(self.ann, session, Authorization=token)
+            self.assertEqual((status, headers["www-authenticate"][:6]), (401, "Bearer"))
+        stream = self.stream(self.ann, session)
+        self.assertEqual(self.mcp.request("DELETE", "/mcp", headers=self.headers(self.ann, session))[0], 200)
+        self.assertEqual((stream.read(), self.post(self.ann, session)[0]), (b":\n\n", 404))
+
+    def test_a_subscription_ends_with_its_token_and_goes_on_with_a_new_one(self):
+        eve = self.new_user("eve")
+        session = self.open(eve)
+        self.post(eve, session, "resources/subscribe", {"uri": NOTES_URI})
+        insert(eve, [1])
+        stream = self.stream(eve, session)
+        self.assertEqual(self.next_uri(stream), NOTES_URI)  # kept for the stream
+        self.root.sql("ALTER USER 'eve' LOGOUT")
+        self.assertEqual(self.next_uri(stream), NOTES_URI)  # that it cannot be followed
+        self.assertEqual(self.post(eve, session)[0], 401)
+        eve = self.server.login("eve", USER_PASSWORD)
+        insert(eve, [2])
+        self.assertEqual(self.post(eve, session)[0], 200)
+        self.assertEqual(self.next_uri(stream), NOTES_URI)
+        self.mcp.process.terminate()
+        self.assertEqual(self.mcp.process.wait(10), 0)
+
+    def test_pages_of_other_origins_are_refused(self):
+        for origin in ("https://evil.example", "null", "http://127.0.0.1:%d" % self.mcp.port, ""):
+            self.assertEqual(self.post(self.ann, method="initialize", Origin=origin)[0], 403)
+        for status, headers, _ in (self.post(self.ann, method="initialize", Origin="https://app.example"),
+                                   self.mcp.request("OPTIONS", "/mcp", headers={"Origin": "https://app.example"})):
+            self.assertEqual((status, headers["access-control-allow-origin"]), (200, "https://app.example"))
+        with self.assertRaises(ConnectionRefusedError):
+            socket.create_connection(("127.0.0.2", self.mcp.port))
+
+    def test_requests_sessions_and_connections_are_bounded(self):
+        self.assertEqual(self.post(self.ann, params={"x": "y" * 2000000})[0], 413)
+        self.assertEqual(self.post(self.ann, Long="y" * 40000)[0], 413)
+        self.assertEqual(self.post(self.ann, method="initialize", **{"Content-Type": "text/plain"})[0], 415)
+        status, _, body = self.post(self.ann, method="tools/list", params={"_meta": {"io.modelcontextprotocol/protocolVersion": "2026-07-28"}})
+        self.assertEqual((status, json.loads(body)["error"]["code"]), (400, -32020))
+        of_bob = self.open(self.bob)
+        sessions = [self.open(self.ann) for _ in range(17)]
+        self.assertEqual([self.post(self.ann, sessions[0])[0], self.post(self.ann, sessions[1])[0], self.post(self.bob, of_bob)[0]], [404, 200, 200])
+        silent = [self.enterContext(socket.create_connection(("127.0.0.1", self.mcp.port), 20)) for _ in range(140)]
+        self.assertIn(b" 503 ", silent[-1].recv(100))
