@@ -1,13 +1,16 @@
-"""--init-agent writes a project of an agent."""
+"""--init-agent writes a project of an agent, which runs as its README says."""
 import json
 import os
 import re
+import signal
 import stat
+import subprocess
 
 from kalamcli import KalamCase, ServedCase
+from kalamdb import BINARIES, PASSWORD, faketime_library
+from models import KEY, Models
 
-FILES = ["package.json", "tsconfig.json", ".env.example", ".gitignore", "setup.sql", "setup.sh", "scripts/ensure-sdk.sh",
-         "src/agent.ts", "src/langchain-openai.d.ts", "README.md"]
+FILES = ["package.json", "tsconfig.json", ".env.example", ".gitignore", "setup.sql", "setup.sh", "src/agent.ts", "src/database.ts", "README.md"]
 
 
 class TestKalamAgent(KalamCase):
@@ -59,11 +62,53 @@ class TestKalamAgent(KalamCase):
         self.assertEqual(self.kalam("--agent-name", "x").returncode, 2)
 
 
-class TestKalamAgentSql(ServedCase):
-    def test_the_tables_can_be_made(self):
-        self.ok("--init-agent", "--agent-output", self.home)
-        with open(os.path.join(self.home, "blogs-agent", "setup.sql")) as f:
-            tables = f.read().split("CREATE TOPIC")[0]
-        self.ok("-f", self.write("tables.sql", tables))
-        self.root.sql("INSERT INTO blog.blogs (content) VALUES ('x')")
-        self.assertEqual(self.root.value("SELECT count(*) FROM blog.blogs WHERE summary IS NULL"), "1")
+class TestKalamAgentRuns(ServedCase):
+    def npm(self, *args):
+        """With the caller's home, which has npm's settings."""
+        env = {**os.environ, "PATH": BINARIES + os.pathsep + os.environ["PATH"], "KALAMDB_CREDENTIALS_PATH": os.path.join(self.home, "credentials")}
+        return self.enterContext(subprocess.Popen(["timeout", "120", "npm", *args], cwd=os.path.join(self.home, "blogs-agent"), env=env, text=True,
+                                                  stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT))
+
+    def finishes(self, status, *args):
+        process = self.npm(*args)
+        out = process.stdout.read()
+        self.assertEqual(process.wait(), status, out)
+        return out
+
+    def awaits(self, agent, words):
+        seen = []
+        for line in agent.stdout:
+            seen.append(line)
+            if words in line:
+                return
+        self.fail("no %r in %r" % (words, seen))
+
+    def test_it_answers_rows_across_failures_and_restarts(self):
+        asked = []
+
+        def chat(messages):
+            asked.append([message["content"] for message in messages])
+            return None if asked[-1][1] == "poison" else asked[-1][1].upper()
+
+        models = self.enterContext(Models(chat))
+        self.ok("--init-agent", "--agent-output", self.home, "--agent-system-prompt", "Shout.")
+        self.finishes(0, "install", "--prefer-offline", "--no-audit", "--no-fund")
+        self.assertIn("into .env", self.finishes(1, "run", "setup"))
+        with open(os.path.join(self.home, "blogs-agent", ".env"), "a") as f:
+            f.write("KALAMDB_URL=%s\nKALAMDB_PASSWORD=%s\nOPENAI_BASE_URL=%s\nOPENAI_API_KEY=%s\n" % (self.url, PASSWORD, models.url, KEY))
+        for _ in range(2):
+            self.finishes(0, "run", "setup")
+        self.root.sql("INSERT INTO blog.blogs (blog_id, content) VALUES (1, 'poison'), (2, 'early')")
+        agent = self.npm("run", "start")
+        self.addCleanup(agent.send_signal, signal.SIGINT)
+        self.awaits(agent, "row 2 is done")
+        self.server.kill()
+        # Its token has expired when the server is back.
+        self.server.env.update(LD_PRELOAD=faketime_library(), FAKETIME="+2d", FAKETIME_DONT_FAKE_MONOTONIC="1")
+        root = self.server.start().login()
+        root.sql("UPDATE blog.blogs SET content = 'late' WHERE blog_id = 2")
+        self.awaits(agent, "row 2 is done")
+        rows = root.rows("SELECT content, summary FROM blog.blogs ORDER BY blog_id")
+        self.assertEqual(rows, [["poison", None], ["late", "LATE"], [rows[2][0], rows[2][0].upper()]])
+        self.assertEqual(root.rows("SELECT row_id, error FROM blog.blogs_agent_failures"), [["1", "Error: the model answered with status 500"]])
+        self.assertEqual(asked, [["Shout.", text] for text in (rows[2][0], "poison", "poison", "poison", "early", "late")])
