@@ -25,6 +25,8 @@ bool HasMinMax(TypeKind kind) {
          kind == TypeKind::kDate || kind == TypeKind::kTime;
 }
 
+}  // namespace
+
 void AppendDistinctKey(const Datum& d, std::string* out) {
   if (d.has_bytes()) {
     out->append(d.text());
@@ -41,7 +43,10 @@ void AppendDistinctKey(const Datum& d, std::string* out) {
   }
 }
 
-}  // namespace
+bool IsRetractable(const Aggregate& aggregate) {
+  const bool adds = aggregate.kind == AggregateKind::kSum || aggregate.kind == AggregateKind::kAvg;
+  return !aggregate.distinct && !(adds && IsFloating(aggregate.arg->type().kind));
+}
 
 bool ContainsAggregate(const sql::Expr& ast) {
   if (ast.kind == sql::ExprKind::kCall && ast.over == nullptr) {
@@ -149,6 +154,38 @@ Status AggregateRun::Step(expr::EvalFrame& frame) {
   return Status::Ok();
 }
 
+Result<bool> AggregateRun::Retract(expr::EvalFrame& frame) {
+  for (size_t i = 0; i < aggregates_.size(); ++i) {
+    const Aggregate& aggregate = aggregates_[i];
+    State& state = states_[i];
+    const bool counts =
+        aggregate.filter == nullptr || expr::EvalPredicate(*aggregate.filter, frame);
+    const Datum d =
+        counts && aggregate.arg != nullptr ? aggregate.arg->Eval(frame) : Datum::Bool(true);
+    if (!frame.error.ok()) return frame.error;
+    if (!counts || d.null) continue;
+    --state.count;
+    if (aggregate.kind == AggregateKind::kMin || aggregate.kind == AggregateKind::kMax) {
+      const bool was_best = CompareDatums(d, state.best.datum()) == 0;
+      if (was_best && --state.ties == 0 && state.count > 0) return false;
+    } else if (aggregate.kind != AggregateKind::kCount &&
+               __builtin_sub_overflow(state.exact,
+                                      d.kind == TypeKind::kDecimal ? d.decimal() : Int128{d.i},
+                                      &state.exact)) {
+      return ExecutionError("numeric field overflow");
+    }
+  }
+  return true;
+}
+
+size_t AggregateRun::memory_bytes() const {
+  size_t bytes = states_.size() * (sizeof(State) + sizeof(Datum));
+  for (const State& state : states_) {
+    if (state.best.datum().has_bytes()) bytes += state.best.datum().text().size();
+  }
+  return bytes;
+}
+
 Status AggregateRun::Accumulate(const Aggregate& aggregate, const Datum& d, State* state) {
   if (aggregate.distinct) {
     std::string key;
@@ -179,9 +216,11 @@ Status AggregateRun::Accumulate(const Aggregate& aggregate, const Datum& d, Stat
     case AggregateKind::kMax: {
       if (state->count > 1) {
         const int c = CompareDatums(d, state->best.datum());
+        state->ties += c == 0 ? 1 : 0;
         if (aggregate.kind == AggregateKind::kMin ? c >= 0 : c <= 0) break;
       }
       state->best = d;
+      state->ties = 1;
       break;
     }
   }

@@ -38,6 +38,12 @@ class AggregateBinder final : public AggregateCollector {
 // Whether an aggregate call (not a window) occurs in `ast`, subqueries aside.
 bool ContainsAggregate(const sql::Expr& ast);
 
+// Appends bytes that are equal for equal values of one type. `d` is not NULL.
+void AppendDistinctKey(const Datum& d, std::string* out);
+
+// Whether AggregateRun::Retract can take a row out of the aggregate without any rounding.
+bool IsRetractable(const Aggregate& aggregate);
+
 // The running state of all aggregates of one run, and then their row of results.
 class AggregateRun final : public expr::ColumnSource {
  public:
@@ -45,7 +51,12 @@ class AggregateRun final : public expr::ColumnSource {
   explicit AggregateRun(const std::vector<Aggregate>& aggregates, MemoryBudget* budget = nullptr);
   // `frame.row` is the row.
   Status Step(expr::EvalFrame& frame);
-  // Overflow of a sum is an error.
+  // Takes a row out that Step has counted. False: it was the last one with a minimum or maximum,
+  // and the next one is not known. The run is then of no further use.
+  Result<bool> Retract(expr::EvalFrame& frame);
+  // Without what DISTINCT keeps.
+  [[nodiscard]] size_t memory_bytes() const;
+  // Overflow of a sum is an error. Further rows may follow, and another Finish.
   Status Finish();
   [[nodiscard]] Datum Column(size_t ordinal) const override { return results_[ordinal]; }
 
@@ -55,6 +66,7 @@ class AggregateRun final : public expr::ColumnSource {
     Int128 exact = 0;  // sum of integers, or of decimals in units of their scale
     double real = 0;
     Value best;                            // min, max
+    int64_t ties = 0;                      // rows that have the value `best`
     std::unordered_set<std::string> seen;  // DISTINCT
   };
   Status Accumulate(const Aggregate& aggregate, const Datum& d, State* state);

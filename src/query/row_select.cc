@@ -222,12 +222,8 @@ class RowPlanner {
       KDB_ASSIGN_OR_RETURN(ExprPtr bound, BindOrderItem(*item.expr));
       const TypeKind kind = bound->type().kind;
       if (kind != TypeKind::kNull && !IsComparable(kind, kind)) return NeedsAnalytics("this order");
-      SortKey key;
-      key.descending = item.descending;
-      key.nulls_first = item.nulls == sql::OrderItem::Nulls::kFirst ||
-                        (item.nulls == sql::OrderItem::Nulls::kDefault && item.descending);
       plan_->sort_exprs_.emplace_back(std::move(bound));
-      plan_->sort_keys_.push_back(key);
+      plan_->sort_keys_.push_back(SortKey::Of(item));
     }
     if (scan.table == nullptr) return Status::Ok();
     if (FollowsIndex()) return Status::Ok();

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "sql/ast.h"
 #include "types/datum.h"
 
 namespace kalamdb::query {
@@ -15,6 +16,12 @@ inline constexpr size_t kSortMemoryBytes = 32 << 20;
 struct SortKey {
   bool descending = false;
   bool nulls_first = false;
+
+  static SortKey Of(const sql::OrderItem& item) {
+    using Nulls = sql::OrderItem::Nulls;
+    return {item.descending,
+            item.nulls == Nulls::kFirst || (item.nulls == Nulls::kDefault && item.descending)};
+  }
 };
 
 // Rows with equal keys keep the order in which they came.
