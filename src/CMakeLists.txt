@@ -51,8 +51,8 @@ set_source_files_properties(auth/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION
 if(KDB_ANALYTICS)
   kdb_room(query DEPS sql cold vectors shard catalog EXCLUDE analytics_absent.cc
            SELDOM "analytics_(aggregate|arithmetic|call|cast|condition|explain|expr|from|keys|scope|select)"
-           clone_ast "duckdb_(database|library)" explanation expr_text "interval_.*" parameter_types row_explain
-           vector_search view)
+           clone_ast "duckdb_(database|library)" explanation expr_text grouping_plan "interval_.*" parameter_types
+           row_explain vector_search view)
   # The C API's header only: the library is opened at run time, never linked.
   target_include_directories(kdb_query SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
 else()
@@ -68,7 +68,7 @@ kdb_room(engine DEPS system query auth topics jobs sql shard config
          change_owner column_change create_statement describe explain transaction_tables truncate_table user_erasure)
 set(server_rooms engine auth topics jobs config)
 if(KDB_LIVE)
-  kdb_room(live DEPS query topics shard sql auth config)
+  kdb_room(live DEPS query topics shard sql auth config SELDOM "answer_(book|keys|query|runner)")
   list(APPEND server_rooms live)
 endif()
 kdb_room(client DEPS types LINK libssl.a libcrypto.a libz.a SELDOM ".*")

@@ -60,7 +60,7 @@ export interface SqlOptions {
 export interface LiveOptions {
   /** Values of $1, $2, ... */
   args?: Parameter[];
-  /** The column that rows are sorted by, the lowest first unless it is like 'id DESC'; otherwise by their key. */
+  /** The column that rows are sorted by, the lowest first unless it is like 'id DESC'; otherwise by the query's ORDER BY, or their key. */
   orderBy?: string;
   /** Only so many rows: those at the end of that order. Without `orderBy` those that changed last. */
   last?: number;

@@ -111,8 +111,7 @@ class Database {
 
   live(text, show, options = {}) {
     const id = `q${++this.#count}`;
-    if (this.#options.namespace) text = text.replace(/\sfrom\s+(?!["\w]+\s*\.)/i, `$&${this.#options.namespace}.`);
-    const query = new LiveQuery(this, id, text, show, options);
+    const query = new LiveQuery(this, id, text, show, options, this.#options.namespace);
     query.send = message => this.#connection?.send(message);
     query.stop = () => {
       if (!this.#queries.delete(id)) return;
@@ -311,13 +310,13 @@ class EventSocket {
     this.onclose({code});
   }
 
-  async #follow({id, sql, options = {snapshot: false}}) {
+  async #follow({id, options = {snapshot: false}, namespace = '', ...more}) {
     this.#streams.get(id)?.abort();
     const stream = new AbortController();
     this.#streams.set(id, stream);
     let code;
     try {
-      const response = await fetch(`${this.#base}/v1/api/live?${new URLSearchParams({sql, id, ...options})}`,
+      const response = await fetch(`${this.#base}/v1/api/live?${new URLSearchParams({id, namespace, ...more, ...options})}`,
                                    {signal: stream.signal, headers: {authorization: `Bearer ${this.#token}`}});
       if (response.status === 401) code = 1008;
       else if (!response.ok) this.onmessage({data: await response.text()});
@@ -340,12 +339,14 @@ const names = columns => columns.map(({name}) => name);
 
 /**
  * The rows of one query. All of them come with the subscription. Of a window (`last`, `first`) only changes do: its rows are read by
- * SQL, again whenever one left that another takes the place of.
+ * SQL, again whenever one left that another takes the place of. Of a query that joins, groups or orders the server sends the whole
+ * answer with each acknowledgement.
  */
 class LiveQuery {
   #db;
   #id;
   #text;
+  #namespace;
   #show;
   #options;
   #descending;
@@ -354,6 +355,8 @@ class LiveQuery {
   #seq;  // the highest that was seen; undefined: everything has to be read
   #turn = 0;  // each subscription has an id of its own: what comes late for a former one is not for this one
   #acked = false;
+  #whole = false;  // the server keeps the whole answer
+  #halfway = false;  // more changes of the same run will come
   #columns = [];  // {name, read}
   #keys = [];
   #order = [];  // columns that make the rank of a row
@@ -364,9 +367,10 @@ class LiveQuery {
   #changes = [];  // that #show has not seen
   #planned = false;
 
-  constructor(db, id, text, show, options) {
+  constructor(db, id, text, show, options, namespace) {
     this.#db = db;
     this.#id = id;
+    this.#namespace = namespace;
     this.#show = show;
     // Rows are kept ascending; what is shown first is then at their end.
     const [orderBy, direction] = options.orderBy?.split(/\s+(?=(?:asc|desc)$)/i) ?? [];
@@ -383,7 +387,7 @@ class LiveQuery {
   begin() {
     this.#stale ||= Boolean(this.#missed);
     this.#missed = undefined;
-    if (!this.#complete && this.#size) this.#seq = undefined;
+    if (this.#whole || !this.#complete && this.#size) this.#seq = undefined;
     if (!this.#seq) {
       this.#rows = new Map();
       this.#complete = false;
@@ -391,7 +395,7 @@ class LiveQuery {
     ++this.#turn;
     this.#acked = false;
     const options = this.#seq ? {batch_size: PAGE, from: this.#seq} : this.#size ? undefined : {batch_size: PAGE};
-    this.send({type: 'subscribe', subscription: {id: this.#subscription, sql: this.#text, options}});
+    this.send({type: 'subscribe', subscription: {id: this.#subscription, sql: this.#text, namespace: this.#namespace, replaces: true, options}});
   }
 
   end() { this.send({type: 'unsubscribe', subscription_id: this.#subscription}); }
@@ -426,26 +430,31 @@ class LiveQuery {
     if (type === 'error') return code === 'BATCH_FETCH_FAILED' ? this.#again() : this.fail(new KalamError(message.message, code));
     if (type === 'subscription_ack') {
       this.#acked = true;
+      if (this.#whole = message.replaces) {
+        this.#rows = new Map();
+        this.#complete = false;
+      }
       return this.#describe(schema);
     }
     this.#missed?.push(message);
     this.#apply(message);
+    this.#halfway = message.has_more;
     if (batch?.has_more) this.send({type: 'next_batch', subscription_id: this.#subscription, last_seq_id: batch.last_seq_id});
-    if (batch?.status === 'ready' && !this.#size) this.#complete = true;
+    if (batch?.status === 'ready' && (this.#whole || !this.#size)) this.#complete = true;
     this.#fit();
     this.#plan();
   }
 
   #describe(schema) {
-    const {last, orderBy = last && '_seq'} = this.#options;
-    this.#columns = schema.filter(({name}) => name !== '_deleted').map(column => ({name: column.name, read: this.#db.reader(column)}));
+    const {last, orderBy = names(schema).includes('_order') ? '_order' : last && '_seq'} = this.#options;
+    this.#columns = schema.filter(({name}) => !/^_(deleted|order|key\d*)$/.test(name)).map(column => ({name: column.name, read: this.#db.reader(column)}));
     this.#keys = names(schema.filter(({flags}) => flags?.includes('pk')));
     this.#order = [orderBy, ...this.#keys].filter(Boolean).map(name => {
       const type = name === '_seq' ? 'BigInt' : schema.find(column => column.name === name)?.data_type;
       if (!type) this.fail(new KalamError(`The query has no column '${name}' to order by`, 'INVALID_OPTION'));
       return {name, rank: type === 'BigInt' ? BigInt : type?.Decimal ? Number : cell => cell};
     });
-    if (this.#size && !this.#complete && !this.stopped) this.#read();
+    if (this.#size && !this.#whole && !this.#complete && !this.stopped) this.#read();
   }
 
   /** Reads the window. What changes meanwhile is put on top of it. */
@@ -507,7 +516,7 @@ class LiveQuery {
 
   #fit() {
     const size = this.#size;
-    if (!size || !this.#complete || this.#missed) return;
+    if (!size || this.#whole || !this.#complete || this.#missed) return;
     const stale = this.#stale;
     this.#stale = false;
     if (this.#rows.size > size) {
@@ -530,7 +539,7 @@ class LiveQuery {
     this.#planned = true;
     setTimeout(() => {
       this.#planned = false;
-      if (this.stopped || !this.#complete) return;
+      if (this.stopped || !this.#complete || this.#halfway) return;
       const rows = this.#sorted().map(([, {row}]) => row);
       this.#show(this.#descending ? rows.reverse() : rows, this.#changes.splice(0));
     });

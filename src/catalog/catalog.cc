@@ -107,6 +107,7 @@ struct Catalog::Impl {
   TableCache cache;
   std::mutex ddl;
   std::function<void(const TableInfo&, const TablePtr&)> on_changed;
+  std::function<void()> on_view_changed;
   TermBinder bind_terms;
   std::atomic<uint64_t> views_version{0};
   // Commit thread: the table that the one told of last took the place of; 0: none.
@@ -279,6 +280,7 @@ bool Catalog::Keeps(std::string_view key) const { return IsTableKey(key) || IsVi
 void Catalog::OnRecordChanged(const MetaRecordChange& change) {
   if (IsViewKey(change.key)) {
     impl_->views_version.fetch_add(1, std::memory_order_release);
+    if (impl_->on_view_changed) impl_->on_view_changed();
     return;
   }
   const TableId id = TableOfKey(change.key);
@@ -632,6 +634,10 @@ MetaChange Catalog::PrepareDeleteRows(TableId id) {
 void Catalog::set_on_table_changed(
     std::function<void(const TableInfo& old, const TablePtr& current)> f) {
   impl_->on_changed = std::move(f);
+}
+
+void Catalog::set_on_view_changed(std::function<void()> f) {
+  impl_->on_view_changed = std::move(f);
 }
 
 void Catalog::set_term_binder(TermBinder binder) { impl_->bind_terms = std::move(binder); }

@@ -174,6 +174,8 @@ class Catalog : public MetaListener {
   // dropped (`current` null); on the commit thread. A table that was emptied has another id. Set
   // once, before the server runs.
   void set_on_table_changed(std::function<void(const TableInfo& old, const TablePtr& current)> f);
+  // Likewise, after views_version has risen.
+  void set_on_view_changed(std::function<void()> f);
 
   // Compiles the expressions of a table's indexes and routes for its current columns. Called with every table
   // that is read or prepared; an error refuses it. Set once, before the server runs; without it no

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <ctime>
 #include <utility>
 
@@ -16,12 +17,23 @@ namespace {
 using client::LiveEvent;
 using Kind = client::LiveEvent::Kind;
 
+constexpr std::string_view kOrderName = "_order";
+
+// A change is told also when it has come without a row.
+size_t RowsOf(const LiveEvent& change) {
+  return std::max<size_t>({1, change.rows.size(), change.old_values.size()});
+}
+
 // In a line of its own, without what people do not read.
 std::string OneLine(boost::json::value row) {
   if (boost::json::object* members = row.if_object()) {
     boost::json::object shown;
     for (const auto& member : *members) {
-      if (!client::IsSystemColumn(member.key())) shown.insert(member);
+      const std::string_view name = member.key();
+      // Those of the system, and those that a live query adds to its answer.
+      if (!client::IsSystemColumn(name) && name != kOrderName && !name.starts_with("_key")) {
+        shown.insert(member);
+      }
     }
     if (!shown.empty()) *members = std::move(shown);
   }
@@ -51,8 +63,8 @@ boost::json::value EventPrinter::Readable(const boost::json::value& row) const {
   return readable;
 }
 
-std::string EventPrinter::First(const boost::json::array& rows) const {
-  return rows.empty() ? "(no row payload)" : OneLine(Readable(rows[0]));
+std::string EventPrinter::LineAt(const boost::json::array& rows, size_t i) const {
+  return i < rows.size() ? OneLine(Readable(rows[i])) : "(no row payload)";
 }
 
 void EventPrinter::PrintForPerson(const LiveEvent& event) const {
@@ -72,45 +84,49 @@ void EventPrinter::PrintForPerson(const LiveEvent& event) const {
       for (const boost::json::value& row : event.rows) PrintLine("  " + OneLine(Readable(row)));
       break;
     case Kind::kInsert:
-      say("INSERT", First(event.rows));
+      for (size_t i = 0; i < RowsOf(event); ++i) say("INSERT", LineAt(event.rows, i));
       break;
     case Kind::kUpdate:
-      say("UPDATE",
-          fmt::format("{} {} {}", First(event.old_values), color_ ? "⇒" : "=>", First(event.rows)));
+      for (size_t i = 0; i < RowsOf(event); ++i) {
+        say("UPDATE", fmt::format("{} {} {}", LineAt(event.old_values, i), color_ ? "⇒" : "=>",
+                                  LineAt(event.rows, i)));
+      }
       break;
     case Kind::kDelete:
-      say("DELETE", First(event.old_values));
+      for (size_t i = 0; i < RowsOf(event); ++i) say("DELETE", LineAt(event.old_values, i));
       break;
     default:
       break;
   }
 }
 
+void EventPrinter::KeepOrder(const LiveEvent& event) {
+  const auto order_of = [](const boost::json::value& row) {
+    return row.is_object() ? client::IntMember(row.get_object(), kOrderName) : 0;
+  };
+  // A row may get the number that another gives up later in the same run.
+  for (const boost::json::value& row : event.old_values) ordered_.erase(order_of(row));
+  for (const boost::json::value& row : event.rows) {
+    coming_.emplace_back(order_of(row), OneLine(Readable(row)));
+  }
+  if (event.has_more) return;
+  for (auto& [order, line] : std::exchange(coming_, {})) ordered_[order] = std::move(line);
+  PrintLine(
+      fmt::format("{} ANSWER [{}] {} rows", TimeOfDay(), event.subscription_id, ordered_.size()));
+  for (const auto& [order, line] : ordered_) PrintLine("  " + line);
+}
+
 void EventPrinter::PrintForProgram(const LiveEvent& event) const {
-  const auto print = [this](std::string_view type, const boost::json::value* row,
-                            const boost::json::array& old_values) {
+  const std::string_view type = event.kind == Kind::kBatch    ? "row"
+                                : event.kind == Kind::kInsert ? "insert"
+                                : event.kind == Kind::kUpdate ? "update"
+                                                              : "delete";
+  for (size_t i = 0; i < std::max(event.rows.size(), event.old_values.size()); ++i) {
     boost::json::object line;
     line["type"] = type;
-    if (row != nullptr) line["row"] = Readable(*row);
-    if (!old_values.empty()) line["old"] = Readable(old_values[0]);
+    if (i < event.rows.size()) line["row"] = Readable(event.rows[i]);
+    if (i < event.old_values.size()) line["old"] = Readable(event.old_values[i]);
     PrintLine(client::CompactJson(line));
-  };
-  const boost::json::value* row = event.rows.empty() ? nullptr : &event.rows[0];
-  switch (event.kind) {
-    case Kind::kBatch:
-      for (const boost::json::value& each : event.rows) print("row", &each, {});
-      break;
-    case Kind::kInsert:
-      print("insert", row, {});
-      break;
-    case Kind::kUpdate:
-      print("update", row, event.old_values);
-      break;
-    case Kind::kDelete:
-      print("delete", nullptr, event.old_values);
-      break;
-    default:
-      break;
   }
 }
 
@@ -127,11 +143,18 @@ void EventPrinter::PrintReload() const {
 }
 
 void EventPrinter::Print(const LiveEvent& event) {
-  if (event.kind == Kind::kAck) columns_ = event.columns;
-  if (reader_ == Reader::kPerson) {
-    PrintForPerson(event);
-  } else {
+  if (event.kind == Kind::kAck) {
+    columns_ = event.columns;
+    ordered_.clear();
+    coming_.clear();
+  }
+  const bool ordered = !columns_.empty() && columns_.back().name == kOrderName;
+  if (reader_ == Reader::kProgram) {
     PrintForProgram(event);
+  } else if (ordered && event.kind != Kind::kAck && event.kind != Kind::kError) {
+    KeepOrder(event);
+  } else {
+    PrintForPerson(event);
   }
 }
 

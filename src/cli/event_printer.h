@@ -1,6 +1,7 @@
 // What a live query tells, on standard output.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,8 @@ namespace kalamdb::cli {
 //   {"type":"update","row":{...},"old":{...}}
 //   {"type":"delete","old":{...}}
 //   {"type":"reload"}                          forget all rows: those that there are come anew
+// The rows of a query with ORDER BY have `_order` for programs. People get all of them again, in
+// order, whenever that answer has changed.
 class EventPrinter {
  public:
   enum class Reader { kPerson, kProgram };
@@ -30,15 +33,20 @@ class EventPrinter {
 
  private:
   void PrintForPerson(const client::LiveEvent& event) const;
+  // Of an ordered answer.
+  void KeepOrder(const client::LiveEvent& event);
   void PrintForProgram(const client::LiveEvent& event) const;
   // Instants, days and bytes as text, like in a table.
   [[nodiscard]] boost::json::value Readable(const boost::json::value& row) const;
-  [[nodiscard]] std::string First(const boost::json::array& rows) const;
+  // The row at that place, or that there is none.
+  [[nodiscard]] std::string LineAt(const boost::json::array& rows, size_t i) const;
 
   Reader reader_;
   bool color_;
   client::TimestampFormat timestamps_;
   std::vector<client::ReplyColumn> columns_;  // of the last acknowledgement
+  std::map<int64_t, std::string> ordered_;    // the lines of an ordered answer, by _order
+  std::vector<std::pair<int64_t, std::string>> coming_;  // those of the run at hand
 };
 
 // [hh:mm:ss.mmm]

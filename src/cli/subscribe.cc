@@ -12,7 +12,6 @@
 #include "cli/terminal.h"
 #include "client/json.h"
 #include "client/live_connection.h"
-#include "client/sql_scanner.h"
 #include "client/statement_split.h"
 #include "client/text.h"
 
@@ -78,22 +77,6 @@ Result<client::SubscribeOptions> TakeOptions(std::string* sql) {
   return options;
 }
 
-// A live query names its table's namespace; after USE people do not.
-void AddNamespace(std::string_view space, std::string* sql) {
-  client::SqlScanner scanner(*sql);
-  bool behind_from = false;
-  while (!space.empty() && !scanner.AtEnd()) {
-    const client::SqlPiece piece = scanner.Next();
-    const auto text = std::string_view(*sql).substr(piece.begin, piece.end - piece.begin);
-    if (piece.kind == client::SqlPieceKind::kBlank) continue;
-    if (behind_from) {
-      if (sql->substr(piece.end, 1) != ".") sql->insert(piece.begin, fmt::format("{}.", space));
-      return;
-    }
-    behind_from = piece.kind == client::SqlPieceKind::kWord && AsciiLower(text) == "from";
-  }
-}
-
 // Readable when Ctrl+C or a key is waiting.
 class Interruption {
  public:
@@ -141,7 +124,9 @@ class Follower {
         printer_(context->output.format() == client::OutputFormat::kJsonLines
                      ? EventPrinter::Reader::kProgram
                      : EventPrinter::Reader::kPerson,
-                 context->output.color(), context->config.timestamps) {}
+                 context->output.color(), context->config.timestamps) {
+    options_.replaces = true;
+  }
 
   Status Run() {
     if (banner_) {
@@ -259,6 +244,7 @@ class Follower {
     switch (event.kind) {
       case Kind::kAck:
         if (!established_ && banner_) Note(fmt::format("Subscription established (ID: {})", id_));
+        if (established_ && event.replaces) printer_.PrintReload();
         established_ = true;
         acknowledged_ = true;
         break;
@@ -322,8 +308,8 @@ class Follower {
 
 Status RunSubscription(Context* context, std::string_view sql, const SubscriptionLimits& limits) {
   std::string text(client::Trim(sql));
-  KDB_ASSIGN_OR_RETURN(const client::SubscribeOptions options, TakeOptions(&text));
-  AddNamespace(context->namespace_id, &text);
+  KDB_ASSIGN_OR_RETURN(client::SubscribeOptions options, TakeOptions(&text));
+  options.namespace_id = context->namespace_id;
   return RunSubscription(context, text, options, limits);
 }
 

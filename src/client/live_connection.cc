@@ -194,6 +194,8 @@ Status LiveConnection::Subscribe(std::string_view id, std::string_view sql,
     add("from", options.from);
     text += "{" + members + "}";
   }
+  if (!options.namespace_id.empty()) text += ",\"namespace\":" + JsonText(options.namespace_id);
+  if (options.replaces) text += ",\"replaces\":true";
   return SendText(text + "}}");
 }
 
@@ -305,6 +307,7 @@ Status LiveConnection::OnText(std::string_view text, std::optional<LiveEvent>* e
   if (type == "subscription_ack") {
     next.kind = LiveEvent::Kind::kAck;
     next.total_rows = IntMember(root, "total_rows");
+    next.replaces = BoolMember(root, "replaces");
     if (const json::array* schema = ArrayMember(root, "schema")) {
       next.columns = ReadColumns(*schema);
     }
@@ -326,6 +329,7 @@ Status LiveConnection::OnText(std::string_view text, std::optional<LiveEvent>* e
                                      : LiveEvent::Kind::kDelete;
     next.rows = TakeArray(&root, "rows");
     next.old_values = TakeArray(&root, "old_values");
+    next.has_more = BoolMember(root, "has_more");
   } else if (type == "pong") {
     next.kind = LiveEvent::Kind::kPong;
   } else if (type == "error") {

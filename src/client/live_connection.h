@@ -37,11 +37,12 @@ struct LiveEvent {
   boost::json::array old_values;  // of an update, a delete
   // Of kAck and kBatch.
   int64_t batch_number = 0;
-  bool has_more = false;
+  bool has_more = false;     // also of a change: the same run of the query has made further ones
   std::string batch_status;  // loading, loading_batch, ready
   int64_t last_seq = 0;      // where to resume after this batch; 0: the server names no place
   int64_t total_rows = 0;
   std::vector<ReplyColumn> columns;  // of kAck
+  bool replaces = false;  // of kAck: the rows that follow take the place of all earlier ones
   std::string code;
   std::string message;
 };
@@ -51,6 +52,9 @@ struct SubscribeOptions {
   std::optional<int64_t> batch_size;
   std::optional<int64_t> last_rows;
   std::optional<int64_t> from;  // _seq: only rows newer than it
+  std::string namespace_id;     // of table names without one
+  // The caller drops its rows at an acknowledgement with `replaces`, and needs no RESUME_TOO_OLD.
+  bool replaces = false;
 };
 
 // Not for two threads at once. Pings of the server are answered, batches of a snapshot fetched and

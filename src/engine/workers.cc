@@ -21,6 +21,7 @@ constexpr int kPasswordNiceness = 2;
 // Statements of administrators have threads that nobody else can take.
 constexpr int kAdminThreads = 8;
 constexpr int kPageThreads = 4;
+constexpr int kAnswerThreads = 4;
 constexpr int kIdentityThreads = 4;
 constexpr int kDownloads = 32;
 constexpr int kDownloadsOfAccount = 4;
@@ -86,6 +87,13 @@ PoolOptions PagePool(Logger* log) {
   return o;
 }
 
+PoolOptions AnswerPool(Logger* log) {
+  PoolOptions o = Pool("live-answers", kStatementNiceness, log);
+  o.max_threads = kAnswerThreads;
+  o.share = 1;
+  return o;
+}
+
 PoolOptions DownloadPool(Logger* log) {
   PoolOptions o = Pool("downloads", kStatementNiceness, log);
   o.max_threads = kDownloads;
@@ -122,14 +130,15 @@ Workers::Workers(const ServerConfig& config, Logger* log)
       known_passwords(PasswordPool("passwords-known", log)),
       identities(IdentityPool(log)),
       pages(PagePool(log)),
+      answers(AnswerPool(log)),
       downloads(DownloadPool(log)),
       forwards(ForwardPool(log)),
       topics(TopicPool(log)),
       jobs(JobPool(config, log)) {}
 
-std::array<WorkerPool*, 10> Workers::All() {
-  return {&statements, &admin,     &passwords, &known_passwords, &identities,
-          &pages,      &downloads, &forwards,  &topics,          &jobs};
+std::array<WorkerPool*, 11> Workers::All() {
+  return {&statements, &admin,     &passwords, &known_passwords, &identities, &pages,
+          &answers,    &downloads, &forwards,  &topics,          &jobs};
 }
 
 void Workers::Stop() {

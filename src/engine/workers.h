@@ -32,13 +32,14 @@ struct Workers {
   WorkerPool known_passwords;
   WorkerPool identities;  // tokens of other issuers, who may take long to answer, by client address
   WorkerPool pages;       // long pages of live queries, by account
+  WorkerPool answers;     // runs of live queries that join, group or order, by account
   WorkerPool downloads;   // files for clients, which read as fast as they like, by account
   WorkerPool forwards;    // what the leader of the cluster answers, by client address
   WorkerPool topics;      // reads batches for consumers; the broker bounds how many at once
   WorkerPool jobs;        // what runs in the background
 
  private:
-  std::array<WorkerPool*, 10> All();
+  std::array<WorkerPool*, 11> All();
 };
 
 // Jobs of one account that may be paused because its clients do not read, and because of commits.

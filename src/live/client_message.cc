@@ -5,8 +5,10 @@
 #include <boost/json.hpp>
 #include <charconv>
 
+#include "base/ascii.h"
 #include "base/json_text.h"
 #include "base/msgpack.h"
+#include "sql/names.h"
 #include "topics/wire.h"
 
 namespace kalamdb::live {
@@ -77,6 +79,20 @@ Result<std::optional<SnapshotOptions>> ParseOptions(const json::object& subscrip
     KDB_ASSIGN_OR_RETURN(out.from, Sequence(o, "from_seq_id"));
   }
   return std::optional<SnapshotOptions>(out);
+}
+
+bool IsSet(const json::object& o, std::string_view name) {
+  const json::value* v = o.if_contains(name);
+  return v != nullptr && v->is_bool() && v->get_bool();
+}
+
+Result<std::string> ParseNamespace(const json::object& subscription) {
+  const json::value* v = subscription.if_contains("namespace");
+  if (v == nullptr || v->is_null()) return std::string();
+  if (!v->is_string() || v->get_string().size() > sql::kMaxNameLength) {
+    return Malformed("field `namespace` must be the name of a namespace");
+  }
+  return AsciiLower({v->get_string().data(), v->get_string().size()});
 }
 
 Status ParseProtocol(const json::object& o, ClientMessage* out) {
@@ -201,8 +217,7 @@ Result<ClientMessage> ParseClientMessage(Serialization serialization, std::strin
   ClientMessage m;
   if (type == "ping") {
     m.type = ClientMessage::Type::kPing;
-    const json::value* reply = o.if_contains("reply");
-    m.wants_reply = reply != nullptr && reply->is_bool() && reply->get_bool();
+    m.wants_reply = IsSet(o, "reply");
   } else if (type == "authenticate") {
     m.type = ClientMessage::Type::kAuthenticate;
     KDB_ASSIGN_OR_RETURN(const std::string method, RequiredText(o, "method"));
@@ -217,6 +232,8 @@ Result<ClientMessage> ParseClientMessage(Serialization serialization, std::strin
     KDB_ASSIGN_OR_RETURN(m.subscription_id, RequiredText(s->as_object(), "id"));
     KDB_ASSIGN_OR_RETURN(m.sql, RequiredText(s->as_object(), "sql"));
     KDB_ASSIGN_OR_RETURN(m.options, ParseOptions(s->as_object()));
+    KDB_ASSIGN_OR_RETURN(m.default_ns, ParseNamespace(s->as_object()));
+    m.replaces = IsSet(s->as_object(), "replaces");
   } else if (type == "next_batch") {
     m.type = ClientMessage::Type::kNextBatch;
     KDB_ASSIGN_OR_RETURN(m.subscription_id, RequiredText(o, "subscription_id"));

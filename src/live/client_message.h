@@ -37,6 +37,8 @@ struct ClientMessage {
   // all that concern a subscription or a consumer
   std::string subscription_id;
   std::string sql;
+  std::string default_ns;  // kSubscribe: of table names without one; lower case, may be empty
+  bool replaces = false;   // kSubscribe: see AnswerPlace
   std::optional<SnapshotOptions> options;      // none: changes only
   std::optional<int64_t> last_seq;             // kNextBatch
   std::optional<topics::Fetch> fetch;          // kConsume

@@ -17,8 +17,6 @@ constexpr uint64_t kInlinePageUnits = 1 << 20;
 constexpr uint64_t kCatchUpRows = 500;
 constexpr std::string_view kMuchWasDeleted =
     "More was deleted since then than is remembered or reported row by row; reload";
-// Clients that ask for pages do so within a round trip.
-constexpr int64_t kRequestPauseMillis = 250;
 
 // On a worker thread, where nobody else catches what a library throws.
 Result<Page> ReadPageAnyway(const query::Sources& sources, const PageRequest& request,

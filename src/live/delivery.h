@@ -19,6 +19,9 @@
 
 namespace kalamdb::live {
 
+// Clients that ask for pages do so within a round trip.
+inline constexpr int64_t kRequestPauseMillis = 250;
+
 class Delivery {
  public:
   using SubscriptionPtr = std::shared_ptr<Subscription>;
@@ -51,6 +54,9 @@ class Delivery {
   void TellOfSight(Subscription& s);
   // Nothing is queued any more: pages that waited for that.
   void ReadWaitingPages();
+  // Whatever the state of the subscription is.
+  void SendChange(Subscription& s, const SharedBytes& body);
+  [[nodiscard]] bool QueueFull() const;
 
   // Whether the session is still there, for what is posted or runs on a worker.
   std::shared_ptr<bool> Alive();
@@ -88,11 +94,9 @@ class Delivery {
   void SendRow(Subscription& s, const PageRow& row);
   // The client holds rows that may be gone, and will not hear of it.
   void TellToReload(const Subscription& s, std::string_view why);
-  void SendChange(Subscription& s, const SharedBytes& body);
   void GoLive(Subscription& s);
   [[nodiscard]] Result<int64_t> Boundary(const Subscription& s,
                                          const storage::Snapshot& snapshot) const;
-  [[nodiscard]] bool QueueFull() const;
   // Whether the subscription is still one of an open connection.
   [[nodiscard]] bool Attached(const Subscription& s) const;
   [[nodiscard]] const HubDeps& deps() const { return loop_->deps(); }

@@ -9,7 +9,10 @@
 
 namespace kalamdb::live {
 
-Hub::Hub(const HubDeps& deps) : deps_(deps) { loops_.resize(kMaxLoops); }
+Hub::Hub(const HubDeps& deps)
+    : deps_(deps), answers_(std::make_unique<AnswerBook>(&deps_, &interest_)) {
+  loops_.resize(kMaxLoops);
+}
 
 Hub::~Hub() = default;
 
@@ -48,6 +51,13 @@ void Hub::OnTableChanged(const catalog::TableInfo& old, const catalog::TablePtr&
   std::lock_guard lock(loops_mutex_);
   for (const auto& loop : loops_) {
     if (loop != nullptr) loop->Enqueue(Inbox::TableChange{old.id, current, rows});
+  }
+}
+
+void Hub::OnViewChanged() {
+  std::lock_guard lock(loops_mutex_);
+  for (const auto& loop : loops_) {
+    if (loop != nullptr) loop->Enqueue(Inbox::ViewChange{});
   }
 }
 
@@ -118,6 +128,10 @@ HubCounters Hub::counters() const {
   HubCounters c{sessions_.load(), subscriptions_.load(), subscriptions_peak_.load(),
                 fell_behind_.load()};
   c.memory_bytes = c.sessions * sizeof(LiveSession) + c.subscriptions * sizeof(Subscription);
+  const AnswerBook::Counters answers = answers_->counters();
+  c.answers = answers.answers;
+  c.answer_runs = answers.runs;
+  c.answer_bytes = answers.memory_bytes;
   return c;
 }
 

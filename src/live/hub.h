@@ -21,12 +21,17 @@
 #include "query/context.h"
 #include "shard/shard_map.h"
 
+namespace kalamdb::query {
+class AnalyticalEngine;
+}
+
 namespace kalamdb::topics {
 class Broker;
 }
 
 namespace kalamdb::live {
 
+class AnswerBook;
 class LoopHub;
 
 struct HubDeps {
@@ -44,7 +49,11 @@ struct HubDeps {
   std::function<bool(const std::string& user, std::function<void()>)> run_blocking;
   // Likewise for what waits for the issuers of tokens.
   std::function<bool(const std::string& client, std::function<void()>)> run_for_issuer;
-  // After such a refusal: calls `f` once, on any thread, when the queue has room again. False when
+  // Likewise for a run of a query that joins, groups or orders. One of a queue runs at a time.
+  std::function<bool(const std::string& queue, std::function<void()>)> run_answer;
+  // Asked by workers. Empty, or null: the server has no such engine.
+  std::function<query::AnalyticalEngine*()> analytics;
+  // After a refusal of run_blocking: calls `f` once, on any thread, when the queue has room again. False when
   // that would never come. `f` only posts to a loop. May be empty.
   std::function<bool(std::function<void()> f)> when_worker_free;
   // Told of every message but heartbeats, and of every change, so that the server knows that it
@@ -65,6 +74,9 @@ struct HubCounters {
   size_t subscriptions_peak = 0;
   uint64_t fell_behind = 0;  // times that a subscription began to lag
   size_t memory_bytes = 0;   // of sessions and subscriptions, without what they hold back
+  size_t answers = 0;        // different ones, of queries that join, group or order
+  uint64_t answer_runs = 0;
+  size_t answer_bytes = 0;
 };
 
 class Hub final : public shard::ChangeListener, public SessionFactory {
@@ -78,6 +90,8 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
   void OnLost(TableId table, std::string_view owner) override;
   // Commit thread, after a DDL statement: `current` null when the table was dropped.
   void OnTableChanged(const catalog::TableInfo& old, const catalog::TablePtr& current);
+  // Commit thread: a view was made, changed or dropped.
+  void OnViewChanged();
   // Any thread: a user was dropped or has another role. Their connections end with 1008.
   void OnRightsChanged(std::string_view user);
 
@@ -101,6 +115,7 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
 
   const HubDeps deps_;
   InterestIndex interest_;
+  const std::unique_ptr<AnswerBook> answers_;
   mutable std::mutex loops_mutex_;
   std::vector<std::unique_ptr<LoopHub>> loops_;  // by index; null until the loop's first session
   mutable std::mutex counts_mutex_;

@@ -7,6 +7,14 @@ namespace {
 // Change sets that wait for a loop. One alone may be larger.
 constexpr size_t kMaxBytes = 16 << 20;
 
+size_t BytesOfNews(const AnswerNews& news) {
+  size_t bytes = 0;
+  for (const auto& body : news.bodies) bytes += body->size();
+  return bytes;
+}
+
+}  // namespace
+
 size_t BytesOf(const shard::ChangeSet& set) {
   size_t bytes = sizeof set + set.owner.size();
   for (const shard::RowChange& c : set.changes) {
@@ -14,8 +22,6 @@ size_t BytesOf(const shard::ChangeSet& set) {
   }
   return bytes;
 }
-
-}  // namespace
 
 bool Inbox::Push(Item item) {
   std::lock_guard lock(mutex_);
@@ -26,6 +32,14 @@ bool Inbox::Push(Item item) {
       // A mark that still waits covers this set too: what is read then is newer.
       if (!lost_.insert(feed).second) return false;
       item = Lost{std::move(feed)};
+    } else {
+      bytes_ += bytes;
+    }
+  } else if (auto* news = std::get_if<AnswerNewsPtr>(&item)) {
+    const size_t bytes = BytesOfNews(**news);
+    if (bytes > 0 && bytes_ + bytes > kMaxBytes && bytes_ > 0) {
+      *news = std::make_shared<const AnswerNews>(
+          AnswerNews{(*news)->answer, AnswerNews::Kind::kAnew, (*news)->number, {}, {}, {}});
     } else {
       bytes_ += bytes;
     }
@@ -44,6 +58,7 @@ std::optional<Inbox::Item> Inbox::Pop() {
   std::optional<Item> item(std::move(items_.front()));
   items_.pop_front();
   if (const auto* lost = std::get_if<Lost>(&*item)) lost_.erase(lost->feed);
+  if (const auto* news = std::get_if<AnswerNewsPtr>(&*item)) bytes_ -= BytesOfNews(**news);
   return item;
 }
 

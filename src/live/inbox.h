@@ -1,5 +1,5 @@
-// What the loop of an I/O thread has yet to work off for its live queries: committed changes, DDL
-// and changed rights, in order, within a bound of bytes.
+// What the loop of an I/O thread has yet to work off for its live queries: committed changes, DDL,
+// changed rights and new answers, in order, within a bound of bytes.
 #pragma once
 
 #include <deque>
@@ -8,6 +8,7 @@
 #include <string>
 #include <unordered_set>
 #include <variant>
+#include <vector>
 
 #include "catalog/table.h"
 #include "shard/change_set.h"
@@ -27,6 +28,26 @@ struct FeedKeyHash {
   }
 };
 
+// What a change set takes of memory.
+size_t BytesOf(const shard::ChangeSet& set);
+
+// What a run has to say to the subscribers of an answer (answer_book.h).
+struct AnswerNews {
+  enum class Kind : uint8_t {
+    kDifferences,  // `bodies` lead to the answer `number` from the one before
+    kAnew,         // nothing does
+    kPersonal,     // each account has to ask for itself
+    kFailed,       // with `code` and `message`
+  };
+  uint64_t answer = 0;  // AnswerBook::IdOf
+  Kind kind = Kind::kDifferences;
+  uint64_t number = 0;
+  std::vector<std::shared_ptr<const std::string>> bodies;
+  std::string_view code;
+  std::string message;
+};
+using AnswerNewsPtr = std::shared_ptr<const AnswerNews>;
+
 class Inbox {
  public:
   struct TableChange {
@@ -41,9 +62,12 @@ class Inbox {
   struct Lost {
     FeedKey feed;
   };
-  using Item = std::variant<shard::ChangeSetPtr, TableChange, RightsChange, Lost>;
+  struct ViewChange {};
+  using Item =
+      std::variant<shard::ChangeSetPtr, TableChange, RightsChange, Lost, ViewChange, AnswerNewsPtr>;
 
-  // Any thread. Change sets beyond the bound are dropped and leave a mark of their feed. True: the
+  // Any thread. Change sets beyond the bound are dropped and leave a mark of their feed, and the
+  // differences of an answer become kAnew. True: the
   // reader has said that it found nothing, and must be told.
   [[nodiscard]] bool Push(Item item);
 
@@ -56,7 +80,7 @@ class Inbox {
  private:
   std::mutex mutex_;
   std::deque<Item> items_;
-  size_t bytes_ = 0;  // of the change sets in items_ and of those that are being worked off
+  size_t bytes_ = 0;  // of what is in items_, and of the change sets that are being worked off
   std::unordered_set<FeedKey, FeedKeyHash> lost_;  // those with a mark in items_
   bool reader_waits_ = true;
 };

@@ -347,12 +347,13 @@ void LiveSession::Subscribe(ClientMessage message) {
     return;
   }
   Refusal refusal;
-  SubscriptionQueryPtr query = Bind(message.sql, &refusal);
+  SubscriptionQueryPtr query = Bind(message, &refusal);
   FinishSubscribe(std::move(message), std::move(query), refusal);
 }
 
-SubscriptionQueryPtr LiveSession::Bind(std::string_view sql, Refusal* refusal) const {
-  return BindSubscription(deps().sources, sql, {identity_.user, identity_.role, /*on_loop=*/true},
+SubscriptionQueryPtr LiveSession::Bind(const ClientMessage& message, Refusal* refusal) const {
+  return BindSubscription(deps().sources, message.sql,
+                          {identity_.user, identity_.role, /*on_loop=*/true, message.default_ns},
                           deps().clock->WallMicros(), refusal);
 }
 
@@ -368,7 +369,9 @@ void LiveSession::BindElsewhere(ClientMessage message) {
         auto refusal = std::make_shared<Refusal>();
         SubscriptionQueryPtr query;
         try {
-          query = BindSubscription(sources, shared->sql, {user, role}, now, refusal.get());
+          query = BindSubscription(sources, shared->sql,
+                                   {user, role, /*on_loop=*/false, shared->default_ns}, now,
+                                   refusal.get());
         } catch (const std::exception&) {
           *refusal = {"SUBSCRIPTION_FAILED", "not enough memory; retry"};
         }
@@ -392,7 +395,7 @@ void LiveSession::FinishSubscribe(ClientMessage message, SubscriptionQueryPtr qu
   Refusal refusal = why;
   // A DDL statement may have come between binding and now.
   if (query != nullptr && query->table->stale.load(std::memory_order_acquire)) {
-    query = Bind(message.sql, &refusal);
+    query = Bind(message, &refusal);
   }
   if (query == nullptr && refusal.code == kTooLongForLoop) return BindElsewhere(std::move(message));
   const bool replaces = PlaceOf(id) != subscriptions_.end();
@@ -414,8 +417,14 @@ void LiveSession::FinishSubscribe(ClientMessage message, SubscriptionQueryPtr qu
                                       *message.options->last_rows, message.options->batch_size));
     return;
   }
-  if (query == nullptr) {
+  const bool needs_answer = query == nullptr && refusal.code == kNeedsAnswer;
+  if (query == nullptr && !needs_answer) {
     refuse(refusal.code, refusal.message);
+    return;
+  }
+  if (needs_answer && message.options && message.options->last_rows) {
+    refuse("UNSUPPORTED",
+           "Invalid operation: last_rows is for the rows of one table; use ORDER BY and LIMIT");
     return;
   }
   if (!replaces && subscriptions_.size() >= kMaxSubscriptionsPerConnection) {
@@ -445,6 +454,14 @@ void LiveSession::FinishSubscribe(ClientMessage message, SubscriptionQueryPtr qu
     successors_.push_back(s);
   } else {
     subscriptions_.push_back(s);
+  }
+  if (needs_answer) {
+    s->answer = std::make_shared<AnswerPlace>();
+    s->answer->subscription = s;
+    s->answer->default_ns = std::move(message.default_ns);
+    s->answer->replaces = message.replaces;
+    answers().Join(*s, /*user=*/"");
+    return answers().GoOn(*s);
   }
   loop_->Register(s.get());
   delivery_.Begin(s);
@@ -495,6 +512,7 @@ void LiveSession::NextBatch(const ClientMessage& message) {
     return;
   }
   const SubscriptionPtr s = *found;
+  if (s->answer != nullptr) return answers().NextPage(*s);
   if (!s->options) {
     frames_.Error(
         s->id, "BATCH_FETCH_FAILED",
@@ -512,7 +530,7 @@ void LiveSession::NextBatch(const ClientMessage& message) {
 }
 
 void LiveSession::Detach(Subscription* s) {
-  loop_->Unregister(s);
+  s->answer != nullptr ? answers().Leave(*s) : loop_->Unregister(s);
   s->session = nullptr;
 }
 
@@ -549,6 +567,14 @@ void LiveSession::OnDrained() {
   if (consumers_ != nullptr) consumers_->OnDrained();
   delivery_.ReadWaitingPages();
   CatchUp();
+  Subscriptions askers;
+  for (const Subscriptions* all : {&subscriptions_, &successors_}) {
+    std::copy_if(all->begin(), all->end(), std::back_inserter(askers),
+                 [](const SubscriptionPtr& s) { return s->answer != nullptr; });
+  }
+  for (const SubscriptionPtr& s : askers) {
+    if (s->session != nullptr) answers().GoOn(*s);
+  }
 }
 
 void LiveSession::CatchUp() {
@@ -572,8 +598,10 @@ LiveInfo LiveSession::Info(const Subscription& s) const {
   info.user = identity_.user;
   info.connection_id = connection_id();
   info.subscription_id = s.id;
-  info.ns = s.query->table->ns;
-  info.table = s.query->table->name;
+  if (const catalog::TablePtr& table = s.answer != nullptr ? s.answer->table : s.query->table) {
+    info.ns = table->ns;
+    info.table = table->name;
+  }
   info.query = *s.sql;
   if (s.options) info.options_json = OptionsJson(*s.options);
   info.created_millis = s.created_millis;

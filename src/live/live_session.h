@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "live/answer_delivery.h"
 #include "live/delivery.h"
 #include "live/frame_writer.h"
 #include "live/loop_hub.h"
@@ -32,6 +33,7 @@ class LiveSession final : public Session {
 
   // --- With the loop's mutex held.
   [[nodiscard]] Delivery& delivery() { return delivery_; }
+  [[nodiscard]] AnswerDelivery answers() { return {this, loop_, outbox_, &frames_}; }
   // The subscription exists from here on, in place of the one that had its id.
   void Accept(const std::shared_ptr<Subscription>& s);
   // Ends a subscription, and tells the client unless a successor under its id is on its way.
@@ -69,10 +71,10 @@ class LiveSession final : public Session {
   void FinishAuthentication(const auth::TokenCheck& check, Serialization serialization, bool gzip);
   void Handle(ClientMessage message);
   void Subscribe(ClientMessage message);
-  [[nodiscard]] SubscriptionQueryPtr Bind(std::string_view sql, Refusal* refusal) const;
+  [[nodiscard]] SubscriptionQueryPtr Bind(const ClientMessage& message, Refusal* refusal) const;
   // Has a worker read a long text. What the client sends meanwhile waits.
   void BindElsewhere(ClientMessage message);
-  // `query` null: refused, for `why`.
+  // `query` null: refused for `why`, or a subscription to an answer (kNeedsAnswer).
   void FinishSubscribe(ClientMessage message, SubscriptionQueryPtr query, const Refusal& why);
   void NextBatch(const ClientMessage& message);
   void HandleConsumer(ClientMessage message);

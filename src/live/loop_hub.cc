@@ -81,14 +81,21 @@ bool LoopHub::TakeItem() {
     in_hand_ = std::move(*set);
     next_change_ = 0;
     TellOfSight(sight_.ConcernedBy(*in_hand_));
+    answers().OnCommit(this, in_hand_);
   } else if (const auto* change = std::get_if<Inbox::TableChange>(&*item)) {
     Apply(*change);
+    answers().OnDefinitionChanged(this);
+  } else if (std::holds_alternative<Inbox::ViewChange>(*item)) {
+    answers().OnDefinitionChanged(this);
+  } else if (const auto* news = std::get_if<AnswerNewsPtr>(&*item)) {
+    Apply(**news);
   } else if (const auto* rights = std::get_if<Inbox::RightsChange>(&*item)) {
     Apply(*rights);
   } else {
     const FeedKey& feed = std::get<Inbox::Lost>(*item).feed;
     TellOfSight(sight_.All(feed.table));
     FallBehind(feed);
+    answers().OnLost(this, feed);
   }
   return true;
 }
@@ -235,6 +242,32 @@ void LoopHub::Unregister(Subscription* subscription) {
   if (feed->second.empty()) feeds_.erase(feed);
 }
 
+void LoopHub::AddAsker(Subscription* subscription) {
+  askers_[AnswerBook::IdOf(*subscription->answer->shared)].insert(subscription);
+}
+
+void LoopHub::RemoveAsker(Subscription* subscription) {
+  const auto askers = askers_.find(AnswerBook::IdOf(*subscription->answer->shared));
+  if (askers == askers_.end()) return;
+  askers->second.erase(subscription);
+  if (askers->second.empty()) askers_.erase(askers);
+}
+
+void LoopHub::Apply(const AnswerNews& news) {
+  const auto askers = askers_.find(news.answer);
+  if (askers == askers_.end()) return;
+  // One may end another, whose id it takes.
+  std::vector<std::shared_ptr<Subscription>> concerned;
+  for (Subscription* s : askers->second) concerned.push_back(s->answer->subscription.lock());
+  size_t bytes = 0;
+  for (const SharedBytes& body : news.bodies) bytes += body->size() + kBytesPerMessage;
+  for (const auto& s : concerned) {
+    if (s->session == nullptr) continue;
+    unflushed_bytes_ += bytes;
+    s->session->answers().Take(*s, news);
+  }
+}
+
 void LoopHub::Deliver(Subscription& subscription, int64_t seq, const SharedBytes& body) {
   unflushed_bytes_ += body->size() + kBytesPerMessage;
   subscription.session->delivery().Deliver(subscription, seq, body);
@@ -321,9 +354,10 @@ void LoopHub::EndRebinding() {
 
 void LoopHub::Rebind(Subscription* s, const catalog::TablePtr& table) {
   Refusal refusal;
-  SubscriptionQueryPtr query = RebindSubscription(deps().sources, table, *s->sql, s->query->of_view,
-                                                  {s->session->user(), s->session->role()},
-                                                  deps().clock->WallMicros(), &refusal);
+  SubscriptionQueryPtr query = RebindSubscription(
+      deps().sources, table, *s->sql, s->query->of_view,
+      {s->session->user(), s->session->role(), /*on_loop=*/false, s->query->default_ns},
+      deps().clock->WallMicros(), &refusal);
   if (query == nullptr) {
     s->session->RemoveWithError(*s, refusal.code, refusal.message);
     return;

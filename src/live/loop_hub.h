@@ -8,6 +8,7 @@
 #include <mutex>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <vector>
 
 #include "live/feed.h"
@@ -33,6 +34,9 @@ class LoopHub final : public ChangeSink {
   [[nodiscard]] const std::vector<LiveSession*>& sessions() const { return sessions_; }
   void Register(Subscription* subscription);
   void Unregister(Subscription* subscription);
+  // Of subscriptions that have joined an answer: they get its news.
+  void AddAsker(Subscription* subscription);
+  void RemoveAsker(Subscription* subscription);
   void Deliver(Subscription& subscription, int64_t seq, const SharedBytes& body) override;
   void LeaveToWorker(Subscription& subscription, int64_t offered) override;
   [[nodiscard]] bool SliceOver() const override;
@@ -49,6 +53,7 @@ class LoopHub final : public ChangeSink {
 
   Hub* hub() const { return hub_; }
   [[nodiscard]] const HubDeps& deps() const;
+  AnswerBook& answers() const { return *hub_->answers_; }
   Loop* loop() const { return loop_; }
 
   // Guards everything below and the sessions: taken by the loop in every call, and now and then by
@@ -83,11 +88,13 @@ class LoopHub final : public ChangeSink {
   // Goes on with the columns that `table` has now, or ends with an error.
   void Rebind(Subscription* s, const catalog::TablePtr& table);
   void Apply(const Inbox::RightsChange& change);
+  void Apply(const AnswerNews& news);
 
   Hub* const hub_;
   Loop* const loop_;
   std::vector<LiveSession*> sessions_;  // each knows its place
   std::unordered_map<FeedKey, Feed, FeedKeyHash> feeds_;
+  std::unordered_map<uint64_t, std::unordered_set<Subscription*>> askers_;  // by answer
 
   SightIndex sight_;
 

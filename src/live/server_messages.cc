@@ -53,31 +53,50 @@ void WriteType(Writer& writer, const DataType& type) {
 }
 
 template <class Writer>
+void WriteColumn(Writer& writer, size_t index, std::string_view name, const DataType& type,
+                 std::span<const std::string_view> flags) {
+  writer.BeginMap(flags.empty() ? 3 : 4);
+  writer.Key("name");
+  writer.Text(name);
+  writer.Key("data_type");
+  WriteType(writer, type);
+  writer.Key("index");
+  writer.Integer(static_cast<int64_t>(index));
+  if (!flags.empty()) {
+    writer.Key("flags");
+    writer.BeginArray(flags.size());
+    for (const std::string_view flag : flags) writer.Text(flag);
+    writer.EndArray();
+  }
+  writer.EndMap();
+}
+
+constexpr std::string_view kKeyFlags[] = {"pk", "nn", "uq"};
+
+template <class Writer>
 void WriteSchema(Writer& writer, const SubscriptionQuery& query) {
   const Schema& schema = *query.table->schema;
+  const std::span<const std::string_view> all(kKeyFlags);
   writer.Key("schema");
   writer.BeginArray(query.columns.size());
   for (size_t i = 0; i < query.columns.size(); ++i) {
     const Column& c = schema.column(query.columns[i]);
-    const bool flagged = c.primary_key || !c.nullable;
-    writer.BeginMap(flagged ? 4 : 3);
-    writer.Key("name");
-    writer.Text(c.name);
-    writer.Key("data_type");
-    WriteType(writer, c.type);
-    writer.Key("index");
-    writer.Integer(static_cast<int64_t>(i));
-    if (flagged) {
-      writer.Key("flags");
-      writer.BeginArray(c.primary_key ? 3 : 1);
-      if (c.primary_key) writer.Text("pk");
-      writer.Text("nn");
-      if (c.primary_key) writer.Text("uq");
-      writer.EndArray();
-    }
-    writer.EndMap();
+    WriteColumn(writer, i, c.name, c.type,
+                c.primary_key ? all : all.subspan(1, c.nullable ? 0 : 1));
   }
   writer.EndArray();
+}
+
+// The four members that every acknowledgement has beside its schema.
+template <class Writer>
+void WriteAck(Writer& writer, std::string_view subscription_id, const BatchControl& control) {
+  writer.Key("type");
+  writer.Text("subscription_ack");
+  writer.Key("subscription_id");
+  writer.Text(subscription_id);
+  writer.Key("total_rows");
+  writer.Integer(0);
+  WriteBatchControl(writer, control);
 }
 
 std::string_view NameOf(ChangeType type) {
@@ -119,14 +138,30 @@ std::string AckMessage(Serialization serialization, std::string_view subscriptio
   std::string out;
   WriteWith(serialization, &out, [&](auto writer) {
     writer.BeginMap(5);
-    writer.Key("type");
-    writer.Text("subscription_ack");
-    writer.Key("subscription_id");
-    writer.Text(subscription_id);
-    writer.Key("total_rows");
-    writer.Integer(0);
-    WriteBatchControl(writer, control);
+    WriteAck(writer, subscription_id, control);
     WriteSchema(writer, query);
+    writer.EndMap();
+  });
+  return out;
+}
+
+std::string AnswerAckMessage(Serialization serialization, std::string_view subscription_id,
+                             const BatchControl& control,
+                             const std::vector<AnswerColumn>& columns) {
+  std::string out;
+  WriteWith(serialization, &out, [&](auto writer) {
+    writer.BeginMap(6);
+    WriteAck(writer, subscription_id, control);
+    writer.Key("replaces");
+    writer.Bool(true);
+    writer.Key("schema");
+    writer.BeginArray(columns.size());
+    for (size_t i = 0; i < columns.size(); ++i) {
+      // A key may be NULL here, and is unique only together with the others.
+      const AnswerColumn& c = columns[i];
+      WriteColumn(writer, i, c.name, c.type, std::span(kKeyFlags).first(c.key ? 1 : 0));
+    }
+    writer.EndArray();
     writer.EndMap();
   });
   return out;
@@ -216,6 +251,34 @@ std::string ChangeBody(Serialization serialization, ChangeType type, std::string
   }
   EndChangeBody(&out, serialization);
   return out;
+}
+
+std::string ChangeBodyOfRows(Serialization serialization, ChangeType type,
+                             const std::vector<std::string>& rows,
+                             const std::vector<std::string>& old_values, bool has_more) {
+  const bool packed = serialization == Serialization::kMsgpack;
+  std::string out;
+  WriteWith(serialization, &out, [&](auto writer) {
+    if (packed) {
+      writer.BeginMap(type == ChangeType::kUpdate ? 6 : 5);
+      writer.Key("type");
+      writer.Text("change");
+    }
+    writer.Key("change_type");
+    writer.Text(NameOf(type));
+    for (const std::vector<std::string>* list : {&rows, &old_values}) {
+      if (list->empty()) continue;
+      writer.Key(list == &rows ? "rows" : "old_values");
+      writer.BeginArray(list->size());
+      for (const std::string& row : *list) writer.Encoded(row);
+      writer.EndArray();
+    }
+    writer.Key("has_more");
+    writer.Bool(has_more);
+    if (packed) writer.Key("subscription_id");
+    writer.EndMap();
+  });
+  return packed ? out : "," + out;
 }
 
 std::string ChangeHead(Serialization serialization, std::string_view subscription_id) {

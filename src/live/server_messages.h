@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "live/page_reader.h"
 #include "live/wire_writer.h"
@@ -30,6 +31,15 @@ struct BatchControl {
 
 std::string AckMessage(Serialization serialization, std::string_view subscription_id,
                        const BatchControl& control, const SubscriptionQuery& query);
+struct AnswerColumn {
+  std::string name;
+  DataType type;
+  bool key = false;
+  bool operator==(const AnswerColumn&) const = default;
+};
+// Of a query that joins, groups or orders: its rows replace all that the client holds.
+std::string AnswerAckMessage(Serialization serialization, std::string_view subscription_id,
+                             const BatchControl& control, const std::vector<AnswerColumn>& columns);
 // The columns of rows from here on, after the table got others.
 std::string ColumnsMessage(Serialization serialization, std::string_view subscription_id,
                            const SubscriptionQuery& query);
@@ -58,6 +68,11 @@ void EndChangeBody(std::string* out, Serialization serialization);
 // A body with rows that were encoded before; `replaced` only for updates.
 std::string ChangeBody(Serialization serialization, ChangeType type, std::string_view row,
                        std::string_view replaced = {});
+
+// The same with any number of rows. `has_more`: the next message belongs to the same run.
+std::string ChangeBodyOfRows(Serialization serialization, ChangeType type,
+                             const std::vector<std::string>& rows,
+                             const std::vector<std::string>& old_values, bool has_more);
 
 std::string ChangeHead(Serialization serialization, std::string_view subscription_id);
 std::string ChangeTail(Serialization serialization, std::string_view subscription_id);

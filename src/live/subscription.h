@@ -13,6 +13,7 @@
 namespace kalamdb::live {
 
 class LiveSession;
+struct AnswerPlace;
 
 using SharedBytes = std::shared_ptr<const std::string>;
 
@@ -25,7 +26,9 @@ struct Subscription {
   };
 
   std::string id;  // the client's, verbatim
+  // One of the two is set. With `answer` the state stays kSnapshot (answer_delivery.h).
   SubscriptionQueryPtr query;
+  std::shared_ptr<AnswerPlace> answer;
   SharedBytes sql;                           // as received; equal ones of a shape are one
   std::unique_ptr<SnapshotOptions> options;  // null: none were given
   LiveSession* session = nullptr;            // null once removed

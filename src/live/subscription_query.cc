@@ -40,14 +40,12 @@ SubscriptionQueryPtr Refuse(Refusal* refusal, std::string_view code, std::string
   return nullptr;
 }
 
-// Errors of binding: what a row cannot decide is no subscription; what names or types are wrong
+// Errors of binding: what a row cannot decide needs an answer; what names or types are wrong
 // failed to execute.
 Refusal OfBinding(const Status& status) {
   switch (status.code()) {
     case ErrorCode::kNeedsAnalytics:
-      return {"INVALID_SQL",
-              fmt::format("Invalid SQL: the filter cannot be evaluated on a single row: {}",
-                          status.message())};
+      return {kNeedsAnswer, {}};
     case ErrorCode::kNeedsPool:
       return {kTooLongForLoop, {}};
     case ErrorCode::kInvalidSql:
@@ -101,8 +99,8 @@ bool BindFilter(const sql::Select& select, const query::BindScope& scope, const 
   return true;
 }
 
-bool BindProjection(const sql::Select& select, const Schema& schema, std::string_view table,
-                    std::string_view alias, SubscriptionQuery* query, Refusal* refusal) {
+bool BindProjection(const sql::Select& select, const Schema& schema, SubscriptionQuery* query,
+                    Refusal* refusal) {
   for (const sql::SelectItem& item : select.items) {
     if (item.expr->kind == sql::ExprKind::kStar) query->all_columns = true;
   }
@@ -111,37 +109,8 @@ bool BindProjection(const sql::Select& select, const Schema& schema, std::string
   }
   for (const sql::SelectItem& item : select.items) {
     const sql::Expr& e = *item.expr;
-    if (e.kind == sql::ExprKind::kStar) {
-      if (!e.except.empty()) {
-        *refusal = {"INVALID_SQL",
-                    "Invalid SQL: Subscription query cannot leave out columns of *."};
-        return false;
-      }
-      continue;
-    }
-    if (e.kind != sql::ExprKind::kColumn || e.path.empty()) {
-      *refusal = {"INVALID_SQL", "Invalid SQL: Subscription query can project plain columns only."};
-      return false;
-    }
+    if (e.kind == sql::ExprKind::kStar) continue;
     const std::string name = sql::FoldCase(e.path.back());
-    if (!item.alias.empty() && sql::FoldCase(item.alias) != name) {
-      *refusal = {"INVALID_SQL", "Invalid SQL: Subscription query cannot rename columns."};
-      return false;
-    }
-    if (name == kSeqColumn || name == kDeletedColumn) {
-      *refusal = {
-          "INVALID_SQL",
-          "Invalid SQL: Subscription query cannot project system columns '_seq' or '_deleted'."};
-      return false;
-    }
-    if (e.path.size() > 1) {
-      const std::string qualifier = sql::FoldCase(e.path[e.path.size() - 2]);
-      if (qualifier != (alias.empty() ? table : alias)) {
-        *refusal = {"SUBSCRIPTION_FAILED",
-                    fmt::format("Execution error: No field named {}.{}", qualifier, name)};
-        return false;
-      }
-    }
     const auto ordinal = schema.Find(name);
     if (!ordinal) {
       *refusal = {"SUBSCRIPTION_FAILED", fmt::format("Execution error: No field named {}", name)};
@@ -197,13 +166,14 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
   auto query = std::make_shared<SubscriptionQuery>();
   query->table = table;
   query->of_view = of_view;
+  query->default_ns = who.default_ns;
   if (table->owned()) query->owner = who.user;
   query::BindScope scope;
   scope.schema = &schema;
   scope.ns = ns;
   scope.table = name;
   scope.alias = alias;
-  if (!BindProjection(select, schema, name, alias, query.get(), refusal)) return nullptr;
+  if (!BindProjection(select, schema, query.get(), refusal)) return nullptr;
   if (!BindFilter(select, scope, who, now_micros, query.get(), refusal)) return nullptr;
   FindEquality(query.get());
 
@@ -223,6 +193,7 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
     query->fingerprint.push_back(static_cast<char>(who.role));
     AppendLengthPrefixed(&query->fingerprint, who.user);
   }
+  AppendLengthPrefixed(&query->fingerprint, who.default_ns);
   query->fingerprint.push_back(query->all_columns ? '*' : 'c');
   query->fingerprint.push_back(query->masks_secrets ? 'm' : 'p');
   AppendVarint(&query->fingerprint, query->columns.size());
@@ -304,11 +275,23 @@ bool MaySubscribe(const catalog::TableInfo& table, Role role, Refusal* refusal) 
 namespace {
 
 // Null: refused. What it says of a view is said of the view's own table.
-sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sql, bool* of_view,
-                              Refusal* refusal) {
+sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sql,
+                              std::string_view default_ns, bool* of_view, Refusal* refusal) {
   auto parsed = sql::ParseSubscription(sql);
   if (!parsed.ok()) {
     *refusal = {"INVALID_SQL", fmt::format("Invalid SQL: {}", parsed.status().message())};
+    return nullptr;
+  }
+  if (!sql::ChoosesRows(**parsed)) {
+    *refusal = {kNeedsAnswer, {}};
+    return nullptr;
+  }
+  sql::TableRef& from = *(*parsed)->from[0];
+  if (from.schema.empty()) from.schema = default_ns;
+  if (from.schema.empty()) {
+    *refusal = {
+        "INVALID_SQL",
+        fmt::format("Invalid SQL: Query must use namespace.table format, got '{}'", from.table)};
     return nullptr;
   }
   Result<query::ThroughViews> through = query::ReadThroughViews(sources, **parsed, "");
@@ -319,10 +302,9 @@ sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sq
   }
   *of_view = through->is_view;
   if (!through->is_view) return parsed.Take();
-  if (through->select == nullptr) {
-    *refusal = {"INVALID_SQL",
-                "Invalid SQL: a live query follows a view that chooses rows and columns of one "
-                "table, and names only columns of that"};
+  if (through->select == nullptr || !sql::ChoosesRows(*through->select)) {
+    *refusal = {kNeedsAnswer, {}};
+    return nullptr;
   }
   return std::move(through->select);
 }
@@ -338,17 +320,11 @@ SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string
                               kMaxSubscriptionSqlBytes));
   }
   bool of_view = false;
-  const sql::SelectPtr parsed = ParseOverTable(sources, sql, &of_view, refusal);
+  const sql::SelectPtr parsed = ParseOverTable(sources, sql, who.default_ns, &of_view, refusal);
   if (parsed == nullptr) return nullptr;
   const sql::Select& select = *parsed;
-  if (select.from.size() != 1 || select.from[0]->kind != sql::TableRef::Kind::kTable) {
-    return Refuse(refusal, "INVALID_SQL",
-                  "Invalid SQL: Subscription query requires exactly one table in the FROM clause.");
-  }
   const sql::TableRef& from = *select.from[0];
   const std::string ns = sql::FoldCase(from.schema), name = sql::FoldCase(from.table);
-  if (ns.empty())
-    return Refuse(refusal, "INVALID_SQL", "Invalid SQL: Query must use namespace.table format");
   if (sql::IsSystemNamespace(ns)) {
     if (!IsAdmin(who.role)) {
       return Refuse(refusal, "UNAUTHORIZED",
@@ -378,9 +354,9 @@ SubscriptionQueryPtr RebindSubscription(const query::Sources& sources,
                                         bool of_view, const Subscriber& who, int64_t now_micros,
                                         Refusal* refusal) {
   bool is_view = false;
-  const sql::SelectPtr parsed = ParseOverTable(sources, sql, &is_view, refusal);
-  if (parsed == nullptr) return nullptr;
-  bool is_same = is_view == of_view;
+  const sql::SelectPtr parsed = ParseOverTable(sources, sql, who.default_ns, &is_view, refusal);
+  if (parsed == nullptr && refusal->code != kNeedsAnswer) return nullptr;
+  bool is_same = parsed != nullptr && is_view == of_view;
   if (is_same && is_view) {
     const auto read = sources.catalog->FindTable(parsed->from[0]->schema, parsed->from[0]->table);
     is_same = read.ok() && (*read)->id == table->id;
@@ -388,7 +364,11 @@ SubscriptionQueryPtr RebindSubscription(const query::Sources& sources,
   if (!is_same) {
     return Refuse(refusal, "RESUME_TOO_OLD", "The view was changed since; subscribe again");
   }
-  return BindTo(sources, table, *parsed, of_view, who, now_micros, refusal);
+  SubscriptionQueryPtr query = BindTo(sources, table, *parsed, of_view, who, now_micros, refusal);
+  if (query == nullptr && refusal->code == kNeedsAnswer) {
+    return Refuse(refusal, "RESUME_TOO_OLD", "The table was changed since; subscribe again");
+  }
+  return query;
 }
 
 }  // namespace kalamdb::live

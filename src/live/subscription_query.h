@@ -31,6 +31,7 @@ struct SubscriptionQuery {
   bool all_columns = false;       // SELECT *
   std::vector<uint16_t> columns;  // projected ordinals; for * all in order, system columns included
   bool of_view = false;           // the statement names a view of the table
+  std::string default_ns;         // as the subscriber gave it
   bool masks_secrets = false;     // the subscriber may not read credentials: they show as "***"
   std::shared_ptr<const Guard> guard;  // null: no policy applies
   std::string fingerprint;             // equal for equal filter, projection, masking and guard
@@ -72,10 +73,13 @@ Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row,
 struct Subscriber {
   std::string_view user;
   Role role;
-  bool on_loop = false;  // others wait while its query is bound
+  bool on_loop = false;              // others wait while its query is bound
+  std::string_view default_ns = {};  // of a table name without one; empty: there is none
 };
 // The code of a refusal that no client sees: the query takes more work than `on_loop` allows.
 inline constexpr std::string_view kTooLongForLoop = "TOO_LONG_FOR_LOOP";
+// Likewise: one row does not decide what the query makes of it. It is for the AnswerBook.
+inline constexpr std::string_view kNeedsAnswer = "NEEDS_ANSWER";
 
 // Null, with `refusal` filled in, when the text is no subscription that this subscriber may have.
 SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string_view sql,

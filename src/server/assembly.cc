@@ -469,6 +469,8 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
     c.subscriptions = live.subscriptions;
     c.subscriptions_peak = live.subscriptions_peak;
     c.subscriptions_fell_behind = live.fell_behind;
+    c.live_answers = live.answers;
+    c.live_answer_runs = live.answer_runs;
 #endif
     return c;
   };
@@ -483,7 +485,9 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
     add("topics", "consumers", broker->memory_bytes());
     add("writes", "queue", executor->stats().queued_bytes);
 #if KDB_LIVE
-    add("live", "subscriptions", hub->counters().memory_bytes);
+    const live::HubCounters live = hub->counters();
+    add("live", "subscriptions", live.memory_bytes);
+    add("live", "answers", live.answer_bytes);
 #endif
     if (analytics != nullptr) add("analytics", "duckdb", analytics->memory_bytes());
   };
@@ -585,6 +589,10 @@ Status Assembly::Impl::OpenRooms() {
   hub_deps.run_blocking = [this](const std::string& user, std::function<void()> run) {
     return workers->pages.TryRun(user, std::move(run));
   };
+  hub_deps.run_answer = [this](const std::string& queue, std::function<void()> run) {
+    return workers->answers.TryRun(queue, std::move(run));
+  };
+  hub_deps.analytics = [this] { return analytics.get(); };
   hub_deps.run_for_issuer = [this](const std::string& client, std::function<void()> run) {
     const std::optional<IpAddress> address = IpAddress::Parse(client);
     return workers->identities.TryRun(address ? address->Network().ToString() : client,
@@ -596,6 +604,7 @@ Status Assembly::Impl::OpenRooms() {
   hub_deps.on_activity = [this] { activity->Touch(); };
   hub = std::make_unique<live::Hub>(hub_deps);
   executor->set_listener(hub.get());
+  catalog->set_on_view_changed([this] { hub->OnViewChanged(); });
   users->set_on_rights_changed([this](std::string_view user) { hub->OnRightsChanged(user); });
 #endif
   catalog->set_on_table_changed(

@@ -46,6 +46,12 @@ std::string SubscribeMessage(const RequestHead& head) {
   AppendJsonString(&message, id);
   message += R"(,"sql":)";
   AppendJsonString(&message, *sql);
+  if (const auto ns = QueryParameter(head.query(), "namespace")) {
+    if (!IsValidUtf8(*ns)) return {};
+    message += R"(,"namespace":)";
+    AppendJsonString(&message, *ns);
+  }
+  if (QueryParameter(head.query(), "replaces") == "true") message += R"(,"replaces":true)";
   // A client that comes back by itself names where it was.
   std::string from(head.value(Header::kLastEventId));
   if (from.empty()) from = QueryParameter(head.query(), "from").value_or("");
@@ -83,7 +89,8 @@ std::optional<Response> RefuseRequest(Exchange* exchange, EventRequest* request)
   if (request->subscribe.empty()) {
     return EnvelopeError(
         x, 400, "INVALID_INPUT",
-        "Expected: ?sql=SELECT..., and perhaps id, batch_size, last_rows, from, snapshot=false");
+        "Expected: ?sql=SELECT..., and perhaps id, namespace, batch_size, last_rows, from, "
+        "snapshot=false, replaces=true");
   }
   // Tickets are good once.
   request->token = x.issuer_answer != nullptr ? x.issuer_answer->token : TokenOf(x);

@@ -67,7 +67,7 @@ Result<SelectPtr> ParseSubscription(std::string_view text) {
       return bad;
     }
     TableName name;
-    return ParseSubscriptionQuery(text, tokens, true, &name);
+    return ParseSubscriptionQuery(text, tokens, &name);
   } catch (const std::exception&) {
     return OutOfMemory();
   }

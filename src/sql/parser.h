@@ -28,9 +28,11 @@ Result<std::vector<std::string_view>> SplitBatch(std::string_view text);
 Result<Statement> ParseStatement(std::string_view text, Role role,
                                  Dialect dialect = Dialect::kKalam);
 
-// What a live subscription may be: SELECT * | columns FROM ns.table [WHERE ...]. kInvalidSql
-// otherwise.
+// What a live subscription may be: one query that locks no rows. kInvalidSql otherwise.
 Result<SelectPtr> ParseSubscription(std::string_view text);
+// Whether the query is SELECT * | columns FROM table [WHERE ...] without subqueries: each row of the
+// table then decides alone whether it is in the answer, and how it looks there.
+bool ChoosesRows(const Select& select);
 
 // A scalar expression alone, for tests and stored filters.
 Result<ExprPtr> ParseExpression(std::string_view text);

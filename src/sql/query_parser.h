@@ -25,9 +25,7 @@ Result<ParsedQuery> ParseByGrammar(std::string_view text, Tokens tokens,
                                    Dialect dialect = Dialect::kKalam);
 Result<ExprPtr> ParseExpressionTokens(std::string_view text, Tokens tokens);
 
-// subscribe.cc: SELECT * | columns FROM table [WHERE predicate] and nothing more; the table's name
-// goes to `name`.
-Result<SelectPtr> ParseSubscriptionQuery(std::string_view text, Tokens tokens, bool qualified_only,
-                                         TableName* name);
+// subscribe.cc: the query of a subscription. `name` gets the first table of FROM, if there is one.
+Result<SelectPtr> ParseSubscriptionQuery(std::string_view text, Tokens tokens, TableName* name);
 
 }  // namespace kalamdb::sql

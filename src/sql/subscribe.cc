@@ -12,33 +12,10 @@ namespace kalamdb::sql {
 
 namespace {
 
-constexpr std::string_view kShape = "Only SELECT ... FROM ... [WHERE ...] is supported.";
-
-Status NotSupported(std::string_view what) {
-  return InvalidSql(fmt::format("Subscription query does not support {}. {}", what, kShape));
-}
-Status OnlyPlain() {
-  return InvalidSql("Subscription query supports only SELECT ... FROM ... [WHERE ...].");
-}
-Status OneTable() {
-  return InvalidSql("Subscription query requires exactly one table in the FROM clause.");
-}
-
-Status CheckClauses(const Select& select) {
-  if (!select.with.empty()) return NotSupported("WITH");
-  if (select.set_op != SetOp::kNone) return NotSupported("UNION, INTERSECT or EXCEPT");
-  if (!select.values.empty()) return OnlyPlain();
-  if (!select.order_by.empty()) {
-    return InvalidSql(std::string(NotSupported("ORDER BY").message()) +
-                      " kalam.js sorts the rows (orderBy) and follows the newest (last).");
-  }
-  if (select.limit || select.offset || select.with_ties) return OnlyPlain();
-  if (select.distinct || !select.distinct_on.empty()) return OnlyPlain();
-  if (!select.group_by.empty()) return NotSupported("GROUP BY");
-  if (select.having) return NotSupported("HAVING");
-  if (!select.windows.empty()) return NotSupported("WINDOW");
-  if (select.for_update) return NotSupported("FOR UPDATE");
-  return Status::Ok();
+bool HasOnlyWhere(const Select& s) {
+  return s.with.empty() && s.set_op == SetOp::kNone && s.values.empty() && s.order_by.empty() &&
+         !s.limit && !s.offset && !s.with_ties && !s.distinct && s.distinct_on.empty() &&
+         s.group_by.empty() && !s.having && s.windows.empty();
 }
 
 // Whether `path` without its last `columns` parts names the one table of the query.
@@ -51,25 +28,15 @@ bool QualifiesTable(const std::vector<std::string>& path, size_t columns, const 
   return n < 3 || path[0] == "kalam";
 }
 
-Status CheckItem(const SelectItem& item, const TableRef& table) {
+bool IsPlainItem(const SelectItem& item, const TableRef& table) {
   const Expr& e = *item.expr;
   const bool star = e.kind == ExprKind::kStar;
-  if ((!star && e.kind != ExprKind::kColumn) || !e.except.empty()) {
-    return InvalidSql("Subscription query can only project columns or '*'.");
-  }
-  if (!QualifiesTable(e.path, star ? 0 : 1, table)) {
-    return InvalidSql(
-        fmt::format("Subscription query does not know the table of '{}'.", fmt::join(e.path, ".")));
-  }
-  if (star) return Status::Ok();
+  if ((!star && e.kind != ExprKind::kColumn) || !e.except.empty()) return false;
+  if (!QualifiesTable(e.path, star ? 0 : 1, table)) return false;
+  if (star) return true;
   const std::string& column = e.path.back();
-  if (column == kSeqColumn || column == kDeletedColumn) {
-    return InvalidSql("Subscription query cannot project system columns '_seq' or '_deleted'.");
-  }
-  if (!item.alias.empty() && FoldCase(item.alias) != column) {
-    return InvalidSql("Subscription query cannot rename columns.");
-  }
-  return Status::Ok();
+  return column != kSeqColumn && column != kDeletedColumn &&
+         (item.alias.empty() || FoldCase(item.alias) == column);
 }
 
 // Subqueries cannot be evaluated on one row; walks without recursion since predicates may be deep.
@@ -87,26 +54,6 @@ bool HasSubquery(const Expr& root) {
     }
   }
   return false;
-}
-
-Result<SelectPtr> CheckSubscription(SelectPtr select, bool qualified_only, TableName* name) {
-  if (Status bad = CheckClauses(*select); !bad.ok()) return bad;
-  if (select->from.size() != 1) return OneTable();
-  const TableRef& table = *select->from[0];
-  if (table.kind != TableRef::Kind::kTable) return OneTable();
-  if (!table.column_aliases.empty()) return NotSupported("column aliases of a table");
-  if (qualified_only && table.schema.empty()) {
-    return InvalidSql(fmt::format("Query must use namespace.table format, got '{}'", table.table));
-  }
-  if (select->items.empty()) return InvalidSql("Subscription query needs columns or '*'.");
-  for (const SelectItem& item : select->items) {
-    if (Status bad = CheckItem(item, table); !bad.ok()) return bad;
-  }
-  if (select->where && HasSubquery(*select->where)) {
-    return NotSupported("subqueries and window functions");
-  }
-  *name = {table.schema, table.table};
-  return select;
 }
 
 // Where the OPTIONS clause begins among tokens: outside parentheses, the last thing in the
@@ -176,13 +123,28 @@ Result<std::string> ParseOptions(TokenCursor* cursor) {
 
 }  // namespace
 
-Result<SelectPtr> ParseSubscriptionQuery(std::string_view text, Tokens tokens, bool qualified_only,
-                                         TableName* name) {
+bool ChoosesRows(const Select& select) {
+  if (!HasOnlyWhere(select) || select.from.size() != 1 || select.items.empty()) return false;
+  const TableRef& table = *select.from[0];
+  if (table.kind != TableRef::Kind::kTable || !table.column_aliases.empty()) return false;
+  for (const SelectItem& item : select.items) {
+    if (!IsPlainItem(item, table)) return false;
+  }
+  return !select.where || !HasSubquery(*select.where);
+}
+
+Result<SelectPtr> ParseSubscriptionQuery(std::string_view text, Tokens tokens, TableName* name) {
   Result<ParsedQuery> parsed = ParseQuery(text, tokens);
   if (!parsed.ok()) return parsed.status();
   auto* select = std::get_if<SelectPtr>(&parsed->body);
-  if (select == nullptr || *select == nullptr) return OnlyPlain();
-  return CheckSubscription(std::move(*select), qualified_only, name);
+  if (select == nullptr || *select == nullptr) {
+    return InvalidSql("Subscription query has to be a SELECT.");
+  }
+  if ((*select)->for_update) return InvalidSql("Subscription query does not support FOR UPDATE.");
+  const TableRef* first = (*select)->from.empty() ? nullptr : (*select)->from[0].get();
+  while (first != nullptr && first->kind == TableRef::Kind::kJoin) first = first->left.get();
+  if (first != nullptr) *name = {first->schema, first->table};
+  return std::move(*select);
 }
 
 Result<StatementVariant> ParseSubscribeTo(TokenCursor cursor) {
@@ -196,9 +158,9 @@ Result<StatementVariant> ParseSubscribeTo(TokenCursor cursor) {
                         : fmt::format("SELECT * FROM {}", written);
   std::vector<Token> tokens;
   Status lexed = Lex(subscribe.query, &tokens);
-  Result<SelectPtr> select =
-      lexed.ok() ? ParseSubscriptionQuery(subscribe.query, tokens, false, &subscribe.name)
-                 : Result<SelectPtr>(lexed);
+  Result<SelectPtr> select = lexed.ok()
+                                 ? ParseSubscriptionQuery(subscribe.query, tokens, &subscribe.name)
+                                 : Result<SelectPtr>(lexed);
   if (!select.ok()) {
     return InvalidSql(
         fmt::format("Invalid subscription query: Invalid SQL: {}", select.status().message()));

@@ -61,8 +61,10 @@ struct ConnectionCounters {
   uint64_t connections = 0, connections_peak = 0;  // HTTP and WebSocket together
   uint64_t websocket_sessions = 0, websocket_sessions_peak = 0;
   uint64_t subscriptions = 0, subscriptions_peak = 0;
-  uint64_t subscriptions_fell_behind = 0;   // since the start, each time counted
-  uint64_t slow_clients_closed = 0;         // since the start
+  uint64_t subscriptions_fell_behind = 0;  // since the start, each time counted
+  uint64_t live_answers = 0;         // different ones, of live queries that join, group or order
+  uint64_t live_answer_runs = 0;     // since the start
+  uint64_t slow_clients_closed = 0;  // since the start
   int64_t certificate_expires_seconds = 0;  // Unix time; 0: connections are not encrypted
   // From a commit to the return of the write() that took the last byte of its changes for a
   // subscriber's socket, over the last one to two minutes; sockets that were full do not count.

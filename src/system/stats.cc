@@ -150,6 +150,8 @@ void AddConnections(const SystemSources& sources, const ConnectionCounters& coun
   m->Add("websocket_sessions", counters.websocket_sessions);
   m->Add("websocket_sessions_peak", counters.websocket_sessions_peak);
   m->Add("subscriptions_fell_behind", counters.subscriptions_fell_behind);
+  m->Add("live_answers", counters.live_answers);
+  m->Add("live_answer_runs", counters.live_answer_runs);
   m->Add("slow_clients_closed", counters.slow_clients_closed);
   if (counters.certificate_expires_seconds != 0) {
     m->Add("tls_certificate_expires_seconds", counters.certificate_expires_seconds);

@@ -53,6 +53,13 @@ class Javascript(unittest.TestCase):
         self.root.sql("INSERT INTO js.scores VALUES (1, 1), (2, 2), (3, 3)")
         self.assertEqual(self.run_script("interrupted.mjs"), [1, 3])
 
+    def test_an_ordered_answer_is_shown_whole_and_in_order(self):
+        self.root.sql("CREATE TABLE js.teams (id INT PRIMARY KEY, name TEXT) WITH (TYPE = 'SHARED');"
+                      "CREATE TABLE js.votes (id INT PRIMARY KEY, team INT) WITH (TYPE = 'SHARED');"
+                      "INSERT INTO js.teams VALUES (1, 'a'), (2, 'b'), (3, 'c'); INSERT INTO js.votes VALUES (1, 1), (2, 2), (3, 2)")
+        a, b, c = ({"name": name, "n": n} for name, n in zip("abc", "123"))
+        self.assertEqual(self.run_script("answers.mjs"), [[b, a], [c, b], [c, b], [a]])
+
     def test_the_library_is_small(self):
         _, _, packed = self.server.request("GET", "/kalam.js", headers={"Accept-Encoding": "gzip"})
         print("       /kalam.js, compressed: %d bytes" % len(packed))

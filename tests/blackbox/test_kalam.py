@@ -272,6 +272,18 @@ class TestKalamSubscribe(ServedCase):
     def follow(self, sql, *args, **options):
         return self.start("--subscribe", sql, *args, **options)
 
+    def test_it_shows_an_ordered_answer_whole_and_tells_programs_each_row(self):
+        self.root.sql("CREATE TABLE s.g (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED'); INSERT INTO s.g VALUES (1, 'a')")
+        sql = "SELECT v, COUNT(*) AS n FROM s.g GROUP BY v ORDER BY n DESC"
+        person, program = self.follow(sql), self.follow(sql, "--jsonl")
+        self.assertIn("1 rows", self.line(person, "ANSWER"))
+        self.line(program, '"row"')
+        self.root.sql("INSERT INTO s.g VALUES (2, 'b'), (3, 'b'), (4, 'c'), (5, 'c'), (6, 'c')")
+        self.assertIn("3 rows", self.line(person, "ANSWER"))
+        self.assertEqual([self.line(person, "{").strip() for _ in range(3)], ['{"v":"c","n":"3"}', '{"v":"b","n":"2"}', '{"v":"a","n":"1"}'])
+        self.assertIn('"c"', self.line(program, "insert"))
+        self.assertIn('"b"', self.line(program, "insert"))
+
     def test_it_shows_the_snapshot_in_pages_then_every_change_and_ends_on_ctrl_c(self):
         self.root.sql("CREATE TABLE s.t (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
         self.root.sql("INSERT INTO s.t (id, v) VALUES (1, 'one'), (2, 'two'), (3, 'three')")

@@ -131,12 +131,10 @@ class TestLive(unittest.TestCase):
             self.assertEqual(sorted(r["id"] for r in snapshot.rows), want, f)
         live.close()
 
-    def test_what_cannot_be_evaluated_per_row_is_refused(self):
+    def test_what_cannot_be_followed_is_refused(self):
         t = self.table()
         live = Live(self.server, self.ann.token)
-        for sql in ("SELECT * FROM %s WHERE id IN (SELECT 1)", "SELECT * FROM %s ORDER BY id", "SELECT * FROM %s LIMIT 1",
-                    "SELECT COUNT(*) FROM %s", "SELECT DISTINCT v FROM %s", "SELECT v AS w FROM %s", "SELECT id + 1 FROM %s",
-                    "SELECT _seq FROM %s", "SELECT a.id FROM %s a JOIN %s b ON a.id = b.id", "DELETE FROM %s", "not sql",
+        for sql in ("SELECT _seq FROM %s", "SELECT * FROM %s FOR UPDATE", "DELETE FROM %s", "not sql",
                     "SELECT * FROM %s WHERE " + "(" * 3000 + "id = 1" + ")" * 3000):
             with self.assertRaises(SqlError) as caught:
                 live.subscribe(sql.replace("%s", t))

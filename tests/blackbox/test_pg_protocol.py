@@ -311,7 +311,10 @@ class TestNotifications(PgTest):
                              [(query, "insert", [1]), (query, "delete", [1])])
             listener.execute('UNLISTEN "%s"' % query)
             self.assertEqual(self.value("SELECT count(*) FROM system.live"), 0)
-        self.assertEqual(self.state('LISTEN "SELECT count(*) FROM public.tasks"'), "55000")
+        listener.execute('LISTEN "SELECT count(*) AS n FROM public.tasks"')
+        ann.execute("INSERT INTO tasks VALUES (1, false), (2, true)")
+        self.assertEqual([json.loads(payload)["rows"][0]["n"] for _, payload in self.heard(listener, 1)], ["2"])
+        self.assertEqual(self.state('LISTEN "SELECT now() FROM public.tasks"'), "55000")
 
 
 if __name__ == "__main__":

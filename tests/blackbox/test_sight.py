@@ -125,9 +125,7 @@ class TestSight(unittest.TestCase):
         some = live.subscribe("SELECT title FROM r.todo WHERE id > 5")
         self.ann.sql("INSERT INTO r.tasks VALUES (7, 'sleep', false), (4, 'run', false)")
         self.assertEqual(some.next()["rows"][0]["title"], "sleep")
-        with self.assertRaises(Exception) as refused:
-            live.subscribe("SELECT * FROM r.counted")
-        self.assertIn("chooses rows and columns of one", str(refused.exception))
+        self.assertTrue(live.subscribe("SELECT * FROM r.counted").ack["replaces"])
         # It never shows other rows than the view did.
         self.root.sql("DROP VIEW r.todo; ALTER TABLE r.tasks ADD COLUMN late INT")
         self.assertEqual(some.next()["code"], RELOAD)

@@ -18,7 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       }
     }
   }
-  (void)sql::ParseSubscription(text);
+  if (const auto query = sql::ParseSubscription(text); query.ok()) (void)sql::ChoosesRows(**query);
   (void)sql::ParseExpression(text);
   return 0;
 }

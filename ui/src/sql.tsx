@@ -57,7 +57,7 @@ export function Sql() {
     const text = editor.current!.chosen().replace(/[\s;]+$/, '');
     clear();
     try {
-      setColumns(visible((await db.sql(`${text} LIMIT 0`)).columns));
+      setColumns(visible((await db.sql(/\blimit\s+\d+[^)]*$/i.test(text) ? text : `${text} LIMIT 0`)).columns));
     } catch (error) {
       return setProblem(messageOf(error));
     }

@@ -117,6 +117,7 @@ class LiveTest : public query::QueryTest {
       jobs_.push_back(std::move(job));
       return true;
     };
+    deps.run_answer = deps.run_blocking;
     deps.when_worker_free = [this](std::function<void()> f) {
       when_free_.push_back(std::move(f));
       return true;

@@ -1,0 +1,68 @@
+// What reaches a subscriber of an answer (answer_book.h): the whole answer in pages, then the
+// differences of each run.
+//
+// Differences are held while pages are sent and while the connection's queue is full. When they are
+// too many, or the answer gets other columns, the whole answer comes again. A client that has not said
+// `replaces` is told to load anew instead.
+//
+// Everything runs on the connection's loop with the loop's lock held.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "live/answer_book.h"
+#include "live/frame_writer.h"
+#include "live/subscription.h"
+
+namespace kalamdb::live {
+
+// How far one subscription has come.
+struct AnswerPlace {
+  std::weak_ptr<Subscription> subscription;  // the one that has it
+  std::string default_ns;
+  bool replaces = false;  // the client drops its rows at every acknowledgement
+  SharedAnswerPtr shared;
+  catalog::TablePtr table;  // the first that the query reads; null until it is acknowledged
+  uint64_t number = 0;  // of the newest answer that was sent or is held; 0: it needs a whole one
+  AnswerPtr paged;      // whose pages are being sent
+  size_t next_row = 0;  // of that
+  size_t pinned_bytes = 0;  // charged to the account: nobody else needs `paged` any more
+  bool page_is_due = false;
+};
+
+// Made for one call.
+class AnswerDelivery {
+ public:
+  AnswerDelivery(LiveSession* session, LoopHub* loop, Outbox* outbox, FrameWriter* frames)
+      : session_(session), loop_(loop), outbox_(outbox), frames_(frames) {}
+
+  // `user`: empty, or the session's when the answer is known to be personal.
+  void Join(Subscription& s, std::string user);
+  // On any thread.
+  void Leave(Subscription& s);
+  void Take(Subscription& s, const AnswerNews& news);
+  // The client asks for the next page.
+  void NextPage(Subscription& s);
+  // Sends what is due, as far as the connection takes it. LiveSession::Accept is called before the
+  // first acknowledgement.
+  void GoOn(Subscription& s);
+
+ private:
+  void BeginWhole(Subscription& s, AnswerPtr answer);
+  void SendPage(Subscription& s);
+  void EndPages(AnswerPlace& place);
+  void ExpectRequest(Subscription& s);
+  void SendHeld(Subscription& s);
+  // What is held is dropped.
+  void NeedWhole(Subscription& s);
+  void TellToReload(const Subscription& s);
+  [[nodiscard]] bool QueueFull() const;
+
+  LiveSession* const session_;
+  LoopHub* const loop_;
+  Outbox* const outbox_;
+  FrameWriter* const frames_;
+};
+
+}  // namespace kalamdb::live

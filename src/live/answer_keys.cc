@@ -1,0 +1,235 @@
+#include "live/answer_keys.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "base/ascii.h"
+#include "query/aggregate.h"
+#include "query/binder.h"
+#include "query/clone_ast.h"
+
+namespace kalamdb::live {
+namespace {
+
+sql::ExprPtr ColumnNamed(std::vector<std::string> path) {
+  auto column = std::make_unique<sql::Expr>();
+  column->kind = sql::ExprKind::kColumn;
+  column->path = std::move(path);
+  return column;
+}
+
+// Whether one path ends with the other.
+bool SameEnding(const std::vector<std::string>& a, const std::vector<std::string>& b) {
+  const auto [in_a, in_b] = std::mismatch(a.rbegin(), a.rend(), b.rbegin(), b.rend());
+  return in_a == a.rend() || in_b == b.rend();
+}
+
+// Whether both are written alike, but for the qualifiers of columns. False when in doubt.
+bool WrittenAlike(const sql::ExprPtr& a, const sql::ExprPtr& b) {
+  if (a == nullptr || b == nullptr) return a == b;
+  if (a->kind != b->kind || a->subquery || a->over || b->over) return false;
+  return a->name == b->name && a->text == b->text && a->type == b->type &&
+         a->value.datum().kind == b->value.datum().kind &&
+         SameValue(a->value.datum(), b->value.datum()) && SameEnding(a->path, b->path) &&
+         WrittenAlike(a->operand, b->operand) && WrittenAlike(a->else_, b->else_) &&
+         std::equal(a->args.begin(), a->args.end(), b->args.begin(), b->args.end(), WrittenAlike);
+}
+
+// The names of the columns that tell a table's rows apart.
+std::vector<std::string> KeyNames(const catalog::TableInfo& table) {
+  std::vector<std::string> names;
+  // Several events may have one key.
+  if (table.kind == TableKind::kStream) return {std::string(kSeqColumn)};
+  for (const Column& column : table.schema->columns()) {
+    if (table.IsInPrimaryKey(column)) names.push_back(column.name);
+  }
+  if (names.empty()) {
+    const Schema& schema = *table.schema;
+    names.push_back(schema.column(schema.primary_key().value_or(schema.seq_ordinal())).name);
+  }
+  return names;
+}
+
+class KeyFinder {
+ public:
+  KeyFinder(sql::Select* select, const query::Sources& sources, std::string_view default_ns)
+      : select_(*select), sources_(sources), default_ns_(default_ns) {}
+
+  AnswerKeys Find() {
+    if (select_.set_op != sql::SetOp::kNone || select_.items.empty() ||
+        !select_.distinct_on.empty()) {
+      return keys_;
+    }
+    if (select_.distinct) {
+      keys_.kind = AnswerKeys::Kind::kDistinct;
+      return keys_;
+    }
+    for (const sql::TableRefPtr& table : select_.from) AddRelations(*table);
+    ExpandStars();
+    if (!select_.group_by.empty()) {
+      KeysOfGroups();
+    } else if (HasAggregates()) {
+      keys_.kind = AnswerKeys::Kind::kOneRow;
+      keys_.grouped = true;
+    } else if (all_stored_) {
+      KeysOfTables();
+    }
+    // The rows of one table come in the same order each time, and an index may give it.
+    const bool one_table = !keys_.grouped && relations_.size() == 1;
+    if (keys_.kind == AnswerKeys::Kind::kOutputs && !one_table) BreakTies();
+    return keys_;
+  }
+
+ private:
+  struct Relation {
+    std::vector<std::string> qualifier;
+    catalog::TablePtr table;
+    [[nodiscard]] sql::ExprPtr ColumnOf(const std::string& name) const {
+      std::vector<std::string> path = qualifier;
+      path.push_back(name);
+      return ColumnNamed(std::move(path));
+    }
+  };
+
+  void AddRelations(const sql::TableRef& ref) {
+    if (ref.kind == sql::TableRef::Kind::kJoin) {
+      merges_columns_ |= ref.natural || !ref.using_columns.empty();
+      all_stored_ &= ref.alias.empty();
+      AddRelations(*ref.left);
+      AddRelations(*ref.right);
+      return;
+    }
+    const bool common = ref.schema.empty() && std::any_of(select_.with.begin(), select_.with.end(),
+                                                          [&](const sql::CommonTable& table) {
+                                                            return table.name == ref.table;
+                                                          });
+    catalog::TablePtr table;
+    if (ref.kind == sql::TableRef::Kind::kTable && ref.column_aliases.empty() && !common) {
+      const auto found = query::FindSource(sources_, ref.schema, ref.table, default_ns_);
+      if (found.ok()) table = found->table;
+    }
+    if (table == nullptr) {
+      all_stored_ = false;
+    } else if (!ref.alias.empty()) {
+      relations_.push_back({{ref.alias}, table});
+    } else {
+      relations_.push_back({{table->ns, ref.table}, table});
+    }
+  }
+
+  // So that the place of each output is known. What is wrong with a star is left to the planner.
+  void ExpandStars() {
+    std::vector<sql::SelectItem> items;
+    for (sql::SelectItem& item : select_.items) {
+      const sql::Expr& e = *item.expr;
+      const size_t before = items.size();
+      const bool star = e.kind == sql::ExprKind::kStar;
+      if (star && all_stored_ && e.except.empty() && !(merges_columns_ && e.path.empty())) {
+        for (const Relation& relation : relations_) {
+          if (!SameEnding(e.path, relation.qualifier) || items.size() > kMaxRowWidth) continue;
+          for (const Column& column : relation.table->schema->columns()) {
+            if (!column.is_system()) items.push_back({relation.ColumnOf(column.name), ""});
+          }
+        }
+      }
+      if (items.size() > before) continue;
+      if (star) placed_ = std::min(placed_, items.size());
+      items.push_back(std::move(item));
+    }
+    select_.items = std::move(items);
+    placed_ = std::min(placed_, select_.items.size());
+  }
+
+  [[nodiscard]] bool HasAggregates() const {
+    const auto aggregates = [](const auto& item) { return query::ContainsAggregate(*item.expr); };
+    return select_.having != nullptr ||
+           std::any_of(select_.items.begin(), select_.items.end(), aggregates) ||
+           std::any_of(select_.order_by.begin(), select_.order_by.end(), aggregates);
+  }
+
+  // The output that an item of GROUP BY means by its position or its name. A column of a table goes
+  // before an output.
+  [[nodiscard]] std::optional<size_t> OutputMeant(const sql::Expr& e) const {
+    if (e.kind == sql::ExprKind::kLiteral) {
+      const Datum& d = e.value.datum();
+      if (d.null || !IsInteger(d.kind) || d.i < 1 || static_cast<size_t>(d.i) > placed_) return {};
+      return static_cast<size_t>(d.i) - 1;
+    }
+    if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return {};
+    for (const Relation& relation : relations_) {
+      if (relation.table->schema->Find(e.path[0])) return {};
+    }
+    for (size_t i = 0; i < placed_; ++i) {
+      if (AsciiLower(select_.items[i].alias) == e.path[0]) return i;
+    }
+    return {};
+  }
+
+  void KeysOfGroups() {
+    for (const sql::GroupItem& group : select_.group_by) {
+      // A NULL of a subtotal looks like that of a group.
+      if (group.kind != sql::GroupItem::Kind::kExpr) return;
+      if (group.expr->kind == sql::ExprKind::kLiteral && !OutputMeant(*group.expr)) return;
+    }
+    keys_.kind = AnswerKeys::Kind::kOutputs;
+    keys_.grouped = true;
+    for (const sql::GroupItem& group : select_.group_by) {
+      if (const std::optional<size_t> output = OutputMeant(*group.expr)) {
+        keys_.outputs.push_back(*output);
+      } else {
+        AddKey(query::CloneExpr(*group.expr));
+      }
+    }
+  }
+
+  void KeysOfTables() {
+    keys_.kind = AnswerKeys::Kind::kOutputs;
+    for (const Relation& relation : relations_) {
+      for (const std::string& name : KeyNames(*relation.table)) AddKey(relation.ColumnOf(name));
+    }
+  }
+
+  void AddKey(sql::ExprPtr key) {
+    for (size_t i = 0; i < placed_; ++i) {
+      const sql::ExprPtr& output = select_.items[i].expr;
+      // A column of USING stands for those of two tables.
+      const bool merged = merges_columns_ && !keys_.grouped && output->path.size() == 1;
+      if (merged || !WrittenAlike(output, key)) continue;
+      keys_.outputs.push_back(i);
+      return;
+    }
+    select_.items.push_back({std::move(key), fmt::format("_key{}", ++keys_.added)});
+  }
+
+  void BreakTies() {
+    const bool cut = select_.limit != nullptr || select_.offset != nullptr;
+    if (select_.with_ties || (select_.order_by.empty() && !cut)) return;
+    for (const size_t output : keys_.outputs) {
+      auto position = std::make_unique<sql::Expr>();
+      position->value = Datum::Int(TypeKind::kInt, static_cast<int64_t>(output + 1));
+      select_.order_by.emplace_back().expr = std::move(position);
+    }
+    for (size_t i = select_.items.size() - keys_.added; i < select_.items.size(); ++i) {
+      select_.order_by.emplace_back().expr = ColumnNamed({select_.items[i].alias});
+    }
+  }
+
+  sql::Select& select_;
+  const query::Sources& sources_;
+  const std::string_view default_ns_;
+  std::vector<Relation> relations_;  // the stored tables of FROM
+  bool all_stored_ = true;           // FROM has nothing else
+  bool merges_columns_ = false;      // with USING or NATURAL
+  size_t placed_ = SIZE_MAX;         // the items before the first star, each of them one output
+  AnswerKeys keys_;
+};
+
+}  // namespace
+
+AnswerKeys AddKeys(sql::Select* select, const query::Sources& sources,
+                   std::string_view default_ns) {
+  return KeyFinder(select, sources, default_ns).Find();
+}
+
+}  // namespace kalamdb::live

@@ -1,0 +1,174 @@
+#include "live/answer_query.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <numeric>
+#include <set>
+
+#include "expr/functions.h"
+#include "query/kept_groups.h"
+#include "query/row_rules.h"
+#include "query/view.h"
+#include "sql/names.h"
+#include "sql/parser.h"
+#include "sql/tree_walk.h"
+
+namespace kalamdb::live {
+namespace {
+
+// What a query depends on beside the rows of its tables, its views included.
+class DependencyWalk final : public sql::TreeWalk {
+ public:
+  DependencyWalk(const query::Sources& sources, Role role) : sources_(sources), role_(role) {}
+
+  void Visit(sql::SelectPtr* select, std::string default_ns) {
+    default_ns_.swap(default_ns);
+    sql::StatementVariant statement(std::move(*select));
+    Walk(&statement);
+    *select = std::move(std::get<sql::SelectPtr>(statement));
+    default_ns_.swap(default_ns);
+  }
+
+  Status status;
+  bool asks_context = false;
+  size_t expressions = 0;
+  std::set<std::string> views;
+
+ private:
+  void Fail(Status why) {
+    if (status.ok()) status = std::move(why);
+  }
+
+  // The user, the time and chance all come from functions without arguments.
+  void LeaveExpr(sql::ExprPtr* e) override {
+    ++expressions;
+    const sql::Expr& call = **e;
+    if (call.kind != sql::ExprKind::kCall) return;
+    const expr::FunctionInfo* function = expr::FindFunction(call.name);
+    if (function == nullptr || function->kind != expr::FunctionKind::kScalar) return;
+    bool changes = call.name == "age" && call.args.size() == 1;  // counts up to today
+    if (call.args.empty() && function->min_args == 0) {
+      const Result<expr::ExprPtr> bound = expr::MakeCall(call.name, {});
+      changes = !bound.ok() || !(*bound)->deterministic();
+      asks_context = true;
+    }
+    if (changes) {
+      Fail(InvalidSql(fmt::format("the result of {}() changes by itself", call.name)));
+    }
+  }
+
+  void LeaveTable(sql::TableRef* table) override {
+    if (table->kind != sql::TableRef::Kind::kTable || !status.ok()) return;
+    const std::string ns = table->schema.empty() ? default_ns_ : table->schema;
+    const std::string name = fmt::format("{}.{}", ns, table->table);
+    if (sql::IsSystemNamespace(ns)) {
+      return Fail(
+          IsAdmin(role_)
+              ? InvalidOperation(fmt::format("system table '{}' has no change events", name))
+              : PermissionDenied(fmt::format("Cannot subscribe to system table '{}'", name)));
+    }
+    if (views.contains(name)) return;
+    Result<std::optional<query::View>> view = query::FindView(sources_, ns, table->table, ns);
+    if (!view.ok()) return Fail(view.status());
+    if (!*view) return;
+    views.insert(name);
+    if (++depth_ > query::kMaxViewDepth) return Fail(InvalidSql("Views are nested too deeply"));
+    Visit(&(*view)->select, (*view)->info.default_ns);
+    --depth_;
+  }
+
+  const query::Sources& sources_;
+  const Role role_;
+  std::string default_ns_;
+  int depth_ = 0;
+};
+
+void AddAnswerTable(const catalog::TablePtr& table, AnswerQuery* bound) {
+  if (std::find(bound->tables.begin(), bound->tables.end(), table) == bound->tables.end()) {
+    bound->tables.push_back(table);
+  }
+}
+
+Status PlanAnswer(const query::Sources& sources, query::AnalyticalEngine* analytics,
+                  const query::PlanOptions& options, AnswerQuery* bound) {
+  const sql::Select& select = *bound->select;
+  if (bound->keys.grouped) {
+    std::vector<size_t> keys(bound->keys.added);
+    std::iota(keys.begin(), keys.end(), select.items.size() - keys.size());
+    keys.insert(keys.end(), bound->keys.outputs.begin(), bound->keys.outputs.end());
+    bound->grouping = query::PlanGrouping(select, keys, sources, options);
+  }
+  if (bound->grouping != nullptr) {
+    AddAnswerTable(bound->grouping->scan.table, bound);
+    return {};
+  }
+  KDB_ASSIGN_OR_RETURN(bound->plan, query::PlanSelect(select, sources, analytics, options));
+  bool current = true;
+  bound->plan->ForEachTable([&](const catalog::TableInfo& read) {
+    const Result<catalog::TablePtr> table = sources.catalog->FindTableById(read.id);
+    current = current && table.ok();
+    if (table.ok()) AddAnswerTable(*table, bound);
+  });
+  if (!current || bound->plan->stale()) return {ErrorCode::kRetry, "a table was changed"};
+  return bound->tables.empty() ? InvalidSql("a live query has to read a table") : Status::Ok();
+}
+
+}  // namespace
+
+bool AnswerQuery::IsStale(const catalog::Catalog& catalog) const {
+  return (views_version && *views_version != catalog.views_version()) ||
+         std::any_of(tables.begin(), tables.end(), [](const catalog::TablePtr& table) {
+           return table->stale.load(std::memory_order_acquire);
+         });
+}
+
+Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::AnalyticalEngine* analytics,
+                                  const Question& question, WorkMeter* work) {
+  if (question.role == Role::kAnonymous) {
+    return PermissionDenied("anonymous sessions cannot subscribe");
+  }
+  auto bound = std::make_shared<AnswerQuery>();
+  const uint64_t views_version = sources.catalog->views_version();
+  KDB_ASSIGN_OR_RETURN(bound->select, sql::ParseSubscription(question.sql));
+  DependencyWalk walk(sources, question.role);
+  walk.Visit(&bound->select, question.default_ns);
+  KDB_RETURN_IF_ERROR(walk.status);
+  if (!walk.views.empty()) bound->views_version = views_version;
+  bound->personal = walk.asks_context;
+  // As syntax, and once more bound.
+  bound->memory_bytes =
+      sizeof *bound + 2 * (question.sql.size() + walk.expressions * sizeof(sql::Expr));
+  bound->ordered = !bound->select->order_by.empty();
+  bound->keys = AddKeys(bound->select.get(), sources, question.default_ns);
+
+  bound->options.default_ns = question.default_ns;
+  bound->options.declared_columns = true;
+  bound->options.reader = question.role;
+  query::PlanOptions options = bound->options;
+  options.work = work;
+  const Status planned = PlanAnswer(sources, analytics, options, bound.get());
+  if (planned.code() == ErrorCode::kTableNotFound && planned.message().starts_with('.')) {
+    return InvalidSql(fmt::format("Query must use namespace.table format, got '{}'",
+                                  planned.message().substr(1)));
+  }
+  KDB_RETURN_IF_ERROR(planned);
+  // A view that came meanwhile may have the name of what was a table.
+  if (sources.catalog->views_version() != views_version) {
+    return Status(ErrorCode::kRetry, "a view was changed");
+  }
+
+  for (const catalog::TablePtr& table : std::vector(bound->tables)) {
+    bound->personal |= table->owned();
+    if (!query::IsSubject(*table, question.role)) continue;
+    bound->personal = true;
+    KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Of(sources, *table));
+    if (rules == nullptr) continue;
+    for (const query::LookedUpTable& other : rules->looked_up()) {
+      AddAnswerTable(other.table, bound.get());
+    }
+  }
+  return AnswerQueryPtr(std::move(bound));
+}
+
+}  // namespace kalamdb::live

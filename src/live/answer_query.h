@@ -1,0 +1,57 @@
+// A live query that does more than choose rows of one table, bound for one role. It holds no user:
+// whoever runs it brings one along.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "live/answer_keys.h"
+#include "live/wire_writer.h"
+#include "query/select.h"
+
+namespace kalamdb::query {
+struct GroupingPlan;
+}
+
+namespace kalamdb::live {
+
+// What subscribers ask. Those who ask the same get the same bytes.
+struct Question {
+  std::string sql;
+  std::string default_ns;  // empty: every table has to be named with its namespace
+  Role role = Role::kUser;
+  Serialization serialization = Serialization::kJson;
+  std::string user;  // empty unless the answer is known to be personal
+  auto operator<=>(const Question&) const = default;
+};
+
+// Immutable.
+struct AnswerQuery {
+  sql::SelectPtr select;  // with its keys
+  AnswerKeys keys;
+  bool ordered = false;
+  query::PlanOptions options;
+  // One of the two is set.
+  std::shared_ptr<const query::GroupingPlan> grouping;
+  query::SelectPlanPtr plan;
+  // Those that it reads, then those that their policies look into. Not empty.
+  std::vector<catalog::TablePtr> tables;
+  // Another account of the same role may get another answer: the query reads rows that have owners
+  // or policies, or it asks who the user is.
+  bool personal = false;
+  std::optional<uint64_t> views_version;  // of the catalog; none: it reads no view
+  size_t memory_bytes = 0;                // about, without `plan`
+
+  // Whether a table or a view was changed since it was bound.
+  [[nodiscard]] bool IsStale(const catalog::Catalog& catalog) const;
+};
+using AnswerQueryPtr = std::shared_ptr<const AnswerQuery>;
+
+// On a worker. `analytics` may be null. Errors are those of PlanSelect, kInvalidSql for what changes
+// without a commit, and kInvalidOperation for system tables.
+Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::AnalyticalEngine* analytics,
+                                  const Question& question, WorkMeter* work);
+
+}  // namespace kalamdb::live

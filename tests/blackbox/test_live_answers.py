@@ -1,0 +1,232 @@
+"""Live queries that join, group and order: keys, differences, who shares a run, DDL, resumes, other wires, a cluster."""
+import json
+import unittest
+import urllib.parse
+
+from clusters import Cluster, until
+from kalamdb import Live, Server, SqlError
+from mirror import Followed, Mirror
+
+
+class TestAnswers(unittest.TestCase):
+    count = 0
+
+    @classmethod
+    def setUpClass(cls):
+        cls.server = Server(env={"KALAMDB_SERVER_WORKERS": "3"}).start()  # subscribers of one answer on several loops
+        cls.root = cls.server.login()
+        cls.root.sql("CREATE NAMESPACE a")
+        for name in ("ann", "bob"):
+            cls.root.sql("CREATE USER '%s' WITH PASSWORD 'pw' ROLE user" % name)
+        cls.ann, cls.bob = cls.server.login("ann", "pw"), cls.server.login("bob", "pw")
+
+    @classmethod
+    def tearDownClass(cls):
+        cls.server.__exit__()
+
+    def table(self, rows="(1, 'a', 1), (2, 'a', 2), (3, 'b', 3)", columns="id INT PRIMARY KEY, room TEXT, n INT",
+              options="TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC'"):
+        TestAnswers.count += 1
+        name = "a.t%d" % self.count
+        self.root.sql("CREATE TABLE %s (%s) WITH (%s)" % (name, columns, options))
+        if rows:
+            self.root.sql("INSERT INTO %s VALUES %s" % (name, rows))
+        return name
+
+    def live(self, who=None, **how):
+        live = Live(self.server, (who or self.ann).token, **how)
+        self.addCleanup(live.close)
+        return live
+
+    def follow(self, sql, who=None, **more):
+        return Followed(self.live(who), sql, **more)
+
+    def stat(self, name):
+        return int(self.root.value("SELECT metric_value FROM system.stats WHERE metric_name = '%s'" % name))
+
+    def test_only_the_groups_that_changed_are_sent(self):
+        t = self.table()
+        for protocol in (None, {"serialization": "msgpack", "compression": "gzip"}):
+            f = Followed(self.live(protocol=protocol), "SELECT room, COUNT(*) AS c FROM %s GROUP BY room" % t)
+            self.assertEqual((f.keys, f.rows()), (["room"], [["a", "2"], ["b", "1"]]))
+            self.root.sql("INSERT INTO %s VALUES (4, NULL, 0), (5, 'b', 0)" % t)
+            changes = f.reaches([["a", "2"], ["b", "2"], [None, "1"]])
+            self.assertEqual([(kind, row["room"]) for kind, row in changes], [("update", "b"), ("insert", None)])
+            self.assertGreaterEqual(f.seq, int(self.root.value("SELECT MAX(_seq) FROM " + t)))
+            self.root.sql("DELETE FROM %s WHERE id > 3" % t)
+            self.assertEqual([kind for kind, _ in f.reaches([["a", "2"], ["b", "1"]])], ["delete", "update"])
+
+    def test_keys(self):
+        t, u = self.table(), self.table("('a', 1), ('a', 2)", "room TEXT, k INT, PRIMARY KEY (room, k)")
+        for sql, keys, schema in (
+                ("SELECT * FROM {t} t JOIN {u} u ON t.room = u.room", ["id", "room_2", "k"], ["id", "room", "n", "room_2", "k"]),
+                ("SELECT x.n, y.id FROM {t} x LEFT JOIN {t} y ON x.n = y.id + 1", ["id", "_key1"], ["n", "id", "_key1"]),
+                ("SELECT SUM(n) AS s FROM {t} GROUP BY room", ["_key1"], ["s", "_key1"]),
+                ("SELECT n % 2 AS odd, COUNT(*) AS c FROM {t} GROUP BY odd ORDER BY c", ["odd"], ["odd", "c", "_order"]),
+                ("SELECT COUNT(*) AS c FROM {t}", ["_key"], ["c", "_key"]),
+                ("SELECT DISTINCT room FROM {t}", ["room"], ["room"]),
+                ("SELECT room FROM {t} UNION ALL SELECT room FROM {u}", ["_key"], ["room", "_key"]),
+                ("SELECT id, unnest(ARRAY[1, 2]) AS e FROM {t}", ["_key"], ["id", "e", "_key"])):
+            sql = sql.format(t=t, u=u)
+            f = self.follow(sql)
+            self.assertEqual((f.keys, f.schema), (keys, schema), sql)
+            self.assertEqual(len(f.rows()), len(self.ann.rows(sql)), sql)
+
+    def test_a_row_that_enters_an_order_moves_no_other(self):
+        t = self.table(",".join("(%d, 'a', %d)" % (i, i * 10) for i in range(10)))
+        f = self.follow("SELECT id FROM %s ORDER BY n DESC LIMIT 4" % t)
+        self.assertEqual(f.rows(), [[9], [8], [7], [6]])
+        self.root.sql("UPDATE %s SET n = 85 WHERE id = 0" % t)
+        self.assertEqual([(kind, row["id"]) for kind, row in f.reaches([[9], [0], [8], [7]])], [("delete", 6), ("insert", 0)])
+        self.root.sql("UPDATE %s SET n = 99 WHERE id = 7" % t)
+        self.assertEqual([(kind, row["id"]) for kind, row in f.reaches([[7], [9], [0], [8]])], [("update", 7)])
+
+    def test_accounts_share_a_run_only_when_they_see_the_same(self):
+        shared, own = self.table("(1, 'ann', 1), (2, 'bob', 2)"), self.table("", options="TYPE = 'USER'")
+        self.root.sql("CREATE VIEW a.mine AS SELECT * FROM %s WHERE room = CURRENT_USER()" % shared)
+        self.ann.sql("INSERT INTO %s VALUES (1, 'x', 1)" % own)
+        self.bob.sql("INSERT INTO %s VALUES (1, 'x', 2)" % own)
+        until(lambda: self.stat("live_answers") == 0, "the answers of other tests are gone")
+        answers = 0
+        for source, sums, more in ((shared, "33", 1), (own, "12", 2), ("a.mine", "12", 2), (shared + " WHERE room = CURRENT_USER", "12", 2)):
+            followers = [self.follow("SELECT SUM(n) FROM " + source, who) for who in (self.ann, self.bob, self.ann)]
+            self.assertEqual("".join(f.rows()[0][0] for f in followers), sums + sums[0], source)
+            answers += more
+            self.assertEqual(self.stat("live_answers"), answers, source)
+
+    def test_secrets_stay_masked(self):
+        t = self.table("(1, 'x'), (2, 'y')", "id INT PRIMARY KEY, password_hash TEXT")
+        sql = "SELECT password_hash AS p, COUNT(*) FROM %s GROUP BY 1" % t
+        self.assertEqual(self.follow(sql, self.root).rows(), [["x", "1"], ["y", "1"]])
+        self.assertEqual(self.follow(sql).rows(), [["***", "1"], ["***", "1"]])
+
+    def test_a_policy_that_comes_later_parts_those_who_shared(self):
+        t, members = self.table(), self.table("(1, 'a', 'ann'), (2, 'b', 'bob')", "id INT PRIMARY KEY, room TEXT, who TEXT")
+        ann, bob = (self.follow("SELECT COUNT(*) FROM " + t, who) for who in (self.ann, self.bob))
+        self.root.sql("CREATE POLICY p ON %s FOR SELECT USING (room IN (SELECT room FROM %s WHERE who = CURRENT_USER()))" % (t, members))
+        ann.reaches([["2"]])
+        bob.reaches([["1"]])
+        self.root.sql("DELETE FROM %s WHERE who = 'ann'" % members)
+        ann.reaches([["0"]])
+
+    def test_what_ends_it(self):
+        for statement, code in (("ALTER TABLE %s SET ACCESS LEVEL PRIVATE", "UNAUTHORIZED"), ("DROP TABLE %s", "NOT_FOUND"),
+                                ("ALTER TABLE %s DROP COLUMN n", "SUBSCRIPTION_FAILED"), ("UPDATE %s SET n = 0 WHERE id = 1", "SUBSCRIPTION_FAILED")):
+            t = self.table()
+            f = self.follow("SELECT room, SUM(6 / n) FROM %s GROUP BY room" % t)
+            self.root.sql(statement % t)
+            self.assertEqual(f.ends(), code, statement)
+
+    def test_an_account_that_is_dropped_leaves_the_answer_to_the_others(self):
+        t = self.table()
+        self.root.sql("CREATE USER 'eve' WITH PASSWORD 'pw' ROLE user")
+        eve, ann = (self.follow("SELECT COUNT(*) FROM " + t, who) for who in (self.server.login("eve", "pw"), self.ann))
+        self.root.sql("DROP USER 'eve'")
+        self.root.sql("DELETE FROM %s WHERE id = 1" % t)
+        ann.reaches([["2"]])
+        self.assertTrue(eve.live.closed.wait(10))
+        self.assertEqual((eve.live.close_code, eve.live.queue_of(eve.id).qsize()), (1008, 0))
+
+    def test_it_follows_changes_of_tables_and_views(self):
+        t = self.table()
+        self.root.sql("CREATE VIEW a.sums AS SELECT room, SUM(n) AS s FROM %s GROUP BY room" % t)
+        top, count, view = (self.follow(sql) for sql in ("SELECT * FROM %s ORDER BY n DESC LIMIT 1" % t, "SELECT COUNT(*) FROM " + t,
+                                                         "SELECT * FROM a.sums"))
+        self.root.sql("ALTER TABLE %s ADD COLUMN m INT DEFAULT 7" % t)
+        top.reaches([[3, "b", 3, 7]])
+        self.root.sql("CREATE OR REPLACE VIEW a.sums AS SELECT room, MAX(n) AS s FROM %s GROUP BY room" % t)
+        view.reaches([["a", 2], ["b", 3]])
+        self.root.sql("TRUNCATE " + t)
+        count.reaches([["0"]])
+        self.root.sql("INSERT INTO %s VALUES (1, 'c', 1, 1)" % t)
+        count.reaches([["1"]])
+        self.assertEqual((top.acks, count.acks), (2, 1))
+
+    def test_events_expire(self):
+        t = self.table("", options="TYPE = 'STREAM', TTL_SECONDS = 1")
+        f = self.follow("SELECT COUNT(*) FROM " + t)
+        self.ann.sql("INSERT INTO %s VALUES (1, 'a', 1)" % t)
+        f.reaches([["1"]])
+        f.reaches([["0"]])
+
+    def test_a_resume_replaces_and_an_older_client_is_told_to_reload(self):
+        sql = "SELECT id, n * 2 AS twice FROM %s ORDER BY id" % self.table()
+        seq = self.follow(sql).seq
+        f = self.follow(sql, options={"from": seq, "batch_size": 2})
+        self.assertEqual(f.rows(), [[1, 2], [2, 4], [3, 6]])
+        old = self.live().subscribe(sql, {"from": seq})
+        self.assertEqual((len(old.rows), old.next()["code"]), (3, "RESUME_TOO_OLD"))
+        self.assertTrue(f.live.queue_of(f.id).empty())
+
+    def test_what_is_refused(self):
+        t = self.table(",".join("(%d, 'a', 0)" % i for i in range(101)))
+        for sql, more, code in (("SELECT COUNT(*) FROM {t} WHERE NOW() > '2020-01-01'", {}, "INVALID_SQL"),
+                                ("SELECT id FROM {t} ORDER BY random()", {}, "INVALID_SQL"), ("SELECT 1", {}, "INVALID_SQL"),
+                                ("SELECT COUNT(*) FROM t1", {}, "INVALID_SQL"), ("SELECT n AS _order FROM {t}", {}, "INVALID_SQL"),
+                                ("SELECT COUNT(*) FROM system.users", {}, "UNAUTHORIZED"), ("SELECT COUNT(*) FROM a.absent", {}, "NOT_FOUND"),
+                                ("SELECT x.id FROM {t} x, {t} y", {}, "SUBSCRIPTION_FAILED"),
+                                ("SELECT COUNT(*) FROM {t}", {"options": {"last_rows": 1}}, "UNSUPPORTED")):
+            with self.assertRaises(SqlError, msg=sql) as caught:
+                self.follow(sql.format(t=t), **more)
+            self.assertEqual(caught.exception.code, code, sql)
+
+    def test_groups_too_many_to_keep_are_computed_again(self):
+        t = self.table("")
+        self.root.sql("INSERT INTO %s SELECT i, repeat('x', 3000) || i, i FROM generate_series(1, 1500) AS s(i)" % t)
+        f = self.follow("SELECT SUM(n) AS s FROM %s GROUP BY room ORDER BY s DESC LIMIT 1" % t)
+        self.root.sql("DELETE FROM %s WHERE id = 1500" % t)
+        f.reaches([["1499"]])
+
+    def test_system_live_lists_it_and_kill_ends_it(self):
+        t = self.table()
+        until(lambda: self.stat("live_answers") == 0, "the answers of other tests are gone")
+        self.follow("SELECT COUNT(*) FROM " + t[2:], namespace="a")
+        (row,) = self.root.dicts("SELECT * FROM system.live WHERE table_name = '%s'" % t[2:])
+        self.root.sql("KILL LIVE QUERY '%s'" % row["live_id"])
+        self.assertEqual(self.stat("live_answers"), 0)
+
+    def test_server_sent_events(self):
+        t = self.table()
+        connection = self.server.connect()
+        self.addCleanup(connection.close)
+        query = urllib.parse.urlencode({"sql": "SELECT room, MAX(n) FROM %s GROUP BY room ORDER BY 2" % t, "replaces": "true", "batch_size": 1})
+        connection.request("GET", "/v1/api/live?" + query, headers={"Authorization": "Bearer " + self.ann.token, "Last-Event-ID": "5"})
+        events, mirror = connection.getresponse(), Mirror()
+        for rows in ([["a", 2], ["b", 3]], [["b", 3], ["a", 9]]):
+            while not (mirror.whole and mirror.rows() == rows):
+                line = events.readline()
+                self.assertTrue(line)
+                if line.startswith(b"data: "):
+                    mirror.take(json.loads(line[6:]))
+            self.root.sql("UPDATE %s SET n = 9 WHERE id = 1" % t)
+        self.assertIsNone(mirror.error)
+
+
+class TestAnswersOfACluster(unittest.TestCase):
+    def test_every_node_keeps_its_own(self):
+        with Cluster(3) as cluster:
+            cluster.settle()
+            root = cluster.leader().login()
+            root.sql("CREATE TABLE default.t (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED')")
+            lives = [Live(node, node.login().token) for node in cluster.nodes]
+
+            def follows(live):
+                try:
+                    followers.append([Followed(live, sql) for sql in ("SELECT SUM(n) FROM default.t", "SELECT n FROM default.t ORDER BY n LIMIT 1")])
+                    return True
+                except SqlError:
+                    return False  # the table has not arrived yet
+            followers = []
+            for live in lives:
+                until(lambda: follows(live), "the node has the table")
+            root.sql("INSERT INTO default.t VALUES (1, 1), (2, 2)")
+            root.sql("UPDATE default.t SET n = 5 WHERE id = 1")
+            for total, least in followers:
+                total.reaches([["7"]])
+                least.reaches([[2]])
+            for live in lives:
+                live.close()
+
+
+if __name__ == "__main__":
+    unittest.main()
