@@ -9,9 +9,9 @@ if [ ! -s build/web/assets.S ] || [ ! -s build/web/assets.inc ] || [ "$(cat buil
   mkdir -p build/web
   log=build/web.log
   if ! {
-    [ ui/node_modules/.package-lock.json -nt ui/package-lock.json ] || npm ci --prefix ui --ignore-scripts
-    (cd ui && node_modules/.bin/tsc --noEmit && node_modules/.bin/vite build)
-    node ui/embed.mjs build/web/site "$PWD/build/web"
+    { [ ui/node_modules/.package-lock.json -nt ui/package-lock.json ] || npm ci --prefix ui --ignore-scripts; } &&
+      (cd ui && node_modules/.bin/tsc --noEmit && node_modules/.bin/vite build) &&
+      node ui/embed.mjs build/web/site "$PWD/build/web"
   } >"$log" 2>&1; then
     tail -n 30 "$log" >&2
     exit 1

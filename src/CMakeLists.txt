@@ -37,13 +37,13 @@ endif()
 kdb_room(catalog DEPS expr storage)
 kdb_room(sql DEPS expr LINK libpg_query.a -Wl,--wrap=pg_query__parse_result__get_packed_size
          -Wl,--wrap=pg_query__parse_result__pack
-         SELDOM ".*_statements" "alter_.*" column_spec create_table named_type redact storage_ddl table_options)
+         SELDOM ".*_statements" "alter_.*" column_spec create_table file_placeholders named_type redact storage_ddl table_options)
 kdb_room(shard DEPS catalog)
 kdb_room(jobs DEPS shard catalog SELDOM ".*")
 kdb_room(topics DEPS jobs shard catalog SELDOM retention)
 kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libminizip.a libz.a
          SELDOM "backup.*" bucket_settings "file_.*" flush_job ".*_store" object_answer "segment_(paths|remover)" "storage.*"
-         user_export zip_file)
+         "upload.*" user_export zip_file)
 kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
          SELDOM external_link issuers key_set "login_.*" password scram)
 # It asks OpenSSL for an older interface than its neighbours.
@@ -65,7 +65,7 @@ kdb_room(system DEPS query auth topics jobs config
          SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
 kdb_room(engine DEPS system query auth topics jobs sql shard config
          SELDOM "alter_.*" "ddl_.*" "(cluster|index|reference|rule|sequence|show|storage|topic|type|user|view)_statements"
-         change_owner column_change create_statement describe explain transaction_tables truncate_table user_erasure)
+         change_owner column_change create_statement describe explain file_service transaction_tables truncate_table user_erasure)
 set(server_rooms engine auth topics jobs config)
 if(KDB_LIVE)
   kdb_room(live DEPS query topics shard sql auth config SELDOM "answer_(book|keys|query|runner)")
@@ -92,7 +92,7 @@ kdb_room(postgres DEPS engine auth sql config
 list(APPEND server_rooms postgres)
 kdb_room(server DEPS ${server_rooms} EXCLUDE main.cc operator_new.cc
          SELDOM assembly auth_answers cluster_control ending file_budget foreign_page login_reports options postgres_login telemetry
-         "routes_(absent|auth|export|live|metrics|oidc|setup|signup|web)")
+         byte_range media_types sql_form "routes_(auth|export|files|live|metrics|oidc|setup|signup|web)")
 # What it has for browsers.
 set(web ${CMAKE_BINARY_DIR}/web)
 file(GLOB_RECURSE web_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/ui/src/* ${CMAKE_SOURCE_DIR}/sdk/javascript/*)

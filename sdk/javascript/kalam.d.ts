@@ -51,6 +51,8 @@ export interface Rows<R = Row> extends Array<R> {
 export interface SqlOptions {
   namespace?: string;
   signal?: AbortSignal;
+  /** Uploads: `{cat: file}` for `FILE("cat")` in one INSERT or UPDATE. Not with `transaction`. */
+  files?: Record<string, Blob>;
   /** All statements of the text take effect, or none. */
   atomic?: boolean;
   /** `'begin'`, then what `Rows.transaction` was, until COMMIT or ROLLBACK. */
@@ -93,6 +95,12 @@ export class Database {
    * `changes` tells what is new since the call before. Returns what ends it.
    */
   live<R = Row>(text: string, show: (rows: R[], changes: Change<R>[]) => void, options?: LiveOptions): () => void;
+  /**
+   * Downloads the file of a FILE cell. `table`: `'app.photos'` or `['app', 'photos']`. `user`: whose row it is, if not yours.
+   * `headers`: a `range`, for example.
+   */
+  file(table: string | string[], cell: string | {sub: string; id: string},
+       options?: {user?: string; signal?: AbortSignal; headers?: Record<string, string>}): Promise<Response>;
   /** On pages of the server's origin the login outlives the page: the next one goes on with it. */
   login(user: string, password: string): Promise<User>;
   /** Makes an account and logs in, where the server lets people do so (`auth.signup`). */

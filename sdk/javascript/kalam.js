@@ -32,12 +32,19 @@ async function answerOf(response, isGood) {
   let answer = {};
   try { answer = JSON.parse(text); } catch {}  // a proxy's page
   if (isGood(answer)) return answer;
-  const {code = answer.error, message = answer.message, details} = Object(answer.error);
+  const {code = answer.code ?? answer.error, message = answer.message ?? answer.error, details} = Object(answer.error);
   throw new KalamError(message ?? `HTTP ${response.status}`, code, response.status, details);
 }
 
 const parameter = value => value instanceof Date ? value.toISOString() : typeof value === 'bigint' ? `${value}`
   : Object(value) === value ? JSON.stringify(value) : value;
+
+function formOf(fields, files) {
+  const form = new FormData();
+  for (const [name, value] of Object.entries(fields)) if (value != null) form.set(name, parameter(value));
+  for (const [name, file] of Object.entries(files)) form.set(`file:${name}`, file);
+  return form;
+}
 
 class Database {
   #options;
@@ -98,15 +105,25 @@ class Database {
     return Object.defineProperties(all.at(-1) ?? this.#rowsOf({}), {results: {value: all}, transaction: {value: transaction}});
   }
 
-  async ask(text, args, {namespace = this.#options.namespace, signal, ...more} = {}) {
-    const params = args?.map(parameter);
-    const body = JSON.stringify({...more, sql: text, params, namespace_id: namespace});
-    const ask = async fresh => post(`${this.#base}/v1/api/sql`, {
-      body, signal, headers: {'content-type': 'application/json', authorization: `Bearer ${await this.token(fresh)}`}
-    });
-    let response = await ask(false);
-    if (response.status === 401 && typeof this.#options.token !== 'string') response = await ask(true);
-    return answerOf(response, answer => answer.status === 'success');
+  async ask(text, args, {namespace = this.#options.namespace, signal, files, ...more} = {}) {
+    const fields = {...more, sql: text, params: args?.map(parameter), namespace_id: namespace};
+    const request = files ? {body: formOf(fields, files)} : {body: JSON.stringify(fields), headers: {'content-type': 'application/json'}};
+    return answerOf(await this.#fetch('api/sql', {method: 'POST', signal, ...request}), answer => answer.status === 'success');
+  }
+
+  async file(table, cell, {user, ...request} = {}) {
+    const {sub, id} = typeof cell === 'string' ? JSON.parse(cell) : cell;
+    const names = typeof table === 'string' ? table.split('.') : table;
+    const path = [this.#options.namespace ?? 'default', ...names, sub, id].slice(-4).map(encodeURIComponent).join('/');
+    const response = await this.#fetch(`files/${path}${user ? `?user_id=${encodeURIComponent(user)}` : ''}`, request);
+    return response.status < 400 ? response : answerOf(response, () => false);
+  }
+
+  async #fetch(path, request) {
+    const url = `${this.#base}/v1/${path}`;
+    const ask = async fresh => reading(url, fetch(url, {...request, headers: {...request.headers, authorization: `Bearer ${await this.token(fresh)}`}}));
+    const response = await ask(false);
+    return response.status === 401 && typeof this.#options.token !== 'string' ? ask(true) : response;
   }
 
   live(text, show, options = {}) {

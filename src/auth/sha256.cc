@@ -6,6 +6,7 @@
 #include <openssl/sha.h>
 
 #include <cstring>
+#include <new>
 
 namespace kalamdb::auth {
 
@@ -13,27 +14,29 @@ namespace {
 
 constexpr size_t kBlock = 64;
 
-class Hash {
- public:
-  Hash() { SHA256_Init(&context_); }
-  ~Hash() { OPENSSL_cleanse(&context_, sizeof(context_)); }
-  Hash(const Hash&) = delete;
-  Hash& operator=(const Hash&) = delete;
-  void Add(const void* data, size_t n) { SHA256_Update(&context_, data, n); }
-  Digest Finish() {
-    Digest digest;
-    SHA256_Final(digest.data(), &context_);
-    return digest;
-  }
-
- private:
-  SHA256_CTX context_;
-};
+SHA256_CTX* ContextAt(unsigned char* bytes) {
+  return std::launder(reinterpret_cast<SHA256_CTX*>(bytes));
+}
 
 }  // namespace
 
+Sha256Stream::Sha256Stream() {
+  static_assert(sizeof(SHA256_CTX) <= sizeof context_ && alignof(SHA256_CTX) <= 8);
+  SHA256_Init(new (context_) SHA256_CTX);
+}
+
+Sha256Stream::~Sha256Stream() { OPENSSL_cleanse(context_, sizeof context_); }
+
+void Sha256Stream::Add(const void* data, size_t n) { SHA256_Update(ContextAt(context_), data, n); }
+
+Digest Sha256Stream::Finish() {
+  Digest digest;
+  SHA256_Final(digest.data(), ContextAt(context_));
+  return digest;
+}
+
 Digest Sha256(std::string_view bytes) {
-  Hash hash;
+  Sha256Stream hash;
   hash.Add(bytes.data(), bytes.size());
   return hash.Finish();
 }
@@ -47,12 +50,12 @@ Digest HmacSha256(std::string_view key, std::string_view message) {
     std::memcpy(block, key.data(), key.size());
   }
   for (unsigned char& c : block) c ^= 0x36;
-  Hash inner;
+  Sha256Stream inner;
   inner.Add(block, kBlock);
   inner.Add(message.data(), message.size());
   const Digest inside = inner.Finish();
   for (unsigned char& c : block) c ^= 0x36 ^ 0x5c;
-  Hash outer;
+  Sha256Stream outer;
   outer.Add(block, kBlock);
   outer.Add(inside.data(), inside.size());
   OPENSSL_cleanse(block, kBlock);

@@ -13,6 +13,20 @@ namespace kalamdb::auth {
 
 using Digest = std::array<unsigned char, 32>;
 
+// Of bytes that come in pieces.
+class Sha256Stream {
+ public:
+  Sha256Stream();
+  ~Sha256Stream();
+  Sha256Stream(const Sha256Stream&) = delete;
+  Sha256Stream& operator=(const Sha256Stream&) = delete;
+  void Add(const void* data, size_t n);
+  Digest Finish();
+
+ private:
+  alignas(8) unsigned char context_[112];  // OpenSSL's
+};
+
 Digest Sha256(std::string_view bytes);
 Digest HmacSha256(std::string_view key, std::string_view message);
 // Takes the same time wherever the bytes differ.

@@ -549,6 +549,10 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
   }
   MetaChange change;
   KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch, table->schema != old->schema));
+  for (const Column& column : old->schema->columns()) {
+    if (column.type.kind != TypeKind::kFile || table->schema->FindById(column.id)) continue;
+    change.batch.Put(storage::Family::kMeta, DroppedFileColumnKey(old->id, column.id), {});
+  }
   *altered = table;
   return change;
 }

@@ -68,6 +68,28 @@ std::string SupersededKey(std::string_view scope, int64_t seq) {
   return key;
 }
 
+std::string UploadPrefix(std::string_view scope) { return Key('F', scope); }
+std::string ReleasedFilePrefix(std::string_view scope) { return Key('f', scope); }
+
+std::string UploadKey(std::string_view scope, int64_t file) {
+  std::string key = UploadPrefix(scope);
+  storage::AppendSeqKey(&key, file);
+  return key;
+}
+
+std::string ReleasedFileKey(std::string_view scope, int64_t file, int64_t seq) {
+  std::string key = ReleasedFilePrefix(scope);
+  storage::AppendSeqKey(&key, file);
+  storage::AppendSeqKey(&key, seq);
+  return key;
+}
+
+std::string DroppedFileColumnKey(TableId table, uint32_t column) {
+  std::string key = Key(kDroppedFileColumnPrefix[0], table);
+  AppendBigEndian32(&key, column);
+  return key;
+}
+
 std::string OldFileKey(std::string_view storage, std::string_view path) {
   return Key('O', storage, path);
 }

@@ -23,6 +23,13 @@
 //   'D' likewise                           -> nothing: the row of this _seq is in a segment, and
 //                                             is not the newest version of its key any more
 //   'O' storage id, escaped | path         -> nothing: a file of a former segment, to be deleted
+//   'F' owner's part of a table | file id, 8 bytes big-endian
+//                                          -> an uploaded file (src/cold/upload_record.h)
+//   'f' likewise | _seq, 8 bytes big-endian
+//                                          -> nothing: it may be that no row has this file, since
+//                                             the change of that _seq, or (0) since its upload
+//   'g' table id | column id, 4 bytes big-endian each
+//                                          -> nothing: a dropped FILE column still holds files
 //   'C' counter name                       -> 8 bytes little-endian
 //   'R' table id, 4 bytes big-endian       -> saved row count (shard/row_counts.h)
 //
@@ -71,6 +78,13 @@ std::string SegmentKey(std::string_view scope, int64_t after);
 std::string SupersededPrefix(std::string_view scope);
 std::string SupersededKey(std::string_view scope, int64_t seq);
 std::string OldFileKey(std::string_view storage, std::string_view path);
+// `scope`: as above; empty: of all tables.
+std::string UploadPrefix(std::string_view scope);
+std::string UploadKey(std::string_view scope, int64_t file);
+std::string ReleasedFilePrefix(std::string_view scope);
+std::string ReleasedFileKey(std::string_view scope, int64_t file, int64_t seq);
+inline constexpr std::string_view kDroppedFileColumnPrefix = "g";
+std::string DroppedFileColumnKey(TableId table, uint32_t column);
 std::string OpenJobKey(std::string_view order);
 std::string FinishedJobKey(std::string_view order);
 std::string CounterKey(std::string_view name);

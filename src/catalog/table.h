@@ -249,13 +249,14 @@ struct TableInfo {
   // Whether whoever made the table called the column its PRIMARY KEY, or a part of that.
   [[nodiscard]] bool IsInPrimaryKey(const Column& column) const;
   // Whether what is written over a row depends on the values that it had: on those of its indexes,
-  // of the columns that policies go by, and of those that others refer to.
+  // of the columns that policies go by, of those that others refer to, and of those with files.
   [[nodiscard]] bool compares_rows() const {
-    return !indexes.empty() || row_security || !referrers.empty();
+    return !indexes.empty() || row_security || !referrers.empty() || schema->has_files();
   }
   // What the writer looks up or writes for each row, the row itself included.
   [[nodiscard]] size_t writes_per_row() const {
-    return 1 + indexes.size() + references.size() + referrers.size() + messages_per_row();
+    return 1 + indexes.size() + references.size() + referrers.size() + messages_per_row() +
+           (schema->has_files() ? 1 : 0);
   }
   // The most messages that one change of a row becomes.
   [[nodiscard]] size_t messages_per_row() const {

@@ -85,7 +85,7 @@ Result<HttpResponse> HttpClient::Exchange(const HttpRequest& request, Deadline d
     *unanswered = false;
     return sent;
   }
-  HttpResponseParser parser;
+  HttpResponseParser parser(/*in_pieces=*/request.take_piece != nullptr);
   char buffer[16384];
   while (!parser.done()) {
     const Deadline silence = In(timeouts_.receive + request.extra_wait);

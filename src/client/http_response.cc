@@ -138,7 +138,7 @@ Status HttpResponseParser::OnHeadersEnd() {
   }
   if (const std::string* length = response_.Header("content-length")) {
     if (!ParseWhole(*length, &remaining_)) return Malformed("content-length");
-    if (remaining_ > kMaxBodyBytes) return Malformed("body too large");
+    if (remaining_ > kMaxBodyBytes && !in_pieces_) return Malformed("body too large");
     state_ = remaining_ == 0 ? State::kDone : State::kBody;
     return Status::Ok();
   }

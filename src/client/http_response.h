@@ -30,6 +30,9 @@ class HttpResponseParser {
   static constexpr size_t kMaxHeaders = 256;
   static constexpr uint64_t kMaxBodyBytes = 1ull << 30;
 
+  // `in_pieces`: the caller takes the body away as it comes, so that it may have any length.
+  explicit HttpResponseParser(bool in_pieces = false) : in_pieces_(in_pieces) {}
+
   // Returns how many bytes belong to this answer; fewer than given only when done() is true.
   Result<size_t> Feed(std::string_view bytes);
   // The stream ended. An error unless the answer was complete or its body lasts until here.
@@ -60,6 +63,7 @@ class HttpResponseParser {
   Status OnHeadersEnd();
   Status OnChunkSize(std::string_view line);
 
+  bool in_pieces_;
   State state_ = State::kStatusLine;
   HttpResponse response_;
   std::string line_;  // an unfinished line

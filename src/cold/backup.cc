@@ -12,6 +12,7 @@
 #include "cold/checksum.h"
 #include "cold/files.h"
 #include "cold/segment.h"
+#include "cold/upload_record.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -30,7 +31,8 @@ constexpr const char* kParts[] = {"FORMAT", "rocksdb", "storage", "restored", kN
 
 // Files that never change take no space of their own where one file system holds both.
 bool NeverChanges(const fs::path& file) {
-  return file.extension() == ".sst" || file.extension() == ".parquet";
+  return file.extension() == ".sst" || file.extension() == ".parquet" ||
+         IsFileFolderName(file.parent_path().filename().string());
 }
 
 Status CopyFile(const fs::path& from, const fs::path& to) {
@@ -106,6 +108,7 @@ class Backup {
     const storage::SnapshotPtr reader = source_.store->GetSnapshot();
     KDB_RETURN_IF_ERROR(source_.store->Checkpoint((copy_ / "rocksdb").string()));
     KDB_RETURN_IF_ERROR(CopySegments(reader.get()));
+    KDB_RETURN_IF_ERROR(CopyUploads());
     KDB_RETURN_IF_ERROR(CopyFile(fs::path(source_.data_path) / "FORMAT", copy_ / "FORMAT"));
     KDB_RETURN_IF_ERROR(SyncFileSystem(directory_));
     KDB_RETURN_IF_ERROR(Mark(name));
@@ -150,6 +153,30 @@ class Backup {
           KDB_RETURN_IF_ERROR(CopyFile(**from, copy_ / name));
           return true;
         });
+  }
+
+  // Uploads go on meanwhile, so they are listed after the checkpoint. Those that it names are all
+  // there: none is deleted while an older snapshot is read.
+  Status CopyUploads() const {
+    const storage::SnapshotPtr now = source_.store->GetSnapshot();
+    return ForEachUpload(*source_.store, now.get(), "", [&](const Upload& upload) -> Status {
+      KDB_RETURN_IF_ERROR(stop_.Check());
+      const fs::path name = fs::path("storage") / upload.storage_id / upload.path;
+      const fs::path to = copy_ / name;
+      std::error_code missing;
+      if (!former_.empty() && fs::file_size(former_ / name, missing) == upload.size) {
+        return CopyFile(former_ / name, to);
+      }
+      const Result<std::string> from =
+          source_.storages->Locate(upload.storage_id, upload.path, upload.size, to, &stop_);
+      Status copied = from.ok() && *from != to.string() ? CopyFile(*from, to) : from.status();
+      if (copied.ok()) return {};
+      // It may be on its way in or out.
+      fs::remove(to, missing);
+      KDB_ASSIGN_OR_RETURN(const bool in_use,
+                           IsInUse(*source_.store, now.get(), source_.catalog, upload));
+      return in_use ? copied : Status();
+    });
   }
 
   // From here on this is the backup.

@@ -3,7 +3,7 @@
 //   BACKUP             written last: version, and which copy is the backup
 //   copy-<n>/FORMAT    as in the data directory
 //   copy-<n>/rocksdb/  a checkpoint of the store
-//   copy-<n>/storage/  the segments that it names, by the id of their storage
+//   copy-<n>/storage/  the segments and uploaded files that it names, by the id of their storage
 //
 // A second backup into the same directory copies only what is new, and takes the place of the first
 // once it is complete. RESTORE puts a copy into the data directory; the next start begins with it

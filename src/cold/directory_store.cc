@@ -1,6 +1,8 @@
 #include "cold/directory_store.h"
 
+#include <algorithm>
 #include <filesystem>
+#include <fstream>
 
 #include "cold/files.h"
 
@@ -28,6 +30,29 @@ Status DirectoryStore::Get(const std::string& path, const std::string& local_fil
   if (fs::file_size(from, error) > most_bytes) return StorageError(from.string() + " is too large");
   fs::copy_file(from, local_file, fs::copy_options::overwrite_existing, error);
   return error ? FileError("read", from, error) : Status();
+}
+
+Status DirectoryStore::Read(const std::string& path, const FileRead& read, const StopToken* stop) {
+  constexpr uint64_t kPiece = 128 << 10;
+  const fs::path from = fs::path(base_) / path;
+  std::ifstream file(from, std::ios::binary);
+  if (!file) {
+    const std::error_code error(errno, std::generic_category());
+    return error == std::errc::no_such_file_or_directory
+               ? NotFound(from.string() + " does not exist")
+               : FileError("read", from, error);
+  }
+  file.seekg(static_cast<std::streamoff>(read.offset));
+  std::string piece;
+  for (uint64_t left = read.length; left != 0; left -= piece.size()) {
+    if (stop != nullptr) KDB_RETURN_IF_ERROR(stop->Check());
+    piece.resize(std::min(left, kPiece));
+    if (!file.read(piece.data(), static_cast<std::streamsize>(piece.size()))) {
+      return StorageError(from.string() + " cannot be read to its end");
+    }
+    KDB_RETURN_IF_ERROR(read.take(piece));
+  }
+  return {};
 }
 
 Status DirectoryStore::Remove(const std::string& path, const StopToken*) {

@@ -17,6 +17,7 @@ class DirectoryStore final : public FileStore {
              const StopToken* stop) override;
   Status Get(const std::string& path, const std::string& local_file, uint64_t most_bytes,
              const StopToken* stop) override;
+  Status Read(const std::string& path, const FileRead& read, const StopToken* stop) override;
   Status Remove(const std::string& path, const StopToken* stop) override;
   // And the directories above it that are empty then.
   Status RemoveAll(const std::string& directory, const StopToken* stop) override;

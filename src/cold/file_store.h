@@ -2,13 +2,22 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/status.h"
 #include "base/stop_token.h"
 
 namespace kalamdb::cold {
+
+// `length` bytes of a file from `offset` on, and who takes them piece by piece. An error of `take`
+// ends the reading.
+struct FileRead {
+  uint64_t offset = 0, length = 0;
+  std::function<Status(std::string_view piece)> take;
+};
 
 // Paths are relative to the storage's base directory, with '/' between their names. Each call
 // blocks for as long as `stop`, which may be null, allows. Thread-safe.
@@ -22,6 +31,8 @@ class FileStore {
   // Copies it to this machine. kNotFound: there is none; kStorage: it has more than `most_bytes`.
   virtual Status Get(const std::string& path, const std::string& local_file, uint64_t most_bytes,
                      const StopToken* stop) = 0;
+  // Gives all that is asked for, at least one byte, or fails. kNotFound: there is no such file.
+  virtual Status Read(const std::string& path, const FileRead& read, const StopToken* stop) = 0;
   // No error when there is none.
   virtual Status Remove(const std::string& path, const StopToken* stop) = 0;
   // A directory and all in it.

@@ -19,6 +19,18 @@ Status MakeDirectory(const std::filesystem::path& path) {
   return error ? FileError("create", path, error) : Status();
 }
 
+Status SyncFile(const std::filesystem::path& base, const std::filesystem::path& relative) {
+  for (std::filesystem::path part = relative;; part = part.parent_path()) {
+    const std::filesystem::path path = base / part;
+    const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+    const bool synced = fd >= 0 && fsync(fd) == 0;
+    const std::error_code error(errno, std::generic_category());
+    if (fd >= 0) close(fd);
+    if (!synced) return FileError("sync", path, error);
+    if (!part.has_relative_path()) return {};
+  }
+}
+
 Status SyncFileSystem(const std::filesystem::path& path) {
   const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   const bool synced = fd >= 0 && syncfs(fd) == 0;

@@ -14,6 +14,8 @@ Status FileError(std::string_view doing, const std::filesystem::path& path,
                  const std::error_code& error);
 // With those above it.
 Status MakeDirectory(const std::filesystem::path& path);
+// Syncs a file, and its name in each directory from its own up to `base`.
+Status SyncFile(const std::filesystem::path& base, const std::filesystem::path& relative);
 // Syncs the whole file system of `path`: new file names are durable afterwards as well, and one
 // call is cheaper than one for each file.
 Status SyncFileSystem(const std::filesystem::path& path);

@@ -31,8 +31,9 @@ struct ObjectStore::Request {
   std::string url;
   FILE* upload = nullptr;
   uint64_t upload_bytes = 0;
-  FILE* download = nullptr;  // where the body of a good answer goes; null: to `answer`
-  uint64_t most_bytes = 0;   // of a download
+  FILE* download = nullptr;        // where the body of a good answer goes; null: to `answer`
+  const FileRead* read = nullptr;  // instead of `download`
+  uint64_t most_bytes = 0;         // of either
   std::string answer;
 
   // --- while it runs
@@ -51,6 +52,17 @@ struct ObjectStore::Request {
       r->received += size;
       return r->received > r->most_bytes ? 0 : std::fwrite(data, 1, size, r->download);
     }
+    // A store may answer a range with the whole file, which does when that was asked for.
+    if (r->read != nullptr && (status == 206 || (status == 200 && r->read->offset == 0))) {
+      r->received += size;
+      if (r->received > r->most_bytes) return 0;
+      try {
+        r->stopped = r->read->take({data, size});
+      } catch (const std::exception&) {
+        return 0;
+      }
+      return r->stopped.ok() ? size : 0;
+    }
     if (r->answer.size() + size > kMaxAnswerBytes) return 0;
     try {
       r->answer.append(data, size);
@@ -61,7 +73,7 @@ struct ObjectStore::Request {
   }
   static int Look(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
     auto* r = static_cast<Request*>(self);
-    if (r->stop != nullptr) r->stopped = r->stop->Check();
+    if (r->stop != nullptr && r->stopped.ok()) r->stopped = r->stop->Check();
     return r->stopped.ok() ? 0 : 1;
   }
 };
@@ -154,6 +166,9 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
     set(CURLOPT_READDATA, request->upload);
     set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(request->upload_bytes));
   }
+  if (const FileRead* read = request->read) {
+    set(CURLOPT_RANGE, fmt::format("{}-{}", read->offset, read->offset + read->length - 1).c_str());
+  }
   const CURLcode done = curl_->easy_perform(handle);
   long status = 0;
   curl_->easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
@@ -204,6 +219,16 @@ Status ObjectStore::Get(const std::string& path, const std::string& local_file, 
   KDB_RETURN_IF_ERROR(Perform(&request, stop));
   if (std::fclose(file.release()) == 0) return {};
   return FileError("write", local_file, {errno, std::generic_category()});
+}
+
+Status ObjectStore::Read(const std::string& path, const FileRead& read, const StopToken* stop) {
+  Request request;
+  request.url = UrlOf(path);
+  request.read = &read;
+  request.most_bytes = read.length;
+  KDB_RETURN_IF_ERROR(Perform(&request, stop));
+  if (request.received == read.length) return {};
+  return StorageError(fmt::format("{} sends less than the file has", settings_.endpoint));
 }
 
 Status ObjectStore::Remove(const std::string& path, const StopToken* stop) {

@@ -11,24 +11,11 @@
 #include "cold/segment_paths.h"
 
 namespace kalamdb::cold {
-namespace {
-
-// Where new rows of an owner go.
-Result<catalog::StorageInfo> StorageFor(const FlushDeps& deps, const catalog::TableInfo& table,
-                                        const std::string& owner) {
-  std::string id;
-  if (table.owned() && table.options.use_user_storage) {
-    KDB_ASSIGN_OR_RETURN(id, deps.storage_of_user(owner));
-  }
-  return deps.storages->Find(id.empty() ? table.options.storage_id : id);
-}
-
-}  // namespace
 
 Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uint64_t number,
                              const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage,
-                       StorageFor(deps, *rows.table, rows.owner));
+                       deps.storages->For(*rows.table, rows.owner, deps.storage_of_user));
   Segment s;
   s.after = rows.after;
   s.until = s.file_until = rows.until;

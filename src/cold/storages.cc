@@ -63,6 +63,16 @@ Result<catalog::StorageInfo> Storages::Find(std::string_view id) const {
   return StorageError(fmt::format("the storage '{}' does not exist", id));
 }
 
+Result<catalog::StorageInfo> Storages::For(const catalog::TableInfo& table,
+                                           const std::string& owner,
+                                           const StorageOfUser& storage_of_user) const {
+  std::string id;
+  if (table.owned() && table.options.use_user_storage) {
+    KDB_ASSIGN_OR_RETURN(id, storage_of_user(owner));
+  }
+  return Find(id.empty() ? table.options.storage_id : id);
+}
+
 Result<std::shared_ptr<FileStore>> Storages::Open(const catalog::StorageInfo& storage) {
   if (InDirectory(storage)) {
     return std::shared_ptr<FileStore>(std::make_shared<DirectoryStore>(storage.base_directory));
@@ -241,6 +251,58 @@ Status Storages::WriteText(const std::string& storage_id, const std::string& pat
   const Status put = files->Put(path, fresh, nullptr);
   fs::remove(fresh, error);
   return put;
+}
+
+Status Storages::TakeFile(const catalog::StorageInfo& storage, const std::string& path,
+                          const std::string& local_file, const StopToken* stop) {
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
+  if (!InDirectory(storage)) return files->Put(path, local_file, stop);
+  KDB_ASSIGN_OR_RETURN(const std::string base, MountOf(storage));
+  KDB_ASSIGN_OR_RETURN(const std::string file, NewFile(storage, path));
+  std::error_code error;
+  fs::rename(local_file, file, error);
+  if (error == std::errc::cross_device_link) fs::copy_file(local_file, file, error);
+  Status done = error ? FileError("write", file, error) : SyncFile(base, path);
+  if (done.ok() && IsReplicated(storage.id)) {
+    done = options_.replicas->Copy(std::array{ReplicaPath(path)}, true, stop);
+  }
+  // A node that has lost the lead cannot delete it later.
+  if (!done.ok()) fs::remove(file, error);
+  return done;
+}
+
+Result<std::string> Storages::DirectoryWith(const catalog::StorageInfo& storage,
+                                            const std::string& path) {
+  std::error_code error;
+  if (restored_ && fs::exists(RestoredPath(storage.id, path), error)) {
+    return RestoredPath(storage.id, "");
+  }
+  return InDirectory(storage) ? MountOf(storage) : std::string();
+}
+
+Status Storages::Read(const std::string& storage_id, const std::string& path, const FileRead& read,
+                      const StopToken* stop) {
+  KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(storage_id));
+  KDB_ASSIGN_OR_RETURN(const std::string directory, DirectoryWith(storage, path));
+  if (!directory.empty()) return DirectoryStore(directory).Read(path, read, stop);
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenKnown(storage));
+  return files->Read(path, read, stop);
+}
+
+Result<std::string> Storages::Locate(const std::string& storage_id, const std::string& path,
+                                     uint64_t bytes, const std::string& scratch,
+                                     const StopToken* stop) {
+  KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(storage_id));
+  KDB_ASSIGN_OR_RETURN(const std::string directory, DirectoryWith(storage, path));
+  std::string file = directory.empty() ? scratch : (fs::path(directory) / path).string();
+  if (directory.empty()) {
+    KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenKnown(storage));
+    KDB_RETURN_IF_ERROR(MakeDirectory(fs::path(scratch).parent_path()));
+    KDB_RETURN_IF_ERROR(files->Get(path, scratch, bytes, stop));
+  }
+  std::error_code error;
+  if (fs::file_size(file, error) == bytes) return file;
+  return NotFound(fmt::format("{} is missing in the storage '{}', or cut off", path, storage_id));
 }
 
 Status Storages::Remove(const std::string& storage_id, const std::string& path) {

@@ -48,6 +48,11 @@ class Storages {
   [[nodiscard]] std::vector<std::string> Directories() const;
   // kStorage: there is no such storage.
   Result<catalog::StorageInfo> Find(std::string_view id) const;
+  // Where new files of an owner's part of a table go. `storage_of_user` gives the id of an account's
+  // own storage, or the empty text.
+  using StorageOfUser = std::function<Result<std::string>(const std::string& user)>;
+  Result<catalog::StorageInfo> For(const catalog::TableInfo& table, const std::string& owner,
+                                   const StorageOfUser& storage_of_user) const;
   // The files behind a record, which need not be in the catalog yet. An error tells what is wrong
   // with it.
   Result<std::shared_ptr<FileStore>> Open(const catalog::StorageInfo& storage);
@@ -66,6 +71,17 @@ class Storages {
   // Puts a small file into a storage, in the place of the one that was there. It may be lost with
   // the power.
   Status WriteText(const std::string& storage_id, const std::string& path, std::string_view text);
+  // Makes a file of this machine a durable file of the storage; `local_file` may be gone afterwards.
+  // It bypasses the cache, as the next two do.
+  Status TakeFile(const catalog::StorageInfo& storage, const std::string& path,
+                  const std::string& local_file, const StopToken* stop);
+  // As FileStore::Read.
+  Status Read(const std::string& storage_id, const std::string& path, const FileRead& read,
+              const StopToken* stop);
+  // Where a file is on this machine: in its directory, or at `scratch`, to which that of an object
+  // store is copied. kNotFound: there is none.
+  Result<std::string> Locate(const std::string& storage_id, const std::string& path, uint64_t bytes,
+                             const std::string& scratch, const StopToken* stop);
   // No error when the storage does not exist any more.
   Status Remove(const std::string& storage_id, const std::string& path);
   // All in the directory, likewise.
@@ -86,6 +102,8 @@ class Storages {
     std::shared_ptr<FileStore> files;
   };
   Result<LocalFile> FindFile(const Segment& segment, const StopToken* stop);
+  // The directory of this machine that has the file; empty: it is in an object store.
+  Result<std::string> DirectoryWith(const catalog::StorageInfo& storage, const std::string& path);
   // The files of a storage that this server may change.
   Result<std::shared_ptr<FileStore>> OpenOwn(const catalog::StorageInfo& storage);
   [[nodiscard]] bool IsReplicated(std::string_view storage_id) const {

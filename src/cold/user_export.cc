@@ -13,6 +13,8 @@
 #include "base/json_text.h"
 #include "cold/files.h"
 #include "cold/segment_paths.h"
+#include "cold/storages.h"
+#include "cold/upload_record.h"
 #include "cold/zip_file.h"
 #include "jobs/parameters.h"
 
@@ -78,22 +80,36 @@ Status DeleteFiles(const std::string& data_path, FileReplicas* replicas,
   return {};
 }
 
-// Puts what `user` has in one table into the archive. False: nothing. `part` is for its rows
-// meanwhile.
+// Puts what `user` has in one table into the archive: rows, and their uploaded files. False: nothing.
+// `part` is for each of these meanwhile.
 Result<bool> AddTable(const ExportSource& source, const RowsToWrite& rows, const std::string& part,
                       ZipFile* archive, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const uint64_t written, source.files->Write(rows, part, &stop));
   if (written == 0) return false;
-  std::string name;
-  for (const std::string* word : {&rows.table->ns, &rows.table->name, &rows.table->name}) {
-    if (!name.empty()) name += '/';
-    AppendPathName(*word, &name);
+  std::string directory;
+  for (const std::string* word : {&rows.table->ns, &rows.table->name}) {
+    AppendPathName(*word, &directory);
+    directory += '/';
   }
+  std::string name = directory;
+  AppendPathName(rows.table->name, &name);
   KDB_RETURN_IF_ERROR(archive->Add(name + ".parquet", part, stop));
+  const storage::Snapshot* const snapshot = rows.snapshot.get();
+  KDB_RETURN_IF_ERROR(ForEachUpload(
+      *source.store, snapshot, storage::OwnerPrefix(rows.table->id, rows.owner),
+      [&](const Upload& upload) -> Status {
+        KDB_ASSIGN_OR_RETURN(const bool in_use,
+                             IsInUse(*source.store, snapshot, source.catalog, upload));
+        if (!in_use) return {};
+        KDB_ASSIGN_OR_RETURN(
+            const std::string file,
+            source.storages->Locate(upload.storage_id, upload.path, upload.size, part, &stop));
+        return archive->Add(directory + std::string(upload.name()), file, stop);
+      }));
   return true;
 }
 
-// The number of files in it.
+// The number of tables in it.
 Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
                             const std::string& path, const std::string& part,
                             const StopToken& stop) {

@@ -19,6 +19,8 @@
 
 namespace kalamdb::cold {
 
+class Storages;
+
 // Not owned; all outlive the jobs.
 struct ExportSource {
   storage::HotStore* store = nullptr;
@@ -27,6 +29,7 @@ struct ExportSource {
   const Clock* clock = nullptr;
   std::string data_path;
   FileReplicas* replicas = nullptr;  // null: this server is alone
+  Storages* storages = nullptr;
 };
 
 jobs::JobRequest ExportOf(std::string_view user, int64_t unix_millis);

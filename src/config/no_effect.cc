@@ -45,7 +45,7 @@ constexpr NoEffect kNoEffect[] = {
     {"performance.max_header_size", "a request head may have 32 KiB"},
     {"security.max_request_body_size", "rate_limit.request_body_limit_bytes bounds bodies"},
     {"security.cors.allow_private_network", "no answer asks for it"},
-    {"files.", "this build stores no files"},
+    {"files.staging_path", "uploads wait in tmp/ of storage.data_path"},
     {"logging.targets.", "logging.level is the level of every target"},
     {"rpc_tls.enabled", "this build has no cluster"},
     {"shutdown.flush.timeout", "jobs end with the server, and go on when it starts again"},

@@ -24,7 +24,6 @@ constexpr std::string_view kPlaceholderSecrets[] = {
     "secret",
     "password"};
 constexpr size_t kMinSecretBytes = 32;
-constexpr uint64_t kMaxUploadBytes = 100 << 20;
 
 Status Refuse(std::string reason) { return {ErrorCode::kInvalidInput, std::move(reason)}; }
 
@@ -299,9 +298,10 @@ Status Validate(RawConfig* raw) {
     return Refuse(
         "topics.visibility_timeout_secs and topics.retention_check_seconds must be at least 1");
   }
-  if (config->files.max_size_bytes > kMaxUploadBytes) {
-    config->warnings.push_back("files.max_size_bytes is cut to 104857600");
-    config->files.max_size_bytes = kMaxUploadBytes;
+  if (config->files.max_files_per_folder == 0 || config->files.max_files_per_request > 1000) {
+    return Refuse(
+        "files.max_files_per_folder must be at least 1, and files.max_files_per_request at most "
+        "1000");
   }
   return CheckAuth(config);
 }

@@ -10,6 +10,7 @@
 #include "cold/segment.h"
 #include "cold/storage_health.h"
 #include "cold/storages.h"
+#include "cold/upload_record.h"
 #include "config/storage_template.h"
 
 namespace kalamdb::engine {
@@ -129,7 +130,13 @@ Result<std::string> UseOf(const EngineDeps& deps, const std::string& id) {
                              files += segment.storage_id == id ? 1 : 0;
                              return true;
                            }));
-  return files != 0 ? fmt::format("{} file(s) with rows are still in it", files) : std::string();
+  if (files != 0) return fmt::format("{} file(s) with rows are still in it", files);
+  KDB_RETURN_IF_ERROR(
+      cold::ForEachUpload(*deps.sources.store, nullptr, "", [&](const cold::Upload& upload) {
+        files += upload.storage_id == id ? 1 : 0;
+        return Status();
+      }));
+  return files != 0 ? fmt::format("{} uploaded file(s) are still in it", files) : std::string();
 }
 
 }  // namespace

@@ -21,10 +21,8 @@ bool MayTarget(Role actor, Role target, bool self) {
   }
 }
 
-}  // namespace
-
-Result<Scope> ImpersonatedScope(const EngineDeps& deps, const Scope& actor,
-                                const std::string& target) {
+Result<Scope> Impersonate(const EngineDeps& deps, const Scope& actor, const std::string& target,
+                          bool audits_success) {
   if (const std::string_view reason = BadIdReason(target); !reason.empty()) {
     return Status(ErrorCode::kInvalidInput, fmt::format("EXECUTE AS USER target {}", reason));
   }
@@ -40,9 +38,11 @@ Result<Scope> ImpersonatedScope(const EngineDeps& deps, const Scope& actor,
   entry.details =
       fmt::format(R"({{"actor_role":"{}",{}"success":{}}})", RoleTitle(actor.actor_role),
                   allowed ? "" : R"("reason":"role_not_allowed",)", allowed);
-  deps.audit->RecordAsync(std::move(entry), [log = deps.log](const Status& status) {
-    if (!status.ok()) log->Warn("audit", "cannot record EXECUTE AS USER: {}", status.message());
-  });
+  if (!allowed || audits_success) {
+    deps.audit->RecordAsync(std::move(entry), [log = deps.log](const Status& status) {
+      if (!status.ok()) log->Warn("audit", "cannot record EXECUTE AS USER: {}", status.message());
+    });
+  }
   if (!allowed) {
     // Not why: that would tell the target's role.
     return Unauthorized(
@@ -54,6 +54,18 @@ Result<Scope> ImpersonatedScope(const EngineDeps& deps, const Scope& actor,
   scope.role = Role::kUser;  // whatever the target's own role: no rights travel this way
   scope.as_other = true;
   return scope;
+}
+
+}  // namespace
+
+Result<Scope> ImpersonatedScope(const EngineDeps& deps, const Scope& actor,
+                                const std::string& target) {
+  return Impersonate(deps, actor, target, /*audits_success=*/true);
+}
+
+Result<Scope> ImpersonatedScopeAhead(const EngineDeps& deps, const Scope& actor,
+                                     const std::string& target) {
+  return Impersonate(deps, actor, target, /*audits_success=*/false);
 }
 
 Status CheckImpersonatedWrite(const Scope& scope, const catalog::TableInfo& table) {

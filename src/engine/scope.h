@@ -34,7 +34,8 @@ class Broker;
 }
 namespace kalamdb::cold {
 class FlushJobs;
-}
+class Uploads;
+}  // namespace kalamdb::cold
 
 namespace kalamdb::engine {
 
@@ -55,6 +56,7 @@ struct EngineDeps {
   auth::AuditLog* audit = nullptr;
   jobs::Jobs* jobs = nullptr;
   cold::FlushJobs* flush_jobs = nullptr;  // null in a minimal build
+  cold::Uploads* uploads = nullptr;       // null in some tests
   topics::Broker* topics = nullptr;
   jobs::RecurringWork* topic_retention = nullptr;
   TransactionBook* transactions = nullptr;

@@ -80,6 +80,9 @@ class StatementRunner {
 // audited.
 Result<Scope> ImpersonatedScope(const EngineDeps& deps, const Scope& actor,
                                 const std::string& target);
+// The same for a look ahead of the statement: only a refusal is audited.
+Result<Scope> ImpersonatedScopeAhead(const EngineDeps& deps, const Scope& actor,
+                                     const std::string& target);
 // Writes to SHARED tables are on nobody's behalf.
 Status CheckImpersonatedWrite(const Scope& scope, const catalog::TableInfo& table);
 // Number and size of parameters (execution.max_parameters and max_parameter_size_bytes).

@@ -9,6 +9,7 @@
 #include "base/json_text.h"
 #include "cold/flush_job.h"
 #include "cold/segment_remover.h"
+#include "cold/uploads.h"
 #include "cold/user_export.h"
 #include "jobs/give_back.h"
 #include "jobs/parameters.h"
@@ -22,9 +23,10 @@ constexpr std::string_view kErasure = "user_cleanup";
 constexpr int kRetries = 2000;
 
 // A query that still reads them fails: nobody asks for that account any more.
-Status EraseSegments(const EngineDeps& deps, const shard::OwnerEraser& eraser) {
+Status EraseFiles(const EngineDeps& deps, const shard::OwnerEraser& eraser, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const std::vector<std::string> scopes, eraser.Scopes());
   for (const std::string& scope : scopes) {
+    if (deps.uploads != nullptr) KDB_RETURN_IF_ERROR(deps.uploads->RemoveAll(scope, stop));
     KDB_RETURN_IF_ERROR(cold::RemoveSegments(*deps.sources.store, deps.sources.storages,
                                              deps.executor, scope, storage::PrefixEnd(scope)));
   }
@@ -44,7 +46,7 @@ Result<jobs::JobOutcome> EraseUser(const EngineDeps& deps, const std::string& us
     KDB_RETURN_IF_ERROR(cold::RemoveExport(deps.config->storage.data_path,
                                            deps.sources.storages->replicas(), user));
     KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
-    KDB_RETURN_IF_ERROR(EraseSegments(deps, eraser));  // last: a storage may be away
+    KDB_RETURN_IF_ERROR(EraseFiles(deps, eraser, context->stop));  // last: a storage may be away
     context->progress = fmt::format("{} {}", store.LastWrite(), rows);
   }
   storage::ReclaimRequest request;

@@ -25,6 +25,8 @@ constexpr int kAnswerThreads = 4;
 constexpr int kIdentityThreads = 4;
 constexpr int kDownloads = 32;
 constexpr int kDownloadsOfAccount = 4;
+constexpr int kUploads = 16;
+constexpr int kUploadsOfAccount = 2;
 constexpr int kForwards = 64;
 // Statements that one account may have waiting; its clients are refused beyond.
 constexpr size_t kQueuedOfAccount = 256;
@@ -98,7 +100,15 @@ PoolOptions DownloadPool(Logger* log) {
   PoolOptions o = Pool("downloads", kStatementNiceness, log);
   o.max_threads = kDownloads;
   o.share = kDownloadsOfAccount;
-  o.max_queued_of_account = kDownloadsOfAccount;
+  o.max_queued_of_account = kQueuedOfAccount;  // a page may show many pictures
+  return o;
+}
+
+PoolOptions UploadPool(Logger* log) {
+  PoolOptions o = Pool("uploads", kStatementNiceness, log);
+  o.max_threads = kUploads;
+  o.share = kUploadsOfAccount;
+  o.max_queued_of_account = kQueuedOfAccount;
   return o;
 }
 
@@ -132,13 +142,14 @@ Workers::Workers(const ServerConfig& config, Logger* log)
       pages(PagePool(log)),
       answers(AnswerPool(log)),
       downloads(DownloadPool(log)),
+      uploads(UploadPool(log)),
       forwards(ForwardPool(log)),
       topics(TopicPool(log)),
       jobs(JobPool(config, log)) {}
 
-std::array<WorkerPool*, 11> Workers::All() {
+std::array<WorkerPool*, 12> Workers::All() {
   return {&statements, &admin,     &passwords, &known_passwords, &identities, &pages,
-          &answers,    &downloads, &forwards,  &topics,          &jobs};
+          &answers,    &downloads, &uploads,   &forwards,        &topics,     &jobs};
 }
 
 void Workers::Stop() {

@@ -34,16 +34,19 @@ struct Workers {
   WorkerPool pages;       // long pages of live queries, by account
   WorkerPool answers;     // runs of live queries that join, group or order, by account
   WorkerPool downloads;   // files for clients, which read as fast as they like, by account
+  WorkerPool uploads;     // forms and their files, piece by piece, by account
   WorkerPool forwards;    // what the leader of the cluster answers, by client address
   WorkerPool topics;      // reads batches for consumers; the broker bounds how many at once
   WorkerPool jobs;        // what runs in the background
 
  private:
-  std::array<WorkerPool*, 11> All();
+  std::array<WorkerPool*, 12> All();
 };
 
 // Jobs of one account that may be paused because its clients do not read, and because of commits.
 inline constexpr int kPausedByClients = 4;
 inline constexpr int kPausedByCommits = 14;
+// Likewise because a storage takes their uploads.
+inline constexpr int kPausedByStorages = 4;
 
 }  // namespace kalamdb::engine

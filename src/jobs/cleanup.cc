@@ -59,7 +59,8 @@ Result<JobOutcome> CleanUp(storage::HotStore* store, const SegmentRemover& remov
   KDB_ASSIGN_OR_RETURN(const auto bytes, GiveBackUnread(store, std::move(request), context));
   if (!bytes) return AwaitReaders();
   for (const TableRange& range : tables) {
-    if (remove_segments) KDB_RETURN_IF_ERROR(remove_segments(range.first, range.last));
+    if (remove_segments)
+      KDB_RETURN_IF_ERROR(remove_segments(range.first, range.last, context->stop));
   }
   const boost::json::value* target = parameters.get_object().if_contains("table_id");
   if (target == nullptr) target = parameters.get_object().if_contains("namespace_id");

@@ -21,7 +21,7 @@ JobRequest CleanupOfTable(std::string_view operation, const catalog::TableInfo& 
 JobRequest CleanupOfNamespace(std::string_view ns, std::vector<TableId> tables);
 
 // Deletes what the tables with ids from `first` to `last` have in files. May be empty.
-using SegmentRemover = std::function<Status(TableId first, TableId last)>;
+using SegmentRemover = std::function<Status(TableId first, TableId last, const StopToken& stop)>;
 JobType CleanupType(storage::HotStore* store, SegmentRemover remove_segments);
 
 }  // namespace kalamdb::jobs

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "query/expr_binder.h"
+#include "query/file_rights.h"
 #include "sql/named_type.h"
 #include "sql/parser.h"
 
@@ -181,7 +182,9 @@ Status RowRules::Check(const catalog::TableInfo& table, expr::EvalFrame& frame,
 }
 
 RowGate::RowGate(const Sources& sources, const catalog::TableInfo& table, const RunContext& context)
-    : table_(table),
+    : sources_(sources),
+      table_(table),
+      context_(context),
       look_ups_(context),
       frame_(MakeFrame(sources, context, &arena_)),
       rules_(RowRules::Of(sources, table)) {
@@ -218,7 +221,8 @@ Status RowGate::CheckNew(Deed deed, const expr::ColumnSource& row) {
                            Passes(policies_->old_row[static_cast<size_t>(Deed::kSelect)], row));
     }
   }
-  return allowed ? Status() : Violation(table_);
+  if (!allowed) return Violation(table_);
+  return table_.schema->has_files() ? CheckNamedFiles(sources_, table_, context_, row) : Status();
 }
 
 Status RowGate::Violation(const catalog::TableInfo& table) {

@@ -72,13 +72,15 @@ class RowGate {
   Result<bool> Sees(Deed deed, const expr::ColumnSource& row);
   // The run may not write what it wants to.
   static Status Violation(const catalog::TableInfo& table);
-  // That, when the run may not leave a row like this.
+  // That, when the run may not leave a row like this; or what CheckNamedFiles says.
   Status CheckNew(Deed deed, const expr::ColumnSource& row);
 
  private:
   Result<bool> Passes(const expr::ExprPtr& condition, const expr::ColumnSource& row);
 
+  const Sources& sources_;
   const catalog::TableInfo& table_;
+  const RunContext& context_;
   LookUpContext look_ups_;
   Arena arena_;
   expr::EvalFrame frame_;

@@ -24,6 +24,7 @@
 #include "cold/segment_remover.h"
 #include "cold/user_export.h"
 #include "engine/engine.h"
+#include "engine/file_service.h"
 #include "engine/index_statements.h"
 #include "engine/user_erasure.h"
 #include "jobs/cleanup.h"
@@ -146,6 +147,7 @@ struct Assembly::Impl {
   std::unique_ptr<shard::Counters> counters;
   std::unique_ptr<jobs::Jobs> jobs;
   // Set before the first request.
+  std::unique_ptr<cold::Uploads> uploads;
   jobs::RecurringWork* purge = nullptr;
   std::unique_ptr<engine::TransactionBook> transactions;
   jobs::RecurringWork* transaction_timeouts = nullptr;
@@ -175,6 +177,7 @@ struct Assembly::Impl {
   system::CostBook costs;
   system::RunningStatements running{&clock};
   std::unique_ptr<engine::Engine> engine;
+  std::unique_ptr<engine::FileService> file_service;
   std::unique_ptr<Telemetry> telemetry;  // null: not configured
   std::unique_ptr<cluster::CopySource> copy;
   std::unique_ptr<Forwarder> forwarder;
@@ -199,6 +202,7 @@ struct Assembly::Impl {
   // Gives back what only saves time.
   void ShedCaches();
   Status OpenJobs();
+  cold::Storages::StorageOfUser StorageOfUser();
   void OpenTopics();
   system::SystemSources MakeSystemSources();
   engine::EngineDeps MakeEngineDeps();
@@ -292,6 +296,9 @@ Status Assembly::Impl::OpenStore() {
   pipeline.on_flush_due = [this](int64_t due_millis) {
     if (flush_jobs != nullptr) flush_jobs->DueBy(due_millis);
   };
+  pipeline.on_files_released = [this] {
+    if (uploads != nullptr) uploads->CollectSoon();
+  };
   pipeline.on_purge_due = [this](int64_t due_millis) {
     if (purge != nullptr) purge->DueBy(due_millis);
   };
@@ -339,6 +346,13 @@ void Assembly::Impl::ReserveIds(int64_t mark) {
   executor->Submit(std::move(command));
 }
 
+cold::Storages::StorageOfUser Assembly::Impl::StorageOfUser() {
+  return [this](const std::string& id) -> Result<std::string> {
+    KDB_ASSIGN_OR_RETURN(const auth::UserPtr user, users->Find(id));
+    return user == nullptr ? std::string() : user->storage_id;
+  };
+}
+
 Status Assembly::Impl::OpenJobs() {
   KDB_ASSIGN_OR_RETURN(job_alarm, Alarm::Create());
   jobs::JobsDeps d;
@@ -358,12 +372,21 @@ Status Assembly::Impl::OpenJobs() {
   d.max_retries = config.jobs.max_retries;
   d.retry_backoff_ms = config.jobs.retry_backoff_ms;
   KDB_ASSIGN_OR_RETURN(jobs, jobs::Jobs::Open(d));
-  jobs->Register(jobs::CleanupType(store.get(), [this](TableId first, TableId last) {
+  uploads = std::make_unique<cold::Uploads>(
+      cold::UploadDeps{store.get(), catalog.get(), storages.get(), executor.get(), ids.get(),
+                       &clock, executor->shards(), StorageOfUser(),
+                       config.files.max_files_per_folder},
+      jobs.get());
+  const auto remove_files = [this](TableId first, TableId last, const StopToken& stop) {
     std::unique_lock<cold::TurnMutex> working;
     if (flush_jobs != nullptr) working = std::unique_lock(*flush_jobs->working());
+    for (TableId id = first; id <= last; ++id) {
+      KDB_RETURN_IF_ERROR(uploads->RemoveAll(storage::TablePrefix(id), stop));
+    }
     return cold::RemoveSegments(*store, storages.get(), executor.get(), storage::TablePrefix(first),
                                 storage::TablePrefix(last + 1));
-  }));
+  };
+  jobs->Register(jobs::CleanupType(store.get(), remove_files));
   purge = jobs->Register(jobs::PurgeType(store.get(), catalog.get(), executor.get(), &clock,
                                          RetentionRulesOf(config)));
   if (config.stream.eviction_interval_seconds != 0) {
@@ -512,6 +535,7 @@ engine::EngineDeps Assembly::Impl::MakeEngineDeps() {
   d.audit = audit.get();
   d.jobs = jobs.get();
   d.flush_jobs = flush_jobs.get();
+  d.uploads = uploads.get();
   d.topics = broker.get();
   d.topic_retention = topic_retention;
   d.transactions = transactions.get();
@@ -610,6 +634,7 @@ Status Assembly::Impl::OpenRooms() {
   catalog->set_on_table_changed(
       [this](const catalog::TableInfo& old, const catalog::TablePtr& current) {
         if (current == nullptr || current->id != old.id) row_counts->Forget(old.id);
+        if (old.schema->has_files()) uploads->CollectSoon();  // such a column may be gone
 #if KDB_LIVE
         hub->OnTableChanged(old, current);
 #endif
@@ -644,10 +669,7 @@ Status Assembly::Impl::OpenRooms() {
   flush_deps.reader = segment_reader.get();
   flush_deps.clock = &clock;
   flush_deps.shards = executor->shards();
-  flush_deps.storage_of_user = [this](const std::string& id) -> Result<std::string> {
-    KDB_ASSIGN_OR_RETURN(const auth::UserPtr user, users->Find(id));
-    return user == nullptr ? std::string() : user->storage_id;
-  };
+  flush_deps.storage_of_user = StorageOfUser();
   flush_deps.first_number = cold::FirstSegmentNumber(config.storage.data_path);
   if (node != nullptr) {
     // One that led before may still write files: each term has names of its own.
@@ -661,11 +683,12 @@ Status Assembly::Impl::OpenRooms() {
       segment_jobs->working());
   cold::RegisterExportJobs(jobs.get(),
                            {store.get(), catalog.get(), segment_files.get(), &clock,
-                            config.storage.data_path, file_replicas.get()},
+                            config.storage.data_path, file_replicas.get(), storages.get()},
                            segment_jobs->working());
   flush_jobs = std::move(segment_jobs);
 #endif
   engine = std::make_unique<engine::Engine>(MakeEngineDeps());
+  file_service = std::make_unique<engine::FileService>(MakeEngineDeps());
   jobs->Register(engine::ErasureType(MakeEngineDeps()));
   jobs->Register(engine::IndexType(MakeEngineDeps()));
 
@@ -702,7 +725,9 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
   deps.chores = &workers->admin;
   deps.bodies = &workers->statements;
   deps.downloads = &workers->downloads;
+  deps.uploads = &workers->uploads;
   deps.sql = engine.get();
+  deps.files = file_service.get();
   deps.topics = broker.get();
 #if KDB_LIVE
   deps.sessions = hub.get();

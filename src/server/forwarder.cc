@@ -127,7 +127,14 @@ bool Forwarder::Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyCh
                                   cluster::TicketHeader(attempt.ticket, node_->options().key));
   bool streams = false;
   request->take_piece = [&](client::HttpResponse* partial) {
-    if (!std::exchange(streams, true) && !reply->Begin(HeadOf(*partial))) return false;
+    if (!std::exchange(streams, true)) {
+      Response head = HeadOf(*partial);
+      const std::string* const length = partial->Header("content-length");
+      if (length != nullptr && partial->Header("transfer-encoding") == nullptr) {
+        head.length = std::strtoull(length->c_str(), nullptr, 10);
+      }
+      if (!reply->Begin(std::move(head))) return false;
+    }
     return reply->Write(std::exchange(partial->body, {}));
   };
   Result<client::HttpResponse> answer = http->Send(*request);

@@ -1,7 +1,6 @@
 // Parsing, dispatching and answering on one HTTP connection.
 #include "server/http_connection.h"
 
-#include "base/inflate.h"
 #include "server/input_turn.h"
 #include "server/protection.h"
 #include "server/router.h"
@@ -12,13 +11,7 @@ namespace kalamdb::server {
 
 namespace {
 
-// Of a body on the I/O thread. Routes that take more unpack it themselves, on a worker.
-constexpr size_t kMostUnpackedHere = 16 << 10;
 constexpr size_t kLargeBody = 32768;  // sent from where it lies, without a copy
-// A body may take twice the time for a head, and a second for each of these.
-constexpr int64_t kSlowestBytesPerSecond = 1024;
-// A body up to this may wait for a worker without being counted: their number is bounded.
-constexpr size_t kSmallBody = 4096;
 
 }  // namespace
 
@@ -247,11 +240,12 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   const Route* route = FindRoute(head);
   if (route == nullptr) return refuse(Response::Empty(404));
   if (auto refusal = route->Admit(&exchange)) return refuse(std::move(*refusal));
-  const size_t limit = BodyLimit(*route, head);
+  exchange.stream = route->OpenStream(&exchange);
+  const size_t limit = exchange.stream != nullptr ? SIZE_MAX : BodyLimit(*route, head);
   if (head.content_length > limit) {
     return refuse(route->RefuseBody(exchange, BodyFault::kTooLarge));
   }
-  if (whole) {
+  if (whole && exchange.stream == nullptr) {
     HandleWithBody(&exchange, route, rest.substr(0, head.content_length));
     return used;
   }
@@ -285,98 +279,6 @@ void HttpConnection::AskIssuer(const Exchange& exchange) {
         channel->Complete(anew);
       });
   if (!taken) channel->Complete(std::move(anew));
-}
-
-size_t HttpConnection::BodyLimit(const Route& route, const RequestHead& head) const {
-  return LimitBody(*loop_->context(), head, route.body_limit(head));
-}
-
-void HttpConnection::KeepForBody(Exchange exchange, const Route* route, std::string_view head_bytes,
-                                 size_t body_limit) {
-  if (!pending_) pending_ = std::make_unique<Pending>();
-  Pending& p = *pending_;
-  p.head_bytes = head_bytes;
-  p.exchange = std::move(exchange);
-  p.exchange.head.Rebase(head_bytes.data(), p.head_bytes.data());
-  p.exchange.head_bytes = p.head_bytes;
-  p.route = route;
-  p.memory = {};  // the body may count against another budget than the head
-  p.answer = std::move(answer_);
-  p.body_limit = body_limit;
-  p.body_missing = p.exchange.head.content_length;
-  if (p.exchange.head.chunked) p.chunked.emplace(body_limit);
-  p.body_begun_millis = IoLoop::NowMillis();
-  p.body_received = 0;
-}
-
-size_t HttpConnection::ContinueBody(std::string_view in) {
-  Pending& p = *pending_;
-  size_t used = 0;
-  bool too_large = false;
-  if (p.chunked) {
-    switch (p.chunked->Feed(in, &used, &p.body)) {
-      case ChunkedBody::Progress::kNeedMore:
-        p.body_received += used;
-        return used;
-      case ChunkedBody::Progress::kMalformed:
-        Fail(400);
-        return in.size();
-      case ChunkedBody::Progress::kTooLarge:
-        too_large = true;
-        break;
-      case ChunkedBody::Progress::kDone:
-        break;
-    }
-  } else {
-    used = std::min<uint64_t>(p.body_missing, in.size());
-    p.body.append(in.substr(0, used));
-    p.body_missing -= used;
-    p.body_received += used;
-    if (p.body_missing != 0) return used;
-  }
-  const std::unique_ptr<Pending> request = std::move(pending_);
-  answer_ = std::move(request->answer);
-  answered_ = false;
-  if (too_large || request->body.size() > request->body_limit) {
-    answer_.keep_alive = false;
-    unread_ = true;
-    OnAnswer(request->route->RefuseBody(request->exchange, BodyFault::kTooLarge));
-    return in.size();
-  }
-  request->exchange.memory = std::move(request->memory);
-  // This node may have ceased to lead meanwhile.
-  const Route* const route =
-      request->route->forwards() ? request->route : FindRoute(request->exchange.head);
-  HandleWithBody(&request->exchange, route, request->body);
-  return used;
-}
-
-void HttpConnection::HandleWithBody(Exchange* exchange, const Route* route, std::string_view body) {
-  const auto handle = [&](std::string_view decoded) {
-    exchange->body = decoded;
-    if (decoded.size() > std::max(kSmallBody, exchange->memory.bytes()) &&
-        !exchange->memory.Resize(MemoryFor(*loop_->context(), exchange->head), decoded.size())) {
-      return OnAnswer(route->RefuseBody(*exchange, BodyFault::kNoMemory));
-    }
-    route->Handle(exchange);
-  };
-  const std::string_view encoding = TrimBlanks(exchange->head.value(Header::kContentEncoding));
-  if (body.empty() || encoding.empty() || EqualsIgnoreCase(encoding, "identity") ||
-      route->unpacks()) {
-    return handle(body);
-  }
-  std::string plain;
-  const size_t limit = std::min(BodyLimit(*route, exchange->head), kMostUnpackedHere);
-  const InflateOutcome outcome =
-      EqualsIgnoreCase(encoding, "gzip") || EqualsIgnoreCase(encoding, "x-gzip")
-          ? InflateGzip(body, limit, &plain)
-          : InflateOutcome::kMalformed;
-  if (outcome != InflateOutcome::kOk) {
-    return OnAnswer(route->RefuseBody(*exchange, outcome == InflateOutcome::kTooLarge
-                                                     ? BodyFault::kTooLarge
-                                                     : BodyFault::kBadEncoding));
-  }
-  handle(plain);
 }
 
 Transport HttpConnection::HandOver() {
@@ -434,7 +336,9 @@ void HttpConnection::OnStreamBegin(const Response& response) {
   answer_ = std::move(channel_->answer());
   if (answer_.http10) answer_.keep_alive = false;
   std::string head;
-  WriteHead(&head, response.status, response.content_type, response.headers, 0, true);
+  WriteHead(&head, response.status, response.content_type, response.headers,
+            response.length.value_or(0), !response.length);
+  sends_chunks_ = !answer_.http10 && !response.length;
   queue_.Append(head);
 }
 
@@ -444,7 +348,7 @@ void HttpConnection::OnStreamChunks(std::vector<std::string> chunks, bool end, b
   if (broken) return Close();
   const Hold alive(this);
   for (std::string& chunk : chunks) queue_.AppendOwned(std::move(chunk));
-  if (end && !answer_.http10) queue_.Append("0\r\n\r\n");
+  if (end && sends_chunks_) queue_.Append("0\r\n\r\n");
   channel_->SetUnsent(queue_.bytes());
   if (Flush() && end) {
     channel_->Detach();
@@ -501,6 +405,7 @@ void HttpConnection::Write(Response response) {
 
 void HttpConnection::Fail(Response response) {
   answer_ = {};
+  if (pending_) answer_.allowed_origin = std::move(pending_->answer.allowed_origin);
   answer_.keep_alive = false;
   Write(std::move(response));
   EndRequest();
@@ -511,19 +416,6 @@ void HttpConnection::Fail(Response response) {
 void HttpConnection::GiveUp(Response response) {
   Fail(std::move(response));
   if (FlushAnswers()) Settle();
-}
-
-std::optional<Response> HttpConnection::CheckArrival() {
-  Pending& p = *pending_;
-  if (!p.memory.Resize(MemoryFor(*loop_->context(), p.exchange.head), p.held())) {
-    return p.reading_body() ? p.route->RefuseBody(p.exchange, BodyFault::kNoMemory)
-                            : Response::Empty(503);
-  }
-  if (!p.reading_body()) return std::nullopt;
-  const int64_t allowed = 2 * loop_->deadlines().duration(DeadlineClass::kRequest) +
-                          static_cast<int64_t>(p.body_received) * 1000 / kSlowestBytesPerSecond;
-  if (IoLoop::NowMillis() - p.body_begun_millis <= allowed) return std::nullopt;
-  return Response::Empty(408);
 }
 
 // Decides what the connection waits for next.
@@ -545,6 +437,7 @@ void HttpConnection::Settle() {
   if (pending_ && pending_->bytes.empty() && !pending_->reading_body()) pending_.reset();
   if (pending_) {
     if (auto refusal = CheckArrival()) return GiveUp(std::move(*refusal));
+    if (WaitsForStream()) return DisarmRead();
   }
   if (!pending_) {
     if (loop_->context()->ends()) return Close();

@@ -4,7 +4,7 @@
 //
 // A request that arrives whole is handled where it lies in the loop's scratch buffer; `pending_`
 // exists only while bytes must wait: an incomplete head or body, or pipelined requests behind one
-// that is being computed.
+// that is being computed. The body of an upload is not kept: it goes on to a BodyStream.
 #pragma once
 
 #include <memory>
@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "server/body_stream.h"
 #include "server/chunked_body.h"
 #include "server/event_stream.h"
 #include "server/reply_channel.h"
@@ -39,6 +40,9 @@ class HttpConnection final : public AnsweredStream {
 
  private:
   struct Pending {
+    ~Pending() {
+      if (exchange.stream != nullptr) exchange.stream->Cancel();
+    }
     std::string bytes;   // not parsed yet
     size_t scanned = 0;  // of them looked at for the end of a head
     // A request whose head is complete and whose body is not.
@@ -51,7 +55,8 @@ class HttpConnection final : public AnsweredStream {
     size_t body_limit = 0;
     std::optional<ChunkedBody> chunked;
     int64_t body_begun_millis = 0;
-    uint64_t body_received = 0;  // bytes as they came
+    uint64_t body_received = 0;     // bytes as they came
+    int64_t full_since_millis = 0;  // of the stream; 0: it has room
     MemoryShare memory;
     [[nodiscard]] size_t held() const {
       return sizeof *this + bytes.capacity() + head_bytes.capacity() + body.capacity();
@@ -91,6 +96,8 @@ class HttpConnection final : public AnsweredStream {
   [[nodiscard]] size_t BodyLimit(const Route& route, const RequestHead& head) const;
   size_t ContinueBody(std::string_view in);
   void HandleWithBody(Exchange* exchange, const Route* route, std::string_view body);
+  // Whether the body's stream has no room: the socket is left alone until it has.
+  bool WaitsForStream();
   void Upgrade(const Exchange& exchange, std::string_view rest);
   void FollowQuery(const Exchange& exchange, const EventRequest& request);
   // The socket goes on to another kind of connection.
@@ -116,6 +123,7 @@ class HttpConnection final : public AnsweredStream {
   bool asks_issuer_ = false;               // the request at hand will be begun anew
   bool ending_ = false;                    // nothing more is read; closed once the queue is empty
   bool unread_ = false;                    // ... and bytes of the client may lie unread: linger
+  bool sends_chunks_ = false;              // the answer at hand
   bool moved_ = false;                     // its socket has another owner
   bool admitted_ = false;                  // by cluster::Node::Admit
   bool counted_ = false;                   // in ServerContext::http_connections

@@ -1,5 +1,6 @@
 // The part of an HTTP connection that concerns a cluster: who may answer a request, and how the
 // connection passes from one server of a node to the next (docs/decisions/031).
+#include "server/forwarder.h"
 #include "server/http_connection.h"
 #include "server/protection.h"
 #include "server/router.h"
@@ -20,6 +21,13 @@ void HttpConnection::ReleaseAdmission() {
 }
 
 void HttpConnection::Park() {
+  if (pending_ && pending_->exchange.stream != nullptr) {
+    // What has arrived of it does not pass to the next server.
+    if (!ending_) Fail(NotLeader(pending_->exchange));
+    pending_.reset();
+    if (FlushAnswers()) Settle();
+    return;
+  }
   ParkedConnection parked{HandOver(), peer_};
   parked.output = std::move(queue_);
   parked.ending = ending_;

@@ -24,6 +24,9 @@
 #include "server/open_sockets.h"
 #include "storage/hot_store.h"
 
+namespace kalamdb::engine {
+class FileService;
+}
 namespace kalamdb::topics {
 class Broker;
 }
@@ -50,7 +53,9 @@ struct ServerDeps {
   engine::WorkerPool* chores = nullptr;      // what waits for the disk
   engine::WorkerPool* bodies = nullptr;      // what takes long to read, by account
   engine::WorkerPool* downloads = nullptr;   // what waits for clients; null: there are none
+  engine::WorkerPool* uploads = nullptr;     // where forms are read, by account
   engine::SqlService* sql = nullptr;
+  const engine::FileService* files = nullptr;  // null: there are none
   topics::Broker* topics = nullptr;
   live::SessionFactory* sessions = nullptr;
   // In a cluster; null: this server is alone.

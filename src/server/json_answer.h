@@ -35,7 +35,10 @@ class JsonAnswer final : public engine::Answer {
   [[nodiscard]] const std::atomic<bool>* gone() const override { return reply_.gone(); }
 
   // Given back when the answer is made.
-  void Hold(MemoryShare memory) { memory_ = std::move(memory); }
+  void Hold(MemoryShare memory, std::shared_ptr<const void> files = nullptr) {
+    memory_ = std::move(memory);
+    files_ = std::move(files);
+  }
   // Past all this, for who sends bytes of its own.
   [[nodiscard]] Reply& reply() { return reply_; }
 
@@ -48,6 +51,7 @@ class JsonAnswer final : public engine::Answer {
 
   ChannelReply reply_;
   MemoryShare memory_;
+  std::shared_ptr<const void> files_;  // cold::Uploads::Hold
   const Role reader_;
   const std::string* const directory_;
   engine::Pace pace_ = engine::Pace::kAtOnce;

@@ -1,7 +1,9 @@
 // Splitting a form at its boundaries.
 #include "server/multipart.h"
 
-#include <optional>
+#include <algorithm>
+#include <cstring>
+#include <utility>
 
 #include "server/request.h"
 
@@ -9,8 +11,12 @@ namespace kalamdb::server {
 
 namespace {
 
+constexpr size_t kMaxBoundaryBytes = 70;
+// Of a long body, so much is looked at at a time.
+constexpr size_t kFormSliceBytes = 64 << 10;
+
 Status Malformed(std::string_view what) {
-  return {ErrorCode::kInvalidInput, fmt::format("Invalid multipart body: {}", what)};
+  return {ErrorCode::kInvalidInput, fmt::format("Multipart parse error: {}", what)};
 }
 
 // The value of parameter `name` in `type; a=b; name="c"`; nothing when it is absent or malformed.
@@ -47,52 +53,103 @@ std::optional<std::string> Parameter(std::string_view header, std::string_view n
 
 }  // namespace
 
-Result<std::vector<FormPart>> ParseMultipart(std::string_view content_type, std::string_view body) {
+MultipartReader::MultipartReader(std::string_view content_type, size_t most_parts)
+    : parts_left_(most_parts) {
   const auto boundary = Parameter(content_type, "boundary");
-  if (!boundary || boundary->empty() || boundary->size() > 70) return Malformed("no boundary");
-  const std::string opening = "--" + *boundary;
-  const std::string delimiter = "\r\n" + opening;
-  // What stands before the first boundary is no part.
-  size_t at = 0;
-  if (!body.starts_with(opening)) {
-    at = body.find(delimiter);
-    if (at == std::string_view::npos) return Malformed("the boundary does not occur");
-    at += 2;
+  if (boundary && !boundary->empty() && boundary->size() <= kMaxBoundaryBytes) {
+    delimiter_ = "\r\n--" + *boundary;
   }
-  at += opening.size();
-  std::vector<FormPart> parts;
-  for (;;) {
-    if (body.substr(at).starts_with("--")) return parts;
-    // Blanks may follow a boundary.
-    while (at < body.size() && (body[at] == ' ' || body[at] == '\t')) ++at;
-    if (!body.substr(at).starts_with("\r\n")) return Malformed("a boundary line does not end");
-    at += 2;
-    if (parts.size() == kMaxFormParts) return Malformed("too many parts");
-    FormPart part;
-    bool named = false;
-    for (;;) {
-      const size_t end = body.find("\r\n", at);
-      if (end == std::string_view::npos) return Malformed("cut off in a part's headers");
-      const std::string_view line = body.substr(at, end - at);
-      at = end + 2;
-      if (line.empty()) break;
-      const size_t colon = line.find(':');
-      if (colon == std::string_view::npos) return Malformed("a header without colon");
-      if (EqualsIgnoreCase(TrimBlanks(line.substr(0, colon)), "content-disposition")) {
-        if (auto name = Parameter(line.substr(colon + 1), "name")) {
-          part.name = std::move(*name);
-          named = true;
-        }
-      }
+}
+
+Status MultipartReader::Feed(std::string_view bytes, FormVisitor* visitor) {
+  if (delimiter_.empty()) return Malformed("no boundary");
+  while (!bytes.empty() && state_ != State::kEpilogue) {
+    const std::string_view slice = bytes.substr(0, kFormSliceBytes);
+    bytes.remove_prefix(slice.size());
+    const std::string joined = std::exchange(held_, {}).append(slice);
+    std::string_view in = joined;
+    for (bool moved = true; moved && state_ != State::kEpilogue;) {
+      KDB_ASSIGN_OR_RETURN(moved, state_ == State::kBoundaryLine ? ReadBoundaryLine(&in)
+                                  : state_ == State::kHeaders    ? ReadHeaders(&in, visitor)
+                                                                 : ReadContent(&in, visitor));
     }
-    if (!named) return Malformed("a part without name");
-    // An empty part's delimiter begins with the CRLF that ended its headers.
-    const size_t end = body.find(delimiter, at - 2);
-    if (end == std::string_view::npos) return Malformed("cut off in a part");
-    part.content = end < at ? std::string_view() : body.substr(at, end - at);
-    parts.push_back(std::move(part));
-    at = end + delimiter.size();
+    if (state_ != State::kEpilogue) held_ = in;
   }
+  return {};
+}
+
+Result<bool> MultipartReader::ReadContent(std::string_view* in, FormVisitor* visitor) {
+  const auto* const found = static_cast<const char*>(
+      memmem(in->data(), in->size(), delimiter_.data(), delimiter_.size()));
+  // Without a delimiter, the last bytes may be the beginning of one.
+  const size_t size = found != nullptr ? static_cast<size_t>(found - in->data())
+                                       : in->size() - std::min(in->size(), delimiter_.size() - 1);
+  const size_t skipped = std::min(size, not_content_);
+  not_content_ -= skipped;
+  if (state_ == State::kContent && size > skipped) {
+    KDB_RETURN_IF_ERROR(visitor->Content(in->substr(skipped, size - skipped)));
+  }
+  in->remove_prefix(size);
+  if (found == nullptr) return false;
+  in->remove_prefix(delimiter_.size());
+  if (state_ == State::kContent) KDB_RETURN_IF_ERROR(visitor->EndPart());
+  state_ = State::kBoundaryLine;
+  return true;
+}
+
+Result<bool> MultipartReader::ReadBoundaryLine(std::string_view* in) {
+  if (in->starts_with("--")) {
+    state_ = State::kEpilogue;
+    return true;
+  }
+  // Blanks may follow a boundary.
+  const size_t blanks = std::min(in->find_first_not_of(" \t"), in->size());
+  if (blanks > kMaxHeaderBytes) return Malformed("a boundary line does not end");
+  if (in->size() < blanks + 2) return false;
+  in->remove_prefix(blanks);
+  if (!in->starts_with("\r\n")) return Malformed("a boundary line does not end");
+  if (parts_left_-- == 0) return Malformed("too many parts");
+  state_ = State::kHeaders;
+  return true;
+}
+
+// `in` begins with the line end in front of the first header.
+Result<bool> MultipartReader::ReadHeaders(std::string_view* in, FormVisitor* visitor) {
+  const size_t end = in->substr(0, kMaxHeaderBytes).find("\r\n\r\n");
+  if (end == std::string_view::npos) {
+    if (in->size() >= kMaxHeaderBytes) return Malformed("the headers of a part are too long");
+    return false;
+  }
+  FormPart part;
+  bool named = false;
+  for (size_t at = 2; at < end + 2;) {
+    const std::string_view line = in->substr(at, in->find("\r\n", at) - at);
+    at += line.size() + 2;
+    const size_t colon = line.find(':');
+    if (colon == std::string_view::npos) return Malformed("a header without colon");
+    const std::string_view header = TrimBlanks(line.substr(0, colon));
+    const std::string_view value = line.substr(colon + 1);
+    if (EqualsIgnoreCase(header, "content-type")) part.content_type = TrimBlanks(value);
+    if (!EqualsIgnoreCase(header, "content-disposition")) continue;
+    if (auto name = Parameter(value, "name")) {
+      part.name = std::move(*name);
+      part.file_name = Parameter(value, "filename");
+      named = true;
+    }
+  }
+  if (!named) return Malformed("a part without name");
+  in->remove_prefix(end + 2);
+  not_content_ = 2;
+  state_ = State::kContent;
+  KDB_RETURN_IF_ERROR(visitor->BeginPart(part));
+  return true;
+}
+
+Status MultipartReader::Finish() const {
+  if (delimiter_.empty()) return Malformed("no boundary");
+  if (state_ == State::kEpilogue) return {};
+  return Malformed(state_ == State::kPreamble ? "the boundary does not occur"
+                                              : "the body is cut off");
 }
 
 }  // namespace kalamdb::server

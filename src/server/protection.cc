@@ -64,11 +64,16 @@ size_t LimitBody(const ServerContext& context, const RequestHead& head, size_t l
              : limit;
 }
 
+bool MayUpload(const RequestHead& head) {
+  return head.method == Method::kPost && HasFormBody(head) && head.path() == "/v1/api/sql" &&
+         !head.has(Header::kContentEncoding) && !head.has(Header::kTicket);
+}
+
 std::optional<Response> Protect(ServerContext* context, const RequestHead& head,
                                 const IpAddress& client) {
   const RateLimitSection& limits = context->config.rate_limit;
   if (!limits.enable_connection_protection || IsFromNode(*context, head)) return std::nullopt;
-  if (head.content_length > limits.request_body_limit_bytes) {
+  if (head.content_length > limits.request_body_limit_bytes && !MayUpload(head)) {
     return Response::Json(
         413, fmt::format(R"({{"error":"BODY_TOO_LARGE","message":"Request body exceeds maximum )"
                          R"(allowed size","size_bytes":{},"max_bytes":{}}})",

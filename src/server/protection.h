@@ -22,6 +22,9 @@ const std::shared_ptr<MemoryBudget>& MemoryFor(const ServerContext& context,
 std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const RequestHead& head);
 // What a body may have that the route takes up to `limit`, also once it is unpacked.
 size_t LimitBody(const ServerContext& context, const RequestHead& head, size_t limit);
+// Whether it is a form with SQL that may carry files: the limits of [files] bound it then, and not
+// those of bodies.
+bool MayUpload(const RequestHead& head);
 // The refusal of a request; nothing: go on.
 std::optional<Response> Protect(ServerContext* context, const RequestHead& head,
                                 const IpAddress& client);

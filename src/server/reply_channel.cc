@@ -42,6 +42,7 @@ bool ReplyChannel::Begin(Response head) {
   if (state_ != State::kOpen || gone_.load(std::memory_order_acquire)) return false;
   state_ = State::kStreaming;
   auto streaming = std::make_unique<Streaming>();
+  if (head.length) framed_ = false;
   streaming->head = std::move(head);
   streaming_ = std::move(streaming);
   Schedule();

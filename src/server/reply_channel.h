@@ -93,7 +93,7 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
   const std::shared_ptr<IoLoop> loop_;
   AnsweredStream* connection_;  // the loop's thread; null: gone
   AnswerContext answer_;
-  const bool framed_;
+  bool framed_;  // the computing side
   MemoryShare memory_;
   bool delivering_ = false;     // the loop's thread; a part of a stream has come
   State state_ = State::kOpen;  // the computing side

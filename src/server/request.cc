@@ -38,6 +38,10 @@ std::string_view TrimBlanks(std::string_view text) {
   return text;
 }
 
+bool HasFormBody(const RequestHead& head) {
+  return StartsWithIgnoreCase(head.value(Header::kContentType), "multipart/form-data");
+}
+
 bool HasJsonBody(const RequestHead& head) {
   constexpr std::string_view kSuffix = "+json";
   const std::string_view header = head.value(Header::kContentType);

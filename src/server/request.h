@@ -37,6 +37,8 @@ enum class Header : uint8_t {
   kTransferEncoding,
   kAcceptEncoding,
   kIfNoneMatch,
+  kRange,
+  kIfRange,
   kLastEventId,
   kTicket,  // cluster/ticket.h
   kCount
@@ -74,6 +76,7 @@ bool StartsWithIgnoreCase(std::string_view text, std::string_view prefix);
 std::string_view TrimBlanks(std::string_view text);
 // Whether Content-Type says so.
 bool HasJsonBody(const RequestHead& head);
+bool HasFormBody(const RequestHead& head);
 // Whether a comma-separated header value names `token`, in any case.
 bool ListHasToken(std::string_view list, std::string_view token);
 

@@ -101,6 +101,10 @@ class HeadReader final : public http::basic_parser<true> {
         return Keep(Header::kAcceptEncoding, value);
       case http::field::if_none_match:
         return Keep(Header::kIfNoneMatch, value);
+      case http::field::range:
+        return Keep(Header::kRange, value);
+      case http::field::if_range:
+        return Keep(Header::kIfRange, value);
       default:
         break;
     }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -31,6 +32,8 @@ struct Response {
   std::shared_ptr<const IssuerAnswer> issuer_answer = {};
   // Instead of an answer: `body` is the whole request, which is read again.
   bool requeued = false;
+  // Of an answer in parts, when it is known ahead: they are sent as they are, not as chunks.
+  std::optional<uint64_t> length = {};
 
   static Response Json(int status, std::string body) {
     return {status, kJsonType, std::move(body), {}};

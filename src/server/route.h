@@ -13,6 +13,7 @@
 
 namespace kalamdb::server {
 
+class BodyStream;
 class HttpConnection;
 class ReplyChannel;
 struct ServerContext;
@@ -29,6 +30,8 @@ struct Exchange {
   std::string_view body;       // not chunked; compressed for routes that unpack it themselves
   int64_t started_micros = 0;  // monotonic
   MemoryShare memory;          // what the request holds; moves on with Defer
+  // Instead of `body`: it went here while it arrived (Route::OpenStream).
+  std::shared_ptr<BodyStream> stream;
   // Of a token whose issuer has to be asked first, which takes a worker. The request is begun anew
   // when that is done, with what came of it.
   std::string_view foreign_token;
@@ -57,6 +60,9 @@ class Route {
   virtual ~Route() = default;
   // The head is there, the body need not be: an answer refuses the request before its body is read.
   virtual std::optional<Response> Admit(Exchange*) const { return std::nullopt; }
+  // After that: where the body goes while it arrives, whatever its length. Null: the connection
+  // collects it, up to body_limit.
+  virtual std::shared_ptr<BodyStream> OpenStream(Exchange*) const { return nullptr; }
   [[nodiscard]] virtual size_t body_limit(const RequestHead& head) const = 0;
   [[nodiscard]] virtual Response RefuseBody(const Exchange& exchange, BodyFault fault) const = 0;
   virtual void Handle(Exchange* exchange) const = 0;

@@ -42,7 +42,7 @@ std::unique_ptr<Router> MakeRouter() {
   AddExportRoute(router.get());
   AddTopicRoutes(router.get());
   AddMetricsRoutes(router.get());
-  AddAbsentRoutes(router.get());
+  AddFileRoutes(router.get());
   return router;
 }
 

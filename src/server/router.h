@@ -45,7 +45,7 @@ void AddWebRoutes(Router* router);
 void AddExportRoute(Router* router);
 void AddMetricsRoutes(Router* router);
 void AddTopicRoutes(Router* router);
-void AddAbsentRoutes(Router* router);
+void AddFileRoutes(Router* router);
 void AddClusterRoutes(Router* router);
 void AddForwardRoutes(Router* router);
 

@@ -6,6 +6,7 @@
 #include "server/reply_channel.h"
 #include "server/router.h"
 #include "server/server_context.h"
+#include "server/sql_form.h"
 #include "topics/wire.h"
 
 namespace kalamdb::server {
@@ -86,6 +87,16 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
 
 class ForwardRoute final : public Route {
  public:
+  // A request is forwarded whole, and again should the lead change: it has to fit into the memory.
+  std::optional<Response> Admit(Exchange* x) const override {
+    const RequestHead& head = x->head;
+    if (!MayUpload(head)) return std::nullopt;
+    const bool fits =
+        !head.chunked && head.content_length <= LimitBody(*x->context, head, kMaxFormBytes);
+    if (fits) return std::nullopt;
+    if (auto refusal = RequireBearer(x)) return refusal;
+    return NotLeader(*x);
+  }
   [[nodiscard]] size_t body_limit(const RequestHead&) const override { return kMostForwarded; }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
     return Response::Empty(fault == BodyFault::kNoMemory   ? 503
@@ -97,6 +108,8 @@ class ForwardRoute final : public Route {
   [[nodiscard]] bool forwards() const override { return true; }
 
   void Handle(Exchange* x) const override {
+    // This node led when the upload began.
+    if (x->stream != nullptr) return x->Answer(NotLeader(*x));
     ForwardedRequest request;
     request.http.method = MethodName(x->head.method);
     request.http.path = x->head.target;
@@ -106,9 +119,14 @@ class ForwardRoute final : public Route {
     request.chunked = x->head.chunked;
     request.ticket = TicketOf(*x->context, x->head);
     constexpr std::pair<Header, const char*> kPassed[] = {
-        {Header::kAuthorization, "Authorization"}, {Header::kCookie, "Cookie"},
-        {Header::kRequestId, "X-Request-ID"},      {Header::kContentEncoding, "Content-Encoding"},
-        {Header::kTraceParent, "traceparent"},     {Header::kIfNoneMatch, "If-None-Match"}};
+        {Header::kAuthorization, "Authorization"},
+        {Header::kCookie, "Cookie"},
+        {Header::kRequestId, "X-Request-ID"},
+        {Header::kContentEncoding, "Content-Encoding"},
+        {Header::kTraceParent, "traceparent"},
+        {Header::kIfNoneMatch, "If-None-Match"},
+        {Header::kRange, "Range"},
+        {Header::kIfRange, "If-Range"}};
     for (const auto& [header, name] : kPassed) {
       if (!x->head.has(header)) continue;
       request.http.headers += fmt::format("{}: {}\r\n", name, x->head.value(header));
@@ -121,7 +139,17 @@ class ForwardRoute final : public Route {
 
 }  // namespace
 
+Response NotLeader(const Exchange& exchange) {
+  const std::string leader = exchange.context->deps.cluster->LeaderAddress();
+  Response response = EnvelopeError(
+      exchange, 503, "NOT_LEADER",
+      "Not leader for shard. " + (leader.empty() ? "Leader unknown" : "Leader: " + leader));
+  response.headers = kRetrySoon;
+  return response;
+}
+
 void AddForwardRoutes(Router* router) {
+  router->AddPrefix(Method::kGet, "/api/v1/files/", std::make_unique<ForwardRoute>());
   router->AddPrefix(Method::kGet, "/v1/", std::make_unique<ForwardRoute>());
   router->AddPrefix(Method::kPost, "/v1/", std::make_unique<ForwardRoute>());
 }

@@ -8,6 +8,7 @@
 #include "server/router.h"
 #include "server/server_context.h"
 #include "server/sql_body.h"
+#include "server/sql_form.h"
 
 namespace kalamdb::server {
 
@@ -15,9 +16,8 @@ namespace {
 
 constexpr size_t kMaxJsonBody = 2097152;
 
-bool IsForm(const RequestHead& head) {
-  return StartsWithIgnoreCase(head.value(Header::kContentType), "multipart/form-data");
-}
+// A longer form is read while it arrives.
+constexpr size_t kMostFormCollected = 64 << 10;
 
 class SqlRoute final : public Route {
  public:
@@ -33,9 +33,22 @@ class SqlRoute final : public Route {
     return std::nullopt;
   }
 
+  std::shared_ptr<BodyStream> OpenStream(Exchange* x) const override {
+    const RequestHead& head = x->head;
+    if (!MayUpload(head)) return nullptr;
+    const size_t limit = LimitBody(*x->context, head, kMaxFormBytes);
+    if (!head.chunked && head.content_length <= std::min(limit, kMostFormCollected)) return nullptr;
+    Response busy = RefuseBody(*x, BodyFault::kNoMemory);
+    busy.headers = kRetrySoon;
+    return std::make_shared<BodyStream>(
+        MakeSqlFormReader(x->context, head.value(Header::kContentType), CallerOf(*x),
+                          x->started_micros, limit),
+        x->context->deps.uploads, x->identity.user, x->context->request_memory, std::move(busy));
+  }
+
   [[nodiscard]] size_t body_limit(const RequestHead& head) const override {
     // The protection layer has its own, configured bound for bodies with a length.
-    return IsForm(head) ? kMaxFormBody : kMaxJsonBody;
+    return HasFormBody(head) ? kMaxFormBytes : kMaxJsonBody;
   }
 
   [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault fault) const override {
@@ -51,10 +64,11 @@ class SqlRoute final : public Route {
   [[nodiscard]] bool unpacks() const override { return true; }
 
   void Handle(Exchange* x) const override {
+    if (x->stream != nullptr) return x->stream->Finish(x->Defer());
     Asked asked;
     asked.context = x->context;
     asked.started_micros = x->started_micros;
-    if (IsForm(x->head)) {
+    if (HasFormBody(x->head)) {
       asked.form = x->head.value(Header::kContentType);
     } else if (!HasJsonBody(x->head)) {
       return x->Answer(
@@ -67,16 +81,16 @@ class SqlRoute final : public Route {
       return x->Answer(RefuseBody(*x, BodyFault::kBadEncoding));
     }
     asked.limit = LimitBody(*x->context, x->head, body_limit(x->head));
-    asked.request.role = x->identity.role;
-    asked.request.client_ip = x->client.ToString();
-    asked.request.request_id = x->head.value(Header::kRequestId);
-    asked.request.user = std::move(x->identity.user);
+    asked.request = CallerOf(*x);
     const std::string_view body = x->body;
     asked.channel = x->Defer();
-    if (!packed && body.size() <= kReadAtOnce) return Read(std::move(asked), body);
+    const bool form = !asked.form.empty();
+    if (!packed && !form && body.size() <= kReadAtOnce) return Read(std::move(asked), body);
     // Unpacking and reading a long body would hold up the thread's other connections.
-    engine::WorkerPool* const workers = asked.context->deps.bodies;
-    asked.request.arrived_micros = asked.context->deps.clock->MonotonicMicros();
+    const ServerDeps& deps = asked.context->deps;
+    engine::WorkerPool* const workers = form ? deps.uploads : deps.bodies;
+    // The time that files take to be stored is not the statement's.
+    if (!form) asked.request.arrived_micros = deps.clock->MonotonicMicros();
     const auto shared = std::make_shared<Asked>(std::move(asked));
     engine::Job job;
     job.account = shared->request.user;
@@ -96,7 +110,7 @@ class SqlRoute final : public Route {
   }
 
  private:
-  // Longer bodies, and compressed ones, are read by a worker.
+  // Longer bodies, compressed ones and forms are read by a worker.
   static constexpr size_t kReadAtOnce = 32 << 10;
 
   // A request on its way to the engine.
@@ -108,6 +122,15 @@ class SqlRoute final : public Route {
     engine::SqlRequest request;
     std::shared_ptr<ReplyChannel> channel;
   };
+
+  static engine::SqlRequest CallerOf(const Exchange& x) {
+    engine::SqlRequest request;
+    request.user = x.identity.user;
+    request.role = x.identity.role;
+    request.client_ip = x.client.ToString();
+    request.request_id = x.head.value(Header::kRequestId);
+    return request;
+  }
 
   static void Refuse(const Asked& asked, int status, std::string_view code, std::string message) {
     ErrorReply reply;
@@ -140,42 +163,26 @@ class SqlRoute final : public Route {
 
   // `memory`: of the body, until the answer is made.
   static void Read(Asked asked, std::string_view text, MemoryShare memory = {}) {
+    if (!asked.form.empty()) return ReadForm(std::move(asked), text);
     SqlBody body;
-    const Status status =
-        asked.form.empty() ? ParseSqlJson(text, &body) : ParseSqlForm(asked.form, text, &body);
+    const Status status = ParseSqlJson(text, &body);
     if (!status.ok()) {
-      return Refuse(asked, 400, WireCode(status.code()), std::string(status.message()));
+      return Refuse(asked, 400, BodyErrorCode(status.code()), std::string(status.message()));
     }
     auto answer = std::make_shared<JsonAnswer>(std::move(asked.channel), asked.request.role,
                                                &asked.context->temp_directory);
     answer->Hold(std::move(memory));
-    engine::SqlRequest& request = asked.request;
-    request.sql = std::move(body.sql);
-    request.params = std::move(body.params);
-    request.has_params = body.has_params;
-    request.atomic = body.atomic;
-    request.read_only = body.read_only;
-    request.begins_transaction = body.begins_transaction;
-    request.transaction = std::move(body.transaction);
-    request.ns = std::move(body.ns);
-    asked.context->deps.sql->Execute(std::move(request), std::move(answer));
+    FillRequest(std::move(body), &asked.request);
+    asked.context->deps.sql->Execute(std::move(asked.request), std::move(answer));
   }
 
-  static constexpr size_t kMaxFormBody = 10485760;
-
-  static std::string_view WireCode(ErrorCode code) {
-    switch (code) {
-      case ErrorCode::kInvalidParameter:
-        return "INVALID_PARAMETER";
-      case ErrorCode::kParameterBinding:
-        return "SQL_EXECUTION_ERROR";
-      case ErrorCode::kInvalidSql:
-        return "INVALID_SQL";
-      case ErrorCode::kEmptySql:
-        return "EMPTY_SQL";
-      default:
-        return "INVALID_INPUT";
-    }
+  static void ReadForm(Asked asked, std::string_view text) {
+    std::unique_ptr<BodyReader> reader = MakeSqlFormReader(
+        asked.context, asked.form, std::move(asked.request), asked.started_micros, asked.limit);
+    std::optional<Response> refusal = reader->Read(text);
+    if (!refusal) return reader->Finish(asked.channel);
+    reader.reset();
+    asked.channel->Complete(std::move(*refusal));
   }
 };
 

@@ -15,7 +15,8 @@ namespace {
 std::string PageHeaders() {
   return fmt::format(
       "content-security-policy: default-src 'none'; script-src 'self'; style-src 'self' '{}'; "
-      "style-src-attr 'unsafe-inline'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; "
+      "style-src-attr 'unsafe-inline'; img-src 'self' data: blob:; frame-src blob:; connect-src "
+      "'self'; base-uri 'none'; "
       "form-action 'none'; frame-ancestors 'none'\r\n"
       "referrer-policy: no-referrer\r\n",
       StyleDigest());

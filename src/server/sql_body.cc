@@ -3,7 +3,6 @@
 
 #include "base/ids.h"
 #include "server/json_visit.h"
-#include "server/multipart.h"
 
 namespace kalamdb::server {
 
@@ -163,33 +162,45 @@ Status ParseSqlJson(std::string_view body, SqlBody* out) {
   return reader.Finish();
 }
 
-Status ParseSqlForm(std::string_view content_type, std::string_view body, SqlBody* out) {
-  KDB_ASSIGN_OR_RETURN(std::vector<FormPart> parts, ParseMultipart(content_type, body));
-  bool has_namespace = false;
-  std::optional<std::string_view> params;
-  for (const FormPart& part : parts) {
-    if (part.name.starts_with("file:")) {
-      return Status(ErrorCode::kInvalidInput, "File uploads are not supported yet");
-    }
-    if (part.name == "sql") {
-      out->sql = part.content;
-    } else if (part.name == "params") {
-      params = part.content;
-    } else if (part.name == "namespace_id") {
-      out->ns = part.content;
-      has_namespace = true;
-    }
-  }
+Status ParseSqlFields(SqlFields fields, SqlBody* out) {
+  out->sql = std::move(fields.sql);
+  out->ns = fields.ns.value_or("");
   if (IsBlank(out->sql)) return Status(ErrorCode::kEmptySql, "SQL statement is required");
-  if (params) {
+  if (fields.params) {
     ParamsJson reader(out);
-    if (Status s = VisitJsonArray(*params, &reader); !s.ok()) {
+    if (Status s = VisitJsonArray(*fields.params, &reader); !s.ok()) {
       if (s.code() != ErrorCode::kInvalidInput) return s;
       return Status(ErrorCode::kInvalidParameter, fmt::format("Invalid params: {}", s.message()));
     }
     KDB_RETURN_IF_ERROR(reader.Finish());
   }
-  return CheckBody(out, has_namespace);
+  return CheckBody(out, fields.ns.has_value());
+}
+
+void FillRequest(SqlBody body, engine::SqlRequest* request) {
+  request->sql = std::move(body.sql);
+  request->params = std::move(body.params);
+  request->has_params = body.has_params;
+  request->atomic = body.atomic;
+  request->read_only = body.read_only;
+  request->begins_transaction = body.begins_transaction;
+  request->transaction = std::move(body.transaction);
+  request->ns = std::move(body.ns);
+}
+
+std::string_view BodyErrorCode(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kInvalidParameter:
+      return "INVALID_PARAMETER";
+    case ErrorCode::kParameterBinding:
+      return "SQL_EXECUTION_ERROR";
+    case ErrorCode::kInvalidSql:
+      return "INVALID_SQL";
+    case ErrorCode::kEmptySql:
+      return "EMPTY_SQL";
+    default:
+      return "INVALID_INPUT";
+  }
 }
 
 }  // namespace kalamdb::server

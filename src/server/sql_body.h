@@ -1,11 +1,13 @@
 // The body of POST /v1/api/sql, as JSON or as a multipart form.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/status.h"
+#include "engine/sql_service.h"
 #include "types/datum.h"
 
 namespace kalamdb::server {
@@ -31,6 +33,15 @@ inline constexpr size_t kMaxSqlBytes = 1048576;
 // kParameterBinding: too many of them. kInvalidSql: text too long. kEmptySql: a form without
 // statement.
 Status ParseSqlJson(std::string_view body, SqlBody* out);
-Status ParseSqlForm(std::string_view content_type, std::string_view body, SqlBody* out);
+// The parts of a form that are no files.
+struct SqlFields {
+  std::string sql;
+  std::optional<std::string> params, ns;
+};
+Status ParseSqlFields(SqlFields fields, SqlBody* out);
+// Moves it into a request that has its caller already.
+void FillRequest(SqlBody body, engine::SqlRequest* request);
+// What a client is told of such an error: the code of the answer.
+std::string_view BodyErrorCode(ErrorCode code);
 
 }  // namespace kalamdb::server

@@ -303,6 +303,7 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
       if (options.on_eviction_due && writer->eviction_due_millis() != kNeverDue) {
         options.on_eviction_due(writer->eviction_due_millis());
       }
+      if (options.on_files_released && writer->releases_files()) options.on_files_released();
       if (options.on_flush_due && writer->flush_due_millis() != kNeverDue) {
         options.on_flush_due(writer->flush_due_millis());
       }

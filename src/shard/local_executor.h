@@ -31,6 +31,8 @@ struct PipelineOptions {
   std::function<void(int64_t due_millis)> on_eviction_due;
   // Likewise for rows of tables with a flush policy.
   std::function<void(int64_t due_millis)> on_flush_due;
+  // Hears on the commit thread that rows have let go of uploaded files; may be empty.
+  std::function<void()> on_files_released;
   // Hears on the commit thread of the node that decides, before the commands are answered; may be
   // empty.
   std::function<void(std::span<const TopicEvent>)> on_topics;

@@ -4,6 +4,7 @@
 
 #include "base/work_meter.h"
 #include "catalog/meta_keys.h"
+#include "shard/file_references.h"
 #include "shard/purge_queue.h"
 #include "shard/shard_map.h"
 #include "storage/keys.h"
@@ -65,7 +66,7 @@ Result<std::vector<TableId>> OwnerEraser::OwnedTables() const {
   return ids;
 }
 
-// Prefixes of the owner's entries in the indexes of a table.
+// Prefixes of the owner's entries in the indexes of a table, and of its references to files.
 Result<std::vector<std::string>> OwnerEraser::IndexScopes(TableId id) const {
   std::vector<std::string> scopes;
   const auto table = catalog_->FindTableById(id);
@@ -73,6 +74,9 @@ Result<std::vector<std::string>> OwnerEraser::IndexScopes(TableId id) const {
   KDB_RETURN_IF_ERROR(table.status());
   for (const catalog::IndexInfo& index : (*table)->indexes) {
     scopes.push_back(storage::IndexPrefix(id, index.number, owner_));
+  }
+  if (std::ranges::any_of((*table)->versions, &Schema::has_files)) {
+    scopes.push_back(storage::IndexPrefix(id, kFileReferenceIndex, owner_));
   }
   return scopes;
 }

@@ -6,6 +6,7 @@
 #include "catalog/meta_keys.h"
 #include "catalog/stored_row.h"
 #include "shard/decision.h"
+#include "shard/file_references.h"
 #include "types/row_codec.h"
 
 namespace kalamdb::shard {
@@ -214,6 +215,12 @@ Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange
   if (!to.table->indexes.empty() || !to.table->referrers.empty()) {
     KDB_RETURN_IF_ERROR(ChangeIndexes(to, *w, removed, newest));
   }
+  if (to.table->schema->has_files()) {
+    const IndexedRow row{to.owner, w->key, RowBefore(*w, newest),
+                         removed ? std::string_view() : std::string_view(w->row)};
+    KDB_ASSIGN_OR_RETURN(const bool released, ChangeFileReferences(*to.table, row, seq, &writes));
+    releases_files_ |= released;
+  }
   if (!to.table->routes.empty()) {
     KDB_RETURN_IF_ERROR(topics_.Note({to.table, to.owner, OperationOf(kind), w->key, w->row},
                                      RowBefore(*w, newest)));
@@ -381,6 +388,7 @@ void ShardWriter::Clear(bool applied) {
   index_entries_.Clear();
   topics_.Clear(applied);
   purge_due_millis_ = eviction_due_millis_ = flush_due_millis_ = kNeverDue;
+  releases_files_ = false;
 }
 
 void ShardWriter::Shrink(size_t max_bytes) {

@@ -59,6 +59,8 @@ class ShardWriter {
   [[nodiscard]] int64_t eviction_due_millis() const { return eviction_due_millis_; }
   // Likewise for rows that may have to be flushed.
   [[nodiscard]] int64_t flush_due_millis() const { return flush_due_millis_; }
+  // Whether a row of the record lets go of an uploaded file.
+  [[nodiscard]] bool releases_files() const { return releases_files_; }
   // After Finish.
   [[nodiscard]] std::span<const TopicEvent> topic_events() const { return topics_.events(); }
   // The newest version of all shards.
@@ -138,6 +140,7 @@ class ShardWriter {
   int64_t purge_due_millis_ = kNeverDue;
   int64_t eviction_due_millis_ = kNeverDue;
   int64_t flush_due_millis_ = kNeverDue;
+  bool releases_files_ = false;
   std::string row_key_, seq_key_, read_buffer_;
 };
 

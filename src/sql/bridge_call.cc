@@ -74,6 +74,12 @@ ExprPtr Bridge::ToCall(const PgQuery__FuncCall& m) {
     Refuse(fmt::format("Invalid function '{}'.", fmt::join(name, ".")), location);
     return nullptr;
   }
+  // A form has put its files in the place of these (file_placeholders.h).
+  if (name.back() == "file" && m.n_args == 1) {
+    error_ = Status(ErrorCode::kInvalidInput, "FILE placeholders require multipart/form-data")
+                 .At(location);
+    return nullptr;
+  }
   if (m.func_variadic) Unsupported("VARIADIC");
   if (internal && m.funcformat == PG_QUERY__COERCION_FORM__COERCE_SQL_SYNTAX) {
     return SqlSyntaxCall(name[1], m, location);

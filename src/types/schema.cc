@@ -27,7 +27,10 @@ Status CheckTextLength(const Column& column, const Datum& value) {
 
 Schema::Schema(uint32_t version, std::vector<Column> columns)
     : version_(version), columns_(std::move(columns)) {
-  for (const Column& column : columns_) has_lengths_ |= column.max_length != 0;
+  for (const Column& column : columns_) {
+    has_lengths_ |= column.max_length != 0;
+    has_files_ |= column.type.kind == TypeKind::kFile;
+  }
   assert(columns_.size() <= std::numeric_limits<int16_t>::max());
   seq_ = deleted_ = columns_.size();
   slots_.reserve(columns_.size());

@@ -89,6 +89,8 @@ class Schema {
   [[nodiscard]] std::optional<size_t> primary_key() const { return primary_key_; }
   // Whether a column has a max_length.
   [[nodiscard]] bool has_lengths() const { return has_lengths_; }
+  // Whether a column is of the type FILE.
+  [[nodiscard]] bool has_files() const { return has_files_; }
   // Ordinals of _seq and _deleted; size() in a schema without them.
   [[nodiscard]] size_t seq_ordinal() const { return seq_; }
   [[nodiscard]] size_t deleted_ordinal() const { return deleted_; }
@@ -101,7 +103,7 @@ class Schema {
 
  private:
   uint32_t version_;
-  bool has_lengths_ = false;
+  bool has_lengths_ = false, has_files_ = false;
   std::vector<Column> columns_;
   std::vector<uint16_t> stored_;
   std::vector<int16_t> slots_;

@@ -66,6 +66,10 @@ class Javascript(unittest.TestCase):
         self.assertIn(b"connect", gzip.decompress(packed))
         self.assertLessEqual(len(packed), 6 << 10)
 
+    def test_files(self):
+        self.root.sql("CREATE USER TABLE js.photos (id INT PRIMARY KEY, image FILE)")
+        self.assertEqual(self.run_script("files.mjs"), ["meow", "ow", "A form cannot be part of a transaction", "FILE_NOT_FOUND: File not found"])
+
     def test_options(self):
         self.root.sql("CREATE USER TABLE js.docs (id INT PRIMARY KEY, doc JSON)")
         self.assertEqual(self.run_script("options.mjs"), {"user": "reader", "newest": ['{"id":3}', '{"id":2}'], "status": ["online", "offline"],

@@ -8,6 +8,7 @@ import subprocess
 
 from kalamcli import ServedCase
 from scripted import Script, read_head
+from uploads import download
 
 
 class TestKalamScripts(ServedCase):
@@ -52,7 +53,7 @@ class TestKalamScripts(ServedCase):
 
 
 class TestKalamUploads(ServedCase):
-    """The server parses the form and refuses files; a scripted one shows what was sent."""
+    """A scripted server shows what was sent."""
 
     def test_files_travel_as_parts_of_a_form(self):
         received = []
@@ -85,9 +86,11 @@ class TestKalamUploads(ServedCase):
         self.assertIn(b'name="file:b.txt"; filename="b.txt"\r\nContent-Type: application/octet-stream\r\n\r\ntext', parts[2])
 
     def test_the_server_reads_the_form(self):
-        path = self.write("x.bin", b"\x00\r\n--kalam\r\n" * 1000)
-        text = self.fails("-c", "INSERT INTO a.b (f) VALUES (file('%s'))" % path)
-        self.assertIn("Error: File uploads are not supported yet", text)
+        content = b"\x00\r\n--kalam\r\n" * 100000
+        path = self.write("x.bin", content)
+        self.root.sql("CREATE USER TABLE default.sent (id INT PRIMARY KEY, f FILE)")
+        self.ok("-c", "INSERT INTO sent VALUES (1, file('%s'))" % path)
+        self.assertEqual(download(self.root, "default.sent", self.root.value("SELECT f FROM default.sent"))[2], content)
 
     def test_what_cannot_be_sent_is_said_before_anything_is(self):
         for sql, message in (("SELECT file('/no/such.bin')", "File error: File not found: /no/such.bin"),
@@ -108,5 +111,5 @@ class TestKalamUploads(ServedCase):
         self.addCleanup(server.close)
         text = self.fails("--token", self.root.token, "-c", "INSERT INTO a.b (f) VALUES (file('%s'))" % path, login=False,
                           url=server.url)
-        self.assertIn("File uploads are not supported yet", text)
+        self.assertIn("Table 'a:b' not found", text)
         self.assertEqual(server.connections, 1)

@@ -1,4 +1,4 @@
-// Bodies of /v1/api/sql, as JSON and as a form: no crash, bounds kept.
+// Bodies of /v1/api/sql, as JSON and as the fields of a form: no crash, bounds kept.
 #include <cstdint>
 #include <cstdlib>
 #include <string>
@@ -13,6 +13,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     if (json.sql.size() > kMaxSqlBytes || json.params.size() > kMaxReadParams) std::abort();
     if (json.has_params == json.params.empty()) std::abort();
   }
-  (void)ParseSqlForm("multipart/form-data; boundary=b", bytes, &form);
+  (void)ParseSqlFields({"x", std::string(bytes), std::string(bytes.substr(0, 8))}, &form);
   return 0;
 }

@@ -78,9 +78,11 @@ interface GridProps {
   sort?: (column: string) => void;
   open?: (row: Row) => void;
   actions?: (row: Row) => ComponentChildren;
+  /** What stands in a cell in the place of its text; null: the text. */
+  cell?: (column: Column, value: unknown) => ComponentChildren;
 }
 
-export function Grid({caption, columns, rows, keyOf, fresh, order, sort, open, actions}: GridProps) {
+export function Grid({caption, columns, rows, keyOf, fresh, order, sort, open, actions, cell}: GridProps) {
   const direction = (column: Column) =>
     order?.by !== column.name ? undefined : order.descending ? 'descending' : 'ascending';
   return (
@@ -105,7 +107,7 @@ export function Grid({caption, columns, rows, keyOf, fresh, order, sort, open, a
                 const text = shown(column, row[column.name]);
                 return (
                   <td key={column.name} class={isNumeric(column) ? 'number' : undefined} title={text.length > 60 ? text.slice(0, 2000) : undefined}>
-                    {row[column.name] === null ? <i>null</i> : text.slice(0, 500)}
+                    {row[column.name] === null ? <i>null</i> : cell?.(column, row[column.name]) ?? text.slice(0, 500)}
                   </td>
                 );
               })}

@@ -2,6 +2,7 @@
 import {useCallback, useEffect, useMemo, useRef, useState} from 'preact/hooks';
 import {Link, useLocation} from 'wouter-preact';
 import type {Change} from '../../sdk/javascript/kalam.js';
+import {FileCell, FileDialog, fileRefOf, type FileRef} from './files';
 import {Dialog, Field, Grid, Problem, useAction, useRows} from './parts';
 import {db, isAdmin, messageOf, name, quote, shown, visible, written, type Column, type Row} from './server';
 
@@ -97,6 +98,12 @@ function Table({schema, table}: {schema: string; table: string}) {
   const [everybody] = useRows(isAdmin() && !isSystem(schema) ? `SELECT logical_rows FROM system.tables WHERE table_type = 'user' AND namespace_id = ${quote(schema)}
     AND table_name = ${quote(table)}` : null, 10);
   const problem = shapeProblem || window.problem || askedProblem;
+  const [file, setFile] = useState<FileRef | null>(null);
+  const place = {schema, table, owner};
+  const cell = (column: Column, value: unknown) => {
+    const ref = column.data_type === 'File' ? fileRefOf(value) : null;
+    return ref && <FileCell place={place} file={ref} open={() => setFile(ref)} />;
+  };
   const sort = (by: string) => setOrder(order?.by === by && order.descending ? null : {by, descending: order?.by === by});
   return (
     <section>
@@ -117,9 +124,10 @@ function Table({schema, table}: {schema: string; table: string}) {
       )}
       {rows && !problem && (
         <Grid caption={`Rows of ${schema}.${table}`} columns={columns} rows={rows} keyOf={live ? window.keyOf : undefined}
-              fresh={live ? window.fresh : undefined} order={order ?? undefined} sort={sort} open={live ? setOpen : undefined} />
+              fresh={live ? window.fresh : undefined} order={order ?? undefined} sort={sort} open={live ? setOpen : undefined} cell={cell} />
       )}
       {rows?.length === size && !problem && <button type="button" onClick={() => setSize(size + PAGE)}>More rows</button>}
+      {file && <FileDialog place={place} file={file} close={() => setFile(null)} />}
       {open && <RowDialog full={full} columns={columns} keys={keys} row={open === 'new' ? null : open} close={() => setOpen(null)} />}
     </section>
   );
@@ -129,16 +137,21 @@ function Table({schema, table}: {schema: string; table: string}) {
 function RowDialog({full, columns, keys, row, close}: {full: string; columns: Column[]; keys: string[]; row: Row | null; close: () => void}) {
   const before = useMemo(() => Object.fromEntries(columns.map(column => [column.name, row ? shown(column, row[column.name]) : ''])), []);
   const [texts, setTexts] = useState<Record<string, string>>(before);
-  const changed = columns.filter(column => texts[column.name] !== before[column.name]);
+  const [files, setFiles] = useState<Record<string, File | undefined>>({});
+  const uploaded = columns.filter(column => files[column.name]);
+  const typed = columns.filter(column => !files[column.name] && texts[column.name] !== before[column.name]);
+  const changed = [...typed, ...uploaded];
   const condition = (first: number) => keys.map((key, i) => `${name(key)} = $${first + i}`).join(' AND ');
-  const values = changed.map(column => written(column, texts[column.name]));
+  const values = typed.map(column => written(column, texts[column.name]));
   const [save, saving, saveProblem] = useAction(async () => {
     const names = changed.map(column => name(column.name));
+    const places = [...typed.map((_, i) => `$${i + 1}`), ...uploaded.map((_, i) => `FILE("${i}")`)];
+    const options = uploaded.length > 0 ? {files: Object.fromEntries(uploaded.map((column, i) => [i, files[column.name]!]))} : {};
     if (row && changed.length > 0) {
-      await db.sql(`UPDATE ${full} SET ${names.map((each, i) => `${each} = $${i + 1}`).join(', ')} WHERE ${condition(changed.length + 1)}`,
-                   [...values, ...keys.map(key => row[key])]);
+      await db.sql(`UPDATE ${full} SET ${names.map((each, i) => `${each} = ${places[i]}`).join(', ')} WHERE ${condition(typed.length + 1)}`,
+                   [...values, ...keys.map(key => row[key])], options);
     }
-    if (!row) await db.sql(`INSERT INTO ${full} (${names.join(', ')}) VALUES (${names.map((_, i) => `$${i + 1}`).join(', ')})`, values);
+    if (!row) await db.sql(`INSERT INTO ${full} (${names.join(', ')}) VALUES (${places.join(', ')})`, values, options);
     close();
   });
   const [remove, removing, removeProblem] = useAction(async () => {
@@ -152,6 +165,11 @@ function RowDialog({full, columns, keys, row, close}: {full: string; columns: Co
           <Field key={column.name} label={`${column.name} (${typeof column.data_type === 'string' ? column.data_type : Object.keys(column.data_type)[0]})`}
                  value={texts[column.name]} change={text => setTexts({...texts, [column.name]: text})}
                  readOnly={row !== null && keys.includes(column.name)} placeholder={row ? 'null' : 'default'} />
+        ))}
+        {columns.filter(column => column.data_type === 'File').map(column => (
+          <label key={column.name} class="field">Upload to {column.name}
+            <input type="file" onChange={event => setFiles({...files, [column.name]: event.currentTarget.files?.[0]})} />
+          </label>
         ))}
         <Problem text={saveProblem || removeProblem} />
         <p class="buttons">

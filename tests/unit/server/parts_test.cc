@@ -288,24 +288,47 @@ TEST(ParseHead, TakesOneLengthOnly) {
             HeadFault::kMalformed);
 }
 
-TEST(Multipart, FindsPartsAndRefusesWhatIsCut) {
-  const std::string type = "multipart/form-data; charset=x; boundary=b";
-  auto parts = ParseMultipart(type,
-                              "preamble\r\n--b\r\ncontent-disposition: form-data; name=\"a "
-                              "\\\"q\\\"\"; filename=\"f\"\r\n\r\n"
-                              "one\r\n--c\r\n--b \r\nX: y\r\nContent-Disposition: form-data; "
-                              "name=e\r\n\r\n\r\n--b--ignored");
-  ASSERT_TRUE(parts.ok()) << parts.status().message();
-  ASSERT_EQ(parts->size(), 2U) << (*parts)[0].content;
-  EXPECT_EQ((*parts)[0].name, "a \"q\"");
-  EXPECT_EQ((*parts)[0].content, "one\r\n--c");
-  EXPECT_EQ((*parts)[1].content, "");
-  for (const char* bad :
-       {"", "--b", "--b\r\n", "--b\r\nContent-Disposition: form-data; name=a\r\n\r\nx",
-        "--b\r\n\r\nx\r\n--b--", "--b\r\nno colon\r\n\r\n\r\n--b--"}) {
-    EXPECT_FALSE(ParseMultipart(type, bad).ok()) << bad;
+// "name|file name|type=content;" for each part, of a body that arrives in pieces of that size.
+Result<std::string> PartsOf(std::string_view type, std::string_view body, size_t piece) {
+  struct Visitor final : FormVisitor {
+    Status BeginPart(const FormPart& part) override {
+      seen += part.name + "|" + part.file_name.value_or("-") + "|" + part.content_type + "=";
+      return {};
+    }
+    Status Content(std::string_view bytes) override {
+      seen += bytes;
+      return {};
+    }
+    Status EndPart() override { return Content(";"); }
+    std::string seen;
+  } visitor;
+  MultipartReader reader(type, 3);
+  for (size_t at = 0; at < body.size(); at += piece) {
+    KDB_RETURN_IF_ERROR(reader.Feed(body.substr(at, piece), &visitor));
   }
-  EXPECT_FALSE(ParseMultipart("multipart/form-data", "--b--").ok());
+  KDB_RETURN_IF_ERROR(reader.Finish());
+  return visitor.seen;
+}
+
+TEST(Multipart, FindsPartsHoweverTheyArriveAndRefusesWhatIsCut) {
+  const std::string type = "multipart/form-data; charset=x; boundary=b";
+  const std::string body =
+      "preamble\r\n--b\r\ncontent-disposition: form-data; name=\"a \\\"q\\\"\"; filename=\"f\"\r\n"
+      "Content-Type: a/b\r\n\r\none\r\n--c\r\n-\r\n--b \r\nX: y\r\nContent-Disposition: form-data; "
+      "name=e\r\n\r\n\r\n--b\r\nContent-Disposition: form-data; name=g\r\n\r\n--b--ignored";
+  for (size_t piece = 1; piece <= body.size(); ++piece) {
+    const auto parts = PartsOf(type, body, piece);
+    ASSERT_TRUE(parts.ok()) << piece << parts.status().message();
+    EXPECT_EQ(*parts, "a \"q\"|f|a/b=one\r\n--c\r\n-;e|-|=;g|-|=;") << piece;
+  }
+  const std::string part = "--b\r\nContent-Disposition: form-data; name=a\r\n\r\nx\r\n";
+  for (const std::string& bad : std::vector<std::string>{
+           "", "--b", "--b\r\n", part, "--b\r\n\r\nx\r\n--b--", "--b\r\nno colon\r\n\r\n\r\n--b--",
+           part + part + part + part + "--b--",
+           "--b\r\nX: " + std::string(9000, 'x') + part.substr(3) + "--b--"}) {
+    EXPECT_FALSE(PartsOf(type, bad, 7).ok()) << bad;
+  }
+  EXPECT_FALSE(PartsOf("multipart/form-data", "--b--", 7).ok());
 }
 
 TEST(Rfc3339, WritesMillisecondsOnlyWhenThereAreSome) {

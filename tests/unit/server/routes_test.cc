@@ -109,7 +109,7 @@ TEST_F(Routes, AFormWithoutFilesWorksLikeJson) {
   r = form(part("params", "[]"));
   EXPECT_TRUE(Has(r, R"("EMPTY_SQL","message":"SQL statement is required")"));
   r = form(part("sql", "x") + part("file:a", "bytes"));
-  EXPECT_TRUE(Has(r, "File uploads are not supported yet"));
+  EXPECT_TRUE(Has(r, "This server stores no files"));
   const std::string cut = part("sql", "echo form");
   r =
       Ask(fmt::format("POST /v1/api/sql HTTP/1.1\r\n{}Content-Type: multipart/form-data; "
@@ -248,13 +248,6 @@ TEST_F(Routes, ClusterHealthShowsOneNode) {
   EXPECT_TRUE(Has(r, R"("role":"leader","status":"active")"));
   EXPECT_EQ(Ask(Get("/v1/api/cluster/health", "X-Forwarded-For: 10.1.2.3\r\n")).body(),
             R"({"error":"Access denied. Cluster health is localhost-only."})");
-}
-
-TEST_F(Routes, AbsentFeaturesAreRefusedClearly) {
-  Start();
-  const HttpResponse r = Ask(Get("/v1/files/a/b/f0001/x.png", Bearer()));
-  EXPECT_EQ(r.result_int(), 501U);
-  EXPECT_TRUE(Has(r, "File downloads are not supported by this version"));
 }
 
 }  // namespace

@@ -281,7 +281,7 @@ class ServerTest : public testing::Test {
     deps.authenticator = authenticator_.get();
     deps.users = users_.get();
     deps.audit = audit_.get();
-    deps.passwords = deps.chores = deps.bodies = workers_.get();
+    deps.passwords = deps.chores = deps.bodies = deps.uploads = workers_.get();
     deps.sql = &sql_;
     deps.sessions = live_ ? &sessions_ : nullptr;
     deps.store = store_.get();

@@ -1,0 +1,52 @@
+// What the store knows of an uploaded file (catalog::UploadKey). It is written before the file, and
+// deleted after it.
+//
+//   1 byte   version
+//   varints  number, size
+//   behind their lengths: SHA-256, storage id, path, uploader
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "catalog/catalog.h"
+#include "storage/hot_store.h"
+#include "types/file_ref.h"
+
+namespace kalamdb::cold {
+
+struct Upload {
+  TableId table = 0;
+  std::string owner;  // empty for SHARED
+  FileKey key;
+  uint64_t number = 0;  // how many came before it in this owner's part: what folders go by
+  uint64_t size = 0;
+  std::string storage_id;
+  std::string path;      // "<directory of the part>/f0001/123-photo.png"
+  std::string uploader;  // whose statement it came with
+
+  [[nodiscard]] std::string scope() const { return storage::OwnerPrefix(table, owner); }
+  [[nodiscard]] std::string_view directory() const;
+  // "f0001/123-photo.png"
+  [[nodiscard]] std::string_view name() const {
+    return std::string_view(path).substr(directory().size() + 1);
+  }
+};
+
+std::string EncodeUpload(const Upload& upload);
+Result<Upload> DecodeUpload(std::string_view key, std::string_view value);
+
+// A null `snapshot` reads the newest state. `scope`: storage::OwnerPrefix.
+Result<std::optional<Upload>> FindUpload(const storage::HotStore& store,
+                                         const storage::Snapshot* snapshot, std::string_view scope,
+                                         int64_t id);
+// Of the parts whose scope begins with `prefix`.
+Status ForEachUpload(const storage::HotStore& store, const storage::Snapshot* snapshot,
+                     std::string_view prefix, const std::function<Status(const Upload&)>& visit);
+// Whether a row names the file.
+Result<bool> IsInUse(const storage::HotStore& store, const storage::Snapshot* snapshot,
+                     catalog::Catalog* catalog, const Upload& upload);
+
+}  // namespace kalamdb::cold

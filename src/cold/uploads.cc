@@ -1,0 +1,252 @@
+#include "cold/uploads.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/bytes.h"
+#include "catalog/meta_keys.h"
+#include "cold/segment_paths.h"
+#include "shard/file_references.h"
+
+namespace kalamdb::cold {
+namespace {
+
+using storage::Family;
+
+constexpr size_t kUploadCommitBytes = 32 << 10;
+constexpr size_t kUnusedAtOnce = 256;
+// Between two looks whether older readers have ended: as long as it has waited, within these.
+constexpr int64_t kLeastReaderPauseMillis = 100, kMostReaderPauseMillis = 5000;
+constexpr int64_t kStorageAwayPauseMillis = 60'000;
+
+storage::Iterator WalkPrefix(const storage::HotStore& store, Family family, std::string_view prefix,
+                             const storage::Snapshot* snapshot) {
+  storage::Iterator it = store.NewIterator(family, prefix, storage::PrefixEnd(prefix), snapshot);
+  it.SeekToFirst();
+  return it;
+}
+
+}  // namespace
+
+Uploads::Uploads(UploadDeps deps, jobs::Jobs* jobs) : deps_(std::move(deps)) {
+  jobs::RecurringType type;
+  type.name = "file_cleanup";
+  type.prefix = "FC";
+  type.parameters = "{}";
+  type.round_millis = kLeastReaderPauseMillis;
+  type.run = [this](jobs::JobContext& context) { return Collect(context.stop); };
+  collection_ = jobs->Register(std::move(type));
+}
+
+void Uploads::CollectSoon() { collection_->DueBy(deps_.clock->WallMillis()); }
+
+bool Uploads::IsHeld(int64_t id) {
+  const std::lock_guard lock(mutex_);
+  return held_.contains(id);
+}
+
+// Uploads at the same time may get the same one, which puts a few more files into a folder.
+Result<uint64_t> Uploads::NextNumber(std::string_view scope) const {
+  const std::string prefix = catalog::UploadPrefix(scope);
+  storage::Iterator it =
+      deps_.store->NewIterator(Family::kMeta, prefix, storage::PrefixEnd(prefix), nullptr);
+  it.SeekToLast();
+  KDB_RETURN_IF_ERROR(it.status());
+  if (!it.Valid()) return uint64_t{0};
+  KDB_ASSIGN_OR_RETURN(const Upload last, DecodeUpload(it.key(), it.value()));
+  return last.number + 1;
+}
+
+Result<Uploads::Hold> Uploads::Add(const catalog::TableInfo& table, const std::string& owner,
+                                   const std::string& uploader, std::span<StagedFile* const> files,
+                                   const StopToken& stop) {
+  KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage,
+                       deps_.storages->For(table, owner, deps_.storage_of_user));
+  const std::string directory =
+      SegmentDirectory(storage, table, owner, deps_.shards.Of(table, owner));
+  const std::string scope = storage::OwnerPrefix(table.id, owner);
+  KDB_ASSIGN_OR_RETURN(uint64_t number, NextNumber(scope));
+  std::vector<int64_t> ids;
+  std::vector<std::string> paths;
+  catalog::MetaChange change;
+  for (StagedFile* file : files) {
+    FileRef& ref = file->ref;
+    ref.id = ids.emplace_back(deps_.ids->Snowflake());
+    ref.sub = FileFolderName(number / deps_.files_per_folder);
+    paths.push_back(fmt::format("{}/{}/{}", directory, ref.sub, StoredFileName(ref.id, ref.name)));
+    change.batch.Put(Family::kMeta, catalog::UploadKey(scope, ref.id),
+                     EncodeUpload({table.id,
+                                   owner,
+                                   {ref.id, ref.sha256},
+                                   number++,
+                                   ref.size,
+                                   storage.id,
+                                   paths.back(),
+                                   uploader}));
+    change.batch.Put(Family::kMeta, catalog::ReleasedFileKey(scope, ref.id, 0), {});
+  }
+  Hold hold(this, [this, ids](const void*) {
+    std::unique_lock lock(mutex_);
+    for (const int64_t id : ids) held_.erase(id);
+    lock.unlock();
+    CollectSoon();
+  });
+  {
+    const std::lock_guard lock(mutex_);
+    held_.insert(ids.begin(), ids.end());
+  }
+  KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::move(change)));
+  for (size_t i = 0; i < files.size(); ++i) {
+    KDB_RETURN_IF_ERROR(deps_.storages->TakeFile(storage, paths[i], files[i]->path, &stop));
+  }
+  return hold;
+}
+
+Status Uploads::Commit(catalog::MetaChange* change, bool last) const {
+  if (change->batch.bytes() < (last ? 1 : kUploadCommitBytes)) return {};
+  change->durable = false;  // what is lost is done again
+  return deps_.executor->Execute(std::exchange(*change, {}));
+}
+
+Status Uploads::RemoveAll(std::string_view prefix, const StopToken& stop) {
+  catalog::MetaChange change;
+  std::optional<Upload> last;
+  // One by one first: an object store lists only so many.
+  const auto remove_directory = [&] {
+    return deps_.storages->RemoveAll(last->storage_id, std::string(last->directory()));
+  };
+  KDB_RETURN_IF_ERROR(
+      ForEachUpload(*deps_.store, nullptr, prefix, [&](const Upload& upload) -> Status {
+        KDB_RETURN_IF_ERROR(stop.Check());
+        if (IsHeld(upload.key.id)) return {};  // it is still being stored, and has a note
+        if (last && last->scope() != upload.scope()) KDB_RETURN_IF_ERROR(remove_directory());
+        KDB_RETURN_IF_ERROR(deps_.storages->Remove(upload.storage_id, upload.path));
+        change.batch.Delete(Family::kMeta, catalog::UploadKey(upload.scope(), upload.key.id));
+        last = upload;
+        return Commit(&change, false);
+      }));
+  if (last) KDB_RETURN_IF_ERROR(remove_directory());
+  return Commit(&change, true);
+}
+
+// Does for the rows of a dropped column what the writer does for one that changes.
+Status Uploads::ReleaseDroppedColumns(const StopToken& stop) const {
+  const storage::HotStore& store = *deps_.store;
+  storage::Iterator dropped =
+      WalkPrefix(store, Family::kMeta, catalog::kDroppedFileColumnPrefix, nullptr);
+  for (; dropped.Valid(); dropped.Next()) {
+    ByteReader key(dropped.key().substr(catalog::kDroppedFileColumnPrefix.size()));
+    const TableId table = __builtin_bswap32(key.Fixed<uint32_t>());
+    const uint32_t column = __builtin_bswap32(key.Fixed<uint32_t>());
+    // Stands for the _seq of the change: it is behind those of the rows, as the clock is.
+    const int64_t seq = deps_.ids->Snowflake();
+    catalog::MetaChange change;
+    storage::Iterator it = WalkPrefix(
+        store, Family::kSeqs, storage::IndexPrefix(table, shard::kFileReferenceIndex), nullptr);
+    for (; it.Valid(); it.Next()) {
+      KDB_RETURN_IF_ERROR(stop.Check());
+      KDB_ASSIGN_OR_RETURN(const shard::FileReference entry, shard::ReadFileReference(it.key()));
+      if (entry.column != column) continue;
+      change.batch.Delete(Family::kSeqs, it.key());
+      change.batch.Put(
+          Family::kMeta,
+          catalog::ReleasedFileKey(storage::OwnerPrefix(table, entry.owner), entry.file, seq), {});
+      KDB_RETURN_IF_ERROR(Commit(&change, false));
+    }
+    KDB_RETURN_IF_ERROR(it.status());
+    change.batch.Delete(Family::kMeta, dropped.key());
+    KDB_RETURN_IF_ERROR(Commit(&change, true));
+  }
+  return dropped.status();
+}
+
+// A file stays while somebody reads a state in which a row had it: a backup, an export, or a
+// transaction that is about to move it to another row.
+Result<jobs::RecurringOutcome> Uploads::Collect(const StopToken& stop) {
+  KDB_RETURN_IF_ERROR(ReleaseDroppedColumns(stop));
+  jobs::RecurringOutcome outcome;
+  const int64_t now = deps_.clock->WallMillis();
+  const bool waited = notes_ != nullptr;
+  if (!waited) notes_millis_ = now;
+  const storage::SnapshotPtr notes = waited ? std::move(notes_) : deps_.store->GetSnapshot();
+  storage::Iterator it =
+      WalkPrefix(*deps_.store, Family::kMeta, catalog::ReleasedFilePrefix(""), notes.get());
+  if (it.Valid() && deps_.store->IsReadBefore(notes->moment().sequence)) {
+    notes_ = notes;
+    outcome.next_due_millis =
+        now + std::clamp(now - notes_millis_, kLeastReaderPauseMillis, kMostReaderPauseMillis);
+    return outcome;
+  }
+  Pass pass;
+  for (; it.Valid(); it.Next()) {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    KDB_RETURN_IF_ERROR(ReadNote(it.key(), &pass));
+    if (pass.unused.size() == kUnusedAtOnce) KDB_RETURN_IF_ERROR(DeleteUnused(&pass, stop));
+    KDB_RETURN_IF_ERROR(Commit(&pass.change, false));
+  }
+  KDB_RETURN_IF_ERROR(it.status());
+  KDB_RETURN_IF_ERROR(DeleteUnused(&pass, stop));
+  KDB_RETURN_IF_ERROR(Commit(&pass.change, true));
+  if (pass.deleted != 0) {
+    outcome.message = fmt::format("Deleted {} uploaded file(s) that no row has", pass.deleted);
+  }
+  outcome.failed = pass.failed;
+  if (!pass.failed.ok()) outcome.next_due_millis = now + kStorageAwayPauseMillis;
+  if (waited) outcome.next_due_millis = now;  // for the notes that came meanwhile
+  return outcome;
+}
+
+Status Uploads::ReadNote(std::string_view note, Pass* pass) {
+  storage::OwnedKey part;
+  if (!part.Read(note.substr(1)) || part.rest.size() != 2 * sizeof(int64_t)) {
+    return Corruption("the note about a released file is damaged");
+  }
+  const auto id = static_cast<int64_t>(LoadBigEndian64(part.rest.data()));
+  if (IsHeld(id)) return {};  // the end of its hold calls again
+  KDB_ASSIGN_OR_RETURN(auto upload, FindUpload(*deps_.store, nullptr, part.scope, id));
+  bool needed = true;
+  if (upload) {
+    KDB_ASSIGN_OR_RETURN(needed, IsInUse(*deps_.store, nullptr, deps_.catalog, *upload));
+  }
+  if (needed) {
+    pass->change.batch.Delete(Family::kMeta, note);
+  } else {
+    pass->unused.push_back({std::string(note), std::move(*upload)});
+  }
+  return {};
+}
+
+Status Uploads::DeleteUnused(Pass* pass, const StopToken& stop) const {
+  if (pass->unused.empty()) return {};
+  // A write that succeeds shows that all before it are decided, also those whose outcome was unknown,
+  // and that this node still leads.
+  pass->change.batch.Put(Family::kMeta, pass->unused.front().note, {});
+  KDB_RETURN_IF_ERROR(Commit(&pass->change, true));
+  for (const auto& [note, upload] : std::exchange(pass->unused, {})) {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    if (pass->away.contains(upload.storage_id)) continue;
+    KDB_ASSIGN_OR_RETURN(const bool in_use, IsInUse(*deps_.store, nullptr, deps_.catalog, upload));
+    // The last note about a file decides: it waits for the most readers.
+    const std::string scope = upload.scope();
+    storage::Iterator later = deps_.store->NewIterator(
+        Family::kMeta, note + '\0', catalog::ReleasedFileKey(scope, upload.key.id, INT64_MAX),
+        nullptr);
+    later.SeekToFirst();
+    KDB_RETURN_IF_ERROR(later.status());
+    if (!in_use && !later.Valid()) {
+      if (Status removed = deps_.storages->Remove(upload.storage_id, upload.path); !removed.ok()) {
+        pass->failed = std::move(removed);
+        pass->away.insert(upload.storage_id);
+        continue;
+      }
+      pass->change.batch.Delete(Family::kMeta, catalog::UploadKey(scope, upload.key.id));
+      ++pass->deleted;
+    }
+    pass->change.batch.Delete(Family::kMeta, note);
+  }
+  return {};
+}
+
+}  // namespace kalamdb::cold

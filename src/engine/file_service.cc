@@ -1,0 +1,150 @@
+#include "engine/file_service.h"
+
+#include <fmt/format.h>
+
+#include "engine/call.h"
+#include "engine/statement_runner.h"
+#include "query/binder.h"
+#include "query/file_rights.h"
+#include "sql/parser.h"
+
+namespace kalamdb::engine {
+namespace {
+
+constexpr size_t kLongUploadText = 64 << 10;
+
+Status BadFileRequest(std::string_view why) { return {ErrorCode::kInvalidInput, why}; }
+
+}  // namespace
+
+Result<catalog::TablePtr> FileService::FindTable(std::string_view ns, std::string_view name,
+                                                 std::string_view what) const {
+  Status takes_none =
+      BadFileRequest(fmt::format("{} not supported for stream or system tables", what));
+  const Result<query::TableLookup> found = query::FindSource(deps_.sources, ns, name, ns);
+  if (found.code() == ErrorCode::kTableNotFound || found.code() == ErrorCode::kNotFound) {
+    return Status(ErrorCode::kTableNotFound, fmt::format("Table '{}:{}' not found", ns, name));
+  }
+  KDB_RETURN_IF_ERROR(found.status());
+  const catalog::TablePtr& table = found->table;
+  if (table == nullptr || (table->kind != TableKind::kUser && table->kind != TableKind::kShared)) {
+    return takes_none;
+  }
+  return table;
+}
+
+Result<FileService::Target> FileService::FindTarget(
+    const SqlRequest& request, std::span<const sql::FilePlaceholder> placeholders) const {
+  KDB_ASSIGN_OR_RETURN(const std::string text,
+                       sql::ReplaceFilePlaceholders(request.sql, placeholders,
+                                                    [](const auto&) { return std::string(); }));
+  KDB_ASSIGN_OR_RETURN(const std::vector<std::string_view> texts, sql::SplitBatch(text));
+  if (texts.size() != 1) return BadFileRequest("File uploads require a single SQL statement");
+  std::unique_lock long_text(deps_.workers->long_texts, std::defer_lock);
+  if (text.size() > kLongUploadText) long_text.lock();
+  KDB_ASSIGN_OR_RETURN(const sql::Statement statement, sql::ParseStatement(texts[0], request.role));
+  sql::TableName name;
+  if (const auto* insert = std::get_if<sql::Insert>(&statement.body)) {
+    name = {insert->schema, insert->table};
+  } else if (const auto* update = std::get_if<sql::Update>(&statement.body)) {
+    name = {update->schema, update->table};
+  } else {
+    return BadFileRequest(
+        "Could not determine target table from SQL: files go with an INSERT or an UPDATE");
+  }
+  Scope scope = CallerOf(request);
+  if (statement.execute_as) {
+    KDB_ASSIGN_OR_RETURN(scope, ImpersonatedScopeAhead(deps_, scope, *statement.execute_as));
+  }
+  KDB_ASSIGN_OR_RETURN(
+      catalog::TablePtr table,
+      FindTable(name.schema.empty() ? scope.ns : name.schema, name.table, "File uploads are"));
+  KDB_RETURN_IF_ERROR(CheckImpersonatedWrite(scope, *table));
+  KDB_RETURN_IF_ERROR(query::CheckWrite(*table, scope.role));
+  if (!table->schema->has_files()) {
+    return BadFileRequest(fmt::format("Table {} has no FILE column", table->qualified()));
+  }
+  return Target{std::move(table), std::move(scope.user)};
+}
+
+// The token was looked at before the upload began, which may be hours ago.
+Status FileService::CheckAccount(const SqlRequest& request) const {
+  KDB_ASSIGN_OR_RETURN(const auth::UserPtr user, deps_.users->Find(request.user));
+  if (user == nullptr || (!user->deleted() && user->role == request.role)) return {};
+  return Unauthorized("the account was changed while the request ran");
+}
+
+Result<cold::Uploads::Hold> FileService::Store(SqlRequest* request,
+                                               std::span<const sql::FilePlaceholder> placeholders,
+                                               StagedFiles* files) const {
+  KDB_ASSIGN_OR_RETURN(const Target target, FindTarget(*request, placeholders));
+  std::vector<cold::StagedFile*> all;
+  for (auto& [name, file] : *files) all.push_back(&file);
+  StopToken stop;
+  stop.Join(deps_.sources.stop);
+  const WorkerPool::Pause pause(kPausedByStorages);
+  const catalog::TableInfo& table = *target.table;
+  KDB_ASSIGN_OR_RETURN(
+      cold::Uploads::Hold hold,
+      deps_.uploads->Add(table, table.owned() ? target.user : "", target.user, all, stop));
+  KDB_RETURN_IF_ERROR(CheckAccount(*request));
+  // The files are kept under the table's id, which TRUNCATE changes.
+  const Result<catalog::TablePtr> now = deps_.sources.catalog->FindTable(table.ns, table.name);
+  if (!now.ok() || (*now)->id != table.id) {
+    return Status(ErrorCode::kConflict,
+                  fmt::format("{} was emptied, renamed or dropped during the upload; retry",
+                              table.qualified()));
+  }
+  KDB_ASSIGN_OR_RETURN(request->sql, sql::ReplaceFilePlaceholders(
+                                         request->sql, placeholders, [&](const std::string& name) {
+                                           return FileRefText(files->at(name).ref);
+                                         }));
+  return hold;
+}
+
+Result<cold::Upload> FileService::Find(const auth::Identity& reader,
+                                       const FileAddress& address) const {
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
+                       FindTable(address.ns, address.table, "File storage is"));
+  Scope scope;
+  scope.user = scope.actor = reader.user;
+  scope.role = scope.actor_role = reader.role;
+  if (address.user && !table->owned()) {
+    return BadFileRequest("user_id is only valid for user tables");
+  }
+  if (address.user && *address.user != reader.user) {
+    KDB_ASSIGN_OR_RETURN(scope, ImpersonatedScope(deps_, scope, *address.user));
+  }
+  KDB_RETURN_IF_ERROR(query::CheckRead({table, nullptr}, scope.role));
+  Status absent = NotFound("File not found");
+  const std::string_view name = address.name;
+  const size_t digits = name.find_first_of("-.");
+  const std::optional<int64_t> id = ParseFileId(name.substr(0, digits));
+  if (!id) return absent;
+  const std::string part = storage::OwnerPrefix(table->id, table->owned() ? scope.user : "");
+  KDB_ASSIGN_OR_RETURN(auto upload, cold::FindUpload(*deps_.sources.store, nullptr, part, *id));
+  if (!upload) return absent;
+  const std::string folder = address.folder + "/";
+  if (digits == std::string_view::npos ? !upload->name().starts_with(folder)
+                                       : upload->name() != folder + address.name) {
+    return absent;
+  }
+  StopToken stop;
+  stop.Join(deps_.sources.stop);
+  stop.LimitTime(deps_.clock, deps_.config->execution.handler_timeout_seconds);
+  query::RunContext context;
+  context.user = scope.user;
+  context.role = scope.role;
+  context.now_micros = deps_.clock->WallMicros();
+  context.stop = &stop;
+  KDB_ASSIGN_OR_RETURN(const bool readable,
+                       query::MayReadFile(deps_.sources, *table, context, *upload));
+  if (!readable) return absent;
+  return std::move(*upload);
+}
+
+Status FileService::Read(const cold::Upload& upload, const cold::FileRead& read) const {
+  return deps_.sources.storages->Read(upload.storage_id, upload.path, read, deps_.sources.stop);
+}
+
+}  // namespace kalamdb::engine

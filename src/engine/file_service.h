@@ -1,0 +1,60 @@
+// Uploaded files as requests see them: which table a statement's files are for, and who may read one.
+#pragma once
+
+#include <map>
+#include <span>
+#include <string>
+
+#include "cold/uploads.h"
+#include "engine/scope.h"
+#include "engine/sql_service.h"
+#include "sql/file_placeholders.h"
+
+namespace kalamdb::engine {
+
+// By the name of their placeholder.
+using StagedFiles = std::map<std::string, cold::StagedFile>;
+
+struct FileAddress {
+  std::string ns, table;  // lower case
+  std::string folder;
+  std::string name;                 // the stored one, or the id alone
+  std::optional<std::string> user;  // whose part of a USER table; none: the reader's
+};
+
+// Thread-safe. Calls block.
+class FileService {
+ public:
+  explicit FileService(const EngineDeps& deps) : deps_(deps) {}
+
+  // Whether the request may write to the table of its statement, as far as that can be told without
+  // rows. kInvalidInput: it is not one INSERT or UPDATE, or the table takes no files.
+  Status CheckUpload(const SqlRequest& request,
+                     std::span<const sql::FilePlaceholder> placeholders) const {
+    return FindTarget(request, placeholders).status();
+  }
+  // Checks that, stores the files, and puts their references in the place of the placeholders, each
+  // of which has a file. The caller keeps the hold until the statement is over.
+  Result<cold::Uploads::Hold> Store(SqlRequest* request,
+                                    std::span<const sql::FilePlaceholder> placeholders,
+                                    StagedFiles* files) const;
+
+  // kNotFound alike when there is no such file and when the reader sees no row that names it.
+  Result<cold::Upload> Find(const auth::Identity& reader, const FileAddress& address) const;
+  Status Read(const cold::Upload& upload, const cold::FileRead& read) const;
+
+ private:
+  struct Target {
+    catalog::TablePtr table;
+    std::string user;  // whom the statement runs as
+  };
+  Result<Target> FindTarget(const SqlRequest& request,
+                            std::span<const sql::FilePlaceholder> placeholders) const;
+  Result<catalog::TablePtr> FindTable(std::string_view ns, std::string_view name,
+                                      std::string_view what) const;
+  Status CheckAccount(const SqlRequest& request) const;
+
+  const EngineDeps deps_;
+};
+
+}  // namespace kalamdb::engine

@@ -1,0 +1,145 @@
+// The part of an HTTP connection that takes the body of a request, within its bounds of size and time.
+#include "base/inflate.h"
+#include "server/http_connection.h"
+#include "server/protection.h"
+#include "server/server_context.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+// Of a body on the I/O thread. Routes that take more unpack it themselves, on a worker.
+constexpr size_t kMostUnpackedHere = 16 << 10;
+// A body may take twice the time for a head, and a second for each of these.
+constexpr int64_t kSlowestBytesPerSecond = 1024;
+// A body up to this may wait for a worker without being counted: their number is bounded.
+constexpr size_t kSmallBody = 4096;
+
+}  // namespace
+
+size_t HttpConnection::BodyLimit(const Route& route, const RequestHead& head) const {
+  return LimitBody(*loop_->context(), head, route.body_limit(head));
+}
+
+void HttpConnection::KeepForBody(Exchange exchange, const Route* route, std::string_view head_bytes,
+                                 size_t body_limit) {
+  if (!pending_) pending_ = std::make_unique<Pending>();
+  Pending& p = *pending_;
+  p.head_bytes = head_bytes;
+  p.exchange = std::move(exchange);
+  p.exchange.head.Rebase(head_bytes.data(), p.head_bytes.data());
+  p.exchange.head_bytes = p.head_bytes;
+  p.route = route;
+  p.memory = {};  // the body may count against another budget than the head
+  p.answer = std::move(answer_);
+  p.body_limit = body_limit;
+  p.body_missing = p.exchange.head.content_length;
+  if (p.exchange.head.chunked) p.chunked.emplace(body_limit);
+  p.body_begun_millis = IoLoop::NowMillis();
+  p.body_received = 0;
+  if (p.exchange.stream == nullptr) return;
+  p.exchange.stream->Open(loop_->shared_from_this(), [this] {
+    if (!closed()) Guard([this] { DrivePending(); });
+  });
+}
+
+size_t HttpConnection::ContinueBody(std::string_view in) {
+  Pending& p = *pending_;
+  size_t used = 0;
+  bool too_large = false, complete = true;
+  if (p.chunked) {
+    switch (p.chunked->Feed(in, &used, &p.body)) {
+      case ChunkedBody::Progress::kNeedMore:
+        complete = false;
+        break;
+      case ChunkedBody::Progress::kMalformed:
+        Fail(400);
+        return in.size();
+      case ChunkedBody::Progress::kTooLarge:
+        too_large = true;
+        break;
+      case ChunkedBody::Progress::kDone:
+        break;
+    }
+  } else {
+    used = std::min<uint64_t>(p.body_missing, in.size());
+    p.body.append(in.substr(0, used));
+    p.body_missing -= used;
+    complete = p.body_missing == 0;
+  }
+  p.body_received += used;
+  if (p.exchange.stream != nullptr) p.exchange.stream->Append(std::exchange(p.body, {}));
+  if (!complete) return used;
+  const std::unique_ptr<Pending> request = std::move(pending_);
+  answer_ = std::move(request->answer);
+  answered_ = false;
+  if (too_large || request->body.size() > request->body_limit) {
+    answer_.keep_alive = false;
+    unread_ = true;
+    OnAnswer(request->route->RefuseBody(request->exchange, BodyFault::kTooLarge));
+    return in.size();
+  }
+  request->exchange.memory = std::move(request->memory);
+  // This node may have ceased to lead meanwhile.
+  const Route* const route =
+      request->route->forwards() ? request->route : FindRoute(request->exchange.head);
+  HandleWithBody(&request->exchange, route, request->body);
+  return used;
+}
+
+void HttpConnection::HandleWithBody(Exchange* exchange, const Route* route, std::string_view body) {
+  const auto handle = [&](std::string_view decoded) {
+    exchange->body = decoded;
+    if (decoded.size() > std::max(kSmallBody, exchange->memory.bytes()) &&
+        !exchange->memory.Resize(MemoryFor(*loop_->context(), exchange->head), decoded.size())) {
+      return OnAnswer(route->RefuseBody(*exchange, BodyFault::kNoMemory));
+    }
+    route->Handle(exchange);
+  };
+  const std::string_view encoding = TrimBlanks(exchange->head.value(Header::kContentEncoding));
+  if (body.empty() || encoding.empty() || EqualsIgnoreCase(encoding, "identity") ||
+      route->unpacks()) {
+    return handle(body);
+  }
+  std::string plain;
+  const size_t limit = std::min(BodyLimit(*route, exchange->head), kMostUnpackedHere);
+  const InflateOutcome outcome =
+      EqualsIgnoreCase(encoding, "gzip") || EqualsIgnoreCase(encoding, "x-gzip")
+          ? InflateGzip(body, limit, &plain)
+          : InflateOutcome::kMalformed;
+  if (outcome != InflateOutcome::kOk) {
+    return OnAnswer(route->RefuseBody(*exchange, outcome == InflateOutcome::kTooLarge
+                                                     ? BodyFault::kTooLarge
+                                                     : BodyFault::kBadEncoding));
+  }
+  handle(plain);
+}
+
+std::optional<Response> HttpConnection::CheckArrival() {
+  Pending& p = *pending_;
+  if (!p.memory.Resize(MemoryFor(*loop_->context(), p.exchange.head), p.held())) {
+    return p.reading_body() ? p.route->RefuseBody(p.exchange, BodyFault::kNoMemory)
+                            : Response::Empty(503);
+  }
+  if (!p.reading_body()) return std::nullopt;
+  if (p.exchange.stream != nullptr) {
+    if (auto refusal = p.exchange.stream->TakeRefusal()) return refusal;
+  }
+  // The time that it waited for the disk is not the client's.
+  if (const int64_t since = std::exchange(p.full_since_millis, 0); since != 0) {
+    p.body_begun_millis += IoLoop::NowMillis() - since;
+  }
+  const int64_t allowed = 2 * loop_->deadlines().duration(DeadlineClass::kRequest) +
+                          static_cast<int64_t>(p.body_received) * 1000 / kSlowestBytesPerSecond;
+  if (IoLoop::NowMillis() - p.body_begun_millis <= allowed) return std::nullopt;
+  return Response::Empty(408);
+}
+
+bool HttpConnection::WaitsForStream() {
+  BodyStream* const stream = pending_->exchange.stream.get();
+  if (stream == nullptr || !stream->IsFull()) return false;
+  pending_->full_since_millis = IoLoop::NowMillis();
+  return true;
+}
+
+}  // namespace kalamdb::server

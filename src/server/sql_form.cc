@@ -1,0 +1,245 @@
+#include "server/sql_form.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "auth/sha256.h"
+#include "base/id_source.h"
+#include "base/json_text.h"
+#include "cold/files.h"
+#include "engine/file_service.h"
+#include "server/error_reply.h"
+#include "server/json_answer.h"
+#include "server/media_types.h"
+#include "server/multipart.h"
+#include "server/server_context.h"
+#include "server/sql_body.h"
+
+namespace kalamdb::server {
+namespace {
+
+constexpr std::string_view kFilePart = "file:";
+// Beside those with files.
+constexpr size_t kMaxFormParts = 128;
+
+// Opens the file each time: a client that sends slowly keeps no descriptor.
+Status AppendToFile(const std::string& path, std::string_view bytes) {
+  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
+  bool good = fd >= 0;
+  while (good && !bytes.empty()) {
+    const ssize_t n = write(fd, bytes.data(), bytes.size());
+    good = n > 0 || errno == EINTR;
+    if (n > 0) bytes.remove_prefix(static_cast<size_t>(n));
+  }
+  if (fd >= 0 && close(fd) != 0) good = false;
+  return good ? Status() : cold::FileError("write", path, {errno, std::generic_category()});
+}
+
+class SqlForm final : public BodyReader, private FormVisitor {
+ public:
+  SqlForm(ServerContext* context, std::string_view content_type, engine::SqlRequest caller,
+          int64_t started_micros, size_t most_text)
+      : context_(context),
+        limits_(context->config.files),
+        started_micros_(started_micros),
+        most_text_(most_text),
+        request_(std::move(caller)),
+        parts_(content_type, kMaxFormParts + limits_.max_files_per_request) {}
+  ~SqlForm() override { DeleteStaged(); }
+
+  std::optional<Response> Read(std::string_view bytes) override {
+    other_bytes_ += bytes.size();
+    Status status = parts_.Feed(bytes, this);
+    if (status.ok() && other_bytes_ > most_text_) status = TooMuchText();
+    if (status.ok()) return std::nullopt;
+    return Refusal(status);
+  }
+
+  void Finish(const std::shared_ptr<ReplyChannel>& channel) override {
+    Result<cold::Uploads::Hold> hold = Prepare();
+    DeleteStaged();
+    if (!hold.ok()) return channel->Complete(Refusal(hold.status()));
+    auto answer = std::make_shared<JsonAnswer>(channel, request_.role, &context_->temp_directory);
+    answer->Hold(std::move(memory_), hold.Take());
+    context_->deps.sql->Execute(std::move(request_), std::move(answer));
+  }
+
+ private:
+  // --- the parts
+  Status BeginPart(const FormPart& part) override {
+    if (part.name.starts_with(kFilePart)) return BeginFile(part);
+    if (part.name == "transaction") return NotImplemented("A form cannot be part of a transaction");
+    if (part.name == "sql") field_ = &fields_.sql;
+    if (part.name == "params") field_ = &fields_.params.emplace();
+    if (part.name == "namespace_id") field_ = &fields_.ns.emplace();
+    if (field_ != nullptr) field_->clear();
+    return {};
+  }
+
+  Status Content(std::string_view bytes) override {
+    if (file_ != nullptr) return AddToFile(bytes);
+    if (field_ == nullptr) return {};
+    if (memory_.bytes() + bytes.size() > most_text_) return TooMuchText();
+    if (!memory_.Resize(context_->request_memory, memory_.bytes() + bytes.size())) {
+      return {ErrorCode::kUnavailable, "Too many large requests at once; try again"};
+    }
+    field_->append(bytes);
+    return {};
+  }
+
+  Status EndPart() override {
+    field_ = nullptr;
+    cold::StagedFile* const file = std::exchange(file_, nullptr);
+    if (file == nullptr) return {};
+    file->ref.sha256 = auth::AsBytes(hash_->Finish());
+    if (file->ref.mime.empty()) file->ref.mime = GuessMediaType(first_bytes_, file->ref.name);
+    return CheckType(file->ref);
+  }
+
+  Status BeginFile(const FormPart& part) {
+    if (context_->deps.files == nullptr) return NotImplemented("This server stores no files");
+    if (++file_parts_ > limits_.max_files_per_request) {
+      return Fault("TOO_MANY_FILES", fmt::format("Too many files: maximum {} allowed",
+                                                 limits_.max_files_per_request));
+    }
+    if (file_parts_ == 1) KDB_RETURN_IF_ERROR(CheckAhead());
+    const std::string name = part.name.substr(kFilePart.size());
+    FileRef ref;
+    ref.name = ToValidUtf8(part.file_name.value_or(name));
+    ref.mime = ToValidUtf8(part.content_type);
+    if (std::max(name.size(), ref.name.size()) > kMaxFileNameBytes ||
+        ref.mime.size() > kMaxMimeBytes) {
+      return {ErrorCode::kInvalidInput,
+              fmt::format("The name of a file has at most {} bytes, and its type {}",
+                          kMaxFileNameBytes, kMaxMimeBytes)};
+    }
+    if (!ref.mime.empty()) KDB_RETURN_IF_ERROR(CheckType(ref));
+    file_ = &files_[name];
+    if (!file_->path.empty()) unlink(file_->path.c_str());  // the last part of a name counts
+    *file_ = {context_->temp_directory + "/upload-" + RandomHex32(), std::move(ref)};
+    hash_.emplace();
+    first_bytes_.clear();
+    return AppendToFile(file_->path, {});
+  }
+
+  Status AddToFile(std::string_view bytes) {
+    other_bytes_ -= bytes.size();
+    FileRef& ref = file_->ref;
+    ref.size += bytes.size();
+    if (ref.size > limits_.max_size_bytes) {
+      return Fault("FILE_TOO_LARGE", fmt::format("File '{}' exceeds maximum size of {} bytes",
+                                                 ref.name, limits_.max_size_bytes));
+    }
+    first_bytes_ += bytes.substr(0, kMagicBytes - first_bytes_.size());
+    hash_->Add(bytes.data(), bytes.size());
+    return AppendToFile(file_->path, bytes);
+  }
+
+  Status CheckType(const FileRef& ref) {
+    if (IsAllowedMediaType(ref.mime, limits_.allowed_mime_types)) return {};
+    return Fault(
+        "INVALID_MIME_TYPE",
+        fmt::format("File '{}' has the type '{}', which is not allowed", ref.name, ref.mime));
+  }
+
+  // Where the statement comes in front of its files, it is refused before one of their bytes is kept.
+  Status CheckAhead() {
+    if (fields_.sql.empty()) return {};
+    SqlBody body;
+    KDB_RETURN_IF_ERROR(ParseFields({fields_.sql, std::nullopt, fields_.ns}, &body));
+    engine::SqlRequest request = request_;
+    FillRequest(std::move(body), &request);
+    KDB_ASSIGN_OR_RETURN(const auto placeholders, sql::FindFilePlaceholders(request.sql));
+    const Status status = context_->deps.files->CheckUpload(request, placeholders);
+    // Its namespace may still come.
+    return status.code() == ErrorCode::kTableNotFound && !fields_.ns ? Status() : status;
+  }
+
+  // --- the end
+  Status ParseFields(SqlFields fields, SqlBody* body) {
+    const Status status = ParseSqlFields(std::move(fields), body);
+    return status.ok() ? status : Fault(BodyErrorCode(status.code()), status.message());
+  }
+
+  // Completes `request_`.
+  Result<cold::Uploads::Hold> Prepare() {
+    KDB_RETURN_IF_ERROR(parts_.Finish());
+    SqlBody body;
+    KDB_RETURN_IF_ERROR(ParseFields(std::move(fields_), &body));
+    FillRequest(std::move(body), &request_);
+    KDB_ASSIGN_OR_RETURN(const auto placeholders, sql::FindFilePlaceholders(request_.sql));
+    for (const sql::FilePlaceholder& placeholder : placeholders) {
+      if (files_.contains(placeholder.name)) continue;
+      return Fault("MISSING_FILE", fmt::format("The form has no part 'file:{}'", placeholder.name));
+    }
+    if (files_.empty()) return cold::Uploads::Hold();
+    for (const auto& file : files_) {
+      if (std::ranges::count(placeholders, file.first, &sql::FilePlaceholder::name) != 0) continue;
+      return Fault("EXTRA_FILE", fmt::format("The statement has no FILE(\"{}\")", file.first));
+    }
+    return context_->deps.files->Store(&request_, placeholders, &files_);
+  }
+
+  void DeleteStaged() {
+    for (const auto& [name, file] : files_) unlink(file.path.c_str());
+    files_.clear();
+  }
+
+  // --- refusals
+  // An error that clients know by a code of its own, which is static.
+  Status Fault(std::string_view code, std::string_view message) {
+    fault_code_ = code;
+    return {ErrorCode::kInvalidInput, message};
+  }
+
+  [[nodiscard]] Status TooMuchText() const {
+    return {ErrorCode::kInvalidInput,
+            fmt::format("Request body exceeds {} bytes, without its files", most_text_)};
+  }
+
+  [[nodiscard]] Response Refusal(const Status& status) const {
+    const ServerDeps& deps = context_->deps;
+    if (IsOurFault(status.code())) deps.log->Error("files", "upload: {}", status.message());
+    engine::Failure failure;
+    failure.status = status;
+    ErrorReply reply = MakeErrorReply(failure, request_.role);
+    if (status.code() == ErrorCode::kTableNotFound) reply.code = "TABLE_NOT_FOUND";
+    if (!fault_code_.empty()) reply.code = fault_code_;
+    const int64_t took = deps.clock->MonotonicMicros() - started_micros_;
+    Response response =
+        Response::Json(reply.http_status, ErrorBody(reply, static_cast<double>(took) / 1000.0));
+    if (reply.http_status == 503) response.headers = kRetrySoon;
+    return response;
+  }
+
+  ServerContext* const context_;
+  const FilesSection& limits_;
+  const int64_t started_micros_;
+  const size_t most_text_;
+  engine::SqlRequest request_;
+  MultipartReader parts_;
+  SqlFields fields_;
+  MemoryShare memory_;  // of fields_
+  engine::StagedFiles files_;
+  uint64_t file_parts_ = 0;
+  uint64_t other_bytes_ = 0;  // of the body, that are not known to be the content of a file
+  std::string_view fault_code_;
+  // Where the part at hand goes; both null: nowhere.
+  std::string* field_ = nullptr;
+  cold::StagedFile* file_ = nullptr;
+  std::optional<auth::Sha256Stream> hash_;  // of file_, as is the next
+  std::string first_bytes_;
+};
+
+}  // namespace
+
+std::unique_ptr<BodyReader> MakeSqlFormReader(ServerContext* context, std::string_view content_type,
+                                              engine::SqlRequest caller, int64_t started_micros,
+                                              size_t most_text) {
+  return std::make_unique<SqlForm>(context, content_type, std::move(caller), started_micros,
+                                   most_text);
+}
+
+}  // namespace kalamdb::server
