@@ -13,6 +13,7 @@ try {
   const context = await browser.newContext({bypassCSP: true});
   for (const page of [await browser.newPage(), await context.newPage()]) {
     page.setDefaultTimeout(15000);
+    await page.bringToFront();
     page.on('pageerror', error => problems.push(error.message));
     await page.goto(`${url}/ui/tables/app/t`);
     await page.getByLabel('User').fill('root');
@@ -28,6 +29,7 @@ try {
         await open(name);
         const tab = await context.newPage();
         await tab.goto(await dialog.locator('img').getAttribute('src')).catch(() => {});  // a download is no page
+        await tab.close();
         await close();
       }
       await open('false.pdf');
