@@ -86,9 +86,9 @@ class Truth:
                       for row in queries[first:first + 50] @ vectors.T]
 
     def measure(self, ask, count=QUERIES):
-        """Recall, and the median and the 99th percentile in ms, behind a round that warms up."""
+        """Recall, and the median and the 99th percentile in ms, behind other queries that warm up."""
         questions = texts(self.queries[:count])
-        for question in questions[:50 if count > SCANS else 1]:
+        for question in texts(self.vectors[:1000 if count > SCANS else 1]):
             ask(question)
         hits, times = 0, []
         for i, question in enumerate(questions):

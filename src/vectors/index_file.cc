@@ -19,7 +19,7 @@ namespace kalamdb::vectors {
 namespace {
 
 // A search reads the nearest lists until it has seen this share of the sketches, or this many.
-constexpr double kProbedShare = 0.3;
+constexpr double kProbedShare = 0.25;
 constexpr size_t kLeastProbed = 100'000;
 // Records that it compares for each place of the shortlist.
 constexpr size_t kRecordsPerPlace = 4;
@@ -139,18 +139,15 @@ Status IndexFile::SearchLists(const QueryVector& query, bool all_lists, WorkMete
     const float scale = QuantizeToTwoBits(rest.data(), width, &planes[0], &planes[words]);
     const size_t end = std::min(ends[list.number], header_.count);
     for (size_t next = list.number == 0 ? 0 : ends[list.number - 1]; next < end;) {
-      int32_t dots[128];
-      const size_t count = std::min(std::size(dots), end - next);
-      const char* at = data_ + layout_.sketches + next * layout_.sketch_bytes;
+      Estimate estimates[256];
+      const size_t count = std::min(std::size(estimates), end - next);
       if (!work->Spend(count * layout_.sketch_bytes / 8)) return work->status();
-      DotsOfSigns(at + sizeof(Sketch), layout_.sketch_bytes, count, &planes[0], &planes[words],
-                  words, dots);
-      for (size_t i = 0; i < count; ++i, at += layout_.sketch_bytes) {
-        const auto sketch = LoadFixed<Sketch>(at);
-        records->Offer(
-            sketch.bias - list.product - sketch.factor * scale * static_cast<float>(dots[i]),
-            sketch.record);
-      }
+      const size_t found =
+          EstimateSketches(data_ + layout_.sketches + next * layout_.sketch_bytes, count,
+                           {&planes[0], &planes[words], words, scale},
+                           static_cast<float>(records->border() + list.product), estimates);
+      for (size_t i = 0; i < found; ++i)
+        records->Offer(estimates[i].key - list.product, estimates[i].record);
       next += count;
       probed += count;
     }

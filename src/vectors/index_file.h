@@ -12,7 +12,7 @@
 //   centroids   rotated (kernels.h), each of `width` floats
 //   squares     a float for each centroid: half the square of its length
 //   ends        a uint32 for each list: the number of sketches up to its end
-//   sketches    list after list, each: Sketch, then `width` bits: the signs of r, which is the
+//   sketches    list after list, each: Sketch (kernels.h), then `width` bits: the signs of r, which is the
 //               rotated vector less its centroid
 //
 // With the signs s and a query q, r · (q - centroid) is about factor × s · (q - centroid).
@@ -45,12 +45,6 @@ struct FileHeader {
   uint64_t check = 0;   // Fnv1a64 of the header before this
 
   [[nodiscard]] uint64_t ComputeCheck() const;
-};
-
-struct Sketch {
-  uint32_t record;  // its number
-  float bias;       // -r · centroid; for L2 plus half the square of the vector's length
-  float factor;     // |r|² / the sum of the magnitudes of r
 };
 
 // Where the parts of a file begin, in bytes.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cmath>
+#include <cstddef>
 #include <numeric>
 
 #include "base/bytes.h"
@@ -41,6 +42,30 @@ inline uint64_t PackBits(const char* bytes) {
     word |= (LoadFixed<uint64_t>(bytes + i) * 0x0102040810204080 >> 56) << i;
   }
   return word;
+}
+
+[[gnu::always_inline]] inline size_t EstimateWords(const char* at, size_t count,
+                                                   const SketchQuery query, size_t words,
+                                                   float border, Estimate* __restrict estimates) {
+  constexpr size_t kAhead = 2048;  // bytes; the processor does not read ahead over a page's end
+  size_t found = 0;
+  for (; count > 0; --count, at += sizeof(Sketch) + words * sizeof(uint64_t)) {
+    __builtin_prefetch(at + kAhead);
+    int against_high = 0, against_low = 0;
+#pragma GCC unroll 6
+    for (size_t word = 0; word < words; ++word) {
+      const auto signs = LoadFixed<uint64_t>(at + sizeof(Sketch) + word * sizeof(uint64_t));
+      against_high += std::popcount(signs ^ query.high[word]);
+      against_low += std::popcount(signs ^ query.low[word]);
+    }
+    const int dot = static_cast<int>(3 * kBlock * words) - 4 * against_high - 2 * against_low;
+    const float key =
+        LoadFixed<float>(at + offsetof(Sketch, bias)) -
+        LoadFixed<float>(at + offsetof(Sketch, factor)) * query.scale * static_cast<float>(dot);
+    if (key < border)
+      estimates[found++] = {LoadFixed<uint32_t>(at + offsetof(Sketch, record)), key};
+  }
+  return found;
 }
 
 }  // namespace
@@ -98,19 +123,19 @@ KDB_FOR_EACH_PROCESSOR float QuantizeToTwoBits(const float* vector, size_t n, ui
   return product > 0 ? squares / product : 0;
 }
 
-KDB_FOR_EACH_PROCESSOR void DotsOfSigns(const char* signs, size_t stride, size_t count,
-                                        const uint64_t* high, const uint64_t* low, size_t words,
-                                        int32_t* dots) {
-  constexpr size_t kAhead = 1024;  // bytes; the processor does not read ahead over a page's end
-  for (size_t i = 0; i < count; ++i, signs += stride) {
-    __builtin_prefetch(signs + kAhead);
-    int32_t against_high = 0, against_low = 0;
-    for (size_t word = 0; word < words; ++word) {
-      const auto bits = LoadFixed<uint64_t>(signs + word * sizeof(uint64_t));
-      against_high += std::popcount(bits ^ high[word]);
-      against_low += std::popcount(bits ^ low[word]);
-    }
-    dots[i] = static_cast<int32_t>(3 * kBlock * words) - 4 * against_high - 2 * against_low;
+KDB_FOR_EACH_PROCESSOR size_t EstimateSketches(const char* sketches, size_t count,
+                                               const SketchQuery& query, float border,
+                                               Estimate* estimates) {
+  // With a fixed number of words the query stays in registers. These are 256, 384 and 768 dimensions.
+  switch (query.words) {
+    case 4:
+      return EstimateWords(sketches, count, query, 4, border, estimates);
+    case 6:
+      return EstimateWords(sketches, count, query, 6, border, estimates);
+    case 12:
+      return EstimateWords(sketches, count, query, 12, border, estimates);
+    default:
+      return EstimateWords(sketches, count, query, query.words, border, estimates);
   }
 }
 

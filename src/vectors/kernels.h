@@ -21,9 +21,26 @@ void Rotate(float* vector, float* scratch, size_t n);
 // planes has n / 64 words. Returns the scale.
 float QuantizeToTwoBits(const float* vector, size_t n, uint64_t* high, uint64_t* low);
 
-// For each of `count` vectors of signs, `stride` bytes apart: its inner product with the vector of
-// the two planes, without the scale.
-void DotsOfSigns(const char* signs, size_t stride, size_t count, const uint64_t* high,
-                 const uint64_t* low, size_t words, int32_t* dots);
+// What a list of an index file has of a vector, before its signs (index_file.h).
+struct Sketch {
+  uint32_t record;  // its number
+  float bias;       // -r · centroid; for L2 plus half the square of the vector's length
+  float factor;     // |r|² / the sum of the magnitudes of r
+};
+
+// A query, as the sketches of one list are compared with it.
+struct SketchQuery {
+  const uint64_t* high;  // of QuantizeToTwoBits, as `low` and `scale` are
+  const uint64_t* low;
+  size_t words;
+  float scale;
+};
+struct Estimate {
+  uint32_t record;
+  float key;  // bias - factor × the inner product of signs and query
+};
+// Writes the estimates below `border` of `count` sketches, and returns how many they are.
+size_t EstimateSketches(const char* sketches, size_t count, const SketchQuery& query, float border,
+                        Estimate* estimates);
 
 }  // namespace kalamdb::vectors

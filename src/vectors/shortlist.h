@@ -25,6 +25,8 @@ class Shortlist {
     if (items_.size() == 2 * size_) Cut();
   }
   [[nodiscard]] size_t size() const { return size_; }
+  // No key from here on will be among the smallest.
+  [[nodiscard]] double border() const { return border_; }
   // Whether it has all that were offered.
   [[nodiscard]] bool has_all() const { return border_ == HUGE_VAL && items_.size() <= size_; }
   // In no order. Once.
@@ -42,7 +44,7 @@ class Shortlist {
   }
 
   size_t size_;
-  double border_ = HUGE_VAL;  // nothing from here on is among the smallest
+  double border_ = HUGE_VAL;
   std::vector<Item> items_;
 };
 
