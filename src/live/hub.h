@@ -19,6 +19,7 @@
 #include "live/interest.h"
 #include "live/session.h"
 #include "query/context.h"
+#include "shard/change_set.h"
 #include "shard/shard_map.h"
 
 namespace kalamdb::query {
