@@ -198,5 +198,12 @@ def topics(clients):
             "root: SELECT topic_id, partitions, routes FROM system.topics", "root: SELECT group_id, last_acked_offset FROM system.topic_offsets"]
 
 
+def vectors(clients):
+    """A vector index, and a row that left it."""
+    clients["root"].sql("CREATE TABLE f.points (id INT PRIMARY KEY, e EMBEDDING(2)); ALTER TABLE f.points CREATE VECTOR INDEX e USING L2;"
+                        "INSERT INTO f.points VALUES (1, '[0,1]'), (2, '[3,4]'), (3, '[1,1]'), (4, NULL); DELETE FROM f.points WHERE id = 1")
+    return ["root: SELECT row_id, score FROM vector_search('f.points', 'e', '[0,0]', 2)"]
+
+
 PARTS = {part.__name__: part for part in
-         (accounts, namespaces, types, keys, owners, events, catalog, altered, history, rules, sequences, topics, counts)}
+         (accounts, namespaces, types, keys, owners, events, catalog, altered, history, rules, sequences, topics, vectors, counts)}
