@@ -6,6 +6,7 @@ preset=$1
 shift
 scripts/fetch-duckdb.sh
 scripts/fetch-raft.sh
+scripts/fetch-stop-words.sh
 if [ ! -f "build/$preset/build.ninja" ]; then
   cmake --preset "$preset" >"build/$preset.cmake.log" 2>&1 || { cat "build/$preset.cmake.log"; exit 1; }
 fi

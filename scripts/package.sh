@@ -18,6 +18,7 @@ install -s -D -t "$root/usr/bin" build/release/kalam
 install -D -m 644 packaging/server.toml "$root/etc/kalamdb/server.toml"
 install -D -m 644 packaging/kalamdb.service "$root/lib/systemd/system/kalamdb.service"
 install -D -m 644 LICENSE "$root/usr/share/doc/kalamdb/copyright"
+install -m 644 build/deps/stop-words/copyright "$root/usr/share/doc/kalamdb/copyright.stop-words"
 mkdir "$root/DEBIAN"
 sed "s/@VERSION@/$version/; s/@ARCH@/$arch/" packaging/control >"$root/DEBIAN/control"
 printf '%s\n' /etc/kalamdb/server.toml >"$root/DEBIAN/conffiles"
@@ -28,6 +29,7 @@ name=kalamdb-$version-linux-$arch
 mkdir "$work/$name"
 install -s -t "$work/$name" build/release/kalamdb-server build/release/kalam
 install -m 644 -t "$work/$name" build/release/libduckdb.so packaging/README LICENSE
+install -m 644 build/deps/stop-words/copyright "$work/$name/LICENSE.stop-words"
 # A key in it would be the same for all: the server makes its own.
 grep -v jwt_secret config/server.toml.in >"$work/$name/server.toml"
 tar -C "$work" -czf "$out/$name.tar.gz" --owner=0 --group=0 "$name"

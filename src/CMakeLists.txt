@@ -22,7 +22,11 @@ endif()
 kdb_room(base LINK libz.a)
 kdb_room(config DEPS base LINK libcrypto.a SELDOM ".*")
 kdb_room(types DEPS base LINK libboost_json.a)
-kdb_room(expr DEPS types LINK libpcre2-8.a)
+# libstemmer's header only: the library is opened at run time.
+kdb_room(expr DEPS types LINK libpcre2-8.a libabsl_time.a libabsl_time_zone.a libabsl_strings.a libabsl_int128.a
+         libabsl_raw_logging_internal.a libabsl_throw_delegate.a libabsl_strings_internal.a
+         SELDOM number_format time_zone)
+target_include_directories(kdb_expr SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/stop-words)
 if(KDB_SANITIZE)
   # Its tests calculate the most, by far. The precompiled header of the other rooms is not optimised.
   target_compile_options(kdb_expr PRIVATE -O1 "SHELL:-include ${CMAKE_SOURCE_DIR}/src/base/pch.h")

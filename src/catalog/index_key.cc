@@ -135,6 +135,7 @@ Result<size_t> EntryBytes(const TableInfo& table, const StoredRow& row) {
   constexpr size_t kPrefixBytes = 48;  // and what the store keeps of a key beside it
   size_t bytes = 0;
   for (const IndexInfo& index : table.indexes) {
+    if (index.method == IndexMethod::kText) continue;  // postings.h counts those
     if (index.method == IndexMethod::kVector) {
       const Datum vector = IndexedVector(table, index, row);
       if (!vector.null) bytes += kPrefixBytes + vector.text().size() / sizeof(float);

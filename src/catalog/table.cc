@@ -226,6 +226,7 @@ std::string IndexesJson(const TableInfo& table) {
     }
     out += fmt::format(R"(],"unique":{},"building":{})", index.unique, index.building);
     if (!index.condition.text.empty()) AppendMember(&out, "where", index.condition.text);
+    if (index.method == IndexMethod::kText) AppendMember(&out, "using", "GIN");
     if (index.method == IndexMethod::kVector) {
       AppendMember(&out, "metric", NamesOf(index.metric).keyword);
     }

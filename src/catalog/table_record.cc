@@ -6,13 +6,14 @@
 #include "base/bytes.h"
 #include "catalog/topic.h"
 #include "types/datum_codec.h"
+#include "types/type_marks.h"
 
 namespace kalamdb::catalog {
 namespace {
 
 constexpr uint8_t kTableRecordVersion = 9;
 constexpr uint8_t kNullable = 1, kPrimaryKey = 2, kHasComment = 4, kIsSeq = 8, kIsDeleted = 16,
-                  kHasLength = 32;
+                  kHasLength = 32, kIsZoned = 64;
 // A record that claims more is damaged; nothing is allocated for it.
 constexpr uint64_t kMaxColumns = 65535;
 constexpr uint64_t kMaxVersions = 1 << 20;
@@ -31,6 +32,7 @@ void EncodeColumn(std::string* out, const Column& c) {
   }
   if (!c.comment.empty()) flags |= kHasComment;
   if (c.max_length != 0) flags |= kHasLength;
+  if (c.type == MarkedType(TypeMark::kZoned)) flags |= kIsZoned;
   AppendByte(out, flags);
   AppendLengthPrefixed(out, c.name);
   AppendByte(out, static_cast<uint8_t>(c.type.kind));
@@ -67,6 +69,8 @@ Column DecodeColumn(ByteReader* in) {
     c.type.scale = in->Byte();
   } else if (c.type.kind == TypeKind::kEmbedding) {
     c.type.dimension = static_cast<uint16_t>(in->Varint());
+  } else if (c.type.kind == TypeKind::kTimestamp && (flags & kIsZoned) != 0) {
+    c.type = MarkedType(TypeMark::kZoned);
   }
   c.default_value.kind = static_cast<ColumnDefault::Kind>(in->Byte());
   if (c.default_value.kind == ColumnDefault::Kind::kLiteral) {

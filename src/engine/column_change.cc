@@ -9,6 +9,7 @@
 #include "sql/column_spec.h"
 #include "sql/names.h"
 #include "types/convert.h"
+#include "types/type_marks.h"
 
 namespace kalamdb::engine {
 
@@ -229,7 +230,7 @@ class Change {
           column->primary_key || IndexOf(*column) != nullptr
               ? IsInteger(column->type.kind) && IsInteger(to.kind) && IsWidening(column->type, to)
               : IsWidening(column->type, to);
-      if (!allowed) {
+      if (!allowed && Unmarked(column->type) != Unmarked(to)) {
         return Refuse(fmt::format("Column '{}' cannot change from {} to {}: values might be lost",
                                   column->name, SqlTypeName(column->type), SqlTypeName(to)));
       }

@@ -9,15 +9,19 @@
 #include "catalog/index_key.h"
 #include "sql/named_type.h"
 #include "types/convert.h"
+#include "types/type_marks.h"
 
 namespace kalamdb::engine {
 
 namespace {
 
 std::string ColumnText(const catalog::TableInfo& table, const Column& column) {
-  std::string text = column.max_length == 0
-                         ? fmt::format("  {} {}", column.name, SqlTypeName(column.type))
-                         : fmt::format("  {} VARCHAR({})", column.name, column.max_length);
+  std::string text =
+      column.max_length == 0
+          ? fmt::format("  {} {}", column.name,
+                        column.type == MarkedType(TypeMark::kZoned) ? "TIMESTAMPTZ"
+                                                                    : SqlTypeName(column.type))
+          : fmt::format("  {} VARCHAR({})", column.name, column.max_length);
   if (column.primary_key) {
     text += " PRIMARY KEY";
   } else if (!column.nullable) {
@@ -153,8 +157,9 @@ std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
       continue;
     }
     const std::string& condition = index.condition.text;
-    later.push_back(fmt::format("CREATE {}INDEX {} ON {}.{} ({}){}", index.unique ? "UNIQUE " : "",
-                                index.name, table.ns, table.name, parts,
+    later.push_back(fmt::format("CREATE {}INDEX {} ON {}.{} {}({}){}",
+                                index.unique ? "UNIQUE " : "", index.name, table.ns, table.name,
+                                index.method == IndexMethod::kText ? "USING GIN " : "", parts,
                                 condition.empty() ? "" : " WHERE " + condition));
   }
   for (const catalog::CheckInfo& check : table.checks) {

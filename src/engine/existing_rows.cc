@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "catalog/postings.h"
 #include "engine/transaction_tables.h"
 #include "query/scan.h"
 #include "types/row_codec.h"
@@ -64,6 +65,7 @@ Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& a
 Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table,
                    const StopToken& stop, std::vector<shard::RowCommand>* parts,
                    const std::function<Status(const shard::RowWrite&)>& added) {
+  WorkMeter work(&stop);
   const auto present = [&](std::string_view key, const query::StoredRow& row) -> Result<bool> {
     if (rows.Replaces(storage::TablePrefix(table->id).append(key))) return true;
     std::string owner;
@@ -76,6 +78,8 @@ Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table
     enter.key = key;
     enter.row = row.view().bytes();
     enter.expected_seq = row.view().seq();
+    KDB_RETURN_IF_ERROR(
+        catalog::PrepareWords(*table, {nullptr, &row}, &work, &enter.words, /*building=*/true));
     KDB_RETURN_IF_ERROR(added(enter));
     return true;
   };
@@ -105,9 +109,13 @@ Result<size_t> PresentInSteps(const EngineDeps& deps, const catalog::TablePtr& t
     }
     return {};
   };
-  size_t rows = 0;
-  const auto added = [&](const shard::RowWrite&) {
-    return ++rows % shard::kBackgroundWrites == 0 ? submit() : Status();
+  size_t rows = 0, writes = 0;
+  const auto added = [&](const shard::RowWrite& write) {
+    ++rows;
+    writes += 1 + catalog::WritesOfWords(write.words);
+    if (writes < shard::kBackgroundWrites) return Status();
+    writes = 0;
+    return submit();
   };
   KDB_RETURN_IF_ERROR(
       PresentRows(storage::ReadView(deps.sources.store), table, stop, &parts, added));

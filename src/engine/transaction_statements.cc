@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "catalog/postings.h"
 #include "query/dml_target.h"
 
 namespace kalamdb::engine {
@@ -53,6 +54,7 @@ Status CheckWriteCount(const EngineDeps& deps, const Scope& caller,
   uint64_t writes = 0;
   for (const shard::RowCommand& part : rows) {
     writes += part.writes.size() * part.table->writes_per_row();
+    for (const shard::RowWrite& w : part.writes) writes += catalog::WritesOfWords(w.words);
   }
   return writes > most ? query::TooManyWrites(most) : Status();
 }

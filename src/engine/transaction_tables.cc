@@ -1,5 +1,6 @@
 #include "engine/transaction_tables.h"
 #include "catalog/meta_keys.h"
+#include "catalog/postings.h"
 #include "engine/ddl.h"
 #include "engine/ddl_checks.h"
 #include "engine/existing_rows.h"
@@ -146,7 +147,7 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
   if (judges) KDB_RETURN_IF_ERROR(CheckExistingRows(staged_.sources, newest, *table.now, stop));
   if (!presents) return {};
   return PresentRows(newest, table.now, stop, rows, [this](const shard::RowWrite& w) {
-    presented_bytes_ += sizeof w + w.key.size() + w.row.size();
+    presented_bytes_ += sizeof w + w.key.size() + w.row.size() + w.words.size();
     return Hold(0);
   });
 }
@@ -162,9 +163,20 @@ Status TransactionTables::Complete(shard::RowCommand* part, const StopToken& sto
   WorkMeter work(&stop);
   for (shard::RowWrite& w : part->writes) {
     const bool replaces = w.op == shard::WriteOp::kUpdate || w.op == shard::WriteOp::kDelete;
-    if (!replaces || !w.replaced.empty()) continue;
-    KDB_RETURN_IF_ERROR(committed.Get(scope + w.key, &w.replaced, &work).status());
-    presented_bytes_ += w.replaced.size();
+    if (!replaces) continue;
+    if (w.replaced.empty()) {
+      KDB_RETURN_IF_ERROR(committed.Get(scope + w.key, &w.replaced, &work).status());
+      presented_bytes_ += w.replaced.size();
+    }
+    if (w.replaced.empty()) continue;  // the row is gone, and the commit a conflict
+    catalog::StoredRow before(*part->table), after(*part->table);
+    KDB_RETURN_IF_ERROR(before.Set(w.replaced));
+    KDB_RETURN_IF_ERROR(after.Set(w.row));
+    const size_t held = w.words.size();
+    KDB_RETURN_IF_ERROR(catalog::PrepareWords(
+        *part->table, {&before, w.op == shard::WriteOp::kUpdate ? &after : nullptr}, &work,
+        &w.words));
+    presented_bytes_ += std::max(held, w.words.size()) - held;
     KDB_RETURN_IF_ERROR(Hold(0));
   }
   return {};

@@ -46,6 +46,10 @@ class FunctionNode final : public Operation {
   const Overload* overload_;  // in a table that lives as long as the program
 };
 
+DataType FullTextType(char letter) {
+  return MarkedType(letter == 'v' ? TypeMark::kTsVector : TypeMark::kTsQuery);
+}
+
 // How far an argument is from what a letter asks for: 0 exact, -1 impossible.
 int Distance(char letter, const Expr& arg) {
   const TypeKind k = arg.type().kind;
@@ -53,7 +57,7 @@ int Distance(char letter, const Expr& arg) {
   const bool untyped = IsUntyped(arg);
   switch (letter) {
     case 't':
-      if (IsTextual(k)) return 0;
+      if (IsTextual(k) && !IsFullTextType(arg.type())) return 0;
       return k == TypeKind::kBytes || k == TypeKind::kEmbedding ? -1 : 4;
     case 'b':
       return k == TypeKind::kBytes ? 0 : untyped ? 1 : -1;
@@ -81,6 +85,9 @@ int Distance(char letter, const Expr& arg) {
       return IsTextual(k) || IsInteger(k) ? 0 : -1;
     case 'e':
       return k == TypeKind::kEmbedding || IsTextual(k) ? 0 : -1;
+    case 'v':
+    case 'q':
+      return arg.type() == FullTextType(letter) ? 0 : untyped ? 1 : -1;
     default:
       return 5;
   }
@@ -151,6 +158,11 @@ Status Fit(char letter, ExprPtr* arg) {
     case 'u':
       to = TypeKind::kUuid;
       break;
+    case 'v':
+    case 'q': {
+      KDB_ASSIGN_OR_RETURN(*arg, MakeCast(*arg, FullTextType(letter)));
+      return Status::Ok();
+    }
     default:
       break;
   }
@@ -185,6 +197,11 @@ DataType ResultType(const Overload& overload, std::span<const ExprPtr> args) {
       return DataType::Of(TypeKind::kFloat);
     case 's':
       return DataType::Of(TypeKind::kTimestamp);
+    case 'z':
+      return MarkedType(TypeMark::kZoned);
+    case 'v':
+    case 'q':
+      return FullTextType(overload.result);
     case '?':
       return overload.result_type(args);
     default:
@@ -196,7 +213,7 @@ template <typename Visit>
 void ForEachList(Visit visit) {
   for (const auto list :
        {TextFunctions(), PaddingFunctions(), EncodingFunctions(), MathFunctions(), TimeFunctions(),
-        JsonFunctions(), JsonBuildFunctions(), ContextFunctions()}) {
+        JsonFunctions(), JsonBuildFunctions(), ContextFunctions(), FullTextFunctions()}) {
     visit(list);
   }
 }
@@ -273,7 +290,8 @@ Result<ExprPtr> MakeFunction(std::string_view name, std::vector<ExprPtr> args) {
     }
   });
   if (best == nullptr) {
-    if (IsOperatorName(name) && args.size() == 2) return NoOperator(name, args);
+    if (IsOperatorName(name) && (args.size() == 2 || name == "!!") && !args.empty())
+      return NoOperator(name, args);
     return InvalidSql(fmt::format("function {} does not exist", SignatureText(name, args)));
   }
   for (size_t i = 0; i < args.size(); ++i) {

@@ -1,4 +1,4 @@
-// -> ->> #> #>> ? @> and the json_* functions that read. Text that is no JSON reads as NULL, as
+// -> ->> #> #>> ? ?| ?& @> and the json_* functions that read. Text that is no JSON reads as NULL, as
 // does a missing path and a value of the wrong kind.
 #include <boost/json.hpp>
 #include <string>
@@ -7,6 +7,7 @@
 #include "expr/json_scan.h"
 #include "expr/scalar.h"
 #include "expr/utf8.h"
+#include "types/array_text.h"
 
 namespace kalamdb::expr {
 namespace {
@@ -41,33 +42,6 @@ bool StepByText(const ScalarCall& call, std::string_view value, std::string_view
     return ParseInt64(step, &index) && JsonElement(value, index, next);
   }
   return JsonMember(value, step, next);
-}
-
-// The elements of an array literal: {a,b,"c d",0}. False when it is none.
-bool ParsePath(std::string_view text, std::vector<std::string>* out) {
-  if (text.size() < 2 || text.front() != '{' || text.back() != '}') return false;
-  text = text.substr(1, text.size() - 2);
-  if (text.empty()) return true;
-  for (size_t i = 0;;) {
-    std::string item;
-    while (i < text.size() && text[i] == ' ') ++i;
-    if (i < text.size() && text[i] == '"') {
-      for (++i; i < text.size() && text[i] != '"'; ++i) {
-        if (text[i] == '\\' && i + 1 < text.size()) ++i;
-        item.push_back(text[i]);
-      }
-      if (i == text.size()) return false;
-      ++i;
-      while (i < text.size() && text[i] == ' ') ++i;
-    } else {
-      while (i < text.size() && text[i] != ',') item.push_back(text[i++]);
-      while (!item.empty() && item.back() == ' ') item.pop_back();
-      if (item.empty()) return false;
-    }
-    out->push_back(std::move(item));
-    if (i == text.size()) return true;
-    if (text[i++] != ',') return false;
-  }
 }
 
 Datum AsJson(const ScalarCall& call, std::string_view value) {
@@ -174,6 +148,24 @@ Datum ArrayText(const ScalarCall& call, Args a) {
   AppendElement(&out, v);
   return call.Copy(out);
 }
+// From {a,b} to ["a","b"], which the analytical engine can cast to an array. Other texts stay.
+Datum ArrayInBrackets(const ScalarCall& call, Args a) {
+  if (!call.frame.Spend(32 * a[0].text().size())) return call.Null();
+  ArrayElements elements;
+  if (!ParseArrayText(a[0].text(), &elements)) return call.View(a[0].text());
+  std::string out = "[";
+  for (const std::optional<std::string>& element : elements) {
+    if (out.size() > 1) out += ',';
+    out += element ? "\"" : "NULL";
+    if (!element) continue;
+    for (const char c : *element) {
+      if (c == '"' || c == '\\') out += '\\';
+      out += c;
+    }
+    out += '"';
+  }
+  return call.Copy(out + "]");
+}
 Datum Keys(const ScalarCall& call, Args a) {
   std::string_view v;
   if (!Walk(call, a, &v) || v[0] != '{') return call.Null();
@@ -209,8 +201,9 @@ Datum Valid(const ScalarCall&, Args a) {
   return Datum::Bool(ParseJson(a[0].text(), &v));
 }
 
-// A key of an object, or a string among the elements of an array.
+// A key of an object, a string among the elements of an array, or the string itself.
 bool HasKey(std::string_view value, std::string_view key) {
+  if (value[0] == '"') return JsonStringEquals(value.substr(1, value.size() - 2), key);
   std::string_view member;
   if (value[0] == '{') return JsonMember(value, key, &member);
   bool found = false;
@@ -224,6 +217,21 @@ Datum KeyExists(const ScalarCall& call, Args a) {
   std::string_view v;
   return ParseJson(a[0].text(), &v) ? Datum::Bool(HasKey(v, a[1].text())) : call.Null();
 }
+// ?| and ?&. The keys are an array: as JSON where it was computed, or a text like {a,b}.
+template <bool kAll>
+Datum KeysExist(const ScalarCall& call, Args a) {
+  const Datum written = a[1].kind == TypeKind::kJson ? ArrayText(call, a.subspan(1)) : a[1];
+  if (written.null || !call.frame.Spend(32 * written.text().size())) return call.Null();
+  ArrayElements keys;
+  if (!ParseArrayText(written.text(), &keys)) call.frame.Fail(MalformedArray(written.text()));
+  std::string_view v;
+  if (!call.frame.error.ok() || !ParseJson(a[0].text(), &v)) return call.Null();
+  for (const std::optional<std::string>& key : keys) {
+    if (!call.frame.Spend(v.size())) return call.Null();
+    if (key && HasKey(v, *key) != kAll) return Datum::Bool(!kAll);
+  }
+  return Datum::Bool(kAll);
+}
 // json_contains(doc, path...): whether the path leads anywhere.
 Datum PathExists(const ScalarCall& call, Args a) {
   std::string_view v;
@@ -235,11 +243,11 @@ Datum PathExists(const ScalarCall& call, Args a) {
 }
 
 bool WalkArray(const ScalarCall& call, Args a, std::string_view* v, bool* malformed) {
-  std::vector<std::string> path;
-  *malformed = !ParsePath(a[1].text(), &path);
+  ArrayElements path;
+  *malformed = !ParseArrayText(a[1].text(), &path);
   if (*malformed || !ParseJson(a[0].text(), v)) return false;
-  for (const std::string& step : path) {
-    if (!StepByText(call, *v, step, v)) return false;
+  for (const std::optional<std::string>& step : path) {
+    if (!step || !StepByText(call, *v, *step, v)) return false;
   }
   return true;
 }
@@ -374,6 +382,8 @@ constexpr Overload kJsonFunctions[] = {
     {"#>", "jt", 'j', kPlain, PathJson},
     {"#>>", "jt", 't', kPlain, PathText},
     {"?", "jt", 'o', kPlain, KeyExists},
+    {"?|", "jt", 'o', kPlain, KeysExist<false>},
+    {"?&", "jt", 'o', kPlain, KeysExist<true>},
     {"@>", "jj", 'o', kPlain, ContainsJson},
     {"json_get", "jp*", 't', kPlain, GetText},
     {"json_get_json", "jp*", 'j', kPlain, GetJson},
@@ -387,6 +397,7 @@ constexpr Overload kJsonFunctions[] = {
     {"json_length", "jp*", 'l', kPlain, Length},
     {"json_object_keys", "jp*", 't', kPlain, Keys},
     {"{}", "j", 't', kPlain, ArrayText},
+    {"[]", "t", 't', kPlain, ArrayInBrackets},
     {"json_array_length", "j", 'i', kPlain, ArrayLength},
     {"jsonb_array_length", "j", 'i', kPlain, ArrayLength},
     {"json_typeof", "j", 't', kPlain, TypeOf},

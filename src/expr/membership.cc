@@ -1,7 +1,8 @@
-// IN lists and BETWEEN.
+// IN lists, BETWEEN, and ANY of an array that is written as a text.
 #include <algorithm>
 
 #include "expr/node.h"
+#include "types/array_text.h"
 
 namespace kalamdb::expr {
 namespace {
@@ -109,7 +110,59 @@ Status TypeNeedle(std::vector<ExprPtr>* args) {
   return Status::Ok();
 }
 
+// `x op ANY ('{a,b}')` as comparisons with each element. `name` is "op any".
+Result<ExprPtr> SpellOutAny(std::string_view name, const ExprPtr& x, const Datum& array) {
+  const DataType text = DataType::Of(TypeKind::kText), boolean = DataType::Of(TypeKind::kBoolean);
+  if (array.null) return NullOf(boolean);
+  ArrayElements elements;
+  if (!ParseArrayText(array.text(), &elements)) return MalformedArray(array.text());
+  if (elements.empty()) return MakeConstant(Value(Datum::Bool(false)), boolean);
+  const std::string_view op = name.substr(0, name.find(' '));
+  std::vector<ExprPtr> parts;
+  if (op == "=") parts.push_back(x);
+  for (std::optional<std::string>& element : elements) {
+    parts.push_back(element ? MakeConstant(Value::Text(std::move(*element)), text) : NullOf({}));
+    if (op == "=") continue;
+    KDB_ASSIGN_OR_RETURN(parts.back(), MakeCall(op, {x, parts.back()}));
+  }
+  return MakeCall(op == "=" ? "in" : "or", std::move(parts));
+}
+
+// Until the array is known.
+class AnyNode final : public Operation {
+ public:
+  AnyNode(std::string_view name, std::vector<ExprPtr> args)
+      : Operation(Node::kCall, name, DataType::Of(TypeKind::kBoolean), std::move(args)) {}
+  Datum Eval(EvalFrame& frame) const override {
+    constexpr uint64_t kUnitsPerByte = 200;
+    const Datum x = Read(0, frame), array = Read(1, frame);
+    if (array.null || !frame.Spend(kUnitsPerByte * array.text().size())) return Null();
+    const Result<ExprPtr> spelled =
+        SpellOutAny(name_, MakeConstant(Value(x), arg(0).type()), array);
+    if (spelled.ok()) return (*spelled)->Eval(frame);
+    frame.Fail(spelled.status());
+    return Null();
+  }
+  [[nodiscard]] ExprPtr WithArgs(std::vector<ExprPtr> args) const override {
+    // A long one is left to Eval, which pays for it.
+    constexpr size_t kLongestSpelledOut = 64 << 10;
+    const Datum& array = args[1]->constant().datum();
+    if (!array.null && array.text().size() <= kLongestSpelledOut) {
+      if (Result<ExprPtr> spelled = SpellOutAny(name_, args[0], array); spelled.ok()) {
+        return spelled.Take();
+      }
+    }
+    return std::make_shared<AnyNode>(name_, std::move(args));
+  }
+};
+
 }  // namespace
+
+Result<ExprPtr> MakeAny(std::string_view name, std::vector<ExprPtr> args) {
+  if (!IsTextual(args[1]->type().kind)) return NoOperator(name, args);
+  if (IsConstant(*args[1])) return SpellOutAny(name, args[0], args[1]->constant().datum());
+  return ExprPtr(std::make_shared<AnyNode>(name, std::move(args)));
+}
 
 Result<ExprPtr> MakeIn(std::vector<ExprPtr> args) {
   if (args.size() == 2) return MakeComparison("=", std::move(args));

@@ -10,6 +10,7 @@
 
 #include "expr/expr.h"
 #include "types/convert.h"
+#include "types/type_marks.h"
 
 namespace kalamdb::expr {
 
@@ -65,7 +66,7 @@ inline bool MayCompare(EvalFrame& frame, const Datum& a, const Datum& b) {
 // A literal or parameter of text: it has no type of its own and takes that of its surroundings.
 inline bool IsUntyped(const Expr& e) {
   return (e.node() == Node::kConstant || e.node() == Node::kParam) &&
-         e.type().kind == TypeKind::kText;
+         e.type() == DataType::Of(TypeKind::kText);
 }
 inline bool IsBareNull(const Expr& e) { return e.type().kind == TypeKind::kNull; }
 inline bool IsConstant(const Expr& e) { return e.node() == Node::kConstant; }
@@ -91,6 +92,9 @@ Result<ExprPtr> MakeComparison(std::string_view name,
                                std::vector<ExprPtr> args);  // =, <, is distinct
 Result<ExprPtr> MakeIn(std::vector<ExprPtr> args);
 Result<ExprPtr> MakeBetween(std::vector<ExprPtr> args);
+// `name`: "= any", "< any", ...; the array is a text like {1,2}.
+Result<ExprPtr> MakeAny(std::string_view name, std::vector<ExprPtr> args);
+Result<ExprPtr> MakeTimeZone(std::string_view name, std::vector<ExprPtr> args);
 Result<ExprPtr> MakeArithmetic(std::string_view name, std::vector<ExprPtr> args);
 Result<ExprPtr> MakeConditional(std::string_view name, std::vector<ExprPtr> args);  // coalesce, ...
 Result<ExprPtr> MakeLike(std::string_view name, std::vector<ExprPtr> args);

@@ -1,4 +1,4 @@
-// REGEXP_LIKE, REGEXP_COUNT, REGEXP_SUBSTR, REGEXP_REPLACE, SUBSTRING(text FROM pattern) and
+// REGEXP_LIKE, REGEXP_COUNT, REGEXP_INSTR, REGEXP_MATCH, REGEXP_SUBSTR, REGEXP_REPLACE, SUBSTRING(text FROM pattern) and
 // splitting by a pattern.
 #include "base/ascii.h"
 #include "base/json_text.h"
@@ -35,7 +35,8 @@ Result<Flags> ParseFlags(std::string_view text) {
 
 DataType ResultOf(std::string_view name) {
   if (name == "regexp_like") return DataType::Of(TypeKind::kBoolean);
-  return DataType::Of(name == "regexp_count" ? TypeKind::kInt : TypeKind::kText);
+  return DataType::Of(name == "regexp_count" || name == "regexp_instr" ? TypeKind::kInt
+                                                                       : TypeKind::kText);
 }
 
 class RegexFunctionNode final : public Operation {
@@ -67,8 +68,13 @@ class RegexFunctionNode final : public Operation {
     const Search search{*pattern, text.text(), frame};
     if (name_ == "regexp_like") return Like(search);
     if (name_ == "regexp_count") return Count(search);
+    if (name_ == "regexp_instr") return Instr(search);
+    if (name_ == "regexp match") {
+      return flags->all ? Fail(frame, "regexp_match() does not support the \"global\" option")
+                        : Groups(search);
+    }
     if (name_ == "regexp_substr") return Substr(search, 0);
-    if (name_ == "substring") return Substr(search, pattern->has_groups() ? 1 : 0);
+    if (name_ == "substring") return Substr(search, pattern->groups() > 0 ? 1 : 0);
     if (name_ == "regexp_replace") return Replace(search, parts[2], flags->all);
     return Split(search);
   }
@@ -117,6 +123,31 @@ class RegexFunctionNode final : public Operation {
       return true;
     });
     return s.frame.error.ok() ? Datum::Int(TypeKind::kInt, n) : Null();
+  }
+  [[nodiscard]] Datum Instr(const Search& s) const {
+    int64_t place = 0;
+    s.ForEach(1, [&](const std::vector<Span>& match) {
+      place = CountChars(s.text.substr(0, match[0].begin)) + 1;
+      return false;
+    });
+    return s.frame.error.ok() ? Datum::Int(TypeKind::kInt, place) : Null();
+  }
+  // The groups of the first match, or the match of a pattern without any, as the text of a JSON array.
+  [[nodiscard]] Datum Groups(const Search& s) const {
+    std::string out;
+    s.ForEach(s.pattern.groups() + 1, [&](const std::vector<Span>& match) {
+      for (size_t i = match.size() > 1 ? 1 : 0; i < match.size() && out.size() <= kMaxTextBytes;
+           ++i) {
+        out += out.empty() ? '[' : ',';
+        if (match[i].begin == std::string_view::npos) {
+          out += "null";
+        } else {
+          AppendJsonString(&out, s.text.substr(match[i].begin, match[i].end - match[i].begin));
+        }
+      }
+      return false;
+    });
+    return out.empty() ? Null() : Made(s.frame, out + "]");
   }
   [[nodiscard]] Datum Substr(const Search& s, size_t group) const {
     Datum found = Null();

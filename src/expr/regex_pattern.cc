@@ -195,7 +195,7 @@ size_t RegexPattern::compiled_bytes() const {
   return bytes;
 }
 
-bool RegexPattern::has_groups() const { return compiled_->groups > 0; }
+size_t RegexPattern::groups() const { return compiled_->groups; }
 
 bool RegexPattern::Matches(std::string_view text, EvalFrame& frame) const {
   Attempt attempt(frame, compiled_->units_per_byte, compiled_->refers_back, 1);

@@ -33,7 +33,7 @@ class RegexPattern {
                                                              std::string_view escape,
                                                              bool ignore_case,
                                                              EvalFrame* frame = nullptr);
-  [[nodiscard]] bool has_groups() const;
+  [[nodiscard]] size_t groups() const;
   [[nodiscard]] size_t compiled_bytes() const;
   [[nodiscard]] bool Matches(std::string_view text, EvalFrame& frame) const;
   // The first match at or behind `start`: the leftmost, and of those the longest, or the shortest

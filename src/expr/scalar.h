@@ -69,8 +69,9 @@ enum ScalarTraits : unsigned char {
 //   s TIMESTAMP or DATETIME (DATE is cast)  D date     T time    u UUID
 //   j JSON or other text (comes as it is)   p integer or text, a step of a JSON path
 //   e EMBEDDING or text                     a anything
-// `result`: t b o D T u as above; j JSON; i INT, l BIGINT, d DOUBLE, f FLOAT, s TIMESTAMP; a digit:
-// the type of that argument; '?': result_type tells.
+//   v TSVECTOR                              q TSQUERY
+// `result`: t b o D T u v q as above; j JSON; i INT, l BIGINT, d DOUBLE, f FLOAT, s TIMESTAMP, z one
+// WITH TIME ZONE; a digit: the type of that argument; '?': result_type tells.
 struct Overload {
   std::string_view name;
   std::string_view params;
@@ -88,6 +89,7 @@ std::span<const Overload> TimeFunctions();
 std::span<const Overload> JsonFunctions();
 std::span<const Overload> JsonBuildFunctions();
 std::span<const Overload> ContextFunctions();
+std::span<const Overload> FullTextFunctions();
 
 // All of them under one name are implemented by constructs of their own or by overloads.
 bool HasOverload(std::string_view name);

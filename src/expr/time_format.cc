@@ -1,9 +1,10 @@
-// TO_CHAR for instants, and ISO weeks.
+// Writing and reading instants by a pattern, and ISO weeks.
 #include "expr/time_format.h"
 
 #include <array>
 
 #include "base/ascii.h"
+#include "expr/utf8.h"
 #include "types/convert.h"
 
 namespace kalamdb::expr {
@@ -103,6 +104,13 @@ bool StartsWith(std::string_view s, std::string_view upper) {
     if (AsciiUpper(s[i]) != upper[i]) return false;
   }
   return true;
+}
+
+const Token* TokenAt(std::string_view pattern) {
+  for (const Token& token : kTokens) {
+    if (StartsWith(pattern, token.text)) return &token;
+  }
+  return nullptr;
 }
 
 // A name in the case of its pattern: MONTH, Month, month; padded to `width`.
@@ -255,7 +263,177 @@ void AppendField(std::string* out, Field field, std::string_view pattern, bool f
   out->append(fill ? fmt::format("{:0{}}", n, digits) : fmt::format("{}", n));
 }
 
+class TimeReader {
+ public:
+  TimeReader(std::string_view text, std::string_view pattern) : text_(text), pattern_(pattern) {}
+
+  // Fields behind the end of the text keep their defaults.
+  Result<WrittenTime> Read() {
+    while (!pattern_.empty() && !TrimBlanks(text_).empty()) KDB_RETURN_IF_ERROR(Step());
+    if (twelve_hours_) {
+      if (time_.hour < 1 || time_.hour > 12) {
+        return ExecutionError(
+            fmt::format("hour \"{}\" is invalid for the 12-hour clock", time_.hour));
+      }
+      time_.hour = time_.hour % 12 + (afternoon_ ? 12 : 0);
+    }
+    if (before_christ_) time_.year = -time_.year;
+    // 0 says nothing, as in PostgreSQL.
+    if (time_.year == 0) time_.year = -1;
+    time_.month = std::max<int64_t>(time_.month, 1);
+    time_.day = std::max<int64_t>(time_.day, 1);
+    if (west_) time_.offset_minutes = -time_.offset_minutes;
+    return time_;
+  }
+
+ private:
+  static bool IsSeparator(char c) {
+    return c > 0 && !IsDigit(c) && (AsciiLower(c) < 'a' || AsciiLower(c) > 'z');
+  }
+  static bool Take(std::string_view* s, std::string_view upper) {
+    if (!StartsWith(*s, upper)) return false;
+    s->remove_prefix(upper.size());
+    return true;
+  }
+  static void SkipChars(std::string_view* s, int64_t n) { s->remove_prefix(CharOffset(*s, n)); }
+  [[nodiscard]] Status Invalid(std::string_view field) const {
+    return ExecutionError(fmt::format("invalid value \"{}\" for \"{}\"",
+                                      text_.substr(0, CharOffset(text_, std::ssize(field))),
+                                      field));
+  }
+
+  Status Step() {
+    text_ = TrimBlanks(text_);
+    free_width_ = Take(&pattern_, "FM") || Take(&pattern_, "TM");
+    if (const bool hours = Take(&pattern_, "TZH"); hours || Take(&pattern_, "TZM")) {
+      if (hours && !Take(&text_, "+")) west_ = Take(&text_, "-");
+      int64_t n = 0;
+      KDB_RETURN_IF_ERROR(Number(hours ? "TZH" : "TZM", 2, &n));
+      time_.offset_minutes += hours ? 60 * n : n;
+    } else if (const Token* const token = TokenAt(pattern_)) {
+      pattern_.remove_prefix(token->text.size());
+      KDB_RETURN_IF_ERROR(ReadField(*token));
+      if (Take(&pattern_, "TH")) SkipChars(&text_, 2);
+    } else if (Take(&pattern_, "\"")) {
+      const std::string_view quoted = pattern_.substr(0, pattern_.find('"'));
+      SkipChars(&text_, CountChars(TrimBlanks(quoted)));
+      SkipChars(&pattern_, CountChars(quoted) + 1);
+    } else if (!pattern_.empty()) {
+      const bool separator = IsSeparator(pattern_[0]);
+      SkipChars(&pattern_, 1);
+      const bool sign = StartsWith(pattern_, "TZH") && (text_[0] == '-' || text_[0] == '+');
+      if (!separator || (IsSeparator(text_[0]) && !sign)) SkipChars(&text_, 1);
+    }
+    return {};
+  }
+
+  // It has exactly `width` digits only where another number follows at once.
+  Status Number(std::string_view field, size_t width, int64_t* value) {
+    constexpr size_t kMostDigits = 9;
+    const Token* const next = TokenAt(pattern_);
+    int next_width = 0;
+    const bool fixed =
+        !free_width_ && next != nullptr &&
+        NumberOf(next->field, Moment{{1, 1, 1, 0, 0, 0, 0}, 0, {1, 1, 1}, 1}, &next_width) >= 0;
+    digits_ = 0;
+    while (digits_ < text_.size() && IsDigit(text_[digits_]) && !(fixed && digits_ == width))
+      ++digits_;
+    if (digits_ < (fixed ? width : 1) || digits_ > kMostDigits) return Invalid(field);
+    ParseInt64(text_.substr(0, digits_), value);
+    text_.remove_prefix(digits_);
+    return {};
+  }
+  Status Name(std::string_view field, std::span<const std::string_view> names, size_t letters,
+              int64_t* number) {
+    for (size_t i = 0; i < names.size(); ++i) {
+      *number = static_cast<int64_t>(i) + 1;
+      if (Take(&text_, AsciiUpper(names[i].substr(0, letters)))) return {};
+    }
+    return Invalid(field);
+  }
+  // Sets `second` to whether the text has the second of two words.
+  Status Either(std::string_view field, std::string_view one, std::string_view other,
+                bool* second) {
+    *second = Take(&text_, other);
+    return *second || Take(&text_, one) ? Status() : Invalid(field);
+  }
+
+  Status ReadField(const Token& token) {
+    const std::string_view name = token.text;
+    int64_t ignored = 0;
+    switch (token.field) {
+      case Field::kYear4:
+        before_christ_ = before_christ_ || Take(&text_, "-");
+        return Number(name, 4, &time_.year);
+      case Field::kYear3:
+      case Field::kYear2:
+      case Field::kYear1:
+        KDB_RETURN_IF_ERROR(Number(name, name.size(), &time_.year));
+        // The year that is nearest to 2020.
+        if (int64_t& y = time_.year; digits_ < 4)
+          y += y < 70 ? 2000 : y < 100 ? 1900 : y < 520 ? 2000 : 1000;
+        return {};
+      case Field::kMonth:
+        return Number(name, 2, &time_.month);
+      case Field::kMonthName:
+      case Field::kMonthShort:
+        return Name(name, kMonths, token.field == Field::kMonthShort ? 3 : 9, &time_.month);
+      case Field::kDay:
+        return Number(name, 2, &time_.day);
+      case Field::kDayOfYear:
+        return Number(name, 3, &time_.day_of_year);
+      case Field::kDayName:
+      case Field::kDayShort:
+        return Name(name, kDays, token.field == Field::kDayShort ? 3 : 9, &ignored);
+      case Field::kWeekday:
+      case Field::kQuarter:
+        return Number(name, 1, &ignored);
+      case Field::kHour12:
+        twelve_hours_ = true;
+        [[fallthrough]];
+      case Field::kHour24:
+        return Number(name, 2, &time_.hour);
+      case Field::kMinute:
+        return Number(name, 2, &time_.minute);
+      case Field::kSecond:
+        return Number(name, 2, &time_.second);
+      case Field::kMillis:
+      case Field::kMicros: {
+        // Digits behind the point: .3 is 300 milliseconds.
+        const size_t width = token.field == Field::kMillis ? 3 : 6;
+        int64_t n = 0;
+        KDB_RETURN_IF_ERROR(Number(name, width, &n));
+        for (size_t i = std::min(digits_, width); i < 6; ++i) n *= 10;
+        time_.micros += n;
+        return {};
+      }
+      case Field::kMeridiem:
+        twelve_hours_ = true;
+        return Either(name, "AM", "PM", &afternoon_);
+      case Field::kMeridiemDots:
+        twelve_hours_ = true;
+        return Either(name, "A.M.", "P.M.", &afternoon_);
+      case Field::kEra:
+        return Either(name, "AD", "BC", &before_christ_);
+      case Field::kEraDots:
+        return Either(name, "A.D.", "B.C.", &before_christ_);
+      default:
+        return NotImplemented(fmt::format("Reading a time by \"{}\" is not supported", name));
+    }
+  }
+
+  std::string_view text_, pattern_;  // what is left of them
+  WrittenTime time_;
+  size_t digits_ = 0;  // of the last number
+  bool free_width_ = false, twelve_hours_ = false, afternoon_ = false, before_christ_ = false;
+  bool west_ = false;
+};
+
 }  // namespace
+
+Result<WrittenTime> ReadTime(std::string_view text, std::string_view pattern) {
+  return TimeReader(text, pattern).Read();
+}
 
 IsoWeek IsoWeekOf(int64_t days) {
   // Day 0, 1970-01-01, was a Thursday.
@@ -282,10 +460,7 @@ void AppendToChar(std::string* out, std::string_view p, int64_t micros) {
     // TM asks for names in the language of the server, and fills none up either.
     const bool bare = StartsWith(p, "FM") || StartsWith(p, "TM");
     const std::string_view at = bare ? p.substr(2) : p;
-    const Token* token = nullptr;
-    for (const Token& t : kTokens) {
-      if (token == nullptr && StartsWith(at, t.text)) token = &t;
-    }
+    const Token* const token = TokenAt(at);
     if (token == nullptr) {
       if (bare) {
         p = at;

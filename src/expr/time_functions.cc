@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "expr/number_format.h"
 #include "expr/scalar.h"
 #include "expr/time_format.h"
 
@@ -279,11 +280,49 @@ Datum MakeTimestamp(const ScalarCall& call, Args a) {
   return call.Int(days * kDay + MicrosOf(a[3].i, a[4].i, second));
 }
 
+constexpr size_t kMaxFormatBytes = 4096;
+constexpr uint64_t kUnitsPerFormatByte = 100;
+
 Datum ToChar(const ScalarCall& call, Args a) {
-  if (a[1].text().size() > 4096) return call.TooLong();
+  if (a[1].text().size() > kMaxFormatBytes) return call.TooLong();
+  if (IsNumeric(a[0].kind)) {
+    if (!call.frame.Spend(kUnitsPerFormatByte * a[1].text().size())) return call.Null();
+    const Result<std::string> text = FormatNumber(a[0], a[1].text());
+    if (text.ok()) return call.Copy(*text);
+    call.frame.Fail(text.status());
+    return call.Null();
+  }
   std::string out;
   AppendToChar(&out, a[1].text(), a[0].i);
   return call.Copy(out);
+}
+
+// TO_DATE and TO_TIMESTAMP.
+Datum TimeByPattern(const ScalarCall& call, Args a) {
+  if (a[0].text().size() > kMaxFormatBytes || a[1].text().size() > kMaxFormatBytes) {
+    return call.TooLong();
+  }
+  if (!call.frame.Spend(kUnitsPerFormatByte * a[1].text().size())) return call.Null();
+  const Result<WrittenTime> t = ReadTime(a[0].text(), a[1].text());
+  if (!t.ok()) {
+    call.frame.Fail(t.status());
+    return call.Null();
+  }
+  constexpr int64_t kLastWhole = std::numeric_limits<int64_t>::max() / kDay - 2;
+  const bool date = call.type.kind == TypeKind::kDate;
+  int64_t days = 0, next_year = 0;
+  bool valid = DayOf(t->year, t->month, t->day, date ? kLastDay : kLastWhole - 366, &days) &&
+               ValidTime(t->hour, t->minute, static_cast<double>(t->second)) &&
+               t->micros < kSecond && std::abs(t->offset_minutes) < 16 * 60;
+  if (valid && t->day_of_year > 0 && t->month == 1 && t->day == 1) {
+    days += t->day_of_year - 1;
+    valid = DayOf(t->year == -1 ? 1 : t->year + 1, 1, 1, kLastDay, &next_year) && days < next_year;
+  }
+  if (!valid)
+    return call.Fail(fmt::format("date/time field value out of range: \"{}\"", a[0].text()));
+  if (date) return call.Int(days);
+  return call.Int(days * kDay + t->micros +
+                  MicrosOf(t->hour, t->minute - t->offset_minutes, static_cast<double>(t->second)));
 }
 
 // Whether two stretches of time have a moment in common, each from the earlier of its two moments
@@ -308,11 +347,11 @@ Datum Overlaps(const ScalarCall& call, Args a) {
 }
 
 constexpr Overload kTimeFunctions[] = {
-    {"now", "", 's', kStable, Now},
-    {"current_timestamp", "", 's', kStable, Now},
+    {"now", "", 'z', kStable, Now},
+    {"current_timestamp", "", 'z', kStable, Now},
     {"localtimestamp", "", 's', kStable, Now},
-    {"transaction_timestamp", "", 's', kStable, Now},
-    {"statement_timestamp", "", 's', kStable, Now},
+    {"transaction_timestamp", "", 'z', kStable, Now},
+    {"statement_timestamp", "", 'z', kStable, Now},
     {"current_date", "", 'D', kStable, Today},
     {"current_time", "", 'T', kStable, TimeOfDay},
     {"localtime", "", 'T', kStable, TimeOfDay},
@@ -321,13 +360,17 @@ constexpr Overload kTimeFunctions[] = {
     {"date_part", "tT", 'd', kPlain, TimePart},
     {"extract", "ts", 'd', kPlain, DatePart},
     {"extract", "tT", 'd', kPlain, TimePart},
-    {"to_timestamp", "d", 's', kPlain, ToTimestamp},
-    {"to_timestamp", "s", 's', kPlain, Same},
+    {"to_timestamp", "d", 'z', kPlain, ToTimestamp},
+    {"to_timestamp", "s", 'z', kPlain, Same},
+    {"to_timestamp", "tt", 'z', kPlain, TimeByPattern},
+    {"to_date", "s", 'D', kPlain, DateOf},
+    {"to_date", "tt", 'D', kPlain, TimeByPattern},
     {"date", "s", 'D', kPlain, DateOf},
     {"make_date", "iii", 'D', kPlain, MakeDate},
     {"make_time", "iid", 'T', kPlain, MakeTime},
     {"make_timestamp", "iiiiid", 's', kPlain, MakeTimestamp},
     {"to_char", "st", 't', kPlain, ToChar},
+    {"to_char", "dt", 't', kPlain, ToChar},
     {"overlaps", "ssss", 'o', kTakesNull, Overlaps},
     {"overlaps", "TTTT", 'o', kTakesNull, Overlaps},
 };

@@ -335,15 +335,14 @@ class Translation final : public sql::TreeWalk {
       if (IsArrayCast(*node.args[0])) MakeArray(&node.args[1], node.args[0]->type);
       return;
     }
+    const bool any = node.name == "any";
+    if (node.text != (any ? "=" : "<>")) return;
     MakeArray(&node.args[1], {});
     // IN finds rows by their keys, and needs no analytical engine.
     Expr* array = node.args[1].get();
     const TypeKind kind = IsArrayCast(*array) ? array->type.kind : TypeKind::kNull;
     while (IsArrayCast(*array) && array->type.kind == kind) array = array->args[0].get();
-    const bool any = node.name == "any";
-    if (array->kind != ExprKind::kArray || array->type.kind != kind ||
-        node.text != (any ? "=" : "<>"))
-      return;
+    if (array->kind != ExprKind::kArray || array->type.kind != kind) return;
     if (array->args.empty()) {
       *e = Literal(Datum::Bool(!any));
       return;

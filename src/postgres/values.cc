@@ -10,6 +10,7 @@
 #include "engine/describe.h"
 #include "postgres/messages.h"
 #include "sql/lexer.h"
+#include "types/array_text.h"
 #include "types/convert.h"
 
 namespace kalamdb::postgres {
@@ -390,34 +391,17 @@ bool HasOffset(std::string_view text) {
 }
 
 Result<std::vector<Value>> ReadArray(std::string_view text, DataType* element) {
-  const auto malformed = [] {
+  ArrayElements members;
+  if (!ParseArrayText(text, &members)) {
     return BadParameter("malformed array literal, or one of several dimensions");
-  };
-  text = TrimBlanks(text);
-  if (!text.starts_with('{') || !text.ends_with('}')) return malformed();
+  }
   const bool fits = element->kind == TypeKind::kDecimal && element->precision == 0;
   std::vector<Value> values;
-  for (text = TrimBlanks(text.substr(1, text.size() - 2)); !text.empty();) {
-    std::string member;
-    const bool quoted = text.front() == '"';
-    size_t i = quoted ? 1 : 0;
-    for (; i < text.size() && text[i] != (quoted ? '"' : ','); ++i) {
-      if (!quoted && (text[i] == '{' || text[i] == '}')) return malformed();
-      if (text[i] == '\\' && ++i == text.size()) return malformed();
-      member += text[i];
-    }
-    if (quoted ? i++ == text.size() : i == 0) return malformed();
-    const std::string_view plain = quoted ? member : TrimBlanks(member);
-    if (!quoted && sql::IsWord(plain, "NULL")) {
-      values.emplace_back();
-    } else {
-      if (fits) FitDecimal(plain, element);
-      KDB_ASSIGN_OR_RETURN(values.emplace_back(), ValueOfText(plain, *element));
-    }
-    text = TrimBlanks(text.substr(i));
-    if (text.empty()) break;
-    if (text[0] != ',' || text.size() == 1) return malformed();
-    text = TrimBlanks(text.substr(1));
+  for (const std::optional<std::string>& member : members) {
+    values.emplace_back();
+    if (!member) continue;
+    if (fits) FitDecimal(*member, element);
+    KDB_ASSIGN_OR_RETURN(values.back(), ValueOfText(*member, *element));
   }
   return values;
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "query/index_range.h"
+#include "query/matching_rows.h"
 #include "query/scan.h"
 
 namespace kalamdb::query {
@@ -118,7 +120,10 @@ class PathChooser {
       path.exact = conjuncts_.size() == 1;
       return path;
     }
-    if (FindIndex(key, &path)) {
+    const bool ordered = FindIndex(key, &path);
+    const bool one_row = ordered && NamesOneEntry(table_, path);
+    if (!one_row && FindWords(&path)) return path;
+    if (ordered) {
       path.exact = conjuncts_.size() == path.keys.size() && equalities_ == conjuncts_.size();
       return path;
     }
@@ -270,6 +275,24 @@ class PathChooser {
       return false;
     }
     return true;
+  }
+
+  // On any other path each row would have to be stemmed.
+  bool FindWords(AccessPath* path) const {
+    for (size_t i = 0; i < table_.indexes.size() && !with_deleted_; ++i) {
+      const catalog::IndexInfo& index = table_.indexes[i];
+      if (index.method != IndexMethod::kText || index.building || !HasAll(index)) continue;
+      for (const ExprPtr& conjunct : conjuncts_) {
+        ExprPtr query = QueryToMatch(index, *conjunct);
+        if (query == nullptr) continue;
+        *path = {};
+        path->kind = AccessPath::Kind::kWords;
+        path->index = i;
+        path->keys.push_back(std::move(query));
+        return true;
+      }
+    }
+    return false;
   }
 
   // Several indexes may go by the same expression: the first one stands for all.

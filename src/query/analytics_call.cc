@@ -6,6 +6,7 @@
 #include "query/duckdb_functions.h"
 #include "query/expr_binder.h"
 #include "types/convert.h"
+#include "types/type_marks.h"
 
 namespace kalamdb::query {
 namespace {
@@ -23,6 +24,7 @@ bool BringsToOneType(std::string_view name) {
 // functions of numbers are then functions of DOUBLE.
 DataType UsualType(std::string_view name) {
   if (const std::optional<DataType> type = expr::FixedResult(name)) return *type;
+  if (name.ends_with(" any")) return DataType::Of(TypeKind::kBoolean);
   static constexpr std::pair<std::string_view, TypeKind> kTypes[] = {
       {"?", TypeKind::kBoolean},
       {"=", TypeKind::kBoolean},
@@ -50,6 +52,8 @@ DataType UsualType(std::string_view name) {
       {"lcm", TypeKind::kBigInt},
       {"^", TypeKind::kDouble},
       {"regexp_count", TypeKind::kInt},
+      {"regexp_instr", TypeKind::kInt},
+      {"timezone", TypeKind::kTimestamp},
       {"div", TypeKind::kDouble},
       {"round", TypeKind::kDouble},
       {"trunc", TypeKind::kDouble},
@@ -131,6 +135,7 @@ std::optional<DataType> KnownResult(std::string_view name) {
       {"make_array", TypeKind::kList},
       {"md5", TypeKind::kText},
       {"rank", TypeKind::kBigInt},
+      {"regexp_match", TypeKind::kList},
       {"regexp_split_to_array", TypeKind::kList},
       {"regr_count", TypeKind::kBigInt},
       {"row_number", TypeKind::kBigInt},
@@ -218,7 +223,9 @@ Result<std::optional<Fragment>> SqlWriter::WriteContextCall(const sql::Expr& e) 
   };
   if (is({"now", "current_timestamp", "localtimestamp", "transaction_timestamp",
           "statement_timestamp"})) {
-    return instant("TIMESTAMP", TypeKind::kTimestamp);
+    std::optional<Fragment> now = instant("TIMESTAMP", TypeKind::kTimestamp);
+    now->type = expr::FixedResult(name);
+    return now;
   }
   if (is({"current_date", "today"})) return instant("DATE", TypeKind::kDate);
   if (is({"current_time", "localtime"})) return instant("TIME", TypeKind::kTime);
@@ -284,6 +291,13 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     args[0] = Fragment::Of("(" + rounded + ")", SpelledDecimal(rounded));
     KDB_ASSIGN_OR_RETURN(const Fragment value, WriteEvaluated(e.name, asts, args));
     return Cast(value, DataType::Of(TypeKind::kDouble), false);
+  }
+  if (const std::string number = e.name == "to_char" ? FractionSpelling(*asts[0]) : "";
+      !number.empty()) {
+    args[0] = Fragment::Of("(" + number + ")", SpelledDecimal(number));
+  }
+  if (e.name == "timezone" && !args[1].type) {
+    return InvalidSql("AT TIME ZONE needs a known type: cast the time to TIMESTAMP or TIMESTAMPTZ");
   }
   const bool by_pattern =
       e.name == "substring" && args.size() == 2 && args[1].type && IsTextual(args[1].type->kind);
@@ -358,8 +372,9 @@ Result<std::vector<std::string>> SqlWriter::WriteTexts(std::string_view name,
                                                        const std::vector<const sql::Expr*>& asts,
                                                        const Args& args) {
   std::vector<std::string> texts;
-  if (name.starts_with("regexp_split_to_") && args.size() == 2) {
-    KDB_ASSIGN_OR_RETURN(const Fragment parts, WriteEvaluated("regexp split", asts, args));
+  if (const bool match = name == "regexp_match"; match || name.starts_with("regexp_split_to_")) {
+    KDB_ASSIGN_OR_RETURN(const Fragment parts,
+                         WriteEvaluated(match ? "regexp match" : "regexp split", asts, args));
     texts.push_back(
         fmt::format("CAST(CAST({}({}) AS JSON) AS VARCHAR[])", kLateFunction, parts.sql));
     return texts;
@@ -444,7 +459,27 @@ Result<Fragment> SqlWriter::WriteEvaluated(std::string_view name,
     if (args[i].Is(TypeKind::kJson)) json.push_back(i);
     if (IsConstant(*asts[i])) constants.push_back(i);
   }
-  return Fragment::Of(EvaluatedCall(name, texts, type, json, constants), type);
+  return Fragment::Of(EvaluatedCall(WithMarks(name, asts, args), texts, type, json, constants),
+                      type);
+}
+
+std::string SqlWriter::WithMarks(std::string_view name, const std::vector<const sql::Expr*>& asts,
+                                 const Args& args) {
+  const auto is_marked = [](const Fragment& arg) {
+    return arg.type && MarkOf(*arg.type) != TypeMark::kNone;
+  };
+  std::string marked(name);
+  if (std::ranges::none_of(args, is_marked) && !name.starts_with("ts_rank")) return marked;
+  // A text that is written becomes a document or a query by where it stands.
+  const std::optional<Result<expr::ExprPtr>> call = ProbeCall(name, asts, args);
+  const bool probed = call && call->ok() && (**call)->args().size() == args.size();
+  marked += kMarksFollow;
+  for (size_t i = 0; i < args.size(); ++i) {
+    const DataType type = probed && args[i].text_value ? (**call)->args()[i]->type()
+                                                       : args[i].type.value_or(DataType());
+    marked += static_cast<char>('0' + static_cast<int>(MarkOf(type)));
+  }
+  return marked;
 }
 
 Result<Fragment> SqlWriter::WriteDatePart(const std::vector<const sql::Expr*>& asts,

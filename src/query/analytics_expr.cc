@@ -8,6 +8,7 @@
 #include "query/duckdb_functions.h"
 #include "query/expr_binder.h"
 #include "types/convert.h"
+#include "types/type_marks.h"
 
 namespace kalamdb::query {
 namespace {
@@ -123,6 +124,9 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
         for (int i = 0; i < e.array_depth; ++i) type += "[]";
         const bool written =
             operand.kind == sql::ExprKind::kLiteral || operand.kind == sql::ExprKind::kParam;
+        if (arg.Is(TypeKind::kText) && operand.kind != sql::ExprKind::kLiteral) {
+          arg.sql = EvaluatedCall("[]", {arg.sql}, *arg.type);
+        }
         if (arg.Is(TypeKind::kText) && !written) {
           arg.sql = fmt::format("{}({})", kLateFunction, arg.sql);
         }
@@ -347,6 +351,7 @@ Result<Fragment> SqlWriter::WriteNamedOperator(std::string_view op, const sql::E
       if (args[0].interval) return Fragment::Interval(std::move(sql));
       return args[0].type ? WithType(std::move(sql), *args[0].type) : Fragment::Of(std::move(sql));
     }
+    if (op == "!!") return WriteEvaluated(op, asts, args);
     if (op == "~") return Fragment::Of("(~ " + args[0].sql + ")", args[0].type);
     static constexpr std::pair<std::string_view, std::string_view> kTests[] = {
         {"is null", "IS NULL"},    {"is not null", "IS NOT NULL"},
@@ -383,11 +388,21 @@ Result<Fragment> SqlWriter::WriteNamedOperator(std::string_view op, const sql::E
                         Bool());
   }
   if (op == "any" || op == "all") {
-    for (std::string_view comparison : {"=", "<>", "<", "<=", ">", ">="}) {
-      if (e.text != comparison) continue;
-      return WriteQuantified(comparison, op == "any", args, MayName(e, scope));
+    KDB_ASSIGN_OR_RETURN(const std::string any, AnyOperator(e));
+    Fragment found;
+    if (args[1].type && IsTextual(args[1].type->kind)) {
+      KDB_ASSIGN_OR_RETURN(found, WriteEvaluated(any, asts, args));
+    } else {
+      found = WriteAny(any.substr(0, any.find(' ')), args, MayName(e, scope));
     }
-    return InvalidSql(fmt::format("Invalid operator '{}' before {}", e.text, op));
+    return op == "any" ? found : Fragment::Of("(NOT " + found.sql + ")", Bool());
+  }
+  const auto full_text = [](const Fragment& arg) { return arg.type && IsFullTextType(*arg.type); };
+  if (op == "@@" && (!args[0].type || !args[1].type)) {
+    return InvalidSql("the operands of @@ need known types: cast them to TSVECTOR and TSQUERY");
+  }
+  if (op == "@@" || ((op == "||" || op == "&&") && std::ranges::any_of(args, full_text))) {
+    return WriteEvaluated(op, asts, args);
   }
   if (op == "~" || op == "~*" || op == "!~" || op == "!~*") {
     return WriteEvaluated(op, asts, args);
@@ -401,7 +416,7 @@ Result<Fragment> SqlWriter::WriteNamedOperator(std::string_view op, const sql::E
     return WriteOverlap(/*all=*/true, args, MayName(e, scope));
   }
   if (op == "&&") return WriteOverlap(/*all=*/false, args, MayName(e, scope));
-  for (std::string_view json : {"->", "->>", "#>", "#>>", "?", "@>"}) {
+  for (std::string_view json : {"->", "->>", "#>", "#>>", "?", "?|", "?&", "@>"}) {
     if (op == json) return WriteEvaluated(op, asts, args);
   }
   if (op == "||") {
@@ -455,16 +470,7 @@ Fragment SqlWriter::WriteOverlap(bool all, const Args& args, bool may_name) {
 
 // DuckDB would make a table of the elements and join it with the rows. An array without NULL whose
 // least and greatest elements are known answers everything.
-Fragment SqlWriter::WriteQuantified(std::string_view comparison, bool any, const Args& args,
-                                    bool may_name) {
-  if (!any) {
-    static constexpr std::pair<std::string_view, std::string_view> kOpposites[] = {
-        {"=", "<>"}, {"<>", "="}, {"<", ">="}, {">=", "<"}, {">", "<="}, {"<=", ">"}};
-    for (const auto& [one, other] : kOpposites) {
-      if (one != comparison) continue;
-      return Fragment::Of("(NOT " + WriteQuantified(other, true, args, may_name).sql + ")", Bool());
-    }
-  }
+Fragment SqlWriter::WriteAny(std::string_view comparison, const Args& args, bool may_name) {
   const Naming x(args[0].sql, may_name), array(args[1].sql, may_name);
   std::string found = fmt::format("{} {} list_{}({})", x.name(), comparison,
                                   comparison.front() == '>' ? "min" : "max", array.name());

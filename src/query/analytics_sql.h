@@ -215,8 +215,7 @@ class SqlWriter {
   // Whether one array holds all or any elements of the other.
   static Fragment WriteOverlap(bool all, const Args& args, bool may_name);
   // x = ANY (array), x < ALL (array)
-  static Fragment WriteQuantified(std::string_view comparison, bool any, const Args& args,
-                                  bool may_name);
+  static Fragment WriteAny(std::string_view comparison, const Args& args, bool may_name);
   Result<Fragment> WriteCase(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteSubquery(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteRowQuantified(const sql::Expr& e, std::string_view op, const Query& query,
@@ -265,6 +264,9 @@ class SqlWriter {
   // Whether one of the arguments occurs more than once in the spelling and is too long for that.
   static bool Multiplies(std::string_view spelling, const Args& args);
   // EXTRACT and DATE_PART: of instants ours, of intervals DuckDB's.
+  // The name of an evaluated call, with what DuckDB does not know of the types of its arguments.
+  std::string WithMarks(std::string_view name, const std::vector<const sql::Expr*>& asts,
+                        const Args& args);
   Result<Fragment> WriteDatePart(const std::vector<const sql::Expr*>& asts, const Args& args);
   // Key and value of the JSON aggregates as JSON texts, by our own TO_JSON.
   void WriteJsonArguments(Args* args);

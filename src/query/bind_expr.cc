@@ -111,6 +111,15 @@ std::string RoundedSpelling(const sql::Expr& ast) {
              : std::string();
 }
 
+Result<std::string> AnyOperator(const sql::Expr& ast) {
+  static constexpr std::string_view kOpposites[][2] = {{"=", "<>"}, {"<>", "="}, {"<", ">="},
+                                                       {">=", "<"}, {">", "<="}, {"<=", ">"}};
+  for (const auto& [one, other] : kOpposites) {
+    if (one == ast.text) return fmt::format("{} any", ast.name == "any" ? one : other);
+  }
+  return InvalidSql(fmt::format("Invalid operator '{}' before {}", ast.text, ast.name));
+}
+
 Status UnknownColumn(std::string_view written, const BindScope& scope) {
   std::string message = fmt::format("No field named {}.", written);
   if (scope.schema != nullptr && scope.schema->size() > 0) {
@@ -279,10 +288,31 @@ Result<std::vector<ExprPtr>> ExprBinder::BindArgs(const sql::Expr& ast) {
   args.reserve(ast.args.size());
   for (const sql::ExprPtr& arg : ast.args) {
     if (arg == nullptr) return InvalidSql("DEFAULT is not allowed in this context");
-    KDB_ASSIGN_OR_RETURN(ExprPtr bound, Bind(*arg));
+    KDB_ASSIGN_OR_RETURN(ExprPtr bound, BindArg(ast, *arg));
     args.push_back(std::move(bound));
   }
   return args;
+}
+
+// Some operators and functions take an array in the form of a text.
+Result<ExprPtr> ExprBinder::BindArg(const sql::Expr& call, const sql::Expr& arg) {
+  const std::string_view name = call.name;
+  if (arg.kind == sql::ExprKind::kArray && name.ends_with("_distance")) return BindArrayText(arg);
+  if (name == "?|" || name == "?&" || name.starts_with("ts_rank")) {
+    const sql::Expr* array = &arg;
+    while (array->kind == sql::ExprKind::kCast && array->array_depth > 0)
+      array = array->args[0].get();
+    if (array->kind == sql::ExprKind::kArray) {
+      KDB_ASSIGN_OR_RETURN(std::vector<ExprPtr> elements, BindArgs(*array));
+      return expr::MakeCall("json_build_array", std::move(elements));
+    }
+  }
+  if (name == "to_char") {
+    if (const std::string spelling = FractionSpelling(arg); !spelling.empty()) {
+      return DecimalConstant(spelling);
+    }
+  }
+  return Bind(arg);
 }
 
 Result<ExprPtr> ExprBinder::BindOperator(const sql::Expr& ast) {
@@ -303,6 +333,13 @@ Result<ExprPtr> ExprBinder::BindOperator(const sql::Expr& ast) {
     if (handled) return shifted;
   }
   KDB_ASSIGN_OR_RETURN(std::vector<ExprPtr> args, BindArgs(ast));
+  std::string any;
+  if (name == "any" || name == "all") {
+    if (!IsTextual(args.at(1)->type().kind)) return NeedsAnalytics("arrays");
+    KDB_ASSIGN_OR_RETURN(any, AnyOperator(ast));
+    negated = name == "all";
+    name = any;
+  }
   if (Unifies(name)) KDB_RETURN_IF_ERROR(UnifyDecimals(ast, &args));
   if (name == "<@" && args.size() == 2) {
     std::swap(args[0], args[1]);
@@ -334,15 +371,7 @@ Result<ExprPtr> ExprBinder::BindCall(const sql::Expr& ast) {
       ast.filter != nullptr || !ast.order_by.empty()) {
     return NeedsAnalytics("set-returning functions");
   }
-  std::vector<ExprPtr> args;
-  args.reserve(ast.args.size());
-  for (const sql::ExprPtr& arg : ast.args) {
-    if (arg == nullptr) return InvalidSql("DEFAULT is not allowed in this context");
-    // Vectors are written as arrays too; the functions take their text form.
-    bool vector_text = arg->kind == sql::ExprKind::kArray && ast.name.ends_with("_distance");
-    KDB_ASSIGN_OR_RETURN(ExprPtr bound, vector_text ? BindArrayText(*arg) : Bind(*arg));
-    args.push_back(std::move(bound));
-  }
+  KDB_ASSIGN_OR_RETURN(std::vector<ExprPtr> args, BindArgs(ast));
   if (Unifies(ast.name)) KDB_RETURN_IF_ERROR(UnifyDecimals(ast, &args));
   if (const std::string spelling = RoundedSpelling(ast); !spelling.empty()) {
     KDB_ASSIGN_OR_RETURN(args[0], DecimalConstant(spelling));

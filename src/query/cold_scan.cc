@@ -179,7 +179,9 @@ Result<std::optional<std::string>> Expand(size_t n, const Sources& sources,
   if (IsSubject(*table, context.role)) return as_it_is;
   if ((*scans)[n].spec.ranking != nullptr) return as_it_is;
   const AccessPath::Kind path = (*scans)[n].spec.path.kind;
-  if (path == AccessPath::Kind::kPoint || path == AccessPath::Kind::kKeys) return as_it_is;
+  if (path == AccessPath::Kind::kPoint || path == AccessPath::Kind::kKeys ||
+      path == AccessPath::Kind::kWords)
+    return as_it_is;
   if (path == AccessPath::Kind::kIndex) {
     KDB_ASSIGN_OR_RETURN(const bool few, LeadsToFew(sources, (*scans)[n].spec, context));
     if (few) return as_it_is;

@@ -2,6 +2,7 @@
 #include "query/dml_target.h"
 
 #include "catalog/index_key.h"
+#include "catalog/postings.h"
 #include "query/expr_binder.h"
 #include "query/visibility.h"
 #include "shard/counters.h"
@@ -244,6 +245,22 @@ Status WriteMemory::Add(const catalog::TableInfo& table, const shard::RowWrite& 
     bytes_ += entries;
     writes_ += entries / kBytesOfEntry;
   }
+  return Check();
+}
+
+Status WriteMemory::AddWords(const catalog::TableInfo& table, const StoredRow* old, bool deletes,
+                             shard::RowWrite* write) {
+  if (table.indexes.empty()) return {};
+  StoredRow fresh(table);
+  if (!deletes) KDB_RETURN_IF_ERROR(fresh.Set(write->row));
+  KDB_RETURN_IF_ERROR(
+      catalog::PrepareWords(table, {old, deletes ? nullptr : &fresh}, work_, &write->words));
+  bytes_ += write->words.size();
+  writes_ += catalog::WritesOfWords(write->words);
+  return Check();
+}
+
+Status WriteMemory::Check() {
   if (max_writes_ != 0 && writes_ > max_writes_) return TooManyWrites(max_writes_);
   if (bytes_ > limit_) return shard::WritesTooMuch(limit_);
   return claim_.Hold(bytes_) ? Status::Ok() : OutOfMemory();
@@ -316,6 +333,8 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
         }
         if (live) BringColdRow(table, row, action == shard::Mutation::Action::kDelete, &write);
         if (knows_old) replaced = &old;
+        KDB_RETURN_IF_ERROR(
+            memory->AddWords(table, replaced, action == shard::Mutation::Action::kDelete, &write));
         write.mutation = std::make_shared<DecidedMutation>(action, live ? row.seq() : 0);
       }
       KDB_RETURN_IF_ERROR(memory->Add(table, write, replaced));

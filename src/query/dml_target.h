@@ -101,18 +101,28 @@ void BringColdRow(const catalog::TableInfo& table, const RowView& row, bool dele
 class WriteMemory {
  public:
   WriteMemory(const Sources& sources, const RunContext& context)
-      : limit_(context.max_write_bytes), max_writes_(context.max_writes), claim_(sources.memory) {}
+      : limit_(context.max_write_bytes),
+        max_writes_(context.max_writes),
+        claim_(sources.memory),
+        work_(context.work) {}
   // kInvalidOperation when the statement writes too much, kUnavailable when all statements do.
   // `old`: the row that it replaces or deletes, where that is known.
   Status Add(const catalog::TableInfo& table, const shard::RowWrite& write,
              const StoredRow* old = nullptr);
+  // Stems for the table's full-text indexes, lest the writer has to, and counts that as Add does.
+  // The row afterwards is that of `write`, unless it `deletes`.
+  Status AddWords(const catalog::TableInfo& table, const StoredRow* old, bool deletes,
+                  shard::RowWrite* write);
   // Kept until the statement is answered; null when that is not worth it.
   std::shared_ptr<const MemoryClaim> Keep();
 
  private:
+  Status Check();
+
   uint64_t limit_, max_writes_;
   uint64_t bytes_ = 0, writes_ = 0;
   MemoryClaim claim_;
+  WorkMeter* work_;
 };
 
 // Asks the mutations of `command` here, on context.view, and replaces each by what it decided:

@@ -16,6 +16,7 @@
 #include "query/duckdb_vector.h"
 #include "types/convert.h"
 #include "types/json_cell.h"
+#include "types/type_marks.h"
 
 namespace kalamdb::query {
 namespace {
@@ -137,6 +138,7 @@ class EvaluatedCalls {
       : evaluated_(other.evaluated_),
         run_(other.run_),
         name_(other.name_),
+        marks_(other.marks_),
         json_(other.json_),
         constants_(other.constants_) {}
   EvaluatedCalls& operator=(const EvaluatedCalls&) = delete;
@@ -158,6 +160,10 @@ class EvaluatedCalls {
       if (ReadConstant(api, info, i, &constant)) constants_.emplace(i, std::move(constant));
     }
     name_.resize(end);
+    if (const size_t at = name_.find(kMarksFollow); at != std::string::npos) {
+      marks_ = name_.substr(at + 1);
+      name_.resize(at);
+    }
     return Status::Ok();
   }
 
@@ -168,6 +174,10 @@ class EvaluatedCalls {
       DataType type = ReadType(types[i]);
       if (type.kind == TypeKind::kList || (type.kind == TypeKind::kText && is_json(i))) {
         type = DataType::Of(TypeKind::kJson);  // an array is read as one
+      }
+      if (ours.size() < marks_.size() && marks_[ours.size()] != '0') {
+        const DataType marked = MarkedType(static_cast<TypeMark>(marks_[ours.size()] - '0'));
+        if (marked.kind == type.kind) type = marked;
       }
       ours.push_back(type);
     }
@@ -215,7 +225,7 @@ class EvaluatedCalls {
 
   const Evaluated& evaluated_;
   AnalyticalRun* const run_;
-  std::string name_;
+  std::string name_, marks_;
   std::set<idx_t> json_;  // arguments, counted as DuckDB does
   std::map<idx_t, Value> constants_;
   mutable std::mutex mutex_;

@@ -53,6 +53,9 @@ inline constexpr std::string_view kKeepFunction = "kdb_keep";
 // no type at all, and ends its database when it has to keep such a value. It is a text.
 std::string ForAnything(std::string_view sql);
 
+// Behind this in the name of an evaluated call stands a digit for each argument: its TypeMark.
+inline constexpr char kMarksFollow = ';';
+
 // SQL that does what expr::MakeCall(name, args) does; `name` is one that the table of functions or
 // the operators have, `type` what it returns. DECIMAL comes as text with a cast around it.
 // `json_args`: positions of arguments that are JSON, which DuckDB takes for text. `constant_args`:

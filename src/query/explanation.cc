@@ -61,6 +61,9 @@ std::string PathText(const catalog::TableInfo& table, const ScanSpec& scan) {
     case Path::kIndex:
       text = IndexText(table, path);
       break;
+    case Path::kWords:
+      return fmt::format("full-text index {}: {}", table.indexes[path.index].name,
+                         ExprText(*path.keys[0], &schema));
     case Path::kSeqRange:
       text = "_seq range: " + RangeText("_seq", path, schema);
       break;
@@ -107,7 +110,7 @@ Status Explanation::Table(const TableLookup& from, const ScanSpec& scan) {
   if (scan.predicate != nullptr && !scan.path.exact) {
     Line(depth_ + 1, "Filter while scanning: " + ExprText(*scan.predicate, table.schema.get()));
   }
-  return scan.ranking != nullptr ? Status() : Rows(table, scan);
+  return scan.ranking != nullptr || scan.path.kind == Path::kWords ? Status() : Rows(table, scan);
 }
 
 Result<std::string> Explanation::BoundKey(const expr::ExprPtr& bound, bool seq, bool behind,

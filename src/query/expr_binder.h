@@ -35,6 +35,7 @@ class ExprBinder {
   Result<expr::ExprPtr> BindArrayText(const sql::Expr& ast);
   Result<expr::ExprPtr> BindIntervalShift(const sql::Expr& ast, bool* handled);
   Result<std::vector<expr::ExprPtr>> BindArgs(const sql::Expr& ast);
+  Result<expr::ExprPtr> BindArg(const sql::Expr& call, const sql::Expr& arg);
 
   const BindScope& scope_;
   AggregateCollector* aggregates_;
@@ -46,6 +47,8 @@ std::string FractionSpelling(const sql::Expr& ast);
 // The spelling of the number that a call of ROUND is given, which is then a DECIMAL; empty as
 // above.
 std::string RoundedSpelling(const sql::Expr& ast);
+// Of `x op ANY (array)`: "op any". Of ALL: the same with the opposite comparison, to be negated.
+Result<std::string> AnyOperator(const sql::Expr& ast);
 // "No field named x. Valid fields are t.a, t.b."
 Status UnknownColumn(std::string_view written, const BindScope& scope);
 // Microseconds of an INTERVAL literal without months and years; false when it has some or is

@@ -8,6 +8,7 @@
 #include "catalog/index_key.h"
 #include "query/binder.h"
 #include "sql/parser.h"
+#include "types/type_marks.h"
 
 namespace kalamdb::query {
 namespace {
@@ -75,6 +76,10 @@ Status BindIndexTerms(catalog::TableInfo* table) {
       KDB_RETURN_IF_ERROR(Bind(owner, scope, &term));
       if (!known.insert(expr::FingerprintOf(*term.expr)).second) {
         return InvalidSql(fmt::format("({}) appears twice in the index", term.text));
+      }
+      if (index.method == IndexMethod::kText && MarkOf(term.expr->type()) != TypeMark::kTsVector) {
+        return NotImplemented(fmt::format("A GIN index takes a TSVECTOR; ({}) is of type {}",
+                                          term.text, SqlTypeName(term.expr->type())));
       }
       if (!catalog::IsIndexable(term.expr->type())) {
         return InvalidOperation(fmt::format("({}) of type {} cannot be in an index", term.text,

@@ -260,6 +260,7 @@ class InsertPlan::Builder final : public ResultSink {
     if (rules_ != nullptr) KDB_RETURN_IF_ERROR(CheckRules(write.row));
     if (!frame_.Spend(kUnitsPerInsert + write.row.size())) return std::move(frame_.error);
     KDB_RETURN_IF_ERROR(memory_.Add(*plan_.table_, write));
+    KDB_RETURN_IF_ERROR(memory_.AddWords(*plan_.table_, nullptr, /*deletes=*/false, &write));
     if (!pk) {
       write.op = shard::WriteOp::kStreamInsert;
       writes_.push_back(std::move(write));

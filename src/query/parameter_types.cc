@@ -254,6 +254,10 @@ class Inference {
       for (const sql::ExprPtr& arg : e.args) Visit(arg, text);
       return;
     }
+    if ((op == "?|" || op == "?&") && e.args.size() == 2) {
+      Visit(e.args[0]);
+      return Visit(e.args[1], DataType::ListOf(text));
+    }
     // One operand says what the others are; where none does, the outside.
     DataType common;
     for (const sql::ExprPtr& arg : e.args) {

@@ -1,6 +1,7 @@
 #include "query/ranking.h"
 
 #include "query/index_range.h"
+#include "query/matching_rows.h"
 #include "query/nearest_rows.h"
 
 namespace kalamdb::query {
@@ -21,7 +22,7 @@ bool CanRank(const catalog::TableInfo& table) {
 
 std::shared_ptr<const Ranking> ChooseRanking(const ScanSpec& scan, const expr::ExprPtr& order,
                                              const SortKey& key, const expr::ExprPtr& limit,
-                                             const expr::ExprPtr& offset) {
+                                             const expr::ExprPtr& offset, bool ties_by_key) {
   const AccessPath::Kind path = scan.path.kind;
   if (limit == nullptr || scan.include_deleted || path == AccessPath::Kind::kPoint ||
       path == AccessPath::Kind::kKeys) {
@@ -29,6 +30,11 @@ std::shared_ptr<const Ranking> ChooseRanking(const ScanSpec& scan, const expr::E
   }
   for (const expr::ExprPtr& count : {limit, offset}) {
     if (count != nullptr && !count->deterministic()) return nullptr;
+  }
+  if (path == AccessPath::Kind::kWords) {
+    if (!IsRankOf(scan, *order, key)) return nullptr;
+    return std::make_shared<Ranking>(
+        Ranking{scan.path.index, order, scan.path.keys[0], limit, offset, ties_by_key});
   }
   for (size_t i = 0; i < scan.table->indexes.size(); ++i) {
     const catalog::IndexInfo& index = scan.table->indexes[i];

@@ -16,6 +16,7 @@ struct Ranking {
   expr::ExprPtr order;          // what the rows are ordered by first
   expr::ExprPtr query;          // its operand that is the same for all rows
   expr::ExprPtr limit, offset;  // BIGINT; `offset` may be null
+  bool ties_by_key = false;     // rows that tie in `order` may come in the order of their keys
 };
 
 // Whether the table has an index that ranks.
@@ -23,7 +24,7 @@ bool CanRank(const catalog::TableInfo& table);
 // Null: no index knows this order, or the scan's path is better. `limit` may be null.
 std::shared_ptr<const Ranking> ChooseRanking(const ScanSpec& scan, const expr::ExprPtr& order,
                                              const SortKey& key, const expr::ExprPtr& limit,
-                                             const expr::ExprPtr& offset);
+                                             const expr::ExprPtr& offset, bool ties_by_key);
 
 // The keys of the rows that a ranked scan looks at, best first. For one run.
 class RankedKeys {

@@ -162,6 +162,7 @@ class Follower {
     BringColdRow(table, row.view(), change->deleted, &write);
     if (change->deleted) {
       write.op = shard::WriteOp::kDelete;
+      KDB_RETURN_IF_ERROR(memory_->AddWords(table, &row, /*deletes=*/true, &write));
       return write;
     }
     write.op = shard::WriteOp::kUpdate;
@@ -175,6 +176,7 @@ class Follower {
     }
     KDB_RETURN_IF_ERROR(ApplyValues(table, row, change->cleared, nulls, rules.get(), frame,
                                     /*always=*/true, &write.row));
+    KDB_RETURN_IF_ERROR(memory_->AddWords(table, &row, /*deletes=*/false, &write));
     return write;
   }
 

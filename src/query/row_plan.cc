@@ -148,7 +148,9 @@ Result<bool> RowPlan::IsForAnalytics(const RunContext& context, const RowLimit& 
   constexpr uint64_t kFewRows = 1000;
   if (scan_.table == nullptr || scan_.ranking != nullptr) return false;
   const AccessPath::Kind path = scan_.path.kind;
-  if (path == AccessPath::Kind::kPoint || path == AccessPath::Kind::kKeys) return false;
+  if (path == AccessPath::Kind::kPoint || path == AccessPath::Kind::kKeys ||
+      path == AccessPath::Kind::kWords)
+    return false;
   const bool few = !aggregated_ && sort_exprs_.empty() && limit.wanted() <= kFewRows &&
                    (scan_.predicate == nullptr || path != AccessPath::Kind::kOwner);
   if (few) return false;

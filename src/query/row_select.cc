@@ -36,8 +36,9 @@ class RowPlanner {
     KDB_RETURN_IF_ERROR(BindCount(select_.limit.get(), &plan_->limit_));
     KDB_RETURN_IF_ERROR(BindCount(select_.offset.get(), &plan_->offset_));
     if (plan_->scan_.table != nullptr && !plan_->sort_exprs_.empty()) {
-      plan_->scan_.ranking = ChooseRanking(plan_->scan_, plan_->sort_exprs_[0].expr,
-                                           plan_->sort_keys_[0], plan_->limit_, plan_->offset_);
+      plan_->scan_.ranking =
+          ChooseRanking(plan_->scan_, plan_->sort_exprs_[0].expr, plan_->sort_keys_[0],
+                        plan_->limit_, plan_->offset_, TiesByKey());
     }
     plan_->memory_ = Measure();
     return SelectPlanPtr(std::move(plan_));
@@ -237,7 +238,8 @@ class RowPlanner {
     const bool single = path == AccessPath::Kind::kPoint;
     bool stored_order = single;
     if (!stream && schema.primary_key() == first.ordinal) {
-      stored_order = path != AccessPath::Kind::kSeqRange && path != AccessPath::Kind::kIndex;
+      stored_order = path != AccessPath::Kind::kSeqRange && path != AccessPath::Kind::kIndex &&
+                     (path != AccessPath::Kind::kWords || !descending);
     } else if (first.ordinal == schema.seq_ordinal()) {
       if (stream || path == AccessPath::Kind::kSeqRange) {
         stored_order = true;
@@ -253,6 +255,14 @@ class RowPlanner {
       plan_->sort_keys_.clear();
     }
     return Status::Ok();
+  }
+
+  // Whether ORDER BY has one item, or the primary key behind it.
+  [[nodiscard]] bool TiesByKey() const {
+    if (plan_->sort_exprs_.size() == 1) return true;
+    const OutputExpr& second = plan_->sort_exprs_[1];
+    return second.plain && second.ordinal == scope_.schema->primary_key() &&
+           !plan_->sort_keys_[1].descending;
   }
 
   // Whether an index gives the rows in the wanted order; they need no sorting then. With LIMIT such

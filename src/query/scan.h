@@ -24,16 +24,17 @@ struct AccessPath {
     kKeys,
     kKeyRange,
     kIndex,
+    kWords,  // by a full-text index, in the order of keys unless the scan is ranked
     kSeqRange,
     kOwner
   } kind = Kind::kOwner;
-  // kPoint: one, kKeys: several; kIndex: the values of its first columns.
+  // kPoint: one, kKeys: several; kIndex: the values of its first columns; kWords: the query.
   std::vector<expr::ExprPtr> keys;
   // kKeyRange, kSeqRange, and kIndex of the column behind those of `keys`; null: open.
   expr::ExprPtr lower, upper;
   bool lower_inclusive = true, upper_inclusive = true;
   bool exact = false;  // kPoint, kKeys, kIndex: the predicate says nothing more than the path
-  size_t index = 0;    // kIndex: of TableInfo::indexes
+  size_t index = 0;    // kIndex, kWords: of TableInfo::indexes
 };
 // `with_deleted`: the scan is to see deleted rows.
 AccessPath ChooseAccessPath(const catalog::TableInfo& table, const expr::ExprPtr& predicate,
@@ -51,7 +52,7 @@ struct ScanSpec {
   expr::ExprPtr predicate;  // null: all; evaluated on every row that the path yields
   bool include_deleted = false;
   bool by_seq = false;        // in _seq order instead of key order (kOwner; kSeqRange always is)
-  bool reverse = false;       // not for kPoint and kKeys
+  bool reverse = false;       // not for kPoint, kKeys and kWords
   Deed deed = Deed::kSelect;  // what is to be done to the rows
   // Not null: only the first rows of an order are needed, and they may come in any (ranking.h).
   std::shared_ptr<const Ranking> ranking;

@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/snowflake.h"
 #include "query/index_range.h"
+#include "query/matching_rows.h"
 #include "types/row_codec.h"
 
 namespace kalamdb::query {
@@ -54,6 +55,7 @@ Status ScanCursor::Start() {
       return StartIndex();
     case AccessPath::Kind::kSeqRange:
       return StartRange(stream ? Family::kRows : Family::kSeqs, path.lower, path.upper, true);
+    case AccessPath::Kind::kWords:
     case AccessPath::Kind::kOwner:
       return StartRange(spec_->by_seq && !stream ? Family::kSeqs : Family::kRows, nullptr, nullptr,
                         false);
@@ -172,10 +174,12 @@ Status ScanCursor::StartIndex() {
 }
 
 Status ScanCursor::StartWalk(storage::RowRange range) {
-  if (spec_->ranking != nullptr) {
+  const bool words = spec_->path.kind == AccessPath::Kind::kWords;
+  if (spec_->ranking != nullptr || words) {
     context_.view = context_.view.Fixed();
     std::unique_ptr<RankedKeys> keys;
-    KDB_ASSIGN_OR_RETURN(keys, StartRanking(*sources_, *spec_, range, context_));
+    KDB_ASSIGN_OR_RETURN(keys, words ? StartMatchingRows(*sources_, *spec_, context_)
+                                     : StartRanking(*sources_, *spec_, range, context_));
     if (keys != nullptr) {
       ranked_ = std::make_unique<Ranked>(Ranked{std::move(keys), std::move(range)});
       return {};

@@ -84,7 +84,7 @@ class ScanCursor {
     std::unique_ptr<RankedKeys> keys;
     storage::RowRange range;  // of the walk that follows when they give up
   };
-  std::unique_ptr<Ranked> ranked_;  // null: the scan is not ranked
+  std::unique_ptr<Ranked> ranked_;  // null: no index names the keys
 };
 
 }  // namespace kalamdb::query

@@ -69,6 +69,8 @@ struct RowWrite {
   // The whole row that is updated, when that is cold and its table compares rows
   // (TableInfo::compares_rows): the writer has the header alone.
   std::string replaced;
+  // What full-text indexes need of the row before and afterwards (catalog::PrepareWords).
+  std::string words = {};
 };
 
 // Writes to one owner's part of one table.

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "catalog/index_key.h"
+#include "catalog/postings.h"
 #include "shard/decision.h"
 #include "storage/keys.h"
 #include "types/vector_code.h"
@@ -23,6 +24,14 @@ Status IndexEntries::Change(const catalog::TableInfo& table, const IndexedRow& r
   for (const catalog::IndexInfo& index : table.indexes) {
     if (building && !index.building) continue;
     const std::string prefix = storage::IndexPrefix(table.id, index.number, row.owner);
+    if (index.method == IndexMethod::kText) {
+      if (row.unprepared == IndexedRow::Unprepared::kSkip) continue;
+      KDB_RETURN_IF_ERROR(catalog::WritePostings(
+          index, prefix, row.key,
+          {row.before.empty() ? nullptr : &before, row.after.empty() ? nullptr : &after}, row.words,
+          row.unprepared == IndexedRow::Unprepared::kStem, writes));
+      continue;
+    }
     if (index.method == IndexMethod::kVector) {
       const auto key = [&prefix](int64_t seq) {
         std::string entry = prefix;

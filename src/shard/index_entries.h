@@ -29,6 +29,13 @@ struct IndexedRow {
   // Whole rows, not headers of cold ones; empty: there is none, or it is deleted.
   std::string_view before, after;
   int64_t before_seq = 0;  // `before` may come from a statement, and then has another
+  // For full-text indexes: RowWrite::words, and what to do where that lacks something.
+  std::string_view words = {};
+  enum class Unprepared : uint8_t {
+    kStem,
+    kSendBack,  // the statement decides outside then, and brings the words
+    kSkip       // the postings go with all of their owner's
+  } unprepared = Unprepared::kStem;
 };
 
 // Belongs to the commit thread.

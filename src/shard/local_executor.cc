@@ -9,6 +9,7 @@
 
 #include "base/process_memory.h"
 #include "catalog/meta_keys.h"
+#include "catalog/postings.h"
 #include "shard/local_executor.h"
 #include "shard/record_applier.h"
 #include "shard/shard_writer.h"
@@ -26,7 +27,8 @@ constexpr size_t kKeptBytes = 64 << 10;
 constexpr int64_t kHarmlessMillis = 1000;
 constexpr int64_t kLeapMillis = 60'000;
 size_t BytesOf(const RowWrite& write) {
-  return write.row.size() + (write.mutation == nullptr ? 0 : write.mutation->bytes());
+  return write.row.size() + write.words.size() +
+         (write.mutation == nullptr ? 0 : write.mutation->bytes());
 }
 
 // Commands with more rows and index entries, or more bytes in them, go one at a time, with everybody
@@ -41,7 +43,10 @@ bool IsLong(const Command& command) {
     const size_t per_row = rows.table->writes_per_row();
     writes += rows.writes.size() * per_row;
     // An index entry can be as long as its row.
-    for (const RowWrite& w : rows.writes) bytes += BytesOf(w) * per_row;
+    for (const RowWrite& w : rows.writes) {
+      bytes += BytesOf(w) * per_row;
+      if (!w.words.empty()) writes += catalog::WritesOfWords(w.words);
+    }
   }
   return writes > kManyWrites || bytes > kManyBytes;
 }

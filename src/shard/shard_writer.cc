@@ -188,8 +188,8 @@ Status ShardWriter::EnterIndexes(const Target& to, const RowWrite& w, const RowV
     KDB_RETURN_IF_ERROR(references_.Change(*to.table, {to.owner, w.key, {}, row}));
   }
   if (!is_newest) return {};
-  return index_entries_.Change(*to.table, {to.owner, w.key, {}, w.row}, /*building=*/true,
-                               &record_.writes());
+  return index_entries_.Change(*to.table, {to.owner, w.key, {}, w.row, 0, w.words},
+                               /*building=*/true, &record_.writes());
 }
 
 Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange::Kind kind,
@@ -247,6 +247,11 @@ Status ShardWriter::ChangeIndexes(const Target& to, const RowWrite& w, bool remo
                                   const RowView* newest) {
   IndexedRow row{to.owner, w.key, {}, {}};
   if (!removed) row.after = w.row;
+  row.words = w.words;
+  if (w.op == WriteOp::kMutate ||
+      (w.mutation != nullptr && newest != nullptr && newest->seq() != w.expected_seq)) {
+    row.unprepared = IndexedRow::Unprepared::kSendBack;
+  }
   if (newest != nullptr && !newest->deleted()) {
     if (to.proves_references) KDB_RETURN_IF_ERROR(references_.Change(*to.table, row));
     row.before = RowBefore(w, newest);
@@ -273,9 +278,10 @@ Status ShardWriter::Erase(const Target& to, const RowWrite& w, uint32_t index,
   if (newest->cold()) AddSuperseded(to, newest->seq());
   // The entries of a cold row go with all of its owner's (OwnerEraser).
   if (!to.table->indexes.empty() && !newest->deleted() && !IsColdHeader(newest->bytes())) {
-    KDB_RETURN_IF_ERROR(index_entries_.Change(*to.table,
-                                              {to.owner, w.key, newest->bytes(), {}, newest->seq()},
-                                              /*building=*/false, &record_.writes()));
+    KDB_RETURN_IF_ERROR(index_entries_.Change(
+        *to.table,
+        {to.owner, w.key, newest->bytes(), {}, newest->seq(), {}, IndexedRow::Unprepared::kSkip},
+        /*building=*/false, &record_.writes()));
   }
   // Whoever saw the tombstone knows of the deletion; of a live row nobody does.
   const int64_t seq = to.shard->seq.Next();

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "catalog/index_key.h"
+#include "catalog/postings.h"
 #include "shard/decision.h"
 #include "types/row_codec.h"
 
@@ -141,10 +142,12 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
   row->row = std::move(w->row);
   row->generated = w->op == WriteOp::kInsertGenerated;
   row->replaced = std::move(w->replaced);
+  row->words = std::move(w->words);
   if (const storage::StagedRow* const before = staged_.Find(key_)) {
     row->replaces = before->replaces;
     row->generated = row->generated || (before->generated && action == Action::kUpdate);
     row->replaced = before->replaced;
+    row->words += before->words;
   } else if (found && !newest.deleted()) {
     row->replaces = newest.seq();
     // It may be cold when the transaction commits, and another row may take the place of a deleted
@@ -153,7 +156,7 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
       row->replaced = IsColdHeader(newest_) ? row->row : newest_;
     }
   }
-  if (!deleted && !to.table->indexes.empty()) KDB_RETURN_IF_ERROR(EnterIndexes(to, row.get()));
+  if (!to.table->indexes.empty()) KDB_RETURN_IF_ERROR(EnterIndexes(to, row.get()));
   KDB_RETURN_IF_ERROR(Keep(row));
   return row.get();
 }
@@ -197,8 +200,14 @@ Status Transaction::Reindex(const Target& to) {
 }
 
 Status Transaction::EnterIndexes(const Target& to, storage::StagedRow* row) {
-  catalog::StoredRow values(*to.table);
+  catalog::StoredRow replaced(*to.table), values(*to.table);
+  const bool deleted = IsTombstone(row->row);
+  if (!row->replaced.empty()) KDB_RETURN_IF_ERROR(replaced.Set(row->replaced));
   KDB_RETURN_IF_ERROR(values.Set(row->row));
+  KDB_RETURN_IF_ERROR(catalog::PrepareWords(
+      *to.table, {row->replaced.empty() ? nullptr : &replaced, deleted ? nullptr : &values},
+      nullptr, &row->words));
+  if (deleted) return {};
   const std::string_view key = std::string_view(row->key).substr(row->scope_bytes);
   for (const catalog::IndexInfo& index : to.table->indexes) {
     if (index.method != IndexMethod::kOrdered) continue;  // a search looks at all staged rows
@@ -302,6 +311,7 @@ Command Transaction::TakeWrites() {
     w.key = staged->key.substr(scope.size());
     w.row = std::move(staged->row);
     w.replaced = std::move(staged->replaced);
+    w.words = std::move(staged->words);
     if (staged->replaces == 0) {
       w.op = staged->generated ? WriteOp::kInsertGenerated : WriteOp::kInsert;
       continue;

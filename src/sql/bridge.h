@@ -69,6 +69,7 @@ class Bridge {
   GroupItem ToGroupItem(const PgNode* node);
   std::vector<ExprPtr> GroupingElements(const PgNode* node);
   std::vector<TableRefPtr> ToTables(PgNodes items);
+  const PgNode* TakeNamedQuery(const PgQuery__SelectStmt& m);
   TableRefPtr ToTable(const PgNode* node);
   TableRefPtr ToJoin(const PgQuery__JoinExpr& m);
   TableRefPtr ToTableFunction(const PgQuery__RangeFunction& m);
@@ -122,6 +123,7 @@ class Bridge {
 
   // --- bridge_type.cc
   ExprPtr ToCast(const PgQuery__TypeCast& m);
+  ExprPtr SpellOutArray(ExprPtr cast);
   ExprPtr IntervalLiteral(const PgQuery__TypeName& type, const PgNode* arg, int location);
   bool ToType(const PgQuery__TypeName& m, DataType* type, int* array_depth);
 
@@ -151,6 +153,13 @@ class Bridge {
 
   const PgText& text_;
   const Dialect dialect_;
+  // Of the SELECT at hand: `FROM docs, to_tsquery('cat') AS q` is read as if the call stood wherever
+  // q does, so that an index can find the rows. Null: it has none.
+  struct NamedQuery {
+    std::string name;
+    const PgQuery__FuncCall* call = nullptr;
+  } named_query_;
+  size_t spelled_out_ = 0;  // elements of arrays that were written as texts
   int twice_converted_ = 0;
   mutable size_t repeated_bytes_ = 0;  // of the tree, made while that was not 0
   Status error_;

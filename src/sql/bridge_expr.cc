@@ -231,6 +231,11 @@ ExprPtr Bridge::ToColumn(const PgQuery__ColumnRef& m) {
   if (e->path.size() > limit) {
     Refuse(fmt::format("Name '{}' has too many parts", fmt::join(e->path, ".")));
   }
+  if (named_query_.call != nullptr && e->kind == ExprKind::kColumn && e->path.size() == 1 &&
+      e->path[0] == named_query_.name) {
+    const TwiceConverted again(this);
+    return ToCall(*named_query_.call);
+  }
   return e;
 }
 

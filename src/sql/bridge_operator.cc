@@ -12,10 +12,10 @@ namespace {
 
 using std::string_view_literals::operator""sv;
 
-constexpr std::array kBinary = {"+"sv,   "-"sv,   "*"sv,  "/"sv,  "%"sv,  "^"sv,  "="sv,   "<>"sv,
-                                "<"sv,   ">"sv,   "<="sv, ">="sv, "||"sv, "->"sv, "->>"sv, "#>"sv,
-                                "#>>"sv, "@>"sv,  "<@"sv, "?"sv,  "?|"sv, "?&"sv, "~"sv,   "~*"sv,
-                                "!~"sv,  "!~*"sv, "&"sv,  "|"sv,  "#"sv,  "<<"sv, ">>"sv,  "&&"sv};
+constexpr std::array kBinary = {
+    "+"sv,  "-"sv,  "*"sv,  "/"sv,   "%"sv,  "^"sv,   "="sv,  "<>"sv, "<"sv,  ">"sv,  "<="sv,
+    ">="sv, "||"sv, "->"sv, "->>"sv, "#>"sv, "#>>"sv, "@>"sv, "<@"sv, "?"sv,  "?|"sv, "?&"sv,
+    "~"sv,  "~*"sv, "!~"sv, "!~*"sv, "&"sv,  "|"sv,   "#"sv,  "<<"sv, ">>"sv, "&&"sv, "@@"sv};
 
 struct PatternOperator {
   std::string_view spelling;
@@ -119,7 +119,7 @@ ExprPtr Bridge::PlainOperator(const PgQuery__AExpr& m, int location) {
     ExprPtr operand = ToExpr(m.rexpr);
     // ORDER BY 1 names a column, ORDER BY +1 does not.
     if (op == "+" && !failed() && operand->kind != ExprKind::kLiteral) return operand;
-    if (op != "+" && op != "-" && op != "~") {
+    if (op != "+" && op != "-" && op != "~" && op != "!!") {
       Refuse(fmt::format("Unsupported operator '{}'", op));
       return nullptr;
     }

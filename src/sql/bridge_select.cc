@@ -1,6 +1,8 @@
 // SELECT, VALUES, set operations, FROM.
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "sql/bridge.h"
 
 namespace kalamdb::sql {
@@ -31,6 +33,7 @@ void Bridge::WithTables(const PgQuery__WithClause& with, Select* select) {
 SelectPtr Bridge::ToSelect(const PgQuery__SelectStmt& m, bool insert_source) {
   if (failed()) return nullptr;
   auto select = std::make_unique<Select>();
+  NamedQuery outer = std::exchange(named_query_, {});
   if (m.with_clause != nullptr) WithTables(*m.with_clause, select.get());
   switch (m.op) {
     case PG_QUERY__SET_OPERATION__SETOP_UNION:
@@ -63,12 +66,32 @@ SelectPtr Bridge::ToSelect(const PgQuery__SelectStmt& m, bool insert_source) {
   }
   select->with_ties = m.limit_option == PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_WITH_TIES;
   select->for_update = m.n_locking_clause > 0;
+  named_query_ = std::move(outer);
   return select;
+}
+
+// Returns the item of FROM that it is; null: there is none.
+const PgNode* Bridge::TakeNamedQuery(const PgQuery__SelectStmt& m) {
+  if (m.n_from_clause < 2) return nullptr;
+  for (const PgNode* item : PgNodes(m.from_clause, m.n_from_clause)) {
+    if (CaseOf(item) != PG_QUERY__NODE__NODE_RANGE_FUNCTION) continue;
+    const PgQuery__RangeFunction& f = *item->range_function;
+    if (f.n_functions != 1 || f.ordinality || f.alias == nullptr || f.alias->n_colnames > 0)
+      continue;
+    const PgNodes parts = ItemsOf(f.functions[0]);
+    if (parts.empty() || CaseOf(parts[0]) != PG_QUERY__NODE__NODE_FUNC_CALL) continue;
+    const PgQuery__FuncCall& call = *parts[0]->func_call;
+    if (!NameOf(call.funcname[call.n_funcname - 1]).ends_with("to_tsquery")) continue;
+    named_query_ = {Name(f.alias->aliasname), &call};
+    return item;
+  }
+  return nullptr;
 }
 
 void Bridge::SelectBody(const PgQuery__SelectStmt& m, bool insert_source, Select* select) {
   if (m.into_clause != nullptr) Unsupported("SELECT INTO");
   if (m.group_distinct) Unsupported("GROUP BY DISTINCT");
+  const PgNode* const named_query = TakeNamedQuery(m);
   for (const PgNode* list : PgNodes(m.values_lists, m.n_values_lists)) {
     if (failed()) break;
     std::vector<ExprPtr> row;
@@ -93,7 +116,9 @@ void Bridge::SelectBody(const PgQuery__SelectStmt& m, bool insert_source, Select
     }
   }
   select->items = ToItems({m.target_list, m.n_target_list});
-  select->from = ToTables({m.from_clause, m.n_from_clause});
+  for (const PgNode* item : PgNodes(m.from_clause, m.n_from_clause)) {
+    if (item != named_query && !failed()) select->from.push_back(ToTable(item));
+  }
   if (m.where_clause != nullptr) select->where = ToExpr(m.where_clause);
   for (const PgNode* e : PgNodes(m.group_clause, m.n_group_clause)) {
     if (failed()) break;

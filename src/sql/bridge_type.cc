@@ -7,6 +7,7 @@
 #include "sql/bridge.h"
 #include "sql/lexer.h"
 #include "sql/type_name.h"
+#include "types/array_text.h"
 
 namespace kalamdb::sql {
 
@@ -135,6 +136,32 @@ ExprPtr Bridge::IntervalLiteral(const PgQuery__TypeName& type, const PgNode* arg
   return e;
 }
 
+// '{1,2}'::int[] is ARRAY['1'::int, '2'::int].
+ExprPtr Bridge::SpellOutArray(ExprPtr cast) {
+  constexpr size_t kMostSpelledOut = 10'000;
+  Expr& literal = *cast->args[0];
+  ArrayElements elements;
+  if (cast->is_try || !ParseArrayText(literal.value.datum().text(), &elements)) return cast;
+  spelled_out_ += elements.size();
+  if (spelled_out_ > kMostSpelledOut) {
+    Unsupported(
+        fmt::format("texts that are cast to arrays of more than {} elements", kMostSpelledOut));
+    return nullptr;
+  }
+  if (elements.empty()) {
+    literal.value = Value::Text("[]");
+    return cast;
+  }
+  ExprPtr array = Make(ExprKind::kArray, cast->location);
+  for (std::optional<std::string>& element : elements) {
+    Expr& item = *array->args.emplace_back(Make(ExprKind::kCast, literal.location));
+    item.type = cast->type;
+    item.args.push_back(Make(ExprKind::kLiteral, literal.location));
+    if (element) item.args[0]->value = Value::Text(std::move(*element));
+  }
+  return array;
+}
+
 ExprPtr Bridge::ToCast(const PgQuery__TypeCast& m) {
   const int64_t offset = m.location;
   const int location = text_.OriginalOffset(offset);
@@ -143,6 +170,14 @@ ExprPtr Bridge::ToCast(const PgQuery__TypeCast& m) {
   const std::vector<std::string> names = Names({type.names, type.n_names});
   if (!names.empty() && names.back() == "interval" && type.n_array_bounds == 0) {
     return IntervalLiteral(type, arg, location);
+  }
+  if (!names.empty() && type.n_array_bounds == 0) {
+    if (names.back() == "regconfig") return ToExpr(arg);  // a language is known by its name
+    if (names.back() == "tsvector" || names.back() == "tsquery") {
+      ExprPtr read = MakeOperator(names.back(), location, ToExpr(arg));
+      read->kind = ExprKind::kCall;
+      return read;
+    }
   }
   if (dialect_ == Dialect::kPostgres && !names.empty() && names.back().starts_with("reg")) {
     return MakeSyntaxCall(kReferenceCastCall, names.back(), ToExpr(arg));
@@ -157,6 +192,10 @@ ExprPtr Bridge::ToCast(const PgQuery__TypeCast& m) {
   if (!ToType(type, &e->type, &e->array_depth)) return nullptr;
   e->is_try = text_.IsTryCast(offset);
   e->args.push_back(ToExpr(arg));
+  // PostgreSQL's wire does this for constants and parameters alike.
+  if (is_text && e->array_depth == 1 && dialect_ != Dialect::kPostgres && !failed()) {
+    return SpellOutArray(std::move(e));
+  }
   // VARCHAR(n) and CHAR(n) cut. Blanks at the end of a CHAR(n) do not count: it is a TEXT without.
   const bool fixed = names.back() == "bpchar";
   if ((names.back() != "varchar" && !fixed) || e->array_depth > 0 || type.n_typmods == 0) return e;

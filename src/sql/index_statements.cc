@@ -1,4 +1,4 @@
-// CREATE [UNIQUE] INDEX [CONCURRENTLY] [IF NOT EXISTS] [name] ON [ns.]t [USING btree] (columns and
+// CREATE [UNIQUE] INDEX [CONCURRENTLY] [IF NOT EXISTS] [name] ON [ns.]t [USING btree | gin] (columns and
 // expressions) [WHERE condition], and DROP INDEX [CONCURRENTLY] [IF EXISTS] [ns.]name.
 #include <fmt/format.h>
 
@@ -28,7 +28,7 @@ Status SkipOperatorClass(TokenCursor* cursor) {
   const std::string word = FoldCase(cursor->Text(cursor->Peek()));
   if (!word.ends_with("_ops")) return {};
   const std::string type = word.substr(0, word.rfind(word.ends_with("_pattern_ops") ? "_p" : "_"));
-  if (!IsSqlTypeName(type) && type != "bpchar" && type != "enum") {
+  if (!IsSqlTypeName(type) && type != "bpchar" && type != "enum" && type != "tsvector") {
     return NotImplemented(fmt::format("The operator class {} is not supported", word));
   }
   cursor->Skip();
@@ -102,9 +102,15 @@ Result<StatementVariant> ParseCreateIndex(TokenCursor cursor) {
   if (!table.ok()) return table.status();
   create.table = std::move(*table);
   if (cursor.Accept("USING") && !cursor.Accept("BTREE")) {
-    return NotImplemented("Indexes are of the kind BTREE");
+    if (!cursor.Accept("GIN")) return NotImplemented("Indexes are of the kinds BTREE and GIN");
+    create.index.method = IndexMethod::kText;
   }
   if (Status bad = ParseParts(&cursor, &create.index); !bad.ok()) return bad;
+  if (const IndexSpec& index = create.index;
+      index.method == IndexMethod::kText &&
+      (index.unique || index.columns.size() != 1 || index.expressions.empty())) {
+    return NotImplemented("A GIN index is not unique, and has one expression: to_tsvector(...)");
+  }
   if (cursor.Accept("WHERE")) {
     create.index.condition = cursor.Rest();
     if (create.index.condition.empty()) return cursor.Expected("a condition");

@@ -152,7 +152,8 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
           return TooDeep();
         }
         if (token.symbol == ']') --brackets;
-        if (token.symbol == '[' && brackets++ == 0 && i > 0 && ValueFollows(tokens[i - 1], text)) {
+        if (token.symbol == '[' && brackets++ == 0 &&
+            (i == 0 || ValueFollows(tokens[i - 1], text))) {
           Replace(token.offset, 0, " ARRAY");
         }
         if (token.symbol == '*' && i + 3 < tokens.size() && tokens[i + 2].symbol == '(' &&

@@ -1,4 +1,5 @@
 #include "sql/type_name.h"
+#include "types/type_marks.h"
 
 #include <fmt/format.h>
 
@@ -8,9 +9,11 @@ namespace kalamdb::sql {
 
 Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std::string> args,
                                      Dialect dialect) {
+  if (name == "timestamptz" || name == "timestamp with time zone") {
+    return dialect == Dialect::kPostgres ? DataType::Of(TypeKind::kDateTime)
+                                         : MarkedType(TypeMark::kZoned);
+  }
   if (dialect == Dialect::kPostgres) {
-    if (name == "timestamptz" || name == "timestamp with time zone")
-      return DataType::Of(TypeKind::kDateTime);
     if (name == "float") return DataType::Of(TypeKind::kDouble);
     if (name == "oid" || name == "xid") return DataType::Of(TypeKind::kBigInt);
     if (name == "name" || name == "bpchar") return DataType::Of(TypeKind::kText);

@@ -14,6 +14,7 @@
 //           [| primary key] -> primary key part
 //           The entries of the table's indexes: behind all owners, for no text begins with FF.
 //           Of a vector index: table id | FF | index | owner | _seq -> types/vector_code.h
+//           Of a full-text index: catalog/postings.h
 //           Index 0 leads from uploaded files to their rows (shard/file_references.h).
 //           Table id 0 holds the queue of what has to be purged (shard/purge_queue.h). Topics take
 //           their ids from the same counter as tables (shard/topic_log.h).

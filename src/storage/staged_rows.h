@@ -23,12 +23,14 @@ struct StagedRow {
   // Keys of kSeqs under which the table's indexes find the row; none of a deleted one.
   std::vector<std::string> entries;
   std::string replaced;  // the whole committed row, when the table compares rows
+  std::string words;     // as shard::RowWrite::words
 
   [[nodiscard]] std::string_view scope() const {
     return std::string_view(key).substr(0, scope_bytes);
   }
   [[nodiscard]] size_t bytes() const {
-    size_t n = sizeof *this + key.size() + seq_key.size() + row.size() + replaced.size();
+    size_t n =
+        sizeof *this + key.size() + seq_key.size() + row.size() + replaced.size() + words.size();
     for (const std::string& entry : entries) n += sizeof entry + entry.size();
     return n;
   }

@@ -77,16 +77,14 @@ constexpr ColumnSpec kPgClassColumns[] = {{"oid", B},
 
 Status FillPgClass(const ScanContext& context, RowWriter& rows) {
   const auto emit = [&](int64_t oid, std::string_view name, std::string_view kind,
-                        const PgRelation& r, size_t columns, bool indexed) {
+                        const PgRelation& r, size_t columns, bool indexed, int64_t method) {
     const catalog::TableInfo* const table = r.table;
     return rows.Number(oid)
         .Text(name)
         .Number(PgNamespaceOid(r.ns))
         .Text(kind)
         .Number(PgRoleOid(r.owner))
-        .Number(kind == "i"   ? kBtreeOid
-                : kind == "r" ? kHeapOid
-                              : 0)
+        .Number(method)
         .Number(static_cast<int64_t>(columns))
         .Bool(indexed)
         .Bool(table != nullptr && kind == "r" && table->row_security)
@@ -105,12 +103,13 @@ Status FillPgClass(const ScanContext& context, RowWriter& rows) {
     const std::vector<PgIndex> indexes =
         r.table == nullptr ? std::vector<PgIndex>() : PgIndexes(*r.table);
     const std::string_view kind(&r.kind, 1);
-    if (!emit(r.oid, r.name, kind, r, r.schema == nullptr ? 0 : r.schema->size(),
-              !indexes.empty())) {
+    if (!emit(r.oid, r.name, kind, r, r.schema == nullptr ? 0 : r.schema->size(), !indexes.empty(),
+              kind == "r" ? kHeapOid : 0)) {
       return false;
     }
     for (const PgIndex& index : indexes) {
-      if (!emit(index.oid, index.name, "i", r, index.columns.size(), false)) return false;
+      if (!emit(index.oid, index.name, "i", r, index.columns.size(), false, index.method))
+        return false;
     }
     return true;
   });
@@ -268,8 +267,9 @@ constexpr ColumnSpec kPgIndexColumns[] = {{"indexrelid", B},
                                           {"indclass", T}};
 
 std::string IndexDefinition(const catalog::TableInfo& table, const PgIndex& index) {
-  return fmt::format("CREATE {}INDEX {} ON {} USING btree ({}){}", index.unique ? "UNIQUE " : "",
-                     index.name, table.qualified(), fmt::join(index.parts, ", "),
+  return fmt::format("CREATE {}INDEX {} ON {} USING {} ({}){}", index.unique ? "UNIQUE " : "",
+                     index.name, table.qualified(), index.method == kGinOid ? "gin" : "btree",
+                     fmt::join(index.parts, ", "),
                      index.condition.empty() ? "" : " WHERE (" + index.condition + ")");
 }
 
@@ -601,8 +601,9 @@ Status FillPgDatabases(const ScanContext& /*context*/, RowWriter& rows) {
 constexpr ColumnSpec kPgAmColumns[] = {{"oid", B}, {"amname", T}, {"amtype", T}, {"amhandler", T}};
 
 Status FillPgAms(const ScanContext& /*context*/, RowWriter& rows) {
-  if (rows.Number(kHeapOid).Text("heap").Text("t").Rest().Emit()) {
-    rows.Number(kBtreeOid).Text("btree").Text("i").Rest().Emit();
+  if (rows.Number(kHeapOid).Text("heap").Text("t").Rest().Emit() &&
+      rows.Number(kBtreeOid).Text("btree").Text("i").Rest().Emit()) {
+    rows.Number(kGinOid).Text("gin").Text("i").Rest().Emit();
   }
   return {};
 }

@@ -155,6 +155,7 @@ std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table) {
     index.unique = info.unique;
     index.primary = info.primary;
     index.ready = !info.building;
+    if (info.method == IndexMethod::kText) index.method = kGinOid;
     index.constraint = info.unique && info.plain();
     index.parts = catalog::IndexParts(table, info);
     index.condition = info.condition.text;

@@ -16,7 +16,7 @@ inline constexpr std::string_view kPgNs = "pg_catalog";
 inline constexpr int64_t kRootOid = 10;
 inline constexpr int64_t kClassOid = 1259;  // of pg_class itself: what descriptions are about
 inline constexpr int64_t kDatabaseOid = 5;
-inline constexpr int64_t kHeapOid = 2, kBtreeOid = 403;  // access methods
+inline constexpr int64_t kHeapOid = 2, kBtreeOid = 403, kGinOid = 2742;  // access methods
 
 // Of a namespace, a stored table, an account, an index of a table.
 int64_t PgNamespaceOid(std::string_view name);
@@ -56,6 +56,7 @@ struct PgIndex {
   std::vector<size_t> columns;     // positions in the table, from 1; 0: an expression
   std::vector<std::string> parts;  // as SQL has them
   std::string condition;
+  int64_t method = kBtreeOid;
   bool constraint = false;  // made by UNIQUE or PRIMARY KEY
 };
 std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table);

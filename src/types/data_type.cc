@@ -1,5 +1,6 @@
 // Names of the data types.
 #include "types/data_type.h"
+#include "types/type_marks.h"
 
 #include <fmt/format.h>
 
@@ -220,7 +221,8 @@ std::string SqlTypeName(const DataType& type) {
     case TypeKind::kFloat:
       return "FLOAT";
     case TypeKind::kText:
-      return "TEXT";
+      if (!IsFullTextType(type)) return "TEXT";
+      return MarkOf(type) == TypeMark::kTsVector ? "TSVECTOR" : "TSQUERY";
     case TypeKind::kTimestamp:
       return "TIMESTAMP";
     case TypeKind::kDate:

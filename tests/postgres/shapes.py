@@ -123,6 +123,23 @@ b (@i)::boolean
 b! (@x)::boolean
 b (@i BETWEEN SYMMETRIC 3 AND @i)
 b (@j)::jsonb ? 'a'
+b ((@j)::jsonb ?| ARRAY['k', 'two', 'text'])
+b ((@j)::jsonb ?| '{b,a}')
+b ((@j)::jsonb ?& '{a,k}')
+b ((@j)::jsonb ?& @l)
+b (@i = ANY('{1, 2,NULL}'))
+b (@i <> ALL('{1,2}'::int[]))
+b (@i > ALL('{}'))
+b (@m <= ANY('{0.05,1.505}'))
+b (@t = ANY('{abc,"a%b"," pad "}'))
+b (to_tsvector('english', @t) @@ plainto_tsquery('english', @T))
+b (to_tsvector('simple', @t) @@ 'abc | !bca')
+b (@T::text @@ (to_tsquery('simple', 'a:*') && !! websearch_to_tsquery('simple', 'dd or c')))
+t (setweight(to_tsvector('simple', @t), 'B') || to_tsvector('english', @x))::text
+t (phraseto_tsquery('english', @t) || 'b & c'::tsquery)::text
+i (length(to_tsvector('simple', @t)) + numnode(plainto_tsquery('simple', @t)))
+f ts_rank(to_tsvector('simple', @t), 'aabbcc & dd')
+f ts_rank_cd(ARRAY[0.5, 0.2, 0.4, 1]::real[], 'abc:1 b:3A'::tsvector, plainto_tsquery('simple', @t), 1)
 b (@j)::jsonb @> (@q)::jsonb
 b (@j)::jsonb <@ (@q)::jsonb
 b (@a @> ARRAY[1])
@@ -396,6 +413,25 @@ t to_char(@s, 'FMDay FMDDth FMMonth YY, Q WW IW IYYY ID D DDD')
 t to_char(@s, 'HH:MI:SS.MS US am J CC')
 t to_char(@s, 'DY dy MON mon MONTH TMMonth "Y" Y,YYY')
 t to_char(@d, 'DD/MM/YYYY')
+t to_char(@i, '9,999')
+t to_char(@i, 'FM0999MI')
+t to_char(@n, 'S99G999D99')
+t to_char(@M, '99,999,990.99PR')
+t to_char(@M, 'FM999.09 "each"')
+t to_char(@M, '99.9S')
+t to_char(@R, 'SG999999.999')
+d to_date(to_char(@D, 'DD Mon YYYY'), 'DD Mon YYYY')
+d to_date(to_char(@D, 'YYMMDD'), 'YYMMDD')
+d! to_date(@X, 'YYYY-MM-DD')
+s to_timestamp(to_char(@S, 'YYYY/DDD HH12:MI:SS.US pm') || ' -02:30', 'YYYY-DDD HH:MI:SS.US AM TZH:TZM')::timestamp
+s ((@s)::timestamptz AT TIME ZONE 'Europe/Berlin')
+s ((@s)::timestamp AT TIME ZONE 'america/new_york')::timestamp
+s ((@s)::timestamp AT TIME ZONE 'UTC' AT TIME ZONE 'Australia/Lord_Howe')
+s timezone('+05:30', (@s)::timestamptz)
+s ((timestamp '2024-03-31 00:30' + @0 * interval '1 hour') AT TIME ZONE 'Europe/Berlin' AT TIME ZONE 'PST')
+s ((timestamp '2024-10-27 00:30' + @0 * interval '1 hour') AT TIME ZONE 'Europe/Berlin')::timestamp
+i regexp_instr(@t, @e)
+l regexp_match(@t, @e)
 t array_to_string(@a, ',')
 t array_to_string(@l, '-')
 s date_trunc('@z', @s)

@@ -1,0 +1,201 @@
+// Prepared words are records, one for each index and side of a change:
+//
+//   varint   number of the index
+//   text     the values that its expressions read           text: varint length, bytes
+//   text     varint number of postings, then for each: text lexeme, text value; by lexeme
+#include "catalog/postings.h"
+
+#include <array>
+#include <optional>
+
+#include "base/bytes.h"
+#include "types/datum_codec.h"
+
+namespace kalamdb::catalog {
+namespace {
+
+// Rows with the same bytes here have the same postings.
+std::string InputOf(const IndexInfo& index, const StoredRow& row) {
+  std::string input;
+  const auto append = [&](const expr::Expr& e) {
+    if (e.node() == expr::Node::kColumn) AppendDatum(&input, row.Column(e.index()));
+    return false;
+  };
+  expr::HasNode(*index.terms[0].expr, append);
+  if (index.condition.expr != nullptr) expr::HasNode(*index.condition.expr, append);
+  return input;
+}
+
+Result<std::string> StemRow(const IndexInfo& index, const StoredRow& row, WorkMeter* work) {
+  // Of the writer, where it has to stem, and of a transaction: enough for the longest document.
+  constexpr uint64_t kMostUnits = 1 << 30;
+  WorkMeter own(nullptr, kMostUnits, ErrorCode::kExecution,
+                "An index is over an expression that takes too long to compute for this row");
+  Arena arena;
+  expr::EvalFrame frame;
+  frame.row = &row;
+  frame.arena = &arena;
+  frame.work = work != nullptr ? work : &own;
+  const bool has =
+      index.condition.expr == nullptr || EvalPaidPredicate(*index.condition.expr, frame);
+  const Datum text = has ? EvalPaid(*index.terms[0].expr, frame) : Datum::Null();
+  if (!frame.error.ok()) return std::move(frame.error);
+  KDB_ASSIGN_OR_RETURN(const expr::TsVector document,
+                       expr::ParseTsVector(text.null ? "" : text.text()));
+  std::string postings, value;
+  AppendVarint(&postings, document.lexemes.size());
+  for (const expr::TsVector::Lexeme& lexeme : document.lexemes) {
+    value.clear();
+    AppendVarint(&value, document.length);
+    AppendVarint(&value, document.distinct);
+    int last = 0;
+    for (const char16_t position : lexeme.positions) {
+      const int place = expr::PlaceOf(position);
+      AppendVarint(&value, static_cast<uint64_t>((place - last) << 2 | expr::WeightOf(position)));
+      last = place;
+    }
+    AppendLengthPrefixed(&postings, lexeme.text);
+    AppendLengthPrefixed(&postings, value);
+  }
+  return postings;
+}
+
+std::optional<std::string_view> FindPrepared(std::string_view words, const IndexInfo& index,
+                                             std::string_view input) {
+  for (ByteReader in(words); !in.empty();) {
+    const uint64_t number = in.Varint();
+    const std::string_view its_input = in.LengthPrefixed(), postings = in.LengthPrefixed();
+    if (number == index.number && its_input == input) return postings;
+  }
+  return std::nullopt;
+}
+
+// What one index has of the row before and after a change.
+class ChangedWords {
+ public:
+  ChangedWords(const IndexInfo& index, const RowChangeSides& change)
+      : index_(index), rows_{change.before, change.after} {
+    for (size_t side = 0; side < 2; ++side) {
+      if (rows_[side] != nullptr) inputs_[side] = InputOf(index, *rows_[side]);
+    }
+    // What is being built may lack the postings of a row that keeps its values.
+    if (rows_[0] != nullptr && rows_[1] != nullptr && inputs_[0] == inputs_[1]) {
+      rows_[0] = nullptr;
+      if (!index.building) rows_[1] = nullptr;
+    }
+  }
+
+  Status Find(std::string_view words, bool may_stem, WorkMeter* work) {
+    for (size_t side = 0; side < 2; ++side) {
+      if (rows_[side] == nullptr) continue;
+      if (const auto prepared = FindPrepared(words, index_, inputs_[side])) {
+        postings_[side] = *prepared;
+        continue;
+      }
+      if (!may_stem) return {ErrorCode::kNeedsPool, "a text has to be stemmed"};
+      Result<std::string> made = StemRow(index_, *rows_[side], work);
+      // A row that has no postings stops the building, and may be mended meanwhile.
+      if (made.code() == ErrorCode::kExecution && side == 0 && index_.building) continue;
+      KDB_ASSIGN_OR_RETURN(made_[side], std::move(made));
+      postings_[side] = made_[side];
+    }
+    return {};
+  }
+  void AppendRecords(std::string* words) const {
+    for (size_t side = 0; side < 2; ++side) {
+      if (rows_[side] == nullptr) continue;
+      AppendVarint(words, index_.number);
+      AppendLengthPrefixed(words, inputs_[side]);
+      AppendLengthPrefixed(words, postings_[side]);
+    }
+  }
+  [[nodiscard]] std::string_view before() const { return postings_[0]; }
+  [[nodiscard]] std::string_view after() const { return postings_[1]; }
+
+ private:
+  const IndexInfo& index_;
+  std::array<const StoredRow*, 2> rows_;  // null: nothing changes on that side
+  std::array<std::string, 2> inputs_, made_;
+  std::array<std::string_view, 2> postings_;
+};
+
+struct PostingReader {
+  explicit PostingReader(std::string_view postings) : in(postings) {
+    if (!postings.empty()) (void)in.Varint();
+    Next();
+  }
+  void Next() {
+    lexeme = in.empty() ? "" : in.LengthPrefixed();
+    if (!lexeme.empty()) value = in.LengthPrefixed();
+  }
+
+  ByteReader in;
+  std::string_view lexeme, value;  // no lexeme: the end
+};
+
+}  // namespace
+
+bool ReadPosting(std::string_view value, expr::TsVector* document, expr::TsVector::Lexeme* lexeme) {
+  ByteReader in(value);
+  document->length = static_cast<uint32_t>(in.Varint());
+  document->distinct = static_cast<uint32_t>(in.Varint());
+  lexeme->positions.clear();
+  for (int place = 0; in.ok() && !in.empty();) {
+    const auto step = static_cast<uint16_t>(in.Varint());
+    place = std::min(place + (step >> 2), expr::kLastTsPosition);
+    lexeme->positions.push_back(expr::TsPosition(place, step & 3));
+  }
+  return in.ok();
+}
+
+Status PrepareWords(const TableInfo& table, const RowChangeSides& change, WorkMeter* work,
+                    std::string* words, bool building) {
+  std::string prepared;
+  for (const IndexInfo& index : table.indexes) {
+    if (index.method != IndexMethod::kText || (building && !index.building)) continue;
+    ChangedWords changed(index, change);
+    KDB_RETURN_IF_ERROR(changed.Find(*words, /*may_stem=*/true, work));
+    changed.AppendRecords(&prepared);
+  }
+  *words = std::move(prepared);
+  return {};
+}
+
+size_t WritesOfWords(std::string_view words) {
+  constexpr size_t kPostingsPerWrite = 4;
+  size_t postings = 0;
+  for (ByteReader in(words); !in.empty();) {
+    (void)in.Varint();
+    (void)in.LengthPrefixed();
+    postings += ByteReader(in.LengthPrefixed()).Varint();
+  }
+  return postings / kPostingsPerWrite;
+}
+
+Status WritePostings(const IndexInfo& index, std::string_view prefix, std::string_view key,
+                     const RowChangeSides& change, std::string_view words, bool may_stem,
+                     storage::WriteBatch* writes) {
+  ChangedWords changed(index, change);
+  KDB_RETURN_IF_ERROR(changed.Find(words, may_stem, nullptr));
+  std::string entry;
+  const auto entry_of = [&](std::string_view lexeme) -> const std::string& {
+    return entry.assign(prefix).append(lexeme).append(1, kLexemeEnd).append(key);
+  };
+  PostingReader before(changed.before()), after(changed.after());
+  while (!before.lexeme.empty() || !after.lexeme.empty()) {
+    if (!before.lexeme.empty() && (after.lexeme.empty() || before.lexeme < after.lexeme)) {
+      writes->Delete(storage::Family::kSeqs, entry_of(before.lexeme));
+      before.Next();
+      continue;
+    }
+    const bool stays = before.lexeme == after.lexeme;
+    if (!stays || before.value != after.value || index.building) {
+      writes->Put(storage::Family::kSeqs, entry_of(after.lexeme), after.value);
+    }
+    if (stays) before.Next();
+    after.Next();
+  }
+  return {};
+}
+
+}  // namespace kalamdb::catalog

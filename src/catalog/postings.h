@@ -1,0 +1,49 @@
+// The entries of a full-text index, and what is prepared for the writer so that it need not stem.
+//
+// A posting says that a row has a lexeme:
+//
+//   key     IndexPrefix | lexeme | 00 | primary key
+//   value   varint    positions of the whole document
+//           varint    its lexemes
+//           varints   the lexeme's positions: distance from the one before << 2 | weight
+//
+// That is all that matching and ranking need, so a search reads no row but those that it returns.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "catalog/stored_row.h"
+#include "catalog/table.h"
+#include "expr/full_text.h"
+#include "storage/write_batch.h"
+
+namespace kalamdb::catalog {
+
+inline constexpr char kLexemeEnd = '\0';
+
+// Sets the counts of `document` and the positions of `lexeme`. False: the value is damaged.
+bool ReadPosting(std::string_view value, expr::TsVector* document, expr::TsVector::Lexeme* lexeme);
+
+// A change of a row; null: there is no row on that side.
+struct RowChangeSides {
+  const StoredRow* before = nullptr;
+  const StoredRow* after = nullptr;
+};
+
+// Stems what the table's full-text indexes need for the change. `words` holds the postings of both
+// sides afterwards, each with the values that they were made of, in a form that only this file
+// reads; what it holds already is not made again. It stays empty when no indexed value changes.
+// `building`: only for indexes that are being built. `work` may be null. Errors are those of the indexes' expressions.
+Status PrepareWords(const TableInfo& table, const RowChangeSides& change, WorkMeter* work,
+                    std::string* words, bool building = false);
+// How many ordinary writes the postings in `words` are worth.
+size_t WritesOfWords(std::string_view words);
+
+// Adds the postings that change to `writes`. `prefix` is storage::IndexPrefix, `key` the primary
+// key part. What `words` lacks is stemmed here if `may_stem`, and is kNeedsPool otherwise.
+Status WritePostings(const IndexInfo& index, std::string_view prefix, std::string_view key,
+                     const RowChangeSides& change, std::string_view words, bool may_stem,
+                     storage::WriteBatch* writes);
+
+}  // namespace kalamdb::catalog

@@ -1,0 +1,209 @@
+#include "query/matching_rows.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "query/index_range.h"
+#include "query/posting_walk.h"
+#include "query/visibility.h"
+#include "types/type_marks.h"
+
+namespace kalamdb::query {
+namespace {
+
+bool IsOfNoRow(const expr::Expr& e) { return !e.uses_columns() && e.deterministic(); }
+
+// Of a call of TS_RANK: 1 where it begins with weights.
+size_t DocumentArg(const expr::Expr& rank) {
+  return IsFullTextType(rank.args()[0]->type()) ? 0 : 1;
+}
+
+class MatchingRows final : public RankedKeys {
+ public:
+  MatchingRows(const Sources& sources, const RunContext& context)
+      : sources_(sources), context_(context), frame_(MakeFrame(sources, context, &arena_)) {}
+
+  // False: the index is of no use for this run.
+  Result<bool> Start(const ScanSpec& scan) {
+    const Datum text = expr::EvalPaid(*scan.path.keys[0], frame_);
+    if (!frame_.error.ok()) return frame_.error;
+    KDB_ASSIGN_OR_RETURN(query_, expr::ParseTsQuery(text.null ? "" : text.text()));
+    if (query_.parts.empty()) return true;
+    if (MatchesWithoutWords(query_)) return false;
+    const catalog::TableInfo& table = *scan.table;
+    AppendVisiblePrefix(table, context_, &scope_);
+    AppendVisibleEntries(table, table.indexes[scan.path.index], context_, &entries_);
+    context_.view.ForEachOwnKey(scope_, [this](const std::string& key) { own_.push_back(key); });
+    if (!frame_.Spend(kUnitsPerRow * own_.size())) return frame_.error;
+    if (scan.ranking != nullptr) KDB_RETURN_IF_ERROR(ReadRanking(*scan.ranking));
+    walk_.emplace(sources_, context_.view.snapshot(), entries_, query_, frame_);
+    const bool fits = walk_->Open();
+    if (!frame_.error.ok()) return frame_.error;
+    return fits;
+  }
+
+  Result<Step> Next(std::vector<std::string>* keys) override {
+    if (walk_) ranking_ ? NextByRank(keys) : NextByKey(keys);
+    if (!frame_.error.ok()) return frame_.error;
+    return keys->empty() ? Step::kDone : Step::kKeys;
+  }
+  Status Accept(const StoredRow&) override {
+    if (given_ > 0) ++accepted_;  // those before are the transaction's own, whose rank is not known
+    return {};
+  }
+  [[nodiscard]] bool Gave(const std::string&, int64_t) const override { return false; }
+
+ private:
+  struct Candidate {
+    float rank;
+    std::string key;
+  };
+  static constexpr uint64_t kMostKeysAtOnce = 256;
+
+  static bool IsBetter(float rank, const std::string& key, const Candidate& other) {
+    return rank != other.rank ? rank > other.rank : key < other.key;
+  }
+
+  Status ReadRanking(const Ranking& ranking) {
+    std::vector<Datum> args;
+    const size_t document = DocumentArg(*ranking.order);
+    for (const expr::ExprPtr& arg : ranking.order->args()) {
+      args.push_back(args.size() == document ? Datum::Text("") : expr::EvalPaid(*arg, frame_));
+    }
+    const Datum limit = ranking.limit->Eval(frame_);
+    const Datum offset =
+        ranking.offset != nullptr ? ranking.offset->Eval(frame_) : Datum::BigInt(0);
+    if (!frame_.error.ok()) return frame_.error;
+    if (limit.null || offset.null || std::ranges::any_of(args, &Datum::null)) return {};
+    KDB_ASSIGN_OR_RETURN(ranking_, expr::TsRanking::Of(ranking.order->name(), document == 1, args));
+    wanted_ = static_cast<uint64_t>(limit.i) + static_cast<uint64_t>(offset.i);
+    ties_by_key_ = ranking.ties_by_key;
+    return {};
+  }
+
+  // The index knows nothing of what the transaction has written.
+  bool NextCommitted() {
+    while (walk_->Next()) {
+      if (own_.empty() || !context_.view.Replaces(scope_ + walk_->key())) return true;
+    }
+    return false;
+  }
+
+  void NextByKey(std::vector<std::string>* keys) {
+    // Few at first: a LIMIT may want no more.
+    const uint64_t most = std::clamp<uint64_t>(given_, 8, kMostKeysAtOnce);
+    while (keys->size() < most && !at_end_) {
+      at_end_ = !NextCommitted();
+      std::string key = at_end_ ? "" : scope_ + walk_->key();
+      while (next_own_ < own_.size() && (at_end_ || own_[next_own_] < key)) {
+        keys->emplace_back(own_[next_own_++]);
+      }
+      if (!at_end_) keys->push_back(std::move(key));
+    }
+    given_ += keys->size();
+  }
+
+  void NextByRank(std::vector<std::string>* keys) {
+    if (next_own_ < own_.size()) {
+      keys->assign(own_.begin(), own_.end());
+      next_own_ = own_.size();
+      return;
+    }
+    // With enough rows, only those of the same rank as the last can still get before it.
+    const bool enough = accepted_ >= wanted_;
+    if (enough && (ties_by_key_ || !last_)) return;
+    // The more rows WHERE has refused, the more are offered at once.
+    const uint64_t most =
+        enough ? kMostKeysAtOnce
+               : std::min(std::max(wanted_ - accepted_, (given_ - accepted_) / 2), kMostKeysAtOnce);
+    while (keys->size() < most) {
+      if (best_.empty() && !at_end_) FindNextBest();
+      if (best_.empty() || (enough && best_.back().rank != last_->rank)) break;
+      last_ = std::move(best_.back());
+      best_.pop_back();
+      keys->push_back(scope_ + last_->key);
+    }
+    given_ += keys->size();
+  }
+
+  // Ranks all matches, and keeps the best of those behind `last_`: more of them each time.
+  void FindNextBest() {
+    constexpr uint64_t kFewest = 512, kMostBytes = 4 << 20;
+    const uint64_t room = std::max({kFewest, wanted_, 16 * given_});
+    const auto better = [](const Candidate& a, const Candidate& b) {
+      return IsBetter(a.rank, a.key, b);
+    };
+    size_t bytes = 0;
+    at_end_ = true;
+    for (walk_->Rewind(); NextCommitted();) {
+      const float rank = walk_->Rank(*ranking_);
+      const std::string& key = walk_->key();
+      if (last_ && (key == last_->key || IsBetter(rank, key, *last_))) continue;
+      at_end_ = at_end_ && best_.size() < room && bytes < kMostBytes;
+      if (!at_end_) {
+        if (!IsBetter(rank, key, best_.front())) continue;
+        std::pop_heap(best_.begin(), best_.end(), better);
+        best_.pop_back();
+      }
+      bytes += sizeof(Candidate) + key.size();
+      best_.push_back({rank, key});
+      std::push_heap(best_.begin(), best_.end(), better);
+    }
+    std::sort(best_.rbegin(), best_.rend(), better);
+  }
+
+  const Sources& sources_;
+  const RunContext& context_;
+  Arena arena_;
+  expr::EvalFrame frame_;
+  expr::TsQuery query_;
+  std::string scope_, entries_;        // prefixes of the owner's rows and postings
+  std::optional<PostingWalk> walk_;    // nothing: no row matches
+  std::vector<std::string_view> own_;  // keys that the transaction has written, ascending
+  size_t next_own_ = 0;
+  bool at_end_ = false;  // the walk has nothing beyond `best_`
+  uint64_t given_ = 0, accepted_ = 0;
+
+  std::optional<expr::TsRanking> ranking_;  // nothing: by key
+  uint64_t wanted_ = 0;
+  bool ties_by_key_ = false;
+  std::vector<Candidate> best_;    // not given yet, the best last
+  std::optional<Candidate> last_;  // that was given
+};
+
+}  // namespace
+
+expr::ExprPtr QueryToMatch(const catalog::IndexInfo& index, const expr::Expr& condition) {
+  if (condition.node() != expr::Node::kCall || condition.name() != "@@") return nullptr;
+  const size_t at = MarkOf(condition.args()[0]->type()) == TypeMark::kTsQuery ? 0 : 1;
+  const expr::ExprPtr& query = condition.args()[at];
+  const bool fits = MarkOf(query->type()) == TypeMark::kTsQuery && IsOfNoRow(*query) &&
+                    FingerprintOf(*condition.args()[1 - at]) == FingerprintOf(*index.terms[0].expr);
+  return fits ? query : nullptr;
+}
+
+bool IsRankOf(const ScanSpec& scan, const expr::Expr& order, const SortKey& key) {
+  if (!key.descending || order.node() != expr::Node::kCall ||
+      !order.name().starts_with("ts_rank")) {
+    return false;
+  }
+  const std::vector<expr::ExprPtr>& args = order.args();
+  const size_t document = DocumentArg(order);
+  for (size_t i = 0; i < args.size(); ++i) {
+    if (i != document && !IsOfNoRow(*args[i])) return false;
+  }
+  return FingerprintOf(*args[document]) ==
+             FingerprintOf(*scan.table->indexes[scan.path.index].terms[0].expr) &&
+         FingerprintOf(*args[document + 1]) == FingerprintOf(*scan.path.keys[0]);
+}
+
+Result<std::unique_ptr<RankedKeys>> StartMatchingRows(const Sources& sources, const ScanSpec& scan,
+                                                      const RunContext& context) {
+  std::unique_ptr<RankedKeys> none;
+  if (!IsComplete(scan.table->indexes[scan.path.index], context.view)) return none;
+  auto rows = std::make_unique<MatchingRows>(sources, context);
+  KDB_ASSIGN_OR_RETURN(const bool useful, rows->Start(scan));
+  return useful ? std::unique_ptr<RankedKeys>(std::move(rows)) : std::move(none);
+}
+
+}  // namespace kalamdb::query

@@ -1,0 +1,59 @@
+// Walks the documents that match a query, by the postings of a full-text index alone
+// (catalog/postings.h), in the order of their primary keys.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "expr/full_text.h"
+#include "query/context.h"
+
+namespace kalamdb::query {
+
+// Whether a document may match that has none of the query's words. Postings cannot find those.
+bool MatchesWithoutWords(const expr::TsQuery& query);
+
+// Its arguments outlive it. `frame` pays, and has the errors.
+class PostingWalk {
+ public:
+  // `entries`: storage::IndexPrefix. `query` is not empty, and not MatchesWithoutWords.
+  PostingWalk(const Sources& sources, const storage::Snapshot* snapshot, std::string_view entries,
+              const expr::TsQuery& query, expr::EvalFrame& frame);
+  ~PostingWalk();
+
+  // Before anything else. False: a prefix of the query has more postings than fit into memory.
+  bool Open();
+  // Back to before the first document.
+  void Rewind();
+  // False at the end, and when `frame` has failed.
+  bool Next();
+  // The primary key part.
+  [[nodiscard]] const std::string& key() const { return key_; }
+  float Rank(const expr::TsRanking& ranking) { return matcher_.Rank(document_, ranking); }
+
+ private:
+  class List;
+
+  // Moves the lists of a part to `key_`. Returns a key before which the part matches nothing from
+  // there on; nothing: it matches no more at all.
+  std::optional<std::string_view> Earliest(size_t part);
+  void ReadDocument();
+
+  const Sources& sources_;
+  const storage::Snapshot* const snapshot_;
+  const std::string_view entries_;
+  const expr::TsQuery& query_;
+  expr::EvalFrame& frame_;
+  expr::TsMatcher matcher_;
+  const std::vector<bool> wordless_;  // by part: MatchesWithoutWords
+  std::vector<List> lists_;           // one for each different word, ascending
+  std::vector<size_t> list_of_;       // by part
+  MemoryClaim memory_;
+  std::string key_;
+  bool on_document_ = false;
+  expr::TsVector document_;  // with the query's lexemes alone
+};
+
+}  // namespace kalamdb::query

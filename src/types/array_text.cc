@@ -1,0 +1,42 @@
+#include "types/array_text.h"
+
+#include <fmt/format.h>
+
+#include "base/ascii.h"
+#include "types/convert.h"
+
+namespace kalamdb {
+
+bool ParseArrayText(std::string_view text, ArrayElements* elements) {
+  text = TrimBlanks(text);
+  if (!text.starts_with('{') || !text.ends_with('}')) return false;
+  for (text = TrimBlanks(text.substr(1, text.size() - 2)); !text.empty();) {
+    if (elements->size() == kMaxArrayElements) return false;
+    std::string element;
+    const bool quoted = text.front() == '"';
+    size_t i = quoted ? 1 : 0;
+    for (; i < text.size() && text[i] != (quoted ? '"' : ','); ++i) {
+      if (!quoted && (text[i] == '{' || text[i] == '}')) return false;
+      if (text[i] == '\\' && ++i == text.size()) return false;
+      element += text[i];
+    }
+    if (quoted ? i++ == text.size() : i == 0) return false;
+    const std::string_view plain = quoted ? element : TrimBlanks(element);
+    elements->emplace_back();
+    if (quoted || plain.size() != 4 || AsciiLower(plain) != "null") elements->back() = plain;
+    text = TrimBlanks(text.substr(i));
+    if (text.empty()) break;
+    if (text[0] != ',' || text.size() == 1) return false;
+    text = TrimBlanks(text.substr(1));
+  }
+  return true;
+}
+
+Status MalformedArray(std::string_view text) {
+  constexpr size_t kLongestShown = 200;
+  return ExecutionError(text.size() > kLongestShown
+                            ? std::string("malformed array literal")
+                            : fmt::format("malformed array literal: \"{}\"", text));
+}
+
+}  // namespace kalamdb

@@ -1,0 +1,37 @@
+// Types of SQL that have the values of another type, and differ from it in what operators do with
+// them. They have that type's kind, and a mark in DataType::dimension.
+#pragma once
+
+#include "types/data_type.h"
+
+namespace kalamdb {
+
+enum class TypeMark : uint8_t {
+  kNone = 0,
+  kTsVector = 1,  // of TEXT: the words of a document
+  kTsQuery = 2,   // of TEXT: the words to search for
+  kZoned = 3,     // of TIMESTAMP: it was written WITH TIME ZONE
+};
+
+inline DataType MarkedType(TypeMark mark) {
+  return {mark == TypeMark::kZoned ? TypeKind::kTimestamp : TypeKind::kText, 0, 0,
+          static_cast<uint16_t>(mark)};
+}
+
+// A DATETIME counts as kZoned.
+inline TypeMark MarkOf(const DataType& type) {
+  if (type.kind == TypeKind::kDateTime) return TypeMark::kZoned;
+  const bool may = type.kind == TypeKind::kText || type.kind == TypeKind::kTimestamp;
+  return may ? static_cast<TypeMark>(type.dimension) : TypeMark::kNone;
+}
+
+inline bool IsFullTextType(const DataType& type) {
+  return type.kind == TypeKind::kText && type.dimension != 0;
+}
+
+// The type as far as its values go.
+inline DataType Unmarked(const DataType& type) {
+  return MarkOf(type) == TypeMark::kNone ? type : DataType::Of(type.kind);
+}
+
+}  // namespace kalamdb

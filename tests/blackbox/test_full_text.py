@@ -1,0 +1,59 @@
+"""Full-text search beside other parts of the server. What it finds is judged in tests/postgres/full_text.py."""
+from concurrent.futures import ThreadPoolExecutor
+
+from kalamdb import Live
+from pgwire import PgTest
+
+DOCUMENT = "to_tsvector('english', body)"
+INDEX = "CREATE INDEX words ON t USING gin (%s)" % DOCUMENT
+
+
+class TestFullText(PgTest):
+    def setUp(self):
+        self.root.sql("DROP NAMESPACE IF EXISTS f CASCADE; CREATE NAMESPACE f")
+        self.db = self.session(database="f")
+        self.db.execute("CREATE TABLE t (id int PRIMARY KEY, body text); INSERT INTO t VALUES (1, 'red cats'), (2, 'green cats'), (3, 'a red red dog')")
+
+    def found(self, words):
+        sql = "SELECT id FROM t WHERE {0} @@ plainto_tsquery(%(q)s) ORDER BY ts_rank({0}, plainto_tsquery(%(q)s)) DESC LIMIT 500".format(DOCUMENT)
+        self.assertIn("Best rows first", str(self.rows("EXPLAIN " + sql, {"q": words})))
+        return [row[0] for row in self.rows(sql, {"q": words})]
+
+    def test_an_index_is_made_in_a_transaction_that_writes(self):
+        for sql in ("BEGIN", "UPDATE t SET body = 'red fish' WHERE id = 2", INDEX, "INSERT INTO t VALUES (4, 'red')", "DELETE FROM t WHERE id = 1", "COMMIT"):
+            self.db.execute(sql)
+        self.assertEqual(self.found("red"), [3, 2, 4])
+        self.assertEqual(self.found("cat"), [])
+
+    def test_tools_can_make_the_index_again(self):
+        self.db.execute(INDEX)
+        self.assertIn("USING gin ((%s))" % DOCUMENT, self.value("SELECT indexdef FROM pg_indexes WHERE indexname = 'words'"))
+        self.assertIn("USING GIN ((%s))" % DOCUMENT, str(self.root.rows("SHOW CREATE TABLE f.t")[0][-1]))
+
+    def test_no_word_is_lost_when_many_change_one_row_while_the_index_is_built(self):
+        def append(writer):
+            client = self.root.clone()
+            for n in range(20):
+                client.sql("UPDATE f.t SET body = body || $1 WHERE id = 1", [" w%dx%d" % (writer, n)])
+        with ThreadPoolExecutor(3) as pool:
+            writers = [pool.submit(append, writer) for writer in range(3)]
+            self.db.execute(INDEX)
+            for writer in writers:
+                writer.result()
+        self.assertEqual(self.found(" ".join("w%dx%d" % (writer, n) for writer in range(3) for n in range(20))), [1])
+
+    def test_both_lists_of_a_fusion_come_from_their_indexes(self):
+        self.db.execute(INDEX)
+        self.root.sql("ALTER TABLE f.t ADD COLUMN e EMBEDDING(2); ALTER TABLE f.t CREATE VECTOR INDEX e")
+        plan = self.root.rows("""EXPLAIN WITH a AS (SELECT id, ts_rank({0}, q) AS r FROM f.t, websearch_to_tsquery($1) q WHERE {0} @@ q ORDER BY r DESC LIMIT 5),
+            b AS (SELECT id FROM f.t ORDER BY cosine_distance(e, $2) LIMIT 5) SELECT id FROM a UNION ALL SELECT id FROM b""".format(DOCUMENT), ["red", "[1,0]"])[0][1]
+        self.assertEqual(plan.count("Best rows first"), 2, plan)
+
+    def test_a_live_query_follows_a_search(self):
+        self.db.execute(INDEX)
+        live = Live(self.server, self.root.token)
+        self.addCleanup(live.close)
+        search = live.subscribe("SELECT id FROM f.t WHERE %s @@ to_tsquery('dogs')" % DOCUMENT)
+        self.assertEqual([row["id"] for row in search.rows], [3])
+        self.db.execute("INSERT INTO t VALUES (4, 'a mouse'), (5, 'two dogs')")
+        self.assertEqual([row["id"] for _, row in search.changes(1)], [5])

@@ -1,0 +1,40 @@
+# What tests/postgres cannot ask: how TIMESTAMP columns remember their spelling, and errors.
+
+statement ok
+CREATE TABLE t (id UUID PRIMARY KEY DEFAULT gen_random_uuid(), instant TIMESTAMPTZ, clock TIMESTAMP, utc DATETIME, tags TEXT)
+
+statement count 1
+INSERT INTO t (instant, clock, utc, tags) VALUES ('2024-07-01 12:00:00', '2024-07-01 12:00:00', '2024-07-01 12:00:00', '{a,"b c"}')
+
+query
+SELECT (instant AT TIME ZONE 'Europe/Berlin')::text, (clock AT TIME ZONE 'Europe/Berlin')::text, (utc AT TIME ZONE 'asia/kolkata')::text FROM t
+----
+2024-07-01 14:00:00|2024-07-01 10:00:00|2024-07-01 17:30:00
+
+query
+SELECT (max(instant) AT TIME ZONE 'Europe/Berlin')::text, (min(clock) AT TIME ZONE 'Europe/Berlin')::text FROM t GROUP BY tags
+----
+2024-07-01 14:00:00|2024-07-01 10:00:00
+
+query
+SELECT now() AT TIME ZONE 'Asia/Tokyo' = now() + interval '9 hours', 'b c' = ANY (tags), 'b' <> ALL (tags) FROM t
+----
+true|true|true
+
+statement error time zone "Mars/Olympus" not recognized
+SELECT now() AT TIME ZONE 'Mars/Olympus'
+
+statement error not recognized
+SELECT now() AT TIME ZONE '../../../etc/localtime'
+
+statement error date/time field value out of range: "2023-02-29"
+SELECT to_date('2023-02-29', 'YYYY-MM-DD')
+
+statement error invalid value "xx" for "MM"
+SELECT to_date('2023-xx-01', 'YYYY-MM-DD')
+
+statement error EEEE, RN, TH or V is not supported
+SELECT to_char(4, 'RN')
+
+statement error malformed array literal: "1,2"
+SELECT 1 = ANY ('1,2')
