@@ -19,7 +19,7 @@ constexpr size_t kFirstCandidates = 256, kCandidatesPerRow = 8, kWidening = 8;
 constexpr size_t kMostCandidates = 32 << 10;
 // Rows that are read together: cold ones cost much less so.
 constexpr size_t kMostTogether = 256;
-// Files are made anew when a search finds so many versions that are no more, and more than others.
+// Files are made anew when a search finds so many deleted or replaced rows, and more of them than live ones.
 constexpr size_t kManyGone = 128;
 
 class NearestRows final : public RankedKeys {
@@ -68,7 +68,7 @@ class NearestRows final : public RankedKeys {
     return {};
   }
 
-  // Keys may be long, so their versions are remembered.
+  // It remembers rows by _seq, because keys may be long.
   [[nodiscard]] bool Gave(const std::string& key, int64_t seq) const override {
     return seen_.contains(seq) || context_.view.Replaces(key);
   }

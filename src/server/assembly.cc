@@ -267,7 +267,9 @@ Status Assembly::Impl::OpenStore() {
   server_stop.WatchServer(&stopping);
   // Within the store's directory: a restore or a copy from another node then takes them away.
   vector_files = std::make_unique<vectors::IndexFiles>(
-      vectors::IndexFilesDeps{store.get(), data + "/rocksdb/vectors", &clock, log, &server_stop,
+      vectors::IndexFilesDeps{store.get(), data + "/rocksdb/vectors",
+                              node == nullptr && config.storage.rocksdb.sync_writes, &clock, log,
+                              &server_stop,
                               [this](std::function<void()> run) {
                                 return workers->jobs.TryRun("vectors", std::move(run));
                               }},

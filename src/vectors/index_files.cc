@@ -78,8 +78,10 @@ Result<Candidates> IndexFiles::Search(const IndexPart& part, const storage::Snap
   bool all = true, whole_chain = true;
   int64_t after = 0;
   for (const IndexFilePtr& file : chain) {
-    // A later file lacks what was deleted between the snapshot and its making.
-    whole_chain = file->header().moment <= snapshot.moment().sequence;
+    // A later file lacks what was deleted between the snapshot and its making. A moment that the store
+    // has not reached is one of before a loss of power, which took only background writes.
+    const uint64_t moment = file->header().moment;
+    whole_chain = moment <= snapshot.moment().sequence || moment > deps_.store->LastWrite();
     if (!whole_chain) break;
     KDB_ASSIGN_OR_RETURN(const bool all_of_file, file->Search(query, thorough, work, &nearest));
     all = all && all_of_file;
@@ -186,7 +188,7 @@ Status IndexFiles::Run(const Build& build) {
     }
   }
   // No loss of power may take from the store what the file was made from.
-  KDB_RETURN_IF_ERROR(deps_.store->FlushMemtables());
+  if (!deps_.commits_are_synced) KDB_RETURN_IF_ERROR(deps_.store->FlushMemtables());
   std::error_code error;
   fs::create_directory(deps_.directory, error);        // the writer tells of a failure
   if (!has_directory_.exchange(true)) RequestSweep();  // OnCommit has not looked until now

@@ -27,6 +27,8 @@ struct IndexFilesDeps {
   storage::HotStore* store = nullptr;
   // Has to go when the store is replaced by another one. It is made when it is needed.
   std::string directory;
+  // Whether a row is on the disk before anybody can read it. If not, a build flushes the store.
+  bool commits_are_synced = false;
   const Clock* clock = nullptr;
   Logger* log = nullptr;
   const StopToken* stop = nullptr;  // ends a build
@@ -35,8 +37,7 @@ struct IndexFilesDeps {
 };
 
 struct Candidates {
-  // The _seq of rows by the lower bounds of their distances, nearest first. Files may name versions
-  // that are no more.
+  // The _seq of rows by the lower bounds of their distances, nearest first. Some may have been deleted or replaced.
   std::vector<Shortlist::Item> nearest;
   bool all = false;  // no other row has a vector
 };
@@ -51,7 +52,7 @@ class IndexFiles {
   // Blocks. Errors: storage, and those of `work`.
   Result<Candidates> Search(const IndexPart& part, const storage::Snapshot& snapshot,
                             const QueryVector& query, size_t most, bool thorough, WorkMeter* work);
-  // Searches come upon many versions that are no more. Does not block.
+  // Makes the files anew, without the rows that were deleted or replaced. Does not block.
   void Rebuild(const IndexPart& part) { Request(part, /*whole=*/true); }
   // `writes` were committed: removes the files of indexes and owners that went with them. Does not
   // block.
