@@ -41,6 +41,11 @@ void Account::SetToken(std::string token) {
   token_ = std::move(token);
 }
 
+void Account::SetHeaders(std::string headers) {
+  const std::lock_guard lock(mutex_);
+  headers_ = std::move(headers);
+}
+
 template <typename Attempt>
 auto Account::WithToken(Attempt attempt) -> decltype(attempt(std::string())) {
   const std::string first = token();
@@ -75,6 +80,10 @@ Result<Answer> Account::RunWith(const std::string& token, const Statement& state
   request.method = "POST";
   request.path = "/v1/api/sql";
   request.bearer = token;
+  {
+    const std::lock_guard lock(mutex_);
+    request.headers = headers_;
+  }
   request.idempotent = !statement.writes;
   request.body = fmt::format(R"({{"sql":{},"params":{},"read_only":{},"atomic":{}}})",
                              client::JsonText(statement.sql), client::CompactJson(statement.params),
@@ -97,6 +106,8 @@ Result<Answer> Account::RunWith(const std::string& token, const Statement& state
                        client::ParseSqlReply(answer.cut ? 200 : response.status, response.body));
   if (answer.reply.ok()) return answer;
   const Status refusal = answer.reply.ToStatus();
+  // The server has no code of its own for an unknown table, only these words (docs/http.md). They
+  // choose the error code of a resource and nothing else.
   if (!refusal.message().starts_with("Table not found")) return refusal;
   return Status(ErrorCode::kTableNotFound, refusal.message());
 }

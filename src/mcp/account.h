@@ -49,6 +49,8 @@ class Account {
   [[nodiscard]] const std::string& user() const { return user_; }
   [[nodiscard]] std::string token() const;
   void SetToken(std::string token);
+  // Further header lines for its statements, each with its CRLF.
+  void SetHeaders(std::string headers);
 
   // A refusal of the server is an error with its words: kTableNotFound, kUnauthorized or kExecution.
   // kUnavailable: no answer came.
@@ -67,6 +69,7 @@ class Account {
   std::mutex renewing_;
   mutable std::mutex mutex_;
   std::string token_;
+  std::string headers_;
 };
 
 }  // namespace kalamdb::mcp

@@ -12,6 +12,7 @@
 
 #include "client/json.h"
 #include "client/text.h"
+#include "mcp/callers.h"
 #include "mcp/http_request.h"
 #include "mcp/http_sessions.h"
 #include "mcp/threads.h"
@@ -23,9 +24,12 @@ namespace {
 using std::chrono::seconds;
 
 constexpr size_t kConnections = 128;
-constexpr size_t kRequestsOfUser = 32;  // at a time, streams included
-constexpr seconds kRequestTime{10};     // from its first byte to its last
-constexpr seconds kIdleTime{30};        // between requests of a caller who has shown a token
+constexpr size_t kConnectionsOfAddress = 64;   // of another machine
+constexpr size_t kStrangersOfAddress = 32;     // connections that have not shown a valid token yet
+constexpr size_t kKeptOfUser = 8, kKept = 64;  // connections that stay open after their request
+constexpr size_t kRequestsOfUser = 32;         // at a time, streams included
+constexpr seconds kRequestTime{10};            // from its first byte to its last
+constexpr seconds kIdleTime{30};               // between requests of a caller who has shown a token
 constexpr seconds kWriteTime{10};
 constexpr seconds kStreamSilence{15};
 constexpr seconds kBetweenSweeps{60};
@@ -37,6 +41,10 @@ struct Shared {
   const int stop;
   HttpSessions sessions = {};
   Quota requests{kRequestsOfUser, kConnections};
+  Quota addresses{kConnectionsOfAddress, kConnections};
+  Quota strangers{kStrangersOfAddress, kConnections};
+  Quota kept{kKeptOfUser, kKept};
+  TokenThrottle throttle = {};
 };
 
 std::string_view Reason(int status) {
@@ -75,8 +83,16 @@ bool HeadersMatch(const IncomingRequest& request, const Message& message) {
 
 class Connection {
  public:
-  Connection(Shared* shared, int fd)
-      : shared_(*shared), fd_(fd), socket_(client::Socket::Adopt(fd)) {}
+  Connection(Shared* shared, int fd, CallerAddress peer)
+      : shared_(*shared), fd_(fd), peer_(std::move(peer)), socket_(client::Socket::Adopt(fd)) {}
+
+  // False: the peer's address has too many connections. A peer on this machine may be a proxy for
+  // all users, so only its connections without a token are bounded.
+  bool Admit() {
+    if (!peer_.loopback) of_address_ = shared_.addresses.Take(peer_.network);
+    waiting_ = shared_.strangers.Take(peer_.network);
+    return waiting_ != nullptr && (peer_.loopback || of_address_ != nullptr);
+  }
 
   void Serve() {
     for (seconds patience = kRequestTime; Read(patience); patience = kIdleTime) {
@@ -147,6 +163,7 @@ class Connection {
   bool Event(std::string_view message) {
     if (!std::exchange(streaming_, true)) {
       request_.keep_alive = false;
+      waiting_ = nullptr;
       if (!Put(Head(200) + "Content-Type: text/event-stream\r\nX-Accel-Buffering: no\r\n\r\n")) {
         return false;
       }
@@ -155,7 +172,7 @@ class Connection {
   }
 
   void Route() {
-    // Strangers keep no connection.
+    // The connection is closed after the answer unless the request has a valid token.
     const bool keep_alive = std::exchange(request_.keep_alive, false);
     if (request_.headers.contains("origin")) {
       const std::string_view origin = request_.Header("origin");
@@ -179,6 +196,10 @@ class Connection {
       return Write(200, {});
     }
     if (const Status status = Identify(); !status.ok()) {
+      if (status.code() == ErrorCode::kTooMany) {
+        headers_ += "Retry-After: 1\r\n";
+        return Refuse(429, status.message());
+      }
       if (status.code() != ErrorCode::kUnauthorized) {
         return Refuse(503, status.message(), RpcCode::kInternalError);
       }
@@ -189,7 +210,9 @@ class Connection {
     if (slot == nullptr) {
       return Refuse(429, fmt::format("{} of your requests are running already.", kRequestsOfUser));
     }
-    request_.keep_alive = keep_alive;
+    waiting_ = nullptr;
+    if (keep_alive) waiting_ = shared_.kept.Take(user_);
+    request_.keep_alive = waiting_ != nullptr;
     Status status;
     if (method == "POST") {
       status = Post();
@@ -207,7 +230,7 @@ class Connection {
     Refuse(503, status.message(), RpcCode::kInternalError);
   }
 
-  // Sets token_ and user_.
+  // Sets token_, forwarded_ and user_. kTooMany: the caller's address has sent too many bad tokens.
   Status Identify() {
     constexpr std::string_view kScheme = "bearer ";
     const std::string_view header = request_.Header("authorization");
@@ -215,7 +238,13 @@ class Connection {
       return Unauthorized("Send an access token of the database as Authorization: Bearer.");
     }
     token_ = client::Trim(header.substr(kScheme.size()));
+    const CallerAddress caller = peer_.Behind(request_.Header("x-forwarded-for"));
+    if (!shared_.throttle.Allows(caller.network)) {
+      return {ErrorCode::kTooMany, "Too many tokens from your address were refused."};
+    }
+    forwarded_ = caller.loopback ? "" : fmt::format("X-Forwarded-For: {}\r\n", caller.text);
     client::HttpRequest ask;
+    ask.headers = forwarded_;
     ask.path = "/v1/api/auth/me";
     ask.bearer = token_;
     ask.idempotent = true;
@@ -226,6 +255,7 @@ class Connection {
                                           ? client::ObjectMember(document->get_object(), "user")
                                           : nullptr;
     if (user == nullptr) {
+      shared_.throttle.CountRefusal(caller.network);
       const bool refused = answer.status == 401 || answer.status == 403;
       return {refused ? ErrorCode::kUnauthorized : ErrorCode::kUnavailable,
               client::ErrorText(answer.body)};
@@ -242,6 +272,7 @@ class Connection {
     KDB_ASSIGN_OR_RETURN(
         session->peer,
         Peer::Make(std::make_unique<Account>(&shared_.service, user_, token_), kStreamSilence));
+    session->peer->account()->SetHeaders(forwarded_);
     return session;
   }
 
@@ -257,6 +288,7 @@ class Connection {
     std::shared_ptr<HttpSession> session = shared_.sessions.Find(id, user_);
     if (session == nullptr) return NotFound("Unknown session; begin a new one with initialize.");
     session->peer->account()->SetToken(token_);
+    session->peer->account()->SetHeaders(forwarded_);
     return session;
   }
 
@@ -335,7 +367,11 @@ class Connection {
 
   Shared& shared_;
   const int fd_;
+  const CallerAddress peer_;
   client::Socket socket_;
+  // The slots are declared after the socket, so they are free before the peer sees it close.
+  Quota::Slot of_address_;
+  Quota::Slot waiting_;  // the right to wait for a request: as a stranger, or kept for a user
   std::string input_;
   bool streaming_ = false;
   // Of the request at hand.
@@ -343,6 +379,7 @@ class Connection {
   std::string headers_;  // of its answer
   boost::json::value id_;
   std::string token_;
+  std::string forwarded_;  // the header that names the caller to the database, or nothing
   std::string user_;
 };
 
@@ -377,14 +414,17 @@ Status ServeHttp(Service* service, const HttpOptions& options, int stop) {
   Threads threads(kConnections);
   while (Await(stop, listener, client::In(kBetweenSweeps)) != Awaited::kFirst) {
     shared.sessions.EndIdle();
-    const int fd = accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    sockaddr_storage peer{};
+    socklen_t size = sizeof peer;
+    const int fd =
+        accept4(listener, reinterpret_cast<sockaddr*>(&peer), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0) {
       // Without a free descriptor the listener stays readable.
       if (errno != EAGAIN) PauseUntil(client::In(std::chrono::milliseconds(100)), stop);
       continue;
     }
-    const auto connection = std::make_shared<Connection>(&shared, fd);
-    if (!threads.Start([connection] { connection->Serve(); })) {
+    const auto connection = std::make_shared<Connection>(&shared, fd, CallerAddress::Of(peer));
+    if (!connection->Admit() || !threads.Start([connection] { connection->Serve(); })) {
       connection->Refuse(503, "Too many connections.", RpcCode::kInternalError);
     }
   }

@@ -89,6 +89,31 @@ Result<json::array> VectorOf(const ToolCall& call) {
   return Embed(call.account.settings(), text, call.stop);
 }
 
+// False: the user sees no such table. A table of another type is an error, because other users could
+// read its memories. Every call asks, since a table can be dropped and created again.
+Result<bool> HasMemoryTable(const ToolCall& call) {
+  const std::string& name = call.account.settings().memory_table;
+  const size_t dot = name.find('.');
+  const std::string space = QuotedTable(dot == std::string::npos ? "default" : name.substr(0, dot));
+  KDB_ASSIGN_OR_RETURN(const Answer answer,
+                       call.account.Run({"SHOW TABLES IN " + space}, call.stop));
+  const std::string wanted = QuotedTable(name.substr(dot + 1));
+  for (const client::SqlResult& tables : answer.reply.results) {
+    for (size_t row = 0; tables.rows() != nullptr && row < tables.rows()->size(); ++row) {
+      if (QuotedTable(tables.TextOf(row, "table_name")) != wanted) continue;
+      const std::string type = AsciiLower(tables.TextOf(row, "table_type"));
+      if (type == "user") return true;
+      return ExecutionError(fmt::format(
+          "The memory table {} is a {} table. Memories need a USER table, which keeps them private "
+          "(--memory-table).",
+          name, type));
+    }
+  }
+  if (!answer.cut) return false;
+  return ExecutionError(
+      fmt::format("The namespace of the memory table {} has too many tables.", name));
+}
+
 Status CreateMemoryTable(const ToolCall& call, size_t dimensions) {
   const std::string& name = call.account.settings().memory_table;
   const std::string table = QuotedTable(name);
@@ -104,6 +129,12 @@ Status CreateMemoryTable(const ToolCall& call, size_t dimensions) {
         "The memory table {} does not exist and could not be created: {}. An administrator can "
         "create it with: {}",
         name, created.status().message(), create.sql));
+  }
+  // Somebody else may have created a table of that name first.
+  KDB_ASSIGN_OR_RETURN(const bool usable, HasMemoryTable(call));
+  if (!usable) {
+    return ExecutionError(
+        fmt::format("The memory table {} is not a USER table that you may read.", name));
   }
   // This is refused when another user has created the table a moment before, and that user adds the
   // index. Without one, recall compares every memory.
@@ -144,11 +175,9 @@ ToolResult Remember(const ToolCall& call) {
       {call.arguments.at("text"), tag != nullptr ? *tag : json::value(),
        client::CompactJson(vector)}};
   insert.writes = true;
-  Result<Answer> answer = call.account.Run(insert, call.stop);
-  if (answer.code() == ErrorCode::kTableNotFound) {
-    KDB_RETURN_IF_ERROR(CreateMemoryTable(call, vector.size()));
-    answer = call.account.Run(insert, call.stop);
-  }
+  KDB_ASSIGN_OR_RETURN(const bool exists, HasMemoryTable(call));
+  if (!exists) KDB_RETURN_IF_ERROR(CreateMemoryTable(call, vector.size()));
+  const Result<Answer> answer = call.account.Run(insert, call.stop);
   if (!answer.ok()) return ExplainFailure(call, vector.size(), answer.status());
   if (answer->reply.results.empty()) return ExecutionError("The database returned no id.");
   return json::object{{"id", answer->reply.results[0].Text(0, 0)}};
@@ -164,9 +193,10 @@ ToolResult Recall(const ToolCall& call) {
       client::IntMember(call.arguments, "limit"))};
   select.params.emplace_back(client::CompactJson(vector));
   if (tag != nullptr) select.params.push_back(*tag);
-  const Result<Answer> answer = call.account.Run(select, call.stop);
   json::object result{{"memories", json::array()}};
-  if (answer.code() == ErrorCode::kTableNotFound) return result;  // nothing was remembered yet
+  KDB_ASSIGN_OR_RETURN(const bool exists, HasMemoryTable(call));
+  if (!exists) return result;  // nothing was remembered yet
+  const Result<Answer> answer = call.account.Run(select, call.stop);
   if (!answer.ok()) return ExplainFailure(call, vector.size(), answer.status());
   ResultRoom room(call.account.settings());
   if (answer->cut) result["truncated"] = true;
@@ -196,12 +226,14 @@ ToolResult Forget(const ToolCall& call) {
                                QuotedTable(call.account.settings().memory_table))};
   remove.params.push_back(call.arguments.at("id"));
   remove.writes = true;
-  const Result<Answer> answer = call.account.Run(remove, call.stop);
-  if (!answer.ok() && answer.code() != ErrorCode::kTableNotFound) return answer.status();
-  if (!answer.ok() || answer->reply.results.empty() || answer->reply.results[0].row_count == 0) {
-    return ExecutionError("You have no memory with this id.");
+  KDB_ASSIGN_OR_RETURN(const bool exists, HasMemoryTable(call));
+  if (exists) {
+    KDB_ASSIGN_OR_RETURN(const Answer answer, call.account.Run(remove, call.stop));
+    if (!answer.reply.results.empty() && answer.reply.results[0].row_count > 0) {
+      return json::object{{"forgotten", true}};
+    }
   }
-  return json::object{{"forgotten", true}};
+  return ExecutionError("You have no memory with this id.");
 }
 
 }  // namespace kalamdb::mcp

@@ -6,7 +6,7 @@ import time
 from assistants import USER_PASSWORD, McpCase, Pipe
 from clusters import Cluster, until
 from kalamcli import KalamCase
-from kalamdb import faketime_library
+from kalamdb import Address, Server, faketime_library, free_port
 from models import Models
 
 NOTES = "SELECT id, body FROM app.notes"
@@ -122,6 +122,19 @@ class TestMcpTools(McpCase):
         wrong = self.pipe("--embeddings-url", self.enterContext(Models()).url, "--embeddings-model", "wordllama", env={"KALAM_EMBEDDINGS_KEY": "s3cret"})
         refusal = wrong.refused("recall", text="east")
         self.assertTrue("refuses the key" in refusal and "s3cret" not in refusal, refusal)
+
+    def test_memories_go_only_into_a_user_table(self):
+        self.root.sql("""CREATE TABLE app.common (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), content TEXT, tag TEXT, embedding EMBEDDING(2),
+            created_at TIMESTAMP DEFAULT NOW()) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC')""")
+        root = self.pipe(command=self.command("mcp", "--memory-table", "App.Common"))
+        for tool, arguments in (("remember", {"text": "mine", "vector": [1, 0]}), ("recall", {"vector": [1, 0]}), ("forget", {"id": "1"})):
+            self.assertIn("USER table", root.refused(tool, **arguments))
+        self.assertEqual(self.root.rows("SELECT id FROM app.common"), [])
+        self.pipe("--memory-table", "app.secrets").refused("remember", text="mine", vector=[1, 0])
+
+    def test_an_unknown_table_is_an_unknown_resource(self):
+        for pipe in (self.pipe(), self.pipe(command=self.command("mcp"))):  # admins are told in other words
+            self.assertEqual(pipe.ask("resources/read", uri="kalam://table/app.absent")["error"]["code"], -32002)
 
 
 class TestMcpStdio(McpCase):
@@ -273,6 +286,28 @@ class TestMcpHttp(McpCase):
         with self.assertRaises(ConnectionRefusedError):
             socket.create_connection(("127.0.0.2", self.mcp.port))
 
+    def test_an_address_that_sends_bad_tokens_is_throttled_alone(self):
+        stranger = {"X-Forwarded-For": "198.51.100.1, 2001:db8::1", "Authorization": "Bearer nonsense"}
+        statuses = [self.post(self.ann, **stranger)[0] for _ in range(40)]
+        self.assertEqual(statuses[:20], [401] * 20)
+        self.assertIn(429, statuses)
+        self.assertIn(429, [self.post(self.ann, **{**stranger, "X-Forwarded-For": "2001:db8::2"})[0] for _ in range(5)])
+        self.assertEqual(self.post(self.ann, method="initialize", **{"X-Forwarded-For": "198.51.100.1"})[0], 200)
+
+    def test_idle_connections_leave_room_for_others(self):
+        silent = [self.enterContext(socket.create_connection(("127.0.0.1", self.mcp.port), 20, ("127.0.0.2", 0))) for _ in range(130)]
+        self.assertIn(b" 503 ", silent[32].recv(100))
+        kept = 0
+        for _ in range(130):
+            connection = self.mcp.connect()
+            self.addCleanup(connection.close)
+            connection.request("PUT", "/mcp", headers=self.headers(self.ann))
+            response = connection.getresponse()
+            self.assertEqual((response.status, bool(response.read())), (405, True))
+            kept += not response.will_close
+        self.assertEqual(kept, 8)
+        self.assertEqual(self.post(self.bob, method="initialize")[0], 200)
+
     def test_requests_sessions_and_connections_are_bounded(self):
         self.assertEqual(self.post(self.ann, params={"x": "y" * 2000000})[0], 413)
         self.assertEqual(self.post(self.ann, Long="y" * 40000)[0], 413)
@@ -284,3 +319,13 @@ class TestMcpHttp(McpCase):
         self.assertEqual([self.post(self.ann, sessions[0])[0], self.post(self.ann, sessions[1])[0], self.post(self.bob, of_bob)[0]], [404, 200, 200])
         silent = [self.enterContext(socket.create_connection(("127.0.0.1", self.mcp.port), 20)) for _ in range(140)]
         self.assertIn(b" 503 ", silent[-1].recv(100))
+
+
+class TestMcpAddresses(KalamCase):
+    def test_the_database_counts_requests_for_the_callers_address(self):
+        with Server(extra="[rate_limit]\nmax_requests_per_ip_per_sec = 2\n") as server:
+            mcp = Address(free_port())
+            self.start("mcp", "--http", str(mcp.port), login=False, url="http://127.0.0.1:%d" % server.port).stderr.readline()
+            bearer = {"Authorization": "Bearer " + server.login().token}
+            self.assertIn(503, [mcp.request("PUT", "/mcp", headers={**bearer, "X-Forwarded-For": "198.51.100.1"})[0] for _ in range(15)])
+            self.assertEqual(mcp.request("PUT", "/mcp", headers={**bearer, "X-Forwarded-For": "198.51.100.2"})[0], 405)

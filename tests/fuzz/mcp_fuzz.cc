@@ -6,6 +6,7 @@
 
 #include "client/json.h"
 #include "mcp/account.h"
+#include "mcp/callers.h"
 #include "mcp/http_request.h"
 #include "mcp/json_rpc.h"
 #include "mcp/resources.h"
@@ -29,6 +30,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   constexpr size_t kMaxBody = 512;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   ReadMessage(bytes);
+  const kalamdb::mcp::CallerAddress proxy{"::1", "::", true};
+  if (proxy.Behind(bytes).text.find_first_of("\r\n") != std::string::npos) std::abort();
   static_cast<void>(
       kalamdb::client::ParseSqlReply(200, kalamdb::mcp::CloseAfterLastRow(bytes)).ok());
   RequestReader reader(kMaxBody);
