@@ -1,8 +1,10 @@
 // Who asks, generated ids, names of things around the query, and the type of a value.
+#include <algorithm>
 #include <string>
 
 #include "expr/scalar.h"
 #include "expr/sequence_source.h"
+#include "expr/user_functions.h"
 
 namespace kalamdb::expr {
 namespace {
@@ -148,5 +150,11 @@ constexpr Overload kContextFunctions[] = {
 }  // namespace
 
 std::span<const Overload> ContextFunctions() { return kContextFunctions; }
+
+bool ReturnsUser(std::string_view lower_name) {
+  return std::any_of(
+      std::begin(kContextFunctions), std::end(kContextFunctions),
+      [&](const Overload& o) { return o.fn == CurrentUser && o.name == lower_name; });
+}
 
 }  // namespace kalamdb::expr

@@ -1,3 +1,4 @@
+// Subscribers, the commits that make an answer due, its runs, and who pays for its memory.
 #include "live/answer_book.h"
 
 #include <fmt/format.h>
@@ -23,46 +24,35 @@ struct SharedAnswer : std::enable_shared_from_this<SharedAnswer> {
   std::map<std::string, size_t> accounts;
   std::vector<FeedKey> feeds;
   AnswerPtr current;
-  Committed committed;  // since the last run began
-  bool keeps_changes = false;
+  uint64_t next_change = 0;  // its key among the readers of its first feed, if it is one
   bool due = false;
   bool busy = false;  // waits for its pause or for a worker, or runs
   int64_t pause_end_micros = 0;
-  int64_t run_micros = 0;    // of the last run
   int64_t alarm_millis = 0;  // when a timer will make it due; 0: none will
-  std::string payer;         // of `charged` bytes; empty: several accounts ask
+  std::string payer;         // the account that is charged for it
   size_t charged = 0;
 };
 
 namespace {
 
-// From the beginning of one run to that of the next.
+// The least time from the beginning of one run to the beginning of the next.
 constexpr int64_t kRunIntervalMicros = 100'000;
-// A run is followed by a pause so many times as long: one answer takes a fifth of a core at most.
+// The pause after a run is this many times as long as the run, so one answer takes at most a fifth
+// of a core.
 constexpr int64_t kPausePerRun = 4;
-// After a run failed for a reason that passes.
+// The pause after a run has failed for a temporary reason.
 constexpr int64_t kRetryPauseMicros = 1'000'000;
-// Answers that several accounts ask for wait in two queues, so that quick ones wait for no slow one.
-constexpr int64_t kQuickRunMicros = 20'000;
-constexpr std::string_view kQuickQueue = "(quick answers)", kSlowQueue = "(slow answers)";
-// Of changes that wait for one run. Beyond, it reads the table.
+// An answer for which more changes wait reads the table instead.
 constexpr size_t kMaxCommittedBytes = 2 << 20;
-// Timers cannot be taken back, so none is set for longer.
+// A timer cannot be cancelled, so none is set for longer than this.
 constexpr int64_t kLongestAlarmMillis = 60'000;
-// All answers may hold half as much as statements, and those of one account a quarter of that.
-// Small ones are never refused.
-constexpr uint64_t kMemoryShareOfAnswers = 2, kMemoryShareOfAccount = 4;
+// An answer up to this size is never refused.
 constexpr size_t kSmallAnswerBytes = 32 << 10;
 
 template <typename Key>
-void CountDown(std::map<Key, size_t>* counts, const Key& key, size_t by = 1) {
+void CountDown(std::map<Key, size_t>* counts, const Key& key) {
   const auto found = counts->find(key);
-  if (found != counts->end() && (found->second -= by) == 0) counts->erase(found);
-}
-
-// Empty: several ask.
-std::string OnlyAccount(const SharedAnswer& shared) {
-  return shared.accounts.size() == 1 ? shared.accounts.begin()->first : std::string();
+  if (found != counts->end() && --found->second == 0) counts->erase(found);
 }
 
 AnswerNews NewsOfFailure(const Status& why) {
@@ -91,7 +81,7 @@ AnswerNews NewsOfFailure(const Status& why) {
 }  // namespace
 
 AnswerBook::AnswerBook(const HubDeps* deps, InterestIndex* interest)
-    : deps_(*deps), interest_(*interest) {}
+    : deps_(*deps), interest_(*interest), memory_(&deps->config->execution.memory_limit) {}
 
 AnswerBook::~AnswerBook() = default;
 
@@ -107,9 +97,17 @@ SharedAnswerPtr AnswerBook::Join(Question question, LoopHub* loop, const std::st
     ++count_;
   }
   SharedAnswer& shared = *found->second;
-  ++shared.loops[loop];
-  ++shared.accounts[account];
-  if (first) MakeDue(shared);
+  try {
+    ++shared.loops[loop];
+    ++shared.accounts[account];
+    if (first) {
+      shared.payer = account;
+      MakeDue(shared);
+    }
+  } catch (const std::exception&) {
+    if (first) End(*SharedAnswerPtr(found->second));  // nobody would ever run it
+    throw;
+  }
   return found->second;
 }
 
@@ -118,13 +116,19 @@ void AnswerBook::Leave(const SharedAnswerPtr& shared, LoopHub* loop, const std::
   CountDown(&shared->loops, loop);
   CountDown(&shared->accounts, account);
   if (shared->loops.empty()) End(*shared);
+  if (shared->ended || shared->payer != account) return;
+  try {
+    Recharge(*shared, shared->charged);
+  } catch (const std::exception&) {
+    // The next run looks for another payer again.
+  }
 }
 
 uint64_t AnswerBook::IdOf(const SharedAnswer& shared) { return shared.id; }
 
 AnswerPtr AnswerBook::Current(const SharedAnswer& shared) const {
   const std::lock_guard lock(mutex_);
-  // Behind a DDL statement the role may have lost its right to the answer.
+  // After a DDL statement the role may have lost its right to the answer.
   const bool holds =
       shared.current != nullptr && !shared.current->query->IsStale(*deps_.sources.catalog);
   return holds ? shared.current : nullptr;
@@ -141,41 +145,53 @@ void AnswerBook::Fail(SharedAnswer& shared, const Status& why) {
   End(shared);
 }
 
-// The caller holds a pointer of its own.
+void AnswerBook::Abandon(SharedAnswer& shared, const std::exception& why) {
+  try {
+    Fail(shared, InternalError(why.what()));
+  } catch (const std::exception&) {
+    End(shared);  // there is no memory even to tell the subscribers
+  }
+}
+
+// The caller must hold a pointer to `shared`, because the book drops its own.
 void AnswerBook::End(SharedAnswer& shared) {
   if (shared.ended.exchange(true)) return;
-  Watch(shared, {});
-  Refund(shared.payer, shared.charged);
+  Unwatch(shared);
+  memory_.Remove(AnswerMemory::kAnswers, shared.payer, std::exchange(shared.charged, 0));
   shared.current = nullptr;
-  shared.committed = {};
   answers_.erase(shared.question);
   --count_;
 }
 
 // ---- what makes an answer due
 
-void AnswerBook::Watch(SharedAnswer& shared, std::vector<FeedKey> feeds) {
-  Watchers& watchers = watchers_[shared.home];
-  const int loop = shared.home->loop()->index();
-  for (const FeedKey& feed : shared.feeds) {
-    interest_.Remove(feed.table, feed.owner, loop);
-    const auto found = watchers.find(feed);
-    if (found == watchers.end()) continue;
-    found->second.erase(&shared);
-    if (found->second.empty()) watchers.erase(found);
-  }
-  shared.feeds = std::move(feeds);
-  for (const FeedKey& feed : shared.feeds) {
-    interest_.Add(feed.table, feed.owner, loop);
-    watchers[feed].insert(&shared);
-  }
-  if (watchers.empty()) watchers_.erase(shared.home);
+void AnswerBook::Watch(SharedAnswer& shared, const FeedKey& feed) {
+  FeedKey copy = feed;
+  shared.feeds.reserve(shared.feeds.size() + 1);
+  Watched& watched = watched_[shared.home][feed];
+  interest_.Add(feed.table, feed.owner, shared.home->loop()->index());
+  // Nothing throws from here on, so Unwatch undoes exactly what was done.
+  ++watched.answers;
+  shared.feeds.push_back(std::move(copy));
 }
 
-const std::unordered_set<SharedAnswer*>* AnswerBook::WatchersOf(const LoopHub* home,
-                                                                const FeedKey& feed) const {
-  const auto of_home = watchers_.find(home);
-  if (of_home == watchers_.end()) return nullptr;
+void AnswerBook::Unwatch(SharedAnswer& shared) {
+  for (const FeedKey& feed : std::exchange(shared.feeds, {})) {
+    interest_.Remove(feed.table, feed.owner, shared.home->loop()->index());
+    Watched& watched = *FindWatched(shared.home, feed);
+    watched.idle.erase(&shared);
+    watched.readers.erase({shared.next_change, &shared});
+    TrimChanges(watched);
+    if (--watched.answers > 0) continue;
+    const auto of_home = watched_.find(shared.home);
+    of_home->second.erase(feed);
+    if (of_home->second.empty()) watched_.erase(of_home);
+  }
+}
+
+AnswerBook::Watched* AnswerBook::FindWatched(const LoopHub* home, const FeedKey& feed) {
+  const auto of_home = watched_.find(home);
+  if (of_home == watched_.end()) return nullptr;
   const auto found = of_home->second.find(feed);
   return found == of_home->second.end() ? nullptr : &found->second;
 }
@@ -183,40 +199,107 @@ const std::unordered_set<SharedAnswer*>* AnswerBook::WatchersOf(const LoopHub* h
 void AnswerBook::OnCommit(const LoopHub* home, const shard::ChangeSetPtr& set) {
   if (count_ == 0) return;
   const std::lock_guard lock(mutex_);
-  const auto* watchers = WatchersOf(home, {set->table->id, set->owner});
-  if (watchers == nullptr) return;
-  const size_t bytes = BytesOf(*set);
-  for (SharedAnswer* shared : *watchers) {
-    Committed& committed = shared->committed;
-    if (shared->keeps_changes && !committed.lost) {
-      committed.sets.push_back(set);
-      committed.bytes += bytes;
-      if (committed.bytes > kMaxCommittedBytes) committed = {{}, 0, /*lost=*/true};
-    }
-    MakeDue(*shared);
-  }
+  Watched* const watched = FindWatched(home, {set->table->id, set->owner});
+  if (watched == nullptr) return;
+  if (!watched->readers.empty()) KeepChanges(*watched, set);
+  Wake(*watched);
 }
 
 void AnswerBook::OnLost(const LoopHub* home, const FeedKey& feed) {
   if (count_ == 0) return;
   const std::lock_guard lock(mutex_);
-  const auto* watchers = WatchersOf(home, feed);
-  if (watchers == nullptr) return;
-  for (SharedAnswer* shared : *watchers) {
-    shared->committed = {{}, 0, /*lost=*/true};
-    MakeDue(*shared);
+  Watched* const watched = FindWatched(home, feed);
+  if (watched == nullptr) return;
+  watched->readers.clear();
+  TrimChanges(*watched);
+  Wake(*watched);
+}
+
+// After an exception, the next commit wakes the answers that are left.
+void AnswerBook::Wake(Watched& watched) {
+  while (!watched.idle.empty()) {
+    MakeDue(**watched.idle.begin());
+    watched.idle.erase(watched.idle.begin());
   }
 }
 
-// An answer that is busy looks for itself when its run ends.
+// An answer that is taken out of `readers` reads the table in its next run.
+void AnswerBook::KeepChanges(Watched& watched, const shard::ChangeSetPtr& set) {
+  const size_t bytes = BytesOf(*set);
+  while (!watched.readers.empty() && watched.bytes + bytes > kMaxCommittedBytes) {
+    watched.readers.erase(watched.readers.begin());  // the one that is furthest behind
+    TrimChanges(watched);
+  }
+  try {
+    if (!watched.readers.empty() && FindPayer(watched, bytes)) {
+      memory_.Add(AnswerMemory::kChanges, watched.payer, bytes);
+      watched.bytes += bytes;
+      watched.changes.emplace_back(set, bytes);
+      return;
+    }
+  } catch (const std::bad_alloc&) {
+    // The changes are dropped, as when there is no room for them.
+  }
+  watched.readers.clear();
+  TrimChanges(watched);
+}
+
+bool AnswerBook::FindPayer(Watched& watched, size_t more) {
+  constexpr auto kUse = AnswerMemory::kChanges;
+  if (!memory_.PoolHasRoom(kUse, more)) return false;
+  if (watched.bytes > 0 && memory_.AccountHasRoom(kUse, watched.payer, more)) return true;
+  for (const auto& [next, reader] : watched.readers) {
+    for (const auto& [account, subscribers] : reader->accounts) {
+      if (!memory_.AccountHasRoom(kUse, account, watched.bytes + more)) continue;
+      std::string payer = account;
+      memory_.Add(kUse, payer, watched.bytes);
+      memory_.Remove(kUse, std::exchange(watched.payer, std::move(payer)), watched.bytes);
+      return true;
+    }
+  }
+  return false;
+}
+
+void AnswerBook::TrimChanges(Watched& watched) {
+  size_t freed = 0;
+  if (watched.readers.empty()) {
+    freed = watched.bytes;
+    watched.changes.clear();
+  } else {
+    for (; watched.first < watched.readers.begin()->first; ++watched.first) {
+      freed += watched.changes.front().second;
+      watched.changes.pop_front();
+    }
+  }
+  watched.bytes -= freed;
+  memory_.Remove(AnswerMemory::kChanges, watched.payer, freed);
+}
+
+Committed AnswerBook::TakeChanges(SharedAnswer& shared) {
+  // Groups are kept of one table only, and that is the first of the query.
+  Watched& watched = *FindWatched(shared.home, shared.feeds.front());
+  Committed committed;
+  committed.lost = watched.readers.erase({shared.next_change, &shared}) == 0;
+  if (shared.runner.reads_changes()) {
+    if (!committed.lost) {
+      for (size_t i = shared.next_change - watched.first; i < watched.changes.size(); ++i) {
+        committed.sets.push_back(watched.changes[i].first);
+      }
+    }
+    shared.next_change = watched.first + watched.changes.size();
+    watched.readers.emplace(shared.next_change, &shared);
+  }
+  TrimChanges(watched);
+  return committed;
+}
+
+// A busy answer is skipped: it checks its definitions when its run ends.
 void AnswerBook::OnDefinitionChanged(const LoopHub* home) {
   if (count_ == 0) return;
   const std::lock_guard lock(mutex_);
   for (const auto& [question, shared] : answers_) {
-    if (shared->home == home && !shared->busy &&
-        shared->runner.query()->IsStale(*deps_.sources.catalog)) {
-      MakeDue(*shared);
-    }
+    if (shared->home != home || shared->busy) continue;
+    if (shared->due || shared->runner.query()->IsStale(*deps_.sources.catalog)) MakeDue(*shared);
   }
 }
 
@@ -230,7 +313,11 @@ void AnswerBook::DueAt(SharedAnswer& shared, int64_t unix_millis) {
     const std::lock_guard lock(mutex_);
     if (alive == nullptr || alive->alarm_millis != at) return;
     alive->alarm_millis = 0;
-    MakeDue(*alive);
+    try {
+      MakeDue(*alive);
+    } catch (const std::exception& e) {
+      Abandon(*alive, e);
+    }
   });
 }
 
@@ -241,17 +328,36 @@ void AnswerBook::MakeDue(SharedAnswer& shared) {
 
 // ---- runs
 
+// The run waits in this account's queue. So one subscriber's slow queries do not delay the answer for
+// the other subscribers.
+const std::string& AnswerBook::LeastBusyAccount(const SharedAnswer& shared) const {
+  const std::string* best = &shared.accounts.begin()->first;
+  size_t fewest = SIZE_MAX;
+  for (const auto& [account, subscribers] : shared.accounts) {
+    const auto runs = runs_of_.find(account);
+    if (runs == runs_of_.end()) return account;
+    if (runs->second < fewest) {
+      fewest = runs->second;
+      best = &account;
+    }
+  }
+  return *best;
+}
+
 void AnswerBook::Schedule(SharedAnswer& shared) {
+  shared.busy = false;
   if (shared.ended) return;
-  shared.busy = true;
   int64_t wait_micros = shared.pause_end_micros - deps_.clock->MonotonicMicros();
   if (wait_micros <= 0) {
-    std::string queue = OnlyAccount(shared);
-    if (queue.empty()) queue = shared.run_micros < kQuickRunMicros ? kQuickQueue : kSlowQueue;
-    const bool taken = deps_.run_answer(queue, [this, weak = shared.weak_from_this()] {
-      if (const SharedAnswerPtr alive = weak.lock()) Work(alive);
-    });
-    if (taken) return;
+    const std::string& account = LeastBusyAccount(shared);
+    size_t& runs = runs_of_[account];
+    shared.busy = deps_.run_answer(
+        account, [this, weak = shared.weak_from_this(), account] { Work(weak.lock(), account); });
+    if (shared.busy) {
+      ++runs;
+      return;
+    }
+    if (runs == 0) runs_of_.erase(account);
     wait_micros = kRetryPauseMicros;
   }
   shared.home->loop()->CallAfter(wait_micros / 1000 + 1, [this, weak = shared.weak_from_this()] {
@@ -259,8 +365,13 @@ void AnswerBook::Schedule(SharedAnswer& shared) {
     if (alive == nullptr) return;
     const std::lock_guard lock(mutex_);
     alive->pause_end_micros = 0;
-    Schedule(*alive);
+    try {
+      Schedule(*alive);
+    } catch (const std::exception& e) {
+      Abandon(*alive, e);
+    }
   });
+  shared.busy = true;
 }
 
 Result<std::optional<AnswerRunner::Outcome>> AnswerBook::BindAndRun(SharedAnswer& shared) {
@@ -282,17 +393,17 @@ Result<std::optional<AnswerRunner::Outcome>> AnswerBook::BindAndRun(SharedAnswer
       End(shared);
     }
     if (shared.ended) return std::optional<AnswerRunner::Outcome>();
-    // The snapshot comes after this: what commits in between is in both, and told apart by its _seq.
+    // The snapshot is taken later. A commit in between is in the snapshot and among the next
+    // changes; the runner recognises it by its _seq.
     if (bound) {
-      std::vector<FeedKey> feeds;
+      Unwatch(shared);
       for (const catalog::TablePtr& table : query->tables) {
-        feeds.push_back({table->id, table->owned() ? shared.question.user : std::string()});
+        Watch(shared, {table->id, table->owned() ? shared.question.user : std::string()});
       }
-      Watch(shared, std::move(feeds));
     }
-    shared.keeps_changes = shared.runner.reads_changes();
     shared.due = false;
-    committed = std::exchange(shared.committed, {});
+    for (const FeedKey& feed : shared.feeds) FindWatched(shared.home, feed)->idle.insert(&shared);
+    committed = TakeChanges(shared);
     previous = shared.current;
     ++runs_;
   }
@@ -300,47 +411,51 @@ Result<std::optional<AnswerRunner::Outcome>> AnswerBook::BindAndRun(SharedAnswer
   return std::optional(std::move(outcome));
 }
 
-void AnswerBook::Work(const SharedAnswerPtr& shared) {
-  if (deps_.on_activity) deps_.on_activity();
+// `shared` is null when the answer has ended while the run waited.
+void AnswerBook::Work(const SharedAnswerPtr& shared, const std::string& account) {
   const int64_t began = deps_.clock->MonotonicMicros();
-  auto outcome = [&]() -> Result<std::optional<AnswerRunner::Outcome>> {
-    try {
-      return BindAndRun(*shared);
-    } catch (const std::exception& e) {
-      return InternalError(e.what());
+  std::unique_lock lock(mutex_, std::defer_lock);
+  try {
+    if (shared != nullptr) {
+      if (deps_.on_activity) deps_.on_activity();
+      auto outcome = BindAndRun(*shared);
+      lock.lock();
+      if (!shared->ended) AfterRun(*shared, began, std::move(outcome));
     }
-  }();
-  const int64_t now = deps_.clock->MonotonicMicros();
-
-  const std::lock_guard lock(mutex_);
-  if (shared->ended) return;
-  shared->run_micros = now - began;
-  // The first run reads what later ones keep, or opens the analytical engine.
-  const int64_t pause = shared->current == nullptr ? 0 : shared->run_micros * kPausePerRun;
-  shared->pause_end_micros = std::max(began + kRunIntervalMicros, now + pause);
-  if (outcome.ok()) {
-    Finish(*shared, std::move(**outcome));
-  } else if (outcome.code() == ErrorCode::kRetry) {
-    shared->due = true;
-  } else if (outcome.code() == ErrorCode::kUnavailable) {
-    shared->due = true;
-    shared->pause_end_micros = std::max(shared->pause_end_micros, now + kRetryPauseMicros);
-  } else {
-    Fail(*shared, outcome.status());
+  } catch (const std::exception& e) {
+    if (!lock.owns_lock()) lock.lock();
+    if (!shared->ended) Abandon(*shared, e);
   }
-  shared->busy = false;
-  if (shared->due) Schedule(*shared);
+  if (!lock.owns_lock()) lock.lock();
+  CountDown(&runs_of_, account);
+}
+
+void AnswerBook::AfterRun(SharedAnswer& shared, int64_t began_micros,
+                          Result<std::optional<AnswerRunner::Outcome>> outcome) {
+  const int64_t now = deps_.clock->MonotonicMicros();
+  // The first run earns no pause: it loads the groups or the analytical engine, and later ones do not.
+  const int64_t pause = shared.current == nullptr ? 0 : (now - began_micros) * kPausePerRun;
+  shared.pause_end_micros = std::max(began_micros + kRunIntervalMicros, now + pause);
+  if (outcome.ok()) {
+    Finish(shared, std::move(**outcome));
+  } else if (outcome.code() == ErrorCode::kRetry) {
+    shared.due = true;
+  } else if (outcome.code() == ErrorCode::kUnavailable) {
+    shared.due = true;
+    shared.pause_end_micros = std::max(shared.pause_end_micros, now + kRetryPauseMicros);
+  } else {
+    Fail(shared, outcome.status());
+  }
+  shared.busy = false;
+  if (shared.due) Schedule(shared);
 }
 
 void AnswerBook::Finish(SharedAnswer& shared, AnswerRunner::Outcome outcome) {
   if (outcome.answer != nullptr) shared.current = outcome.answer;
-  Refund(shared.payer, std::exchange(shared.charged, 0));
-  shared.payer = OnlyAccount(shared);
-  const size_t bytes = sizeof shared + shared.current->memory_bytes + shared.runner.memory_bytes();
-  if (!Charge(shared.payer, bytes)) {
+  if (!Recharge(shared,
+                sizeof shared + shared.current->memory_bytes + shared.runner.memory_bytes())) {
     return Fail(shared, LimitExceeded("the answers of live queries take too much memory"));
   }
-  shared.charged = bytes;
   if (outcome.answer != nullptr) {
     AnswerNews news;
     news.kind = outcome.anew ? AnswerNews::Kind::kAnew : AnswerNews::Kind::kDifferences;
@@ -354,37 +469,49 @@ void AnswerBook::Finish(SharedAnswer& shared, AnswerRunner::Outcome outcome) {
 
 // ---- memory
 
-bool AnswerBook::Charge(const std::string& account, size_t bytes) {
-  const uint64_t of_all = deps_.config->execution.memory_limit / kMemoryShareOfAnswers;
-  const uint64_t of_account = account.empty() ? of_all : of_all / kMemoryShareOfAccount;
-  const auto held = bytes_of_.find(account);
-  const size_t before = held == bytes_of_.end() ? 0 : held->second;
-  if (bytes > kSmallAnswerBytes && (bytes_ + bytes > of_all || before + bytes > of_account)) {
-    return false;
+// The payer changes when it has left, or has no room for the growth. If no subscriber has room for an
+// answer that has not grown, the account that has left stays the payer. Otherwise two accounts could
+// fill the pool by handing answers to each other.
+bool AnswerBook::Recharge(SharedAnswer& shared, size_t bytes) {
+  constexpr auto kUse = AnswerMemory::kAnswers;
+  const bool small = bytes <= kSmallAnswerBytes;
+  const size_t growth = small || bytes < shared.charged ? 0 : bytes - shared.charged;
+  if (growth > 0 && !memory_.PoolHasRoom(kUse, growth)) return false;
+  std::string payer = shared.payer;
+  if (!shared.accounts.contains(payer) ||
+      (growth > 0 && !memory_.AccountHasRoom(kUse, payer, growth))) {
+    const auto other = std::find_if(
+        shared.accounts.begin(), shared.accounts.end(),
+        [&](const auto& a) { return small || memory_.AccountHasRoom(kUse, a.first, bytes); });
+    if (other != shared.accounts.end()) {
+      payer = other->first;
+    } else if (growth > 0) {
+      return false;
+    }
   }
-  bytes_ += bytes;
-  if (bytes > 0) bytes_of_[account] += bytes;
+  memory_.Add(kUse, payer, bytes);
+  memory_.Remove(kUse, shared.payer, std::exchange(shared.charged, bytes));
+  shared.payer = std::move(payer);
   return true;
 }
 
-void AnswerBook::Refund(const std::string& account, size_t bytes) {
-  bytes_ -= bytes;
-  CountDown(&bytes_of_, account, bytes);
-}
-
 bool AnswerBook::Take(const std::string& account, size_t bytes) {
+  constexpr auto kUse = AnswerMemory::kAnswers;
   const std::lock_guard lock(mutex_);
-  return Charge(account, bytes);
+  const bool fits = bytes <= kSmallAnswerBytes || (memory_.PoolHasRoom(kUse, bytes) &&
+                                                   memory_.AccountHasRoom(kUse, account, bytes));
+  if (fits) memory_.Add(kUse, account, bytes);
+  return fits;
 }
 
 void AnswerBook::Give(const std::string& account, size_t bytes) {
   const std::lock_guard lock(mutex_);
-  Refund(account, bytes);
+  memory_.Remove(AnswerMemory::kAnswers, account, bytes);
 }
 
 AnswerBook::Counters AnswerBook::counters() const {
   const std::lock_guard lock(mutex_);
-  return {answers_.size(), runs_, bytes_};
+  return {answers_.size(), runs_, memory_.total()};
 }
 
 }  // namespace kalamdb::live

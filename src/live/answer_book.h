@@ -5,18 +5,21 @@
 //   loops with subscribers
 //
 // The home of an answer is the loop of its first subscriber. It hears of commits as it does for any
-// subscription, so the commit thread knows nothing of answers. Thread-safe; a loop's lock may be held
-// in a call, and none is taken in one.
+// subscription, so the commit thread knows nothing of answers. Thread-safe. A caller may hold a loop's
+// lock; the book never takes one.
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
 
+#include "live/answer_memory.h"
 #include "live/answer_runner.h"
 #include "live/inbox.h"
 #include "live/interest.h"
@@ -33,7 +36,7 @@ class AnswerBook {
   AnswerBook(const HubDeps* deps, InterestIndex* interest);
   ~AnswerBook();
 
-  // `loop` gets news of the answer until as many have left as have joined.
+  // `loop` gets news of the answer for as long as it has a subscriber of it.
   SharedAnswerPtr Join(Question question, LoopHub* loop, const std::string& account);
   void Leave(const SharedAnswerPtr& shared, LoopHub* loop, const std::string& account);
   static uint64_t IdOf(const SharedAnswer& shared);
@@ -46,7 +49,7 @@ class AnswerBook {
   // A table or a view was changed.
   void OnDefinitionChanged(const LoopHub* home);
 
-  // Memory that an account holds beside its answers. False, and nothing taken: it has too much.
+  // Charges an account for an old answer that it still reads. False: it has no room for that.
   bool Take(const std::string& account, size_t bytes);
   void Give(const std::string& account, size_t bytes);
 
@@ -58,36 +61,64 @@ class AnswerBook {
   [[nodiscard]] Counters counters() const;
 
  private:
+  // What the answers of one home need of one feed. A commit costs the same however many answers are
+  // due already: they are not in `idle`, and they share one list of changes.
+  struct Watched {
+    size_t answers = 0;
+    std::unordered_set<SharedAnswer*> idle;  // the next commit makes them due
+    // The changes that answers with kept groups have not read yet, each with its size.
+    std::deque<std::pair<shard::ChangeSetPtr, size_t>> changes;
+    uint64_t first = 0;  // the number of changes.front()
+    // These answers, each with the number of the next change that it needs.
+    std::set<std::pair<uint64_t, SharedAnswer*>> readers;
+    size_t bytes = 0;   // of `changes`
+    std::string payer;  // the account that is charged for them
+  };
+
   // --- On a worker, without the lock.
-  void Work(const SharedAnswerPtr& shared);
-  // None: nobody asks any more, or everybody has to ask for themselves.
+  // `account`: in whose queue the run has waited.
+  void Work(const SharedAnswerPtr& shared, const std::string& account);
+  // Returns nothing when the answer has ended: it has no subscriber left, or it is personal.
   Result<std::optional<AnswerRunner::Outcome>> BindAndRun(SharedAnswer& shared);
 
   // --- With the lock.
   void MakeDue(SharedAnswer& shared);
-  // Submits a run that is due, as soon as its pause is over.
+  // Submits a run that is due, as soon as its pause is over. After an exception it is not busy.
   void Schedule(SharedAnswer& shared);
+  [[nodiscard]] const std::string& LeastBusyAccount(const SharedAnswer& shared) const;
+  void AfterRun(SharedAnswer& shared, int64_t began_micros,
+                Result<std::optional<AnswerRunner::Outcome>> outcome);
   void Finish(SharedAnswer& shared, AnswerRunner::Outcome outcome);
   void DueAt(SharedAnswer& shared, int64_t unix_millis);
-  void Watch(SharedAnswer& shared, std::vector<FeedKey> feeds);
   static void Tell(const SharedAnswer& shared, AnswerNews news);
   void Fail(SharedAnswer& shared, const Status& why);
+  // Ends an answer after an exception. It throws none itself.
+  void Abandon(SharedAnswer& shared, const std::exception& why);
   void End(SharedAnswer& shared);
-  bool Charge(const std::string& account, size_t bytes);
-  void Refund(const std::string& account, size_t bytes);
 
-  using Watchers = std::unordered_map<FeedKey, std::unordered_set<SharedAnswer*>, FeedKeyHash>;
-  const std::unordered_set<SharedAnswer*>* WatchersOf(const LoopHub* home,
-                                                      const FeedKey& feed) const;
+  void Watch(SharedAnswer& shared, const FeedKey& feed);
+  void Unwatch(SharedAnswer& shared);
+  Watched* FindWatched(const LoopHub* home, const FeedKey& feed);
+  void Wake(Watched& watched);
+  void KeepChanges(Watched& watched, const shard::ChangeSetPtr& set);
+  // Finds an account with room for the changes that wait and `more` bytes. False: there is none.
+  bool FindPayer(Watched& watched, size_t more);
+  // Returns the changes since the last run, and begins to keep those for the next.
+  Committed TakeChanges(SharedAnswer& shared);
+  // Frees the changes that no reader needs.
+  void TrimChanges(Watched& watched);
+
+  // Charges `bytes` in place of the answer's last charge. False: it has grown, and there is no room.
+  bool Recharge(SharedAnswer& shared, size_t bytes);
 
   const HubDeps& deps_;
   InterestIndex& interest_;
   std::atomic<size_t> count_{0};  // of answers_: loops take no lock while there are none
   mutable std::mutex mutex_;
   std::map<Question, SharedAnswerPtr> answers_;
-  std::map<const LoopHub*, Watchers> watchers_;  // by home
-  std::map<std::string, size_t> bytes_of_;       // by account
-  size_t bytes_ = 0;
+  std::map<const LoopHub*, std::unordered_map<FeedKey, Watched, FeedKeyHash>> watched_;  // by home
+  std::map<std::string, size_t> runs_of_;  // that wait for a worker or run, by account
+  AnswerMemory memory_;
   uint64_t last_id_ = 0;
   uint64_t runs_ = 0;
 };

@@ -19,7 +19,7 @@ void AnswerDelivery::Join(Subscription& s, std::string user) {
 }
 
 void AnswerDelivery::Leave(Subscription& s) {
-  if (s.answer->shared == nullptr) return;  // there was no memory to join
+  if (s.answer->shared == nullptr) return;  // Join ran out of memory
   EndPages(*s.answer);
   loop_->RemoveAsker(&s);
   loop_->answers().Leave(std::exchange(s.answer->shared, nullptr), loop_, session_->user());
@@ -35,9 +35,10 @@ void AnswerDelivery::Take(Subscription& s, const AnswerNews& news) {
     loop_->answers().Leave(std::exchange(place.shared, nullptr), loop_, session_->user());
     Join(s, session_->user());
   } else if (news.number <= place.number) {
-    return;  // the whole answer had it
+    return;  // the whole answer that was sent included these changes
   }
-  // Who reads slowly keeps a former answer in memory, and pays for it.
+  // A subscriber that is still reading the pages of an older answer keeps that answer in memory, so
+  // its account is charged for it.
   if (place.paged != nullptr && place.pinned_bytes == 0) {
     if (!loop_->answers().Take(session_->user(), place.paged->memory_bytes)) {
       return session_->RemoveWithError(s, "BATCH_FETCH_FAILED",
@@ -62,7 +63,7 @@ void AnswerDelivery::NeedWhole(Subscription& s) {
   s.answer->number = 0;
   std::vector<Subscription::Held>().swap(s.held);
   s.held_bytes = 0;
-  // Not in this turn: all subscribers of the answer may need theirs at once.
+  // The answer is sent in a later turn of the loop, because all its subscribers may need it at once.
   outbox_->NotifyWhenDrained();
 }
 
@@ -123,7 +124,7 @@ void AnswerDelivery::SendPage(Subscription& s) {
   frames_->Message(BatchMessage(s.serialization, s.id, page, control));
   if (control.has_more) return ExpectRequest(s);
   EndPages(place);
-  // Such a client puts the rows beside those that it holds.
+  // A client that resumes without `replaces` would add these rows to its old ones.
   if (!place.replaces && s.options->from.value_or(0) > 0) TellToReload(s);
 }
 
@@ -148,7 +149,7 @@ void AnswerDelivery::ExpectRequest(Subscription& s) {
 }
 
 void AnswerDelivery::NextPage(Subscription& s) {
-  if (s.answer->paged == nullptr) return;  // it was sent before the client asked
+  if (s.answer->paged == nullptr) return;  // the last page was sent before the client asked
   s.answer->page_is_due = true;
   GoOn(s);
 }

@@ -19,19 +19,19 @@ namespace kalamdb::live {
 
 // How far one subscription has come.
 struct AnswerPlace {
-  std::weak_ptr<Subscription> subscription;  // the one that has it
+  std::weak_ptr<Subscription> subscription;  // the owner of this place
   std::string default_ns;
   bool replaces = false;  // the client drops its rows at every acknowledgement
   SharedAnswerPtr shared;
   catalog::TablePtr table;  // the first that the query reads; null until it is acknowledged
   uint64_t number = 0;  // of the newest answer that was sent or is held; 0: it needs a whole one
-  AnswerPtr paged;      // whose pages are being sent
-  size_t next_row = 0;  // of that
-  size_t pinned_bytes = 0;  // charged to the account: nobody else needs `paged` any more
+  AnswerPtr paged;      // the answer whose pages are being sent
+  size_t next_row = 0;  // of `paged`
+  size_t pinned_bytes = 0;  // charged to the account once `paged` is no longer the newest answer
   bool page_is_due = false;
 };
 
-// Made for one call.
+// It holds no state: the session makes one for each call.
 class AnswerDelivery {
  public:
   AnswerDelivery(LiveSession* session, LoopHub* loop, Outbox* outbox, FrameWriter* frames)
@@ -54,7 +54,7 @@ class AnswerDelivery {
   void EndPages(AnswerPlace& place);
   void ExpectRequest(Subscription& s);
   void SendHeld(Subscription& s);
-  // What is held is dropped.
+  // Drops the differences that are held, and sends the whole answer later.
   void NeedWhole(Subscription& s);
   void TellToReload(const Subscription& s);
   [[nodiscard]] bool QueueFull() const;

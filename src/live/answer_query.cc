@@ -7,6 +7,7 @@
 #include <set>
 
 #include "expr/functions.h"
+#include "expr/user_functions.h"
 #include "query/kept_groups.h"
 #include "query/row_rules.h"
 #include "query/view.h"
@@ -30,8 +31,16 @@ class DependencyWalk final : public sql::TreeWalk {
     default_ns_.swap(default_ns);
   }
 
+  // A table that is named without a namespace where there is no default one. Null: there is none.
+  [[nodiscard]] const std::string* TableWithoutNamespace() const {
+    for (const std::string& name : bare_names_) {
+      if (!common_tables_.contains(name)) return &name;
+    }
+    return nullptr;
+  }
+
   Status status;
-  bool asks_context = false;
+  bool reads_user = false;
   size_t expressions = 0;
   std::set<std::string> views;
 
@@ -40,27 +49,32 @@ class DependencyWalk final : public sql::TreeWalk {
     if (status.ok()) status = std::move(why);
   }
 
-  // The user, the time and chance all come from functions without arguments.
   void LeaveExpr(sql::ExprPtr* e) override {
     ++expressions;
     const sql::Expr& call = **e;
     if (call.kind != sql::ExprKind::kCall) return;
     const expr::FunctionInfo* function = expr::FindFunction(call.name);
     if (function == nullptr || function->kind != expr::FunctionKind::kScalar) return;
-    bool changes = call.name == "age" && call.args.size() == 1;  // counts up to today
+    reads_user |= expr::ReturnsUser(call.name);
+    // AGE(x) counts up to today. The other functions of the clock, and random ones, take no arguments.
+    bool changes = call.name == "age" && call.args.size() == 1;
     if (call.args.empty() && function->min_args == 0) {
       const Result<expr::ExprPtr> bound = expr::MakeCall(call.name, {});
       changes = !bound.ok() || !(*bound)->deterministic();
-      asks_context = true;
     }
     if (changes) {
       Fail(InvalidSql(fmt::format("the result of {}() changes by itself", call.name)));
     }
   }
 
+  void LeaveSelect(sql::Select* select) override {
+    for (const sql::CommonTable& common : select->with) common_tables_.insert(common.name);
+  }
+
   void LeaveTable(sql::TableRef* table) override {
     if (table->kind != sql::TableRef::Kind::kTable || !status.ok()) return;
     const std::string ns = table->schema.empty() ? default_ns_ : table->schema;
+    if (ns.empty()) bare_names_.insert(table->table);
     const std::string name = fmt::format("{}.{}", ns, table->table);
     if (sql::IsSystemNamespace(ns)) {
       return Fail(
@@ -81,6 +95,8 @@ class DependencyWalk final : public sql::TreeWalk {
   const query::Sources& sources_;
   const Role role_;
   std::string default_ns_;
+  std::set<std::string> bare_names_;
+  std::set<std::string> common_tables_;  // the names that WITH defines
   int depth_ = 0;
 };
 
@@ -135,8 +151,8 @@ Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::Analytic
   walk.Visit(&bound->select, question.default_ns);
   KDB_RETURN_IF_ERROR(walk.status);
   if (!walk.views.empty()) bound->views_version = views_version;
-  bound->personal = walk.asks_context;
-  // As syntax, and once more bound.
+  bound->personal = walk.reads_user;
+  // The query is held twice: as a syntax tree and in its bound form.
   bound->memory_bytes =
       sizeof *bound + 2 * (question.sql.size() + walk.expressions * sizeof(sql::Expr));
   bound->ordered = !bound->select->order_by.empty();
@@ -148,12 +164,12 @@ Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::Analytic
   query::PlanOptions options = bound->options;
   options.work = work;
   const Status planned = PlanAnswer(sources, analytics, options, bound.get());
-  if (planned.code() == ErrorCode::kTableNotFound && planned.message().starts_with('.')) {
-    return InvalidSql(fmt::format("Query must use namespace.table format, got '{}'",
-                                  planned.message().substr(1)));
+  const std::string* const bare = walk.TableWithoutNamespace();
+  if (planned.code() == ErrorCode::kTableNotFound && bare != nullptr) {
+    return InvalidSql(fmt::format("Query must use namespace.table format, got '{}'", *bare));
   }
   KDB_RETURN_IF_ERROR(planned);
-  // A view that came meanwhile may have the name of what was a table.
+  // A view that was created during planning may have replaced a table of the same name.
   if (sources.catalog->views_version() != views_version) {
     return Status(ErrorCode::kRetry, "a view was changed");
   }

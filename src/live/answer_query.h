@@ -1,5 +1,5 @@
-// A live query that does more than choose rows of one table, bound for one role. It holds no user:
-// whoever runs it brings one along.
+// A live query that does more than choose rows of one table, bound for one role. It does not depend on
+// a user: each run names its own.
 #pragma once
 
 #include <memory>
@@ -17,7 +17,7 @@ struct GroupingPlan;
 
 namespace kalamdb::live {
 
-// What subscribers ask. Those who ask the same get the same bytes.
+// What a subscriber asks. Subscribers with equal questions share one answer.
 struct Question {
   std::string sql;
   std::string default_ns;  // empty: every table has to be named with its namespace

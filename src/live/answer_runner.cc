@@ -36,7 +36,7 @@ Result<AnswerRunner::Outcome> AnswerRunner::Run(const Committed& committed, cons
                                                 const StopToken& stop) {
   WorkMeter work(&stop);
   query::RunContext context;
-  // An answer for all is computed for nobody.
+  // The user is empty when several accounts may share the answer.
   context.user = question_.user;
   context.role = question_.role;
   context.now_micros = deps_.clock->WallMicros();
@@ -44,7 +44,7 @@ Result<AnswerRunner::Outcome> AnswerRunner::Run(const Committed& committed, cons
   context.stop = &stop;
   AnswerBuilder builder(query_, question_);
   const Status computed = Compute(committed, &context, &builder);
-  // Rows of a later version of a table may have been read, and the rights may be others.
+  // If a table was changed during the run, the run may have used old columns or old rights.
   if (computed.code() == ErrorCode::kRetry || query_->IsStale(*deps_.sources.catalog)) {
     query_ = nullptr;
     return Status(ErrorCode::kRetry, "a table was changed");
@@ -108,8 +108,8 @@ bool AnswerRunner::ApplyToGroups(const Committed& committed, const query::RunCon
   for (const shard::ChangeSetPtr& set : committed.sets) {
     if (set->table->id != query_->grouping->scan.table->id) continue;
     for (const shard::RowChange& change : set->changes) {
-      if (change.seq <= seq_) continue;  // the snapshot had it
-      // A row on which the query fails may be gone by now: the table decides.
+      if (change.seq <= seq_) continue;  // the snapshot included this change
+      // After an error the table is read again, because the row that caused it may be gone by now.
       const Result<bool> applied = groups->Apply(change, context);
       if (!applied.ok() || !*applied) return false;
       seq_ = change.seq;

@@ -21,8 +21,7 @@ struct HubDeps;
 // What was committed to the tables of a query, in order.
 struct Committed {
   std::vector<shard::ChangeSetPtr> sets;
-  size_t bytes = 0;
-  bool lost = false;  // and more than that
+  bool lost = false;  // some changes were dropped, so the table has to be read
 };
 
 class AnswerRunner {
@@ -45,7 +44,7 @@ class AnswerRunner {
   };
   // `previous` may be null. kRetry: bind again.
   Result<Outcome> Run(const Committed& committed, const Answer* previous, const StopToken& stop);
-  // Of what it keeps after a run that succeeded.
+  // The memory that it keeps between runs. Call it only after a run that succeeded.
   [[nodiscard]] size_t memory_bytes() const;
 
  private:

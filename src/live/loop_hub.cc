@@ -256,7 +256,7 @@ void LoopHub::RemoveAsker(Subscription* subscription) {
 void LoopHub::Apply(const AnswerNews& news) {
   const auto askers = askers_.find(news.answer);
   if (askers == askers_.end()) return;
-  // One may end another, whose id it takes.
+  // The list is copied, because a subscription may end the one whose id it takes over.
   std::vector<std::shared_ptr<Subscription>> concerned;
   for (Subscription* s : askers->second) concerned.push_back(s->answer->subscription.lock());
   size_t bytes = 0;

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "expr/user_functions.h"
 #include "query/analytics_sql.h"
 #include "query/duckdb_functions.h"
 #include "query/expr_binder.h"
@@ -229,7 +230,7 @@ Result<std::optional<Fragment>> SqlWriter::WriteContextCall(const sql::Expr& e) 
   }
   if (is({"current_date", "today"})) return instant("DATE", TypeKind::kDate);
   if (is({"current_time", "localtime"})) return instant("TIME", TypeKind::kTime);
-  if (is({"current_user", "current_user_id", "kdb_current_user", "session_user", "user"})) {
+  if (expr::ReturnsUser(name)) {
     return std::optional(
         Fragment::Of(fmt::format("CAST({} AS VARCHAR)", Bind({Kind::kUser, 0, {}})), text));
   }

@@ -88,7 +88,9 @@ class TestAnswers(unittest.TestCase):
         self.bob.sql("INSERT INTO %s VALUES (1, 'x', 2)" % own)
         until(lambda: self.stat("live_answers") == 0, "the answers of other tests are gone")
         answers = 0
-        for source, sums, more in ((shared, "33", 1), (own, "12", 2), ("a.mine", "12", 2), (shared + " WHERE room = CURRENT_USER", "12", 2)):
+        for source, sums, more in ((shared, "33", 1), (own, "12", 2), ("a.mine", "12", 2), (shared + " WHERE room = CURRENT_USER", "12", 2),
+                                   (shared + " WHERE room IN (SELECT kdb_current_user())", "12", 2),
+                                   (shared + " WHERE n < pi() AND CURRENT_ROLE = 'user'", "33", 1)):
             followers = [self.follow("SELECT SUM(n) FROM " + source, who) for who in (self.ann, self.bob, self.ann)]
             self.assertEqual("".join(f.rows()[0][0] for f in followers), sums + sums[0], source)
             answers += more
@@ -164,6 +166,7 @@ class TestAnswers(unittest.TestCase):
                                 ("SELECT id FROM {t} ORDER BY random()", {}, "INVALID_SQL"), ("SELECT 1", {}, "INVALID_SQL"),
                                 ("SELECT COUNT(*) FROM t1", {}, "INVALID_SQL"), ("SELECT n AS _order FROM {t}", {}, "INVALID_SQL"),
                                 ("SELECT COUNT(*) FROM system.users", {}, "UNAUTHORIZED"), ("SELECT COUNT(*) FROM a.absent", {}, "NOT_FOUND"),
+                                ("WITH w AS (SELECT 1) SELECT COUNT(*) FROM w, a.absent", {}, "NOT_FOUND"),
                                 ("SELECT x.id FROM {t} x, {t} y", {}, "SUBSCRIPTION_FAILED"),
                                 ("SELECT COUNT(*) FROM {t}", {"options": {"last_rows": 1}}, "UNSUPPORTED")):
             with self.assertRaises(SqlError, msg=sql) as caught:

@@ -2,6 +2,7 @@
 
 #include "build.h"
 #include "expr/functions.h"
+#include "expr/user_functions.h"
 
 namespace kalamdb::expr::test {
 namespace {
@@ -111,6 +112,32 @@ TEST_F(EveryCall, OfAFunctionGivesAValueOrAnErrorWhateverItIsGiven) {
     if (f.row_engine) TryAll(f.name, f.min_args, f.max_args < 0 ? 3 : std::min(f.max_args, 3));
   }
   EXPECT_GT(built_, 10'000U);
+}
+
+// Live queries share their answers between users unless they call one of these.
+TEST(ReturnsUser, NamesEveryFunctionWhoseResultDependsOnTheUser) {
+  const std::vector<Value> samples = {Value(Datum::Text("ann")), Value(Datum::BigInt(1))};
+  const auto result_for = [](const Expr& call, std::string_view user) {
+    Arena arena;
+    EvalFrame frame;
+    frame.arena = &arena;
+    frame.user = user;
+    const Datum d = call.Eval(frame);
+    std::string text;
+    if (!d.null) AppendText(&text, d);
+    return text;
+  };
+  for (const FunctionInfo& f : AllFunctions()) {
+    bool differs = false;
+    for (const Value& sample : samples) {
+      const std::vector<ExprPtr> args(static_cast<size_t>(f.min_args),
+                                      MakeConstant(sample, TypeOf(sample.datum())));
+      const Result<ExprPtr> call = MakeCall(f.name, args);
+      if (!call.ok() || (*call)->changes_per_row()) continue;
+      differs |= result_for(**call, "ann") != result_for(**call, "bob");
+    }
+    EXPECT_EQ(differs, ReturnsUser(f.name)) << f.name;
+  }
 }
 
 TEST_F(EveryCall, OfAnOperatorGivesAValueOrAnErrorWhateverItIsGiven) {

@@ -36,6 +36,24 @@ class LiveAnswers : public LiveTest {
   void Insert(int id, std::string_view v) {
     Change(fmt::format("INSERT INTO app.t (id, v) VALUES ({}, '{}')", id, v));
   }
+
+  // A connection of another account with the role `user`.
+  struct Other {
+    ~Other() { session->OnClosed(); }
+    RecordingOutbox outbox;
+    std::unique_ptr<Session> session;
+  };
+  std::unique_ptr<Other> AskAs(const std::string& account, const std::string& sql) {
+    auto other = std::make_unique<Other>();
+    SessionRequest request;
+    request.identity.user = account;
+    request.identity.role = Role::kUser;
+    other->session = hub_->NewSession(&loop_, &other->outbox, std::move(request));
+    other->session->OnOpen();
+    other->session->OnText(
+        fmt::format(R"({{"type":"subscribe","subscription":{{"id":"o","sql":"{}"}}}})", sql));
+    return other;
+  }
 };
 
 TEST_F(LiveAnswers, ManyCommitsAndSubscribersMakeOneRun) {
@@ -110,6 +128,83 @@ TEST_F(LiveAnswers, AnAccountHoldsABoundedAmountOfMemory) {
   EXPECT_TRUE(Have(Arrived(), {"too much memory"}));
   session_->OnText(R"({"type":"unsubscribe","subscription_id":"a"})");
   EXPECT_EQ(hub_->counters().answer_bytes, 0U);
+}
+
+TEST_F(LiveAnswers, ASharedRunWaitsInTheQueueOfTheLeastBusySubscriber) {
+  const auto ann = AskAs("ann", kCounts), bob = AskAs("bob", kCounts);
+  Settle();
+  Texts queues;
+  on_run_answer_ = [&](const std::string& account) { queues.push_back(account); };
+  const auto slow = AskAs("ann", "SELECT COUNT(*) FROM app.t");
+  Insert(1, "x");
+  Settle();
+  EXPECT_EQ(queues, (Texts{"ann", "bob"}));
+}
+
+TEST_F(LiveAnswers, ASharedAnswerIsBoundedLikeThatOfOneAccount) {
+  config_.execution.memory_limit = 1 << 20;
+  Insert(1, std::string(200 << 10, 'x'));
+  const char* const sql = "SELECT v FROM app.t ORDER BY id";
+  const auto ann = AskAs("ann", sql);
+  Ask("a", sql);
+  EXPECT_TRUE(Have(Arrived(), {"too much memory"}));
+}
+
+TEST_F(LiveAnswers, AnAnswerIsChargedToASubscriberThatHasRoom) {
+  config_.execution.memory_limit = 1 << 20;
+  Insert(1, std::string(100 << 10, 'x'));
+  const char* const sql = "SELECT v FROM app.t ORDER BY id";
+  Ask("a", sql);
+  const auto ann = AskAs("ann", sql);
+  Arrived();
+  session_->OnText(R"({"type":"unsubscribe","subscription_id":"a"})");
+  Ask("b", "SELECT v FROM app.t ORDER BY n");
+  EXPECT_EQ(Arrived().size(), 2U);  // ann pays for the first one now
+  const char* const third = "SELECT v FROM app.t ORDER BY n DESC";
+  Ask("c", third);
+  const auto bob = AskAs("bob", third);
+  EXPECT_EQ(Arrived().size(), 2U);
+}
+
+TEST_F(LiveAnswers, AFullPoolEndsOnlyAnswersThatGrow) {
+  Insert(1, std::string(100 << 10, 'x'));
+  Ask("a", "SELECT v FROM app.t WHERE n IS NULL ORDER BY id");
+  Arrived();
+  config_.execution.memory_limit = 1;
+  Change("INSERT INTO app.t (id, n) VALUES (2, 2)");
+  EXPECT_TRUE(Have(Arrived(), {}));
+  Insert(3, "x");
+  EXPECT_TRUE(Have(Arrived(), {"too much memory"}));
+}
+
+TEST_F(LiveAnswers, WaitingChangesAreChargedOnceAndDroppedWhenThereIsNoRoom) {
+  config_.execution.memory_limit = 1 << 20;
+  Ask("a", "SELECT COUNT(*) AS c FROM app.t");
+  Ask("b", "SELECT SUM(id) AS c FROM app.t");
+  Arrived();
+  const size_t before = hub_->counters().answer_bytes;
+  const auto waiting_after_insert = [&](int id) {
+    Insert(id, std::string(80 << 10, 'x'));
+    loop_.Run();
+    return (hub_->counters().answer_bytes - before) >> 10;
+  };
+  EXPECT_EQ(waiting_after_insert(1), 80U);
+  EXPECT_EQ(waiting_after_insert(2), 0U);
+  EXPECT_EQ(waiting_after_insert(3), 0U);
+  const std::string all = testing::PrintToString(Arrived());
+  EXPECT_NE(all.find(R"(\"c\":\"3\")"), all.npos) << all;
+  EXPECT_NE(all.find(R"(\"c\":\"6\")"), all.npos) << all;
+}
+
+TEST_F(LiveAnswers, AnExceptionEndsTheAnswerAndLeavesNoneThatNeverRuns) {
+  Ask("a", kCounts);
+  Arrived();
+  on_run_answer_ = [](const std::string&) { throw std::bad_alloc(); };
+  Insert(1, "x");
+  EXPECT_TRUE(Have(Arrived(), {"SUBSCRIPTION_FAILED"}));
+  on_run_answer_ = nullptr;
+  Ask("a", kCounts);
+  EXPECT_TRUE(Have(Arrived(), {"subscription_ack", R"("c":"1")"}));
 }
 
 TEST(AnswerOrder, RowsThatComeBetweenTheSameTwoKeepTheirOrder) {

@@ -117,7 +117,11 @@ class LiveTest : public query::QueryTest {
       jobs_.push_back(std::move(job));
       return true;
     };
-    deps.run_answer = deps.run_blocking;
+    deps.run_answer = [this, run = deps.run_blocking](const std::string& account,
+                                                      std::function<void()> job) {
+      if (on_run_answer_) on_run_answer_(account);
+      return run(account, std::move(job));
+    };
     deps.when_worker_free = [this](std::function<void()> f) {
       when_free_.push_back(std::move(f));
       return true;
@@ -219,6 +223,7 @@ class LiveTest : public query::QueryTest {
   std::unique_ptr<auth::Users> users_;
   std::unique_ptr<auth::Authenticator> authenticator_;
   std::deque<std::function<void()>> jobs_;
+  std::function<void(const std::string& account)> on_run_answer_;  // may be empty
   bool workers_full_ = false;
   int refused_jobs_ = 0;
   std::vector<std::function<void()>> when_free_;
