@@ -9,7 +9,7 @@ class Folding {
   Folding(EvalFrame& frame, bool keep_volatile) : frame_(frame), keep_volatile_(keep_volatile) {}
 
   Result<ExprPtr> Fold(const ExprPtr& e) {
-    if (e->node() == Node::kConstant) return e;
+    if (e->node() == Node::kConstant || grown_ > kMostGrowth) return e;
     if (!frame_.Spend(kUnitsToFold)) return std::exchange(frame_.error, Status::Ok());
     if (IsSettled(*e)) return Evaluate(*e);
     if (e->args().empty()) return e;
@@ -32,7 +32,16 @@ class Folding {
       args.push_back(std::move(*folded));
     }
     if (!changed && !simplifies) return e;
+    if (grown_ > kMostGrowth) return e;
+    uint64_t nodes = 1;
+    for (const ExprPtr& arg : args) nodes += arg->size();
     ExprPtr made = operation.WithArgs(std::move(args));
+    if (made->size() > nodes) {
+      grown_ += made->size() - nodes;
+      if (!frame_.Spend(kUnitsToFold * (made->size() - nodes))) {
+        return std::exchange(frame_.error, Status::Ok());
+      }
+    }
     // A simplified AND or CASE may have become independent of the row.
     if (made->node() != Node::kConstant && IsSettled(*made)) return Evaluate(*made);
     return made;
@@ -62,10 +71,14 @@ class Folding {
   }
 
   static constexpr uint64_t kUnitsToFold = 32;
+  // ANY of an array becomes a node for each element. Once so many were added, the rest of the
+  // expression stays as it is, and costs each row what it would without folding.
+  static constexpr uint64_t kMostGrowth = 32 << 10;
 
   EvalFrame& frame_;
   bool keep_volatile_;
   size_t kept_ = 0;
+  uint64_t grown_ = 0;  // nodes
 };
 
 }  // namespace

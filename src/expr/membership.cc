@@ -114,6 +114,12 @@ Status TypeNeedle(std::vector<ExprPtr>* args) {
 Result<ExprPtr> SpellOutAny(std::string_view name, const ExprPtr& x, const Datum& array) {
   const DataType text = DataType::Of(TypeKind::kText), boolean = DataType::Of(TypeKind::kBoolean);
   if (array.null) return NullOf(boolean);
+  // Each element becomes a node or two.
+  constexpr std::ptrdiff_t kMostCommas = 32 << 10;
+  if (std::ranges::count(array.text(), ',') > kMostCommas) {
+    return LimitExceeded(
+        fmt::format("The array of ANY or ALL has more than {} commas", kMostCommas));
+  }
   ArrayElements elements;
   if (!ParseArrayText(array.text(), &elements)) return MalformedArray(array.text());
   if (elements.empty()) return MakeConstant(Value(Datum::Bool(false)), boolean);

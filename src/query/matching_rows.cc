@@ -5,6 +5,7 @@
 
 #include "query/index_range.h"
 #include "query/posting_walk.h"
+#include "query/row_rules.h"
 #include "query/visibility.h"
 #include "types/type_marks.h"
 
@@ -35,7 +36,10 @@ class MatchingRows final : public RankedKeys {
     AppendVisibleEntries(table, table.indexes[scan.path.index], context_, &entries_);
     context_.view.ForEachOwnKey(scope_, [this](const std::string& key) { own_.push_back(key); });
     if (!frame_.Spend(kUnitsPerRow * own_.size())) return frame_.error;
-    if (scan.ranking != nullptr) KDB_RETURN_IF_ERROR(ReadRanking(*scan.ranking));
+    // Ranking can fail, and no error may tell of a row that a policy hides.
+    if (scan.ranking != nullptr && !IsSubject(table, context_.role)) {
+      KDB_RETURN_IF_ERROR(ReadRanking(*scan.ranking));
+    }
     walk_.emplace(sources_, context_.view.snapshot(), entries_, query_, frame_);
     const bool fits = walk_->Open();
     if (!frame_.error.ok()) return frame_.error;

@@ -43,11 +43,15 @@ Status EvalCells(const std::vector<OutputExpr>& exprs, const expr::ColumnSource*
   return frame.error.ok() ? Status::Ok() : std::move(frame.error);
 }
 
-// Computes once what is the same for all rows: the text of a vector, for one. What fails is left for
-// a row to report.
+// Reads the query vector of a distance once, instead of for each row. What fails is left for a row to
+// report.
 std::vector<OutputExpr> Folded(std::vector<OutputExpr> exprs, expr::EvalFrame& frame) {
+  const auto is_distance = [](const expr::Expr& e) {
+    return e.node() == expr::Node::kCall && FindDistanceFunction(e.name()) != nullptr;
+  };
+  int left = 4;  // each keeps its constants for the whole run
   for (OutputExpr& e : exprs) {
-    if (e.plain) continue;
+    if (e.plain || !expr::HasNode(*e.expr, is_distance) || left-- <= 0) continue;
     Result<expr::ExprPtr> folded = expr::Fold(e.expr, frame, false);
     if (folded.ok()) e = OutputExpr(folded.Take());
   }

@@ -62,6 +62,7 @@ STATEMENTS = {
     "a long answer in a row": "SELECT %s" % ", ".join(["REPEAT('x', 16000000)"] * 50),
     # Planning.
     "columns that double": doubling_columns(),
+    "ANY of many long arrays": "SELECT id FROM bag.t WHERE " + " OR ".join(["v < ANY('{' || REPEAT('a,', 30000) || 'a}')"] * 100),
     "many joins": many_joins(900),
     "many tables without a condition": "SELECT COUNT(*) FROM " + ", ".join("bag.t t%d" % i for i in range(300)),
     "deep nesting": nested("UPPER", 400, "(SELECT 'a')"),

@@ -1,7 +1,7 @@
 """Full-text search beside other parts of the server. What it finds is judged in tests/postgres/full_text.py."""
 from concurrent.futures import ThreadPoolExecutor
 
-from kalamdb import Live
+from kalamdb import PASSWORD, Live
 from pgwire import PgTest
 
 DOCUMENT = "to_tsvector('english', body)"
@@ -48,6 +48,14 @@ class TestFullText(PgTest):
         plan = self.root.rows("""EXPLAIN WITH a AS (SELECT id, ts_rank({0}, q) AS r FROM f.t, websearch_to_tsquery($1) q WHERE {0} @@ q ORDER BY r DESC LIMIT 5),
             b AS (SELECT id FROM f.t ORDER BY cosine_distance(e, $2) LIMIT 5) SELECT id FROM a UNION ALL SELECT id FROM b""".format(DOCUMENT), ["red", "[1,0]"])[0][1]
         self.assertEqual(plan.count("Best rows first"), 2, plan)
+
+    def test_no_error_of_ranking_tells_of_a_hidden_row(self):
+        self.db.execute(INDEX + "; INSERT INTO t VALUES (4, repeat('sun surf suit ', 100))")
+        self.root.sql("CREATE POLICY few ON f.t FOR SELECT USING (id < 4); CREATE USER reader WITH PASSWORD '%s' ROLE user" % PASSWORD)
+        sql = "SELECT id FROM f.t WHERE {0} @@ to_tsquery($1) ORDER BY ts_rank_cd({0}, to_tsquery($1)) DESC LIMIT 1".format(DOCUMENT)
+        words = ["|".join(["su:*"] * 250)]
+        self.assertIn("too many words", self.root.error(sql, words).message)
+        self.assertEqual(self.server.login("reader").rows(sql, words), [])
 
     def test_a_live_query_follows_a_search(self):
         self.db.execute(INDEX)
