@@ -80,6 +80,10 @@ class Change {
     if (spec.max_length != 0 && spec.default_value.kind == ColumnDefault::Kind::kFunction) {
       out_.rows = ColumnChange::Rows::kNone;
     }
+    // No commit would count their references to the file.
+    if (spec.type.kind == TypeKind::kFile && has_default && !null_default) {
+      out_.rows = ColumnChange::Rows::kNone;
+    }
     Column column;
     column.id = NextColumnId(table_);
     column.name = spec.name;

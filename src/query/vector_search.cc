@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "catalog/index_key.h"
 #include "query/binder.h"
 #include "query/clone_ast.h"
 #include "types/convert.h"
@@ -75,13 +76,33 @@ sql::ExprPtr SearchCast(sql::ExprPtr operand, TypeKind to) {
   return e;
 }
 
+// The columns of a key of several have commas between them.
+sql::ExprPtr KeyAsText(const catalog::TableInfo& table) {
+  const catalog::IndexInfo* const primary = table.PrimaryIndex();
+  sql::ExprPtr text;
+  for (const std::string_view name :
+       catalog::ColumnNames(table, table.KeyColumns(primary != nullptr ? primary->number : 0))) {
+    sql::ExprPtr part = SearchCast(SearchColumn(std::string(name)), TypeKind::kText);
+    if (text != nullptr) {
+      sql::ExprPtr comma = SearchNode(sql::ExprKind::kLiteral, "");
+      comma->value = Value::Text(",");
+      text = SearchNode(sql::ExprKind::kOperator, "||", std::move(text), std::move(comma));
+      part = SearchNode(sql::ExprKind::kOperator, "||", std::move(text), std::move(part));
+    }
+    text = std::move(part);
+  }
+  return text;
+}
+
 }  // namespace
 
 Result<sql::SelectPtr> ExpandVectorSearch(const sql::Expr& call, const Sources& sources,
                                           const PlanOptions& options) {
   using sql::ExprKind;
   if (call.args.size() != 3 && call.args.size() != 4) {
-    return SearchError("expects 3 or 4 literal arguments");
+    return ExecutionError(
+        "vector_search(table_id, column_name, query_vector[, top_k]) expects 3 or 4 literal "
+        "arguments");
   }
   KDB_ASSIGN_OR_RETURN(const std::string name, NameArgument(*call.args[0], "table_id"));
   KDB_ASSIGN_OR_RETURN(const std::string column, NameArgument(*call.args[1], "column_name"));
@@ -102,25 +123,24 @@ Result<sql::SelectPtr> ExpandVectorSearch(const sql::Expr& call, const Sources& 
   }
   const Schema& schema = *found.table->schema;
   const catalog::IndexInfo* const index = found.table->VectorIndexOf(column);
+  const VectorMetric metric = index != nullptr ? index->metric : VectorMetric::kCosine;
 
   auto select = std::make_unique<sql::Select>();
   select->from.push_back(std::move(from));
-  select->items.push_back(
-      {SearchCast(SearchColumn(schema.column(*schema.primary_key()).name), TypeKind::kText),
-       "row_id"});
-  if (index == nullptr) {
+  select->items.push_back({KeyAsText(*found.table), "row_id"});
+  const std::optional<size_t> ordinal = schema.Find(column);
+  if (!ordinal || schema.column(*ordinal).type.kind != TypeKind::kEmbedding) {
     select->items.push_back({SearchCast(SearchNumber(0), TypeKind::kFloat), "score"});
     select->limit = SearchNumber(0);
     return select;
   }
-  KDB_RETURN_IF_ERROR(
-      CheckSearchedVector(*call.args[2], schema.column(*schema.Find(column)).type.dimension));
+  KDB_RETURN_IF_ERROR(CheckSearchedVector(*call.args[2], schema.column(*ordinal).type.dimension));
   const auto distance = [&] {
-    return SearchNode(ExprKind::kCall, NamesOf(index->metric).function, SearchColumn(column),
+    return SearchNode(ExprKind::kCall, NamesOf(metric).function, SearchColumn(column),
                       CloneExpr(*call.args[2]));
   };
   sql::ExprPtr score =
-      index->metric == VectorMetric::kL2
+      metric == VectorMetric::kL2
           ? SearchNode(ExprKind::kOperator, "-", SearchNumber(0),
                        SearchNode(ExprKind::kOperator, "*", distance(), distance()))
           : SearchNode(ExprKind::kOperator, "-", SearchNumber(1), distance());

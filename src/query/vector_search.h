@@ -7,7 +7,7 @@
 
 namespace kalamdb::query {
 
-// The query that the call stands for. It has no rows when the column has no vector index.
+// The query that the call stands for. It has no rows when there is no such EMBEDDING column.
 Result<sql::SelectPtr> ExpandVectorSearch(const sql::Expr& call, const Sources& sources,
                                           const PlanOptions& options);
 

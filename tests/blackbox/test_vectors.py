@@ -190,7 +190,10 @@ class Answers(VectorCase):
         self.assertIn("CREATE VECTOR INDEX e USING DOT", str(self.root.rows("SHOW CREATE TABLE " + t.name)))
         for drop in ("DROP INDEX e", "DROP VECTOR INDEX e"):
             self.assertEqual(self.root.sql("ALTER TABLE %s %s" % (t.name, drop))[0]["message"], "Vector index disabled on %s.e" % t.name)
-        self.assertEqual(self.root.rows(call % "'e', '[3,0]'"), [])
+        self.assertEqual(self.root.rows(call % "'e', '[3,0]'"), [["1", 1], ["2", 0]])
+        self.assertEqual(self.root.rows(call % "'n', '[3,0]'"), [])
+        self.root.sql("CREATE TABLE app.pairs (a TEXT, b INT, e EMBEDDING(1), PRIMARY KEY (a, b)); INSERT INTO app.pairs VALUES ('x', 1, [1])")
+        self.assertEqual(self.root.rows("SELECT row_id FROM vector_search('app.pairs', 'e', [2])"), [["x,1"]])
         flush(self.root, t.name)
         t.index("DOT")
         self.assertEqual(self.root.rows(call % "'e', '[3,0]', 1"), [["1", 3]])

@@ -209,3 +209,18 @@ SELECT id, n, added FROM steps ORDER BY id
 ----
 1|5.00|7.0
 2|5.00|7.0
+
+# The references that such a default gave the rows would keep no file.
+user root
+
+statement ok
+CREATE TABLE avatars (id INT PRIMARY KEY)
+
+statement count 1
+INSERT INTO avatars VALUES (1)
+
+statement error
+ALTER TABLE avatars ADD COLUMN f FILE DEFAULT '{}'
+
+statement ok
+ALTER TABLE avatars ADD COLUMN f FILE
