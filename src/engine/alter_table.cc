@@ -35,7 +35,7 @@ Status CheckRows(const EngineDeps& deps, const catalog::TableInfo& table,
         if (change.rows == ColumnChange::Rows::kNone) {
           refusal = {ErrorCode::kInvalidSchemaEvolution,
                      "a column that is NOT NULL without a default, or whose default differs from "
-                     "row to row, can be added to an empty table only"};
+                     "row to row or is a FILE, can be added to an empty table only"};
         } else if (row.Column(change.not_null).null) {
           refusal = HasNullRows(table.schema->column(change.not_null));
         }

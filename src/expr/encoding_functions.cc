@@ -457,6 +457,7 @@ constexpr Overload kEncodingFunctions[] = {
     {"chr", "i", 't', kPlain, Chr},
     {"to_hex", "i", 't', kPlain, ToHex},
     {"encode", "bt", 't', kPlain, Encode},
+    {"encode", "xt", 't', kPlain, Encode},
     {"decode", "tt", 'b', kPlain, Decode},
     {"quote_literal", "t", 't', kPlain, QuoteLiteral},
     {"quote_ident", "t", 't', kPlain, QuoteIdent},

@@ -81,6 +81,8 @@ int Distance(char letter, const Expr& arg) {
       return k == TypeKind::kUuid ? 0 : untyped ? 2 : -1;
     case 'j':
       return IsTextual(k) ? 0 : -1;
+    case 'x':
+      return IsTextual(k) && !untyped ? 0 : -1;
     case 'p':
       return IsTextual(k) || IsInteger(k) ? 0 : -1;
     case 'e':

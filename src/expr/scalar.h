@@ -68,7 +68,7 @@ enum ScalarTraits : unsigned char {
 //   d any number (comes as it is)           f FLOAT or DOUBLE    m DECIMAL    o boolean
 //   s TIMESTAMP or DATETIME (DATE is cast)  D date     T time    u UUID
 //   j JSON or other text (comes as it is)   p integer or text, a step of a JSON path
-//   e EMBEDDING or text                     a anything
+//   e EMBEDDING or text                     a anything      x text that is no literal
 //   v TSVECTOR                              q TSQUERY
 // `result`: t b o D T u v q as above; j JSON; i INT, l BIGINT, d DOUBLE, f FLOAT, s TIMESTAMP, z one
 // WITH TIME ZONE; a digit: the type of that argument; '?': result_type tells.

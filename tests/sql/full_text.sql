@@ -101,3 +101,8 @@ SELECT id FROM cards WHERE to_tsvector('simple', body) @@ 'red | green'
 ----
 2
 3
+
+query
+SELECT encode(v, 'hex'), encode('\x01', 'hex') FROM (SELECT 'ab' || '' AS v) s
+----
+6162|01
