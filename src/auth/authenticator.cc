@@ -171,7 +171,7 @@ struct Authenticator::Impl {
     const UserPtr& user = *found;
     const bool outdated = user != nullptr && token.generation < user->oldest_access;
     check.failure = CheckAccount(user, token.role, outdated);
-    if (check.ok()) check.identity = {user->id, user->role};
+    if (check.ok()) check.identity = {user->id, user->role, user->oldest_access};
     return check;
   }
 
@@ -370,7 +370,7 @@ TokenCheck Authenticator::Impl::CheckForeign(std::string_view token, Patience pa
   verified->good_until = now + Issuers::kKeysLastSeconds;
   tokens.Add(Sha256(token), std::move(verified));
   TokenCheck check;
-  check.identity = {(*user)->id, (*user)->role};
+  check.identity = {(*user)->id, (*user)->role, (*user)->oldest_access};
   check.expires_seconds = claims->expires + kLeewaySeconds;
   return check;
 }

@@ -40,6 +40,8 @@ enum class AuthFailure : uint8_t {
 struct Identity {
   std::string user;
   Role role = Role::kAnonymous;
+  std::optional<uint32_t> oldest_access =
+      std::nullopt;  // of the account when its token was checked
 };
 
 struct TokenCheck {

@@ -46,8 +46,7 @@ bool IsEdited(const User& a, const User& b) {
 
 // Whether what was open to the account may no longer be. `after` null: it is gone.
 bool RightsChanged(const User& before, const User* after) {
-  return after == nullptr || after->role != before.role || after->deleted() ||
-         after->oldest_access != before.oldest_access;
+  return after == nullptr || !after->StillAdmits(before.role, before.oldest_access);
 }
 
 std::string LinkKey(const ExternalLink& link) {

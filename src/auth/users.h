@@ -52,6 +52,10 @@ struct User {
   std::vector<TokenFamily> families;
 
   [[nodiscard]] bool deleted() const { return deleted_millis != 0; }
+  // Whether a caller who was admitted with this role and this `oldest_access` may go on.
+  [[nodiscard]] bool StillAdmits(Role admitted_role, uint32_t admitted_access) const {
+    return !deleted() && role == admitted_role && oldest_access == admitted_access;
+  }
   // Ends every token that is out; its WebSockets are closed.
   void LogOutEverywhere() { oldest_access = ++generation; }
 };

@@ -29,6 +29,17 @@ std::string Key(char kind, TableId id) {
   return key;
 }
 
+// Reads a key that has a part of a table, a file id, and `more_bytes` after them.
+std::optional<FileOfKey> ReadFileOfKey(char kind, std::string_view key, size_t more_bytes) {
+  storage::OwnedKey part;
+  if (!key.starts_with(kind) || !part.Read(key.substr(1)) ||
+      part.rest.size() != sizeof(int64_t) + more_bytes) {
+    return std::nullopt;
+  }
+  return FileOfKey{part.table, std::move(part.owner),
+                   static_cast<int64_t>(LoadBigEndian64(part.rest.data()))};
+}
+
 }  // namespace
 
 std::string NamespaceKey(std::string_view name) { return Key('N', name); }
@@ -77,6 +88,8 @@ std::string UploadKey(std::string_view scope, int64_t file) {
   return key;
 }
 
+std::optional<FileOfKey> ReadUploadKey(std::string_view key) { return ReadFileOfKey('F', key, 0); }
+
 std::string ReleasedFileKey(std::string_view scope, int64_t file, int64_t seq) {
   std::string key = ReleasedFilePrefix(scope);
   storage::AppendSeqKey(&key, file);
@@ -84,10 +97,19 @@ std::string ReleasedFileKey(std::string_view scope, int64_t file, int64_t seq) {
   return key;
 }
 
+std::optional<FileOfKey> ReadReleasedFileKey(std::string_view key) {
+  return ReadFileOfKey('f', key, sizeof(int64_t));
+}
+
 std::string DroppedFileColumnKey(TableId table, uint32_t column) {
   std::string key = Key(kDroppedFileColumnPrefix[0], table);
   AppendBigEndian32(&key, column);
   return key;
+}
+
+std::optional<ColumnOfKey> ReadDroppedFileColumnKey(std::string_view key) {
+  if (key.size() != 9 || !key.starts_with(kDroppedFileColumnPrefix)) return std::nullopt;
+  return ColumnOfKey{LoadBigEndian32(key.data() + 1), LoadBigEndian32(key.data() + 5)};
 }
 
 std::string OldFileKey(std::string_view storage, std::string_view path) {

@@ -26,8 +26,9 @@
 //   'F' owner's part of a table | file id, 8 bytes big-endian
 //                                          -> an uploaded file (src/cold/upload_record.h)
 //   'f' likewise | _seq, 8 bytes big-endian
-//                                          -> nothing: it may be that no row has this file, since
-//                                             the change of that _seq, or (0) since its upload
+//                                          -> nothing: a note to check whether the file is still
+//                                             used. The change of that _seq removed a reference
+//                                             to it; 0 stands for its upload
 //   'g' table id | column id, 4 bytes big-endian each
 //                                          -> nothing: a dropped FILE column still holds files
 //   'C' counter name                       -> 8 bytes little-endian
@@ -38,6 +39,7 @@
 // that a snapshot tells exactly up to which _seq it sees that shard.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -85,6 +87,19 @@ std::string ReleasedFilePrefix(std::string_view scope);
 std::string ReleasedFileKey(std::string_view scope, int64_t file, int64_t seq);
 inline constexpr std::string_view kDroppedFileColumnPrefix = "g";
 std::string DroppedFileColumnKey(TableId table, uint32_t column);
+// The readers of these three keys return nothing if the key is damaged.
+struct FileOfKey {
+  TableId table = 0;
+  std::string owner;
+  int64_t id = 0;
+};
+std::optional<FileOfKey> ReadUploadKey(std::string_view key);
+std::optional<FileOfKey> ReadReleasedFileKey(std::string_view key);
+struct ColumnOfKey {
+  TableId table = 0;
+  uint32_t column = 0;
+};
+std::optional<ColumnOfKey> ReadDroppedFileColumnKey(std::string_view key);
 std::string OpenJobKey(std::string_view order);
 std::string FinishedJobKey(std::string_view order);
 std::string CounterKey(std::string_view name);

@@ -37,14 +37,14 @@ Result<Upload> DecodeUpload(std::string_view key, std::string_view value) {
        {&upload.key.sha256, &upload.storage_id, &upload.path, &upload.uploader}) {
     *text = in.LengthPrefixed();
   }
-  storage::OwnedKey part;
-  if (!in.ok() || version != kUploadVersion || !part.Read(key.substr(1)) ||
-      part.rest.size() != sizeof(int64_t) || upload.directory().size() >= upload.path.size()) {
+  std::optional<catalog::FileOfKey> file = catalog::ReadUploadKey(key);
+  if (!in.ok() || version != kUploadVersion || !file ||
+      upload.directory().size() >= upload.path.size()) {
     return Corruption("the record of an uploaded file is damaged");
   }
-  upload.table = part.table;
-  upload.owner = std::move(part.owner);
-  upload.key.id = static_cast<int64_t>(LoadBigEndian64(part.rest.data()));
+  upload.table = file->table;
+  upload.owner = std::move(file->owner);
+  upload.key.id = file->id;
   return upload;
 }
 

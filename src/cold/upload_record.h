@@ -21,11 +21,11 @@ struct Upload {
   TableId table = 0;
   std::string owner;  // empty for SHARED
   FileKey key;
-  uint64_t number = 0;  // how many came before it in this owner's part: what folders go by
+  uint64_t number = 0;  // counts the uploads of this owner's part, and chooses the folder
   uint64_t size = 0;
   std::string storage_id;
   std::string path;      // "<directory of the part>/f0001/123-photo.png"
-  std::string uploader;  // whose statement it came with
+  std::string uploader;  // the user whose statement uploaded it
 
   [[nodiscard]] std::string scope() const { return storage::OwnerPrefix(table, owner); }
   [[nodiscard]] std::string_view directory() const;

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/bytes.h"
 #include "catalog/meta_keys.h"
 #include "cold/segment_paths.h"
 #include "shard/file_references.h"
@@ -17,7 +16,8 @@ using storage::Family;
 
 constexpr size_t kUploadCommitBytes = 32 << 10;
 constexpr size_t kUnusedAtOnce = 256;
-// Between two looks whether older readers have ended: as long as it has waited, within these.
+// The job checks repeatedly whether older readers have ended. Each pause is as long as the wait so
+// far, within these bounds.
 constexpr int64_t kLeastReaderPauseMillis = 100, kMostReaderPauseMillis = 5000;
 constexpr int64_t kStorageAwayPauseMillis = 60'000;
 
@@ -47,7 +47,7 @@ bool Uploads::IsHeld(int64_t id) {
   return held_.contains(id);
 }
 
-// Uploads at the same time may get the same one, which puts a few more files into a folder.
+// Concurrent uploads may get the same number. That only puts a few more files into a folder.
 Result<uint64_t> Uploads::NextNumber(std::string_view scope) const {
   const std::string prefix = catalog::UploadPrefix(scope);
   storage::Iterator it =
@@ -106,14 +106,33 @@ Result<Uploads::Hold> Uploads::Add(const catalog::TableInfo& table, const std::s
 
 Status Uploads::Commit(catalog::MetaChange* change, bool last) const {
   if (change->batch.bytes() < (last ? 1 : kUploadCommitBytes)) return {};
-  change->durable = false;  // what is lost is done again
+  change->durable = false;  // the job repeats the work if a crash loses this commit
   return deps_.executor->Execute(std::exchange(*change, {}));
+}
+
+Status Uploads::Remove(const Upload& upload, catalog::MetaChange* change) const {
+  KDB_RETURN_IF_ERROR(deps_.storages->Remove(upload.storage_id, upload.path));
+  change->batch.Delete(Family::kMeta, catalog::UploadKey(upload.scope(), upload.key.id));
+  return Commit(change, false);
+}
+
+Status Uploads::RemoveFiles(std::string_view prefix, const StopToken& stop) {
+  catalog::MetaChange change;
+  std::string scope;
+  KDB_RETURN_IF_ERROR(
+      ForEachUpload(*deps_.store, nullptr, prefix, [&](const Upload& upload) -> Status {
+        KDB_RETURN_IF_ERROR(stop.Check());
+        if (IsHeld(upload.key.id)) return {};
+        const bool first = std::exchange(scope, upload.scope()) != upload.scope();
+        return first ? Status() : Remove(upload, &change);
+      }));
+  return Commit(&change, true);
 }
 
 Status Uploads::RemoveAll(std::string_view prefix, const StopToken& stop) {
   catalog::MetaChange change;
   std::optional<Upload> last;
-  // One by one first: an object store lists only so many.
+  // The files are deleted before their directory, because an object store limits its listings.
   const auto remove_directory = [&] {
     return deps_.storages->RemoveAll(last->storage_id, std::string(last->directory()));
   };
@@ -122,25 +141,24 @@ Status Uploads::RemoveAll(std::string_view prefix, const StopToken& stop) {
         KDB_RETURN_IF_ERROR(stop.Check());
         if (IsHeld(upload.key.id)) return {};  // it is still being stored, and has a note
         if (last && last->scope() != upload.scope()) KDB_RETURN_IF_ERROR(remove_directory());
-        KDB_RETURN_IF_ERROR(deps_.storages->Remove(upload.storage_id, upload.path));
-        change.batch.Delete(Family::kMeta, catalog::UploadKey(upload.scope(), upload.key.id));
         last = upload;
-        return Commit(&change, false);
+        return Remove(upload, &change);
       }));
   if (last) KDB_RETURN_IF_ERROR(remove_directory());
   return Commit(&change, true);
 }
 
-// Does for the rows of a dropped column what the writer does for one that changes.
+// Deletes the references of each dropped FILE column, and writes a note for each of their files.
 Status Uploads::ReleaseDroppedColumns(const StopToken& stop) const {
   const storage::HotStore& store = *deps_.store;
   storage::Iterator dropped =
       WalkPrefix(store, Family::kMeta, catalog::kDroppedFileColumnPrefix, nullptr);
   for (; dropped.Valid(); dropped.Next()) {
-    ByteReader key(dropped.key().substr(catalog::kDroppedFileColumnPrefix.size()));
-    const TableId table = __builtin_bswap32(key.Fixed<uint32_t>());
-    const uint32_t column = __builtin_bswap32(key.Fixed<uint32_t>());
-    // Stands for the _seq of the change: it is behind those of the rows, as the clock is.
+    const auto gone = catalog::ReadDroppedFileColumnKey(dropped.key());
+    if (!gone) return Corruption("the note about a dropped FILE column is damaged");
+    const auto [table, column] = *gone;
+    // A note needs a _seq, but no row changes here. A new snowflake id serves: both come from the
+    // clock, so these notes sort after those of earlier changes.
     const int64_t seq = deps_.ids->Snowflake();
     catalog::MetaChange change;
     storage::Iterator it = WalkPrefix(
@@ -199,13 +217,12 @@ Result<jobs::RecurringOutcome> Uploads::Collect(const StopToken& stop) {
 }
 
 Status Uploads::ReadNote(std::string_view note, Pass* pass) {
-  storage::OwnedKey part;
-  if (!part.Read(note.substr(1)) || part.rest.size() != 2 * sizeof(int64_t)) {
-    return Corruption("the note about a released file is damaged");
-  }
-  const auto id = static_cast<int64_t>(LoadBigEndian64(part.rest.data()));
-  if (IsHeld(id)) return {};  // the end of its hold calls again
-  KDB_ASSIGN_OR_RETURN(auto upload, FindUpload(*deps_.store, nullptr, part.scope, id));
+  const std::optional<catalog::FileOfKey> file = catalog::ReadReleasedFileKey(note);
+  if (!file) return Corruption("the note about a released file is damaged");
+  if (IsHeld(file->id)) return {};  // the job runs again when the hold is released
+  KDB_ASSIGN_OR_RETURN(
+      auto upload,
+      FindUpload(*deps_.store, nullptr, storage::OwnerPrefix(file->table, file->owner), file->id));
   bool needed = true;
   if (upload) {
     KDB_ASSIGN_OR_RETURN(needed, IsInUse(*deps_.store, nullptr, deps_.catalog, *upload));
@@ -220,15 +237,16 @@ Status Uploads::ReadNote(std::string_view note, Pass* pass) {
 
 Status Uploads::DeleteUnused(Pass* pass, const StopToken& stop) const {
   if (pass->unused.empty()) return {};
-  // A write that succeeds shows that all before it are decided, also those whose outcome was unknown,
-  // and that this node still leads.
+  // Commit something before files are deleted. Its success proves that this node still leads, and
+  // that no earlier write with an unknown outcome can still add a reference.
   pass->change.batch.Put(Family::kMeta, pass->unused.front().note, {});
   KDB_RETURN_IF_ERROR(Commit(&pass->change, true));
   for (const auto& [note, upload] : std::exchange(pass->unused, {})) {
     KDB_RETURN_IF_ERROR(stop.Check());
     if (pass->away.contains(upload.storage_id)) continue;
     KDB_ASSIGN_OR_RETURN(const bool in_use, IsInUse(*deps_.store, nullptr, deps_.catalog, upload));
-    // The last note about a file decides: it waits for the most readers.
+    // Only the newest note about a file deletes it, because that note waits for all readers that
+    // may still see the file.
     const std::string scope = upload.scope();
     storage::Iterator later = deps_.store->NewIterator(
         Family::kMeta, note + '\0', catalog::ReleasedFileKey(scope, upload.key.id, INT64_MAX),

@@ -1,8 +1,9 @@
 // Uploaded files: puts them into their storage, and deletes those that no row names
 // (docs/decisions/034-files-belong-to-rows.md).
 //
-// One commit writes the record of a file and a note that no row may have it. Then the file is stored,
-// and then its statement runs. So whatever cuts an upload off, the note leads to what is left of it.
+// A note tells the cleanup job to check whether a file is still used. An upload first commits the
+// record of its file and a note, then stores the file, and then runs its statement. So the job finds
+// and deletes the remains of an upload that was cut off at any point.
 #pragma once
 
 #include <memory>
@@ -46,16 +47,22 @@ class Uploads {
   // Registers the work that deletes files; `jobs` has not started, and outlives it.
   Uploads(UploadDeps deps, jobs::Jobs* jobs);
 
-  // While it lives, its files stay although no row names them. It may end on any thread.
+  // A hold keeps its files from being deleted while no row names them. Any thread may release it.
   using Hold = std::shared_ptr<const void>;
   // Stores files for an owner's part of a table. The caller deletes what is left at their paths.
   Result<Hold> Add(const catalog::TableInfo& table, const std::string& owner,
                    const std::string& uploader, std::span<StagedFile* const> files,
                    const StopToken& stop);
-  // There is a note about a file or a dropped column (catalog/meta_keys.h). Does not block.
+  // Schedules the cleanup job. Call it after a note about a file or a dropped column was written
+  // (catalog/meta_keys.h). Does not block.
   void CollectSoon();
-  // Deletes the files of the parts whose scope begins with `prefix`: a table or an account that is
-  // gone. May be called again after any part of its work.
+  // These two clean up after a table or an account that is gone: the parts whose scope begins with
+  // `prefix`. They may be called again after a failure.
+  // RemoveFiles does the slow work and needs no lock. It deletes all files but the first of each
+  // part, by which RemoveAll finds the part's directory.
+  Status RemoveFiles(std::string_view prefix, const StopToken& stop);
+  // RemoveAll deletes the remaining files and their directories. Segments lie there too, so the
+  // caller holds FlushJobs::working.
   Status RemoveAll(std::string_view prefix, const StopToken& stop);
 
  private:
@@ -64,7 +71,7 @@ class Uploads {
     std::string note;
     Upload upload;
   };
-  // Of one walk over the notes.
+  // The state of one walk over the notes.
   struct Pass {
     catalog::MetaChange change;
     std::vector<Unused> unused;
@@ -79,6 +86,8 @@ class Uploads {
   Status ReleaseDroppedColumns(const StopToken& stop) const;
   Status ReadNote(std::string_view note, Pass* pass);
   Status DeleteUnused(Pass* pass, const StopToken& stop) const;
+  // Deletes the file, and adds the deletion of its record to `change`.
+  Status Remove(const Upload& upload, catalog::MetaChange* change) const;
   // Commits the change if it is large or `last`.
   Status Commit(catalog::MetaChange* change, bool last) const;
 
@@ -86,7 +95,8 @@ class Uploads {
   jobs::RecurringWork* collection_ = nullptr;
   std::mutex mutex_;
   std::set<int64_t> held_;  // ids; under mutex_
-  // Of Collect alone: the notes that wait for older readers to end, and since when.
+  // Only Collect uses these: a snapshot of the notes that wait for older readers to end, and when
+  // the wait began.
   storage::SnapshotPtr notes_;
   int64_t notes_millis_ = 0;
 };

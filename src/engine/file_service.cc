@@ -12,6 +12,7 @@ namespace kalamdb::engine {
 namespace {
 
 constexpr size_t kLongUploadText = 64 << 10;
+constexpr int kMostDownloadAttempts = 8;
 
 Status BadFileRequest(std::string_view why) { return {ErrorCode::kInvalidInput, why}; }
 
@@ -67,13 +68,6 @@ Result<FileService::Target> FileService::FindTarget(
   return Target{std::move(table), std::move(scope.user)};
 }
 
-// The token was looked at before the upload began, which may be hours ago.
-Status FileService::CheckAccount(const SqlRequest& request) const {
-  KDB_ASSIGN_OR_RETURN(const auth::UserPtr user, deps_.users->Find(request.user));
-  if (user == nullptr || (!user->deleted() && user->role == request.role)) return {};
-  return Unauthorized("the account was changed while the request ran");
-}
-
 Result<cold::Uploads::Hold> FileService::Store(SqlRequest* request,
                                                std::span<const sql::FilePlaceholder> placeholders,
                                                StagedFiles* files) const {
@@ -87,7 +81,7 @@ Result<cold::Uploads::Hold> FileService::Store(SqlRequest* request,
   KDB_ASSIGN_OR_RETURN(
       cold::Uploads::Hold hold,
       deps_.uploads->Add(table, table.owned() ? target.user : "", target.user, all, stop));
-  KDB_RETURN_IF_ERROR(CheckAccount(*request));
+  KDB_RETURN_IF_ERROR(CheckAccount(deps_.users, *request, &request->oldest_access));
   // The files are kept under the table's id, which TRUNCATE changes.
   const Result<catalog::TablePtr> now = deps_.sources.catalog->FindTable(table.ns, table.name);
   if (!now.ok() || (*now)->id != table.id) {
@@ -137,9 +131,19 @@ Result<cold::Upload> FileService::Find(const auth::Identity& reader,
   context.role = scope.role;
   context.now_micros = deps_.clock->WallMicros();
   context.stop = &stop;
-  KDB_ASSIGN_OR_RETURN(const bool readable,
-                       query::MayReadFile(deps_.sources, *table, context, *upload));
-  if (!readable) return absent;
+  Result<bool> readable = query::MayReadFile(deps_.sources, *table, context, *upload);
+  // kRetry means that the table was altered after it was looked up.
+  for (int attempt = 1; readable.code() == ErrorCode::kRetry; ++attempt) {
+    if (attempt == kMostDownloadAttempts) {
+      return Status(ErrorCode::kUnavailable, "The table is being altered; try again");
+    }
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr altered,
+                         deps_.sources.catalog->FindTableById(table->id));
+    KDB_RETURN_IF_ERROR(query::CheckRead({altered, nullptr}, scope.role));
+    readable = query::MayReadFile(deps_.sources, *altered, context, *upload);
+  }
+  KDB_RETURN_IF_ERROR(readable.status());
+  if (!*readable) return absent;
   return std::move(*upload);
 }
 

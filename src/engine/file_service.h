@@ -33,13 +33,13 @@ class FileService {
                      std::span<const sql::FilePlaceholder> placeholders) const {
     return FindTarget(request, placeholders).status();
   }
-  // Checks that, stores the files, and puts their references in the place of the placeholders, each
-  // of which has a file. The caller keeps the hold until the statement is over.
+  // Checks the same, stores the files, and replaces each placeholder with the reference to its file.
+  // Every placeholder must have a file. The caller keeps the hold until the statement is over.
   Result<cold::Uploads::Hold> Store(SqlRequest* request,
                                     std::span<const sql::FilePlaceholder> placeholders,
                                     StagedFiles* files) const;
 
-  // kNotFound alike when there is no such file and when the reader sees no row that names it.
+  // Returns kNotFound if there is no such file, and also if the reader sees no row that names it.
   Result<cold::Upload> Find(const auth::Identity& reader, const FileAddress& address) const;
   Status Read(const cold::Upload& upload, const cold::FileRead& read) const;
 
@@ -52,7 +52,6 @@ class FileService {
                             std::span<const sql::FilePlaceholder> placeholders) const;
   Result<catalog::TablePtr> FindTable(std::string_view ns, std::string_view name,
                                       std::string_view what) const;
-  Status CheckAccount(const SqlRequest& request) const;
 
   const EngineDeps deps_;
 };

@@ -104,7 +104,7 @@ bool RequestRun::OnlyInserts() const {
 }
 
 bool RequestRun::PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand>* writes) {
-  if (!CheckAccount(true).ok()) return false;
+  if (!CheckAccount(call_.deps.users, call_.request, &oldest_access_).ok()) return false;
   call_.answer->Start(Pace::kAtOnce, nullptr);
   committing_ = call_.deps.transactions->NewId();
   if (!call_.request.atomic) {
@@ -277,15 +277,12 @@ void RequestRun::TakeOver() {
   for (size_t k = 0; k < changed_.size(); ++k) changed_[k] += std::exchange(staged_[k], 0);
 }
 
-// A batch may run for long, and its statements may have waited.
-Status RequestRun::CheckAccount(bool first) {
-  KDB_ASSIGN_OR_RETURN(const auth::UserPtr user, call_.deps.users->Find(call_.request.user));
+Status CheckAccount(auth::Users* users, const SqlRequest& request,
+                    std::optional<uint32_t>* oldest_access) {
+  KDB_ASSIGN_OR_RETURN(const auth::UserPtr user, users->Find(request.user));
   if (user == nullptr) return {};  // an id that has no account
-  if (first) oldest_access_ = user->oldest_access;
-  if (!user->deleted() && user->role == call_.request.role &&
-      user->oldest_access == oldest_access_) {
-    return {};
-  }
+  if (!*oldest_access) *oldest_access = user->oldest_access;
+  if (user->StillAdmits(request.role, **oldest_access)) return {};
   return Unauthorized("the account was changed while the request ran");
 }
 
@@ -293,7 +290,7 @@ bool RequestRun::RunStatement(size_t i) {
   const sql::Statement& statement = statements_[i];
   const bool single = statements_.size() == 1;
   if (i > 0) WorkerPool::AwaitShare();
-  if (Status bad = CheckAccount(i == 0); !bad.ok()) {
+  if (Status bad = CheckAccount(call_.deps.users, call_.request, &oldest_access_); !bad.ok()) {
     Fail(bad, true, i);
     return false;
   }

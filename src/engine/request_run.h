@@ -53,8 +53,6 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   Status LeaveTransaction();
   // What the transaction did has taken effect.
   void TakeOver();
-  // Whether the account is still what it was when the request came.
-  Status CheckAccount(bool first);
   // False: the request has failed and is answered.
   bool RunStatement(size_t i);
   bool Describe(const sql::Statement& statement, const Scope& scope);
@@ -70,8 +68,8 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   std::string committing_;               // the id of its transaction, from there to EndAtOnce
   std::function<void()> run_elsewhere_;  // null: the writer's refusal is the answer
   std::vector<sql::Statement> statements_;
-  uint32_t oldest_access_ = 0;  // auth::User, when the first statement began
-  bool reads_ = true;           // its only effect is its answer
+  std::optional<uint32_t> oldest_access_ = call_.request.oldest_access;  // for CheckAccount
+  bool reads_ = true;  // its only effect is its answer
 
   // Of a batch, told at its end: what took effect, and what the open transaction did in this
   // request.

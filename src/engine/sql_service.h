@@ -6,6 +6,7 @@
 // thread, where waiting is allowed.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -14,6 +15,10 @@
 #include "engine/translator.h"
 #include "sql/dialect.h"
 #include "types/datum.h"
+
+namespace kalamdb::auth {
+class Users;
+}
 
 namespace kalamdb::engine {
 
@@ -24,6 +29,9 @@ struct SqlRequest {
   std::string ns;           // namespace_id, empty: default
   std::string user;
   Role role = Role::kAnonymous;
+  // auth::User::oldest_access when the request was admitted. If it is empty, the value at the
+  // first statement counts.
+  std::optional<uint32_t> oldest_access;
   std::string client_ip;
   std::string request_id;
   sql::Dialect dialect = sql::Dialect::kKalam;
@@ -46,6 +54,12 @@ struct SqlRequest {
   // Types that the client has declared for the first parameters; kNull: not said.
   std::vector<DataType> declared;
 };
+
+// Fails if the account was dropped, got another role or was logged out everywhere since the request
+// was admitted. A batch or an upload may take long, so they ask repeatedly. `oldest_access` starts as
+// that of the request; if it is empty, this call sets it.
+Status CheckAccount(auth::Users* users, const SqlRequest& request,
+                    std::optional<uint32_t>* oldest_access);
 
 class SqlService {
  public:

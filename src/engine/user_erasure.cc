@@ -23,8 +23,15 @@ constexpr std::string_view kErasure = "user_cleanup";
 constexpr int kRetries = 2000;
 
 // A query that still reads them fails: nobody asks for that account any more.
-Status EraseFiles(const EngineDeps& deps, const shard::OwnerEraser& eraser, const StopToken& stop) {
+Status EraseFiles(const EngineDeps& deps, const shard::OwnerEraser& eraser,
+                  std::unique_lock<cold::TurnMutex>* working, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const std::vector<std::string> scopes, eraser.Scopes());
+  // Deleting uploads may take long, so flushes go on meanwhile.
+  if (working->mutex() != nullptr) working->unlock();
+  for (const std::string& scope : scopes) {
+    if (deps.uploads != nullptr) KDB_RETURN_IF_ERROR(deps.uploads->RemoveFiles(scope, stop));
+  }
+  if (working->mutex() != nullptr) working->lock();
   for (const std::string& scope : scopes) {
     if (deps.uploads != nullptr) KDB_RETURN_IF_ERROR(deps.uploads->RemoveAll(scope, stop));
     KDB_RETURN_IF_ERROR(cold::RemoveSegments(*deps.sources.store, deps.sources.storages,
@@ -46,7 +53,8 @@ Result<jobs::JobOutcome> EraseUser(const EngineDeps& deps, const std::string& us
     KDB_RETURN_IF_ERROR(cold::RemoveExport(deps.config->storage.data_path,
                                            deps.sources.storages->replicas(), user));
     KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
-    KDB_RETURN_IF_ERROR(EraseFiles(deps, eraser, context->stop));  // last: a storage may be away
+    // This comes last, because a storage may be away.
+    KDB_RETURN_IF_ERROR(EraseFiles(deps, eraser, &working, context->stop));
     context->progress = fmt::format("{} {}", store.LastWrite(), rows);
   }
   storage::ReclaimRequest request;

@@ -23,8 +23,10 @@ constexpr int kAdminThreads = 8;
 constexpr int kPageThreads = 4;
 constexpr int kAnswerThreads = 4;
 constexpr int kIdentityThreads = 4;
-constexpr int kDownloads = 32;
-constexpr int kDownloadsOfAccount = 4;
+// A slow reader keeps its thread, so it must take many accounts to occupy all of them. Downloads that
+// are paused (kPausedByClients) have threads in addition to these.
+constexpr int kDownloads = 64;
+constexpr int kDownloadsOfAccount = 2;
 constexpr int kUploads = 16;
 constexpr int kUploadsOfAccount = 2;
 constexpr int kForwards = 64;

@@ -329,7 +329,7 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
         if (action == shard::Mutation::Action::kNothing) continue;
         if (gate && action == shard::Mutation::Action::kUpdate) {
           KDB_RETURN_IF_ERROR(fresh.Set(write.row));
-          KDB_RETURN_IF_ERROR(gate->CheckNew(Deed::kUpdate, fresh));
+          KDB_RETURN_IF_ERROR(gate->CheckNew(Deed::kUpdate, fresh, live && seen ? &old : nullptr));
         }
         if (live) BringColdRow(table, row, action == shard::Mutation::Action::kDelete, &write);
         if (knows_old) replaced = &old;

@@ -40,18 +40,24 @@ Result<bool> MayReadFile(const Sources& sources, const catalog::TableInfo& table
 }
 
 Status CheckNamedFiles(const Sources& sources, const catalog::TableInfo& table,
-                       const RunContext& context, const expr::ColumnSource& row) {
+                       const RunContext& context, const expr::ColumnSource& row,
+                       const expr::ColumnSource* old) {
   std::string scope;
   AppendVisiblePrefix(table, context, &scope);
   for (size_t i = 0; i < table.schema->size(); ++i) {
     const Column& column = table.schema->column(i);
     if (column.type.kind != TypeKind::kFile) continue;
     const Datum cell = row.Column(i);
-    const std::optional<FileKey> key = cell.null ? std::nullopt : ParseFileKey(cell.text());
+    if (cell.null) continue;
+    if (old != nullptr) {
+      const Datum before = old->Column(i);
+      if (!before.null && before.text() == cell.text()) continue;
+    }
+    const std::optional<FileKey> key = ParseFileKey(cell.text());
     if (!key) continue;
     KDB_ASSIGN_OR_RETURN(const auto upload,
                          cold::FindUpload(*sources.store, nullptr, scope, key->id));
-    if (!upload || upload->key != *key) continue;  // it leads nowhere
+    if (!upload || upload->key != *key) continue;  // the cell names no file of this table
     KDB_ASSIGN_OR_RETURN(const bool readable, MayReadFile(sources, table, context, *upload));
     if (readable) continue;
     KDB_ASSIGN_OR_RETURN(const bool has_row, shard::HasFileReference(*sources.store, nullptr, table,

@@ -210,7 +210,7 @@ Result<bool> RowGate::Sees(Deed deed, const expr::ColumnSource& row) {
   return Passes(policies_->old_row[static_cast<size_t>(deed)], row);
 }
 
-Status RowGate::CheckNew(Deed deed, const expr::ColumnSource& row) {
+Status RowGate::CheckNew(Deed deed, const expr::ColumnSource& row, const expr::ColumnSource* old) {
   KDB_RETURN_IF_ERROR(rules_.status());
   bool allowed = false;
   if (policies_ != nullptr) {
@@ -222,7 +222,8 @@ Status RowGate::CheckNew(Deed deed, const expr::ColumnSource& row) {
     }
   }
   if (!allowed) return Violation(table_);
-  return table_.schema->has_files() ? CheckNamedFiles(sources_, table_, context_, row) : Status();
+  return table_.schema->has_files() ? CheckNamedFiles(sources_, table_, context_, row, old)
+                                    : Status();
 }
 
 Status RowGate::Violation(const catalog::TableInfo& table) {

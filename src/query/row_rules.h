@@ -72,8 +72,10 @@ class RowGate {
   Result<bool> Sees(Deed deed, const expr::ColumnSource& row);
   // The run may not write what it wants to.
   static Status Violation(const catalog::TableInfo& table);
-  // That, when the run may not leave a row like this; or what CheckNamedFiles says.
-  Status CheckNew(Deed deed, const expr::ColumnSource& row);
+  // Returns Violation if the run may not write this row, or else the result of CheckNamedFiles.
+  // `old` is the row that it replaces, if the run sees one.
+  Status CheckNew(Deed deed, const expr::ColumnSource& row,
+                  const expr::ColumnSource* old = nullptr);
 
  private:
   Result<bool> Passes(const expr::ExprPtr& condition, const expr::ColumnSource& row);

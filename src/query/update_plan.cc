@@ -176,7 +176,7 @@ class RowSelectionPlan::Builder {
       if (gate_) {
         StoredRow fresh(*plan_.table_);
         KDB_RETURN_IF_ERROR(fresh.Set(write.row));
-        KDB_RETURN_IF_ERROR(gate_->CheckNew(Deed::kUpdate, fresh));
+        KDB_RETURN_IF_ERROR(gate_->CheckNew(Deed::kUpdate, fresh, &row));
       }
       write.op = shard::WriteOp::kUpdate;
       write.key = key;

@@ -85,7 +85,8 @@ bool BodyStream::Schedule() {
   return working_ = false;
 }
 
-// Others of the account have their turn between two steps, if the queue has room.
+// After each step the job queues again, so that the account's other uploads get a turn. If the queue
+// is full, it goes on.
 void BodyStream::Work() {
   while (Step() && !Submit()) {
   }
@@ -109,7 +110,7 @@ bool BodyStream::Step() {
   } catch (const std::exception&) {
     refusal = busy_;
   }
-  // What it has written goes before the client hears of it.
+  // The reader deletes its temporary files before the client gets the answer.
   if (dropped || refusal || channel != nullptr) reader_.reset();
   if (channel != nullptr) {
     if (dropped || refusal) channel->Complete(refusal.value_or(busy_));

@@ -16,7 +16,7 @@
 
 namespace kalamdb::server {
 
-// Called on workers, one at a time, and destroyed there unless none is to be had.
+// Workers call it, one at a time. A worker also destroys it, unless no worker is available.
 class BodyReader {
  public:
   virtual ~BodyReader() = default;
@@ -29,7 +29,7 @@ class BodyReader {
 // All calls are for the loop's thread.
 class BodyStream final : public std::enable_shared_from_this<BodyStream> {
  public:
-  // Bytes that wait for a worker before the socket is left alone.
+  // The connection stops reading while this many bytes wait for a worker.
   static constexpr size_t kWaitingBytes = 256 << 10;
 
   // `workers` outlives the loop. `busy`: the answer when no memory or no worker is to be had.
@@ -40,17 +40,17 @@ class BodyStream final : public std::enable_shared_from_this<BodyStream> {
   // Before the first byte. `wake` is called on `loop` when there is room again, or a refusal.
   void Open(std::shared_ptr<IoLoop> loop, std::function<void()> wake);
   void Append(std::string bytes);
-  // If so, `wake` follows.
+  // If it returns true, `wake` is called once there is room.
   bool IsFull();
   std::optional<Response> TakeRefusal();
-  // One of the two ends it: the body is whole, or never will be. Cancel does nothing after Finish.
+  // Call Finish when the body is complete, or else Cancel. Cancel does nothing after Finish.
   void Finish(std::shared_ptr<ReplyChannel> channel);
   void Cancel() noexcept;
 
  private:
   // False: no worker takes it.
   bool Submit();
-  // Has a worker come, unless one is at it. False: likewise.
+  // Submits a job unless one is queued or running. False: no worker takes it.
   bool Schedule();
   void Work();
   // False: there is nothing left to do.

@@ -54,7 +54,7 @@ class HttpConnection final : public AnsweredStream {
     uint64_t body_missing = 0;
     size_t body_limit = 0;
     std::optional<ChunkedBody> chunked;
-    int64_t body_begun_millis = 0;
+    int64_t body_begun_millis = 0;  // CheckArrival moves it to give or take time
     uint64_t body_received = 0;     // bytes as they came
     int64_t full_since_millis = 0;  // of the stream; 0: it has room
     MemoryShare memory;

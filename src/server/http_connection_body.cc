@@ -12,6 +12,8 @@ namespace {
 constexpr size_t kMostUnpackedHere = 16 << 10;
 // A body may take twice the time for a head, and a second for each of these.
 constexpr int64_t kSlowestBytesPerSecond = 1024;
+// A fast client saves up at most this many times the time for a head.
+constexpr int64_t kMostSavedTimeouts = 4;
 // A body up to this may wait for a worker without being counted: their number is bounded.
 constexpr size_t kSmallBody = 4096;
 
@@ -125,14 +127,16 @@ std::optional<Response> HttpConnection::CheckArrival() {
   if (p.exchange.stream != nullptr) {
     if (auto refusal = p.exchange.stream->TakeRefusal()) return refusal;
   }
-  // The time that it waited for the disk is not the client's.
+  // Time spent waiting for the disk does not count against the client.
   if (const int64_t since = std::exchange(p.full_since_millis, 0); since != 0) {
     p.body_begun_millis += IoLoop::NowMillis() - since;
   }
-  const int64_t allowed = 2 * loop_->deadlines().duration(DeadlineClass::kRequest) +
-                          static_cast<int64_t>(p.body_received) * 1000 / kSlowestBytesPerSecond;
-  if (IoLoop::NowMillis() - p.body_begun_millis <= allowed) return std::nullopt;
-  return Response::Empty(408);
+  const int64_t timeout = loop_->deadlines().duration(DeadlineClass::kRequest);
+  const int64_t earned = static_cast<int64_t>(p.body_received) * 1000 / kSlowestBytesPerSecond;
+  const int64_t left = p.body_begun_millis + 2 * timeout + earned - IoLoop::NowMillis();
+  if (left < 0) return Response::Empty(408);
+  p.body_begun_millis -= std::max<int64_t>(0, left - kMostSavedTimeouts * timeout);
+  return std::nullopt;
 }
 
 bool HttpConnection::WaitsForStream() {

@@ -164,8 +164,7 @@ std::string_view PostgresConnection::WhyNot() const {
   }
   const postgres::Account& account = session_->account();
   const Result<auth::UserPtr> user = deps.users->Find(account.user);
-  const bool same = user.ok() && *user != nullptr && !(*user)->deleted() &&
-                    (*user)->role == account.role && (*user)->oldest_access == access_;
+  const bool same = user.ok() && *user != nullptr && (*user)->StillAdmits(account.role, access_);
   return same ? std::string_view() : "the account was changed: log in again";
 }
 

@@ -16,8 +16,8 @@
 namespace kalamdb::server {
 namespace {
 
-// Whoever uploads chooses the bytes, and the page for administrators has this origin. Each use of a
-// cached copy asks again, for rights change.
+// An uploaded file must not run scripts, because the page for administrators has the same origin. A
+// browser must ask again before it uses a cached copy, because rights can change.
 constexpr std::string_view kFileHeaders =
     "accept-ranges: bytes\r\ncache-control: private, no-cache\r\n"
     "content-security-policy: sandbox; default-src 'none'\r\nx-content-type-options: nosniff\r\n";
@@ -78,7 +78,7 @@ struct Download {
     Send(*file, part.value_or(ByteRange{0, file->size}), std::move(head), channel);
   }
 
-  // The head leaves with the first bytes: until then an error can still be told.
+  // The head is sent with the first bytes, so an earlier error can still get its own status.
   void Send(const cold::Upload& file, ByteRange bytes, Response head, ReplyChannel* channel) const {
     if (bytes.length == 0) return channel->Complete(std::move(head));
     head.length = bytes.length;
@@ -108,7 +108,9 @@ struct Download {
     engine::Failure failure;
     failure.status = status;
     const ErrorReply reply = MakeErrorReply(failure, reader.role);
-    return Response::Json(reply.http_status, ErrorBody(reply, 0));
+    Response response = Response::Json(reply.http_status, ErrorBody(reply, 0));
+    if (reply.http_status == 503) response.headers = kRetrySoon;
+    return response;
   }
 };
 

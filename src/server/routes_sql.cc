@@ -127,6 +127,7 @@ class SqlRoute final : public Route {
     engine::SqlRequest request;
     request.user = x.identity.user;
     request.role = x.identity.role;
+    request.oldest_access = x.identity.oldest_access;
     request.client_ip = x.client.ToString();
     request.request_id = x.head.value(Header::kRequestId);
     return request;

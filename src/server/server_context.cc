@@ -4,6 +4,7 @@
 #include "base/json_text.h"
 #include "server/file_budget.h"
 #include "server/router.h"
+#include "server/staging_budget.h"
 
 namespace kalamdb::server {
 
@@ -42,6 +43,7 @@ ServerContext::ServerContext(const ServerDeps& d)
               : std::make_shared<MemoryBudget>(config.performance.max_request_memory_bytes)),
       node_memory(d.cluster == nullptr ? nullptr
                                        : std::make_shared<MemoryBudget>(kNodeMemoryBytes)),
+      staging(std::make_shared<StagingBudget>(config.files.max_size_bytes)),
       healthy_answer(HealthyAnswer(d)) {}
 
 ServerContext::~ServerContext() = default;

@@ -19,6 +19,7 @@
 namespace kalamdb::server {
 
 class Router;
+class StagingBudget;
 
 struct ServerContext {
   explicit ServerContext(const ServerDeps& d);
@@ -41,6 +42,7 @@ struct ServerContext {
   const std::shared_ptr<MemoryBudget> request_memory;
   // For the messages of a cluster, which clients must not crowd out; null without one.
   const std::shared_ptr<MemoryBudget> node_memory;
+  const std::shared_ptr<StagingBudget> staging;  // uploads may outlive the server
   std::unique_ptr<Router> router;
   std::unique_ptr<Router> leader_router;  // null unless this server leads a cluster
   std::unique_ptr<TlsEndpoint> tls;       // null: connections are not encrypted

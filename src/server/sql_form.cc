@@ -16,12 +16,13 @@
 #include "server/multipart.h"
 #include "server/server_context.h"
 #include "server/sql_body.h"
+#include "server/staging_budget.h"
 
 namespace kalamdb::server {
 namespace {
 
 constexpr std::string_view kFilePart = "file:";
-// Beside those with files.
+// The most parts that a form may have in addition to its files.
 constexpr size_t kMaxFormParts = 128;
 
 // Opens the file each time: a client that sends slowly keeps no descriptor.
@@ -43,6 +44,7 @@ class SqlForm final : public BodyReader, private FormVisitor {
           int64_t started_micros, size_t most_text)
       : context_(context),
         limits_(context->config.files),
+        staging_(context->staging),
         started_micros_(started_micros),
         most_text_(most_text),
         request_(std::move(caller)),
@@ -53,6 +55,9 @@ class SqlForm final : public BodyReader, private FormVisitor {
     other_bytes_ += bytes.size();
     Status status = parts_.Feed(bytes, this);
     if (status.ok() && other_bytes_ > most_text_) status = TooMuchText();
+    if (status.ok() && !files_.empty()) {
+      status = engine::CheckAccount(context_->deps.users, request_, &request_.oldest_access);
+    }
     if (status.ok()) return std::nullopt;
     return Refusal(status);
   }
@@ -132,9 +137,20 @@ class SqlForm final : public BodyReader, private FormVisitor {
       return Fault("FILE_TOO_LARGE", fmt::format("File '{}' exceeds maximum size of {} bytes",
                                                  ref.name, limits_.max_size_bytes));
     }
+    KDB_RETURN_IF_ERROR(TakeRoom(bytes.size()));
     first_bytes_ += bytes.substr(0, kMagicBytes - first_bytes_.size());
     hash_->Add(bytes.data(), bytes.size());
     return AppendToFile(file_->path, bytes);
+  }
+
+  Status TakeRoom(uint64_t bytes) {
+    if (staged_bytes_ + bytes > staging_->account_limit()) {  // another try would fail too
+      return Fault("FILE_TOO_LARGE",
+                   fmt::format("The files of a form have at most {} bytes together",
+                               staging_->account_limit()));
+    }
+    if (staging_->Take(request_.user, bytes, &staged_bytes_)) return {};
+    return {ErrorCode::kUnavailable, "Too many uploads at once; try again"};
   }
 
   Status CheckType(const FileRef& ref) {
@@ -144,7 +160,7 @@ class SqlForm final : public BodyReader, private FormVisitor {
         fmt::format("File '{}' has the type '{}', which is not allowed", ref.name, ref.mime));
   }
 
-  // Where the statement comes in front of its files, it is refused before one of their bytes is kept.
+  // If the statement comes before its files, this checks the right to write before any file is kept.
   Status CheckAhead() {
     if (fields_.sql.empty()) return {};
     SqlBody body;
@@ -153,7 +169,7 @@ class SqlForm final : public BodyReader, private FormVisitor {
     FillRequest(std::move(body), &request);
     KDB_ASSIGN_OR_RETURN(const auto placeholders, sql::FindFilePlaceholders(request.sql));
     const Status status = context_->deps.files->CheckUpload(request, placeholders);
-    // Its namespace may still come.
+    // The table may be in a namespace that a later part names.
     return status.code() == ErrorCode::kTableNotFound && !fields_.ns ? Status() : status;
   }
 
@@ -185,10 +201,11 @@ class SqlForm final : public BodyReader, private FormVisitor {
   void DeleteStaged() {
     for (const auto& [name, file] : files_) unlink(file.path.c_str());
     files_.clear();
+    if (staged_bytes_ != 0) staging_->Give(request_.user, &staged_bytes_);
   }
 
   // --- refusals
-  // An error that clients know by a code of its own, which is static.
+  // Makes an error that has its own code in the answer. `code` must be a static string.
   Status Fault(std::string_view code, std::string_view message) {
     fault_code_ = code;
     return {ErrorCode::kInvalidInput, message};
@@ -216,6 +233,7 @@ class SqlForm final : public BodyReader, private FormVisitor {
 
   ServerContext* const context_;
   const FilesSection& limits_;
+  const std::shared_ptr<StagingBudget> staging_;
   const int64_t started_micros_;
   const size_t most_text_;
   engine::SqlRequest request_;
@@ -224,13 +242,14 @@ class SqlForm final : public BodyReader, private FormVisitor {
   MemoryShare memory_;  // of fields_
   engine::StagedFiles files_;
   uint64_t file_parts_ = 0;
-  uint64_t other_bytes_ = 0;  // of the body, that are not known to be the content of a file
+  uint64_t staged_bytes_ = 0;  // taken from staging_
+  uint64_t other_bytes_ = 0;   // the bytes of the body so far, without the content of files
   std::string_view fault_code_;
-  // Where the part at hand goes; both null: nowhere.
+  // The current part is written to one of these. If both are null, it is skipped.
   std::string* field_ = nullptr;
   cold::StagedFile* file_ = nullptr;
-  std::optional<auth::Sha256Stream> hash_;  // of file_, as is the next
-  std::string first_bytes_;
+  std::optional<auth::Sha256Stream> hash_;  // of file_
+  std::string first_bytes_;                 // of file_
 };
 
 }  // namespace

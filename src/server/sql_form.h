@@ -10,10 +10,11 @@
 
 namespace kalamdb::server {
 
-// Of a form that is held whole, and of what is not the content of a file in any other.
+// The largest form that is held in memory. In a streamed form, the files do not count towards it.
 inline constexpr size_t kMaxFormBytes = 10 << 20;
 
-// `caller`: a request that says who asks, and nothing else yet. `most_text`: bytes beside the files.
+// `caller` is a request in which only the sender is filled in. `most_text` limits the bytes of the
+// form that are not the content of a file.
 std::unique_ptr<BodyReader> MakeSqlFormReader(ServerContext* context, std::string_view content_type,
                                               engine::SqlRequest caller, int64_t started_micros,
                                               size_t most_text);

@@ -1,11 +1,11 @@
-// Which rows name which uploaded files. The entries are written in the commits of the rows, where an
-// index with the number 0 would have its own (storage/keys.h):
+// An index from uploaded files to the rows that name them. Its entries are written in the commits of
+// the rows. They use the key layout of an index (storage/keys.h), with the reserved number 0:
 //
 //   kSeqs   table id | FF | 0 | owner | file id, 8 bytes | SHA-256 | column id, 4 bytes | primary key
 //           -> nothing
 //
-// Deleted rows have none. Who takes an entry away also notes that its file may have no row any more
-// (catalog::ReleasedFileKey).
+// A deleted row has no entries. Code that removes an entry also writes a note
+// (catalog::ReleasedFileKey), which tells the cleanup job to check whether the file is still used.
 #pragma once
 
 #include <functional>
@@ -21,11 +21,12 @@ namespace kalamdb::shard {
 
 inline constexpr uint32_t kFileReferenceIndex = 0;
 
-// Adds what follows from the change `seq` of a row. True: the row lets go of a file.
+// Adds the entries and notes for the change `seq` of a row to `writes`. Returns true if the change
+// removes a reference.
 Result<bool> ChangeFileReferences(const catalog::TableInfo& table, const IndexedRow& row,
                                   int64_t seq, storage::WriteBatch* writes);
 
-// An entry, taken apart. Views into it.
+// The fields of an entry. `key` points into the entry.
 struct FileReference {
   std::string owner;
   int64_t file = 0;
@@ -34,8 +35,8 @@ struct FileReference {
 };
 Result<FileReference> ReadFileReference(std::string_view entry);
 
-// Whether a row of `owner` names the file in a column that the table still has, and `counts` says so
-// of that entry. An empty `counts` takes any. A null `snapshot` reads the newest state.
+// Whether a row of `owner` names the file in a column that the table still has, and `counts` accepts
+// that entry. An empty `counts` accepts all. A null `snapshot` reads the newest state.
 Result<bool> HasFileReference(const storage::HotStore& store, const storage::Snapshot* snapshot,
                               const catalog::TableInfo& table, std::string_view owner,
                               const FileKey& file,

@@ -40,6 +40,7 @@ level = "info"
 logs_path = "{logs}"
 log_to_console = false
 [performance]
+{performance}
 [auth]
 jwt_secret = "a-secret-of-the-tests-that-is-long-enough"
 bcrypt_cost = {bcrypt_cost}
@@ -107,7 +108,7 @@ class Server(Address):
     """
 
     def __init__(self, extra=GENEROUS, env=None, directory=None, limits="", bcrypt_cost=4, under=(), options=(), tls=TLS,
-                 host="127.0.0.1"):
+                 host="127.0.0.1", performance=""):
         self.directory = directory or tempfile.mkdtemp(prefix="kalamdb-test-")
         self.own_directory = directory is None
         super().__init__(free_port(), host=host)
@@ -118,6 +119,7 @@ class Server(Address):
         self.process = None
         self.extra = extra
         self.limits = limits
+        self.performance = performance
         self.bcrypt_cost = bcrypt_cost
         self.under = list(under)
         self.options = list(options)
@@ -126,7 +128,7 @@ class Server(Address):
     def write_config(self):
         with open(self.config, "w") as f:
             f.write(CONFIG.format(host=self.host, port=self.port, data=self.directory + "/data", logs=self.directory + "/logs",
-                                  limits=self.limits, bcrypt_cost=self.bcrypt_cost) + self.extra)
+                                  limits=self.limits, performance=self.performance, bcrypt_cost=self.bcrypt_cost) + self.extra)
 
     def start(self):
         self.write_config()

@@ -1,9 +1,12 @@
 """FILE columns: uploads, downloads, who may read a file, and that it goes with its last row."""
+import contextlib
 import gzip
 import hashlib
 import io
 import json
 import os
+import select
+import socket
 import subprocess
 import unittest
 import zipfile
@@ -190,8 +193,97 @@ class Transfers(FilesCase):
             self.assertRegex(s.recv(1000), b"^HTTP/1.1 403")
         self.holds(t, 0)
 
+    def test_revoking_the_tokens_stops_an_upload(self):
+        t = self.table("revoked")
+        body = part("sql", 'INSERT INTO %s VALUES (1, FILE("a"))' % t) + part("file:a", LARGE[:100000]) + END
+        for name, rest in (("ida", body[-1000:]), ("joe", body[-1000:-500])):
+            client = self.person(name)
+            with begin_form(client, len(body)) as s:
+                s.sendall(body[:-1000])
+                wait_for(lambda: staged(self.server))
+                status = self.server.request("POST", "/v1/api/auth/logout/everywhere", headers={"Authorization": "Bearer " + client.token})[0]
+                self.assertLess(status, 300)
+                s.sendall(rest)
+                self.assertRegex(s.recv(1000), b"^HTTP/1.1 403")
+            self.holds(t, 0)
+            insert(self.server.login(name), t, 1)
+            self.root.sql("TRUNCATE " + t)
+
+
+class Crowds(unittest.TestCase):
+    """A few accounts cannot take what all need."""
+
+    def start(self, accounts, config="", timeout=60):
+        self.server = Server(GENEROUS + config, performance="client_request_timeout = %d" % timeout).start()
+        self.addCleanup(self.server.__exit__)
+        self.root = self.server.login()
+        self.root.sql("CREATE NAMESPACE app; CREATE TABLE app.t (id INT PRIMARY KEY, f FILE) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'public')")
+        for i in range(accounts):
+            self.root.sql("CREATE USER 'u%d' WITH PASSWORD '%s' ROLE user" % (i, PASSWORD))
+        return [self.server.login("u%d" % i) for i in range(accounts)]
+
+    def test_the_temporary_directory_is_bounded(self):
+        size = 10000
+        people = self.start(8, "[files]\nmax_size_bytes = %d\nmax_files_per_request = 30\n" % size)
+        files = [part("file:%d" % i, b"x" * size) for i in range(21)]
+        with self.assertRaisesRegex(SqlError, "400 FILE_TOO_LARGE: .*together"):
+            post_form(self.root, b"".join(files) + END)
+        with contextlib.ExitStack() as sockets:
+            for count, client in enumerate(people, 1):
+                sockets.enter_context(begin_form(client, MOST)).sendall(b"".join(files[:20]) + head_of("sql"))
+                wait_for(lambda: sum(map(os.path.getsize, staged(self.server))) == count * 20 * size)
+                with self.assertRaisesRegex(SqlError, "503 .*Too many uploads"):
+                    post_form(client, files[0] + END)
+                if count < len(people):
+                    insert(self.root, "app.t", count, b"x" * size)
+            with self.assertRaisesRegex(SqlError, "503 .*Too many uploads"):
+                insert(self.root, "app.t", 0, b"x" * size)
+        wait_for(lambda: not staged(self.server))
+        insert(self.root, "app.t", 0, b"x" * size)
+
+    def test_a_fast_start_does_not_pay_for_a_slow_rest(self):
+        self.start(0, timeout=1)
+        with begin_form(self.root, MOST) as s:
+            s.sendall(head_of("file:a") + LARGE[:1000000])
+            for _ in range(100):
+                if select.select([s], [], [], 0.2)[0]:
+                    break
+                s.sendall(b"x")
+            else:
+                self.fail("the server lets it drip")
+            self.assertRegex(s.recv(1000), b"^HTTP/1.1 408")
+
+    def test_clients_that_do_not_read_delay_no_other_account(self):
+        people = self.start(10)
+        large, small = insert(self.root, "app.t", 1, LARGE * 3), insert(self.root, "app.t", 2)
+        with contextlib.ExitStack() as sockets:
+            for client in people:
+                own = [sockets.enter_context(socket.socket()) for _ in range(8)]
+                for i, s in enumerate(own):
+                    s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+                    s.connect((self.server.host, self.server.port))
+                    if self.server.tls:
+                        own[i] = s = sockets.enter_context(self.server.tls.wrap_socket(s, server_hostname=self.server.host))
+                    s.sendall(("GET %s HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n\r\n" % (address("app.t", large), client.token)).encode())
+                # The server closes stalled connections only after 10 seconds.
+                self.assertTrue(select.select(own, [], [], 5)[0], client.user)
+            headers = {"Authorization": "Bearer " + self.root.token}
+            self.assertEqual(self.server.request("GET", address("app.t", small), headers=headers, timeout=5)[2], b"hello")
+
 
 class Rights(FilesCase):
+    def test_an_update_is_not_refused_for_a_file_that_it_leaves_alone(self):
+        # Only administrators read a column of this name.
+        t = self.table("badges", "TYPE = 'SHARED'", ", credentials FILE, n INT")
+        self.root.sql("CREATE POLICY everybody ON app.badges USING (TRUE)")
+        ref = upload(self.root, 'INSERT INTO app.badges (id, credentials) VALUES (1, FILE("a")) RETURNING credentials')[0]["rows"][0][0]
+        for n, sql in enumerate(("UPDATE app.badges SET n = $1 WHERE id = 1", "UPDATE app.badges SET n = $1 WHERE id > 0",
+                                 "INSERT INTO app.badges (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET n = $1")):
+            self.ann.sql(sql, [n])
+            self.assertEqual(self.root.value("SELECT n FROM app.badges"), n)
+        self.refused(403, "PERMISSION_DENIED", self.ann.sql, "UPDATE app.badges SET f = $1 WHERE id = 1", [ref])
+        self.assertEqual(download(self.ann, t, ref)[0], 404)
+
     def test_files_of_a_user(self):
         t = self.table("own")
         ref = insert(self.ann, t, 1)
@@ -298,9 +390,16 @@ class Lives(FilesCase):
         name = "app/albums/f0001/%s-me.png" % ref["id"]
         self.assertEqual(archive.namelist(), ["app/albums/albums.parquet", name])
         self.assertTrue(archive.read(name) == LARGE)
+        for key in (2, 3):
+            insert(zoe, t, key)
         self.root.sql("DROP USER 'zoe' CASCADE")
         self.holds(t, 1)
         wait_for(lambda: os.listdir(self.server.directory + "/data/storage/app/albums") == ["ann"])
+        for key in (2, 3):
+            insert(self.ann, t, key)
+            insert(self.ben, t, key)
+        self.root.sql("DROP TABLE " + t)
+        wait_for(lambda: not os.path.exists(self.server.directory + "/data/storage/app/albums"))
 
 
 class Restarts(FilesCase):
