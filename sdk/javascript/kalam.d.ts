@@ -52,7 +52,7 @@ export interface SqlOptions {
   namespace?: string;
   signal?: AbortSignal;
   /** Uploads: `{cat: file}` for `FILE("cat")` in one INSERT or UPDATE. Not with `transaction`. */
-  files?: Record<string, Blob>;
+  files?: Record<string, Blob | ArrayBuffer | ArrayBufferView>;
   /** All statements of the text take effect, or none. */
   atomic?: boolean;
   /** `'begin'`, then what `Rows.transaction` was, until COMMIT or ROLLBACK. */

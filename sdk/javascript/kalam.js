@@ -36,13 +36,20 @@ async function answerOf(response, isGood) {
   throw new KalamError(message ?? `HTTP ${response.status}`, code, response.status, details);
 }
 
-const parameter = value => value instanceof Date ? value.toISOString() : typeof value === 'bigint' ? `${value}`
-  : Object(value) === value ? JSON.stringify(value) : value;
+function parameter(value) {
+  if (value instanceof Blob || value instanceof ArrayBuffer || value instanceof DataView) throw new TypeError('Bytes go into {files}, not args');
+  return value instanceof Date ? value.toISOString() : typeof value === 'bigint' ? `${value}`
+    : ArrayBuffer.isView(value) ? `[${value.join()}]` : Object(value) === value ? JSON.stringify(value) : value;
+}
 
 function formOf(fields, files) {
   const form = new FormData();
   for (const [name, value] of Object.entries(fields)) if (value != null) form.set(name, parameter(value));
-  for (const [name, file] of Object.entries(files)) form.set(`file:${name}`, file);
+  for (let [name, file] of Object.entries(files)) {
+    if (file instanceof ArrayBuffer || ArrayBuffer.isView(file)) file = new Blob([file]);
+    if (!(file instanceof Blob)) throw new TypeError(`files.${name} is not a Blob or bytes`);
+    form.set(`file:${name}`, file);
+  }
   return form;
 }
 
@@ -112,6 +119,7 @@ class Database {
   }
 
   async file(table, cell, {user, ...request} = {}) {
+    if (!cell) throw new TypeError('The cell has no file');
     const {sub, id} = typeof cell === 'string' ? JSON.parse(cell) : cell;
     const names = typeof table === 'string' ? table.split('.') : table;
     const path = [this.#options.namespace ?? 'default', ...names, sub, id].slice(-4).map(encodeURIComponent).join('/');

@@ -68,7 +68,9 @@ class Javascript(unittest.TestCase):
 
     def test_files(self):
         self.root.sql("CREATE USER TABLE js.photos (id INT PRIMARY KEY, image FILE)")
-        self.assertEqual(self.run_script("files.mjs"), ["meow", "ow", "A form cannot be part of a transaction", "FILE_NOT_FOUND: File not found"])
+        self.assertEqual(self.run_script("files.mjs"), ["meow", "ow", "A form cannot be part of a transaction", "FILE_NOT_FOUND: File not found",
+                                                        [255, 128], "[1,0.5]", "files.cat is not a Blob or bytes", "Bytes go into {files}, not args",
+                                                        "The cell has no file"])
 
     def test_options(self):
         self.root.sql("CREATE USER TABLE js.docs (id INT PRIMARY KEY, doc JSON)")

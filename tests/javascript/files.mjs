@@ -9,5 +9,11 @@ const seen = [await (await db.file('photos', image)).text(), await (await db.fil
 seen.push(await insert({transaction: 'begin'}).catch(error => error.message));
 await db.sql('DELETE FROM photos WHERE id = 1');
 seen.push(await db.file('photos', image).catch(error => `${error.code}: ${error.message}`));
+const [{image: bytes}] = await insert({files: {cat: Buffer.from([0, 255, 128, 1]).subarray(1, 3)}});
+seen.push([...new Uint8Array(await (await db.file('photos', bytes)).arrayBuffer())]);
+seen.push((await db.sql('SELECT $1 AS v', [new Float32Array([1, 0.5])]))[0].v);
+for (const wrong of [() => insert({files: {cat: undefined}}), () => db.sql('SELECT $1', [new Blob([])]), () => db.file('photos', null)]) {
+  seen.push(await wrong().catch(error => error.message));
+}
 console.log(JSON.stringify(seen));
 process.exit();
