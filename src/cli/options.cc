@@ -81,8 +81,8 @@ CLI::App* AddMcpCommand(CLI::App* app, McpOptions* options) {
   mcp->add_option("--max-result-bytes", options->max_result_bytes, "size of a tool's result")
       ->check(CLI::Range(size_t{16} << 10, size_t{4} << 20))
       ->capture_default_str();
-  mcp->add_option("--memory-table", options->memory_table, "where remember stores texts")
-      ->capture_default_str();
+  mcp->add_option("--memory-table", options->memory_table,
+                  "where remember stores texts; by default default.memories_<user>");
   CLI::Option* url = mcp->add_option(
       "--embeddings-url", options->embeddings_url,
       "OpenAI-compatible API, as http://localhost:11434/v1; its key is in KALAM_EMBEDDINGS_KEY");

@@ -29,7 +29,7 @@ struct McpOptions {
   std::vector<std::string> origins;
   bool read_only = false;
   size_t max_result_bytes = 65536;
-  std::string memory_table = "default.memories";
+  std::string memory_table;  // empty: one for each account
   std::string embeddings_url;
   std::string embeddings_model;
 };

@@ -75,6 +75,23 @@ Result<std::unique_ptr<client::LiveConnection>> Account::OpenLive() {
   });
 }
 
+Result<std::string> Account::MemoryTable(int stop) {
+  if (!settings().memory_table.empty()) return settings().memory_table;
+  // Only the server knows whose a token is.
+  KDB_ASSIGN_OR_RETURN(const Answer answer, Run({"SELECT CURRENT_USER()"}, stop));
+  if (answer.reply.results.empty()) return ExecutionError("The database named no user.");
+  const std::string name = answer.reply.results[0].Text(0, 0);
+  constexpr size_t kLongestPlainName = 48;
+  if (name.size() <= kLongestPlainName &&
+      name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos) {
+    return "default.memories_" + name;
+  }
+  // FNV-1a. The name of a table that exists depends on it, so it must never change.
+  uint64_t hash = 0xcbf29ce484222325;
+  for (const char c : name) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+  return fmt::format("default.memories_{:016x}", hash);
+}
+
 Result<Answer> Account::RunWith(const std::string& token, const Statement& statement, int stop) {
   client::HttpRequest request;
   request.method = "POST";

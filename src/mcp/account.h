@@ -56,6 +56,8 @@ class Account {
   // kUnavailable: no answer came.
   Result<Answer> Run(const Statement& statement, int stop);
   Result<std::unique_ptr<client::LiveConnection>> OpenLive();
+  // That of the settings, or else one with the name of the account.
+  Result<std::string> MemoryTable(int stop);
 
  private:
   Result<Answer> RunWith(const std::string& token, const Statement& statement, int stop);

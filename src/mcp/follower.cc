@@ -17,6 +17,10 @@ namespace {
 constexpr int64_t kPageRows = 20;
 constexpr std::chrono::milliseconds kFirstPause{100};
 constexpr std::chrono::milliseconds kLongestPause{2000};
+constexpr std::string_view kWhatIsFollowed =
+    "Only the rows of one table can be followed: SELECT columns FROM namespace.table [WHERE ...], "
+    "without joins, aggregates, GROUP BY, ORDER BY or LIMIT. Follow the table, and run this query "
+    "again when it has changed.";
 
 int64_t SeqOf(const json::object& row) {
   const std::string_view text = client::StringMember(row, "_seq");
@@ -110,6 +114,10 @@ Status Follower::Receive(client::Deadline deadline) {
       OnChange(event);
       return {};
     case Kind::kError:
+      // The server refuses this option, which the caller never gave, for a query that it runs anew.
+      if (event.code == "UNSUPPORTED" && event.message.find("last_rows") != std::string::npos) {
+        return ExecutionError(kWhatIsFollowed);
+      }
       if (event.code != "RESUME_TOO_OLD") return ExecutionError(event.message);
       reload_ = true;
       return {ErrorCode::kRetry, event.message};

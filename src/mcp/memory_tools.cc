@@ -91,8 +91,7 @@ Result<json::array> VectorOf(const ToolCall& call) {
 
 // False: the user sees no such table. A table of another type is an error, because other users could
 // read its memories. Every call asks, since a table can be dropped and created again.
-Result<bool> HasMemoryTable(const ToolCall& call) {
-  const std::string& name = call.account.settings().memory_table;
+Result<bool> HasMemoryTable(const ToolCall& call, const std::string& name) {
   const size_t dot = name.find('.');
   const std::string space = QuotedTable(dot == std::string::npos ? "default" : name.substr(0, dot));
   KDB_ASSIGN_OR_RETURN(const Answer answer,
@@ -114,8 +113,7 @@ Result<bool> HasMemoryTable(const ToolCall& call) {
       fmt::format("The namespace of the memory table {} has too many tables.", name));
 }
 
-Status CreateMemoryTable(const ToolCall& call, size_t dimensions) {
-  const std::string& name = call.account.settings().memory_table;
+Status CreateMemoryTable(const ToolCall& call, const std::string& name, size_t dimensions) {
   const std::string table = QuotedTable(name);
   Statement create{
       fmt::format("CREATE TABLE IF NOT EXISTS {} (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), "
@@ -131,7 +129,7 @@ Status CreateMemoryTable(const ToolCall& call, size_t dimensions) {
         name, created.status().message(), create.sql));
   }
   // Somebody else may have created a table of that name first.
-  KDB_ASSIGN_OR_RETURN(const bool usable, HasMemoryTable(call));
+  KDB_ASSIGN_OR_RETURN(const bool usable, HasMemoryTable(call, name));
   if (!usable) {
     return ExecutionError(
         fmt::format("The memory table {} is not a USER table that you may read.", name));
@@ -144,9 +142,9 @@ Status CreateMemoryTable(const ToolCall& call, size_t dimensions) {
 }
 
 // The server tells ordinary users little about why a statement failed, so look for the usual reason.
-Status ExplainFailure(const ToolCall& call, size_t dimensions, const Status& failure) {
+Status ExplainFailure(const ToolCall& call, const std::string& name, size_t dimensions,
+                      const Status& failure) {
   if (failure.code() != ErrorCode::kExecution) return failure;
-  const std::string& name = call.account.settings().memory_table;
   const Result<Answer> answer =
       call.account.Run({"DESCRIBE TABLE " + QuotedTable(name)}, call.stop);
   if (!answer.ok() || answer->reply.results.empty()) return failure;
@@ -168,36 +166,38 @@ Status ExplainFailure(const ToolCall& call, size_t dimensions, const Status& fai
 
 ToolResult Remember(const ToolCall& call) {
   KDB_ASSIGN_OR_RETURN(const json::array vector, VectorOf(call));
+  KDB_ASSIGN_OR_RETURN(const std::string name, call.account.MemoryTable(call.stop));
   const json::value* tag = call.arguments.if_contains("tag");
   Statement insert{
       fmt::format("INSERT INTO {} (content, tag, embedding) VALUES ($1, $2, $3) RETURNING id",
-                  QuotedTable(call.account.settings().memory_table)),
+                  QuotedTable(name)),
       {call.arguments.at("text"), tag != nullptr ? *tag : json::value(),
        client::CompactJson(vector)}};
   insert.writes = true;
-  KDB_ASSIGN_OR_RETURN(const bool exists, HasMemoryTable(call));
-  if (!exists) KDB_RETURN_IF_ERROR(CreateMemoryTable(call, vector.size()));
+  KDB_ASSIGN_OR_RETURN(const bool exists, HasMemoryTable(call, name));
+  if (!exists) KDB_RETURN_IF_ERROR(CreateMemoryTable(call, name, vector.size()));
   const Result<Answer> answer = call.account.Run(insert, call.stop);
-  if (!answer.ok()) return ExplainFailure(call, vector.size(), answer.status());
+  if (!answer.ok()) return ExplainFailure(call, name, vector.size(), answer.status());
   if (answer->reply.results.empty()) return ExecutionError("The database returned no id.");
   return json::object{{"id", answer->reply.results[0].Text(0, 0)}};
 }
 
 ToolResult Recall(const ToolCall& call) {
   KDB_ASSIGN_OR_RETURN(const json::array vector, VectorOf(call));
+  KDB_ASSIGN_OR_RETURN(const std::string name, call.account.MemoryTable(call.stop));
   const json::value* tag = call.arguments.if_contains("tag");
-  Statement select{fmt::format(
-      "SELECT id, content, tag, created_at, COSINE_DISTANCE(embedding, $1) FROM {} {} "
-      "ORDER BY COSINE_DISTANCE(embedding, $1) LIMIT {}",
-      QuotedTable(call.account.settings().memory_table), tag != nullptr ? "WHERE tag = $2" : "",
-      client::IntMember(call.arguments, "limit"))};
+  Statement select{
+      fmt::format("SELECT id, content, tag, created_at, COSINE_DISTANCE(embedding, $1) FROM {} {} "
+                  "ORDER BY COSINE_DISTANCE(embedding, $1) LIMIT {}",
+                  QuotedTable(name), tag != nullptr ? "WHERE tag = $2" : "",
+                  client::IntMember(call.arguments, "limit"))};
   select.params.emplace_back(client::CompactJson(vector));
   if (tag != nullptr) select.params.push_back(*tag);
   json::object result{{"memories", json::array()}};
-  KDB_ASSIGN_OR_RETURN(const bool exists, HasMemoryTable(call));
+  KDB_ASSIGN_OR_RETURN(const bool exists, HasMemoryTable(call, name));
   if (!exists) return result;  // nothing was remembered yet
   const Result<Answer> answer = call.account.Run(select, call.stop);
-  if (!answer.ok()) return ExplainFailure(call, vector.size(), answer.status());
+  if (!answer.ok()) return ExplainFailure(call, name, vector.size(), answer.status());
   ResultRoom room(call.account.settings());
   if (answer->cut) result["truncated"] = true;
   for (const client::SqlResult& found : answer->reply.results) {
@@ -222,11 +222,11 @@ ToolResult Recall(const ToolCall& call) {
 }
 
 ToolResult Forget(const ToolCall& call) {
-  Statement remove{fmt::format("DELETE FROM {} WHERE id = $1",
-                               QuotedTable(call.account.settings().memory_table))};
+  KDB_ASSIGN_OR_RETURN(const std::string name, call.account.MemoryTable(call.stop));
+  Statement remove{fmt::format("DELETE FROM {} WHERE id = $1", QuotedTable(name))};
   remove.params.push_back(call.arguments.at("id"));
   remove.writes = true;
-  KDB_ASSIGN_OR_RETURN(const bool exists, HasMemoryTable(call));
+  KDB_ASSIGN_OR_RETURN(const bool exists, HasMemoryTable(call, name));
   if (exists) {
     KDB_ASSIGN_OR_RETURN(const Answer answer, call.account.Run(remove, call.stop));
     if (!answer.reply.results.empty() && answer.reply.results[0].row_count > 0) {

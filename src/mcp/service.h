@@ -24,7 +24,7 @@ struct Settings {
   std::string version;     // of the program
   bool read_only = false;  // the tools that write are not offered
   size_t max_result_bytes = 0;
-  std::string memory_table;  // namespace.table
+  std::string memory_table;  // namespace.table; empty: one for each account
   std::optional<EmbeddingsSource> embeddings;
 };
 

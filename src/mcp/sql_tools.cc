@@ -120,6 +120,16 @@ ToolResult RunSql(const ToolCall& call, bool writes) {
   return all;
 }
 
+// `table` is quoted, with or without its namespace.
+Statement IndexesOf(std::string table) {
+  std::erase(table, '"');
+  if (table.find('.') == std::string::npos) table.insert(0, "default.");
+  Statement select{
+      "SELECT indexdef FROM pg_catalog.pg_indexes WHERE schemaname || '.' || tablename = $1"};
+  select.params.emplace_back(table);
+  return select;
+}
+
 }  // namespace
 
 ToolResult ListTables(const ToolCall& call) {
@@ -144,19 +154,35 @@ ToolResult DescribeTable(const ToolCall& call) {
   const std::string table = QuotedTable(client::StringMember(call.arguments, "table"));
   KDB_ASSIGN_OR_RETURN(const Answer answer,
                        call.account.Run({"DESCRIBE TABLE " + table}, call.stop));
-  return Listed(call, answer, "columns", "There are more columns: see information_schema.columns.",
-                [](const client::SqlResult& result, size_t row) {
-                  json::object column;
-                  const std::string name = result.TextOf(row, "column_name");
-                  if (client::IsSystemColumn(name)) return column;
-                  column["name"] = name;
-                  column["type"] = result.TextOf(row, "data_type");
-                  column["nullable"] = result.TextOf(row, "is_nullable") == "true";
-                  if (result.TextOf(row, "is_primary_key") == "true") column["primary_key"] = true;
-                  SetUnlessEmpty(&column, "default", result.TextOf(row, "column_default"));
-                  SetUnlessEmpty(&column, "comment", result.TextOf(row, "column_comment"));
-                  return column;
-                });
+  json::object described =
+      Listed(call, answer, "columns", "There are more columns: see information_schema.columns.",
+             [](const client::SqlResult& result, size_t row) {
+               json::object column;
+               const std::string name = result.TextOf(row, "column_name");
+               if (client::IsSystemColumn(name)) return column;
+               column["name"] = name;
+               column["type"] = result.TextOf(row, "data_type");
+               column["nullable"] = result.TextOf(row, "is_nullable") == "true";
+               if (result.TextOf(row, "is_primary_key") == "true") column["primary_key"] = true;
+               SetUnlessEmpty(&column, "default", result.TextOf(row, "column_default"));
+               SetUnlessEmpty(&column, "comment", result.TextOf(row, "column_comment"));
+               return column;
+             });
+  if (described.contains("truncated")) return described;
+  KDB_ASSIGN_OR_RETURN(const Answer indexes, call.account.Run(IndexesOf(table), call.stop));
+  ResultRoom room(call.account.settings());
+  json::array definitions;
+  bool whole = room.Take(described) && !indexes.cut;
+  for (const client::SqlResult& result : indexes.reply.results) {
+    for (size_t row = 0; whole && result.rows() != nullptr && row < result.rows()->size(); ++row) {
+      const json::value definition(result.Text(row, 0));
+      whole = room.Take(definition);
+      if (whole) definitions.push_back(definition);
+    }
+  }
+  described["indexes"] = std::move(definitions);
+  if (!whole) MarkTruncated(&described, "There are more indexes: see pg_catalog.pg_indexes.");
+  return described;
 }
 
 ToolResult Query(const ToolCall& call) { return RunSql(call, /*writes=*/false); }

@@ -30,12 +30,16 @@ constexpr Tool kTools[] = {
      "your own rows; a 'shared' table has the same rows for everybody who may see them.",
      "[]", R"({"namespace": {"type": "string", "description": "Only tables of this namespace."}})"},
     {"describe_table", Effect::kReads, DescribeTable,
-     "Shows the columns of a table with their types, keys, defaults and comments.", R"(["table"])",
-     R"({"table": {"type": "string", "description": "namespace.table"}})"},
+     "Shows the columns of a table with their types, keys, defaults and comments, and its indexes "
+     "other than those of vectors.",
+     R"(["table"])", R"({"table": {"type": "string", "description": "namespace.table"}})"},
     {"query", Effect::kReads, Query,
      "Runs SQL that only reads (PostgreSQL's dialect) and returns the rows. The database refuses "
      "anything that would change data. Write tables as namespace.table. BIGINT and DECIMAL values "
-     "come as strings.",
+     "come as strings. Nearest vectors: ORDER BY COSINE_DISTANCE(column, $1) LIMIT 10. Words: "
+     "WHERE "
+     "to_tsvector('english', column) @@ websearch_to_tsquery($1), best first with ORDER BY "
+     "ts_rank(the same document, the same query) DESC LIMIT 10.",
      R"(["sql"])",
      R"({"sql": {"type": "string", "description": "A statement, with $1, $2, ... for values."},
          "params": {"type": "array", "items": {}, "description": "The values of $1, $2, ..."},

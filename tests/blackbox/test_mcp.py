@@ -106,6 +106,22 @@ class TestMcpTools(McpCase):
         self.ann.sql("INSERT INTO app.drafts VALUES (2)")
         self.assertEqual(pipe.tool("wait_for_changes", sql=sql, cursor=result["cursor"])["changes"], [{"type": "written", "row": {"id": 2}}])
 
+    def test_each_account_has_a_memory_table_of_its_own(self):
+        self.new_user("Cat@example.org")
+        ann, cat = self.pipe(), self.pipe(command=self.stdio_command(user="Cat@example.org"))
+        ann.tool("remember", text="east", vector=[1, 0])
+        cat.tool("remember", text="up", vector=[0, 0, 1])
+        self.ann.sql("DROP TABLE default.memories_ann")
+        self.assertEqual([m["text"] for m in cat.tool("recall", vector=[0, 0, 1])["memories"]], ["up"])
+
+    def test_an_assistant_learns_of_indexes_and_of_what_it_can_follow(self):
+        self.root.sql("CREATE USER TABLE default.texts (id INT PRIMARY KEY, body TEXT); CREATE INDEX ON default.texts USING GIN (to_tsvector('english', body))")
+        pipe = self.pipe()
+        for table in ("default.texts", "Texts"):
+            self.assertIn("to_tsvector('english', body)", pipe.tool("describe_table", table=table)["indexes"][1])
+        for more in ({}, {"cursor": "1"}):
+            self.assertIn("Only the rows of one table", pipe.refused("wait_for_changes", sql="SELECT body, count(*) FROM app.notes GROUP BY body", timeout_seconds=0, **more))
+
     def test_memory_says_what_it_lacks(self):
         pipe = self.pipe("--memory-table", "app.points")
         self.assertIn("--embeddings-url", pipe.refused("remember", text="east"))
@@ -215,12 +231,12 @@ class TestMcpCluster(KalamCase):
         pipe = Pipe(self.command("mcp", url="http://127.0.0.1:%d" % follower.port), self.environment())
         self.addCleanup(pipe.close)
         pipe.tool("remember", text="east", vector=[1, 0])
-        sql = "SELECT content FROM default.memories"
+        sql = "SELECT content FROM default.memories_root"
         # Live queries are answered from the node's own copy, which may be behind.
         until(lambda: pipe.ask("tools/call", name="wait_for_changes", arguments={"sql": sql, "cursor": "0"})["result"].get("structuredContent"),
               "the follower has the row")
         cursor = pipe.tool("wait_for_changes", sql=sql, timeout_seconds=0)["cursor"]
-        self.assertIn("read-only", pipe.refused("query", sql="DELETE FROM default.memories WHERE id > 0"))
+        self.assertIn("read-only", pipe.refused("query", sql="DELETE FROM default.memories_root WHERE id > 0"))
         pipe.tool("remember", text="north", vector=[0, 1])
         self.assertEqual(pipe.tool("wait_for_changes", sql=sql, cursor=cursor)["changes"][-1]["row"]["content"], "north")
         self.assertEqual(pipe.tool("recall", vector=[0, 2])["memories"][0]["text"], "north")
