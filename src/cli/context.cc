@@ -14,6 +14,7 @@
 #include "client/json.h"
 #include "client/namespace_switch.h"
 #include "client/system_columns.h"
+#include "client/text.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -86,7 +87,7 @@ void NoteTransaction(Context* context, std::string_view sql,
 }
 
 Result<client::SqlReply> Send(Context* context, std::string_view sql) {
-  if (sql.find("file(") != std::string_view::npos) {
+  if (AsciiLower(sql).find("file(") != std::string_view::npos) {
     KDB_ASSIGN_OR_RETURN(const client::FileCalls files, client::TakeFileCalls(sql));
     if (!files.calls.empty()) {
       Result<client::SqlReply> reply = ExecuteWithFiles(context, files);

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <filesystem>
@@ -28,6 +29,8 @@ namespace {
 // A request holds at most so much, or one row; the server takes 1 MiB of SQL.
 constexpr size_t kBatchRows = 500;
 constexpr size_t kBatchBytes = 256u << 10;
+// The server names this setting when it refuses a statement for the number of its writes.
+constexpr std::string_view kTooManyWrites = "execution.max_user_writes";
 // Of a file that is read as a whole.
 constexpr uint64_t kMaxJsonFileBytes = 256u << 20;
 constexpr std::string_view kStandardInput = "/dev/stdin";
@@ -256,41 +259,56 @@ class Batch {
       text += row.values[i] ? client::QuoteLiteral(*row.values[i]) : "NULL";
     }
     text += ')';
-    if (rows_ == kBatchRows || sql_.size() + text.size() > kBatchBytes || row.columns != columns_) {
+    if (rows_.size() >= most_rows_ || bytes_ + text.size() > kBatchBytes ||
+        row.columns != columns_) {
       KDB_RETURN_IF_ERROR(Send());
-    }
-    if (rows_ == 0) {
       columns_ = std::move(row.columns);
-      std::string names;
-      for (const std::string& column : columns_) {
-        names += (names.empty() ? "" : ", ") + client::QuoteName(column);
-      }
-      sql_ = fmt::format("INSERT INTO {} ({}) VALUES ", table_, names);
-    } else {
-      sql_ += ", ";
     }
-    sql_ += text;
-    ++rows_;
+    bytes_ += text.size() + 2;
+    rows_.push_back(std::move(text));
     return Status::Ok();
   }
 
+  // Halves the requests, from then on, while the account may not write so much at once.
   Status Send() {
-    if (rows_ == 0) return Status::Ok();
-    KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, Execute(context_, sql_));
-    KDB_RETURN_IF_ERROR(reply.ToStatus());
-    sent_ += std::exchange(rows_, 0);
+    while (!rows_.empty()) {
+      const size_t count = std::min(rows_.size(), most_rows_);
+      const bool may_repeat = count > 1 && context_->transaction.empty();
+      KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, Execute(context_, InsertOf(count)));
+      const Status status = reply.ToStatus();
+      if (may_repeat && status.message().find(kTooManyWrites) != std::string_view::npos) {
+        most_rows_ = count / 2;
+        continue;
+      }
+      KDB_RETURN_IF_ERROR(status);
+      rows_.erase(rows_.begin(), rows_.begin() + static_cast<ptrdiff_t>(count));
+      sent_ += count;
+    }
+    bytes_ = 0;
     return Status::Ok();
   }
 
   [[nodiscard]] uint64_t sent() const { return sent_; }
-  [[nodiscard]] uint64_t waiting() const { return rows_; }
+  [[nodiscard]] uint64_t waiting() const { return std::min(rows_.size(), most_rows_); }
 
  private:
+  // Of the first `count` rows.
+  [[nodiscard]] std::string InsertOf(size_t count) const {
+    std::string names;
+    for (const std::string& column : columns_) {
+      names += (names.empty() ? "" : ", ") + client::QuoteName(column);
+    }
+    std::string sql = fmt::format("INSERT INTO {} ({}) VALUES ", table_, names);
+    for (size_t i = 0; i < count; ++i) sql.append(i == 0 ? "" : ", ").append(rows_[i]);
+    return sql;
+  }
+
   Context* context_;
   std::string table_;
   std::vector<std::string> columns_;
-  std::string sql_;
-  uint64_t rows_ = 0;
+  std::vector<std::string> rows_;  // each in parentheses
+  size_t bytes_ = 0;
+  size_t most_rows_ = kBatchRows;
   uint64_t sent_ = 0;
 };
 

@@ -50,8 +50,8 @@ class CallReader {
     FileCalls found;
     size_t copied = 0;
     while (Next()) {
-      const bool called =
-          !follows_name_ && Is(SqlPieceKind::kWord, "file") && sql_.substr(piece_.end, 1) == "(";
+      const bool called = !follows_name_ && piece_.kind == SqlPieceKind::kWord &&
+                          sql_.substr(piece_.end, 1) == "(" && AsciiLower(Text()) == "file";
       follows_name_ = Names();
       if (!called) continue;
       const size_t begin = piece_.begin;
@@ -89,7 +89,8 @@ class CallReader {
     if (Is(SqlPieceKind::kPunctuation, ".")) return true;
     if (piece_.kind != SqlPieceKind::kWord) return false;
     const std::string word = AsciiLower(Text());
-    return word == "into" || word == "table" || word == "exists";
+    return word == "into" || word == "table" || word == "exists" || word == "references" ||
+           word == "on" || word == "view" || word == "with" || word == "copy";
   }
 
   Result<FileCall> Call() {
@@ -178,8 +179,8 @@ Form BuildForm(std::string_view sql, std::string_view params_json, std::string_v
   field("namespace_id", namespace_id);
   for (const FilePart& file : files) {
     begin("file:" + file.placeholder,
-          fmt::format("; filename={}\r\nContent-Type: {}", HeaderQuoted(file.file_name),
-                      file.mime.empty() ? "application/octet-stream" : file.mime));
+          fmt::format("; filename={}{}{}", HeaderQuoted(file.file_name),
+                      file.mime.empty() ? "" : "\r\nContent-Type: ", file.mime));
     form.body += file.content;
     form.file_ends.push_back(form.body.size());
     form.body += "\r\n";

@@ -23,7 +23,7 @@ struct FileCalls {
 // Files in one statement.
 inline constexpr size_t kMaxFileCalls = 64;
 
-// Looks outside strings, quoted names and comments, for the word in lower case and a bracket right
+// Looks outside strings, quoted names and comments, for the word in any case and a bracket right
 // behind it. Error: `Parse error: Invalid file() syntax: ...`.
 Result<FileCalls> TakeFileCalls(std::string_view sql);
 
@@ -31,7 +31,7 @@ Result<FileCalls> TakeFileCalls(std::string_view sql);
 struct FilePart {
   std::string placeholder;
   std::string file_name;  // as the server may show it
-  std::string mime;       // empty: application/octet-stream
+  std::string mime;       // empty: the server finds it out
   std::string content;
 };
 

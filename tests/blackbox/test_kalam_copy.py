@@ -34,6 +34,13 @@ class TestCopy(ServedCase):
             self.assertEqual(self.ok("-c", "\\copy default.copy FROM '~/%s';" % name), "3 rows copied\n")
             self.assertEqual(self.rows("copy"), self.rows("origin"), name)
 
+    def test_batches_shrink_to_what_the_account_may_write(self):
+        self.root.sql("CREATE USER 'writer' WITH PASSWORD 'a-long-Password-1' ROLE user; CREATE USER TABLE default.notes (id INT PRIMARY KEY, body TEXT);"
+                      "CREATE INDEX ON default.notes USING GIN (to_tsvector('simple', body))")
+        path = self.write("notes.csv", "id,body\n" + "".join("%d,%s\n" % (i, " ".join("w%d" % n for n in range(60))) for i in range(201)))
+        self.assertEqual(self.ok("--user", "writer", "--password", "a-long-Password-1", "-c", "\\copy default.notes FROM %s" % path, login=False), "201 rows copied\n")
+        self.assertEqual(len(self.server.login("writer", "a-long-Password-1").rows("SELECT id FROM default.notes")), 201)
+
     def test_many_rows_and_the_place_of_an_error(self):
         self.table("copy")
         path = self.write("many.txt", "id,b\n" + "".join("%d,row %d\n" % (i, i) for i in range(1200)) + "x,y\n")

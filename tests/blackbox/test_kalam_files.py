@@ -73,7 +73,7 @@ class TestKalamUploads(ServedCase):
         content = bytes(range(256)) * 300
         one = self.write("My photo.png", content)
         self.write("b.txt", "text")
-        sql = "INSERT INTO a.b (f, g, note) VALUES (file('%s', 'image/png'), file('~/b.txt'), 'not file(''x'')')" % one
+        sql = "INSERT INTO a.b (f, g, note) VALUES (file('%s', 'image/png'), FILE('~/b.txt'), 'not file(''x'')')" % one
         self.ok("--token", "x", "-c", sql, login=False, url=server.url)
         head, body = received[0]
         self.assertRegex(head, "(?i)content-type: multipart/form-data; boundary=")
@@ -83,13 +83,13 @@ class TestKalamUploads(ServedCase):
         self.assertTrue(parts[0].endswith(
             b"\r\n\r\nINSERT INTO a.b (f, g, note) VALUES (FILE(\"My_photo.png\"), FILE(\"b.txt\"), 'not file(''x'')')"), parts[0])
         self.assertIn(b'name="file:My_photo.png"; filename="My photo.png"\r\nContent-Type: image/png\r\n\r\n' + content, parts[1])
-        self.assertIn(b'name="file:b.txt"; filename="b.txt"\r\nContent-Type: application/octet-stream\r\n\r\ntext', parts[2])
+        self.assertIn(b'name="file:b.txt"; filename="b.txt"\r\n\r\ntext', parts[2])
 
     def test_the_server_reads_the_form(self):
         content = b"\x00\r\n--kalam\r\n" * 100000
         path = self.write("x.bin", content)
         self.root.sql("CREATE USER TABLE default.sent (id INT PRIMARY KEY, f FILE)")
-        self.ok("-c", "INSERT INTO sent VALUES (1, file('%s'))" % path)
+        self.ok("-c", "INSERT INTO sent VALUES (1, FILE('%s'))" % path)
         self.assertEqual(download(self.root, "default.sent", self.root.value("SELECT f FROM default.sent"))[2], content)
 
     def test_what_cannot_be_sent_is_said_before_anything_is(self):

@@ -38,7 +38,7 @@ TEST(FileCalls, AreNotLookedForInTextsNamesAndComments) {
            "SELECT 1 -- file('x')",
            "SELECT /* file('x') */ 1",
            "SELECT $$file('x')$$",
-           "SELECT FILE('x')",
+           "CREATE INDEX ON File(id)",
            "SELECT profile('x')",
            "SELECT file FROM t",
            "SELECT a.file(1)",
@@ -81,7 +81,7 @@ TEST(BuildForm, HoldsEveryPartBetweenItsBoundaries) {
                 "\r\nContent-Disposition: form-data; name=\"params\"\r\n\r\n[1]\r\n" + line +
                 "\r\nContent-Disposition: form-data; name=\"namespace_id\"\r\n\r\nns\r\n" + line +
                 "\r\nContent-Disposition: form-data; name=\"file:a.txt\"; "
-                "filename=\"a \\\"b\\\"__.txt\"\r\nContent-Type: application/octet-stream\r\n\r\n" +
+                "filename=\"a \\\"b\\\"__.txt\"\r\n\r\n" +
                 std::string("x\0y", 3) + "\r\n" + line + "--\r\n");
   ASSERT_EQ(form.file_ends.size(), 1u);
   EXPECT_EQ(form.body.substr(form.file_ends[0] - 3, 3), std::string("x\0y", 3));
