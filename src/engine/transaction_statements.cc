@@ -51,12 +51,14 @@ Status CheckWriteCount(const EngineDeps& deps, const Scope& caller,
                        const std::vector<shard::RowCommand>& rows) {
   const uint64_t most = deps.config->execution.max_user_writes;
   if (most == 0 || caller.actor_role >= Role::kService) return {};
-  uint64_t writes = 0;
+  uint64_t changed = 0, writes = 0;
   for (const shard::RowCommand& part : rows) {
+    changed += part.writes.size();
     writes += part.writes.size() * part.table->writes_per_row();
     for (const shard::RowWrite& w : part.writes) writes += catalog::WritesOfWords(w.words);
   }
-  return writes > most ? query::TooManyWrites(most) : Status();
+  // One row cannot be split, and the limits of rows and documents bound it.
+  return changed > 1 && writes > most ? query::TooManyWrites(most) : Status();
 }
 
 std::string TransactionStarted(std::string_view id) {

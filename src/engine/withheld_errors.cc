@@ -31,6 +31,26 @@ bool IsAboutColumnsOrKeys(std::string_view message) {
   return false;
 }
 
+// The kind of a common mistake, without the values in its message: those may come from any row.
+std::string_view WithoutValues(std::string_view message) {
+  struct Mistake {
+    std::string_view sign, told;
+  };
+  static constexpr Mistake kMistakes[] = {
+      {"syntax error in tsquery",
+       "syntax error in tsquery: put &, | or <-> between words, or use websearch_to_tsquery"},
+      {"syntax error in tsvector", "syntax error in tsvector"},
+      {"string is too long for tsvector", "string is too long for tsvector"},
+      {"text search configuration \"", "text search configuration does not exist"},
+      {"dimension mismatch", "dimension mismatch: the vectors have different lengths"},
+      {"dimensions mismatch", "dimension mismatch: the vectors have different lengths"},
+      {"failed to parse JSON query vector", "a vector is the text of a JSON array of numbers"}};
+  for (const Mistake& mistake : kMistakes) {
+    if (message.find(mistake.sign) != std::string_view::npos) return mistake.told;
+  }
+  return "SQL statement failed";
+}
+
 }  // namespace
 
 std::string_view WithheldAs(const Status& status, Role reader) {
@@ -39,7 +59,8 @@ std::string_view WithheldAs(const Status& status, Role reader) {
   if (IsUnknownTable(status)) return "Table not found, or not yours to read";
   switch (status.code()) {
     case ErrorCode::kExecution:
-      return IsAboutColumnsOrKeys(status.message()) ? std::string_view() : "SQL statement failed";
+      return IsAboutColumnsOrKeys(status.message()) ? std::string_view()
+                                                    : WithoutValues(status.message());
     case ErrorCode::kStorage:
     case ErrorCode::kCorruption:
     case ErrorCode::kInternal:

@@ -229,6 +229,13 @@ Status WriteMemory::Add(const catalog::TableInfo& table, const shard::RowWrite& 
                         const StoredRow* old) {
   bytes_ += sizeof(write) + write.key.size() + write.row.size() + write.replaced.size();
   writes_ += table.writes_per_row();
+  if (first_table_ != nullptr) {
+    several_rows_ =
+        several_rows_ || first_table_ != &table || write.key.empty() || write.key != first_key_;
+  } else if (max_writes_ != 0) {
+    first_table_ = &table;
+    first_key_ = write.key;
+  }
   if (!table.indexes.empty()) {
     constexpr size_t kBytesOfEntry = 256;  // a longer one counts as several
     size_t entries = 2 * table.indexes.size() * write.key.size();
@@ -261,7 +268,7 @@ Status WriteMemory::AddWords(const catalog::TableInfo& table, const StoredRow* o
 }
 
 Status WriteMemory::Check() {
-  if (max_writes_ != 0 && writes_ > max_writes_) return TooManyWrites(max_writes_);
+  if (several_rows_ && writes_ > max_writes_) return TooManyWrites(max_writes_);
   if (bytes_ > limit_) return shard::WritesTooMuch(limit_);
   return claim_.Hold(bytes_) ? Status::Ok() : OutOfMemory();
 }

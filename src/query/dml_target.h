@@ -121,6 +121,10 @@ class WriteMemory {
 
   uint64_t limit_, max_writes_;
   uint64_t bytes_ = 0, writes_ = 0;
+  // max_writes_ does not hold for a single row, which may be added more than once.
+  const catalog::TableInfo* first_table_ = nullptr;
+  std::string first_key_;
+  bool several_rows_ = false;
   MemoryClaim claim_;
   WorkMeter* work_;
 };

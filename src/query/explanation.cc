@@ -101,12 +101,15 @@ Status Explanation::Table(const TableLookup& from, const ScanSpec& scan) {
     return {};
   }
   const catalog::TableInfo& table = *from.table;
+  const std::string best =
+      scan.ranking == nullptr
+          ? ""
+          : fmt::format("Best rows first, by index {}", table.indexes[scan.ranking->index].name);
+  // The index is then read instead of all rows.
+  const bool only_ranked = scan.ranking != nullptr && scan.path.kind == Path::kOwner;
   Line(depth_, fmt::format("Scan {} ({}), {}", table.qualified(), TableKindName(table.kind),
-                           PathText(table, scan)));
-  if (scan.ranking != nullptr) {
-    Line(depth_ + 1,
-         fmt::format("Best rows first, by index {}", table.indexes[scan.ranking->index].name));
-  }
+                           only_ranked ? best : PathText(table, scan)));
+  if (scan.ranking != nullptr && !only_ranked) Line(depth_ + 1, best);
   if (scan.predicate != nullptr && !scan.path.exact) {
     Line(depth_ + 1, "Filter while scanning: " + ExprText(*scan.predicate, table.schema.get()));
   }

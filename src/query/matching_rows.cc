@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "expr/ts_language.h"
 #include "query/index_range.h"
 #include "query/posting_walk.h"
 #include "query/row_rules.h"
@@ -175,15 +176,50 @@ class MatchingRows final : public RankedKeys {
   std::optional<Candidate> last_;  // that was given
 };
 
+// The text of which `document` is the to_tsvector in the default language, named or not; or null.
+const expr::Expr* TextInDefaultLanguage(const expr::Expr& document) {
+  if (document.node() != expr::Node::kCall || document.name() != "to_tsvector") return nullptr;
+  const std::vector<expr::ExprPtr>& args = document.args();
+  const bool is_default =
+      args.size() == 1 ||
+      (args[0]->node() == expr::Node::kConstant && !args[0]->constant().null() &&
+       args[0]->constant().datum().text() == expr::kDefaultLanguage);
+  return is_default ? args.back().get() : nullptr;
+}
+
+// Whether two expressions are the same, but for naming the default language.
+bool IsSameDocument(const expr::Expr& a, const expr::Expr& b) {
+  const expr::Expr* const text_a = TextInDefaultLanguage(a);
+  const expr::Expr* const text_b = TextInDefaultLanguage(b);
+  if (text_a != nullptr && text_b != nullptr)
+    return FingerprintOf(*text_a) == FingerprintOf(*text_b);
+  if (a.node() == expr::Node::kCall && b.node() == expr::Node::kCall && a.name() == b.name() &&
+      (a.name() == "setweight" || a.name() == "||") && MarkOf(a.type()) == TypeMark::kTsVector) {
+    return std::ranges::equal(
+        a.args(), b.args(),
+        [](const expr::ExprPtr& x, const expr::ExprPtr& y) { return IsSameDocument(*x, *y); });
+  }
+  return FingerprintOf(a) == FingerprintOf(b);
+}
+
 }  // namespace
 
 expr::ExprPtr QueryToMatch(const catalog::IndexInfo& index, const expr::Expr& condition) {
   if (condition.node() != expr::Node::kCall || condition.name() != "@@") return nullptr;
   const size_t at = MarkOf(condition.args()[0]->type()) == TypeMark::kTsQuery ? 0 : 1;
   const expr::ExprPtr& query = condition.args()[at];
-  const bool fits = MarkOf(query->type()) == TypeMark::kTsQuery && IsOfNoRow(*query) &&
-                    FingerprintOf(*condition.args()[1 - at]) == FingerprintOf(*index.terms[0].expr);
-  return fits ? query : nullptr;
+  if (!IsOfNoRow(*query)) return nullptr;
+  const expr::Expr& searched = *condition.args()[1 - at];
+  const expr::Expr& indexed = *index.terms[0].expr;
+  if (MarkOf(searched.type()) == TypeMark::kTsVector) {
+    return IsSameDocument(searched, indexed) ? query : nullptr;
+  }
+  // A text on the left stands for its to_tsvector, and one on the right for its plainto_tsquery.
+  const expr::Expr* const text = TextInDefaultLanguage(indexed);
+  if (text == nullptr || FingerprintOf(*text) != FingerprintOf(searched)) return nullptr;
+  if (MarkOf(query->type()) == TypeMark::kTsQuery) return query;
+  Result<expr::ExprPtr> words = expr::MakeCall("plainto_tsquery", {query});
+  return words.ok() ? words.Take() : nullptr;
 }
 
 bool IsRankOf(const ScanSpec& scan, const expr::Expr& order, const SortKey& key) {
@@ -196,8 +232,7 @@ bool IsRankOf(const ScanSpec& scan, const expr::Expr& order, const SortKey& key)
   for (size_t i = 0; i < args.size(); ++i) {
     if (i != document && !IsOfNoRow(*args[i])) return false;
   }
-  return FingerprintOf(*args[document]) ==
-             FingerprintOf(*scan.table->indexes[scan.path.index].terms[0].expr) &&
+  return IsSameDocument(*args[document], *scan.table->indexes[scan.path.index].terms[0].expr) &&
          FingerprintOf(*args[document + 1]) == FingerprintOf(*scan.path.keys[0]);
 }
 

@@ -25,6 +25,19 @@ class TestFullText(PgTest):
         self.assertEqual(self.found("red"), [3, 2, 4])
         self.assertEqual(self.found("cat"), [])
 
+    def test_the_default_language_need_not_be_named(self):
+        self.db.execute(INDEX)
+        for match, indexed, ids in (("to_tsvector(body) @@ to_tsquery('cats')", True, [1, 2]), ("body @@ to_tsquery('cats')", True, [1, 2]),
+                                    ("body @@ 'red cats'", True, [1]), ("to_tsvector('simple', body) @@ 'cats'", False, [1, 2]),
+                                    ("body::tsvector @@ 'cats'", False, [1, 2])):
+            sql = "SELECT id FROM t WHERE " + match
+            self.assertEqual(("full-text index" in str(self.rows("EXPLAIN " + sql)), [row[0] for row in self.rows(sql)]), (indexed, ids), match)
+        self.db.execute("CREATE INDEX ON t USING gin ((setweight(%s, 'A') || %s))" % (DOCUMENT, DOCUMENT))
+        for weight in "AB":
+            sql = "EXPLAIN SELECT id FROM t, to_tsquery('red') q WHERE {0} @@ q ORDER BY ts_rank({0}, q) DESC LIMIT 1"
+            plan = self.rows(sql.format("(setweight(to_tsvector(body), '%s') || to_tsvector(body))" % weight))
+            self.assertEqual("Best rows first" in str(plan), weight == "A")
+
     def test_tools_can_make_the_index_again(self):
         self.db.execute(INDEX)
         self.assertIn("USING gin ((%s))" % DOCUMENT, self.value("SELECT indexdef FROM pg_indexes WHERE indexname = 'words'"))

@@ -106,7 +106,7 @@ class Answers(VectorCase):
                 self.same(t, where=where, limit=t.random.choice([1, 10, 150]))
             settle(self.root)
         self.assertTrue(files(self.server))
-        self.assertIn("Best rows first, by index", str(self.root.rows("EXPLAIN " + t.query(), [t.vector()])))
+        self.assertIn("), Best rows first, by index", str(self.root.rows("EXPLAIN " + t.query(), [t.vector()])))
         self.assertNotIn("Best rows first", str(self.root.rows("EXPLAIN " + t.query(scan=True), [t.vector()])))
 
     def test_large_sets_find_nearly_all_by_each_metric(self):

@@ -66,7 +66,33 @@ ORDER BY ts_rank(to_tsvector('english', body), 'mous') DESC LIMIT 5
 user alice
 
 statement error execution.max_user_writes
+INSERT INTO docs (id, body, draft) SELECT 9 + n % 2, string_agg('w' || n, ' '), false FROM generate_series(1, 9000) AS g(n) GROUP BY 1
+
+# One row may have any number of words.
+statement count 1
 INSERT INTO docs (id, body, draft) SELECT 9, string_agg('w' || n, ' '), false FROM generate_series(1, 9000) AS g(n)
+
+statement count 1
+INSERT INTO docs (id, body) VALUES (9, '') ON CONFLICT (id) DO UPDATE SET body = docs.body || ' more'
+
+statement ok
+BEGIN; UPDATE docs SET body = replace(body, 'w', 'x') WHERE id = 9; COMMIT
+
+statement error execution.max_user_writes
+BEGIN; DELETE FROM docs WHERE id = 9; DELETE FROM docs WHERE id = 3; COMMIT
+
+statement count 1
+DELETE FROM docs WHERE id = 9
+
+# An ordinary account is told the kind of its mistake, and no value.
+statement error syntax error in tsquery: put &
+SELECT to_tsquery('fat cats')
+
+statement error text search configuration does not exist
+SELECT to_tsvector('klingon', 'a')
+
+statement error dimension mismatch
+SELECT id FROM docs ORDER BY cosine_distance(e, '[1,2,3]') LIMIT 1
 
 user root
 
