@@ -42,6 +42,12 @@ Result<std::string> StemRow(const IndexInfo& index, const StoredRow& row, WorkMe
   if (!frame.error.ok()) return std::move(frame.error);
   KDB_ASSIGN_OR_RETURN(const expr::TsVector document,
                        expr::ParseTsVector(text.null ? "" : text.text()));
+  // Every other write waits while the postings of a row are written.
+  constexpr size_t kMostPostings = 16 << 10;
+  if (document.lexemes.size() > kMostPostings) {
+    return ExecutionError(fmt::format("Index '{}' takes texts of {} different words at most",
+                                      index.name, kMostPostings));
+  }
   std::string postings, value;
   AppendVarint(&postings, document.lexemes.size());
   for (const expr::TsVector::Lexeme& lexeme : document.lexemes) {

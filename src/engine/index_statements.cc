@@ -25,6 +25,7 @@ namespace {
 constexpr std::string_view kIndexJob = "index";
 // Each makes every write to the table dearer.
 constexpr size_t kMaxIndexes = 32, kMaxIndexParts = 32;
+constexpr std::ptrdiff_t kMaxTextIndexes = 4;
 
 // The table that has an index of this name; null: none.
 Result<catalog::TablePtr> FindOwner(catalog::Catalog& catalog, const std::string& ns,
@@ -281,6 +282,11 @@ Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const 
     catalog::TableInfo wanted = *table;
     wanted.indexes.push_back(std::move(index));
     KDB_RETURN_IF_ERROR(CheckRoom(wanted.indexes.size()));
+    if (std::ranges::count(wanted.indexes, IndexMethod::kText, &catalog::IndexInfo::method) >
+        kMaxTextIndexes) {
+      return InvalidOperation(
+          fmt::format("A table may have {} full-text indexes", kMaxTextIndexes));
+    }
     KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
     catalog::TablePtr changed;
     KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,

@@ -70,6 +70,12 @@ class TestFullText(PgTest):
         self.assertIn("too many words", self.root.error(sql, words).message)
         self.assertEqual(self.server.login("reader").rows(sql, words), [])
 
+    def test_the_postings_of_one_row_are_bounded(self):
+        for i in range(4):
+            self.db.execute(INDEX.replace("words", "words%d" % i))
+        self.assertIn("4 full-text indexes", self.root.error(INDEX, ns="f").message)
+        self.assertIn("16384 different words", self.root.error("INSERT INTO f.t VALUES (9, $1)", [" ".join("w%d" % i for i in range(16385))]).message)
+
     def test_a_live_query_follows_a_search(self):
         self.db.execute(INDEX)
         live = Live(self.server, self.root.token)
