@@ -436,7 +436,7 @@ class TestLiveQueries(Traps):
     def test_trap_26_what_cannot_be_evaluated_or_is_too_deep_is_refused_when_subscribing(self):
         t = self.table(kind="USER")
         live = self.live()
-        for where in ("id IN (SELECT 1)", "EXISTS (SELECT 1)", "NOW() > '2020-01-01'", "RANDOM() < 2", "count(*) > 0", "row_number() OVER () = 1",
+        for where in ("NOW() > '2020-01-01'", "RANDOM() < 2", "count(*) > 0", "row_number() OVER () = 1",
                       "n = $1", "nothere = 1", "nofunction(id) = 1", "id", "v", "NOT " * 5000 + "true", "(" * 5000 + "true" + ")" * 5000,
                       " OR ".join("id = %d AND (v = 'x'" % i for i in range(700)) + ")" * 700):
             with self.assertRaises(SqlError, msg=where[:60]):
@@ -445,6 +445,10 @@ class TestLiveQueries(Traps):
         s = live.subscribe("SELECT * FROM %s WHERE %s" % (t, " OR ".join("id = %d" % i for i in range(400))))
         self.root.sql("INSERT INTO %s (id) VALUES (1000), (399)" % t)
         self.assertEqual([r["id"] for _, r in s.changes(1)], [399])
+        # A subquery is not dropped either: such a query runs again.
+        s = live.subscribe("SELECT * FROM %s WHERE id IN (SELECT 1)" % t)
+        self.root.sql("INSERT INTO %s (id) VALUES (0), (1)" % t)
+        self.assertEqual([r["id"] for _, r in s.changes(1)], [1])
 
     def test_trap_27_column_names_in_a_subscription_resolve_as_in_sql(self):
         t = self.table(kind="USER")
