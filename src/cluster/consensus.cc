@@ -304,8 +304,12 @@ Status Consensus::Receive(uint64_t from, std::string_view message, int64_t now) 
     }
     return {};
   }
-  // It may have promised a leader to vote for nobody else so soon, and does not remember.
-  if (received->message.type == RAFT_REQUEST_VOTE && now < votes_from_) return {};
+  // It may have promised a leader to vote for nobody else so soon, and does not remember. That
+  // promise never covers a candidate to whom the leader hands over.
+  if (received->message.type == RAFT_REQUEST_VOTE && now < votes_from_ &&
+      !received->message.request_vote.disrupt_leader) {
+    return {};
+  }
   // Too late. The library would look at a candidate's state that is not there.
   if (received->message.type == RAFT_REQUEST_VOTE_RESULT && role() != Role::kCandidate) return {};
   if (received->message.type == RAFT_APPEND_ENTRIES_RESULT) {
