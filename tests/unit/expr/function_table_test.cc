@@ -13,7 +13,7 @@ const std::set<std::string_view> kConstructs = {"coalesce",      "nullif",      
                                                 "greatest",      "least",           "mod",
                                                 "regexp_like",   "regexp_replace",  "regexp_count",
                                                 "regexp_substr", "cosine_distance", "dot_distance",
-                                                "l2_distance", "regexp_instr", "timezone"};
+                                                "l2_distance",   "regexp_instr",    "timezone"};
 
 TEST(FunctionTable, SaysRowEngineExactlyWhereThereIsCode) {
   for (const FunctionInfo& f : AllFunctions()) {
