@@ -38,7 +38,7 @@ uint64_t BytesOf(int fd) {
   return fstat(fd, &file) == 0 ? static_cast<uint64_t>(file.st_size) : 0;
 }
 
-void WriteAll(int fd, std::string_view text) {
+void WriteOrDrop(int fd, std::string_view text) {
   while (!text.empty()) {
     ssize_t n = ::write(fd, text.data(), text.size());
     if (n <= 0) return;  // a log that cannot be written must not stop the server
@@ -53,7 +53,7 @@ void Show(int fd, std::string_view text) {
   for (size_t at = 0; at < text.size(); at += kPage) {
     pollfd ready{fd, POLLOUT, 0};
     if (::poll(&ready, 1, 0) != 1 || (ready.revents & POLLOUT) == 0) return;
-    WriteAll(fd, text.substr(at, kPage));
+    WriteOrDrop(fd, text.substr(at, kPage));
   }
 }
 
@@ -159,7 +159,7 @@ void Logger::AppendToFile(std::string_view line) {
     bytes_ = BytesOf(fd_);  // somebody else may have cut it
     if (bytes_ + line.size() > most_bytes_) BeginNewFile();
   }
-  WriteAll(fd_, line);
+  WriteOrDrop(fd_, line);
   bytes_ += line.size();
 }
 

@@ -13,6 +13,7 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "base/descriptors.h"
 #include "cli/user_files.h"
 
 extern char** environ;

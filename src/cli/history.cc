@@ -15,6 +15,7 @@
 #include <filesystem>
 
 #include "base/bytes.h"
+#include "base/descriptors.h"
 #include "cli/user_files.h"
 #include "client/display_width.h"
 #include "client/text.h"

@@ -20,6 +20,7 @@
 #include <clocale>
 #include <cstring>
 
+#include "base/descriptors.h"
 #include "cli/completion.h"
 #include "cli/history_menu.h"
 #include "cli/meta_commands.h"

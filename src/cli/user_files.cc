@@ -14,6 +14,8 @@
 #include <fstream>
 #include <sstream>
 
+#include "base/descriptors.h"
+
 namespace kalamdb::cli {
 
 std::string HomeDirectory() {
@@ -37,16 +39,6 @@ std::string CredentialsPath() {
 
 std::string ExpandHome(const std::string& path) {
   return path.rfind("~/", 0) == 0 ? HomeDirectory() + path.substr(1) : path;
-}
-
-bool WriteAll(int fd, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t n = write(fd, bytes.data(), bytes.size());
-    if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return false;
-    bytes.remove_prefix(static_cast<size_t>(n));
-  }
-  return true;
 }
 
 bool FileExists(const std::string& path) {

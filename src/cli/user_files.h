@@ -17,8 +17,6 @@ std::string CredentialsPath();
 
 // "~/x" means x in the home directory.
 std::string ExpandHome(const std::string& path);
-// All of `bytes`, however often it takes; false with errno.
-bool WriteAll(int fd, std::string_view bytes);
 bool FileExists(const std::string& path);
 // "File error: Failed to read <path>: ..."
 Result<std::string> ReadFile(const std::string& path);

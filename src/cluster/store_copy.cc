@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "base/descriptors.h"
 #include "base/percent.h"
 #include "base/secret_file.h"
 #include "client/http_client.h"
@@ -57,12 +58,8 @@ struct File {
   File(const File&) = delete;
   File& operator=(const File&) = delete;
   Status Write(std::string_view bytes) const {
-    while (!bytes.empty()) {
-      const ssize_t n = write(fd, bytes.data(), bytes.size());
-      if (n < 0) return StorageError(fmt::format("write a copied file: {}", std::strerror(errno)));
-      bytes.remove_prefix(static_cast<size_t>(n));
-    }
-    return {};
+    if (WriteAll(fd, bytes)) return {};
+    return StorageError(fmt::format("write a copied file: {}", std::strerror(errno)));
   }
   const int fd;
 };

@@ -11,7 +11,6 @@
 namespace kalamdb::engine {
 namespace {
 
-constexpr size_t kLongUploadText = 64 << 10;
 constexpr int kMostDownloadAttempts = 8;
 
 Status BadFileRequest(std::string_view why) { return {ErrorCode::kInvalidInput, why}; }
@@ -42,7 +41,7 @@ Result<FileService::Target> FileService::FindTarget(
   KDB_ASSIGN_OR_RETURN(const std::vector<std::string_view> texts, sql::SplitBatch(text));
   if (texts.size() != 1) return BadFileRequest("File uploads require a single SQL statement");
   std::unique_lock long_text(deps_.workers->long_texts, std::defer_lock);
-  if (text.size() > kLongUploadText) long_text.lock();
+  if (text.size() > Workers::kLongText) long_text.lock();
   KDB_ASSIGN_OR_RETURN(const sql::Statement statement, sql::ParseStatement(texts[0], request.role));
   sql::TableName name;
   if (const auto* insert = std::get_if<sql::Insert>(&statement.body)) {

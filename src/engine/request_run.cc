@@ -14,7 +14,6 @@ namespace kalamdb::engine {
 
 namespace {
 
-constexpr size_t kLongText = 64 << 10;
 // Of a transaction on an I/O thread: each costs some microseconds, however little it does.
 constexpr size_t kMostAtOnce = 16;
 
@@ -212,7 +211,7 @@ void RequestRun::Finish() {
 }
 
 Status RequestRun::Parse() {
-  if (call_.request.sql.size() <= kLongText) return ParseAll();
+  if (call_.request.sql.size() <= Workers::kLongText) return ParseAll();
   const std::lock_guard lock(call_.deps.workers->long_texts);
   Status status = ParseAll();
   ReturnFreeHeap();

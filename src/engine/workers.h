@@ -23,6 +23,7 @@ struct Workers {
 
   // Held while a long text is parsed: its tree takes a hundred times its length and more.
   std::mutex long_texts;
+  static constexpr size_t kLongText = 64 << 10;  // bytes; a longer text is long
 
   WorkerPool statements;  // of ordinary accounts, by account
   WorkerPool admin;       // statements of dba and system accounts, and the server's own chores

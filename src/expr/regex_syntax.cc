@@ -17,8 +17,6 @@ namespace {
 // As PostgreSQL's.
 constexpr int kMaxRepetition = 255;
 
-bool IsLetter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
-
 // A character for itself, inside and outside of brackets: PCRE2 takes an escaped ASCII character
 // that is neither letter nor digit for that character.
 void AppendLiteral(std::string* out, std::string_view c) {

@@ -287,9 +287,7 @@ class TimeReader {
   }
 
  private:
-  static bool IsSeparator(char c) {
-    return c > 0 && !IsDigit(c) && (AsciiLower(c) < 'a' || AsciiLower(c) > 'z');
-  }
+  static bool IsSeparator(char c) { return c > 0 && !IsLetterOrDigit(c); }
   static bool Take(std::string_view* s, std::string_view upper) {
     if (!StartsWith(*s, upper)) return false;
     s->remove_prefix(upper.size());

@@ -8,9 +8,7 @@
 namespace kalamdb::expr {
 namespace {
 
-constexpr bool IsLatin(char c) { return AsciiLower(c) >= 'a' && AsciiLower(c) <= 'z'; }
-constexpr bool IsLatinOrDigit(char c) { return IsLatin(c) || IsDigit(c); }
-constexpr bool IsInName(char c) { return IsLatinOrDigit(c) || c == '_'; }
+constexpr bool IsInName(char c) { return IsLetterOrDigit(c) || c == '_'; }
 constexpr bool IsAmong(char c, std::string_view set) { return set.find(c) != set.npos; }
 constexpr bool IsInUrl(char c) { return c > ' ' && c < 0x7f && !IsAmong(c, "\"<>\\^`{|}"); }
 constexpr std::string_view kWhiteSpace = " \t\n\r\v\f";
@@ -60,10 +58,10 @@ class Tokenizer {
     const uint32_t c = DecodeChar(text_.substr(i), &n);
     return n > 1 && (IsAlphanumeric(c) || (within && c >= 0x300 && c < 0x370)) ? n : 0;
   }
-  bool BeginsWord(size_t i) { return IsLatinOrDigit(At(i)) || WideLetter(i, false) != 0; }
+  bool BeginsWord(size_t i) { return IsLetterOrDigit(At(i)) || WideLetter(i, false) != 0; }
   Letters LettersAndDigits(size_t begin) {
     for (Letters run{begin};;) {
-      if (const char c = At(run.end); IsLatinOrDigit(c)) {
+      if (const char c = At(run.end); IsLetterOrDigit(c)) {
         (IsDigit(c) ? run.digits : run.letters) = true;
         ++run.end;
       } else if (const size_t n = WideLetter(run.end, run.end > begin); n != 0) {
@@ -152,9 +150,9 @@ class Tokenizer {
   // digit; then perhaps a port. `labels`: where all labels end.
   size_t HostEnd(size_t i, size_t* labels) {
     size_t host = 0;
-    for (bool dotted = false; IsLatinOrDigit(At(i)); dotted = At(i++) == '.') {
-      const size_t letters = Skip(i, IsLatin);
-      *labels = Skip(letters, IsLatinOrDigit);
+    for (bool dotted = false; IsLetterOrDigit(At(i)); dotted = At(i++) == '.') {
+      const size_t letters = Skip(i, IsLetter);
+      *labels = Skip(letters, IsLetterOrDigit);
       if (dotted && letters == *labels && letters - i >= 2) host = letters;
       i = *labels;
       if (!IsAmong(At(i), ".-_")) break;
@@ -209,7 +207,7 @@ class Tokenizer {
   }
 
   size_t XmlNameEnd(size_t i) {
-    if (!IsLatin(At(i)) && !IsAmong(At(i), ":_")) return 0;
+    if (!IsLetter(At(i)) && !IsAmong(At(i), ":_")) return 0;
     return Skip(i, [](char c) { return IsInName(c) || IsAmong(c, ":.-"); });
   }
   size_t EntityEnd(size_t i) {

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "base/bytes.h"
 #include "client/json.h"
 
 namespace kalamdb::mcp {
@@ -86,10 +87,8 @@ Result<std::string> Account::MemoryTable(int stop) {
       name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos) {
     return "default.memories_" + name;
   }
-  // FNV-1a. The name of a table that exists depends on it, so it must never change.
-  uint64_t hash = 0xcbf29ce484222325;
-  for (const char c : name) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
-  return fmt::format("default.memories_{:016x}", hash);
+  // The name of a table that exists depends on this hash, so it must never change.
+  return fmt::format("default.memories_{:016x}", Fnv1a64(name));
 }
 
 Result<Answer> Account::RunWith(const std::string& token, const Statement& statement, int stop) {

@@ -9,6 +9,7 @@
 #include "client/json.h"
 #include "client/text.h"
 #include "mcp/tool.h"
+#include "types/data_type.h"
 
 namespace kalamdb::mcp {
 namespace json = boost::json;
@@ -16,7 +17,6 @@ namespace {
 
 constexpr size_t kMaxMemoryBytes = 8192;
 constexpr size_t kMaxTagBytes = 200;
-constexpr size_t kMaxDimensions = 8192;  // of an EMBEDDING column
 constexpr size_t kMaxEmbeddingAnswerBytes = 1u << 20;
 
 // A vector of zeros has no direction, and so no distance to others.
@@ -25,7 +25,7 @@ bool IsVector(const json::array& numbers) {
     return v.is_number() && std::abs(v.to_number<double>()) < 1e38;
   };
   const auto is_zero = [](const json::value& v) { return v.to_number<double>() == 0; };
-  return numbers.size() <= kMaxDimensions &&
+  return numbers.size() <= kMaxEmbeddingDimension &&
          std::all_of(numbers.begin(), numbers.end(), is_number) &&
          !std::all_of(numbers.begin(), numbers.end(), is_zero);
 }
@@ -76,8 +76,8 @@ Result<json::array> VectorOf(const ToolCall& call) {
   }
   if (const json::array* given = client::ArrayMember(call.arguments, "vector")) {
     if (IsVector(*given)) return *given;
-    return InvalidOperation(
-        fmt::format("'vector' must have 1 to {} numbers, not all of them 0.", kMaxDimensions));
+    return InvalidOperation(fmt::format("'vector' must have 1 to {} numbers, not all of them 0.",
+                                        kMaxEmbeddingDimension));
   }
   if (client::Trim(text).empty()) return InvalidOperation("'text' is missing or empty.");
   if (!call.account.settings().embeddings) {

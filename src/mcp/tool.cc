@@ -37,8 +37,7 @@ constexpr Tool kTools[] = {
      "Runs SQL that only reads (PostgreSQL's dialect) and returns the rows. The database refuses "
      "anything that would change data. Write tables as namespace.table. BIGINT and DECIMAL values "
      "come as strings. Nearest vectors: ORDER BY COSINE_DISTANCE(column, $1) LIMIT 10. Words: "
-     "WHERE "
-     "to_tsvector('english', column) @@ websearch_to_tsquery($1), best first with ORDER BY "
+     "WHERE to_tsvector('english', column) @@ websearch_to_tsquery($1), best first with ORDER BY "
      "ts_rank(the same document, the same query) DESC LIMIT 10.",
      R"(["sql"])",
      R"({"sql": {"type": "string", "description": "A statement, with $1, $2, ... for values."},
@@ -47,8 +46,7 @@ constexpr Tool kTools[] = {
     {"execute", Effect::kDestroys, Execute,
      "Runs SQL that changes something: INSERT, UPDATE, DELETE (also with RETURNING), CREATE, ALTER "
      "or DROP. It is committed at once. DELETE needs a WHERE clause. Several statements, separated "
-     "by semicolons, cannot have "
-     "params.",
+     "by semicolons, cannot have params.",
      R"(["sql"])",
      R"({"sql": {"type": "string", "description": "A statement, with $1, $2, ... for values."},
          "params": {"type": "array", "items": {}, "description": "The values of $1, $2, ..."},
@@ -58,8 +56,7 @@ constexpr Tool kTools[] = {
     {"wait_for_changes", Effect::kReads, WaitForChanges,
      "Subscribes to a table: waits until rows of a query are written or deleted, and returns them "
      "with a cursor. Call it again with the same sql and that cursor to get what has changed "
-     "since, "
-     "including changes between the calls. Without a cursor it begins now.",
+     "since, including changes between the calls. Without a cursor it begins now.",
      R"(["sql"])",
      R"({"sql": {"type": "string",
                  "description": "SELECT * or columns FROM namespace.table [WHERE ...], without joins, ORDER BY or LIMIT."},

@@ -5,6 +5,7 @@
 #include "query/duckdb_functions.h"
 #include "query/ranking.h"
 #include "query/row_plan.h"
+#include "query/sort.h"
 
 namespace kalamdb::query {
 namespace {
@@ -33,10 +34,9 @@ bool IsWholeNumber(const sql::Expr& e) {
 }
 
 std::string Direction(const sql::OrderItem& item) {
-  using Nulls = sql::OrderItem::Nulls;
-  const bool first =
-      item.nulls == Nulls::kFirst || (item.nulls == Nulls::kDefault && item.descending);
-  return fmt::format(" {} NULLS {}", item.descending ? "DESC" : "ASC", first ? "FIRST" : "LAST");
+  const SortKey key = SortKey::Of(item);
+  return fmt::format(" {} NULLS {}", key.descending ? "DESC" : "ASC",
+                     key.nulls_first ? "FIRST" : "LAST");
 }
 
 // The one output of that name, as a position from 1; 0 when there is none or several.

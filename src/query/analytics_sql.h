@@ -263,10 +263,10 @@ class SqlWriter {
   static Fragment WithType(std::string sql, const DataType& type);
   // Whether one of the arguments occurs more than once in the spelling and is too long for that.
   static bool Multiplies(std::string_view spelling, const Args& args);
-  // EXTRACT and DATE_PART: of instants ours, of intervals DuckDB's.
   // The name of an evaluated call, with what DuckDB does not know of the types of its arguments.
   std::string WithMarks(std::string_view name, const std::vector<const sql::Expr*>& asts,
                         const Args& args);
+  // EXTRACT and DATE_PART: of instants ours, of intervals DuckDB's.
   Result<Fragment> WriteDatePart(const std::vector<const sql::Expr*>& asts, const Args& args);
   // Key and value of the JSON aggregates as JSON texts, by our own TO_JSON.
   void WriteJsonArguments(Args* args);

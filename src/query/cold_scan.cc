@@ -177,12 +177,8 @@ Result<std::optional<std::string>> Expand(size_t n, const Sources& sources,
   if (table == nullptr || table->kind == TableKind::kStream) return as_it_is;
   // DuckDB knows nothing of policies.
   if (IsSubject(*table, context.role)) return as_it_is;
-  if ((*scans)[n].spec.ranking != nullptr) return as_it_is;
-  const AccessPath::Kind path = (*scans)[n].spec.path.kind;
-  if (path == AccessPath::Kind::kPoint || path == AccessPath::Kind::kKeys ||
-      path == AccessPath::Kind::kWords)
-    return as_it_is;
-  if (path == AccessPath::Kind::kIndex) {
+  if ((*scans)[n].spec.FetchesByKey()) return as_it_is;
+  if ((*scans)[n].spec.path.kind == AccessPath::Kind::kIndex) {
     KDB_ASSIGN_OR_RETURN(const bool few, LeadsToFew(sources, (*scans)[n].spec, context));
     if (few) return as_it_is;
   }

@@ -135,18 +135,17 @@ const expr::ExprPtr* FixedOperand(const expr::Expr& distance) {
 
 }  // namespace
 
-expr::ExprPtr VectorToBeNear(const catalog::TableInfo& table, const catalog::IndexInfo& index,
-                             const expr::Expr& order, const SortKey& key) {
+bool IsDistanceOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,
+                  const expr::Expr& order, const SortKey& key) {
   if (key.descending || key.nulls_first || order.node() != expr::Node::kCall ||
       order.name() != NamesOf(index.metric).function) {
-    return nullptr;
+    return false;
   }
   const bool of_column = std::ranges::any_of(order.args(), [&](const expr::ExprPtr& operand) {
     return operand->node() == expr::Node::kColumn &&
            table.schema->column(operand->index()).id == index.columns[0];
   });
-  const expr::ExprPtr* const vector = FixedOperand(order);
-  return of_column && vector != nullptr ? *vector : nullptr;
+  return of_column && FixedOperand(order) != nullptr;
 }
 
 Result<std::unique_ptr<RankedKeys>> StartNearestRows(const Sources& sources, const ScanSpec& scan,

@@ -12,10 +12,9 @@
 
 namespace kalamdb::query {
 
-// If `order` is the index's distance between its column and one vector, nearest first: that vector.
-// Otherwise null.
-expr::ExprPtr VectorToBeNear(const catalog::TableInfo& table, const catalog::IndexInfo& index,
-                             const expr::Expr& order, const SortKey& key);
+// Whether `order` is the index's distance between its column and one vector, nearest first.
+bool IsDistanceOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,
+                  const expr::Expr& order, const SortKey& key);
 
 // As StartRanking; `wanted` rows, at least 1.
 Result<std::unique_ptr<RankedKeys>> StartNearestRows(const Sources& sources, const ScanSpec& scan,

@@ -33,14 +33,13 @@ std::shared_ptr<const Ranking> ChooseRanking(const ScanSpec& scan, const expr::E
   }
   if (path == AccessPath::Kind::kWords) {
     if (!IsRankOf(scan, *order, key)) return nullptr;
-    return std::make_shared<Ranking>(
-        Ranking{scan.path.index, order, scan.path.keys[0], limit, offset, ties_by_key});
+    return std::make_shared<Ranking>(Ranking{scan.path.index, order, limit, offset, ties_by_key});
   }
   for (size_t i = 0; i < scan.table->indexes.size(); ++i) {
     const catalog::IndexInfo& index = scan.table->indexes[i];
     if (index.building || index.method != IndexMethod::kVector) continue;
-    if (expr::ExprPtr query = VectorToBeNear(*scan.table, index, *order, key)) {
-      return std::make_shared<Ranking>(Ranking{i, order, std::move(query), limit, offset});
+    if (IsDistanceOf(*scan.table, index, *order, key)) {
+      return std::make_shared<Ranking>(Ranking{i, order, limit, offset});
     }
   }
   return nullptr;

@@ -14,7 +14,6 @@ namespace kalamdb::query {
 struct Ranking {
   size_t index = 0;             // of TableInfo::indexes
   expr::ExprPtr order;          // what the rows are ordered by first
-  expr::ExprPtr query;          // its operand that is the same for all rows
   expr::ExprPtr limit, offset;  // BIGINT; `offset` may be null
   bool ties_by_key = false;     // rows that tie in `order` may come in the order of their keys
 };

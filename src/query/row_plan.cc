@@ -44,18 +44,22 @@ Status EvalCells(const std::vector<OutputExpr>& exprs, const expr::ColumnSource*
 }
 
 // Reads the query vector of a distance once, instead of for each row. What fails is left for a row to
-// report.
-std::vector<OutputExpr> Folded(std::vector<OutputExpr> exprs, expr::EvalFrame& frame) {
+// report. Returns `exprs` when it folds nothing, else `*copy`, which the caller passes empty.
+const std::vector<OutputExpr>& Folded(const std::vector<OutputExpr>& exprs, expr::EvalFrame& frame,
+                                      std::vector<OutputExpr>* copy) {
   const auto is_distance = [](const expr::Expr& e) {
     return e.node() == expr::Node::kCall && FindDistanceFunction(e.name()) != nullptr;
   };
   int left = 4;  // each keeps its constants for the whole run
-  for (OutputExpr& e : exprs) {
+  for (size_t i = 0; i < exprs.size(); ++i) {
+    const OutputExpr& e = exprs[i];
     if (e.plain || !expr::HasNode(*e.expr, is_distance) || left-- <= 0) continue;
     Result<expr::ExprPtr> folded = expr::Fold(e.expr, frame, false);
-    if (folded.ok()) e = OutputExpr(folded.Take());
+    if (!folded.ok()) continue;
+    if (copy->empty()) *copy = exprs;
+    (*copy)[i] = OutputExpr(folded.Take());
   }
-  return exprs;
+  return copy->empty() ? exprs : *copy;
 }
 
 Result<uint64_t> EvalCount(const expr::Expr& e, expr::EvalFrame& frame, std::string_view clause,
@@ -150,19 +154,15 @@ Status RowPlan::Run(const RunContext& context, ResultSink& sink, bool* truncated
 
 Result<bool> RowPlan::IsForAnalytics(const RunContext& context, const RowLimit& limit) const {
   constexpr uint64_t kFewRows = 1000;
-  if (scan_.table == nullptr || scan_.ranking != nullptr) return false;
-  const AccessPath::Kind path = scan_.path.kind;
-  if (path == AccessPath::Kind::kPoint || path == AccessPath::Kind::kKeys ||
-      path == AccessPath::Kind::kWords)
-    return false;
+  if (scan_.table == nullptr || scan_.FetchesByKey()) return false;
   const bool few = !aggregated_ && sort_exprs_.empty() && limit.wanted() <= kFewRows &&
-                   (scan_.predicate == nullptr || path != AccessPath::Kind::kOwner);
+                   (scan_.predicate == nullptr || scan_.path.kind != AccessPath::Kind::kOwner);
   if (few) return false;
   std::string scope;
   AppendVisiblePrefix(*scan_.table, context, &scope);
   KDB_ASSIGN_OR_RETURN(const bool cold,
                        sources_.store->HasColdRows(context.view.snapshot(), scope));
-  if (!cold || path != AccessPath::Kind::kIndex) return cold;
+  if (!cold || scan_.path.kind != AccessPath::Kind::kIndex) return cold;
   KDB_ASSIGN_OR_RETURN(const bool few_entries, LeadsToFew(sources_, scan_, context));
   return !few_entries;
 }
@@ -190,8 +190,9 @@ Status RowPlan::RunSorted(const RunContext& context, const RowLimit& limit, Resu
   {
     Arena arena;
     expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
-    const std::vector<OutputExpr> sort_exprs = Folded(sort_exprs_, frame);
-    const std::vector<OutputExpr> outputs = Folded(outputs_, frame);
+    std::vector<OutputExpr> folded_keys, folded_outputs;
+    const std::vector<OutputExpr>& sort_exprs = Folded(sort_exprs_, frame, &folded_keys);
+    const std::vector<OutputExpr>& outputs = Folded(outputs_, frame, &folded_outputs);
     CellBuffer keys(sort_exprs_.size());
     CellBuffer cells(outputs_.size());
     KDB_RETURN_IF_ERROR(ForEachRow(context, [&](const expr::ColumnSource* row) -> Result<bool> {

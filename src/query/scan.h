@@ -56,6 +56,13 @@ struct ScanSpec {
   Deed deed = Deed::kSelect;  // what is to be done to the rows
   // Not null: only the first rows of an order are needed, and they may come in any (ranking.h).
   std::shared_ptr<const Ranking> ranking;
+
+  // Whether the scan fetches its rows by their keys. It then gains nothing from DuckDB, even if the
+  // rows are cold.
+  [[nodiscard]] bool FetchesByKey() const {
+    return ranking != nullptr || path.kind == AccessPath::Kind::kPoint ||
+           path.kind == AccessPath::Kind::kKeys || path.kind == AccessPath::Kind::kWords;
+  }
 };
 
 // The columns in whose order an index gives rows to a path: those behind the ones that have one

@@ -9,6 +9,8 @@
 #include <cstdlib>
 #include <cstring>
 
+#include "base/descriptors.h"
+
 namespace kalamdb::server {
 
 namespace {
@@ -54,14 +56,8 @@ Status BodyBuffer::Settle() {
                   "statements one by one");
   }
   file_bytes_ += tail_.size();
-  std::string_view rest = tail_;
-  while (!rest.empty()) {
-    const ssize_t n = write(fd_, rest.data(), rest.size());
-    if (n < 0) {
-      if (errno == EINTR) continue;
-      return StorageError(fmt::format("cannot write a temporary file: {}", std::strerror(errno)));
-    }
-    rest.remove_prefix(static_cast<size_t>(n));
+  if (!WriteAll(fd_, tail_)) {
+    return StorageError(fmt::format("cannot write a temporary file: {}", std::strerror(errno)));
   }
   tail_.clear();
   // Later results fill the memory again only in pieces of a chunk.

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "auth/sha256.h"
+#include "base/descriptors.h"
 #include "base/id_source.h"
 #include "base/json_text.h"
 #include "cold/files.h"
@@ -28,12 +29,7 @@ constexpr size_t kMaxFormParts = 128;
 // Opens the file each time: a client that sends slowly keeps no descriptor.
 Status AppendToFile(const std::string& path, std::string_view bytes) {
   const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
-  bool good = fd >= 0;
-  while (good && !bytes.empty()) {
-    const ssize_t n = write(fd, bytes.data(), bytes.size());
-    good = n > 0 || errno == EINTR;
-    if (n > 0) bytes.remove_prefix(static_cast<size_t>(n));
-  }
+  bool good = fd >= 0 && WriteAll(fd, bytes);
   if (fd >= 0 && close(fd) != 0) good = false;
   return good ? Status() : cold::FileError("write", path, {errno, std::generic_category()});
 }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/bytes.h"
 #include "catalog/index_key.h"
 #include "query/binder.h"
 #include "query/sequences.h"
@@ -20,13 +21,7 @@ constexpr int64_t kComputedOids = 1 << 16, kTypeOids = 1 << 27, kNamespaceOids =
 constexpr int64_t kOidsOfTable = 256;
 
 int64_t HashOf(std::string_view a, std::string_view b = {}) {
-  uint64_t hash = 14695981039346656037ULL;
-  const auto add = [&](std::string_view text) {
-    for (const char c : text) hash = (hash ^ static_cast<unsigned char>(c)) * 1099511628211ULL;
-  };
-  add(a);
-  add(std::string_view("\0", 1));
-  add(b);
+  const uint64_t hash = Fnv1a64(std::string(a).append(1, '\0').append(b));
   return static_cast<int64_t>((hash ^ hash >> 32) % (1 << 28));
 }
 

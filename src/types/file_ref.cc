@@ -17,10 +17,6 @@ constexpr size_t kSha256Bytes = 32;
 constexpr size_t kSlugBytes = 50, kExtensionBytes = 10;
 constexpr uint64_t kFileFolders = 9999;
 
-bool IsLetterOrDigit(char c) {
-  return IsDigit(c) || (AsciiLower(c) >= 'a' && AsciiLower(c) <= 'z');
-}
-
 std::string SlugOf(std::string_view name) {
   std::string slug;
   size_t taken = 0;

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/descriptors.h"
 #include "vectors/kernels.h"
 
 namespace kalamdb::vectors {
@@ -207,12 +208,7 @@ Status IndexFileWriter::Add(int64_t seq, std::string_view code) {
 
 Status IndexFileWriter::WriteBuffer() {
   if (fd_ < 0) fd_ = ::open(new_path_.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd_ < 0) return Failure(errno);
-  for (std::string_view rest = buffer_; !rest.empty();) {
-    const ssize_t written = ::write(fd_, rest.data(), rest.size());
-    if (written < 0 && errno != EINTR) return Failure(errno);
-    if (written > 0) rest.remove_prefix(static_cast<size_t>(written));
-  }
+  if (fd_ < 0 || !WriteAll(fd_, buffer_)) return Failure(errno);
   buffer_.clear();
   return {};
 }
