@@ -2,6 +2,20 @@
 # the static library of src/<name>. SELDOM names files whose speed nobody notices. A release optimises them
 # little, which compiles them in three fifths of the time (docs/decisions/027-what-runs-seldom.md).
 # kdb_unit_test(<room> [LINK ...]): the test program of tests/unit/<room>.
+
+# In a unity build each batch reads the headers and instantiates the templates again, so a target gets few batches
+# of equal size. The bound keeps a compiler below 2 GiB.
+function(kdb_even_batches target most)
+  get_target_property(files ${target} SOURCES)
+  list(FILTER files INCLUDE REGEX "\\.cc$")
+  list(LENGTH files count)
+  if(count GREATER 0)
+    math(EXPR batches "(${count} + ${most} - 1) / ${most}")
+    math(EXPR size "(${count} + ${batches} - 1) / ${batches}")
+    set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE ${size})
+  endif()
+endfunction()
+
 function(kdb_room name)
   cmake_parse_arguments(R "" "" "DEPS;LINK;EXCLUDE;SELDOM" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${name}/*.cc)
@@ -19,8 +33,8 @@ function(kdb_room name)
     list(FILTER seldom INCLUDE REGEX "/src/${name}/(${names})\\.cc$")
     list(REMOVE_ITEM sources ${seldom})
     add_library(kdb_${name}_seldom OBJECT ${seldom})
+    kdb_even_batches(kdb_${name}_seldom 32)
     if(sources)
-      set_target_properties(kdb_${name}_seldom PROPERTIES UNITY_BUILD_BATCH_SIZE 32)
       set_property(GLOBAL APPEND PROPERTY KDB_OPTIMISED_OBJECTS $<TARGET_OBJECTS:kdb_${name}>)
     endif()
     target_compile_options(kdb_${name}_seldom PRIVATE -Og)
@@ -32,6 +46,7 @@ function(kdb_room name)
     set_property(GLOBAL APPEND PROPERTY KDB_OPTIMISED_OBJECTS $<TARGET_OBJECTS:kdb_${name}>)
   endif()
   add_library(kdb_${name} STATIC ${sources})
+  kdb_even_batches(kdb_${name} 26)
   foreach(dep ${R_DEPS})
     target_link_libraries(kdb_${name} PUBLIC kdb_${dep})
   endforeach()

@@ -19,6 +19,15 @@ if(KDB_GIT)
   endif()
 endif()
 
+# What the server has for browsers. As a target of its own it is built while the rooms wait for their precompiled header.
+set(web ${CMAKE_BINARY_DIR}/web)
+file(GLOB_RECURSE web_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/ui/src/* ${CMAKE_SOURCE_DIR}/sdk/javascript/*)
+file(GLOB web_settings CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/ui/*.*)
+add_custom_command(OUTPUT ${web}/assets.S ${web}/assets.inc COMMAND ${CMAKE_SOURCE_DIR}/scripts/build-web.sh ${web}
+                   DEPENDS ${web_sources} ${web_settings} ${CMAKE_SOURCE_DIR}/scripts/build-web.sh
+                   COMMENT "Building the page" VERBATIM)
+add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
+
 kdb_room(base LINK libz.a)
 kdb_room(config DEPS base LINK libcrypto.a SELDOM ".*")
 kdb_room(types DEPS base LINK libboost_json.a)
@@ -97,13 +106,7 @@ list(APPEND server_rooms postgres)
 kdb_room(server DEPS ${server_rooms} EXCLUDE main.cc operator_new.cc
          SELDOM assembly auth_answers cluster_control ending file_budget foreign_page login_reports options postgres_login telemetry
          byte_range media_types sql_form "routes_(auth|export|files|live|metrics|oidc|setup|signup|web)")
-# What it has for browsers.
-set(web ${CMAKE_BINARY_DIR}/web)
-file(GLOB_RECURSE web_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/ui/src/* ${CMAKE_SOURCE_DIR}/sdk/javascript/*)
-file(GLOB web_settings CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/ui/*.*)
-add_custom_command(OUTPUT ${web}/assets.S ${web}/assets.inc COMMAND ${CMAKE_SOURCE_DIR}/scripts/build-web.sh ${web}
-                   DEPENDS ${web_sources} ${web_settings} ${CMAKE_SOURCE_DIR}/scripts/build-web.sh
-                   COMMENT "Building the page" VERBATIM)
+add_dependencies(kdb_server page)
 target_sources(kdb_server PRIVATE ${web}/assets.S ${web}/assets.inc)
 set_source_files_properties(${web}/assets.S PROPERTIES COMPILE_OPTIONS -Wno-unused-command-line-argument)
 target_include_directories(kdb_server PRIVATE ${web})

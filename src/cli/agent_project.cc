@@ -17,14 +17,14 @@ namespace kalamdb::cli {
 namespace fs = std::filesystem;
 namespace {
 
-constexpr size_t kMaxNameBytes = 100;
+constexpr size_t kMaxProjectNameBytes = 100;
 
 Status ConfigurationError(std::string text) {
   return {ErrorCode::kInvalidInput, "Configuration error: " + std::move(text)};
 }
 
 bool IsIdentifier(std::string_view text) {
-  return !text.empty() && text.size() <= kMaxNameBytes &&
+  return !text.empty() && text.size() <= kMaxProjectNameBytes &&
          text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") ==
              std::string_view::npos &&
          (text[0] < '0' || text[0] > '9');
@@ -39,7 +39,7 @@ bool IsQualified(std::string_view text) {
 
 // What may be a directory, an npm package and a consumer group.
 bool IsProjectName(std::string_view text) {
-  return !text.empty() && text.size() <= kMaxNameBytes && text[0] != '.' && text[0] != '-' &&
+  return !text.empty() && text.size() <= kMaxProjectNameBytes && text[0] != '.' && text[0] != '-' &&
          text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_.-") ==
              std::string_view::npos;
 }

@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <map>
 
+#include "cli/command_words.h"
 #include "client/text.h"
 
 namespace kalamdb::cli {
@@ -28,17 +29,6 @@ constexpr std::string_view kNodesQuery =
 constexpr std::string_view kGroupsQuery =
     "SELECT group_id, group_type, current_term, last_applied, snapshot, state, current_leader "
     "FROM system.cluster_groups ORDER BY group_id";
-
-Status ParseError(std::string message) {
-  return {ErrorCode::kInvalidInput, "Parse error: " + std::move(message)};
-}
-
-std::string_view TakeWord(std::string_view* rest) {
-  *rest = Trim(*rest);
-  const std::string_view word = rest->substr(0, rest->find_first_of(" \t\r\n"));
-  *rest = Trim(rest->substr(word.size()));
-  return word;
-}
 
 bool IsNumber(std::string_view text) {
   return !text.empty() && text.size() < 20 &&

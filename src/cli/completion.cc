@@ -17,7 +17,7 @@ namespace {
 using client::SqlPiece;
 using client::SqlPieceKind;
 
-constexpr size_t kMaxText = 64u << 10;
+constexpr size_t kMaxCompletedText = 64u << 10;
 
 bool StartsWithFolded(std::string_view text, std::string_view prefix) {
   return text.size() >= prefix.size() &&
@@ -381,7 +381,7 @@ Completion CompleteCommand(std::string_view text, size_t command, size_t cursor,
 
 Completion Complete(std::string_view text, size_t cursor, const NameCatalog& names) {
   cursor = std::min(cursor, text.size());
-  if (text.size() > kMaxText) return {cursor, {}};
+  if (text.size() > kMaxCompletedText) return {cursor, {}};
   const size_t first = text.find_first_not_of(" \t\r\n");
   if (first != std::string_view::npos && text[first] == '\\' && first < cursor) {
     return CompleteCommand(text, first, cursor, names);

@@ -6,6 +6,7 @@
 #include <array>
 
 #include "cli/cluster_commands.h"
+#include "cli/command_words.h"
 #include "cli/consume.h"
 #include "cli/copy_rows.h"
 #include "cli/credential_commands.h"
@@ -23,18 +24,6 @@ namespace {
 
 using client::Trim;
 using client::WithoutSemicolon;
-
-Status ParseError(std::string text) {
-  return {ErrorCode::kInvalidInput, "Parse error: " + std::move(text)};
-}
-
-// The first word of `rest`, which loses it.
-std::string_view TakeWord(std::string_view* rest) {
-  *rest = Trim(*rest);
-  const std::string_view word = rest->substr(0, rest->find_first_of(" \t\r\n"));
-  *rest = Trim(rest->substr(word.size()));
-  return word;
-}
 
 std::string_view WithoutQuotes(std::string_view text) {
   if (text.size() >= 2 && (text.front() == '\'' || text.front() == '"') &&

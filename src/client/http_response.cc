@@ -9,7 +9,7 @@
 namespace kalamdb::client {
 namespace {
 
-Status Malformed(const char* what) {
+Status MalformedResponse(const char* what) {
   return {ErrorCode::kUnavailable, std::string("malformed HTTP answer: ") + what};
 }
 
@@ -44,7 +44,8 @@ Result<size_t> HttpResponseParser::Feed(std::string_view bytes) {
         break;
       }
       case State::kBodyToEnd:
-        if (response_.body.size() + rest.size() > kMaxBodyBytes) return Malformed("body too large");
+        if (response_.body.size() + rest.size() > kMaxBodyBytes)
+          return MalformedResponse("body too large");
         response_.body.append(rest);
         used = bytes.size();
         break;
@@ -52,7 +53,7 @@ Result<size_t> HttpResponseParser::Feed(std::string_view bytes) {
         const size_t newline = rest.find('\n');
         const size_t n = newline == std::string_view::npos ? rest.size() : newline + 1;
         head_bytes_ += n;
-        if (head_bytes_ > kMaxHeadBytes) return Malformed("head too large");
+        if (head_bytes_ > kMaxHeadBytes) return MalformedResponse("head too large");
         line_.append(rest.data(), n);
         used += n;
         if (newline == std::string_view::npos) break;
@@ -83,7 +84,7 @@ Status HttpResponseParser::OnLine(std::string_view line) {
     case State::kChunkSize:
       return OnChunkSize(line);
     case State::kChunkEnd:
-      if (!line.empty()) return Malformed("no line end behind a chunk");
+      if (!line.empty()) return MalformedResponse("no line end behind a chunk");
       state_ = State::kChunkSize;
       return Status::Ok();
     case State::kTrailers:
@@ -99,7 +100,7 @@ Status HttpResponseParser::OnStatusLine(std::string_view line) {
   if (line.size() < 12 || line.substr(0, 7) != "HTTP/1." || line[8] != ' ' ||
       !ParseWhole(line.substr(9, 3), &response_.status) || response_.status < 100 ||
       (line.size() > 12 && line[12] != ' ')) {
-    return Malformed("status line");
+    return MalformedResponse("status line");
   }
   http_1_0_ = line[7] == '0';
   response_.keep_alive = !http_1_0_;
@@ -109,8 +110,8 @@ Status HttpResponseParser::OnStatusLine(std::string_view line) {
 
 Status HttpResponseParser::OnHeader(std::string_view line) {
   const size_t colon = line.find(':');
-  if (colon == std::string_view::npos || colon == 0) return Malformed("header");
-  if (response_.headers.size() >= kMaxHeaders) return Malformed("too many headers");
+  if (colon == std::string_view::npos || colon == 0) return MalformedResponse("header");
+  if (response_.headers.size() >= kMaxHeaders) return MalformedResponse("too many headers");
   response_.headers.emplace_back(AsciiLower(line.substr(0, colon)), Trim(line.substr(colon + 1)));
   return Status::Ok();
 }
@@ -131,14 +132,14 @@ Status HttpResponseParser::OnHeadersEnd() {
     return Status::Ok();
   }
   if (const std::string* coding = response_.Header("transfer-encoding")) {
-    if (AsciiLower(*coding) != "chunked") return Malformed("unknown transfer coding");
+    if (AsciiLower(*coding) != "chunked") return MalformedResponse("unknown transfer coding");
     // Sizes of chunks count to the head; a body is bounded by kMaxBodyBytes instead.
     state_ = State::kChunkSize;
     return Status::Ok();
   }
   if (const std::string* length = response_.Header("content-length")) {
-    if (!ParseWhole(*length, &remaining_)) return Malformed("content-length");
-    if (remaining_ > kMaxBodyBytes && !in_pieces_) return Malformed("body too large");
+    if (!ParseWhole(*length, &remaining_)) return MalformedResponse("content-length");
+    if (remaining_ > kMaxBodyBytes && !in_pieces_) return MalformedResponse("body too large");
     state_ = remaining_ == 0 ? State::kDone : State::kBody;
     return Status::Ok();
   }
@@ -150,9 +151,10 @@ Status HttpResponseParser::OnHeadersEnd() {
 Status HttpResponseParser::OnChunkSize(std::string_view line) {
   head_bytes_ = 0;
   if (!ParseWhole(Trim(line.substr(0, line.find(';'))), &remaining_, 16)) {
-    return Malformed("chunk size");
+    return MalformedResponse("chunk size");
   }
-  if (remaining_ > kMaxBodyBytes - response_.body.size()) return Malformed("body too large");
+  if (remaining_ > kMaxBodyBytes - response_.body.size())
+    return MalformedResponse("body too large");
   state_ = remaining_ == 0 ? State::kTrailers : State::kChunkData;
   return Status::Ok();
 }

@@ -98,7 +98,7 @@ constexpr Token kTokens[] = {
     {"TZ", Field::kZone},
 };
 
-bool StartsWith(std::string_view s, std::string_view upper) {
+bool StartsWithWord(std::string_view s, std::string_view upper) {
   if (s.size() < upper.size()) return false;
   for (size_t i = 0; i < upper.size(); ++i) {
     if (AsciiUpper(s[i]) != upper[i]) return false;
@@ -108,7 +108,7 @@ bool StartsWith(std::string_view s, std::string_view upper) {
 
 const Token* TokenAt(std::string_view pattern) {
   for (const Token& token : kTokens) {
-    if (StartsWith(pattern, token.text)) return &token;
+    if (StartsWithWord(pattern, token.text)) return &token;
   }
   return nullptr;
 }
@@ -289,7 +289,7 @@ class TimeReader {
  private:
   static bool IsSeparator(char c) { return c > 0 && !IsLetterOrDigit(c); }
   static bool Take(std::string_view* s, std::string_view upper) {
-    if (!StartsWith(*s, upper)) return false;
+    if (!StartsWithWord(*s, upper)) return false;
     s->remove_prefix(upper.size());
     return true;
   }
@@ -319,7 +319,7 @@ class TimeReader {
     } else if (!pattern_.empty()) {
       const bool separator = IsSeparator(pattern_[0]);
       SkipChars(&pattern_, 1);
-      const bool sign = StartsWith(pattern_, "TZH") && (text_[0] == '-' || text_[0] == '+');
+      const bool sign = StartsWithWord(pattern_, "TZH") && (text_[0] == '-' || text_[0] == '+');
       if (!separator || (IsSeparator(text_[0]) && !sign)) SkipChars(&text_, 1);
     }
     return {};
@@ -456,7 +456,7 @@ void AppendToChar(std::string* out, std::string_view p, int64_t micros) {
       continue;
     }
     // TM asks for names in the language of the server, and fills none up either.
-    const bool bare = StartsWith(p, "FM") || StartsWith(p, "TM");
+    const bool bare = StartsWithWord(p, "FM") || StartsWithWord(p, "TM");
     const std::string_view at = bare ? p.substr(2) : p;
     const Token* const token = TokenAt(at);
     if (token == nullptr) {
@@ -472,7 +472,7 @@ void AppendToChar(std::string* out, std::string_view p, int64_t micros) {
     p = at.substr(token->text.size());
     int width = 0;
     const int64_t n = NumberOf(token->field, m, &width);
-    if (n >= 0 && StartsWith(p, "TH")) {
+    if (n >= 0 && StartsWithWord(p, "TH")) {
       for (const char c : Ordinal(n)) out->push_back(p[0] == 'T' ? AsciiUpper(c) : c);
       p.remove_prefix(2);
     }

@@ -15,7 +15,7 @@ constexpr size_t kHeadBytes = 1 + kLengthBytes;
 // Of a client that has not said who it is.
 constexpr size_t kMaxLoginMessage = postgres::kMaxStartUp;
 // Bytes that may wait without being counted.
-constexpr size_t kSmallMessage = 4096;
+constexpr size_t kSmallPgMessage = 4096;
 // Messages and steps of the session that one statement takes at most.
 constexpr int kStepsOfStatement = 10;
 // A notification costs as much of the account's rate as one statement for so many listeners.
@@ -275,7 +275,7 @@ void PostgresConnection::Settle() {
     if (!blocked()) Linger();
     return;
   }
-  const size_t held = kept_.capacity() > kSmallMessage ? kept_.capacity() : 0;
+  const size_t held = kept_.capacity() > kSmallPgMessage ? kept_.capacity() : 0;
   const std::shared_ptr<MemoryBudget>& budget =
       session_ != nullptr ? session_->account().memory : loop_->context()->request_memory;
   if (held != memory_.bytes() && !memory_.Resize(budget, held)) {
@@ -292,7 +292,7 @@ void PostgresConnection::Settle() {
   const bool waits = blocked() || yielded() || phase_ == Phase::kChecking ||
                      (session_ != nullptr && session_->busy());
   if (!waits || blocked()) arrived_micros_ = 0;  // the time of the client does not count
-  if (!waits || kept_.size() < kSmallMessage) WaitReadable();
+  if (!waits || kept_.size() < kSmallPgMessage) WaitReadable();
 }
 
 void PostgresConnection::OnDrained() {

@@ -1,0 +1,24 @@
+// What the parsers of backslash commands share.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/status.h"
+#include "client/text.h"
+
+namespace kalamdb::cli {
+
+inline Status ParseError(const std::string& text) {
+  return {ErrorCode::kInvalidInput, "Parse error: " + text};
+}
+
+// Removes the first word from `rest` and returns it.
+inline std::string_view TakeWord(std::string_view* rest) {
+  *rest = client::Trim(*rest);
+  const std::string_view word = rest->substr(0, rest->find_first_of(" \t\r\n"));
+  *rest = client::Trim(rest->substr(word.size()));
+  return word;
+}
+
+}  // namespace kalamdb::cli
