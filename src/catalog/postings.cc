@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "base/bytes.h"
+#include "storage/block.h"
 #include "types/datum_codec.h"
 
 namespace kalamdb::catalog {
@@ -141,6 +142,15 @@ struct PostingReader {
 
 }  // namespace
 
+bool SuitsBlocks(const TableInfo& table) {
+  const std::optional<size_t> ordinal = table.schema->primary_key();
+  if (!ordinal) return false;
+  const Column& key = table.schema->column(*ordinal);
+  const TypeKind kind = key.type.kind;
+  return (kind == TypeKind::kSmallInt || kind == TypeKind::kInt || kind == TypeKind::kBigInt) &&
+         (key.default_value.kind != ColumnDefault::Kind::kFunction || key.default_value.counts());
+}
+
 bool ReadPosting(std::string_view value, expr::TsVector* document, expr::TsVector::Lexeme* lexeme) {
   ByteReader in(value);
   document->length = static_cast<uint32_t>(in.Varint());
@@ -183,21 +193,34 @@ Status WritePostings(const IndexInfo& index, std::string_view prefix, std::strin
                      storage::WriteBatch* writes) {
   ChangedWords changed(index, change);
   KDB_RETURN_IF_ERROR(changed.Find(words, may_stem, nullptr));
-  std::string entry;
-  const auto entry_of = [&](std::string_view lexeme) -> const std::string& {
-    return entry.assign(prefix).append(lexeme).append(1, kLexemeEnd).append(key);
+  if (index.in_blocks && key.size() != sizeof(uint64_t)) {
+    return InternalError("postings in blocks need an integer key");
+  }
+  std::string entry, member;
+  // Without a value the posting goes.
+  const auto write = [&](std::string_view lexeme, std::string_view value) {
+    entry.assign(prefix).append(lexeme).append(1, kLexemeEnd);
+    if (index.in_blocks) {
+      const uint64_t row = LoadBigEndian64(key.data());
+      AppendBigEndian64(&entry, row | (kKeysOfBlock - 1));
+      member.clear();
+      storage::AppendMember(&member, static_cast<uint16_t>(row % kKeysOfBlock), value);
+      writes->Amend(entry, member);
+    } else if (value.empty()) {
+      writes->Delete(storage::Family::kSeqs, entry.append(key));
+    } else {
+      writes->Put(storage::Family::kSeqs, entry.append(key), value);
+    }
   };
   PostingReader before(changed.before()), after(changed.after());
   while (!before.lexeme.empty() || !after.lexeme.empty()) {
     if (!before.lexeme.empty() && (after.lexeme.empty() || before.lexeme < after.lexeme)) {
-      writes->Delete(storage::Family::kSeqs, entry_of(before.lexeme));
+      write(before.lexeme, {});
       before.Next();
       continue;
     }
     const bool stays = before.lexeme == after.lexeme;
-    if (!stays || before.value != after.value || index.building) {
-      writes->Put(storage::Family::kSeqs, entry_of(after.lexeme), after.value);
-    }
+    if (!stays || before.value != after.value || index.building) write(after.lexeme, after.value);
     if (stays) before.Next();
     after.Next();
   }

@@ -8,6 +8,11 @@
 //           varints   the lexeme's positions: distance from the one before << 2 | weight
 //
 // That is all that matching and ranking need, so a search reads no row but those that it returns.
+//
+// With IndexInfo::in_blocks the primary key is an integer, and the postings of a lexeme for
+// kKeysOfBlock keys in a row are the members of one block (storage/block.h). The block lies under
+// the last of these keys, so that a seek for any of them finds it. The number of a member is the
+// rest of its key.
 #pragma once
 
 #include <string>
@@ -21,6 +26,10 @@
 namespace kalamdb::catalog {
 
 inline constexpr char kLexemeEnd = '\0';
+inline constexpr uint64_t kKeysOfBlock = 1024;
+
+// Whether the table's keys are integers that are likely to lie close together.
+bool SuitsBlocks(const TableInfo& table);
 
 // Sets the counts of `document` and the positions of `lexeme`. False: the value is damaged.
 bool ReadPosting(std::string_view value, expr::TsVector* document, expr::TsVector::Lexeme* lexeme);

@@ -70,6 +70,8 @@ struct IndexInfo {
   // kVector: it has one column, and no more of the above than a name.
   IndexMethod method = IndexMethod::kOrdered;
   VectorMetric metric = VectorMetric::kCosine;
+  // kText: the postings of rows with neighbouring keys share an entry (postings.h).
+  bool in_blocks = false;
 
   // Whether a scan can follow it.
   [[nodiscard]] bool orders_rows() const { return method == IndexMethod::kOrdered && !building; }

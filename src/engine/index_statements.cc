@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "catalog/index_key.h"
+#include "catalog/postings.h"
 #include "engine/ddl.h"
 #include "engine/ddl_checks.h"
 #include "engine/existing_rows.h"
@@ -272,6 +273,7 @@ Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const 
     index.primary = s.index.primary;
     index.method = s.index.method;
     index.metric = s.index.metric;
+    index.in_blocks = index.method == IndexMethod::kText && catalog::SuitsBlocks(*table);
     KDB_ASSIGN_OR_RETURN(index.columns, vector ? VectorColumnId(*table, s.index.columns[0])
                                                : ColumnIds(*table, s.index.columns));
     KDB_ASSIGN_OR_RETURN(index.name, NameFor(catalog, scope.dialect, ns, table->name, s.index, {}));

@@ -34,14 +34,15 @@ class MatchingRows final : public RankedKeys {
     if (MatchesWithoutWords(query_)) return false;
     const catalog::TableInfo& table = *scan.table;
     AppendVisiblePrefix(table, context_, &scope_);
-    AppendVisibleEntries(table, table.indexes[scan.path.index], context_, &entries_);
+    const catalog::IndexInfo& index = table.indexes[scan.path.index];
+    AppendVisibleEntries(table, index, context_, &entries_);
     context_.view.ForEachOwnKey(scope_, [this](const std::string& key) { own_.push_back(key); });
     if (!frame_.Spend(kUnitsPerRow * own_.size())) return frame_.error;
     // Ranking can fail, and no error may tell of a row that a policy hides.
     if (scan.ranking != nullptr && !IsSubject(table, context_.role)) {
       KDB_RETURN_IF_ERROR(ReadRanking(*scan.ranking));
     }
-    walk_.emplace(sources_, context_.view.snapshot(), entries_, query_, frame_);
+    walk_.emplace(sources_, context_.view.snapshot(), entries_, index.in_blocks, query_, frame_);
     const bool fits = walk_->Open();
     if (!frame_.error.ok()) return frame_.error;
     return fits;
@@ -238,6 +239,10 @@ bool IsRankOf(const ScanSpec& scan, const expr::Expr& order, const SortKey& key)
 
 Result<std::unique_ptr<RankedKeys>> StartMatchingRows(const Sources& sources, const ScanSpec& scan,
                                                       const RunContext& context) {
+  // Every match is ranked before the first row is known: a worker would too often begin again.
+  if (scan.ranking != nullptr && context.must_be_short()) {
+    return Status(ErrorCode::kNeedsPool, "a search of an index");
+  }
   std::unique_ptr<RankedKeys> none;
   if (!IsComplete(scan.table->indexes[scan.path.index], context.view)) return none;
   auto rows = std::make_unique<MatchingRows>(sources, context);

@@ -4,15 +4,19 @@
 #include <map>
 
 #include "catalog/postings.h"
+#include "storage/block.h"
 #include "storage/keys.h"
 
 namespace kalamdb::query {
 namespace {
 
 // Of a WorkMeter.
-constexpr uint64_t kUnitsPerPosting = 200, kUnitsPerSeek = 4000, kUnitsPerDocument = 200;
+constexpr uint64_t kUnitsPerEntry = 300, kUnitsPerKept = 200, kUnitsPerSeek = 4000,
+                   kUnitsPerDocument = 200;
 // Of the postings of all prefixes of a query.
 constexpr size_t kPrefixBytes = 16 << 20;
+
+Status DamagedEntry() { return Corruption("an entry of a full-text index is damaged"); }
 
 std::vector<bool> WordlessParts(const expr::TsQuery& query) {
   using Op = expr::TsQuery::Op;
@@ -38,28 +42,31 @@ bool MatchesWithoutWords(const expr::TsQuery& query) {
 // prefix are of many lexemes, and are sorted in memory.
 class PostingWalk::List {
  public:
-  List(std::string_view word, storage::Iterator postings, std::string begin)
-      : word_(word),
-        postings_(std::move(postings)),
+  List(PostingWalk* walk, std::string_view word, storage::Iterator entries, std::string begin)
+      : walk_(*walk),
+        frame_(walk->frame_),
+        word_(word),
+        entries_(std::move(entries)),
         seek_(std::move(begin)),
         shared_(seek_.size()) {}
 
-  // Of a prefix. Adds to `bytes` what it keeps; false when that has become too much.
-  bool Load(expr::EvalFrame& frame, MemoryClaim* memory, size_t* bytes) {
+  // Of a prefix. False when what all lists keep has become too much.
+  bool Load() {
     loaded_ = true;
-    for (postings_.SeekToFirst(); postings_.Valid(); postings_.Next()) {
-      const std::string_view entry = postings_.key().substr(shared_ - word_.size());
-      const std::string_view value = postings_.value();
-      *bytes += sizeof(Kept) + entry.size() + value.size();
-      if (*bytes > kPrefixBytes || !memory->Hold(2 * *bytes)) return false;
-      if (!frame.Spend(2 * kUnitsPerPosting)) return true;
-      const size_t lexeme = std::min(entry.find(catalog::kLexemeEnd), entry.size() - 1);
-      kept_.push_back({static_cast<uint32_t>(bytes_.size()), static_cast<uint16_t>(lexeme),
-                       static_cast<uint16_t>(entry.size() - lexeme - 1),
-                       static_cast<uint16_t>(value.size())});
-      bytes_.append(entry).append(value);
+    for (entries_.SeekToFirst(); entries_.Valid(); entries_.Next()) {
+      if (!frame_.error.ok() || !frame_.Spend(kUnitsPerEntry)) return true;
+      const std::string_view entry = entries_.key().substr(shared_ - word_.size());
+      const size_t end = std::min(entry.find(catalog::kLexemeEnd), entry.size() - 1);
+      const std::string_view lexeme = entry.substr(0, end), key = entry.substr(end + 1);
+      if (walk_.in_blocks_) {
+        for (EnterBlock(key); NextMember(0);) {
+          if (!Keep(lexeme, member_key(), block_.value())) return false;
+        }
+      } else if (!Keep(lexeme, key, entries_.value())) {
+        return false;
+      }
     }
-    frame.Fail(postings_.status());
+    frame_.Fail(entries_.status());
     std::stable_sort(kept_.begin(), kept_.end(),
                      [this](const Kept& a, const Kept& b) { return KeyOf(a) < KeyOf(b); });
     return true;
@@ -67,42 +74,32 @@ class PostingWalk::List {
 
   void Rewind() {
     next_ = 0;
-    placed_ = false;
+    placed_ = on_member_ = false;
   }
 
   // To the first posting at or behind `key`, never backwards. Its key; nothing: there is none.
-  std::optional<std::string_view> MoveTo(std::string_view key, expr::EvalFrame& frame) {
+  std::optional<std::string_view> MoveTo(std::string_view key) {
     if (loaded_) {
       while (next_ < kept_.size() && KeyOf(kept_[next_]) < key) ++next_;
       return next_ < kept_.size() ? std::optional(KeyOf(kept_[next_])) : std::nullopt;
     }
-    // A step costs a twentieth of a seek. Where steps did not get there, fewer are tried next time.
-    constexpr int kManySteps = 24, kFewSteps = 3;
-    int steps = 0;
-    for (; placed_ && steps < patience_ && at_ && *at_ < key; ++steps) {
-      postings_.Next();
-      Look(frame);
-    }
-    if (!placed_ || (at_ && *at_ < key)) {
-      seek_.resize(shared_);
-      postings_.Seek(seek_.append(key));
-      Look(frame);
-      if (std::exchange(placed_, true)) patience_ = ++seeks_ % 8 == 0 ? kManySteps : kFewSteps;
-      if (!frame.Spend(kUnitsPerSeek)) return std::nullopt;
-    } else if (steps > 1) {
-      patience_ = kManySteps;
-    }
-    return frame.Spend(kUnitsPerPosting * static_cast<uint64_t>(steps)) ? at_ : std::nullopt;
+    if (!walk_.in_blocks_) return MoveToEntry(key) ? at_ : std::nullopt;
+    return MoveToMember(key) ? std::optional(member_key()) : std::nullopt;
   }
 
   // Calls visit(lexeme, value) for the postings of `key`, to which it was moved.
   template <typename Visit>
   void ForEachOf(std::string_view key, const Visit& visit) const {
-    if (!loaded_ && at_ == key) visit(word_, postings_.value());
-    for (size_t i = next_; i < kept_.size() && KeyOf(kept_[i]) == key; ++i) {
-      const Kept& k = kept_[i];
-      const std::string_view bytes = std::string_view(bytes_).substr(k.begin);
-      visit(bytes.substr(0, k.lexeme), bytes.substr(k.lexeme + 1U + k.key, k.value));
+    if (loaded_) {
+      for (size_t i = next_; i < kept_.size() && KeyOf(kept_[i]) == key; ++i) {
+        const Kept& k = kept_[i];
+        const std::string_view bytes = std::string_view(bytes_).substr(k.begin);
+        visit(bytes.substr(0, k.lexeme), bytes.substr(size_t{k.lexeme} + k.key, k.value));
+      }
+    } else if (walk_.in_blocks_) {
+      if (on_member_ && member_key() == key) visit(word_, block_.value());
+    } else if (at_ == key) {
+      visit(word_, entries_.value());
     }
   }
 
@@ -112,25 +109,110 @@ class PostingWalk::List {
     uint16_t lexeme, key, value;  // lengths
   };
   [[nodiscard]] std::string_view KeyOf(const Kept& k) const {
-    return {bytes_.data() + k.begin + k.lexeme + 1, k.key};
+    return {bytes_.data() + k.begin + k.lexeme, k.key};
   }
-  void Look(expr::EvalFrame& frame) {
-    if (postings_.Valid()) {
-      at_ = postings_.key().substr(shared_);
+  bool Keep(std::string_view lexeme, std::string_view key, std::string_view value) {
+    const size_t bytes = sizeof(Kept) + lexeme.size() + key.size() + value.size();
+    if (walk_.bytes_ + bytes > kPrefixBytes || !walk_.Hold(bytes)) return false;
+    kept_.push_back({static_cast<uint32_t>(bytes_.size()), static_cast<uint16_t>(lexeme.size()),
+                     static_cast<uint16_t>(key.size()), static_cast<uint16_t>(value.size())});
+    bytes_.append(lexeme).append(key).append(value);
+    (void)frame_.Spend(kUnitsPerKept);  // Load sees a failure
+    return true;
+  }
+
+  // To the first entry of the store at or behind `key`. False: there is none.
+  bool MoveToEntry(std::string_view key) {
+    // A step costs a twentieth of a seek. Where steps did not get there, fewer are tried next time.
+    constexpr int kManySteps = 24, kFewSteps = 3;
+    int steps = 0;
+    for (; placed_ && steps < patience_ && at_ && *at_ < key; ++steps) {
+      entries_.Next();
+      Look();
+    }
+    if (!placed_ || (at_ && *at_ < key)) {
+      seek_.resize(shared_);
+      entries_.Seek(seek_.append(key));
+      Look();
+      if (std::exchange(placed_, true)) patience_ = ++seeks_ % 8 == 0 ? kManySteps : kFewSteps;
+      if (!frame_.Spend(kUnitsPerSeek)) return false;
+    } else if (steps > 1) {
+      patience_ = kManySteps;
+    }
+    return frame_.Spend(kUnitsPerEntry * static_cast<uint64_t>(steps)) && at_;
+  }
+  void Look() {
+    if (entries_.Valid()) {
+      at_ = entries_.key().substr(shared_);
     } else {
       at_.reset();
-      frame.Fail(postings_.status());
+      frame_.Fail(entries_.status());
     }
   }
 
+  // `key` is empty, or the key of a row, or such a key and one byte more.
+  bool MoveToMember(std::string_view key) {
+    uint64_t wanted = key.size() < sizeof(uint64_t) ? 0 : LoadBigEndian64(key.data());
+    const bool exists = key.size() <= sizeof(uint64_t) || ++wanted != 0;
+    if (exists && on_member_) {
+      if (first_ + block_.number() >= wanted) return true;
+      if (wanted - first_ < catalog::kKeysOfBlock) return NextMember(wanted) || MoveToLaterBlock();
+    }
+    on_member_ = false;
+    if (!exists || !MoveToEntry(key)) return false;
+    EnterBlock(*at_);
+    return NextMember(wanted) || MoveToLaterBlock();
+  }
+  bool MoveToLaterBlock() {
+    while (frame_.error.ok()) {
+      entries_.Next();
+      Look();
+      if (!at_ || !frame_.Spend(kUnitsPerEntry)) break;
+      EnterBlock(*at_);
+      if (NextMember(0)) return true;
+    }
+    return false;
+  }
+  // The entry at hand, which lies under `last`. It has no members when `frame_` fails.
+  void EnterBlock(std::string_view last) {
+    const std::string_view block = entries_.value();
+    block_ = storage::BlockReader();
+    if (last.size() != sizeof(uint64_t)) return frame_.Fail(DamagedEntry());
+    if (block.size() > largest_ &&
+        !walk_.Hold(block.size() - std::exchange(largest_, block.size()))) {
+      return frame_.Fail(OutOfMemory());
+    }
+    if (!frame_.Spend(block.size())) return;
+    first_ = LoadBigEndian64(last.data()) & ~(catalog::kKeysOfBlock - 1);
+    block_ = storage::BlockReader(block);
+  }
+  // Within the block, to the next member whose key is `wanted` or more.
+  bool NextMember(uint64_t wanted) {
+    do {
+      on_member_ = block_.Next();
+    } while (on_member_ && first_ + block_.number() < wanted);
+    if (!on_member_ && block_.damaged()) frame_.Fail(DamagedEntry());
+    StoreFixed(member_key_, __builtin_bswap64(first_ + block_.number()));
+    return on_member_;
+  }
+  [[nodiscard]] std::string_view member_key() const { return {member_key_, sizeof(member_key_)}; }
+
+  PostingWalk& walk_;
+  expr::EvalFrame& frame_;
   std::string_view word_;
-  storage::Iterator postings_;
+  storage::Iterator entries_;
   std::string seek_;
-  size_t shared_;  // bytes that all keys of `postings_` begin with
+  size_t shared_;  // bytes that all keys of `entries_` begin with
   bool placed_ = false;
-  std::optional<std::string_view> at_;
+  std::optional<std::string_view> at_;  // the rest of the key at which `entries_` is
   int patience_ = 8;
   unsigned seeks_ = 0;
+
+  storage::BlockReader block_;
+  bool on_member_ = false;
+  uint64_t first_ = 0;  // the lowest key that the block can have
+  char member_key_[sizeof(uint64_t)] = {};
+  size_t largest_ = 0;  // of the blocks so far
 
   bool loaded_ = false;
   std::string bytes_;
@@ -139,11 +221,12 @@ class PostingWalk::List {
 };
 
 PostingWalk::PostingWalk(const Sources& sources, const storage::Snapshot* snapshot,
-                         std::string_view entries, const expr::TsQuery& query,
+                         std::string_view entries, bool in_blocks, const expr::TsQuery& query,
                          expr::EvalFrame& frame)
     : sources_(sources),
       snapshot_(snapshot),
       entries_(entries),
+      in_blocks_(in_blocks),
       query_(query),
       frame_(frame),
       matcher_(query, frame),
@@ -160,18 +243,17 @@ bool PostingWalk::Open() {
     if (part.op == expr::TsQuery::Op::kWord) words[{part.word, part.prefix}].push_back(i);
   }
   lists_.reserve(words.size());
-  size_t bytes = 0;
   for (const auto& [word, parts] : words) {
     if (!frame_.error.ok() || !frame_.Spend(4 * kUnitsPerSeek)) break;
     const auto& [text, prefix] = word;
     std::string begin = std::string(entries_).append(text);
     if (!prefix) begin.push_back(catalog::kLexemeEnd);
     for (const size_t part : parts) list_of_[part] = lists_.size();
-    lists_.emplace_back(text,
+    lists_.emplace_back(this, text,
                         sources_.store->NewIterator(storage::Family::kSeqs, begin,
                                                     storage::PrefixEnd(begin), snapshot_),
                         begin);
-    if (prefix && !lists_.back().Load(frame_, &memory_, &bytes)) return false;
+    if (prefix && !lists_.back().Load()) return false;
   }
   return true;
 }
@@ -185,7 +267,7 @@ void PostingWalk::Rewind() {
 std::optional<std::string_view> PostingWalk::Earliest(size_t index) {
   const expr::TsQuery::Part& part = query_.parts[index];
   if (wordless_[index]) return key_;
-  if (part.op == expr::TsQuery::Op::kWord) return lists_[list_of_[index]].MoveTo(key_, frame_);
+  if (part.op == expr::TsQuery::Op::kWord) return lists_[list_of_[index]].MoveTo(key_);
   const std::optional<std::string_view> left = Earliest(part.left), right = Earliest(part.right);
   if (part.op == expr::TsQuery::Op::kOr)
     return left && right ? std::min(left, right) : left ? left : right;
@@ -213,13 +295,11 @@ void PostingWalk::ReadDocument() {
   std::vector<Lexeme>& lexemes = document_.lexemes;
   lexemes.clear();
   for (List& list : lists_) {
-    list.MoveTo(key_, frame_);
+    list.MoveTo(key_);
     list.ForEachOf(key_, [&](std::string_view text, std::string_view value) {
       Lexeme& lexeme = lexemes.emplace_back();
       lexeme.text = text;
-      if (!catalog::ReadPosting(value, &document_, &lexeme)) {
-        frame_.Fail(Corruption("an entry of a full-text index is damaged"));
-      }
+      if (!catalog::ReadPosting(value, &document_, &lexeme)) frame_.Fail(DamagedEntry());
     });
   }
   if (!frame_.Spend(kUnitsPerDocument * lexemes.size())) return;

@@ -18,9 +18,9 @@ bool MatchesWithoutWords(const expr::TsQuery& query);
 // Its arguments outlive it. `frame` pays, and has the errors.
 class PostingWalk {
  public:
-  // `entries`: storage::IndexPrefix. `query` is not empty, and not MatchesWithoutWords.
+  // `entries`: storage::IndexPrefix; `in_blocks`: of that index. `query` is not empty, and not MatchesWithoutWords.
   PostingWalk(const Sources& sources, const storage::Snapshot* snapshot, std::string_view entries,
-              const expr::TsQuery& query, expr::EvalFrame& frame);
+              bool in_blocks, const expr::TsQuery& query, expr::EvalFrame& frame);
   ~PostingWalk();
 
   // Before anything else. False: a prefix of the query has more postings than fit into memory.
@@ -40,10 +40,13 @@ class PostingWalk {
   // there on; nothing: it matches no more at all.
   std::optional<std::string_view> Earliest(size_t part);
   void ReadDocument();
+  // Whether the lists may hold so many bytes more.
+  bool Hold(size_t bytes) { return memory_.Hold(2 * (bytes_ += bytes)); }
 
   const Sources& sources_;
   const storage::Snapshot* const snapshot_;
   const std::string_view entries_;
+  const bool in_blocks_;
   const expr::TsQuery& query_;
   expr::EvalFrame& frame_;
   expr::TsMatcher matcher_;
@@ -51,6 +54,7 @@ class PostingWalk {
   std::vector<List> lists_;           // one for each different word, ascending
   std::vector<size_t> list_of_;       // by part
   MemoryClaim memory_;
+  size_t bytes_ = 0;  // that the lists hold
   std::string key_;
   bool on_document_ = false;
   expr::TsVector document_;  // with the query's lexemes alone

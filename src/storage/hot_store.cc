@@ -5,6 +5,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/write_batch.h>
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <filesystem>
@@ -13,6 +14,7 @@
 #include <optional>
 
 #include "base/process_memory.h"
+#include "storage/block.h"
 #include "storage/checkpoint.h"
 #include "storage/flusher.h"
 #include "storage/log_ledger.h"
@@ -51,6 +53,27 @@ Status OpeningStatus(const rocksdb::Status& s, const std::string& path) {
             fmt::format("the store in '{}' is in use by another process", path)};
   }
   return ToStatus(s, fmt::format("open the store in '{}'", path));
+}
+
+// One write for each block, in the order of their keys: a memtable takes them fastest so.
+rocksdb::Status MoveAmendments(std::vector<BatchedWrite>* amendments,
+                               rocksdb::ColumnFamilyHandle* family, rocksdb::WriteBatch* to) {
+  std::vector<BatchedWrite> all = std::exchange(*amendments, {});
+  // Those of one key stay in the order of their places in the batch.
+  std::sort(all.begin(), all.end(), [](const BatchedWrite& a, const BatchedWrite& b) {
+    const int order = a.key.compare(b.key);
+    return order != 0 ? order < 0 : a.key.data() < b.key.data();
+  });
+  std::vector<std::string_view> parts;
+  std::string joined;
+  for (size_t i = 0; i < all.size(); ++i) {
+    parts.push_back(all[i].value);
+    if (i + 1 < all.size() && all[i + 1].key == all[i].key) continue;
+    if (!JoinBlocks(parts, /*whole=*/false, &joined)) return rocksdb::Status::Corruption("block");
+    if (rocksdb::Status s = to->Merge(family, ToSlice(all[i].key), joined); !s.ok()) return s;
+    parts.clear();
+  }
+  return {};
 }
 
 // All threads of a pool at one time, so that each gets one of the jobs.
@@ -238,7 +261,12 @@ Status HotStore::Impl::Build(const WriteBatch& batch, bool sync,
   *writes = rocksdb::WriteBatch(batch.bytes() + 64);
   rocksdb::Status added;
   if (!sync) added = writes->PutLogData(ToSlice(kUnsyncedMark));
+  std::vector<BatchedWrite> amendments;
+  const auto amend = [&] {
+    if (added.ok()) added = MoveAmendments(&amendments, handle(Family::kSeqs), writes);
+  };
   batch.ForEach([&](const BatchedWrite& w) {
+    if (w.kind == WriteKind::kDeleteRange) amend();
     if (!added.ok()) return;
     rocksdb::ColumnFamilyHandle* to = handle(w.family);
     switch (w.kind) {
@@ -251,8 +279,12 @@ Status HotStore::Impl::Build(const WriteBatch& batch, bool sync,
       case WriteKind::kDeleteRange:
         added = writes->DeleteRange(to, ToSlice(w.key), ToSlice(w.value));
         break;
+      case WriteKind::kAmend:
+        amendments.push_back(w);
+        break;
     }
   });
+  amend();
   return ToStatus(added, "build a batch");
 }
 
@@ -356,7 +388,7 @@ Status HotStore::Write(const WriteBatch& batch, bool sync) {
   if (impl_->health->stopped() && !impl_->RecoverIfDue()) return stopped();
   impl_->dead_ranges.BeginBatch([&batch](const auto& visit) {
     batch.ForEach([&](const BatchedWrite& w) {
-      if (w.kind == WriteKind::kPut) visit(w.family, w.key, w.value);
+      if (w.kind == WriteKind::kPut || w.kind == WriteKind::kAmend) visit(w.family, w.key, w.value);
     });
   });
   Status written = impl_->WriteOrRecover(options, &writes);

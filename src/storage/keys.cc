@@ -37,6 +37,11 @@ std::string IndexPrefix(TableId table, uint32_t index, std::string_view owner) {
   return key;
 }
 
+bool IsOfDeclaredIndex(std::string_view key) {
+  return key.size() > 9 && LoadBigEndian32(key.data()) != 0 && key[4] == '\xff' &&
+         LoadBigEndian32(key.data() + 5) != 0;
+}
+
 std::string PrefixEnd(std::string_view prefix) {
   std::string end(prefix);
   while (!end.empty() && static_cast<unsigned char>(end.back()) == 0xff) end.pop_back();

@@ -1,10 +1,13 @@
 #include "storage/rocksdb_options.h"
 
 #include <rocksdb/cache.h>
+#include <rocksdb/compaction_filter.h>
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
+#include <rocksdb/merge_operator.h>
 #include <rocksdb/table.h>
 
+#include "storage/block.h"
 #include "storage/rocksdb_log.h"
 
 namespace kalamdb::storage {
@@ -16,6 +19,38 @@ constexpr uint64_t kLevelBaseBytes = 32 << 20;
 // A family that is seldom written would keep old logs alive for ever; beyond this it is flushed.
 constexpr uint64_t kMaxLogBytes = 32 << 20;
 constexpr int kBloomBitsPerKey = 10;
+
+class BlockJoiner final : public rocksdb::MergeOperator {
+ public:
+  const char* Name() const override { return "kalamdb.blocks"; }
+  bool FullMergeV2(const MergeOperationInput& in, MergeOperationOutput* out) const override {
+    return Join(in.existing_value, in.operand_list, /*whole=*/true, &out->new_value);
+  }
+  bool PartialMergeMulti(const rocksdb::Slice&, const std::deque<rocksdb::Slice>& amendments,
+                         std::string* joined, rocksdb::Logger*) const override {
+    return Join(nullptr, amendments, /*whole=*/false, joined);
+  }
+
+ private:
+  template <typename Slices>
+  static bool Join(const rocksdb::Slice* block, const Slices& amendments, bool whole,
+                   std::string* joined) {
+    std::vector<std::string_view> parts;
+    parts.reserve(1 + amendments.size());
+    if (block != nullptr) parts.emplace_back(block->data(), block->size());
+    for (const rocksdb::Slice& part : amendments) parts.emplace_back(part.data(), part.size());
+    return JoinBlocks(parts, whole, joined);
+  }
+};
+
+class EmptyBlockDropper final : public rocksdb::CompactionFilter {
+ public:
+  const char* Name() const override { return "kalamdb.empty-blocks"; }
+  bool Filter(int, const rocksdb::Slice& key, const rocksdb::Slice& value, std::string*,
+              bool*) const override {
+    return value.empty() && IsOfDeclaredIndex({key.data(), key.size()});
+  }
+};
 
 }  // namespace
 
@@ -86,6 +121,9 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
     // A look-up through an index searches every file of level 0, for no filter can tell it which
     // have nothing. Half of RocksDB's default; the memtable is larger instead.
     cf.level0_file_num_compaction_trigger = 2;
+    cf.merge_operator = std::make_shared<BlockJoiner>();
+    static const EmptyBlockDropper* const dropper = new EmptyBlockDropper;  // outlives every store
+    cf.compaction_filter = dropper;
   }
   if (family == Family::kRows) {
     // Primary keys are looked up one by one, most often in vain: an insert asks whether its key is

@@ -20,8 +20,11 @@ Result<WriteBatch> WriteBatch::Parse(std::string data) {
     const char* p = data.data() + offset;
     const auto tag = static_cast<uint8_t>(*p);
     const uint64_t size = uint64_t{LoadFixed<uint32_t>(p + 1)} + LoadFixed<uint32_t>(p + 5);
-    if (tag >> 4 > static_cast<int>(WriteKind::kDeleteRange) || (tag & 15) >= kFamilies ||
-        size > left - kHeadBytes) {
+    const auto kind = static_cast<WriteKind>(tag >> 4);
+    const bool known = kind == WriteKind::kAmend
+                           ? static_cast<Family>(tag & 15) == Family::kSeqs
+                           : kind <= WriteKind::kDeleteRange && (tag & 15) < kFamilies;
+    if (!known || size > left - kHeadBytes) {
       return Corruption("a batch of writes is damaged");
     }
     offset += kHeadBytes + size;

@@ -16,7 +16,7 @@
 
 namespace kalamdb::storage {
 
-enum class WriteKind : uint8_t { kPut = 0, kDelete = 1, kDeleteRange = 2 };
+enum class WriteKind : uint8_t { kPut = 0, kDelete = 1, kDeleteRange = 2, kAmend = 3 };
 
 // A view into its batch.
 struct BatchedWrite {
@@ -46,6 +46,10 @@ class WriteBatch {
   // Every key in [begin, end).
   void DeleteRange(Family family, std::string_view begin, std::string_view end) {
     Add(WriteKind::kDeleteRange, family, begin, end);
+  }
+  // Changes members of the block under a key of kSeqs, which need not exist (block.h).
+  void Amend(std::string_view key, std::string_view members) {
+    Add(WriteKind::kAmend, Family::kSeqs, key, members);
   }
   void Append(const WriteBatch& other) { data_.append(other.data_); }
 

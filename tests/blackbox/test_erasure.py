@@ -30,6 +30,7 @@ class TestErasure(unittest.TestCase):
         with Server() as server:
             root = server.login()
             root.sql("CREATE TABLE default.notes (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")
+            root.sql("CREATE INDEX words ON default.notes USING GIN (to_tsvector('simple', v))")
             root.sql("CREATE TABLE default.events (v TEXT) WITH (TYPE = 'STREAM', TTL_SECONDS = 100000)")
             markers, kept = [random_text() for _ in range(5)], random_text()
             for name in ("ann", "bob"):

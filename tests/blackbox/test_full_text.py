@@ -25,6 +25,15 @@ class TestFullText(PgTest):
         self.assertEqual(self.found("red"), [3, 2, 4])
         self.assertEqual(self.found("cat"), [])
 
+    def test_keys_at_the_ends_of_blocks_and_of_all_integers_are_found(self):
+        keys = [-2**63, -2**63 + 1, -1025, -1024, -1, 0, 1022, 1023, 1024, 2047, 5000, 2**63 - 1025, 2**63 - 2, 2**63 - 1]
+        self.db.execute("DROP TABLE t; CREATE TABLE t (id bigint PRIMARY KEY, body text); " + INDEX)
+        for n, key in reversed(list(enumerate(keys))):
+            self.db.execute("INSERT INTO t VALUES (%s, %s)", (key, "red " * 200 + ("cat", "dog")[n % 2]))
+        self.assertEqual((self.found("red"), self.found("red cat"), self.found("dog red")), (keys, keys[::2], keys[1::2]))
+        self.db.execute("DELETE FROM t WHERE id BETWEEN -1024 AND 1023")
+        self.assertEqual(self.found("red"), keys[:3] + keys[8:])
+
     def test_the_default_language_need_not_be_named(self):
         self.db.execute(INDEX)
         for match, indexed, ids in (("to_tsvector(body) @@ to_tsquery('cats')", True, [1, 2]), ("body @@ to_tsquery('cats')", True, [1, 2]),

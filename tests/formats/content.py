@@ -205,5 +205,14 @@ def vectors(clients):
     return ["root: SELECT row_id, score FROM vector_search('f.points', 'e', '[0,0]', 2)"]
 
 
+def words(clients):
+    """A full-text index, a text that changed and a row that left."""
+    clients["root"].sql("CREATE TABLE f.texts (id INT PRIMARY KEY, body TEXT); CREATE INDEX by_word ON f.texts USING GIN (to_tsvector('simple', body));"
+                        "INSERT INTO f.texts VALUES (1, 'red cat'), (2, 'red red dog'), (3, 'red fish'), (5000, 'blue cat');"
+                        "DELETE FROM f.texts WHERE id = 3; UPDATE f.texts SET body = 'red car' WHERE id = 5000")
+    return ["root: SELECT id FROM f.texts WHERE {0} @@ '{1}' ORDER BY ts_rank({0}, '{1}') DESC LIMIT 5".format("to_tsvector('simple', body)", query)
+            for query in ("red", "red & ca:*", "blue | fish | dog")]
+
+
 PARTS = {part.__name__: part for part in
-         (accounts, namespaces, types, keys, owners, events, catalog, altered, history, rules, sequences, topics, vectors, counts)}
+         (accounts, namespaces, types, keys, owners, events, catalog, altered, history, rules, sequences, topics, vectors, words, counts)}

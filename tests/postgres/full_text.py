@@ -46,11 +46,18 @@ class FullText(Round):
         self.document = self.chance.choice(DOCUMENTS)
         self.shared = self.chance.random() < 0.5
         self.writer, self.session = ("root", root) if self.shared else ("ann", clients["ann"])
-        self.as_root("CREATE TABLE {t} (id INT PRIMARY KEY, title TEXT, body TEXT, n INT)", " WITH (TYPE = '%s')" % ("SHARED" if self.shared else "USER"))
+        # Postings of integer keys lie in blocks: in one or two, or in many.
+        self.step = self.chance.choice([1, 1, 101, 1024])
+        key = self.chance.choice(["INT", "INT", "DECIMAL(9, 0)"])
+        self.as_root("CREATE TABLE {t} (id %s PRIMARY KEY, title TEXT, body TEXT, n INT)" % key,
+                     " WITH (TYPE = '%s')" % ("SHARED" if self.shared else "USER"))
         self.pg.execute(self.fill("GRANT ALL ON {t} TO PUBLIC"))
         if self.shared:
             self.pg.execute(self.fill("ALTER TABLE {t} ENABLE ROW LEVEL SECURITY"))
             self.as_root("CREATE POLICY some_rows ON {t} FOR SELECT USING (n <> 3 AND id % 5 <> 0)")
+
+    def key(self, row):
+        return (row - ROWS // 3) * self.step
 
     def some(self, pieces, most):
         return " ".join(self.chance.choices(pieces, k=self.chance.randint(1, most)))
@@ -69,7 +76,7 @@ class FullText(Round):
         return "%s_tsquery('%s', %s)" % (function, language, quoted(written))
 
     def parts(self, user):
-        return {"t": lambda: self.ns + ".t", "v": lambda: self.document, "k": lambda: str(self.chance.randrange(ROWS + 10)),
+        return {"t": lambda: self.ns + ".t", "v": lambda: self.document, "k": lambda: str(self.key(self.chance.randrange(ROWS + 10))),
                 "n": lambda: str(self.chance.randrange(7)), "l": lambda: self.chance.choice(["1", "3", "10"]), "w": lambda: self.chance.choice(WORDS),
                 "m": lambda: self.chance.choice(["1", "2", "4", "8", "16", "32", "5"]),
                 "d": lambda: quoted(self.some(WORDS, 12)) if self.chance.random() < 0.95 else "NULL"}
@@ -106,7 +113,7 @@ class FullText(Round):
 
     def load(self):
         def insert():
-            return self.fill("INSERT INTO {t} (id, title, body, n) VALUES " + ", ".join("(%d, {d}, {d}, {n})" % i for i in range(ROWS)))
+            return self.fill("INSERT INTO {t} (id, title, body, n) VALUES " + ", ".join("(%d, {d}, {d}, {n})" % self.key(i) for i in range(ROWS)))
         self.change(insert())
         if not self.shared:
             self.clients["ben"].sql(insert())

@@ -5,8 +5,10 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <map>
 #include <random>
 
+#include "storage/block.h"
 #include "temp_dir.h"
 #include "unsynced_env.h"
 
@@ -230,6 +232,94 @@ TEST_F(HotStoreTest, AThoroughReclaimLeavesNothingInAnyFile) {
   EXPECT_EQ(FilesWith(directory, secret), "");
   Open();
   EXPECT_EQ(Keys("a", "z"), "a");
+}
+
+class BlockTest : public HotStoreTest {
+ protected:
+  void Amend(const std::string& key, uint16_t number, std::string_view value) {
+    std::string member;
+    AppendMember(&member, number, value);
+    batch_.Amend(key, member);
+  }
+  void Write() {
+    ASSERT_TRUE(store_->Write(WriteBatch::Parse(std::string(batch_.data())).Take(), false).ok());
+    batch_.Clear();
+  }
+  void Compact() {
+    Write();
+    ReclaimRequest request;
+    request.ranges = {{Family::kSeqs, TablePrefix(0), TablePrefix(9)}};
+    request.thorough = true;
+    ASSERT_TRUE(store_->Reclaim(request).ok());
+  }
+
+  const std::string prefix_ = IndexPrefix(1, 1, "");
+  WriteBatch batch_;
+};
+
+TEST_F(BlockTest, BlocksFollowAModelThroughFilesSnapshotsAndRestarts) {
+  using Model = std::map<std::string, std::map<uint16_t, std::string>>;
+  const auto expect = [this](const Model& model, const Snapshot* snapshot) {
+    std::map<std::string, std::string> wanted, found;
+    for (const auto& [key, members] : model) {
+      for (const auto& [number, value] : members) AppendMember(&wanted[key], number, value);
+    }
+    Iterator it = store_->NewIterator(Family::kSeqs, prefix_, PrefixEnd(prefix_), snapshot);
+    for (it.SeekToFirst(); it.Valid(); it.Next()) {
+      if (!it.value().empty()) found.emplace(it.key(), it.value());
+    }
+    ASSERT_TRUE(it.status().ok());
+    ASSERT_EQ(found, wanted);
+  };
+  std::mt19937 chance(1);
+  Model model, earlier;
+  SnapshotPtr snapshot = store_->GetSnapshot();
+  for (int round = 0; round < 60; ++round) {
+    for (unsigned left = chance() % 80; left > 0; --left) {
+      const std::string key = prefix_ + std::to_string(chance() % 12);
+      const auto number = static_cast<uint16_t>(chance() % 4 * 200);
+      const std::string value(chance() % 2 * (chance() % 200), static_cast<char>(chance()));
+      Amend(key, number, value);
+      model[key][number] = value;
+      if (value.empty()) model[key].erase(number);
+      if (chance() % 20 == 0) Write();
+      if (chance() % 100 != 0) continue;
+      batch_.DeleteRange(Family::kSeqs, prefix_ + "3", prefix_ + "7");
+      model.erase(model.lower_bound(prefix_ + "3"), model.lower_bound(prefix_ + "7"));
+    }
+    Write();
+    ASSERT_TRUE(round % 2 != 0 || store_->FlushMemtables().ok());
+    if (round % 7 == 0) Compact();
+    expect(earlier, snapshot.get());
+    if (round % 5 == 0) {
+      snapshot.reset();
+      if (round % 3 == 0) Open();
+      snapshot = store_->GetSnapshot();
+      earlier = model;
+    }
+    expect(model, nullptr);
+  }
+}
+
+TEST_F(BlockTest, CompactionsDropEmptyBlocksAndNoOtherEmptyValue) {
+  const std::string others[] = {IndexPrefix(1, 0, "") + "file", OwnerPrefix(1, "somebody") + "row"};
+  for (const std::string& key : others) Put(Family::kSeqs, key, "");
+  Amend(prefix_ + "word", 7, "posting");
+  Compact();
+  Amend(prefix_ + "word", 7, "");
+  Compact();
+  Compact();
+  EXPECT_EQ(Get(Family::kSeqs, prefix_ + "word"), "none");
+  for (const std::string& key : others) EXPECT_EQ(Get(Family::kSeqs, key), "");
+}
+
+TEST(Block, ADamagedPartIsNotJoined) {
+  std::string block, joined;
+  AppendMember(&block, 1, std::string(200, 'x'));
+  for (const size_t size : {1U, 2U, 3U, 4U, 203U}) {
+    const std::string_view parts[] = {block, std::string_view(block).substr(0, size)};
+    EXPECT_FALSE(JoinBlocks(parts, true, &joined)) << size;
+  }
 }
 
 TEST_F(HotStoreTest, StatsNameWhatItHolds) {
