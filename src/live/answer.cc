@@ -163,7 +163,9 @@ Status AnswerBuilder::Row(std::span<const Datum> cells) {
   if (answer_->rows.size() == kMaxAnswerRows) return AnswerTooLarge();
   AnswerRow& row = answer_->rows.emplace_back();
   for (size_t i = 0; i < cells.size(); ++i) {
-    const Datum cell = masked_[i] && !cells[i].null ? Datum::Text("***") : cells[i];
+    Datum cell = masked_[i] && !cells[i].null ? Datum::Text("***") : cells[i];
+    // -0 and 0 are one key, whichever of them an engine met first.
+    if (answer_->columns[i].key && !cell.null && IsFloating(cell.kind) && cell.d == 0) cell.d = 0;
     if (bytes_ + row.cells.size() + (cell.has_bytes() ? cell.text().size() : 0) > kMaxAnswerBytes) {
       return AnswerTooLarge();
     }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "base/ascii.h"
 #include "query/aggregate.h"
@@ -66,6 +67,7 @@ class KeyFinder {
       return keys_;
     }
     for (const sql::TableRefPtr& table : select_.from) AddRelations(*table);
+    CollectTakenNames();
     ExpandStars();
     if (!select_.group_by.empty()) {
       KeysOfGroups();
@@ -199,7 +201,27 @@ class KeyFinder {
       keys_.outputs.push_back(i);
       return;
     }
-    select_.items.push_back({std::move(key), fmt::format("_key{}", ++keys_.added)});
+    std::string name;
+    do {
+      name = fmt::format("_key{}", ++last_key_number_);
+    } while (taken_names_.contains(name));
+    select_.items.push_back({std::move(key), std::move(name)});
+    ++keys_.added;
+  }
+
+  // The names that an added key must not have: it would hide them, or make them ambiguous.
+  void CollectTakenNames() {
+    const auto add_column = [&](const sql::ExprPtr& e) {
+      if (e != nullptr && e->kind == sql::ExprKind::kColumn && !e->path.empty()) {
+        taken_names_.insert(AsciiLower(e->path.back()));
+      }
+    };
+    for (const sql::SelectItem& item : select_.items) {
+      taken_names_.insert(AsciiLower(item.alias));
+      add_column(item.expr);
+    }
+    for (const sql::GroupItem& group : select_.group_by) add_column(group.expr);
+    for (const sql::OrderItem& order : select_.order_by) add_column(order.expr);
   }
 
   void BreakTies() {
@@ -222,6 +244,8 @@ class KeyFinder {
   bool all_stored_ = true;           // FROM has nothing else
   bool merges_columns_ = false;      // with USING or NATURAL
   size_t placed_ = SIZE_MAX;         // the items before the first star, each of them one output
+  std::set<std::string> taken_names_;
+  size_t last_key_number_ = 0;
   AnswerKeys keys_;
 };
 

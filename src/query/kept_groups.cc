@@ -35,7 +35,9 @@ KeptGroups::KeptGroups(const Sources& sources, GroupingPlanPtr plan)
 Result<KeptGroups::Groups::iterator> KeptGroups::GroupOf(expr::EvalFrame& frame) {
   KDB_RETURN_IF_ERROR(EvalEach(plan_->keys, frame, &values_));
   key_.clear();
-  for (const Datum& value : values_) {
+  for (Datum& value : values_) {
+    // The group of -0 and 0 outlives the row that began it.
+    if (!value.null && IsFloating(value.kind) && value.d == 0) value.d = 0;
     AppendVarint(&key_, value.null ? 0 : value.has_bytes() ? value.text().size() + 1 : 1);
     if (!value.null) AppendDistinctKey(value, &key_);
   }

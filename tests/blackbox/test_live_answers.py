@@ -72,6 +72,31 @@ class TestAnswers(unittest.TestCase):
             self.assertEqual((f.keys, f.schema), (keys, schema), sql)
             self.assertEqual(len(f.rows()), len(self.ann.rows(sql)), sql)
 
+    def test_an_added_key_leaves_the_names_of_the_query_alone(self):
+        t = self.table()
+        for sql, keys, rows in (
+                ("SELECT SUM(n) AS _key1 FROM {t} GROUP BY room ORDER BY _key1 DESC", ["_key2"], [["3", "a"], ["3", "b"]]),
+                ("SELECT AVG(n::double) AS _key1 FROM {t} GROUP BY room ORDER BY _key1 DESC", ["_key2"], [[3, "b"], [1.5, "a"]]),
+                ("SELECT -x.n AS _key2 FROM {t} x JOIN {t} y ON x.id = y.id + 1 ORDER BY _key2", ["_key1", "_key3"], [[-3, 3, 2], [-2, 2, 1]]),
+                ("SELECT COUNT(*) AS c FROM (SELECT room AS _key1 FROM {t}) s GROUP BY _key1 ORDER BY _key1 DESC", ["_key2"],
+                 [["1", "b"], ["2", "a"]])):
+            f = self.follow(sql.format(t=t))
+            held = sorted(f.held.values(), key=lambda row: row["_order"])
+            self.assertEqual((f.keys, [[row[name] for name in f.schema[:-1]] for row in held]), (keys, rows), sql)
+
+    def test_minus_zero_and_zero_are_one_group(self):
+        t = self.table("(1, '-0'), (2, '0')", "id INT PRIMARY KEY, x DOUBLE")
+        # Groups that are kept, groups of the analytical engine, and DISTINCT.
+        kept, rerun, distinct = (self.follow(sql % t) for sql in (
+            "SELECT x, x::text AS shown, COUNT(*) AS c FROM %s GROUP BY x", "SELECT x, COUNT(DISTINCT id) AS c FROM %s GROUP BY x",
+            "SELECT DISTINCT x FROM %s"))
+        self.root.sql("DELETE FROM %s WHERE id = 1" % t)
+        self.root.sql("INSERT INTO %s VALUES (3, 5)" % t)
+        for f, rows, kinds in ((kept, [[0, "0", "1"], [5, "5", "1"]], ["update", "insert"]), (rerun, [[0, "1"], [5, "1"]], ["update", "insert"]),
+                               (distinct, [[0], [5]], ["insert"])):
+            self.assertEqual(repr(f.rows()[0][0]), "0.0", f.sql)
+            self.assertEqual([kind for kind, _ in f.reaches(rows)], kinds, f.sql)
+
     def test_a_row_that_enters_an_order_moves_no_other(self):
         t = self.table(",".join("(%d, 'a', %d)" % (i, i * 10) for i in range(10)))
         f = self.follow("SELECT id FROM %s ORDER BY n DESC LIMIT 4" % t)
