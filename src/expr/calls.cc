@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "expr/node.h"
+#include "types/json_syntax.h"
 #include "types/vector_metric.h"
 
 namespace kalamdb::expr {
@@ -13,6 +14,21 @@ using Maker = Result<ExprPtr> (*)(std::string_view name, std::vector<ExprPtr> ar
 Result<ExprPtr> In(std::string_view, std::vector<ExprPtr> args) { return MakeIn(std::move(args)); }
 Result<ExprPtr> Between(std::string_view, std::vector<ExprPtr> args) {
   return MakeBetween(std::move(args));
+}
+
+// Whether || has two JSON documents before it. A parameter beside a document is one, and so is a
+// literal that reads as one. Other operands are joined as texts.
+bool JoinsJson(std::span<const ExprPtr> args) {
+  const auto is_json = [](const ExprPtr& arg) { return arg->type().kind == TypeKind::kJson; };
+  const auto may_be_json = [&](const ExprPtr& arg) {
+    if (!IsUntyped(*arg)) return is_json(arg);
+    if (!IsConstant(*arg)) return true;
+    const Datum& literal = arg->constant().datum();
+    std::string_view document;
+    return !literal.null && ParseJson(literal.text(), &document);
+  };
+  return args.size() == 2 && std::ranges::any_of(args, is_json) &&
+         std::ranges::all_of(args, may_be_json);
 }
 
 struct Construct {
@@ -74,13 +90,14 @@ constexpr Construct kConstructs[] = {
     {"nullif", 2, 2, MakeConditional},
     {"nvl", 2, 2, MakeConditional},
     {"or", 1, -1, MakeLogic},
-    {"regexp match", 2, 3, MakeRegexFunction},  // the groups as a JSON array
-    {"regexp split", 2, 2, MakeRegexFunction},  // the parts as a JSON array
-    {"regexp_count", 2, 2, MakeRegexFunction},
-    {"regexp_instr", 2, 2, MakeRegexFunction},
+    {"regexp match", 2, 3, MakeRegexFunction},    // the groups as a JSON array
+    {"regexp matches", 2, 3, MakeRegexFunction},  // a JSON array of these
+    {"regexp split", 2, 3, MakeRegexFunction},    // the parts as a JSON array
+    {"regexp_count", 2, 4, MakeRegexFunction},
+    {"regexp_instr", 2, 7, MakeRegexFunction},
     {"regexp_like", 2, 3, MakeRegexFunction},
-    {"regexp_replace", 3, 4, MakeRegexFunction},
-    {"regexp_substr", 2, 2, MakeRegexFunction},
+    {"regexp_replace", 3, 6, MakeRegexFunction},
+    {"regexp_substr", 2, 6, MakeRegexFunction},
     {"similar to", 2, 3, MakeRegex},
     {"timezone", 2, 2, MakeTimeZone},
     {"|", 2, 2, MakeArithmetic},
@@ -146,6 +163,7 @@ Result<ExprPtr> MakeCall(std::string_view name, std::vector<ExprPtr> args) {
   if (name == "substring" && args.size() == 2 && IsTextual(args[1]->type().kind)) {
     return MakeRegexFunction("substring", std::move(args));
   }
+  if (name == "||" && JoinsJson(args)) return MakeFunction("{||}", std::move(args));
   const Construct* end = std::end(kConstructs);
   const Construct* found =
       std::lower_bound(std::begin(kConstructs), end, name,

@@ -232,15 +232,16 @@ constexpr FunctionInfo kFunctions[] = {
     {"radians", kScalar, 1, 1, true, ""},
     {"random", kScalar, 0, 0, true, "random"},
     {"rank", kWindow, 0, 0, false, "rank"},
-    {"regexp_count", kScalar, 2, 2, true, ""},
-    {"regexp_instr", kScalar, 2, 2, true, ""},
+    {"regexp_count", kScalar, 2, 4, true, ""},
+    {"regexp_instr", kScalar, 2, 7, true, ""},
     {"regexp_like", kScalar, 2, 3, true, ""},
     {"regexp_match", kScalar, 2, 3, false, "$1"},  // $1: the groups, as the row engine finds them
-    {"regexp_replace", kScalar, 3, 4, true, ""},
+    {"regexp_matches", kTable, 2, 3, false, "unnest($1)"},  // $1: those of each match
+    {"regexp_replace", kScalar, 3, 6, true, ""},
     // $1 of these two: the parts, as the row engine finds them.
-    {"regexp_split_to_array", kScalar, 2, 2, false, "$1"},
-    {"regexp_split_to_table", kTable, 2, 2, false, "unnest($1)"},
-    {"regexp_substr", kScalar, 2, 2, true, ""},
+    {"regexp_split_to_array", kScalar, 2, 3, false, "$1"},
+    {"regexp_split_to_table", kTable, 2, 3, false, "unnest($1)"},
+    {"regexp_substr", kScalar, 2, 6, true, ""},
     {"regr_avgx", kAggregate, 2, 2, false, "regr_avgx"},
     {"regr_avgy", kAggregate, 2, 2, false, "regr_avgy"},
     {"regr_count", kAggregate, 2, 2, false,

@@ -1,4 +1,5 @@
-// Functions that make JSON: json_from_scalar, to_json, json_build_object, json_build_array.
+// Functions that make JSON: json_from_scalar, to_json, json_build_object, json_build_array,
+// and || of two documents.
 #include <cmath>
 #include <string>
 
@@ -65,7 +66,65 @@ Datum BuildObject(const ScalarCall& call, Args a) {
   return call.Copy(out + "}");
 }
 
+// The members of `left` that `right` does not have, then those of `right`.
+Datum JoinObjects(const ScalarCall& call, std::string_view left, std::string_view right) {
+  constexpr size_t kUnitsPerKey = 256;  // to sort it, or to look for it
+  const auto count = static_cast<size_t>(JsonCount(right));
+  MemoryClaim memory(call.frame.arena->budget());
+  if (!memory.Hold(count * sizeof(std::string) + right.size())) call.frame.Fail(OutOfMemory());
+  if (!call.frame.error.ok() || !call.frame.Spend(count * kUnitsPerKey)) return call.Null();
+  const auto unescaped = [](std::string_view key) {
+    std::string plain;
+    AppendJsonUnescaped(&plain, key);
+    return plain;
+  };
+  std::vector<std::string> replaced;
+  replaced.reserve(count);
+  JsonForEach(right, [&](std::string_view key, std::string_view) {
+    replaced.push_back(unescaped(key));
+    return true;
+  });
+  std::sort(replaced.begin(), replaced.end());
+  std::string out = "{";
+  const auto add = [&](std::string_view key, std::string_view value) {
+    out.append(out.size() > 1 ? ",\"" : "\"").append(key).append("\":");
+    AppendJsonCompact(&out, value);
+    return true;
+  };
+  JsonForEach(left, [&](std::string_view key, std::string_view value) {
+    if (!std::binary_search(replaced.begin(), replaced.end(), unescaped(key))) add(key, value);
+    return call.frame.Spend(kUnitsPerKey);
+  });
+  JsonForEach(right, add);
+  return call.frame.error.ok() ? call.Copy(out + "}") : call.Null();
+}
+
+// As jsonb's ||: two objects are merged. Anything else makes an array, to which an array gives its
+// elements.
+Datum JoinDocuments(const ScalarCall& call, Args a) {
+  std::string_view sides[2];
+  if (!ParseJson(a[0].text(), &sides[0]) || !ParseJson(a[1].text(), &sides[1])) {
+    return call.Fail("invalid input syntax for type json");
+  }
+  if (sides[0][0] == '{' && sides[1][0] == '{') return JoinObjects(call, sides[0], sides[1]);
+  std::string out = "[";
+  const auto add = [&](std::string_view, std::string_view element) {
+    if (out.size() > 1) out += ',';
+    AppendJsonCompact(&out, element);
+    return true;
+  };
+  for (const std::string_view side : sides) {
+    if (side[0] == '[') {
+      JsonForEach(side, add);
+    } else {
+      add({}, side);
+    }
+  }
+  return call.Copy(out + "]");
+}
+
 constexpr Overload kJsonBuildFunctions[] = {
+    {"{||}", "jj", 'j', kPlain, JoinDocuments},  // MakeCall decides which || is meant
     {"json_from_scalar", "a", 't', kPlain, ToJson},
     {"to_json", "a", 'j', kPlain, ToJson},
     {"to_jsonb", "a", 'j', kPlain, ToJson},

@@ -1,5 +1,6 @@
-// REGEXP_LIKE, REGEXP_COUNT, REGEXP_INSTR, REGEXP_MATCH, REGEXP_SUBSTR, REGEXP_REPLACE, SUBSTRING(text FROM pattern) and
-// splitting by a pattern.
+// The REGEXP_ functions and SUBSTRING(text FROM pattern), with the arguments of PostgreSQL 15.
+#include <optional>
+
 #include "base/ascii.h"
 #include "base/json_text.h"
 #include "expr/regex_pattern.h"
@@ -39,43 +40,90 @@ DataType ResultOf(std::string_view name) {
                                                                        : TypeKind::kText);
 }
 
+// What each argument means, one letter for each: t text, p pattern, r replacement, f flags, and the
+// numbers s start, n which match, e whether its end is asked for, g which group.
+std::string_view MeaningsOf(std::string_view name, std::span<const ExprPtr> args) {
+  if (name == "regexp_count") return "tpsf";
+  if (name == "regexp_instr") return "tpsnefg";
+  if (name == "regexp_substr") return "tpsnfg";
+  if (name != "regexp_replace") return "tpf";
+  const bool counts = args.size() > 4 || (args.size() == 4 && IsInteger(args[3]->type().kind));
+  return counts ? "tprsnf" : "tprf";
+}
+
+struct RegexArguments {
+  std::string_view text, pattern, replacement, flags;
+  int64_t start = 1;           // in characters
+  std::optional<int64_t> nth;  // from 1; 0 replaces all
+  int64_t end = 0;
+  int64_t group = 0;
+
+  void Set(char meaning, const Datum& d) {
+    if (meaning == 't') text = d.text();
+    if (meaning == 'p') pattern = d.text();
+    if (meaning == 'r') replacement = d.text();
+    if (meaning == 'f') flags = d.text();
+    if (meaning == 's') start = d.i;
+    if (meaning == 'n') nth = d.i;
+    if (meaning == 'e') end = d.i;
+    if (meaning == 'g') group = d.i;
+  }
+
+  [[nodiscard]] Status Check(bool replaces) const {
+    const auto invalid = [](std::string_view parameter, int64_t value) {
+      return ExecutionError(
+          fmt::format("invalid value for parameter \"{}\": {}", parameter, value));
+    };
+    if (start < 1) return invalid("start", start);
+    if (nth && *nth < (replaces ? 0 : 1)) return invalid("n", *nth);
+    if (end != 0 && end != 1) return invalid("endoption", end);
+    return group < 0 ? invalid("subexpr", group) : Status::Ok();
+  }
+
+  // Where the search begins, in bytes. Beyond the text when that has no such character.
+  [[nodiscard]] size_t StartOffset() const {
+    if (start == 1) return 0;
+    return start - 1 > CountChars(text) ? text.size() + 1 : CharOffset(text, start - 1);
+  }
+};
+
 class RegexFunctionNode final : public Operation {
  public:
   RegexFunctionNode(std::string_view name, std::vector<ExprPtr> args)
       : Operation(Node::kCall, name, ResultOf(name), std::move(args)),
-        flags_at_(name == "regexp_replace" ? 3 : 2) {
+        meanings_(MeaningsOf(name, args_)) {
     compiled_bytes_ = LastPattern::kMaxBytes;
     bytes_ += compiled_bytes_;
   }
 
   Datum Eval(EvalFrame& frame) const override {
-    const Datum text = Read(0, frame);
-    if (text.null) return Null();
-    std::string_view parts[4];  // as args_
-    for (size_t i = 1; i < args_.size(); ++i) {
+    RegexArguments a;
+    for (size_t i = 0; i < args_.size(); ++i) {
       const Datum d = Read(i, frame);
       if (d.null) return Null();
-      parts[i] = d.text();
+      a.Set(meanings_[i], d);
     }
-    const Result<Flags> flags = ParseFlags(parts[flags_at_]);
-    if (!flags.ok()) {
-      frame.Fail(flags.status());
+    const bool replaces = name_ == "regexp_replace", lists = name_ == "regexp matches";
+    const Result<Flags> flags = ParseFlags(a.flags);
+    if (Status bad = flags.ok() ? a.Check(replaces) : flags.status(); !bad.ok()) {
+      frame.Fail(std::move(bad));
       return Null();
     }
-    const auto pattern = last_.Get(name_, parts[1], {}, flags->ignore_case, frame);
+    if (flags->all && !replaces && !lists) {
+      return Fail(frame, "only regexp_replace() and regexp_matches() take the \"global\" option");
+    }
+    const auto pattern = last_.Get(name_, a.pattern, {}, flags->ignore_case, frame);
     if (pattern == nullptr) return Null();
-    if (!IsValidUtf8(text.text())) return Fail(frame, "the text is no UTF-8");
-    const Search search{*pattern, text.text(), frame};
+    if (!IsValidUtf8(a.text)) return Fail(frame, "the text is no UTF-8");
+    const Search search{*pattern, a.text, a.StartOffset(), frame};
     if (name_ == "regexp_like") return Like(search);
     if (name_ == "regexp_count") return Count(search);
-    if (name_ == "regexp_instr") return Instr(search);
-    if (name_ == "regexp match") {
-      return flags->all ? Fail(frame, "regexp_match() does not support the \"global\" option")
-                        : Groups(search);
-    }
-    if (name_ == "regexp_substr") return Substr(search, 0);
-    if (name_ == "substring") return Substr(search, pattern->groups() > 0 ? 1 : 0);
-    if (name_ == "regexp_replace") return Replace(search, parts[2], flags->all);
+    if (name_ == "regexp_instr") return Instr(search, a);
+    if (name_ == "regexp match") return Groups(search);
+    if (lists) return GroupsOfEach(search, flags->all);
+    if (name_ == "regexp_substr") return Substr(search, a.nth.value_or(1), a.group);
+    if (name_ == "substring") return Substr(search, 1, 1);
+    if (replaces) return Replace(search, a.replacement, a.nth.value_or(flags->all ? 0 : 1));
     return Split(search);
   }
   [[nodiscard]] ExprPtr WithArgs(std::vector<ExprPtr> args) const override {
@@ -86,13 +134,14 @@ class RegexFunctionNode final : public Operation {
   struct Search {
     const RegexPattern& pattern;
     std::string_view text;
+    size_t from;
     EvalFrame& frame;
 
     // Calls `visit` with each match, from left to right, until it returns false.
     template <typename Visit>
     void ForEach(size_t groups, const Visit& visit) const {
       std::vector<Span> found(groups);
-      size_t start = 0;
+      size_t start = from;
       while (start <= text.size() && pattern.Find(text, start, frame, &found)) {
         if (!visit(found)) return;
         start = found[0].end;
@@ -100,6 +149,20 @@ class RegexFunctionNode final : public Operation {
         // Behind an empty match the search goes on at the next character.
         start += start < text.size() ? CharBytes(text.substr(start)) : 1;
       }
+    }
+
+    // A group of match number `nth`. Group 0 is the whole match, and so is group 1 of a pattern that
+    // has none.
+    [[nodiscard]] Span Part(int64_t nth, int64_t group) const {
+      if (group == 1 && pattern.groups() == 0) group = 0;
+      const auto wanted = static_cast<size_t>(group);
+      Span part;
+      if (wanted > pattern.groups()) return part;
+      ForEach(wanted + 1, [&](const std::vector<Span>& match) {
+        if (--nth == 0) part = match[wanted];
+        return nth > 0;
+      });
+      return part;
     }
   };
   static constexpr size_t kMaxGroups = 10;  // the match, and \1 to \9
@@ -124,41 +187,49 @@ class RegexFunctionNode final : public Operation {
     });
     return s.frame.error.ok() ? Datum::Int(TypeKind::kInt, n) : Null();
   }
-  [[nodiscard]] Datum Instr(const Search& s) const {
-    int64_t place = 0;
-    s.ForEach(1, [&](const std::vector<Span>& match) {
-      place = CountChars(s.text.substr(0, match[0].begin)) + 1;
-      return false;
-    });
-    return s.frame.error.ok() ? Datum::Int(TypeKind::kInt, place) : Null();
+  [[nodiscard]] Datum Instr(const Search& s, const RegexArguments& a) const {
+    const Span part = s.Part(a.nth.value_or(1), a.group);
+    if (!s.frame.error.ok()) return Null();
+    const size_t at = a.end == 1 ? part.end : part.begin;
+    return Datum::Int(TypeKind::kInt,
+                      at == std::string_view::npos ? 0 : CountChars(s.text.substr(0, at)) + 1);
   }
-  // The groups of the first match, or the match of a pattern without any, as the text of a JSON array.
+  // The groups of a match, or the match of a pattern without any, as the text of a JSON array.
+  static void AppendGroups(std::string* out, const Search& s, const std::vector<Span>& match) {
+    char before = '[';
+    for (size_t i = match.size() > 1 ? 1 : 0; i < match.size() && out->size() <= kMaxTextBytes;
+         ++i) {
+      *out += std::exchange(before, ',');
+      if (match[i].begin == std::string_view::npos) {
+        *out += "null";
+      } else {
+        AppendJsonString(out, s.text.substr(match[i].begin, match[i].end - match[i].begin));
+      }
+    }
+    *out += ']';
+  }
   [[nodiscard]] Datum Groups(const Search& s) const {
     std::string out;
     s.ForEach(s.pattern.groups() + 1, [&](const std::vector<Span>& match) {
-      for (size_t i = match.size() > 1 ? 1 : 0; i < match.size() && out.size() <= kMaxTextBytes;
-           ++i) {
-        out += out.empty() ? '[' : ',';
-        if (match[i].begin == std::string_view::npos) {
-          out += "null";
-        } else {
-          AppendJsonString(&out, s.text.substr(match[i].begin, match[i].end - match[i].begin));
-        }
-      }
+      AppendGroups(&out, s, match);
       return false;
     });
-    return out.empty() ? Null() : Made(s.frame, out + "]");
+    return out.empty() ? Null() : Made(s.frame, out);
   }
-  [[nodiscard]] Datum Substr(const Search& s, size_t group) const {
-    Datum found = Null();
-    s.ForEach(group + 1, [&](const std::vector<Span>& match) {
-      const Span& part = match[group];
-      if (part.begin != std::string_view::npos) {
-        found = Datum::Text(s.text.substr(part.begin, part.end - part.begin));
-      }
-      return false;
+  // An array of such arrays: of all matches, or of the first alone.
+  [[nodiscard]] Datum GroupsOfEach(const Search& s, bool all) const {
+    std::string out = "[";
+    s.ForEach(s.pattern.groups() + 1, [&](const std::vector<Span>& match) {
+      if (out.size() > 1) out += ',';
+      AppendGroups(&out, s, match);
+      return all && out.size() <= kMaxTextBytes;
     });
-    return s.frame.error.ok() ? found : Null();
+    return Made(s.frame, out + "]");
+  }
+  [[nodiscard]] Datum Substr(const Search& s, int64_t nth, int64_t group) const {
+    const Span part = s.Part(nth, group);
+    if (!s.frame.error.ok() || part.begin == std::string_view::npos) return Null();
+    return Datum::Text(s.text.substr(part.begin, part.end - part.begin));
   }
 
   // \1 to \9 are groups, \& is the match, \\ a backslash; any other backslash is itself.
@@ -184,11 +255,14 @@ class RegexFunctionNode final : public Operation {
       ++i;
     }
   }
-  [[nodiscard]] Datum Replace(const Search& s, std::string_view with, bool all) const {
+  // Replaces match number `nth`; 0: all of them.
+  [[nodiscard]] Datum Replace(const Search& s, std::string_view with, int64_t nth) const {
+    const bool all = nth == 0;
     std::string out;
     size_t copied = 0;
     const bool groups = with.find('\\') != std::string_view::npos;
     s.ForEach(groups ? kMaxGroups : 1, [&](const std::vector<Span>& match) {
+      if (!all && --nth > 0) return true;
       out.append(s.text.substr(copied, match[0].begin - copied));
       AppendReplacement(&out, with, s, match);
       copied = match[0].end;
@@ -220,16 +294,23 @@ class RegexFunctionNode final : public Operation {
     return Made(s.frame, out);
   }
 
-  const size_t flags_at_;
+  const std::string_view meanings_;
   LastPattern last_;
 };
 
 }  // namespace
 
 Result<ExprPtr> MakeRegexFunction(std::string_view name, std::vector<ExprPtr> args) {
-  for (ExprPtr& arg : args) {
-    if (IsTextual(arg->type().kind)) continue;
-    KDB_ASSIGN_OR_RETURN(arg, MakeCast(arg, DataType::Of(TypeKind::kText)));
+  const std::string_view meanings = MeaningsOf(name, args);
+  for (size_t i = 0; i < args.size(); ++i) {
+    const TypeKind kind = args[i]->type().kind;
+    const bool number = std::string_view("sneg").find(meanings[i]) != std::string_view::npos;
+    if (number ? IsInteger(kind) : IsTextual(kind)) continue;
+    if (number && !IsTextual(kind) && !IsBareNull(*args[i])) {
+      return InvalidSql(fmt::format("argument {} of {} must be a whole number", i + 1, name));
+    }
+    KDB_ASSIGN_OR_RETURN(
+        args[i], MakeCast(args[i], DataType::Of(number ? TypeKind::kInt : TypeKind::kText)));
   }
   return ExprPtr(std::make_shared<RegexFunctionNode>(name, std::move(args)));
 }

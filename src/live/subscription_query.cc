@@ -173,6 +173,7 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
   scope.ns = ns;
   scope.table = name;
   scope.alias = alias;
+  scope.default_ns = who.default_ns;
   if (!BindProjection(select, schema, query.get(), refusal)) return nullptr;
   if (!BindFilter(select, scope, who, now_micros, query.get(), refusal)) return nullptr;
   FindEquality(query.get());

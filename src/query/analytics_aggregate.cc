@@ -183,10 +183,16 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   const bool spread = e.name.starts_with("stddev") || e.name.starts_with("var");
   if (spread && args[0].type && IsFloating(args[0].type->kind)) {
     // One NaN or infinity is an error there, or nothing.
+    const std::string_view distinct = e.distinct ? "DISTINCT " : "";
+    // A sample of one value has no spread, whatever the value is.
+    const std::string several =
+        function.duckdb.ends_with("_samp")
+            ? fmt::format(" AND count({}{}){} > 1", distinct, args[0].sql, behind)
+            : "";
     return Fragment::Of(
-        fmt::format("(CASE WHEN bool_or(NOT isfinite({0})){1} THEN CAST('NaN' AS DOUBLE) ELSE "
+        fmt::format("(CASE WHEN bool_or(NOT isfinite({0})){1}{4} THEN CAST('NaN' AS DOUBLE) ELSE "
                     "{2}({3}CASE WHEN isfinite({0}) THEN {0} END){1} END)",
-                    args[0].sql, behind, function.duckdb, e.distinct ? "DISTINCT " : ""),
+                    args[0].sql, behind, function.duckdb, distinct, several),
         DataType::Of(TypeKind::kDouble));
   }
   if (e.name == "avg" && args.size() == 1 && args[0].type &&

@@ -137,6 +137,7 @@ std::optional<DataType> KnownResult(std::string_view name) {
       {"md5", TypeKind::kText},
       {"rank", TypeKind::kBigInt},
       {"regexp_match", TypeKind::kList},
+      {"regexp_matches", TypeKind::kList},
       {"regexp_split_to_array", TypeKind::kList},
       {"regr_count", TypeKind::kBigInt},
       {"row_number", TypeKind::kBigInt},
@@ -373,11 +374,14 @@ Result<std::vector<std::string>> SqlWriter::WriteTexts(std::string_view name,
                                                        const std::vector<const sql::Expr*>& asts,
                                                        const Args& args) {
   std::vector<std::string> texts;
-  if (const bool match = name == "regexp_match"; match || name.starts_with("regexp_split_to_")) {
-    KDB_ASSIGN_OR_RETURN(const Fragment parts,
-                         WriteEvaluated(match ? "regexp match" : "regexp split", asts, args));
-    texts.push_back(
-        fmt::format("CAST(CAST({}({}) AS JSON) AS VARCHAR[])", kLateFunction, parts.sql));
+  const bool each = name == "regexp_matches", splits = name.starts_with("regexp_split_to_");
+  if (each || splits || name == "regexp_match") {
+    const std::string_view call = splits ? "regexp split"
+                                  : each ? "regexp matches"
+                                         : "regexp match";
+    KDB_ASSIGN_OR_RETURN(const Fragment parts, WriteEvaluated(call, asts, args));
+    texts.push_back(fmt::format("CAST(CAST({}({}) AS JSON) AS VARCHAR[]{})", kLateFunction,
+                                parts.sql, each ? "[]" : ""));
     return texts;
   }
   for (const Fragment& arg : args) texts.push_back(arg.sql);

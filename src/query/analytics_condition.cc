@@ -205,6 +205,7 @@ bool SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
   bind.table = target->table;
   if (target->aliased) bind.alias = target->alias;
   bind.params = options_.params;
+  bind.default_ns = options_.default_ns;
   bind.work = options_.work;
   bind.mentions_deleted = &mentions_deleted;
   // What the row engine does not take is left to DuckDB, which also reports what is wrong with it.

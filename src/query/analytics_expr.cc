@@ -419,6 +419,12 @@ Result<Fragment> SqlWriter::WriteNamedOperator(std::string_view op, const sql::E
   for (std::string_view json : {"->", "->>", "#>", "#>>", "?", "?|", "?&", "@>"}) {
     if (op == json) return WriteEvaluated(op, asts, args);
   }
+  if (op == "||" && (args[0].Is(TypeKind::kJson) || args[1].Is(TypeKind::kJson))) {
+    const std::optional<Result<expr::ExprPtr>> probe = ProbeCall(op, asts, args);
+    if (probe && probe->ok() && (**probe)->type().kind == TypeKind::kJson) {
+      return WriteEvaluated((**probe)->name(), asts, args);
+    }
+  }
   if (op == "||") {
     for (size_t i = 0; i < 2; ++i) {
       const Fragment &list = args[i], &element = args[1 - i];

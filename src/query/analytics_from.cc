@@ -267,6 +267,9 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
       args[0].type->element().kind != TypeKind::kNull) {
     relation.columns[0].type = args[0].type->element();
   }
+  if (call.name == "regexp_matches") {
+    relation.columns[0].type = DataType::ListOf(DataType::Of(TypeKind::kText));
+  }
   if (NamesColumns(call)) {
     if (table.with_ordinality) {
       return NotImplemented("WITH ORDINALITY of a function of columns is not supported");

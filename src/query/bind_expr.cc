@@ -371,6 +371,9 @@ Result<ExprPtr> ExprBinder::BindCall(const sql::Expr& ast) {
       ast.filter != nullptr || !ast.order_by.empty()) {
     return NeedsAnalytics("set-returning functions");
   }
+  if (ast.name == "current_schema" && ast.args.empty() && !scope_.default_ns.empty()) {
+    return expr::MakeConstant(Value(Datum::Text(scope_.default_ns)), DataType::Of(TypeKind::kText));
+  }
   KDB_ASSIGN_OR_RETURN(std::vector<ExprPtr> args, BindArgs(ast));
   if (Unifies(ast.name)) KDB_RETURN_IF_ERROR(UnifyDecimals(ast, &args));
   if (const std::string spelling = RoundedSpelling(ast); !spelling.empty()) {

@@ -30,6 +30,7 @@ struct BindScope {
   std::string_view alias;         // replaces the table name when given
   bool allow_excluded = false;    // EXCLUDED.c
   std::span<const Value> params;  // their kinds give placeholders their types
+  std::string_view default_ns;    // of the statement, for CURRENT_SCHEMA; empty: `default`
   WorkMeter* work = nullptr;      // what binding may cost; null: no bound
   // Set when an expression names _deleted: tombstones are then not hidden.
   bool* mentions_deleted = nullptr;

@@ -88,6 +88,7 @@ class GroupingPlanner final : public AggregateCollector {
     scope_.ns = from.table->ns;
     scope_.table = ref.table;
     scope_.alias = ref.alias;
+    scope_.default_ns = options_.default_ns;
     scope_.work = &work_;
     return {};
   }

@@ -448,6 +448,7 @@ class InsertPlanner {
     scope_.ns = plan_->table_->ns;
     scope_.table = plan_->table_->name;
     scope_.params = options_.params;
+    scope_.default_ns = options_.default_ns;
     scope_.work = options_.work;
     KDB_RETURN_IF_ERROR(BindOnConflict());
     if (!insert_.returning.empty()) {
@@ -542,6 +543,7 @@ class InsertPlanner {
   Status BindValues(const sql::Select& source) {
     BindScope scope;
     scope.params = options_.params;
+    scope.default_ns = options_.default_ns;
     scope.work = options_.work;
     KDB_RETURN_IF_ERROR(FitWidth(source.values[0].size()));
     plan_->values_.reserve(source.values.size());

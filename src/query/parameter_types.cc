@@ -21,7 +21,12 @@ bool IsOneOf(std::string_view name, std::initializer_list<std::string_view> name
 }
 
 // Whether this argument of the function is a length, a position or the like.
-bool TakesCount(std::string_view function, size_t argument) {
+bool TakesCount(const sql::Expr& call, size_t argument) {
+  const std::string_view function = call.name;
+  if (function == "regexp_count") return argument == 2;
+  if (function == "regexp_instr") return argument >= 2 && argument != 5;
+  if (function == "regexp_substr") return argument >= 2 && argument != 4;
+  if (function == "regexp_replace") return call.args.size() > 4 && (argument == 3 || argument == 4);
   if (IsOneOf(function, {"generate_series", "ntile", "chr", "make_date"})) return true;
   if (IsOneOf(function, {"substr", "substring"})) return argument > 0;
   if (function == "split_part") return argument == 2;
@@ -277,7 +282,7 @@ class Inference {
       if (common.kind == TypeKind::kNull) common = expected;
     }
     for (size_t i = 0; i < e.args.size(); ++i) {
-      Visit(e.args[i], TakesCount(e.name, i) ? DataType::Of(TypeKind::kInt) : common);
+      Visit(e.args[i], TakesCount(e, i) ? DataType::Of(TypeKind::kInt) : common);
     }
     for (const sql::OrderItem& item : e.order_by) Visit(item.expr);
     Visit(e.filter, DataType::Of(TypeKind::kBoolean));

@@ -63,6 +63,7 @@ class RowPlanner {
 
   Status BindFrom() {
     scope_.params = options_.params;
+    scope_.default_ns = options_.default_ns;
     scope_.work = options_.work;
     if (select_.from.empty()) return Status::Ok();
     const sql::TableRef& ref = *select_.from[0];
@@ -337,6 +338,7 @@ class RowPlanner {
     if (ast == nullptr) return Status::Ok();
     BindScope scope;
     scope.params = options_.params;
+    scope.default_ns = options_.default_ns;
     scope.work = options_.work;
     KDB_ASSIGN_OR_RETURN(ExprPtr bound, BindExpr(*ast, scope));
     KDB_ASSIGN_OR_RETURN(*out, expr::MakeCast(std::move(bound), DataType::Of(TypeKind::kBigInt)));

@@ -432,6 +432,7 @@ class SelectionPlanner {
     scope_.table = info.name;
     scope_.alias = s.alias;
     scope_.params = options_.params;
+    scope_.default_ns = options_.default_ns;
     scope_.work = options_.work;
 
     Result<ExprPtr> predicate =

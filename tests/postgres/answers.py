@@ -214,10 +214,11 @@ def same(a_kind, a, b_kind, b, bits):
 
 
 def sort_key(row):
-    """Numbers that are nearly the same have the same key."""
-    return [(0, 0.0, 0) if value is None or isinstance(value, float) and not math.isfinite(value) else
+    """Numbers that are nearly the same have the same key. NaN and the infinities, which are NULL in JSON, only break ties."""
+    endless = [str(value) if isinstance(value, float) and not math.isfinite(value) else "" for value in row]
+    return [(0, 0.0, 0) if value is None or name else
             (1, float("%.10e" % value), round(value)) if isinstance(value, (int, float, decimal.Decimal)) else
-            (2, 0.0, str(value)) for value in row]
+            (2, 0.0, str(value)) for value, name in zip(row, endless)], endless
 
 
 def differing_rows(want, got, bits=53):

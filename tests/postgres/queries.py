@@ -41,7 +41,8 @@ FRAMES = ["", "", "", "ROWS BETWEEN 2 PRECEDING AND CURRENT ROW", "ROWS BETWEEN 
 # Where the answer is short whatever the table.
 SIZES = ["wide"] * 7 + ["many"]
 TABLE_FUNCTIONS = ["generate_series(1, 5)", "generate_series(-3, 9, 4)", "generate_series(5, 1, -2)", "generate_series(3, 1)",
-                   "unnest(ARRAY[3, 1, NULL, 2])", "string_to_table('1,a,3', ',')", "regexp_split_to_table('a1b', '\\d')"
+                   "unnest(ARRAY[3, 1, NULL, 2])", "string_to_table('1,a,3', ',')", "regexp_split_to_table('a1b', '\\d')",
+                   "regexp_matches('a1b', '([a-z])(\\d)?', 'g')"
                    ] * 5 + ["json_object_keys('{\"a\": 1, \"b\": 2}'::json)"]
 
 

@@ -431,6 +431,14 @@ s timezone('+05:30', (@s)::timestamptz)
 s ((timestamp '2024-03-31 00:30' + @0 * interval '1 hour') AT TIME ZONE 'Europe/Berlin' AT TIME ZONE 'PST')
 s ((timestamp '2024-10-27 00:30' + @0 * interval '1 hour') AT TIME ZONE 'Europe/Berlin')::timestamp
 i regexp_instr(@t, @e)
+i regexp_instr(@t, @e, @0 + 1, 2)
+i! regexp_instr(@t, @e, 1, @0, @0, 'i', @0)
+i regexp_count(@t, @e, @0 + 1, 'i')
+t regexp_substr(@t, @e, @0 + 1, 1, 'i', @0)
+t! regexp_substr(@t, @e, @0, @0)
+t regexp_replace(@t, @e, '<\\&>', @0 + 1)
+t regexp_replace(@t, @e, '-', 2, @0, 'i')
+l regexp_split_to_array(@t, @e, 'i')
 l regexp_match(@t, @e)
 t array_to_string(@a, ',')
 t array_to_string(@l, '-')
@@ -470,6 +478,8 @@ v (- @v)
 v (@c)::interval
 j (@j -> @1)
 j (@j #> @2)
+j ((@j)::jsonb || (@j)::jsonb)::json
+j ((@j)::jsonb || @q)::json
 j json_extract_path(@j, 'a', 'b')
 j jsonb_extract_path((@j)::jsonb, 'a')::json
 j json_build_object('k', @i, 't', @t)
