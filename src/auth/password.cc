@@ -101,10 +101,10 @@ Status CheckPassword(std::string_view password, bool complexity) {
     digit = digit || is_digit;
     special = special || !(is_upper || is_lower || is_digit);
   }
-  if (!upper) return Weak("must contain at least one uppercase letter");
-  if (!lower) return Weak("must contain at least one lowercase letter");
-  if (!digit) return Weak("must contain at least one digit");
-  if (!special) return Weak("must contain at least one special character");
+  if (!upper) return Weak("must include at least one uppercase letter");
+  if (!lower) return Weak("must include at least one lowercase letter");
+  if (!digit) return Weak("must include at least one digit");
+  if (!special) return Weak("must include at least one special character");
   return {};
 }
 

@@ -1,5 +1,8 @@
 #include "engine/cluster_statements.h"
 
+#include <fmt/format.h>
+
+#include "base/ascii.h"
 #include "engine/ddl_checks.h"
 
 namespace kalamdb::engine {
@@ -20,7 +23,9 @@ constexpr const char* kGroup = "meta";
 Status ChangeCluster(const EngineDeps& deps, const Scope& scope, const sql::ClusterChange& change,
                      StatementRows& rows) {
   if (!deps.change_cluster) {
-    return InvalidOperation("This server is alone: its configuration has no [cluster] section");
+    return InvalidOperation(fmt::format(
+        "CLUSTER {} requires cluster mode: this server's configuration has no [cluster] section",
+        AsciiUpper(change.action)));
   }
   // First, because a node that has handed over its lead writes nothing.
   RecordAudit(deps, MakeAuditEntry(scope, "CLUSTER", change.action), "CLUSTER");

@@ -253,7 +253,7 @@ class Change {
   Status SetNullable(size_t ordinal, Column* column, bool nullable) {
     if (nullable && table_.IsInPrimaryKey(*column)) {
       return Refuse(
-          fmt::format("Column '{}' is in the PRIMARY KEY and cannot be nullable", column->name));
+          fmt::format("Column '{}' is a PRIMARY KEY and cannot be nullable", column->name));
     }
     out_.changes = column->nullable != nullable;
     if (out_.changes && !nullable) {

@@ -46,7 +46,9 @@ Status TakeJson(const std::optional<std::string>& given, std::string_view what,
 Status TakeTemplate(const std::optional<std::string>& given, const std::string& usual,
                     Result<std::string> (*normalize)(std::string_view), std::string* stored) {
   if (!given && !stored->empty()) return {};
-  KDB_ASSIGN_OR_RETURN(*stored, normalize(given && !given->empty() ? *given : usual));
+  Result<std::string> normal = normalize(given && !given->empty() ? *given : usual);
+  if (!normal.ok()) return InvalidOperation(std::string(normal.status().message()));
+  *stored = normal.Take();
   return {};
 }
 
@@ -57,7 +59,7 @@ Status TakeSettings(const EngineDeps& deps, const sql::StorageSettings& s, Stora
                                    config::NormalizeSharedTemplate, &storage->shared_template));
   KDB_RETURN_IF_ERROR(TakeTemplate(s.user_template, deps.config->storage.user_tables_template,
                                    config::NormalizeUserTemplate, &storage->user_template));
-  KDB_RETURN_IF_ERROR(TakeJson(s.credentials_json, "CREDENTIALS", &storage->credentials_json));
+  KDB_RETURN_IF_ERROR(TakeJson(s.credentials_json, "Credentials", &storage->credentials_json));
   return TakeJson(s.config_json, "CONFIG", &storage->config_json);
 }
 

@@ -25,6 +25,10 @@ StatementKind KindOf(const sql::StatementVariant& body) {
   return StatementKind::kOther;
 }
 
+bool TakesParameters(const sql::Statement& s) {
+  return KindOf(s.body) != StatementKind::kOther || std::holds_alternative<sql::Explain>(s.body);
+}
+
 }  // namespace
 
 void RequestRun::Run() {
@@ -227,6 +231,10 @@ Status RequestRun::ParseAll() {
   }
   for (const std::string_view text : *texts)
     KDB_RETURN_IF_ERROR(ParseOne(text, /*must_be_short=*/false));
+  if (request.has_params && request.dialect != sql::Dialect::kPostgres &&
+      !std::all_of(statements_.begin(), statements_.end(), TakesParameters)) {
+    return {ErrorCode::kParameterBinding, "Parameters not supported for DDL and admin statements"};
+  }
   return {};
 }
 

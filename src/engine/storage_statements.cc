@@ -46,7 +46,12 @@ Result<std::string> WorkOnTable(const EngineDeps& deps, const sql::StorageTable&
     return InvalidOperation(
         fmt::format("{} TABLE is not supported for {} tables", StatementOf(s.work), kind));
   };
-  if (sql::IsSystemNamespace(s.name.schema)) return not_for("SYSTEM");
+  const std::string nothing_pending =
+      fmt::format("Storage flush skipped: no pending writes for table '{}'", name);
+  if (sql::IsSystemNamespace(s.name.schema)) {
+    if (s.work == StorageWork::kFlush) return nothing_pending;
+    return not_for("SYSTEM");
+  }
   const auto table = deps.sources.catalog->FindTable(s.name.schema, s.name.table);
   if (table.code() == ErrorCode::kTableNotFound) {
     return NotFound(fmt::format("Table {} not found", name));
@@ -54,9 +59,7 @@ Result<std::string> WorkOnTable(const EngineDeps& deps, const sql::StorageTable&
   KDB_RETURN_IF_ERROR(table.status());
   if ((*table)->kind == TableKind::kStream) return not_for("STREAM");
   const auto job = SubmitJob(deps, s.work, **table);
-  if (s.work == StorageWork::kFlush && job.code() == ErrorCode::kNotFound) {
-    return fmt::format("Storage flush skipped: no pending writes for table '{}'", name);
-  }
+  if (s.work == StorageWork::kFlush && job.code() == ErrorCode::kNotFound) return nothing_pending;
   if (s.work == StorageWork::kFlush && job.code() == ErrorCode::kIdempotentConflict) {
     return fmt::format("Storage flush skipped: a flush is already queued or running for table '{}'",
                        name);

@@ -34,7 +34,9 @@ Result<catalog::TablePtr> FindTarget(const Sources& sources, std::string_view ve
     return InvalidOperation(fmt::format("Cannot {} system table '{}.{}'", verb, ns, table));
   }
   // Who may not even read it is told of no column.
-  if (!MayRead(*found.table, options.reader)) return CheckWrite(*found.table, options.reader);
+  if (Status closed = CheckRead(found, options.reader); !closed.ok()) {
+    return verb == "insert" ? CheckWrite(*found.table, options.reader) : closed;
+  }
   return std::move(found.table);
 }
 

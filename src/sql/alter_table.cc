@@ -2,6 +2,7 @@
 // TRUNCATE.
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "sql/column_spec.h"
 #include "sql/own_statements.h"
 #include "sql/table_options.h"
@@ -287,7 +288,8 @@ class AlterTableParser {
     const std::optional<AccessLevel> level = ParseAccessLevel(word);
     if (!level) {
       return InvalidSql(fmt::format(
-          "Invalid ACCESS_LEVEL '{}'. Supported values: PUBLIC, PRIVATE, RESTRICTED, DBA", word));
+          "Invalid ACCESS_LEVEL '{}'. Supported values: PUBLIC, PRIVATE, RESTRICTED, DBA",
+          AsciiUpper(word)));
     }
     alter_.op = Op::kSetAccessLevel;
     alter_.access_level = *level;

@@ -53,6 +53,10 @@ class Classifier {
   // TABLE would pass as queries there, and are no statements of the dialect.
   [[nodiscard]] Status Unknown() const {
     Result<ParsedQuery> query = ParseQuery(text_, tokens_, cursor_.dialect());
+    const bool first_word = !query.ok() && query.status().position() == tokens_.front().offset;
+    if (first_word && cursor_.dialect() != Dialect::kPostgres) {
+      return TokenCursor(text_, tokens_).Expected("an SQL statement");
+    }
     if (!query.ok()) return query.status();
     return UnsupportedStatement(
         text_.substr(tokens_.front().offset, tokens_.back().end() - tokens_.front().offset));
@@ -150,7 +154,10 @@ class Classifier {
     }
     if (cursor_.Accept("VIEW")) {
       if (!IsAdmin(role_)) return ViewsDenied("create");
-      return ParseCreateView(text_, tokens_, cursor_, replace);
+      Result<StatementVariant> view = ParseCreateView(text_, tokens_, cursor_, replace);
+      if (view.code() != ErrorCode::kInvalidSql) return view;
+      return InvalidSql(fmt::format("Invalid CREATE VIEW statement: {}", view.status().message()))
+          .At(view.status().position());
     }
     if (cursor_.Is("INDEX") || (cursor_.Is("UNIQUE") && cursor_.Is("INDEX", 1))) {
       return ParseCreateIndex(cursor_);

@@ -34,7 +34,9 @@ Result<StatementVariant> ParseCluster(TokenCursor cursor) {
     return InvalidSql("CLUSTER CLEAR is not needed: no files of snapshots are kept");
   }
   if (cursor.Is("LEAVE")) {
-    return InvalidSql("CLUSTER LEAVE: stop the node, then say CLUSTER REMOVE and its number");
+    return InvalidSql(
+        "CLUSTER LEAVE is not supported yet: stop the node, then say CLUSTER REMOVE and its "
+        "number");
   }
   bool numbered = true;
   if (AcceptWords(&cursor, "TRANSFER", "LEADER")) {
@@ -54,7 +56,8 @@ Result<StatementVariant> ParseCluster(TokenCursor cursor) {
     change.kind = ClusterChange::Kind::kPurge;
     change.action = "purge";
     const std::optional<uint64_t> upto = cursor.Unsigned();
-    if (!upto) return cursor.Expected("an index of the log");
+    // `--upto n` is a comment, so only the number itself arrives here.
+    if (!upto) return InvalidSql("CLUSTER PURGE requires a numeric index");
     change.upto = *upto;
   } else if (AcceptWords(&cursor, "STEP", "DOWN")) {
     numbered = false;

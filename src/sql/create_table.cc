@@ -162,7 +162,9 @@ class CreateTableParser {
       return InvalidSql("Multiple PRIMARY KEY definitions found");
     }
     Result<std::vector<std::string>> columns = ParseIndexColumns(&cursor_);
-    if (columns.code() == ErrorCode::kNotImplemented) {
+    const bool computes =
+        !columns.ok() && cursor_.Text(cursor_.Peek()).find_first_of("+-*/%|:") == 0;
+    if (computes || columns.code() == ErrorCode::kNotImplemented) {
       return InvalidSql("Complex expressions in PRIMARY KEY not supported");
     }
     if (!columns.ok()) return columns.status();

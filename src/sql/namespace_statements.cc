@@ -72,9 +72,10 @@ Result<StatementVariant> ParseCreateNamespace(TokenCursor cursor) {
   Result<bool> if_not_exists = cursor.AcceptIfNotExists();
   if (!if_not_exists.ok()) return if_not_exists.status();
   create.if_not_exists = *if_not_exists;
-  Result<std::string> name = cursor.Name("a namespace name");
-  if (!name.ok()) return name.status();
-  create.name = std::move(*name);
+  // All up to the next blank, so that the message says what is wrong with a name like my-app.
+  const std::optional<std::string> name = cursor.BareOrQuoted();
+  if (!name) return cursor.Expected("a namespace name");
+  create.name = FoldCase(*name);
   if (Status bad = cursor.ExpectEnd(); !bad.ok()) return bad;
   if (std::string reason = BadNamespaceNameReason(create.name); !reason.empty()) {
     return InvalidSql(std::move(reason));

@@ -59,7 +59,7 @@ class TestKalam(ServedCase):
             r = self.kalam(*args)
             self.assertEqual(r.returncode, 1)
             self.assertEqual(r.stdout, "")
-            self.assertRegex(r.stderr, r"^Error: (Table|syntax)")
+            self.assertRegex(r.stderr, r"^Error: (Table|Expected)")
 
     def test_bad_options_exit_2_and_bad_use_exits_1(self):
         self.assertEqual(self.kalam("--no-such-option").returncode, 2)
@@ -105,7 +105,7 @@ class TestKalam(ServedCase):
         self.assertEqual(r.returncode, 0)
         self.assertTrue(r.stdout.startswith("┌──────┐\n│ a    │\n├──────┤\n│ one; │\n│ two  │\n"), r.stdout)
         self.assertTrue(r.stdout.endswith("b\n42\n\nb\n43\nc\n44\n"), r.stdout)
-        self.assertIn("✗ syntax error", r.stderr)
+        self.assertIn("✗ Expected: an SQL statement, found: SELEC", r.stderr)
 
     def test_piped_statements_print_answers_only(self):
         r = self.kalam("--csv", text="SELECT 1 AS a;\nquit;\nSELECT 2 AS b;")
@@ -249,7 +249,7 @@ class TestKalam(ServedCase):
             expect("Command cancelled")
             expect("> ")
             os.write(fd, b"SELEC;\n")
-            expect("✗ syntax error")
+            expect("✗ Expected: an SQL statement")
             expect("> ")
             os.write(fd, b"\\live SELECT * FROM cli.notes\n")
             expect("BATCH 1")

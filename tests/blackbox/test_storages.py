@@ -229,7 +229,7 @@ class Storages(unittest.TestCase):
                 ("CREATE STORAGE x TYPE filesystem PATH '/tmp/kalamdb-x' USER_TABLES_TEMPLATE '{namespace}'", "User table template: {userId} is required"),
                 ("CREATE STORAGE x TYPE filesystem PATH '/tmp/kalamdb-x' SHARED_TABLES_TEMPLATE '{tableName}/{namespace}'", "{namespace} must appear before {tableName}"),
                 ("CREATE STORAGE x TYPE s3 BUCKET 'b' CONFIG 'x'", "Invalid CONFIG JSON"),
-                ("CREATE STORAGE x TYPE s3 BUCKET 'b' CREDENTIALS '[]'", "CREDENTIALS must be a JSON object"),
+                ("CREATE STORAGE x TYPE s3 BUCKET 'b' CREDENTIALS '[]'", "Credentials must be a JSON object"),
                 ("CREATE STORAGE x TYPE s3 BUCKET 'b'", "access_key_id and secret_access_key are needed"),
                 ("CREATE STORAGE x TYPE s3 BUCKET 'b' CONFIG '%s'" % s3.replace('"allow_http": true', '"allow_http": false'), "must begin with https://"),
                 ("CREATE STORAGE x TYPE s3 BUCKET 'nosuchbucket' CONFIG '%s'" % s3, "NoSuchBucket"),

@@ -109,7 +109,7 @@ UPDATE members SET who = 'ann' WHERE room = 'den'
 statement error in the PRIMARY KEY
 ALTER TABLE members DROP COLUMN who
 
-statement error in the PRIMARY KEY
+statement error is a PRIMARY KEY
 ALTER TABLE members ALTER COLUMN who DROP NOT NULL
 
 statement error is the PRIMARY KEY

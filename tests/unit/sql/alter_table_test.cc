@@ -89,7 +89,7 @@ TEST(AlterTableStatement, AccessLevel) {
   EXPECT_EQ(Error("SET TBLPROPERTIES ()"),
             "ACCESS_LEVEL property is required for SET ACCESS LEVEL");
   EXPECT_EQ(Error("SET TBLPROPERTIES (ACCESS_LEVEL = 'x')"),
-            "Invalid ACCESS_LEVEL 'x'. Supported values: PUBLIC, PRIVATE, RESTRICTED, DBA");
+            "Invalid ACCESS_LEVEL 'X'. Supported values: PUBLIC, PRIVATE, RESTRICTED, DBA");
 }
 
 TEST(AlterTableStatement, TypeWordIsNotNeeded) {

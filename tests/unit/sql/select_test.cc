@@ -116,8 +116,9 @@ TEST(Queries, SyntaxErrorsTellWhere) {
             "error: sql parser error: syntax error at or near \"y\" at Line: 1, Column: 25");
   EXPECT_EQ(QueryText("SELECT 'é' x y"),
             "error: sql parser error: syntax error at or near \"y\" at Line: 1, Column: 14");
-  EXPECT_EQ(QueryText("FOO"),
-            "error: sql parser error: syntax error at or near \"FOO\" at Line: 1, Column: 1");
+  EXPECT_EQ(
+      QueryText("FOO"),
+      "error: sql parser error: Expected: an SQL statement, found: FOO at Line: 1, Column: 1");
 }
 
 TEST(Queries, SyntaxErrorsQuoteWhatWasWritten) {
