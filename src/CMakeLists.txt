@@ -104,7 +104,7 @@ kdb_room(postgres DEPS engine auth sql config
          SELDOM catalog_words errors "session_(commands|copy|statements)" settings translation)
 list(APPEND server_rooms postgres)
 kdb_room(server DEPS ${server_rooms} EXCLUDE main.cc operator_new.cc
-         SELDOM assembly auth_answers cluster_control ending file_budget foreign_page login_reports options postgres_login telemetry
+         SELDOM "assembly.*" auth_answers cluster_control ending file_budget foreign_page login_reports options postgres_login telemetry
          byte_range media_types sql_form "routes_(auth|export|files|live|metrics|oidc|setup|signup|web)")
 add_dependencies(kdb_server page)
 target_sources(kdb_server PRIVATE ${web}/assets.S ${web}/assets.inc)
