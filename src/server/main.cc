@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/heap_profile.h"
+#include "base/process_memory.h"
 #include "cluster/formation.h"
 #include "server/assembly.h"
 #include "server/cluster_control.h"
@@ -113,6 +114,8 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
       if (!std::exchange(ready, true)) {
         log->Info("server", "KalamDB {} answers on port {}", kVersion, (*server)->port());
         TellReady(options.ready_file);
+        // A server that is asked at once may never become quiet, and would keep the code of its start.
+        ReleaseIdleMemory();
       }
       const int duties = node == nullptr ? -1 : node->alarm();
       const bool again = WaitForSignal(**server, signals, duties, log);
