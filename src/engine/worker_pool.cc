@@ -67,7 +67,7 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
   }
 
   // After something changed that lets a job of the account begin, or ends the account's last one.
-  void Settle(Entry* entry) {
+  void Reschedule(Entry* entry) {
     Account& a = entry->second;
     if (a.awaiting > 0 && a.running < options.share) share_free.notify_all();
     if (!a.listed && MayBegin(a)) {
@@ -85,7 +85,7 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
       if (first_turn == nullptr) last_turn = nullptr;
       entry->second.listed = false;
       if (MayBegin(entry->second)) return entry;
-      Settle(entry);
+      Reschedule(entry);
     }
     return nullptr;
   }
@@ -144,7 +144,7 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
     queued_bytes -= job.bytes;
     ++a.threads;
     ++a.running;
-    Settle(entry);
+    Reschedule(entry);
     Wake();
     Current self{this, entry, job.what};
     running.push_back(&self);
@@ -161,7 +161,7 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
     lock->lock();
     --a.threads;
     --a.running;
-    Settle(entry);
+    Reschedule(entry);
   }
 
   void Run(const std::function<void()>& f) const {
@@ -218,7 +218,7 @@ WorkerPool::Admission WorkerPool::Submit(Job job) {
   a.bytes += bytes;
   ++p.queued;
   p.queued_bytes += bytes;
-  p.Settle(entry);
+  p.Reschedule(entry);
   if (p.Wake()) return Admission::kTaken;
   a.jobs.pop_back();
   a.bytes -= bytes;
@@ -256,7 +256,7 @@ WorkerPool::Pause::Pause(int allowance) {
   paused_ = true;
   --a.running;
   ++p.paused;
-  p.Settle(job->entry);
+  p.Reschedule(job->entry);
   p.Wake();
 }
 
@@ -283,7 +283,7 @@ void WorkerPool::AwaitShare() {
   --p.paused;
   --a.awaiting;
   ++a.running;
-  p.Settle(job->entry);
+  p.Reschedule(job->entry);
   p.Wake();
 }
 

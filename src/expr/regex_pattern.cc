@@ -92,7 +92,7 @@ class Attempt {
     return {offsets[2 * i], std::max(offsets[2 * i], offsets[2 * i + 1])};
   }
   // Whether the outcome is a match; a failure of the frame when it is none that tells anything.
-  bool Settle(int rc) {
+  bool IsMatch(int rc) {
     if (rc == PCRE2_ERROR_NOMATCH || !frame_.error.ok()) return false;
     if (rc == PCRE2_ERROR_NOMEMORY) {
       frame_.Fail(OutOfMemory());
@@ -199,8 +199,8 @@ size_t RegexPattern::groups() const { return compiled_->groups; }
 
 bool RegexPattern::Matches(std::string_view text, EvalFrame& frame) const {
   Attempt attempt(frame, compiled_->units_per_byte, compiled_->refers_back, 1);
-  return attempt.Settle(pcre2_match(compiled_->code.get(), Units(text), text.size(), 0, 0,
-                                    attempt.data(), attempt.context()));
+  return attempt.IsMatch(pcre2_match(compiled_->code.get(), Units(text), text.size(), 0, 0,
+                                     attempt.data(), attempt.context()));
 }
 
 bool RegexPattern::Find(std::string_view text, size_t start, EvalFrame& frame,
@@ -217,7 +217,7 @@ bool RegexPattern::Find(std::string_view text, size_t start, EvalFrame& frame,
     for (size_t i = 0; i < wanted; ++i) (*groups)[i] = attempt.span(i);
   };
   if (c.refers_back) {  // only the matcher that takes one way after the other knows these
-    if (!attempt.Settle(match(start, text.size(), 0))) return false;
+    if (!attempt.IsMatch(match(start, text.size(), 0))) return false;
     take();
     return true;
   }
@@ -230,13 +230,13 @@ bool RegexPattern::Find(std::string_view text, size_t start, EvalFrame& frame,
                          shortest | PCRE2_NO_UTF_CHECK, attempt.data(), attempt.context(),
                          workspace.data(), workspace.size());
   }
-  if (!attempt.Settle(rc)) return false;
+  if (!attempt.IsMatch(rc)) return false;
   const Span whole = attempt.span(0);
   if (wanted > 1) {
     rc = match(whole.begin, whole.end, PCRE2_ANCHORED | PCRE2_ENDANCHORED);
     // What looks at the text behind the match does not find it there.
     if (rc == PCRE2_ERROR_NOMATCH) rc = match(whole.begin, text.size(), PCRE2_ANCHORED);
-    if (attempt.Settle(rc)) take();
+    if (attempt.IsMatch(rc)) take();
   }
   (*groups)[0] = whole;
   return frame.error.ok();

@@ -116,7 +116,7 @@ void Jobs::Impl::Run(const EntryPtr& entry) {
   }
   int64_t pause_millis = 0;
   JobRecord record = Work(entry.get(), &pause_millis);
-  Settle(entry, std::move(record), pause_millis);
+  RecordOutcome(entry, std::move(record), pause_millis);
 }
 
 // Calls the handler. Returns the record afterwards: finished, or to be run again after a pause.
@@ -178,7 +178,7 @@ JobRecord Jobs::Impl::Work(Entry* entry, int64_t* pause_millis) {
 }
 
 // Writes down what a run came to, unless the job was killed meanwhile or the server ended the run.
-void Jobs::Impl::Settle(const EntryPtr& entry, JobRecord record, int64_t pause_millis) {
+void Jobs::Impl::RecordOutcome(const EntryPtr& entry, JobRecord record, int64_t pause_millis) {
   const std::lock_guard change(changing);
   bool cut_off = false;
   bool changed = false;

@@ -85,7 +85,7 @@ struct Jobs::Impl {
   // These on worker threads.
   void Run(const EntryPtr& entry);
   JobRecord Work(Entry* entry, int64_t* pause_millis);
-  void Settle(const EntryPtr& entry, JobRecord record, int64_t pause_millis);
+  void RecordOutcome(const EntryPtr& entry, JobRecord record, int64_t pause_millis);
   void RunRecurring(const EntryPtr& entry);
 
   void Committed(const std::string& id);

@@ -118,7 +118,7 @@ void LiveSession::OnTooLarge() {
   std::lock_guard lock(loop_->mutex);
   if (closing_ || !TakeMessageTokens(0)) return;
   if (!authenticated_ && waiting_ != nullptr) return CloseImpatient();
-  SayTooLarge();
+  RefuseLargeMessage();
 }
 
 void LiveSession::CloseImpatient() {
@@ -126,7 +126,7 @@ void LiveSession::CloseImpatient() {
   outbox_->Close(1008, "Too many messages before the one at hand was answered");
 }
 
-void LiveSession::SayTooLarge() {
+void LiveSession::RefuseLargeMessage() {
   frames_.Error("protocol", "MESSAGE_TOO_LARGE",
                 fmt::format("Message exceeds maximum size of {} bytes",
                             deps().config->security.max_ws_message_size));
@@ -165,7 +165,7 @@ void LiveSession::OnBinary(std::string_view bytes) {
       case InflateOutcome::kMalformed:
         return refuse("Failed to decompress binary msgpack");
       case InflateOutcome::kTooLarge:
-        return SayTooLarge();
+        return RefuseLargeMessage();
     }
     bytes = plain;
   }

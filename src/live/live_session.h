@@ -62,7 +62,7 @@ class LiveSession final : public Session {
 
   // For a message of so many bytes: long ones count as several.
   bool TakeMessageTokens(size_t bytes);
-  void SayTooLarge();
+  void RefuseLargeMessage();
   void CloseImpatient();
   void Authenticate(std::string_view token, Serialization serialization, bool gzip);
   // The issuer of the client's token is asked; what the client sends meanwhile waits.

@@ -56,10 +56,10 @@ void LoopHub::Drain() {
   while (unflushed_bytes_ < kBytesBeforeFlush) {
     if (!rebinds_.empty()) {
       RebindSome();
-    } else if (in_hand_ == nullptr && !TakeItem()) {
+    } else if (current_ == nullptr && !TakeItem()) {
       break;
     }
-    if (in_hand_ != nullptr) Distribute();
+    if (current_ != nullptr) Distribute();
     if (deps().clock->MonotonicMicros() >= slice_end_micros_) {
       DrainNextTurn();
       break;
@@ -78,10 +78,10 @@ bool LoopHub::TakeItem() {
   std::optional<Inbox::Item> item = inbox_.Pop();
   if (!item) return false;
   if (auto* set = std::get_if<shard::ChangeSetPtr>(&*item)) {
-    in_hand_ = std::move(*set);
+    current_ = std::move(*set);
     next_change_ = 0;
-    TellOfSight(sight_.ConcernedBy(*in_hand_));
-    answers().OnCommit(this, in_hand_);
+    TellOfSight(sight_.ConcernedBy(*current_));
+    answers().OnCommit(this, current_);
   } else if (const auto* change = std::get_if<Inbox::TableChange>(&*item)) {
     Apply(*change);
     answers().OnDefinitionChanged(this);
@@ -106,12 +106,12 @@ bool LoopHub::SliceOver() const {
 }
 
 void LoopHub::Distribute() {
-  const FeedKey key{in_hand_->table->id, in_hand_->owner};
+  const FeedKey key{current_->table->id, current_->owner};
   const auto feed = feeds_.find(key);
   if (feed != feeds_.end()) {
     std::vector<FilterFailure> failures;
-    const Status failed = feed->second.Distribute(*in_hand_, &next_change_, *this, &failures);
-    if (!failed.ok()) Warn(in_hand_->table->qualified(), failed);
+    const Status failed = feed->second.Distribute(*current_, &next_change_, *this, &failures);
+    if (!failed.ok()) Warn(current_->table->qualified(), failed);
     if (failed.code() == ErrorCode::kCorruption) {
       // Rows that cannot be read were not delivered: the catching up reads them from storage, or
       // tells the client why it cannot.
@@ -122,12 +122,12 @@ void LoopHub::Distribute() {
       f.subscription->session->RemoveWithError(*f.subscription, "SUBSCRIPTION_FAILED",
                                                fmt::format("Execution error: {}", f.why.message()));
     }
-    if (failed.code() != ErrorCode::kCorruption && next_change_ < in_hand_->changes.size()) {
+    if (failed.code() != ErrorCode::kCorruption && next_change_ < current_->changes.size()) {
       return;
     }
   }
-  inbox_.Release(*in_hand_);
-  in_hand_ = nullptr;
+  inbox_.Release(*current_);
+  current_ = nullptr;
 }
 
 void LoopHub::AwaitFlush() {

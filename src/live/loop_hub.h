@@ -45,7 +45,7 @@ class LoopHub final : public ChangeSink {
   [[nodiscard]] bool awaits_worker() const { return awaits_worker_; }
   // When what is being delivered was committed (monotonic clock); 0: nothing is.
   [[nodiscard]] int64_t commit_in_hand() const {
-    return in_hand_ == nullptr ? 0 : in_hand_->committed_micros;
+    return current_ == nullptr ? 0 : current_->committed_micros;
   }
   void CountFallBehind() { ++hub_->fell_behind_; }
   // Lagging subscriptions go on once a worker takes jobs again. False when nobody would tell.
@@ -100,7 +100,7 @@ class LoopHub final : public ChangeSink {
 
   Inbox inbox_;
   // Taken from the inbox and worked off up to `next_change_`.
-  shard::ChangeSetPtr in_hand_;
+  shard::ChangeSetPtr current_;
   size_t next_change_ = 0;
   // Subscriptions of an altered table that are not bound to its columns yet; null: gone meanwhile.
   // Nothing else is taken from the inbox before they are.

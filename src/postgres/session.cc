@@ -28,7 +28,7 @@ bool Session::OnMessage(char type, std::string_view body) {
     return true;
   }
   if (skipping_ && type != 'S' && type != 'X') return true;
-  if (SettlePending(type, body)) return false;
+  if (RunPending(type, body)) return false;
   MessageReader in(body);
   const auto whole = [&] { return in.ok() && in.empty(); };
   switch (type) {

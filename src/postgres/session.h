@@ -160,7 +160,7 @@ class Session {
   void OnExecute(std::string_view name, int32_t most);
   void OnClose(char kind, std::string_view name);
   // Does what was put off until the next message showed how. False: there was nothing.
-  bool SettlePending(char type, std::string_view body);
+  bool RunPending(char type, std::string_view body);
   // These fail the statement where they return null or false.
   PreparedPtr FindPrepared(std::string_view name);
   PortalPtr FindPortal(std::string_view name);

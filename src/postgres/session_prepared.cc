@@ -176,7 +176,7 @@ void Session::OnExecute(std::string_view name, int32_t most) {
 
 // A portal that runs right after it was described is planned once: its rows tell its columns. One that
 // Sync follows needs no transaction around it.
-bool Session::SettlePending(char type, std::string_view body) {
+bool Session::RunPending(char type, std::string_view body) {
   if (pending_ == nullptr) return false;
   const PortalPtr portal = std::exchange(pending_, nullptr);
   if (pending_runs_) {

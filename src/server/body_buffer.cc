@@ -34,7 +34,7 @@ BodyBuffer::~BodyBuffer() {
   if (fd_ >= 0) close(fd_);
 }
 
-Status BodyBuffer::Settle() {
+Status BodyBuffer::SpillIfFull() {
   if (tail_.size() < bound_) return {};
   if (fd_ < 0) {
     fd_ = OpenUnnamed(directory_);

@@ -23,10 +23,10 @@ class BodyBuffer {
   BodyBuffer(const BodyBuffer&) = delete;
   BodyBuffer& operator=(const BodyBuffer&) = delete;
 
-  // The tail that is still written to. Call Settle after growing it.
+  // The tail that is still written to. Call SpillIfFull after growing it.
   std::string* tail() { return &tail_; }
   // Moves the tail to the file when it passed the bound.
-  Status Settle();
+  Status SpillIfFull();
   // Sends everything; worker threads only. False when the client went away or the file cannot be
   // read: the reply is unfinished then.
   bool SendTo(int http_status, Reply& reply);

@@ -106,7 +106,7 @@ void HttpConnection::DrivePending() {
     pending_->bytes = std::move(hold);
   }
   FlushAnswers();
-  Settle();
+  ChooseWait();
 }
 
 void HttpConnection::Drive(std::string_view in) {
@@ -119,7 +119,7 @@ void HttpConnection::Drive(std::string_view in) {
     pending_->bytes.assign(rest);
   }
   FlushAnswers();
-  Settle();
+  ChooseWait();
 }
 
 std::string_view HttpConnection::Consume(std::string_view in) {
@@ -415,11 +415,11 @@ void HttpConnection::Fail(Response response) {
 
 void HttpConnection::GiveUp(Response response) {
   Fail(std::move(response));
-  if (FlushAnswers()) Settle();
+  if (FlushAnswers()) ChooseWait();
 }
 
 // Decides what the connection waits for next.
-void HttpConnection::Settle() {
+void HttpConnection::ChooseWait() {
   if (closed() || moved_ || lingering()) return;
   if (answered_ && loop_->context()->has_successor && (!ending_ || blocked())) return Park();
   if (ending_) {
@@ -472,7 +472,7 @@ void HttpConnection::OnClose() {
 }
 
 void HttpConnection::OnShutdown() {
-  if (loop_->context()->has_successor) return Settle();
+  if (loop_->context()->has_successor) return ChooseWait();
   if (answered_ && !blocked() && !(pending_ && pending_->reading_body()) && !lingering()) Close();
 }
 

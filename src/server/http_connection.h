@@ -112,7 +112,7 @@ class HttpConnection final : public AnsweredStream {
   void WriteHead(std::string* out, int status, std::string_view content_type,
                  std::string_view headers, size_t content_length, bool streaming);
   void Write(Response response);
-  void Settle();
+  void ChooseWait();
 
   std::unique_ptr<Pending> pending_;
   // Of the next request's token; null: nobody was asked.

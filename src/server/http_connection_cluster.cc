@@ -25,7 +25,7 @@ void HttpConnection::Park() {
     // What has arrived of it does not pass to the next server.
     if (!ending_) Fail(NotLeader(pending_->exchange));
     pending_.reset();
-    if (FlushAnswers()) Settle();
+    if (FlushAnswers()) ChooseWait();
     return;
   }
   ParkedConnection parked{HandOver(), peer_};

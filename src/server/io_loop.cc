@@ -139,7 +139,7 @@ void IoLoop::Run() {
   while (!dirty_.empty() || !flushing_.empty()) FlushDirty();
   after_dirty_.clear();
   delayed_.clear();
-  LetGo();
+  ReleaseClosed();
 }
 
 void IoLoop::Turn() {
@@ -158,7 +158,7 @@ void IoLoop::Turn() {
     RunLater();
     FlushDirty();
   }
-  LetGo();
+  ReleaseClosed();
 }
 
 int IoLoop::MillisToWait() const {
@@ -394,7 +394,7 @@ void IoLoop::FlushDirty() {
   for (auto& f : flushed) PostLater(std::move(f));
 }
 
-void IoLoop::LetGo() {
+void IoLoop::ReleaseClosed() {
   Stream* closed = std::exchange(first_closed_, nullptr);
   while (closed != nullptr) {
     Stream* const s = closed;

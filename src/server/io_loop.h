@@ -132,7 +132,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   void NoteRequest();
   void ReadOn();
   void FlushDirty();
-  void LetGo();
+  void ReleaseClosed();
 
   const int index_;
   ServerContext* const context_;

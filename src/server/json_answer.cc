@@ -80,7 +80,7 @@ Status JsonAnswer::Row(std::span<const Datum> cells) {
     case Pace::kTogether:
       break;
   }
-  return buffer_->Settle();
+  return buffer_->SpillIfFull();
 }
 
 Status JsonAnswer::SendChunk() {

@@ -59,7 +59,7 @@ void PostgresConnection::Begin(IoLoop* loop, Transport transport, const IpAddres
   if (!c->Open()) return;
   if (crowded || (limited && !counted) || context.guard.Banned(peer, IoLoop::NowMillis())) {
     c->Refuse(postgres::kTooManyConnections, "too many connections");
-    if (c->FlushAnswers()) c->Settle();
+    if (c->FlushAnswers()) c->ChooseWait();
     return;
   }
   c->ArmRead(DeadlineClass::kFirstByte);
@@ -100,7 +100,7 @@ void PostgresConnection::Drive(std::string_view in) {
       if (kept_.size() < kept_.capacity() / 4) kept_.shrink_to_fit();
     }
   }
-  if (FlushAnswers()) Settle();
+  if (FlushAnswers()) ChooseWait();
 }
 
 std::string_view PostgresConnection::Consume(std::string_view in) {
@@ -205,7 +205,7 @@ void PostgresConnection::Resume() {
   const std::unique_ptr<Throttled> waited = std::move(throttled_);
   if (waited == nullptr || phase_ != Phase::kOpen) return;
   Run(std::move(waited->request), std::move(waited->writer));
-  if (FlushAnswers()) Settle();
+  if (FlushAnswers()) ChooseWait();
 }
 
 void PostgresConnection::Compute(size_t bytes, std::function<void()> work) {
@@ -268,7 +268,7 @@ void PostgresConnection::OnStreamChunks(std::vector<std::string> chunks, bool en
 }
 
 // Decides what the connection waits for next.
-void PostgresConnection::Settle() {
+void PostgresConnection::ChooseWait() {
   if (closed() || lingering()) return;
   if (phase_ == Phase::kEnding) {
     channels_ = nullptr;
@@ -281,7 +281,7 @@ void PostgresConnection::Settle() {
   if (held != memory_.bytes() && !memory_.Resize(budget, held)) {
     std::string().swap(kept_);
     Refuse("53200", "too many large messages at once; try again");
-    if (FlushAnswers()) Settle();
+    if (FlushAnswers()) ChooseWait();
     return;
   }
   if (phase_ == Phase::kOpen && loop_->context()->shutting_down.load(std::memory_order_relaxed) &&
@@ -329,7 +329,7 @@ void PostgresConnection::OnClose() {
 void PostgresConnection::OnShutdown() {
   if (phase_ == Phase::kEnding || (session_ != nullptr && session_->busy())) return;
   Refuse(postgres::kAdminShutdown, "terminating connection due to administrator command");
-  if (FlushAnswers()) Settle();
+  if (FlushAnswers()) ChooseWait();
 }
 
 void PostgresConnection::Refuse(std::string_view state, std::string_view message,
@@ -370,7 +370,7 @@ void PostgresConnection::OnNotification(const std::string& channel,
   const std::string_view why = WhyNot();
   if (why.empty()) return channels_->Offer(channel, std::move(message));
   Refuse(postgres::kAdminShutdown, why);
-  if (FlushAnswers()) Settle();
+  if (FlushAnswers()) ChooseWait();
 }
 
 }  // namespace kalamdb::server

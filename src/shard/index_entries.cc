@@ -166,7 +166,7 @@ Result<bool> IndexEntries::HasEntry(const std::string& prefix) const {
   return false;
 }
 
-Status IndexEntries::Settle() {
+Status IndexEntries::CheckAtEnd() {
   Status violation = disputes_.empty() ? Status() : std::move(disputes_.begin()->second.violation);
   disputes_.clear();
   return violation;

@@ -50,7 +50,7 @@ class IndexEntries {
                 storage::WriteBatch* writes);
   // At the end of each command, failed or not: kAlreadyExists when two rows would have the same
   // values in a unique index.
-  Status Settle();
+  Status CheckAtEnd();
   // Whether a row has an entry that begins with `prefix`, of an index that FOREIGN KEYs need.
   Result<bool> HasEntry(const std::string& prefix) const;
   // The key of the row that an entry leads to; empty: there is none.

@@ -116,7 +116,7 @@ Result<bool> References::IsThere(const Key& key) const {
   return !view.deleted();
 }
 
-Status References::Settle() {
+Status References::CheckAtEnd() {
   const std::vector<Demand> demands = std::exchange(demands_, {});
   Status retry;
   for (const Demand& demand : demands) {

@@ -22,7 +22,7 @@ class References {
   Status Change(const catalog::TableInfo& table, const IndexedRow& row);
   // At the end of each command, failed or not. kConstraintViolation; kRetry when a row has come
   // that ON DELETE would have changed.
-  Status Settle();
+  Status CheckAtEnd();
   // Of a command that was given up.
   void Clear() { demands_.clear(); }
 

@@ -60,8 +60,8 @@ Status ShardWriter::Add(Command* command) {
   Status status;
   try {
     status = AddAll(command);
-    const Status settled = Settle(*command);
-    if (status.ok()) status = settled;
+    const Status checked = CheckAtEnd(*command);
+    if (status.ok()) status = checked;
   } catch (const std::exception& e) {
     status = NotEnoughMemory(e);
   }
@@ -79,9 +79,9 @@ Status ShardWriter::Add(Command* command) {
 }
 
 // What counts when a command is done, not while it goes on.
-Status ShardWriter::Settle(const Command& command) {
-  Status not_unique = index_entries_.Settle();
-  const Status without_key = references_.Settle();
+Status ShardWriter::CheckAtEnd(const Command& command) {
+  Status not_unique = index_entries_.CheckAtEnd();
+  const Status without_key = references_.CheckAtEnd();
   if (not_unique.ok()) return without_key;
   for (const RowCommand& rows : command.rows) {
     if (rows.duplicates_retry) return {ErrorCode::kRetry, "a row came with these values"};

@@ -93,7 +93,7 @@ class ShardWriter {
         topics_(store, clock, &record_) {}
 
   Status AddAll(Command* command);
-  Status Settle(const Command& command);
+  Status CheckAtEnd(const Command& command);
   Status AddRows(RowCommand* rows, uint32_t index);
   // `purged` rises to the _seq of a tombstone that goes for good.
   Status AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* purged);

@@ -55,7 +55,7 @@ class CreateTableParser {
       return cursor_.Expected("(");
     }
     if (Status bad = ParseElements(); !bad.ok()) return bad;
-    if (Status bad = SettlePrimaryKey(); !bad.ok()) return bad;
+    if (Status bad = ResolvePrimaryKey(); !bad.ok()) return bad;
     if (cursor_.Accept("USING")) {
       if (Result<std::string> engine = cursor_.Name("an identifier"); !engine.ok()) {
         return engine.status();
@@ -205,7 +205,7 @@ class CreateTableParser {
     return Status::Ok();
   }
 
-  Status SettlePrimaryKey() {
+  Status ResolvePrimaryKey() {
     std::vector<std::string>& key = primary_key_.columns;
     size_t keys = key.empty() ? 0 : 1;
     for (const ColumnSpec& column : table_.columns) {

@@ -23,13 +23,13 @@ class LiveAnswers : public LiveTest {
         id, sql, replaces));
   }
   // Lets every pause pass and every run end.
-  void Settle() {
+  void RunUntilIdle() {
     loop_.Run();
     loop_.PassTime();
     RunJobs();
   }
   std::vector<std::string> Arrived() {
-    Settle();
+    RunUntilIdle();
     Drained();
     return outbox_.Take();
   }
@@ -92,7 +92,7 @@ TEST_F(LiveAnswers, AFullQueueHoldsDifferencesAndThenGivesThemUp) {
     outbox_.queued = SIZE_MAX;
     for (int id = from; id <= to; ++id) {
       Insert(id, "x");
-      Settle();
+      RunUntilIdle();
     }
     EXPECT_TRUE(outbox_.Take().empty());
   };
@@ -132,12 +132,12 @@ TEST_F(LiveAnswers, AnAccountHoldsABoundedAmountOfMemory) {
 
 TEST_F(LiveAnswers, ASharedRunWaitsInTheQueueOfTheLeastBusySubscriber) {
   const auto ann = AskAs("ann", kCounts), bob = AskAs("bob", kCounts);
-  Settle();
+  RunUntilIdle();
   Texts queues;
   on_run_answer_ = [&](const std::string& account) { queues.push_back(account); };
   const auto slow = AskAs("ann", "SELECT COUNT(*) FROM app.t");
   Insert(1, "x");
-  Settle();
+  RunUntilIdle();
   EXPECT_EQ(queues, (Texts{"ann", "bob"}));
 }
 

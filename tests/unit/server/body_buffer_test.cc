@@ -37,7 +37,7 @@ std::string Directory() { return std::filesystem::temp_directory_path().string()
 TEST(BodyBuffer, SmallAnswersAreOnePiece) {
   BodyBuffer buffer("/nowhere", 1000);
   buffer.tail()->append("abc");
-  ASSERT_TRUE(buffer.Settle().ok());
+  ASSERT_TRUE(buffer.SpillIfFull().ok());
   Collected reply;
   EXPECT_TRUE(buffer.SendTo(200, reply));
   EXPECT_EQ(reply.text, "abc");
@@ -51,7 +51,7 @@ TEST(BodyBuffer, LargeOnesComeBackFromTheirFileInOrder) {
     const std::string piece = std::to_string(i) + ",";
     buffer.tail()->append(piece);
     expected += piece;
-    ASSERT_TRUE(buffer.Settle().ok());
+    ASSERT_TRUE(buffer.SpillIfFull().ok());
     ASSERT_LT(buffer.tail()->size(), 100'000u);
   }
   Collected reply;
@@ -64,7 +64,7 @@ TEST(BodyBuffer, LargeOnesComeBackFromTheirFileInOrder) {
 TEST(BodyBuffer, AClientThatGoesEndsTheSending) {
   BodyBuffer buffer(Directory(), 10);
   buffer.tail()->append(1 << 20, 'x');
-  ASSERT_TRUE(buffer.Settle().ok());
+  ASSERT_TRUE(buffer.SpillIfFull().ok());
   Collected leaving;
   leaving.chunks_left = 2;
   EXPECT_FALSE(buffer.SendTo(200, leaving));
@@ -77,12 +77,12 @@ TEST(BodyBuffer, AClientThatGoesEndsTheSending) {
 TEST(BodyBuffer, ErrorsOfTheFileAreErrors) {
   BodyBuffer nowhere("/nowhere", 10);
   nowhere.tail()->append(100, 'x');
-  EXPECT_EQ(nowhere.Settle().code(), ErrorCode::kStorage);
+  EXPECT_EQ(nowhere.SpillIfFull().code(), ErrorCode::kStorage);
   BodyBuffer bounded(Directory(), 10, 150);
   bounded.tail()->append(100, 'x');
-  EXPECT_TRUE(bounded.Settle().ok());
+  EXPECT_TRUE(bounded.SpillIfFull().ok());
   bounded.tail()->append(100'000, 'x');
-  EXPECT_EQ(bounded.Settle().code(), ErrorCode::kExecution);
+  EXPECT_EQ(bounded.SpillIfFull().code(), ErrorCode::kExecution);
 }
 
 }  // namespace
