@@ -199,7 +199,11 @@ class Server(Address):
 
 
 class SqlError(Exception):
+    """`error`: that member of an answer, an object or a text."""
+
     def __init__(self, status, error):
+        if not isinstance(error, dict):
+            error = {"message": error or ""}
         super().__init__("%s %s: %s" % (status, error.get("code"), error.get("message")))
         self.status = status
         self.code = error.get("code")
@@ -221,6 +225,12 @@ class Client:
     def clone(self):
         return Client(self.server, self.user, self.token)
 
+    def close(self):
+        """The next request opens another connection."""
+        if self.connection is not None:
+            self.connection.close()
+        self.connection = None
+
     def post(self, payload, retry=True):
         body = payload if isinstance(payload, (str, bytes)) else json.dumps(payload)
         headers = {"Content-Type": "application/json", "Authorization": "Bearer " + self.token}
@@ -232,8 +242,7 @@ class Client:
                 r = self.connection.getresponse()
                 return r.status, json.loads(r.read())
             except (http.client.RemoteDisconnected, BrokenPipeError, ConnectionResetError, ConnectionRefusedError, ssl.SSLEOFError):
-                self.connection.close()
-                self.connection = None
+                self.close()
                 # A kept connection may have been closed while it was idle; a fresh one may not.
                 if attempt or not retry:
                     raise
@@ -250,8 +259,7 @@ class Client:
             payload["namespace_id"] = ns
         status, body = self.post(payload, retry)
         if status != 200 or body.get("status") != "success":
-            error = body.get("error") or {}
-            raise SqlError(status, error if isinstance(error, dict) else {"message": error})
+            raise SqlError(status, body.get("error"))
         return body["results"]
 
     def rows(self, text, params=None, ns=None):

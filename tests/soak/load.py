@@ -1,61 +1,11 @@
-"""What the soak does with the server, one class a kind of work; each knows what must be true of what it did.
-
-A server that is killed, whose disk is full or whose bucket hangs, may refuse or leave open what it is asked. While it has no
-trouble, every answer must be as it should.
-"""
-import http.client
+"""What the soak does with plain tables, one class a kind of work; each knows what must be true of what it did."""
 import json
-import os
-import sys
-import threading
-import time
-import traceback
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-for folder in ("blackbox", "live", "crash"):
-    sys.path.insert(0, os.path.join(ROOT, "tests", folder))
-from consumers import Consumer, TopicError, payload  # noqa: E402
-from kalamdb import SqlError  # noqa: E402
-from known_rows import KnownRows  # noqa: E402
-from wsloop import seeded  # noqa: E402
+from work import Work
+from kalamdb import PASSWORD, SqlError
 
 ACCOUNTS = 200
 BALANCE = 100
-BROKEN = (http.client.HTTPException, OSError, ValueError, TopicError)
-
-
-class Work(threading.Thread):
-    """Does one step after the other until the round ends."""
-    pause = 0.02  # seconds between two steps, in the middle
-
-    def __init__(self, site, client, name):
-        super().__init__(daemon=True, name=name)
-        self.site, self.client = site, client
-        self.random = seeded(site.seed, name, site.round)
-        self.done = 0
-
-    def run(self):
-        begun = time.monotonic()
-        try:
-            while not self.site.round_ends.wait(self.random.random() * 2 * self.pause):
-                if self.site.had_trouble(begun):
-                    self.client.connection = None  # its other end may have died since
-                begun = time.monotonic()
-                try:
-                    self.step()
-                    self.done += 1
-                except SqlError as e:
-                    if not self.expected(e) and not self.site.had_trouble(begun):
-                        raise
-                except BROKEN:
-                    if not self.site.had_trouble(begun):
-                        raise
-        except Exception:
-            self.site.problem("%s: %s" % (self.name, traceback.format_exc()))
-
-    def expected(self, error):
-        """Of an error that others' work explains."""
-        return False
 
 
 class Rows(Work):
@@ -97,28 +47,6 @@ class Transfers(Work):
         return "Conflict" in error.message
 
 
-class Mirror(Work):
-    """Repeats the changes of soak.shared in soak.mirror, from a topic. A message that is lost, repeated or out of order leaves a difference, or
-    makes a statement fail."""
-    pause = 0.05
-
-    def step(self):
-        consumer = Consumer(self.client, "soak.changes", "mirror", start="Earliest", partition_id="any", ordered=True, visibility_timeout_seconds=2)
-        try:
-            messages = consumer.poll()["messages"]
-        finally:
-            consumer.close()
-        if not messages:
-            return
-        statements = []
-        for message in messages:
-            row = payload(message)
-            statements.append({"Insert": "INSERT INTO soak.mirror (id, v) VALUES ({id}, '{v}')", "Update": "UPDATE soak.mirror SET v = '{v}' WHERE id = {id}",
-                               "Delete": "DELETE FROM soak.mirror WHERE id = {id}"}[message["op"]].format(**row))
-        ack = "ACK soak.changes GROUP mirror PARTITION %d FROM OFFSET %d UPTO OFFSET %d" % (messages[0]["partition_id"], messages[0]["offset"], messages[-1]["offset"])
-        self.client.sql("; ".join(["BEGIN", *statements, ack, "COMMIT"]), retry=False)
-
-
 class Analyst(Work):
     """Asks for what is true at every moment, with both engines."""
     pause = 0.2
@@ -143,7 +71,7 @@ class Keeper(Work):
         kind = self.random.random()
         if kind < 0.8:
             verb = "FLUSH" if self.random.random() < 0.7 else "COMPACT"
-            self.client.sql("STORAGE %s TABLE %s" % (verb, self.random.choice(self.site.tables)))
+            self.client.sql("STORAGE %s TABLE %s" % (verb, self.random.choice(self.site.flushed)))
         elif kind < 0.9:
             self.client.sql("BACKUP DATABASE TO '%s'" % self.site.backup)
         elif self.altered < self.MOST_ALTERED:
@@ -167,7 +95,9 @@ class Visitors(Work):
     def step(self):
         kind = self.random.random()
         if kind < 0.1:
-            self.site.server.login()
+            status, _, body = self.site.server.request("POST", "/v1/api/auth/login", {"user": "root", "password": PASSWORD})
+            if status != 200:
+                raise SqlError(status, str(body))
         elif kind < 0.3:
             for path in ("/health", "/metrics", "/"):
                 self.client.get(path)
@@ -182,13 +112,3 @@ class Visitors(Work):
             error = self.client.error(self.random.choice(self.WRONG))
             if error.status >= 500:
                 raise error
-
-
-def known_rows(site):
-    """The same for the whole soak: what one round wrote, the next one goes on from."""
-    known = []
-    for i, table in enumerate(site.tables):
-        if table != "soak.accounts":
-            for user in site.users if table == "soak.private" else ("root", "root"):
-                known.append(KnownRows(site.client(user), table, 1000 * (len(known) + 1), "%s/%d" % (site.seed, len(known))))
-    return known

@@ -17,9 +17,17 @@ import threading
 import time
 import traceback
 
-from load import ACCOUNTS, BALANCE, Analyst, Keeper, Mirror, Rows, Transfers, Visitors, known_rows, seeded
+from work import seeded
+from answers import Answers
+from attachments import LOCAL, REMOTE, Attachments
+from documents import TABLE as DOCUMENTS, Documents
+from load import ACCOUNTS, BALANCE, Analyst, Keeper, Rows, Transfers, Visitors
+from sessions import PgClient, Teller
+from topic import Topic
 from trouble import Troubles
-from kalamdb import GENEROUS, PASSWORD, Server, faketime_library
+from kalamdb import GENEROUS, PASSWORD, Client, Server, faketime_library
+from known_rows import KnownRows
+from pgwire import PgServer
 from resumes import Client as Subscriber, difference
 from s3server import S3Server
 from test_jobs import ended, job_of, wait_for
@@ -63,10 +71,11 @@ class Listener(Subscriber):
 
 class Site:
     """The server, who uses it, and what is known of it."""
-    tables, users = TABLES, USERS
+    flushed = (*TABLES, DOCUMENTS, LOCAL)
 
     def __init__(self, options):
         self.seed, self.seconds = options.seed, options.seconds
+        self.lives_long = self.seconds >= LONG
         self.begun = time.monotonic()
         self.round = 0
         self.round_ends = threading.Event()
@@ -74,7 +83,7 @@ class Site:
         self.last_trouble = float("-inf")  # when it ended; infinite while there is one
         self.loop = Loop()
         self.bucket = S3Server()
-        self.server = Server(extra=GENEROUS + "[flush]\ncheck_interval_seconds = 5\n")
+        self.server = PgServer(extra=GENEROUS + "[flush]\ncheck_interval_seconds = 5\n")
         self.backup = self.server.directory + "/backup"
         self.clock = self.server.directory + "/clock"
         self.server.env.update(LD_PRELOAD=faketime_library(), FAKETIME_TIMESTAMP_FILE=self.clock, FAKETIME_CACHE_DURATION="1",
@@ -100,10 +109,8 @@ class Site:
     def had_trouble(self, since):
         return self.last_trouble >= since
 
-    def client(self, user="root"):
-        client = self.root.clone()
-        client.user, client.token = user, self.tokens[user]
-        return client
+    def client(self, user="root", server=None):
+        return Client(server or self.server, user, self.tokens[user])
 
     def prepare(self):
         root = self.root = self.server.login()
@@ -118,11 +125,13 @@ class Site:
         root.sql("CREATE TABLE soak.accounts (id INT PRIMARY KEY, balance INT) WITH (TYPE = 'SHARED')")
         root.sql("INSERT INTO soak.accounts VALUES " + ", ".join("(%d, %d)" % (i, BALANCE) for i in range(ACCOUNTS)))
         root.sql("CREATE TABLE soak.events (id BIGINT PRIMARY KEY, v TEXT) WITH (TYPE = 'STREAM', TTL_SECONDS = 30)")
-        root.sql(DDL % ("soak.mirror", "SHARED", ""))
-        root.sql("CREATE TOPIC soak.changes PARTITIONS 4 WITH (retention_seconds = NULL, retention_max_bytes = 300000)")
-        for operation in ("INSERT", "UPDATE", "DELETE"):
-            root.sql("ALTER TOPIC soak.changes ADD SOURCE soak.shared ON " + operation)
-        self.known = known_rows(self)
+        self.known = [KnownRows(client, table, 1000 * (i + 1), "%s/%d" % (self.seed, i)) for i, (table, client) in enumerate((
+            ("soak.shared", self.client()), ("soak.shared", PgClient(self.server, "root")),
+            ("soak.private", self.client("ann")), ("soak.private", PgClient(self.server, "bob")),
+            ("soak.remote", self.client()), ("soak.remote", self.client())))]
+        # Each part makes its tables, has `workers()` for a round, and `compare()` for its end. The models have `compare_on(server)` too.
+        self.models = [Documents(self), Attachments(self, LOCAL, "ann"), Attachments(self, REMOTE, "root")]
+        self.parts = [Topic(self), *self.models, Answers(self)]
         self.listeners = [Listener(self, i) for i in range(SUBSCRIBERS)]
         for listener in self.listeners:
             listener.connect()
@@ -136,8 +145,10 @@ class Site:
     def work(self, seconds, kills):
         self.round_ends.clear()
         workers = [Rows(self, known) for known in self.known]
-        workers += [Transfers(self, self.client(), "transfers %d" % i) for i in range(3)]
-        workers += [kind(self, self.client(), kind.__name__.lower()) for kind in (Analyst, Keeper, Mirror, Visitors)]
+        workers += [Transfers(self, self.client(), "transfers %d" % i) for i in range(2)]
+        workers += [Teller(self, PgClient(self.server, "root"), "teller")]
+        workers += [kind(self, self.client(), kind.__name__.lower()) for kind in (Analyst, Keeper, Visitors)]
+        workers += [worker for part in self.parts for worker in part.workers()]
         troubles = Troubles(self, kills)
         for listener in self.listeners:
             listener.calm = False
@@ -157,26 +168,15 @@ class Site:
         self.say(", ".join("%s %d" % item for item in [*done.items(), *sorted(troubles.counts.items())]))
 
     def compare(self):
-        for client in [self.root] + [known.client for known in self.known]:
-            client.connection = None
+        self.root.close()
         for table in TABLES[:3]:
             for user in USERS if table == "soak.private" else ("root",):
                 client = self.client(user)
                 client.sql("INSERT INTO %s (id, v) VALUES (%d, '%d, 13') ON CONFLICT (id) DO UPDATE SET v = EXCLUDED.v" % (table, SENTINEL, self.round))
                 self.compare_table(client, table)
         self.compare_listeners()
-        self.compare_mirror()
-
-    def compare_mirror(self):
-        mirror = Mirror(self, self.client(), "mirror")
-
-        def caught_up():
-            mirror.step()
-            return self.root.value("SELECT SUM(lag) FROM system.consumer_groups") == "0"
-        wait_for(caught_up)
-        shared, mirrored = (self.root.rows("SELECT id, v FROM %s ORDER BY id" % table) for table in ("soak.shared", "soak.mirror"))
-        if shared != mirrored:
-            self.problems.append("the mirror differs in %s" % sorted(set(map(tuple, shared)) ^ set(map(tuple, mirrored)))[:5])
+        for part in self.parts:
+            part.compare()
 
     def compare_table(self, client, table):
         listed = client.rows("SELECT id, v FROM %s" % table)
@@ -219,8 +219,8 @@ class Site:
         self.say("at rest: RSS %d KiB, anonymous %d KiB, of it in memtables and caches %d KiB" % (rss, anonymous, cached))
 
     def restore(self):
-        """A backup into a server of its own: it has as many rows."""
-        self.root.connection = None
+        """A backup into a server of its own: it has as many rows, finds the same documents, and has every file."""
+        self.root.close()
         # One that the keeper began may be at work.
         wait_for(lambda: self.root.rows("SELECT COUNT(*) FROM system.jobs WHERE job_type = 'backup' AND finished_at IS NULL") == [["0"]])
         done = ended(self.root, job_of(self.root.sql("BACKUP DATABASE TO '%s'" % self.backup)))
@@ -233,12 +233,13 @@ class Site:
                 return self.problems.append("the restored backup: %s" % done)
             other.stop()
             other.start()
-            root.connection = None
-            root.token = self.tokens["root"]
+            root = self.client(server=other)
             for table in TABLES:
                 counts = [int(client.value("SELECT COUNT(*) FROM " + table)) for client in (root, self.root)]
                 if counts[0] != counts[1]:
                     self.problems.append("the backup has %d rows of %s, not %d" % (counts[0], table, counts[1]))
+            for model in self.models:
+                model.compare_on(other)
 
     def say(self, text):
         print("%4d s: %s" % (time.monotonic() - self.begun, text), flush=True)
@@ -246,21 +247,20 @@ class Site:
 
 def run(site):
     """Yields the name of each thing that was compared, or raises."""
-    lives_long = site.seconds >= LONG
     with site.bucket, site.server:
         site.prepare()
         while time.monotonic() < site.begun + site.seconds:
             site.round += 1
             left = site.begun + site.seconds - time.monotonic()
             length = min(ROUND if site.seconds > ROUND else SHORT_ROUND, left)
-            kills = not lives_long or time.monotonic() < site.begun + site.seconds / 6 or left <= ROUND
+            kills = not site.lives_long or time.monotonic() < site.begun + site.seconds / 6 or left <= ROUND
             site.work(length, kills)
             if not site.problems:
                 site.compare()
             if site.problems:
                 raise AssertionError("\n".join(site.problems[:5]))
             yield "round %d: every row and every subscriber is as it must be" % site.round
-            if lives_long and not kills:
+            if site.lives_long and not kills:
                 site.rest()
         site.restore()
         if site.problems:
@@ -268,11 +268,21 @@ def run(site):
         yield "the backup has every row"
         if site.server.stop() != 0:
             raise AssertionError("the server did not end as it should")
-    if lives_long:
-        own = [anonymous - cached for anonymous, cached in site.rested]
-        if max(own) - min(own) > FLAT_KIB:
-            raise AssertionError("at rest the server had between %d and %d KiB of its own" % (min(own), max(own)))
-        yield "memory stayed flat"
+
+
+def judge_memory(site):
+    """As `run`. It has a verdict also when a comparison has ended the soak early."""
+    if not site.lives_long:
+        return
+    if len(site.rested) < 2:
+        raise AssertionError("the server has not rested often enough to judge its memory")
+    anonymous = [anonymous for anonymous, _ in site.rested]
+    own = [anonymous - cached for anonymous, cached in site.rested]
+    figures = "in %d rests it had %d to %d KiB of its own, and %d to %d KiB with RocksDB's caches" % (
+        len(own), min(own), max(own), min(anonymous), max(anonymous))
+    if max(own) - min(own) > FLAT_KIB:
+        raise AssertionError("the server's memory is not flat: " + figures)
+    yield "the server's memory stayed flat: " + figures
 
 
 def main():
@@ -281,13 +291,15 @@ def main():
     parser.add_argument("--seed", type=int, default=int.from_bytes(os.urandom(3), "big"))
     options = parser.parse_args()
     passed = failed = 0
-    try:
-        for what in run(Site(options)):
-            passed += 1
-            print("ok   - " + what, flush=True)
-    except Exception as e:
-        failed = 1
-        print("FAIL - seed %d\n%s" % (options.seed, e if isinstance(e, AssertionError) else traceback.format_exc()))
+    site = Site(options)
+    for checks in (run, judge_memory):
+        try:
+            for what in checks(site):
+                passed += 1
+                print("ok   - " + what, flush=True)
+        except Exception as e:
+            failed += 1
+            print("FAIL - seed %d\n%s" % (options.seed, e if isinstance(e, AssertionError) else traceback.format_exc()), flush=True)
     print("%d passed, %d failed" % (passed, failed))
     return failed
 

@@ -3,14 +3,17 @@ import collections
 import signal
 import subprocess
 import threading
+import time
 import traceback
 
-from load import seeded
+from work import seeded
 from test_jobs import wait_for
 
 # Seconds that the server's clock may be ahead of the time at which tokens were issued; behind it by less than a minute, for
 # a token of the future is refused.
-CLOCK = (-50, 7200)
+BEHIND, AHEAD = -50, 7200
+# The bucket refuses the requests of a server whose clock is wrong by more than 15 minutes. Most jumps stay below that.
+A_LITTLE_AHEAD = 600
 
 
 class Troubles(threading.Thread):
@@ -30,6 +33,7 @@ class Troubles(threading.Thread):
                 self.counts[trouble.__name__.replace("_", " ")] += 1
                 with self.site.trouble():
                     trouble()
+            self.set_clock_right()
         except Exception:
             self.site.problem("trouble: " + traceback.format_exc())
 
@@ -63,4 +67,10 @@ class Troubles(threading.Thread):
         self.site.bucket.process.send_signal(signal.SIGCONT)
 
     def clock_jumps(self):
-        self.site.set_clock(self.random.randint(*CLOCK))
+        self.site.set_clock(self.random.randint(BEHIND, self.random.choice((A_LITTLE_AHEAD, A_LITTLE_AHEAD, AHEAD))))
+
+    def set_clock_right(self):
+        """The comparison needs the bucket."""
+        self.site.set_clock(0)
+        root = self.site.client()
+        wait_for(lambda: abs(float(root.value("SELECT EXTRACT(EPOCH FROM NOW())")) - time.time()) < A_LITTLE_AHEAD)
