@@ -19,7 +19,8 @@ struct Flags {
 
 Result<Flags> ParseFlags(std::string_view text) {
   Flags flags;
-  for (const char c : text) {
+  for (; !text.empty(); text.remove_prefix(1)) {
+    const char c = text.front();
     if (c == 'i') {
       flags.ignore_case = true;
     } else if (c == 'c') {
@@ -27,8 +28,8 @@ Result<Flags> ParseFlags(std::string_view text) {
     } else if (c == 'g') {
       flags.all = true;
     } else if (c != 's' && c != 't' && c != 'e') {  // what holds anyway
-      return ExecutionError(
-          fmt::format("invalid regular expression option: \"{}\"", std::string_view(&c, 1)));
+      return ExecutionError(fmt::format("invalid regular expression option: \"{}\"",
+                                        text.substr(0, CharBytes(text))));
     }
   }
   return flags;
@@ -235,7 +236,7 @@ class RegexFunctionNode final : public Operation {
   // \1 to \9 are groups, \& is the match, \\ a backslash; any other backslash is itself.
   static void AppendReplacement(std::string* out, std::string_view with, const Search& s,
                                 const std::vector<Span>& match) {
-    for (size_t i = 0; i < with.size(); ++i) {
+    for (size_t i = 0; i < with.size() && out->size() <= kMaxTextBytes; ++i) {
       if (with[i] != '\\' || i + 1 == with.size()) {
         out->push_back(with[i]);
         continue;

@@ -41,6 +41,7 @@ STATEMENTS = {
     "a pattern over a long text": "SELECT REPEAT('ab', 8000000) ~ '(a|b)+c.*d$'",
     "a long pattern": "SELECT 'a' ~ REPEAT('(a|b)*', 10000)",
     "a pattern that repeats repetitions": "SELECT REPEAT('a', 100000) ~ '((a{1,200}){1,200}){1,200}b'",
+    "one match many times": r"SELECT LENGTH(REGEXP_REPLACE(REPEAT('a', 100000), '.*', REPEAT('\&', 8000)))",
     "replacing by a pattern": "SELECT LENGTH(REGEXP_REPLACE(REPEAT('a', 8000000), 'a', REPEAT('b', 1000), 'g'))",
     "distance of long texts": "SELECT LEVENSHTEIN(REPEAT('a', 1000000), REPEAT('b', 1000000))",
     "a number of many digits": "SELECT CAST(REPEAT('9', 16000000) AS DECIMAL(38, 0))",

@@ -454,6 +454,9 @@ SELECT regexp_count(s, 'l', d) FROM t
 statement error invalid regular expression option: "m"
 SELECT regexp_like(s, 'l', 'm') FROM t
 
+statement error invalid regular expression option: "é"
+SELECT regexp_like(s, 'l', 'ié') FROM t
+
 statement count 1
 UPDATE t SET j = j -> 'a' || '{"seen": true}' WHERE id = 1
 
