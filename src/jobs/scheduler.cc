@@ -9,6 +9,8 @@ namespace {
 constexpr int64_t kMaxBackoffMillis = 10 * 60'000;
 // Recurring work that failed or was killed.
 constexpr int64_t kRecurringPauseMillis = 3'600'000;
+// Recurring work whose failure may pass, as a full disk does. It may be what frees the disk.
+constexpr int64_t kRecurringRetryMillis = 60'000;
 // No worker thread was to be had, or a record could not be written.
 constexpr int64_t kBlockedPauseMillis = 10'000;
 constexpr int64_t kDayMillis = 86'400'000;
@@ -244,7 +246,9 @@ void Jobs::Impl::RunRecurring(const EntryPtr& entry) {
   --running;
   open.erase(JobBook::OrderOf(job.id));
   work.running = false;
-  const int64_t due = outcome.ok() ? outcome->next_due_millis : now + kRecurringPauseMillis;
+  const int64_t pause =
+      failed && MayPass(error.code()) ? kRecurringRetryMillis : kRecurringPauseMillis;
+  const int64_t due = outcome.ok() ? outcome->next_due_millis : now + pause;
   work.due_millis = std::min(work.due_millis.load(), due);
   Dispatch();
 }

@@ -280,6 +280,24 @@ TEST_F(JobsTest, RecurringWorkSleepsUntilSomethingIsDue) {
   EXPECT_EQ(timer_, -1);
 }
 
+TEST_F(JobsTest, RecurringWorkComesBackSoonAfterAFailureThatMayPass) {
+  OpenJobs();
+  Status failure = StorageError("the disk is full");
+  RecurringType type;
+  type.name = "retention";
+  type.prefix = "RT";
+  type.run = [&](JobContext&) -> Result<RecurringOutcome> { return failure; };
+  jobs_->Register(std::move(type));
+  jobs_->Start();
+  RunWorkers();
+  EXPECT_EQ(timer_, 60'000 * 1000);
+
+  failure = Corruption("a record is damaged");
+  PassTime();
+  RunWorkers();
+  EXPECT_EQ(timer_, kHour * 1000);
+}
+
 TEST_F(JobsTest, FinishedJobsGoWhenTheyAreOldOrTooMany) {
   OpenJobs();
   Register("work", Succeed);
