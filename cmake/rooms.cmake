@@ -4,7 +4,7 @@
 # kdb_unit_test(<room> [LINK ...]): the test program of tests/unit/<room>.
 
 # In a unity build each batch reads the headers and instantiates the templates again, so a target gets few batches
-# of equal size. The bound keeps a compiler below 2 GiB.
+# of equal size. `most` bounds the memory of one compiler.
 function(kdb_even_batches target most)
   get_target_property(files ${target} SOURCES)
   list(FILTER files INCLUDE REGEX "\\.cc$")

@@ -28,8 +28,8 @@ add_custom_command(OUTPUT ${web}/assets.S ${web}/assets.inc COMMAND ${CMAKE_SOUR
                    COMMENT "Building the page" VERBATIM)
 add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
 
-# No fuzz target calls these. Without the fuzzer's counters they compile faster, and their unit tests run faster.
-set(KDB_ROOMS_WITHOUT_FUZZING config storage vectors jobs query system engine cli)
+# No fuzz target tests a parser of these rooms. Without the fuzzer's counters they compile faster, and their unit tests run faster.
+set(KDB_ROOMS_WITHOUT_FUZZING config vectors jobs query system engine cli)
 
 kdb_room(base LINK libz.a)
 kdb_room(config DEPS base LINK libcrypto.a SELDOM ".*")
