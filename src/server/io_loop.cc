@@ -136,6 +136,7 @@ void IoLoop::Run() {
   while (running_) Guard([this] { Turn(); });
   // What is left in the lists is closed.
   while (!unread_.empty()) ReadOn();
+  while (!handshakes_.empty()) ShakeHands();
   while (!dirty_.empty() || !flushing_.empty()) FlushDirty();
   after_dirty_.clear();
   delayed_.clear();
@@ -143,10 +144,10 @@ void IoLoop::Run() {
 }
 
 void IoLoop::Turn() {
-  shook_hands_ = false;
   poller_.AnnounceWait();
   poller_.Wait(MillisToWait());
   ReadOn();
+  ShakeHands();
   if (woken_.load()) Drain();
   if (const int64_t now = NowMillis(); NextTime() <= now) {
     deadlines_.Expire(now);
@@ -162,7 +163,7 @@ void IoLoop::Turn() {
 }
 
 int IoLoop::MillisToWait() const {
-  if (woken_.load() || !unread_.empty()) return 0;
+  if (woken_.load() || !unread_.empty() || !handshakes_.empty()) return 0;
   // While requests go first the core is theirs too: who computes the answers may need it.
   if (FanOutWaits()) return share_.yielding() ? 1 : 0;
   const int64_t next = NextTime();
@@ -366,6 +367,21 @@ void IoLoop::ReadOn() {
   }
   unread_.erase(unread_.begin(), unread_.begin() + static_cast<std::ptrdiff_t>(done));
   if (unread_.empty() && unread_.capacity() > kKeptEntries) std::vector<Stream*>().swap(unread_);
+}
+
+void IoLoop::ShakeHandsSoon(Stream* stream) {
+  handshakes_.push_back(stream);
+  stream->in_read_list_ = true;
+  stream->Ref();
+}
+
+void IoLoop::ShakeHands() {
+  if (handshakes_.empty()) return;
+  Stream* const s = handshakes_.front();
+  handshakes_.pop_front();
+  s->in_read_list_ = false;
+  if (!s->closed()) s->Guard([s] { s->Read(); });
+  s->Unref();
 }
 
 void IoLoop::FlushDirty() {

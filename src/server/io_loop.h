@@ -13,6 +13,7 @@
 #include <atomic>
 #include <condition_variable>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -87,9 +88,9 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   Deadlines& deadlines() { return deadlines_; }
   // Calls stream->FlushTurn() at the end of the turn, or of one of the next when many wait.
   void FlushSoon(Stream* stream);
-  // Whether a TLS handshake may go on in this turn: one does, for it can take a millisecond, and the
-  // requests of others come between two of them.
-  bool TakeHandshake() { return !std::exchange(shook_hands_, true); }
+  // Lets the stream take the next step of its TLS handshake after those that asked before it. A step
+  // can take a millisecond, so a turn has one, and the requests of others come between two steps.
+  void ShakeHandsSoon(Stream* stream);
   // Goes on with reading in one of the next turns. The stream puts itself here once at a time.
   void ReadSoon(Stream* stream);
   [[nodiscard]] static int64_t NowMillis();
@@ -131,6 +132,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   [[nodiscard]] bool FanOutWaits() const;
   void NoteRequest();
   void ReadOn();
+  void ShakeHands();
   void FlushDirty();
   void ReleaseClosed();
 
@@ -159,6 +161,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   std::atomic<uint64_t> requests_{0};
   // Each place holds a reference.
   std::vector<Stream*> unread_;
+  std::list<Stream*> handshakes_;
   Stream* first_closed_ = nullptr;
   // To be flushed: those whose round goes on, from `next_to_flush_` on, and those of the next one.
   std::vector<Stream*> flushing_, dirty_;
@@ -166,7 +169,6 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   std::vector<std::function<void()>> after_flushing_, after_dirty_;
   FanOutShare share_;
   bool running_ = true;
-  bool shook_hands_ = false;  // in this turn
   LatencyHistogram live_delays_;
   char* scratch_ = nullptr;
   KnownHeads heads_;

@@ -96,15 +96,12 @@ void Stream::ReadOn() {
     if (in_read_list_) return;
   }
   if (closed_ || !wants_read_ || !readable_) return;
-  if (transport_.shaking_hands() && !loop_->TakeHandshake()) {
-    if (!in_read_list_) loop_->ReadSoon(this);
-    return;
-  }
-  wants_read_ = false;
-  OnReadReady();
+  if (transport_.shaking_hands()) return loop_->ShakeHandsSoon(this);
+  Read();
 }
 
-void Stream::OnReadReady() {
+void Stream::Read() {
+  wants_read_ = false;
   if (!lingering_) return OnReadable();
   // Whatever still comes is dropped, a bounded amount per turn.
   const ssize_t n = Receive(loop_->scratch(), IoLoop::kScratchBytes);
@@ -159,7 +156,7 @@ void Stream::OnWriteReady() {
 }
 
 void Stream::Expired(DeadlineClass which) {
-  // Who has not finished the handshake cannot read why.
+  // A client cannot read an explanation before its handshake is complete.
   if (which == DeadlineClass::kLinger || transport_.shaking_hands()) return Close();
   Guard([&] { OnReadDeadline(which); });
 }

@@ -123,7 +123,7 @@ class Stream : private Deadline, private Pollable {
   void Expired(DeadlineClass which);
   // Goes on reading if it is wanted and there may be something.
   void ReadOn();
-  void OnReadReady();
+  void Read();
   void OnWriteReady();
 
   Transport transport_;
@@ -139,7 +139,7 @@ class Stream : private Deadline, private Pollable {
   bool blocked_ = false;
   bool lingering_ = false;
   bool in_flush_list_ = false;
-  bool in_read_list_ = false;
+  bool in_read_list_ = false;  // or in the loop's queue of handshakes
 };
 
 }  // namespace kalamdb::server

@@ -115,6 +115,8 @@ class AlterTable(unittest.TestCase):
         for w in watchers:
             w.follow("-1")
             self.assertEqual({k: row["v"] for k, row in w.rows.items()}, expected)
+        followed.set()
+        pings.join()
         for c in connections:
             c.close()
 

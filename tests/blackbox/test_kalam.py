@@ -179,15 +179,18 @@ class TestKalam(ServedCase):
             with open(path, "w") as f:
                 f.write(re.sub(r'^refresh_token = .*$', 'refresh_token = "%s"' % refresh, changed, flags=re.M))
         store(refresh)
-        shell = subprocess.Popen(self.command("-v", "--csv", login=False), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                 stderr=subprocess.PIPE, text=True, env=self.environment())
-        while "Using stored JWT token" not in shell.stderr.readline():
-            self.assertIsNone(shell.poll())
-        # Another one has renewed them many times since, before this one goes on.
-        shell.send_signal(signal.SIGSTOP)
+        # Another shell has renewed the tokens many times, and stores them while this one waits for its first answer.
         _, _, body = self.server.request("POST", "/v1/api/auth/refresh", headers={"Authorization": "Bearer " + forge({**claims, "turn": 5})})
-        store(json.loads(body)["refresh_token"])
-        shell.send_signal(signal.SIGCONT)
+        self.server.process.send_signal(signal.SIGSTOP)
+        try:
+            os.waitid(os.P_PID, self.server.process.pid, os.WSTOPPED)
+            shell = subprocess.Popen(self.command("-v", "--csv", login=False), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+                                     stderr=subprocess.PIPE, text=True, env=self.environment())
+            while "Using stored JWT token" not in shell.stderr.readline():
+                self.assertIsNone(shell.poll())
+            store(json.loads(body)["refresh_token"])
+        finally:
+            self.server.process.send_signal(signal.SIGCONT)
         out, err = shell.communicate("SELECT 1 AS a;\n", timeout=60)
         self.assertEqual((shell.returncode, out), (0, "a\n1\n"), err)
 

@@ -1,7 +1,9 @@
 """The server's own TLS: everything works over it, certificates change while it runs, and connections stay small."""
+import contextlib
 import http.client
 import json
 import os
+import select
 import shutil
 import socket
 import ssl
@@ -32,6 +34,14 @@ for _ in range(int(sys.argv[3])):
 print("connected", flush=True)
 sys.stdin.read()
 """
+
+
+def client_hello(server):
+    """The first bytes of a handshake, which may be sent on many connections."""
+    outgoing = ssl.MemoryBIO()
+    with contextlib.suppress(ssl.SSLWantReadError):
+        server.tls.wrap_bio(ssl.MemoryBIO(), outgoing, server_hostname="localhost").do_handshake()
+    return outgoing.read()
 
 
 class TestTls(unittest.TestCase):
@@ -199,6 +209,8 @@ class TestTls(unittest.TestCase):
         self.addCleanup(server.__exit__)
         server.start()
         calm = server.connect()
+        calm.connect()
+        hello = client_hello(server)
         over, shaken = threading.Event(), []
 
         def shake():
@@ -210,11 +222,6 @@ class TestTls(unittest.TestCase):
                     shaken.append(len(s.recv(100)))
                     s.close()
 
-        outgoing = ssl.MemoryBIO()
-        client = server.tls.wrap_bio(ssl.MemoryBIO(), outgoing, server_hostname="localhost")
-        with self.assertRaises(ssl.SSLWantReadError):
-            client.do_handshake()
-        hello = outgoing.read()
         threads = [threading.Thread(target=shake) for _ in range(4)]
         for t in threads:
             t.start()
@@ -234,6 +241,22 @@ class TestTls(unittest.TestCase):
         late = sorted(seconds)[int(len(seconds) * 0.99)]
         print("       %d handshakes a second; others wait %.0f ms (at most 100)" % (len(shaken) / 2, late * 1000))
         self.assertLess(late, 0.1)
+
+    def test_no_handshake_overtakes_those_that_wait(self):
+        cert, key = self.rsa()
+        server = Server(GENEROUS, env={"KALAMDB_SERVER_WORKERS": "1"}, tls=(cert, key, cert))
+        self.addCleanup(server.__exit__)
+        server.start()
+        hello = client_hello(server)
+        *early, late = sockets = [socket.create_connection(("127.0.0.1", server.port), timeout=60) for _ in range(200)]
+        self.addCleanup(lambda: [s.close() for s in sockets])
+        self.assertEqual(server.request("GET", "/health")[0], 200)  # all are accepted
+        for s in early:
+            s.sendall(hello)
+        early[10].recv(1, socket.MSG_PEEK)
+        late.sendall(hello)
+        late.recv(1)
+        self.assertEqual(len(select.select(early, [], [], 0)[0]), len(early))
 
     def test_files_that_do_not_fit_keep_it_from_starting(self):
         for tls, reason in (((self.first[0], self.second[1]), "key values mismatch"), ((self.first[0], "/nowhere"), "server.tls_key"),
