@@ -1,6 +1,8 @@
 """What others notice while somebody attacks: their latencies, measured all the time, and the server's memory."""
 import json
+import os
 import socket
+import tempfile
 import threading
 import time
 import unittest
@@ -11,6 +13,10 @@ from kalamdb import PASSWORD
 MOST_SECONDS = {"health": 0.1, "read": 0.1, "insert": 0.1, "login": 2.0}
 # Between two requests of one bystander.
 PAUSE_SECONDS = {"health": 0.005, "read": 0.005, "insert": 0.005, "login": 0.5}
+# An insert waits for the sync that is under way, for that of a new log file and for its own. So it may take as long as this many
+# syncs of a plain file beside the server's, if that is more than its bound: a shared disk can be that slow for a minute.
+SYNCS_OF_AN_INSERT = 3
+SYNC_PAUSE_SECONDS = 0.02
 KEYS = 1000
 ATTEMPTS = 3
 
@@ -84,7 +90,7 @@ class Bystanders:
     def __init__(self, server):
         self.server = server
         self.token = server.bystander_token
-        self.seconds = {kind: [] for kind in MOST_SECONDS}
+        self.seconds = {kind: [] for kind in (*MOST_SECONDS, "disk")}
         self.errors = []
         self.over = threading.Event()
         self.connected = threading.Barrier(len(MOST_SECONDS) + 1)
@@ -120,11 +126,20 @@ class Bystanders:
         except (OSError, StopIteration) as e:
             self.errors.append("%s: %r" % (kind, e))
 
+    def _sync(self):
+        with tempfile.TemporaryFile(dir=self.server.directory, buffering=0) as f:
+            while not self.seconds["disk"] or not self.over.wait(SYNC_PAUSE_SECONDS):
+                begun = time.monotonic()
+                f.write(b"x" * 200)
+                os.fdatasync(f.fileno())
+                self.seconds["disk"].append(time.monotonic() - begun)
+
     def __enter__(self):
         # The kernel then counts the peak of resident memory anew.
         with open("/proc/%d/clear_refs" % self.server.process.pid, "w") as f:
             f.write("5")
         self.threads = [threading.Thread(target=self._work, args=(kind,)) for kind in MOST_SECONDS]
+        self.threads.append(threading.Thread(target=self._sync))
         for t in self.threads:
             t.start()
         self.connected.wait()  # before the attack begins
@@ -146,12 +161,14 @@ class Bystanders:
         return (kib["VmHWM"] - kib["RssFile"]) / 1024
 
     def summary(self):
-        return ", ".join("%s %.0f ms" % (kind, self.percentile(kind) * 1000) for kind in MOST_SECONDS)
+        return ", ".join("%s %.0f ms" % (kind, self.percentile(kind) * 1000) for kind in self.seconds)
 
     def check(self, test):
         test.assertIsNone(self.server.process.poll(), "the server ended")
         test.assertEqual(self.errors[:3], [])
         for kind, most in MOST_SECONDS.items():
+            if kind == "insert":
+                most = max(most, SYNCS_OF_AN_INSERT * self.percentile("disk"))
             if self.percentile(kind) >= most:
                 raise TookLong("%s of others: %s" % (kind, self.summary()))
 
