@@ -5,6 +5,7 @@
 #include <cwctype>
 
 #include "base/ascii.h"
+#include "base/bytes.h"
 
 namespace kalamdb::expr {
 namespace {
@@ -66,9 +67,11 @@ void AppendChar(std::string* out, uint32_t c) {
 }
 
 bool IsAscii(std::string_view s) {
-  unsigned char any = 0;
+  uint64_t any = 0;
+  for (; s.size() >= sizeof(any); s.remove_prefix(sizeof(any)))
+    any |= LoadFixed<uint64_t>(s.data());
   for (const char c : s) any |= static_cast<unsigned char>(c);
-  return any < 0x80;
+  return (any & 0x8080808080808080) == 0;
 }
 
 int64_t CountChars(std::string_view s) {

@@ -8,6 +8,7 @@
 #include <rocksdb/table.h>
 
 #include "storage/block.h"
+#include "storage/memtable_order.h"
 #include "storage/rocksdb_log.h"
 
 namespace kalamdb::storage {
@@ -91,6 +92,7 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
                                                const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::ColumnFamilyOptions cf;
   cf.write_buffer_size = options.write_buffer_bytes[static_cast<int>(family)];
+  cf.memtable_factory = NewMemtableFactory();
   // HotStore lets writes wait much earlier. RocksDB refuses a flush while it stops writes itself.
   cf.max_write_buffer_number = 64;
   cf.level0_stop_writes_trigger = 1 << 20;

@@ -56,6 +56,28 @@ TEST_F(HotStoreTest, FamiliesDoNotShareKeys) {
   EXPECT_EQ(Get(Family::kSeqs, "k"), "none");
 }
 
+TEST_F(HotStoreTest, KeysInMemoryAreInBytewiseOrderAndTheNewestVersionCounts) {
+  std::mt19937 random(1);
+  std::map<std::string, std::string> expected;
+  for (int i = 0; i < 3000; ++i) {
+    // Keys of every length around a word, and around the longest that one byte can count.
+    std::string key(i % 2 == 0 ? random() % 18 : 115 + random() % 8, '\0');
+    for (size_t tail = random() % 4; tail > 0; --tail) key.push_back("\0\1\x80\xff"[random() % 4]);
+    expected[key] = std::to_string(i);
+    Put(Family::kRows, key, expected[key], /*sync=*/false);
+  }
+  Iterator it = store_->NewIterator(Family::kRows, "", "", nullptr);
+  it.SeekToFirst();
+  for (const auto& [key, value] : expected) {
+    ASSERT_TRUE(it.Valid());
+    ASSERT_EQ(it.key(), key);
+    ASSERT_EQ(it.value(), value);
+    ASSERT_EQ(Get(Family::kRows, key), value);
+    it.Next();
+  }
+  EXPECT_FALSE(it.Valid());
+}
+
 TEST_F(HotStoreTest, WritesOfABatchTakeEffectInOrder) {
   WriteBatch batch;
   batch.Put(Family::kRows, "a", "1");

@@ -1,0 +1,15 @@
+// RocksDB's skip list with a faster comparison of its entries. The order is RocksDB's own: keys
+// bytewise, and the versions of one key newest first. RocksDB reaches memcmp through two virtual
+// calls and a thread-local counter, which is most of the time that a write spends in a memtable.
+#pragma once
+
+#include <rocksdb/memtablerep.h>
+
+#include <memory>
+
+namespace kalamdb::storage {
+
+// Only for column families with the default comparator.
+std::shared_ptr<rocksdb::MemTableRepFactory> NewMemtableFactory();
+
+}  // namespace kalamdb::storage
