@@ -9,8 +9,6 @@ namespace kalamdb::config {
 namespace {
 
 void ReadServer(Section s, ServerSection* c) {
-  s.Require("host");
-  s.Require("port");
   s.Get("host", &c->host);
   s.Get("port", &c->port);
   s.Get("public_origin", &c->public_origin);
@@ -321,9 +319,7 @@ Status ReadFile(const toml::table& table, RawConfig* raw) {
   ServerConfig* c = &raw->server;
   {
     Section root(&table, "", notes);
-    for (const char* name : {"server", "storage", "limits", "logging", "performance"}) {
-      root.Require(name);
-    }
+    root.Require("server");  // a file without it is probably meant for another program
     root.GetDuration("transaction_timeout_secs", &c->transaction_timeout_secs);
     root.Get("max_transaction_buffer_bytes", &c->max_transaction_buffer_bytes);
     ReadServer(root.Sub("server"), &c->server);

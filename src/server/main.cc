@@ -18,6 +18,7 @@
 #include "server/ending.h"
 #include "server/options.h"
 #include "server/version.h"
+#include "storage/format_file.h"
 
 namespace {
 
@@ -95,6 +96,7 @@ bool WaitForSignal(Assembly& server, int signals, int duties, Logger* log) {
 // One server after the other, each for a duty of this node; a server without a cluster has one.
 Status Serve(const ServerConfig& config, const CommandLine& options, int signals, Ending* ending,
              Logger* log) {
+  KDB_RETURN_IF_ERROR(storage::LockDataDirectory(config.storage.data_path));
   SystemClock clock;
   std::unique_ptr<cluster::Node> node;
   const cluster::NodeOptions membership =

@@ -1,6 +1,7 @@
 #include "storage/format_file.h"
 
 #include <fcntl.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -71,6 +72,21 @@ std::string Summary(std::string_view text) {
 }
 
 }  // namespace
+
+Status LockDataDirectory(const std::string& directory) {
+  std::error_code ec;
+  fs::create_directories(directory, ec);
+  if (ec) return StorageError(fmt::format("cannot create {}: {}", directory, ec.message()));
+  const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) return StorageError(fmt::format("cannot open {}: {}", directory, strerror(errno)));
+  if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return Status::Ok();  // the descriptor stays open
+  const bool taken = errno == EWOULDBLOCK;
+  ::close(fd);
+  // Where the file system cannot lock a directory, RocksDB's lock is the only one.
+  if (!taken) return Status::Ok();
+  return InvalidOperation(
+      fmt::format("data directory '{}' is in use by another process", directory));
+}
 
 Status CheckOrCreateFormat(const std::string& directory, int user_shards,
                            const std::function<Status(int earlier)>& before_change) {

@@ -28,4 +28,9 @@ inline constexpr std::string_view kOwnerHashName = "fnv1a64";
 Status CheckOrCreateFormat(const std::string& directory, int user_shards,
                            const std::function<Status(int earlier)>& before_change);
 
+// Creates the directory if it is missing and locks it until the process ends. kInvalidOperation when
+// another process has locked it. RocksDB's own lock comes too late: before a server opens the store,
+// it may move the store away for a restore, an upgrade or a copy from another node.
+Status LockDataDirectory(const std::string& directory);
+
 }  // namespace kalamdb::storage

@@ -9,6 +9,7 @@ import time
 import unittest
 
 from kalamdb import BINARIES, Live, Server, SqlError
+from test_jobs import wait_for
 
 
 class TestRestart(unittest.TestCase):
@@ -94,9 +95,24 @@ class TestRestart(unittest.TestCase):
             self.assertIn("FATAL", p.stderr)
             self.assertEqual(server.login().value("SELECT 1"), 1)
 
+    def test_a_second_server_leaves_a_staged_restore_alone(self):
+        with Server() as server:
+            root = server.login()
+            root.sql("CREATE SHARED TABLE default.t (id INT PRIMARY KEY); INSERT INTO default.t VALUES (1)")
+            for kind, statement in (("backup", "BACKUP DATABASE TO '%s/copy'"), ("restore", "RESTORE DATABASE FROM '%s/copy'")):
+                root.sql(statement % server.directory)
+                wait_for(lambda: root.rows("SELECT 1 FROM system.jobs WHERE job_type = '%s' AND status = 'completed'" % kind))
+            p = subprocess.run([os.path.join(BINARIES, "kalamdb-server"), server.config], capture_output=True, text=True, timeout=60)
+            self.assertIn("is in use by another process", p.stderr)
+            self.assertFalse(os.path.exists(os.path.join(server.directory, "data", "before-restore")))
+            root.sql("INSERT INTO default.t VALUES (2)")
+            server.stop()
+            server.start()
+            self.assertEqual(server.login().rows("SELECT id FROM default.t"), [[1]])
+
     def test_bad_configurations_are_refused_with_one_clear_line(self):
         directory = tempfile.mkdtemp(prefix="kalamdb-test-")
-        base = '[server]\nhost="127.0.0.1"\nport=0\n[storage]\n[limits]\n[logging]\n[performance]\n'
+        base = '[server]\nhost="127.0.0.1"\nport=0\n[logging]\n'
         for text, words in ((base, "Server port cannot be 0"),
                             (base.replace("port=0", "port=18080").replace("[logging]", '[logging]\nlevel="loud"'), "Invalid log level"),
                             ("[server", "FATAL: Failed to load"), ("", "FATAL: Failed to load"),

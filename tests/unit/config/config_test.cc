@@ -118,10 +118,7 @@ TEST(Config, RefusesAFileThatIsMissingBrokenOrIncomplete) {
   ASSERT_FALSE(missing.ok());
   EXPECT_EQ(missing.status().message(), "Config file not found: /nonexistent/server.toml");
   EXPECT_TRUE(Refusal("[server\n").starts_with("Failed to load FILE: ")) << Refusal("[server\n");
-  EXPECT_EQ(Refusal("[server]\nhost=\"h\"\nport=1\n[storage]\n[limits]\n[logging]\n"),
-            "Failed to load FILE: missing section [performance]");
-  EXPECT_EQ(Refusal("[server]\nhost=\"h\"\n[storage]\n[limits]\n[logging]\n[performance]\n"),
-            "Failed to load FILE: missing key `port` in section [server]");
+  EXPECT_EQ(Refusal("[storage]\n"), "Failed to load FILE: missing section [server]");
   EXPECT_EQ(Refusal(WithSections("[shutdown]\n")),
             "Failed to load FILE: missing key `flush` in section [shutdown]");
   EXPECT_EQ(Refusal(WithSections("[storage.rocksdb.cf_profiles.raft]\nwrite_buffer_size=1\n")),
