@@ -16,6 +16,7 @@
 #include "base/logging.h"
 #include "cli/connect.h"
 #include "client/json.h"
+#include "client/socket.h"
 #include "config/certificate.h"
 #include "config/config.h"
 
@@ -27,6 +28,7 @@ constexpr int64_t kDay = 86400;
 constexpr int64_t kCertificateDays = 14;
 constexpr double kLittleDisk = 0.1;
 constexpr int64_t kClockSeconds = 5;
+constexpr int64_t kWrongClockSeconds = 300;
 constexpr size_t kShownLines = 3;
 constexpr int64_t kLongStatementSeconds = 2;
 constexpr int64_t kLongTransactionMillis = 60'000;
@@ -47,6 +49,9 @@ class Report {
     ++problems_;
     Print(output_.Red("✗"), what, advice);
   }
+  // What the last line says when nothing is broken but there are notes.
+  void set_verdict(std::string_view verdict) { verdict_ = verdict; }
+  [[nodiscard]] std::string_view verdict() const { return verdict_; }
   [[nodiscard]] int problems() const { return problems_; }
   [[nodiscard]] int notes() const { return notes_; }
 
@@ -59,6 +64,7 @@ class Report {
   const Output& output_;
   int problems_ = 0;
   int notes_ = 0;
+  std::string_view verdict_ = "The server answers. Check the lines that are marked with !.";
 };
 
 std::string Size(uint64_t bytes) {
@@ -69,26 +75,33 @@ std::string Size(uint64_t bytes) {
 
 // ---- the configuration
 
+// `which`: "The certificate server.crt".
+void ReportCertificate(std::string_view which, const Certificate& certificate, Report* report) {
+  std::string names = certificate.names;  // a stranger may have written them
+  std::replace_if(
+      names.begin(), names.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  const std::string what = fmt::format("{} is for {}", which, names);
+  const int64_t left = certificate.expires_seconds - std::time(nullptr);
+  if (left < 0) {
+    report->Bad(what + " and has expired",
+                "Renew it; a running server reads the new files within seconds.");
+  } else if (left / kDay < kCertificateDays) {
+    report->Note(fmt::format("{} and expires in {} days", what, left / kDay),
+                 "Check the tool that renews it.");
+  } else {
+    report->Good(fmt::format("{} and lasts {} days", what, left / kDay));
+  }
+}
+
 void LookAtCertificate(const ServerSection& server, Report* report) {
   if (server.tls_cert.empty()) return;
   const Result<Certificate> certificate = ReadCertificate(server.tls_cert, server.tls_key);
   if (!certificate.ok()) {
     return report->Bad(certificate.status().message(),
-                       "Put the files right; a running server reads them anew within seconds.");
+                       "Correct the files; a running server reads them again within seconds.");
   }
-  const int64_t days = (certificate->expires_seconds - std::time(nullptr)) / kDay;
-  if (certificate->expires_seconds < std::time(nullptr)) {
-    report->Bad(fmt::format("The certificate {} has expired", server.tls_cert),
-                "Renew it; a running server reads the new files within seconds.");
-  } else if (days < kCertificateDays) {
-    report->Note(fmt::format("The certificate expires in {} days", days),
-                 "See that whatever renews it works.");
-  } else {
-    report->Good(fmt::format("The certificate and its key fit, and last {} days", days));
-  }
-  if (!certificate->names.empty()) {
-    report->Good(fmt::format("Clients accept it for these names: {}", certificate->names));
-  }
+  report->Good("The certificate and its key fit");
+  ReportCertificate("The certificate " + server.tls_cert, *certificate, report);
 }
 
 std::optional<ServerConfig> LookAtConfig(const std::string& given, Report* report) {
@@ -215,27 +228,31 @@ double NumberOf(const std::map<std::string, std::string>& stats, const std::stri
 
 struct Sign {
   const char* stat;
-  const char* what;  // behind the number
+  const char* what;  // before the number
   const char* advice;
   bool bad;
+  const char* verdict = nullptr;
 };
+constexpr const char* kClockVerdict =
+    "The clock has jumped: users may be logged out, and new rows may have wrong times. Check the "
+    "clock first.";
 constexpr Sign kSigns[] = {
-    {"rocksdb_background_errors", "errors of the disk",
-     "Look at its room and the kernel's log (dmesg). The server writes again by itself once it "
-     "can.",
+    {"rocksdb_background_errors", "Errors of the disk",
+     "Check its free space and the kernel's log (dmesg). The server writes again by itself when "
+     "it can.",
      true},
-    {"clock_regressions", "times the clock went back",
-     "Its log says by how much. Tokens that were issued meanwhile are refused until the clock is "
-     "there again, or their people log in.",
-     false},
-    {"clock_leaps", "times the clock jumped ahead",
-     "Its log says by how much. Compare date -u with another machine's: tokens expire and old rows "
-     "are removed by this clock.",
-     false},
-    {"jobs_failed", "background jobs failed",
+    {"clock_regressions", "Backward jumps of the clock",
+     "The log says when and by how much. Tokens from before the jump are refused until the clock "
+     "catches up; their users must log in again.",
+     false, kClockVerdict},
+    {"clock_leaps", "Forward jumps of the clock",
+     "The log says when and by how much. Compare date -u with another machine's: this clock "
+     "decides when tokens expire and old rows are removed.",
+     false, kClockVerdict},
+    {"jobs_failed", "Failed background jobs",
      "SELECT * FROM system.jobs WHERE status = 'failed' says why.", false},
-    {"slow_clients_closed", "clients were given up because they did not read",
-     "The log says who; system.live has those that are connected.", false}};
+    {"slow_clients_closed", "Clients that were disconnected because they did not read",
+     "The log names them; system.live lists those that are connected.", false}};
 
 void LookAtStats(Server* server, Report* report) {
   const auto answer = server->Ask("SELECT metric_name, metric_value FROM system.stats");
@@ -254,7 +271,8 @@ void LookAtStats(Server* server, Report* report) {
   for (const Sign& sign : kSigns) {
     const double count = NumberOf(stats, sign.stat);
     if (count == 0) continue;
-    const std::string what = fmt::format("{:.0f} {}", count, sign.what);
+    const std::string what = fmt::format("{}: {:.0f}", sign.what, count);
+    if (sign.verdict != nullptr) report->set_verdict(sign.verdict);
     sign.bad ? report->Bad(what, sign.advice) : report->Note(what, sign.advice);
   }
   const double free = NumberOf(stats, "disk_free_bytes");
@@ -280,7 +298,8 @@ void LookAtCosts(Server* server, Report* report) {
       fmt::format("The busiest account is '{}': {:.0f} % of the time since the start, {} requests",
                   answer->Text(0, 0), share, answer->Text(0, 2));
   constexpr double kGreedy = 80;
-  if (answer->rows()->size() > 1 && share > kGreedy) {
+  constexpr double kBusySeconds = 10;  // a share of less work means nothing
+  if (answer->rows()->size() > 1 && share > kGreedy && total > kBusySeconds) {
     report->Note(what, "system.running_statements has what runs now, and KILL STATEMENT ends it.");
   } else {
     report->Good(what);
@@ -318,9 +337,21 @@ void LookAtClock(Server* server, Report* report) {
   if (!answer || answer->rows() == nullptr || answer->rows()->empty()) return;
   const int64_t ahead = std::atoll(answer->Text(0, 0).c_str()) - std::time(nullptr);
   if (std::abs(ahead) < kClockSeconds) return;
-  report->Note(fmt::format("The server's clock is {} s {} this machine's", std::abs(ahead),
-                           ahead > 0 ? "ahead of" : "behind"),
-               "One of the two is wrong: timedatectl.");
+  const std::string what = fmt::format("The server's clock is {} s {} this machine's",
+                                       std::abs(ahead), ahead > 0 ? "ahead of" : "behind");
+  const std::string_view advice = "One of the two is wrong: check both with timedatectl.";
+  std::abs(ahead) < kWrongClockSeconds ? report->Note(what, advice) : report->Bad(what, advice);
+}
+
+// Clients may see another certificate than the configured one: a proxy's, or the one before a
+// failed renewal.
+void LookAtShownCertificate(const Context& context, Report* report) {
+  if (!context.endpoint.tls) return;
+  (void)client::Socket::Connect(context.endpoint, context.options.timeouts.connect, -1,
+                                [report](x509_st* shown) {
+                                  ReportCertificate("The certificate that it shows",
+                                                    {NamesOf(shown), ExpiryOf(shown)}, report);
+                                });
 }
 
 // Where a server with this configuration answers, unless somebody has said where.
@@ -349,22 +380,21 @@ void LookAtServer(Context* context, Report* report) {
                  "Run this with the variables of the service: /etc/kalamdb/environment.");
   }
   const std::string url = context->endpoint.Url();
+  LookAtShownCertificate(*context, report);
   if (!health.ok()) {
     const bool refused = health.code() == ErrorCode::kExecution;
-    return report->Bad(
-        health.status().message(),
-        refused
-            ? "It answers. If its certificate is for another name, give that with --url. What it "
-              "shows: openssl s_client -connect HOST:PORT </dev/null | "
-              "openssl x509 -noout -issuer -dates -ext subjectAltName"
-            : "Is it running? systemctl status kalamdb; its log says why it ended.");
+    return report->Bad(health.status().message(),
+                       refused
+                           ? "It answers. Give --url the address that clients use, with one of the "
+                             "certificate's names."
+                           : "Is it running? systemctl status kalamdb; its log says why it ended.");
   }
   if (health->status == 503) {
     const Result<boost::json::value> document = client::ParseJson(health->body);
     const std::string why(document.ok() && document->is_object()
                               ? client::StringMember(document->get_object(), "error")
                               : std::string_view());
-    report->Bad(fmt::format("{} cannot write: {}", url, why),
+    report->Bad(fmt::format("{}: {}", url, why),
                 "Look at the disk's room and the kernel's log (dmesg).");
   } else {
     report->Good(fmt::format("{} answers", url));
@@ -390,8 +420,7 @@ Status RunDoctor(Context* context, const std::string& config_path) {
   LookAtServer(context, &report);
   PrintLine("");
   if (report.problems() == 0) {
-    PrintLine(report.notes() == 0 ? "Nothing keeps the server from its work."
-                                  : "It works; what has a ! is worth a look.");
+    PrintLine(report.notes() == 0 ? "Nothing keeps the server from its work." : report.verdict());
     return {};
   }
   return {ErrorCode::kUnavailable,

@@ -79,7 +79,7 @@ Socket& Socket::operator=(Socket&& other) noexcept {
 }
 
 Result<Socket> Socket::Connect(const Endpoint& endpoint, std::chrono::milliseconds timeout,
-                               int interrupt_fd) {
+                               int interrupt_fd, const std::function<void(x509_st*)>& inspect) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* list = nullptr;
@@ -101,6 +101,9 @@ Result<Socket> Socket::Connect(const Endpoint& endpoint, std::chrono::millisecon
     Socket socket(fd);
     if (endpoint.tls) {
       const Status status = socket.StartTls(endpoint, deadline, interrupt_fd);
+      if (inspect && socket.tls_ != nullptr) {
+        if (x509_st* certificate = socket.tls_->PeerCertificate()) inspect(certificate);
+      }
       if (status.code() == ErrorCode::kTimeout) return late;
       KDB_RETURN_IF_ERROR(status);
     }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string_view>
 
@@ -31,9 +32,11 @@ class Socket {
   // Tries every address of the host until one answers; a TLS handshake counts for the timeout. The
   // errors' texts are for people: kUnavailable and kTimeout, of the network; kExecution for what
   // trying again does not change, as a certificate that does not hold; kInvalidOperation when
-  // `interrupt_fd` became readable, also in Write.
+  // `interrupt_fd` became readable, also in Write. `inspect` gets the server's certificate, also
+  // one that is refused.
   static Result<Socket> Connect(const Endpoint& endpoint, std::chrono::milliseconds timeout,
-                                int interrupt_fd = -1);
+                                int interrupt_fd = -1,
+                                const std::function<void(x509_st*)>& inspect = {});
 
   // Takes over a non-blocking descriptor that accept() returned.
   static Socket Adopt(int fd) { return Socket(fd); }

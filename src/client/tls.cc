@@ -213,6 +213,11 @@ Transfer TlsChannel::Handshake() {
   return t;
 }
 
+x509_st* TlsChannel::PeerCertificate() const {
+  const STACK_OF(X509)* chain = SSL_get_peer_cert_chain(ssl_);
+  return chain != nullptr && sk_X509_num(chain) > 0 ? sk_X509_value(chain, 0) : nullptr;
+}
+
 Transfer TlsChannel::Read(char* buffer, size_t size) {
   ERR_clear_error();
   errno = 0;

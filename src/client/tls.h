@@ -11,6 +11,7 @@
 #include "client/endpoint.h"
 
 struct ssl_st;
+struct x509_st;
 
 namespace kalamdb::client {
 
@@ -41,6 +42,8 @@ class TlsChannel {
   // Until kDone. kExecution for what another attempt would not change (a certificate that does not
   // hold, a server without TLS), kUnavailable for a connection that broke.
   Transfer Handshake();
+  // The certificate that the server has sent, trusted or not; null before that. The channel owns it.
+  [[nodiscard]] x509_st* PeerCertificate() const;
   Transfer Read(char* buffer, size_t size);
   Transfer Write(std::string_view bytes);
   // No bytes, no end, no error is waiting to be read.

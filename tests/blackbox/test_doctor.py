@@ -5,7 +5,7 @@ import subprocess
 import unittest
 
 from kalamcli import KalamCase
-from kalamdb import GENEROUS, PASSWORD, Server
+from kalamdb import GENEROUS, PASSWORD, Server, faketime_library
 from test_jobs import wait_for
 
 
@@ -45,11 +45,42 @@ class Doctor(KalamCase):
             self.assertEqual(code, 1, text)
             self.assertIn("Is it running?", text)
 
+    def test_a_clock_that_jumps(self):
+        offset = os.path.join(self.home, "clock")
+
+        def set_clock(text):
+            with open(offset + ".new", "w") as f:
+                f.write(text)
+            os.rename(offset + ".new", offset)
+
+        set_clock("+0")
+        server = Server(extra=GENEROUS)
+        self.addCleanup(server.__exit__)
+        server.env.update(LD_PRELOAD=faketime_library(), FAKETIME_TIMESTAMP_FILE=offset, FAKETIME_CACHE_DURATION="1", FAKETIME_DONT_FAKE_MONOTONIC="1")
+        server.start()
+        root = server.login()
+        root.sql("CREATE SHARED TABLE default.t (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), v INT)")
+
+        def noticed(jumps):
+            root.sql("INSERT INTO default.t (v) VALUES (1)")
+            return root.value("SELECT metric_value FROM system.stats WHERE metric_name = '%s'" % jumps) != "0"
+
+        set_clock("+3h")
+        wait_for(lambda: noticed("clock_leaps"))
+        code, text = self.examine(server)
+        self.assertIn("✗ The server's clock is", text)
+        self.assertEqual(code, 1)
+        set_clock("+0")
+        wait_for(lambda: noticed("clock_regressions"))
+        code, text = self.examine(server)
+        self.assertIn("The clock has jumped", text)
+        self.assertEqual(code, 0, text)
+
     def test_configurations_and_certificates(self):
         server = Server(extra=GENEROUS)
         self.addCleanup(server.__exit__)
         good, other = self.certificate("good", 400), self.certificate("other", 3)
-        for tls, line in (((good[0], good[1]), "The certificate and its key fit"), ((other[0], other[1]), "The certificate expires in"),
+        for tls, line in (((good[0], good[1]), "The certificate and its key fit"), ((other[0], other[1]), "is for CN = localhost and expires in"),
                           ((good[0], other[1]), "is not the key of"), ((good[0], "/nowhere"), "/nowhere No such file")):
             server.write_config()
             text = self.examine(server, login=False, env={"KALAMDB_SERVER_TLS_CERT": tls[0], "KALAMDB_SERVER_TLS_KEY": tls[1]})[1]
@@ -59,6 +90,7 @@ class Doctor(KalamCase):
         text = self.examine(server, login=False)[1]
         self.assertIn("It speaks TLS, and the configuration that was looked at does not say so", text)
         self.assertIn("its issuer is not trusted here", text)
+        self.assertIn("The certificate that it shows is for CN = localhost and lasts", text)
         server.stop()
         server.extra = "[jobs]\nmax_concurrent = -1\n"
         server.write_config()
