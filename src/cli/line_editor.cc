@@ -326,7 +326,7 @@ void LineEditor::Editing::Replace(size_t begin, size_t end, const std::string& w
 
 bool LineEditor::Editing::IsComplete() const {
   const std::string_view text = Text();
-  if (!MetaCommandIn(text).empty()) return true;
+  if (!MetaCommandIn(text).empty() || EndsWithQuit(text)) return true;
   const client::TextEnd end = client::EndOf(text);
   if (end.terminated || end.blank) return true;
   // An empty line behind the text.

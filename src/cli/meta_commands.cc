@@ -17,6 +17,7 @@
 #include "cli/terminal.h"
 #include "cli/user_files.h"
 #include "cli/version.h"
+#include "client/statement_split.h"
 #include "client/text.h"
 
 namespace kalamdb::cli {
@@ -326,6 +327,15 @@ std::string_view MetaCommandIn(std::string_view text) {
   if (word == "exit" || word == "quit") return "\\quit";
   if (word == "help") return "\\help";
   return {};
+}
+
+bool EndsWithQuit(std::string_view text) {
+  const size_t line_end = text.rfind('\n');
+  if (line_end == std::string_view::npos) return false;
+  const std::string_view last = Trim(text.substr(line_end));
+  if (last != "\\q" && last != "\\quit") return false;
+  // A semicolon ends the statement exactly when no quote or comment is open.
+  return client::EndOf(std::string(text.substr(0, line_end + 1)) + ";").terminated;
 }
 
 Result<AfterCommand> RunMetaCommand(Context* context, std::string_view line) {

@@ -162,6 +162,7 @@ class TypedShell {
 
  private:
   bool Take(std::string_view text) {
+    if (EndsWithQuit(text)) text = "\\quit";
     const std::string_view whole_command = MetaCommandIn(text);
     if (const Status kept = history_.Add(whole_command.empty() ? text : whole_command);
         !kept.ok() && !history_failed_) {

@@ -279,6 +279,14 @@ class TestShellEditing(ShellCase):
         t.wait_for("Goodbye!")
         self.assertEqual(t.exit_status(), 0)
 
+    def test_quit_ends_an_unfinished_statement_but_not_a_string(self):
+        t = self.shell()
+        t.send("SELECT 'a" + ENTER + "\\q" + ENTER + "b'" + ENTER + "AS x")
+        t.wait_line("↳ ❯ AS x")
+        t.send(ENTER + "\\q" + ENTER)
+        self.assertEqual(t.exit_status(), 0)
+        self.assertNotIn("Took", t.text())
+
     def test_quit_restores_the_terminal(self):
         t = self.shell()
         self.assertFalse(t.is_restored())
