@@ -9,6 +9,7 @@
 #include <array>
 #include <ctime>
 #include <fstream>
+#include <utility>
 
 #include "base/json_text.h"
 
@@ -86,6 +87,7 @@ Result<std::unique_ptr<Logger>> Logger::Open(const LogOptions& options) {
   log->level_ = options.level;
   log->console_ = options.console;
   log->json_ = options.json;
+  log->clock_ = options.clock;
   if (!options.directory.empty()) {
     std::string path;
     for (size_t at = 0; at != std::string::npos;) {
@@ -123,6 +125,38 @@ void Logger::Write(LogLevel level, std::string_view target, fmt::string_view for
                    fmt::format_args args) noexcept {
   try {
     WriteLine(level, target, fmt::vformat(format, args));
+  } catch (const std::exception&) {
+    // See Log.
+  }
+}
+
+void Logger::WriteRepeated(LogLevel level, std::string_view target, fmt::string_view format,
+                           fmt::format_args args) noexcept {
+  constexpr int64_t kMinuteMicros = 60'000'000;
+  const std::string_view key(format.data(), format.size());
+  const int64_t now =
+      clock_ != nullptr ? clock_->MonotonicMicros() : SystemClock().MonotonicMicros();
+  try {
+    std::unique_lock lock(mutex_);
+    auto repeats = std::find_if(repeats_.begin(), repeats_.end(), [&](const Repeats& r) {
+      return r.target == target && r.format == key;
+    });
+    if (repeats == repeats_.end()) repeats = repeats_.insert(repeats, Repeats{target, key, now});
+    if (now - repeats->minute_began_micros >= kMinuteMicros) {
+      repeats->minute_began_micros = now;
+      repeats->written = 0;
+    }
+    if (repeats->written == kRepeatsPerMinute) {
+      ++repeats->left_out;
+      return;
+    }
+    const bool last = ++repeats->written == kRepeatsPerMinute;
+    const uint64_t left_out = std::exchange(repeats->left_out, 0);
+    lock.unlock();
+    std::string message = fmt::vformat(format, args);
+    if (left_out > 0) message += fmt::format(" (lines like this that were left out: {})", left_out);
+    if (last) message += " (more lines like this are left out for up to a minute)";
+    WriteLine(level, target, message);
   } catch (const std::exception&) {
     // See Log.
   }

@@ -11,7 +11,9 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "base/clock.h"
 #include "base/status.h"
 
 namespace kalamdb {
@@ -27,6 +29,7 @@ struct LogOptions {
   // grows.
   uint64_t most_bytes = 0;
   unsigned kept_files = 0;
+  const Clock* clock = nullptr;  // measures the minutes of Logger::Repeated; null: the system's
 };
 
 // Of the file that is written.
@@ -66,9 +69,27 @@ class Logger {
   void Error(std::string_view target, fmt::format_string<Args...> f, Args&&... args) {
     Log(LogLevel::kError, target, f, std::forward<Args>(args)...);
   }
+  // For a line that a lasting failure causes again and again, such as one for each write to a full
+  // disk. The log takes kRepeatsPerMinute lines of each `target` and `f`, which must be literals,
+  // and counts the rest. The next line that it takes reports the count.
+  static constexpr unsigned kRepeatsPerMinute = 5;
+  template <typename... Args>
+  void Repeated(LogLevel level, std::string_view target, fmt::format_string<Args...> f,
+                Args&&... args) {
+    if (enabled(level)) WriteRepeated(level, target, f, fmt::make_format_args(args...));
+  }
 
  private:
+  struct Repeats {
+    std::string_view target, format;
+    int64_t minute_began_micros = 0;
+    unsigned written = 0;  // in this minute
+    uint64_t left_out = 0;
+  };
+
   Logger() = default;
+  void WriteRepeated(LogLevel level, std::string_view target, fmt::string_view format,
+                     fmt::format_args args) noexcept;
   void Write(LogLevel level, std::string_view target, fmt::string_view format,
              fmt::format_args args) noexcept;
   void WriteLine(LogLevel level, std::string_view target, std::string_view message);
@@ -84,6 +105,8 @@ class Logger {
   unsigned kept_files_ = 0;
   std::mutex mutex_;
   Listener listener_;
+  const Clock* clock_ = nullptr;
+  std::vector<Repeats> repeats_;  // at most one for each place in the code that calls Repeated
   int fd_ = -1;
   uint64_t bytes_ = 0;  // of the file, as far as this process knows
 };

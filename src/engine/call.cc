@@ -116,11 +116,14 @@ void Call::KeepPlan(StatementCache* cache, CachedStatementPtr plan) {
 
 void Call::Fail(const Status& status, bool running, size_t number, std::string_view text) {
   if (status.code() == ErrorCode::kUnavailable) {
-    LogSoon(LogLevel::kWarn,
-            fmt::format("statement of user {} not done: {}", request.user, status.message()));
+    // A full disk or an overload refuses every statement for the same reason.
+    LogSoon([user = request.user, why = std::string(status.message())](Logger* log) {
+      log->Repeated(LogLevel::kWarn, "sql", "statement of user {} not done: {}", user, why);
+    });
   } else if (IsOurFault(status.code())) {
-    LogSoon(LogLevel::kError,
-            fmt::format("statement of user {} failed: {}", request.user, status.message()));
+    LogSoon([user = request.user, why = std::string(status.message())](Logger* log) {
+      log->Error("sql", "statement of user {} failed: {}", user, why);
+    });
   }
   const Ending ending = MakeEnding(status.code());
   // The slowest of all are killed, or run out of time.
@@ -160,8 +163,9 @@ void Call::ReportIfSlow(double took_millis) const {
   slow.user = request.user;
   slow.ns = session.caller.ns;
   slow.sql = sql::RedactSecrets(std::string_view(request.sql).substr(0, kShownSqlBytes));
-  LogSoon(LogLevel::kWarn,
-          fmt::format("slow statement, {:.0f} ms, user {}: {}", took_millis, slow.user, slow.sql));
+  LogSoon([took_millis, user = slow.user, text = slow.sql](Logger* log) {
+    log->Warn("sql", "slow statement, {:.0f} ms, user {}: {}", took_millis, user, text);
+  });
   if (deps.costs == nullptr) return;
   const uint64_t number = deps.costs->Add(std::move(slow));
   size_t bytes = request.sql.size();
@@ -185,11 +189,10 @@ void Call::ReportIfSlow(double took_millis) const {
 
 // A statement may end on the commit thread, for which every write waits, or on an I/O thread: a
 // worker writes the line. Dropped when there is none, or no memory.
-void Call::LogSoon(LogLevel level, std::string line) const {
+void Call::LogSoon(std::function<void(Logger*)> write) const {
   try {
-    (void)deps.workers->admin.TryRun("", [log = deps.log, level, line = std::move(line)] {
-      log->Log(level, "sql", "{}", line);
-    });
+    (void)deps.workers->admin.TryRun("",
+                                     [log = deps.log, write = std::move(write)] { write(log); });
   } catch (const std::exception&) {
     // See Logger::Log.
   }

@@ -94,7 +94,7 @@ struct Call {
   void BreakOff(Status status);
   // Lets go of the transaction, so that the client's next request finds it free.
   Ending MakeEnding(ErrorCode outcome);
-  void LogSoon(LogLevel level, std::string line) const;
+  void LogSoon(std::function<void(Logger*)> write) const;
   void ReportIfSlow(double took_millis) const;
 
   std::optional<Result<std::vector<std::string_view>>> texts_;

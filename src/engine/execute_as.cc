@@ -40,7 +40,9 @@ Result<Scope> Impersonate(const EngineDeps& deps, const Scope& actor, const std:
                   allowed ? "" : R"("reason":"role_not_allowed",)", allowed);
   if (!allowed || audits_success) {
     deps.audit->RecordAsync(std::move(entry), [log = deps.log](const Status& status) {
-      if (!status.ok()) log->Warn("audit", "cannot record EXECUTE AS USER: {}", status.message());
+      if (!status.ok())
+        log->Repeated(LogLevel::kWarn, "audit", "cannot record EXECUTE AS USER: {}",
+                      status.message());
     });
   }
   if (!allowed) {

@@ -19,11 +19,11 @@ auth::AuditEntry MakeAuditEntry(const Scope& scope, std::string action, std::str
 }
 
 void RecordAudit(const EngineDeps& deps, auth::AuditEntry entry, std::string what) {
-  deps.audit->RecordAsync(std::move(entry),
-                          [log = deps.log, what = std::move(what)](const Status& status) {
-                            if (!status.ok())
-                              log->Error("audit", "cannot record {}: {}", what, status.message());
-                          });
+  deps.audit->RecordAsync(
+      std::move(entry), [log = deps.log, what = std::move(what)](const Status& status) {
+        if (!status.ok())
+          log->Repeated(LogLevel::kError, "audit", "cannot record {}: {}", what, status.message());
+      });
 }
 
 }  // namespace kalamdb::engine

@@ -200,7 +200,7 @@ void Assembly::Impl::ReserveIds(int64_t mark) {
                                    value);
   command.done = [this](const shard::CommandOutcome& outcome) {
     if (outcome.status.ok()) return;
-    log->Error("ids", "cannot reserve ids: {}", outcome.status.message());
+    log->Repeated(LogLevel::kError, "ids", "cannot reserve ids: {}", outcome.status.message());
     ids->ReserveFailed();
   };
   executor->Submit(std::move(command));

@@ -13,7 +13,8 @@ void AuditLogin(const ServerDeps& deps, std::string action, std::string_view act
   entry.ip_address = std::move(ip);
   entry.details = std::move(details);
   deps.audit->RecordAsync(std::move(entry), [log = deps.log](const Status& status) {
-    if (!status.ok()) log->Warn("auth", "a login is not audited: {}", status.message());
+    if (!status.ok())
+      log->Repeated(LogLevel::kWarn, "auth", "a login is not audited: {}", status.message());
   });
 }
 

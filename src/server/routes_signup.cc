@@ -51,7 +51,9 @@ void Record(const ServerDeps& deps, std::string action, std::string_view actor,
   entry.target = fmt::format("user:{}", user);
   entry.ip_address = std::move(ip);
   deps.audit->RecordAsync(std::move(entry), [log = deps.log](const Status& status) {
-    if (!status.ok()) log->Warn("auth", "an account's change is not audited: {}", status.message());
+    if (!status.ok())
+      log->Repeated(LogLevel::kWarn, "auth", "an account's change is not audited: {}",
+                    status.message());
   });
 }
 

@@ -214,7 +214,8 @@ class SqlForm final : public BodyReader, private FormVisitor {
 
   [[nodiscard]] Response Refusal(const Status& status) const {
     const ServerDeps& deps = context_->deps;
-    if (IsOurFault(status.code())) deps.log->Error("files", "upload: {}", status.message());
+    if (IsOurFault(status.code()))
+      deps.log->Repeated(LogLevel::kError, "files", "upload: {}", status.message());
     engine::Failure failure;
     failure.status = status;
     ErrorReply reply = MakeErrorReply(failure, request_.role);

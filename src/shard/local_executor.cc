@@ -282,7 +282,8 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
     // The next ones most likely fail for the same reason.
     const bool handed_over = options.log != nullptr && committed.code() == ErrorCode::kUnavailable;
     if (!handed_over && !std::exchange(commits_fail, true)) {
-      log->Error("shard", "commit of {} commands failed: {}", end - begin, committed.message());
+      log->Repeated(LogLevel::kError, "shard", "commit of {} commands failed: {}", end - begin,
+                    committed.message());
     }
     for (size_t i = begin; i < end; ++i) {
       Pending& p = (*taken)[i];
@@ -363,7 +364,7 @@ void LocalExecutor::Impl::Follow() {
 bool LocalExecutor::Impl::FollowRecord(const CommitRecord& record) {
   for (Status applied = ApplyAgreed(record); !applied.ok(); applied = ApplyAgreed(record)) {
     if (!std::exchange(commits_fail, true)) {
-      log->Error("shard", "this node falls behind: {}", applied.message());
+      log->Repeated(LogLevel::kError, "shard", "this node falls behind: {}", applied.message());
     }
     std::unique_lock lock(mutex);
     if (wake.wait_for(lock, kRetryPause, [this] { return stopping; })) return false;

@@ -29,7 +29,7 @@ class RocksDbLog final : public rocksdb::Logger {
     if (std::string_view(format).find("File Deletions") != std::string_view::npos) return;
     char text[kMaxText];
     if (std::vsnprintf(text, sizeof text, format, arguments) > 0) {
-      log_->Warn("rocksdb", "{}", text);
+      log_->Repeated(kalamdb::LogLevel::kWarn, "rocksdb", "{}", text);
     }
   }
   void Logv(const char* /*format*/, va_list /*arguments*/) override {}

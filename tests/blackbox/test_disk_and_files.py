@@ -52,6 +52,21 @@ class OpenFiles(unittest.TestCase):
 class FullDisk(unittest.TestCase):
     """A limit of the size of files stands for the disk: every file that grows fails, reading goes on."""
 
+    def test_refused_writes_do_not_flood_the_log(self):
+        with Server() as server:
+            root = login_with_table(server)
+            log = glob.glob(server.directory + "/logs/server.*")[0]
+            # The store's log outgrows the limit; the server's own stays below it.
+            root.sql("INSERT INTO n.t (id, v) VALUES (0, $1)", [os.urandom(200000).hex()])
+            set_limit(server, "fsize", "100000:unlimited")
+            for i in range(1, 101):
+                with self.assertRaises(SqlError):
+                    root.sql("INSERT INTO n.t (id, v) VALUES (%d, 'refused')" % i)
+            set_limit(server, "fsize", "unlimited:unlimited")
+            server.stop()
+            with open(log) as f:
+                self.assertIn(f.read().count("not done"), range(1, 50))
+
     def test_writes_fail_clearly_and_go_on_by_themselves(self):
         with Server() as server:
             root = login_with_table(server)

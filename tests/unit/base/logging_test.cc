@@ -37,5 +37,28 @@ TEST(Logger, KeepsSomeFormerFilesOfABoundedLength) {
   EXPECT_EQ(Read(path + ".1").find("line 49 of 1"), std::string::npos);
 }
 
+TEST(Logger, CountsTheRepeatedLinesThatItLeavesOut) {
+  ManualClock clock(0);
+  LogOptions options;
+  options.console = false;
+  options.clock = &clock;
+  const auto log = Logger::Open(options);
+  ASSERT_TRUE(log.ok());
+  std::vector<std::string> lines;
+  (*log)->set_listener(
+      [&](LogLevel, std::string_view, std::string_view message) { lines.emplace_back(message); });
+  const auto refuse = [&](int i) { (*log)->Repeated(LogLevel::kWarn, "test", "refused {}", i); };
+  for (int i = 0; i < 100; ++i) refuse(i);
+  (*log)->Repeated(LogLevel::kWarn, "test", "something else");
+  clock.Advance(60'000'000);
+  refuse(100);
+  refuse(101);
+  EXPECT_EQ(lines, (std::vector<std::string>{
+                       "refused 0", "refused 1", "refused 2", "refused 3",
+                       "refused 4 (more lines like this are left out for up to a minute)",
+                       "something else", "refused 100 (lines like this that were left out: 95)",
+                       "refused 101"}));
+}
+
 }  // namespace
 }  // namespace kalamdb
