@@ -56,7 +56,9 @@ class Doctor(KalamCase):
         set_clock("+0")
         server = Server(extra=GENEROUS)
         self.addCleanup(server.__exit__)
-        server.env.update(LD_PRELOAD=faketime_library(), FAKETIME_TIMESTAMP_FILE=offset, FAKETIME_CACHE_DURATION="1", FAKETIME_DONT_FAKE_MONOTONIC="1")
+        # With the library for threads and no cache, every thread sees a jump at the same moment.
+        server.env.update(LD_PRELOAD=faketime_library().replace("libfaketime.so", "libfaketimeMT.so"), FAKETIME_TIMESTAMP_FILE=offset, FAKETIME_NO_CACHE="1",
+                          FAKETIME_DONT_FAKE_MONOTONIC="1")
         server.start()
         root = server.login()
         root.sql("CREATE SHARED TABLE default.t (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), v INT)")
