@@ -97,7 +97,6 @@ class Alteration {
     if (std::string reason = sql::BadTableNameReason(name, scope_.dialect); !reason.empty()) {
       return InvalidOperation(std::move(reason));
     }
-    KDB_RETURN_IF_ERROR(CheckNotLookedInto(deps_, *table_));
     catalog::TablePtr renamed;
     KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                          deps_.sources.catalog->PrepareRenameTable(table_, name, &renamed));
@@ -183,8 +182,9 @@ class Alteration {
     return {};
   }
 
-  // Checks and policies have to understand the table's name and columns still.
+  // Checks and policies, also those of other tables, have to understand the table's name and columns still.
   Status CheckRules(const catalog::TableInfo& wanted) {
+    KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps_, *table_, &wanted));
     const auto rules = query::RowRules::Compile(deps_.sources, wanted, nullptr);
     if (rules.ok()) return {};
     return InvalidOperation(fmt::format("A constraint or policy of {} does not allow that: {}",

@@ -200,7 +200,7 @@ Result<std::string> DropOneTable(const EngineDeps& deps, const Scope& scope,
     return fmt::format("Table {}.{} does not exist (skipped)", NamespaceOf(name, scope),
                        name.table);
   }
-  KDB_RETURN_IF_ERROR(CheckNotLookedInto(deps, *table));
+  KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps, *table, nullptr));
   KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
   if (!referrers.empty()) return StillReferredTo(*table, referrers.front());
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareDropTable(table));

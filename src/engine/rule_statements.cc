@@ -261,15 +261,33 @@ bool LooksInto(const EngineDeps& deps, const catalog::TableInfo& table,
                      [&](const query::LookedUpTable& t) { return is_wanted(*t.table); });
 }
 
-Status CheckNotLookedInto(const EngineDeps& deps, const catalog::TableInfo& table) {
+Status CheckLookUpsHold(const EngineDeps& deps, const catalog::TableInfo& table,
+                        const catalog::TableInfo* wanted,
+                        const std::function<bool(TableId)>& is_gone) {
+  const auto same_column = [](const Column& a, const Column& b) {
+    return a.id == b.id && a.name == b.name && a.type == b.type;
+  };
+  const bool keeps_name = wanted != nullptr && wanted->name == table.name;
+  if (table.kind != TableKind::kShared ||
+      (keeps_name &&
+       std::ranges::equal(table.schema->columns(), wanted->schema->columns(), same_column))) {
+    return {};
+  }
   Status refusal;
   KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", [&](const catalog::TableInfo& other) {
-    if (other.id != table.id &&
-        LooksInto(deps, other, [&](const catalog::TableInfo& t) { return t.id == table.id; })) {
-      refusal = InvalidOperation(fmt::format("Policies of {} look into {}: drop those first",
-                                             other.qualified(), table.qualified()));
+    if (other.id == table.id || (is_gone && is_gone(other.id)) ||
+        !LooksInto(deps, other, [&](const catalog::TableInfo& t) { return t.id == table.id; })) {
+      return true;
     }
-    return refusal.ok();
+    std::string how;
+    if (const auto rules = query::RowRules::Of(deps.sources, other); keeps_name && rules.ok()) {
+      const std::string column = (*rules)->ColumnInTheWay(table.id, *wanted->schema);
+      if (column.empty()) return true;
+      how = fmt::format(" and name a column '{}'", column);
+    }
+    refusal = InvalidOperation(fmt::format("Policies of {} look into {}{}: drop those first",
+                                           other.qualified(), table.qualified(), how));
+    return false;
   }));
   return refusal;
 }

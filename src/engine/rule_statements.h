@@ -23,8 +23,11 @@ Result<bool> DropCheck(const EngineDeps& deps, const Scope& scope, const sql::Dr
 // Whether policies of `table` look into one that `is_wanted`.
 bool LooksInto(const EngineDeps& deps, const catalog::TableInfo& table,
                const std::function<bool(const catalog::TableInfo&)>& is_wanted);
-// Whether policies of other tables look into the table, which then has to keep its place.
-Status CheckNotLookedInto(const EngineDeps& deps, const catalog::TableInfo& table);
+// Whether the policies that look into `table` mean the same when it becomes `wanted`, or is dropped
+// (null). `is_gone`, which may be empty, tells the tables whose policies do not count.
+Status CheckLookUpsHold(const EngineDeps& deps, const catalog::TableInfo& table,
+                        const catalog::TableInfo* wanted,
+                        const std::function<bool(TableId)>& is_gone = {});
 
 // Bounds the checks and policies of a table: their conditions are compiled on threads that others
 // wait for, and stay in memory with the table.

@@ -4,12 +4,14 @@
 #include "engine/ddl.h"
 #include "engine/ddl_checks.h"
 #include "engine/existing_rows.h"
+#include "engine/rule_statements.h"
 #include "engine/transaction_statements.h"
 #include "shard/counters.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 namespace kalamdb::engine {
@@ -190,6 +192,24 @@ Status TransactionTables::CheckTableLimits() {
   return {};
 }
 
+Status TransactionTables::CheckPoliciesOfOthers() const {
+  std::map<TableId, const catalog::TableInfo*> outcomes;  // of committed tables; null: dropped
+  for (const auto& [id, table] : catalog_.tables()) {
+    if (table.committed != nullptr) outcomes.try_emplace(id, table.now.get());
+    if (table.empties != 0 && table.now != nullptr) outcomes[table.empties] = table.now.get();
+  }
+  const auto is_dropped = [&](TableId id) {
+    return outcomes.contains(id) && outcomes[id] == nullptr;
+  };
+  for (const auto& [id, table] : catalog_.tables()) {
+    if (table.committed == nullptr) continue;
+    const Status held = CheckLookUpsHold(deps_, *table.committed, outcomes[id], is_dropped);
+    if (held.code() == ErrorCode::kInvalidOperation) return {ErrorCode::kConflict, held.message()};
+    KDB_RETURN_IF_ERROR(held);
+  }
+  return {};
+}
+
 Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   // Rows are read before the lock is taken, so that nobody's DDL waits for that.
   shard::Command command;
@@ -207,6 +227,7 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   if (!IsAdmin(caller.role)) KDB_RETURN_IF_ERROR(CheckTableLimits());
   KDB_ASSIGN_OR_RETURN(const int64_t emptied_millis, TimeBehindCommit(deps_));
   KDB_ASSIGN_OR_RETURN(command.meta, catalog_.Combine(emptied_millis));
+  KDB_RETURN_IF_ERROR(CheckPoliciesOfOthers());
   const WorkerPool::Pause pause(kPausedByCommits);
   const Status outcome = deps_.executor->Execute(std::move(command)).status;
   if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) counters_.clear();

@@ -56,6 +56,8 @@ class TransactionTables final : public shard::CommandExecutor {
   // Gives the writer what the final version of a table needs for rows that were staged earlier.
   Status Complete(shard::RowCommand* part, const StopToken& stop);
   Status CheckTableLimits();
+  // kConflict: a policy that was made meanwhile looks into a table that the transaction changes.
+  Status CheckPoliciesOfOthers() const;
   // What follows the commit, with the catalog's lock held.
   Status Finish(int64_t emptied_millis);
   // Claims memory for all that is staged and presented, and `more`.

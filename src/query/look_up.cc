@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
+#include "base/ascii.h"
 #include "query/expr_binder.h"
 #include "query/index_range.h"
 
@@ -150,7 +152,11 @@ Status CheckShape(const sql::Select& s, bool in) {
 // Names of the inner query that only the outer row has become parameters.
 class OuterNames final : public OuterBinder {
  public:
-  explicit OuterNames(const BindScope& outer) : outer_(outer) { outer_.outer = nullptr; }
+  // `inner`: what the inner query calls its table.
+  OuterNames(const BindScope& outer, std::string_view inner)
+      : outer_(outer), inner_(AsciiLower(inner)) {
+    outer_.outer = nullptr;
+  }
 
   Result<ExprPtr> BindSubquery(const sql::Expr&, const BindScope&) override {
     return Refuse("not within another");
@@ -159,6 +165,10 @@ class OuterNames final : public OuterBinder {
     Result<ExprPtr> column = ExprBinder(outer_).Bind(ast);
     if (column.code() == ErrorCode::kColumnNotFound) return ExprPtr();
     if (!column.ok()) return column;
+    const size_t parts = ast.path.size();
+    if (parts == 1 || AsciiLower(ast.path[parts - 2]) == inner_) {
+      ambiguous.push_back(AsciiLower(ast.path.back()));
+    }
     return Add(column.Take());
   }
   // The parameter that stands for an expression over the outer row.
@@ -169,9 +179,11 @@ class OuterNames final : public OuterBinder {
   }
 
   std::vector<ExprPtr> values;
+  std::vector<std::string> ambiguous;  // a column of that name in the inner table would go first
 
  private:
   BindScope outer_;
+  const std::string inner_;
 };
 
 Result<ExprPtr> Both(ExprPtr a, ExprPtr b) {
@@ -235,7 +247,7 @@ Result<ExprPtr> LookUpBinder::BindSubquery(const sql::Expr& ast, const BindScope
   }
   ScanSpec scan;
   scan.table = found.table;
-  OuterNames names(scope);
+  OuterNames names(scope, from.alias.empty() ? from.table : from.alias);
   BindScope inner;
   inner.schema = found.table->schema.get();
   inner.ns = found.table->ns;
@@ -265,6 +277,14 @@ Result<ExprPtr> LookUpBinder::BindSubquery(const sql::Expr& ast, const BindScope
     unindexed_.push_back(scan.table->qualified());
   }
   tables_.push_back({scan.table, UserColumn(*scan.table->schema, scan.predicate)});
+  LookUpNames& meant = names_.emplace_back();
+  meant.table = scan.table->id;
+  meant.outer = std::move(names.ambiguous);
+  std::vector<size_t> read;
+  if (scan.predicate != nullptr) AppendColumns(*scan.predicate, &read);
+  for (const size_t ordinal : std::set<size_t>(read.begin(), read.end())) {
+    meant.inner.push_back(scan.table->schema->column(ordinal));
+  }
   return ExprPtr(std::make_shared<LookUpExpr>(sources_, std::move(scan), std::move(unknown),
                                               std::move(names.values)));
 }

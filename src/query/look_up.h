@@ -44,6 +44,13 @@ struct LookedUpTable {
   std::optional<uint32_t> user_column;
 };
 
+// What the names within one look-up mean. Another version of its table must leave them that meaning.
+struct LookUpNames {
+  TableId table = 0;
+  std::vector<Column> inner;       // the columns of that table which it reads
+  std::vector<std::string> outer;  // mean the row that asks, because that table has no such column
+};
+
 // Binds look-ups. Names of the outer row are values to them.
 class LookUpBinder final : public OuterBinder {
  public:
@@ -59,13 +66,15 @@ class LookUpBinder final : public OuterBinder {
 
   // Every table that something was bound to.
   [[nodiscard]] const std::vector<LookedUpTable>& tables() const { return tables_; }
-  // Those of them that a look-up has to read through, for want of an index.
+  [[nodiscard]] const std::vector<LookUpNames>& names() const { return names_; }
+  // The tables that a look-up has to read through, for want of an index.
   [[nodiscard]] const std::vector<std::string>& unindexed() const { return unindexed_; }
 
  private:
   const Sources& sources_;
   const std::string_view ns_;
   std::vector<LookedUpTable> tables_;
+  std::vector<LookUpNames> names_;
   std::vector<std::string> unindexed_;
   std::vector<const sql::Expr*> null_is_false_;
 };

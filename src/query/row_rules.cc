@@ -9,6 +9,7 @@
 #include "query/file_rights.h"
 #include "sql/named_type.h"
 #include "sql/parser.h"
+#include "types/type_marks.h"
 
 namespace kalamdb::query {
 
@@ -112,8 +113,26 @@ Result<std::shared_ptr<const RowRules>> RowRules::Compile(const Sources& sources
     }
   }
   rules->looked_up_ = look_ups.tables();
+  rules->look_up_names_ = look_ups.names();
   if (unindexed != nullptr) *unindexed = look_ups.unindexed();
   return std::shared_ptr<const RowRules>(std::move(rules));
+}
+
+std::string RowRules::ColumnInTheWay(TableId id, const Schema& wanted) const {
+  for (const LookUpNames& names : look_up_names_) {
+    if (names.table != id) continue;
+    for (const Column& read : names.inner) {
+      const std::optional<size_t> ordinal = wanted.Find(read.name);
+      if (!ordinal || wanted.column(*ordinal).id != read.id) return read.name;
+      const DataType& type = wanted.column(*ordinal).type;
+      const bool wider_integer = IsInteger(type.kind) && IsInteger(read.type.kind);
+      if (!wider_integer && Unmarked(type) != Unmarked(read.type)) return read.name;
+    }
+    for (const std::string& name : names.outer) {
+      if (wanted.Find(name)) return name;
+    }
+  }
+  return {};
 }
 
 std::vector<uint32_t> RowRules::PolicyColumns(const Schema& schema) const {

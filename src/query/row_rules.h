@@ -31,6 +31,9 @@ class RowRules final : public catalog::TableExtension {
 
   // Tables that policies look into.
   [[nodiscard]] const std::vector<LookedUpTable>& looked_up() const { return looked_up_; }
+  // The name of a column by which look-ups into table `id` would fail or mean something else, if
+  // that table had the columns `wanted`. Empty: there is none.
+  [[nodiscard]] std::string ColumnInTheWay(TableId id, const Schema& wanted) const;
   // Ids of the columns that policies go by.
   [[nodiscard]] std::vector<uint32_t> PolicyColumns(const Schema& schema) const;
   // Names of the checks that read a column.
@@ -59,6 +62,7 @@ class RowRules final : public catalog::TableExtension {
   std::vector<Condition> checks_;
   Policies users_, services_;
   std::vector<LookedUpTable> looked_up_;
+  std::vector<LookUpNames> look_up_names_;
 };
 
 // The policies of one table for one run: the one place that applies them.

@@ -142,6 +142,13 @@ class TestTransactionalDdl(PgTest):
         self.assertEqual([(kind, row["id"]) for kind, row in watched.changes(3)], [("delete", 1), ("delete", 2), ("insert", 5)])
         self.assertEqual(self.rows("SELECT id FROM t"), [(5,)])
 
+    def test_a_policy_that_was_made_meanwhile_keeps_what_it_looks_into(self):
+        for change in ("DROP TABLE p", "ALTER TABLE p RENAME id TO k", "TRUNCATE p; ALTER TABLE p ADD n int"):
+            self.begin(change)
+            self.other.execute("CREATE POLICY known ON t USING (EXISTS (SELECT 1 FROM p WHERE id = n))")
+            self.assertEqual(self.state("COMMIT"), "40001", change)
+            self.other.execute("DROP POLICY known ON t")
+
     def test_restart_is_rolled_back_and_counting_is_not(self):
         self.db.execute('CREATE TABLE "order" (id smallserial PRIMARY KEY)')
         insert = 'INSERT INTO "order" DEFAULT VALUES RETURNING id'

@@ -203,3 +203,31 @@ CREATE POLICY again ON messages USING (nocol = 1)
 
 statement error expressions over the row alone
 CREATE POLICY again ON messages USING (SUM(id) > 1)
+
+# Names in a look-up keep their meaning. Without members.room, `room` would be that of the message, and equal to itself.
+statement error name a column 'room'
+ALTER TABLE members RENAME COLUMN room TO place
+
+statement error name a column 'room'
+ALTER TABLE members DROP COLUMN room CASCADE
+
+statement ok
+CREATE TABLE guests (id INT PRIMARY KEY, place TEXT, floor INT, note TEXT) WITH (TYPE = 'SHARED')
+
+statement ok
+CREATE POLICY visit ON messages FOR SELECT USING (EXISTS (SELECT 1 FROM guests WHERE place = room AND floor = messages.id AND messages.body <> ''))
+
+statement error name a column 'room'
+ALTER TABLE guests ADD COLUMN room TEXT
+
+statement error name a column 'room'
+ALTER TABLE guests ADD COLUMN age INT, RENAME COLUMN note TO room
+
+statement error name a column 'floor'
+ALTER TABLE guests ALTER COLUMN floor TYPE TEXT
+
+statement ok
+ALTER TABLE guests ALTER COLUMN floor TYPE BIGINT, ADD COLUMN body TEXT, DROP COLUMN note
+
+statement ok
+DROP TABLE messages, guests
