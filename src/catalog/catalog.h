@@ -77,6 +77,8 @@ class Catalog : public MetaListener {
   // "<ns>.<name>", or "#<id>".
   virtual Result<TablePtr> FindTable(std::string_view ns, std::string_view name);
   virtual Result<TablePtr> FindTableById(TableId id);
+  // Whether a transaction has made, changed or dropped the table, and nobody else sees that yet.
+  [[nodiscard]] virtual bool IsStaged(TableId) const { return false; }
   // From now on every snapshot has all entries of the index (IndexInfo::ready_moment). Called before
   // it is committed as built.
   void NoteIndexReady(TableId id, uint32_t index);

@@ -74,15 +74,15 @@ struct WriterContext {
   // Fails with kNeedsPool; with decide_outside only the statement's end stops it.
   mutable WorkMeter work;
 
-  WriterContext(catalog::TablePtr t, const Sources& sources, const RunContext& context,
-                size_t found_rows = 0)
+  WriterContext(catalog::TablePtr t, std::shared_ptr<const RowRules> its_rules,
+                const Sources& sources, const RunContext& context, size_t found_rows = 0)
       : table(std::move(t)),
         params(context.params.begin(), context.params.end()),
         user(context.user),
         role(context.role),
         now_micros(context.now_micros),
         ids(sources.ids),
-        rules(std::static_pointer_cast<const RowRules>(table->row_rules.load())),
+        rules(std::move(its_rules)),
         work(context.decide_outside
                  ? WorkMeter(StopOf(sources, context))
                  : WorkMeter(nullptr, kWriterUnits + found_rows * kWriterUnitsPerFoundRow,

@@ -151,9 +151,10 @@ class InsertPlan::Builder final : public ResultSink {
   static constexpr uint64_t kUnitsPerInsert = 512;
 
   // `rules`: of the table, or null.
-  Builder(const InsertPlan& plan, const RunContext& context, const RowRules* rules)
+  Builder(const InsertPlan& plan, const RunContext& context,
+          const std::shared_ptr<const RowRules>& rules)
       : plan_(plan),
-        rules_(rules),
+        rules_(rules.get()),
         schema_(*plan.table_->schema),
         context_(context),
         memory_(plan.sources_, context),
@@ -164,7 +165,7 @@ class InsertPlan::Builder final : public ResultSink {
         given_(schema_.stored().size()) {
     if (IsSubject(*plan.table_, context.role)) gate_.emplace(plan.sources_, *plan.table_, context);
     if (plan.conflict_ != nullptr && !stream_) {
-      writer_ = std::make_shared<WriterContext>(plan.table_, plan.sources_, context);
+      writer_ = std::make_shared<WriterContext>(plan.table_, rules, plan.sources_, context);
       upsert_ = std::make_shared<UpsertMutation>(writer_, plan.conflict_);
     }
   }
@@ -406,7 +407,7 @@ Result<PreparedDml> InsertPlan::Prepare(const RunContext& context) const {
       return Prepare(outside);
     }
   }
-  Builder builder(*this, context, rules.get());
+  Builder builder(*this, context, rules);
   if (source_ != nullptr) {
     KDB_RETURN_IF_ERROR(source_->Run(context, builder, nullptr));
   } else {

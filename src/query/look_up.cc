@@ -25,6 +25,7 @@ class LookUpExpr final : public expr::Expr {
         scan_(std::move(scan)),
         unknown_(std::move(unknown)),
         outer_(std::move(outer)) {
+    sources_.catalog = nullptr;  // may be that of a transaction, which this outlives
     node_ = expr::Node::kLookUp;
     type_ = DataType::Of(TypeKind::kBoolean);
     title_ = fmt::format("(row of {})", scan_.table->qualified());
@@ -109,7 +110,7 @@ class LookUpExpr final : public expr::Expr {
     return found;
   }
 
-  const Sources sources_;
+  Sources sources_;
   const ScanSpec scan_;
   const std::optional<ScanSpec> unknown_;
   const std::vector<ExprPtr> outer_;

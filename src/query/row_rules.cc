@@ -172,9 +172,15 @@ Result<std::shared_ptr<const RowRules>> RowRules::Of(const Sources& sources,
     return std::shared_ptr<const RowRules>();
   }
   auto kept = std::static_pointer_cast<const RowRules>(table.row_rules.load());
-  if (kept != nullptr && !kept->stale()) return kept;
+  // What looks into a table that a transaction has changed is for that transaction alone.
+  const auto is_for_all = [&sources](const RowRules& rules) {
+    return std::ranges::none_of(rules.looked_up_, [&](const LookedUpTable& other) {
+      return sources.catalog->IsStaged(other.table->id);
+    });
+  };
+  if (kept != nullptr && !kept->stale() && is_for_all(*kept)) return kept;
   KDB_ASSIGN_OR_RETURN(kept, Compile(sources, table, nullptr));
-  table.row_rules.store(kept);
+  if (is_for_all(*kept)) table.row_rules.store(kept);
   return kept;
 }
 

@@ -96,10 +96,11 @@ class RowSelectionPlan final : public DmlPlan {
     return kind_ == DmlKind::kDelete ? Deed::kDelete : Deed::kUpdate;
   }
   // Predicate and SET for the writer. Null: they are nothing for it.
-  Result<std::shared_ptr<KeyedMutation>> PrepareMutation(const RunContext& context,
-                                                         size_t found_rows,
-                                                         expr::EvalFrame& frame) const;
-  Result<bool> PrepareKeyed(const RunContext& context, shard::RowCommand* command) const;
+  Result<std::shared_ptr<KeyedMutation>> PrepareMutation(
+      const RunContext& context, const std::shared_ptr<const RowRules>& rules, size_t found_rows,
+      expr::EvalFrame& frame) const;
+  Result<bool> PrepareKeyed(const RunContext& context, const std::shared_ptr<const RowRules>& rules,
+                            shard::RowCommand* command) const;
 
   Sources sources_;
   DmlKind kind_ = DmlKind::kUpdate;
@@ -273,10 +274,11 @@ class RowSelectionPlan::SelectedRows final : public ResultSink {
 };
 
 Result<std::shared_ptr<KeyedMutation>> RowSelectionPlan::PrepareMutation(
-    const RunContext& context, size_t found_rows, expr::EvalFrame& frame) const {
+    const RunContext& context, const std::shared_ptr<const RowRules>& rules, size_t found_rows,
+    expr::EvalFrame& frame) const {
   auto change = std::make_shared<KeyedChange>(
-      KeyedChange{WriterContext(table_, sources_, context, found_rows), scan_.predicate, set_,
-                  kind_, writes_matches_});
+      KeyedChange{WriterContext(table_, rules, sources_, context, found_rows), scan_.predicate,
+                  set_, kind_, writes_matches_});
   // The writer's work is a function of the row: time is settled here, chance is not sent at all.
   auto settle = [&](ExprPtr* e) -> Result<bool> {
     if (*e == nullptr || (*e)->deterministic()) return true;
@@ -300,11 +302,12 @@ Result<std::shared_ptr<KeyedMutation>> RowSelectionPlan::PrepareMutation(
 
 // False: the keys or expressions turn out to be nothing for the writer, scan instead.
 Result<bool> RowSelectionPlan::PrepareKeyed(const RunContext& context,
+                                            const std::shared_ptr<const RowRules>& rules,
                                             shard::RowCommand* command) const {
   Arena arena;
   expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<KeyedMutation> mutation,
-                       PrepareMutation(context, 0, frame));
+                       PrepareMutation(context, rules, 0, frame));
   if (mutation == nullptr) return false;
   std::unordered_set<std::string> seen;
   for (const ExprPtr& key : scan_.path.keys) {
@@ -350,7 +353,7 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
   WriteMemory memory(sources_, context);
   bool done = false;
   if (keyed_) {
-    KDB_ASSIGN_OR_RETURN(done, PrepareKeyed(context, &command));
+    KDB_ASSIGN_OR_RETURN(done, PrepareKeyed(context, rules, &command));
     if (done && context.decide_outside) {
       KDB_RETURN_IF_ERROR(DecideMutations(sources_, context, kind_, &command, &memory));
     }
@@ -375,7 +378,7 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
       Arena arena;
       expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
       KDB_ASSIGN_OR_RETURN(const std::shared_ptr<KeyedMutation> mutation,
-                           PrepareMutation(context, command.writes.size(), frame));
+                           PrepareMutation(context, rules, command.writes.size(), frame));
       for (shard::RowWrite& write : command.writes) write.mutation = mutation;
     }
     prepared.distinct_keys_ = builder.distinct_keys();

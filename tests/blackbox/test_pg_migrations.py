@@ -149,6 +149,20 @@ class TestTransactionalDdl(PgTest):
             self.assertEqual(self.state("COMMIT"), "40001", change)
             self.other.execute("DROP POLICY known ON t")
 
+    def test_policies_look_into_the_tables_of_a_transaction_only_within_it(self):
+        ann = self.session("ann", database="m")
+        self.db.execute("ALTER TABLE t ADD CHECK (n < 10); CREATE POLICY known ON t USING (n IN (SELECT id FROM p))")
+        ids, as_ann = "SELECT id FROM t ORDER BY id", "EXECUTE AS USER 'ann' (SELECT id FROM t ORDER BY id)"
+        self.begin("TRUNCATE p")
+        self.assertEqual(self.state("UPDATE t SET n = 10 WHERE id = 1"), "23514")
+        self.db.execute("ROLLBACK")
+        self.assertEqual(ann.execute(ids).fetchall(), [(1,), (2,)])
+        self.begin("TRUNCATE p", "ALTER TABLE p ADD more int", "INSERT INTO p VALUES (2)")
+        self.assertEqual((self.rows(as_ann), ann.execute(ids).fetchall()), ([(2,)], [(1,), (2,)]))
+        self.db.execute("COMMIT")
+        self.db.execute("TRUNCATE p; INSERT INTO p VALUES (1)")
+        self.assertEqual(ann.execute(ids).fetchall(), [(1,)])
+
     def test_restart_is_rolled_back_and_counting_is_not(self):
         self.db.execute('CREATE TABLE "order" (id smallserial PRIMARY KEY)')
         insert = 'INSERT INTO "order" DEFAULT VALUES RETURNING id'
