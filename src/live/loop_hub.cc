@@ -31,6 +31,13 @@ bool SameColumns(const Schema& a, const Schema& b) {
   return true;
 }
 
+// Whether the query means something else for this version of its table.
+bool NeedsRebinding(const SubscriptionQuery& query, const catalog::TableInfo& current) {
+  const catalog::TableInfo& old = *query.table;
+  return !SameColumns(*old.schema, *current.schema) || old.row_security != current.row_security ||
+         (query.guard != nullptr && old.policies_millis != current.policies_millis);
+}
+
 // Whether clients get the same columns of both.
 bool SameProjection(const SubscriptionQuery& a, const SubscriptionQuery& b) {
   if (a.columns.size() != b.columns.size()) return false;
@@ -286,11 +293,21 @@ void LoopHub::Follow(const Inbox::TableChange& change) {
   }
   for (const auto& [s, offered] : concerned) {
     const SubscriptionQueryPtr before = s->query;
-    auto query = std::make_shared<SubscriptionQuery>(*before);
-    query->table = change.current;
+    // The transaction that emptied the table may have altered it too.
+    if (!KeepsRight(s, *change.current)) continue;
+    SubscriptionQueryPtr query;
+    if (NeedsRebinding(*before, *change.current)) {
+      query = BindAnew(s, change.current);
+      if (query == nullptr) continue;
+    } else {
+      auto moved = std::make_shared<SubscriptionQuery>(*before);
+      moved->table = change.current;
+      query = std::move(moved);
+    }
     Unregister(s);
     s->query = std::move(query);
     Register(s);
+    if (!SameProjection(*before, *s->query)) s->session->delivery().SendColumns(*s);
     s->session->delivery().Empty(*s, before, change.rows, offered);
   }
 }
@@ -319,13 +336,7 @@ void LoopHub::Apply(const Inbox::TableChange& change) {
         old.schema->version() > change.current->schema->version()) {
       continue;
     }
-    Refusal refusal;
-    if (!MaySubscribe(*change.current, s->session->role(), &refusal)) {
-      s->session->RemoveWithError(*s, refusal.code, refusal.message);
-    } else if (!SameColumns(*old.schema, *change.current->schema) ||
-               old.row_security != change.current->row_security ||
-               (s->query->guard != nullptr &&
-                old.policies_millis != change.current->policies_millis)) {
+    if (KeepsRight(s, *change.current) && NeedsRebinding(*s->query, *change.current)) {
       rebinds_.push_back(s);
     }
   }
@@ -352,16 +363,26 @@ void LoopHub::EndRebinding() {
   }
 }
 
-void LoopHub::Rebind(Subscription* s, const catalog::TablePtr& table) {
+bool LoopHub::KeepsRight(Subscription* s, const catalog::TableInfo& table) {
+  Refusal refusal;
+  if (MaySubscribe(table, s->session->role(), &refusal)) return true;
+  s->session->RemoveWithError(*s, refusal.code, refusal.message);
+  return false;
+}
+
+SubscriptionQueryPtr LoopHub::BindAnew(Subscription* s, const catalog::TablePtr& table) {
   Refusal refusal;
   SubscriptionQueryPtr query = RebindSubscription(
       deps().sources, table, *s->sql, s->query->of_view,
       {s->session->user(), s->session->role(), /*on_loop=*/false, s->query->default_ns},
       deps().clock->WallMicros(), &refusal);
-  if (query == nullptr) {
-    s->session->RemoveWithError(*s, refusal.code, refusal.message);
-    return;
-  }
+  if (query == nullptr) s->session->RemoveWithError(*s, refusal.code, refusal.message);
+  return query;
+}
+
+void LoopHub::Rebind(Subscription* s, const catalog::TablePtr& table) {
+  SubscriptionQueryPtr query = BindAnew(s, table);
+  if (query == nullptr) return;
   const bool told = !SameProjection(*s->query, *query);
   const bool sees_others = s->query->table->policies_millis != table->policies_millis;
   // The feed stays, and with it the place in the interest index.

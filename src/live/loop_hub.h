@@ -85,6 +85,10 @@ class LoopHub final : public ChangeSink {
   void EndRebinding();
   // The subscriptions of a table that was emptied follow it to its new id.
   void Follow(const Inbox::TableChange& change);
+  // False: the subscriber may not read this version of the table, and the subscription has ended.
+  bool KeepsRight(Subscription* s, const catalog::TableInfo& table);
+  // Its query for this version of the table. Null: there is none, and the subscription has ended.
+  SubscriptionQueryPtr BindAnew(Subscription* s, const catalog::TablePtr& table);
   // Goes on with the columns that `table` has now, or ends with an error.
   void Rebind(Subscription* s, const catalog::TablePtr& table);
   void Apply(const Inbox::RightsChange& change);

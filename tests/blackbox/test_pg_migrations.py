@@ -163,6 +163,18 @@ class TestTransactionalDdl(PgTest):
         self.db.execute("TRUNCATE p; INSERT INTO p VALUES (1)")
         self.assertEqual(ann.execute(ids).fetchall(), [(1,)])
 
+    def test_live_queries_hear_of_what_is_altered_along_with_truncate(self):
+        self.db.execute("ALTER TABLE t ADD v text, ADD other text, SET ACCESS LEVEL PUBLIC")
+        live = Live(self.server, self.server.login("ann").token)
+        self.addCleanup(live.close)
+        some, whole, lost = (live.subscribe("SELECT %s FROM m.t" % columns) for columns in ("id, v", "*", "n"))
+        self.begin("TRUNCATE t", "ALTER TABLE t DROP n", "INSERT INTO t VALUES (3, 'asked for', 'not')", "COMMIT")
+        self.assertEqual([(kind, row["id"], row.get("v")) for kind, row in some.changes(3)],
+                         [("delete", 1, None), ("delete", 2, None), ("insert", 3, "asked for")])
+        self.assertEqual((whole.next()["type"], lost.next()["code"]), ("schema_change", "SUBSCRIPTION_FAILED"))
+        self.begin("TRUNCATE t", "ALTER TABLE t SET ACCESS LEVEL PRIVATE", "INSERT INTO t VALUES (4, 'secret')", "COMMIT")
+        self.assertEqual(some.next().get("code"), "UNAUTHORIZED")
+
     def test_restart_is_rolled_back_and_counting_is_not(self):
         self.db.execute('CREATE TABLE "order" (id smallserial PRIMARY KEY)')
         insert = 'INSERT INTO "order" DEFAULT VALUES RETURNING id'
