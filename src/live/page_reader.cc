@@ -77,7 +77,12 @@ Result<Page> ReadEmptied(const query::Sources& sources, PageRequest request,
     AppendKeyAndSeq(&out.encoded, request.serialization, q, row, stream ? seq : shown);
     return true;
   };
-  KDB_RETURN_IF_ERROR(ScanPart(sources, request, true, !stream, snapshot, now_micros, work, visit));
+  const Status scanned =
+      ScanPart(sources, request, true, !stream, snapshot, now_micros, work, visit);
+  // Nobody can read the segments of a table that is in no catalog. Another try would find no rows
+  // at all, and the client would keep its own.
+  page.too_many_deletes |= scanned.code() == ErrorCode::kRetry;
+  if (scanned.code() != ErrorCode::kRetry) KDB_RETURN_IF_ERROR(scanned);
   std::reverse(page.rows.begin(), page.rows.end());
   return page;
 }

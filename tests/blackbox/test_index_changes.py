@@ -69,6 +69,16 @@ class IndexChanges(unittest.TestCase):
         self.assertEqual(wrong, [])
         self.assertGreater(counts[0], 100)
 
+    def test_a_live_query_is_told_that_flushed_rows_went_with_truncate(self):
+        self.root.sql("CREATE TABLE t.told (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO t.told VALUES (1)")
+        flush(self.root, "t.told")
+        live = Live(self.server, self.root.token)
+        self.addCleanup(live.close)
+        subscription = live.subscribe("SELECT * FROM t.told")
+        self.root.sql("TRUNCATE t.told; INSERT INTO t.told VALUES (2)")
+        self.assertEqual(subscription.next().get("code"), "RESUME_TOO_OLD")
+        self.assertEqual([(kind, row["id"]) for kind, row in subscription.changes(1)], [("insert", 2)])
+
     def test_a_live_query_goes_on_when_its_flushed_table_is_emptied(self):
         self.root.sql("CREATE TABLE t.flushed (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
         live = Live(self.server, self.root.token)
