@@ -23,6 +23,7 @@ Scope CallerOf(const SqlRequest& request) {
   caller.ns = request.ns.empty() ? "default" : request.ns;
   caller.client_ip = request.client_ip;
   caller.dialect = request.dialect;
+  caller.upload_table = request.upload_table;
   return caller;
 }
 

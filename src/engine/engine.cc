@@ -235,7 +235,7 @@ bool Engine::RunInlineSelect(Call* call, const Scope& scope, uint64_t units) {
 
 bool Engine::RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t units) {
   const query::DmlPlan& plan = *call->planned->dml;
-  if (Status bad = CheckImpersonatedWrite(scope, *plan.table()); !bad.ok()) {
+  if (Status bad = CheckWriteTarget(scope, *plan.table()); !bad.ok()) {
     return FailInline(call.get(), bad);
   }
   const TransactionLease& transaction = call->session.transaction;

@@ -70,7 +70,12 @@ Result<Scope> ImpersonatedScopeAhead(const EngineDeps& deps, const Scope& actor,
   return Impersonate(deps, actor, target, /*audits_success=*/false);
 }
 
-Status CheckImpersonatedWrite(const Scope& scope, const catalog::TableInfo& table) {
+Status CheckWriteTarget(const Scope& scope, const catalog::TableInfo& table) {
+  // Files are kept under the table's id, which TRUNCATE changes.
+  if (scope.upload_table != 0 && scope.upload_table != table.id) {
+    return {ErrorCode::kConflict,
+            fmt::format("{} was emptied or made anew during the upload; retry", table.qualified())};
+  }
   if (!scope.impersonating() || table.kind != TableKind::kShared) return {};
   return InvalidOperation(
       fmt::format("EXECUTE AS USER is not allowed on SHARED tables (table '{}:{}'). AS USER "

@@ -59,7 +59,7 @@ Result<FileService::Target> FileService::FindTarget(
   KDB_ASSIGN_OR_RETURN(
       catalog::TablePtr table,
       FindTable(name.schema.empty() ? scope.ns : name.schema, name.table, "File uploads are"));
-  KDB_RETURN_IF_ERROR(CheckImpersonatedWrite(scope, *table));
+  KDB_RETURN_IF_ERROR(CheckWriteTarget(scope, *table));
   KDB_RETURN_IF_ERROR(query::CheckWrite(*table, scope.role));
   if (!table->schema->has_files()) {
     return BadFileRequest(fmt::format("Table {} has no FILE column", table->qualified()));
@@ -81,13 +81,7 @@ Result<cold::Uploads::Hold> FileService::Store(SqlRequest* request,
       cold::Uploads::Hold hold,
       deps_.uploads->Add(table, table.owned() ? target.user : "", target.user, all, stop));
   KDB_RETURN_IF_ERROR(CheckAccount(deps_.users, *request, &request->oldest_access));
-  // The files are kept under the table's id, which TRUNCATE changes.
-  const Result<catalog::TablePtr> now = deps_.sources.catalog->FindTable(table.ns, table.name);
-  if (!now.ok() || (*now)->id != table.id) {
-    return Status(ErrorCode::kConflict,
-                  fmt::format("{} was emptied, renamed or dropped during the upload; retry",
-                              table.qualified()));
-  }
+  request->upload_table = table.id;
   KDB_ASSIGN_OR_RETURN(request->sql, sql::ReplaceFilePlaceholders(
                                          request->sql, placeholders, [&](const std::string& name) {
                                            return FileRefText(files->at(name).ref);

@@ -87,6 +87,7 @@ struct Scope {
   [[nodiscard]] bool impersonating() const { return as_other; }
   bool as_other = false;
   sql::Dialect dialect = sql::Dialect::kKalam;
+  TableId upload_table = 0;  // see SqlRequest
 };
 
 // Whose open jobs are counted; empty: an administrator's are not.

@@ -42,6 +42,9 @@ struct SqlRequest {
   // then. 0: it has not.
   int64_t arrived_micros = 0;
 
+  // The table under whose id the files of its form are kept. 0: it has no files.
+  TableId upload_table = 0;
+
   // All of its statements take effect, or none. Each alone does by itself.
   bool atomic = false;
   // It belongs to a transaction over several requests: begins one, or goes on with the one of this

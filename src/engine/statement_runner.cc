@@ -202,7 +202,7 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
     if (dml_ == nullptr || dml_->stale()) {
       KDB_ASSIGN_OR_RETURN(dml_, PlanDml(statement, options));
     }
-    KDB_RETURN_IF_ERROR(CheckImpersonatedWrite(scope, *dml_->table()));
+    KDB_RETURN_IF_ERROR(CheckWriteTarget(scope, *dml_->table()));
     if (in_transaction && dml_->table()->kind == TableKind::kStream) {
       return InvalidOperation("stream tables are not supported inside explicit transactions");
     }

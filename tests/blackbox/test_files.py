@@ -10,6 +10,7 @@ import socket
 import subprocess
 import unittest
 import zipfile
+from concurrent.futures import ThreadPoolExecutor
 
 import npm
 from clusters import Cluster
@@ -362,6 +363,20 @@ class Lives(FilesCase):
                     self.root.sql(way.format(t=t))
                     self.assertEqual(download(self.root, t, ref)[0], 404)
                     self.holds(t, 0)
+
+    def test_an_upload_that_truncate_overtakes_leaves_no_row_without_its_file(self):
+        t = self.table("overtaken")
+        sql = 'INSERT INTO %s SELECT n, FILE("a") FROM %s x' % (t, ENDLESS.replace("1000000", "4000"))
+        for statement in (sql, "EXECUTE AS USER 'ann' (%s)" % sql):
+            with ThreadPoolExecutor(1) as pool:
+                done = pool.submit(upload, self.root, statement)
+                while not done.done() and "overtaken" not in str(self.root.rows("SELECT * FROM system.running_statements")):
+                    pass
+                self.root.sql("TRUNCATE " + t)
+            # On a busy machine the upload may have come first.
+            self.assertRegex(str(done.exception()), "^None$|Conflict: .*during the upload")
+            self.assertEqual([client.rows("SELECT f FROM " + t) for client in (self.root, self.ann)], [[], []])
+        self.holds(t, 0)
 
     def test_a_file_stays_while_a_row_has_it(self):
         t = self.table("stays", more=", g FILE, n INT")
