@@ -53,7 +53,14 @@ Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& a
     KDB_ASSIGN_OR_RETURN(const bool had, earlier.Next());
     KDB_ASSIGN_OR_RETURN(const bool has, later.Next());
     if (!had && !has) return {};
-    if (had != has || earlier.key() != later.key() || earlier.row() != later.row()) {
+    bool same = had == has && earlier.key() == later.key();
+    if (same) {
+      // A flush gives a row other bytes, and leaves its version.
+      KDB_ASSIGN_OR_RETURN(const RowView then, RowView::Parse(earlier.row()));
+      KDB_ASSIGN_OR_RETURN(const RowView now, RowView::Parse(later.row()));
+      same = then.seq() == now.seq();
+    }
+    if (!same) {
       return {ErrorCode::kConflict,
               fmt::format("rows of {} were written since the transaction began; retry",
                           table.qualified())};

@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from kalamdb import Live
 from pgwire import PgServer, PgTest, psycopg
+from test_history import flush
 from test_jobs import wait_for
 
 
@@ -174,6 +175,13 @@ class TestTransactionalDdl(PgTest):
         self.assertEqual((whole.next()["type"], lost.next()["code"]), ("schema_change", "SUBSCRIPTION_FAILED"))
         self.begin("TRUNCATE t", "ALTER TABLE t SET ACCESS LEVEL PRIVATE", "INSERT INTO t VALUES (4, 'secret')", "COMMIT")
         self.assertEqual(some.next().get("code"), "UNAUTHORIZED")
+
+    def test_a_flush_is_no_write_that_a_transaction_would_miss(self):
+        self.db.execute("ALTER TABLE t ADD copy int")
+        self.begin("INSERT INTO t VALUES (3, 3)", "ALTER TABLE t DROP n")
+        flush(self.root, "m.t")
+        self.db.execute("COMMIT")
+        self.assertEqual(self.rows("SELECT * FROM t"), [(1, None), (2, None), (3, None)])
 
     def test_restart_is_rolled_back_and_counting_is_not(self):
         self.db.execute('CREATE TABLE "order" (id smallserial PRIMARY KEY)')
