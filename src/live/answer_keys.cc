@@ -9,6 +9,7 @@
 #include "query/aggregate.h"
 #include "query/binder.h"
 #include "query/clone_ast.h"
+#include "sql/tree_walk.h"
 
 namespace kalamdb::live {
 namespace {
@@ -51,6 +52,18 @@ std::vector<std::string> KeyNames(const catalog::TableInfo& table) {
   }
   return names;
 }
+
+// The names of columns and outputs in expressions, however deep.
+class NameCollector final : public sql::TreeWalk {
+ public:
+  std::set<std::string> names;
+
+ private:
+  void EnterItem(sql::SelectItem* item) override { names.insert(AsciiLower(item->alias)); }
+  void EnterExpr(sql::ExprPtr* e) override {
+    if (!(*e)->path.empty()) names.insert(AsciiLower((*e)->path.back()));
+  }
+};
 
 class KeyFinder {
  public:
@@ -211,17 +224,15 @@ class KeyFinder {
 
   // The names that an added key must not have: it would hide them, or make them ambiguous.
   void CollectTakenNames() {
-    const auto add_column = [&](const sql::ExprPtr& e) {
-      if (e != nullptr && e->kind == sql::ExprKind::kColumn && !e->path.empty()) {
-        taken_names_.insert(AsciiLower(e->path.back()));
-      }
-    };
-    for (const sql::SelectItem& item : select_.items) {
-      taken_names_.insert(AsciiLower(item.alias));
-      add_column(item.expr);
+    NameCollector collector;
+    for (sql::SelectItem& item : select_.items) {
+      collector.names.insert(AsciiLower(item.alias));
+      collector.Walk(&item.expr);
     }
-    for (const sql::GroupItem& group : select_.group_by) add_column(group.expr);
-    for (const sql::OrderItem& order : select_.order_by) add_column(order.expr);
+    // These have every column that a star brings from a subquery, since it has to be grouped by.
+    for (sql::GroupItem& group : select_.group_by) collector.Walk(&group.expr);
+    for (sql::OrderItem& order : select_.order_by) collector.Walk(&order.expr);
+    taken_names_ = std::move(collector.names);
   }
 
   void BreakTies() {

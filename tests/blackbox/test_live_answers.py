@@ -78,6 +78,9 @@ class TestAnswers(unittest.TestCase):
                 ("SELECT SUM(n) AS _key1 FROM {t} GROUP BY room ORDER BY _key1 DESC", ["_key2"], [["3", "a"], ["3", "b"]]),
                 ("SELECT AVG(n::double) AS _key1 FROM {t} GROUP BY room ORDER BY _key1 DESC", ["_key2"], [[3, "b"], [1.5, "a"]]),
                 ("SELECT -x.n AS _key2 FROM {t} x JOIN {t} y ON x.id = y.id + 1 ORDER BY _key2", ["_key1", "_key3"], [[-3, 3, 2], [-2, 2, 1]]),
+                ("SELECT (SELECT 7 AS _key1) FROM {t} x JOIN {t} y ON x.id = y.id + 2 ORDER BY x.n", ["_key2", "_key3"], [[7, 3, 1]]),
+                ("SELECT * FROM (SELECT n AS _key1 FROM {t} WHERE n > 1) s GROUP BY s._key1::int, -s._key1 ORDER BY 1 DESC", ["_key2", "_key3"],
+                 [[3, 3, -3], [2, 2, -2]]),
                 ("SELECT COUNT(*) AS c FROM (SELECT room AS _key1 FROM {t}) s GROUP BY _key1 ORDER BY _key1 DESC", ["_key2"],
                  [["1", "b"], ["2", "a"]])):
             f = self.follow(sql.format(t=t))
