@@ -145,6 +145,12 @@ struct Catalog::Impl {
     return bind_terms ? bind_terms(table) : InternalError("nobody binds expressions of indexes");
   }
 
+  // A table that is stored can be read and dropped, even if one of its expressions cannot be bound.
+  Status CompleteStored(TableInfo* table) const {
+    const Status status = Complete(table);
+    return table->CheckBound().ok() ? status : Status();
+  }
+
   // `bounded`: the record has grown. What takes nothing more is never refused.
   Status PutTable(const std::shared_ptr<TableInfo>& table, storage::WriteBatch* batch,
                   bool bounded = false) {
@@ -182,7 +188,7 @@ struct Catalog::Impl {
   // Null: the record cannot be read.
   TablePtr Decode(TableId id, std::string_view record) {
     const auto decoded = DecodeTable(id, record, &interner);
-    return decoded.ok() && Complete(decoded->get()).ok() ? TablePtr(*decoded) : nullptr;
+    return decoded.ok() && CompleteStored(decoded->get()).ok() ? TablePtr(*decoded) : nullptr;
   }
 
   // Reads until no DDL statement came between. `read` gets a snapshot and returns the table.
@@ -205,7 +211,7 @@ struct Catalog::Impl {
     if (!found) return Status(ErrorCode::kTableNotFound, fmt::format("#{}", id));
     KDB_ASSIGN_OR_RETURN(std::shared_ptr<TableInfo> table, DecodeTable(id, record, schemas));
     // Without shared schemas it is for a list, and nobody writes rows with it.
-    if (schemas != nullptr) KDB_RETURN_IF_ERROR(Complete(table.get()));
+    if (schemas != nullptr) KDB_RETURN_IF_ERROR(CompleteStored(table.get()));
     return table;
   }
 
@@ -538,6 +544,8 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
   }
   if (options.access_level != old->options.access_level) ++table->policy_version;
   if (schema != old->schema && !SameColumns(*schema, *old->schema)) {
+    // Nobody knows which columns an expression reads that is not bound.
+    KDB_RETURN_IF_ERROR(old->CheckBound());
     KDB_RETURN_IF_ERROR(CheckRowWidth("A table", schema->stored().size()));
     if (schema->version() != old->schema->version() + 1) {
       return InternalError(fmt::format("schema version {} after {} of {}", schema->version(),
@@ -647,6 +655,8 @@ void Catalog::set_on_view_changed(std::function<void()> f) {
 void Catalog::set_term_binder(TermBinder binder) { impl_->bind_terms = std::move(binder); }
 
 Status Catalog::Complete(TableInfo* table) const { return impl_->Complete(table); }
+
+Status Catalog::CompleteStored(TableInfo* table) const { return impl_->CompleteStored(table); }
 
 void Catalog::TrimCache() {
   impl_->cache.Trim();

@@ -180,12 +180,14 @@ class Catalog : public MetaListener {
   void set_on_view_changed(std::function<void()> f);
 
   // Compiles the expressions of a table's indexes and routes for its current columns. Called with every table
-  // that is read or prepared; an error refuses it. Set once, before the server runs; without it no
+  // that is read or prepared; an error refuses one that is prepared. Set once, before the server runs; without it no
   // table has any.
   using TermBinder = std::function<Status(TableInfo*)>;
   void set_term_binder(TermBinder binder);
   // Sets what a table's record does not hold, these among it.
   Status Complete(TableInfo* table) const;
+  // The same, but an expression that cannot be bound is no error (IndexTerm::failure).
+  Status CompleteStored(TableInfo* table) const;
 
   // Drops what is cached and not in use; the quiet step.
   void TrimCache();

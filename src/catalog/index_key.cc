@@ -52,7 +52,10 @@ RowTerms::RowTerms(const StoredRow& row, const char* too_long)
 }
 
 Result<Datum> RowTerms::Eval(const IndexTerm& term) {
-  if (term.expr == nullptr) return InternalError("an expression of a table was not bound");
+  if (term.expr == nullptr) {
+    KDB_RETURN_IF_ERROR(term.CheckBound());
+    return InternalError("an expression of a table was not bound");
+  }
   const Datum d = expr::EvalPaid(*term.expr, frame_);
   if (!frame_.error.ok()) return std::move(frame_.error);
   return d;

@@ -169,6 +169,7 @@ Status PrepareWords(const TableInfo& table, const RowChangeSides& change, WorkMe
   std::string prepared;
   for (const IndexInfo& index : table.indexes) {
     if (index.method != IndexMethod::kText || (building && !index.building)) continue;
+    KDB_RETURN_IF_ERROR(index.CheckBound());
     ChangedWords changed(index, change);
     KDB_RETURN_IF_ERROR(changed.Find(*words, /*may_stem=*/true, work));
     changed.AppendRecords(&prepared);
@@ -191,6 +192,7 @@ size_t WritesOfWords(std::string_view words) {
 Status WritePostings(const IndexInfo& index, std::string_view prefix, std::string_view key,
                      const RowChangeSides& change, std::string_view words, bool may_stem,
                      storage::WriteBatch* writes) {
+  KDB_RETURN_IF_ERROR(index.CheckBound());
   ChangedWords changed(index, change);
   KDB_RETURN_IF_ERROR(changed.Find(words, may_stem, nullptr));
   if (index.in_blocks && key.size() != sizeof(uint64_t)) {

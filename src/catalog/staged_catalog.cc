@@ -121,7 +121,7 @@ Status StagedCatalog::StageTable(const BatchedWrite& w) {
   StagedTable staged;
   if (w.kind == WriteKind::kPut) {
     KDB_ASSIGN_OR_RETURN(const auto decoded, DecodeTable(id, w.value, nullptr));
-    KDB_RETURN_IF_ERROR(Complete(decoded.get()));
+    KDB_RETURN_IF_ERROR(CompleteStored(decoded.get()));
     staged.now = decoded;
   }
   if (const auto known = tables_.find(id); known != tables_.end()) {

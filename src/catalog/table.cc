@@ -100,6 +100,24 @@ std::string_view PayloadName(Payload payload) {
   return kNames[static_cast<size_t>(payload)];
 }
 
+Status IndexTerm::CheckBound() const {
+  if (failure.empty()) return {};
+  return InvalidOperation(fmt::format(
+      "Drop what this version cannot compute before you change the table or its rows. {}",
+      failure));
+}
+
+Status IndexInfo::CheckBound() const {
+  for (const IndexTerm& term : terms) KDB_RETURN_IF_ERROR(term.CheckBound());
+  return condition.CheckBound();
+}
+
+Status TableInfo::CheckBound() const {
+  for (const IndexInfo& index : indexes) KDB_RETURN_IF_ERROR(index.CheckBound());
+  for (const RouteInfo& route : routes) KDB_RETURN_IF_ERROR(route.filter.CheckBound());
+  return {};
+}
+
 size_t TableInfo::memory_bytes() const {
   size_t bytes = sizeof *this + indexes.capacity() * sizeof(IndexInfo);
   bytes += sequences.capacity() * sizeof(ColumnSequence) + comment.size();

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/status.h"
 #include "catalog/sequence.h"
 #include "expr/expr.h"
 #include "types/index_method.h"
@@ -48,6 +49,11 @@ struct TableOptions {
 struct IndexTerm {
   std::string text;
   expr::ExprPtr expr;
+  // Why there is no `expr`, of a stored text that this program no longer accepts. Empty: there is one.
+  std::string failure = {};
+
+  // kInvalidOperation after a failure: nothing can be written that needs the expression.
+  [[nodiscard]] Status CheckBound() const;
 };
 
 // Another order of a table's rows: by the values of some columns and expressions. Its entries are
@@ -74,7 +80,10 @@ struct IndexInfo {
   bool in_blocks = false;
 
   // Whether a scan can follow it.
-  [[nodiscard]] bool orders_rows() const { return method == IndexMethod::kOrdered && !building; }
+  [[nodiscard]] bool orders_rows() const { return method == IndexMethod::kOrdered && readable(); }
+  [[nodiscard]] bool readable() const { return !building && CheckBound().ok(); }
+  // Of all its terms, and of its condition.
+  [[nodiscard]] Status CheckBound() const;
   // Whether it has all rows, by columns alone: what a constraint can rely on.
   [[nodiscard]] bool plain() const { return terms.empty() && condition.text.empty(); }
   // The expression in place `i` of `columns`; null: that is a column.
@@ -235,6 +244,8 @@ struct TableInfo {
   }
   // What the definition takes, with all versions of its columns.
   [[nodiscard]] size_t memory_bytes() const;
+  // Of all its indexes and routes.
+  [[nodiscard]] Status CheckBound() const;
   // Null: there is none of that name.
   [[nodiscard]] const IndexInfo* FindIndex(std::string_view lower_name) const;
   // Null: there is no such column, or it has none.

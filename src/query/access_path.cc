@@ -99,7 +99,10 @@ class PathChooser {
         with_deleted_(with_deleted) {
     for (const catalog::IndexInfo& index : table.indexes) {
       for (const catalog::IndexTerm& term : index.terms) {
-        terms_.push_back({expr::FingerprintOf(*term.expr), &term.expr->type()});
+        // No expression has the empty fingerprint.
+        terms_.push_back(term.expr == nullptr
+                             ? Term{"", nullptr}
+                             : Term{expr::FingerprintOf(*term.expr), &term.expr->type()});
       }
     }
   }
@@ -281,7 +284,7 @@ class PathChooser {
   bool FindWords(AccessPath* path) const {
     for (size_t i = 0; i < table_.indexes.size() && !with_deleted_; ++i) {
       const catalog::IndexInfo& index = table_.indexes[i];
-      if (index.method != IndexMethod::kText || index.building || !HasAll(index)) continue;
+      if (index.method != IndexMethod::kText || !index.readable() || !HasAll(index)) continue;
       for (const ExprPtr& conjunct : conjuncts_) {
         ExprPtr query = QueryToMatch(index, *conjunct);
         if (query == nullptr) continue;

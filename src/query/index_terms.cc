@@ -59,6 +59,23 @@ Status BindCondition(const std::string& owner, const BindScope& scope, catalog::
   return InvalidSql(fmt::format("{} needs a boolean expression behind WHERE", owner));
 }
 
+// `known`: the fingerprints of the index's earlier terms.
+Status BindPart(const std::string& owner, const BindScope& scope, IndexMethod method,
+                std::set<std::string>* known, catalog::IndexTerm* term) {
+  KDB_RETURN_IF_ERROR(Bind(owner, scope, term));
+  const DataType& type = term->expr->type();
+  if (!known->insert(expr::FingerprintOf(*term->expr)).second) {
+    return InvalidSql(fmt::format("({}) appears twice in the index", term->text));
+  }
+  if (method == IndexMethod::kText && MarkOf(type) != TypeMark::kTsVector) {
+    return NotImplemented(fmt::format("A GIN index takes a TSVECTOR; ({}) is of type {}",
+                                      term->text, SqlTypeName(type)));
+  }
+  if (catalog::IsIndexable(type)) return {};
+  return InvalidOperation(
+      fmt::format("({}) of type {} cannot be in an index", term->text, SqlTypeName(type)));
+}
+
 }  // namespace
 
 Status BindIndexTerms(catalog::TableInfo* table) {
@@ -69,30 +86,31 @@ Status BindIndexTerms(catalog::TableInfo* table) {
   scope.schema = table->schema.get();
   scope.ns = table->ns;
   scope.table = table->name;
+  Status first;
+  const auto attempt = [&first](const std::string& owner, catalog::IndexTerm* term,
+                                const auto& bind) {
+    if (!term->failure.empty()) return;
+    const Status status = bind();
+    if (status.ok()) return;
+    term->expr = nullptr;
+    term->failure = status.message().starts_with(owner)
+                        ? std::string(status.message())
+                        : fmt::format("{}: {}", owner, status.message());
+    if (first.ok()) first = status;
+  };
   for (catalog::IndexInfo& index : table->indexes) {
     const std::string owner = fmt::format("Index '{}'", index.name);
     std::set<std::string> known;
     for (catalog::IndexTerm& term : index.terms) {
-      KDB_RETURN_IF_ERROR(Bind(owner, scope, &term));
-      if (!known.insert(expr::FingerprintOf(*term.expr)).second) {
-        return InvalidSql(fmt::format("({}) appears twice in the index", term.text));
-      }
-      if (index.method == IndexMethod::kText && MarkOf(term.expr->type()) != TypeMark::kTsVector) {
-        return NotImplemented(fmt::format("A GIN index takes a TSVECTOR; ({}) is of type {}",
-                                          term.text, SqlTypeName(term.expr->type())));
-      }
-      if (!catalog::IsIndexable(term.expr->type())) {
-        return InvalidOperation(fmt::format("({}) of type {} cannot be in an index", term.text,
-                                            SqlTypeName(term.expr->type())));
-      }
+      attempt(owner, &term, [&] { return BindPart(owner, scope, index.method, &known, &term); });
     }
-    KDB_RETURN_IF_ERROR(BindCondition(owner, scope, &index.condition));
+    attempt(owner, &index.condition, [&] { return BindCondition(owner, scope, &index.condition); });
   }
   for (catalog::RouteInfo& route : table->routes) {
-    KDB_RETURN_IF_ERROR(
-        BindCondition(fmt::format("The filter of topic '{}'", route.topic), scope, &route.filter));
+    const std::string owner = fmt::format("The filter of topic '{}'", route.topic);
+    attempt(owner, &route.filter, [&] { return BindCondition(owner, scope, &route.filter); });
   }
-  return {};
+  return first;
 }
 
 }  // namespace kalamdb::query

@@ -7,7 +7,8 @@
 namespace kalamdb::query {
 
 // Compiles them for the table's current columns (Catalog::set_term_binder). kInvalidSql: one is
-// nothing for an index, because more than the row decides about its value.
+// nothing for an index, because more than the row decides about its value. Each one that fails gets
+// its IndexTerm::failure, and is left alone from then on.
 Status BindIndexTerms(catalog::TableInfo* table);
 
 }  // namespace kalamdb::query

@@ -47,6 +47,8 @@ Status IndexEntries::Change(const catalog::TableInfo& table, const IndexedRow& r
       }
       continue;
     }
+    // An owner is erased all the same: OwnerEraser takes the entries.
+    if (row.unprepared == IndexedRow::Unprepared::kSkip && !index.CheckBound().ok()) continue;
     std::optional<catalog::IndexEntry> old_entry, new_entry;
     if (!row.before.empty()) {
       auto entry = IndexEntryOf(table, index, prefix, before, row.key);

@@ -246,6 +246,43 @@ TEST_F(DmlTest, StreamsTakeEventsAndForgetThem) {
   EXPECT_EQ(Query("SELECT id FROM ev WHERE _deleted"), Rows{});
 }
 
+TEST_F(DmlTest, AnIndexThatNoLongerBindsStopsOnlyWritesAndCanBeDropped) {
+  Create("CREATE TABLE app.old (id INT PRIMARY KEY, a JSON, n INT)");
+  Change("INSERT INTO old VALUES (1, '{}', 5)");
+  const auto set_indexes = [this](std::vector<catalog::IndexInfo> indexes) {
+    catalog::TableInfo wanted = *Table("old");
+    wanted.indexes = std::move(indexes);
+    catalog::TablePtr changed;
+    Result<catalog::MetaChange> change =
+        catalog_->PrepareChangeRules(Table("old"), wanted, &changed);
+    if (change.ok()) Meta(change.Take());
+    return change.ok();
+  };
+  for (const IndexMethod method : {IndexMethod::kOrdered, IndexMethod::kText}) {
+    catalog::IndexInfo index;
+    index.name = "joined";
+    index.method = method;
+    index.columns = {0};
+    index.terms = {{"a || a", nullptr}};
+    ASSERT_FALSE(set_indexes({index}));
+    // An earlier version accepted it.
+    catalog_->set_term_binder([](catalog::TableInfo*) { return Status(); });
+    ASSERT_TRUE(set_indexes({index}));
+    catalog_->set_term_binder(BindIndexTerms);
+    catalog_->TrimCache();
+
+    ASSERT_TRUE(catalog_->FindTable("app", "old").ok());
+    EXPECT_EQ(Query("SELECT id FROM old WHERE n + 1 = 6"), Rows{"1"});
+    for (const char* write :
+         {"INSERT INTO old VALUES (2, '{}', 0)", "DELETE FROM old WHERE id = 1"}) {
+      EXPECT_NE(Error(write).find("its rows. Index 'joined'"), std::string::npos) << write;
+    }
+    EXPECT_TRUE(set_indexes(Table("old")->indexes));
+    ASSERT_TRUE(set_indexes({}));
+    EXPECT_EQ(Change("UPDATE old SET a = a || '[1]' WHERE id = 1"), 1u);
+  }
+}
+
 TEST_F(DmlTest, SharedRowsBelongToNobody) {
   Create(
       "CREATE TABLE app.s (id INT PRIMARY KEY, v TEXT) WITH (TYPE='SHARED', "
