@@ -1,7 +1,9 @@
-// Counts and cuts UTF-8 text by its characters, without checking that it is valid.
+// Counts, cuts and writes UTF-8 text by its characters, without checking that it is valid.
 #pragma once
 
 #include <algorithm>
+#include <cstdint>
+#include <string>
 #include <string_view>
 
 namespace kalamdb {
@@ -16,6 +18,26 @@ inline size_t CountCharacters(std::string_view text) {
 inline std::string_view CutAtCharacter(std::string_view text, size_t bytes) {
   while (bytes > 0 && bytes < text.size() && !BeginsCharacter(text[bytes])) --bytes;
   return text.substr(0, bytes);
+}
+
+// Appends the code point `c`.
+inline void AppendUtf8(std::string* out, uint32_t c) {
+  auto put = [&](uint32_t byte) { out->push_back(static_cast<char>(byte)); };
+  if (c < 0x80) {
+    put(c);
+  } else if (c < 0x800) {
+    put(0xC0 | c >> 6);
+    put(0x80 | (c & 0x3F));
+  } else if (c < 0x10000) {
+    put(0xE0 | c >> 12);
+    put(0x80 | (c >> 6 & 0x3F));
+    put(0x80 | (c & 0x3F));
+  } else {
+    put(0xF0 | c >> 18);
+    put(0x80 | (c >> 12 & 0x3F));
+    put(0x80 | (c >> 6 & 0x3F));
+    put(0x80 | (c & 0x3F));
+  }
 }
 
 }  // namespace kalamdb

@@ -7,15 +7,12 @@
 #include <optional>
 
 #include "base/ascii.h"
+#include "base/sql_scanner.h"
 #include "cli/sql_words.h"
-#include "client/sql_scanner.h"
 #include "client/text.h"
 
 namespace kalamdb::cli {
 namespace {
-
-using client::SqlPiece;
-using client::SqlPieceKind;
 
 constexpr size_t kMaxCompletedText = 64u << 10;
 
@@ -76,33 +73,34 @@ class Statement {
  public:
   // The statement of `text` that holds `cursor`.
   Statement(std::string_view text, size_t cursor) : text_(text), cursor_(cursor) {
-    client::SqlScanner scanner(text);
+    SqlScanner scanner(text);
     while (!scanner.AtEnd()) {
-      const SqlPiece piece = scanner.Next();
+      const SqlToken token = scanner.Next();
       const bool last_open = scanner.AtEnd() && scanner.open();
-      if (piece.kind == SqlPieceKind::kSemicolon) {
-        if (piece.end > cursor) break;
-        pieces_.clear();
+      if (token.symbol == ';') {
+        if (token.end() > cursor) break;
+        tokens_.clear();
         continue;
       }
-      const bool touches = piece.begin < cursor && cursor <= piece.end;
-      switch (piece.kind) {
-        case SqlPieceKind::kComment:
-          if (touches && (cursor < piece.end || last_open || text[piece.begin] == '-')) {
+      const bool touches = token.offset < cursor && cursor <= token.end();
+      switch (token.kind) {
+        case SqlTokenKind::kComment:
+          if (touches && (cursor < token.end() || last_open || text[token.offset] == '-')) {
             closed_ = true;
           }
           continue;
-        case SqlPieceKind::kString:
-        case SqlPieceKind::kQuotedName:
-          if (touches && (cursor < piece.end || last_open)) closed_ = true;
+        case SqlTokenKind::kString:
+        case SqlTokenKind::kBits:
+        case SqlTokenKind::kQuotedName:
+          if (touches && (cursor < token.end() || last_open)) closed_ = true;
           break;
-        case SqlPieceKind::kNumber:
+        case SqlTokenKind::kNumber:
           if (touches) closed_ = true;
           break;
         default:
           break;
       }
-      if (piece.kind != SqlPieceKind::kBlank) pieces_.push_back(piece);
+      if (token.kind != SqlTokenKind::kBlank) tokens_.push_back(token);
     }
     FindWord();
   }
@@ -142,7 +140,7 @@ class Statement {
     std::vector<NamedTable> tables;
     bool expected = false;
     bool list = false;
-    for (size_t i = 0; i < pieces_.size();) {
+    for (size_t i = 0; i < tokens_.size();) {
       if (IsOneOf(i, {"FROM", "JOIN", "INTO", "UPDATE", "TABLE", "DESCRIBE"})) {
         expected = true;
         list = true;
@@ -167,29 +165,27 @@ class Statement {
  private:
   void FindWord() {
     word_begin_ = cursor_;
-    // Pieces up to the cursor.
+    // Tokens up to the cursor.
     before_ = 0;
-    while (before_ < pieces_.size() && pieces_[before_].begin < cursor_) ++before_;
-    if (before_ > 0 && pieces_[before_ - 1].kind == SqlPieceKind::kWord &&
-        pieces_[before_ - 1].end >= cursor_) {
-      word_begin_ = pieces_[--before_].begin;
+    while (before_ < tokens_.size() && tokens_[before_].offset < cursor_) ++before_;
+    if (before_ > 0 && tokens_[before_ - 1].kind == SqlTokenKind::kWord &&
+        tokens_[before_ - 1].end() >= cursor_) {
+      word_begin_ = tokens_[--before_].offset;
     }
     size_t edge = word_begin_;
-    while (qualifiers_.size() < 2 && before_ >= 2 && pieces_[before_ - 1].end == edge &&
+    while (qualifiers_.size() < 2 && before_ >= 2 && tokens_[before_ - 1].end() == edge &&
            TextOf(before_ - 1) == "." && IsName(before_ - 2) &&
-           pieces_[before_ - 2].end == pieces_[before_ - 1].begin) {
+           tokens_[before_ - 2].end() == tokens_[before_ - 1].offset) {
       before_ -= 2;
-      edge = pieces_[before_].begin;
+      edge = tokens_[before_].offset;
       qualifiers_.insert(qualifiers_.begin(), NameOf(before_));
     }
   }
 
-  [[nodiscard]] std::string_view TextOf(size_t i) const {
-    return text_.substr(pieces_[i].begin, pieces_[i].end - pieces_[i].begin);
-  }
+  [[nodiscard]] std::string_view TextOf(size_t i) const { return tokens_[i].In(text_); }
   [[nodiscard]] bool Is(size_t i, std::string_view upper) const {
     const std::string_view text = TextOf(i);
-    if (pieces_[i].kind != SqlPieceKind::kWord || text.size() != upper.size()) return false;
+    if (tokens_[i].kind != SqlTokenKind::kWord || text.size() != upper.size()) return false;
     return std::equal(text.begin(), text.end(), upper.begin(),
                       [](char c, char u) { return AsciiUpper(c) == u; });
   }
@@ -198,11 +194,11 @@ class Statement {
                        [this, i](std::string_view word) { return Is(i, word); });
   }
   [[nodiscard]] bool IsName(size_t i) const {
-    return pieces_[i].kind == SqlPieceKind::kWord || pieces_[i].kind == SqlPieceKind::kQuotedName;
+    return tokens_[i].kind == SqlTokenKind::kWord || tokens_[i].kind == SqlTokenKind::kQuotedName;
   }
   [[nodiscard]] std::string NameOf(size_t i) const {
     std::string_view text = TextOf(i);
-    if (pieces_[i].kind == SqlPieceKind::kQuotedName && text.size() >= 2) {
+    if (tokens_[i].kind == SqlTokenKind::kQuotedName && text.size() >= 2) {
       text = text.substr(1, text.size() - 2);
     }
     return AsciiLower(text);
@@ -212,13 +208,13 @@ class Statement {
   size_t ReadTable(size_t i, std::vector<NamedTable>* tables) const {
     NamedTable named;
     named.table = NameOf(i++);
-    if (i + 1 < pieces_.size() && TextOf(i) == "." && IsName(i + 1)) {
+    if (i + 1 < tokens_.size() && TextOf(i) == "." && IsName(i + 1)) {
       named.space = std::move(named.table);
       named.table = NameOf(i + 1);
       i += 2;
     }
-    if (i < pieces_.size() && Is(i, "AS")) ++i;
-    if (i < pieces_.size() && IsName(i) && !IsSqlKeyword(TextOf(i))) named.alias = NameOf(i++);
+    if (i < tokens_.size() && Is(i, "AS")) ++i;
+    if (i < tokens_.size() && IsName(i) && !IsSqlKeyword(TextOf(i))) named.alias = NameOf(i++);
     tables->push_back(std::move(named));
     return i;
   }
@@ -240,10 +236,10 @@ class Statement {
 
   std::string_view text_;
   size_t cursor_;
-  std::vector<SqlPiece> pieces_;
+  std::vector<SqlToken> tokens_;
   bool closed_ = false;
   size_t word_begin_ = 0;
-  size_t before_ = 0;  // pieces before the word and its qualifiers
+  size_t before_ = 0;  // tokens before the word and its qualifiers
   std::vector<std::string> qualifiers_;
 };
 

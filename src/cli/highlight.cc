@@ -3,24 +3,25 @@
 
 #include <algorithm>
 
+#include "base/sql_scanner.h"
 #include "cli/sql_words.h"
-#include "client/sql_scanner.h"
 
 namespace kalamdb::cli {
 namespace {
 
-TextStyle StyleOf(const client::SqlPiece& piece, std::string_view text) {
-  switch (piece.kind) {
-    case client::SqlPieceKind::kComment:
+TextStyle StyleOf(const SqlToken& token, std::string_view text) {
+  switch (token.kind) {
+    case SqlTokenKind::kComment:
       return TextStyle::kComment;
-    case client::SqlPieceKind::kString:
+    case SqlTokenKind::kString:
+    case SqlTokenKind::kBits:
       return TextStyle::kString;
-    case client::SqlPieceKind::kNumber:
+    case SqlTokenKind::kNumber:
       return TextStyle::kNumber;
-    case client::SqlPieceKind::kWord: {
+    case SqlTokenKind::kWord: {
       // A column may bear the name of a keyword: behind a dot it is no keyword.
-      if (piece.begin > 0 && text[piece.begin - 1] == '.') return TextStyle::kPlain;
-      const std::string_view word = text.substr(piece.begin, piece.end - piece.begin);
+      if (token.offset > 0 && text[token.offset - 1] == '.') return TextStyle::kPlain;
+      const std::string_view word = token.In(text);
       if (IsSqlType(word)) return TextStyle::kType;
       return IsSqlKeyword(word) ? TextStyle::kKeyword : TextStyle::kPlain;
     }
@@ -38,13 +39,13 @@ std::vector<TextStyle> Highlight(std::string_view text) {
   if (from < text.size() && text[from] == '\\') {
     from = std::min(text.find_first_of(" \t\r\n", from), text.size());
   }
-  client::SqlScanner scanner(text.substr(from));
+  SqlScanner scanner(text.substr(from));
   while (!scanner.AtEnd()) {
-    const client::SqlPiece piece = scanner.Next();
-    const TextStyle style = StyleOf(piece, text.substr(from));
+    const SqlToken token = scanner.Next();
+    const TextStyle style = StyleOf(token, text.substr(from));
     if (style == TextStyle::kPlain) continue;
-    std::fill(styles.begin() + static_cast<ptrdiff_t>(from + piece.begin),
-              styles.begin() + static_cast<ptrdiff_t>(from + piece.end), style);
+    std::fill(styles.begin() + static_cast<ptrdiff_t>(from + token.offset),
+              styles.begin() + static_cast<ptrdiff_t>(from + token.end()), style);
   }
   return styles;
 }

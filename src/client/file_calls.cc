@@ -7,7 +7,7 @@
 #include <array>
 #include <unordered_set>
 
-#include "client/sql_scanner.h"
+#include "base/sql_scanner.h"
 #include "client/text.h"
 
 namespace kalamdb::client {
@@ -41,7 +41,7 @@ std::string Unquoted(std::string_view literal) {
   return text;
 }
 
-// Walks the pieces of a statement without blanks and comments.
+// Walks the tokens of a statement without blanks and comments.
 class CallReader {
  public:
   explicit CallReader(std::string_view sql) : sql_(sql), scanner_(sql) {}
@@ -50,11 +50,11 @@ class CallReader {
     FileCalls found;
     size_t copied = 0;
     while (Next()) {
-      const bool called = !follows_name_ && piece_.kind == SqlPieceKind::kWord &&
-                          sql_.substr(piece_.end, 1) == "(" && AsciiLower(Text()) == "file";
+      const bool called = !follows_name_ && token_.kind == SqlTokenKind::kWord &&
+                          sql_.substr(token_.end(), 1) == "(" && AsciiLower(Text()) == "file";
       follows_name_ = Names();
       if (!called) continue;
-      const size_t begin = piece_.begin;
+      const size_t begin = token_.offset;
       if (found.calls.size() >= kMaxFileCalls) {
         return Invalid(fmt::format("more than {} files", kMaxFileCalls));
       }
@@ -62,7 +62,7 @@ class CallReader {
       call.placeholder = Unique(PlaceholderBase(call.path));
       found.sql += sql_.substr(copied, begin - copied);
       found.sql += fmt::format("FILE(\"{}\")", call.placeholder);
-      copied = piece_.end;
+      copied = token_.end();
       found.calls.push_back(std::move(call));
     }
     found.sql += sql_.substr(copied);
@@ -72,22 +72,17 @@ class CallReader {
  private:
   bool Next() {
     while (!scanner_.AtEnd()) {
-      piece_ = scanner_.Next();
-      if (piece_.kind != SqlPieceKind::kBlank && piece_.kind != SqlPieceKind::kComment) return true;
+      token_ = scanner_.Next();
+      if (!token_.is_blank_or_comment()) return true;
     }
     return false;
   }
 
-  [[nodiscard]] std::string_view Text() const {
-    return sql_.substr(piece_.begin, piece_.end - piece_.begin);
-  }
-  [[nodiscard]] bool Is(SqlPieceKind kind, std::string_view text) const {
-    return piece_.kind == kind && Text() == text;
-  }
+  [[nodiscard]] std::string_view Text() const { return token_.In(sql_); }
   // What follows is the name of a table, not a call: INSERT INTO file(id) ...
   [[nodiscard]] bool Names() const {
-    if (Is(SqlPieceKind::kPunctuation, ".")) return true;
-    if (piece_.kind != SqlPieceKind::kWord) return false;
+    if (token_.symbol == '.') return true;
+    if (token_.kind != SqlTokenKind::kWord) return false;
     const std::string word = AsciiLower(Text());
     return word == "into" || word == "table" || word == "exists" || word == "references" ||
            word == "on" || word == "view" || word == "with" || word == "copy";
@@ -100,7 +95,7 @@ class CallReader {
     if (call.path.empty()) return Invalid("the path is empty");
     if (PlaceholderBase(call.path).empty()) return Invalid("the path names no file");
     if (!Next()) return Invalid("it is not closed");
-    if (Is(SqlPieceKind::kPunctuation, ",")) {
+    if (token_.symbol == ',') {
       KDB_ASSIGN_OR_RETURN(call.mime, Argument("the type"));
       if (call.mime.find('/') == std::string::npos ||
           call.mime.find_first_of("\r\n\"") != std::string::npos) {
@@ -108,12 +103,12 @@ class CallReader {
       }
       if (!Next()) return Invalid("it is not closed");
     }
-    if (!Is(SqlPieceKind::kPunctuation, ")")) return Invalid("it is not closed");
+    if (token_.symbol != ')') return Invalid("it is not closed");
     return call;
   }
 
   Result<std::string> Argument(std::string_view what) {
-    if (!Next() || piece_.kind != SqlPieceKind::kString || Text().front() != '\'' ||
+    if (!Next() || token_.kind != SqlTokenKind::kString || Text().front() != '\'' ||
         scanner_.open()) {
       return Invalid(fmt::format("{} is no string in single quotes", what));
     }
@@ -128,7 +123,7 @@ class CallReader {
 
   std::string_view sql_;
   SqlScanner scanner_;
-  SqlPiece piece_{};
+  SqlToken token_{};
   bool follows_name_ = false;
   std::unordered_set<std::string> used_;
 };

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "client/sql_scanner.h"
+#include "base/sql_scanner.h"
 #include "client/text.h"
 
 namespace kalamdb::client {
@@ -26,11 +26,12 @@ std::optional<std::string> NameIn(const std::vector<std::string>& words, bool to
   return words[name];
 }
 
-std::string WordOf(const SqlPiece& piece, std::string_view text) {
-  std::string_view word = text.substr(piece.begin, piece.end - piece.begin);
-  const bool quoted =
-      piece.kind == SqlPieceKind::kQuotedName || piece.kind == SqlPieceKind::kString;
-  if (quoted && word.size() >= 2) word = word.substr(1, word.size() - 2);
+std::string WordOf(const SqlToken& token, std::string_view text) {
+  std::string_view word = token.In(text);
+  if (token.is_quoted()) {
+    word.remove_prefix(word.find_first_of("'\"`$"));  // the E of E'...'
+    if (word.size() >= 2) word = word.substr(1, word.size() - 2);
+  }
   return AsciiLower(word);
 }
 
@@ -47,12 +48,12 @@ std::optional<std::string> NamespaceSwitchIn(std::string_view sql) {
   };
   SqlScanner scanner(sql);
   while (!scanner.AtEnd()) {
-    const SqlPiece piece = scanner.Next();
-    if (piece.kind == SqlPieceKind::kBlank || piece.kind == SqlPieceKind::kComment) continue;
-    if (piece.kind == SqlPieceKind::kSemicolon) {
+    const SqlToken token = scanner.Next();
+    if (token.is_blank_or_comment()) continue;
+    if (token.symbol == ';') {
       take();
     } else if (words.size() < kMostWords) {
-      words.push_back(WordOf(piece, sql));
+      words.push_back(WordOf(token, sql));
     } else {
       too_long = true;
     }

@@ -11,7 +11,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "client/sql_scanner.h"
+#include "base/sql_scanner.h"
 #include "client/text.h"
 
 namespace kalamdb::client {
@@ -95,20 +95,16 @@ Result<std::optional<ScriptStatement>> ScriptReader::Next() {
     size_t settled = 0;                     // blanks and comments that are over for sure
     bool closed = false;
     while (!scanner.AtEnd() && !closed) {
-      const SqlPiece piece = scanner.Next();
-      switch (piece.kind) {
-        case SqlPieceKind::kSemicolon:
-          closed = true;
-          last = piece.end;
-          break;
-        case SqlPieceKind::kBlank:
-        case SqlPieceKind::kComment:
-          // A piece that reaches the end of the block may go on behind it.
-          if (first == std::string_view::npos && !scanner.AtEnd()) settled = piece.end;
-          break;
-        default:
-          if (first == std::string_view::npos) first = piece.begin;
-          break;
+      const SqlToken token = scanner.Next();
+      if (token.symbol == ';') {
+        closed = true;
+        last = token.end();
+      } else if (first == std::string_view::npos) {
+        if (!token.is_blank_or_comment()) {
+          first = token.offset;
+        } else if (!scanner.AtEnd()) {  // a token at the end of the block may go on behind it
+          settled = token.end();
+        }
       }
     }
     if (!closed && !ended_) {

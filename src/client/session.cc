@@ -6,8 +6,8 @@
 #include <algorithm>
 
 #include "base/json_text.h"
+#include "base/sql_scanner.h"
 #include "client/json.h"
-#include "client/sql_scanner.h"
 #include "client/statement_split.h"
 #include "client/text.h"
 
@@ -38,9 +38,9 @@ bool OnlyReads(std::string_view statement) {
   SqlScanner scanner(statement);
   bool with = false;
   while (!scanner.AtEnd()) {
-    const SqlPiece piece = scanner.Next();
-    if (piece.kind != SqlPieceKind::kWord) continue;
-    const std::string word = AsciiLower(statement.substr(piece.begin, piece.end - piece.begin));
+    const SqlToken token = scanner.Next();
+    if (token.kind != SqlTokenKind::kWord) continue;
+    const std::string word = AsciiLower(token.In(statement));
     if (!with) {
       if (word != "with") {
         return word == "select" || word == "show" || word == "describe" || word == "desc" ||

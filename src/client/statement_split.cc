@@ -1,15 +1,14 @@
-// Semicolons between the pieces that the scanner finds.
+// Semicolons between the tokens that the scanner finds.
 #include "client/statement_split.h"
 
-#include "client/sql_scanner.h"
+#include "base/sql_scanner.h"
 #include "client/text.h"
 
 namespace kalamdb::client {
 namespace {
 
-bool IsContent(SqlPieceKind kind) {
-  return kind != SqlPieceKind::kBlank && kind != SqlPieceKind::kComment &&
-         kind != SqlPieceKind::kSemicolon;
+bool IsContent(const SqlToken& token) {
+  return !token.is_blank_or_comment() && token.symbol != ';';
 }
 
 }  // namespace
@@ -20,11 +19,11 @@ std::vector<std::string> SplitStatements(std::string_view text) {
   size_t begin = 0;
   bool content = false;
   while (!scanner.AtEnd()) {
-    const SqlPiece piece = scanner.Next();
-    if (IsContent(piece.kind)) content = true;
-    if (piece.kind != SqlPieceKind::kSemicolon) continue;
-    if (content) statements.emplace_back(Trim(text.substr(begin, piece.begin - begin)));
-    begin = piece.end;
+    const SqlToken token = scanner.Next();
+    if (IsContent(token)) content = true;
+    if (token.symbol != ';') continue;
+    if (content) statements.emplace_back(Trim(text.substr(begin, token.offset - begin)));
+    begin = token.end();
     content = false;
   }
   if (content) statements.emplace_back(Trim(text.substr(begin)));
@@ -35,10 +34,10 @@ TextEnd EndOf(std::string_view text) {
   TextEnd end;
   SqlScanner scanner(text);
   while (!scanner.AtEnd()) {
-    const SqlPieceKind kind = scanner.Next().kind;
-    if (kind == SqlPieceKind::kSemicolon) end.terminated = true;
-    if (IsContent(kind)) end.terminated = false;
-    if (IsContent(kind) || kind == SqlPieceKind::kSemicolon) end.blank = false;
+    const SqlToken token = scanner.Next();
+    if (token.is_blank_or_comment()) continue;
+    end.terminated = token.symbol == ';';
+    end.blank = false;
   }
   if (scanner.open()) {
     end.terminated = false;

@@ -23,7 +23,7 @@ Datum Chr(const ScalarCall& call, Args a) {
     return call.Fail(fmt::format("requested character not valid for encoding: {}", c));
   }
   std::string out;
-  AppendChar(&out, static_cast<uint32_t>(c));
+  AppendUtf8(&out, static_cast<uint32_t>(c));
   return call.Copy(out);
 }
 Datum ToHex(const ScalarCall& call, Args a) {

@@ -114,7 +114,7 @@ void AppendJsonUnescaped(std::string* out, std::string_view s) {
           }
         }
         // Half a surrogate pair is no character.
-        AppendChar(out, c >= 0xD800 && c < 0xE000 ? 0xFFFD : c);
+        AppendUtf8(out, c >= 0xD800 && c < 0xE000 ? 0xFFFD : c);
         break;
       }
       default:

@@ -39,7 +39,7 @@ Datum InitCap(const ScalarCall& call, Args a) {
       out.push_back(s[0]);
       inside = false;
     } else {
-      AppendChar(&out, inside ? ToLower(c) : ToUpper(c));
+      AppendUtf8(&out, inside ? ToLower(c) : ToUpper(c));
       inside = IsAlphanumeric(c);
     }
     s.remove_prefix(n);

@@ -23,7 +23,7 @@ void AppendMapped(std::string* out, std::string_view s, uint32_t (*map)(uint32_t
     if (n == 1 && c >= 0x80) {
       out->push_back(s[0]);  // no character: stays as it is
     } else {
-      AppendChar(out, map(c));
+      AppendUtf8(out, map(c));
     }
     s.remove_prefix(n);
   }
@@ -44,25 +44,6 @@ uint32_t DecodeChar(std::string_view s, size_t* bytes) {
       return (at(0) & 0x07) << 18 | (at(1) & 0x3F) << 12 | (at(2) & 0x3F) << 6 | (at(3) & 0x3F);
     default:
       return at(0);
-  }
-}
-
-void AppendChar(std::string* out, uint32_t c) {
-  auto put = [&](uint32_t byte) { out->push_back(static_cast<char>(byte)); };
-  if (c < 0x80) {
-    put(c);
-  } else if (c < 0x800) {
-    put(0xC0 | c >> 6);
-    put(0x80 | (c & 0x3F));
-  } else if (c < 0x10000) {
-    put(0xE0 | c >> 12);
-    put(0x80 | (c >> 6 & 0x3F));
-    put(0x80 | (c & 0x3F));
-  } else {
-    put(0xF0 | c >> 18);
-    put(0x80 | (c >> 12 & 0x3F));
-    put(0x80 | (c >> 6 & 0x3F));
-    put(0x80 | (c & 0x3F));
   }
 }
 

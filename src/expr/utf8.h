@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/characters.h"
+
 namespace kalamdb::expr {
 
 // Bytes of the character at the front of `s`, which is not empty.
@@ -20,7 +22,6 @@ inline size_t CharBytes(std::string_view s) {
 }
 // Code point of the character at the front; a stray byte is itself.
 uint32_t DecodeChar(std::string_view s, size_t* bytes);
-void AppendChar(std::string* out, uint32_t code_point);
 
 bool IsAscii(std::string_view s);
 int64_t CountChars(std::string_view s);

@@ -2,288 +2,19 @@
 
 #include <fmt/format.h>
 
-#include <array>
 #include <charconv>
 #include <cmath>
 #include <cstdlib>
 #include <cstring>
 
 #include "base/ascii.h"
+#include "base/characters.h"
 #include "base/json_text.h"
 #include "sql/parser.h"
 
 namespace kalamdb::sql {
 
 namespace {
-
-enum CharClass : uint8_t { kOther = 0, kSpace = 1, kNameStart = 2, kDigit = 4, kOpChar = 8 };
-
-constexpr std::array<uint8_t, 256> MakeClasses() {
-  std::array<uint8_t, 256> c{};
-  for (char s : {' ', '\t', '\n', '\r', '\f'}) c[static_cast<unsigned char>(s)] = kSpace;
-  for (int i = 'a'; i <= 'z'; ++i) c[i] = kNameStart;
-  for (int i = 'A'; i <= 'Z'; ++i) c[i] = kNameStart;
-  for (int i = 0x80; i <= 0xff; ++i) c[i] = kNameStart;
-  c['_'] = kNameStart;
-  for (int i = '0'; i <= '9'; ++i) c[i] = kDigit;
-  // The back quote, an operator character in PostgreSQL, quotes names here.
-  for (char s : std::string_view("~!@#^&|?+-*/%<>=")) c[static_cast<unsigned char>(s)] = kOpChar;
-  return c;
-}
-constexpr std::array<uint8_t, 256> kClasses = MakeClasses();
-
-uint8_t ClassOf(char c) { return kClasses[static_cast<unsigned char>(c)]; }
-
-class Lexer {
- public:
-  Lexer(std::string_view text, std::vector<Token>* out)
-      : begin_(text.data()), p_(text.data()), end_(text.data() + text.size()), out_(out) {}
-
-  Status Run() {
-    while (SkipBlanksAndComments()) {
-      if (!Next()) break;
-    }
-    if (open_quote_) {
-      return Status(ErrorCode::kBatchParse,
-                    "Failed to parse SQL batch: Unterminated quoted string in SQL batch")
-          .At(open_at_ - begin_);
-    }
-    if (open_comment_) {
-      return Status(ErrorCode::kBatchParse,
-                    "Failed to parse SQL batch: Unterminated block comment in SQL batch")
-          .At(open_at_ - begin_);
-    }
-    return Status::Ok();
-  }
-
- private:
-  [[nodiscard]] char Peek(ptrdiff_t i) const { return p_ + i < end_ ? p_[i] : '\0'; }
-
-  void Emit(TokenKind kind, const char* from, char symbol = 0) {
-    out_->push_back(
-        {kind, symbol, static_cast<uint32_t>(from - begin_), static_cast<uint32_t>(p_ - from)});
-  }
-
-  // False at the end of the text and inside an open comment.
-  bool SkipBlanksAndComments() {
-    for (;;) {
-      while (p_ < end_ && ClassOf(*p_) == kSpace) ++p_;
-      if (p_ >= end_) return false;
-      if (*p_ == '-' && Peek(1) == '-') {
-        while (p_ < end_ && *p_ != '\n' && *p_ != '\r') ++p_;
-      } else if (*p_ == '/' && Peek(1) == '*') {
-        if (!SkipBlockComment()) return false;
-      } else {
-        return true;
-      }
-    }
-  }
-
-  bool SkipBlockComment() {
-    const char* from = p_;
-    int depth = 1;
-    for (p_ += 2; p_ < end_;) {
-      if (*p_ == '*' && Peek(1) == '/') {
-        p_ += 2;
-        if (--depth == 0) return true;
-      } else if (*p_ == '/' && Peek(1) == '*') {
-        p_ += 2;
-        ++depth;
-      } else {
-        ++p_;
-      }
-    }
-    open_comment_ = true;
-    open_at_ = from;
-    return false;
-  }
-
-  // One token; false when a quote stays open.
-  bool Next() {
-    const char* from = p_;
-    const char c = *p_;
-    switch (ClassOf(c)) {
-      case kNameStart:
-        return Word(from);
-      case kDigit:
-        return Number(from);
-      case kOpChar:
-        return Operator(from);
-      default:
-        break;
-    }
-    switch (c) {
-      case '\'':
-        return Quoted(from, '\'', false, TokenKind::kString);
-      case '"':
-      case '`':
-        return Quoted(from, c, false, TokenKind::kQuotedName);
-      case '$':
-        return Dollar(from);
-      case '.':
-        if (ClassOf(Peek(1)) == kDigit) return Number(from);
-        break;
-      case ':':
-        if (Peek(1) == ':') {
-          p_ += 2;
-          Emit(TokenKind::kOperator, from);
-          return true;
-        }
-        break;
-      default:
-        break;
-    }
-    ++p_;
-    Emit(TokenKind::kOperator, from, c);
-    return true;
-  }
-
-  bool Word(const char* from) {
-    const char next = Peek(1);
-    if (next == '\'') {
-      switch (*p_ | 0x20) {
-        case 'e':
-          ++p_;
-          return Quoted(from, '\'', true, TokenKind::kString);
-        case 'n':
-          ++p_;
-          return Quoted(from, '\'', false, TokenKind::kString);
-        case 'x':
-        case 'b':
-          ++p_;
-          return Quoted(from, '\'', false, TokenKind::kBits);
-        default:
-          break;
-      }
-    }
-    if (next == '&' && (*p_ | 0x20) == 'u' && (Peek(2) == '\'' || Peek(2) == '"')) {
-      p_ += 2;
-      return Quoted(from, *p_, false, *p_ == '"' ? TokenKind::kQuotedName : TokenKind::kString);
-    }
-    do {
-      ++p_;
-    } while (p_ < end_ && ((ClassOf(*p_) & (kNameStart | kDigit)) != 0 || *p_ == '$'));
-    Emit(TokenKind::kWord, from);
-    return true;
-  }
-
-  bool Number(const char* from) {
-    const auto digits = [this] {
-      while (p_ < end_ && ClassOf(*p_) == kDigit) ++p_;
-    };
-    digits();
-    // `1..2` is no number with a fraction.
-    if (p_ < end_ && *p_ == '.' && Peek(1) != '.') {
-      ++p_;
-      digits();
-    }
-    if (p_ < end_ && (*p_ | 0x20) == 'e') {
-      const ptrdiff_t sign = Peek(1) == '+' || Peek(1) == '-' ? 1 : 0;
-      if (ClassOf(Peek(1 + sign)) == kDigit) {
-        p_ += 1 + sign;
-        digits();
-      }
-    }
-    Emit(TokenKind::kNumber, from);
-    return true;
-  }
-
-  // A run of operator characters, cut where a comment begins; a trailing + or - belongs to what
-  // follows unless one of ~!@#^&|?% is in the run.
-  bool Operator(const char* from) {
-    bool special = false;
-    while (p_ < end_ && ClassOf(*p_) == kOpChar) {
-      if (p_ != from && ((*p_ == '-' && Peek(1) == '-') || (*p_ == '/' && Peek(1) == '*'))) break;
-      special |= std::strchr("~!@#^&|?%", *p_) != nullptr;
-      ++p_;
-    }
-    while (!special && p_ - from > 1 && (p_[-1] == '+' || p_[-1] == '-')) --p_;
-    Emit(TokenKind::kOperator, from, p_ - from == 1 ? *from : '\0');
-    return true;
-  }
-
-  // p_ stands on the opening quote.
-  bool Quoted(const char* from, char quote, bool escapes, TokenKind kind) {
-    for (++p_; p_ < end_; ++p_) {
-      if (escapes) {
-        if (*p_ == '\\') {
-          if (++p_ >= end_) break;
-          continue;
-        }
-      } else {
-        p_ = static_cast<const char*>(std::memchr(p_, quote, static_cast<size_t>(end_ - p_)));
-        if (p_ == nullptr) break;
-      }
-      if (*p_ != quote) continue;
-      if (Peek(1) != quote) {
-        ++p_;
-        Emit(kind, from);
-        return true;
-      }
-      ++p_;
-    }
-    p_ = end_;
-    open_quote_ = true;
-    open_at_ = from;
-    return false;
-  }
-
-  bool Dollar(const char* from) {
-    const char* q = p_ + 1;
-    if (q < end_ && ClassOf(*q) == kDigit) {
-      while (q < end_ && ClassOf(*q) == kDigit) ++q;
-      p_ = q;
-      Emit(TokenKind::kParam, from);
-      return true;
-    }
-    if (q < end_ && ClassOf(*q) == kNameStart) {
-      while (q < end_ && (ClassOf(*q) & (kNameStart | kDigit)) != 0) ++q;
-    }
-    if (q >= end_ || *q != '$') {
-      ++p_;
-      Emit(TokenKind::kOperator, from, '$');
-      return true;
-    }
-    const std::string_view tag(p_, static_cast<size_t>(q + 1 - p_));
-    const std::string_view rest(q + 1, static_cast<size_t>(end_ - q - 1));
-    const size_t close = rest.find(tag);
-    if (close == std::string_view::npos) {
-      p_ = end_;
-      open_quote_ = true;
-      open_at_ = from;
-      return false;
-    }
-    p_ = rest.data() + close + tag.size();
-    Emit(TokenKind::kString, from);
-    return true;
-  }
-
-  const char* begin_;
-  const char* p_;
-  const char* end_;
-  std::vector<Token>* out_;
-  bool open_quote_ = false;
-  bool open_comment_ = false;
-  const char* open_at_ = nullptr;  // where what stays open begins
-};
-
-void AppendUtf8(std::string* out, uint32_t c) {
-  if (c < 0x80) {
-    out->push_back(static_cast<char>(c));
-  } else if (c < 0x800) {
-    out->push_back(static_cast<char>(0xc0 | (c >> 6)));
-    out->push_back(static_cast<char>(0x80 | (c & 0x3f)));
-  } else if (c < 0x10000) {
-    out->push_back(static_cast<char>(0xe0 | (c >> 12)));
-    out->push_back(static_cast<char>(0x80 | ((c >> 6) & 0x3f)));
-    out->push_back(static_cast<char>(0x80 | (c & 0x3f)));
-  } else {
-    out->push_back(static_cast<char>(0xf0 | (c >> 18)));
-    out->push_back(static_cast<char>(0x80 | ((c >> 12) & 0x3f)));
-    out->push_back(static_cast<char>(0x80 | ((c >> 6) & 0x3f)));
-    out->push_back(static_cast<char>(0x80 | (c & 0x3f)));
-  }
-}
 
 // The body of E'...'. False when an escape names no character or the result is no text.
 bool UnescapeBackslashes(std::string_view body, std::string* out) {
@@ -365,7 +96,15 @@ void AppendUndoubled(std::string* out, std::string_view body, char quote) {
 Status Lex(std::string_view text, std::vector<Token>* out) {
   // Typical statements have a token for every four or five bytes; dense ones grow once or twice.
   out->reserve(out->size() + text.size() / 4 + 8);
-  return Lexer(text, out).Run();
+  SqlScanner scanner(text);
+  scanner.AppendRest(out);
+  if (!scanner.open()) return Status::Ok();
+  const Token open = out->back();
+  out->pop_back();
+  return Status(ErrorCode::kBatchParse,
+                fmt::format("Failed to parse SQL batch: Unterminated {} in SQL batch",
+                            open.kind == TokenKind::kComment ? "block comment" : "quoted string"))
+      .At(open.offset);
 }
 
 Status CheckSqlText(std::string_view text) {

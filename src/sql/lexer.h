@@ -1,4 +1,4 @@
-// SQL text to tokens: PostgreSQL's lexical rules, and back-quoted names beside them.
+// The tokens of a statement (base/sql_scanner.h finds them), and the values that they stand for.
 //
 // Every pass before the grammar works on these tokens, so that no rewriting ever reaches into a
 // string or a comment: splitting, classification, rewriting for libpg_query, KalamDB's own
@@ -12,32 +12,14 @@
 #include <string_view>
 #include <vector>
 
+#include "base/sql_scanner.h"
 #include "base/status.h"
 #include "types/datum.h"
 
 namespace kalamdb::sql {
 
-enum class TokenKind : uint8_t {
-  kWord,        // unquoted identifier or keyword
-  kQuotedName,  // "x" or `x`
-  kString,      // 'x', E'x', N'x', U&'x', $tag$x$tag$
-  kBits,        // X'1f', B'01'
-  kNumber,
-  kParam,     // $1
-  kOperator,  // operators and punctuation
-  kEnd,
-};
-
-struct Token {
-  TokenKind kind = TokenKind::kEnd;
-  char symbol = 0;  // the character of a kOperator that is one byte long
-  uint32_t offset = 0;
-  uint32_t length = 0;
-  [[nodiscard]] uint32_t end() const { return offset + length; }
-  [[nodiscard]] std::string_view In(std::string_view text) const {
-    return text.substr(offset, length);
-  }
-};
+using TokenKind = SqlTokenKind;
+using Token = SqlToken;
 using Tokens = std::span<const Token>;
 
 // Appends the tokens of `text`, without a kEnd. Comments (also nested ones) and blanks leave

@@ -47,6 +47,15 @@ TEST(Lexer, CutsOperatorsAsPostgresDoes) {
   EXPECT_EQ(Words("a::text"), (List{"a", "::", "text"}));
 }
 
+// Read again for each sign, this run would take many minutes.
+TEST(Lexer, ReadsALongRunOfSignsOnce) {
+  std::vector<Token> tokens;
+  ASSERT_TRUE(Lex(std::string(1 << 20, '+') + "-/* c */<=", &tokens).ok());
+  ASSERT_EQ(tokens.size(), (1U << 20) + 2);
+  EXPECT_EQ(tokens[1 << 20].symbol, '-');
+  EXPECT_EQ(tokens.back().length, 2U);
+}
+
 TEST(Lexer, ReadsNumbers) {
   EXPECT_EQ(Words("1 1.5 .5 1e10 1.5E-3 t.a 1..2"),
             (List{"1", "1.5", ".5", "1e10", "1.5E-3", "t", ".", "a", "1", ".", ".2"}));

@@ -28,6 +28,9 @@ TEST(RedactSecrets, BlanksPasswordsHoweverTheyAreWritten) {
            "x WITH OAUTH '{\"subject\":\"hush hush\"}'",
            "A PASSWORD 'x\\'; B PASSWORD 'hush hush'",
            "INSERT INTO t VALUES ('the password'); CREATE USER a WITH PASSWORD 'hush hush'",
+           "x PASSWORD $hush hush",
+           "x `it's` PASSWORD 'hush hush'",
+           "-- c\rx PASSWORD 'hush hush'",
            "-- don't\nx PASSWORD 'hush hush'",
        }) {
     const std::string out = RedactSecrets(sql);

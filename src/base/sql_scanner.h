@@ -1,0 +1,77 @@
+// The one lexer of SQL: PostgreSQL's lexical rules, and back-quoted names beside them. The server's
+// parser, its redaction of secrets, the client library and the shell all read SQL through it, so
+// they agree on where a string, a comment or a statement ends.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+namespace kalamdb {
+
+enum class SqlTokenKind : uint8_t {
+  kWord,        // unquoted identifier or keyword
+  kQuotedName,  // "x", U&"x" or `x`
+  kString,      // 'x', E'x', N'x', U&'x', $tag$x$tag$
+  kBits,        // X'1f', B'01'
+  kNumber,
+  kParam,     // $1
+  kOperator,  // operators and punctuation
+  kBlank,
+  kComment,  // -- up to the end of its line, or /* */, which nests
+  kEnd,      // the scanner never gives it: parsers put it behind the last token
+};
+
+struct SqlToken {
+  SqlTokenKind kind = SqlTokenKind::kEnd;
+  char symbol = 0;  // the character of a kOperator that is one byte long
+  uint32_t offset = 0;
+  uint32_t length = 0;
+  [[nodiscard]] uint32_t end() const { return offset + length; }
+  [[nodiscard]] std::string_view In(std::string_view text) const {
+    return text.substr(offset, length);
+  }
+  [[nodiscard]] bool is_blank_or_comment() const {
+    return kind == SqlTokenKind::kBlank || kind == SqlTokenKind::kComment;
+  }
+  [[nodiscard]] bool is_quoted() const {
+    return kind == SqlTokenKind::kQuotedName || kind == SqlTokenKind::kString ||
+           kind == SqlTokenKind::kBits;
+  }
+};
+
+// Takes any bytes, fewer than 4 GiB. Every byte belongs to one token. A quote or a block comment
+// that is not closed lasts to the end of the text.
+class SqlScanner {
+ public:
+  explicit SqlScanner(std::string_view text)
+      : begin_(text.data()), p_(begin_), end_(begin_ + text.size()), signs_end_(begin_) {}
+  [[nodiscard]] bool AtEnd() const { return p_ >= end_; }
+  // Whether the last token is a quote or a block comment that is not closed.
+  [[nodiscard]] bool open() const { return open_; }
+  // Not at the end.
+  SqlToken Next();
+  // Appends all tokens that are left, without blanks and closed comments.
+  void AppendRest(std::vector<SqlToken>* out);
+
+ private:
+  [[nodiscard]] char Peek(ptrdiff_t i) const { return i < end_ - p_ ? p_[i] : '\0'; }
+  [[nodiscard]] bool AtComment() const;
+  // These move behind one token.
+  SqlTokenKind Advance();
+  SqlTokenKind Comment();
+  SqlTokenKind Word();
+  SqlTokenKind Number();
+  SqlTokenKind Operator();
+  SqlTokenKind Quoted(bool escapes, SqlTokenKind kind);
+  SqlTokenKind Dollar();
+  SqlTokenKind Unclosed(SqlTokenKind kind);
+
+  const char* begin_;
+  const char* p_;
+  const char* end_;
+  const char* signs_end_;  // up to here every byte is a + or - that stands alone
+  bool open_ = false;
+};
+
+}  // namespace kalamdb
