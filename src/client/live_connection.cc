@@ -44,14 +44,11 @@ std::string AcceptOf(const std::string& key) {
   return Base64(digest, sizeof digest);
 }
 
-LiveEvent Closed(std::string_view payload) {
+LiveEvent Closed(const WsMessage& close) {
   LiveEvent event;
   event.kind = LiveEvent::Kind::kClosed;
-  if (payload.size() >= 2) {
-    event.code =
-        std::to_string(static_cast<uint8_t>(payload[0]) << 8 | static_cast<uint8_t>(payload[1]));
-    event.message = payload.substr(2);
-  }
+  if (close.close_code != 0) event.code = std::to_string(close.close_code);
+  event.message = close.payload;
   return event;
 }
 
@@ -146,12 +143,12 @@ Status LiveConnection::AwaitAuthentication(Deadline deadline) {
   for (;;) {
     WsMessage message;
     while (reader_.Next(&message)) {
-      if (message.opcode == WsOpcode::kClose) {
-        const LiveEvent event = Closed(message.payload);
+      if (message.opcode == ws::Opcode::kClose) {
+        const LiveEvent event = Closed(message);
         return {ErrorCode::kUnauthorized,
                 fmt::format("the server closed the connection: {} {}", event.code, event.message)};
       }
-      if (message.opcode != WsOpcode::kText) continue;
+      if (message.opcode != ws::Opcode::kText) continue;
       KDB_ASSIGN_OR_RETURN(const json::value document, ParseJson(message.payload));
       if (!document.is_object()) continue;
       const json::object& root = document.get_object();
@@ -200,7 +197,7 @@ Status LiveConnection::Subscribe(std::string_view id, std::string_view sql,
 }
 
 Status LiveConnection::Unsubscribe(std::string_view id) {
-  return SendFrame(WsOpcode::kText,
+  return SendFrame(ws::Opcode::kText,
                    fmt::format(R"({{"type":"unsubscribe","subscription_id":{}}})", JsonText(id)),
                    std::min(kGoodbye, timeouts_.send));
 }
@@ -208,13 +205,13 @@ Status LiveConnection::Unsubscribe(std::string_view id) {
 Status LiveConnection::Ping() { return SendText(R"({"type":"ping","reply":true})"); }
 
 Status LiveConnection::SendText(std::string_view text) {
-  return SendFrame(WsOpcode::kText, text, timeouts_.send);
+  return SendFrame(ws::Opcode::kText, text, timeouts_.send);
 }
 
-Status LiveConnection::SendFrame(WsOpcode opcode, std::string_view payload,
+Status LiveConnection::SendFrame(ws::Opcode opcode, std::string_view payload,
                                  std::chrono::milliseconds limit) {
   std::string frame;
-  AppendClientFrame(&frame, opcode, payload, RandomBytes<uint32_t>());
+  ws::AppendMaskedFrame(&frame, opcode, payload, RandomBytes<uint32_t>());
   return socket_.Write(frame, In(limit));
 }
 
@@ -236,7 +233,7 @@ Result<Socket::Arrival> LiveConnection::Receive(Deadline deadline, int interrupt
     }
     if (arrival.kind != Kind::kTimeout || Clock::now() >= deadline) return arrival;
     if (ping_pending_) return Socket::Arrival{Kind::kEnd};
-    KDB_RETURN_IF_ERROR(SendFrame(WsOpcode::kPing, {}, timeouts_.send));
+    KDB_RETURN_IF_ERROR(SendFrame(ws::Opcode::kPing, {}, timeouts_.send));
     last_ping_ = Clock::now();
     ping_pending_ = true;
   }
@@ -268,16 +265,16 @@ Result<LiveEvent> LiveConnection::Next(Deadline deadline, int interrupt_fd) {
 
 Status LiveConnection::OnMessage(WsMessage message, std::optional<LiveEvent>* event) {
   switch (message.opcode) {
-    case WsOpcode::kPing:
-      return SendFrame(WsOpcode::kPong, message.payload, timeouts_.send);
-    case WsOpcode::kClose:
+    case ws::Opcode::kPing:
+      return SendFrame(ws::Opcode::kPong, message.payload, timeouts_.send);
+    case ws::Opcode::kClose:
       closed_ = true;
-      *event = Closed(message.payload);
+      *event = Closed(message);
       // The close is over whether or not the echo arrives.
-      if (!SendFrame(WsOpcode::kClose, message.payload.substr(0, 2), kGoodbye).ok())
+      if (!SendFrame(ws::Opcode::kClose, ws::ClosePayload(message.close_code, {}), kGoodbye).ok())
         socket_.Close();
       return Status::Ok();
-    case WsOpcode::kBinary: {
+    case ws::Opcode::kBinary: {
       std::string text;
       switch (
           InflateGzip(message.payload, static_cast<size_t>(WsReader::kMaxMessageBytes), &text)) {
@@ -290,7 +287,7 @@ Status LiveConnection::OnMessage(WsMessage message, std::optional<LiveEvent>* ev
       }
       return Status::Ok();
     }
-    case WsOpcode::kText:
+    case ws::Opcode::kText:
       return OnText(message.payload, event);
     default:
       return Status::Ok();
@@ -346,9 +343,10 @@ Status LiveConnection::OnText(std::string_view text, std::optional<LiveEvent>* e
 void LiveConnection::Close() {
   if (!closed_ && socket_.IsOpen()) {
     closed_ = true;
-    constexpr std::string_view kNormalClosure("\x03\xe8", 2);
+    constexpr int kNormalClosure = 1000;
     // Nobody waits for an answer, so a failure changes nothing.
-    static_cast<void>(SendFrame(WsOpcode::kClose, kNormalClosure, kGoodbye).ok());
+    static_cast<void>(
+        SendFrame(ws::Opcode::kClose, ws::ClosePayload(kNormalClosure, {}), kGoodbye).ok());
   }
   socket_.Close();
 }

@@ -14,7 +14,7 @@
 #include "client/socket.h"
 #include "client/sql_reply.h"
 #include "client/timeouts.h"
-#include "client/ws_frame.h"
+#include "client/ws_reader.h"
 
 namespace kalamdb::client {
 
@@ -92,7 +92,7 @@ class LiveConnection {
                  Deadline deadline);
   Status AwaitAuthentication(Deadline deadline);
   Status SendText(std::string_view text);
-  Status SendFrame(WsOpcode opcode, std::string_view payload, std::chrono::milliseconds limit);
+  Status SendFrame(ws::Opcode opcode, std::string_view payload, std::chrono::milliseconds limit);
   // Waits for bytes at most until `deadline`, pinging when the server has been silent for long.
   Result<Socket::Arrival> Receive(Deadline deadline, int interrupt_fd);
   // *event is set when the message is one for the caller.

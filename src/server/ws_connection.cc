@@ -37,7 +37,7 @@ void WsConnection::Begin(IoLoop* loop, Transport transport, const IpAddress& pee
 WsConnection::WsConnection(IoLoop* loop, Transport transport, const IpAddress& peer,
                            const IpAddress& client)
     : LiveConnection(loop, std::move(transport), peer, client),
-      reader_(loop->context()->config.security.max_ws_message_size) {}
+      reader_(ws::Sender::kClient, loop->context()->config.security.max_ws_message_size) {}
 
 void WsConnection::OnReadable() {
   const ssize_t n = Stream::Receive(loop_->scratch(), IoLoop::kScratchBytes);
@@ -75,7 +75,7 @@ void WsConnection::Receive(char* bytes, size_t size) {
   if (code != 0) {
     EndSession();
     if (phase_ == Phase::kOpen) {
-      QueueEnd(code, code == kBadPayload ? "Text is not UTF-8" : "Protocol error");
+      QueueEnd(code, code == ws::kBadPayload ? "Text is not UTF-8" : "Protocol error");
     }
     phase_ = Phase::kEnded;
     loop_->FlushSoon(this);
@@ -111,7 +111,7 @@ bool WsConnection::OnOversized() {
 
 bool WsConnection::OnPing(std::string_view payload) {
   if (phase_ != Phase::kOpen) return phase_ != Phase::kEnded;
-  QueueFrame(Opcode::kPong, payload);
+  QueueFrame(ws::Opcode::kPong, payload);
   return true;
 }
 
@@ -125,8 +125,8 @@ bool WsConnection::OnPeerClose(int code, std::string_view reason) {
 
 void WsConnection::Queue(Message message) {
   std::string header;
-  AppendFrameHeader(
-      &header, message.binary ? Opcode::kBinary : Opcode::kText,
+  ws::AppendFrameHeader(
+      &header, message.binary ? ws::Opcode::kBinary : ws::Opcode::kText,
       message.head.size() + (message.body ? message.body->size() : 0) + message.tail.size());
   queue_.Append(header);
   queue_.AppendOwned(std::move(message.head));
@@ -134,9 +134,9 @@ void WsConnection::Queue(Message message) {
   if (!message.tail.empty()) queue_.AppendOwned(std::move(message.tail));
 }
 
-void WsConnection::QueueFrame(Opcode opcode, std::string_view payload) {
+void WsConnection::QueueFrame(ws::Opcode opcode, std::string_view payload) {
   std::string frame;
-  AppendFrameHeader(&frame, opcode, payload.size());
+  ws::AppendFrameHeader(&frame, opcode, payload.size());
   frame.append(payload);
   queue_.Append(frame);
   loop_->FlushSoon(this);
@@ -144,7 +144,7 @@ void WsConnection::QueueFrame(Opcode opcode, std::string_view payload) {
 
 LiveConnection::Phase WsConnection::QueueEnd(int code, std::string_view reason) {
   std::string frame;
-  AppendCloseFrame(&frame, code, reason);
+  ws::AppendCloseFrame(&frame, code, reason);
   queue_.Append(frame);
   return Phase::kClosing;
 }
@@ -161,7 +161,7 @@ void WsConnection::OnReadDeadline(DeadlineClass which) {
     case DeadlineClass::kSocketIdle:
       // A full socket has its own deadline, and what the client sent may be waiting unread.
       if (blocked()) return ArmRead(DeadlineClass::kSocketIdle);
-      QueueFrame(Opcode::kPing, {});
+      QueueFrame(ws::Opcode::kPing, {});
       return ArmRead(DeadlineClass::kSocketPong);
     case DeadlineClass::kSocketPong:
       // Its answer cannot come before it has read what is in the way.

@@ -6,12 +6,12 @@
 #include <string_view>
 
 #include "base/memory_share.h"
+#include "base/ws_frame.h"
 #include "server/live_connection.h"
-#include "server/ws_frame.h"
 
 namespace kalamdb::server {
 
-class WsConnection final : public LiveConnection, private MessageSink {
+class WsConnection final : public LiveConnection, private ws::MessageSink {
  public:
   // Takes over `socket`, sends `handshake`, and reads `rest` as the first frames.
   static void Begin(IoLoop* loop, Transport transport, const IpAddress& peer,
@@ -41,10 +41,10 @@ class WsConnection final : public LiveConnection, private MessageSink {
   bool OnPeerClose(int code, std::string_view reason) override;
 
   void Receive(char* bytes, size_t size);
-  void QueueFrame(Opcode opcode, std::string_view payload);
+  void QueueFrame(ws::Opcode opcode, std::string_view payload);
   void ArmForActivity();
 
-  MessageReader reader_;
+  ws::MessageReader reader_;
   std::unique_ptr<std::string> backlog_;  // bytes for its next turn
   MemoryShare memory_;                    // of a long message that is not complete
 };

@@ -1,18 +1,19 @@
-// Whatever a client sends as frames: no crash, no message beyond the limit, and the same outcome
-// however it is cut.
+// Whatever a client or a server sends as frames: no crash, no message beyond the limit, and the same
+// outcome however it is cut.
 #include <cstdint>
 #include <cstdlib>
 #include <string>
 
-#include "server/ws_frame.h"
+#include "base/ws_frame.h"
 
 namespace {
 
-using kalamdb::server::MessageReader;
+using kalamdb::ws::MessageReader;
+using kalamdb::ws::Sender;
 
 constexpr uint64_t kLimit = 512;
 
-class Events final : public kalamdb::server::MessageSink {
+class Events final : public kalamdb::ws::MessageSink {
  public:
   bool OnMessage(bool binary, std::string_view message) override {
     if (message.size() > kLimit) std::abort();
@@ -20,7 +21,7 @@ class Events final : public kalamdb::server::MessageSink {
   }
   bool OnOversized() override { return Add('o', {}); }
   bool OnPing(std::string_view payload) override {
-    if (payload.size() > kalamdb::server::kMaxControlPayload) std::abort();
+    if (payload.size() > kalamdb::ws::kMaxControlPayload) std::abort();
     return Add('p', payload);
   }
   bool OnPong() override { return Add('q', {}); }
@@ -40,8 +41,8 @@ class Events final : public kalamdb::server::MessageSink {
   bool ended = false;
 };
 
-std::string Run(std::string bytes, size_t step) {
-  MessageReader reader(kLimit);
+std::string Run(Sender sender, std::string bytes, size_t step) {
+  MessageReader reader(sender, kLimit);
   Events events;
   for (size_t at = 0; at < bytes.size() && !events.ended; at += step) {
     const int code = reader.Feed(bytes.data() + at, std::min(step, bytes.size() - at), &events);
@@ -58,6 +59,8 @@ std::string Run(std::string bytes, size_t step) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size < 2) return 0;
   const std::string bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
-  if (Run(bytes, bytes.size()) != Run(bytes, 1 + data[0])) std::abort();
+  for (const Sender sender : {Sender::kClient, Sender::kServer}) {
+    if (Run(sender, bytes, bytes.size()) != Run(sender, bytes, 1 + data[0])) std::abort();
+  }
   return 0;
 }

@@ -1,5 +1,5 @@
 // Frames against the examples of RFC 6455, 5.7, and against servers that break the rules.
-#include "client/ws_frame.h"
+#include "client/ws_reader.h"
 
 #include <gtest/gtest.h>
 
@@ -14,14 +14,14 @@ std::string Bytes(std::initializer_list<int> values) {
 
 TEST(WsFrame, MasksAsTheStandardShows) {
   std::string out;
-  AppendClientFrame(&out, WsOpcode::kText, "Hello", 0x37fa213d);
+  ws::AppendMaskedFrame(&out, ws::Opcode::kText, "Hello", 0x37fa213d);
   EXPECT_EQ(out, Bytes({0x81, 0x85, 0x37, 0xfa, 0x21, 0x3d, 0x7f, 0x9f, 0x4d, 0x51, 0x58}));
 }
 
 TEST(WsFrame, WritesAllThreeFormsOfLength) {
   for (const size_t size : {size_t{125}, size_t{126}, size_t{65535}, size_t{65536}}) {
     std::string out;
-    AppendClientFrame(&out, WsOpcode::kBinary, std::string(size, 'x'), 0);
+    ws::AppendMaskedFrame(&out, ws::Opcode::kBinary, std::string(size, 'x'), 0);
     const size_t header = size < 126 ? 2 : size <= 65535 ? 4 : 10;
     EXPECT_EQ(out.size(), header + 4 + size);
     EXPECT_EQ(static_cast<uint8_t>(out[1]) & 0x7f, size < 126 ? size : size <= 65535 ? 126u : 127u);
@@ -34,17 +34,18 @@ TEST(WsReader, ReassemblesFragmentsAroundAPingInAnyPieces) {
   for (size_t piece = 1; piece <= stream.size(); ++piece) {
     WsReader reader;
     for (size_t at = 0; at < stream.size(); at += piece) {
-      ASSERT_TRUE(reader.Feed(std::string_view(stream).substr(at, piece)).ok());
+      std::string part = stream.substr(at, piece);
+      ASSERT_TRUE(reader.Feed(part).ok());
     }
     WsMessage m;
     ASSERT_TRUE(reader.Next(&m));
-    EXPECT_EQ(m.opcode, WsOpcode::kPing);
+    EXPECT_EQ(m.opcode, ws::Opcode::kPing);
     EXPECT_EQ(m.payload, "hi");
     ASSERT_TRUE(reader.Next(&m));
-    EXPECT_EQ(m.opcode, WsOpcode::kText);
+    EXPECT_EQ(m.opcode, ws::Opcode::kText);
     EXPECT_EQ(m.payload, "Hello");
     ASSERT_TRUE(reader.Next(&m));
-    EXPECT_EQ(m.opcode, WsOpcode::kBinary);
+    EXPECT_EQ(m.opcode, ws::Opcode::kBinary);
     EXPECT_EQ(m.payload.size(), 1u);
     EXPECT_FALSE(reader.Next(&m));
   }
@@ -76,7 +77,7 @@ TEST(WsReader, RefusesServersThatBreakTheRules) {
       Bytes({0x81, 127, 0x80, 0, 0, 0, 0, 0, 0, 0}),  // absurd length
       Bytes({0x81, 127, 0, 0, 0, 0, 0x10, 0, 0, 0}),  // over the limit
   };
-  for (const std::string& bytes : cases) {
+  for (std::string bytes : cases) {
     WsReader reader;
     EXPECT_FALSE(reader.Feed(bytes).ok()) << static_cast<int>(bytes[0]);
   }

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/memory_share.h"
+#include "base/ws_frame.h"
 #include "server/client_address.h"
 #include "server/deadlines.h"
 #include "server/file_budget.h"
@@ -11,7 +12,6 @@
 #include "server/rate_limiter.h"
 #include "server/request_parser.h"
 #include "server/response.h"
-#include "server/ws_frame.h"
 
 namespace kalamdb::server {
 namespace {
@@ -340,7 +340,7 @@ TEST(Rfc3339, WritesMillisecondsOnlyWhenThereAreSome) {
 
 TEST(CloseFrame, IsCutAtACharacter) {
   std::string frame;
-  AppendCloseFrame(&frame, 1011, std::string(122, 'a') + "\u00e9");
+  ws::AppendCloseFrame(&frame, 1011, std::string(122, 'a') + "\u00e9");
   EXPECT_EQ(frame.size(), 2 + 2 + 122U);
 }
 

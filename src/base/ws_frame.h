@@ -1,5 +1,5 @@
-// WebSocket frames (RFC 6455 section 5) without extensions: reading the client's, writing the
-// server's.
+// WebSocket frames (RFC 6455 section 5) without extensions: the one codec of the server and of
+// the client library.
 //
 //   0               1               2 ..
 //   F R R R opcode  M length:7      [length:16 | length:64] [masking key:32] payload
@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-namespace kalamdb::server {
+namespace kalamdb::ws {
 
 enum class Opcode : uint8_t {
   kContinuation = 0,
@@ -24,6 +24,8 @@ enum class Opcode : uint8_t {
   kPong = 10,
 };
 
+enum class Sender : uint8_t { kClient, kServer };
+
 // Close codes that the codec itself answers with.
 inline constexpr int kProtocolError = 1002;
 inline constexpr int kBadPayload = 1007;
@@ -31,7 +33,12 @@ inline constexpr size_t kMaxControlPayload = 125;
 
 // Appends the header of an unmasked, unfragmented frame.
 void AppendFrameHeader(std::string* out, Opcode opcode, uint64_t payload_size);
-// Appends a Close frame; the reason is cut at a character boundary within 123 bytes.
+// Appends one whole frame of a client.
+void AppendMaskedFrame(std::string* out, Opcode opcode, std::string_view payload, uint32_t mask);
+// The payload of a Close frame. It is empty for `code` 0. The reason is cut at a character boundary
+// within 123 bytes.
+std::string ClosePayload(int code, std::string_view reason);
+// Appends an unmasked Close frame.
 void AppendCloseFrame(std::string* out, int code, std::string_view reason);
 
 // What a MessageReader finds. The views end with the call. Returning false stops the reader.
@@ -52,7 +59,7 @@ class MessageSink {
 // Reassembles messages from bytes that come in any portions. Between messages it holds no memory.
 class MessageReader {
  public:
-  explicit MessageReader(uint64_t max_message);
+  MessageReader(Sender sender, uint64_t max_message);
   ~MessageReader();
   MessageReader(const MessageReader&) = delete;
   MessageReader& operator=(const MessageReader&) = delete;
@@ -64,6 +71,8 @@ class MessageReader {
   void set_max_message(uint64_t bytes) { max_message_ = bytes; }
   // Of a message that is not complete.
   [[nodiscard]] size_t held() const;
+  // Whether it is in the middle of a message that is over the limit.
+  [[nodiscard]] bool skipping() const;
 
  private:
   struct State;
@@ -72,6 +81,7 @@ class MessageReader {
 
   uint64_t max_message_;
   std::unique_ptr<State> state_;  // only in the middle of a message or frame
+  const Sender sender_;
 };
 
-}  // namespace kalamdb::server
+}  // namespace kalamdb::ws

@@ -1,12 +1,13 @@
 // The frame codec.
-#include "server/ws_frame.h"
+#include "base/ws_frame.h"
 
+#include <algorithm>
 #include <cstring>
 
 #include "base/characters.h"
 #include "base/json_text.h"
 
-namespace kalamdb::server {
+namespace kalamdb::ws {
 
 namespace {
 
@@ -28,9 +29,9 @@ size_t HeaderSize(unsigned char second) {
 }
 
 // The two first bytes say enough to refuse the frame. 0, or a close code.
-int CheckHeader(const unsigned char* h, bool in_message) {
+int CheckHeader(const unsigned char* h, Sender sender, bool in_message) {
   if ((h[0] & 0x70U) != 0) return kProtocolError;  // no extension was negotiated
-  if ((h[1] & 0x80U) == 0) return kProtocolError;  // clients mask
+  if (((h[1] & 0x80U) != 0) != (sender == Sender::kClient)) return kProtocolError;  // clients mask
   const unsigned opcode = h[0] & 0x0FU;
   if (opcode >= 8) {
     if (opcode > 10) return kProtocolError;
@@ -54,11 +55,12 @@ bool ParseHeader(const unsigned char* h, FrameHeader* out) {
     // The shortest form is mandatory, the top bit must be clear.
     if (out->length < least || (out->length >> 63) != 0) return false;
   }
-  std::memcpy(out->mask, p, 4);
+  if ((h[1] & 0x80U) != 0) std::memcpy(out->mask, p, 4);
   return true;
 }
 
-void Unmask(char* data, size_t n, const unsigned char* mask, uint64_t offset) {
+// Masks and unmasks. `offset`: of `data` in the payload.
+void ApplyMask(char* data, size_t n, const unsigned char* mask, uint64_t offset) {
   unsigned char turned[8];
   for (size_t i = 0; i < 8; ++i) turned[i] = mask[(offset + i) & 3];
   uint64_t wide;
@@ -95,14 +97,28 @@ void AppendFrameHeader(std::string* out, Opcode opcode, uint64_t payload_size) {
   for (int i = bytes - 1; i >= 0; --i) out->push_back(static_cast<char>(payload_size >> (8 * i)));
 }
 
+void AppendMaskedFrame(std::string* out, Opcode opcode, std::string_view payload, uint32_t mask) {
+  const size_t begin = out->size();
+  AppendFrameHeader(out, opcode, payload.size());
+  (*out)[begin + 1] = static_cast<char>((*out)[begin + 1] | 0x80);
+  unsigned char key[4];
+  for (int i = 0; i < 4; ++i) key[i] = static_cast<unsigned char>(mask >> (24 - 8 * i));
+  out->append(reinterpret_cast<const char*>(key), sizeof key);
+  out->append(payload);
+  ApplyMask(out->data() + out->size() - payload.size(), payload.size(), key, 0);
+}
+
+std::string ClosePayload(int code, std::string_view reason) {
+  if (code == 0) return {};
+  std::string payload{static_cast<char>(code >> 8), static_cast<char>(code)};
+  payload += CutAtCharacter(reason, kMaxControlPayload - 2);
+  return payload;
+}
+
 void AppendCloseFrame(std::string* out, int code, std::string_view reason) {
-  if (code == 0) return AppendFrameHeader(out, Opcode::kClose, 0);
-  constexpr size_t kMaxReason = kMaxControlPayload - 2;
-  const size_t n = CutAtCharacter(reason, kMaxReason).size();
-  AppendFrameHeader(out, Opcode::kClose, n + 2);
-  out->push_back(static_cast<char>(code >> 8));
-  out->push_back(static_cast<char>(code));
-  out->append(reason.substr(0, n));
+  const std::string payload = ClosePayload(code, reason);
+  AppendFrameHeader(out, Opcode::kClose, payload.size());
+  out->append(payload);
 }
 
 struct MessageReader::State {
@@ -120,10 +136,15 @@ struct MessageReader::State {
   [[nodiscard]] bool at_rest() const { return !in_frame && !in_message && header_have == 0; }
 };
 
-MessageReader::MessageReader(uint64_t max_message) : max_message_(max_message) {}
+MessageReader::MessageReader(Sender sender, uint64_t max_message)
+    : max_message_(max_message), sender_(sender) {}
 MessageReader::~MessageReader() = default;
 
 size_t MessageReader::held() const { return state_ == nullptr ? 0 : state_->message.capacity(); }
+
+bool MessageReader::skipping() const {
+  return state_ != nullptr && state_->in_message && state_->oversized;
+}
 
 int MessageReader::Feed(char* bytes, size_t size, MessageSink* sink) {
   if (state_) {
@@ -146,7 +167,7 @@ int MessageReader::Run(State* s, char* bytes, size_t size, MessageSink* sink) {
         s->header[s->header_have++] = static_cast<unsigned char>(bytes[at++]);
       }
       if (s->header_have < 2) return 0;
-      if (const int code = CheckHeader(s->header, s->in_message)) return code;
+      if (const int code = CheckHeader(s->header, sender_, s->in_message)) return code;
       const size_t need = HeaderSize(s->header[1]);
       while (s->header_have < need && at < size) {
         s->header[s->header_have++] = static_cast<unsigned char>(bytes[at++]);
@@ -175,7 +196,8 @@ int MessageReader::Run(State* s, char* bytes, size_t size, MessageSink* sink) {
     char* part = bytes + at;
     const bool control = IsControl(s->frame.opcode);
     const bool skip = !control && s->oversized;
-    if (n > 0 && !skip) Unmask(part, n, s->frame.mask, s->payload_done);
+    if (n > 0 && !skip && sender_ == Sender::kClient)
+      ApplyMask(part, n, s->frame.mask, s->payload_done);
     at += n;
     s->payload_done += n;
     const bool complete = s->payload_done == s->frame.length;
@@ -237,4 +259,4 @@ int MessageReader::FinishFrame(State* s, std::string_view payload, MessageSink* 
   return 0;
 }
 
-}  // namespace kalamdb::server
+}  // namespace kalamdb::ws
