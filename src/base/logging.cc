@@ -11,6 +11,7 @@
 #include <fstream>
 #include <utility>
 
+#include "base/descriptors.h"
 #include "base/json_text.h"
 
 namespace kalamdb {
@@ -39,14 +40,6 @@ uint64_t BytesOf(int fd) {
   return fstat(fd, &file) == 0 ? static_cast<uint64_t>(file.st_size) : 0;
 }
 
-void WriteOrDrop(int fd, std::string_view text) {
-  while (!text.empty()) {
-    ssize_t n = ::write(fd, text.data(), text.size());
-    if (n <= 0) return;  // a log that cannot be written must not stop the server
-    text.remove_prefix(static_cast<size_t>(n));
-  }
-}
-
 // Whoever reads the console may have stopped: then nothing is shown, for the log waits for nobody.
 // What can take anything takes a page at once.
 void Show(int fd, std::string_view text) {
@@ -54,7 +47,7 @@ void Show(int fd, std::string_view text) {
   for (size_t at = 0; at < text.size(); at += kPage) {
     pollfd ready{fd, POLLOUT, 0};
     if (::poll(&ready, 1, 0) != 1 || (ready.revents & POLLOUT) == 0) return;
-    WriteOrDrop(fd, text.substr(at, kPage));
+    WriteAll(fd, text.substr(at, kPage));
   }
 }
 
@@ -193,7 +186,7 @@ void Logger::AppendToFile(std::string_view line) {
     bytes_ = BytesOf(fd_);  // somebody else may have cut it
     if (bytes_ + line.size() > most_bytes_) BeginNewFile();
   }
-  WriteOrDrop(fd_, line);
+  WriteAll(fd_, line);  // a log that cannot be written must not stop the server
   bytes_ += line.size();
 }
 

@@ -33,6 +33,9 @@ std::string_view DuckdbSpelling(const FunctionInfo& function, int args);
 // decide.
 std::optional<DataType> FixedResult(std::string_view name);
 
+// Whether `name` is a REGEXP_ function that takes a number as `argument` (from 0) of `count`.
+bool RegexTakesNumber(std::string_view name, size_t count, size_t argument);
+
 // Functions and operators that take JSON out of JSON.
 bool TakesJson(std::string_view name);
 

@@ -3,6 +3,7 @@
 
 #include "base/ascii.h"
 #include "base/json_text.h"
+#include "expr/functions.h"
 #include "expr/regex_pattern.h"
 #include "expr/utf8.h"
 
@@ -43,13 +44,18 @@ DataType ResultOf(std::string_view name) {
 
 // What each argument means, one letter for each: t text, p pattern, r replacement, f flags, and the
 // numbers s start, n which match, e whether its end is asked for, g which group.
-std::string_view MeaningsOf(std::string_view name, std::span<const ExprPtr> args) {
+std::string_view MeaningsOf(std::string_view name, size_t count, bool fourth_is_number) {
   if (name == "regexp_count") return "tpsf";
   if (name == "regexp_instr") return "tpsnefg";
   if (name == "regexp_substr") return "tpsnfg";
   if (name != "regexp_replace") return "tpf";
-  const bool counts = args.size() > 4 || (args.size() == 4 && IsInteger(args[3]->type().kind));
-  return counts ? "tprsnf" : "tprf";
+  return count > 4 || fourth_is_number ? "tprsnf" : "tprf";
+}
+std::string_view MeaningsOf(std::string_view name, std::span<const ExprPtr> args) {
+  return MeaningsOf(name, args.size(), args.size() > 3 && IsInteger(args[3]->type().kind));
+}
+bool MeansNumber(char meaning) {
+  return std::string_view("sneg").find(meaning) != std::string_view::npos;
 }
 
 struct RegexArguments {
@@ -301,11 +307,16 @@ class RegexFunctionNode final : public Operation {
 
 }  // namespace
 
+bool RegexTakesNumber(std::string_view name, size_t count, size_t argument) {
+  const std::string_view meanings = MeaningsOf(name, count, /*fourth_is_number=*/false);
+  return argument < meanings.size() && MeansNumber(meanings[argument]);
+}
+
 Result<ExprPtr> MakeRegexFunction(std::string_view name, std::vector<ExprPtr> args) {
   const std::string_view meanings = MeaningsOf(name, args);
   for (size_t i = 0; i < args.size(); ++i) {
     const TypeKind kind = args[i]->type().kind;
-    const bool number = std::string_view("sneg").find(meanings[i]) != std::string_view::npos;
+    const bool number = MeansNumber(meanings[i]);
     if (number ? IsInteger(kind) : IsTextual(kind)) continue;
     if (number && !IsTextual(kind) && !IsBareNull(*args[i])) {
       return InvalidSql(fmt::format("argument {} of {} must be a whole number", i + 1, name));

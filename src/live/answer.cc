@@ -7,6 +7,7 @@
 #include <unordered_set>
 
 #include "base/bytes.h"
+#include "query/aggregate.h"
 
 namespace kalamdb::live {
 namespace {
@@ -164,8 +165,7 @@ Status AnswerBuilder::Row(std::span<const Datum> cells) {
   AnswerRow& row = answer_->rows.emplace_back();
   for (size_t i = 0; i < cells.size(); ++i) {
     Datum cell = masked_[i] && !cells[i].null ? Datum::Text("***") : cells[i];
-    // -0 and 0 are one key, whichever of them an engine met first.
-    if (answer_->columns[i].key && !cell.null && IsFloating(cell.kind) && cell.d == 0) cell.d = 0;
+    if (answer_->columns[i].key) cell = query::ShownKey(cell);
     if (bytes_ + row.cells.size() + (cell.has_bytes() ? cell.text().size() : 0) > kMaxAnswerBytes) {
       return AnswerTooLarge();
     }

@@ -38,6 +38,13 @@ class AggregateBinder final : public AggregateCollector {
 // Whether an aggregate call (not a window) occurs in `ast`, subqueries aside.
 bool ContainsAggregate(const sql::Expr& ast);
 
+// The value that a group or the key of an answer shows. -0 and 0 are one key and show as 0,
+// whichever of them came first.
+inline Datum ShownKey(Datum d) {
+  if (!d.null && IsFloating(d.kind) && d.d == 0) d.d = 0;
+  return d;
+}
+
 // Appends bytes that are equal for equal values of one type. `d` is not NULL.
 void AppendDistinctKey(const Datum& d, std::string* out);
 

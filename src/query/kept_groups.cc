@@ -36,8 +36,7 @@ Result<KeptGroups::Groups::iterator> KeptGroups::GroupOf(expr::EvalFrame& frame)
   KDB_RETURN_IF_ERROR(EvalEach(plan_->keys, frame, &values_));
   key_.clear();
   for (Datum& value : values_) {
-    // The group of -0 and 0 outlives the row that began it.
-    if (!value.null && IsFloating(value.kind) && value.d == 0) value.d = 0;
+    value = ShownKey(value);
     AppendVarint(&key_, value.null ? 0 : value.has_bytes() ? value.text().size() + 1 : 1);
     if (!value.null) AppendDistinctKey(value, &key_);
   }

@@ -23,10 +23,7 @@ bool IsOneOf(std::string_view name, std::initializer_list<std::string_view> name
 // Whether this argument of the function is a length, a position or the like.
 bool TakesCount(const sql::Expr& call, size_t argument) {
   const std::string_view function = call.name;
-  if (function == "regexp_count") return argument == 2;
-  if (function == "regexp_instr") return argument >= 2 && argument != 5;
-  if (function == "regexp_substr") return argument >= 2 && argument != 4;
-  if (function == "regexp_replace") return call.args.size() > 4 && (argument == 3 || argument == 4);
+  if (expr::RegexTakesNumber(function, call.args.size(), argument)) return true;
   if (IsOneOf(function, {"generate_series", "ntile", "chr", "make_date"})) return true;
   if (IsOneOf(function, {"substr", "substring"})) return argument > 0;
   if (function == "split_part") return argument == 2;
