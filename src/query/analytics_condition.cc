@@ -199,14 +199,11 @@ bool SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
   if (target == nullptr || target->renamed) return false;
   ScanSource& source = statement_.scans[static_cast<size_t>(scan)];
   bool mentions_deleted = false;
-  BindScope bind;
+  BindScope bind = BindScope::Of(options_);
   bind.schema = &source.schema();
   bind.ns = target->ns;
   bind.table = target->table;
   if (target->aliased) bind.alias = target->alias;
-  bind.params = options_.params;
-  bind.default_ns = options_.default_ns;
-  bind.work = options_.work;
   bind.mentions_deleted = &mentions_deleted;
   // What the row engine does not take is left to DuckDB, which also reports what is wrong with it.
   Result<expr::ExprPtr> bound = BindExpr(conjunct, bind);

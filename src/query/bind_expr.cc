@@ -1,6 +1,7 @@
 // Expressions: syntax tree -> bound tree of src/expr.
 #include "expr/functions.h"
 #include "query/expr_binder.h"
+#include "query/select.h"
 #include "types/convert.h"
 
 namespace kalamdb::query {
@@ -138,6 +139,14 @@ Status UnknownColumn(std::string_view written, const BindScope& scope) {
     message += '.';
   }
   return {ErrorCode::kColumnNotFound, std::move(message)};
+}
+
+BindScope BindScope::Of(const PlanOptions& options) {
+  BindScope scope;
+  scope.params = options.params;
+  scope.default_ns = options.default_ns;
+  scope.work = options.work;
+  return scope;
 }
 
 Result<ExprPtr> BindExpr(const sql::Expr& ast, const BindScope& scope) {

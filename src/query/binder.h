@@ -11,6 +11,7 @@
 namespace kalamdb::query {
 
 struct BindScope;
+struct PlanOptions;
 
 // Binds what only some expressions may have: look-ups in other tables.
 class OuterBinder {
@@ -35,6 +36,15 @@ struct BindScope {
   // Set when an expression names _deleted: tombstones are then not hidden.
   bool* mentions_deleted = nullptr;
   OuterBinder* outer = nullptr;  // null: no subqueries, and no names of others
+
+  // For the expressions of a statement, without columns. `options` outlives the scope.
+  static BindScope Of(const PlanOptions& options);
+  // Allows the columns of a stored table.
+  void SetTable(const catalog::TableInfo& info) {
+    schema = info.schema.get();
+    ns = info.ns;
+    table = info.name;
+  }
 };
 
 // Of a WorkMeter: to bind what a table keeps, its checks and policies, or the expressions of its

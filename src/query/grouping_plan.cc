@@ -1,11 +1,11 @@
 // Which grouped queries can be kept row by row, and what their clauses mean for one group.
 #include <algorithm>
 
-#include "base/ascii.h"
 #include "expr/functions.h"
 #include "query/clone_ast.h"
 #include "query/kept_groups.h"
 #include "query/row_rules.h"
+#include "query/table_select.h"
 
 namespace kalamdb::query {
 namespace {
@@ -31,7 +31,9 @@ class GroupingPlanner final : public AggregateCollector {
       : select_(select),
         sources_(sources),
         options_(options),
-        work_(sources.stop, kUnitsToBindGrouping, ErrorCode::kNeedsAnalytics) {}
+        work_(sources.stop, kUnitsToBindGrouping, ErrorCode::kNeedsAnalytics) {
+    scope_.work = &work_;
+  }
 
   Result<GroupingPlanPtr> Plan(std::span<const size_t> key_outputs) {
     KDB_RETURN_IF_ERROR(BindFrom());
@@ -40,7 +42,7 @@ class GroupingPlanner final : public AggregateCollector {
     for (const sql::SelectItem& item : select_.items) {
       KDB_ASSIGN_OR_RETURN(expr::ExprPtr bound, BindOverGroup(*item.expr));
       ResultColumn& column = plan_->columns.emplace_back();
-      column.name = item.alias.empty() ? DefaultColumnName(*item.expr) : item.alias;
+      column.name = OutputName(item);
       column.type = OutputType(*item.expr, bound->type());
       plan_->outputs.push_back(std::move(bound));
     }
@@ -70,11 +72,9 @@ class GroupingPlanner final : public AggregateCollector {
         !select_.windows.empty() || select_.with_ties || select_.from.size() != 1) {
       return NotKept();
     }
-    const sql::TableRef& ref = *select_.from[0];
-    if (ref.kind != sql::TableRef::Kind::kTable || !ref.column_aliases.empty()) return NotKept();
-    KDB_ASSIGN_OR_RETURN(
-        const TableLookup from,
-        FindReadable(sources_, ref.schema, ref.table, options_.default_ns, options_.reader));
+    if (!IsPlainTable(*select_.from[0])) return NotKept();
+    KDB_ASSIGN_OR_RETURN(const TableLookup from,
+                         BindFromTable(*select_.from[0], sources_, options_, &scope_));
     // Events expire without a change, and what policies say of a former row is not known.
     if (from.table == nullptr || from.table->kind == TableKind::kStream ||
         IsSubject(*from.table, options_.reader)) {
@@ -84,27 +84,15 @@ class GroupingPlanner final : public AggregateCollector {
       if (IsSecretColumn(column.name)) return NotKept();
     }
     plan_->scan.table = from.table;
-    scope_.schema = from.table->schema.get();
-    scope_.ns = from.table->ns;
-    scope_.table = ref.table;
-    scope_.alias = ref.alias;
-    scope_.default_ns = options_.default_ns;
-    scope_.work = &work_;
     return {};
   }
 
   Status BindWhere() {
     ScanSpec& scan = plan_->scan;
-    if (select_.where != nullptr) {
-      BindScope scope = scope_;
-      scope.mentions_deleted = &scan.include_deleted;
-      KDB_ASSIGN_OR_RETURN(scan.predicate, BindExpr(*select_.where, scope));
-      if (scan.include_deleted || scan.predicate->type().kind != TypeKind::kBoolean) {
-        return NotKept();
-      }
-    }
-    scan.path = ChooseAccessPath(*scan.table, scan.predicate, false);
-    return {};
+    KDB_RETURN_IF_ERROR(BindScanPredicate(select_.where.get(), scope_, &scan));
+    const bool plain =
+        scan.predicate == nullptr || scan.predicate->type().kind == TypeKind::kBoolean;
+    return plain && !scan.include_deleted ? Status() : NotKept();
   }
 
   Status BindKey(size_t output) {
@@ -146,26 +134,13 @@ class GroupingPlanner final : public AggregateCollector {
     return ExprBinder(scope_, this).Bind(*marked);
   }
 
-  // An output by position, an output by name, or any expression.
-  Result<expr::ExprPtr> BindOrderExpr(const sql::Expr& ast) {
-    if (ast.kind == sql::ExprKind::kLiteral) {
-      const uint64_t position = WrittenCount(ast).value_or(0);
-      if (position < 1 || position > plan_->outputs.size()) return NotKept();
-      return plan_->outputs[position - 1];
-    }
-    expr::ExprPtr named;
-    const bool is_name = ast.kind == sql::ExprKind::kColumn && ast.path.size() == 1;
-    for (size_t i = 0; is_name && i < plan_->outputs.size(); ++i) {
-      if (AsciiLower(plan_->columns[i].name) != ast.path[0]) continue;
-      if (named != nullptr) return NotKept();
-      named = plan_->outputs[i];
-    }
-    if (named != nullptr) return named;
-    return BindOverGroup(ast);
-  }
-
   Status BindOrder(const sql::OrderItem& item) {
-    KDB_ASSIGN_OR_RETURN(expr::ExprPtr bound, BindOrderExpr(*item.expr));
+    KDB_ASSIGN_OR_RETURN(expr::ExprPtr bound,
+                         FindOrderOutput(*item.expr, plan_->columns,
+                                         [this](size_t i) { return plan_->outputs[i]; }));
+    if (bound == nullptr) {
+      KDB_ASSIGN_OR_RETURN(bound, BindOverGroup(*item.expr));
+    }
     if (!IsComparable(bound->type().kind, bound->type().kind)) return NotKept();
     plan_->order.push_back(std::move(bound));
     plan_->sort_keys.push_back(SortKey::Of(item));
@@ -184,7 +159,7 @@ class GroupingPlanner final : public AggregateCollector {
   const Sources& sources_;
   const PlanOptions& options_;
   WorkMeter work_;
-  BindScope scope_;
+  BindScope scope_ = BindScope::Of(options_);
   AggregateBinder aggregates_{scope_};
   std::vector<std::string> fingerprints_;  // of the keys
   std::shared_ptr<GroupingPlan> plan_ = std::make_shared<GroupingPlan>();

@@ -83,9 +83,7 @@ Status BindIndexTerms(catalog::TableInfo* table) {
                  "the expressions of the table's indexes are too large");
   BindScope scope;
   scope.work = &work;
-  scope.schema = table->schema.get();
-  scope.ns = table->ns;
-  scope.table = table->name;
+  scope.SetTable(*table);
   Status first;
   const auto attempt = [&first](const std::string& owner, catalog::IndexTerm* term,
                                 const auto& bind) {

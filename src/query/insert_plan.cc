@@ -445,12 +445,7 @@ class InsertPlanner {
     KDB_RETURN_IF_ERROR(BindColumns());
     KDB_RETURN_IF_ERROR(BindSource());
     KDB_RETURN_IF_ERROR(CheckIdentities());
-    scope_.schema = plan_->table_->schema.get();
-    scope_.ns = plan_->table_->ns;
-    scope_.table = plan_->table_->name;
-    scope_.params = options_.params;
-    scope_.default_ns = options_.default_ns;
-    scope_.work = options_.work;
+    scope_.SetTable(*plan_->table_);
     KDB_RETURN_IF_ERROR(BindOnConflict());
     if (!insert_.returning.empty()) {
       KDB_ASSIGN_OR_RETURN(plan_->returning_,
@@ -542,10 +537,7 @@ class InsertPlanner {
   }
 
   Status BindValues(const sql::Select& source) {
-    BindScope scope;
-    scope.params = options_.params;
-    scope.default_ns = options_.default_ns;
-    scope.work = options_.work;
+    const BindScope scope = BindScope::Of(options_);
     KDB_RETURN_IF_ERROR(FitWidth(source.values[0].size()));
     plan_->values_.reserve(source.values.size());
     for (const std::vector<sql::ExprPtr>& row : source.values) {
@@ -654,7 +646,7 @@ class InsertPlanner {
   AnalyticalEngine* analytics_;
   const PlanOptions& options_;
   std::shared_ptr<InsertPlan> plan_;
-  BindScope scope_;
+  BindScope scope_ = BindScope::Of(options_);
 };
 
 Result<DmlPlanPtr> PlanInsert(const sql::Insert& insert, const Sources& sources,

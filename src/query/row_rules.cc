@@ -76,9 +76,7 @@ Result<std::shared_ptr<const RowRules>> RowRules::Compile(const Sources& sources
                  "the checks and policies of the table are too large");
   BindScope scope;
   scope.work = &work;
-  scope.schema = table.schema.get();
-  scope.ns = table.ns;
-  scope.table = table.name;
+  scope.SetTable(table);
   for (const catalog::CheckInfo& check : table.checks) {
     const std::string text =
         check.column.empty() ? check.text : sql::ConditionOn(check.text, check.column);

@@ -2,21 +2,11 @@
 // with kNeedsAnalytics.
 #include "query/ranking.h"
 #include "query/row_plan.h"
+#include "query/table_select.h"
 
 namespace kalamdb::query {
 
 using expr::ExprPtr;
-
-namespace {
-
-// Aliases keep their case, references are lower case.
-bool IsAlias(std::string_view alias, std::string_view lower) {
-  return alias.size() == lower.size() &&
-         std::equal(alias.begin(), alias.end(), lower.begin(),
-                    [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a + 32 : a) == b; });
-}
-
-}  // namespace
 
 class RowPlanner {
  public:
@@ -30,7 +20,7 @@ class RowPlanner {
   Result<SelectPlanPtr> Plan() {
     KDB_RETURN_IF_ERROR(CheckShape());
     KDB_RETURN_IF_ERROR(BindFrom());
-    KDB_RETURN_IF_ERROR(BindWhere());
+    KDB_RETURN_IF_ERROR(BindScanPredicate(select_.where.get(), scope_, &plan_->scan_));
     KDB_RETURN_IF_ERROR(BindItems());
     KDB_RETURN_IF_ERROR(BindOrder());
     KDB_RETURN_IF_ERROR(BindCount(select_.limit.get(), &plan_->limit_));
@@ -52,49 +42,17 @@ class RowPlanner {
         select_.from.size() > 1) {
       return NeedsAnalytics("more than one table, or grouping");
     }
-    if (select_.from.size() == 1) {
-      const sql::TableRef& ref = *select_.from[0];
-      if (ref.kind != sql::TableRef::Kind::kTable || !ref.column_aliases.empty()) {
-        return NeedsAnalytics("joins, subqueries and table functions");
-      }
+    if (select_.from.size() == 1 && !IsPlainTable(*select_.from[0])) {
+      return NeedsAnalytics("joins, subqueries and table functions");
     }
     return Status::Ok();
   }
 
   Status BindFrom() {
-    scope_.params = options_.params;
-    scope_.default_ns = options_.default_ns;
-    scope_.work = options_.work;
     if (select_.from.empty()) return Status::Ok();
-    const sql::TableRef& ref = *select_.from[0];
-    KDB_ASSIGN_OR_RETURN(plan_->from_, FindReadable(plan_->sources_, ref.schema, ref.table,
-                                                    options_.default_ns, options_.reader)
-                                           .At(ref.location));
-    const TableLookup& from = plan_->from_;
-    plan_->scan_.table = from.table;
-    scope_.schema = from.table ? from.table->schema.get() : from.virtual_table->schema().get();
-    scope_.ns = from.table ? std::string_view(from.table->ns) : from.virtual_table->ns();
-    // The name as it was written: a table may have aliases.
-    scope_.table = ref.table;
-    scope_.alias = ref.alias;
-    return Status::Ok();
-  }
-
-  Status BindWhere() {
-    ScanSpec& scan = plan_->scan_;
-    if (select_.where != nullptr) {
-      scope_.mentions_deleted = &scan.include_deleted;
-      KDB_ASSIGN_OR_RETURN(scan.predicate, ExprBinder(scope_).Bind(*select_.where));
-      scope_.mentions_deleted = nullptr;
-      const TypeKind kind = scan.predicate->type().kind;
-      if (kind != TypeKind::kBoolean && kind != TypeKind::kNull) {
-        return InvalidSql(fmt::format("WHERE needs a boolean expression, not {}",
-                                      SqlTypeName(scan.predicate->type())));
-      }
-    }
-    if (scan.table != nullptr) {
-      scan.path = ChooseAccessPath(*scan.table, scan.predicate, scan.include_deleted);
-    }
+    KDB_ASSIGN_OR_RETURN(plan_->from_,
+                         BindFromTable(*select_.from[0], plan_->sources_, options_, &scope_));
+    plan_->scan_.table = plan_->from_.table;
     return Status::Ok();
   }
 
@@ -113,7 +71,7 @@ class RowPlanner {
         continue;
       }
       KDB_ASSIGN_OR_RETURN(ExprPtr bound, binder.Bind(*item.expr));
-      AddOutput(std::move(bound), item.alias.empty() ? DefaultColumnName(*item.expr) : item.alias);
+      AddOutput(std::move(bound), OutputName(item));
       ResultColumn& column = plan_->columns_.back();
       column.type = OutputType(*item.expr, column.type);
     }
@@ -187,29 +145,10 @@ class RowPlanner {
   // An ORDER BY item means, in this order: an output by position, an output by name, any
   // expression.
   Result<ExprPtr> BindOrderItem(const sql::Expr& ast) {
-    if (ast.kind == sql::ExprKind::kLiteral && !ast.value.null() &&
-        IsInteger(ast.value.datum().kind)) {
-      const int64_t position = ast.value.datum().i;
-      if (position < 1 || static_cast<uint64_t>(position) > plan_->outputs_.size()) {
-        return InvalidSql(fmt::format("ORDER BY position {} is not in select list", position));
-      }
-      return plan_->outputs_[static_cast<size_t>(position) - 1].expr;
-    }
-    if (ast.kind == sql::ExprKind::kLiteral) return InvalidSql("non-integer constant in ORDER BY");
-    if (ast.kind == sql::ExprKind::kColumn && ast.path.size() == 1) {
-      ExprPtr named;
-      for (size_t i = 0; i < plan_->outputs_.size(); ++i) {
-        if (!IsAlias(plan_->columns_[i].name, ast.path[0])) continue;
-        const ExprPtr& output = plan_->outputs_[i].expr;
-        if (named != nullptr &&
-            !(named->node() == expr::Node::kColumn && output->node() == expr::Node::kColumn &&
-              named->index() == output->index())) {
-          return InvalidSql(fmt::format("ORDER BY \"{}\" is ambiguous", ast.path[0]));
-        }
-        named = output;
-      }
-      if (named != nullptr) return named;
-    }
+    KDB_ASSIGN_OR_RETURN(ExprPtr output, FindOrderOutput(ast, plan_->columns_, [this](size_t i) {
+                           return plan_->outputs_[i].expr;
+                         }));
+    if (output != nullptr) return output;
     return ExprBinder(scope_).Bind(ast);
   }
 
@@ -336,10 +275,7 @@ class RowPlanner {
 
   Status BindCount(const sql::Expr* ast, ExprPtr* out) {
     if (ast == nullptr) return Status::Ok();
-    BindScope scope;
-    scope.params = options_.params;
-    scope.default_ns = options_.default_ns;
-    scope.work = options_.work;
+    const BindScope scope = BindScope::Of(options_);
     KDB_ASSIGN_OR_RETURN(ExprPtr bound, BindExpr(*ast, scope));
     KDB_ASSIGN_OR_RETURN(*out, expr::MakeCast(std::move(bound), DataType::Of(TypeKind::kBigInt)));
     return Status::Ok();
@@ -363,7 +299,7 @@ class RowPlanner {
   const sql::Select& select_;
   const PlanOptions& options_;
   std::shared_ptr<RowPlan> plan_;
-  BindScope scope_;
+  BindScope scope_ = BindScope::Of(options_);
 };
 
 Result<SelectPlanPtr> PlanRowSelect(const sql::Select& select, const Sources& sources,

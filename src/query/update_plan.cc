@@ -430,13 +430,8 @@ class SelectionPlanner {
                                                    : "DELETE requires a WHERE clause");
     if (s.where == nullptr) return missing;
     plan_->joined_ = !s.from.empty();
-    scope_.schema = info.schema.get();
-    scope_.ns = info.ns;
-    scope_.table = info.name;
+    scope_.SetTable(info);
     scope_.alias = s.alias;
-    scope_.params = options_.params;
-    scope_.default_ns = options_.default_ns;
-    scope_.work = options_.work;
 
     Result<ExprPtr> predicate =
         plan_->joined_ ? NeedsAnalytics("other tables") : ExprBinder(scope_).Bind(*s.where);
@@ -585,7 +580,7 @@ class SelectionPlanner {
   AnalyticalEngine* analytics_;
   const PlanOptions& options_;
   std::shared_ptr<RowSelectionPlan> plan_;
-  BindScope scope_;
+  BindScope scope_ = BindScope::Of(options_);
 };
 
 Result<DmlPlanPtr> PlanUpdate(const sql::Update& update, const Sources& sources,

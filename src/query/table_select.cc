@@ -1,0 +1,81 @@
+// See table_select.h.
+#include "query/table_select.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace kalamdb::query {
+
+using expr::ExprPtr;
+
+namespace {
+
+// Aliases keep their case, references are lower case.
+bool IsAlias(std::string_view alias, std::string_view lower) {
+  return alias.size() == lower.size() &&
+         std::equal(alias.begin(), alias.end(), lower.begin(),
+                    [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a + 32 : a) == b; });
+}
+
+}  // namespace
+
+Result<TableLookup> BindFromTable(const sql::TableRef& ref, const Sources& sources,
+                                  const PlanOptions& options, BindScope* scope) {
+  KDB_ASSIGN_OR_RETURN(TableLookup from, FindReadable(sources, ref.schema, ref.table,
+                                                      options.default_ns, options.reader)
+                                             .At(ref.location));
+  scope->schema = from.table ? from.table->schema.get() : from.virtual_table->schema().get();
+  scope->ns = from.table ? std::string_view(from.table->ns) : from.virtual_table->ns();
+  // The name as it was written: a table may have aliases.
+  scope->table = ref.table;
+  scope->alias = ref.alias;
+  return from;
+}
+
+Status BindScanPredicate(const sql::Expr* where, BindScope scope, ScanSpec* scan) {
+  if (where != nullptr) {
+    scope.mentions_deleted = &scan->include_deleted;
+    KDB_ASSIGN_OR_RETURN(scan->predicate, BindExpr(*where, scope));
+    const DataType& type = scan->predicate->type();
+    if (type.kind != TypeKind::kBoolean && type.kind != TypeKind::kNull) {
+      return InvalidSql(fmt::format("WHERE needs a boolean expression, not {}", SqlTypeName(type)));
+    }
+  }
+  if (scan->table != nullptr) {
+    scan->path = ChooseAccessPath(*scan->table, scan->predicate, scan->include_deleted);
+  }
+  return Status::Ok();
+}
+
+std::string OutputName(const sql::SelectItem& item) {
+  return item.alias.empty() ? DefaultColumnName(*item.expr) : item.alias;
+}
+
+Result<ExprPtr> FindOrderOutput(const sql::Expr& ast, const std::vector<ResultColumn>& columns,
+                                const std::function<ExprPtr(size_t)>& output) {
+  if (ast.kind == sql::ExprKind::kLiteral && !ast.value.null() &&
+      IsInteger(ast.value.datum().kind)) {
+    const int64_t position = ast.value.datum().i;
+    if (position < 1 || static_cast<uint64_t>(position) > columns.size()) {
+      return InvalidSql(fmt::format("ORDER BY position {} is not in select list", position));
+    }
+    return output(static_cast<size_t>(position) - 1);
+  }
+  if (ast.kind == sql::ExprKind::kLiteral) return InvalidSql("non-integer constant in ORDER BY");
+  ExprPtr named;
+  if (ast.kind != sql::ExprKind::kColumn || ast.path.size() != 1) return named;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (!IsAlias(columns[i].name, ast.path[0])) continue;
+    const ExprPtr next = output(i);
+    if (named != nullptr &&
+        !(named->node() == expr::Node::kColumn && next->node() == expr::Node::kColumn &&
+          named->index() == next->index())) {
+      return InvalidSql(fmt::format("ORDER BY \"{}\" is ambiguous", ast.path[0]));
+    }
+    named = next;
+  }
+  return named;
+}
+
+}  // namespace kalamdb::query
