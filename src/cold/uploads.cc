@@ -116,6 +116,15 @@ Status Uploads::Remove(const Upload& upload, catalog::MetaChange* change) const 
   return Commit(change, false);
 }
 
+Status Uploads::RemoveParts(std::span<const std::string> prefixes,
+                            std::unique_lock<TurnMutex>* working, const StopToken& stop) {
+  if (working->mutex() != nullptr) working->unlock();
+  for (const std::string& prefix : prefixes) KDB_RETURN_IF_ERROR(RemoveFiles(prefix, stop));
+  if (working->mutex() != nullptr) working->lock();
+  for (const std::string& prefix : prefixes) KDB_RETURN_IF_ERROR(RemoveRest(prefix, stop));
+  return {};
+}
+
 Status Uploads::RemoveFiles(std::string_view prefix, const StopToken& stop) {
   catalog::MetaChange change;
   std::string scope;
@@ -129,7 +138,7 @@ Status Uploads::RemoveFiles(std::string_view prefix, const StopToken& stop) {
   return Commit(&change, true);
 }
 
-Status Uploads::RemoveAll(std::string_view prefix, const StopToken& stop) {
+Status Uploads::RemoveRest(std::string_view prefix, const StopToken& stop) {
   catalog::MetaChange change;
   std::optional<Upload> last;
   // The files are deleted before their directory, because an object store limits its listings.

@@ -15,6 +15,7 @@
 
 #include "base/id_source.h"
 #include "cold/storages.h"
+#include "cold/turn_mutex.h"
 #include "cold/upload_record.h"
 #include "jobs/jobs.h"
 #include "shard/executor.h"
@@ -56,14 +57,13 @@ class Uploads {
   // Schedules the cleanup job. Call it after a note about a file or a dropped column was written
   // (catalog/meta_keys.h). Does not block.
   void CollectSoon();
-  // These two clean up after a table or an account that is gone: the parts whose scope begins with
-  // `prefix`. They may be called again after a failure.
-  // RemoveFiles does the slow work and needs no lock. It deletes all files but the first of each
-  // part, by which RemoveAll finds the part's directory.
-  Status RemoveFiles(std::string_view prefix, const StopToken& stop);
-  // RemoveAll deletes the remaining files and their directories. Segments lie there too, so the
-  // caller holds FlushJobs::working.
-  Status RemoveAll(std::string_view prefix, const StopToken& stop);
+  // Cleans up after tables or an account that are gone: deletes the files and directories of the
+  // parts whose scope begins with one of `prefixes`. It may be called again after a failure.
+  // `working` holds FlushJobs::working, if there are flushes: so a backup that began earlier has
+  // ended, and later ones do not copy these files. The lock is released during the slow part of the
+  // work, and is held again on success.
+  Status RemoveParts(std::span<const std::string> prefixes, std::unique_lock<TurnMutex>* working,
+                     const StopToken& stop);
 
  private:
   // A note, and the file that no row named when it was read.
@@ -80,6 +80,11 @@ class Uploads {
     Status failed;
   };
 
+  // Does the slow work and needs no lock. It deletes all files but the first of each part, by which
+  // RemoveRest finds the part's directory.
+  Status RemoveFiles(std::string_view prefix, const StopToken& stop);
+  // Deletes the remaining files and their directories. It needs the lock: segments lie there too.
+  Status RemoveRest(std::string_view prefix, const StopToken& stop);
   Result<uint64_t> NextNumber(std::string_view scope) const;
   [[nodiscard]] bool IsHeld(int64_t id);
   Result<jobs::RecurringOutcome> Collect(const StopToken& stop);

@@ -26,14 +26,9 @@ constexpr int kRetries = 2000;
 Status EraseFiles(const EngineDeps& deps, const shard::OwnerEraser& eraser,
                   std::unique_lock<cold::TurnMutex>* working, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const std::vector<std::string> scopes, eraser.Scopes());
-  // Deleting uploads may take long, so flushes go on meanwhile.
-  if (working->mutex() != nullptr) working->unlock();
+  if (deps.uploads != nullptr)
+    KDB_RETURN_IF_ERROR(deps.uploads->RemoveParts(scopes, working, stop));
   for (const std::string& scope : scopes) {
-    if (deps.uploads != nullptr) KDB_RETURN_IF_ERROR(deps.uploads->RemoveFiles(scope, stop));
-  }
-  if (working->mutex() != nullptr) working->lock();
-  for (const std::string& scope : scopes) {
-    if (deps.uploads != nullptr) KDB_RETURN_IF_ERROR(deps.uploads->RemoveAll(scope, stop));
     KDB_RETURN_IF_ERROR(cold::RemoveSegments(*deps.sources.store, deps.sources.storages,
                                              deps.executor, scope, storage::PrefixEnd(scope)));
   }

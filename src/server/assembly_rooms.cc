@@ -61,16 +61,9 @@ Status Assembly::Impl::OpenJobs() {
   const auto remove_files = [this](TableId first, TableId last, const StopToken& stop) {
     std::unique_lock<cold::TurnMutex> working;
     if (flush_jobs != nullptr) working = std::unique_lock(*flush_jobs->working());
-    // A backup that began before the drop has ended now, and later ones do not copy these uploads.
-    // Deleting them may take long, so flushes go on meanwhile.
-    if (working.mutex() != nullptr) working.unlock();
-    for (TableId id = first; id <= last; ++id) {
-      KDB_RETURN_IF_ERROR(uploads->RemoveFiles(storage::TablePrefix(id), stop));
-    }
-    if (working.mutex() != nullptr) working.lock();
-    for (TableId id = first; id <= last; ++id) {
-      KDB_RETURN_IF_ERROR(uploads->RemoveAll(storage::TablePrefix(id), stop));
-    }
+    std::vector<std::string> tables;
+    for (TableId id = first; id <= last; ++id) tables.push_back(storage::TablePrefix(id));
+    KDB_RETURN_IF_ERROR(uploads->RemoveParts(tables, &working, stop));
     return cold::RemoveSegments(*store, storages.get(), executor.get(), storage::TablePrefix(first),
                                 storage::TablePrefix(last + 1));
   };
