@@ -2,11 +2,11 @@
 #include "cli/mcp_command.h"
 
 #include <fmt/format.h>
-#include <sys/resource.h>
 
 #include <csignal>
 #include <cstdlib>
 
+#include "base/process_memory.h"
 #include "cli/connect.h"
 #include "cli/terminal.h"
 #include "cli/version.h"
@@ -86,10 +86,7 @@ Status ServeCallers(const Options& options, mcp::Service* service) {
       Tell("tokens travel unencrypted; put a proxy with TLS in front");
   };
   // Its bounds allow more descriptors than the usual 1024.
-  if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
-    files.rlim_cur = files.rlim_max;
-    setrlimit(RLIMIT_NOFILE, &files);
-  }
+  RaiseOpenFileLimit();
   SignalQueue signals({SIGINT, SIGTERM});
   Status status = mcp::ServeHttp(service, http, signals.fd());
   while (signals.Take() != 0) {

@@ -1,27 +1,19 @@
 // The addresses that HTTP requests come from, and a throttle for those that send bad tokens.
 #pragma once
 
-#include <sys/socket.h>
-
 #include <map>
 #include <mutex>
 #include <string>
 #include <string_view>
 
+#include "base/ip_address.h"
 #include "client/timeouts.h"
 
 namespace kalamdb::mcp {
 
-struct CallerAddress {
-  std::string text;
-  std::string network;  // bounds count by this: an IPv4 address, or the /64 of an IPv6 address
-  bool loopback = false;
-
-  static CallerAddress Of(const sockaddr_storage& peer);
-  // The caller behind this peer. Only a proxy on this machine is believed: it puts the caller at the
-  // end of X-Forwarded-For.
-  [[nodiscard]] CallerAddress Behind(std::string_view forwarded_for) const;
-};
+// The caller behind a peer. Only a proxy on this machine is believed: it puts the caller at the end
+// of X-Forwarded-For.
+IpAddress CallerBehind(const IpAddress& peer, std::string_view forwarded_for);
 
 // A network may send kBurst tokens that the database refuses, and then one a second. Thread-safe.
 class TokenThrottle {

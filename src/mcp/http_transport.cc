@@ -83,15 +83,16 @@ bool HeadersMatch(const IncomingRequest& request, const Message& message) {
 
 class Connection {
  public:
-  Connection(Shared* shared, int fd, CallerAddress peer)
-      : shared_(*shared), fd_(fd), peer_(std::move(peer)), socket_(client::Socket::Adopt(fd)) {}
+  Connection(Shared* shared, int fd, const IpAddress& peer)
+      : shared_(*shared), fd_(fd), peer_(peer), socket_(client::Socket::Adopt(fd)) {}
 
   // False: the peer's address has too many connections. A peer on this machine may be a proxy for
   // all users, so only its connections without a token are bounded.
   bool Admit() {
-    if (!peer_.loopback) of_address_ = shared_.addresses.Take(peer_.network);
-    waiting_ = shared_.strangers.Take(peer_.network);
-    return waiting_ != nullptr && (peer_.loopback || of_address_ != nullptr);
+    const std::string network = peer_.Network().ToString();
+    if (!peer_.loopback()) of_address_ = shared_.addresses.Take(network);
+    waiting_ = shared_.strangers.Take(network);
+    return waiting_ != nullptr && (peer_.loopback() || of_address_ != nullptr);
   }
 
   void Serve() {
@@ -238,11 +239,12 @@ class Connection {
       return Unauthorized("Send an access token of the database as Authorization: Bearer.");
     }
     token_ = client::Trim(header.substr(kScheme.size()));
-    const CallerAddress caller = peer_.Behind(request_.Header("x-forwarded-for"));
-    if (!shared_.throttle.Allows(caller.network)) {
+    const IpAddress caller = CallerBehind(peer_, request_.Header("x-forwarded-for"));
+    const std::string network = caller.Network().ToString();
+    if (!shared_.throttle.Allows(network)) {
       return {ErrorCode::kTooMany, "Too many tokens from your address were refused."};
     }
-    forwarded_ = caller.loopback ? "" : fmt::format("X-Forwarded-For: {}\r\n", caller.text);
+    forwarded_ = caller.loopback() ? "" : fmt::format("X-Forwarded-For: {}\r\n", caller.ToString());
     client::HttpRequest ask;
     ask.headers = forwarded_;
     ask.path = "/v1/api/auth/me";
@@ -255,7 +257,7 @@ class Connection {
                                           ? client::ObjectMember(document->get_object(), "user")
                                           : nullptr;
     if (user == nullptr) {
-      shared_.throttle.CountRefusal(caller.network);
+      shared_.throttle.CountRefusal(network);
       const bool refused = answer.status == 401 || answer.status == 403;
       return {refused ? ErrorCode::kUnauthorized : ErrorCode::kUnavailable,
               client::ErrorText(answer.body)};
@@ -367,7 +369,7 @@ class Connection {
 
   Shared& shared_;
   const int fd_;
-  const CallerAddress peer_;
+  const IpAddress peer_;
   client::Socket socket_;
   // The slots are declared after the socket, so they are free before the peer sees it close.
   Quota::Slot of_address_;
@@ -423,7 +425,8 @@ Status ServeHttp(Service* service, const HttpOptions& options, int stop) {
       if (errno != EAGAIN) PauseUntil(client::In(std::chrono::milliseconds(100)), stop);
       continue;
     }
-    const auto connection = std::make_shared<Connection>(&shared, fd, CallerAddress::Of(peer));
+    const auto connection =
+        std::make_shared<Connection>(&shared, fd, IpAddress::FromSockaddr(peer));
     if (!connection->Admit() || !threads.Start([connection] { connection->Serve(); })) {
       connection->Refuse(503, "Too many connections.", RpcCode::kInternalError);
     }

@@ -1,83 +1,11 @@
-// Parsing addresses and applying the proxy rules.
+// The rules for proxies.
 #include "server/client_address.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
+#include <fmt/format.h>
 
-#include "base/json_text.h"
+#include <algorithm>
 
 namespace kalamdb::server {
-
-std::optional<IpAddress> IpAddress::Parse(std::string_view text) {
-  char buffer[INET6_ADDRSTRLEN];
-  if (text.empty() || text.size() >= sizeof buffer) return std::nullopt;
-  std::memcpy(buffer, text.data(), text.size());
-  buffer[text.size()] = '\0';
-  if (std::strlen(buffer) != text.size()) return std::nullopt;
-  IpAddress a;
-  if (inet_pton(AF_INET, buffer, a.bytes.data()) == 1) {
-    a.family = 4;
-    return a;
-  }
-  sockaddr_storage storage{};
-  auto* v6 = reinterpret_cast<sockaddr_in6*>(&storage);
-  v6->sin6_family = AF_INET6;
-  if (inet_pton(AF_INET6, buffer, &v6->sin6_addr) != 1) return std::nullopt;
-  return FromSockaddr(storage);
-}
-
-IpAddress IpAddress::FromSockaddr(const sockaddr_storage& address) {
-  IpAddress a;
-  if (address.ss_family == AF_INET) {
-    a.family = 4;
-    std::memcpy(a.bytes.data(), &reinterpret_cast<const sockaddr_in*>(&address)->sin_addr, 4);
-  } else if (address.ss_family == AF_INET6) {
-    const in6_addr& v6 = reinterpret_cast<const sockaddr_in6*>(&address)->sin6_addr;
-    if (IN6_IS_ADDR_V4MAPPED(&v6)) {
-      a.family = 4;
-      std::memcpy(a.bytes.data(), v6.s6_addr + 12, 4);
-    } else {
-      a.family = 6;
-      std::memcpy(a.bytes.data(), v6.s6_addr, 16);
-    }
-  }
-  return a;
-}
-
-bool IpAddress::loopback() const {
-  if (family == 4) return bytes[0] == 127;
-  if (family != 6) return false;
-  for (size_t i = 0; i < 15; ++i) {
-    if (bytes[i] != 0) return false;
-  }
-  return bytes[15] == 1;
-}
-
-IpAddress IpAddress::Network() const {
-  IpAddress network = *this;
-  if (family == 6) std::fill(network.bytes.begin() + 8, network.bytes.end(), 0);
-  return network;
-}
-
-std::string IpAddress::ToString() const {
-  if (!known()) return {};
-  if (family == 4) {  // of most requests; inet_ntop takes ten times as long
-    std::string text;
-    for (size_t i = 0; i < 4; ++i) {
-      if (i > 0) text += '.';
-      AppendInteger(&text, bytes[i]);
-    }
-    return text;
-  }
-  char buffer[INET6_ADDRSTRLEN];
-  return inet_ntop(AF_INET6, bytes.data(), buffer, sizeof buffer) ? std::string(buffer)
-                                                                  : std::string();
-}
-
-size_t IpAddressHash::operator()(const IpAddress& a) const {
-  return std::hash<std::string_view>()(
-      std::string_view(reinterpret_cast<const char*>(a.bytes.data()), a.family == 4 ? 4 : 16));
-}
 
 Result<ProxyRules> ProxyRules::Parse(const std::vector<std::string>& ranges) {
   ProxyRules rules;

@@ -1,40 +1,17 @@
 // Who a request comes from: the peer's address, or what a trusted proxy says.
 #pragma once
 
-#include <sys/socket.h>
-
-#include <array>
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/ip_address.h"
 #include "base/status.h"
 #include "config/ip_range.h"
 #include "server/request.h"
 
 namespace kalamdb::server {
-
-// An IPv4 or IPv6 address; IPv4-mapped IPv6 counts as IPv4.
-struct IpAddress {
-  std::array<unsigned char, 16> bytes{};
-  uint8_t family = 0;  // 4, 6, or 0: unknown
-
-  static std::optional<IpAddress> Parse(std::string_view text);
-  static IpAddress FromSockaddr(const sockaddr_storage& address);
-  [[nodiscard]] bool known() const { return family != 0; }
-  [[nodiscard]] bool loopback() const;
-  [[nodiscard]] std::string ToString() const;  // empty when unknown
-  // Whoever shares it counts as one client, wherever addresses are counted, limited or banned: an
-  // IPv6 client owns a whole /64.
-  [[nodiscard]] IpAddress Network() const;
-  friend bool operator==(const IpAddress& a, const IpAddress& b) = default;
-};
-
-struct IpAddressHash {
-  size_t operator()(const IpAddress& a) const;
-};
 
 struct ClientAddress {
   IpAddress address;   // of the client; where that cannot be told, of the peer

@@ -30,8 +30,9 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   constexpr size_t kMaxBody = 512;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   ReadMessage(bytes);
-  const kalamdb::mcp::CallerAddress proxy{"::1", "::", true};
-  if (proxy.Behind(bytes).text.find_first_of("\r\n") != std::string::npos) std::abort();
+  const kalamdb::IpAddress caller =
+      kalamdb::mcp::CallerBehind(*kalamdb::IpAddress::Parse("::1"), bytes);
+  if (caller.ToString().find_first_of("\r\n") != std::string::npos) std::abort();
   static_cast<void>(
       kalamdb::client::ParseSqlReply(200, kalamdb::mcp::CloseAfterLastRow(bytes)).ok());
   RequestReader reader(kMaxBody);

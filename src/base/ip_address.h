@@ -1,0 +1,34 @@
+// The address of a peer, for the server and for `kalam mcp`.
+#pragma once
+
+#include <sys/socket.h>
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace kalamdb {
+
+// An IPv4 or IPv6 address; IPv4-mapped IPv6 counts as IPv4.
+struct IpAddress {
+  std::array<unsigned char, 16> bytes{};
+  uint8_t family = 0;  // 4, 6, or 0: unknown
+
+  static std::optional<IpAddress> Parse(std::string_view text);
+  static IpAddress FromSockaddr(const sockaddr_storage& address);
+  [[nodiscard]] bool known() const { return family != 0; }
+  [[nodiscard]] bool loopback() const;
+  [[nodiscard]] std::string ToString() const;  // empty when unknown
+  // Whoever shares it counts as one client, wherever addresses are counted, limited or banned: an
+  // IPv6 client owns a whole /64.
+  [[nodiscard]] IpAddress Network() const;
+  friend bool operator==(const IpAddress& a, const IpAddress& b) = default;
+};
+
+struct IpAddressHash {
+  size_t operator()(const IpAddress& a) const;
+};
+
+}  // namespace kalamdb
