@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/error_words.h"
 #include "cli/progress_line.h"
 #include "cli/terminal.h"
 #include "cli/user_files.h"
@@ -29,8 +30,6 @@ namespace {
 // A request holds at most so much, or one row; the server takes 1 MiB of SQL.
 constexpr size_t kBatchRows = 500;
 constexpr size_t kBatchBytes = 256u << 10;
-// The server names this setting when it refuses a statement for the number of its writes.
-constexpr std::string_view kTooManyWrites = "execution.max_user_writes";
 // Of a file that is read as a whole.
 constexpr uint64_t kMaxJsonFileBytes = 256u << 20;
 constexpr std::string_view kStandardInput = "/dev/stdin";
@@ -276,7 +275,8 @@ class Batch {
       const bool may_repeat = count > 1 && context_->transaction.empty();
       KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, Execute(context_, InsertOf(count)));
       const Status status = reply.ToStatus();
-      if (may_repeat && status.message().find(kTooManyWrites) != std::string_view::npos) {
+      if (may_repeat &&
+          status.message().find(error_words::kTooManyWrites) != std::string_view::npos) {
         most_rows_ = count / 2;
         continue;
       }

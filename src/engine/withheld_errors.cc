@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "base/error_words.h"
+
 namespace kalamdb::engine {
 
 namespace {
@@ -56,7 +58,9 @@ std::string_view WithoutValues(std::string_view message) {
 std::string_view WithheldAs(const Status& status, Role reader) {
   if (IsAdmin(reader)) return {};
   // The same for tables that there are not and for those that are none of the reader's business.
-  if (IsUnknownTable(status)) return "Table not found, or not yours to read";
+  static constexpr std::string_view kNoSuchTable = "Table not found, or not yours to read";
+  static_assert(kNoSuchTable.starts_with(error_words::kUnknownTable));
+  if (IsUnknownTable(status)) return kNoSuchTable;
   switch (status.code()) {
     case ErrorCode::kExecution:
       return IsAboutColumnsOrKeys(status.message()) ? std::string_view()

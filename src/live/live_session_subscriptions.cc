@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/error_words.h"
 #include "live/live_session.h"
 
 namespace kalamdb::live {
@@ -114,8 +115,8 @@ void LiveSession::FinishSubscribe(ClientMessage message, SubscriptionQueryPtr qu
     return;
   }
   if (needs_answer && message.options && message.options->last_rows) {
-    refuse("UNSUPPORTED",
-           "Invalid operation: last_rows is for the rows of one table; use ORDER BY and LIMIT");
+    refuse("UNSUPPORTED", fmt::format("Invalid operation: {}; use ORDER BY and LIMIT",
+                                      error_words::kLastRowsOfAnswer));
     return;
   }
   if (!replaces && subscriptions_.size() >= kMaxSubscriptionsPerConnection) {

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/bytes.h"
+#include "base/error_words.h"
 #include "client/json.h"
 
 namespace kalamdb::mcp {
@@ -124,7 +125,7 @@ Result<Answer> Account::RunWith(const std::string& token, const Statement& state
   const Status refusal = answer.reply.ToStatus();
   // The server has no code of its own for an unknown table, only these words (docs/http.md). They
   // choose the error code of a resource and nothing else.
-  if (!refusal.message().starts_with("Table not found")) return refusal;
+  if (!refusal.message().starts_with(error_words::kUnknownTable)) return refusal;
   return Status(ErrorCode::kTableNotFound, refusal.message());
 }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/error_words.h"
 #include "client/cell_text.h"
 #include "client/json.h"
 #include "client/system_columns.h"
@@ -115,7 +116,8 @@ Status Follower::Receive(client::Deadline deadline) {
       return {};
     case Kind::kError:
       // The server refuses this option, which the caller never gave, for a query that it runs anew.
-      if (event.code == "UNSUPPORTED" && event.message.find("last_rows") != std::string::npos) {
+      if (event.code == "UNSUPPORTED" &&
+          event.message.find(error_words::kLastRowsOfAnswer) != std::string::npos) {
         return ExecutionError(kWhatIsFollowed);
       }
       if (event.code != "RESUME_TOO_OLD") return ExecutionError(event.message);

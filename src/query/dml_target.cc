@@ -1,6 +1,7 @@
 // See dml_target.h.
 #include "query/dml_target.h"
 
+#include "base/error_words.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "query/expr_binder.h"
@@ -204,8 +205,8 @@ void BringColdRow(const catalog::TableInfo& table, const RowView& row, bool dele
 Status TooManyWrites(uint64_t most) {
   return InvalidOperation(
       fmt::format("An ordinary account changes at most {} rows and index entries at once, since "
-                  "everybody waits for them (execution.max_user_writes): take fewer rows",
-                  most));
+                  "everybody waits for them ({}): take fewer rows",
+                  most, error_words::kTooManyWrites));
 }
 
 namespace {

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/error_words.h"
 #include "base/json_text.h"
 #include "engine/withheld_errors.h"
 #include "sql/lexer.h"
@@ -19,6 +20,8 @@ struct ErrorClass {
 
 ErrorClass ClassOf(ErrorCode code) {
   constexpr std::string_view kExecution = "SQL_EXECUTION_ERROR";
+  constexpr std::string_view kUnknownTable = "Table not found: ";
+  static_assert(kUnknownTable.starts_with(error_words::kUnknownTable));
   switch (code) {
     case ErrorCode::kInvalidInput:
       return {400, "INVALID_INPUT", ""};
@@ -51,7 +54,7 @@ ErrorClass ClassOf(ErrorCode code) {
     case ErrorCode::kNotFound:
       return {400, kExecution, "Not found: "};
     case ErrorCode::kTableNotFound:
-      return {400, kExecution, "Table not found: "};
+      return {400, kExecution, kUnknownTable};
     case ErrorCode::kColumnNotFound:
       return {400, kExecution, "Invalid operation: Schema error: "};
     case ErrorCode::kSystemColumn:

@@ -1,0 +1,16 @@
+// Words in messages by which our own clients recognise an error that has no code of its own on the
+// wire. The server and the clients both use these constants, so that they cannot drift apart.
+#pragma once
+
+#include <string_view>
+
+namespace kalamdb::error_words {
+
+// Begins the message of kTableNotFound.
+inline constexpr std::string_view kUnknownTable = "Table not found";
+// Is in the refusal of a statement that writes too many rows at once.
+inline constexpr std::string_view kTooManyWrites = "execution.max_user_writes";
+// Is in the refusal of `last_rows` for a live query that the server runs again after each change.
+inline constexpr std::string_view kLastRowsOfAnswer = "last_rows is for the rows of one table";
+
+}  // namespace kalamdb::error_words
