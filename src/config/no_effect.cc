@@ -18,7 +18,7 @@ struct NoEffect {
 constexpr NoEffect kNoEffect[] = {
     {"server.api_version", "routes always begin with /v1"},
     {"server.enable_http2", "only HTTP/1.1 is served"},
-    {"server.ui_path", "this build has no Admin UI"},
+    {"server.ui_path", "the page is part of the program, at /ui"},
     {"storage.rocksdb.disable_wal", "the write-ahead log is always on"},
     {"storage.rocksdb.compact_on_startup", "compaction runs by itself"},
     {"storage.rocksdb.cf_profiles.", "memtables have fixed bounds of 1, 4 and 2 MiB"},
@@ -47,7 +47,7 @@ constexpr NoEffect kNoEffect[] = {
     {"security.cors.allow_private_network", "no answer asks for it"},
     {"files.staging_path", "uploads wait in tmp/ of storage.data_path"},
     {"logging.targets.", "logging.level is the level of every target"},
-    {"rpc_tls.enabled", "this build has no cluster"},
+    {"rpc_tls.enabled", "nodes reach each other at cluster.api_addr, with the TLS of the server"},
     {"shutdown.flush.timeout", "jobs end with the server, and go on when it starts again"},
 };
 

@@ -447,7 +447,7 @@ void Delivery::Deliver(Subscription& s, int64_t seq, const SharedBytes& body) {
         FallBehind(s, seq - 1);
         return;
       }
-      outbox_->NoteCommit(loop_->commit_in_hand());
+      outbox_->NoteCommit(loop_->current_commit_micros());
       SendChange(s, body);
       s.delivered = seq;
   }

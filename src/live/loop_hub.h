@@ -44,7 +44,7 @@ class LoopHub final : public ChangeSink {
   // Somebody waits for a worker: whoever else needs one is told together with them.
   [[nodiscard]] bool awaits_worker() const { return awaits_worker_; }
   // When what is being delivered was committed (monotonic clock); 0: nothing is.
-  [[nodiscard]] int64_t commit_in_hand() const {
+  [[nodiscard]] int64_t current_commit_micros() const {
     return current_ == nullptr ? 0 : current_->committed_micros;
   }
   void CountFallBehind() { ++hub_->fell_behind_; }

@@ -45,8 +45,8 @@ void AddServer(const ServerSection& c, Settings* s) {
 template <typename Profile>
 void AddProfile(const std::string& name, const Profile& profile, Settings* s) {
   const std::string prefix = "storage.rocksdb.cf_profiles." + name;
-  s->Add(prefix + ".write_buffer_size", profile.write_buffer_size, "Bytes of one memtable");
-  s->Add(prefix + ".max_write_buffers", profile.max_write_buffers, "Memtables at one time");
+  s->Add(prefix + ".write_buffer_size", profile.write_buffer_size, "Has no effect");
+  s->Add(prefix + ".max_write_buffers", profile.max_write_buffers, "Has no effect");
 }
 
 void AddStorage(const StorageSection& c, Settings* s) {
@@ -85,16 +85,14 @@ void AddLogging(const LoggingSection& c, Settings* s) {
 void AddMaintenance(const ServerConfig& c, Settings* s) {
   s->Add("storage.remote_cache_bytes", c.storage.remote_cache_bytes,
          "Bytes of files of object stores that are kept on this machine");
-  s->Add("flush.default_row_limit", c.flush.default_row_limit, "Rows that make a scope flush");
-  s->Add("flush.default_time_interval", c.flush.default_time_interval,
-         "Seconds that make a scope flush");
+  s->Add("flush.default_row_limit", c.flush.default_row_limit, "Has no effect");
+  s->Add("flush.default_time_interval", c.flush.default_time_interval, "Has no effect");
   s->Add("flush.check_interval_seconds", c.flush.check_interval_seconds,
          "Seconds between looks for scopes to flush");
   s->Add("flush.max_segments", c.flush.max_segments,
          "Segments of a scope beyond which they are merged");
-  s->Add("manifest_cache.max_entries", c.manifest_cache.max_entries, "Manifests kept in memory");
-  s->Add("manifest_cache.eviction_ttl_days", c.manifest_cache.eviction_ttl_days,
-         "Days that a manifest counts as fresh");
+  s->Add("manifest_cache.max_entries", c.manifest_cache.max_entries, "Has no effect");
+  s->Add("manifest_cache.eviction_ttl_days", c.manifest_cache.eviction_ttl_days, "Has no effect");
   s->Add("retention.default_deleted_retention_hours", c.retention.default_deleted_retention_hours,
          "Hours that tombstones are kept");
   s->Add("stream.default_ttl_seconds", c.stream.default_ttl_seconds, "Has no effect");
@@ -150,8 +148,7 @@ void AddRest(const ServerConfig& c, Settings* s) {
   s->Add("auth.min_password_length", c.auth.min_password_length, "Has no effect: 8");
   s->Add("jobs.max_concurrent", c.jobs.max_concurrent, "Jobs that run at one time");
   s->Add("jobs.max_retries", c.jobs.max_retries, "Tries of a job");
-  s->Add("jobs.wal_cleanup_interval_seconds", c.jobs.wal_cleanup_interval_seconds,
-         "Seconds between flushes of all memtables");
+  s->Add("jobs.wal_cleanup_interval_seconds", c.jobs.wal_cleanup_interval_seconds, "Has no effect");
   s->Add("execution.handler_timeout_seconds", c.execution.handler_timeout_seconds,
          "Seconds that one statement may run (0: no limit)");
   s->Add("execution.max_parameters", c.execution.max_parameters, "Has no effect: 50");
@@ -164,8 +161,7 @@ void AddRest(const ServerConfig& c, Settings* s) {
   s->Add("security.max_request_body_size", c.security.max_request_body_size, "Has no effect");
   s->Add("security.max_ws_message_size", c.security.max_ws_message_size,
          "Bytes of a WebSocket message");
-  s->Add("shutdown.flush.timeout", c.shutdown.flush_timeout,
-         "Seconds that shutdown waits for running jobs");
+  s->Add("shutdown.flush.timeout", c.shutdown.flush_timeout, "Has no effect");
 }
 
 Status FillSettings(const ScanContext& context, RowWriter& rows) {

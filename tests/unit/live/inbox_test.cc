@@ -53,10 +53,10 @@ TEST_F(InboxTest, DropsBeyondItsBoundAndMarksThePlaceOnce) {
 
 TEST_F(InboxTest, CountsASetThatIsBeingWorkedOff) {
   std::ignore = inbox_.Push(Set("a", 10 * kMiB));
-  const auto in_hand = std::get<shard::ChangeSetPtr>(*inbox_.Pop());
+  const auto popped = std::get<shard::ChangeSetPtr>(*inbox_.Pop());
   std::ignore = inbox_.Push(Set("b", 10 * kMiB));
   EXPECT_EQ(Drain(), "lost b ");
-  inbox_.Release(*in_hand);
+  inbox_.Release(*popped);
   std::ignore = inbox_.Push(Set("b", 10 * kMiB));
   EXPECT_EQ(Drain(), "b ");
 }
