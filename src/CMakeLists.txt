@@ -66,7 +66,7 @@ kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
 set_source_files_properties(auth/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 if(KDB_ANALYTICS)
   kdb_room(query DEPS sql cold vectors shard catalog EXCLUDE analytics_absent.cc
-           SELDOM "analytics_(aggregate|arithmetic|call|cast|condition|explain|expr|from|keys|scope|select)"
+           SELDOM "analytics_(aggregate|arithmetic|call|cast|condition|explain|expr|from|keys|outputs|scope|select|subquery)"
            clone_ast "duckdb_(database|library)" explanation expr_text grouping_plan "interval_.*" parameter_types
            row_explain vector_search view)
   # The C API's header only: the library is opened at run time, never linked.

@@ -1,15 +1,16 @@
 #include "catalog/catalog.h"
 
 #include <atomic>
-#include <deque>
 #include <map>
 
 #include "base/bytes.h"
 #include "catalog/meta_keys.h"
+#include "catalog/prepared_tables.h"
 #include "catalog/records.h"
 #include "catalog/schema_interner.h"
 #include "catalog/table_cache.h"
 #include "catalog/table_record.h"
+#include "catalog/table_writes.h"
 
 namespace kalamdb::catalog {
 namespace {
@@ -20,50 +21,6 @@ using storage::Family;
 constexpr size_t kMaxTableRecordBytes = 4 << 20;
 // How often a load may be overtaken by DDL statements before it gives up.
 constexpr int kMaxLoads = 32;
-
-struct Ids {
-  TableId first, last;
-};
-
-// Range deletes of whole tables, neighbours together: each costs later reads a little until it is
-// compacted away.
-void DeleteRows(std::vector<TableId> ids, storage::WriteBatch* batch) {
-  std::sort(ids.begin(), ids.end());
-  std::vector<Ids> ranges;
-  for (const TableId id : ids) {
-    if (!ranges.empty() && ranges.back().last + 1 == id) {
-      ranges.back().last = id;
-    } else {
-      ranges.push_back({id, id});
-    }
-  }
-  for (const Ids& r : ranges) {
-    const std::string begin = storage::TablePrefix(r.first);
-    const std::string end = storage::TablePrefix(r.last + 1);
-    batch->DeleteRange(Family::kRows, begin, end);
-    batch->DeleteRange(Family::kSeqs, begin, end);
-    batch->DeleteRange(Family::kMeta, HorizonKey(begin), HorizonKey(end));
-  }
-}
-
-void PutTableName(const TableInfo& table, storage::WriteBatch* batch) {
-  std::string id;
-  AppendBigEndian32(&id, table.id);
-  batch->Put(Family::kMeta, TableNameKey(table.ns, table.name), id);
-}
-
-// The highest id that was given out.
-void PutTableId(TableId id, storage::WriteBatch* batch) {
-  std::string counter;
-  AppendFixed<uint64_t>(&counter, id);
-  batch->Put(Family::kMeta, CounterKey(kTableIdCounter), counter);
-}
-
-void DeleteTable(const TableInfo& table, storage::WriteBatch* batch) {
-  batch->Delete(Family::kMeta, TableKey(table.id));
-  batch->Delete(Family::kMeta, TableNameKey(table.ns, table.name));
-  batch->Delete(Family::kMeta, RowCountKey(table.id));
-}
 
 // Makes the table a referrer of itself for those of `references` that stay within it.
 void AddOwnReferrers(const std::vector<ReferenceInfo>& references, TableInfo* table) {
@@ -113,16 +70,7 @@ struct Catalog::Impl {
   // Commit thread: the table that the one told of last took the place of; 0: none.
   TableId emptied = 0;
 
-  // What the last statements prepared, with its record: its commit needs no decoding, and makes the
-  // very table that the statement holds.
-  struct Prepared {
-    TablePtr table;
-    std::string record;
-  };
-  static constexpr size_t kMaxPrepared = 64, kMaxPreparedBytes = kMaxTableRecordBytes;
-  std::mutex prepared_mutex;
-  std::deque<Prepared> prepared;
-  size_t prepared_bytes = 0;  // of the records
+  PreparedTables prepared{kMaxTableRecordBytes};
 
   // IndexInfo::ready_moment of those that became ready since the process began.
   mutable std::mutex ready_mutex;
@@ -161,28 +109,8 @@ struct Catalog::Impl {
                                           table->qualified(), table->versions.size() - 1));
     }
     batch->Put(Family::kMeta, TableKey(table->id), record);
-    const std::lock_guard lock(prepared_mutex);
-    prepared_bytes += record.size();
-    prepared.push_back({table, std::move(record)});
-    while (prepared.size() > kMaxPrepared ||
-           (prepared.size() > 1 && prepared_bytes > kMaxPreparedBytes)) {
-      prepared_bytes -= prepared.front().record.size();
-      prepared.pop_front();
-    }
+    prepared.Add(table, std::move(record));
     return {};
-  }
-
-  // The prepared table if `record` is its own.
-  TablePtr TakePrepared(TableId id, std::string_view record) {
-    const std::lock_guard lock(prepared_mutex);
-    const auto found = std::find_if(prepared.begin(), prepared.end(), [&](const Prepared& p) {
-      return p.table->id == id && p.record == record;
-    });
-    if (found == prepared.end()) return nullptr;
-    TablePtr table = std::move(found->table);
-    prepared_bytes -= record.size();
-    prepared.erase(found);
-    return table;
   }
 
   // Null: the record cannot be read.
@@ -295,7 +223,7 @@ void Catalog::OnRecordChanged(const MetaRecordChange& change) {
   if (old == nullptr && change.before) old = impl_->Decode(id, *change.before);
   TablePtr current;
   if (change.after) {
-    current = impl_->TakePrepared(id, *change.after);
+    current = impl_->prepared.Take(id, *change.after);
     if (current == nullptr) current = impl_->Decode(id, *change.after);
     if (old != nullptr && current != nullptr && NoteNewIndexes(*old, *current)) {
       current = impl_->Decode(id, *change.after);

@@ -3,10 +3,12 @@
 // values are literals written here or bound. Internal to the analytical engine.
 //
 //   analytics_select.cc     SELECT, VALUES, set operations, WITH, GROUP BY, ORDER BY, LIMIT
+//   analytics_outputs.cc    the select list
 //   analytics_keys.cc       what primary keys add to GROUP BY and ORDER BY
 //   analytics_from.cc       FROM: tables, joins, derived tables
 //   analytics_condition.cc  WHERE and ON, AND and OR: what guards what, what a scan decides
-//   analytics_expr.cc       columns, literals, operators, CASE, subqueries
+//   analytics_expr.cc       columns, literals, operators, CASE
+//   analytics_subquery.cc   subqueries in expressions
 //   analytics_cast.cc       types: casts, operands that take the type of what they meet
 //   analytics_call.cc       functions
 //   analytics_aggregate.cc  aggregates and windows

@@ -1,4 +1,4 @@
-// INSERT: VALUES, SELECT and DEFAULT VALUES; ON CONFLICT on the primary key; RETURNING.
+// INSERT: VALUES, SELECT and DEFAULT VALUES; RETURNING. ON CONFLICT is in upsert.h.
 #include <algorithm>
 #include <unordered_set>
 
@@ -6,98 +6,13 @@
 #include "query/dml_target.h"
 #include "query/explanation.h"
 #include "query/expr_binder.h"
+#include "query/upsert.h"
 #include "query/visibility.h"
 #include "types/convert.h"
 
 namespace kalamdb::query {
 
 using expr::ExprPtr;
-
-namespace {
-
-struct BoundConflict {
-  bool do_nothing = false;
-  bool on_key = true;           // the primary key is among the targets
-  std::vector<size_t> indexes;  // unique ones that are: of TableInfo::indexes
-  std::vector<BoundAssignment> set;
-  ExprPtr where;
-};
-
-// Inserts the proposed row, which the write carries, or lets ON CONFLICT decide about the one that
-// is there.
-class UpsertMutation : public shard::Mutation {
- public:
-  UpsertMutation(std::shared_ptr<const WriterContext> context,
-                 std::shared_ptr<const BoundConflict> conflict)
-      : context_(std::move(context)), conflict_(std::move(conflict)) {}
-
-  Result<Action> Decide(const RowView* current, std::string* row) override {
-    if (current == nullptr) return Action::kInsert;
-    if (conflict_->do_nothing) return Action::kNothing;
-    return Update(*current, row);
-  }
-  [[nodiscard]] bool reads_row() const override { return !conflict_->do_nothing; }
-  [[nodiscard]] size_t bytes() const override { return sizeof *this; }
-
- protected:
-  // The row that is there, changed as ON CONFLICT says; `row` is the proposed one before.
-  Result<Action> Update(const RowView& current, std::string* row) {
-    const std::string proposed = std::exchange(*row, {});
-    const catalog::TableInfo& table = *context_->table;
-    StoredRow old(table), excluded(table);
-    KDB_RETURN_IF_ERROR(old.Set(current.bytes()));
-    KDB_RETURN_IF_ERROR(excluded.Set(proposed));
-    Arena arena;
-    expr::EvalFrame frame = context_->Frame(&arena);
-    frame.row = &old;
-    frame.excluded = &excluded;
-    if (!frame.Spend(kWriterUnitsPerRow + current.bytes().size())) return std::move(frame.error);
-    if (conflict_->where != nullptr) {
-      const bool match = expr::EvalPaidPredicate(*conflict_->where, frame);
-      if (!frame.error.ok()) return std::move(frame.error);
-      if (!match) return Action::kNothing;
-    }
-    // An upsert touches its row even when it says what was there: RETURNING and live queries see
-    // it.
-    KDB_RETURN_IF_ERROR(ApplyAssignments(table, old, conflict_->set, context_->rules.get(), frame,
-                                         /*always=*/true, row));
-    if (!frame.Spend(row->size())) return std::move(frame.error);
-    return Action::kUpdate;
-  }
-
-  std::shared_ptr<const WriterContext> context_;  // of the statement
-  std::shared_ptr<const BoundConflict> conflict_;
-};
-
-// The same for a row that was found by its values in a unique index: it has them still, or the
-// statement starts again.
-class IndexedUpsert final : public UpsertMutation {
- public:
-  IndexedUpsert(std::shared_ptr<const WriterContext> context,
-                std::shared_ptr<const BoundConflict> conflict, size_t index)
-      : UpsertMutation(std::move(context), std::move(conflict)), index_(index) {}
-
-  [[nodiscard]] bool reads_row() const override { return true; }
-
-  Result<Action> Decide(const RowView* current, std::string* row) override {
-    const Status moved(ErrorCode::kRetry, "a row has other values now");
-    if (current == nullptr) return moved;
-    const catalog::TableInfo& table = *context_->table;
-    StoredRow old(table), proposed(table);
-    KDB_RETURN_IF_ERROR(old.Set(current->bytes()));
-    KDB_RETURN_IF_ERROR(proposed.Set(*row));
-    for (const uint32_t id : table.indexes[index_].columns) {
-      const std::optional<size_t> ordinal = table.schema->FindById(id);
-      if (!ordinal || !SameValue(old.Column(*ordinal), proposed.Column(*ordinal))) return moved;
-    }
-    return conflict_->do_nothing ? Result<Action>(Action::kNothing) : Update(*current, row);
-  }
-
- private:
-  const size_t index_;
-};
-
-}  // namespace
 
 class InsertPlan final : public DmlPlan {
  public:
@@ -166,7 +81,7 @@ class InsertPlan::Builder final : public ResultSink {
     if (IsSubject(*plan.table_, context.role)) gate_.emplace(plan.sources_, *plan.table_, context);
     if (plan.conflict_ != nullptr && !stream_) {
       writer_ = std::make_shared<WriterContext>(plan.table_, rules, plan.sources_, context);
-      upsert_ = std::make_shared<UpsertMutation>(writer_, plan.conflict_);
+      upsert_ = MakeUpsert(writer_, plan.conflict_);
     }
   }
 
@@ -347,7 +262,7 @@ class InsertPlan::Builder final : public ResultSink {
       if (plan_.conflict_->do_nothing) return true;
       write->op = shard::WriteOp::kMutate;
       write->key = there;
-      write->mutation = std::make_shared<IndexedUpsert>(writer_, plan_.conflict_, i);
+      write->mutation = MakeIndexedUpsert(writer_, plan_.conflict_, i);
       Keep(std::move(*write));
       return true;
     }
@@ -384,7 +299,7 @@ class InsertPlan::Builder final : public ResultSink {
   std::vector<char> given_;
   // Null without ON CONFLICT.
   std::shared_ptr<const WriterContext> writer_;
-  std::shared_ptr<UpsertMutation> upsert_;
+  std::shared_ptr<shard::Mutation> upsert_;
   std::vector<shard::RowWrite> writes_;
   // Of rows that the statement writes: keys, and entries of unique indexes; and of the row at hand.
   std::unordered_set<std::string> keys_;
@@ -446,7 +361,10 @@ class InsertPlanner {
     KDB_RETURN_IF_ERROR(BindSource());
     KDB_RETURN_IF_ERROR(CheckIdentities());
     scope_.SetTable(*plan_->table_);
-    KDB_RETURN_IF_ERROR(BindOnConflict());
+    if (insert_.on_conflict) {
+      KDB_ASSIGN_OR_RETURN(plan_->conflict_,
+                           BindOnConflict(*insert_.on_conflict, *plan_->table_, scope_));
+    }
     if (!insert_.returning.empty()) {
       KDB_ASSIGN_OR_RETURN(plan_->returning_,
                            ReturningList::Bind(insert_.returning, plan_->sources_, plan_->table_,
@@ -558,88 +476,6 @@ class InsertPlanner {
       plan_->values_.push_back(std::move(bound));
     }
     return Status::Ok();
-  }
-
-  // The key, a unique index with just these columns, or all of them.
-  Status BindTarget(const sql::OnConflict& conflict, const std::string& key,
-                    BoundConflict* bound) const {
-    const catalog::TableInfo& table = *plan_->table_;
-    const auto is_target = [&](const catalog::IndexInfo& index) {
-      if (!index.unique || index.building) return false;
-      if (conflict.target.empty()) return true;
-      return index.plain() && conflict.target.size() == index.columns.size() &&
-             std::all_of(conflict.target.begin(), conflict.target.end(), [&](const auto& name) {
-               const std::optional<size_t> ordinal = table.schema->Find(name);
-               return ordinal &&
-                      std::find(index.columns.begin(), index.columns.end(),
-                                table.schema->column(*ordinal).id) != index.columns.end();
-             });
-    };
-    bound->on_key =
-        conflict.target.empty() || (conflict.target.size() == 1 && conflict.target[0] == key);
-    for (size_t i = 0; i < table.indexes.size(); ++i) {
-      if (is_target(table.indexes[i])) bound->indexes.push_back(i);
-    }
-    if (conflict.target.empty() && !conflict.do_nothing) {
-      return InvalidOperation("ON CONFLICT DO UPDATE needs the columns of a key or unique index");
-    }
-    if (bound->on_key || !bound->indexes.empty()) return {};
-    return InvalidOperation(
-        "ON CONFLICT target must be the columns of the primary key or of a unique index");
-  }
-
-  Status BindOnConflict() {
-    if (!insert_.on_conflict) return Status::Ok();
-    const sql::OnConflict& conflict = *insert_.on_conflict;
-    const Schema& schema = *plan_->table_->schema;
-    const std::optional<size_t> pk = schema.primary_key();
-    if (!pk) return InvalidOperation("ON CONFLICT needs a table with a primary key");
-    auto bound = std::make_shared<BoundConflict>();
-    bound->do_nothing = conflict.do_nothing;
-    KDB_RETURN_IF_ERROR(BindTarget(conflict, schema.column(*pk).name, bound.get()));
-    if (!conflict.do_nothing) {
-      BindScope scope = scope_;
-      scope.allow_excluded = true;
-      for (const sql::Assignment& assignment : conflict.set) {
-        BoundAssignment item;
-        KDB_ASSIGN_OR_RETURN(
-            item.ordinal,
-            FindTargetColumn(*plan_->table_, assignment.column).At(assignment.location));
-        if (assignment.value != nullptr) {
-          KDB_RETURN_IF_ERROR(CheckTakesValues(*plan_->table_, item.ordinal));
-        }
-        const Column& column = schema.column(item.ordinal);
-        if (item.ordinal == *pk) {
-          return InvalidOperation(
-              fmt::format("UPDATE cannot modify primary key column '{}'", column.name));
-        }
-        for (const BoundAssignment& other : bound->set) {
-          if (other.ordinal == item.ordinal) {
-            return InvalidOperation(
-                fmt::format("Column '{}' specified more than once", column.name));
-          }
-        }
-        if (assignment.value != nullptr) {
-          KDB_ASSIGN_OR_RETURN(item.value,
-                               Own(ExprBinder(scope).BindForColumn(*assignment.value, column)));
-        }
-        bound->set.push_back(std::move(item));
-      }
-      if (bound->set.empty()) return InvalidSql("ON CONFLICT DO UPDATE requires an assignment");
-      if (conflict.where != nullptr) {
-        KDB_ASSIGN_OR_RETURN(bound->where, Own(ExprBinder(scope).Bind(*conflict.where)));
-      }
-    }
-    plan_->conflict_ = std::move(bound);
-    return Status::Ok();
-  }
-
-  // What runs in the writer sees its own row alone.
-  static Result<ExprPtr> Own(Result<ExprPtr> bound) {
-    if (bound.code() == ErrorCode::kNeedsAnalytics) {
-      return NotImplemented("ON CONFLICT DO UPDATE takes expressions over the row alone");
-    }
-    return bound;
   }
 
   const sql::Insert& insert_;

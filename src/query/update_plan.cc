@@ -13,6 +13,7 @@
 #include "query/dml_target.h"
 #include "query/explanation.h"
 #include "query/expr_binder.h"
+#include "query/keyed_mutation.h"
 #include "query/referential_actions.h"
 #include "query/visibility.h"
 #include "types/convert.h"
@@ -22,42 +23,6 @@ namespace kalamdb::query {
 using expr::ExprPtr;
 
 namespace {
-
-// The predicate and SET of one run, for the writer: nothing in them varies any more but the row.
-struct KeyedChange {
-  WriterContext context;
-  ExprPtr predicate;
-  std::vector<BoundAssignment> set;
-  DmlKind kind;
-  bool writes_matches;  // see RowSelectionPlan
-};
-
-class KeyedMutation final : public shard::Mutation {
- public:
-  explicit KeyedMutation(std::shared_ptr<const KeyedChange> change) : change_(std::move(change)) {}
-
-  Result<Action> Decide(const RowView* current, std::string* row) override {
-    if (current == nullptr) return Action::kNothing;
-    const catalog::TableInfo& table = *change_->context.table;
-    StoredRow old(table);
-    KDB_RETURN_IF_ERROR(old.Set(current->bytes()));
-    Arena arena;
-    expr::EvalFrame frame = change_->context.Frame(&arena);
-    frame.row = &old;
-    if (!frame.Spend(kWriterUnitsPerRow + current->bytes().size())) return std::move(frame.error);
-    const bool match = expr::EvalPaidPredicate(*change_->predicate, frame);
-    if (!frame.error.ok()) return std::move(frame.error);
-    if (!match) return Action::kNothing;
-    if (change_->kind == DmlKind::kDelete) return Action::kDelete;
-    KDB_RETURN_IF_ERROR(ApplyAssignments(table, old, change_->set, change_->context.rules.get(),
-                                         frame, change_->writes_matches, row));
-    if (!frame.Spend(row->size())) return std::move(frame.error);
-    return row->empty() ? Action::kNothing : Action::kUpdate;
-  }
-
- private:
-  std::shared_ptr<const KeyedChange> change_;
-};
 
 // More keys than this in one statement are looked up on the snapshot instead of in the writer.
 constexpr size_t kMaxKeyedWrites = 1024;
@@ -96,7 +61,7 @@ class RowSelectionPlan final : public DmlPlan {
     return kind_ == DmlKind::kDelete ? Deed::kDelete : Deed::kUpdate;
   }
   // Predicate and SET for the writer. Null: they are nothing for it.
-  Result<std::shared_ptr<KeyedMutation>> PrepareMutation(
+  Result<std::shared_ptr<shard::Mutation>> PrepareMutation(
       const RunContext& context, const std::shared_ptr<const RowRules>& rules, size_t found_rows,
       expr::EvalFrame& frame) const;
   Result<bool> PrepareKeyed(const RunContext& context, const std::shared_ptr<const RowRules>& rules,
@@ -273,31 +238,12 @@ class RowSelectionPlan::SelectedRows final : public ResultSink {
   std::vector<std::vector<Value>> cold_cells_;  // of each: its _seq and the selected values
 };
 
-Result<std::shared_ptr<KeyedMutation>> RowSelectionPlan::PrepareMutation(
+Result<std::shared_ptr<shard::Mutation>> RowSelectionPlan::PrepareMutation(
     const RunContext& context, const std::shared_ptr<const RowRules>& rules, size_t found_rows,
     expr::EvalFrame& frame) const {
-  auto change = std::make_shared<KeyedChange>(
-      KeyedChange{WriterContext(table_, rules, sources_, context, found_rows), scan_.predicate,
-                  set_, kind_, writes_matches_});
-  // The writer's work is a function of the row: time is settled here, chance is not sent at all.
-  auto settle = [&](ExprPtr* e) -> Result<bool> {
-    if (*e == nullptr || (*e)->deterministic()) return true;
-    if ((*e)->changes_per_row()) return false;
-    KDB_ASSIGN_OR_RETURN(*e, expr::Fold(*e, frame, false));
-    return true;
-  };
-  const std::shared_ptr<KeyedMutation> none;
-  KDB_ASSIGN_OR_RETURN(bool settled, settle(&change->predicate));
-  if (!settled) return none;
-  for (BoundAssignment& item : change->set) {
-    KDB_ASSIGN_OR_RETURN(settled, settle(&item.value));
-    if (!settled) return none;
-    if (item.value == nullptr &&
-        IsGeneratedId(table_->schema->column(item.ordinal).default_value)) {
-      return none;
-    }
-  }
-  return std::make_shared<KeyedMutation>(std::move(change));
+  return MakeKeyedMutation({WriterContext(table_, rules, sources_, context, found_rows),
+                            scan_.predicate, set_, kind_, writes_matches_},
+                           frame);
 }
 
 // False: the keys or expressions turn out to be nothing for the writer, scan instead.
@@ -306,7 +252,7 @@ Result<bool> RowSelectionPlan::PrepareKeyed(const RunContext& context,
                                             shard::RowCommand* command) const {
   Arena arena;
   expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
-  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<KeyedMutation> mutation,
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<shard::Mutation> mutation,
                        PrepareMutation(context, rules, 0, frame));
   if (mutation == nullptr) return false;
   std::unordered_set<std::string> seen;
@@ -377,7 +323,7 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
         !command.writes.empty()) {
       Arena arena;
       expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
-      KDB_ASSIGN_OR_RETURN(const std::shared_ptr<KeyedMutation> mutation,
+      KDB_ASSIGN_OR_RETURN(const std::shared_ptr<shard::Mutation> mutation,
                            PrepareMutation(context, rules, command.writes.size(), frame));
       for (shard::RowWrite& write : command.writes) write.mutation = mutation;
     }

@@ -27,7 +27,7 @@ void ForEachTableSpec(const std::function<bool(const TableSpec&)>& visit) {
        {AccountTables(), CatalogTables(), JobTables(), TopicTables(), ManifestTables(),
         SessionTables(), CostTables(), StatsTables(), MemoryTables(), SettingsTables(),
         ServerLogTables(), ClusterTables(), DatatypeTables(), InformationSchemaTables(),
-        PgCatalogTables(), PgTypeTables(), PgSequenceTables()}) {
+        PgCatalogTables(), PgIndexTables(), PgTypeTables(), PgSequenceTables()}) {
     for (const TableSpec& spec : family) {
       if (!visit(spec)) return;
     }

@@ -24,6 +24,7 @@ std::span<const TableSpec> ClusterTables();            // cluster, cluster_group
 std::span<const TableSpec> DatatypeTables();           // datatypes
 std::span<const TableSpec> InformationSchemaTables();  // information_schema.*
 std::span<const TableSpec> PgCatalogTables();          // pg_catalog.*, but for:
+std::span<const TableSpec> PgIndexTables();            // pg_index, pg_indexes, pg_constraint
 std::span<const TableSpec> PgTypeTables();             // pg_type, pg_enum
 std::span<const TableSpec> PgSequenceTables();         // pg_sequence, pg_sequences, pg_depend
 

@@ -1,0 +1,21 @@
+// The writes by which a table appears in the store and disappears from it, beside its record.
+// Private to src/catalog.
+#pragma once
+
+#include <vector>
+
+#include "catalog/table.h"
+#include "storage/write_batch.h"
+
+namespace kalamdb::catalog {
+
+void PutTableName(const TableInfo& table, storage::WriteBatch* batch);
+// The highest id that was given out.
+void PutTableId(TableId id, storage::WriteBatch* batch);
+// Its record, its name and its count of rows.
+void DeleteTable(const TableInfo& table, storage::WriteBatch* batch);
+// Range deletes of whole tables, neighbours together: each costs later reads a little until it is
+// compacted away.
+void DeleteRows(std::vector<TableId> ids, storage::WriteBatch* batch);
+
+}  // namespace kalamdb::catalog
