@@ -1,22 +1,17 @@
-// A state machine over lines and counted bytes.
+// The one file of this room that includes Beast.
 #include "client/http_response.h"
 
-#include <algorithm>
-#include <charconv>
+#include <boost/beast/http/basic_parser.hpp>
 
-#include "client/text.h"
+#include "base/ascii.h"
 
 namespace kalamdb::client {
 namespace {
 
-Status MalformedResponse(const char* what) {
-  return {ErrorCode::kUnavailable, std::string("malformed HTTP answer: ") + what};
-}
+namespace http = boost::beast::http;
 
-template <typename T>
-bool ParseWhole(std::string_view text, T* value, int base = 10) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *value, base);
-  return error == std::errc() && end == text.data() + text.size() && !text.empty();
+Status MalformedResponse(std::string_view what) {
+  return {ErrorCode::kUnavailable, "malformed HTTP answer: " + std::string(what)};
 }
 
 }  // namespace
@@ -28,135 +23,95 @@ const std::string* HttpResponse::Header(std::string_view name) const {
   return nullptr;
 }
 
+// Of one answer, which may be an interim one.
+class HttpResponseParser::Parser final : public http::basic_parser<false> {
+ public:
+  Parser(HttpResponse* response, bool in_pieces) : response_(*response), in_pieces_(in_pieces) {
+    header_limit(kMaxHeadBytes);
+    body_limit(UINT64_MAX);  // the callbacks bound what is in memory
+  }
+
+ private:
+  using Text = boost::beast::string_view;
+  using Error = boost::beast::error_code;
+
+  void on_request_impl(http::verb, Text, Text, int, Error&) override {}
+  void on_response_impl(int status, Text, int, Error& error) override {
+    response_.status = status;
+    if (status < 100) error = http::error::bad_status;
+  }
+  void on_field_impl(http::field field, Text name, Text value, Error& error) override {
+    if (is_header_done()) return;  // a trailer
+    if (response_.headers.size() >= kMaxHeaders) error = http::error::header_limit;
+    if (field == http::field::transfer_encoding &&
+        AsciiLower(std::string_view(value)) != "chunked") {
+      error = http::error::bad_transfer_encoding;
+    }
+    response_.headers.emplace_back(AsciiLower(std::string_view(name)), std::string_view(value));
+  }
+  void on_header_impl(Error&) override { response_.keep_alive = keep_alive(); }
+  void on_body_init_impl(const boost::optional<uint64_t>& length, Error& error) override {
+    if (length && !in_pieces_) CheckRoomFor(*length, error);
+  }
+  size_t on_body_impl(Text body, Error& error) override {
+    if (!CheckRoomFor(body.size(), error)) return 0;
+    response_.body.append(body.data(), body.size());
+    return body.size();
+  }
+  void on_chunk_header_impl(uint64_t size, Text, Error& error) override {
+    CheckRoomFor(size, error);
+  }
+  size_t on_chunk_body_impl(uint64_t, Text body, Error& error) override {
+    return on_body_impl(body, error);
+  }
+  void on_finish_impl(Error&) override {}
+
+  bool CheckRoomFor(uint64_t bytes, Error& error) const {
+    if (bytes <= kMaxBodyBytes - response_.body.size()) return true;
+    error = http::error::body_limit;
+    return false;
+  }
+
+  HttpResponse& response_;
+  const bool in_pieces_;
+};
+
+HttpResponseParser::HttpResponseParser(bool in_pieces)
+    : in_pieces_(in_pieces), parser_(std::make_unique<Parser>(&response_, in_pieces)) {}
+
+HttpResponseParser::~HttpResponseParser() = default;
+
 Result<size_t> HttpResponseParser::Feed(std::string_view bytes) {
-  size_t used = 0;
   if (!bytes.empty()) untouched_ = false;
-  while (used < bytes.size() && state_ != State::kDone) {
-    const std::string_view rest = bytes.substr(used);
-    switch (state_) {
-      case State::kBody:
-      case State::kChunkData: {
-        const size_t n = static_cast<size_t>(std::min<uint64_t>(remaining_, rest.size()));
-        response_.body.append(rest.data(), n);
-        used += n;
-        remaining_ -= n;
-        if (remaining_ == 0) state_ = state_ == State::kBody ? State::kDone : State::kChunkEnd;
-        break;
-      }
-      case State::kBodyToEnd:
-        if (response_.body.size() + rest.size() > kMaxBodyBytes)
-          return MalformedResponse("body too large");
-        response_.body.append(rest);
-        used = bytes.size();
-        break;
-      default: {
-        const size_t newline = rest.find('\n');
-        const size_t n = newline == std::string_view::npos ? rest.size() : newline + 1;
-        head_bytes_ += n;
-        if (head_bytes_ > kMaxHeadBytes) return MalformedResponse("head too large");
-        line_.append(rest.data(), n);
-        used += n;
-        if (newline == std::string_view::npos) break;
-        line_.pop_back();
-        if (!line_.empty() && line_.back() == '\r') line_.pop_back();
-        const std::string line = std::move(line_);
-        line_.clear();
-        KDB_RETURN_IF_ERROR(OnLine(line));
-      }
+  std::string joined = std::exchange(pending_, {});
+  std::string_view rest = joined.empty() ? bytes : std::string_view(joined.append(bytes));
+  boost::beast::error_code error;
+  while (!error && !rest.empty() && !done_) {
+    const bool in_head = !parser_->is_header_done();
+    const size_t used = parser_->put(boost::asio::const_buffer(rest.data(), rest.size()), error);
+    rest.remove_prefix(used);
+    if (in_head) head_bytes_ += used;
+    if (error || !parser_->is_done()) continue;
+    done_ = response_.status >= 200 || response_.status == 101;
+    if (!done_) {
+      response_ = {};
+      parser_ = std::make_unique<Parser>(&response_, in_pieces_);
     }
   }
-  return used;
+  if (error && error != http::error::need_more) return MalformedResponse(error.message());
+  if (!done_) pending_ = rest;
+  // Beast has no bound for the line before a chunk, for trailers, or for all interim answers.
+  if (head_bytes_ > kMaxHeadBytes || pending_.size() > kMaxHeadBytes) {
+    return MalformedResponse("head too large");
+  }
+  return done_ ? bytes.size() - rest.size() : bytes.size();
 }
 
 Status HttpResponseParser::End() {
-  if (state_ == State::kBodyToEnd) state_ = State::kDone;
-  if (state_ == State::kDone) return Status::Ok();
+  if (parser_->is_header_done() && parser_->need_eof()) done_ = true;
+  if (done_) return Status::Ok();
   return {ErrorCode::kUnavailable,
           "the server closed the connection before its answer was complete"};
-}
-
-Status HttpResponseParser::OnLine(std::string_view line) {
-  switch (state_) {
-    case State::kStatusLine:
-      return OnStatusLine(line);
-    case State::kHeaders:
-      return line.empty() ? OnHeadersEnd() : OnHeader(line);
-    case State::kChunkSize:
-      return OnChunkSize(line);
-    case State::kChunkEnd:
-      if (!line.empty()) return MalformedResponse("no line end behind a chunk");
-      state_ = State::kChunkSize;
-      return Status::Ok();
-    case State::kTrailers:
-      if (line.empty()) state_ = State::kDone;
-      return Status::Ok();
-    default:
-      return InternalError("no line is expected in this state");
-  }
-}
-
-Status HttpResponseParser::OnStatusLine(std::string_view line) {
-  // HTTP/1.1 200 OK
-  if (line.size() < 12 || line.substr(0, 7) != "HTTP/1." || line[8] != ' ' ||
-      !ParseWhole(line.substr(9, 3), &response_.status) || response_.status < 100 ||
-      (line.size() > 12 && line[12] != ' ')) {
-    return MalformedResponse("status line");
-  }
-  http_1_0_ = line[7] == '0';
-  response_.keep_alive = !http_1_0_;
-  state_ = State::kHeaders;
-  return Status::Ok();
-}
-
-Status HttpResponseParser::OnHeader(std::string_view line) {
-  const size_t colon = line.find(':');
-  if (colon == std::string_view::npos || colon == 0) return MalformedResponse("header");
-  if (response_.headers.size() >= kMaxHeaders) return MalformedResponse("too many headers");
-  response_.headers.emplace_back(AsciiLower(line.substr(0, colon)), Trim(line.substr(colon + 1)));
-  return Status::Ok();
-}
-
-Status HttpResponseParser::OnHeadersEnd() {
-  if (response_.status < 200 && response_.status != 101) {
-    response_ = {};
-    state_ = State::kStatusLine;
-    return Status::Ok();
-  }
-  if (const std::string* connection = response_.Header("connection")) {
-    const std::string value = AsciiLower(*connection);
-    if (value.find("close") != std::string::npos) response_.keep_alive = false;
-    if (value.find("keep-alive") != std::string::npos) response_.keep_alive = true;
-  }
-  if (response_.status == 101 || response_.status == 204 || response_.status == 304) {
-    state_ = State::kDone;
-    return Status::Ok();
-  }
-  if (const std::string* coding = response_.Header("transfer-encoding")) {
-    if (AsciiLower(*coding) != "chunked") return MalformedResponse("unknown transfer coding");
-    // Sizes of chunks count to the head; a body is bounded by kMaxBodyBytes instead.
-    state_ = State::kChunkSize;
-    return Status::Ok();
-  }
-  if (const std::string* length = response_.Header("content-length")) {
-    if (!ParseWhole(*length, &remaining_)) return MalformedResponse("content-length");
-    if (remaining_ > kMaxBodyBytes && !in_pieces_) return MalformedResponse("body too large");
-    state_ = remaining_ == 0 ? State::kDone : State::kBody;
-    return Status::Ok();
-  }
-  response_.keep_alive = false;
-  state_ = State::kBodyToEnd;
-  return Status::Ok();
-}
-
-Status HttpResponseParser::OnChunkSize(std::string_view line) {
-  head_bytes_ = 0;
-  if (!ParseWhole(Trim(line.substr(0, line.find(';'))), &remaining_, 16)) {
-    return MalformedResponse("chunk size");
-  }
-  if (remaining_ > kMaxBodyBytes - response_.body.size())
-    return MalformedResponse("body too large");
-  state_ = remaining_ == 0 ? State::kTrailers : State::kChunkData;
-  return Status::Ok();
 }
 
 }  // namespace kalamdb::client

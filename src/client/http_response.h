@@ -1,7 +1,8 @@
-// HTTP/1.1 answers, parsed as their bytes arrive.
+// HTTP/1.1 answers, parsed as their bytes arrive. Beast's parser does the work.
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -31,13 +32,16 @@ class HttpResponseParser {
   static constexpr uint64_t kMaxBodyBytes = 1ull << 30;
 
   // `in_pieces`: the caller takes the body away as it comes, so that it may have any length.
-  explicit HttpResponseParser(bool in_pieces = false) : in_pieces_(in_pieces) {}
+  explicit HttpResponseParser(bool in_pieces = false);
+  ~HttpResponseParser();
+  HttpResponseParser(const HttpResponseParser&) = delete;
+  HttpResponseParser& operator=(const HttpResponseParser&) = delete;
 
   // Returns how many bytes belong to this answer; fewer than given only when done() is true.
   Result<size_t> Feed(std::string_view bytes);
   // The stream ended. An error unless the answer was complete or its body lasts until here.
   Status End();
-  [[nodiscard]] bool done() const { return state_ == State::kDone; }
+  [[nodiscard]] bool done() const { return done_; }
   // No byte has been taken yet.
   [[nodiscard]] bool untouched() const { return untouched_; }
   // What has come so far. The caller may take its body away.
@@ -45,31 +49,14 @@ class HttpResponseParser {
   HttpResponse Take() { return std::move(response_); }
 
  private:
-  enum class State {
-    kStatusLine,
-    kHeaders,
-    kBody,
-    kChunkSize,
-    kChunkData,
-    kChunkEnd,
-    kTrailers,
-    kBodyToEnd,
-    kDone
-  };
+  class Parser;
 
-  Status OnLine(std::string_view line);
-  Status OnStatusLine(std::string_view line);
-  Status OnHeader(std::string_view line);
-  Status OnHeadersEnd();
-  Status OnChunkSize(std::string_view line);
-
-  bool in_pieces_;
-  State state_ = State::kStatusLine;
+  const bool in_pieces_;
   HttpResponse response_;
-  std::string line_;  // an unfinished line
-  size_t head_bytes_ = 0;
-  uint64_t remaining_ = 0;  // of the body or the chunk
-  bool http_1_0_ = false;
+  std::unique_ptr<Parser> parser_;  // fills response_
+  std::string pending_;             // what the parser could not take yet: an unfinished line
+  size_t head_bytes_ = 0;           // those of interim answers included
+  bool done_ = false;
   bool untouched_ = true;
 };
 

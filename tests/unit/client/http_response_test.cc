@@ -92,5 +92,14 @@ TEST(HttpResponse, BoundsTheHead) {
   EXPECT_FALSE(Parse(text + "\r\n", 4096).ok());
 }
 
+TEST(HttpResponse, BoundsInterimAnswersAndTheLineBeforeAChunk) {
+  std::string interim;
+  while (interim.size() <= HttpResponseParser::kMaxHeadBytes) interim += "HTTP/1.1 100 Go\r\n\r\n";
+  EXPECT_FALSE(HttpResponseParser().Feed(interim).ok());
+  const std::string chunk = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1;" +
+                            std::string(HttpResponseParser::kMaxHeadBytes, 'x');
+  EXPECT_FALSE(HttpResponseParser().Feed(chunk).ok());
+}
+
 }  // namespace
 }  // namespace kalamdb::client
