@@ -267,7 +267,6 @@ void HttpServer::Stop(OpenSockets* left) {
 }
 
 uint16_t HttpServer::port() const { return impl_->port; }
-int HttpServer::loops() const { return static_cast<int>(impl_->loops.size()); }
 live::Loop* HttpServer::loop(int index) { return impl_->loops[static_cast<size_t>(index)].get(); }
 
 ServerStats HttpServer::stats() const {

@@ -106,7 +106,6 @@ class HttpServer {
   // go there, and running requests get a second.
   void Stop(OpenSockets* left = nullptr);
   [[nodiscard]] uint16_t port() const;
-  [[nodiscard]] int loops() const;
   live::Loop* loop(int index);
   [[nodiscard]] ServerStats stats() const;
   // Gives back what idle connections and empty tables hold; the quiet step.

@@ -193,14 +193,6 @@ void CivilDateFromDays(int64_t days, CivilTime* t) {
   t->year = year_of_era + era * 400 + (t->month <= 2 ? 1 : 0);
 }
 
-int64_t MicrosFromCivil(const CivilTime& t) {
-  const Int128 micros = static_cast<Int128>(DaysFromCivil(t.year, t.month, t.day)) * kMicrosPerDay +
-                        t.hour * kMicrosPerHour + t.minute * kMicrosPerMinute +
-                        t.second * kMicrosPerSecond + t.micros;
-  constexpr Int128 kMax = std::numeric_limits<int64_t>::max();
-  return static_cast<int64_t>(std::clamp(micros, -kMax - 1, kMax));
-}
-
 bool ParseTimestampMicros(std::string_view text, int64_t* out) {
   Int128 micros = 0;
   return ParseInstant(text, &micros) && ToInt64(micros, out);

@@ -61,8 +61,6 @@ struct CivilTime {
 // Sets year, month and day only.
 void CivilDateFromDays(int64_t days, CivilTime* t);
 CivilTime CivilFromMicros(int64_t micros);
-// At the ends of the range of timestamps beyond it.
-int64_t MicrosFromCivil(const CivilTime& t);
 
 // A text as a literal of SQL.
 std::string QuoteText(std::string_view text);

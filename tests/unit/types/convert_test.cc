@@ -333,8 +333,6 @@ TEST(Calendar, SplitsInstantsBeforeTheEpoch) {
   EXPECT_EQ(t.year, 1969);
   EXPECT_EQ(t.hour, 23);
   EXPECT_EQ(t.micros, 999'999);
-  EXPECT_EQ(MicrosFromCivil(t), -1);
-  EXPECT_EQ(MicrosFromCivil({9'000'000, 1, 1, 0, 0, 0, 0}), std::numeric_limits<int64_t>::max());
 }
 
 TEST(ParseDecimal, RoundsBoundsAndUnderstandsExponents) {
