@@ -142,7 +142,7 @@ SqlTokenKind SqlScanner::Number() {
     digits();
   }
   if (p_ < end_ && (*p_ | 0x20) == 'e') {
-    const ptrdiff_t sign = Peek(1) == '+' || Peek(1) == '-' ? 1 : 0;
+    const std::ptrdiff_t sign = Peek(1) == '+' || Peek(1) == '-' ? 1 : 0;
     if (ClassOf(Peek(1 + sign)) == kDigit) {
       p_ += 1 + sign;
       digits();

@@ -3,6 +3,7 @@
 // they agree on where a string, a comment or a statement ends.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string_view>
 #include <vector>
@@ -55,7 +56,7 @@ class SqlScanner {
   void AppendRest(std::vector<SqlToken>* out);
 
  private:
-  [[nodiscard]] char Peek(ptrdiff_t i) const { return i < end_ - p_ ? p_[i] : '\0'; }
+  [[nodiscard]] char Peek(std::ptrdiff_t i) const { return i < end_ - p_ ? p_[i] : '\0'; }
   [[nodiscard]] bool AtComment() const;
   // These move behind one token.
   SqlTokenKind Advance();
