@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "sql/pg_parse.h"
+#include "sql/rewrite.h"
 #include "sql/token_cursor.h"
 
 namespace kalamdb::sql {
@@ -46,7 +47,8 @@ class PlainInsert {
     if (quoted && (cursor_.Text(token)[0] | 0x20) == 'u') return false;  // escapes stand in U&"..."
     *name = FoldCase(NameValue(cursor_.Text(token)));
     cursor_.Skip();
-    return quoted ? !name->empty() : IsPlainName(*name);
+    return quoted ? !name->empty() && name->find(kStandIn) == std::string::npos
+                  : IsPlainName(*name);
   }
 
   bool Table() {

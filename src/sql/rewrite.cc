@@ -13,8 +13,6 @@ namespace {
 
 // PostgreSQL keeps this many bytes of a name.
 constexpr size_t kMaxPgNameBytes = 63;
-// First byte of a stand-in for a long name.
-constexpr char kStandIn = '\x01';
 
 // The words that are functions without parentheses in the grammar.
 bool IsValueFunction(std::string_view word) {

@@ -24,6 +24,9 @@
 
 namespace kalamdb::sql {
 
+// First byte of a stand-in for a long name. A quoted name that contains it is refused.
+inline constexpr char kStandIn = '\x01';
+
 // Parentheses, brackets and CASE within each other.
 inline constexpr uint32_t kMaxNesting = 512;
 // Operators in one chain (a + a + ...), joins and set operations, together with what they stand in.

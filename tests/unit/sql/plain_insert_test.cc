@@ -54,6 +54,7 @@ TEST(PlainInsert, LeavesTheRestToTheGrammar) {
            "INSERT INTO t SELECT 1",
            "INSERT INTO t AS u VALUES (1)",
            "INSERT INTO t (U&\"a\") VALUES (1)",
+           "INSERT INTO t (\"a\x01\") VALUES (1)",
            "INSERT INTO a.b.c VALUES (1)",
            "INSERT t VALUES (1)",
            "INSERT INTO t (a, A) VALUES (1, 2)",
