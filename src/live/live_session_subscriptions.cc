@@ -16,7 +16,7 @@ constexpr size_t kMaxTextBytesPerConnection = 1 << 20;
 // What a client may send behind a long subscription.
 constexpr size_t kMostBehind = 1000;
 constexpr size_t kMostBehindBytes = 2 << 20;
-// Of a subscription's SQL.
+// Of a subscription's SQL. An I/O thread parses it again when its table is altered.
 constexpr size_t kMaxSqlBytes = 32 << 10;
 
 bool IsBlank(std::string_view text) {

@@ -15,22 +15,9 @@ namespace kalamdb::live {
 
 namespace {
 
-// It is parsed on an I/O thread. Texts in quotes are read at once and do not count.
-constexpr size_t kMaxSubscriptionSqlBytes = 64 << 10;
-size_t BytesOutsideQuotes(std::string_view sql) {
-  size_t bytes = 0;
-  while (!sql.empty()) {
-    const size_t open = std::min(sql.find('\''), sql.size());
-    bytes += open;
-    const size_t close = open == sql.size() ? sql.npos : sql.find('\'', open + 1);
-    if (close == sql.npos) break;
-    sql.remove_prefix(close + 1);
-    ++bytes;  // quotes next to each other are parts of a text, or texts without end
-  }
-  return bytes;
-}
-// Likewise: for binding a filter and computing what is constant in it.
+// What it may cost to bind a filter and to compute its constant parts: on a worker, on an I/O thread.
 constexpr uint64_t kBindUnits = 4 << 20, kLoopBindUnits = 128 << 10;
+// A worker binds a new subscription whose SQL is longer.
 constexpr size_t kLoopSqlBytes = 1 << 10;
 // Of a bound filter: some two thousand comparisons, or more values in one IN.
 constexpr size_t kMaxFilterBytes = 512 << 10;
@@ -315,11 +302,6 @@ sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sq
 SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string_view sql,
                                       const Subscriber& who, int64_t now_micros, Refusal* refusal) {
   if (who.on_loop && sql.size() > kLoopSqlBytes) return Refuse(refusal, kTooLongForLoop, {});
-  if (BytesOutsideQuotes(sql) > kMaxSubscriptionSqlBytes) {
-    return Refuse(refusal, "INVALID_SQL",
-                  fmt::format("Invalid SQL: a subscription may have {} bytes of SQL beside texts",
-                              kMaxSubscriptionSqlBytes));
-  }
   bool of_view = false;
   const sql::SelectPtr parsed = ParseOverTable(sources, sql, who.default_ns, &of_view, refusal);
   if (parsed == nullptr) return nullptr;

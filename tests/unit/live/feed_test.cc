@@ -219,11 +219,6 @@ TEST_F(FeedTest, AFilterThatIsTooMuchWorkToBindIsRefused) {
   EXPECT_EQ(bind("room = repeat('a', 16000000)"), nullptr);
   EXPECT_EQ(refusal.message, "Execution error: the filter of the subscription takes too much work");
   EXPECT_NE(bind("room = '" + std::string(70'000, 'a') + "'"), nullptr);
-  std::string many = "n = 1";
-  for (int i = 0; i < 10'000; ++i) many += " OR n = 1";
-  EXPECT_EQ(bind(many), nullptr);
-  EXPECT_EQ(refusal.message,
-            "Invalid SQL: a subscription may have 65536 bytes of SQL beside texts");
 }
 
 TEST_F(FeedTest, ANewVersionOfTheTableReachesEverySubscriberOfAShape) {

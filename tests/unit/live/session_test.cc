@@ -452,6 +452,16 @@ TEST_F(LiveTest, PagesWaitUntilTheClientHasReadWhatIsQueued) {
   EXPECT_EQ(Changes(), Texts({"insert 5"}));
 }
 
+TEST_F(LiveTest, EveryByteOfASubscriptionCountsForItsLimit) {
+  for (const std::string begin : {"/*'*/ n = 1", "n = 1", "v = '"}) {
+    std::string sql = "SELECT id FROM app.t WHERE " + begin;
+    while (sql.size() <= 32 << 10) sql += " OR n = 1";
+    const Texts answer = Subscribe("s", sql);
+    ASSERT_EQ(answer.size(), 1u);
+    EXPECT_NE(answer[0].find("may have 32768 bytes"), std::string::npos) << answer[0];
+  }
+}
+
 TEST_F(LiveTest, TheReasonOfACloseIsLeftWhole) {
   // Where it is cut is the connection's business, which knows where characters end.
   std::string method;
