@@ -545,7 +545,7 @@ void Delivery::FinishEmptied(Subscription& s, const Result<Page>& page) {
   if (page.ok()) {
     for (const PageRow& row : page->rows) SendRow(s, row);
   }
-  if (!page.ok() || page->too_many_deletes) {
+  if (!page.ok() || page->too_many_deletes || page->horizon != 0) {
     frames_->Error(s.id, "RESUME_TOO_OLD",
                    "The table was emptied, and more is gone than is reported row by row; reload");
   }

@@ -21,8 +21,9 @@ constexpr size_t kMaxPageBytes = 512 << 10;
 // A page of the newest rows has no successor: beyond this it is refused.
 constexpr size_t kMaxLastRowsBytes = 4 << 20;
 
-// Calls `visit` for the rows of the part with a _seq in (after, boundary], in that order or in
-// reverse.
+// Calls `visit` for the rows with a _seq in (after, boundary], in that order or in reverse. Every
+// row of a page comes from here, and here the policies are applied: a page tells nothing of a hidden
+// row, not even that it was deleted.
 Status ScanPart(const query::Sources& sources, const PageRequest& request, bool reverse,
                 bool include_deleted, const storage::SnapshotPtr& snapshot, int64_t now_micros,
                 WorkMeter* work, const query::RowVisitor& visit) {
@@ -44,7 +45,24 @@ Status ScanPart(const query::Sources& sources, const PageRequest& request, bool 
   context.now_micros = now_micros;
   context.view = storage::ReadView(sources.store, snapshot);
   context.work = work;
-  return query::Scan(sources, spec, context, visit);
+  if (q.guard == nullptr) return query::Scan(sources, spec, context, visit);
+  WorkMeter unlimited(nullptr);
+  const auto visit_seen = [&](std::string_view key, const query::StoredRow& row) -> Result<bool> {
+    KDB_ASSIGN_OR_RETURN(const bool seen, MaySee(q, row, work != nullptr ? work : &unlimited));
+    return seen ? visit(key, row) : Result<bool>(true);
+  };
+  return query::Scan(sources, spec, context, visit_seen);
+}
+
+// Page::horizon for a request that has `known_until`.
+Result<int64_t> UntoldHorizon(const query::Sources& sources, const PageRequest& request,
+                              const storage::SnapshotPtr& snapshot) {
+  if (*request.known_until <= 0) return int64_t{0};
+  const SubscriptionQuery& q = *request.query;
+  KDB_ASSIGN_OR_RETURN(
+      const int64_t horizon,
+      shard::Horizon(*sources.store, snapshot.get(), storage::OwnerPrefix(q.table->id, q.owner)));
+  return horizon > std::max(*request.known_until, request.told_horizon) ? horizon : 0;
 }
 
 Result<Page> ReadEmptied(const query::Sources& sources, PageRequest request,
@@ -56,6 +74,7 @@ Result<Page> ReadEmptied(const query::Sources& sources, PageRequest request,
   request.after = 0;
   request.boundary = std::numeric_limits<int64_t>::max();
   Page page;
+  KDB_ASSIGN_OR_RETURN(page.horizon, UntoldHorizon(sources, request, snapshot));
   Arena arena;
   uint32_t looked_at = 0;
   const auto visit = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
@@ -66,7 +85,7 @@ Result<Page> ReadEmptied(const query::Sources& sources, PageRequest request,
     // Of a row that changed since the client may hold an older version, which matched.
     if (seq <= known_until) {
       if (row.view().deleted()) return true;
-      KDB_ASSIGN_OR_RETURN(const bool matches, PassesFilter(q, row, &arena, work));
+      KDB_ASSIGN_OR_RETURN(const bool matches, PassesOwnFilter(q, row, &arena, work));
       if (!matches) return true;
     }
     PageRow& out = page.rows.emplace_back();
@@ -99,17 +118,12 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
   const uint64_t limit = request.last_rows ? *request.last_rows : request.limit;
   if (limit == 0 || request.after >= request.boundary) return page;
 
-  if (reports_deletes && *request.known_until > 0) {
-    KDB_ASSIGN_OR_RETURN(
-        const int64_t horizon,
-        shard::Horizon(*sources.store, snapshot.get(), storage::OwnerPrefix(q.table->id, q.owner)));
-    if (horizon > std::max(*request.known_until, request.told_horizon)) {
-      page.horizon = horizon;
-      if (!request.one_by_one) {
-        page.last_seq = request.after;
-        page.has_more = page.rest_one_by_one = true;
-        return page;
-      }
+  if (reports_deletes) {
+    KDB_ASSIGN_OR_RETURN(page.horizon, UntoldHorizon(sources, request, snapshot));
+    if (page.horizon != 0 && !request.one_by_one) {
+      page.last_seq = request.after;
+      page.has_more = page.rest_one_by_one = true;
+      return page;
     }
   }
 
@@ -125,17 +139,9 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
     if (request.known_only && !known) return true;
     bool matches = !row.view().deleted();
     if (matches) {
-      KDB_ASSIGN_OR_RETURN(matches, PassesFilter(q, row, &arena, work));
+      KDB_ASSIGN_OR_RETURN(matches, PassesOwnFilter(q, row, &arena, work));
     }
     if (!matches && !reports_deletes) return true;
-    if (!matches && known) {
-      // Of a row that was hidden from the client nothing is told, its end neither.
-      KDB_ASSIGN_OR_RETURN(const bool seen, MaySee(q, row, work));
-      if (!seen) {
-        page.last_seq = seq;
-        return true;
-      }
-    }
     if (request.last_rows) {
       if (page.rows.size() >= limit) return false;
       if (bytes >= kMaxLastRowsBytes) {

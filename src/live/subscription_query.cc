@@ -190,11 +190,8 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
   return query;
 }
 
-}  // namespace
-
-namespace {
-
-// Of a row that the subscriber sees: nothing that it wrote looks at a hidden one.
+// Evaluates the subscriber's filter. Call it only for a row that MaySee allows: an error of the
+// filter could tell the values of a hidden row.
 Result<bool> Passes(const SubscriptionQuery& query, const query::StoredRow& row, Arena* arena,
                     WorkMeter* work) {
   if (query.filter == nullptr) return true;
@@ -221,12 +218,9 @@ Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row,
   return query::RowGate(guard.sources, *query.table, context).Sees(query::Deed::kSelect, row);
 }
 
-Result<bool> PassesFilter(const SubscriptionQuery& query, const query::StoredRow& row, Arena* arena,
-                          WorkMeter* run) {
-  // Policies are not the subscriber's: what they cost counts for the run alone.
-  WorkMeter unlimited(nullptr);
-  KDB_ASSIGN_OR_RETURN(const bool seen, MaySee(query, row, run != nullptr ? run : &unlimited));
-  if (!seen || query.filter == nullptr) return seen;
+Result<bool> PassesOwnFilter(const SubscriptionQuery& query, const query::StoredRow& row,
+                             Arena* arena, WorkMeter* run) {
+  if (query.filter == nullptr) return true;
   WorkMeter work(nullptr, kFilterUnits, ErrorCode::kExecution,
                  "the filter of the subscription takes too much work on one row");
   Result<bool> passes = Passes(query, row, arena, &work);
@@ -247,17 +241,13 @@ bool MaySubscribe(const catalog::TableInfo& table, Role role, Refusal* refusal) 
     *refusal = {"UNAUTHORIZED", "Permission denied: anonymous sessions cannot subscribe"};
     return false;
   }
-  if (table.kind != TableKind::kShared || table.row_security) return true;
-  const AccessLevel level = table.options.access_level;
-  const bool allowed = level == AccessLevel::kPublic || IsAdmin(role) ||
-                       (level != AccessLevel::kDba && role >= Role::kService);
-  if (!allowed) {
-    *refusal = {"UNAUTHORIZED", fmt::format("Permission denied: Cannot subscribe to shared table "
-                                            "'{}:{}': access level '{}' requires elevated "
-                                            "privileges.",
-                                            table.ns, table.name, AccessLevelName(level))};
-  }
-  return allowed;
+  if (query::MayRead(table, role)) return true;
+  *refusal = {
+      "UNAUTHORIZED",
+      fmt::format("Permission denied: Cannot subscribe to shared table '{}:{}': access level "
+                  "'{}' requires elevated privileges.",
+                  table.ns, table.name, AccessLevelName(table.options.access_level))};
+  return false;
 }
 
 namespace {

@@ -59,16 +59,16 @@ inline constexpr uint64_t kFilterUnits = 2 << 20;
 // What it may cost on an I/O thread, where changes are handed to everybody: some 50 microseconds.
 // Subscriptions that need more read their changes from storage, on a worker.
 inline constexpr uint64_t kInlineFilterUnits = 32 << 10;
-// Whether the subscriber sees a row and it passes the filter. kExecution when the filter takes more than
-// kFilterUnits, which ends the subscription, or evaluation fails. `run`, which may be null, pays as
-// well.
-Result<bool> PassesFilter(const SubscriptionQuery& query, const query::StoredRow& row, Arena* arena,
-                          WorkMeter* run);
-// The same within kInlineFilterUnits; kNeedsPool beyond.
+// Whether the policies let the subscriber see a row.
+Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row, WorkMeter* work);
+// Whether a row that the subscriber may see passes its filter. kExecution when the filter takes more
+// than kFilterUnits, which ends the subscription, or evaluation fails. `run`, which may be null, pays
+// as well.
+Result<bool> PassesOwnFilter(const SubscriptionQuery& query, const query::StoredRow& row,
+                             Arena* arena, WorkMeter* run);
+// Both, within kInlineFilterUnits; kNeedsPool beyond.
 Result<bool> PassesFilterInline(const SubscriptionQuery& query, const query::StoredRow& row,
                                 Arena* arena);
-// Whether the subscriber sees a row at all.
-Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row, WorkMeter* work);
 
 struct Subscriber {
   std::string_view user;

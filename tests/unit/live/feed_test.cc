@@ -205,7 +205,7 @@ TEST_F(FeedTest, AFilterThatIsTooMuchWorkForARowFailsOnTheWorkerToo) {
   ASSERT_TRUE(row.Set(set.changes.at(0).new_row).ok());
   for (const Subscription* s : {searching, matching}) {
     Arena arena;
-    EXPECT_EQ(PassesFilter(*s->query, row, &arena, nullptr).status().message(),
+    EXPECT_EQ(PassesOwnFilter(*s->query, row, &arena, nullptr).status().message(),
               "the filter of the subscription takes too much work on one row");
   }
 }

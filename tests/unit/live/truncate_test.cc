@@ -15,6 +15,26 @@ class TruncateTest : public LiveTest {
     Meta(catalog::Catalog::PrepareDeleteRows(old->id));
     clock_.Advance(1000);
   }
+  // Users see the rows with n = 1. The changes of the test are not subject to it.
+  void AddPolicy() {
+    role_ = Role::kSystem;
+    const catalog::TablePtr old = Table("t");
+    catalog::TableInfo wanted = *old;
+    catalog::PolicyInfo& policy = wanted.policies.emplace_back();
+    policy.name = "p";
+    policy.using_text = "n = 1";
+    wanted.row_security = true;
+    wanted.policy_columns = {old->schema->column(*old->schema->Find("n")).id};
+    catalog::TablePtr changed;
+    Meta(catalog_->PrepareChangeRules(old, std::move(wanted), &changed).Take());
+    loop_.Run();
+  }
+  // The client stops reading, and misses a change of row 1.
+  void Lag() {
+    outbox_.queued = config_.websocket.max_queued_bytes + 1;
+    Change("UPDATE t SET v = 'missed' WHERE id = 1");
+    ASSERT_EQ(Changes(), Texts{});
+  }
   // What arrives once the client has read everything.
   Texts Arrives() {
     loop_.Run();
@@ -69,6 +89,30 @@ TEST_F(TruncateTest, AResumeThatIsBeingPagedHearsOfAllRowsThatAreGone) {
   for (int id = 1; id <= 5; ++id) {
     EXPECT_EQ(std::count(all.begin(), all.end(), fmt::format("delete {}", id)), 1) << id;
   }
+}
+
+TEST_F(TruncateTest, WhoLagsHearsNothingOfRowsThatAPolicyHides) {
+  Change("INSERT INTO t (id, n) VALUES (1, 1), (2, 2), (3, 2), (4, 2)");
+  AddPolicy();
+  Subscribe("s", "SELECT id FROM app.t", "{}");
+  Lag();
+  Change("UPDATE t SET v = 'x' WHERE id = 2");
+  Change("DELETE FROM t WHERE id = 3");
+  Truncate();
+  EXPECT_EQ(Arrives(), (Texts{"delete 1"}));
+}
+
+TEST_F(TruncateTest, WhoLagsWhileARowGoesOutOfSightIsToldToReload) {
+  Change("INSERT INTO t (id, n) VALUES (1, 1), (2, 1)");
+  AddPolicy();
+  Subscribe("s", "SELECT id FROM app.t", "{}");
+  Lag();
+  Change("UPDATE t SET n = 2 WHERE id = 2");
+  Truncate();
+  const Texts arrived = Arrives();
+  ASSERT_EQ(arrived.size(), 2u);
+  EXPECT_EQ(arrived[0], "delete 1");
+  EXPECT_NE(arrived[1].find("RESUME_TOO_OLD"), std::string::npos) << arrived[1];
 }
 
 TEST_F(TruncateTest, WhoComesBackFromBeforeIsToldToReload) {
