@@ -56,6 +56,7 @@ Result<std::unique_ptr<ShardWriter>> ShardWriter::Open(storage::HotStore* store,
 Status ShardWriter::Add(Command* command) {
   const CommitRecord::Mark mark = record_.mark();
   const size_t overlay_mark = overlay_.size(), entries_mark = index_entries_.mark();
+  const size_t horizons_mark = horizons_.size();
   const TopicWriter::Mark topics_mark = topics_.BeginCommand();
   Status status;
   try {
@@ -72,6 +73,7 @@ Status ShardWriter::Add(Command* command) {
     origins_.resize(record_.changes());
     overlay_.Rollback(overlay_mark);
     index_entries_.Rollback(entries_mark);
+    horizons_.resize(horizons_mark);
     references_.Clear();
     topics_.Rollback(topics_mark);
   }
@@ -310,8 +312,13 @@ void ShardWriter::AddSuperseded(const Target& to, int64_t replaced) {
 }
 
 Status ShardWriter::RaiseHorizon(const Target& to, int64_t seq) {
-  KDB_ASSIGN_OR_RETURN(const int64_t horizon, Horizon(*store_, nullptr, to.scope));
+  const auto raised = std::find_if(horizons_.rbegin(), horizons_.rend(),
+                                   [&](const RaisedHorizon& h) { return h.scope == to.scope; });
+  KDB_ASSIGN_OR_RETURN(const int64_t horizon, raised != horizons_.rend()
+                                                  ? Result<int64_t>(raised->seq)
+                                                  : Horizon(*store_, nullptr, to.scope));
   if (seq <= horizon) return Status::Ok();
+  horizons_.push_back({to.scope, seq});
   char value[sizeof(seq)];
   StoreFixed<int64_t>(value, seq);
   record_.writes().Put(Family::kMeta, catalog::HorizonKey(to.scope), {value, sizeof(value)});
@@ -392,6 +399,7 @@ void ShardWriter::Clear(bool applied) {
   origins_.clear();
   overlay_.Clear();
   index_entries_.Clear();
+  horizons_.clear();
   topics_.Clear(applied);
   purge_due_millis_ = eviction_due_millis_ = flush_due_millis_ = kNeverDue;
   releases_files_ = false;
@@ -402,6 +410,7 @@ void ShardWriter::Shrink(size_t max_bytes) {
   record_.Shrink(max_bytes);
   topics_.Shrink(max_bytes);
   if (origins_.capacity() * sizeof(Origin) > max_bytes) std::vector<Origin>().swap(origins_);
+  if (horizons_.capacity() * sizeof(RaisedHorizon) > max_bytes) horizons_.shrink_to_fit();
   if (read_buffer_.capacity() > max_bytes) std::string().swap(read_buffer_);
 }
 

@@ -72,6 +72,10 @@ class ShardWriter {
     std::string counter_key;
     bool written = false;  // in this batch
   };
+  struct RaisedHorizon {
+    std::string scope;
+    int64_t seq = 0;
+  };
   // Where the write at hand goes.
   struct Target {
     const catalog::TableInfo* table;
@@ -134,6 +138,8 @@ class ShardWriter {
   CommitRecord record_;
   std::vector<Origin> origins_;  // of the record's changes
   BatchOverlay overlay_;
+  // Those that the record raises, in order. The store does not have them yet.
+  std::vector<RaisedHorizon> horizons_;
   IndexEntries index_entries_;
   References references_;
   TopicWriter topics_;

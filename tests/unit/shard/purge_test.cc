@@ -67,6 +67,28 @@ TEST_F(Purging, ATombstoneLeavesAfterItsTimeAndRaisesTheHorizon) {
   EXPECT_FALSE(purger_->NextDue()->has_value());
 }
 
+TEST_F(Purging, TheHorizonOfABatchIsTheHighestOfItsCommandsThatSucceed) {
+  const int64_t first = Deleted(1, Inserted(1)), second = Deleted(2, Inserted(2)),
+                third = Deleted(3, Inserted(3));
+  Inserted(4);
+  const auto erase = [&](int64_t id, int64_t seq) {
+    RowWrite w = Delete(id, seq);
+    w.op = WriteOp::kErase;
+    return CommandOf(table_, "u", {w});
+  };
+  Command failing = erase(3, third);
+  failing.rows.push_back(CommandOf(table_, "u", {Insert(*table_, 4, "again")}).rows[0]);
+  HeldExecutor held(executor_.get());
+  Submitted highest(executor_.get(), std::move(failing));
+  Submitted higher(executor_.get(), erase(2, second));
+  Submitted lower(executor_.get(), erase(1, first));
+  held.Release();
+  EXPECT_EQ(highest.Wait().status.code(), ErrorCode::kAlreadyExists);
+  EXPECT_TRUE(higher.Wait().status.ok());
+  EXPECT_TRUE(lower.Wait().status.ok());
+  EXPECT_EQ(HorizonOf("u"), second);
+}
+
 TEST_F(Purging, ARowThatCameBackStays) {
   Deleted(1, Inserted(1));
   const int64_t again = Inserted(1);
