@@ -31,8 +31,8 @@ using Users = std::optional<std::unordered_set<std::string>>;
 Users UsersOf(const shard::ChangeSet& changes, uint32_t column) {
   std::unordered_set<std::string> users;
   for (const shard::RowChange& change : changes.changes) {
-    // A tombstone has the values that its row had.
-    const bool replaced = change.kind == shard::RowChange::Kind::kUpdate;
+    // A transaction may have changed a row before it deleted it, so a tombstone is not enough.
+    const bool replaced = change.kind != shard::RowChange::Kind::kInsert;
     for (const std::string* row : {&change.new_row, replaced ? &change.old_row : nullptr}) {
       if (row == nullptr) continue;
       std::optional<std::string> user = UserOf(*changes.table, column, *row);
@@ -41,6 +41,17 @@ Users UsersOf(const shard::ChangeSet& changes, uint32_t column) {
     }
   }
   return users;
+}
+
+// Whether no version of a row was ever about `user`. The store has the newest version only: the
+// earlier ones are known only if there were none, or if `column` is the key of the row.
+bool WasNeverAbout(const catalog::TableInfo& table, uint32_t column, std::string_view row,
+                   std::string_view user) {
+  const std::optional<std::string> newest = UserOf(table, column, row);
+  if (!newest || *newest == user) return false;
+  if (table.schema->FindById(column) == table.schema->primary_key()) return true;
+  const Result<RowView> view = RowView::Parse(row);
+  return view.ok() && view->seq() == view->insert_seq();
 }
 
 Result<bool> ChangedSince(const query::LookedUpTable& of, const Guard& guard, int64_t seq,
@@ -63,8 +74,7 @@ Result<bool> ChangedSince(const query::LookedUpTable& of, const Guard& guard, in
     KDB_ASSIGN_OR_RETURN(
         const bool found,
         store.Get(storage::Family::kRows, scope + std::string(it.value()), &snapshot, &row));
-    const auto user = found ? UserOf(table, *of.user_column, row) : std::nullopt;
-    if (!user || *user == guard.user) return true;
+    if (!found || !WasNeverAbout(table, *of.user_column, row, guard.user)) return true;
   }
   KDB_RETURN_IF_ERROR(it.status());
   return false;

@@ -27,6 +27,11 @@ std::string_view RowBefore(const RowWrite& w, const RowView* newest) {
   return w.replaced.empty() ? w.row : w.replaced;
 }
 
+RowChange::Kind KindOfChange(Mutation::Action action) {
+  if (action == Mutation::Action::kInsert) return RowChange::Kind::kInsert;
+  return action == Mutation::Action::kUpdate ? RowChange::Kind::kUpdate : RowChange::Kind::kDelete;
+}
+
 catalog::Operation OperationOf(RowChange::Kind kind) {
   if (kind == RowChange::Kind::kInsert) return catalog::Operation::kInsert;
   return kind == RowChange::Kind::kUpdate ? catalog::Operation::kUpdate
@@ -154,24 +159,15 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   KDB_ASSIGN_OR_RETURN(const Mutation::Action action, DecideWrite(*to.table, w, newest));
   added_bytes_ += std::max(brought, w->row.size()) - brought;
   if (added_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);
-  switch (action) {
-    case Mutation::Action::kInsert:
-      return Put(to, w, index, RowChange::Kind::kInsert, newest);
-    case Mutation::Action::kUpdate: {
-      bool moves = false;
-      if (to.table->row_security) {
-        KDB_ASSIGN_OR_RETURN(moves, MovesOutOfSight(*to.table, *w, *newest));
-      }
-      KDB_RETURN_IF_ERROR(Put(to, w, index, RowChange::Kind::kUpdate, newest));
-      // Who has not seen this change cannot be told later which row it was.
-      if (moves) *purged = std::max(*purged, to.shard->seq.last());
-      return {};
-    }
-    case Mutation::Action::kDelete:
-      return Put(to, w, index, RowChange::Kind::kDelete, newest);
-    case Mutation::Action::kNothing:
-      break;
+  if (action == Mutation::Action::kNothing) return {};
+  bool moves = false;
+  if (to.table->row_security && newest != nullptr) {
+    KDB_ASSIGN_OR_RETURN(moves, MovesOutOfSight(*to.table, *w, *newest));
   }
+  KDB_RETURN_IF_ERROR(Put(to, w, index, KindOfChange(action), newest));
+  // Who has missed this change, or the tombstone that it replaces, cannot be told later which row
+  // it was.
+  if (moves) *purged = std::max(*purged, newest->deleted() ? newest->seq() : to.shard->seq.last());
   return {};
 }
 
@@ -236,7 +232,7 @@ Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange
 Result<bool> ShardWriter::MovesOutOfSight(const catalog::TableInfo& table, const RowWrite& w,
                                           const RowView& newest) {
   catalog::StoredRow before(table), after(table);
-  KDB_RETURN_IF_ERROR(before.Set(IsColdHeader(newest.bytes()) ? w.replaced : newest.bytes()));
+  KDB_RETURN_IF_ERROR(before.Set(newest.deleted() ? newest.bytes() : RowBefore(w, &newest)));
   KDB_RETURN_IF_ERROR(after.Set(w.row));
   for (const uint32_t id : table.policy_columns) {
     const std::optional<size_t> ordinal = table.schema->FindById(id);

@@ -110,7 +110,8 @@ class ShardWriter {
   // Stores w->row as the version after `newest` (null: the first).
   Status Put(const Target& to, RowWrite* w, uint32_t index, RowChange::Kind kind,
              const RowView* newest);
-  // Whether an update changes what policies go by, so that somebody may lose sight of the row.
+  // Whether a write changes what policies go by, so that somebody may lose sight of the row or of
+  // its tombstone.
   static Result<bool> MovesOutOfSight(const catalog::TableInfo& table, const RowWrite& w,
                                       const RowView& newest);
   // Keeps the indexes of a row that becomes w->row, or is deleted.

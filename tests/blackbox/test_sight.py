@@ -1,6 +1,7 @@
 """What a live query shows of tables with policies, of views, and of tables without a key of one column."""
 import unittest
 
+from clusters import until
 from kalamdb import Live, Server, SqlError
 
 RELOAD = "RESUME_TOO_OLD"
@@ -64,6 +65,60 @@ class TestSight(unittest.TestCase):
         self.assertEqual(s.rows, [])
         self.root.sql("DELETE FROM r.members WHERE room = 'attic'")
         live.close()
+
+    def newest(self, table):
+        return int(self.root.value("SELECT MAX(_seq) FROM r.%s WHERE _deleted IN (true, false)" % table))
+
+    def told_at_resume(self, table, seen):
+        """Whether ann has to load anew. The error comes before the answer to her next subscription."""
+        live = Live(self.server, self.ann.token)
+        s = live.subscribe("SELECT * FROM r." + table, {"from": seen})
+        live.subscribe("SELECT * FROM r." + table)
+        live.close()
+        return any(message.get("code") == RELOAD for message in s.queue.queue)
+
+    def behind_policies(self, table):
+        """Writes a row until its _seq is new enough for a resume."""
+        until(lambda: self.root.sql("UPDATE r.%s SET n = n + 1 WHERE id = 0" % table) and not self.told_at_resume(table, self.newest(table)),
+              "a resume goes on")
+        return self.newest(table)
+
+    def test_a_membership_that_passes_to_somebody_else(self):
+        self.root.sql("CREATE TABLE r.seats (id INT PRIMARY KEY, room TEXT, who TEXT) WITH (TYPE = 'SHARED');"
+                      "CREATE TABLE r.talk (id INT PRIMARY KEY, room TEXT, n INT) WITH (TYPE = 'SHARED'); INSERT INTO r.talk VALUES (0, 'den', 0);"
+                      "CREATE POLICY read ON r.talk FOR SELECT TO user USING (room IN (SELECT room FROM r.seats WHERE who = CURRENT_USER()))")
+        for change in ("UPDATE r.seats SET who = 'bob' WHERE id = 1",
+                       "DELETE FROM r.seats WHERE id = 1; INSERT INTO r.seats VALUES (1, 'den', 'bob')",
+                       "BEGIN; UPDATE r.seats SET who = 'bob' WHERE id = 1; DELETE FROM r.seats WHERE id = 1; COMMIT"):
+            with self.subTest(change):
+                self.root.sql("DELETE FROM r.seats WHERE id = 1; INSERT INTO r.seats VALUES (1, 'den', 'ann')")
+                seen = self.behind_policies("talk")
+                live = Live(self.server, self.ann.token)
+                self.addCleanup(live.close)
+                stayed = live.subscribe("SELECT * FROM r.talk")
+                self.root.sql(change)
+                self.assertTrue(self.told_at_resume("talk", seen))
+                self.assertEqual(stayed.next()["code"], RELOAD)
+
+    def test_changes_of_rows_whose_key_is_somebody_else_disturb_no_resume(self):
+        self.root.sql("CREATE TABLE r.staff (who TEXT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED'); INSERT INTO r.staff VALUES ('ann', 0), ('bob', 0);"
+                      "CREATE TABLE r.memos (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED'); INSERT INTO r.memos VALUES (0, 0);"
+                      "CREATE POLICY read ON r.memos FOR SELECT TO user USING (EXISTS (SELECT 1 FROM r.staff WHERE who = CURRENT_USER()))")
+        seen = self.behind_policies("memos")
+        self.root.sql("UPDATE r.staff SET n = 1 WHERE who = 'bob'; DELETE FROM r.staff WHERE who = 'bob'")
+        self.assertFalse(self.told_at_resume("memos", seen))
+
+    def test_a_row_that_passes_to_somebody_else(self):
+        self.root.sql("CREATE TABLE r.cards (id INT PRIMARY KEY, who TEXT, n INT) WITH (TYPE = 'SHARED'); INSERT INTO r.cards VALUES (0, 'ann', 0);"
+                      "CREATE POLICY read ON r.cards FOR SELECT TO user USING (who = CURRENT_USER())")
+        for change in ("UPDATE r.cards SET who = 'bob' WHERE id = 1",
+                       "DELETE FROM r.cards WHERE id = 1; INSERT INTO r.cards VALUES (1, 'bob', 0)",
+                       "BEGIN; UPDATE r.cards SET who = 'bob' WHERE id = 1; DELETE FROM r.cards WHERE id = 1; COMMIT"):
+            with self.subTest(change):
+                self.root.sql("DELETE FROM r.cards WHERE id = 1; INSERT INTO r.cards VALUES (1, 'ann', 0)")
+                seen = self.behind_policies("cards")
+                self.root.sql(change)
+                self.assertTrue(self.told_at_resume("cards", seen))
 
     def test_other_policies_mean_other_rows(self):
         self.root.sql("CREATE TABLE r.news (id BIGINT PRIMARY KEY, open BOOLEAN) WITH (TYPE = 'SHARED')")
