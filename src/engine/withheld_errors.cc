@@ -1,6 +1,6 @@
 #include "engine/withheld_errors.h"
 
-#include <array>
+#include <cctype>
 
 #include "base/error_words.h"
 
@@ -13,25 +13,9 @@ bool IsUnknownTable(const Status& status) {
          (status.code() == ErrorCode::kNotFound && status.message().starts_with("Table "));
 }
 
-bool EqualsIgnoringCase(std::string_view a, std::string_view b) {
-  if (a.size() != b.size()) return false;
-  for (size_t i = 0; i < a.size(); ++i) {
-    if ((a[i] | 0x20) != (b[i] | 0x20)) return false;
-  }
-  return true;
-}
-
-// Messages that help to repair a statement and tell nothing about data of others.
-bool IsAboutColumnsOrKeys(std::string_view message) {
-  static constexpr std::array<std::string_view, 7> kTopics = {
-      "column", "field", "primary key", "duplicate", "unique", "constraint", "not null"};
-  for (std::string_view topic : kTopics) {
-    for (size_t i = 0; i + topic.size() <= message.size(); ++i) {
-      if (EqualsIgnoringCase(message.substr(i, topic.size()), topic)) return true;
-    }
-  }
-  return false;
-}
+// Whether the message names a column and no value. Only its first word decides, because any later
+// one may come from a row.
+bool IsAboutAColumn(std::string_view message) { return message.starts_with("Column "); }
 
 // The kind of a common mistake, without the values in its message: those may come from any row.
 std::string_view WithoutValues(std::string_view message) {
@@ -43,17 +27,40 @@ std::string_view WithoutValues(std::string_view message) {
        "syntax error in tsquery: put &, | or <-> between words, or use websearch_to_tsquery"},
       {"syntax error in tsvector", "syntax error in tsvector"},
       {"string is too long for tsvector", "string is too long for tsvector"},
-      {"text search configuration \"", "text search configuration does not exist"},
+      {"text search configuration ", "text search configuration does not exist"},
       {"dimension mismatch", "dimension mismatch: the vectors have different lengths"},
       {"dimensions mismatch", "dimension mismatch: the vectors have different lengths"},
-      {"failed to parse JSON query vector", "a vector is the text of a JSON array of numbers"}};
+      {"failed to parse JSON query vector", "a vector is the text of a JSON array of numbers"},
+      {"vector_search(table_id", "vector_search takes 3 or 4 literal arguments"},
+      {"numeric field overflow", "numeric field overflow"},
+      {"field value out of range", "date/time field value out of range"},
+      {"field position must not be zero", "field position must not be zero"}};
+  const std::string words = WithoutQuotedParts(message);
   for (const Mistake& mistake : kMistakes) {
-    if (message.find(mistake.sign) != std::string_view::npos) return mistake.told;
+    if (words.find(mistake.sign) != std::string::npos) return mistake.told;
   }
   return "SQL statement failed";
 }
 
 }  // namespace
+
+std::string WithoutQuotedParts(std::string_view message) {
+  constexpr size_t kMostBytes = 1024;
+  message = message.substr(0, kMostBytes);
+  std::string words;
+  for (size_t i = 0; i < message.size(); ++i) {
+    const char c = message[i];
+    // The apostrophe of "can't" opens nothing.
+    const bool in_word = i > 0 && std::isalnum(static_cast<unsigned char>(message[i - 1])) != 0;
+    if ((c != '\'' && c != '"') || in_word) {
+      words += c;
+      continue;
+    }
+    i = message.find(c, i + 1);
+    if (i == std::string_view::npos) break;
+  }
+  return words;
+}
 
 std::string_view WithheldAs(const Status& status, Role reader) {
   if (IsAdmin(reader)) return {};
@@ -63,8 +70,8 @@ std::string_view WithheldAs(const Status& status, Role reader) {
   if (IsUnknownTable(status)) return kNoSuchTable;
   switch (status.code()) {
     case ErrorCode::kExecution:
-      return IsAboutColumnsOrKeys(status.message()) ? std::string_view()
-                                                    : WithoutValues(status.message());
+      return IsAboutAColumn(status.message()) ? std::string_view()
+                                              : WithoutValues(status.message());
     case ErrorCode::kStorage:
     case ErrorCode::kCorruption:
     case ErrorCode::kInternal:

@@ -2,12 +2,18 @@
 // inside of the server.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 #include "base/ids.h"
 #include "base/status.h"
 
 namespace kalamdb::engine {
+
+// The beginning of a message without the names and values that it quotes, for code that tells the kind
+// of an error by its words. A value that has quotes of its own may leave a part behind, so this must not
+// decide whether a message is shown.
+std::string WithoutQuotedParts(std::string_view message);
 
 // What `reader` is told instead of the message, the place of the error and the statement; empty: it
 // may read them.

@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kLongestMessage = 4096;
 
-// Messages name their topic before they quote a name or a value, so the first of these counts.
+// The first of these that stands in a message, outside of quotes, gives the state.
 constexpr std::pair<std::string_view, std::string_view> kTopics[] = {
     {"Primary key violation", "23505"},
     {"Unique constraint violation", "23505"},
@@ -30,7 +30,7 @@ constexpr std::pair<std::string_view, std::string_view> kTopics[] = {
     {"inside explicit transaction", "25001"}};
 
 std::string_view StateOfTopic(const Status& status, std::string_view otherwise) {
-  const std::string_view message = status.message().substr(0, 512);
+  const std::string message = engine::WithoutQuotedParts(status.message());
   size_t first = std::string_view::npos;
   for (const auto& [words, state] : kTopics) {
     const size_t at = message.find(words);
