@@ -39,6 +39,11 @@ std::shared_ptr<ReplyChannel> Exchange::Defer() {
   return channel;
 }
 
+std::shared_ptr<ReplyChannel> Exchange::DeferLong() {
+  connection->ReleaseAdmission();
+  return Defer();
+}
+
 HttpConnection* HttpConnection::Accept(IoLoop* loop, Transport transport, const IpAddress& peer) {
   ServerContext& context = *loop->context();
   const bool limited = context.http_connections.Limits(peer) && !context.proxies.Trusted(peer);

@@ -43,9 +43,12 @@ struct Exchange {
   [[nodiscard]] double took_millis() const;
   // Whose access token it is. While the request is admitted only: see foreign_token.
   auth::TokenCheck CheckToken(std::string_view token);
-  // Exactly one of the two, once.
+  // Exactly one of the three, once.
   void Answer(Response response);
   [[nodiscard]] std::shared_ptr<ReplyChannel> Defer();
+  // For an answer that may take hours: a hand-over of the cluster's lead does not
+  // wait for it.
+  [[nodiscard]] std::shared_ptr<ReplyChannel> DeferLong();
 };
 
 enum class BodyFault : uint8_t {

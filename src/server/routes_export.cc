@@ -52,7 +52,7 @@ class ExportRoute final : public Route {
           EnvelopeError(*x, 403, "PERMISSION_DENIED", "This export belongs to somebody else"));
     }
     engine::WorkerPool* const downloads = x->context->deps.downloads;
-    const auto channel = x->Defer();
+    const auto channel = x->DeferLong();
     const auto reply = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
     const std::string path = cold::ExportPath(x->context->config.storage.data_path, {*user, *id});
     const bool taken =

@@ -8,7 +8,6 @@
 #include "server/bearer.h"
 #include "server/byte_range.h"
 #include "server/error_reply.h"
-#include "server/http_connection.h"
 #include "server/media_types.h"
 #include "server/router.h"
 #include "server/server_context.h"
@@ -144,9 +143,8 @@ class FileRoute final : public Route {
     Response busy =
         EnvelopeError(*x, 503, "INTERNAL_ERROR", "Too many downloads at once; try again");
     busy.headers = kRetrySoon;
-    const auto channel = x->Defer();
+    const auto channel = x->DeferLong();
     const auto guard = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
-    x->connection->ReleaseAdmission();                           // it may take hours
     const bool taken = deps.downloads->TryRun(
         x->identity.user, [download, channel, guard] { download.Answer(channel.get()); });
     if (!taken) channel->Complete(std::move(busy));

@@ -1,7 +1,6 @@
 // POST /v1/api/topics/consume and /v1/api/topics/ack.
 #include "base/json_text.h"
 #include "server/bearer.h"
-#include "server/http_connection.h"
 #include "server/protection.h"
 #include "server/reply_channel.h"
 #include "server/router.h"
@@ -77,9 +76,8 @@ class ConsumeRoute final : public TopicRoute {
     const ServerDeps& deps = x->context->deps;
     // The node that has forwarded it does the waiting (routes_forward.cc).
     if (TicketOf(*x->context, x->head)) fetch->wait_millis = 0;
-    const std::shared_ptr<ReplyChannel> channel = x->Defer();
     // A change of the leader ends the wait, and does not wait for it.
-    if (fetch->wait_millis != 0) x->connection->ReleaseAdmission();
+    const auto channel = fetch->wait_millis != 0 ? x->DeferLong() : x->Defer();
     auto wanted = [channel, authenticator = deps.authenticator,
                    token = std::string(*BearerToken(x->head.value(Header::kAuthorization)))] {
       if (channel->client_gone()) return false;

@@ -334,6 +334,29 @@ class TestHistory(ClusterTest):
         self.root.sql("DROP USER ann CASCADE")
         until(lambda: not any(glob.glob(node.directory + "/data/exports/*/*") for node in nodes), "the archives are gone")
 
+    def test_a_hand_over_does_not_wait_for_the_download_of_an_export(self):
+        nodes = self.serve()
+        self.root.sql("CREATE TABLE own (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")
+        for i in range(32):  # more than the buffers of a connection hold
+            self.root.sql("INSERT INTO own VALUES (%d, '%s')" % (i, os.urandom(200_000).hex()))
+        ended(self.root, job_of(self.root.sql("EXPORT USER DATA")))
+        path = re.search("/v1/.*", self.root.dicts("SHOW EXPORT")[0]["download_url"])[0]
+
+        def is_quick():
+            """One that waits for requests takes a second or more."""
+            leader = self.cluster.leader()
+            with contextlib.closing(leader.connect()) as stalled:
+                stalled.request("GET", path, headers={"Authorization": "Bearer " + self.root.token})
+                response = stalled.getresponse()
+                self.assertEqual(response.status, 200)
+                began = time.monotonic()
+                moved = self.at(leader).dicts("CLUSTER TRANSFER-LEADER %d" % (self.cluster.number(leader) % len(nodes) + 1))[0]["success"]
+                quick = moved and time.monotonic() - began < 1
+            self.cluster.settle()
+            return quick
+
+        self.assertTrue(any(is_quick() for _ in range(5)))
+
     def test_a_node_that_cannot_write_a_file_ends(self):
         broken = self.serve()[1]
         open(broken.directory + "/data/storage/default", "w").close()
