@@ -74,8 +74,7 @@ Result<PlanParts> PartsOf(const EngineDeps& deps, const StatementRunner& runner,
                                 ? ExplainSelect(deps, **select, context, options, analyze)
                                 : ExplainWrite(deps, runner, statement, context, options);
   // The sort outgrew the row engine, as it does when the statement itself runs.
-  if (parts.code() == ErrorCode::kNeedsAnalytics && select != nullptr) {
-    options.engine = query::EngineChoice::kAnalyticsOnly;
+  if (select != nullptr && query::FallBackToAnalytics(parts.code(), &options)) {
     parts = ExplainSelect(deps, **select, context, options, analyze);
   }
   return parts;

@@ -148,9 +148,7 @@ Result<StatementResult> StatementRunner::RunSelect(const sql::Select& select, co
       continue;
     }
     // A sort outgrew the row engine: the analytical one spills to disk.
-    if (status.code() == ErrorCode::kNeedsAnalytics && !rows.begun() &&
-        options.engine == query::EngineChoice::kAuto) {
-      options.engine = query::EngineChoice::kAnalyticsOnly;
+    if (!rows.begun() && query::FallBackToAnalytics(status.code(), &options)) {
       select_ = nullptr;
       continue;
     }
@@ -215,9 +213,7 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
       continue;
     }
     // The SELECT of an INSERT ... SELECT outgrew the row engine.
-    if (prepared.code() == ErrorCode::kNeedsAnalytics &&
-        options.engine == query::EngineChoice::kAuto) {
-      options.engine = query::EngineChoice::kAnalyticsOnly;
+    if (query::FallBackToAnalytics(prepared.code(), &options)) {
       dml_ = nullptr;
       continue;
     }

@@ -123,9 +123,8 @@ Status AnswerRunner::RunPlan(const query::RunContext& context, AnswerBuilder* bu
   *builder = AnswerBuilder(query_, question_);
   bool truncated = false;
   const Status ran = plan_->Run(context, *builder, &truncated);
-  if (ran.code() != ErrorCode::kNeedsAnalytics) return ran;
   query::PlanOptions options = query_->options;
-  options.engine = query::EngineChoice::kAnalyticsOnly;
+  if (!query::FallBackToAnalytics(ran.code(), &options)) return ran;
   KDB_ASSIGN_OR_RETURN(const query::SelectPlanPtr other,
                        query::PlanSelect(*query_->select, deps_.sources, analytics(), options));
   *builder = AnswerBuilder(query_, question_);

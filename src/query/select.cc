@@ -24,6 +24,12 @@ Result<SelectPlanPtr> PlanForRows(const sql::Select& select, const Sources& sour
 
 }  // namespace
 
+bool FallBackToAnalytics(ErrorCode outcome, PlanOptions* options) {
+  if (outcome != ErrorCode::kNeedsAnalytics || options->engine != EngineChoice::kAuto) return false;
+  options->engine = EngineChoice::kAnalyticsOnly;
+  return true;
+}
+
 Result<SelectPlanPtr> PlanSelect(const sql::Select& select, const Sources& sources,
                                  AnalyticalEngine* analytics, const PlanOptions& options) {
   std::string what = "the statement";

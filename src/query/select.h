@@ -47,8 +47,8 @@ class SelectPlan {
   // Rights are checked against context.role each time. kRetry: a table changed since planning, plan
   // again. kNeedsPool (only when context.work has a budget): drop what was emitted and run it on
   // a worker thread without one. kNeedsAnalytics: nothing was emitted; a sort or DISTINCT outgrew
-  // the row engine's memory, plan again with EngineChoice::kAnalyticsOnly. `truncated` is set when
-  // a configured limit cut the result.
+  // the row engine's memory, see FallBackToAnalytics. `truncated` is set when a configured
+  // limit cut the result.
   virtual Status Run(const RunContext& context, ResultSink& sink, bool* truncated) const = 0;
   [[nodiscard]] virtual const std::vector<ResultColumn>& columns()
       const = 0;  // empty when known only by running
@@ -67,6 +67,10 @@ class SelectPlan {
   virtual Status Explain(Explanation* out) const = 0;
 };
 using SelectPlanPtr = std::shared_ptr<const SelectPlan>;
+
+// Call it with the outcome of a run. True: the run outgrew the row engine, and `options` now ask for
+// the analytical one. The caller then plans and runs the statement again.
+bool FallBackToAnalytics(ErrorCode outcome, PlanOptions* options);
 
 // `analytics` may be null (minimal build): what needs it is then refused with kNotImplemented.
 Result<SelectPlanPtr> PlanSelect(const sql::Select& select, const Sources& sources,
