@@ -1,8 +1,8 @@
 #include "engine/describe.h"
 
 #include "engine/statement_runner.h"
+#include "engine/statement_traits.h"
 #include "engine/topic_statements.h"
-#include "engine/transaction_statements.h"
 #include "query/parameter_types.h"
 #include "sql/parser.h"
 
@@ -95,7 +95,7 @@ Result<Description> DescribeStatement(const EngineDeps& deps, Session* session,
     described.columns = ConsumeColumns();
   } else if (std::holds_alternative<sql::Ack>(body)) {
     described.columns = AckColumns();
-  } else if (OnlyShows(statement)) {
+  } else if (TraitsOf(statement).only_shows) {
     KDB_ASSIGN_OR_RETURN(described.columns, ColumnsOf(&runner, statement, scope, params, stop));
   }
   return described;

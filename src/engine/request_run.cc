@@ -6,6 +6,7 @@
 
 #include "base/process_memory.h"
 #include "engine/describe.h"
+#include "engine/statement_traits.h"
 #include "engine/transaction_statements.h"
 #include "query/row_rules.h"
 #include "sql/parser.h"
@@ -17,17 +18,7 @@ namespace {
 // Of a transaction on an I/O thread: each costs some microseconds, however little it does.
 constexpr size_t kMostAtOnce = 16;
 
-StatementKind KindOf(const sql::StatementVariant& body) {
-  if (std::holds_alternative<sql::SelectPtr>(body)) return StatementKind::kSelect;
-  if (std::holds_alternative<sql::Insert>(body)) return StatementKind::kInsert;
-  if (std::holds_alternative<sql::Update>(body)) return StatementKind::kUpdate;
-  if (std::holds_alternative<sql::Delete>(body)) return StatementKind::kDelete;
-  return StatementKind::kOther;
-}
-
-bool TakesParameters(const sql::Statement& s) {
-  return KindOf(s.body) != StatementKind::kOther || std::holds_alternative<sql::Explain>(s.body);
-}
+bool TakesParameters(const sql::Statement& s) { return TraitsOf(s).takes_parameters; }
 
 }  // namespace
 
@@ -58,7 +49,7 @@ void RequestRun::Run() {
                   i);
     }
   }
-  if (statements_.size() == 1) call_.kind = KindOf(statements_[0].body);
+  if (statements_.size() == 1) call_.kind = TraitsOf(statements_[0]).kind;
   if (Status bad = EnterTransaction(); !bad.ok()) return Fail(bad, false, 0);
   if (statements_.size() > 1) call_.answer->Start(Pace::kTogether, nullptr);
   for (size_t i = 0; i < statements_.size(); ++i) {
@@ -83,10 +74,7 @@ bool RequestRun::ParseShortTransaction() {
     } else if (!request.atomic && statements_.size() == texts->size()) {
       fits = std::holds_alternative<sql::Commit>(s.body);
     } else {
-      fits = !s.execute_as && (std::holds_alternative<sql::SelectPtr>(s.body) ||
-                               std::holds_alternative<sql::Insert>(s.body) ||
-                               std::holds_alternative<sql::Update>(s.body) ||
-                               std::holds_alternative<sql::Delete>(s.body));
+      fits = !s.execute_as && TraitsOf(s).kind != StatementKind::kOther;
     }
     if (!fits) return false;
   }
@@ -323,7 +311,7 @@ bool RequestRun::RunStatement(size_t i) {
     scope = std::move(*impersonated);
   }
   if (call_.request.describes) return Describe(statement, scope);
-  if (call_.request.read_only && !ChangesNothing(statement)) {
+  if (call_.request.read_only && !TraitsOf(statement).changes_nothing) {
     Fail(InvalidOperation("a read-only transaction cannot change anything"), true, i);
     return false;
   }

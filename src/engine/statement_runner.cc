@@ -11,6 +11,7 @@
 #include "engine/rule_statements.h"
 #include "engine/sequence_statements.h"
 #include "engine/show_statements.h"
+#include "engine/statement_traits.h"
 #include "engine/storage_statements.h"
 #include "engine/topic_statements.h"
 #include "engine/transaction_statements.h"
@@ -261,13 +262,14 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
                                              bool* truncated, const StopToken& stop) {
   KDB_RETURN_IF_ERROR(stop.Check());
   KDB_RETURN_IF_ERROR(CheckTransaction(session_, statement));
-  if (session_.transaction && ChangesTables(statement)) {
+  const StatementTraits traits = TraitsOf(statement);
+  if (session_.transaction && traits.changes_tables) {
     OpenTransaction& t = *session_.transaction;
     if (t.ddl == nullptr)
       t.ddl = std::make_unique<TransactionTables>(deps_, t.work.get(), t.memory.get());
     t.work->SealSavepoints();
   }
-  session_.took_effect = session_.took_effect || !ReadsOrWritesRows(statement);
+  session_.took_effect = session_.took_effect || !traits.fits_transactions;
   const EngineDeps& d = deps();
   return std::visit(
       Overloaded{

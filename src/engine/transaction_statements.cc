@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "catalog/postings.h"
+#include "engine/statement_traits.h"
 #include "query/dml_target.h"
 
 namespace kalamdb::engine {
@@ -164,33 +165,6 @@ Result<std::string> KillStatement(const EngineDeps& deps, const Scope& scope,
   return fmt::format("Statement is asked to end ({})", s.id);
 }
 
-bool OnlyShows(const sql::Statement& statement) {
-  return IsOneOf<sql::DescribeTable, sql::ShowCreateTable, sql::ShowTables, sql::ShowNamespaces,
-                 sql::ShowStorages, sql::ShowManifest, sql::ShowExport, sql::ShowStats,
-                 sql::ShowColumns, sql::DescribeQueryEngine, sql::ShowAll>(statement.body);
-}
-
-bool ChangesNothing(const sql::Statement& statement) {
-  return OnlyShows(statement) ||
-         IsOneOf<sql::SelectPtr, sql::Explain, sql::Commit, sql::Rollback, sql::SetSavepoint,
-                 sql::RollbackTo, sql::ReleaseSavepoint, sql::UseNamespace>(statement.body);
-}
-
-bool ReadsOrWritesRows(const sql::Statement& statement) {
-  return OnlyShows(statement) ||
-         IsOneOf<sql::SelectPtr, sql::Insert, sql::Update, sql::Delete, sql::Explain,
-                 sql::SetSavepoint, sql::ReleaseSavepoint, sql::UseNamespace, sql::SetOption,
-                 sql::SubscribeTo, sql::Consume, sql::Ack, sql::Unsupported>(statement.body);
-}
-
-bool ChangesTables(const sql::Statement& statement) {
-  return IsOneOf<sql::CreateTable, sql::AlterTable, sql::DropTable, sql::AlterSteps,
-                 sql::TruncateTable, sql::CreateIndex, sql::DropIndex, sql::AddCheck,
-                 sql::AddReference, sql::CreateType, sql::AlterType, sql::DropType, sql::CreateView,
-                 sql::DropView, sql::CreateNamespace, sql::DropNamespace, sql::CreateSequence,
-                 sql::AlterSequence, sql::DropSequence, sql::ChangeOwner>(statement.body);
-}
-
 Status CheckTransaction(const Session& session, const sql::Statement& statement) {
   const sql::StatementVariant& body = statement.body;
   if (!session.transaction || IsOneOf<sql::Begin, sql::Commit, sql::Rollback>(body)) return {};
@@ -202,7 +176,8 @@ Status CheckTransaction(const Session& session, const sql::Statement& statement)
         "a statement of transaction '{}' has failed: ROLLBACK it, or go back to a savepoint",
         t.id));
   }
-  if (ReadsOrWritesRows(statement) || (t.lasting && ChangesTables(statement))) return {};
+  const StatementTraits traits = TraitsOf(statement);
+  if (traits.fits_transactions || (t.lasting && traits.changes_tables)) return {};
   return InvalidOperation(fmt::format("DDL is not allowed inside explicit transaction '{}'", t.id));
 }
 

@@ -35,14 +35,6 @@ Result<std::string> KillTransaction(const EngineDeps& deps, const Scope& scope,
 Result<std::string> KillStatement(const EngineDeps& deps, const Scope& scope,
                                   const sql::KillStatement& s);
 
-// Whether it does nothing else: of what a transaction is made.
-bool ReadsOrWritesRows(const sql::Statement& statement);
-// Whether it answers with rows that nobody has stored, and does nothing else.
-bool OnlyShows(const sql::Statement& statement);
-// Whether a read-only transaction may run it.
-bool ChangesNothing(const sql::Statement& statement);
-// Whether it is DDL that a transaction over several requests may have.
-bool ChangesTables(const sql::Statement& statement);
 // Whether the open transaction, if there is one, takes the statement. What ends or repairs a
 // transaction it always takes.
 Status CheckTransaction(const Session& session, const sql::Statement& statement);

@@ -1,0 +1,71 @@
+#include "engine/statement_traits.h"
+
+#include <type_traits>
+#include <variant>
+
+namespace kalamdb::engine {
+namespace {
+
+template <typename S, typename... Statements>
+constexpr bool kIsOneOf = (std::is_same_v<S, Statements> || ...);
+
+constexpr StatementTraits TraitsOfWrite(StatementKind kind) {
+  return {.kind = kind, .takes_parameters = true, .fits_transactions = true};
+}
+
+// Every kind of statement is named here: a new one does not compile until it is.
+template <typename S>
+constexpr StatementTraits TraitsOfType(const S&) {
+  if constexpr (kIsOneOf<S, sql::SelectPtr>) {
+    return {.kind = StatementKind::kSelect,
+            .takes_parameters = true,
+            .changes_nothing = true,
+            .fits_transactions = true};
+  } else if constexpr (kIsOneOf<S, sql::Insert>) {
+    return TraitsOfWrite(StatementKind::kInsert);
+  } else if constexpr (kIsOneOf<S, sql::Update>) {
+    return TraitsOfWrite(StatementKind::kUpdate);
+  } else if constexpr (kIsOneOf<S, sql::Delete>) {
+    return TraitsOfWrite(StatementKind::kDelete);
+  } else if constexpr (kIsOneOf<S, sql::Explain>) {
+    return {.takes_parameters = true, .changes_nothing = true, .fits_transactions = true};
+  } else if constexpr (kIsOneOf<S, sql::DescribeTable, sql::ShowCreateTable, sql::ShowTables,
+                                sql::ShowNamespaces, sql::ShowStorages, sql::ShowManifest,
+                                sql::ShowExport, sql::ShowStats, sql::ShowColumns,
+                                sql::DescribeQueryEngine, sql::ShowAll>) {
+    return {.only_shows = true, .changes_nothing = true, .fits_transactions = true};
+  } else if constexpr (kIsOneOf<S, sql::SetSavepoint, sql::ReleaseSavepoint, sql::UseNamespace>) {
+    return {.changes_nothing = true, .fits_transactions = true};
+  } else if constexpr (kIsOneOf<S, sql::Commit, sql::Rollback, sql::RollbackTo>) {
+    return {.changes_nothing = true};
+  } else if constexpr (kIsOneOf<S, sql::SetOption, sql::SubscribeTo, sql::Consume, sql::Ack,
+                                sql::Unsupported>) {
+    return {.fits_transactions = true};
+  } else if constexpr (kIsOneOf<S, sql::CreateTable, sql::AlterTable, sql::DropTable,
+                                sql::AlterSteps, sql::TruncateTable, sql::CreateIndex,
+                                sql::DropIndex, sql::AddCheck, sql::AddReference, sql::CreateType,
+                                sql::AlterType, sql::DropType, sql::CreateView, sql::DropView,
+                                sql::CreateNamespace, sql::DropNamespace, sql::CreateSequence,
+                                sql::AlterSequence, sql::DropSequence, sql::ChangeOwner>) {
+    return {.changes_tables = true};
+  } else {
+    static_assert(
+        kIsOneOf<S, sql::Begin, sql::AlterNamespace, sql::CreatePolicy, sql::AlterPolicy,
+                 sql::DropPolicy, sql::CreateUser, sql::AlterUser, sql::DropUser,
+                 sql::KillTransaction, sql::KillStatement, sql::KillLiveQuery, sql::KillJob,
+                 sql::ClusterChange, sql::CreateStorage, sql::AlterStorage, sql::DropStorage,
+                 sql::CheckStorage, sql::StorageTable, sql::StorageAll, sql::BackupDatabase,
+                 sql::RestoreDatabase, sql::ExportUserData, sql::CreateTopic, sql::AlterTopic,
+                 sql::ChangeTopicSource, sql::EmptyTopic, sql::ResetGroup, sql::DropGroup>,
+        "say what the new statement may do");
+    return {};
+  }
+}
+
+}  // namespace
+
+StatementTraits TraitsOf(const sql::Statement& statement) {
+  return std::visit([](const auto& s) { return TraitsOfType(s); }, statement.body);
+}
+
+}  // namespace kalamdb::engine
