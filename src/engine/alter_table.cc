@@ -218,7 +218,8 @@ Status LookAhead(const EngineDeps& deps, const Scope& scope, const sql::AlterTab
   return CheckRows(deps, *table, change, stop);
 }
 
-// Of a change that rows were against after all.
+// The statement that takes `s` back. It is needed when a row that was written during the change
+// breaks the new rule.
 sql::AlterTable Undo(const sql::AlterTable& s) {
   sql::AlterTable undo;
   undo.name = s.name;

@@ -16,9 +16,6 @@ namespace kalamdb::engine {
 
 namespace {
 
-// How long a commit should take at most.
-constexpr int64_t kCommitMillis = 1000;
-
 // No row that is there has a _seq of a later time.
 Result<int64_t> NewestTime(const EngineDeps& deps) {
   KDB_ASSIGN_OR_RETURN(const int64_t newest,
@@ -98,7 +95,7 @@ Result<std::string> EmptyTable(const EngineDeps& deps, const Scope& scope, Table
 
 Result<int64_t> TimeBehindCommit(const EngineDeps& deps) {
   KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps));
-  return now + kCommitMillis;
+  return now + shard::kCommitMillis;
 }
 
 Status CorrectEmptiedTime(const EngineDeps& deps, TableId id, int64_t guessed_millis) {

@@ -45,10 +45,9 @@ int64_t ResumableSince(const Subscription& s, int64_t restored_millis) {
 // its shard has had no write since ResumableSince. But TRUNCATE and policies set that time ahead of
 // their commit, so rows may get a lower _seq until it has passed.
 int64_t PositionAtBoundary(const Subscription& s, int64_t restored_millis, int64_t now_millis) {
-  constexpr int64_t kCommitMillis = 1000;
   const int64_t since = ResumableSince(s, restored_millis);
   const bool passed =
-      since == s.query->table->created_millis || since + kCommitMillis <= now_millis;
+      since == s.query->table->created_millis || since + shard::kCommitMillis <= now_millis;
   return passed ? std::max(s.boundary, SnowflakeFloor(since)) : s.boundary;
 }
 

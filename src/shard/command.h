@@ -127,7 +127,7 @@ struct CommandOutcome {
 // Writes of one command of work in the background: everybody else's commands wait so long.
 inline constexpr size_t kBackgroundWrites = 64;
 
-// All or nothing, in this order. The unit that is submitted, and that a Raft group will carry.
+// All or nothing, in this order. It is submitted to the writer, which makes a commit record of it.
 struct Command {
   std::vector<RowCommand> rows;
   std::vector<TopicWrite> topics;
