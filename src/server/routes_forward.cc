@@ -1,10 +1,12 @@
 // What a node does with the requests that only a leader can answer, while it is none.
 #include "cluster/node.h"
+#include "server/auth_answers.h"
 #include "server/bearer.h"
 #include "server/forwarder.h"
 #include "server/protection.h"
 #include "server/reply_channel.h"
 #include "server/router.h"
+#include "server/routes_setup.h"
 #include "server/server_context.h"
 #include "server/sql_form.h"
 #include "topics/wire.h"
@@ -110,6 +112,7 @@ class ForwardRoute final : public Route {
   void Handle(Exchange* x) const override {
     // This node led when the upload began.
     if (x->stream != nullptr) return x->Answer(NotLeader(*x));
+    if (auto refusal = RefuseSetupByForeignPage(*x)) return x->Answer(std::move(*refusal));
     ForwardedRequest request;
     request.http.method = MethodName(x->head.method);
     request.http.path = x->head.target;
@@ -132,6 +135,7 @@ class ForwardRoute final : public Route {
       request.http.headers += fmt::format("{}: {}\r\n", name, x->head.value(header));
     }
     request.http.headers += fmt::format("X-Forwarded-For: {}\r\n", x->client.ToString());
+    if (SecureCookies(*x)) request.http.headers += "X-Forwarded-Proto: https\r\n";
     const auto forwarding = std::make_shared<Forwarding>(x, std::move(request));
     if (!forwarding->Begin()) forwarding->channel->Complete(Forwarder::Failed());
   }

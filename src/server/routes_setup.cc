@@ -10,16 +10,14 @@ namespace kalamdb::server {
 namespace {
 
 constexpr std::string_view kRoot = "root";
+constexpr char kSetupPath[] = "/v1/api/auth/setup", kSetupStatusPath[] = "/v1/api/auth/status";
 constexpr int kSetupBcryptCost = 12;
 
 // Nothing, or why this request may neither ask for the setup nor do it.
 std::optional<Response> RefuseStranger(const Exchange& x, std::string_view from_elsewhere) {
   const bool remote = x.context->config.auth.allow_remote_setup;
   if (!x.local && !remote) return AuthError(403, "forbidden", from_elsewhere);
-  if (!IsFromForeignPage(x, remote)) return std::nullopt;
-  return AuthError(403, "forbidden",
-                   "Setup is refused to pages of other origins, and under names that are not this "
-                   "server's: use localhost, an address, or the name in server.public_origin");
+  return RefuseSetupByForeignPage(x);
 }
 
 struct SetupRequest {
@@ -141,9 +139,18 @@ class StatusRoute final : public AuthRoute {
 
 }  // namespace
 
+std::optional<Response> RefuseSetupByForeignPage(const Exchange& x) {
+  const std::string_view path = x.head.path();
+  if (path != kSetupPath && path != kSetupStatusPath) return std::nullopt;
+  if (!IsFromForeignPage(x, x.context->config.auth.allow_remote_setup)) return std::nullopt;
+  return AuthError(403, "forbidden",
+                   "Setup is refused to pages of other origins, and under names that are not this "
+                   "server's: use localhost, an address, or the name in server.public_origin");
+}
+
 void AddSetupRoutes(Router* router) {
-  router->Add(Method::kPost, "/v1/api/auth/setup", std::make_unique<SetupRoute>());
-  router->Add(Method::kGet, "/v1/api/auth/status", std::make_unique<StatusRoute>());
+  router->Add(Method::kPost, kSetupPath, std::make_unique<SetupRoute>());
+  router->Add(Method::kGet, kSetupStatusPath, std::make_unique<StatusRoute>());
 }
 
 }  // namespace kalamdb::server

@@ -5,7 +5,7 @@ import time
 import unittest
 
 from clusters import Cluster, until
-from kalamdb import Live, SqlError
+from kalamdb import PASSWORD, Live, SqlError
 
 
 class Writer:
@@ -60,6 +60,17 @@ class TestCluster(unittest.TestCase):
             with self.assertRaises(SqlError) as refused:
                 client.sql("INSERT INTO c.t VALUES (0, 'again')")
             self.assertEqual(refused.exception.status, 400)
+
+    def test_every_node_judges_the_page_and_the_scheme_of_a_request(self):
+        with Cluster(3, env={"KALAMDB_ROOT_PASSWORD": "", "KALAMDB_ALLOW_REMOTE_SETUP": "true"}) as cluster:
+            cluster.settle()
+            account = {"user": "ann", "password": PASSWORD, "root_password": PASSWORD}
+            followers_first = sorted(cluster.nodes, key=lambda node: node is cluster.leader())
+            for node in followers_first:
+                self.assertEqual(node.request("POST", "/v1/api/auth/setup", account, {"Origin": "http://evil.example"})[0], 403)
+            self.assertEqual(followers_first[0].request("POST", "/v1/api/auth/setup", account)[0], 200)
+            _, headers, _ = followers_first[0].request("POST", "/v1/api/auth/login", {"user": "ann", "password": PASSWORD}, {"X-Forwarded-Proto": "https"})
+            self.assertIn("; Secure", headers["set-cookie"])
 
     def test_a_live_query_of_any_node_hears_of_every_change(self):
         cluster = self.serve()
