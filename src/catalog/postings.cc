@@ -5,8 +5,12 @@
 //   text     varint number of postings, then for each: text lexeme, text value; by lexeme
 #include "catalog/postings.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <array>
 #include <optional>
+#include <vector>
 
 #include "base/bytes.h"
 #include "storage/block.h"
@@ -18,8 +22,12 @@ namespace {
 // Rows with the same bytes here have the same postings.
 std::string InputOf(const IndexInfo& index, const StoredRow& row) {
   std::string input;
+  std::vector<bool> appended;  // by ordinal: an expression may name one long value a thousand times
   const auto append = [&](const expr::Expr& e) {
-    if (e.node() == expr::Node::kColumn) AppendDatum(&input, row.Column(e.index()));
+    if (e.node() != expr::Node::kColumn) return false;
+    appended.resize(std::max<size_t>(appended.size(), e.index() + 1));
+    if (!appended[e.index()]) AppendDatum(&input, row.Column(e.index()));
+    appended[e.index()] = true;
     return false;
   };
   expr::HasNode(*index.terms[0].expr, append);
@@ -28,15 +36,11 @@ std::string InputOf(const IndexInfo& index, const StoredRow& row) {
 }
 
 Result<std::string> StemRow(const IndexInfo& index, const StoredRow& row, WorkMeter* work) {
-  // Of the writer, where it has to stem, and of a transaction: enough for the longest document.
-  constexpr uint64_t kMostUnits = 1 << 30;
-  WorkMeter own(nullptr, kMostUnits, ErrorCode::kExecution,
-                "An index is over an expression that takes too long to compute for this row");
   Arena arena;
   expr::EvalFrame frame;
   frame.row = &row;
   frame.arena = &arena;
-  frame.work = work != nullptr ? work : &own;
+  frame.work = work;
   const bool has =
       index.condition.expr == nullptr || EvalPaidPredicate(*index.condition.expr, frame);
   const Datum text = has ? EvalPaid(*index.terms[0].expr, frame) : Datum::Null();
@@ -80,7 +84,7 @@ std::optional<std::string_view> FindPrepared(std::string_view words, const Index
 // What one index has of the row before and after a change.
 class ChangedWords {
  public:
-  ChangedWords(const IndexInfo& index, const RowChangeSides& change)
+  ChangedWords(const IndexInfo& index, const RowChangeSides& change, std::string_view words)
       : index_(index), rows_{change.before, change.after} {
     for (size_t side = 0; side < 2; ++side) {
       if (rows_[side] != nullptr) inputs_[side] = InputOf(index, *rows_[side]);
@@ -90,19 +94,20 @@ class ChangedWords {
       rows_[0] = nullptr;
       if (!index.building) rows_[1] = nullptr;
     }
+    for (size_t side = 0; side < 2; ++side) {
+      if (rows_[side] != nullptr) postings_[side] = FindPrepared(words, index, inputs_[side]);
+    }
   }
 
-  Status Find(std::string_view words, bool may_stem, WorkMeter* work) {
+  [[nodiscard]] bool complete() const { return !Lacks(0) && !Lacks(1); }
+  // Makes the postings that were not prepared.
+  Status Stem(WorkMeter* work) {
     for (size_t side = 0; side < 2; ++side) {
-      if (rows_[side] == nullptr) continue;
-      if (const auto prepared = FindPrepared(words, index_, inputs_[side])) {
-        postings_[side] = *prepared;
-        continue;
-      }
-      if (!may_stem) return {ErrorCode::kNeedsPool, "a text has to be stemmed"};
+      if (!Lacks(side)) continue;
       Result<std::string> made = StemRow(index_, *rows_[side], work);
       // A row that has no postings stops the building, and may be mended meanwhile.
-      if (made.code() == ErrorCode::kExecution && side == 0 && index_.building) continue;
+      if (made.code() == ErrorCode::kExecution && side == 0 && index_.building)
+        made = std::string();
       KDB_ASSIGN_OR_RETURN(made_[side], std::move(made));
       postings_[side] = made_[side];
     }
@@ -110,20 +115,22 @@ class ChangedWords {
   }
   void AppendRecords(std::string* words) const {
     for (size_t side = 0; side < 2; ++side) {
-      if (rows_[side] == nullptr) continue;
+      if (!postings_[side]) continue;
       AppendVarint(words, index_.number);
       AppendLengthPrefixed(words, inputs_[side]);
-      AppendLengthPrefixed(words, postings_[side]);
+      AppendLengthPrefixed(words, *postings_[side]);
     }
   }
-  [[nodiscard]] std::string_view before() const { return postings_[0]; }
-  [[nodiscard]] std::string_view after() const { return postings_[1]; }
+  [[nodiscard]] std::string_view before() const { return postings_[0].value_or(""); }
+  [[nodiscard]] std::string_view after() const { return postings_[1].value_or(""); }
 
  private:
+  [[nodiscard]] bool Lacks(size_t side) const { return rows_[side] != nullptr && !postings_[side]; }
+
   const IndexInfo& index_;
   std::array<const StoredRow*, 2> rows_;  // null: nothing changes on that side
   std::array<std::string, 2> inputs_, made_;
-  std::array<std::string_view, 2> postings_;
+  std::array<std::optional<std::string_view>, 2> postings_;
 };
 
 struct PostingReader {
@@ -165,36 +172,49 @@ bool ReadPosting(std::string_view value, expr::TsVector* document, expr::TsVecto
 }
 
 Status PrepareWords(const TableInfo& table, const RowChangeSides& change, WorkMeter* work,
-                    std::string* words, bool building) {
+                    std::string* words, IndexChoice indexes) {
   std::string prepared;
   for (const IndexInfo& index : table.indexes) {
-    if (index.method != IndexMethod::kText || (building && !index.building)) continue;
+    if (index.method != IndexMethod::kText || !indexes.Has(index)) continue;
     KDB_RETURN_IF_ERROR(index.CheckBound());
-    ChangedWords changed(index, change);
-    KDB_RETURN_IF_ERROR(changed.Find(*words, /*may_stem=*/true, work));
+    ChangedWords changed(index, change, *words);
+    KDB_RETURN_IF_ERROR(changed.Stem(work));
     changed.AppendRecords(&prepared);
   }
   *words = std::move(prepared);
   return {};
 }
 
-size_t WritesOfWords(std::string_view words) {
-  constexpr size_t kPostingsPerWrite = 4;
+void TrimWords(const TableInfo& table, const RowChangeSides& change, std::string* words) {
+  std::string needed;
+  for (const IndexInfo& index : table.indexes) {
+    if (index.method != IndexMethod::kText || !index.CheckBound().ok()) continue;
+    ChangedWords(index, change, *words).AppendRecords(&needed);
+  }
+  *words = std::move(needed);
+}
+
+size_t CountPostings(std::string_view words) {
   size_t postings = 0;
   for (ByteReader in(words); !in.empty();) {
     (void)in.Varint();
     (void)in.LengthPrefixed();
     postings += ByteReader(in.LengthPrefixed()).Varint();
   }
-  return postings / kPostingsPerWrite;
+  return postings;
+}
+
+size_t WritesOfWords(std::string_view words) {
+  constexpr size_t kPostingsPerWrite = 4;
+  return CountPostings(words) / kPostingsPerWrite;
 }
 
 Status WritePostings(const IndexInfo& index, std::string_view prefix, std::string_view key,
-                     const RowChangeSides& change, std::string_view words, bool may_stem,
+                     const RowChangeSides& change, std::string_view words,
                      storage::WriteBatch* writes) {
   KDB_RETURN_IF_ERROR(index.CheckBound());
-  ChangedWords changed(index, change);
-  KDB_RETURN_IF_ERROR(changed.Find(words, may_stem, nullptr));
+  const ChangedWords changed(index, change, words);
+  if (!changed.complete()) return {ErrorCode::kNeedsPool, "a text has to be stemmed"};
   if (index.in_blocks && key.size() != sizeof(uint64_t)) {
     return InternalError("postings in blocks need an integer key");
   }

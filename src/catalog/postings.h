@@ -40,19 +40,35 @@ struct RowChangeSides {
   const StoredRow* after = nullptr;
 };
 
-// Stems what the table's full-text indexes need for the change. `words` holds the postings of both
+// The indexes that a write is for. By default these are all.
+struct IndexChoice {
+  bool building = false;  // only those that are being built
+  uint32_t number = 0;    // only this one, unless it is 0
+
+  [[nodiscard]] bool Has(const IndexInfo& index) const {
+    return (!building || index.building) && (number == 0 || number == index.number);
+  }
+};
+
+// Stems what the chosen full-text indexes need for the change. `words` holds the postings of both
 // sides afterwards, each with the values that they were made of, in a form that only this file
 // reads; what it holds already is not made again. It stays empty when no indexed value changes.
-// `building`: only for indexes that are being built. `work` may be null. Errors are those of the indexes' expressions.
+// Errors are those of the indexes' expressions, and of `work`.
+//
+// This is the only function that stems, and that can take any time. So the writer never calls it,
+// nor does anybody who holds the catalog's lock.
 Status PrepareWords(const TableInfo& table, const RowChangeSides& change, WorkMeter* work,
-                    std::string* words, bool building = false);
+                    std::string* words, IndexChoice indexes = {});
+// Takes out of `words` what the change does not need.
+void TrimWords(const TableInfo& table, const RowChangeSides& change, std::string* words);
+size_t CountPostings(std::string_view words);
 // How many ordinary writes the postings in `words` are worth.
 size_t WritesOfWords(std::string_view words);
 
 // Adds the postings that change to `writes`. `prefix` is storage::IndexPrefix, `key` the primary
-// key part. What `words` lacks is stemmed here if `may_stem`, and is kNeedsPool otherwise.
+// key part. kNeedsPool: `words` was prepared for other values.
 Status WritePostings(const IndexInfo& index, std::string_view prefix, std::string_view key,
-                     const RowChangeSides& change, std::string_view words, bool may_stem,
+                     const RowChangeSides& change, std::string_view words,
                      storage::WriteBatch* writes);
 
 }  // namespace kalamdb::catalog

@@ -69,7 +69,7 @@ Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& a
   return work.status();
 }
 
-Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table,
+Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table, uint32_t index,
                    const StopToken& stop, std::vector<shard::RowCommand>* parts,
                    const std::function<Status(const shard::RowWrite&)>& added) {
   WorkMeter work(&stop);
@@ -79,14 +79,15 @@ Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table
     if (!ReadEscaped(&key, &owner)) return Corruption("the key of a row is damaged");
     if (parts->empty() || parts->back().table != table || parts->back().owner != owner) {
       parts->push_back({table, std::move(owner), {}, false});
+      parts->back().entered_index = index;
     }
     shard::RowWrite& enter = parts->back().writes.emplace_back();
     enter.op = shard::WriteOp::kEnterIndexes;
     enter.key = key;
     enter.row = row.view().bytes();
     enter.expected_seq = row.view().seq();
-    KDB_RETURN_IF_ERROR(
-        catalog::PrepareWords(*table, {nullptr, &row}, &work, &enter.words, /*building=*/true));
+    KDB_RETURN_IF_ERROR(catalog::PrepareWords(*table, {nullptr, &row}, &work, &enter.words,
+                                              {.building = true, .number = index}));
     KDB_RETURN_IF_ERROR(added(enter));
     return true;
   };
@@ -94,7 +95,7 @@ Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table
 }
 
 Result<size_t> PresentInSteps(const EngineDeps& deps, const catalog::TablePtr& table,
-                              bool proves_references, const StopToken& stop,
+                              uint32_t index, bool proves_references, const StopToken& stop,
                               const std::function<Result<catalog::TablePtr>()>& renew) {
   catalog::TablePtr current = table;
   std::vector<shard::RowCommand> parts;
@@ -125,7 +126,7 @@ Result<size_t> PresentInSteps(const EngineDeps& deps, const catalog::TablePtr& t
     return submit();
   };
   KDB_RETURN_IF_ERROR(
-      PresentRows(storage::ReadView(deps.sources.store), table, stop, &parts, added));
+      PresentRows(storage::ReadView(deps.sources.store), table, index, stop, &parts, added));
   KDB_RETURN_IF_ERROR(submit());
   return rows;
 }

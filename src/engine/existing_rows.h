@@ -26,15 +26,16 @@ Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& a
                      const catalog::TableInfo& table, const StopToken& stop);
 
 // Adds a write to `parts` for each committed row that the view has not replaced, and calls `added`
-// after each. The writer enters such a row into the indexes that are being built.
-Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table,
+// after each. The writer enters such a row into the index with the number `index`; 0 stands for all
+// that are being built.
+Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table, uint32_t index,
                    const StopToken& stop, std::vector<shard::RowCommand>* parts,
                    const std::function<Status(const shard::RowWrite&)>& added);
 
 // Presents all committed rows to the writer in small commands, while others go on writing, and
 // gives their number. `renew` gives the table anew when it was altered meanwhile.
 Result<size_t> PresentInSteps(const EngineDeps& deps, const catalog::TablePtr& table,
-                              bool proves_references, const StopToken& stop,
+                              uint32_t index, bool proves_references, const StopToken& stop,
                               const std::function<Result<catalog::TablePtr>()>& renew);
 
 }  // namespace kalamdb::engine

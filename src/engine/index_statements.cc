@@ -156,15 +156,14 @@ jobs::JobRequest JobFor(const catalog::TableInfo& table, const catalog::IndexInf
           fmt::format("index-{}-{}", table.id, index.number)};
 }
 
-// Makes an index known as built, or takes it away.
-Status EndBuilding(const EngineDeps& deps, TableId id, const std::string& name, bool built) {
+// Makes an index known as built, or takes it away. Its name may belong to another one by now.
+Status EndBuilding(const EngineDeps& deps, TableId id, uint32_t number, bool built) {
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
   catalog::TableInfo wanted = *table;
   std::vector<catalog::IndexInfo>& indexes = wanted.indexes;
-  const auto index = std::find_if(indexes.begin(), indexes.end(),
-                                  [&](const catalog::IndexInfo& i) { return i.name == name; });
+  const auto index = std::ranges::find(indexes, number, &catalog::IndexInfo::number);
   if (index == indexes.end()) return NotFound("The index was dropped");
   if (built) {
     index->building = false;
@@ -188,21 +187,22 @@ Result<jobs::JobOutcome> RunIndexJob(const EngineDeps& deps, jobs::JobContext* c
   if (!index->building) return jobs::JobOutcome::Skipped("The index is built");
   const auto renew = [&]() -> Result<catalog::TablePtr> {
     KDB_ASSIGN_OR_RETURN(catalog::TablePtr altered, deps.sources.catalog->FindTableById(id));
-    if (altered->FindIndex(name) == nullptr) return NotFound("The index was dropped");
+    const catalog::IndexInfo* const now = altered->FindIndex(name);
+    if (now == nullptr || now->number != index->number) return NotFound("The index was dropped");
     return altered;
   };
-  const Result<size_t> rows =
-      PresentInSteps(deps, *table, /*proves_references=*/false, context->stop, renew);
+  const Result<size_t> rows = PresentInSteps(deps, *table, index->number,
+                                             /*proves_references=*/false, context->stop, renew);
   if (!rows.ok()) {
     // What stopped the job lets it begin again; with anything else the rows are at odds.
     const bool stopped = !context->stop.Check().ok();
     if (!stopped &&
         (rows.code() == ErrorCode::kAlreadyExists || rows.code() == ErrorCode::kExecution)) {
-      KDB_RETURN_IF_ERROR(EndBuilding(deps, id, name, /*built=*/false));
+      KDB_RETURN_IF_ERROR(EndBuilding(deps, id, index->number, /*built=*/false));
     }
     return rows.status();
   }
-  KDB_RETURN_IF_ERROR(EndBuilding(deps, id, name, /*built=*/true));
+  KDB_RETURN_IF_ERROR(EndBuilding(deps, id, index->number, /*built=*/true));
   return jobs::JobOutcome::Completed(
       fmt::format("Index {} of {}: {} rows", name, (*table)->qualified(), *rows));
 }

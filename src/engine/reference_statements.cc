@@ -195,7 +195,8 @@ Status ProveReference(const EngineDeps& deps, TableId id, const catalog::Referen
     return catalog::TablePtr(std::move(copy));
   };
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, with_it_alone());
-  return PresentInSteps(deps, table, /*proves_references=*/true, stop, with_it_alone).status();
+  return PresentInSteps(deps, table, /*index=*/0, /*proves_references=*/true, stop, with_it_alone)
+      .status();
 }
 
 // The table has the index that the reference needs. Gives the table with the reference as its last.

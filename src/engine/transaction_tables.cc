@@ -148,7 +148,7 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
     KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps_, caller, *table.committed));
   if (judges) KDB_RETURN_IF_ERROR(CheckExistingRows(staged_.sources, newest, *table.now, stop));
   if (!presents) return {};
-  return PresentRows(newest, table.now, stop, rows, [this](const shard::RowWrite& w) {
+  return PresentRows(newest, table.now, /*index=*/0, stop, rows, [this](const shard::RowWrite& w) {
     presented_bytes_ += sizeof w + w.key.size() + w.row.size() + w.words.size();
     return Hold(0);
   });
@@ -156,28 +156,28 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
 
 Status TransactionTables::Complete(shard::RowCommand* part, const StopToken& stop) {
   const auto staged = catalog_.tables().find(part->table->id);
-  if (staged == catalog_.tables().end() || staged->second.committed == nullptr) return {};
+  if (staged == catalog_.tables().end()) return {};
   if (staged->second.now == nullptr) return {};  // the part only watches a table that is dropped
-  part->proves_references = HasNewReferences(staged->second);
+  part->proves_references = staged->second.committed != nullptr && HasNewReferences(staged->second);
   if (!part->table->compares_rows()) return {};
   const storage::ReadView committed = storage::ReadView(deps_.sources.store).Fixed();
   const std::string scope = storage::OwnerPrefix(part->table->id, part->owner);
   WorkMeter work(&stop);
   for (shard::RowWrite& w : part->writes) {
-    const bool replaces = w.op == shard::WriteOp::kUpdate || w.op == shard::WriteOp::kDelete;
-    if (!replaces) continue;
-    if (w.replaced.empty()) {
+    if (w.op == shard::WriteOp::kEnterIndexes) continue;
+    const bool deletes = w.op == shard::WriteOp::kDelete;
+    const bool replaces = deletes || w.op == shard::WriteOp::kUpdate;
+    if (replaces && w.replaced.empty()) {
       KDB_RETURN_IF_ERROR(committed.Get(scope + w.key, &w.replaced, &work).status());
       presented_bytes_ += w.replaced.size();
+      if (w.replaced.empty()) continue;  // the row is gone, and the commit a conflict
     }
-    if (w.replaced.empty()) continue;  // the row is gone, and the commit a conflict
     catalog::StoredRow before(*part->table), after(*part->table);
-    KDB_RETURN_IF_ERROR(before.Set(w.replaced));
+    if (replaces) KDB_RETURN_IF_ERROR(before.Set(w.replaced));
     KDB_RETURN_IF_ERROR(after.Set(w.row));
     const size_t held = w.words.size();
     KDB_RETURN_IF_ERROR(catalog::PrepareWords(
-        *part->table, {&before, w.op == shard::WriteOp::kUpdate ? &after : nullptr}, &work,
-        &w.words));
+        *part->table, {replaces ? &before : nullptr, deletes ? nullptr : &after}, &work, &w.words));
     presented_bytes_ += std::max(held, w.words.size()) - held;
     KDB_RETURN_IF_ERROR(Hold(0));
   }
@@ -220,8 +220,8 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   shard::Command written = work_.TakeWrites();
   for (shard::RowCommand& part : written.rows) command.rows.push_back(std::move(part));
   command.topics = std::move(written.topics);
-  KDB_RETURN_IF_ERROR(CheckWriteCount(deps_, caller, command.rows));
   for (shard::RowCommand& part : command.rows) KDB_RETURN_IF_ERROR(Complete(&part, stop));
+  KDB_RETURN_IF_ERROR(CheckWriteCount(deps_, caller, command.rows));
 
   const std::lock_guard lock(catalog_.ddl_lock());
   if (!IsAdmin(caller.role)) KDB_RETURN_IF_ERROR(CheckTableLimits());

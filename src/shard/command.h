@@ -88,6 +88,8 @@ struct RowCommand {
   // The command rests on all rows of the table: it is a conflict unless WriteWatch::Look still
   // gives this number. 0: it does not.
   uint64_t watched = 0;
+  // The number of the one index that kEnterIndexes is for. 0: all that are being built.
+  uint32_t entered_index = 0;
 };
 
 // What a command does to a topic, beside the messages that its rows become. kNotFound refuses it when

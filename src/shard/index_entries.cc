@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "catalog/index_key.h"
-#include "catalog/postings.h"
 #include "shard/decision.h"
 #include "storage/keys.h"
 #include "types/vector_code.h"
@@ -16,20 +15,20 @@ namespace kalamdb::shard {
 
 using storage::Family;
 
-Status IndexEntries::Change(const catalog::TableInfo& table, const IndexedRow& row, bool building,
-                            storage::WriteBatch* writes) {
+Status IndexEntries::Change(const catalog::TableInfo& table, const IndexedRow& row,
+                            catalog::IndexChoice indexes, storage::WriteBatch* writes) {
   catalog::StoredRow before(table), after(table);
   if (!row.before.empty()) KDB_RETURN_IF_ERROR(before.Set(row.before));
   if (!row.after.empty()) KDB_RETURN_IF_ERROR(after.Set(row.after));
   for (const catalog::IndexInfo& index : table.indexes) {
-    if (building && !index.building) continue;
+    if (!indexes.Has(index)) continue;
     const std::string prefix = storage::IndexPrefix(table.id, index.number, row.owner);
     if (index.method == IndexMethod::kText) {
-      if (row.unprepared == IndexedRow::Unprepared::kSkip) continue;
+      if (row.owner_is_erased) continue;
       KDB_RETURN_IF_ERROR(catalog::WritePostings(
           index, prefix, row.key,
           {row.before.empty() ? nullptr : &before, row.after.empty() ? nullptr : &after}, row.words,
-          row.unprepared == IndexedRow::Unprepared::kStem, writes));
+          writes));
       continue;
     }
     if (index.method == IndexMethod::kVector) {
@@ -48,7 +47,7 @@ Status IndexEntries::Change(const catalog::TableInfo& table, const IndexedRow& r
       continue;
     }
     // An owner is erased all the same: OwnerEraser takes the entries.
-    if (row.unprepared == IndexedRow::Unprepared::kSkip && !index.CheckBound().ok()) continue;
+    if (row.owner_is_erased && !index.CheckBound().ok()) continue;
     std::optional<catalog::IndexEntry> old_entry, new_entry;
     if (!row.before.empty()) {
       auto entry = IndexEntryOf(table, index, prefix, before, row.key);

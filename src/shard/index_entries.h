@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "catalog/postings.h"
 #include "catalog/stored_row.h"
 #include "shard/batch_overlay.h"
 #include "storage/hot_store.h"
@@ -29,13 +30,10 @@ struct IndexedRow {
   // Whole rows, not headers of cold ones; empty: there is none, or it is deleted.
   std::string_view before, after;
   int64_t before_seq = 0;  // `before` may come from a statement, and then has another
-  // For full-text indexes: RowWrite::words, and what to do where that lacks something.
+  // For full-text indexes: RowWrite::words. Where that lacks something the command is sent back;
+  // the statement decides outside then, and brings the words.
   std::string_view words = {};
-  enum class Unprepared : uint8_t {
-    kStem,
-    kSendBack,  // the statement decides outside then, and brings the words
-    kSkip       // the postings go with all of their owner's
-  } unprepared = Unprepared::kStem;
+  bool owner_is_erased = false;  // the postings then go with all of their owner's
 };
 
 // Belongs to the commit thread.
@@ -45,9 +43,9 @@ class IndexEntries {
   IndexEntries(const storage::HotStore* store, BatchOverlay* overlay)
       : store_(store), overlay_(overlay) {}
 
-  // Adds what follows from a change to `writes`. `building`: only for indexes that are being built.
-  Status Change(const catalog::TableInfo& table, const IndexedRow& row, bool building,
-                storage::WriteBatch* writes);
+  // Adds what follows from a change to `writes`.
+  Status Change(const catalog::TableInfo& table, const IndexedRow& row,
+                catalog::IndexChoice indexes, storage::WriteBatch* writes);
   // At the end of each command, failed or not: kAlreadyExists when two rows would have the same
   // values in a unique index.
   Status CheckAtEnd();

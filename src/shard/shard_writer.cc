@@ -123,8 +123,13 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
   }
   table.watch.NoteWrite();
   const auto shard = static_cast<size_t>(shards_map_.Of(table, rows->owner));
-  const Target to{&table,          rows->owner, storage::OwnerPrefix(table.id, rows->owner),
-                  &shards_[shard], index,       rows->proves_references};
+  const Target to{&table,
+                  rows->owner,
+                  storage::OwnerPrefix(table.id, rows->owner),
+                  &shards_[shard],
+                  index,
+                  rows->proves_references,
+                  rows->entered_index};
   int64_t purged = 0;
   for (uint32_t i = 0; i < rows->writes.size(); ++i) {
     RowWrite* w = &rows->writes[i];
@@ -187,7 +192,7 @@ Status ShardWriter::EnterIndexes(const Target& to, const RowWrite& w, const RowV
   }
   if (!is_newest) return {};
   return index_entries_.Change(*to.table, {to.owner, w.key, {}, w.row, 0, w.words},
-                               /*building=*/true, &record_.writes());
+                               {.building = true, .number = to.entered_index}, &record_.writes());
 }
 
 Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange::Kind kind,
@@ -246,17 +251,13 @@ Status ShardWriter::ChangeIndexes(const Target& to, const RowWrite& w, bool remo
   IndexedRow row{to.owner, w.key, {}, {}};
   if (!removed) row.after = w.row;
   row.words = w.words;
-  if (w.op == WriteOp::kMutate ||
-      (w.mutation != nullptr && newest != nullptr && newest->seq() != w.expected_seq)) {
-    row.unprepared = IndexedRow::Unprepared::kSendBack;
-  }
   if (newest != nullptr && !newest->deleted()) {
     if (to.proves_references) KDB_RETURN_IF_ERROR(references_.Change(*to.table, row));
     row.before = RowBefore(w, newest);
     row.before_seq = newest->seq();
   }
   KDB_RETURN_IF_ERROR(references_.Change(*to.table, row));
-  return index_entries_.Change(*to.table, row, /*building=*/false, &record_.writes());
+  return index_entries_.Change(*to.table, row, {}, &record_.writes());
 }
 
 void ShardWriter::AddChange(const Target& to, uint32_t index, RowChange::Kind kind, int64_t seq,
@@ -278,8 +279,8 @@ Status ShardWriter::Erase(const Target& to, const RowWrite& w, uint32_t index,
   if (!to.table->indexes.empty() && !newest->deleted() && !IsColdHeader(newest->bytes())) {
     KDB_RETURN_IF_ERROR(index_entries_.Change(
         *to.table,
-        {to.owner, w.key, newest->bytes(), {}, newest->seq(), {}, IndexedRow::Unprepared::kSkip},
-        /*building=*/false, &record_.writes()));
+        {to.owner, w.key, newest->bytes(), {}, newest->seq(), {}, /*owner_is_erased=*/true}, {},
+        &record_.writes()));
   }
   // Whoever saw the tombstone knows of the deletion; of a live row nobody does.
   const int64_t seq = to.shard->seq.Next();

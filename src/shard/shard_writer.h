@@ -84,6 +84,7 @@ class ShardWriter {
     Shard* shard;
     uint32_t row_command;
     bool proves_references;
+    uint32_t entered_index;
   };
 
   ShardWriter(storage::HotStore* store, const Clock* clock, const PipelineOptions& options)

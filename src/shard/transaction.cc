@@ -204,9 +204,10 @@ Status Transaction::EnterIndexes(const Target& to, storage::StagedRow* row) {
   const bool deleted = IsTombstone(row->row);
   if (!row->replaced.empty()) KDB_RETURN_IF_ERROR(replaced.Set(row->replaced));
   KDB_RETURN_IF_ERROR(values.Set(row->row));
-  KDB_RETURN_IF_ERROR(catalog::PrepareWords(
-      *to.table, {row->replaced.empty() ? nullptr : &replaced, deleted ? nullptr : &values},
-      nullptr, &row->words));
+  // Statements bring the words. COMMIT adds those for indexes that the transaction has made.
+  catalog::TrimWords(*to.table,
+                     {row->replaced.empty() ? nullptr : &replaced, deleted ? nullptr : &values},
+                     &row->words);
   if (deleted) return {};
   const std::string_view key = std::string_view(row->key).substr(row->scope_bytes);
   for (const catalog::IndexInfo& index : to.table->indexes) {

@@ -1,11 +1,14 @@
 """Full-text search beside other parts of the server. What it finds is judged in tests/postgres/full_text.py."""
 from concurrent.futures import ThreadPoolExecutor
 
-from kalamdb import PASSWORD, Live
+from clusters import until
+from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError
 from pgwire import PgTest
 
 DOCUMENT = "to_tsvector('english', body)"
 INDEX = "CREATE INDEX words ON t USING gin (%s)" % DOCUMENT
+# A comment that never ends is looked through again from each of its beginnings: minutes for one row.
+ENDLESS = "CREATE INDEX endless ON t USING gin (to_tsvector('simple', repeat('<!--', 250000 + id - id)))"
 
 
 class TestFullText(PgTest):
@@ -24,6 +27,19 @@ class TestFullText(PgTest):
             self.db.execute(sql)
         self.assertEqual(self.found("red"), [3, 2, 4])
         self.assertEqual(self.found("cat"), [])
+
+    def test_a_table_is_made_filled_and_indexed_in_one_transaction(self):
+        for sql in ("BEGIN", "DROP TABLE t", "CREATE TABLE t (id int PRIMARY KEY, body text, n int)",
+                    "INSERT INTO t VALUES (1, 'red'), (2, 'red'), (3, 'red'), (4, 'red')", INDEX, "UPDATE t SET n = 1 WHERE id = 1",
+                    "UPDATE t SET body = 'cats' WHERE id = 2", "DELETE FROM t WHERE id = 3", "COMMIT"):
+            self.db.execute(sql)
+        self.assertEqual((self.found("red"), self.found("cat")), ([1, 4], [2]))
+
+    def test_the_rows_of_a_transaction_are_stemmed_for_its_new_index_by_a_commit_that_can_be_stopped(self):
+        for sql in ("BEGIN", "CREATE TABLE u (id int PRIMARY KEY)", "INSERT INTO u VALUES (1)", ENDLESS.replace("ON t", "ON u"),
+                    "SET statement_timeout = 50"):
+            self.db.execute(sql)
+        self.assertEqual(self.state("COMMIT"), "57014")
 
     def test_keys_at_the_ends_of_blocks_and_of_all_integers_are_found(self):
         keys = [-2**63, -2**63 + 1, -1025, -1024, -1, 0, 1022, 1023, 1024, 2047, 5000, 2**63 - 1025, 2**63 - 2, 2**63 - 1]
@@ -93,3 +109,22 @@ class TestFullText(PgTest):
         self.assertEqual([row["id"] for row in search.rows], [3])
         self.db.execute("INSERT INTO t VALUES (4, 'a mouse'), (5, 'two dogs')")
         self.assertEqual([row["id"] for _, row in search.changes(1)], [5])
+
+    def test_a_job_enters_rows_into_its_own_index_alone(self):
+        """Else the writer would stem for an index that was made meanwhile, and the job would fail with that index's errors."""
+        with ThreadPoolExecutor(3) as pool, Server(GENEROUS + "[jobs]\nmax_concurrent = 1\n") as server:
+            root = server.login()
+            root.sql("CREATE NAMESPACE f")
+            root.sql("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE u (id int PRIMARY KEY, body text); "
+                     "INSERT INTO t VALUES (1); INSERT INTO u VALUES (1, 'cats')", ns="f")
+
+            def jobs(status="%"):
+                return root.rows("SELECT job_id FROM system.jobs WHERE job_type = 'index' AND status ILIKE $1", [status])
+            made = []
+            # The first job keeps the others waiting until both of their indexes are there.
+            for sql in (ENDLESS, "CREATE INDEX good ON u (body)", "CREATE INDEX bad ON u USING gin (to_tsvector((body::int)::text))"):
+                made.append(pool.submit(root.clone().sql, sql, ns="f"))
+                until(lambda: len(jobs()) == len(made) and jobs("running"), "its job is there")
+            root.sql("KILL JOB '%s'" % jobs("running")[0][0])
+            made[1].result()
+            self.assertRaises(SqlError, made[2].result)
