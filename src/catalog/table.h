@@ -269,7 +269,12 @@ struct TableInfo {
   // What the writer looks up or writes for each row, the row itself included.
   [[nodiscard]] size_t writes_per_row() const {
     return 1 + indexes.size() + references.size() + referrers.size() + messages_per_row() +
-           (schema->has_files() ? 1 : 0);
+           file_columns();
+  }
+  [[nodiscard]] size_t file_columns() const {
+    if (!schema->has_files()) return 0;
+    return static_cast<size_t>(std::ranges::count_if(
+        schema->columns(), [](const Column& c) { return c.type.kind == TypeKind::kFile; }));
   }
   // The most messages that one change of a row becomes.
   [[nodiscard]] size_t messages_per_row() const {

@@ -115,6 +115,8 @@ bool TsMatcher::Matches(const TsVector& vector) {
     if (!word.prefix) continue;
     std::sort(hit.places.begin(), hit.places.end());
     hit.places.erase(std::unique(hit.places.begin(), hit.places.end()), hit.places.end());
+    // Else each prefix of the query could keep room for all positions of the document.
+    if (hit.places.capacity() > kLastTsPosition) hit.places.shrink_to_fit();
   }
   return !hits_.empty() && Holds(hits_.size() - 1);
 }

@@ -180,10 +180,14 @@ Result<bool> AggregateRun::Retract(expr::EvalFrame& frame) {
 
 size_t AggregateRun::memory_bytes() const {
   size_t bytes = states_.size() * (sizeof(State) + sizeof(Datum));
-  for (const State& state : states_) {
-    if (state.best.datum().has_bytes()) bytes += state.best.datum().text().size();
-  }
+  for (const State& state : states_) bytes += state.longest;
   return bytes;
+}
+
+Status AggregateRun::Keep(size_t bytes) {
+  kept_bytes_ += bytes;
+  if (kept_bytes_ <= kSortMemoryBytes && claim_.Hold(kept_bytes_)) return {};
+  return NeedsAnalytics("aggregates larger than the row engine's memory");
 }
 
 Status AggregateRun::Accumulate(const Aggregate& aggregate, const Datum& d, State* state) {
@@ -193,10 +197,7 @@ Status AggregateRun::Accumulate(const Aggregate& aggregate, const Datum& d, Stat
     constexpr size_t kEntryBytes = 64;  // a node of the set and its bucket
     const size_t bytes = key.size() + kEntryBytes;
     if (!state->seen.insert(std::move(key)).second) return Status::Ok();
-    distinct_bytes_ += bytes;
-    if (distinct_bytes_ > kSortMemoryBytes || !claim_.Hold(distinct_bytes_)) {
-      return NeedsAnalytics("DISTINCT larger than the row engine's memory");
-    }
+    KDB_RETURN_IF_ERROR(Keep(bytes));
   }
   ++state->count;
   switch (aggregate.kind) {
@@ -218,6 +219,10 @@ Status AggregateRun::Accumulate(const Aggregate& aggregate, const Datum& d, Stat
         const int c = CompareDatums(d, state->best.datum());
         state->ties += c == 0 ? 1 : 0;
         if (aggregate.kind == AggregateKind::kMin ? c >= 0 : c <= 0) break;
+      }
+      if (d.has_bytes() && d.text().size() > state->longest) {
+        KDB_RETURN_IF_ERROR(Keep(d.text().size() - state->longest));
+        state->longest = d.text().size();
       }
       state->best = d;
       state->ties = 1;

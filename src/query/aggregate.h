@@ -54,7 +54,7 @@ bool IsRetractable(const Aggregate& aggregate);
 // The running state of all aggregates of one run, and then their row of results.
 class AggregateRun final : public expr::ColumnSource {
  public:
-  // `budget`: of what DISTINCT keeps; null: no bound but its own.
+  // `budget`: of the values that DISTINCT, MIN and MAX keep; null: no bound but its own.
   explicit AggregateRun(const std::vector<Aggregate>& aggregates, MemoryBudget* budget = nullptr);
   // `frame.row` is the row.
   Status Step(expr::EvalFrame& frame);
@@ -73,16 +73,19 @@ class AggregateRun final : public expr::ColumnSource {
     Int128 exact = 0;  // sum of integers, or of decimals in units of their scale
     double real = 0;
     Value best;                            // min, max
+    size_t longest = 0;                    // of the texts that `best` has had: it keeps their room
     int64_t ties = 0;                      // rows that have the value `best`
     std::unordered_set<std::string> seen;  // DISTINCT
   };
   Status Accumulate(const Aggregate& aggregate, const Datum& d, State* state);
+  // kNeedsAnalytics: there is no room for so many more bytes of values.
+  Status Keep(size_t bytes);
   static Result<Datum> Total(const Aggregate& aggregate, const State& state);
 
   const std::vector<Aggregate>& aggregates_;
   std::vector<State> states_;
   std::vector<Datum> results_;
-  size_t distinct_bytes_ = 0;
+  size_t kept_bytes_ = 0;
   MemoryClaim claim_;
 };
 

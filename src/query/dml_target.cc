@@ -136,6 +136,14 @@ Status NotNullViolation(const Column& column, size_t row) {
                       column.name, row)};
 }
 
+Status CheckRowBytes(std::span<const Datum> values) {
+  constexpr size_t kMostMebibytes = 64;
+  size_t bytes = 0;
+  for (const Datum& value : values) bytes += value.has_bytes() ? value.text().size() : 0;
+  if (bytes <= kMostMebibytes << 20) return {};
+  return LimitExceeded(fmt::format("a row may have {} MiB", kMostMebibytes));
+}
+
 Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,
                    const std::vector<BoundAssignment>& assignments, std::span<const Datum> values,
                    const RowRules* rules, expr::EvalFrame& frame, bool always, std::string* row) {
@@ -155,6 +163,7 @@ Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,
   }
   row->clear();
   if (!changed) return Status::Ok();
+  KDB_RETURN_IF_ERROR(CheckRowBytes(slots));
   EncodeRow(schema, slots, row);
   if (rules == nullptr) return Status::Ok();
   StoredRow fresh(table);
@@ -255,6 +264,12 @@ Status WriteMemory::Add(const catalog::TableInfo& table, const shard::RowWrite& 
     bytes_ += entries;
     writes_ += entries / kBytesOfEntry;
   }
+  if (table.schema->has_files()) {
+    StoredRow row(table);
+    if (!write.row.empty()) KDB_RETURN_IF_ERROR(row.Set(write.row));
+    bytes_ += table.file_columns() *
+              (write.row.empty() ? user_bytes_ + write.key.size() : KeyBytes(table, row));
+  }
   return Check();
 }
 
@@ -265,9 +280,17 @@ Status WriteMemory::AddWords(const catalog::TableInfo& table, const StoredRow* o
   if (!deletes) KDB_RETURN_IF_ERROR(fresh.Set(write->row));
   KDB_RETURN_IF_ERROR(
       catalog::PrepareWords(table, {old, deletes ? nullptr : &fresh}, work_, &write->words));
-  bytes_ += write->words.size();
+  if (write->words.empty()) return {};
+  bytes_ += write->words.size() +
+            catalog::CountPostings(write->words) * KeyBytes(table, deletes ? *old : fresh);
   writes_ += catalog::WritesOfWords(write->words);
   return Check();
+}
+
+size_t WriteMemory::KeyBytes(const catalog::TableInfo& table, const StoredRow& row) const {
+  const std::optional<size_t> ordinal = table.schema->primary_key();
+  const Datum key = ordinal ? row.Column(*ordinal) : Datum::Null();
+  return (table.owned() ? user_bytes_ : 0) + (key.has_bytes() ? key.text().size() : 0);
 }
 
 Status WriteMemory::Check() {

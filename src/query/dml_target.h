@@ -35,6 +35,9 @@ bool IsGeneratedId(const ColumnDefault& value);
 bool GeneratesNewKeys(const Column& key);
 
 Status NotNullViolation(const Column& column, size_t row);
+// Refuses values that are too long for one row, before they are copied: a statement may name one
+// long value for a thousand columns.
+Status CheckRowBytes(std::span<const Datum> values);
 
 // column = value of SET: an expression over the old row, or DEFAULT (null).
 struct BoundAssignment {
@@ -103,6 +106,7 @@ class WriteMemory {
   WriteMemory(const Sources& sources, const RunContext& context)
       : limit_(context.max_write_bytes),
         max_writes_(context.max_writes),
+        user_bytes_(context.user.size()),
         claim_(sources.memory),
         work_(context.work) {}
   // kInvalidOperation when the statement writes too much, kUnavailable when all statements do.
@@ -118,8 +122,11 @@ class WriteMemory {
 
  private:
   Status Check();
+  // Of the owner and the primary key, which each posting and each reference to a file repeats.
+  [[nodiscard]] size_t KeyBytes(const catalog::TableInfo& table, const StoredRow& row) const;
 
   uint64_t limit_, max_writes_;
+  size_t user_bytes_;
   uint64_t bytes_ = 0, writes_ = 0;
   // max_writes_ does not hold for a single row, which may be added more than once.
   const catalog::TableInfo* first_table_ = nullptr;

@@ -91,6 +91,7 @@ class InsertPlan::Builder final : public ResultSink {
   }
   Status Row(std::span<const Datum> cells) override {
     StartRow();
+    KDB_RETURN_IF_ERROR(CheckRowBytes(cells));  // converting them may copy them
     for (size_t i = 0; i < cells.size(); ++i) {
       const Column& column = schema_.column(plan_.targets_[i]);
       KDB_ASSIGN_OR_RETURN(Datum d, CoerceForColumn(cells[i], column.type, column.name, &arena_));
@@ -171,6 +172,7 @@ class InsertPlan::Builder final : public ResultSink {
     }
 
     if (generated && context_.sent_back) KDB_RETURN_IF_ERROR(FindFreeKey(*pk));
+    KDB_RETURN_IF_ERROR(CheckRowBytes(slots_));
     shard::RowWrite write;
     EncodeRow(schema_, slots_, &write.row);
     if (rules_ != nullptr) KDB_RETURN_IF_ERROR(CheckRules(write.row));

@@ -39,6 +39,8 @@ Result<KeptGroups::Groups::iterator> KeptGroups::GroupOf(expr::EvalFrame& frame)
     value = ShownKey(value);
     AppendVarint(&key_, value.null ? 0 : value.has_bytes() ? value.text().size() + 1 : 1);
     if (!value.null) AppendDistinctKey(value, &key_);
+    // GROUP BY may name one long value a thousand times.
+    if (key_.size() > kMaxKeptGroupBytes) return NeedsAnalytics("so long a key of a group");
   }
   const auto [place, made] = groups_.try_emplace(key_, plan_->aggregates);
   if (made) {

@@ -4,6 +4,11 @@
 #include <new>
 
 namespace kalamdb::query {
+namespace {
+
+Status SortTooLarge() { return NeedsAnalytics("a sort larger than the row engine's memory"); }
+
+}  // namespace
 
 int RowSorter::CompareKeys(const Datum* a, const Datum* b) const {
   for (size_t i = 0; i < keys_.size(); ++i) {
@@ -36,6 +41,8 @@ Status RowSorter::Add(std::span<const Datum> key, std::span<const Datum> cells) 
   for (std::span<const Datum> part : {key, cells}) {
     for (const Datum& d : part) bytes += d.has_bytes() ? d.s.size : 0;
   }
+  // A row may name one long value a thousand times.
+  if (bytes > kSortMemoryBytes) return SortTooLarge();
   Row row;
   row.order = added_++;
   row.bytes = bytes;
@@ -63,9 +70,7 @@ Status RowSorter::Add(std::span<const Datum> key, std::span<const Datum> cells) 
   }
   bytes_ += bytes;
   const size_t all = bytes_ + rows_.size() * sizeof(Row);
-  if (all > kSortMemoryBytes || !claim_.Hold(all)) {
-    return NeedsAnalytics("a sort larger than the row engine's memory");
-  }
+  if (all > kSortMemoryBytes || !claim_.Hold(all)) return SortTooLarge();
   if (rows_.size() == keep_) {
     if (added_ == keep_) {
       std::make_heap(rows_.begin(), rows_.end(), before);

@@ -1,0 +1,79 @@
+"""A short statement may name one long value a thousand times. The server must not make a thousand copies of it."""
+import json
+import unittest
+
+from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError
+
+MEASURES = True
+TIMES = 1000  # of a value of 1 MB
+# The analytical engine, which gets what is too large for the row engine, takes up to half of this.
+MOST_MIB = 450
+BODIES = ", ".join(["body"] * TIMES)
+MAXIMA = ", ".join(["max(body)"] * TIMES)
+
+
+class TestLongValues(unittest.TestCase):
+    def start(self, extra=""):
+        self.server = self.enterContext(Server(GENEROUS + extra))
+        self.server.login().sql("CREATE NAMESPACE m; CREATE USER ann WITH PASSWORD '%s' ROLE user" % PASSWORD)
+        self.ann = self.server.login("ann")
+        self.ann.sql("CREATE USER TABLE m.t (id INT PRIMARY KEY, body TEXT); INSERT INTO m.t VALUES (1, repeat('a', 1000000))")
+
+    def peak_mib(self):
+        with open("/proc/%d/status" % self.server.process.pid) as f:
+            return int(dict(line.split(":", 1) for line in f)["VmHWM"].split()[0]) >> 10
+
+    def test_sorts_and_aggregates(self):
+        for sql in ("SELECT id FROM m.t ORDER BY " + BODIES, "SELECT %s FROM m.t" % MAXIMA):
+            with self.subTest(sql[:20]):
+                self.start()
+                self.ann.post({"sql": sql})  # the analytical engine may or may not have room for it
+                self.assertLess(self.peak_mib(), MOST_MIB)
+
+    def test_groups_of_live_queries(self):
+        for sql in ("SELECT count(*) FROM m.t GROUP BY " + BODIES, "SELECT %s FROM m.t GROUP BY id" % MAXIMA):
+            with self.subTest(sql[:20]):
+                self.start()
+                live = Live(self.server, self.ann.token)
+                self.addCleanup(live.close)
+                self.assertRaises(SqlError, live.subscribe, sql)
+                self.assertLess(self.peak_mib(), MOST_MIB)
+
+    def test_rows_that_are_written(self):
+        self.start()
+        columns = ["c%d" % i for i in range(TIMES)]
+        self.ann.sql("CREATE USER TABLE m.wide (id INT PRIMARY KEY, %s)" % ", ".join(c + " TEXT" for c in columns))
+        self.ann.sql("INSERT INTO m.wide (id, c0) SELECT id, body FROM m.t")
+        for sql, values in (("UPDATE m.wide SET %s WHERE id = 1" % ", ".join(c + " = c0" for c in columns), None),
+                            ("INSERT INTO m.wide SELECT 2, %s FROM m.t" % BODIES, None),
+                            ("INSERT INTO m.wide VALUES (2%s)" % (", $1" * TIMES), ["a" * 500000])):
+            self.assertIn("a row may have 64 MiB", self.ann.error(sql, values).message)
+            self.assertLess(self.peak_mib(), MOST_MIB)
+
+    def test_the_expression_of_a_full_text_index(self):
+        self.start()
+        self.ann.sql("CREATE INDEX ON m.t USING GIN (to_tsvector('simple', CASE WHEN id < 0 THEN coalesce(%s) ELSE 'cat' END))" % BODIES)
+        self.ann.sql("INSERT INTO m.t SELECT 2, body FROM m.t")
+        self.assertLess(self.peak_mib(), MOST_MIB)
+
+    def test_prefixes_of_a_full_text_query(self):
+        self.start()
+        # The words share their positions, so a prefix keeps few of those that it finds.
+        document = "".join("a%d:%s " % (i, ",".join(map(str, range(1, 100)))) for i in range(1500))
+        before = self.peak_mib()
+        self.assertTrue(self.ann.value("SELECT $1::tsvector @@ $2::tsquery", [document, " & ".join(["a:*"] * 100)]))
+        self.assertLess(self.peak_mib() - before, 30)
+
+    def test_each_posting_and_each_file_counts_with_the_key_that_it_repeats(self):
+        self.start("[execution]\nmax_write_bytes = 1500000\n")
+        self.ann.sql("CREATE USER TABLE m.texts (id TEXT PRIMARY KEY, body TEXT); CREATE INDEX ON m.texts USING GIN (to_tsvector(body))")
+        words = " ".join("w%d" % i for i in range(2000))
+        self.ann.sql("INSERT INTO m.texts VALUES ('short', $1)", [words])
+        self.assertIn("writes more than", self.ann.error("INSERT INTO m.texts VALUES (repeat('k', 1000), $1)", [words]).message)
+
+        self.ann.sql("CREATE USER TABLE m.files (id TEXT PRIMARY KEY, %s)" % ", ".join("f%d FILE" % i for i in range(500)))
+        insert = "INSERT INTO m.files SELECT repeat('k', %d) || i" + ", $1" * 500 + " FROM generate_series(1, %d) g(i)"
+        reference = [json.dumps({"id": "1", "sha256": "0" * 64})]
+        self.assertIn("execution.max_user_writes", self.ann.error(insert % (1, 4), reference).message)
+        self.assertIn("writes more than", self.ann.error(insert % (1000, 3), reference).message)
+        self.ann.sql(insert % (1, 3), reference)
