@@ -29,7 +29,7 @@ add_custom_command(OUTPUT ${web}/assets.S ${web}/assets.inc COMMAND ${CMAKE_SOUR
 add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
 
 # No fuzz target tests a parser of these rooms. Without the fuzzer's counters they compile faster, and their unit tests run faster.
-set(KDB_ROOMS_WITHOUT_FUZZING config vectors jobs query system engine cli)
+set(KDB_ROOMS_WITHOUT_FUZZING config vectors jobs query analytics system engine cli)
 
 kdb_room(base LINK libz.a)
 kdb_room(config DEPS base LINK libcrypto.a SELDOM ".*")
@@ -64,25 +64,21 @@ kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
          SELDOM external_link issuers key_set "login_.*" password scram)
 # It asks OpenSSL for an older interface than its neighbours.
 set_source_files_properties(auth/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-if(KDB_ANALYTICS)
-  kdb_room(query DEPS sql cold vectors shard catalog EXCLUDE analytics_absent.cc
-           SELDOM "analytics_(aggregate|arithmetic|call|cast|condition|explain|expr|from|keys|outputs|scope|select|subquery)"
-           clone_ast "duckdb_(database|library)" explanation expr_text grouping_plan "interval_.*" parameter_types
-           row_explain vector_search view)
-  # The C API's header only: the library is opened at run time, never linked.
-  target_include_directories(kdb_query SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
-else()
-  kdb_room(query DEPS sql cold vectors shard catalog
-           EXCLUDE "analytics(_[a-z]+)?.cc" "duckdb_[a-z]+.cc" cold_scan.cc interval_arithmetic.cc
-           parquet_files.cc run_watch.cc)
-  target_sources(kdb_query PRIVATE query/analytics_absent.cc)
-endif()
+kdb_room(query DEPS sql cold vectors shard catalog
+         SELDOM clone_ast explanation expr_text grouping_plan interval_text parameter_types row_explain view)
 kdb_room(system DEPS query auth topics jobs config
          SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
 kdb_room(engine DEPS system query auth topics jobs sql shard config
          SELDOM "alter_.*" "ddl_.*" "(cluster|index|reference|rule|sequence|show|storage|topic|type|user|view)_statements"
          change_owner column_change create_statement describe explain file_service transaction_tables truncate_table user_erasure)
-set(server_rooms engine auth topics jobs config)
+kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
+set(server_rooms engine auth topics jobs net config)
+if(KDB_ANALYTICS)
+  kdb_room(analytics DEPS query SELDOM "write_.*" "duckdb_(database|library)" explain interval_arithmetic scope vector_search)
+  # The C API's header only: the library is opened at run time, never linked.
+  target_include_directories(kdb_analytics SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
+  list(APPEND server_rooms analytics)
+endif()
 if(KDB_LIVE)
   kdb_room(live DEPS query topics shard sql auth config SELDOM "answer_(book|keys|query|runner)")
   list(APPEND server_rooms live)
@@ -108,7 +104,7 @@ kdb_room(postgres DEPS engine auth sql config
 list(APPEND server_rooms postgres)
 kdb_room(server DEPS ${server_rooms} EXCLUDE main.cc operator_new.cc
          SELDOM "assembly.*" auth_answers cluster_control ending file_budget foreign_page login_reports options postgres_login telemetry
-         byte_range media_types sql_form "routes_(auth|export|files|live|metrics|oidc|setup|signup|web)")
+         media_types sql_form "routes_(auth|export|files|live|metrics|oidc|setup|signup|web)")
 add_dependencies(kdb_server page)
 target_sources(kdb_server PRIVATE ${web}/assets.S ${web}/assets.inc)
 set_source_files_properties(${web}/assets.S PROPERTIES COMPILE_OPTIONS -Wno-unused-command-line-argument)

@@ -2,7 +2,9 @@ find_package(GTest REQUIRED)
 foreach(room base config types expr storage catalog sql shard cluster jobs topics cold auth query live system engine server client cli)
   kdb_unit_test(${room})
 endforeach()
-if(TARGET test_query)
+if(TARGET kdb_analytics)
+  # The two engines share a fixture, and are compared with each other.
+  target_link_libraries(test_query PRIVATE kdb_analytics)
   target_compile_definitions(test_query PRIVATE
     KDB_DUCKDB_LIBRARY="${CMAKE_SOURCE_DIR}/build/deps/duckdb/libduckdb.so")
   target_include_directories(test_query SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)

@@ -1,4 +1,4 @@
-// Writing and reading the files of segments. The analytical engine does it (query/parquet_files.h).
+// Writing and reading the files of segments. The analytical engine does it (analytics/parquet_files.h).
 #pragma once
 
 #include <cstdint>

@@ -5,7 +5,7 @@
 // notation), and where it takes much more time or memory than its texts are long, for nothing
 // interrupts one call: the row engine's code then runs there too. Functions of ours guard the
 // others: kdb_bounded before what reads texts, kdb_few before what reads arrays
-// (src/query/duckdb_bounds.cc), kdb_late before what makes arrays of texts.
+// (src/analytics/duckdb_bounds.cc), kdb_late before what makes arrays of texts.
 //
 // How many there are is asked with count: of that alone DuckDB knows that it is 0 where a subquery
 // finds nothing.

@@ -1,55 +1,26 @@
-// The analytical engine: DuckDB, loaded at first need and let go after idling.
-//
-// SQL for it is written from our syntax tree after every table, function and operator in it was
-// looked up in our own tables; nothing of the client's text is passed through. Tables appear to it
-// as a table function over hot rows (owner added there, as everywhere), into which the part of
-// WHERE that concerns one table alone is pushed and evaluated by our own expressions.
+// The engine for the queries that the row engine declines. The room `analytics` implements it; a
+// minimal build has none.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <string>
-#include <vector>
+#include <cstddef>
+#include <cstdint>
 
 #include "query/select.h"
 
 namespace kalamdb::query {
 
-struct AnalyticsOptions {
-  std::string library_path;  // empty: libduckdb.so beside the executable, then the system's
-  size_t memory_limit_bytes = 128 << 20;
-  size_t beside_limit_bytes = 16 << 20;  // what DuckDB takes without counting it
-  std::string temp_directory;            // for spilling
-  int threads = 2;
-  int64_t idle_seconds = 20;  // unload after this long without a query
-  // Bytes that the rest of the process holds for work that passes; thread-safe, may be empty. What
-  // the process takes beside them while queries run is taken to be theirs.
-  std::function<uint64_t()> memory_elsewhere;
-  std::vector<std::string> directories;  // where DuckDB may read and write files
-};
-
 class AnalyticalEngine {
  public:
-  AnalyticalEngine(const Sources& sources, AnalyticsOptions options);
-  ~AnalyticalEngine();
-  AnalyticalEngine(const AnalyticalEngine&) = delete;
-  AnalyticalEngine& operator=(const AnalyticalEngine&) = delete;
+  virtual ~AnalyticalEngine() = default;
 
   // Tables are those of `sources`.
-  Result<SelectPlanPtr> Plan(const sql::Select& select, const Sources& sources,
-                             const PlanOptions& options);
-  // Closes DuckDB and returns its memory when nothing runs and it was idle long enough. Returns the
-  // microseconds (monotonic) until it should be called again, 0 when there is nothing to wait for.
-  int64_t ReleaseIfIdle(int64_t monotonic_micros);
-  [[nodiscard]] bool loaded() const;
-  // What DuckDB's allocator holds.
-  [[nodiscard]] size_t memory_bytes() const;
-
- private:
-  friend class AnalyticalPlan;
-  friend class ParquetFiles;
-  struct Impl;
-  std::unique_ptr<Impl> impl_;
+  virtual Result<SelectPlanPtr> Plan(const sql::Select& select, const Sources& sources,
+                                     const PlanOptions& options) = 0;
+  // Returns the engine's memory when nothing runs and it was idle long enough. The result is the
+  // microseconds (monotonic) until the next call is due, or 0 when there is nothing to wait for.
+  virtual int64_t ReleaseIfIdle(int64_t monotonic_micros) = 0;
+  // What the engine's allocator holds.
+  [[nodiscard]] virtual size_t memory_bytes() const = 0;
 };
 
 }  // namespace kalamdb::query

@@ -29,8 +29,9 @@
 #include "vectors/index_files.h"
 
 #if KDB_ANALYTICS
+#include "cold/segment_files.h"
 #include "cold/segment_reader.h"
-#include "query/parquet_files.h"
+#include "query/analytics.h"
 #endif
 #if KDB_LIVE
 #include "live/hub.h"
@@ -80,7 +81,7 @@ struct Assembly::Impl {
   query::Sources sources;
   std::unique_ptr<query::AnalyticalEngine> analytics;
 #if KDB_ANALYTICS
-  std::unique_ptr<query::ParquetFiles> segment_files;
+  std::unique_ptr<cold::SegmentFiles> segment_files;
   std::unique_ptr<cold::SegmentReader> segment_reader;
 #endif
   std::unique_ptr<cold::FlushJobs> flush_jobs;  // null: nothing writes segments

@@ -1,4 +1,5 @@
 // The second step of a start: the rooms above the store, and their jobs.
+#include "analytics/parquet_files.h"
 #include "base/process_memory.h"
 #include "base/secret_file.h"
 #include "cold/backup_jobs.h"
@@ -9,8 +10,8 @@
 #include "jobs/cleanup.h"
 #include "jobs/eviction.h"
 #include "jobs/purge.h"
+#include "net/client_address.h"
 #include "server/assembly_parts.h"
-#include "server/client_address.h"
 #include "system/dba_tables.h"
 #include "system/retention.h"
 #include "topics/retention.h"
@@ -171,7 +172,7 @@ void Assembly::Impl::OpenLive() {
 
 void Assembly::Impl::OpenAnalytics() {
 #if KDB_ANALYTICS
-  query::AnalyticsOptions analytics_options;
+  analytics::AnalyticsOptions analytics_options;
   analytics_options.memory_limit_bytes = config.datafusion.memory_limit;
   analytics_options.beside_limit_bytes = config.memory.beside_analytics_bytes;
   analytics_options.temp_directory = config.storage.data_path + "/tmp";
@@ -182,8 +183,9 @@ void Assembly::Impl::OpenAnalytics() {
   };
   analytics_options.directories = storages->Directories();
   analytics_options.directories.push_back(config.storage.data_path + "/exports");
-  analytics = std::make_unique<query::AnalyticalEngine>(sources, analytics_options);
-  segment_files = std::make_unique<query::ParquetFiles>(analytics.get(), &sources);
+  auto duckdb = std::make_unique<analytics::DuckDbEngine>(sources, analytics_options);
+  segment_files = std::make_unique<analytics::ParquetFiles>(duckdb.get(), &sources);
+  analytics = std::move(duckdb);
   segment_reader = std::make_unique<cold::SegmentReader>(store.get(), catalog.get(), storages.get(),
                                                          segment_files.get());
   store->set_cold_rows(segment_reader.get());

@@ -84,9 +84,9 @@ Result<std::string> CredentialFields::Required(std::string_view name, size_t max
   return *value;
 }
 
-bool HasJsonContentType(const RequestHead& head) {
-  const std::string_view type = head.value(Header::kContentType);
-  return EqualsIgnoreCase(TrimBlanks(type.substr(0, type.find(';'))), "application/json");
+bool HasJsonContentType(const net::RequestHead& head) {
+  const std::string_view type = head.value(net::Header::kContentType);
+  return net::EqualsIgnoreCase(net::TrimBlanks(type.substr(0, type.find(';'))), "application/json");
 }
 
 Response AuthError(int status, std::string_view error, std::string_view message) {
@@ -170,7 +170,7 @@ Response LogoutAnswer(bool secure_cookies) {
 std::optional<std::string_view> FindCookie(std::string_view cookies, std::string_view name) {
   while (!cookies.empty()) {
     const size_t semicolon = cookies.find(';');
-    const std::string_view pair = TrimBlanks(cookies.substr(0, semicolon));
+    const std::string_view pair = net::TrimBlanks(cookies.substr(0, semicolon));
     const size_t equals = pair.find('=');
     if (equals != std::string_view::npos && pair.substr(0, equals) == name) {
       return pair.substr(equals + 1);
@@ -183,12 +183,12 @@ std::optional<std::string_view> FindCookie(std::string_view cookies, std::string
 
 bool SecureCookies(const Exchange& exchange) {
   return exchange.context->config.auth.cookie_secure &&
-         (exchange.encrypted() || SchemeIsHttps(exchange.head));
+         (exchange.encrypted() || net::SchemeIsHttps(exchange.head));
 }
 
-std::optional<Response> TokenOfHeader(const RequestHead& head, std::string_view* token) {
-  const std::string_view header = TrimBlanks(head.value(Header::kAuthorization));
-  if (EqualsIgnoreCase(header, "bearer")) {
+std::optional<Response> TokenOfHeader(const net::RequestHead& head, std::string_view* token) {
+  const std::string_view header = net::TrimBlanks(head.value(net::Header::kAuthorization));
+  if (net::EqualsIgnoreCase(header, "bearer")) {
     return AuthError(401, "unauthorized", "Bearer token missing");
   }
   const auto bearer = BearerToken(header);

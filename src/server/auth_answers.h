@@ -9,7 +9,7 @@
 
 #include "auth/authenticator.h"
 #include "auth/users.h"
-#include "server/request.h"
+#include "net/request.h"
 #include "server/response.h"
 #include "server/route.h"
 
@@ -31,7 +31,7 @@ class CredentialFields {
   std::vector<std::pair<std::string, std::string>> fields_;
 };
 
-bool HasJsonContentType(const RequestHead& head);
+bool HasJsonContentType(const net::RequestHead& head);
 Response AuthError(int status, std::string_view error, std::string_view message);
 Response AuthError(auth::AuthFailure failure);
 // 429, to be tried again after some seconds.
@@ -44,7 +44,7 @@ Response LogoutAnswer(bool secure_cookies);
 std::optional<std::string_view> FindCookie(std::string_view cookies, std::string_view name);
 bool SecureCookies(const Exchange& exchange);
 // The token of an Authorization header that is present, or the 401.
-std::optional<Response> TokenOfHeader(const RequestHead& head, std::string_view* token);
+std::optional<Response> TokenOfHeader(const net::RequestHead& head, std::string_view* token);
 
 inline constexpr std::string_view kAccessCookie = "kalamdb_auth";
 inline constexpr std::string_view kRefreshCookie = "kalamdb_refresh";

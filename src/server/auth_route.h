@@ -17,7 +17,7 @@ class AuthRoute : public Route {
  public:
   // Names, passwords and tokens are all that is ever sent.
   static constexpr size_t kMaxBody = 8192;
-  [[nodiscard]] size_t body_limit(const RequestHead&) const override { return kMaxBody; }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return kMaxBody; }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
     if (fault == BodyFault::kNoMemory) {
       return AuthError(503, "internal_error", "The server is busy");

@@ -8,8 +8,8 @@ namespace kalamdb::server {
 
 std::optional<std::string_view> BearerToken(std::string_view authorization) {
   constexpr std::string_view kScheme = "Bearer ";
-  if (!StartsWithIgnoreCase(authorization, kScheme)) return std::nullopt;
-  return TrimBlanks(authorization.substr(kScheme.size()));
+  if (!net::StartsWithIgnoreCase(authorization, kScheme)) return std::nullopt;
+  return net::TrimBlanks(authorization.substr(kScheme.size()));
 }
 
 Response EnvelopeError(const Exchange& exchange, int status, std::string_view code,
@@ -22,10 +22,10 @@ Response EnvelopeError(const Exchange& exchange, int status, std::string_view co
 }
 
 std::optional<Response> RequireBearer(Exchange* exchange) {
-  if (!exchange->head.has(Header::kAuthorization)) {
+  if (!exchange->head.has(net::Header::kAuthorization)) {
     return EnvelopeError(*exchange, 401, "MISSING_AUTHORIZATION", "Authentication required");
   }
-  const auto token = BearerToken(exchange->head.value(Header::kAuthorization));
+  const auto token = BearerToken(exchange->head.value(net::Header::kAuthorization));
   if (!token || token->empty()) {
     return EnvelopeError(*exchange, 401, "INVALID_CREDENTIALS", "Invalid credentials");
   }

@@ -44,29 +44,29 @@ bool Cors::OriginAllowed(std::string_view origin) const {
   return any_origin_ || Contains(origins_, origin);
 }
 
-std::string_view Cors::AllowedOrigin(const RequestHead& head) const {
-  if (!head.has(Header::kOrigin)) return {};
-  const std::string_view origin = head.value(Header::kOrigin);
+std::string_view Cors::AllowedOrigin(const net::RequestHead& head) const {
+  if (!head.has(net::Header::kOrigin)) return {};
+  const std::string_view origin = head.value(net::Header::kOrigin);
   return OriginAllowed(origin) ? origin : std::string_view();
 }
 
-Response Cors::AnswerPreflight(const RequestHead& head, std::string* allow_origin) const {
+Response Cors::AnswerPreflight(const net::RequestHead& head, std::string* allow_origin) const {
   auto refuse = [&](std::string_view why) {
     allow_origin->clear();
     return Response::Text(400, why);
   };
-  if (!head.has(Header::kOrigin)) return refuse("Origin header is missing");
-  if (!OriginAllowed(head.value(Header::kOrigin))) return refuse("Origin is not allowed");
-  if (!Contains(methods_, head.value(Header::kPreflightMethod))) {
+  if (!head.has(net::Header::kOrigin)) return refuse("Origin header is missing");
+  if (!OriginAllowed(head.value(net::Header::kOrigin))) return refuse("Origin is not allowed");
+  if (!Contains(methods_, head.value(net::Header::kPreflightMethod))) {
     return refuse("Requested method is not allowed");
   }
   Response response = Response::Empty(200);
   response.headers = methods_line_;
-  std::string_view asked = head.value(Header::kPreflightHeaders);
+  std::string_view asked = head.value(net::Header::kPreflightHeaders);
   std::string echoed;
   while (!asked.empty()) {
     const size_t comma = asked.find(',');
-    const std::string name = AsciiLower(TrimBlanks(asked.substr(0, comma)));
+    const std::string name = AsciiLower(net::TrimBlanks(asked.substr(0, comma)));
     if (!name.empty()) {
       if (!any_header_ && !Contains(headers_, name)) {
         return refuse("Requested headers are not allowed");

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "config/config.h"
-#include "server/request.h"
+#include "net/request.h"
 #include "server/response.h"
 
 namespace kalamdb::server {
@@ -21,12 +21,13 @@ class Cors {
   [[nodiscard]] bool any_origin() const { return any_origin_; }
   [[nodiscard]] bool OriginAllowed(std::string_view origin) const;
   // What Access-Control-Allow-Origin should say; empty: the header stays away.
-  [[nodiscard]] std::string_view AllowedOrigin(const RequestHead& head) const;
-  static bool IsPreflight(const RequestHead& head) {
-    return head.method == Method::kOptions && head.has(Header::kPreflightMethod);
+  [[nodiscard]] std::string_view AllowedOrigin(const net::RequestHead& head) const;
+  static bool IsPreflight(const net::RequestHead& head) {
+    return head.method == net::Method::kOptions && head.has(net::Header::kPreflightMethod);
   }
   // `allow_origin` is cleared when the policy refuses.
-  [[nodiscard]] Response AnswerPreflight(const RequestHead& head, std::string* allow_origin) const;
+  [[nodiscard]] Response AnswerPreflight(const net::RequestHead& head,
+                                         std::string* allow_origin) const;
 
  private:
   bool any_origin_ = false;

@@ -21,14 +21,14 @@ namespace {
 constexpr unsigned kUnconfirmedMillis = 30'000;
 
 std::string TokenOf(const Exchange& x) {
-  if (x.head.has(Header::kAuthorization)) {
-    return std::string(BearerToken(x.head.value(Header::kAuthorization)).value_or(""));
+  if (x.head.has(net::Header::kAuthorization)) {
+    return std::string(BearerToken(x.head.value(net::Header::kAuthorization)).value_or(""));
   }
   if (const auto ticket = QueryParameter(x.head.query(), "ticket")) {
     return x.context->live_tickets.Redeem(*ticket, IoLoop::NowMillis());
   }
   // SameSite keeps pages of other sites out.
-  return std::string(FindCookie(x.head.value(Header::kCookie), kAccessCookie).value_or(""));
+  return std::string(FindCookie(x.head.value(net::Header::kCookie), kAccessCookie).value_or(""));
 }
 
 bool IsNumber(std::string_view text) {
@@ -37,7 +37,7 @@ bool IsNumber(std::string_view text) {
 }
 
 // The message that subscribes; empty when a parameter is wrong.
-std::string SubscribeMessage(const RequestHead& head) {
+std::string SubscribeMessage(const net::RequestHead& head) {
   const auto sql = QueryParameter(head.query(), "sql");
   if (!sql || !IsValidUtf8(*sql)) return {};
   std::string message = R"({"type":"subscribe","subscription":{"id":)";
@@ -53,7 +53,7 @@ std::string SubscribeMessage(const RequestHead& head) {
   }
   if (QueryParameter(head.query(), "replaces") == "true") message += R"(,"replaces":true)";
   // A client that comes back by itself names where it was.
-  std::string from(head.value(Header::kLastEventId));
+  std::string from(head.value(net::Header::kLastEventId));
   if (from.empty()) from = QueryParameter(head.query(), "from").value_or("");
   if (QueryParameter(head.query(), "snapshot") != "false" || !from.empty()) {
     std::string options;
@@ -113,7 +113,7 @@ std::optional<Response> RefuseEvents(Exchange* exchange, EventRequest* request) 
   return refusal;
 }
 
-void EventStream::Begin(IoLoop* loop, Transport transport, const IpAddress& peer,
+void EventStream::Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                         const Exchange& exchange, const EventRequest& request, Heads heads) {
   live::SessionRequest session;
   session.client_ip = exchange.client.ToString();
@@ -129,7 +129,7 @@ void EventStream::Begin(IoLoop* loop, Transport transport, const IpAddress& peer
   });
 }
 
-EventStream::EventStream(IoLoop* loop, Transport transport, const IpAddress& peer,
+EventStream::EventStream(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                          const IpAddress& client, Heads heads)
     : LiveConnection(loop, std::move(transport), peer, client),
       heads_(std::make_unique<Heads>(std::move(heads))) {

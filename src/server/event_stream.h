@@ -26,12 +26,12 @@ class EventStream final : public LiveConnection {
   struct Heads {
     std::string events, refusal;
   };
-  static void Begin(IoLoop* loop, Transport transport, const IpAddress& peer,
+  static void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                     const Exchange& exchange, const EventRequest& request, Heads heads);
 
  private:
-  EventStream(IoLoop* loop, Transport transport, const IpAddress& peer, const IpAddress& client,
-              Heads heads);
+  EventStream(IoLoop* loop, net::Transport transport, const IpAddress& peer,
+              const IpAddress& client, Heads heads);
 
   // --- LiveConnection
   void Queue(Message message) override;

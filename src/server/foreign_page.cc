@@ -24,7 +24,7 @@ std::string_view WithoutPort(std::string_view authority) {
 }
 
 bool NamesLoopback(std::string_view host) {
-  if (EqualsIgnoreCase(host, "localhost")) return true;
+  if (net::EqualsIgnoreCase(host, "localhost")) return true;
   const auto address = IpAddress::Parse(host);
   return address && address->loopback();
 }
@@ -32,30 +32,31 @@ bool NamesLoopback(std::string_view host) {
 // A name that nobody else can point at this server.
 bool IsOwnName(const ServerConfig& config, std::string_view host) {
   return NamesLoopback(host) || IpAddress::Parse(host) ||
-         EqualsIgnoreCase(host, config.server.host) ||
-         EqualsIgnoreCase(host, WithoutPort(AuthorityOf(config.server.public_origin)));
+         net::EqualsIgnoreCase(host, config.server.host) ||
+         net::EqualsIgnoreCase(host, WithoutPort(AuthorityOf(config.server.public_origin)));
 }
 
 }  // namespace
 
-bool IsSameOrigin(const RequestHead& head) {
-  const std::string_view page = AuthorityOf(TrimBlanks(head.value(Header::kOrigin)));
-  return !page.empty() && EqualsIgnoreCase(page, TrimBlanks(head.value(Header::kHost)));
+bool IsSameOrigin(const net::RequestHead& head) {
+  const std::string_view page = AuthorityOf(net::TrimBlanks(head.value(net::Header::kOrigin)));
+  return !page.empty() &&
+         net::EqualsIgnoreCase(page, net::TrimBlanks(head.value(net::Header::kHost)));
 }
 
 bool IsFromForeignPage(const Exchange& exchange, bool any_host) {
   const ServerContext& context = *exchange.context;
-  const RequestHead& head = exchange.head;
-  const std::string_view host = TrimBlanks(head.value(Header::kHost));
+  const net::RequestHead& head = exchange.head;
+  const std::string_view host = net::TrimBlanks(head.value(net::Header::kHost));
   const bool own_name = host.empty() || IsOwnName(context.config, WithoutPort(host));
-  if (!head.has(Header::kOrigin)) return !own_name && !any_host;
-  const std::string_view origin = TrimBlanks(head.value(Header::kOrigin));
+  if (!head.has(net::Header::kOrigin)) return !own_name && !any_host;
+  const std::string_view origin = net::TrimBlanks(head.value(net::Header::kOrigin));
   const std::string_view page = AuthorityOf(origin);
   if (page.empty()) return true;  // "null": a page that hides where it is from
-  const bool same_origin = own_name && EqualsIgnoreCase(page, host);
+  const bool same_origin = own_name && net::EqualsIgnoreCase(page, host);
   const bool listed = !context.cors.any_origin() && context.cors.OriginAllowed(origin);
   return !same_origin && !listed && !NamesLoopback(WithoutPort(page)) &&
-         !EqualsIgnoreCase(page, AuthorityOf(context.config.server.public_origin));
+         !net::EqualsIgnoreCase(page, AuthorityOf(context.config.server.public_origin));
 }
 
 }  // namespace kalamdb::server

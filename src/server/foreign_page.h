@@ -11,7 +11,7 @@ namespace kalamdb::server {
 
 // Whether a browser sends it for a page that came from the same address: the server's own page,
 // behind whatever proxy.
-bool IsSameOrigin(const RequestHead& head);
+bool IsSameOrigin(const net::RequestHead& head);
 
 // Goes by Origin, which browsers send with every POST, and by the name in Host: an address,
 // localhost, `server.host`, `server.public_origin` and what `security.cors.allowed_origins` lists

@@ -44,7 +44,8 @@ std::shared_ptr<ReplyChannel> Exchange::DeferLong() {
   return Defer();
 }
 
-HttpConnection* HttpConnection::Accept(IoLoop* loop, Transport transport, const IpAddress& peer) {
+HttpConnection* HttpConnection::Accept(IoLoop* loop, net::Transport transport,
+                                       const IpAddress& peer) {
   ServerContext& context = *loop->context();
   const bool limited = context.http_connections.Limits(peer) && !context.proxies.Trusted(peer);
   uint32_t current = 0;
@@ -58,21 +59,21 @@ HttpConnection* HttpConnection::Accept(IoLoop* loop, Transport transport, const 
   return connection->Open() ? connection : nullptr;
 }
 
-void HttpConnection::Begin(IoLoop* loop, Transport transport, const IpAddress& peer) {
+void HttpConnection::Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer) {
   HttpConnection* const connection = Accept(loop, std::move(transport), peer);
   if (connection == nullptr) return;
   connection->ArmRead(DeadlineClass::kFirstByte);
   connection->WaitReadable();
 }
 
-void HttpConnection::TurnAway(IoLoop* loop, Transport transport, const IpAddress& peer,
+void HttpConnection::TurnAway(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                               Response refusal) {
   if (transport.encrypted()) return;  // a handshake would cost more than it refuses
   auto* connection = new HttpConnection(loop, std::move(transport), peer);  // the loop's reference
   if (connection->Open()) connection->GiveUp(std::move(refusal));
 }
 
-HttpConnection::HttpConnection(IoLoop* loop, Transport transport, const IpAddress& peer)
+HttpConnection::HttpConnection(IoLoop* loop, net::Transport transport, const IpAddress& peer)
     : AnsweredStream(loop, std::move(transport), peer) {}
 
 HttpConnection::~HttpConnection() = default;
@@ -152,12 +153,12 @@ std::string_view HttpConnection::Consume(std::string_view in) {
       Fail(400);
       break;
     }
-    const size_t head_size = FindHeadEnd(in, pending_ ? pending_->scanned : 0);
+    const size_t head_size = net::FindHeadEnd(in, pending_ ? pending_->scanned : 0);
     if (head_size == std::string_view::npos) {
-      if (in.size() > kMaxHeadBytes) Fail(431);
+      if (in.size() > net::kMaxHeadBytes) Fail(431);
       break;
     }
-    if (head_size > kMaxHeadBytes) {
+    if (head_size > net::kMaxHeadBytes) {
       Fail(431);
       break;
     }
@@ -172,20 +173,21 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   Exchange exchange;
   const std::string_view head_bytes = in.substr(0, head_size);
   const std::string_view rest = in.substr(head_size);
-  RequestHead& head = exchange.head;
-  if (const HeadFault fault = loop_->heads().Parse(head_bytes, &head); fault != HeadFault::kNone) {
-    Fail(fault == HeadFault::kTooLarge ? 431 : 400);
+  net::RequestHead& head = exchange.head;
+  if (const net::HeadFault fault = loop_->heads().Parse(head_bytes, &head);
+      fault != net::HeadFault::kNone) {
+    Fail(fault == net::HeadFault::kTooLarge ? 431 : 400);
     return in.size();
   }
   ServerContext& context = *loop_->context();
   exchange.context = &context;
   exchange.connection = this;
   exchange.head_bytes = head_bytes;
-  const ClientAddress client =
+  const net::ClientAddress client =
       context.proxies.Resolve(peer_, head, TicketOf(context, head).has_value());
   exchange.client = client.address;
   exchange.local = client.local;
-  const bool may_live = context.deps.sessions != nullptr && head.method == Method::kGet;
+  const bool may_live = context.deps.sessions != nullptr && head.method == net::Method::kGet;
   const bool upgrade = may_live && head.path() == "/v1/ws";
   const bool events = may_live && head.path() == "/v1/api/live";
   if ((upgrade || events) && !loop_->answers().empty()) {
@@ -202,8 +204,8 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   answer_.keep_alive = head.keep_alive;
   answer_.http10 = head.http10;
   if (context.deps.telemetry != nullptr && !from_node) {
-    answer_.span = context.deps.telemetry->Begin(MethodName(head.method), head.path(),
-                                                 head.value(Header::kTraceParent));
+    answer_.span = context.deps.telemetry->Begin(net::MethodName(head.method), head.path(),
+                                                 head.value(net::Header::kTraceParent));
   }
   answer_.allowed_origin = context.cors.AllowedOrigin(head);
 
@@ -255,7 +257,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
     return used;
   }
   if (rest.empty() && !head.http10 &&
-      EqualsIgnoreCase(head.value(Header::kExpect), "100-continue")) {
+      net::EqualsIgnoreCase(head.value(net::Header::kExpect), "100-continue")) {
     loop_->answers() += "HTTP/1.1 100 Continue\r\n\r\n";
   }
   KeepForBody(std::move(exchange), route, head_bytes, limit);
@@ -286,7 +288,7 @@ void HttpConnection::AskIssuer(const Exchange& exchange) {
   if (!taken) channel->Complete(std::move(anew));
 }
 
-Transport HttpConnection::HandOver() {
+net::Transport HttpConnection::HandOver() {
   moved_ = true;
   if (std::exchange(counted_, false)) loop_->context()->http_connections.Close(peer_);
   return Release();

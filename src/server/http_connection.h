@@ -13,11 +13,11 @@
 #include <string_view>
 #include <vector>
 
+#include "net/chunked_body.h"
+#include "net/request_parser.h"
 #include "server/body_stream.h"
-#include "server/chunked_body.h"
 #include "server/event_stream.h"
 #include "server/reply_channel.h"
-#include "server/request_parser.h"
 #include "server/response.h"
 #include "server/route.h"
 
@@ -25,10 +25,11 @@ namespace kalamdb::server {
 
 class HttpConnection final : public AnsweredStream {
  public:
-  static void Begin(IoLoop* loop, Transport transport, const IpAddress& peer);
+  static void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer);
   static void Resume(IoLoop* loop, ParkedConnection parked);
   // Answers whatever is asked with `refusal`, and ends. Who speaks TLS is only hung up on.
-  static void TurnAway(IoLoop* loop, Transport transport, const IpAddress& peer, Response refusal);
+  static void TurnAway(IoLoop* loop, net::Transport transport, const IpAddress& peer,
+                       Response refusal);
 
   // --- the answer to the request at hand; the loop's thread
   void OnAnswer(Response response) override;
@@ -53,7 +54,7 @@ class HttpConnection final : public AnsweredStream {
     std::string body;
     uint64_t body_missing = 0;
     size_t body_limit = 0;
-    std::optional<ChunkedBody> chunked;
+    std::optional<net::ChunkedBody> chunked;
     int64_t body_begun_millis = 0;  // CheckArrival moves it to give or take time
     uint64_t body_received = 0;     // bytes as they came
     int64_t full_since_millis = 0;  // of the stream; 0: it has room
@@ -64,10 +65,10 @@ class HttpConnection final : public AnsweredStream {
     [[nodiscard]] bool reading_body() const { return route != nullptr; }
   };
 
-  HttpConnection(IoLoop* loop, Transport transport, const IpAddress& peer);
+  HttpConnection(IoLoop* loop, net::Transport transport, const IpAddress& peer);
   ~HttpConnection() override;
   // Null: it was turned away.
-  static HttpConnection* Accept(IoLoop* loop, Transport transport, const IpAddress& peer);
+  static HttpConnection* Accept(IoLoop* loop, net::Transport transport, const IpAddress& peer);
 
   void OnReadable() override;
   void OnResume() override { DrivePending(); }
@@ -86,14 +87,14 @@ class HttpConnection final : public AnsweredStream {
   // One request whose head ends at `head_size`; the bytes of `in` that it used.
   size_t BeginRequest(std::string_view in, size_t head_size);
   // Null: 404. The leader of a cluster counts the request until EndRequest.
-  const Route* FindRoute(const RequestHead& head);
+  const Route* FindRoute(const net::RequestHead& head);
   void EndRequest();
   // The request at hand waits for the issuer of its token, and is begun anew.
   void AskIssuer(const Exchange& exchange);
   void KeepForBody(Exchange exchange, const Route* route, std::string_view head_bytes,
                    size_t body_limit);
   // Of a decoded body, however it comes.
-  [[nodiscard]] size_t BodyLimit(const Route& route, const RequestHead& head) const;
+  [[nodiscard]] size_t BodyLimit(const Route& route, const net::RequestHead& head) const;
   size_t ContinueBody(std::string_view in);
   void HandleWithBody(Exchange* exchange, const Route* route, std::string_view body);
   // Whether the body's stream has no room: the socket is left alone until it has.
@@ -101,7 +102,7 @@ class HttpConnection final : public AnsweredStream {
   void Upgrade(const Exchange& exchange, std::string_view rest);
   void FollowQuery(const Exchange& exchange, const EventRequest& request);
   // The socket goes on to another kind of connection.
-  Transport HandOver();
+  net::Transport HandOver();
   void Park();
   void Fail(int status) { Fail(Response::Empty(status)); }
   void Fail(Response response);

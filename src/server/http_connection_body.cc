@@ -19,7 +19,7 @@ constexpr size_t kSmallBody = 4096;
 
 }  // namespace
 
-size_t HttpConnection::BodyLimit(const Route& route, const RequestHead& head) const {
+size_t HttpConnection::BodyLimit(const Route& route, const net::RequestHead& head) const {
   return LimitBody(*loop_->context(), head, route.body_limit(head));
 }
 
@@ -51,16 +51,16 @@ size_t HttpConnection::ContinueBody(std::string_view in) {
   bool too_large = false, complete = true;
   if (p.chunked) {
     switch (p.chunked->Feed(in, &used, &p.body)) {
-      case ChunkedBody::Progress::kNeedMore:
+      case net::ChunkedBody::Progress::kNeedMore:
         complete = false;
         break;
-      case ChunkedBody::Progress::kMalformed:
+      case net::ChunkedBody::Progress::kMalformed:
         Fail(400);
         return in.size();
-      case ChunkedBody::Progress::kTooLarge:
+      case net::ChunkedBody::Progress::kTooLarge:
         too_large = true;
         break;
-      case ChunkedBody::Progress::kDone:
+      case net::ChunkedBody::Progress::kDone:
         break;
     }
   } else {
@@ -98,15 +98,16 @@ void HttpConnection::HandleWithBody(Exchange* exchange, const Route* route, std:
     }
     route->Handle(exchange);
   };
-  const std::string_view encoding = TrimBlanks(exchange->head.value(Header::kContentEncoding));
-  if (body.empty() || encoding.empty() || EqualsIgnoreCase(encoding, "identity") ||
+  const std::string_view encoding =
+      net::TrimBlanks(exchange->head.value(net::Header::kContentEncoding));
+  if (body.empty() || encoding.empty() || net::EqualsIgnoreCase(encoding, "identity") ||
       route->unpacks()) {
     return handle(body);
   }
   std::string plain;
   const size_t limit = std::min(BodyLimit(*route, exchange->head), kMostUnpackedHere);
   const InflateOutcome outcome =
-      EqualsIgnoreCase(encoding, "gzip") || EqualsIgnoreCase(encoding, "x-gzip")
+      net::EqualsIgnoreCase(encoding, "gzip") || net::EqualsIgnoreCase(encoding, "x-gzip")
           ? InflateGzip(body, limit, &plain)
           : InflateOutcome::kMalformed;
   if (outcome != InflateOutcome::kOk) {

@@ -8,7 +8,7 @@
 
 namespace kalamdb::server {
 
-const Route* HttpConnection::FindRoute(const RequestHead& head) {
+const Route* HttpConnection::FindRoute(const net::RequestHead& head) {
   const ServerContext& context = *loop_->context();
   const Route* const route = context.router->Find(head.method, head.path());
   if (context.leader_router == nullptr || route == nullptr || !route->forwards()) return route;
@@ -53,7 +53,7 @@ void HttpConnection::Resume(IoLoop* loop, ParkedConnection parked) {
     c->ending_ = parked.ending;
     std::string_view input = parked.input;
     if (parked.chunked && !parked.ending) {
-      const size_t head = FindHeadEnd(input, 0);
+      const size_t head = net::FindHeadEnd(input, 0);
       loop->driver = c;
       const size_t used = c->BeginRequest(input.substr(0, head), head);
       loop->driver = nullptr;

@@ -23,7 +23,7 @@ constexpr int64_t kGraceBeforeNextMillis = 1000;
 constexpr int kAcceptsPerTurn = 64;
 constexpr int64_t kBetweenWarningsMillis = 60'000;
 
-Result<Socket> Listen(const std::string& host, uint16_t port, int backlog) {
+Result<net::Socket> Listen(const std::string& host, uint16_t port, int backlog) {
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
   hints.ai_socktype = SOCK_STREAM;
@@ -36,13 +36,13 @@ Result<Socket> Listen(const std::string& host, uint16_t port, int backlog) {
         fmt::format("cannot resolve server.host '{}': {}", host, gai_strerror(rc)));
   }
   std::string why = "no address";
-  Socket listening;
+  net::Socket listening;
   // A name with both kinds of address binds the IPv4 one, which is what clients of `localhost` try
   // last or only.
   for (const int family : {AF_INET, AF_INET6}) {
     for (const addrinfo* a = list; a && !listening.open(); a = a->ai_next) {
       if (a->ai_family != family) continue;
-      Socket socket(::socket(a->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+      net::Socket socket(::socket(a->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
       if (!socket.open()) {
         why = std::strerror(errno);
         continue;
@@ -91,9 +91,9 @@ uint16_t BoundPort(int fd) {
 // Accepts on the first loop and deals sockets out in turn, so that few connections spread evenly
 // too (the kernel's own spreading, SO_REUSEPORT, goes by a hash and leaves cores idle with a
 // handful of clients).
-class Acceptor final : private Pollable, private Deadline {
+class Acceptor final : private net::Pollable, private Deadline {
  public:
-  Acceptor(Socket socket, Door door, std::vector<std::shared_ptr<IoLoop>>* loops,
+  Acceptor(net::Socket socket, Door door, std::vector<std::shared_ptr<IoLoop>>* loops,
            ServerContext* context)
       : loops_(loops), context_(context), door_(door), socket_(std::move(socket)) {}
 
@@ -172,7 +172,7 @@ class Acceptor final : private Pollable, private Deadline {
   std::vector<std::shared_ptr<IoLoop>>* const loops_;
   ServerContext* const context_;
   const Door door_;
-  Socket socket_;
+  net::Socket socket_;
   std::atomic<size_t> handed_over_{0};
   size_t next_ = 0;
   int64_t next_warning_ = 0;
@@ -198,13 +198,14 @@ Result<std::unique_ptr<HttpServer>> HttpServer::Start(const ServerDeps& deps,
   auto impl = std::make_unique<Impl>(deps);
   ServerContext& context = impl->context;
   const ServerConfig& config = *deps.config;
-  KDB_ASSIGN_OR_RETURN(context.proxies, ProxyRules::Parse(config.security.trusted_proxy_ranges));
+  KDB_ASSIGN_OR_RETURN(context.proxies,
+                       net::ProxyRules::Parse(config.security.trusted_proxy_ranges));
   context.router = deps.cluster == nullptr ? MakeRouter() : MakeNodeRouter();
   if (deps.cluster != nullptr && !deps.follows) context.leader_router = MakeRouter();
   if (!config.server.tls_cert.empty()) {
-    KDB_ASSIGN_OR_RETURN(
-        context.tls,
-        TlsEndpoint::Open(config.server.tls_cert, config.server.tls_key, deps.clock, deps.log));
+    KDB_ASSIGN_OR_RETURN(context.tls,
+                         net::TlsEndpoint::Open(config.server.tls_cert, config.server.tls_key,
+                                                deps.clock, deps.log));
   }
   OpenSockets sockets = inherited == nullptr ? OpenSockets() : std::move(*inherited);
   if (!sockets.http.open()) {

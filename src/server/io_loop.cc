@@ -269,15 +269,15 @@ void IoLoop::CountRequest() {
 }
 
 void IoLoop::Adopt(int fd, const IpAddress& peer, Door door, bool crowded) {
-  Socket socket(fd);
+  net::Socket socket(fd);
   if (context_->shutting_down && (door == Door::kPostgres || !context_->has_successor)) return;
   if (door == Door::kPostgres) {
     const bool refused = crowded && !CloseOldestIdle();
-    return PostgresConnection::Begin(this, Transport(std::move(socket)), peer, refused);
+    return PostgresConnection::Begin(this, net::Transport(std::move(socket)), peer, refused);
   }
-  std::unique_ptr<TlsSession> tls;
+  std::unique_ptr<net::TlsSession> tls;
   if (context_->tls && !(tls = context_->tls->Accept(fd))) return;
-  Transport transport(std::move(socket), std::move(tls));
+  net::Transport transport(std::move(socket), std::move(tls));
   if (context_->has_successor) return Park({std::move(transport), peer});
   if (crowded && !CloseOldestIdle()) {
     return HttpConnection::TurnAway(this, std::move(transport), peer, NoFreeConnection());

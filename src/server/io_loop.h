@@ -24,12 +24,12 @@
 
 #include "base/latency_histogram.h"
 #include "live/session.h"
-#include "server/client_address.h"
+#include "net/client_address.h"
+#include "net/known_heads.h"
+#include "net/poller.h"
 #include "server/deadlines.h"
 #include "server/fan_out_share.h"
-#include "server/known_heads.h"
 #include "server/open_sockets.h"
-#include "server/poller.h"
 
 namespace kalamdb::server {
 
@@ -69,7 +69,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
 
   // --- the loop's thread
   [[nodiscard]] ServerContext* context() const { return context_; }
-  [[nodiscard]] Poller& poller() { return poller_; }
+  [[nodiscard]] net::Poller& poller() { return poller_; }
   void CountRequest();
   // From commits to the return of the write() that took their changes; recorded by the loop's
   // thread.
@@ -98,7 +98,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   // memory.
   static constexpr size_t kScratchBytes = 65536;
   [[nodiscard]] char* scratch() const { return scratch_; }
-  KnownHeads& heads() { return heads_; }
+  net::KnownHeads& heads() { return heads_; }
   // Answers on their way out of one pass over a connection's requests. `driver` is the stream that
   // uses it.
   std::string& answers() { return answers_; }
@@ -138,7 +138,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
 
   const int index_;
   ServerContext* const context_;
-  Poller poller_;
+  net::Poller poller_;
   std::thread thread_;
   std::thread::id thread_id_;
 
@@ -171,7 +171,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   bool running_ = true;
   LatencyHistogram live_delays_;
   char* scratch_ = nullptr;
-  KnownHeads heads_;
+  net::KnownHeads heads_;
   std::string answers_;
   std::string date_header_;
   int64_t date_second_ = -1;

@@ -13,7 +13,7 @@ constexpr size_t kMaxQueuedBytes = size_t{128} << 20;
 
 }  // namespace
 
-LiveConnection::LiveConnection(IoLoop* loop, Transport transport, const IpAddress& peer,
+LiveConnection::LiveConnection(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                                const IpAddress& client)
     : Stream(loop, std::move(transport), peer), client_(client) {
   send_class_ = DeadlineClass::kSocketSlow;

@@ -38,7 +38,8 @@ class LiveConnection : public Stream, public live::Outbox {
     std::string tail;
   };
 
-  LiveConnection(IoLoop* loop, Transport transport, const IpAddress& peer, const IpAddress& client);
+  LiveConnection(IoLoop* loop, net::Transport transport, const IpAddress& peer,
+                 const IpAddress& client);
   ~LiveConnection() override;
   // Queues `head` and opens the session; `go_on` is called when both are there. The admission of
   // the connection was counted (websocket_upgrade.h) and is given back with its end.

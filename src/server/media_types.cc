@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/request.h"
+#include "net/request.h"
 #include "types/file_ref.h"
 
 namespace kalamdb::server {
@@ -69,11 +69,11 @@ std::string_view HarmlessMediaType(std::string_view name) {
 }
 
 bool IsAllowedMediaType(std::string_view type, std::span<const std::string> allowed) {
-  type = TrimBlanks(type.substr(0, type.find(';')));
+  type = net::TrimBlanks(type.substr(0, type.find(';')));
   return allowed.empty() || std::ranges::any_of(allowed, [type](std::string_view entry) {
            return entry.ends_with("/*")
-                      ? StartsWithIgnoreCase(type, entry.substr(0, entry.size() - 1))
-                      : EqualsIgnoreCase(type, entry);
+                      ? net::StartsWithIgnoreCase(type, entry.substr(0, entry.size() - 1))
+                      : net::EqualsIgnoreCase(type, entry);
          });
 }
 

@@ -5,27 +5,27 @@
 #include <string>
 #include <vector>
 
-#include "server/chunked_body.h"
-#include "server/client_address.h"
-#include "server/output_queue.h"
-#include "server/transport.h"
+#include "net/chunked_body.h"
+#include "net/client_address.h"
+#include "net/output_queue.h"
+#include "net/transport.h"
 
 namespace kalamdb::server {
 
 // An HTTP connection for which nothing is being computed.
 struct ParkedConnection {
-  Transport transport;
+  net::Transport transport;
   IpAddress peer;
   std::string input = {};  // received, and not worked on
   // `input` begins with a head, and its body in chunks is decoded so far.
-  std::optional<ChunkedBody> chunked = {};
+  std::optional<net::ChunkedBody> chunked = {};
   std::string body = {};
-  OutputQueue output = {};
+  net::OutputQueue output = {};
   bool ending = false;  // behind the output
 };
 
 struct OpenSockets {
-  Socket http, postgres;  // listening; closed: there is none yet
+  net::Socket http, postgres;  // listening; closed: there is none yet
   std::vector<ParkedConnection> connections;
 };
 

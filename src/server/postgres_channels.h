@@ -17,7 +17,7 @@ namespace kalamdb::server {
 class PostgresChannels final : private live::Outbox {
  public:
   // All outlive it. It writes to `queue`, and asks the loop for a FlushTurn of `stream` when there is news.
-  PostgresChannels(IoLoop* loop, Stream* stream, OutputQueue* queue,
+  PostgresChannels(IoLoop* loop, Stream* stream, net::OutputQueue* queue,
                    const postgres::Account* account, std::string client_ip)
       : loop_(loop),
         stream_(stream),
@@ -65,7 +65,7 @@ class PostgresChannels final : private live::Outbox {
 
   IoLoop* const loop_;
   Stream* const stream_;
-  OutputQueue& queue_;
+  net::OutputQueue& queue_;
   const postgres::Account& account_;
   const std::string client_ip_;
   std::map<std::string, MemoryShare> names_;

@@ -48,7 +48,7 @@ class ChannelOutlet final : public postgres::Outlet {
 
 }  // namespace
 
-void PostgresConnection::Begin(IoLoop* loop, Transport transport, const IpAddress& peer,
+void PostgresConnection::Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                                bool crowded) {
   ServerContext& context = *loop->context();
   const bool limited = context.http_connections.Limits(peer) && !context.proxies.Trusted(peer);
@@ -66,7 +66,8 @@ void PostgresConnection::Begin(IoLoop* loop, Transport transport, const IpAddres
   c->WaitReadable();
 }
 
-PostgresConnection::PostgresConnection(IoLoop* loop, Transport transport, const IpAddress& peer)
+PostgresConnection::PostgresConnection(IoLoop* loop, net::Transport transport,
+                                       const IpAddress& peer)
     : AnsweredStream(loop, std::move(transport), peer) {
   send_class_ = DeadlineClass::kSocketSlow;
 }

@@ -19,7 +19,7 @@ namespace kalamdb::server {
 class PostgresConnection final : public AnsweredStream, public postgres::Host {
  public:
   // `crowded`: the server has as many connections as it may have, and this one is told so.
-  static void Begin(IoLoop* loop, Transport transport, const IpAddress& peer, bool crowded);
+  static void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer, bool crowded);
   // Ends the statement that runs, unless the writer has it already.
   void CancelStatement();
   // Tries the statement again that waits for the account's rate.
@@ -55,7 +55,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
     std::shared_ptr<postgres::ResultWriter> writer;
   };
 
-  PostgresConnection(IoLoop* loop, Transport transport, const IpAddress& peer);
+  PostgresConnection(IoLoop* loop, net::Transport transport, const IpAddress& peer);
   ~PostgresConnection() override;
 
   // --- Stream

@@ -38,7 +38,7 @@ void PostgresConnection::OnGreeting(std::string_view body) {
       loop_->answers() += 'N';
       return;
     case Kind::kEncrypt: {
-      std::unique_ptr<TlsSession> tls =
+      std::unique_ptr<net::TlsSession> tls =
           context.tls == nullptr || encrypted() ? nullptr : context.tls->Accept(fd());
       if (tls == nullptr) {
         loop_->answers() += 'N';

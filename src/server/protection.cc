@@ -41,35 +41,38 @@ Response TooManyConnections(uint32_t current, uint32_t max) {
   return r;
 }
 
-bool IsFromNode(const ServerContext& context, const RequestHead& head) {
+bool IsFromNode(const ServerContext& context, const net::RequestHead& head) {
   if (context.deps.cluster == nullptr || !head.path().starts_with("/v1/api/cluster/")) return false;
-  const auto key = BearerToken(head.value(Header::kAuthorization));
+  const auto key = BearerToken(head.value(net::Header::kAuthorization));
   return key && auth::SameBytes(*key, context.deps.cluster->options().key);
 }
 
-std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const RequestHead& head) {
+std::optional<cluster::Ticket> TicketOf(const ServerContext& context,
+                                        const net::RequestHead& head) {
   if (context.deps.cluster == nullptr) return std::nullopt;
-  return cluster::ParseTicket(head.value(Header::kTicket), context.deps.cluster->options().key);
+  return cluster::ParseTicket(head.value(net::Header::kTicket),
+                              context.deps.cluster->options().key);
 }
 
 const std::shared_ptr<MemoryBudget>& MemoryFor(const ServerContext& context,
-                                               const RequestHead& head) {
+                                               const net::RequestHead& head) {
   return IsFromNode(context, head) ? context.node_memory : context.request_memory;
 }
 
-size_t LimitBody(const ServerContext& context, const RequestHead& head, size_t limit) {
+size_t LimitBody(const ServerContext& context, const net::RequestHead& head, size_t limit) {
   const RateLimitSection& limits = context.config.rate_limit;
   return limits.enable_connection_protection && !IsFromNode(context, head)
              ? std::min<size_t>(limit, limits.request_body_limit_bytes)
              : limit;
 }
 
-bool MayUpload(const RequestHead& head) {
-  return head.method == Method::kPost && HasFormBody(head) && head.path() == "/v1/api/sql" &&
-         !head.has(Header::kContentEncoding) && !head.has(Header::kTicket);
+bool MayUpload(const net::RequestHead& head) {
+  return head.method == net::Method::kPost && net::HasFormBody(head) &&
+         head.path() == "/v1/api/sql" && !head.has(net::Header::kContentEncoding) &&
+         !head.has(net::Header::kTicket);
 }
 
-std::optional<Response> Protect(ServerContext* context, const RequestHead& head,
+std::optional<Response> Protect(ServerContext* context, const net::RequestHead& head,
                                 const IpAddress& client) {
   const RateLimitSection& limits = context->config.rate_limit;
   if (!limits.enable_connection_protection || IsFromNode(*context, head)) return std::nullopt;

@@ -5,8 +5,8 @@
 
 #include "base/memory_share.h"
 #include "cluster/ticket.h"
-#include "server/client_address.h"
-#include "server/request.h"
+#include "net/client_address.h"
+#include "net/request.h"
 #include "server/response.h"
 
 namespace kalamdb::server {
@@ -14,19 +14,19 @@ namespace kalamdb::server {
 struct ServerContext;
 
 // Whether another node of the cluster has sent it: limits are for clients.
-bool IsFromNode(const ServerContext& context, const RequestHead& head);
+bool IsFromNode(const ServerContext& context, const net::RequestHead& head);
 // What the body of a request counts against.
 const std::shared_ptr<MemoryBudget>& MemoryFor(const ServerContext& context,
-                                               const RequestHead& head);
+                                               const net::RequestHead& head);
 // The ticket of a request that another node has forwarded.
-std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const RequestHead& head);
+std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const net::RequestHead& head);
 // What a body may have that the route takes up to `limit`, also once it is unpacked.
-size_t LimitBody(const ServerContext& context, const RequestHead& head, size_t limit);
+size_t LimitBody(const ServerContext& context, const net::RequestHead& head, size_t limit);
 // Whether it is a form with SQL that may carry files: the limits of [files] bound it then, and not
 // those of bodies.
-bool MayUpload(const RequestHead& head);
+bool MayUpload(const net::RequestHead& head);
 // The refusal of a request; nothing: go on.
-std::optional<Response> Protect(ServerContext* context, const RequestHead& head,
+std::optional<Response> Protect(ServerContext* context, const net::RequestHead& head,
                                 const IpAddress& client);
 Response TooManyRequests();
 Response AddressBanned();

@@ -12,7 +12,7 @@
 #include <unordered_map>
 
 #include "config/config.h"
-#include "server/client_address.h"
+#include "net/client_address.h"
 
 namespace kalamdb::server {
 

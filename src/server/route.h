@@ -7,8 +7,8 @@
 
 #include "auth/authenticator.h"
 #include "base/memory_share.h"
-#include "server/client_address.h"
-#include "server/request.h"
+#include "net/client_address.h"
+#include "net/request.h"
 #include "server/response.h"
 
 namespace kalamdb::server {
@@ -22,7 +22,7 @@ struct ServerContext;
 struct Exchange {
   ServerContext* context = nullptr;
   HttpConnection* connection = nullptr;
-  RequestHead head;
+  net::RequestHead head;
   std::string_view head_bytes;
   IpAddress client;            // after the proxy rules
   bool local = false;          // a process of this machine, as far as anybody can tell
@@ -66,7 +66,7 @@ class Route {
   // After that: where the body goes while it arrives, whatever its length. Null: the connection
   // collects it, up to body_limit.
   virtual std::shared_ptr<BodyStream> OpenStream(Exchange*) const { return nullptr; }
-  [[nodiscard]] virtual size_t body_limit(const RequestHead& head) const = 0;
+  [[nodiscard]] virtual size_t body_limit(const net::RequestHead& head) const = 0;
   [[nodiscard]] virtual Response RefuseBody(const Exchange& exchange, BodyFault fault) const = 0;
   virtual void Handle(Exchange* exchange) const = 0;
   // Whether Handle takes a compressed body as it is.

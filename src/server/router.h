@@ -13,15 +13,15 @@ namespace kalamdb::server {
 // Immutable after Start.
 class Router {
  public:
-  void Add(Method method, std::string path, std::unique_ptr<Route> route);
+  void Add(net::Method method, std::string path, std::unique_ptr<Route> route);
   // Every path that starts with `prefix`.
-  void AddPrefix(Method method, std::string prefix, std::unique_ptr<Route> route);
+  void AddPrefix(net::Method method, std::string prefix, std::unique_ptr<Route> route);
   // Null: 404. A known path with another method is unknown too.
-  [[nodiscard]] const Route* Find(Method method, std::string_view path) const;
+  [[nodiscard]] const Route* Find(net::Method method, std::string_view path) const;
 
  private:
   struct Entry {
-    Method method;
+    net::Method method;
     bool prefix;
     std::string path;
     std::unique_ptr<Route> route;

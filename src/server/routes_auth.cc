@@ -50,9 +50,10 @@ class LoginRoute final : public AuthRoute {
 // Of the cookie, else of the header; empty when there is none. `refusal` is set when the header is
 // no bearer token.
 std::string_view RefreshToken(const Exchange& x, std::optional<Response>* refusal) {
-  if (const auto cookie = FindCookie(x.head.value(Header::kCookie), kRefreshCookie)) return *cookie;
+  if (const auto cookie = FindCookie(x.head.value(net::Header::kCookie), kRefreshCookie))
+    return *cookie;
   std::string_view token;
-  if (x.head.has(Header::kAuthorization)) *refusal = TokenOfHeader(x.head, &token);
+  if (x.head.has(net::Header::kAuthorization)) *refusal = TokenOfHeader(x.head, &token);
   return token;
 }
 
@@ -93,9 +94,9 @@ class LogoutRoute final : public AuthRoute {
 std::optional<Response> RequireAccessToken(Exchange* exchange) {
   const Exchange& x = *exchange;
   std::string_view token;
-  if (x.head.has(Header::kAuthorization)) {
+  if (x.head.has(net::Header::kAuthorization)) {
     if (auto refusal = TokenOfHeader(x.head, &token)) return refusal;
-  } else if (const auto cookie = FindCookie(x.head.value(Header::kCookie), kAccessCookie)) {
+  } else if (const auto cookie = FindCookie(x.head.value(net::Header::kCookie), kAccessCookie)) {
     token = *cookie;
   }
   if (token.empty()) return AuthError(401, "unauthorized", "No auth token found");
@@ -144,12 +145,12 @@ class MeRoute final : public AuthRoute {
 }  // namespace
 
 void AddAuthRoutes(Router* router) {
-  router->Add(Method::kPost, "/v1/api/auth/login", std::make_unique<LoginRoute>());
-  router->Add(Method::kPost, "/v1/api/auth/refresh", std::make_unique<RefreshRoute>());
-  router->Add(Method::kPost, "/v1/api/auth/logout", std::make_unique<LogoutRoute>());
-  router->Add(Method::kPost, "/v1/api/auth/logout/everywhere",
+  router->Add(net::Method::kPost, "/v1/api/auth/login", std::make_unique<LoginRoute>());
+  router->Add(net::Method::kPost, "/v1/api/auth/refresh", std::make_unique<RefreshRoute>());
+  router->Add(net::Method::kPost, "/v1/api/auth/logout", std::make_unique<LogoutRoute>());
+  router->Add(net::Method::kPost, "/v1/api/auth/logout/everywhere",
               std::make_unique<LogoutEverywhereRoute>());
-  router->Add(Method::kGet, "/v1/api/auth/me", std::make_unique<MeRoute>());
+  router->Add(net::Method::kGet, "/v1/api/auth/me", std::make_unique<MeRoute>());
   AddSetupRoutes(router);
 }
 

@@ -22,7 +22,7 @@ class NodeRoute : public Route {
     if (IsFromNode(*x->context, x->head)) return std::nullopt;
     return Response::Empty(401);
   }
-  [[nodiscard]] size_t body_limit(const RequestHead&) const override { return 4096; }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 4096; }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
     return Response::Empty(fault == BodyFault::kNoMemory ? 503 : 413);
   }
@@ -47,7 +47,7 @@ class NodeRoute : public Route {
 
 class MessagesRoute final : public NodeRoute {
  public:
-  [[nodiscard]] size_t body_limit(const RequestHead&) const override { return kMostMessages; }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return kMostMessages; }
   void Handle(Exchange* x) const override {
     const std::string_view body = x->body;
     cluster::Node* const node = x->context->deps.cluster;
@@ -119,11 +119,11 @@ class ReadCopyRoute final : public NodeRoute {
 }  // namespace
 
 void AddClusterRoutes(Router* router) {
-  router->Add(Method::kPost, cluster::kMessagesPath, std::make_unique<MessagesRoute>());
-  router->Add(Method::kGet, cluster::kLeaderPath, std::make_unique<LeaderRoute>());
-  router->Add(Method::kPost, cluster::kJoinPath, std::make_unique<JoinRoute>());
-  router->Add(Method::kPost, cluster::kCopyPath, std::make_unique<CopyRoute>());
-  router->Add(Method::kGet, cluster::kCopyPath, std::make_unique<ReadCopyRoute>());
+  router->Add(net::Method::kPost, cluster::kMessagesPath, std::make_unique<MessagesRoute>());
+  router->Add(net::Method::kGet, cluster::kLeaderPath, std::make_unique<LeaderRoute>());
+  router->Add(net::Method::kPost, cluster::kJoinPath, std::make_unique<JoinRoute>());
+  router->Add(net::Method::kPost, cluster::kCopyPath, std::make_unique<CopyRoute>());
+  router->Add(net::Method::kGet, cluster::kCopyPath, std::make_unique<ReadCopyRoute>());
 }
 
 }  // namespace kalamdb::server

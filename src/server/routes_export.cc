@@ -32,7 +32,7 @@ void Send(ReplyChannel* channel, File file, const std::string& name) {
 class ExportRoute final : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
-  [[nodiscard]] size_t body_limit(const RequestHead&) const override { return 4096; }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 4096; }
   [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault) const override {
     return EnvelopeError(x, 400, "INVALID_INPUT", "A download has no body");
   }
@@ -90,7 +90,7 @@ class ExportRoute final : public Route {
 }  // namespace
 
 void AddExportRoute(Router* router) {
-  router->AddPrefix(Method::kGet, std::string(kPath), std::make_unique<ExportRoute>());
+  router->AddPrefix(net::Method::kGet, std::string(kPath), std::make_unique<ExportRoute>());
 }
 
 }  // namespace kalamdb::server

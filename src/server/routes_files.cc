@@ -5,8 +5,8 @@
 #include "base/json_text.h"
 #include "base/percent.h"
 #include "engine/file_service.h"
+#include "net/byte_range.h"
 #include "server/bearer.h"
-#include "server/byte_range.h"
 #include "server/error_reply.h"
 #include "server/media_types.h"
 #include "server/router.h"
@@ -52,13 +52,13 @@ struct Download {
     const std::string etag = fmt::format("\"{}\"", HexEncode(file->key.sha256));
     Response head = Response::Empty(200);
     head.headers = fmt::format("etag: {}\r\n{}", etag, kFileHeaders);
-    if (if_none_match == "*" || ListHasToken(if_none_match, etag) ||
-        ListHasToken(if_none_match, "W/" + etag)) {
+    if (if_none_match == "*" || net::ListHasToken(if_none_match, etag) ||
+        net::ListHasToken(if_none_match, "W/" + etag)) {
       head.status = 304;
       return channel->Complete(std::move(head));
     }
-    const std::optional<ByteRange> part =
-        if_range.value_or(etag) == etag ? ParseByteRange(range, file->size) : std::nullopt;
+    const std::optional<net::ByteRange> part =
+        if_range.value_or(etag) == etag ? net::ParseByteRange(range, file->size) : std::nullopt;
     if (part && part->length == 0) {
       head.status = 416;
       head.headers += fmt::format("content-range: bytes */{}\r\n", file->size);
@@ -74,11 +74,12 @@ struct Download {
     head.content_type = type.empty() ? "application/octet-stream" : type;
     head.headers += fmt::format("content-disposition: {}; filename=\"{}\"\r\n",
                                 type.empty() ? "attachment" : "inline", name);
-    Send(*file, part.value_or(ByteRange{0, file->size}), std::move(head), channel);
+    Send(*file, part.value_or(net::ByteRange{0, file->size}), std::move(head), channel);
   }
 
   // The head is sent with the first bytes, so an earlier error can still get its own status.
-  void Send(const cold::Upload& file, ByteRange bytes, Response head, ReplyChannel* channel) const {
+  void Send(const cold::Upload& file, net::ByteRange bytes, Response head,
+            ReplyChannel* channel) const {
     if (bytes.length == 0) return channel->Complete(std::move(head));
     head.length = bytes.length;
     bool began = false;
@@ -118,14 +119,14 @@ class FileRoute final : public Route {
   explicit FileRoute(size_t prefix_bytes) : prefix_bytes_(prefix_bytes) {}
 
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
-  [[nodiscard]] size_t body_limit(const RequestHead&) const override { return 4096; }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 4096; }
   [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault) const override {
     return EnvelopeError(x, 400, "INVALID_INPUT", "A download has no body");
   }
 
   void Handle(Exchange* x) const override {
     const ServerDeps& deps = x->context->deps;
-    const RequestHead& head = x->head;
+    const net::RequestHead& head = x->head;
     std::optional<engine::FileAddress> address =
         ParseFileAddress(head.path().substr(prefix_bytes_));
     if (!address) return x->Answer(EnvelopeError(*x, 400, "INVALID_INPUT", "Invalid file path"));
@@ -136,10 +137,10 @@ class FileRoute final : public Route {
     Download download{&deps,
                       x->identity,
                       std::move(*address),
-                      std::string(head.value(Header::kRange)),
-                      std::string(head.value(Header::kIfNoneMatch)),
+                      std::string(head.value(net::Header::kRange)),
+                      std::string(head.value(net::Header::kIfNoneMatch)),
                       std::nullopt};
-    if (head.has(Header::kIfRange)) download.if_range = head.value(Header::kIfRange);
+    if (head.has(net::Header::kIfRange)) download.if_range = head.value(net::Header::kIfRange);
     Response busy =
         EnvelopeError(*x, 503, "INTERNAL_ERROR", "Too many downloads at once; try again");
     busy.headers = kRetrySoon;
@@ -158,7 +159,7 @@ class FileRoute final : public Route {
 
 void AddFileRoutes(Router* router) {
   for (const std::string_view prefix : {"/v1/files/", "/api/v1/files/", "/v1/api/files/"}) {
-    router->AddPrefix(Method::kGet, std::string(prefix),
+    router->AddPrefix(net::Method::kGet, std::string(prefix),
                       std::make_unique<FileRoute>(prefix.size()));
   }
 }

@@ -19,7 +19,7 @@ constexpr size_t kMostForwarded = 100 << 20;
 
 // Whose share of the threads a request takes. The leader judges the token again.
 std::string ShareOf(const Exchange& x) {
-  if (const auto token = BearerToken(x.head.value(Header::kAuthorization))) {
+  if (const auto token = BearerToken(x.head.value(net::Header::kAuthorization))) {
     const auth::TokenCheck check = x.context->deps.authenticator->CheckAccessToken(*token);
     if (check.ok()) return "account " + check.identity.user;
   }
@@ -91,7 +91,7 @@ class ForwardRoute final : public Route {
  public:
   // A request is forwarded whole, and again should the lead change: it has to fit into the memory.
   std::optional<Response> Admit(Exchange* x) const override {
-    const RequestHead& head = x->head;
+    const net::RequestHead& head = x->head;
     if (!MayUpload(head)) return std::nullopt;
     const bool fits =
         !head.chunked && head.content_length <= LimitBody(*x->context, head, kMaxFormBytes);
@@ -99,7 +99,7 @@ class ForwardRoute final : public Route {
     if (auto refusal = RequireBearer(x)) return refusal;
     return NotLeader(*x);
   }
-  [[nodiscard]] size_t body_limit(const RequestHead&) const override { return kMostForwarded; }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return kMostForwarded; }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
     return Response::Empty(fault == BodyFault::kNoMemory   ? 503
                            : fault == BodyFault::kTooLarge ? 413
@@ -114,22 +114,22 @@ class ForwardRoute final : public Route {
     if (x->stream != nullptr) return x->Answer(NotLeader(*x));
     if (auto refusal = RefuseSetupByForeignPage(*x)) return x->Answer(std::move(*refusal));
     ForwardedRequest request;
-    request.http.method = MethodName(x->head.method);
+    request.http.method = net::MethodName(x->head.method);
     request.http.path = x->head.target;
-    request.http.content_type = x->head.value(Header::kContentType);
+    request.http.content_type = x->head.value(net::Header::kContentType);
     request.http.body = x->body;
     request.head = x->head_bytes;
     request.chunked = x->head.chunked;
     request.ticket = TicketOf(*x->context, x->head);
-    constexpr std::pair<Header, const char*> kPassed[] = {
-        {Header::kAuthorization, "Authorization"},
-        {Header::kCookie, "Cookie"},
-        {Header::kRequestId, "X-Request-ID"},
-        {Header::kContentEncoding, "Content-Encoding"},
-        {Header::kTraceParent, "traceparent"},
-        {Header::kIfNoneMatch, "If-None-Match"},
-        {Header::kRange, "Range"},
-        {Header::kIfRange, "If-Range"}};
+    constexpr std::pair<net::Header, const char*> kPassed[] = {
+        {net::Header::kAuthorization, "Authorization"},
+        {net::Header::kCookie, "Cookie"},
+        {net::Header::kRequestId, "X-Request-ID"},
+        {net::Header::kContentEncoding, "Content-Encoding"},
+        {net::Header::kTraceParent, "traceparent"},
+        {net::Header::kIfNoneMatch, "If-None-Match"},
+        {net::Header::kRange, "Range"},
+        {net::Header::kIfRange, "If-Range"}};
     for (const auto& [header, name] : kPassed) {
       if (!x->head.has(header)) continue;
       request.http.headers += fmt::format("{}: {}\r\n", name, x->head.value(header));
@@ -153,9 +153,9 @@ Response NotLeader(const Exchange& exchange) {
 }
 
 void AddForwardRoutes(Router* router) {
-  router->AddPrefix(Method::kGet, "/api/v1/files/", std::make_unique<ForwardRoute>());
-  router->AddPrefix(Method::kGet, "/v1/", std::make_unique<ForwardRoute>());
-  router->AddPrefix(Method::kPost, "/v1/", std::make_unique<ForwardRoute>());
+  router->AddPrefix(net::Method::kGet, "/api/v1/files/", std::make_unique<ForwardRoute>());
+  router->AddPrefix(net::Method::kGet, "/v1/", std::make_unique<ForwardRoute>());
+  router->AddPrefix(net::Method::kPost, "/v1/", std::make_unique<ForwardRoute>());
 }
 
 }  // namespace kalamdb::server

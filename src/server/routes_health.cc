@@ -12,7 +12,7 @@ namespace {
 
 class LocalRoute : public Route {
  public:
-  [[nodiscard]] size_t body_limit(const RequestHead&) const override { return 65536; }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 65536; }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
     if (fault == BodyFault::kNoMemory) return Response::Empty(503);
     return Response::Empty(fault == BodyFault::kTooLarge ? 413 : 400);
@@ -140,9 +140,9 @@ class ClusterHealthRoute final : public LocalRoute {
 }  // namespace
 
 void AddHealthRoutes(Router* router) {
-  router->Add(Method::kGet, "/health", std::make_unique<HealthRoute>());
-  router->Add(Method::kGet, "/v1/api/healthcheck", std::make_unique<HealthRoute>());
-  router->Add(Method::kGet, "/v1/api/cluster/health", std::make_unique<ClusterHealthRoute>());
+  router->Add(net::Method::kGet, "/health", std::make_unique<HealthRoute>());
+  router->Add(net::Method::kGet, "/v1/api/healthcheck", std::make_unique<HealthRoute>());
+  router->Add(net::Method::kGet, "/v1/api/cluster/health", std::make_unique<ClusterHealthRoute>());
 }
 
 }  // namespace kalamdb::server

@@ -11,12 +11,12 @@ namespace {
 class LiveTicketRoute final : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
-  [[nodiscard]] size_t body_limit(const RequestHead&) const override { return 4096; }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 4096; }
   [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault) const override {
     return EnvelopeError(x, 400, "INVALID_INPUT", "A ticket takes no body");
   }
   void Handle(Exchange* x) const override {
-    const auto token = BearerToken(x->head.value(Header::kAuthorization));
+    const auto token = BearerToken(x->head.value(net::Header::kAuthorization));
     const std::string ticket =
         x->context->live_tickets.Issue(x->identity.user, std::string(*token), IoLoop::NowMillis());
     if (ticket.empty()) {
@@ -33,7 +33,7 @@ class LiveTicketRoute final : public Route {
 }  // namespace
 
 void AddLiveRoutes(Router* router) {
-  router->Add(Method::kPost, "/v1/api/live/ticket", std::make_unique<LiveTicketRoute>());
+  router->Add(net::Method::kPost, "/v1/api/live/ticket", std::make_unique<LiveTicketRoute>());
 }
 
 }  // namespace kalamdb::server

@@ -16,7 +16,7 @@ namespace {
 class ReportRoute : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override {
-    if (x->local && !x->head.has(Header::kAuthorization)) {
+    if (x->local && !x->head.has(net::Header::kAuthorization)) {
       if (!IsFromForeignPage(*x, /*any_host=*/false)) return std::nullopt;
       return EnvelopeError(*x, 403, "PERMISSION_DENIED", "Pages of other origins need a token");
     }
@@ -24,7 +24,7 @@ class ReportRoute : public Route {
     if (IsAdmin(x->identity.role)) return std::nullopt;
     return EnvelopeError(*x, 403, "PERMISSION_DENIED", "This takes the role dba or system");
   }
-  [[nodiscard]] size_t body_limit(const RequestHead&) const override { return 0; }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 0; }
   [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault) const override {
     return EnvelopeError(x, 400, "INVALID_INPUT", "This request has no body");
   }
@@ -88,13 +88,13 @@ class PrometheusRoute final : public ReportRoute {
 }  // namespace
 
 void AddMetricsRoutes(Router* router) {
-  router->Add(Method::kGet, "/metrics", std::make_unique<PrometheusRoute>());
-  router->Add(Method::kGet, "/metrics/memory", std::make_unique<MemoryRoute>());
+  router->Add(net::Method::kGet, "/metrics", std::make_unique<PrometheusRoute>());
+  router->Add(net::Method::kGet, "/metrics/memory", std::make_unique<MemoryRoute>());
   const std::string profile = "/metrics/memory/profile";
   using Step = ProfileRoute::Step;
-  router->Add(Method::kGet, profile, std::make_unique<ProfileRoute>(Step::kRead));
-  router->Add(Method::kPost, profile + "/start", std::make_unique<ProfileRoute>(Step::kStart));
-  router->Add(Method::kPost, profile + "/stop", std::make_unique<ProfileRoute>(Step::kStop));
+  router->Add(net::Method::kGet, profile, std::make_unique<ProfileRoute>(Step::kRead));
+  router->Add(net::Method::kPost, profile + "/start", std::make_unique<ProfileRoute>(Step::kStart));
+  router->Add(net::Method::kPost, profile + "/stop", std::make_unique<ProfileRoute>(Step::kStop));
 }
 
 }  // namespace kalamdb::server

@@ -108,10 +108,11 @@ class ExchangeCodeRoute final : public ExchangeRoute {
 }  // namespace
 
 void AddOidcRoutes(Router* router) {
-  router->Add(Method::kGet, "/v1/api/auth/login-options", std::make_unique<LoginOptionsRoute>());
-  router->Add(Method::kPost, "/v1/api/auth/oidc/exchange-token",
+  router->Add(net::Method::kGet, "/v1/api/auth/login-options",
+              std::make_unique<LoginOptionsRoute>());
+  router->Add(net::Method::kPost, "/v1/api/auth/oidc/exchange-token",
               std::make_unique<ExchangeTokenRoute>());
-  router->Add(Method::kPost, "/v1/api/auth/oidc/exchange-code",
+  router->Add(net::Method::kPost, "/v1/api/auth/oidc/exchange-code",
               std::make_unique<ExchangeCodeRoute>());
 }
 

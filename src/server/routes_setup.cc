@@ -149,8 +149,8 @@ std::optional<Response> RefuseSetupByForeignPage(const Exchange& x) {
 }
 
 void AddSetupRoutes(Router* router) {
-  router->Add(Method::kPost, kSetupPath, std::make_unique<SetupRoute>());
-  router->Add(Method::kGet, kSetupStatusPath, std::make_unique<StatusRoute>());
+  router->Add(net::Method::kPost, kSetupPath, std::make_unique<SetupRoute>());
+  router->Add(net::Method::kGet, kSetupStatusPath, std::make_unique<StatusRoute>());
 }
 
 }  // namespace kalamdb::server

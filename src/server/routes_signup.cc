@@ -238,9 +238,9 @@ class ResetRoute final : public AuthRoute {
 }  // namespace
 
 void AddSignupRoutes(Router* router) {
-  router->Add(Method::kPost, "/v1/api/auth/signup", std::make_unique<SignupRoute>());
-  router->Add(Method::kPost, "/v1/api/auth/ticket", std::make_unique<TicketRoute>());
-  router->Add(Method::kPost, "/v1/api/auth/reset", std::make_unique<ResetRoute>());
+  router->Add(net::Method::kPost, "/v1/api/auth/signup", std::make_unique<SignupRoute>());
+  router->Add(net::Method::kPost, "/v1/api/auth/ticket", std::make_unique<TicketRoute>());
+  router->Add(net::Method::kPost, "/v1/api/auth/reset", std::make_unique<ResetRoute>());
 }
 
 }  // namespace kalamdb::server

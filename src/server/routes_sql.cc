@@ -34,21 +34,21 @@ class SqlRoute final : public Route {
   }
 
   std::shared_ptr<BodyStream> OpenStream(Exchange* x) const override {
-    const RequestHead& head = x->head;
+    const net::RequestHead& head = x->head;
     if (!MayUpload(head)) return nullptr;
     const size_t limit = LimitBody(*x->context, head, kMaxFormBytes);
     if (!head.chunked && head.content_length <= std::min(limit, kMostFormCollected)) return nullptr;
     Response busy = RefuseBody(*x, BodyFault::kNoMemory);
     busy.headers = kRetrySoon;
     return std::make_shared<BodyStream>(
-        MakeSqlFormReader(x->context, head.value(Header::kContentType), CallerOf(*x),
+        MakeSqlFormReader(x->context, head.value(net::Header::kContentType), CallerOf(*x),
                           x->started_micros, limit),
         x->context->deps.uploads, x->identity.user, x->context->request_memory, std::move(busy));
   }
 
-  [[nodiscard]] size_t body_limit(const RequestHead& head) const override {
+  [[nodiscard]] size_t body_limit(const net::RequestHead& head) const override {
     // The protection layer has its own, configured bound for bodies with a length.
-    return HasFormBody(head) ? kMaxFormBytes : kMaxJsonBody;
+    return net::HasFormBody(head) ? kMaxFormBytes : kMaxJsonBody;
   }
 
   [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault fault) const override {
@@ -68,16 +68,17 @@ class SqlRoute final : public Route {
     Asked asked;
     asked.context = x->context;
     asked.started_micros = x->started_micros;
-    if (HasFormBody(x->head)) {
-      asked.form = x->head.value(Header::kContentType);
-    } else if (!HasJsonBody(x->head)) {
+    if (net::HasFormBody(x->head)) {
+      asked.form = x->head.value(net::Header::kContentType);
+    } else if (!net::HasJsonBody(x->head)) {
       return x->Answer(
           EnvelopeError(*x, 400, "INVALID_INPUT", "Content-Type must be application/json"));
     }
-    const std::string_view encoding = TrimBlanks(x->head.value(Header::kContentEncoding));
+    const std::string_view encoding = net::TrimBlanks(x->head.value(net::Header::kContentEncoding));
     const bool packed =
-        !encoding.empty() && !EqualsIgnoreCase(encoding, "identity") && !x->body.empty();
-    if (packed && !EqualsIgnoreCase(encoding, "gzip") && !EqualsIgnoreCase(encoding, "x-gzip")) {
+        !encoding.empty() && !net::EqualsIgnoreCase(encoding, "identity") && !x->body.empty();
+    if (packed && !net::EqualsIgnoreCase(encoding, "gzip") &&
+        !net::EqualsIgnoreCase(encoding, "x-gzip")) {
       return x->Answer(RefuseBody(*x, BodyFault::kBadEncoding));
     }
     asked.limit = LimitBody(*x->context, x->head, body_limit(x->head));
@@ -129,7 +130,7 @@ class SqlRoute final : public Route {
     request.role = x.identity.role;
     request.oldest_access = x.identity.oldest_access;
     request.client_ip = x.client.ToString();
-    request.request_id = x.head.value(Header::kRequestId);
+    request.request_id = x.head.value(net::Header::kRequestId);
     return request;
   }
 
@@ -190,7 +191,7 @@ class SqlRoute final : public Route {
 }  // namespace
 
 void AddSqlRoute(Router* router) {
-  router->Add(Method::kPost, "/v1/api/sql", std::make_unique<SqlRoute>());
+  router->Add(net::Method::kPost, "/v1/api/sql", std::make_unique<SqlRoute>());
 }
 
 }  // namespace kalamdb::server

@@ -34,7 +34,7 @@ Response BatchResponse(std::string_view topic, const Result<topics::Batch>& batc
 class TopicRoute : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
-  [[nodiscard]] size_t body_limit(const RequestHead&) const override {
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override {
     return topics::kMaxRequestBytes;
   }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
@@ -50,7 +50,7 @@ class TopicRoute : public Route {
   // Checks and completes a request that was parsed from the body. `action` names it in a refusal.
   template <typename Request>
   static Status Accept(const Exchange& x, std::string_view action, Result<Request>* request) {
-    if (!HasJsonBody(x.head)) {
+    if (!net::HasJsonBody(x.head)) {
       return {ErrorCode::kInvalidInput, "Content-Type must be application/json"};
     }
     KDB_RETURN_IF_ERROR(request->status());
@@ -60,7 +60,7 @@ class TopicRoute : public Route {
     }
     // Each process logs in by itself, so its token tells it from other consumers of its group.
     if ((*request)->consumer == 0) {
-      (*request)->consumer = topics::ConsumerNamed(x.head.value(Header::kAuthorization));
+      (*request)->consumer = topics::ConsumerNamed(x.head.value(net::Header::kAuthorization));
     }
     return {};
   }
@@ -79,7 +79,7 @@ class ConsumeRoute final : public TopicRoute {
     // A change of the leader ends the wait, and does not wait for it.
     const auto channel = fetch->wait_millis != 0 ? x->DeferLong() : x->Defer();
     auto wanted = [channel, authenticator = deps.authenticator,
-                   token = std::string(*BearerToken(x->head.value(Header::kAuthorization)))] {
+                   token = std::string(*BearerToken(x->head.value(net::Header::kAuthorization)))] {
       if (channel->client_gone()) return false;
       // A token that its issuer has to vouch for again ends the wait too.
       const auth::TokenCheck check = authenticator->CheckAccessToken(token);
@@ -114,8 +114,9 @@ class AckRoute final : public TopicRoute {
 }  // namespace
 
 void AddTopicRoutes(Router* router) {
-  router->Add(Method::kPost, std::string(topics::kConsumePath), std::make_unique<ConsumeRoute>());
-  router->Add(Method::kPost, std::string(topics::kAckPath), std::make_unique<AckRoute>());
+  router->Add(net::Method::kPost, std::string(topics::kConsumePath),
+              std::make_unique<ConsumeRoute>());
+  router->Add(net::Method::kPost, std::string(topics::kAckPath), std::make_unique<AckRoute>());
 }
 
 }  // namespace kalamdb::server

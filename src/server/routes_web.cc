@@ -25,7 +25,7 @@ constexpr size_t kMostUnpacked = 16 << 20;
 
 class WebRoute : public Route {
  public:
-  [[nodiscard]] size_t body_limit(const RequestHead&) const override { return 0; }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 0; }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault) const override {
     return Response::Empty(400);
   }
@@ -51,9 +51,9 @@ class AssetRoute final : public WebRoute {
         "nosniff\r\n{}",
         asset->etag, fixed ? "public, max-age=31536000, immutable" : "no-cache",
         page ? PageHeaders() : std::string());
-    if (ListHasToken(x->head.value(Header::kIfNoneMatch), asset->etag)) {
+    if (net::ListHasToken(x->head.value(net::Header::kIfNoneMatch), asset->etag)) {
       response.status = 304;
-    } else if (x->head.value(Header::kAcceptEncoding).find("gzip") != std::string_view::npos) {
+    } else if (x->head.value(net::Header::kAcceptEncoding).find("gzip") != std::string_view::npos) {
       response.headers += "content-encoding: gzip\r\n";
       response.body = asset->gzip;
     } else {
@@ -94,11 +94,11 @@ class FrontRoute final : public WebRoute {
 }  // namespace
 
 void AddWebRoutes(Router* router) {
-  router->Add(Method::kGet, "/", std::make_unique<FrontRoute>());
+  router->Add(net::Method::kGet, "/", std::make_unique<FrontRoute>());
   for (const char* path : {"/kalam.js", "/kalam.d.ts", "/react.js", "/ui"}) {
-    router->Add(Method::kGet, path, std::make_unique<AssetRoute>());
+    router->Add(net::Method::kGet, path, std::make_unique<AssetRoute>());
   }
-  router->AddPrefix(Method::kGet, "/ui/", std::make_unique<AssetRoute>());
+  router->AddPrefix(net::Method::kGet, "/ui/", std::make_unique<AssetRoute>());
 }
 
 }  // namespace kalamdb::server

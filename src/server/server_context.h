@@ -7,14 +7,14 @@
 #include <string>
 
 #include "base/memory_share.h"
-#include "server/client_address.h"
+#include "net/client_address.h"
+#include "net/tls.h"
 #include "server/cors.h"
 #include "server/http_server.h"
 #include "server/io_loop.h"
 #include "server/live_tickets.h"
 #include "server/postgres_sessions.h"
 #include "server/rate_limiter.h"
-#include "server/tls.h"
 
 namespace kalamdb::server {
 
@@ -29,7 +29,7 @@ struct ServerContext {
   const ServerConfig& config;
   const size_t max_sockets;     // connections of all kinds
   const size_t max_websockets;  // of them; sessions of PostgreSQL's wire count too
-  ProxyRules proxies;
+  net::ProxyRules proxies;
   const Cors cors;
   KeyedLimiter sql_limiter;   // by user
   KeyedLimiter auth_limiter;  // by client address
@@ -45,7 +45,7 @@ struct ServerContext {
   const std::shared_ptr<StagingBudget> staging;  // uploads may outlive the server
   std::unique_ptr<Router> router;
   std::unique_ptr<Router> leader_router;  // null unless this server leads a cluster
-  std::unique_ptr<TlsEndpoint> tls;       // null: connections are not encrypted
+  std::unique_ptr<net::TlsEndpoint> tls;  // null: connections are not encrypted
   const std::string temp_directory = config.storage.data_path + "/tmp";
   const std::string healthy_answer;  // of /health; monitors ask often
   std::string api_address;           // host:port, as clients reach it

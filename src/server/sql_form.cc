@@ -11,10 +11,10 @@
 #include "base/json_text.h"
 #include "cold/files.h"
 #include "engine/file_service.h"
+#include "net/multipart.h"
 #include "server/error_reply.h"
 #include "server/json_answer.h"
 #include "server/media_types.h"
-#include "server/multipart.h"
 #include "server/server_context.h"
 #include "server/sql_body.h"
 #include "server/staging_budget.h"
@@ -34,7 +34,7 @@ Status AppendToFile(const std::string& path, std::string_view bytes) {
   return good ? Status() : cold::FileError("write", path, {errno, std::generic_category()});
 }
 
-class SqlForm final : public BodyReader, private FormVisitor {
+class SqlForm final : public BodyReader, private net::FormVisitor {
  public:
   SqlForm(ServerContext* context, std::string_view content_type, engine::SqlRequest caller,
           int64_t started_micros, size_t most_text)
@@ -69,7 +69,7 @@ class SqlForm final : public BodyReader, private FormVisitor {
 
  private:
   // --- the parts
-  Status BeginPart(const FormPart& part) override {
+  Status BeginPart(const net::FormPart& part) override {
     if (part.name.starts_with(kFilePart)) return BeginFile(part);
     if (part.name == "transaction") return NotImplemented("A form cannot be part of a transaction");
     if (part.name == "sql") field_ = &fields_.sql;
@@ -99,7 +99,7 @@ class SqlForm final : public BodyReader, private FormVisitor {
     return CheckType(file->ref);
   }
 
-  Status BeginFile(const FormPart& part) {
+  Status BeginFile(const net::FormPart& part) {
     if (context_->deps.files == nullptr) return NotImplemented("This server stores no files");
     if (++file_parts_ > limits_.max_files_per_request) {
       return Fault("TOO_MANY_FILES", fmt::format("Too many files: maximum {} allowed",
@@ -234,7 +234,7 @@ class SqlForm final : public BodyReader, private FormVisitor {
   const int64_t started_micros_;
   const size_t most_text_;
   engine::SqlRequest request_;
-  MultipartReader parts_;
+  net::MultipartReader parts_;
   SqlFields fields_;
   MemoryShare memory_;  // of fields_
   engine::StagedFiles files_;

@@ -21,7 +21,7 @@ struct Stream::SendDeadline final : Deadline {
   Stream* const stream;
 };
 
-Stream::Stream(IoLoop* loop, Transport transport, const IpAddress& peer)
+Stream::Stream(IoLoop* loop, net::Transport transport, const IpAddress& peer)
     : loop_(loop), peer_(peer), transport_(std::move(transport)) {
   loop_->Add(this);
 }
@@ -29,7 +29,7 @@ Stream::Stream(IoLoop* loop, Transport transport, const IpAddress& peer)
 Stream::~Stream() = default;
 
 bool Stream::Open(bool handed_over) {
-  Poller& poller = loop_->poller();
+  net::Poller& poller = loop_->poller();
   if (handed_over ? poller.Hand(fd(), this) : poller.Add(fd(), this)) return true;
   Close();
   return false;
@@ -47,11 +47,11 @@ void Stream::Close() {
   loop_->Remove(this);
 }
 
-Transport Stream::Release() {
+net::Transport Stream::Release() {
   closed_ = true;
   DisarmRead();
   if (send_deadline_) loop_->Disarm(send_deadline_.get());
-  Transport transport = std::move(transport_);
+  net::Transport transport = std::move(transport_);
   loop_->Remove(this);
   return transport;
 }
@@ -112,12 +112,12 @@ void Stream::Read() {
 bool Stream::Flush() {
   if (closed_) return false;
   size_t sent = 0;
-  const OutputQueue::Outcome outcome = queue_.Flush(&transport_, &sent);
-  if (outcome == OutputQueue::Outcome::kFailed) {
+  const net::OutputQueue::Outcome outcome = queue_.Flush(&transport_, &sent);
+  if (outcome == net::OutputQueue::Outcome::kFailed) {
     Close();
     return false;
   }
-  if (outcome == OutputQueue::Outcome::kBlocked) {
+  if (outcome == net::OutputQueue::Outcome::kBlocked) {
     if (!send_deadline_) send_deadline_ = std::make_unique<SendDeadline>(this);
     if (!blocked_ || sent > 0) loop_->Arm(send_deadline_.get(), send_class_);
     blocked_ = true;  // an edge tells when the socket takes more

@@ -5,16 +5,16 @@
 // the end of the turn in which it was closed, each place in the loop's lists another.
 #pragma once
 
-#include "server/client_address.h"
+#include "net/client_address.h"
+#include "net/output_queue.h"
+#include "net/poller.h"
+#include "net/transport.h"
 #include "server/deadlines.h"
 #include "server/io_loop.h"
-#include "server/output_queue.h"
-#include "server/poller.h"
-#include "server/transport.h"
 
 namespace kalamdb::server {
 
-class Stream : private Deadline, private Pollable {
+class Stream : private Deadline, private net::Pollable {
  public:
   Stream(const Stream&) = delete;
   Stream& operator=(const Stream&) = delete;
@@ -57,7 +57,7 @@ class Stream : private Deadline, private Pollable {
     Stream* const stream_;
   };
 
-  Stream(IoLoop* loop, Transport transport, const IpAddress& peer);
+  Stream(IoLoop* loop, net::Transport transport, const IpAddress& peer);
   virtual ~Stream();
   // Registers with the loop; false: it cannot be watched, and is closed.
   bool Open(bool handed_over = false);
@@ -104,13 +104,13 @@ class Stream : private Deadline, private Pollable {
   void Linger();
   [[nodiscard]] bool lingering() const { return lingering_; }
   // What follows is encrypted. Nothing may be queued.
-  void Encrypt(std::unique_ptr<TlsSession> tls) { transport_.Encrypt(std::move(tls)); }
+  void Encrypt(std::unique_ptr<net::TlsSession> tls) { transport_.Encrypt(std::move(tls)); }
   // Takes the socket out; the stream counts as closed and OnClose is not called.
-  Transport Release();
+  net::Transport Release();
 
   IoLoop* const loop_;
   const IpAddress peer_;
-  OutputQueue queue_;
+  net::OutputQueue queue_;
   DeadlineClass send_class_ = DeadlineClass::kSend;
 
  private:
@@ -126,7 +126,7 @@ class Stream : private Deadline, private Pollable {
   void Read();
   void OnWriteReady();
 
-  Transport transport_;
+  net::Transport transport_;
   Stream* prev_ = nullptr;  // of the loop's list
   Stream* next_ = nullptr;
   std::unique_ptr<SendDeadline> send_deadline_;

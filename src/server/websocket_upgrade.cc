@@ -12,17 +12,18 @@ namespace kalamdb::server {
 
 namespace {
 
-bool IsWebSocketHead(const RequestHead& head) {
+bool IsWebSocketHead(const net::RequestHead& head) {
   // The key is 16 bytes in base64.
-  const std::string_view key = head.value(Header::kWebSocketKey);
-  return !head.http10 && ListHasToken(head.value(Header::kConnection), "upgrade") &&
-         ListHasToken(head.value(Header::kUpgrade), "websocket") &&
-         head.value(Header::kWebSocketVersion) == "13" && key.size() == 24 && key.ends_with("==");
+  const std::string_view key = head.value(net::Header::kWebSocketKey);
+  return !head.http10 && net::ListHasToken(head.value(net::Header::kConnection), "upgrade") &&
+         net::ListHasToken(head.value(net::Header::kUpgrade), "websocket") &&
+         head.value(net::Header::kWebSocketVersion) == "13" && key.size() == 24 &&
+         key.ends_with("==");
 }
 
 }  // namespace
 
-std::optional<Response> RefuseLive(ServerContext* context, const RequestHead& head,
+std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHead& head,
                                    const IpAddress& client) {
   const ServerConfig& config = context->config;
   const int64_t now = IoLoop::NowMillis();
@@ -49,11 +50,12 @@ std::optional<Response> RefuseLive(ServerContext* context, const RequestHead& he
     return refuse(Response::Text(503, "This node does not know the newest data; ask another one"));
   }
   if (!context->cors.any_origin()) {
-    if (!head.has(Header::kOrigin)) {
+    if (!head.has(net::Header::kOrigin)) {
       if (config.security.strict_ws_origin_check) {
         return refuse(Response::Text(403, "Origin header required"));
       }
-    } else if (!context->cors.OriginAllowed(head.value(Header::kOrigin)) && !IsSameOrigin(head)) {
+    } else if (!context->cors.OriginAllowed(head.value(net::Header::kOrigin)) &&
+               !IsSameOrigin(head)) {
       return refuse(Response::Text(403, "Origin not allowed"));
     }
   }
@@ -68,7 +70,7 @@ std::optional<Response> RefuseLive(ServerContext* context, const RequestHead& he
   return std::nullopt;
 }
 
-std::optional<Response> RefuseUpgrade(ServerContext* context, const RequestHead& head,
+std::optional<Response> RefuseUpgrade(ServerContext* context, const net::RequestHead& head,
                                       const IpAddress& client) {
   if (auto refusal = RefuseLive(context, head, client)) return refusal;
   if (IsWebSocketHead(head)) return std::nullopt;
@@ -96,19 +98,19 @@ std::string WebSocketAccept(std::string_view key) {
   return {base64, static_cast<size_t>(n)};
 }
 
-void BeginWebSocket(IoLoop* loop, Transport transport, const IpAddress& peer,
+void BeginWebSocket(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                     const Exchange& exchange, std::string_view rest) {
-  const RequestHead& head = exchange.head;
+  const net::RequestHead& head = exchange.head;
   std::string handshake =
       "HTTP/1.1 101 Switching Protocols\r\nupgrade: websocket\r\n"
       "connection: Upgrade\r\nsec-websocket-accept: ";
-  handshake += WebSocketAccept(head.value(Header::kWebSocketKey));
+  handshake += WebSocketAccept(head.value(net::Header::kWebSocketKey));
   handshake += "\r\n\r\n";
   live::SessionRequest request;
   request.client_ip = exchange.client.ToString();
   request.query = head.query();
   constexpr std::string_view kBearer = "Bearer ";
-  const std::string_view authorization = head.value(Header::kAuthorization);
+  const std::string_view authorization = head.value(net::Header::kAuthorization);
   if (authorization.starts_with(kBearer))
     request.bearer_token = authorization.substr(kBearer.size());
   WsConnection::Begin(loop, std::move(transport), peer, exchange.client, std::move(request),

@@ -5,19 +5,19 @@
 #include <string>
 #include <string_view>
 
+#include "net/transport.h"
 #include "server/io_loop.h"
 #include "server/response.h"
 #include "server/route.h"
-#include "server/transport.h"
 
 namespace kalamdb::server {
 
 // What holds for every live connection, whatever it speaks. The refusal; nothing: it is granted,
 // and counted for the address and the server until CancelUpgrade.
-std::optional<Response> RefuseLive(ServerContext* context, const RequestHead& head,
+std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHead& head,
                                    const IpAddress& client);
 // The same for a WebSocket.
-std::optional<Response> RefuseUpgrade(ServerContext* context, const RequestHead& head,
+std::optional<Response> RefuseUpgrade(ServerContext* context, const net::RequestHead& head,
                                       const IpAddress& client);
 // What a granted upgrade holds is free again.
 void CancelUpgrade(ServerContext* context, const IpAddress& client);
@@ -25,7 +25,7 @@ void CancelUpgrade(ServerContext* context, const IpAddress& client);
 std::string WebSocketAccept(std::string_view key);
 // Answers 101 and makes the connection that goes on with the socket. `rest`: bytes that came behind
 // the head.
-void BeginWebSocket(IoLoop* loop, Transport transport, const IpAddress& peer,
+void BeginWebSocket(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                     const Exchange& exchange, std::string_view rest);
 
 }  // namespace kalamdb::server

@@ -16,7 +16,7 @@ constexpr size_t kFedAtOnce = 256;
 
 }  // namespace
 
-void WsConnection::Begin(IoLoop* loop, Transport transport, const IpAddress& peer,
+void WsConnection::Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                          const IpAddress& client, live::SessionRequest request,
                          std::string_view handshake, std::string rest) {
   auto* c = new WsConnection(loop, std::move(transport), peer, client);  // the loop's reference
@@ -34,7 +34,7 @@ void WsConnection::Begin(IoLoop* loop, Transport transport, const IpAddress& pee
   });
 }
 
-WsConnection::WsConnection(IoLoop* loop, Transport transport, const IpAddress& peer,
+WsConnection::WsConnection(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                            const IpAddress& client)
     : LiveConnection(loop, std::move(transport), peer, client),
       reader_(ws::Sender::kClient, loop->context()->config.security.max_ws_message_size) {}

@@ -14,14 +14,15 @@ namespace kalamdb::server {
 class WsConnection final : public LiveConnection, private ws::MessageSink {
  public:
   // Takes over `socket`, sends `handshake`, and reads `rest` as the first frames.
-  static void Begin(IoLoop* loop, Transport transport, const IpAddress& peer,
+  static void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                     const IpAddress& client, live::SessionRequest request,
                     std::string_view handshake, std::string rest);
 
   bool AllowAuthAttempt() override;
 
  private:
-  WsConnection(IoLoop* loop, Transport transport, const IpAddress& peer, const IpAddress& client);
+  WsConnection(IoLoop* loop, net::Transport transport, const IpAddress& peer,
+               const IpAddress& client);
 
   // --- LiveConnection
   void Queue(Message message) override;

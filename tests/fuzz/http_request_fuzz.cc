@@ -5,12 +5,12 @@
 #include <string>
 
 #include "base/inflate.h"
+#include "net/chunked_body.h"
+#include "net/client_address.h"
+#include "net/known_heads.h"
+#include "net/request_parser.h"
 #include "server/auth_answers.h"
-#include "server/chunked_body.h"
-#include "server/client_address.h"
 #include "server/cors.h"
-#include "server/known_heads.h"
-#include "server/request_parser.h"
 
 namespace {
 
@@ -28,18 +28,18 @@ bool Inside(std::string_view part, std::string_view whole) {
          (part.data() >= whole.data() && part.data() + part.size() <= whole.data() + whole.size());
 }
 
-std::pair<ChunkedBody::Progress, std::string> Decode(std::string_view bytes, size_t step) {
-  ChunkedBody chunked(kLimit);
+std::pair<net::ChunkedBody::Progress, std::string> Decode(std::string_view bytes, size_t step) {
+  net::ChunkedBody chunked(kLimit);
   std::string body;
   for (size_t at = 0; at < bytes.size(); at += step) {
     const std::string_view part = bytes.substr(at, step);
     size_t used = 0;
     const auto progress = chunked.Feed(part, &used, &body);
     Require(used <= part.size() && body.size() <= kLimit);
-    if (progress != ChunkedBody::Progress::kNeedMore) return {progress, body};
+    if (progress != net::ChunkedBody::Progress::kNeedMore) return {progress, body};
     Require(used == part.size());
   }
-  return {ChunkedBody::Progress::kNeedMore, body};
+  return {net::ChunkedBody::Progress::kNeedMore, body};
 }
 
 }  // namespace
@@ -47,30 +47,30 @@ std::pair<ChunkedBody::Progress, std::string> Decode(std::string_view bytes, siz
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size < 2) return 0;
   const std::string_view bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
-  const size_t end = FindHeadEnd(bytes, 0);
+  const size_t end = net::FindHeadEnd(bytes, 0);
   if (end != std::string_view::npos) {
     const std::string_view head_bytes = bytes.substr(0, end);
-    RequestHead head;
-    const HeadFault fault = ParseHead(head_bytes, &head);
-    KnownHeads known;
+    net::RequestHead head;
+    const net::HeadFault fault = net::ParseHead(head_bytes, &head);
+    net::KnownHeads known;
     for (int i = 0; i < 2; ++i) {  // the second time it is known
-      RequestHead again;
+      net::RequestHead again;
       Require(known.Parse(head_bytes, &again) == fault);
-      Require(fault != HeadFault::kNone ||
+      Require(fault != net::HeadFault::kNone ||
               (again.values == head.values && again.content_length == head.content_length));
     }
-    if (fault == HeadFault::kNone) {
+    if (fault == net::HeadFault::kNone) {
       Require(Inside(head.target, head_bytes));
       for (std::string_view v : head.values) Require(Inside(v, head_bytes));
       static const kalamdb::CorsSection kConfig{.allowed_origins = {"http://a"}};
       static const Cors kCors(kConfig);
       std::string origin(kCors.AllowedOrigin(head));
       (void)kCors.AnswerPreflight(head, &origin);
-      static const ProxyRules kRules = *ProxyRules::Parse({"10.0.0.0/8"});
+      static const net::ProxyRules kRules = *net::ProxyRules::Parse({"10.0.0.0/8"});
       (void)kRules.Resolve(*IpAddress::Parse("127.0.0.1"), head);
-      (void)SchemeIsHttps(head);
-      (void)FindCookie(head.value(Header::kCookie), kAccessCookie);
-      (void)ListHasToken(head.value(Header::kConnection), "upgrade");
+      (void)net::SchemeIsHttps(head);
+      (void)FindCookie(head.value(net::Header::kCookie), kAccessCookie);
+      (void)net::ListHasToken(head.value(net::Header::kConnection), "upgrade");
     }
     const std::string_view body = bytes.substr(end);
     Require(Decode(body, body.size() + 1) == Decode(body, 1 + data[0]));

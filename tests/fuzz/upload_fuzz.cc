@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <string>
 
-#include "server/byte_range.h"
-#include "server/multipart.h"
+#include "net/byte_range.h"
+#include "net/multipart.h"
 #include "sql/file_placeholders.h"
 #include "types/file_ref.h"
 
@@ -15,8 +15,8 @@ using namespace kalamdb;
 
 // The parts that are complete, and whether the form is.
 std::string ReadForm(std::string_view body, size_t piece) {
-  struct Visitor final : server::FormVisitor {
-    Status BeginPart(const server::FormPart& p) override {
+  struct Visitor final : net::FormVisitor {
+    Status BeginPart(const net::FormPart& p) override {
       part = p.name + "|" + p.file_name.value_or("") + "|" + p.content_type + "|";
       return {};
     }
@@ -30,7 +30,7 @@ std::string ReadForm(std::string_view body, size_t piece) {
     }
     std::string part, parts;
   } visitor;
-  server::MultipartReader reader("multipart/form-data; boundary=b", 16);
+  net::MultipartReader reader("multipart/form-data; boundary=b", 16);
   bool good = true;
   for (size_t at = 0; good && at < body.size(); at += piece) {
     good = reader.Feed(body.substr(at, piece), &visitor).ok();
@@ -43,7 +43,7 @@ std::string ReadForm(std::string_view body, size_t piece) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   if (ReadForm(bytes, size + 1) != ReadForm(bytes, size % 7 + 1)) std::abort();
-  if (const auto range = server::ParseByteRange(bytes, 1000)) {
+  if (const auto range = net::ParseByteRange(bytes, 1000)) {
     if (range->offset > 1000 || range->length > 1000 - range->offset) std::abort();
   }
   if (const auto found = sql::FindFilePlaceholders(bytes); found.ok()) {

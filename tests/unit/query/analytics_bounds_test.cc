@@ -1,7 +1,7 @@
 // What DuckDB is not given because it could not be stopped in it, and what its texts may take.
+#include "analytics/sql_writer.h"
 #include "analytics_fixture.h"
 #include "base/process_memory.h"
-#include "query/analytics_sql.h"
 
 namespace kalamdb::query {
 namespace {
@@ -41,23 +41,23 @@ TEST_F(PlanningBoundsTest, ColumnsThatDoubleAreRefused) {
 }
 
 TEST_F(PlanningBoundsTest, ManyTablesAreRefused) {
-  ExpectRefused(Joined(kMaxJoinedTables + 1), "joins more than 48 tables");
+  ExpectRefused(Joined(analytics::kMaxJoinedTables + 1), "joins more than 48 tables");
   std::string sql = "SELECT 1 FROM rooms";
-  for (size_t i = 0; i < kMaxTables; ++i) sql += " UNION ALL SELECT 1 FROM rooms";
+  for (size_t i = 0; i < analytics::kMaxTables; ++i) sql += " UNION ALL SELECT 1 FROM rooms";
   ExpectRefused(sql, "reads more than 200 tables");
 }
 
 TEST_F(PlanningBoundsTest, DeepAndLongExpressionsAreRefused) {
-  const auto depth = static_cast<size_t>(kMaxExpressionDepth);
+  const auto depth = static_cast<size_t>(analytics::kMaxExpressionDepth);
   ExpectRefused("SELECT " + Repeated("upper(", depth) + "'a'" + Repeated(")", depth),
                 "nested too deeply");
-  const auto subqueries = static_cast<size_t>(kMaxSubqueryDepth) + 1;
+  const auto subqueries = static_cast<size_t>(analytics::kMaxSubqueryDepth) + 1;
   ExpectRefused("SELECT " + Repeated("(SELECT max(id) + ", subqueries) + "1" +
                     Repeated(" FROM rooms)", subqueries),
                 "Subqueries are nested too deeply");
-  ExpectRefused(
-      "SELECT a.id = 1" + Repeated(" OR a.id = 2", kMaxOperations) + " FROM rooms a, rooms b",
-      "more than 5000 operators");
+  ExpectRefused("SELECT a.id = 1" + Repeated(" OR a.id = 2", analytics::kMaxOperations) +
+                    " FROM rooms a, rooms b",
+                "more than 5000 operators");
 }
 
 TEST_F(PlanningBoundsTest, WhatLiesWithinIsAnswered) {
@@ -74,7 +74,7 @@ TEST_F(AnalyticsTest, TextsInVectorsCountAsMemory) {
     EXPECT_EQ(Refused(sql).message(), "Query memory limit exceeded") << sql;
   }
   EXPECT_EQ(One("SELECT count(*) FROM rooms a, rooms b"), R"("9")");
-  EXPECT_LT(ReadAnonymousBytes(), before + AnalyticsOptions().memory_limit_bytes);
+  EXPECT_LT(ReadAnonymousBytes(), before + analytics::AnalyticsOptions().memory_limit_bytes);
 }
 
 TEST_F(AnalyticsTest, FunctionsThatCannotBeStoppedTakeBoundedTexts) {

@@ -107,10 +107,10 @@ TEST_F(AnalyticsTest, ARunThatAnExceptionEndsKeepsNothingBusy) {
 }
 
 TEST_F(AnalyticsTest, MemoryIsLimited) {
-  AnalyticsOptions options;
+  analytics::AnalyticsOptions options;
   options.library_path = KDB_DUCKDB_LIBRARY;
   options.memory_limit_bytes = 16 << 20;  // and nowhere to spill
-  AnalyticalEngine small(sources_, options);
+  analytics::DuckDbEngine small(sources_, options);
   Result<sql::Statement> parsed = sql::ParseStatement(
       "SELECT count(*) FROM (SELECT DISTINCT g * 7919 % 10000019 AS k, CAST(g AS TEXT) FROM "
       "generate_series(1, 3000000) s(g)) x",
@@ -150,11 +150,11 @@ class HungrySink final : public ResultSink {
 TEST_F(AnalyticsTest, MemoryThatIsKnownToBeOfOthersDoesNotCount) {
   for (const bool known : {true, false}) {
     HungrySink sink;
-    AnalyticsOptions options;
+    analytics::AnalyticsOptions options;
     options.library_path = KDB_DUCKDB_LIBRARY;
     options.memory_limit_bytes = 32 << 20;
     if (known) options.memory_elsewhere = [&sink] { return sink.taken.load(); };
-    AnalyticalEngine engine(sources_, options);
+    analytics::DuckDbEngine engine(sources_, options);
     Result<sql::Statement> parsed =
         sql::ParseStatement("SELECT g FROM generate_series(1, 1000000000) s(g), rooms", role_);
     ASSERT_TRUE(parsed.ok());
@@ -168,9 +168,9 @@ TEST_F(AnalyticsTest, MemoryThatIsKnownToBeOfOthersDoesNotCount) {
 }
 
 TEST_F(AnalyticsTest, AMissingLibraryIsAnError) {
-  AnalyticsOptions options;
+  analytics::AnalyticsOptions options;
   options.library_path = path_ + "/none.so";
-  AnalyticalEngine none(sources_, options);
+  analytics::DuckDbEngine none(sources_, options);
   Result<sql::Statement> parsed = sql::ParseStatement("SELECT 1 FROM rooms a, rooms b", role_);
   ASSERT_TRUE(parsed.ok());
   Result<SelectPlanPtr> plan =

@@ -479,8 +479,9 @@ class PlanetTables final : public VirtualTables {
 TEST_F(AnalyticsTest, ReadsVirtualTablesWithTheirRights) {
   PlanetTables tables;
   sources_.virtual_tables = &tables;
-  engine_ = std::make_unique<AnalyticalEngine>(
-      sources_, AnalyticsOptions{KDB_DUCKDB_LIBRARY, 64 << 20, 16 << 20, path_ + "/spill", 2, 5});
+  engine_ = std::make_unique<analytics::DuckDbEngine>(
+      sources_,
+      analytics::AnalyticsOptions{KDB_DUCKDB_LIBRARY, 64 << 20, 16 << 20, path_ + "/spill", 2, 5});
   EXPECT_EQ(Refused("SELECT count(*) FROM system.planets p, rooms r").code(),
             ErrorCode::kPermissionDenied);
   role_ = Role::kSystem;
@@ -498,11 +499,12 @@ TEST_F(AnalyticsTest, SpillsWhatDoesNotFitIntoMemory) {
   constexpr std::string_view kSort =
       "SELECT count(*), max(v) FROM (SELECT g * 7919 % 1000003 AS k, 'row number ' || g AS v FROM "
       "generate_series(1, 1000000) s(g) ORDER BY k OFFSET 10) x";
-  engine_ = std::make_unique<AnalyticalEngine>(
-      sources_, AnalyticsOptions{KDB_DUCKDB_LIBRARY, 24 << 20, 16 << 20, "", 1, 5});
+  engine_ = std::make_unique<analytics::DuckDbEngine>(
+      sources_, analytics::AnalyticsOptions{KDB_DUCKDB_LIBRARY, 24 << 20, 16 << 20, "", 1, 5});
   EXPECT_FALSE(Refused(std::string(kSort)).ok());
-  engine_ = std::make_unique<AnalyticalEngine>(
-      sources_, AnalyticsOptions{KDB_DUCKDB_LIBRARY, 24 << 20, 16 << 20, path_ + "/spill", 1, 5});
+  engine_ = std::make_unique<analytics::DuckDbEngine>(
+      sources_,
+      analytics::AnalyticsOptions{KDB_DUCKDB_LIBRARY, 24 << 20, 16 << 20, path_ + "/spill", 1, 5});
   EXPECT_EQ(One(std::string(kSort)), R"("999990" "row number 999999")");
 }
 

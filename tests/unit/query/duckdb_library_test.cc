@@ -1,5 +1,5 @@
 // Exceptions between DuckDB and us: its C API throws some, and none may pass a callback.
-#include "query/duckdb_library.h"
+#include "analytics/duckdb_library.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <thread>
 #include <vector>
 
-#include "query/duckdb_registration.h"
+#include "analytics/duckdb_registration.h"
 
 // DuckDB loses the frame of the expression that it could not copy.
 extern "C" const char* __lsan_default_suppressions();
@@ -21,24 +21,24 @@ namespace {
 
 // Asks for a copy of its argument, which DuckDB cannot make of a subquery.
 void BindCopying(duckdb_bind_info info) {
-  const DuckDbApi& api = CallbackApi();
-  AnswerDuckDb(
+  const analytics::DuckDbApi& api = analytics::CallbackApi();
+  analytics::AnswerDuckDb(
       [&] {
-        DuckDbHandle<duckdb_expression> argument(api.destroy_expression,
-                                                 api.scalar_function_bind_get_argument(info, 0));
+        analytics::DuckDbHandle<duckdb_expression> argument(
+            api.destroy_expression, api.scalar_function_bind_get_argument(info, 0));
         return Status::Ok();
       },
       [&](const char* text) { api.scalar_function_bind_set_error(info, text); });
 }
 
 void ThrowMemory(duckdb_function_info info, duckdb_data_chunk, duckdb_vector) {
-  AnswerFunction(info, []() -> Status { throw std::bad_alloc(); });
+  analytics::AnswerFunction(info, []() -> Status { throw std::bad_alloc(); });
 }
 
 class DuckDbLibraryTest : public ::testing::Test {
  protected:
   DuckDbLibraryTest()
-      : library_(DuckDbLibrary::Load(KDB_DUCKDB_LIBRARY).Take()),
+      : library_(analytics::DuckDbLibrary::Load(KDB_DUCKDB_LIBRARY).Take()),
         api_(library_->api()),
         database_(api_.close),
         connection_(api_.disconnect) {
@@ -55,14 +55,14 @@ class DuckDbLibraryTest : public ::testing::Test {
     return error;
   }
 
-  std::unique_ptr<DuckDbLibrary> library_;
-  const DuckDbApi& api_;
-  DuckDbHandle<duckdb_database> database_;
-  DuckDbHandle<duckdb_connection> connection_;
+  std::unique_ptr<analytics::DuckDbLibrary> library_;
+  const analytics::DuckDbApi& api_;
+  analytics::DuckDbHandle<duckdb_database> database_;
+  analytics::DuckDbHandle<duckdb_connection> connection_;
 };
 
 TEST_F(DuckDbLibraryTest, WhatItsFunctionsThrowIsAnErrorOfTheStatement) {
-  Registration function(api_, "copying", DUCKDB_TYPE_INTEGER, ThrowMemory);
+  analytics::Registration function(api_, "copying", DUCKDB_TYPE_INTEGER, ThrowMemory);
   function.Anything();
   api_.scalar_function_set_bind(function.get(), BindCopying);
   ASSERT_TRUE(function.Register(connection_.get()).ok());
@@ -74,7 +74,7 @@ TEST_F(DuckDbLibraryTest, WhatItsFunctionsThrowIsAnErrorOfTheStatement) {
 }
 
 TEST_F(DuckDbLibraryTest, WhatOurFunctionsThrowIsAnErrorOfTheStatement) {
-  Registration function(api_, "hungry", DUCKDB_TYPE_INTEGER, ThrowMemory);
+  analytics::Registration function(api_, "hungry", DUCKDB_TYPE_INTEGER, ThrowMemory);
   function.Anything();
   ASSERT_TRUE(function.Register(connection_.get()).ok());
   EXPECT_NE(Run("SELECT hungry(1)").find("memory limit"), std::string::npos);
@@ -91,13 +91,13 @@ TEST_F(DuckDbLibraryTest, ThreadsMayBeginWhenAllMemoryIsTaken) {
   for (int i = 0; i < kThreads; ++i) {
     threads.emplace_back([&] {
       try {
-        DuckDbHandle<duckdb_connection> connection(api_.disconnect);
+        analytics::DuckDbHandle<duckdb_connection> connection(api_.disconnect);
         duckdb_result result;
         if (api_.connect(database_.get(), connection.out()) == DuckDBSuccess) {
           api_.query(connection.get(), "SELECT repeat('x', i::INT) FROM range(10) t(i)", &result);
           api_.destroy_result(&result);
         }
-      } catch (const DuckDbFailure&) {
+      } catch (const analytics::DuckDbFailure&) {
         // As it should be.
       }
       all.arrive_and_wait();

@@ -509,7 +509,7 @@ TEST_F(Http, StoppingWaitsForTheRequestThatRuns) {
 class LastStream final : public Stream {
  public:
   LastStream(IoLoop* loop, std::function<void()> on_close)
-      : Stream(loop, Transport(Socket()), IpAddress()), on_close_(std::move(on_close)) {}
+      : Stream(loop, net::Transport(net::Socket()), IpAddress()), on_close_(std::move(on_close)) {}
   void OnShutdown() override {}
 
  private:

@@ -3,14 +3,14 @@
 
 #include "base/memory_share.h"
 #include "base/ws_frame.h"
-#include "server/client_address.h"
+#include "net/client_address.h"
+#include "net/known_heads.h"
+#include "net/multipart.h"
+#include "net/request_parser.h"
 #include "server/deadlines.h"
 #include "server/file_budget.h"
 #include "server/json_visit.h"
-#include "server/known_heads.h"
-#include "server/multipart.h"
 #include "server/rate_limiter.h"
-#include "server/request_parser.h"
 #include "server/response.h"
 
 namespace kalamdb::server {
@@ -96,9 +96,9 @@ TEST(AddressGuard, CountsAnIpv6NetworkAsOneAddress) {
   EXPECT_TRUE(guard.OpenSocket(at(2), 1000, &current));
 }
 
-RequestHead Parsed(const std::string& text) {
-  RequestHead head;
-  EXPECT_EQ(ParseHead(text, &head), HeadFault::kNone);
+net::RequestHead Parsed(const std::string& text) {
+  net::RequestHead head;
+  EXPECT_EQ(net::ParseHead(text, &head), net::HeadFault::kNone);
   return head;
 }
 
@@ -161,9 +161,9 @@ TEST(RequestMemory, LargeRequestsLeaveAQuarterToSmallOnes) {
 }
 
 TEST(ProxyRules, TrustOnlyLoopbackAndTheConfiguredRanges) {
-  const auto rules = ProxyRules::Parse({"10.0.0.0/8", "192.0.2.7"});
+  const auto rules = net::ProxyRules::Parse({"10.0.0.0/8", "192.0.2.7"});
   ASSERT_TRUE(rules.ok());
-  EXPECT_FALSE(ProxyRules::Parse({"10.0.0.0/33"}).ok());
+  EXPECT_FALSE(net::ProxyRules::Parse({"10.0.0.0/33"}).ok());
   auto resolve = [&](const char* peer, const std::string& headers) {
     const std::string text = "GET / HTTP/1.1\r\n" + headers + "\r\n";
     return rules->Resolve(*IpAddress::Parse(peer), Parsed(text)).address.ToString();
@@ -196,7 +196,7 @@ TEST(ProxyRules, TrustOnlyLoopbackAndTheConfiguredRanges) {
 }
 
 TEST(ProxyRules, ARequestWithAHeaderOfAProxyIsNeverLocal) {
-  const auto rules = ProxyRules::Parse({"10.0.0.0/8"});
+  const auto rules = net::ProxyRules::Parse({"10.0.0.0/8"});
   const auto local = [&](const char* peer, const std::string& headers) {
     const std::string text = "GET / HTTP/1.1\r\n" + headers + "\r\n";
     return rules->Resolve(*IpAddress::Parse(peer), Parsed(text)).local;
@@ -245,11 +245,11 @@ TEST(Deadlines, ExpireInOrderAndOnlyWhenArmed) {
 TEST(ParseHead, SplitsTargetsAndKeepsTheFirstOfRepeatedFields) {
   const std::string text =
       "GET /v1/ws?a=1&b HTTP/1.1\r\nAUTHORIZATION:  Bearer x \r\nAuthorization: other\r\n\r\n";
-  const RequestHead head = Parsed(text);
+  const net::RequestHead head = Parsed(text);
   EXPECT_EQ(head.path(), "/v1/ws");
   EXPECT_EQ(head.query(), "a=1&b");
-  EXPECT_EQ(head.value(Header::kAuthorization), "Bearer x");
-  EXPECT_FALSE(head.has(Header::kOrigin));
+  EXPECT_EQ(head.value(net::Header::kAuthorization), "Bearer x");
+  EXPECT_FALSE(head.has(net::Header::kOrigin));
 }
 
 std::string HeadWith(std::string_view path, std::string_view token, std::string_view length) {
@@ -260,17 +260,17 @@ std::string HeadWith(std::string_view path, std::string_view token, std::string_
 }
 
 TEST(KnownHeads, TellWhatParsingTells) {
-  KnownHeads known;
+  net::KnownHeads known;
   // Each is like one before but for its length, its token, its path, or a length that is none.
   for (int round = 0; round < 3; ++round) {
     for (const char* token : {"anna", "bert", "carl", "dora", "emil"}) {
       for (const char* length : {"120", "121", "99999", "007", "1 2", "-12", "+12", "12a"}) {
         for (const char* path : {"/v1/api/sql", "/v1/api/sqm"}) {
           const std::string text = HeadWith(path, token, length);
-          RequestHead parsed, told;
-          const HeadFault fault = ParseHead(text, &parsed);
+          net::RequestHead parsed, told;
+          const net::HeadFault fault = net::ParseHead(text, &parsed);
           ASSERT_EQ(known.Parse(text, &told), fault) << text;
-          if (fault != HeadFault::kNone) continue;
+          if (fault != net::HeadFault::kNone) continue;
           EXPECT_EQ(told.content_length, parsed.content_length);
           EXPECT_EQ(told.target, path);
           EXPECT_EQ(told.target.data(), parsed.target.data()) << "a view into the bytes at hand";
@@ -283,15 +283,16 @@ TEST(KnownHeads, TellWhatParsingTells) {
 }
 
 TEST(ParseHead, TakesOneLengthOnly) {
-  RequestHead head;
-  EXPECT_EQ(ParseHead("POST / HTTP/1.1\r\nContent-Length: 5\r\nContent-Length: 5\r\n\r\n", &head),
-            HeadFault::kMalformed);
+  net::RequestHead head;
+  EXPECT_EQ(
+      net::ParseHead("POST / HTTP/1.1\r\nContent-Length: 5\r\nContent-Length: 5\r\n\r\n", &head),
+      net::HeadFault::kMalformed);
 }
 
 // "name|file name|type=content;" for each part, of a body that arrives in pieces of that size.
 Result<std::string> PartsOf(std::string_view type, std::string_view body, size_t piece) {
-  struct Visitor final : FormVisitor {
-    Status BeginPart(const FormPart& part) override {
+  struct Visitor final : net::FormVisitor {
+    Status BeginPart(const net::FormPart& part) override {
       seen += part.name + "|" + part.file_name.value_or("-") + "|" + part.content_type + "=";
       return {};
     }
@@ -302,7 +303,7 @@ Result<std::string> PartsOf(std::string_view type, std::string_view body, size_t
     Status EndPart() override { return Content(";"); }
     std::string seen;
   } visitor;
-  MultipartReader reader(type, 3);
+  net::MultipartReader reader(type, 3);
   for (size_t at = 0; at < body.size(); at += piece) {
     KDB_RETURN_IF_ERROR(reader.Feed(body.substr(at, piece), &visitor));
   }

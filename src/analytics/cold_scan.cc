@@ -1,0 +1,269 @@
+#include "analytics/cold_scan.h"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "analytics/scope.h"
+#include "analytics/sql_writer.h"
+#include "catalog/meta_keys.h"
+#include "cold/segment.h"
+#include "query/index_range.h"
+#include "query/row_rules.h"
+#include "query/visibility.h"
+#include "types/convert.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+constexpr std::string_view kScanCall = "kdb_scan(";
+
+// Whether every value of `from` is written the same way as one of `to`, and DuckDB converts it so.
+bool Widens(const DataType& from, const DataType& to) {
+  if (from.kind == to.kind && from.kind == TypeKind::kDecimal) {
+    return from.scale == to.scale && from.precision <= to.precision;
+  }
+  if (DuckDbTypeName(from) == DuckDbTypeName(to)) return true;
+  return IsInteger(from.kind) && IsInteger(to.kind) && from.kind < to.kind;
+}
+
+// Nothing where there is no short way to write it.
+std::optional<std::string> Constant(const Datum& d, const DataType& type) {
+  if (d.null) return fmt::format("CAST(NULL AS {})", DuckDbTypeName(type));
+  if (IsFloating(type.kind) || type.kind == TypeKind::kBytes || type.kind == TypeKind::kEmbedding) {
+    return std::nullopt;
+  }
+  std::string constant = DuckDbConstant(d, type);
+  if (constant.find('\0') != std::string::npos) return std::nullopt;
+  return constant;
+}
+
+// The columns of `table` as rows that were written by an older schema have them: "a", CAST("b" AS
+// BIGINT), ... Nothing when only our own code can tell some of them.
+Result<std::optional<std::string>> ColumnsOf(const catalog::TableInfo& table,
+                                             const Schema& written) {
+  const Schema& current = *table.schema;
+  // A row without any value shows what columns read that were added later.
+  std::string empty;
+  EncodeRow(written, std::vector<Datum>(written.stored().size(), Datum::Null()), &empty);
+  catalog::StoredRow added(table);
+  KDB_RETURN_IF_ERROR(added.Set(empty));
+  std::string columns;
+  for (size_t i = 0; i < current.size(); ++i) {
+    const Column& column = current.column(i);
+    const std::string name = QuoteIdentifier(column.name);
+    const std::optional<size_t> then = written.FindById(column.id);
+    std::optional<std::string> value;
+    if (current.slot(i) < 0) {
+      value = name;
+    } else if (!then) {
+      value = Constant(added.Column(i), column.type);
+    } else if (Widens(written.column(*then).type, column.type)) {
+      value = QuoteIdentifier(written.column(*then).name);
+      const bool list = column.type.kind == TypeKind::kEmbedding;
+      if (list || DuckDbTypeName(written.column(*then).type) != DuckDbTypeName(column.type)) {
+        value = fmt::format("CAST({} AS {})", *value, DuckDbTypeName(column.type));
+      }
+    }
+    if (!value) return std::optional<std::string>();
+    columns += fmt::format("{}{} AS {}", columns.empty() ? "" : ", ", *value, name);
+  }
+  return std::optional<std::string>(std::move(columns));
+}
+
+// One run's view of one table.
+class ColdTable {
+ public:
+  // Adds the files that the run reads to `in_use`.
+  ColdTable(const query::Sources& sources, const query::RunContext& context,
+            const catalog::TableInfo& table, std::vector<cold::LocalFile>* in_use)
+      : sources_(sources), context_(context), table_(table), in_use_(in_use) {
+    query::AppendVisiblePrefix(table, context, &scope_);
+  }
+
+  // False: the run sees no rows in segments.
+  Result<bool> Find() {
+    KDB_RETURN_IF_ERROR(cold::ForEachSegment(
+        *sources_.store, context_.view.snapshot(), scope_,
+        [&](std::string_view, const cold::Segment& segment) -> Result<bool> {
+          if (segment.rows == 0) return true;
+          KDB_ASSIGN_OR_RETURN(
+              cold::LocalFile file,
+              sources_.storages->Fetch(segment, query::StopOf(sources_, context_)));
+          // A file of which some rows do not count is read by itself.
+          const int64_t until = segment.until < segment.file_until ? segment.until : kAll;
+          std::string& files = files_[{segment.schema_version, until}];
+          files += (files.empty() ? "" : ", ") + QuoteText(*file);
+          in_use_->push_back(std::move(file));
+          until_ = segment.until;
+          return true;
+        }));
+    return until_ != 0;
+  }
+
+  // Every row behind it is in the store.
+  [[nodiscard]] int64_t until() const { return until_; }
+
+  // The rows in segments, but for those whose _seq kdb_scan(superseded) gives; 0: there are none.
+  // Nothing when only our own scan can read them.
+  Result<std::optional<std::string>> Select(std::optional<size_t> superseded) const {
+    // Versions whose columns are read alike are read together: each read takes some megabytes.
+    struct Files {
+      std::string paths;
+      size_t versions = 0;
+    };
+    std::map<std::pair<std::string, int64_t>, Files> reads;  // by columns and `until`
+    for (const auto& [group, files] : files_) {
+      const Schema* written = table_.version(group.schema_version);
+      if (written == nullptr)
+        return Corruption("a segment names a schema version that does not exist");
+      KDB_ASSIGN_OR_RETURN(std::optional<std::string> columns, ColumnsOf(table_, *written));
+      if (!columns) return columns;
+      Files& together = reads[{std::move(*columns), group.until}];
+      together.paths += (together.paths.empty() ? "" : ", ") + files;
+      ++together.versions;
+    }
+    std::string sql;
+    for (const auto& [read, files] : reads) {
+      const auto& [columns, until] = read;
+      // Each of them may have columns that the others lack.
+      sql += fmt::format(
+          " UNION ALL SELECT {} FROM read_parquet([{}], hive_partitioning = false{}) AS f", columns,
+          files.paths, files.versions > 1 ? ", union_by_name = true" : "");
+      if (superseded) {
+        sql += fmt::format(" ANTI JOIN kdb_scan({}) AS s ON f.\"{}\" = s.\"{}\"", *superseded,
+                           kSeqColumn, kSeqColumn);
+      }
+      if (until != kAll) {
+        sql += fmt::format(" WHERE f.\"{}\" <= {}", kSeqColumn, until);
+      }
+    }
+    return std::optional<std::string>(std::move(sql));
+  }
+
+  Result<std::vector<int64_t>> Superseded() const {
+    KDB_ASSIGN_OR_RETURN(std::vector<int64_t> seqs,
+                         cold::SupersededRows(*sources_.store, context_.view.snapshot(), scope_));
+    context_.view.ForEachReplaced(scope_, [&](int64_t seq) {
+      if (seq <= until_) seqs.push_back(seq);
+    });
+    return seqs;
+  }
+
+ private:
+  static constexpr int64_t kAll = INT64_MAX;
+  struct Group {
+    uint32_t schema_version;  // that wrote the files
+    int64_t until;            // rows behind it do not count
+    auto operator<=>(const Group&) const = default;
+  };
+
+  const query::Sources& sources_;
+  const query::RunContext& context_;
+  const catalog::TableInfo& table_;
+  std::vector<cold::LocalFile>* const in_use_;
+  std::string scope_;
+  std::map<Group, std::string> files_;  // paths, as DuckDB takes them
+  int64_t until_ = 0;
+};
+
+// What stands in the place of kdb_scan(n) and may add scans; nothing: the scan itself reads all.
+Result<std::optional<std::string>> Expand(size_t n, const query::Sources& sources,
+                                          const query::RunContext& context,
+                                          ExpandedStatement* statement) {
+  std::vector<ScanSource>* const scans = &statement->scans;
+  const std::optional<std::string> as_it_is;
+  const catalog::TablePtr table = (*scans)[n].lookup.table;
+  if (table == nullptr || table->kind == TableKind::kStream) return as_it_is;
+  // DuckDB knows nothing of policies.
+  if (query::IsSubject(*table, context.role)) return as_it_is;
+  if ((*scans)[n].spec.FetchesByKey()) return as_it_is;
+  if ((*scans)[n].spec.path.kind == query::AccessPath::Kind::kIndex) {
+    KDB_ASSIGN_OR_RETURN(const bool few, query::LeadsToFew(sources, (*scans)[n].spec, context));
+    if (few) return as_it_is;
+  }
+  ColdTable cold(sources, context, *table, &statement->files);
+  KDB_ASSIGN_OR_RETURN(const bool found, cold.Find());
+  if (!found) return as_it_is;
+  if (!(*scans)[n].cold) return Status(ErrorCode::kRetry, "rows went to segments");
+  // Deleted rows are everywhere between the others.
+  if ((*scans)[n].spec.include_deleted) return as_it_is;
+
+  KDB_ASSIGN_OR_RETURN(std::vector<int64_t> superseded, cold.Superseded());
+  std::optional<size_t> excluded;
+  if (!superseded.empty()) excluded = scans->size();
+  KDB_ASSIGN_OR_RETURN(const std::optional<std::string> rest, cold.Select(excluded));
+  if (!rest) return as_it_is;
+  if (excluded) {
+    scans->emplace_back().numbers =
+        std::make_shared<const std::vector<int64_t>>(std::move(superseded));
+  }
+  query::ScanSpec& spec = (*scans)[n].spec;
+  spec.by_seq = true;
+  spec.path = {};
+  spec.path.kind = query::AccessPath::Kind::kSeqRange;
+  spec.path.lower =
+      expr::MakeConstant(Value(Datum::BigInt(cold.until())), DataType::Of(TypeKind::kBigInt));
+  spec.path.lower_inclusive = false;
+  std::string columns;
+  for (const Column& column : table->schema->columns()) {
+    columns += (columns.empty() ? "" : ", ") + QuoteIdentifier(column.name);
+  }
+  return std::optional<std::string>(
+      fmt::format("(SELECT {} FROM kdb_scan({}){})", columns, n, *rest));
+}
+
+}  // namespace
+
+Result<bool> HasSegments(const storage::HotStore& store, const catalog::TableInfo& table) {
+  const std::string prefix = catalog::SegmentPrefix(storage::TablePrefix(table.id));
+  storage::Iterator it =
+      store.NewIterator(storage::Family::kMeta, prefix, storage::PrefixEnd(prefix), nullptr);
+  it.SeekToFirst();
+  KDB_RETURN_IF_ERROR(it.status());
+  return it.Valid();
+}
+
+Result<ExpandedStatement> ExpandColdScans(const std::string& sql,
+                                          const std::vector<ScanSource>& scans,
+                                          const query::Sources& sources,
+                                          const query::RunContext& context) {
+  ExpandedStatement out;
+  out.scans = scans;
+  std::vector<std::optional<std::string>> expanded(scans.size());
+  bool any = false;
+  for (size_t n = 0; n < scans.size(); ++n) {
+    KDB_ASSIGN_OR_RETURN(expanded[n], Expand(n, sources, context, &out));
+    any = any || expanded[n].has_value();
+  }
+  if (!any) {
+    out.sql = sql;
+    return out;
+  }
+  // Texts and names of clients stand in quotes.
+  char quote = '\0';
+  for (size_t i = 0; i < sql.size(); ++i) {
+    if (quote == '\0' && std::string_view(sql).substr(i).starts_with(kScanCall)) {
+      size_t n = 0;
+      const char* const digits = sql.data() + i + kScanCall.size();
+      const char* const end = std::from_chars(digits, sql.data() + sql.size(), n).ptr;
+      if (n < expanded.size() && expanded[n]) {
+        out.sql += *expanded[n];
+        i = static_cast<size_t>(end - sql.data());  // the closing parenthesis
+        continue;
+      }
+    }
+    const char c = sql[i];
+    if (quote == '\0' && (c == '\'' || c == '"')) {
+      quote = c;
+    } else if (c == quote) {
+      quote = '\0';
+    }
+    out.sql.push_back(c);
+  }
+  return out;
+}
+
+}  // namespace kalamdb::analytics

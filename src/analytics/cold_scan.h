@@ -1,0 +1,32 @@
+// Tables of which some rows are in segments, for DuckDB: it reads the files itself, and kdb_scan
+// gives it the rows that the store still has.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "analytics/statement.h"
+#include "cold/storages.h"
+#include "query/context.h"
+
+namespace kalamdb::analytics {
+
+// A statement as one run executes it.
+struct ExpandedStatement {
+  std::string sql;
+  std::vector<ScanSource> scans;
+  std::vector<cold::LocalFile> files;  // that it reads
+};
+
+// Whether some rows of the table are in segments, whoever owns them.
+Result<bool> HasSegments(const storage::HotStore& store, const catalog::TableInfo& table);
+
+// Puts what reads both tiers in the place of kdb_scan(n) where this run sees rows in segments.
+// kRetry: the statement was written when there were none.
+Result<ExpandedStatement> ExpandColdScans(const std::string& sql,
+                                          const std::vector<ScanSource>& scans,
+                                          const query::Sources& sources,
+                                          const query::RunContext& context);
+
+}  // namespace kalamdb::analytics

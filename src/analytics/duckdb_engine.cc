@@ -1,0 +1,99 @@
+// Loading, opening and letting go of DuckDB.
+#include "analytics/duckdb_engine.h"
+
+#include <utility>
+
+#include "analytics/plan.h"
+#include "analytics/sql_writer.h"
+#include "base/process_memory.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+// What its allocator may keep between runs.
+constexpr size_t kMemoryKept = 32 << 20;
+
+}  // namespace
+
+DuckDbEngine::DuckDbEngine(const query::Sources& sources, AnalyticsOptions options)
+    : impl_(std::make_unique<Impl>(sources, std::move(options))) {}
+
+DuckDbEngine::~DuckDbEngine() = default;
+
+Result<query::SelectPlanPtr> DuckDbEngine::Plan(const sql::Select& select,
+                                                const query::Sources& sources,
+                                                const query::PlanOptions& options) {
+  KDB_ASSIGN_OR_RETURN(AnalyticalStatement statement, SqlWriter(sources, options).Write(select));
+  return query::SelectPlanPtr(
+      std::make_shared<AnalyticalPlan>(impl_.get(), std::move(statement), options));
+}
+
+bool DuckDbEngine::loaded() const {
+  std::lock_guard lock(impl_->mutex);
+  return impl_->database != nullptr;
+}
+
+size_t DuckDbEngine::memory_bytes() const {
+  const std::lock_guard lock(impl_->mutex);
+  const DuckDbMemory* const memory = impl_->library ? impl_->library->memory() : nullptr;
+  return memory == nullptr ? 0 : memory->held();
+}
+
+int64_t DuckDbEngine::ReleaseIfIdle(int64_t monotonic_micros) {
+  const int64_t patience = impl_->options.idle_seconds * 1'000'000;
+  std::lock_guard lock(impl_->mutex);
+  if (impl_->database == nullptr) return 0;
+  if (impl_->active > 0) return std::max<int64_t>(patience, 1);
+  if (std::exchange(impl_->used, false)) impl_->idle_since_micros = monotonic_micros;
+  const int64_t left = impl_->idle_since_micros + patience - monotonic_micros;
+  if (left > 0) return left;
+  impl_->database.reset();
+  if (impl_->library->memory() != nullptr) impl_->library->memory()->ReturnFree();
+  ReturnFreeHeap();
+  impl_->library->ReleasePages();
+  return 0;
+}
+
+Result<std::shared_ptr<DuckDbDatabase>> DuckDbEngine::Impl::Acquire() {
+  std::lock_guard lock(mutex);
+  if (library == nullptr) {
+    KDB_ASSIGN_OR_RETURN(library, DuckDbLibrary::Load(options.library_path));
+  }
+  if (database == nullptr) {
+    DuckDbSettings settings;
+    settings.memory_limit_bytes = options.memory_limit_bytes / 8 * 7;
+    if (library->memory() != nullptr) {
+      library->memory()->SetLimit(options.memory_limit_bytes + options.beside_limit_bytes);
+    }
+    watch.LimitMemory(library->memory(),
+                      // Plans, and values between DuckDB and us, are in our heap.
+                      options.memory_limit_bytes + options.beside_limit_bytes / 4 * 5,
+                      options.memory_elsewhere);
+    settings.temp_directory = options.temp_directory;
+    settings.threads = options.threads;
+    settings.directories = options.directories;
+    KDB_ASSIGN_OR_RETURN(std::unique_ptr<DuckDbDatabase> opened,
+                         DuckDbDatabase::Open(library->api(), settings, sources.ids));
+    database = std::move(opened);
+  }
+  ++active;
+  used = true;
+  return database;
+}
+
+void DuckDbEngine::Impl::Release(std::shared_ptr<DuckDbDatabase> released, bool broken) {
+  std::lock_guard lock(mutex);
+  --active;
+  used = true;
+  // Runs that still use a broken database keep it until they end.
+  if (broken && database == released) database.reset();
+  released.reset();
+  const DuckDbMemory* memory = library->memory();
+  if (active > 0) return;
+  const size_t held = memory == nullptr ? 0 : memory->held();
+  if (held > kMemoryKept) memory->ReturnFree();
+  // Plans and states of aggregates are on the heap.
+  if (ReadAnonymousBytes() > held + kMemoryKept) ReturnFreeHeap();
+}
+
+}  // namespace kalamdb::analytics

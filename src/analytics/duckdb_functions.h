@@ -1,0 +1,76 @@
+// Scalar functions of ours inside DuckDB: generated ids, and whatever has to mean exactly what the
+// row engine means, by running the row engine's own expressions over DuckDB's vectors. Internal to
+// the analytical engine.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "types/data_type.h"
+
+namespace kalamdb::analytics {
+
+inline constexpr std::string_view kSnowflakeIdFunction = "kdb_snowflake_id";
+inline constexpr std::string_view kUuidV7Function = "kdb_uuid_v7";
+inline constexpr std::string_view kUlidFunction = "kdb_ulid";
+// kdb_nonzero(x): x, or the error "division by zero".
+inline constexpr std::string_view kNonZeroFunction = "kdb_nonzero";
+// + - * / of two FLOATs or two DOUBLEs, with the errors of leaving the range.
+inline constexpr std::string_view kAddFunction = "kdb_add";
+inline constexpr std::string_view kSubtractFunction = "kdb_subtract";
+inline constexpr std::string_view kMultiplyFunction = "kdb_multiply";
+inline constexpr std::string_view kDivideFunction = "kdb_divide";
+// INTERVAL * DOUBLE, INTERVAL / DOUBLE, TIMESTAMP + INTERVAL, TIMESTAMP - INTERVAL, and the latter
+// two of a DATE, which is no moment that could be out of range when the interval is NULL.
+inline constexpr std::string_view kMultiplyIntervalFunction = "kdb_multiply_interval";
+inline constexpr std::string_view kDivideIntervalFunction = "kdb_divide_interval";
+inline constexpr std::string_view kLaterFunction = "kdb_later";
+inline constexpr std::string_view kEarlierFunction = "kdb_earlier";
+inline constexpr std::string_view kLaterThanDateFunction = "kdb_later_than_date";
+inline constexpr std::string_view kEarlierThanDateFunction = "kdb_earlier_than_date";
+// kdb_average(sum of decimals, count): the quotient as text with kAverageDigits more digits,
+// rounded half away from zero.
+inline constexpr std::string_view kAverageFunction = "kdb_average";
+inline constexpr int kAverageDigits = 4;
+
+// kdb_bounded(text): the text, or an error where the texts of a vector are together more than
+// DuckDB's own functions look through in half a second.
+inline constexpr std::string_view kBoundedFunction = "kdb_bounded";
+inline constexpr std::string_view kBoundedBytesFunction = "kdb_bounded_bytes";  // of BLOBs
+// kdb_late(text): the same, and never before a statement runs. DuckDB computes what is constant
+// when it plans, where an array takes a hundred bytes for an element and nothing limits them.
+inline constexpr std::string_view kLateFunction = "kdb_late";
+// kdb_few(array, weight): true, or an error where the arrays of a vector have too many elements for
+// a function that needs `weight` times 4 nanoseconds for each.
+inline constexpr std::string_view kFewFunction = "kdb_few";
+
+// kdb_keep(weight): true for each row whose value an aggregate keeps, in so many places; an error
+// when they are too many for one run.
+inline constexpr std::string_view kKeepFunction = "kdb_keep";
+
+// An argument of a function of ours that takes anything: DuckDB gives a bare parameter ($1) there
+// no type at all, and ends its database when it has to keep such a value. It is a text.
+std::string ForAnything(std::string_view sql);
+
+// Behind this in the name of an evaluated call stands a digit for each argument: its TypeMark.
+inline constexpr char kMarksFollow = ';';
+
+// SQL that does what expr::MakeCall(name, args) does; `name` is one that the table of functions or
+// the operators have, `type` what it returns. DECIMAL comes as text with a cast around it.
+// `json_args`: positions of arguments that are JSON, which DuckDB takes for text. `constant_args`:
+// positions of those that are the same for all rows and hold no subquery.
+std::string EvaluatedCall(std::string_view name, const std::vector<std::string>& args,
+                          const DataType& type, const std::vector<size_t>& json_args = {},
+                          const std::vector<size_t>& constant_args = {});
+
+// The function that does what expr::MakeCast to a type without parameters does; null for other
+// types.
+struct EvaluatedCast {
+  TypeKind to;
+  bool try_cast;
+  const char* function;
+};
+const EvaluatedCast* FindEvaluatedCast(TypeKind to, bool try_cast);
+
+}  // namespace kalamdb::analytics

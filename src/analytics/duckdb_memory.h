@@ -1,0 +1,43 @@
+// The bound on DuckDB's memory that holds whatever it does.
+//
+// DuckDB's own limit counts the blocks of its buffers, not the texts and lists in its vectors. Its
+// allocator (jemalloc) takes both from the system in extents, and asks hooks of ours for each: past
+// the limit there is none, and the statement that asked fails with DuckDB's error of too little
+// memory. Internal to the analytical engine.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+
+namespace kalamdb::analytics {
+
+class DuckDbMemory {
+ public:
+  // `library`: what dlopen gave. Once a process, before DuckDB allocates much; the result is never
+  // destroyed, as the library is never closed. Null when its allocator takes no hooks.
+  static DuckDbMemory* Install(void* library);
+
+  // Holds for all databases of the process.
+  void SetLimit(size_t bytes) { limit_.store(bytes, std::memory_order_relaxed); }
+  [[nodiscard]] size_t limit() const { return limit_.load(std::memory_order_relaxed); }
+  // Bytes that the allocator holds, free ones that it keeps for a while included.
+  [[nodiscard]] size_t held() const { return held_.load(std::memory_order_relaxed); }
+  // Gives the free ones back to the system. Thread-safe.
+  void ReturnFree() const;
+
+ private:
+  friend struct ExtentHooks;
+  DuckDbMemory() = default;
+
+  // Counts `bytes` more; false, and nothing counted, when they are too many.
+  bool Take(size_t bytes);
+  void Return(size_t bytes);
+
+  using Control = int (*)(const char*, void*, size_t*, void*, size_t);  // mallctl
+  Control control_ = nullptr;
+  const void* hooks_ = nullptr;  // the allocator calls them for as long as the process lives
+  std::atomic<size_t> limit_{SIZE_MAX};
+  std::atomic<size_t> held_{0};
+};
+
+}  // namespace kalamdb::analytics

@@ -1,0 +1,37 @@
+// EXPLAIN of an analytical plan: how our tables are read, then what DuckDB makes of the rest.
+#include "analytics/plan.h"
+#include "query/explanation.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+// DuckDB answers EXPLAIN with rows of a kind and a text.
+class PlanTexts final : public query::ResultSink {
+ public:
+  Status Begin(const std::vector<query::ResultColumn>&) override { return {}; }
+  Status Row(std::span<const Datum> cells) override {
+    text += cells[1].text();
+    return {};
+  }
+  std::string text;
+};
+
+}  // namespace
+
+Status AnalyticalPlan::Explain(query::Explanation* out) const {
+  out->Step("Analytical engine");
+  for (const ScanSource& scan : statement_.scans) {
+    KDB_RETURN_IF_ERROR(out->Table(scan.lookup, scan.spec));
+  }
+  AnalyticalStatement question = statement_;
+  question.sql = (out->analyze ? "EXPLAIN ANALYZE " : "EXPLAIN ") + statement_.sql;
+  question.columns.assign(2, {});
+  PlanTexts answer;
+  KDB_RETURN_IF_ERROR(AnalyticalPlan(engine_, std::move(question), query::PlanOptions())
+                          .Run(out->context(), answer, nullptr));
+  out->ran = out->analyze;
+  out->AddPart("duckdb_plan", std::move(answer.text));
+  return {};
+}
+
+}  // namespace kalamdb::analytics

@@ -1,0 +1,162 @@
+#include "analytics/parquet_files.h"
+
+#include <utility>
+#include <vector>
+
+#include "analytics/duckdb_vector.h"
+#include "analytics/plan.h"
+#include "analytics/scope.h"
+#include "analytics/sql_writer.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+// Beyond so many rows those between the first and the last are read as well, and left out here.
+constexpr size_t kMaxListedRows = 32;
+
+// Calls `visit` with the readers of each chunk's columns and its number of rows.
+template <typename Visit>
+Status ForEachChunk(const DuckDbApi& api, duckdb_result* result, const Visit& visit) {
+  std::vector<VectorType> types;
+  for (idx_t i = 0; i < api.column_count(result); ++i) {
+    DuckDbType type(api.destroy_logical_type, api.column_logical_type(result, i));
+    KDB_ASSIGN_OR_RETURN(VectorType described, DescribeType(api, type.get()));
+    types.push_back(std::move(described));
+  }
+  while (true) {
+    DuckDbHandle<duckdb_data_chunk> chunk(api.destroy_data_chunk, api.fetch_chunk(*result));
+    if (chunk.get() == nullptr) return {};
+    std::vector<VectorReader> readers;
+    readers.reserve(types.size());
+    for (size_t i = 0; i < types.size(); ++i) {
+      readers.emplace_back(api, types[i], api.data_chunk_get_vector(chunk.get(), i));
+    }
+    KDB_RETURN_IF_ERROR(visit(readers, api.data_chunk_get_size(chunk.get())));
+  }
+}
+
+// Rows of one group are in memory together until they are written.
+constexpr int kRowsOfGroup = 32768;
+
+std::string CopyStatement(const Schema& schema, const std::string& path, int rows_of_group) {
+  std::string columns, ids;
+  bool floating = false;
+  for (const uint16_t ordinal : schema.stored()) {
+    const Column& column = schema.column(ordinal);
+    floating = floating || IsFloating(column.type.kind);
+    const std::string name = QuoteIdentifier(column.name);
+    // Of arrays of a fixed size, DuckDB writes those that are null in a way that other readers
+    // refuse.
+    columns += column.type.kind == TypeKind::kEmbedding
+                   ? fmt::format("CAST({} AS FLOAT[]) AS {}, ", name, name)
+                   : name + ", ";
+    ids += fmt::format("{}{}: {}", ids.empty() ? "" : ", ", QuoteText(column.name), column.id);
+  }
+  // In DuckDB's dictionaries -0 and 0 are one.
+  return fmt::format(
+      "COPY (SELECT {}\"{}\", \"{}\" FROM kdb_scan(0)) TO {} (FORMAT parquet, COMPRESSION zstd, "
+      "COMPRESSION_LEVEL 1, ROW_GROUP_SIZE {},{} FIELD_IDS {{{}}})",
+      columns, kSeqColumn, kDeletedColumn, QuoteText(path), rows_of_group,
+      floating ? " DICTIONARY_SIZE_LIMIT 0," : "", ids);
+}
+
+std::string ReadStatement(const std::string& path, const Schema& schema,
+                          std::span<const int64_t> seqs) {
+  std::string sql = fmt::format("SELECT \"{}\"", kSeqColumn);
+  for (const uint16_t ordinal : schema.stored()) {
+    const Column& column = schema.column(ordinal);
+    const std::string name = QuoteIdentifier(column.name);
+    // A list in the file.
+    sql += column.type.kind == TypeKind::kEmbedding
+               ? fmt::format(", CAST({} AS {})", name, DuckDbTypeName(column.type))
+               : ", " + name;
+  }
+  sql += fmt::format(
+      " FROM read_parquet({}, hive_partitioning = false) WHERE \"{}\" BETWEEN {} AND {}",
+      QuoteText(path), kSeqColumn, seqs.front(), seqs.back());
+  if (seqs.size() > 2 && seqs.size() <= kMaxListedRows) {
+    sql += fmt::format(" AND \"{}\" IN ({})", kSeqColumn, fmt::join(seqs, ", "));
+  }
+  return sql;
+}
+
+}  // namespace
+
+Result<uint64_t> ParquetFiles::Write(const cold::RowsToWrite& rows, const std::string& path,
+                                     const StopToken* stop) {
+  ScanSource source;
+  source.lookup.table = rows.table;
+  query::ScanSpec& spec = source.spec;
+  spec.table = rows.table;
+  spec.by_seq = true;
+  spec.path.kind = query::AccessPath::Kind::kSeqRange;
+  const DataType seq_type = DataType::Of(TypeKind::kBigInt);
+  spec.path.lower = expr::MakeConstant(Value(Datum::BigInt(rows.after)), seq_type);
+  spec.path.lower_inclusive = false;
+  spec.path.upper = expr::MakeConstant(Value(Datum::BigInt(rows.until)), seq_type);
+
+  query::RunContext context;
+  context.user = rows.owner;
+  context.role = Role::kSystem;
+  context.view = storage::ReadView(sources_->store, rows.snapshot);
+  context.stop = stop;
+  uint64_t written = 0;
+  const auto count = [&](const DuckDbApi& api, duckdb_result* result) {
+    return ForEachChunk(
+        api, result, [&](const std::vector<VectorReader>& columns, idx_t n) -> Status {
+          Arena arena;
+          for (idx_t i = 0; i < n; ++i) {
+            KDB_ASSIGN_OR_RETURN(const Datum rows_of_file, columns[0].Read(i, &arena));
+            written += static_cast<uint64_t>(rows_of_file.i);
+          }
+          return {};
+        });
+  };
+  std::vector<ScanSource> scans;
+  scans.push_back(std::move(source));
+  for (int rows_of_group = kRowsOfGroup;; rows_of_group /= 8) {
+    const Status copied = engine_->impl_->Run(
+        CopyStatement(*rows.table->schema, path, rows_of_group), scans, context, nullptr, count);
+    if (copied.ok()) return written;
+    if (copied.code() != ErrorCode::kLimit || rows_of_group == 1) return copied;
+    written = 0;  // large rows: fewer at a time
+  }
+}
+
+Status ParquetFiles::Read(const std::string& path, const Schema& schema,
+                          std::span<const int64_t> seqs, const StopToken* stop,
+                          const RowVisitor& visit) {
+  if (seqs.empty()) return {};
+  query::RunContext context;
+  context.stop = stop;
+  std::vector<Datum> slots(schema.stored().size());
+  size_t next = 0;  // of `seqs`
+  Status failed;    // of `visit`
+  const auto take = [&](const DuckDbApi& api, duckdb_result* result) {
+    Arena arena;
+    return ForEachChunk(api, result,
+                        [&](const std::vector<VectorReader>& columns, idx_t n) -> Status {
+                          for (idx_t i = 0; i < n && next < seqs.size(); ++i) {
+                            KDB_ASSIGN_OR_RETURN(const Datum seq, columns[0].Read(i, &arena));
+                            while (next < seqs.size() && seqs[next] < seq.i) ++next;
+                            if (next == seqs.size() || seqs[next] != seq.i) continue;
+                            for (size_t slot = 0; slot < slots.size(); ++slot) {
+                              KDB_ASSIGN_OR_RETURN(slots[slot], columns[slot + 1].Read(i, &arena));
+                              slots[slot].kind = schema.column(schema.stored()[slot]).type.kind;
+                            }
+                            failed = visit(next++, slots);
+                            KDB_RETURN_IF_ERROR(failed);
+                            arena.Reset();
+                          }
+                          return {};
+                        });
+  };
+  Status read = engine_->impl_->Run(ReadStatement(path, schema, seqs), {}, context, nullptr, take);
+  if (read.ok() || !failed.ok() || read.code() == ErrorCode::kTimeout ||
+      read.code() == ErrorCode::kUnavailable || read.code() == ErrorCode::kLimit) {
+    return read;
+  }
+  return StorageError(fmt::format("cannot read the segment {}: {}", path, read.message()));
+}
+
+}  // namespace kalamdb::analytics

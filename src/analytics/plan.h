@@ -1,0 +1,102 @@
+// An analytical SELECT that is ready to run, and the DuckDB that runs it. Internal to the
+// analytical engine.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "analytics/duckdb_database.h"
+#include "analytics/duckdb_engine.h"
+#include "analytics/run_watch.h"
+#include "analytics/statement.h"
+
+namespace kalamdb::analytics {
+
+struct DuckDbEngine::Impl {
+  Impl(const query::Sources& sources, AnalyticsOptions options)
+      : sources(sources), options(std::move(options)) {}
+
+  // DuckDB for one run, opened when it is not; Release it afterwards. Thread-safe.
+  Result<std::shared_ptr<DuckDbDatabase>> Acquire();
+  // `broken`: DuckDB refuses to go on with this database; the next run opens a new one.
+  void Release(std::shared_ptr<DuckDbDatabase> database, bool broken);
+
+  // Runs `sql`, in which kdb_scan(n) is the n-th of `scans`. `bind` gives it its values, `take` the
+  // answer, which is computed meanwhile. Without `bind` it has no values, and the answer is small
+  // and there at once.
+  using Bind = std::function<Status(const DuckDbApi& api, duckdb_prepared_statement statement)>;
+  using Take = std::function<Status(const DuckDbApi& api, duckdb_result* result)>;
+  Status Run(const std::string& sql, const std::vector<ScanSource>& scans,
+             const query::RunContext& context, const Bind& bind, const Take& take);
+
+  // DuckDB counts as busy while this lives, however the run ends.
+  class Use {
+   public:
+    Use(Impl* engine, std::shared_ptr<DuckDbDatabase> database)
+        : engine_(engine), database_(std::move(database)) {}
+    ~Use() { engine_->Release(std::move(database_), broken); }
+    Use(const Use&) = delete;
+    Use& operator=(const Use&) = delete;
+    [[nodiscard]] DuckDbDatabase& database() const { return *database_; }
+
+    bool broken = false;  // as for Release
+
+   private:
+    Impl* engine_;
+    std::shared_ptr<DuckDbDatabase> database_;
+  };
+
+  Status Execute(DuckDbDatabase& database, const std::string& sql,
+                 const std::vector<ScanSource>& scans, const query::RunContext& context,
+                 const Bind& bind, const Take& take, bool* broken);
+
+  const query::Sources sources;
+  const AnalyticsOptions options;
+  RunWatch watch;
+
+  mutable std::mutex mutex;
+  std::unique_ptr<DuckDbLibrary> library;    // stays once it is loaded
+  std::shared_ptr<DuckDbDatabase> database;  // null while it rests
+  int active = 0;                            // runs under way
+  bool used = false;                         // since the last look of ReleaseIfIdle
+  int64_t idle_since_micros = 0;
+};
+
+class AnalyticalPlan final : public query::SelectPlan {
+ public:
+  // `engine` outlives it.
+  AnalyticalPlan(DuckDbEngine::Impl* engine, AnalyticalStatement statement,
+                 const query::PlanOptions& options);
+
+  Status Run(const query::RunContext& context, query::ResultSink& sink,
+             bool* truncated) const override;
+  [[nodiscard]] const std::vector<query::ResultColumn>& columns() const override {
+    return no_columns_;
+  }
+  [[nodiscard]] std::vector<query::ResultColumn> ExpectedColumns() const override;
+  [[nodiscard]] bool analytical() const override { return true; }
+  [[nodiscard]] bool stale() const override;
+  void ForEachTable(const TableVisitor& visit) const override;
+  [[nodiscard]] size_t memory_bytes() const override;
+  Status Explain(query::Explanation* out) const override;
+
+ private:
+  Status BindValues(const DuckDbApi& api, duckdb_prepared_statement statement,
+                    const query::RunContext& context) const;
+  Status Emit(const DuckDbApi& api, duckdb_result* result, query::ResultSink& sink,
+              bool* truncated) const;
+
+  DuckDbEngine::Impl* engine_;
+  AnalyticalStatement statement_;
+  uint64_t row_limit_;                           // 0: none
+  std::vector<query::ResultColumn> no_columns_;  // types are known only to DuckDB
+};
+
+// What DuckDB reports, in the words and with the class that clients see. `broken` as for Release.
+Status TranslateError(std::string_view text, bool* broken);
+
+}  // namespace kalamdb::analytics

@@ -1,0 +1,117 @@
+// What names mean while SQL for DuckDB is written: relations, columns, common tables, from the
+// inside out. Internal to the analytical engine.
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/status.h"
+#include "types/convert.h"
+#include "types/schema.h"
+
+namespace kalamdb::analytics {
+
+// The default order of a result goes by the key of a stored table, or by `_seq` of one that has no
+// key.
+enum class OrderRole : uint8_t { kNone, kKey, kSeqWithoutKey };
+
+// How much a value of rows and arrays is made of. DuckDB writes such a type out while it plans,
+// which nothing can interrupt.
+struct ValueShape {
+  size_t parts = 1;  // together
+  int levels = 0;    // in each other
+};
+
+inline ValueShape Larger(const ValueShape& a, const ValueShape& b) {
+  return {std::max(a.parts, b.parts), std::max(a.levels, b.levels)};
+}
+
+struct ScopeColumn {
+  std::string name;  // as the client sees it
+  std::string sql;   // as DuckDB does: "t"."c" in a scope, "c" among the outputs of a query
+  std::optional<DataType> type;  // when known
+  bool text_value = false;       // a text literal or parameter: takes the type of what it meets
+  bool primary_key = false;
+  bool not_null = false;
+  bool masked = false;  // comes from a column with credentials, whatever was done to it
+  OrderRole order = OrderRole::kNone;
+  int scan = -1;  // a plain column of that scan
+  // _seq or _deleted of a stored table, which differ between rows that are otherwise the same.
+  bool system = false;
+  ValueShape shape;
+};
+
+// One item of FROM.
+struct Relation {
+  std::string ns, table;  // of a stored or virtual table
+  std::string alias;      // what qualifies its columns: the alias, else the table's name
+  bool aliased = false;
+  bool renamed = false;   // its columns go by other names than the schema's
+  bool nullable = false;  // on the optional side of an outer join
+  int scan = -1;
+  std::vector<ScopeColumn> columns;
+};
+
+// How many tables a query reads. DuckDB may write a WITH query out wherever it is named, and orders
+// all joins that stand beside each other at once.
+struct TableCount {
+  size_t all = 0;     // subqueries included
+  size_t joined = 0;  // beside each other
+
+  void Add(const TableCount& more) {
+    all += more.all;
+    joined += more.joined;
+  }
+};
+
+struct CommonTableInfo {
+  std::string sql;                   // its quoted name
+  std::vector<ScopeColumn> columns;  // sql: the quoted name alone
+  TableCount tables;                 // each time it is named
+};
+
+// What is true for one SELECT and everything of its level.
+struct LevelState {
+  bool in_where = false;          // WHERE or ON: `_deleted` named here shows deleted rows
+  bool in_select_list = false;    // set-returning functions are allowed
+  bool aggregates = false;        // one was seen outside a window
+  bool declared_columns = false;  // * leaves out what the server adds to each row
+  size_t window_uses = 0;         // of those that have a name
+  // ORDER BY and HAVING may name an output: expression texts by output name.
+  const std::vector<ScopeColumn>* outputs = nullptr;
+};
+
+struct Scope {
+  const Scope* parent = nullptr;
+  LevelState* level = nullptr;
+  std::vector<Relation*> relations;
+  std::vector<ScopeColumn> star;  // what * gives, in order; USING columns once
+  // Shared: a scope is copied for each join.
+  std::map<std::string, std::shared_ptr<const CommonTableInfo>, std::less<>> common_tables;
+
+  [[nodiscard]] const CommonTableInfo* FindCommonTable(std::string_view name) const;
+};
+
+struct ResolvedColumn {
+  ScopeColumn column;
+  bool local = false;  // of this scope, not of an outer query
+};
+// path: 1..4 names. Errors: kColumnNotFound `No field named x. Valid fields are t.a, t.b.`;
+// kInvalidSql when ambiguous.
+Result<ResolvedColumn> ResolveColumn(const Scope& scope, const std::vector<std::string>& path);
+// The relation that `t.*`, `ns.t.*` mean; kColumnNotFound-like error when there is none.
+Result<const Relation*> ResolveRelation(const Scope& scope, const std::vector<std::string>& path);
+
+// Aliases keep their case, references are lower case.
+bool SameName(std::string_view name, std::string_view reference);
+
+std::string QuoteIdentifier(std::string_view name);
+// What DuckDB calls a column that the client named: # is for relations.
+std::string ColumnName(std::string name);
+
+}  // namespace kalamdb::analytics

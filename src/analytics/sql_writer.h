@@ -1,0 +1,344 @@
+// Writes the SQL of an analytical statement from our syntax tree. Every relation, column, function
+// and operator in the result was looked up in our own tables first; all names are quoted, all
+// values are literals written here or bound. Internal to the analytical engine.
+//
+//   write_select.cc     SELECT, VALUES, set operations, WITH, GROUP BY, ORDER BY, LIMIT
+//   write_outputs.cc    the select list
+//   write_keys.cc       what primary keys add to GROUP BY and ORDER BY
+//   write_from.cc       FROM: tables, joins, derived tables
+//   write_condition.cc  WHERE and ON, AND and OR: what guards what, what a scan decides
+//   write_expr.cc       columns, literals, operators, CASE
+//   write_subquery.cc   subqueries in expressions
+//   write_cast.cc       types: casts, operands that take the type of what they meet
+//   write_call.cc       functions
+//   write_aggregate.cc  aggregates and windows
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "analytics/scope.h"
+#include "analytics/statement.h"
+#include "expr/expr.h"
+#include "expr/functions.h"
+#include "query/select.h"
+#include "query/view.h"
+#include "sql/ast.h"
+
+namespace kalamdb::analytics {
+
+// An operand up to this long may be written several times; a longer one goes through a function, so
+// that nesting does not multiply.
+inline constexpr size_t kMaxRepeatedBytes = 256;
+// Of one expression.
+inline constexpr size_t kMaxExpressionBytes = 8 << 20;
+
+// Bounds of what DuckDB is given to plan: it cannot be interrupted meanwhile. Measured, each for
+// itself: within them it plans for a second at most and takes less than 100 MB.
+inline constexpr size_t kMaxFromColumns = 10000;  // of all tables of one FROM
+// Beside each other in one FROM: the time to order joins grows with the fourth power.
+inline constexpr size_t kMaxJoinedTables = 48;
+inline constexpr size_t kMaxTables = 200;  // all together; a WITH query counts wherever it is named
+// Of one expression: DuckDB's time grows with the third power.
+inline constexpr int kMaxExpressionDepth = 160;
+// Of subqueries in expressions: beside an aggregate DuckDB binds each of them twice.
+inline constexpr int kMaxSubqueryDepth = 12;
+inline constexpr size_t kMaxOperations = 5000;     // operators, calls and queries
+inline constexpr size_t kMaxExpressions = 50'000;  // and columns and values
+// A text that is copied counts as one expression for so many bytes.
+inline constexpr size_t kBytesPerExpression = 16;
+// Of one value; the answer shows no more levels either.
+inline constexpr size_t kMaxValueParts = 4096;
+inline constexpr int kMaxValueLevels = 64;
+
+// A written expression. Always usable as an operand: parenthesised where that could matter.
+struct Fragment {
+  std::string sql;
+  std::optional<DataType> type;  // when known
+  bool text_value = false;       // a text literal or parameter: takes the type of what it meets
+  bool parameter = false;        // as the request brought it
+  bool interval = false;         // known to be an INTERVAL, which is no type of ours
+  bool masked = false;
+  std::optional<ScopeColumn> column;  // a plain column
+  ValueShape shape;
+
+  [[nodiscard]] bool Is(TypeKind kind) const { return type && type->kind == kind; }
+
+  static Fragment Of(std::string sql, std::optional<DataType> type = std::nullopt) {
+    Fragment f;
+    f.sql = std::move(sql);
+    f.type = type;
+    return f;
+  }
+  static Fragment Interval(std::string sql) {
+    Fragment f = Of(std::move(sql));
+    f.interval = true;
+    return f;
+  }
+};
+
+// Whether it is the same for all rows, as far as its form shows it.
+bool IsConstant(const sql::Expr& e);
+
+// Gives names once each: who wants one that is taken gets it with a number.
+class DistinctNames {
+ public:
+  std::string Take(const std::string& wanted);
+
+ private:
+  // As DuckDB compares names, by the case of ASCII not at all; and how often each was wanted.
+  std::map<std::string, int> taken_;
+};
+
+class SqlWriter {
+ public:
+  // Both outlive it.
+  SqlWriter(const query::Sources& sources, const query::PlanOptions& options)
+      : sources_(sources), options_(options), default_ns_(options.default_ns) {}
+  SqlWriter(const SqlWriter&) = delete;
+  SqlWriter& operator=(const SqlWriter&) = delete;
+
+  // Once. Errors: kTableNotFound, kColumnNotFound, kInvalidSql, kParameterBinding, kNotImplemented.
+  Result<AnalyticalStatement> Write(const sql::Select& select);
+
+ private:
+  // A query and its outputs; the sql of a column is its quoted name.
+  struct Query {
+    std::string sql;
+    std::vector<ScopeColumn> columns;
+    TableCount tables;
+  };
+  struct FromItem {
+    std::string sql;
+    std::vector<Relation*> relations;
+    std::vector<ScopeColumn> star;
+    TableCount tables;
+  };
+  using Args = std::vector<Fragment>;
+  // What becomes of the rows of a query.
+  enum class Rows : uint8_t {
+    kResult,    // they are the answer, in the order of their keys where no other was asked for
+    kRelation,  // a table of another query
+    kValues,    // they are compared with others, or stored: * stands for the declared columns
+  };
+
+  // --- queries
+  Result<Query> WriteQuery(const sql::Select& select, const Scope* outer,
+                           Rows rows = Rows::kRelation);
+  Status WriteCommonTables(const sql::Select& select, Scope* scope, std::string* sql);
+  Result<Query> WriteRecursive(const sql::CommonTable& table, const std::string& name,
+                               Scope* scope);
+  Result<Query> WriteBody(const sql::Select& select, const Scope& outer, Rows rows);
+  Result<Query> WriteSetOperation(const sql::Select& select, const Scope& outer);
+  Status MatchSides(std::string_view word, Query* left, Query* right);
+  Result<Query> WriteValues(const sql::Select& select, const Scope& outer, Rows rows);
+  Result<Query> WriteSelect(const sql::Select& select, const Scope& outer, Rows rows);
+  // Where the row engine could run the whole SELECT by a ranking, its table is scanned so.
+  void RankScan(const sql::Select& select, const Scope& scope);
+  Status WriteItems(const sql::Select& select, Rows rows, Scope& scope,
+                    std::vector<Fragment>* items, std::vector<ScopeColumn>* columns);
+  Status ExpandStar(const sql::Expr& star, const Scope& scope, std::vector<Fragment>* items,
+                    std::vector<ScopeColumn>* columns);
+  Status WriteGroupBy(const sql::Select& select, Scope& scope, const std::vector<Fragment>& items,
+                      const std::vector<ScopeColumn>& columns, std::string* sql);
+  // Who groups by a table's primary key may name its other columns. DuckDB wants them in GROUP BY:
+  // this gives them, each behind a comma, once the whole SELECT is written.
+  std::string DependentGroups(const sql::Select& select, const Scope& scope,
+                              const std::vector<Fragment>& items) const;
+  Status WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* scope,
+                      const std::vector<ScopeColumn>& columns, std::string* sql);
+  Status WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql);
+  static void AppendDefaultOrder(const std::vector<ScopeColumn>& columns, std::string* sql);
+  static Status RenameColumns(const std::vector<std::string>& names, std::string_view relation,
+                              std::vector<ScopeColumn>* columns);
+  // Gives the outputs of a query distinct names for DuckDB.
+  static void NameOutputs(std::vector<ScopeColumn>* columns);
+
+  // --- FROM
+  Status WriteFrom(const sql::Select& select, Scope* scope, std::string* sql, TableCount* tables);
+  Result<FromItem> WriteTableRef(const sql::TableRef& table, const Scope& visible);
+  Result<FromItem> WriteTable(const sql::TableRef& table, const Scope& visible);
+  Result<FromItem> WriteDerived(const sql::TableRef& table, const Scope& visible);
+  Result<FromItem> WriteView(query::View view, const sql::TableRef& table, const Scope& visible);
+  Result<FromItem> WriteTableFunction(const sql::TableRef& table, const Scope& visible);
+  Result<FromItem> WriteJoin(const sql::TableRef& table, const Scope& visible);
+  // What was counted stays within the bounds of planning.
+  Status CheckSize() const;
+  static Status CheckFrom(const TableCount& tables, size_t columns);
+  Result<std::string> WriteUsing(const std::vector<std::string>& names, sql::JoinKind kind,
+                                 const FromItem& left, const FromItem& right,
+                                 std::vector<ScopeColumn>* star);
+  Result<FromItem> AddRelation(Relation relation, const sql::TableRef& table, std::string sql,
+                               const TableCount& tables);
+  Status AddRelations(const FromItem& item, Scope* scope);
+  // Moves what one scan can decide by itself out of `condition`, writes the rest; empty when
+  // nothing is left. `candidates`: relations whose rows may be dropped early.
+  Result<std::string> WriteCondition(const sql::Expr& condition, const Scope& scope,
+                                     const std::vector<Relation*>& candidates);
+  // Whether a condition compares columns of one table with those of another.
+  static bool JoinsTwo(const sql::Expr& conjunct, const Scope& scope);
+  // Whether `e` names columns of one relation only, whose name is kept in `relation`.
+  static bool OfOneRelation(const sql::Expr& e, const Scope& scope, std::string* relation);
+  bool PushDown(const sql::Expr& conjunct, const Scope& scope,
+                const std::vector<Relation*>& candidates);
+  // The scan whose columns are all that `expr` names; false when there are several, none, or
+  // subqueries.
+  bool SingleScan(const sql::Expr& expr, const Scope& scope, int* scan);
+  // For a relation in DuckDB's statement. It has a # in it, which no column has: DuckDB would take
+  // "a"."b" for a part of the column a before it looked for a relation around the query.
+  std::string UniqueName(std::string_view wanted);
+
+  // --- expressions
+  Result<Fragment> WriteExpr(const sql::Expr& e, const Scope& scope);
+  Result<Fragment> WriteNode(const sql::Expr& e, const Scope& scope);
+  // Of what `e` was written as, from its own and those of its operands.
+  [[nodiscard]] ValueShape ShapeOf(const sql::Expr& e, const Fragment& written) const;
+  // By which rows are grouped, ordered or told apart: nothing beside it gives it a type.
+  Result<std::string> WriteKey(const sql::Expr& e, const Scope& scope);
+  Result<Args> WriteArgs(const std::vector<sql::ExprPtr>& args, const Scope& scope);
+  Result<Fragment> WriteArray(const sql::Expr& e, const Scope& scope);
+  Result<Fragment> WriteLiteral(const sql::Expr& e);
+  Result<Fragment> WriteParam(const sql::Expr& e);
+  Result<Fragment> WriteColumn(const sql::Expr& e, const Scope& scope);
+  Result<Fragment> WriteOperator(const sql::Expr& e, const Scope& scope);
+  Result<Fragment> WriteNamedOperator(std::string_view op, const sql::Expr& e, const Scope& scope);
+  static Fragment WriteJunction(bool conjunction, const sql::Expr& e, const Args& args,
+                                const Scope& scope);
+  void WidenDecimals(std::string_view op, Args* args);
+  Result<Fragment> WriteArithmetic(std::string_view op, const sql::Expr& e, Args args);
+  Result<Fragment> WriteIntervalCast(const sql::Expr& e, const Scope& scope);
+  Result<Fragment> WriteIntervals(std::string_view op, const Args& args);
+  // + - * / of floating point numbers: what leaves the range is an error.
+  static Fragment WriteFloating(std::string_view op, const Args& args, const DataType& type);
+  // Whether one array holds all or any elements of the other.
+  static Fragment WriteOverlap(bool all, const Args& args, bool may_name);
+  // x = ANY (array), x < ALL (array)
+  static Fragment WriteAny(std::string_view comparison, const Args& args, bool may_name);
+  Result<Fragment> WriteCase(const sql::Expr& e, const Scope& scope);
+  Result<Fragment> WriteSubquery(const sql::Expr& e, const Scope& scope);
+  Result<Fragment> WriteRowQuantified(const sql::Expr& e, std::string_view op, const Query& query,
+                                      const Scope& scope);
+  Fragment Cast(const Fragment& arg, const DataType& to, bool try_cast);
+  // Brings texts, whole numbers and written decimals to the type of what they meet.
+  void Unify(const std::vector<const sql::Expr*>& asts, Args* args);
+  // Fractions beside a DECIMAL as the digits that were written.
+  void SpellDecimals(const std::vector<const sql::Expr*>& asts, Args* args);
+  // Brings the first operand and each of the others into the forms in which the row engine compares
+  // them by `op`. kInvalidSql when it does not.
+  Status Align(std::string_view op, const std::vector<const sql::Expr*>& asts, Args* args);
+  Status AlignPair(std::string_view op, const std::vector<const sql::Expr*>& asts, Args* args);
+  // The operand `i` as the row engine would see it; its type is known.
+  static expr::ExprPtr Probe(const sql::Expr& ast, const Fragment& arg, size_t i);
+  // Brings the results of CASE, COALESCE and the like to the type that they meet in, if all are
+  // known; nothing otherwise. Error: there is none.
+  Result<std::optional<DataType>> Meet(const std::vector<const sql::Expr*>& asts, Args* args);
+  // $k of a value that is known when the statement runs.
+  std::string Bind(BoundValue value);
+
+  // --- calls
+  Result<Fragment> WriteCall(const sql::Expr& e, const Scope& scope);
+  static Status CheckArguments(const sql::Expr& call, const expr::FunctionInfo& function);
+  Result<std::optional<Fragment>> WriteContextCall(const sql::Expr& e);
+  Result<Fragment> WriteScalarCall(const sql::Expr& e, const expr::FunctionInfo& function,
+                                   const Scope& scope);
+  // What the row engine's own expression computes. Its type follows from the arguments when all of
+  // theirs are known.
+  Result<Fragment> WriteEvaluated(std::string_view name, const std::vector<const sql::Expr*>& asts,
+                                  const Args& args);
+  // The type of expr::MakeCall(name, args), or why there is none; nothing when a type of theirs is
+  // not known.
+  static std::optional<Result<DataType>> RowEngineType(std::string_view name,
+                                                       const std::vector<const sql::Expr*>& asts,
+                                                       const Args& args);
+  static std::optional<Result<expr::ExprPtr>> ProbeCall(std::string_view name,
+                                                        const std::vector<const sql::Expr*>& asts,
+                                                        const Args& args);
+  // What $1, $2, ... of the spelling of a function stand for.
+  Result<std::vector<std::string>> WriteTexts(std::string_view name,
+                                              const std::vector<const sql::Expr*>& asts,
+                                              const Args& args);
+  static Result<Fragment> WriteExtremeInterval(bool greatest, const Args& args);
+  static Fragment WithType(std::string sql, const DataType& type);
+  // Whether one of the arguments occurs more than once in the spelling and is too long for that.
+  static bool Multiplies(std::string_view spelling, const Args& args);
+  // The name of an evaluated call, with what DuckDB does not know of the types of its arguments.
+  std::string WithMarks(std::string_view name, const std::vector<const sql::Expr*>& asts,
+                        const Args& args);
+  // EXTRACT and DATE_PART: of instants ours, of intervals DuckDB's.
+  Result<Fragment> WriteDatePart(const std::vector<const sql::Expr*>& asts, const Args& args);
+  // Key and value of the JSON aggregates as JSON texts, by our own TO_JSON.
+  void WriteJsonArguments(Args* args);
+  Result<Fragment> WriteAggregate(const sql::Expr& e, const expr::FunctionInfo& function,
+                                  const Scope& scope);
+  Result<std::string> WriteOver(const sql::Window& window, const Scope& scope);
+  Result<std::string> WriteWindow(const sql::Window& window, const Scope& scope);
+  Result<std::string> WriteOrderList(const std::vector<sql::OrderItem>& order, const Scope& scope);
+  Result<std::string> WriteBound(const sql::FrameBound& bound, const Scope& scope);
+
+  const query::Sources& sources_;
+  const query::PlanOptions& options_;
+  std::string default_ns_;  // of the query, or of the view, that is being written
+  int view_depth_ = 0;
+  AnalyticalStatement statement_;
+  std::deque<Relation> relations_;  // scopes point at them
+  size_t relations_named_ = 0;
+  bool negates_subquery_ = false;  // the subquery that is written next is the operand of NOT
+  size_t tables_ = 0, operations_ = 0, expressions_ = 0;  // written so far
+  bool ordered_ = false;                                  // an ORDER BY of a query was seen
+  bool tainted_ = false;                 // the expression being written uses a masked column
+  std::set<std::string> named_columns_;  // ScopeColumn::sql of those that expressions name
+  int depth_ = 0;                        // of queries and expressions together
+  int subquery_depth_ = 0;
+  // Of the operands of the expression being written.
+  struct Operands {
+    size_t parts = 0;  // together
+    ValueShape largest = {0, 0};
+  } operands_;
+  int expression_depth_ = 0;  // since the innermost query began
+};
+
+// What an expression is made of: arguments, operand, ELSE. Not what a subquery or window holds.
+std::vector<const sql::Expr*> Parts(const sql::Expr& e);
+// Whether evaluating it can be an error: only what certainly cannot is not said to.
+bool MayFail(const sql::Expr& e);
+bool HasSubquery(const sql::Expr& e);
+// DECIMAL with just the digits of "-1.50".
+DataType SpelledDecimal(std::string_view spelling);
+// "DECIMAL(10,2)", "VARCHAR", "FLOAT[3]": what DuckDB calls a type of ours.
+std::string DuckDbTypeName(const DataType& type);
+// CAST('2024-02-29' AS DATE): a value that is not null, as a text that DuckDB reads.
+std::string DuckDbConstant(const Datum& value, const DataType& type);
+// Whether parts of `e` may get names. Only functions of lists can give one, and what they evaluate
+// sees no columns of an outer query and holds no subquery.
+bool MayName(const sql::Expr& e, const Scope& scope);
+// A name for a value that is used more than once and too long to be written so often; the value
+// itself where there may be none.
+class Naming {
+ public:
+  Naming(const std::string& value, bool may_name);
+  [[nodiscard]] const std::string& name() const { return name_; }
+  // `sql`, in which the name stands for the value.
+  [[nodiscard]] std::string Wrap(std::string sql) const;
+
+ private:
+  std::string value_;  // empty: the name is the value
+  std::string name_;
+};
+// Whether the result is one of the arguments, or at least of their type.
+bool ReturnsArgument(std::string_view function);
+// The type of an array that is made of these arrays and elements.
+DataType ListType(const std::vector<Fragment>& args);
+// The type of what functions give that only DuckDB has; nothing when it depends on the arguments.
+std::optional<DataType> KnownResult(std::string_view function);
+// Besides texts that become one and NULL.
+bool AllIntervals(const std::vector<Fragment>& args);
+// Fills in the arguments of a spelling of FunctionInfo::duckdb. kInvalidSql when it names one that
+// is not there.
+Result<std::string> ExpandTemplate(std::string_view function, std::string_view spelling,
+                                   const std::vector<std::string>& args);
+
+}  // namespace kalamdb::analytics

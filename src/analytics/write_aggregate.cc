@@ -1,0 +1,313 @@
+// Calls of aggregates and window functions, and the windows.
+#include <utility>
+
+#include "analytics/duckdb_functions.h"
+#include "analytics/sql_writer.h"
+#include "query/expr_binder.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+// In arrays or tables of its own, not in those that DuckDB counts.
+bool KeepsValues(std::string_view aggregate) {
+  return aggregate == "median" || aggregate == "mode" || aggregate == "percentile_cont" ||
+         aggregate == "percentile_disc";
+}
+
+// Windows of them, and of DISTINCT ones, keep a sorted tree of all rows, built in one piece.
+constexpr int kWindowWeight = 16;
+
+bool CollectsJson(std::string_view aggregate) {
+  return aggregate == "json_agg" || aggregate == "jsonb_agg" || aggregate == "json_object_agg" ||
+         aggregate == "jsonb_object_agg";
+}
+
+// The parenthesis that closes the one at `open`.
+size_t Closing(std::string_view text, size_t open) {
+  int depth = 0;
+  bool quoted = false;
+  for (size_t i = open; i < text.size(); ++i) {
+    if (text[i] == '\'') quoted = !quoted;
+    if (quoted) continue;
+    if (text[i] == '(') ++depth;
+    if (text[i] == ')' && --depth == 0) return i;
+  }
+  return std::string_view::npos;
+}
+
+}  // namespace
+
+void SqlWriter::WriteJsonArguments(Args* args) {
+  const DataType text = DataType::Of(TypeKind::kText);
+  const auto as_json = [&](const Fragment& arg) {
+    if (arg.type && arg.type->kind != TypeKind::kList) {
+      const std::vector<size_t> json(arg.type->kind == TypeKind::kJson ? 1 : 0, 0);
+      return EvaluatedCall("to_json", {arg.sql}, text, json);
+    }
+    return fmt::format("CAST(to_json({}) AS VARCHAR)", arg.sql);
+  };
+  Fragment& value = args->back();
+  value = Fragment::Of(fmt::format("coalesce({}, 'null')", as_json(value)), text);
+  if (args->size() < 2) return;
+  Fragment& key = args->front();
+  key = Fragment::Of(fmt::format("coalesce({}, error('field name must not be null'))",
+                                 as_json(Cast(key, text, false))),
+                     text);
+}
+
+// name([DISTINCT] args [ORDER BY ...]) [WITHIN GROUP (...)] [FILTER (...)] [OVER ...]. A spelling
+// may wrap the call that takes the arguments: what modifies the aggregate stays with that one.
+Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::FunctionInfo& function,
+                                           const Scope& scope) {
+  if (function.duckdb.empty()) {
+    return NotImplemented(fmt::format("Function '{}' is not available", e.name));
+  }
+  if (function.kind == expr::FunctionKind::kWindow && e.over == nullptr) {
+    return InvalidSql(fmt::format("window function '{}' requires an OVER clause", e.name));
+  }
+  if (e.over == nullptr && scope.level != nullptr) {
+    if (scope.level->in_where) return InvalidSql("aggregate functions are not allowed in WHERE");
+    scope.level->aggregates = true;
+  }
+  KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
+  if ((e.name == "lag" || e.name == "lead") && args.size() == 3) {
+    // The default and the value have one type.
+    const std::vector<const sql::Expr*> asts{e.args[0].get(), e.args[2].get()};
+    Args results{args[0], args[2]};
+    Unify(asts, &results);
+    KDB_ASSIGN_OR_RETURN(const std::optional<DataType> common, Meet(asts, &results));
+    for (Fragment& result : results) {
+      if (common && result.type != common) result = Cast(result, *common, false);
+    }
+    args[0] = std::move(results[0]);
+    args[2] = std::move(results[1]);
+  }
+  // What steers an aggregate (a quantile) is a constant as it is written; DuckDB gives it the type
+  // it wants.
+  for (size_t i = 1; i < args.size(); ++i) {
+    std::string spelling = query::FractionSpelling(*e.args[i]);
+    if (!spelling.empty() && function.kind == expr::FunctionKind::kAggregate) {
+      args[i].sql = "(" + spelling + ")";
+    }
+  }
+  if (e.distinct && e.over != nullptr && !args.empty()) {
+    // DuckDB looks at the filter of these only when it has sorted all values.
+    args[0].sql =
+        fmt::format("(CASE WHEN {}({}) THEN {} END)", kKeepFunction, kWindowWeight, args[0].sql);
+  }
+  // How many different texts there are, their hashes tell as well, and take a part of the memory,
+  // of which DuckDB needs as much as all different values have. Two hashes: nobody makes texts that
+  // are equal in both.
+  if (e.distinct && e.over == nullptr && e.name == "count" && args.size() == 1 &&
+      (args[0].Is(TypeKind::kText) || args[0].Is(TypeKind::kBytes)) &&
+      args[0].sql.size() <= kMaxRepeatedBytes) {
+    args[0].sql = fmt::format("xor(md5_number({0}), CAST(hash({0}) AS UHUGEINT))", args[0].sql);
+  }
+  std::string filter;
+  if (e.filter != nullptr) {
+    KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*e.filter, scope));
+    filter = std::move(written.sql);
+    // DuckDB computes arguments for the rows, too, that the filter keeps out.
+    for (size_t i = 0; i < args.size(); ++i) {
+      if (!args[i].column && !IsConstant(*e.args[i])) {
+        args[i].sql = fmt::format("(CASE WHEN {} THEN {} END)", filter, args[i].sql);
+      }
+    }
+  }
+  // No delimiter is an empty one.
+  if (e.name == "string_agg" && args.size() == 2 && !args[1].text_value) {
+    args[1].sql = fmt::format("coalesce({}, '')", args[1].sql);
+  }
+  const bool json = CollectsJson(e.name);
+  if (json) WriteJsonArguments(&args);
+  std::string inside;
+  for (size_t i = 0; i < args.size(); ++i) inside += (i > 0 ? ", " : "") + args[i].sql;
+  if (e.distinct) inside = "DISTINCT " + inside;
+  std::string ordered, behind;
+  if (!e.order_by.empty()) {
+    KDB_ASSIGN_OR_RETURN(std::string order, WriteOrderList(e.order_by, scope));
+    if (e.within_group) {
+      behind += " WITHIN GROUP (" + order + ")";
+    } else {
+      ordered = " " + order;
+    }
+  }
+  inside += ordered;
+  if (KeepsValues(e.name)) {
+    filter += fmt::format("{}{}({})", filter.empty() ? "" : " AND ", kKeepFunction,
+                          e.over != nullptr ? kWindowWeight : 1);
+  }
+  if (!filter.empty()) behind += " FILTER (WHERE " + filter + ")";
+  if (e.over != nullptr) {
+    KDB_ASSIGN_OR_RETURN(std::string over, WriteOver(*e.over, scope));
+    behind += " OVER " + over;
+  }
+
+  std::optional<DataType> type;
+  if (ReturnsArgument(e.name) && !args.empty()) type = args[0].type;
+  if (json) type = DataType::Of(TypeKind::kJson);
+  if (!type) type = KnownResult(e.name);
+  if (type && type->kind == TypeKind::kList) type = ListType(args);
+  if (e.name == "count") {
+    tainted_ = false;  // how many there are tells nothing of what they hold
+    if (e.star) inside = "*";
+    return Fragment::Of("count(" + inside + ")" + behind, DataType::Of(TypeKind::kBigInt));
+  }
+  if (e.name == "sum" && args.size() == 1 && args[0].type) {
+    const DataType& arg = *args[0].type;
+    if (IsInteger(arg.kind)) type = DataType::Of(TypeKind::kBigInt);
+    if (arg.kind == TypeKind::kFloat) {
+      return Fragment::Of(fmt::format("CAST(sum({}){} AS FLOAT)", inside, behind), arg);
+    }
+    if (arg.kind == TypeKind::kDecimal && arg.precision > 0) {
+      const int grown = std::min<int>(arg.precision + 10, kMaxDecimalPrecision);
+      type = DataType::Decimal(static_cast<uint8_t>(grown), arg.scale);
+      return Fragment::Of(fmt::format("CAST(sum({}){} AS DECIMAL({},{}))", inside, behind,
+                                      type->precision, type->scale),
+                          type);
+    }
+  }
+  if (e.name == "corr" || e.name == "regr_slope" || e.name == "regr_intercept") {
+    // Where all values are the same DuckDB divides by zero, and PostgreSQL says NULL.
+    const auto varies = [&](size_t i) {
+      return fmt::format(
+          "min(CASE WHEN {1} IS NOT NULL THEN {0} END){2} < max(CASE WHEN {1} IS NOT NULL THEN {0} "
+          "END){2}",
+          args[i].sql, args[1 - i].sql, behind);
+    };
+    return Fragment::Of(
+        fmt::format("(CASE WHEN {}{} THEN {}({}){} END)", varies(1),
+                    e.name == "corr" ? " AND " + varies(0) : "", function.duckdb, inside, behind),
+        DataType::Of(TypeKind::kDouble));
+  }
+  const bool spread = e.name.starts_with("stddev") || e.name.starts_with("var");
+  if (spread && args[0].type && IsFloating(args[0].type->kind)) {
+    // One NaN or infinity is an error there, or nothing.
+    const std::string_view distinct = e.distinct ? "DISTINCT " : "";
+    // A sample of one value has no spread, whatever the value is.
+    const std::string several =
+        function.duckdb.ends_with("_samp")
+            ? fmt::format(" AND count({}{}){} > 1", distinct, args[0].sql, behind)
+            : "";
+    return Fragment::Of(
+        fmt::format("(CASE WHEN bool_or(NOT isfinite({0})){1}{4} THEN CAST('NaN' AS DOUBLE) ELSE "
+                    "{2}({3}CASE WHEN isfinite({0}) THEN {0} END){1} END)",
+                    args[0].sql, behind, function.duckdb, distinct, several),
+        DataType::Of(TypeKind::kDouble));
+  }
+  if (e.name == "avg" && args.size() == 1 && args[0].type &&
+      args[0].type->kind == TypeKind::kDecimal && args[0].type->precision > 0) {
+    // DuckDB averages decimals through doubles; the exact quotient is ours.
+    const DataType& arg = *args[0].type;
+    const auto scale =
+        static_cast<uint8_t>(std::min<int>(arg.scale + kAverageDigits, kMaxDecimalPrecision));
+    const DataType result = DataType::Decimal(
+        static_cast<uint8_t>(std::min<int>(arg.precision + kAverageDigits, kMaxDecimalPrecision)),
+        scale);
+    return Fragment::Of(
+        fmt::format("CAST({0}(sum({1}){2}, count({1}){2}) AS DECIMAL({3},{4}))", kAverageFunction,
+                    inside, behind, result.precision, result.scale),
+        result);
+  }
+  const std::string_view spelling = function.duckdb;
+  const size_t first = spelling.find('$');
+  if (first == std::string_view::npos && spelling.find('(') == std::string_view::npos) {
+    Fragment call = Fragment::Of(fmt::format("{}({}){}", spelling, inside, behind), type);
+    call.interval = !args.empty() && args[0].interval &&
+                    (ReturnsArgument(e.name) || e.name == "sum" || e.name == "avg");
+    return call;
+  }
+  const size_t open = spelling.rfind('(', first);
+  const size_t close = open == std::string_view::npos ? open : Closing(spelling, open);
+  const bool one_call =
+      close != std::string_view::npos && spelling.find('$', close) == std::string_view::npos;
+  std::vector<std::string> texts;
+  for (const Fragment& arg : args) texts.push_back(arg.sql);
+  if (!one_call) {
+    if (!behind.empty() || e.distinct || !e.order_by.empty()) {
+      return NotImplemented(
+          fmt::format("'{}' does not take DISTINCT, ORDER BY, FILTER or OVER", e.name));
+    }
+    KDB_ASSIGN_OR_RETURN(std::string sql, ExpandTemplate(e.name, spelling, texts));
+    return Fragment::Of(std::move(sql), type);
+  }
+  KDB_ASSIGN_OR_RETURN(
+      std::string call_args,
+      ExpandTemplate(e.name, fmt::format("({})", spelling.substr(open + 1, close - open - 1)),
+                     texts));
+  call_args = call_args.substr(1, call_args.size() - 2);
+  if (e.distinct) call_args = "DISTINCT " + call_args;
+  call_args += ordered;
+  return Fragment::Of(fmt::format("{}{}){}{}", spelling.substr(0, open + 1), call_args, behind,
+                                  spelling.substr(close + 1)),
+                      type);
+}
+
+Result<std::string> SqlWriter::WriteOver(const sql::Window& window, const Scope& scope) {
+  const bool only_name = !window.refname.empty() && window.partition_by.empty() &&
+                         window.order_by.empty() && !window.has_frame;
+  KDB_ASSIGN_OR_RETURN(std::string body, WriteWindow(window, scope));
+  return only_name ? body : "(" + body + ")";
+}
+
+Result<std::string> SqlWriter::WriteWindow(const sql::Window& window, const Scope& scope) {
+  std::string sql;
+  const auto add = [&](std::string_view part) {
+    if (!sql.empty()) sql.push_back(' ');
+    sql += part;
+  };
+  if (!window.refname.empty()) {
+    add(QuoteIdentifier(window.refname));
+    if (scope.level != nullptr) ++scope.level->window_uses;
+  }
+  for (size_t i = 0; i < window.partition_by.size(); ++i) {
+    KDB_ASSIGN_OR_RETURN(const std::string key, WriteKey(*window.partition_by[i], scope));
+    if (i == 0) add("PARTITION BY");
+    sql += (i > 0 ? ", " : " ") + key;
+  }
+  if (!window.order_by.empty()) {
+    KDB_ASSIGN_OR_RETURN(std::string order, WriteOrderList(window.order_by, scope));
+    add(order);
+  }
+  if (!window.has_frame) return sql;
+  add(window.mode == sql::Window::Mode::kRange  ? "RANGE"
+      : window.mode == sql::Window::Mode::kRows ? "ROWS"
+                                                : "GROUPS");
+  KDB_ASSIGN_OR_RETURN(std::string start, WriteBound(window.start, scope));
+  KDB_ASSIGN_OR_RETURN(std::string end, WriteBound(window.end, scope));
+  add(fmt::format("BETWEEN {} AND {}", start, end));
+  switch (window.exclude) {
+    case sql::Window::Exclude::kNone:
+      break;
+    case sql::Window::Exclude::kCurrentRow:
+      add("EXCLUDE CURRENT ROW");
+      break;
+    case sql::Window::Exclude::kGroup:
+      add("EXCLUDE GROUP");
+      break;
+    case sql::Window::Exclude::kTies:
+      add("EXCLUDE TIES");
+      break;
+  }
+  return sql;
+}
+
+Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, const Scope& scope) {
+  using Kind = sql::FrameBound::Kind;
+  switch (bound.kind) {
+    case Kind::kUnboundedPreceding:
+      return std::string("UNBOUNDED PRECEDING");
+    case Kind::kUnboundedFollowing:
+      return std::string("UNBOUNDED FOLLOWING");
+    case Kind::kCurrentRow:
+      return std::string("CURRENT ROW");
+    case Kind::kPreceding:
+    case Kind::kFollowing:
+      break;
+  }
+  if (bound.offset == nullptr) return InvalidSql("a frame bound without its offset");
+  KDB_ASSIGN_OR_RETURN(Fragment offset, WriteExpr(*bound.offset, scope));
+  return offset.sql + (bound.kind == Kind::kPreceding ? " PRECEDING" : " FOLLOWING");
+}
+
+}  // namespace kalamdb::analytics

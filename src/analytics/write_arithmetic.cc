@@ -1,0 +1,179 @@
+// Arithmetic of numbers, dates, times and intervals, where DuckDB's differs from PostgreSQL's.
+#include <cmath>
+#include <utility>
+
+#include "analytics/duckdb_functions.h"
+#include "analytics/sql_writer.h"
+#include "query/expr_binder.h"
+#include "types/convert.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+bool KnownNumber(const Fragment& f) { return f.type && IsNumeric(f.type->kind); }
+
+bool IsZeroLiteral(const sql::Expr& e) {
+  if (e.kind != sql::ExprKind::kLiteral || e.value.null()) return false;
+  const Datum& d = e.value.datum();
+  return IsInteger(d.kind) ? d.i == 0 : IsFloating(d.kind) && d.d == 0;
+}
+bool IsMinusOne(const sql::Expr& e) {
+  return e.kind == sql::ExprKind::kLiteral && !e.value.null() && ToDouble(e.value.datum()) == -1;
+}
+bool IsNumberLiteral(const sql::Expr& e) {
+  return e.kind == sql::ExprKind::kLiteral && !e.value.null() && IsNumeric(e.value.datum().kind);
+}
+
+int Digits(const DataType& type) {
+  if (type.kind == TypeKind::kDecimal) return type.precision > 0 ? type.precision : 38;
+  return type.kind == TypeKind::kSmallInt ? 5 : type.kind == TypeKind::kInt ? 10 : 19;
+}
+
+// DuckDB knows no difference of times.
+std::string OnSomeDay(const Fragment& time) {
+  return fmt::format("(DATE '1970-01-01' + {})", time.sql);
+}
+
+}  // namespace
+
+void SqlWriter::WidenDecimals(std::string_view op, Args* args) {
+  constexpr int kNarrow = 18;
+  const DataType &a = *(*args)[0].type, &b = *(*args)[1].type;
+  if (std::max(Digits(a), Digits(b)) > kNarrow) return;
+  const int fraction = std::max(a.scale, b.scale);
+  const int whole = std::max(Digits(a) - a.scale, Digits(b) - b.scale);
+  if ((op == "*" ? Digits(a) + Digits(b) : whole + fraction + 1) <= kNarrow) return;
+  Fragment& decimal = (*args)[a.kind == TypeKind::kDecimal ? 0 : 1];
+  decimal = Cast(decimal, DataType::Decimal(kNarrow + 1, decimal.type->scale), false);
+}
+
+Result<Fragment> SqlWriter::WriteArithmetic(std::string_view op, const sql::Expr& e, Args args) {
+  std::vector<const sql::Expr*> asts{e.args[0].get(), e.args[1].get()};
+  const bool additive = op == "+" || op == "-";
+  if (!additive && op != "*" && op != "/" && op != "%" && op != "^" && op != "&" && op != "|" &&
+      op != "#" && op != "<<" && op != ">>") {
+    return InvalidSql(fmt::format("Invalid operator '{}'", op));
+  }
+  // Decimals and texts beside numbers; dates and times keep their own rules (date + 1, timestamp -
+  // timestamp).
+  if ((args[0].type && KnownNumber(args[0])) || (args[1].type && KnownNumber(args[1]))) {
+    const bool instants = (args[0].type && !KnownNumber(args[0]) && !args[0].text_value) ||
+                          (args[1].type && !KnownNumber(args[1]) && !args[1].text_value);
+    if (!instants) Unify(asts, &args);
+  }
+  std::optional<DataType> type;
+  if (KnownNumber(args[0]) && KnownNumber(args[1])) {
+    std::optional<Result<DataType>> known = RowEngineType(op, asts, args);
+    if (known && !known->ok()) return known->status();
+    if (known) type = **known;
+    // A whole number is INTEGER at least; DuckDB would let it shrink to the other side.
+    for (size_t i = 0; i < 2; ++i) {
+      if (IsNumberLiteral(*asts[i]) && args[1 - i].Is(TypeKind::kSmallInt)) {
+        args[i].sql = fmt::format("CAST({} AS {})", args[i].sql, DuckDbTypeName(*args[i].type));
+      }
+    }
+  }
+  if (args[0].interval || args[1].interval) return WriteIntervals(op, args);
+  if (op == "^" || op == "<<" || op == ">>") return WriteEvaluated(op, asts, args);
+  if (op == "-" && args[0].Is(TypeKind::kDate) && args[1].Is(TypeKind::kDate)) {
+    return Fragment::Of(fmt::format("CAST(({} - {}) AS INTEGER)", args[0].sql, args[1].sql),
+                        DataType::Of(TypeKind::kInt));
+  }
+  const auto instant = [](const Fragment& arg) {
+    return arg.type && (IsDateTimeKind(arg.type->kind) || arg.type->kind == TypeKind::kDate);
+  };
+  if (op == "-" && instant(args[0]) && instant(args[1])) {
+    return Fragment::Interval(fmt::format("({} - {})", args[0].sql, args[1].sql));
+  }
+  if (op == "-" && args[0].Is(TypeKind::kTime) && args[1].Is(TypeKind::kTime)) {
+    return Fragment::Interval(fmt::format("({} - {})", OnSomeDay(args[0]), OnSomeDay(args[1])));
+  }
+  if (op == "+" && ((args[0].Is(TypeKind::kDate) && args[1].Is(TypeKind::kTime)) ||
+                    (args[0].Is(TypeKind::kTime) && args[1].Is(TypeKind::kDate)))) {
+    type = DataType::Of(TypeKind::kTimestamp);
+  }
+  for (size_t i = 0; additive && i < 2; ++i) {
+    const Fragment& days = args[1 - i];
+    if (args[i].Is(TypeKind::kDate) && days.type && IsInteger(days.type->kind)) {
+      return WriteEvaluated(op, asts, args);
+    }
+  }
+  if (type && IsFloating(type->kind) && op != "%") return WriteFloating(op, args, *type);
+  if (type && type->kind == TypeKind::kDecimal) WidenDecimals(op, &args);
+  if (op == "#") return Fragment::Of(fmt::format("xor({}, {})", args[0].sql, args[1].sql), type);
+  // DuckDB would go through doubles.
+  if (op == "%" && type && type->kind == TypeKind::kDecimal) return WriteEvaluated(op, asts, args);
+  if (op == "%" && IsMinusOne(*asts[1])) args[1].sql = "1";  // the same, and no overflow
+  if ((op == "/" || op == "%") && (!IsNumberLiteral(*asts[1]) || IsZeroLiteral(*asts[1]))) {
+    std::string& divisor = args[1].sql;
+    const bool shorts =
+        divisor.size() <= kMaxRepeatedBytes && args[0].sql.size() <= kMaxRepeatedBytes;
+    if (!shorts && type) return WriteEvaluated(op, asts, args);
+    if (shorts) {
+      divisor = fmt::format(
+          "(CASE WHEN {0} = 0 AND {1} IS NOT NULL THEN error('division by zero') {2}ELSE {0} END)",
+          divisor, args[0].sql,
+          op == "%" ? fmt::format("WHEN {0} = -1 THEN -({0}) ", divisor) : std::string());
+    } else {
+      divisor = fmt::format("{}({})", kNonZeroFunction, divisor);
+    }
+  }
+  std::string sql = fmt::format("({} {} {})", args[0].sql, op, args[1].sql);
+  return type ? WithType(std::move(sql), *type) : Fragment::Of(std::move(sql));
+}
+
+Result<Fragment> SqlWriter::WriteIntervalCast(const sql::Expr& e, const Scope& scope) {
+  KDB_ASSIGN_OR_RETURN(Fragment value, WriteExpr(e, scope));
+  if (value.interval) return value;
+  if (value.Is(TypeKind::kTime)) {
+    return Fragment::Interval(
+        fmt::format("({} - TIMESTAMP '1970-01-01 00:00:00')", OnSomeDay(value)));
+  }
+  if (value.type && !IsTextual(value.type->kind) && !value.Is(TypeKind::kNull)) {
+    return InvalidSql(fmt::format("cannot cast type {} to interval", SqlTypeName(*value.type)));
+  }
+  return Fragment::Interval(fmt::format("CAST({} AS INTERVAL)", value.sql));
+}
+
+Result<Fragment> SqlWriter::WriteIntervals(std::string_view op, const Args& args) {
+  const Fragment &interval = args[args[0].interval ? 0 : 1],
+                 &other = args[args[0].interval ? 1 : 0];
+  if (op == "*" || (op == "/" && args[0].interval)) {
+    return Fragment::Interval(fmt::format(
+        "{}({}, CAST({} AS DOUBLE))",
+        op == "*" ? kMultiplyIntervalFunction : kDivideIntervalFunction, interval.sql, other.sql));
+  }
+  const bool moment =
+      other.type && (IsDateTimeKind(other.type->kind) || other.type->kind == TypeKind::kDate);
+  if (moment && (op == "+" || (op == "-" && args[1].interval))) {
+    // A moment that is moved stays what it is; a date becomes a moment.
+    if (other.Is(TypeKind::kDate)) {
+      return Fragment::Of(
+          fmt::format("{}({}, {})", op == "+" ? kLaterThanDateFunction : kEarlierThanDateFunction,
+                      other.sql, interval.sql),
+          DataType::Of(TypeKind::kTimestamp));
+    }
+    return Fragment::Of(
+        fmt::format("{}(CAST({} AS TIMESTAMP), {})", op == "+" ? kLaterFunction : kEarlierFunction,
+                    other.sql, interval.sql),
+        other.type);
+  }
+  std::string sql = fmt::format("({} {} {})", args[0].sql, op, args[1].sql);
+  if (other.interval || other.text_value) return Fragment::Interval(std::move(sql));
+  return Fragment::Of(std::move(sql), other.type);
+}
+
+Fragment SqlWriter::WriteFloating(std::string_view op, const Args& args, const DataType& type) {
+  const std::string_view function = op == "+"   ? kAddFunction
+                                    : op == "-" ? kSubtractFunction
+                                    : op == "*" ? kMultiplyFunction
+                                                : kDivideFunction;
+  const auto operand = [&](const Fragment& arg) {
+    if (arg.type && arg.type->kind == type.kind) return arg.sql;
+    return fmt::format("CAST({} AS {})", arg.sql, DuckDbTypeName(type));
+  };
+  return Fragment::Of(fmt::format("{}({}, {})", function, operand(args[0]), operand(args[1])),
+                      type);
+}
+
+}  // namespace kalamdb::analytics

@@ -1,0 +1,499 @@
+// Calls of scalar functions, each by the spelling that the table of functions gives it.
+#include <utility>
+
+#include "analytics/duckdb_functions.h"
+#include "analytics/sql_writer.h"
+#include "base/ascii.h"
+#include "expr/user_functions.h"
+#include "query/expr_binder.h"
+#include "types/convert.h"
+#include "types/type_marks.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+Status WrongArguments(const sql::Expr& e) {
+  return InvalidSql(fmt::format("wrong number of arguments for '{}': {}", e.name, e.args.size()));
+}
+
+bool BringsToOneType(std::string_view name) {
+  return name == "coalesce" || name == "nullif" || name == "nvl" || name == "greatest" ||
+         name == "least";
+}
+
+// The type of an evaluated call when the types of its arguments are not known and could matter:
+// functions of numbers are then functions of DOUBLE.
+DataType UsualType(std::string_view name) {
+  if (const std::optional<DataType> type = expr::FixedResult(name)) return *type;
+  if (name.ends_with(" any")) return DataType::Of(TypeKind::kBoolean);
+  static constexpr std::pair<std::string_view, TypeKind> kTypes[] = {
+      {"?", TypeKind::kBoolean},
+      {"=", TypeKind::kBoolean},
+      {"<>", TypeKind::kBoolean},
+      {"<", TypeKind::kBoolean},
+      {"<=", TypeKind::kBoolean},
+      {">", TypeKind::kBoolean},
+      {">=", TypeKind::kBoolean},
+      {"in", TypeKind::kBoolean},
+      {"between", TypeKind::kBoolean},
+      {"is distinct from", TypeKind::kBoolean},
+      {"@>", TypeKind::kBoolean},
+      {"is not distinct from", TypeKind::kBoolean},
+      {"like", TypeKind::kBoolean},
+      {"ilike", TypeKind::kBoolean},
+      {"~", TypeKind::kBoolean},
+      {"similar to", TypeKind::kBoolean},
+      {"~*", TypeKind::kBoolean},
+      {"!~", TypeKind::kBoolean},
+      {"!~*", TypeKind::kBoolean},
+      {"regexp_like", TypeKind::kBoolean},
+      {"<<", TypeKind::kBigInt},
+      {">>", TypeKind::kBigInt},
+      {"gcd", TypeKind::kBigInt},
+      {"lcm", TypeKind::kBigInt},
+      {"^", TypeKind::kDouble},
+      {"regexp_count", TypeKind::kInt},
+      {"regexp_instr", TypeKind::kInt},
+      {"timezone", TypeKind::kTimestamp},
+      {"div", TypeKind::kDouble},
+      {"round", TypeKind::kDouble},
+      {"trunc", TypeKind::kDouble},
+      {"cosine_distance", TypeKind::kFloat},
+      {"dot_distance", TypeKind::kFloat},
+      {"l2_distance", TypeKind::kFloat},
+      {"date_trunc", TypeKind::kTimestamp}};
+  for (const auto& [known, kind] : kTypes) {
+    if (known == name) return DataType::Of(kind);
+  }
+  return DataType::Of(TypeKind::kText);
+}
+
+}  // namespace
+
+bool IsConstant(const sql::Expr& e) {
+  if (e.kind == sql::ExprKind::kLiteral || e.kind == sql::ExprKind::kParam) return true;
+  return (e.kind == sql::ExprKind::kCast || e.kind == sql::ExprKind::kOperator) &&
+         std::all_of(e.args.begin(), e.args.end(),
+                     [](const sql::ExprPtr& arg) { return arg != nullptr && IsConstant(*arg); });
+}
+
+// Whether the result is one of the arguments, or at least of their type.
+bool ReturnsArgument(std::string_view name) {
+  static constexpr std::string_view kNames[] = {
+      "min",      "max",    "any_value", "first_value", "last_value", "nth_value", "lag",   "lead",
+      "coalesce", "nullif", "nvl",       "greatest",    "least",      "mode",      "first", "last"};
+  return std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
+}
+
+bool AllIntervals(const std::vector<Fragment>& args) {
+  bool any = false;
+  for (const Fragment& arg : args) {
+    if (!arg.interval && !arg.text_value && !arg.Is(TypeKind::kNull)) return false;
+    any = any || arg.interval;
+  }
+  return any;
+}
+
+DataType ListType(const std::vector<Fragment>& args) {
+  std::optional<DataType> element;
+  bool texts = false;
+  for (const Fragment& arg : args) {
+    texts = texts || arg.text_value;
+    if (arg.text_value || arg.Is(TypeKind::kNull)) continue;
+    const DataType one =
+        arg.Is(TypeKind::kList) ? arg.type->element() : arg.type.value_or(DataType());
+    if (one.kind == TypeKind::kNull || (element && *element != one))
+      return DataType::Of(TypeKind::kList);
+    element = one;
+  }
+  if (!element && texts) element = DataType::Of(TypeKind::kText);
+  return DataType::ListOf(element.value_or(DataType()));
+}
+
+std::optional<DataType> KnownResult(std::string_view name) {
+  static constexpr std::pair<std::string_view, TypeKind> kTypes[] = {
+      {"array_agg", TypeKind::kList},
+      {"array_append", TypeKind::kList},
+      {"array_cat", TypeKind::kList},
+      {"array_concat", TypeKind::kList},
+      {"array_contains", TypeKind::kBoolean},
+      {"array_distinct", TypeKind::kList},
+      {"array_has", TypeKind::kBoolean},
+      {"array_length", TypeKind::kInt},
+      {"array_position", TypeKind::kInt},
+      {"array_prepend", TypeKind::kList},
+      {"array_push_back", TypeKind::kList},
+      {"array_remove", TypeKind::kList},
+      {"array_reverse", TypeKind::kList},
+      {"array_sort", TypeKind::kList},
+      {"array_to_string", TypeKind::kText},
+      {"bool_and", TypeKind::kBoolean},
+      {"bool_or", TypeKind::kBoolean},
+      {"cardinality", TypeKind::kInt},
+      {"date_bin", TypeKind::kTimestamp},
+      {"dense_rank", TypeKind::kBigInt},
+      {"every", TypeKind::kBoolean},
+      {"make_array", TypeKind::kList},
+      {"md5", TypeKind::kText},
+      {"rank", TypeKind::kBigInt},
+      {"regexp_match", TypeKind::kList},
+      {"regexp_matches", TypeKind::kList},
+      {"regexp_split_to_array", TypeKind::kList},
+      {"regr_count", TypeKind::kBigInt},
+      {"row_number", TypeKind::kBigInt},
+      {"sha256", TypeKind::kBytes},
+      {"string_agg", TypeKind::kText},
+      {"string_to_array", TypeKind::kList}};
+  for (const auto& [known, kind] : kTypes) {
+    if (known == name) return DataType::Of(kind);
+  }
+  return std::nullopt;
+}
+
+Result<std::string> ExpandTemplate(std::string_view function, std::string_view spelling,
+                                   const std::vector<std::string>& args) {
+  std::string sql;
+  if (spelling.find('$') == std::string_view::npos &&
+      spelling.find('(') == std::string_view::npos) {
+    sql = std::string(spelling) + "(";
+    for (size_t i = 0; i < args.size(); ++i) sql += (i > 0 ? ", " : "") + args[i];
+    return sql + ")";
+  }
+  for (size_t i = 0; i < spelling.size(); ++i) {
+    if (spelling[i] != '$' || i + 1 == spelling.size()) {
+      sql.push_back(spelling[i]);
+      continue;
+    }
+    const char which = spelling[++i];
+    if (which == '*') {
+      for (size_t k = 0; k < args.size(); ++k) sql += (k > 0 ? ", " : "") + args[k];
+    } else if (which >= '1' && which <= '9') {
+      const auto k = static_cast<size_t>(which - '1');
+      if (k >= args.size()) {
+        return InvalidSql(
+            fmt::format("wrong number of arguments for '{}': {}", function, args.size()));
+      }
+      sql += sql.ends_with("kdb_few(") ? ForAnything(args[k]) : args[k];
+    } else {
+      sql.push_back('$');
+      sql.push_back(which);
+    }
+  }
+  return sql;
+}
+
+Status SqlWriter::CheckArguments(const sql::Expr& call, const expr::FunctionInfo& function) {
+  const int n = static_cast<int>(call.args.size());
+  const bool star = call.star && call.name == "count";
+  if (!star && (n < function.min_args || (function.max_args >= 0 && n > function.max_args))) {
+    return WrongArguments(call);
+  }
+  return Status::Ok();
+}
+
+Result<Fragment> SqlWriter::WriteCall(const sql::Expr& e, const Scope& scope) {
+  const expr::FunctionInfo* function = expr::FindFunction(e.name);
+  if (function == nullptr) return InvalidSql(fmt::format("Invalid function '{}'.", e.name));
+  KDB_RETURN_IF_ERROR(CheckArguments(e, *function));
+  if (e.star && e.name != "count") return InvalidSql(fmt::format("'{}' does not take *", e.name));
+  const bool aggregate = function->kind == expr::FunctionKind::kAggregate ||
+                         function->kind == expr::FunctionKind::kWindow;
+  if (aggregate) return WriteAggregate(e, *function, scope);
+  if (e.over != nullptr || e.filter != nullptr || e.distinct || e.within_group ||
+      !e.order_by.empty()) {
+    return InvalidSql(fmt::format("'{}' is not an aggregate function", e.name));
+  }
+  KDB_ASSIGN_OR_RETURN(std::optional<Fragment> context, WriteContextCall(e));
+  if (context) return std::move(*context);
+  return WriteScalarCall(e, *function, scope);
+}
+
+// What depends on the run and not on DuckDB.
+Result<std::optional<Fragment>> SqlWriter::WriteContextCall(const sql::Expr& e) {
+  if (!e.args.empty()) return std::optional<Fragment>();
+  const std::string_view name = e.name;
+  const DataType text = DataType::Of(TypeKind::kText);
+  using Kind = BoundValue::Kind;
+  const auto is = [&](std::initializer_list<std::string_view> names) {
+    return std::find(names.begin(), names.end(), name) != names.end();
+  };
+  const auto instant = [&](std::string_view type, TypeKind kind) {
+    // CAST(CAST($1 AS TIMESTAMP) AS DATE): the parameter alone has no type.
+    return std::optional(Fragment::Of(
+        fmt::format("CAST(CAST({} AS TIMESTAMP) AS {})", Bind({Kind::kNow, 0, {}}), type),
+        DataType::Of(kind)));
+  };
+  if (is({"now", "current_timestamp", "localtimestamp", "transaction_timestamp",
+          "statement_timestamp"})) {
+    std::optional<Fragment> now = instant("TIMESTAMP", TypeKind::kTimestamp);
+    now->type = expr::FixedResult(name);
+    return now;
+  }
+  if (is({"current_date", "today"})) return instant("DATE", TypeKind::kDate);
+  if (is({"current_time", "localtime"})) return instant("TIME", TypeKind::kTime);
+  if (expr::ReturnsUser(name)) {
+    return std::optional(
+        Fragment::Of(fmt::format("CAST({} AS VARCHAR)", Bind({Kind::kUser, 0, {}})), text));
+  }
+  if (is({"current_role", "kdb_current_role"})) {
+    return std::optional(
+        Fragment::Of(fmt::format("CAST({} AS VARCHAR)", Bind({Kind::kRole, 0, {}})), text));
+  }
+  const auto generated = [](std::string_view function, TypeKind kind) {
+    return std::optional(Fragment::Of(std::string(function) + "()", DataType::Of(kind)));
+  };
+  if (name == "snowflake_id") return generated(kSnowflakeIdFunction, TypeKind::kBigInt);
+  if (name == "uuid_v7") return generated(kUuidV7Function, TypeKind::kText);
+  if (name == "ulid") return generated(kUlidFunction, TypeKind::kText);
+  if (name == "current_schema")
+    return std::optional(Fragment::Of(QuoteText(options_.default_ns), text));
+  if (is({"current_database", "current_catalog"}))
+    return std::optional(Fragment::Of("'kalam'", text));
+  return std::optional<Fragment>();
+}
+
+// Both engines agree on the digits of a DECIMAL.
+Fragment SqlWriter::WithType(std::string sql, const DataType& type) {
+  if (type.kind == TypeKind::kDecimal && type.precision > 0) {
+    sql = fmt::format("CAST({} AS DECIMAL({},{}))", sql, type.precision, type.scale);
+  } else if (IsInteger(type.kind)) {
+    sql = fmt::format("CAST({} AS {})", sql, DuckDbTypeName(type));
+  } else if (IsFloating(type.kind)) {
+    sql = fmt::format("CAST({} AS {})", sql, type.kind == TypeKind::kFloat ? "FLOAT" : "DOUBLE");
+  }
+  return Fragment::Of(std::move(sql), type);
+}
+
+Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::FunctionInfo& function,
+                                            const Scope& scope) {
+  const bool series = function.kind == expr::FunctionKind::kTable;
+  if (series && (scope.level == nullptr || !scope.level->in_select_list)) {
+    return InvalidSql(fmt::format("set-returning function '{}' is not allowed here", e.name));
+  }
+  KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
+  std::vector<const sql::Expr*> asts;
+  for (const sql::ExprPtr& arg : e.args) asts.push_back(arg.get());
+  if (BringsToOneType(e.name)) Unify(asts, &args);
+  if (BringsToOneType(e.name) && e.name != "nullif")
+    KDB_RETURN_IF_ERROR(Meet(asts, &args).status());
+  std::optional<DataType> type;
+  if (ReturnsArgument(e.name) && !args.empty()) {
+    type = args[0].type;
+    for (const Fragment& arg : args) {
+      if (arg.type != type && !arg.text_value) type.reset();
+    }
+  }
+  if (e.name == "date_trunc" && !args[1].type) {
+    std::string sql = fmt::format("date_trunc({}, {})", args[0].sql, args[1].sql);
+    if (args[1].interval) return Fragment::Interval(std::move(sql));
+    return Fragment::Of("CAST(" + sql + " AS TIMESTAMP)", DataType::Of(TypeKind::kTimestamp));
+  }
+  if (e.name == "mod" && args.size() == 2) return WriteArithmetic("%", e, std::move(args));
+  if (const std::string rounded = query::RoundedSpelling(e); !rounded.empty()) {
+    args[0] = Fragment::Of("(" + rounded + ")", SpelledDecimal(rounded));
+    KDB_ASSIGN_OR_RETURN(const Fragment value, WriteEvaluated(e.name, asts, args));
+    return Cast(value, DataType::Of(TypeKind::kDouble), false);
+  }
+  if (const std::string number = e.name == "to_char" ? query::FractionSpelling(*asts[0]) : "";
+      !number.empty()) {
+    args[0] = Fragment::Of("(" + number + ")", SpelledDecimal(number));
+  }
+  if (e.name == "timezone" && !args[1].type) {
+    return InvalidSql("AT TIME ZONE needs a known type: cast the time to TIMESTAMP or TIMESTAMPTZ");
+  }
+  const bool by_pattern =
+      e.name == "substring" && args.size() == 2 && args[1].type && IsTextual(args[1].type->kind);
+  const bool of_bytes = e.name.starts_with("substr") && args[0].Is(TypeKind::kBytes);
+  if (by_pattern || of_bytes) return WriteEvaluated(e.name, asts, args);
+  if ((e.name == "to_json" || e.name == "to_jsonb") &&
+      (!args[0].type || args[0].Is(TypeKind::kList))) {
+    return Fragment::Of(fmt::format("CAST(to_json({}) AS VARCHAR)", args[0].sql),
+                        DataType::Of(TypeKind::kJson));
+  }
+  if ((e.name == "md5" || e.name == "sha256") && args[0].Is(TypeKind::kBytes)) {
+    const std::string hash = fmt::format("{}({}({}))", e.name, kBoundedBytesFunction, args[0].sql);
+    return Fragment::Of(e.name == "md5" ? hash : "unhex(" + hash + ")", KnownResult(e.name));
+  }
+  KDB_ASSIGN_OR_RETURN(std::vector<std::string> texts, WriteTexts(e.name, asts, args));
+  if (e.name == "date_part" || e.name == "extract") return WriteDatePart(asts, args);
+  if (e.name == "pg_typeof" && args[0].type && args[0].type->kind == TypeKind::kDateTime) {
+    return Fragment::Of("CAST('timestamp with time zone' AS VARCHAR)",
+                        DataType::Of(TypeKind::kText));
+  }
+  if ((e.name == "greatest" || e.name == "least") && AllIntervals(args)) {
+    return WriteExtremeInterval(e.name == "greatest", args);
+  }
+  const std::string_view spelling = expr::DuckdbSpelling(function, static_cast<int>(args.size()));
+  if (spelling.empty()) {
+    if (function.row_engine) return WriteEvaluated(e.name, asts, args);
+    return NotImplemented(fmt::format("Function '{}' is not available", e.name));
+  }
+  const bool multiplies = Multiplies(spelling, args);
+  if (function.row_engine && multiplies) return WriteEvaluated(e.name, asts, args);
+  // Of functions of arrays the array is the longest argument.
+  size_t longest = 0;
+  for (size_t i = 1; i < texts.size(); ++i) {
+    if (texts[i].size() > texts[longest].size()) longest = i;
+  }
+  std::optional<Naming> array;
+  if (multiplies) texts[longest] = array.emplace(texts[longest], MayName(e, scope)).name();
+  if (e.name == "generate_series") {
+    // Not a constant of the plan, where an array takes ten times its memory.
+    texts[0] = fmt::format("(CASE WHEN {}(0) THEN {} END)", kKeepFunction, texts[0]);
+  }
+  KDB_ASSIGN_OR_RETURN(std::string sql, ExpandTemplate(e.name, spelling, texts));
+  if (array) sql = array->Wrap(std::move(sql));
+  if (series && !spelling.starts_with("unnest")) sql = "unnest(" + sql + ")";
+  if (function.row_engine) {
+    std::optional<Result<DataType>> known = RowEngineType(e.name, asts, args);
+    if (known && known->ok()) return WithType(std::move(sql), **known);
+  }
+  if (e.name == "age" || (ReturnsArgument(e.name) && AllIntervals(args))) {
+    return Fragment::Interval(std::move(sql));
+  }
+  if (!type) type = KnownResult(e.name);
+  if (type && type->kind == TypeKind::kList) type = ListType(args);
+  return Fragment::Of(std::move(sql), type);
+}
+
+// DuckDB's GREATEST compares months, days and time of an interval one after the other; its operators
+// do as PostgreSQL does.
+Result<Fragment> SqlWriter::WriteExtremeInterval(bool greatest, const Args& args) {
+  std::string best = args[0].sql;
+  for (size_t i = 1; i < args.size(); ++i) {
+    if (best.size() > kMaxRepeatedBytes || args[i].sql.size() > kMaxRepeatedBytes) {
+      return NotImplemented("GREATEST and LEAST of many or long intervals");
+    }
+    best = fmt::format("(CASE WHEN {0} {2} {1} OR {1} IS NULL THEN {0} ELSE {1} END)", best,
+                       args[i].sql, greatest ? ">" : "<");
+  }
+  return Fragment::Interval(std::move(best));
+}
+
+Result<std::vector<std::string>> SqlWriter::WriteTexts(std::string_view name,
+                                                       const std::vector<const sql::Expr*>& asts,
+                                                       const Args& args) {
+  std::vector<std::string> texts;
+  const bool each = name == "regexp_matches", splits = name.starts_with("regexp_split_to_");
+  if (each || splits || name == "regexp_match") {
+    const std::string_view call = splits ? "regexp split"
+                                  : each ? "regexp matches"
+                                         : "regexp match";
+    KDB_ASSIGN_OR_RETURN(const Fragment parts, WriteEvaluated(call, asts, args));
+    texts.push_back(fmt::format("CAST(CAST({}({}) AS JSON) AS VARCHAR[]{})", kLateFunction,
+                                parts.sql, each ? "[]" : ""));
+    return texts;
+  }
+  for (const Fragment& arg : args) texts.push_back(arg.sql);
+  return texts;
+}
+
+bool SqlWriter::Multiplies(std::string_view spelling, const Args& args) {
+  for (size_t k = 0; k < args.size() && k < 9; ++k) {
+    if (args[k].sql.size() <= kMaxRepeatedBytes) continue;
+    const std::string placeholder = fmt::format("${}", k + 1);
+    const size_t first = spelling.find(placeholder);
+    if (first != std::string_view::npos &&
+        spelling.find(placeholder, first + 2) != std::string_view::npos) {
+      return true;
+    }
+  }
+  return false;
+}
+
+expr::ExprPtr SqlWriter::Probe(const sql::Expr& ast, const Fragment& arg, size_t i) {
+  const DataType& type = *arg.type;
+  if (type.kind == TypeKind::kList) return expr::MakeColumn(i, DataType::Of(TypeKind::kText));
+  if (ast.kind == sql::ExprKind::kLiteral && ast.value.datum().kind == type.kind) {
+    return expr::MakeConstant(ast.value, type);
+  }
+  if (ast.kind == sql::ExprKind::kParam && arg.parameter) return expr::MakeParam(i, type);
+  return expr::MakeColumn(i, type);
+}
+
+std::optional<Result<DataType>> SqlWriter::RowEngineType(std::string_view name,
+                                                         const std::vector<const sql::Expr*>& asts,
+                                                         const Args& args) {
+  const bool lists = std::any_of(args.begin(), args.end(),
+                                 [](const Fragment& arg) { return arg.Is(TypeKind::kList); });
+  if (lists && ReturnsArgument(name)) return Result<DataType>(ListType(args));
+  const std::optional<Result<expr::ExprPtr>> probe = ProbeCall(name, asts, args);
+  if (!probe) return std::nullopt;
+  if (!probe->ok()) return Result<DataType>(probe->status());
+  if ((**probe)->type().kind == TypeKind::kNull) return std::nullopt;
+  return Result<DataType>((**probe)->type());
+}
+
+std::optional<Result<expr::ExprPtr>> SqlWriter::ProbeCall(std::string_view name,
+                                                          const std::vector<const sql::Expr*>& asts,
+                                                          const Args& args) {
+  std::vector<expr::ExprPtr> probes;
+  for (size_t i = 0; i < args.size(); ++i) {
+    if (!args[i].type) return std::nullopt;
+    const DataType& type = *args[i].type;
+    Int128 unscaled = 0;
+    if (type.kind == TypeKind::kDecimal &&
+        ParseDecimal(query::FractionSpelling(*asts[i]), type.scale, &unscaled)) {
+      probes.push_back(expr::MakeConstant(Value(Datum::Decimal(unscaled, type.scale)), type));
+    } else {
+      probes.push_back(Probe(*asts[i], args[i], i));
+    }
+  }
+  return expr::MakeCall(name, std::move(probes));
+}
+
+Result<Fragment> SqlWriter::WriteEvaluated(std::string_view name,
+                                           const std::vector<const sql::Expr*>& asts,
+                                           const Args& args) {
+  DataType type = UsualType(name);
+  if (std::optional<Result<DataType>> known = RowEngineType(name, asts, args); known) {
+    if (!known->ok()) return known->status();
+    type = **known;
+  }
+  std::vector<std::string> texts;
+  std::vector<size_t> json, constants;
+  for (size_t i = 0; i < args.size(); ++i) {
+    texts.push_back(args[i].sql);
+    if (args[i].Is(TypeKind::kNull)) {  // DuckDB would hand it over as a text
+      const std::optional<Result<expr::ExprPtr>> probe = ProbeCall(name, asts, args);
+      if (probe && probe->ok() && (**probe)->args().size() == args.size()) {
+        const DataType& wanted = (**probe)->args()[i]->type();
+        texts.back() = fmt::format("CAST(NULL AS {})", DuckDbTypeName(wanted));
+      }
+    }
+    if (args[i].Is(TypeKind::kJson)) json.push_back(i);
+    if (IsConstant(*asts[i])) constants.push_back(i);
+  }
+  return Fragment::Of(EvaluatedCall(WithMarks(name, asts, args), texts, type, json, constants),
+                      type);
+}
+
+std::string SqlWriter::WithMarks(std::string_view name, const std::vector<const sql::Expr*>& asts,
+                                 const Args& args) {
+  const auto is_marked = [](const Fragment& arg) {
+    return arg.type && MarkOf(*arg.type) != TypeMark::kNone;
+  };
+  std::string marked(name);
+  if (std::ranges::none_of(args, is_marked) && !name.starts_with("ts_rank")) return marked;
+  // A text that is written becomes a document or a query by where it stands.
+  const std::optional<Result<expr::ExprPtr>> call = ProbeCall(name, asts, args);
+  const bool probed = call && call->ok() && (**call)->args().size() == args.size();
+  marked += kMarksFollow;
+  for (size_t i = 0; i < args.size(); ++i) {
+    const DataType type = probed && args[i].text_value ? (**call)->args()[i]->type()
+                                                       : args[i].type.value_or(DataType());
+    marked += static_cast<char>('0' + static_cast<int>(MarkOf(type)));
+  }
+  return marked;
+}
+
+Result<Fragment> SqlWriter::WriteDatePart(const std::vector<const sql::Expr*>& asts,
+                                          const Args& args) {
+  if (args[1].type) return WriteEvaluated("date_part", asts, args);
+  KDB_ASSIGN_OR_RETURN(std::string sql,
+                       ExpandTemplate("date_part", expr::FindFunction("date_part")->duckdb,
+                                      {ForAnything(args[0].sql), args[1].sql}));
+  return Fragment::Of(std::move(sql), DataType::Of(TypeKind::kDouble));
+}
+
+}  // namespace kalamdb::analytics

@@ -1,0 +1,237 @@
+// Types while SQL is written: casts, and bringing operands to the type of what they meet.
+#include <cfloat>
+#include <utility>
+
+#include "analytics/duckdb_functions.h"
+#include "analytics/sql_writer.h"
+#include "query/expr_binder.h"
+#include "types/convert.h"
+
+namespace kalamdb::analytics {
+
+DataType SpelledDecimal(std::string_view spelling) {
+  const size_t point = spelling.find('.');
+  const size_t fraction = point == std::string_view::npos ? 0 : spelling.size() - point - 1;
+  const auto digits =
+      std::count_if(spelling.begin(), spelling.end(), [](char c) { return c >= '0' && c <= '9'; });
+  const auto precision = std::clamp<size_t>(static_cast<size_t>(digits), 1, kMaxDecimalPrecision);
+  return DataType::Decimal(static_cast<uint8_t>(precision),
+                           static_cast<uint8_t>(std::min(fraction, precision)));
+}
+
+std::string DuckDbTypeName(const DataType& type) {
+  switch (type.kind) {
+    case TypeKind::kBoolean:
+      return "BOOLEAN";
+    case TypeKind::kSmallInt:
+      return "SMALLINT";
+    case TypeKind::kInt:
+      return "INTEGER";
+    case TypeKind::kBigInt:
+      return "BIGINT";
+    case TypeKind::kDouble:
+      return "DOUBLE";
+    case TypeKind::kFloat:
+      return "FLOAT";
+    case TypeKind::kTimestamp:
+    case TypeKind::kDateTime:
+      return "TIMESTAMP";
+    case TypeKind::kDate:
+      return "DATE";
+    case TypeKind::kTime:
+      return "TIME";
+    case TypeKind::kBytes:
+      return "BLOB";
+    case TypeKind::kUuid:
+      return "UUID";
+    case TypeKind::kDecimal:
+      return fmt::format("DECIMAL({},{})", type.precision, type.scale);
+    case TypeKind::kEmbedding:
+      return fmt::format("FLOAT[{}]", type.dimension);
+    default:
+      return "VARCHAR";
+  }
+}
+
+std::string DuckDbConstant(const Datum& value, const DataType& type) {
+  std::string text;
+  AppendText(&text, value);
+  constexpr std::string_view kEra = " BC";
+  if (!IsTextual(type.kind) && text.ends_with(kEra)) {
+    // DuckDB wants it behind the day: 0044-03-15 (BC) 10:00:00. Elsewhere it ignores it.
+    text.resize(text.size() - kEra.size());
+    text.insert(std::min(text.find(' '), text.size()), " (BC)");
+  }
+  return fmt::format("CAST({} AS {})", QuoteText(text), DuckDbTypeName(type));
+}
+
+void SqlWriter::SpellDecimals(const std::vector<const sql::Expr*>& asts, Args* args) {
+  uint8_t scale = 0;
+  bool decimals = false;
+  for (const Fragment& arg : *args) {
+    if (!arg.Is(TypeKind::kDecimal)) continue;
+    decimals = true;
+    scale = std::max(scale, arg.type->scale);
+  }
+  if (!decimals) return;
+  for (size_t i = 0; i < args->size(); ++i) {
+    Fragment& arg = (*args)[i];
+    if (std::string spelling = query::FractionSpelling(*asts[i]); !spelling.empty()) {
+      arg = Fragment::Of("(" + spelling + ")", SpelledDecimal(spelling));
+    } else if (asts[i]->kind == sql::ExprKind::kParam && arg.Is(TypeKind::kDouble)) {
+      arg = Cast(arg, DataType::Decimal(kMaxDecimalPrecision, std::max<uint8_t>(scale, 10)), false);
+    }
+  }
+}
+
+void SqlWriter::Unify(const std::vector<const sql::Expr*>& asts, Args* args) {
+  SpellDecimals(asts, args);
+  std::optional<DataType> target;  // of what is neither text nor a bare value
+  for (const Fragment& arg : *args) {
+    if (!arg.type || arg.text_value || arg.type->kind == TypeKind::kNull) continue;
+    // Instants win over numbers, which are then microseconds or days.
+    const bool instant = !IsNumeric(arg.type->kind) && !IsTextual(arg.type->kind);
+    if (!target || (instant && IsNumeric(target->kind))) target = arg.type;
+  }
+  if (!target) return;
+  const TypeKind kind = target->kind;
+  for (Fragment& arg : *args) {
+    const bool number_for_instant =
+        (IsDateTimeKind(kind) || kind == TypeKind::kDate) && arg.type && IsInteger(arg.type->kind);
+    const bool text_for_value = arg.text_value && !IsTextual(kind) && kind != TypeKind::kList;
+    if (number_for_instant || text_for_value) arg = Cast(arg, *target, false);
+  }
+}
+
+Status SqlWriter::AlignPair(std::string_view op, const std::vector<const sql::Expr*>& asts,
+                            Args* args) {
+  const auto known = [](const Fragment& arg) { return arg.type && !arg.Is(TypeKind::kList); };
+  if (!known((*args)[0]) || !known((*args)[1])) {
+    Unify(asts, args);
+    return Status::Ok();
+  }
+  SpellDecimals(asts, args);
+  std::vector<expr::ExprPtr> probes;
+  for (size_t i = 0; i < 2; ++i) probes.push_back(Probe(*asts[i], (*args)[i], i));
+  KDB_ASSIGN_OR_RETURN(const expr::ExprPtr call, expr::MakeCall(op, std::move(probes)));
+  for (size_t i = 0; i < 2; ++i) {
+    Fragment& arg = (*args)[i];
+    const expr::Expr& wanted = *call->args()[i];
+    if (arg.Is(TypeKind::kNull) || wanted.type().kind == arg.type->kind) continue;
+    const bool written = wanted.node() == expr::Node::kConstant && !wanted.constant().null() &&
+                         wanted.type().kind != TypeKind::kEmbedding;
+    if (written && wanted.type().kind == TypeKind::kDecimal) {
+      std::string spelling;
+      AppendText(&spelling, wanted.constant().datum());
+      arg = Fragment::Of("(" + spelling + ")", SpelledDecimal(spelling));
+    } else if (written) {
+      sql::Expr literal;
+      literal.value = wanted.constant();
+      KDB_ASSIGN_OR_RETURN(arg, WriteLiteral(literal));
+      arg.text_value = false;
+    } else {
+      arg = Cast(arg, wanted.type(), false);
+    }
+  }
+  // DuckDB would bring a number beside a FLOAT to that.
+  const auto number = [&](size_t i) { return (*args)[i].type->kind; };
+  if (number(0) == number(1) || !IsNumeric(number(0)) || !IsNumeric(number(1)) ||
+      !(IsFloating(number(0)) || IsFloating(number(1)))) {
+    return Status::Ok();
+  }
+  for (Fragment& arg : *args) {
+    if (!arg.Is(TypeKind::kDouble)) arg = Cast(arg, DataType::Of(TypeKind::kDouble), false);
+  }
+  return Status::Ok();
+}
+
+Status SqlWriter::Align(std::string_view op, const std::vector<const sql::Expr*>& asts,
+                        Args* args) {
+  // Text takes the type that the first has as it is written, before another number changes it.
+  for (size_t i = 1; args->size() > 2 && i < args->size(); ++i) {
+    if (!(*args)[i].text_value) continue;
+    Args pair{(*args)[0], (*args)[i]};
+    KDB_RETURN_IF_ERROR(AlignPair(op, {asts[0], asts[i]}, &pair));
+    (*args)[i] = std::move(pair[1]);
+  }
+  // What one of the others asks of the first holds for all of them: two rounds settle it.
+  for (int round = 0; round < 2; ++round) {
+    for (size_t i = 1; i < args->size(); ++i) {
+      Args pair{(*args)[0], (*args)[i]};
+      KDB_RETURN_IF_ERROR(AlignPair(op, {asts[0], asts[i]}, &pair));
+      (*args)[0] = std::move(pair[0]);
+      (*args)[i] = std::move(pair[1]);
+    }
+    if (args->size() == 2) break;
+  }
+  return Status::Ok();
+}
+
+Result<std::optional<DataType>> SqlWriter::Meet(const std::vector<const sql::Expr*>& asts,
+                                                Args* args) {
+  std::optional<Result<DataType>> known = RowEngineType("coalesce", asts, *args);
+  if (!known) return std::optional<DataType>();
+  if (!known->ok()) return known->status();
+  const DataType& type = **known;
+  for (Fragment& arg : *args) {
+    // DuckDB gives up digits behind the point where the sum of digits exceeds what a number has.
+    const bool number = arg.type && IsNumeric(arg.type->kind) && type.kind == TypeKind::kDecimal;
+    if (number && *arg.type != type) arg = Cast(arg, type, false);
+  }
+  return std::optional(type);
+}
+
+Fragment SqlWriter::Cast(const Fragment& arg, const DataType& to, bool try_cast) {
+  if (arg.column && arg.type == to) return arg;
+  Fragment out = Fragment::Of("", to);
+  out.masked = arg.masked;
+  const std::string_view word = try_cast ? "TRY_CAST" : "CAST";
+  const auto native = [&] {
+    out.sql = fmt::format("{}({} AS {})", word, arg.sql, DuckDbTypeName(to));
+  };
+  const bool same_form =
+      arg.type && !arg.Is(TypeKind::kList) && DuckDbTypeName(*arg.type) == DuckDbTypeName(to);
+  const bool from_number = arg.type && IsNumeric(arg.type->kind);
+  const bool from_bool = arg.Is(TypeKind::kBoolean);
+  const bool from_null = arg.Is(TypeKind::kNull);
+  // What DuckDB does as we do; everything else is done by our own conversion.
+  bool plain = from_null || (same_form && !IsFloating(to.kind)) || to.kind == TypeKind::kDecimal ||
+               to.kind == TypeKind::kEmbedding;
+  if (to.kind == TypeKind::kJson) plain = from_null || arg.Is(TypeKind::kJson);
+  if (IsInteger(to.kind)) plain = plain || from_number;
+  if (IsFloating(to.kind)) {
+    const int digits = to.kind == TypeKind::kFloat ? FLT_DIG : DBL_DIG;
+    const bool exact = arg.Is(TypeKind::kDecimal)  ? arg.type->precision <= digits
+                       : arg.Is(TypeKind::kDouble) ? to.kind != TypeKind::kFloat
+                                                   : true;
+    plain = plain || (from_number && exact);
+  }
+  if (IsTextual(to.kind)) {
+    plain = plain || (arg.type && (IsInteger(arg.type->kind) || from_bool));
+  }
+  if (to.kind == TypeKind::kDecimal && !from_null &&
+      !(from_number && !IsFloating(arg.type->kind))) {
+    // The number of a request is the decimal that was written; others keep the digits of their
+    // type.
+    std::string value = arg.sql;
+    if (arg.parameter && IsFloating(arg.type->kind)) {
+      value = fmt::format("{}({})", FindEvaluatedCast(TypeKind::kText, false)->function, value);
+    }
+    out.sql = EvaluatedCall(try_cast ? ".try_decimal" : ".decimal",
+                            {value, fmt::to_string(to.precision), fmt::to_string(to.scale)}, to);
+    return out;
+  }
+  if (plain) {
+    native();
+    return out;
+  }
+  const EvaluatedCast* cast = FindEvaluatedCast(to.kind, try_cast);
+  if (cast == nullptr) {
+    native();
+  } else {
+    out.sql = fmt::format("{}({})", cast->function, ForAnything(arg.sql));
+  }
+  return out;
+}
+
+}  // namespace kalamdb::analytics

@@ -1,0 +1,241 @@
+// Conditions: what WHERE and ON leave to DuckDB, what is taken out of them and evaluated while a
+// table is scanned, and the order in which operands of AND and OR are looked at.
+#include <utility>
+
+#include "analytics/sql_writer.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+void SplitAnd(const sql::Expr& e, std::vector<const sql::Expr*>* out) {
+  if (e.kind == sql::ExprKind::kOperator && e.name == "and") {
+    for (const sql::ExprPtr& arg : e.args) SplitAnd(*arg, out);
+    return;
+  }
+  out->push_back(&e);
+}
+
+}  // namespace
+
+std::vector<const sql::Expr*> Parts(const sql::Expr& e) {
+  std::vector<const sql::Expr*> parts;
+  for (const sql::ExprPtr& arg : e.args) {
+    if (arg != nullptr) parts.push_back(arg.get());
+  }
+  if (e.operand != nullptr) parts.push_back(e.operand.get());
+  if (e.else_ != nullptr) parts.push_back(e.else_.get());
+  return parts;
+}
+
+bool HasSubquery(const sql::Expr& e) {
+  const std::vector<const sql::Expr*> parts = Parts(e);
+  return e.kind == sql::ExprKind::kSubquery ||
+         std::any_of(parts.begin(), parts.end(),
+                     [](const sql::Expr* part) { return HasSubquery(*part); });
+}
+
+bool MayFail(const sql::Expr& e) {
+  static constexpr std::string_view kSafe[] = {
+      "and",         "or",         "not",          "=",           "<>",
+      "!=",          "<",          "<=",           ">",           ">=",
+      "in",          "not in",     "between",      "not between", "is distinct from",
+      "is null",     "is true",    "is false",     "is not null", "is not distinct from",
+      "is not true", "is unknown", "is not false", "coalesce",    "nullif",
+      "like",        "not like",   "ilike",        "not ilike",   "lower",
+      "upper",       "greatest",   "least"};
+  switch (e.kind) {
+    case sql::ExprKind::kLiteral:
+    case sql::ExprKind::kParam:
+    case sql::ExprKind::kColumn:
+    case sql::ExprKind::kSubquery:  // it has been answered when its result is used
+      return false;
+    case sql::ExprKind::kCall:
+      if (const expr::FunctionInfo* function = expr::FindFunction(e.name);
+          function != nullptr && (function->kind == expr::FunctionKind::kAggregate ||
+                                  function->kind == expr::FunctionKind::kWindow)) {
+        return false;  // as a subquery
+      }
+      [[fallthrough]];
+    case sql::ExprKind::kOperator:
+      if (std::find(std::begin(kSafe), std::end(kSafe), e.name) == std::end(kSafe)) return true;
+      break;
+    case sql::ExprKind::kCase:
+      break;
+    default:
+      return true;
+  }
+  const std::vector<const sql::Expr*> parts = Parts(e);
+  return std::any_of(parts.begin(), parts.end(),
+                     [](const sql::Expr* part) { return MayFail(*part); });
+}
+
+bool MayName(const sql::Expr& e, const Scope& scope) {
+  for (const Scope* outer = scope.parent; outer != nullptr; outer = outer->parent) {
+    if (!outer->relations.empty()) return false;
+  }
+  return !HasSubquery(e);
+}
+
+Naming::Naming(const std::string& value, bool may_name) : name_(value) {
+  if (!may_name || value.size() <= kMaxRepeatedBytes) return;
+  value_ = value;
+  // A longer value has another name: what stands within one never means itself.
+  name_ = fmt::format("kdb_{}", value.size());
+}
+
+std::string Naming::Wrap(std::string sql) const {
+  if (value_.empty()) return sql;
+  return fmt::format("list_extract(list_transform([{}], lambda {}: {}), 1)", value_, name_, sql);
+}
+
+// AND and OR go from left to right, and no further once the result is settled. DuckDB evaluates all
+// operands, for all rows.
+Fragment SqlWriter::WriteJunction(bool conjunction, const sql::Expr& e, const Args& args,
+                                  const Scope& scope) {
+  const std::string_view word = conjunction ? "AND" : "OR";
+  const bool may_name = MayName(e, scope);
+  std::string sql;
+  bool fails = false;  // what is in `sql`
+  for (size_t i = args.size(); i-- > 0;) {
+    const std::string& one = args[i].sql;
+    if (sql.empty()) {
+      sql = one;
+    } else if (!fails) {
+      sql = fmt::format("{} {} {}", one, word, sql);
+    } else {
+      const Naming value(one, may_name);
+      sql = value.Wrap(fmt::format("({0} {1} (CASE WHEN {0} IS NOT {2} THEN ({3}) END))",
+                                   value.name(), word, conjunction ? "FALSE" : "TRUE", sql));
+    }
+    fails = fails || MayFail(*e.args[i]);
+  }
+  return Fragment::Of("(" + sql + ")", DataType::Of(TypeKind::kBoolean));
+}
+
+// DuckDB takes conjuncts in any order. Those that may fail see only rows for which the others hold;
+// of one table the others of that table, which is read by itself. Conditions between two tables are
+// left alone: DuckDB joins by them.
+Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const Scope& scope,
+                                              const std::vector<Relation*>& candidates) {
+  struct Conjunct {
+    std::string sql, relation;  // the one that it names; empty: several or none
+  };
+  std::vector<const sql::Expr*> conjuncts;
+  SplitAnd(condition, &conjuncts);
+  std::string sql;
+  const auto add = [](const std::string& one, std::string* all) {
+    if (!all->empty()) *all += " AND ";
+    *all += one;
+  };
+  std::vector<Conjunct> safe, failing;
+  for (const sql::Expr* conjunct : conjuncts) {
+    if (PushDown(*conjunct, scope, candidates)) continue;
+    KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*conjunct, scope));
+    Conjunct one{std::move(written.sql), {}};
+    if (!OfOneRelation(*conjunct, scope, &one.relation)) one.relation.clear();
+    const bool fails = MayFail(*conjunct) && !JoinsTwo(*conjunct, scope);
+    if (!fails) add(one.sql, &sql);
+    if (fails) {
+      failing.push_back(std::move(one));
+    } else if (!MayFail(*conjunct) && !HasSubquery(*conjunct)) {
+      safe.push_back(std::move(one));
+    }
+  }
+  while (!failing.empty()) {
+    const std::string relation = failing.front().relation;
+    std::string guards, guarded;
+    for (const Conjunct& one : safe) {
+      if (relation.empty() || one.relation == relation) add(one.sql, &guards);
+    }
+    const auto same = [&](const Conjunct& one) { return one.relation == relation; };
+    for (size_t i = failing.size(); i-- > 0;) {
+      if (!same(failing[i])) continue;
+      guarded = guarded.empty()
+                    ? failing[i].sql
+                    : fmt::format("(CASE WHEN {} THEN {} ELSE false END)", failing[i].sql, guarded);
+    }
+    std::erase_if(failing, same);
+    add(guards.empty() ? guarded
+                       : fmt::format("(CASE WHEN {} THEN {} ELSE false END)", guards, guarded),
+        &sql);
+  }
+  return sql;
+}
+
+bool SqlWriter::JoinsTwo(const sql::Expr& conjunct, const Scope& scope) {
+  if (conjunct.kind != sql::ExprKind::kOperator || conjunct.args.size() != 2) return false;
+  bool comparison = false;
+  for (std::string_view op : {"=", "<", "<=", ">", ">="}) comparison |= conjunct.name == op;
+  std::string left, right;
+  return comparison && OfOneRelation(*conjunct.args[0], scope, &left) &&
+         OfOneRelation(*conjunct.args[1], scope, &right) && !left.empty() && !right.empty() &&
+         left != right;
+}
+
+bool SqlWriter::OfOneRelation(const sql::Expr& e, const Scope& scope, std::string* relation) {
+  if (e.kind == sql::ExprKind::kSubquery) return false;
+  if (e.kind == sql::ExprKind::kColumn) {
+    const Result<ResolvedColumn> resolved = ResolveColumn(scope, e.path);
+    if (!resolved.ok() || !resolved->local) return false;
+    // "t"."c"
+    const std::string name = resolved->column.sql.substr(0, resolved->column.sql.find("\".\""));
+    if (!relation->empty() && *relation != name) return false;
+    *relation = name;
+    return true;
+  }
+  const std::vector<const sql::Expr*> parts = Parts(e);
+  return std::all_of(parts.begin(), parts.end(),
+                     [&](const sql::Expr* part) { return OfOneRelation(*part, scope, relation); });
+}
+
+bool SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
+                         const std::vector<Relation*>& candidates) {
+  int scan = -1;
+  if (!SingleScan(conjunct, scope, &scan) || scan < 0) return false;
+  const Relation* target = nullptr;
+  for (const Relation* relation : candidates) {
+    if (relation->scan == scan) target = relation;
+  }
+  if (target == nullptr || target->renamed) return false;
+  ScanSource& source = statement_.scans[static_cast<size_t>(scan)];
+  bool mentions_deleted = false;
+  query::BindScope bind = query::BindScope::Of(options_);
+  bind.schema = &source.schema();
+  bind.ns = target->ns;
+  bind.table = target->table;
+  if (target->aliased) bind.alias = target->alias;
+  bind.mentions_deleted = &mentions_deleted;
+  // What the row engine does not take is left to DuckDB, which also reports what is wrong with it.
+  Result<expr::ExprPtr> bound = query::BindExpr(conjunct, bind);
+  if (!bound.ok() || (*bound)->type().kind != TypeKind::kBoolean) return false;
+  expr::ExprPtr predicate = bound.Take();
+  if (source.spec.predicate != nullptr) {
+    Result<expr::ExprPtr> both = expr::MakeCall("and", {source.spec.predicate, predicate});
+    if (!both.ok()) return false;
+    predicate = both.Take();
+  }
+  source.spec.predicate = std::move(predicate);
+  source.spec.include_deleted |= mentions_deleted;
+  return !source.cold;
+}
+
+bool SqlWriter::SingleScan(const sql::Expr& e, const Scope& scope, int* scan) {
+  if (e.kind == sql::ExprKind::kSubquery || e.kind == sql::ExprKind::kStar || e.over != nullptr ||
+      e.filter != nullptr || e.within_group || !e.order_by.empty()) {
+    return false;
+  }
+  if (e.kind == sql::ExprKind::kColumn) {
+    Result<ResolvedColumn> resolved = ResolveColumn(scope, e.path);
+    if (!resolved.ok() || !resolved->local || resolved->column.scan < 0) return false;
+    if (*scan >= 0 && *scan != resolved->column.scan) return false;
+    *scan = resolved->column.scan;
+    return true;
+  }
+  for (const sql::ExprPtr& arg : e.args) {
+    if (arg == nullptr || !SingleScan(*arg, scope, scan)) return false;
+  }
+  if (e.operand != nullptr && !SingleScan(*e.operand, scope, scan)) return false;
+  return e.else_ == nullptr || SingleScan(*e.else_, scope, scan);
+}
+
+}  // namespace kalamdb::analytics

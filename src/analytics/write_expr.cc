@@ -1,0 +1,540 @@
+// Expressions: columns, literals, comparisons, CASE and casts. Arithmetic stands in
+// write_arithmetic.cc.
+#include <cmath>
+#include <utility>
+
+#include "analytics/duckdb_functions.h"
+#include "analytics/sql_writer.h"
+#include "base/ascii.h"
+#include "query/expr_binder.h"
+#include "types/convert.h"
+#include "types/type_marks.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+DataType Bool() { return DataType::Of(TypeKind::kBoolean); }
+DataType Text() { return DataType::Of(TypeKind::kText); }
+
+bool KnownText(const Fragment& f) { return f.type && IsTextual(f.type->kind); }
+
+bool IsListLike(const sql::Expr& e, const Fragment& f) {
+  return e.kind == sql::ExprKind::kArray || (e.kind == sql::ExprKind::kCast && e.array_depth > 0) ||
+         f.Is(TypeKind::kList);
+}
+
+// Whether the operands of a comparison have more digits together than DuckDB's numbers.
+bool TooManyDigits(const std::vector<Fragment>& args) {
+  int whole = 0, fraction = 0;
+  bool decimals = false;
+  for (const Fragment& arg : args) {
+    if (!arg.type || arg.type->kind != TypeKind::kDecimal) continue;
+    decimals = true;
+    whole = std::max(whole, arg.type->precision - arg.type->scale);
+    fraction = std::max<int>(fraction, arg.type->scale);
+  }
+  return decimals && whole + fraction > kMaxDecimalPrecision;
+}
+
+std::optional<DataType> CommonType(const std::vector<Fragment>& args, size_t from, size_t step) {
+  std::optional<DataType> type;
+  for (size_t i = from; i < args.size(); i += step) {
+    if (args[i].text_value || args[i].Is(TypeKind::kNull)) continue;
+    if (!args[i].type || (type && *type != *args[i].type)) return std::nullopt;
+    type = args[i].type;
+  }
+  return type;
+}
+
+}  // namespace
+
+Result<Fragment> SqlWriter::WriteExpr(const sql::Expr& e, const Scope& scope) {
+  if (++depth_ > expr::kMaxDepth || ++expression_depth_ > kMaxExpressionDepth) {
+    return InvalidSql("Expression is nested too deeply");
+  }
+  ++expressions_;
+  if (e.kind == sql::ExprKind::kOperator || e.kind == sql::ExprKind::kCall) ++operations_;
+  KDB_RETURN_IF_ERROR(CheckSize().At(e.location));
+  const bool outside = std::exchange(tainted_, false);
+  Operands others = std::exchange(operands_, {});
+  Result<Fragment> written = WriteNode(e, scope);
+  --depth_;
+  --expression_depth_;
+  if (written.ok() && written->sql.size() > kMaxExpressionBytes) {
+    written = InvalidSql("Expression is too long");
+  }
+  if (written.ok()) {
+    written->masked = written->masked || tainted_;
+    const ValueShape shape = written->shape = ShapeOf(e, *written);
+    others.parts += shape.parts;
+    others.largest = Larger(others.largest, shape);
+    if (shape.parts > kMaxValueParts || shape.levels > kMaxValueLevels) {
+      written = InvalidSql("A value is nested too deeply");
+    }
+  }
+  operands_ = others;
+  tainted_ = tainted_ || outside;
+  return std::move(written).At(e.location);
+}
+
+ValueShape SqlWriter::ShapeOf(const sql::Expr& e, const Fragment& written) const {
+  if (e.kind == sql::ExprKind::kRow || e.kind == sql::ExprKind::kArray) {
+    return {operands_.parts + 1, operands_.largest.levels + 1};
+  }
+  const bool plain = written.type && written.type->kind != TypeKind::kList;
+  if (plain || (e.kind == sql::ExprKind::kOperator && e.name != "||")) return {};
+  ValueShape shape = Larger(written.shape, operands_.largest);
+  if (e.kind == sql::ExprKind::kCall) ++shape.levels;  // ARRAY_AGG and the like
+  return shape;
+}
+
+Result<SqlWriter::Args> SqlWriter::WriteArgs(const std::vector<sql::ExprPtr>& args,
+                                             const Scope& scope) {
+  Args written;
+  written.reserve(args.size());
+  for (const sql::ExprPtr& arg : args) {
+    if (arg == nullptr) return InvalidSql("DEFAULT is not allowed in this context");
+    KDB_ASSIGN_OR_RETURN(Fragment fragment, WriteExpr(*arg, scope));
+    written.push_back(std::move(fragment));
+  }
+  return written;
+}
+
+Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
+  switch (e.kind) {
+    case sql::ExprKind::kLiteral:
+      return WriteLiteral(e);
+    case sql::ExprKind::kParam:
+      return WriteParam(e);
+    case sql::ExprKind::kColumn:
+      return WriteColumn(e, scope);
+    case sql::ExprKind::kStar:
+      return InvalidSql("'*' is only allowed in a select list and in count(*)");
+    case sql::ExprKind::kCall:
+      return WriteCall(e, scope);
+    case sql::ExprKind::kOperator:
+      return WriteOperator(e, scope);
+    case sql::ExprKind::kCase:
+      return WriteCase(e, scope);
+    case sql::ExprKind::kCast: {
+      const sql::Expr& operand = *e.args.at(0);
+      KDB_ASSIGN_OR_RETURN(Fragment arg, WriteExpr(operand, scope));
+      if (e.array_depth > 0) {
+        std::string type = DuckDbTypeName(e.type);
+        for (int i = 0; i < e.array_depth; ++i) type += "[]";
+        const bool written =
+            operand.kind == sql::ExprKind::kLiteral || operand.kind == sql::ExprKind::kParam;
+        if (arg.Is(TypeKind::kText) && operand.kind != sql::ExprKind::kLiteral) {
+          arg.sql = EvaluatedCall("[]", {arg.sql}, *arg.type);
+        }
+        if (arg.Is(TypeKind::kText) && !written) {
+          arg.sql = fmt::format("{}({})", kLateFunction, arg.sql);
+        }
+        return Fragment::Of(
+            fmt::format("{}({} AS {})", e.is_try ? "TRY_CAST" : "CAST", arg.sql, type),
+            e.array_depth == 1 ? DataType::ListOf(e.type) : DataType::Of(TypeKind::kList));
+      }
+      if (e.type.kind == TypeKind::kDecimal) {
+        // The digits that are written, not the nearest double.
+        if (std::string spelling = query::FractionSpelling(operand); !spelling.empty()) {
+          arg = Fragment::Of(QuoteText(spelling), Text());
+        }
+      } else if (IsInteger(e.type.kind)) {
+        // Rounded as the decimal number that is written: CAST(2.5 AS INT) is 3.
+        const std::string spelling = query::FractionSpelling(operand);
+        const size_t point = spelling.find('.');
+        const size_t scale = point == std::string::npos ? 0 : spelling.size() - point - 1;
+        if (!spelling.empty() && spelling.size() <= kMaxDecimalPrecision) {
+          const auto exact = DataType::Decimal(kMaxDecimalPrecision, static_cast<uint8_t>(scale));
+          arg = Fragment::Of(
+              fmt::format("CAST({} AS {})", QuoteText(spelling), DuckDbTypeName(exact)), exact);
+        }
+      }
+      return Cast(arg, e.type, e.is_try);
+    }
+    case sql::ExprKind::kSubquery:
+      return WriteSubquery(e, scope);
+    case sql::ExprKind::kArray:
+      return WriteArray(e, scope);
+    case sql::ExprKind::kRow: {
+      KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
+      std::string sql = "row(";
+      for (size_t i = 0; i < args.size(); ++i) sql += (i > 0 ? ", " : "") + args[i].sql;
+      return Fragment::Of(sql + ")");
+    }
+    case sql::ExprKind::kInterval:
+      if (!e.args.empty()) return WriteIntervalCast(*e.args[0], scope);
+      if (e.text.find('\0') != std::string::npos) return InvalidSql("invalid interval");
+      return Fragment::Interval(fmt::format("CAST({} AS INTERVAL)", QuoteText(e.text)));
+    case sql::ExprKind::kExtract: {
+      KDB_ASSIGN_OR_RETURN(Fragment arg, WriteExpr(*e.args.at(0), scope));
+      sql::Expr field;
+      field.value = kalamdb::Value::Text(e.name);
+      KDB_ASSIGN_OR_RETURN(Fragment name, WriteLiteral(field));
+      return WriteDatePart({&field, e.args[0].get()}, {name, arg});
+    }
+    case sql::ExprKind::kIndex: {
+      KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
+      if (args.size() != 2) return InvalidSql("array slices are not supported");
+      // DuckDB counts negative places from the end; here there is nothing.
+      const sql::Expr& place = *e.args[1];
+      const bool counted = place.kind == sql::ExprKind::kLiteral && !place.value.null() &&
+                           IsInteger(place.value.datum().kind) && place.value.datum().i > 0;
+      const std::string index =
+          counted ? args[1].sql
+                  : fmt::format("(CASE WHEN {0} > 0 THEN {0} END)", ForAnything(args[1].sql));
+      std::string sql = fmt::format("({})[{}]", args[0].sql, index);
+      const bool known =
+          args[0].Is(TypeKind::kList) && args[0].type->element().kind != TypeKind::kNull;
+      return known ? WithType(std::move(sql), args[0].type->element())
+                   : Fragment::Of(std::move(sql));
+    }
+  }
+  return InternalError("unknown kind of expression");
+}
+
+// Elements meet in one type as the results of CASE do.
+Result<Fragment> SqlWriter::WriteArray(const sql::Expr& e, const Scope& scope) {
+  KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
+  std::vector<const sql::Expr*> asts;
+  for (const sql::ExprPtr& arg : e.args) asts.push_back(arg.get());
+  Unify(asts, &args);
+  std::optional<DataType> element;
+  if (!args.empty()) {
+    KDB_ASSIGN_OR_RETURN(element, Meet(asts, &args));
+  }
+  std::string sql = "[";
+  for (size_t i = 0; i < args.size(); ++i) {
+    const bool other = element && IsNumeric(element->kind) && args[i].type != element;
+    const Fragment arg = other ? Cast(args[i], *element, false) : args[i];
+    sql += (i > 0 ? ", " : "") + ForAnything(arg.sql);
+  }
+  return Fragment::Of(sql + "]",
+                      element ? DataType::ListOf(*element) : DataType::Of(TypeKind::kList));
+}
+
+std::string SqlWriter::Bind(BoundValue value) {
+  // The same value is the same parameter: GROUP BY recognises expressions by their text.
+  for (size_t i = 0; i < statement_.values.size(); ++i) {
+    const BoundValue& there = statement_.values[i];
+    if (there.kind == value.kind && there.param == value.param &&
+        value.kind != BoundValue::Kind::kLiteral) {
+      return fmt::format("${}", i + 1);
+    }
+  }
+  statement_.values.push_back(std::move(value));
+  return fmt::format("${}", statement_.values.size());
+}
+
+Result<Fragment> SqlWriter::WriteLiteral(const sql::Expr& e) {
+  const Datum& d = e.value.datum();
+  if (d.null) return Fragment::Of("NULL", DataType::Of(TypeKind::kNull));
+  const DataType type = DataType::Of(d.kind);
+  switch (d.kind) {
+    case TypeKind::kBoolean:
+      return Fragment::Of(d.b ? "true" : "false", type);
+    case TypeKind::kSmallInt:
+    case TypeKind::kInt:
+    case TypeKind::kBigInt:
+      if (d.i == INT64_MIN) return Fragment::Of("CAST('-9223372036854775808' AS BIGINT)", type);
+      return Fragment::Of(d.i < 0 ? fmt::format("({})", d.i) : fmt::format("{}", d.i), type);
+    case TypeKind::kFloat:
+    case TypeKind::kDouble: {
+      const DataType number = DataType::Of(TypeKind::kDouble);
+      if (!std::isfinite(d.d))
+        return Fragment::Of(fmt::format("CAST('{}' AS DOUBLE)", d.d), number);
+      return Fragment::Of(fmt::format("({:.17e})", d.d), number);
+    }
+    case TypeKind::kText: {
+      Fragment text;
+      if (d.text().find('\0') != std::string_view::npos) {
+        text = Fragment::Of(Bind({BoundValue::Kind::kLiteral, 0, e.value}), type);
+      } else {
+        text = Fragment::Of(QuoteText(d.text()), type);
+      }
+      text.text_value = true;
+      return text;
+    }
+    case TypeKind::kBytes:
+      return Fragment::Of(fmt::format("unhex('{}')", HexEncode(d.text())), type);
+    default:
+      return Fragment::Of(DuckDbConstant(d, type), type);
+  }
+}
+
+Result<Fragment> SqlWriter::WriteParam(const sql::Expr& e) {
+  if (e.number < 1) return InvalidSql("Placeholders are numbered from $1");
+  const auto index = static_cast<size_t>(e.number - 1);
+  if (options_.params.empty()) {
+    return Status(
+        ErrorCode::kParameterBinding,
+        fmt::format("Placeholder '${}' was not provided a value for execution.", e.number));
+  }
+  if (index >= options_.params.size()) {
+    return Status(ErrorCode::kParameterBinding,
+                  fmt::format("No value found for placeholder with id ${}", e.number));
+  }
+  const DataType type = DataType::Of(options_.params[index].datum().kind);
+  // A plan is made for kinds of values, and NULL is one.
+  if (type.kind == TypeKind::kNull) return Fragment::Of("NULL", type);
+  Fragment param = Fragment::Of(Bind({BoundValue::Kind::kParam, index, {}}), type);
+  param.parameter = true;
+  param.text_value = type.kind == TypeKind::kText;
+  if (!param.text_value) param.sql = fmt::format("CAST({} AS {})", param.sql, DuckDbTypeName(type));
+  return param;
+}
+
+Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) {
+  const LevelState* level = scope.level;
+  Result<ResolvedColumn> resolved = ResolveColumn(scope, e.path);
+  // HAVING, ORDER BY and DISTINCT ON may use an output, where no input is called so.
+  if (e.path.size() == 1 && level != nullptr && level->outputs != nullptr &&
+      (!resolved.ok() || !resolved->local)) {
+    const ScopeColumn* output = nullptr;
+    for (const ScopeColumn& column : *level->outputs) {
+      if (SameName(column.name, e.path[0])) output = &column;
+    }
+    if (output != nullptr) {
+      expressions_ += output->sql.size() / kBytesPerExpression;
+      KDB_RETURN_IF_ERROR(CheckSize());
+      tainted_ = tainted_ || output->masked;
+      Fragment fragment = Fragment::Of("(" + output->sql + ")", output->type);
+      fragment.shape = output->shape;
+      return fragment;
+    }
+  }
+  if (!resolved.ok()) return resolved.status();
+  const ScopeColumn& column = resolved->column;
+  if (column.scan >= 0 && column.name == kDeletedColumn && level != nullptr && level->in_where) {
+    statement_.scans[static_cast<size_t>(column.scan)].spec.include_deleted = true;
+  }
+  tainted_ = tainted_ || column.masked;
+  if (column.scan >= 0) named_columns_.insert(column.sql);
+  Fragment fragment = Fragment::Of(column.sql, column.type);
+  fragment.column = column;
+  fragment.shape = column.shape;
+  return fragment;
+}
+
+Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope) {
+  std::string_view op = e.name;
+  if (op == "not" && e.args[0]->kind == sql::ExprKind::kSubquery) negates_subquery_ = true;
+  if (op == "!=") op = "<>";
+  for (std::string_view form :
+       {"not in", "not between", "not like", "not ilike", "not similar to"}) {
+    if (op != form) continue;
+    KDB_ASSIGN_OR_RETURN(Fragment positive, WriteNamedOperator(op.substr(4), e, scope));
+    return Fragment::Of("(NOT " + positive.sql + ")", Bool());
+  }
+  return WriteNamedOperator(op, e, scope);
+}
+
+Result<Fragment> SqlWriter::WriteNamedOperator(std::string_view op, const sql::Expr& e,
+                                               const Scope& scope) {
+  KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
+  const size_t n = args.size();
+  std::vector<const sql::Expr*> asts;
+  for (const sql::ExprPtr& arg : e.args) asts.push_back(arg.get());
+
+  if ((op == "and" || op == "or") && n >= 1) return WriteJunction(op == "and", e, args, scope);
+  if (op == "in" && n >= 2) {
+    KDB_RETURN_IF_ERROR(Align("=", asts, &args));
+    if (TooManyDigits(args)) return WriteEvaluated(op, asts, args);
+    std::string sql = "(" + args[0].sql + " IN (";
+    for (size_t i = 1; i < n; ++i) sql += (i > 1 ? ", " : "") + args[i].sql;
+    return Fragment::Of(sql + "))", Bool());
+  }
+  if (n == 1) {
+    if (op == "not") return Fragment::Of("(NOT " + args[0].sql + ")", Bool());
+    if (op == "-" || op == "+") {
+      std::string sql = fmt::format("({} {})", op, args[0].sql);
+      if (args[0].interval) return Fragment::Interval(std::move(sql));
+      return args[0].type ? WithType(std::move(sql), *args[0].type) : Fragment::Of(std::move(sql));
+    }
+    if (op == "!!") return WriteEvaluated(op, asts, args);
+    if (op == "~") return Fragment::Of("(~ " + args[0].sql + ")", args[0].type);
+    static constexpr std::pair<std::string_view, std::string_view> kTests[] = {
+        {"is null", "IS NULL"},    {"is not null", "IS NOT NULL"},
+        {"is true", "IS TRUE"},    {"is not true", "IS NOT TRUE"},
+        {"is false", "IS FALSE"},  {"is not false", "IS NOT FALSE"},
+        {"is unknown", "IS NULL"}, {"is not unknown", "IS NOT NULL"}};
+    for (const auto& [name, word] : kTests) {
+      if (op == name) return Fragment::Of(fmt::format("({} {})", args[0].sql, word), Bool());
+    }
+  }
+  if (op == "between" && n == 3) {
+    KDB_RETURN_IF_ERROR(Align(">=", asts, &args));
+    if (TooManyDigits(args)) return WriteEvaluated(op, asts, args);
+    return Fragment::Of(
+        fmt::format("({} BETWEEN {} AND {})", args[0].sql, args[1].sql, args[2].sql), Bool());
+  }
+  if ((op == "like" || op == "ilike" || op == "similar to") && (n == 2 || n == 3)) {
+    return WriteEvaluated(op, asts, args);
+  }
+  if (n != 2) return InvalidSql(fmt::format("Invalid operator '{}'", e.name));
+
+  for (std::string_view comparison :
+       {"=", "<>", "<", "<=", ">", ">=", "is distinct from", "is not distinct from"}) {
+    if (op != comparison) continue;
+    KDB_RETURN_IF_ERROR(Align(op, asts, &args));
+    if (TooManyDigits(args)) return WriteEvaluated(op, asts, args);
+    if (op == "is distinct from") {
+      // DuckDB 1.4.4 loses rows of Parquet files when it pushes such a condition down beside
+      // others: a column that is null everywhere.
+      return Fragment::Of(
+          fmt::format("(NOT ({} IS NOT DISTINCT FROM {}))", args[0].sql, args[1].sql), Bool());
+    }
+    return Fragment::Of(fmt::format("({} {} {})", args[0].sql, AsciiUpper(op), args[1].sql),
+                        Bool());
+  }
+  if (op == "any" || op == "all") {
+    KDB_ASSIGN_OR_RETURN(const std::string any, query::AnyOperator(e));
+    Fragment found;
+    if (args[1].type && IsTextual(args[1].type->kind)) {
+      KDB_ASSIGN_OR_RETURN(found, WriteEvaluated(any, asts, args));
+    } else {
+      found = WriteAny(any.substr(0, any.find(' ')), args, MayName(e, scope));
+    }
+    return op == "any" ? found : Fragment::Of("(NOT " + found.sql + ")", Bool());
+  }
+  const auto full_text = [](const Fragment& arg) { return arg.type && IsFullTextType(*arg.type); };
+  if (op == "@@" && (!args[0].type || !args[1].type)) {
+    return InvalidSql("the operands of @@ need known types: cast them to TSVECTOR and TSQUERY");
+  }
+  if (op == "@@" || ((op == "||" || op == "&&") && std::ranges::any_of(args, full_text))) {
+    return WriteEvaluated(op, asts, args);
+  }
+  if (op == "~" || op == "~*" || op == "!~" || op == "!~*") {
+    return WriteEvaluated(op, asts, args);
+  }
+  if (op == "<@") {
+    std::swap(args[0], args[1]);
+    std::swap(asts[0], asts[1]);
+    op = "@>";
+  }
+  if (op == "@>" && (IsListLike(*asts[0], args[0]) || IsListLike(*asts[1], args[1]))) {
+    return WriteOverlap(/*all=*/true, args, MayName(e, scope));
+  }
+  if (op == "&&") return WriteOverlap(/*all=*/false, args, MayName(e, scope));
+  for (std::string_view json : {"->", "->>", "#>", "#>>", "?", "?|", "?&", "@>"}) {
+    if (op == json) return WriteEvaluated(op, asts, args);
+  }
+  if (op == "||" && (args[0].Is(TypeKind::kJson) || args[1].Is(TypeKind::kJson))) {
+    const std::optional<Result<expr::ExprPtr>> probe = ProbeCall(op, asts, args);
+    if (probe && probe->ok() && (**probe)->type().kind == TypeKind::kJson) {
+      return WriteEvaluated((**probe)->name(), asts, args);
+    }
+  }
+  if (op == "||") {
+    for (size_t i = 0; i < 2; ++i) {
+      const Fragment &list = args[i], &element = args[1 - i];
+      if (!IsListLike(*asts[i], list) || IsListLike(*asts[1 - i], element)) continue;
+      // What stands in an array has no type that is known here.
+      const bool known = element.type || asts[1 - i]->kind == sql::ExprKind::kIndex;
+      if (!known || element.text_value || element.Is(TypeKind::kNull)) continue;
+      const Naming array(list.sql, MayName(e, scope));
+      const std::string longer =
+          i == 0 ? fmt::format("list_append({}, {})", array.name(), element.sql)
+                 : fmt::format("list_prepend({}, {})", element.sql, array.name());
+      return Fragment::Of(array.Wrap(fmt::format("(CASE WHEN kdb_few({}, 8) THEN {} END)",
+                                                 ForAnything(array.name()), longer)),
+                          ListType(args));
+    }
+    const bool lists = IsListLike(*asts[0], args[0]) || IsListLike(*asts[1], args[1]);
+    if (!lists) {
+      for (size_t i = 0; i < 2; ++i) {
+        if (args[i].type && !KnownText(args[i]) && !args[i].Is(TypeKind::kBytes)) {
+          args[i] = Cast(args[i], Text(), false);
+        }
+      }
+    }
+    std::string sql = fmt::format("({} || {})", args[0].sql, args[1].sql);
+    if (lists) return Fragment::Of(std::move(sql), ListType(args));
+    std::optional<DataType> type = Text();
+    if (std::any_of(args.begin(), args.end(),
+                    [](const Fragment& f) { return !f.type || f.Is(TypeKind::kBytes); })) {
+      type = CommonType(args, 0, 1);
+    }
+    if (!type) return Fragment::Of(std::move(sql));
+    // A NULL that DuckDB sees through has no type there.
+    return Fragment::Of(fmt::format("CAST({} AS {})", sql, DuckDbTypeName(*type)), type);
+  }
+  return WriteArithmetic(op, e, std::move(args));
+}
+
+Fragment SqlWriter::WriteOverlap(bool all, const Args& args, bool may_name) {
+  const Naming a(args[0].sql, may_name), b(args[1].sql, may_name);
+  // DuckDB's list_has_all leaves NULL out, which equals nothing.
+  const std::string test =
+      all ? fmt::format("list_has_all({0}, {1}) AND len({1}) = list_count({1})", a.name(), b.name())
+          : fmt::format("list_has_any({}, {})", a.name(), b.name());
+  return Fragment::Of(
+      a.Wrap(b.Wrap(fmt::format("(CASE WHEN kdb_few({}, 400) AND kdb_few({}, 400) THEN {} END)",
+                                ForAnything(a.name()), ForAnything(b.name()), test))),
+      Bool());
+}
+
+// DuckDB would make a table of the elements and join it with the rows. An array without NULL whose
+// least and greatest elements are known answers everything.
+Fragment SqlWriter::WriteAny(std::string_view comparison, const Args& args, bool may_name) {
+  const Naming x(args[0].sql, may_name), array(args[1].sql, may_name);
+  std::string found = fmt::format("{} {} list_{}({})", x.name(), comparison,
+                                  comparison.front() == '>' ? "min" : "max", array.name());
+  if (comparison == "=") found = fmt::format("list_contains({}, {})", array.name(), x.name());
+  if (comparison == "<>") found += fmt::format(" OR {} <> list_min({})", x.name(), array.name());
+  return Fragment::Of(
+      x.Wrap(array.Wrap(fmt::format(
+          "(CASE WHEN {0} IS NULL OR NOT kdb_few({3}, 4) THEN NULL WHEN len({0}) = 0 THEN false "
+          "WHEN {1} THEN true WHEN {2} IS NULL OR list_count({0}) < len({0}) THEN NULL ELSE false "
+          "END)",
+          array.name(), found, x.name(), ForAnything(array.name())))),
+      Bool());
+}
+
+// DuckDB computes numbers of up to 18 digits within 18, whatever the result needs: unless one
+// operand may have more.
+Result<Fragment> SqlWriter::WriteCase(const sql::Expr& e, const Scope& scope) {
+  KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
+  std::string operand;
+  if (e.operand != nullptr) {
+    KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*e.operand, scope));
+    Args compared{std::move(written)};
+    std::vector<const sql::Expr*> written_as{e.operand.get()};
+    for (size_t i = 0; i + 1 < args.size(); i += 2) {
+      compared.push_back(std::move(args[i]));
+      written_as.push_back(e.args[i].get());
+    }
+    KDB_RETURN_IF_ERROR(Align("=", written_as, &compared));
+    operand = std::move(compared[0].sql);
+    for (size_t i = 0; i + 1 < args.size(); i += 2) args[i] = std::move(compared[i / 2 + 1]);
+  }
+  Args results;
+  std::vector<const sql::Expr*> asts;
+  for (size_t i = 1; i < args.size(); i += 2) {
+    results.push_back(std::move(args[i]));
+    asts.push_back(e.args[i].get());
+  }
+  if (e.else_ != nullptr) {
+    KDB_ASSIGN_OR_RETURN(Fragment otherwise, WriteExpr(*e.else_, scope));
+    results.push_back(std::move(otherwise));
+    asts.push_back(e.else_.get());
+  }
+  Unify(asts, &results);
+  KDB_ASSIGN_OR_RETURN(std::optional<DataType> type, Meet(asts, &results));
+  std::string sql = "(CASE ";
+  if (!operand.empty()) sql += operand + " ";
+  size_t next = 0;
+  for (size_t i = 0; i + 1 < args.size(); i += 2) {
+    sql += fmt::format("WHEN {} THEN {} ", args[i].sql, results[next++].sql);
+  }
+  if (next < results.size()) sql += "ELSE " + results[next].sql + " ";
+  sql += "END)";
+  if (AllIntervals(results)) return Fragment::Interval(std::move(sql));
+  if (std::all_of(results.begin(), results.end(),
+                  [](const Fragment& f) { return f.Is(TypeKind::kNull); })) {
+    type = DataType::Of(TypeKind::kNull);
+  }
+  return type ? WithType(std::move(sql), *type) : Fragment::Of(std::move(sql));
+}
+
+}  // namespace kalamdb::analytics

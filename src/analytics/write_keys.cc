@@ -1,0 +1,81 @@
+// What the primary keys of stored tables add to DuckDB's GROUP BY and ORDER BY.
+#include <fmt/format.h>
+
+#include <set>
+
+#include "analytics/sql_writer.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+// ScopeColumn::sql of the columns that GROUP BY lists, by name or by position.
+std::set<std::string> GroupedColumns(const sql::Select& select, const Scope& scope,
+                                     const std::vector<Fragment>& items) {
+  std::set<std::string> columns;
+  for (const sql::GroupItem& group : select.group_by) {
+    if (group.kind != sql::GroupItem::Kind::kExpr) return {};
+    const sql::Expr& e = *group.expr;
+    const Datum& position = e.value.datum();
+    if (e.kind == sql::ExprKind::kColumn) {
+      const Result<ResolvedColumn> found = ResolveColumn(scope, e.path);
+      if (found.ok() && found->local) columns.insert(found->column.sql);
+    } else if (e.kind == sql::ExprKind::kLiteral && !position.null && IsInteger(position.kind)) {
+      const size_t item = static_cast<size_t>(position.i) - 1;
+      if (item < items.size()) columns.insert(items[item].sql);
+    }
+  }
+  return columns;
+}
+
+bool IsGroupedByKey(const Relation& relation, const ScanSource& scan,
+                    const std::set<std::string>& grouped) {
+  const catalog::TableInfo* const table = scan.lookup.table.get();
+  // Events and deleted rows may share a key.
+  if (table == nullptr || table->kind == TableKind::kStream || scan.spec.include_deleted)
+    return false;
+  bool has_key = false;
+  for (const ScopeColumn& column : relation.columns) {
+    const std::optional<size_t> ordinal = table->schema->Find(column.name);
+    if (!ordinal || !table->IsInPrimaryKey(table->schema->column(*ordinal))) continue;
+    if (!grouped.contains(column.sql)) return false;
+    has_key = true;
+  }
+  return has_key && (table->PrimaryIndex() == nullptr || !table->PrimaryIndex()->building);
+}
+
+}  // namespace
+
+std::string SqlWriter::DependentGroups(const sql::Select& select, const Scope& scope,
+                                       const std::vector<Fragment>& items) const {
+  const std::set<std::string> grouped = GroupedColumns(select, scope, items);
+  if (grouped.empty()) return {};
+  std::set<std::string_view> shown;
+  for (const Fragment& item : items) shown.insert(item.sql);
+  std::string sql;
+  for (const Relation* const relation : scope.relations) {
+    if (relation->scan < 0 || relation->renamed) continue;
+    const ScanSource& scan = statement_.scans[static_cast<size_t>(relation->scan)];
+    if (!IsGroupedByKey(*relation, scan, grouped)) continue;
+    for (const ScopeColumn& column : relation->columns) {
+      const bool used = shown.contains(column.sql) || named_columns_.contains(column.sql);
+      if (used && !grouped.contains(column.sql)) sql += ", " + column.sql;
+    }
+  }
+  return sql;
+}
+
+// A result that nobody ordered comes by the key of the first stored table that shows it, else by
+// `_seq` of one without key.
+void SqlWriter::AppendDefaultOrder(const std::vector<ScopeColumn>& columns, std::string* sql) {
+  size_t position = 0;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (columns[i].order == OrderRole::kKey) {
+      position = i + 1;
+      break;
+    }
+    if (columns[i].order == OrderRole::kSeqWithoutKey && position == 0) position = i + 1;
+  }
+  if (position != 0) *sql += fmt::format(" ORDER BY {} ASC NULLS LAST", position);
+}
+
+}  // namespace kalamdb::analytics

@@ -1,0 +1,81 @@
+// The select list: its items, what * stands for, and the names of the outputs.
+#include <algorithm>
+#include <utility>
+
+#include "analytics/sql_writer.h"
+#include "query/binder.h"
+
+namespace kalamdb::analytics {
+
+Status SqlWriter::WriteItems(const sql::Select& select, Rows rows, Scope& scope,
+                             std::vector<Fragment>* items, std::vector<ScopeColumn>* columns) {
+  for (const sql::SelectItem& item : select.items) {
+    if (item.expr->kind == sql::ExprKind::kStar) {
+      KDB_RETURN_IF_ERROR(ExpandStar(*item.expr, scope, items, columns));
+      continue;
+    }
+    KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*item.expr, scope));
+    ScopeColumn column;
+    if (written.column) column = *written.column;
+    column.scan = -1;
+    column.system = false;  // it was asked for
+    column.name = item.alias.empty() ? query::DefaultColumnName(*item.expr) : item.alias;
+    column.type = written.type;
+    if (written.type && rows == Rows::kResult) {
+      column.type = query::OutputType(*item.expr, *written.type);
+    }
+    column.text_value = written.text_value;
+    column.masked = written.masked;
+    column.shape = written.shape;
+    columns->push_back(std::move(column));
+    items->push_back(std::move(written));
+  }
+  if (items->empty()) return InvalidSql("SELECT without columns");
+  return CheckRowWidth("A select list", items->size());
+}
+
+Status SqlWriter::ExpandStar(const sql::Expr& star, const Scope& scope,
+                             std::vector<Fragment>* items, std::vector<ScopeColumn>* columns) {
+  const std::vector<ScopeColumn>* all = &scope.star;
+  if (!star.path.empty()) {
+    KDB_ASSIGN_OR_RETURN(const Relation* relation,
+                         ResolveRelation(scope, star.path).At(star.location));
+    all = &relation->columns;
+  } else if (scope.relations.empty()) {
+    return InvalidSql("SELECT * with no tables specified is not valid");
+  }
+  for (const std::string& name : star.except) {
+    if (std::none_of(all->begin(), all->end(),
+                     [&](const ScopeColumn& c) { return SameName(c.name, name); })) {
+      return Status(ErrorCode::kColumnNotFound, fmt::format("No field named {}.", name))
+          .At(star.location);
+    }
+  }
+  for (const ScopeColumn& column : *all) {
+    const bool left_out =
+        std::any_of(star.except.begin(), star.except.end(),
+                    [&](const std::string& name) { return SameName(column.name, name); });
+    if (left_out || (column.system && scope.level->declared_columns)) continue;
+    KDB_RETURN_IF_ERROR(CheckRowWidth("A select list", items->size() + 1));
+    ++expressions_;
+    Fragment item;
+    item.sql = column.sql;
+    item.type = column.type;
+    item.masked = column.masked;
+    item.column = column;
+    items->push_back(std::move(item));
+    columns->push_back(column);
+    columns->back().scan = -1;
+  }
+  return Status::Ok();
+}
+
+void SqlWriter::NameOutputs(std::vector<ScopeColumn>* columns) {
+  DistinctNames names;
+  for (ScopeColumn& column : *columns) {
+    const std::string wanted = column.name.empty() ? "column" : column.name;
+    column.sql = QuoteIdentifier(names.Take(ColumnName(wanted)));
+  }
+}
+
+}  // namespace kalamdb::analytics

@@ -1,0 +1,539 @@
+// Queries: WITH, SELECT, VALUES, set operations and what stands behind them.
+#include <utility>
+
+#include "analytics/duckdb_functions.h"
+#include "analytics/sql_writer.h"
+#include "query/ranking.h"
+#include "query/row_plan.h"
+#include "query/sort.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+// As in PostgreSQL.
+constexpr size_t kMostGroupingSets = 4096;
+
+// At least as many as kMostGroupingSets + 1 when there are more.
+size_t CountGroupingSets(const std::vector<sql::GroupItem>& items) {
+  size_t sets = 1;
+  for (const sql::GroupItem& item : items) {
+    const size_t n = item.sets.size();
+    if (item.kind == sql::GroupItem::Kind::kRollup) sets *= n + 1;
+    if (item.kind == sql::GroupItem::Kind::kCube) sets *= size_t{1} << std::min<size_t>(n, 13);
+    if (item.kind == sql::GroupItem::Kind::kSets) sets *= n;
+    if (sets > kMostGroupingSets) break;
+  }
+  return sets;
+}
+
+// Deepest nesting of queries and expressions together.
+constexpr int kMaxQueryDepth = 512;
+
+bool IsWholeNumber(const sql::Expr& e) {
+  return e.kind == sql::ExprKind::kLiteral && !e.value.null() && IsInteger(e.value.datum().kind);
+}
+
+std::string Direction(const sql::OrderItem& item) {
+  const query::SortKey key = query::SortKey::Of(item);
+  return fmt::format(" {} NULLS {}", key.descending ? "DESC" : "ASC",
+                     key.nulls_first ? "FIRST" : "LAST");
+}
+
+// The one output of that name, as a position from 1; 0 when there is none or several.
+size_t OutputPosition(const sql::Expr& e, const std::vector<ScopeColumn>& columns) {
+  if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return 0;
+  size_t position = 0;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (!SameName(columns[i].name, e.path[0])) continue;
+    if (position != 0) return 0;
+    position = i + 1;
+  }
+  return position;
+}
+
+// Outputs of one name have to be one expression to be ordered by.
+Status CheckOneOutput(const sql::Expr& e, const std::vector<ScopeColumn>& outputs) {
+  if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return Status::Ok();
+  const ScopeColumn* first = nullptr;
+  for (const ScopeColumn& output : outputs) {
+    if (!SameName(output.name, e.path[0])) continue;
+    if (first != nullptr && first->sql != output.sql) {
+      return InvalidSql(fmt::format("ORDER BY \"{}\" is ambiguous", e.path[0]));
+    }
+    first = &output;
+  }
+  return Status::Ok();
+}
+
+Result<size_t> Ordinal(const sql::Expr& e, size_t outputs, std::string_view clause) {
+  const int64_t n = e.value.datum().i;
+  if (n < 1 || static_cast<uint64_t>(n) > outputs) {
+    return InvalidSql(fmt::format("{} position {} is not in select list", clause, n));
+  }
+  return static_cast<size_t>(n);
+}
+
+}  // namespace
+
+Result<AnalyticalStatement> SqlWriter::Write(const sql::Select& select) {
+  KDB_ASSIGN_OR_RETURN(Query query, WriteQuery(select, nullptr, Rows::kResult));
+  statement_.sql = std::move(query.sql);
+  for (ScopeColumn& column : query.columns) {
+    statement_.columns.push_back(
+        {std::move(column.name), column.type, column.primary_key, column.not_null, column.masked});
+  }
+  for (ScanSource& scan : statement_.scans) {
+    if (scan.lookup.table == nullptr) continue;
+    scan.spec.table = scan.lookup.table;
+    scan.spec.path =
+        query::ChooseAccessPath(*scan.lookup.table, scan.spec.predicate, scan.spec.include_deleted);
+  }
+  return std::move(statement_);
+}
+
+Result<SqlWriter::Query> SqlWriter::WriteQuery(const sql::Select& select, const Scope* outer,
+                                               Rows rows) {
+  if (++depth_ > kMaxQueryDepth) return InvalidSql("Query is nested too deeply");
+  ++operations_;
+  KDB_RETURN_IF_ERROR(CheckSize());
+  const size_t tables_before = tables_;
+  const int depth_before = std::exchange(expression_depth_, 0);
+  Scope scope;
+  scope.parent = outer;
+  scope.level = outer != nullptr ? outer->level : nullptr;
+  std::string with;
+  KDB_RETURN_IF_ERROR(WriteCommonTables(select, &scope, &with));
+  KDB_ASSIGN_OR_RETURN(Query query, WriteBody(select, scope, rows));
+  query.sql = with + query.sql;
+  expression_depth_ = depth_before;
+  query.tables.all = std::max<size_t>(tables_ - tables_before, 1);
+  query.tables.joined = std::max<size_t>(query.tables.joined, 1);
+  --depth_;
+  return query;
+}
+
+Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std::string* sql) {
+  for (const sql::CommonTable& table : select.with) {
+    const std::string name = QuoteIdentifier(UniqueName(table.name));
+    if (scope->common_tables.contains(table.name)) {
+      return InvalidSql(fmt::format("WITH query name \"{}\" specified more than once", table.name));
+    }
+    Query query;
+    if (select.recursive && table.query->set_op == sql::SetOp::kUnion) {
+      KDB_ASSIGN_OR_RETURN(query, WriteRecursive(table, name, scope));
+    } else {
+      KDB_ASSIGN_OR_RETURN(query, WriteQuery(*table.query, scope));
+      CommonTableInfo info{name, query.columns, query.tables};
+      KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, table.name, &info.columns));
+      scope->common_tables.emplace(table.name, std::make_shared<CommonTableInfo>(std::move(info)));
+    }
+    *sql += sql->empty() ? (select.recursive ? "WITH RECURSIVE " : "WITH ") : ", ";
+    *sql += name + "(";
+    for (size_t i = 0; i < query.columns.size(); ++i) {
+      *sql += (i > 0 ? ", " : "") + query.columns[i].sql;
+    }
+    *sql += ") AS (" + query.sql + ")";
+  }
+  if (!sql->empty()) sql->push_back(' ');
+  return Status::Ok();
+}
+
+Status SqlWriter::RenameColumns(const std::vector<std::string>& names, std::string_view relation,
+                                std::vector<ScopeColumn>* columns) {
+  if (names.size() > columns->size()) {
+    return InvalidSql(fmt::format("\"{}\" has {} columns available but {} columns specified",
+                                  relation, columns->size(), names.size()));
+  }
+  for (size_t i = 0; i < names.size(); ++i) (*columns)[i].name = names[i];
+  return Status::Ok();
+}
+
+// The first side gives the columns that the second may already use.
+Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table,
+                                                   const std::string& name, Scope* scope) {
+  const sql::Select& body = *table.query;
+  if (!body.order_by.empty() || body.limit != nullptr || body.offset != nullptr ||
+      !body.with.empty()) {
+    return NotImplemented(
+        "WITH, ORDER BY, LIMIT and OFFSET in a recursive query are not supported");
+  }
+  KDB_ASSIGN_OR_RETURN(Query first, WriteQuery(*body.left, scope, Rows::kValues));
+  for (ScopeColumn& column : first.columns) {
+    column.primary_key = column.not_null = false;
+    column.order = OrderRole::kNone;
+  }
+  CommonTableInfo info{name, first.columns, {1, 1}};
+  KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, table.name, &info.columns));
+  scope->common_tables.emplace(table.name, std::make_shared<CommonTableInfo>(std::move(info)));
+  KDB_ASSIGN_OR_RETURN(Query second, WriteQuery(*body.right, scope, Rows::kValues));
+  if (second.columns.size() != first.columns.size()) {
+    return InvalidSql("each UNION query must have the same number of columns");
+  }
+  first.sql = fmt::format("({}) UNION{} ({})", first.sql, body.set_all ? " ALL" : "", second.sql);
+  return first;
+}
+
+Result<SqlWriter::Query> SqlWriter::WriteBody(const sql::Select& select, const Scope& outer,
+                                              Rows rows) {
+  if (select.with_ties) return NotImplemented("FETCH FIRST ... WITH TIES is not supported");
+  if (select.limit != nullptr || select.offset != nullptr) statement_.has_limit = true;
+  if (select.set_op == sql::SetOp::kNone && select.values.empty()) {
+    return WriteSelect(select, outer, rows);
+  }
+  Query query;
+  if (select.set_op != sql::SetOp::kNone) {
+    KDB_ASSIGN_OR_RETURN(query, WriteSetOperation(select, outer));
+  } else {
+    KDB_ASSIGN_OR_RETURN(query, WriteValues(select, outer, rows));
+  }
+  KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, nullptr, query.columns, &query.sql));
+  KDB_RETURN_IF_ERROR(WriteLimit(select, outer, &query.sql));
+  return query;
+}
+
+Result<SqlWriter::Query> SqlWriter::WriteSetOperation(const sql::Select& select,
+                                                      const Scope& outer) {
+  std::string_view word = "UNION";
+  if (select.set_op == sql::SetOp::kIntersect) word = "INTERSECT";
+  if (select.set_op == sql::SetOp::kExcept) word = "EXCEPT";
+  KDB_ASSIGN_OR_RETURN(Query left, WriteQuery(*select.left, &outer, Rows::kValues));
+  KDB_ASSIGN_OR_RETURN(Query right, WriteQuery(*select.right, &outer, Rows::kValues));
+  if (left.columns.size() != right.columns.size()) {
+    return InvalidSql(fmt::format("each {} query must have the same number of columns", word));
+  }
+  KDB_RETURN_IF_ERROR(MatchSides(word, &left, &right));
+  for (size_t i = 0; i < left.columns.size(); ++i) {
+    ScopeColumn& column = left.columns[i];
+    column.primary_key = column.not_null = false;
+    column.order = OrderRole::kNone;
+    column.masked = column.masked || right.columns[i].masked;
+    column.shape = Larger(column.shape, right.columns[i].shape);
+    if (column.type != right.columns[i].type) column.type.reset();
+  }
+  left.tables.joined = 1;  // DuckDB orders the joins of each side for itself
+  left.sql = fmt::format("({}) {}{} ({})", left.sql, word, select.set_all ? " ALL" : "", right.sql);
+  return left;
+}
+
+// Brings columns that meet to one type where DuckDB has another idea of it, or none of an error.
+Status SqlWriter::MatchSides(std::string_view word, Query* left, Query* right) {
+  sql::Expr column;
+  column.kind = sql::ExprKind::kColumn;
+  std::string lists[2];
+  bool casts[2] = {false, false};
+  for (size_t i = 0; i < left->columns.size(); ++i) {
+    ScopeColumn* const sides[] = {&left->columns[i], &right->columns[i]};
+    std::optional<DataType> type;
+    const auto known = [](const ScopeColumn* c) {
+      return c->type && c->type->kind != TypeKind::kList && c->type->kind != TypeKind::kNull;
+    };
+    if (known(sides[0]) && known(sides[1]) && sides[0]->type != sides[1]->type) {
+      const bool texts[] = {sides[0]->text_value, sides[1]->text_value};
+      if (texts[0] != texts[1]) {
+        type = sides[texts[0] ? 1 : 0]->type;
+      } else {
+        const Args both{Fragment::Of("", sides[0]->type), Fragment::Of("", sides[1]->type)};
+        const std::optional<Result<DataType>> common =
+            RowEngineType("coalesce", {&column, &column}, both);
+        if (common && !common->ok()) {
+          return InvalidSql(fmt::format("{} types {} and {} cannot be matched", word,
+                                        SqlTypeName(*sides[0]->type),
+                                        SqlTypeName(*sides[1]->type)));
+        }
+        if (common) type = **common;
+      }
+    }
+    for (size_t side = 0; side < 2; ++side) {
+      Fragment value = Fragment::Of(sides[side]->sql, sides[side]->type);
+      if (type && value.type != type) {
+        value = Cast(value, *type, false);
+        sides[side]->type = type;
+        casts[side] = true;
+      }
+      lists[side] += fmt::format("{}{} AS {}", i > 0 ? ", " : "", value.sql, sides[side]->sql);
+    }
+  }
+  for (size_t side = 0; side < 2; ++side) {
+    if (!casts[side]) continue;
+    std::string& sql = side == 0 ? left->sql : right->sql;
+    sql = fmt::format("SELECT {} FROM ({}) AS {}", lists[side], sql,
+                      QuoteIdentifier(UniqueName("side")));
+  }
+  return Status::Ok();
+}
+
+Result<SqlWriter::Query> SqlWriter::WriteValues(const sql::Select& select, const Scope& outer,
+                                                Rows rows) {
+  Query query;
+  const size_t width = select.values[0].size();
+  KDB_RETURN_IF_ERROR(CheckRowWidth("VALUES", width));
+  for (size_t i = 0; i < width; ++i) {
+    ScopeColumn column;
+    column.name = fmt::format("column{}", i + 1);
+    column.sql = QuoteIdentifier(column.name);
+    query.columns.push_back(std::move(column));
+  }
+  std::vector<Args> columns(width);
+  std::vector<std::vector<const sql::Expr*>> asts(width);
+  for (const auto& row : select.values) {
+    if (row.size() != width) return InvalidSql("VALUES lists must all be the same length");
+    for (size_t i = 0; i < width; ++i) {
+      if (row[i] == nullptr) return InvalidSql("DEFAULT is not allowed in this context");
+      KDB_ASSIGN_OR_RETURN(Fragment value, WriteExpr(*row[i], outer));
+      query.columns[i].masked = query.columns[i].masked || value.masked;
+      query.columns[i].shape = Larger(query.columns[i].shape, value.shape);
+      columns[i].push_back(std::move(value));
+      asts[i].push_back(row[i].get());
+    }
+  }
+  for (size_t i = 0; i < width; ++i) {
+    Args& values = columns[i];
+    const std::optional<DataType> first = values[0].type;
+    if (std::all_of(values.begin(), values.end(),
+                    [&](const Fragment& value) { return value.type == first; })) {
+      query.columns[i].type = first;
+      query.columns[i].text_value = values[0].text_value && values.size() == 1;
+      continue;
+    }
+    const bool numbers = std::all_of(values.begin(), values.end(), [](const Fragment& value) {
+      return value.text_value ||
+             (value.type && (IsNumeric(value.type->kind) || value.type->kind == TypeKind::kNull));
+    });
+    if (rows == Rows::kResult && i < options_.written_into.size() && numbers &&
+        IsNumeric(options_.written_into[i].kind)) {
+      query.columns[i].type = options_.written_into[i];
+      for (Fragment& value : values) value = Cast(value, options_.written_into[i], false);
+      continue;
+    }
+    Unify(asts[i], &values);
+    KDB_ASSIGN_OR_RETURN(query.columns[i].type, Meet(asts[i], &values));
+  }
+  query.sql = "SELECT * FROM (VALUES ";
+  for (size_t r = 0; r < select.values.size(); ++r) {
+    query.sql += r > 0 ? ", (" : "(";
+    for (size_t i = 0; i < width; ++i) query.sql += (i > 0 ? ", " : "") + columns[i][r].sql;
+    query.sql += ")";
+  }
+  query.sql += ") AS " + QuoteIdentifier(UniqueName("values")) + "(";
+  for (size_t i = 0; i < width; ++i) query.sql += (i > 0 ? ", " : "") + query.columns[i].sql;
+  query.sql += ")";
+  return query;
+}
+
+Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const Scope& outer,
+                                                Rows rows) {
+  LevelState level;
+  level.declared_columns = rows == Rows::kValues || select.distinct ||
+                           options_.dialect == sql::Dialect::kPostgres ||
+                           (rows == Rows::kResult && options_.declared_columns);
+  Scope scope;
+  scope.parent = &outer;
+  scope.level = &level;
+  std::string from;
+  Query query;
+  KDB_RETURN_IF_ERROR(WriteFrom(select, &scope, &from, &query.tables));
+  std::string where;
+  if (select.where != nullptr) {
+    level.in_where = true;
+    std::vector<Relation*> candidates;
+    for (Relation* relation : scope.relations) {
+      if (!relation->nullable) candidates.push_back(relation);
+    }
+    KDB_ASSIGN_OR_RETURN(where, WriteCondition(*select.where, scope, candidates));
+    level.in_where = false;
+  }
+
+  std::vector<Fragment> items;
+  level.in_select_list = true;
+  KDB_RETURN_IF_ERROR(WriteItems(select, rows, scope, &items, &query.columns));
+  level.in_select_list = false;
+  NameOutputs(&query.columns);
+  // ORDER BY and HAVING may use outputs by name; what they then mean is the expression.
+  std::vector<ScopeColumn> outputs = query.columns;
+  for (size_t i = 0; i < outputs.size(); ++i) outputs[i].sql = items[i].sql;
+
+  query.sql = "SELECT ";
+  if (!select.distinct_on.empty()) {
+    level.outputs = &outputs;
+    query.sql += "DISTINCT ON (";
+    for (size_t i = 0; i < select.distinct_on.size(); ++i) {
+      const sql::Expr& on = *select.distinct_on[i];
+      std::string text;
+      if (IsWholeNumber(on)) {
+        KDB_ASSIGN_OR_RETURN(size_t ordinal, Ordinal(on, items.size(), "SELECT DISTINCT ON"));
+        text = items[ordinal - 1].sql;
+      } else {
+        KDB_ASSIGN_OR_RETURN(text, WriteKey(on, scope));
+      }
+      query.sql += (i > 0 ? ", " : "") + text;
+    }
+    query.sql += ") ";
+    level.outputs = nullptr;
+  } else if (select.distinct) {
+    query.sql += "DISTINCT ";
+  }
+  for (size_t i = 0; i < items.size(); ++i) {
+    query.sql += (i > 0 ? ", " : "") + items[i].sql + " AS " + query.columns[i].sql;
+  }
+  query.sql += from;
+  if (!where.empty()) query.sql += " WHERE " + where;
+  KDB_RETURN_IF_ERROR(WriteGroupBy(select, scope, items, query.columns, &query.sql));
+  const size_t behind_groups = query.sql.size();
+  level.outputs = &outputs;
+  if (select.having != nullptr) {
+    KDB_ASSIGN_OR_RETURN(Fragment having, WriteExpr(*select.having, scope));
+    query.sql += " HAVING " + having.sql;
+  }
+  const auto written = [&] { return expressions_ + query.sql.size() / kBytesPerExpression; };
+  const size_t before_windows = written();
+  for (size_t i = 0; i < select.windows.size(); ++i) {
+    const sql::Window& window = select.windows[i];
+    KDB_ASSIGN_OR_RETURN(std::string body, WriteWindow(window, scope));
+    query.sql += i > 0 ? ", " : " WINDOW ";
+    query.sql += QuoteIdentifier(window.name) + " AS (" + body + ")";
+  }
+  const size_t of_windows = written() - before_windows;
+  KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, &scope, query.columns, &query.sql));
+  expressions_ += level.window_uses * of_windows;  // DuckDB copies a window for each use
+  KDB_RETURN_IF_ERROR(CheckSize());
+  query.sql.insert(behind_groups, DependentGroups(select, scope, items));
+  const bool grouped = level.aggregates || !select.group_by.empty() || select.having != nullptr;
+  if (grouped || select.distinct || select.limit != nullptr) query.tables.joined = 1;
+  if (rows == Rows::kResult && !ordered_ && !grouped && select.distinct_on.empty()) {
+    AppendDefaultOrder(query.columns, &query.sql);
+  }
+  KDB_RETURN_IF_ERROR(WriteLimit(select, outer, &query.sql));
+  RankScan(select, scope);
+  return query;
+}
+
+void SqlWriter::RankScan(const sql::Select& select, const Scope& scope) {
+  if (select.limit == nullptr || select.order_by.empty() || scope.relations.size() != 1 ||
+      scope.relations[0]->scan < 0) {
+    return;
+  }
+  ScanSource& source = statement_.scans[static_cast<size_t>(scope.relations[0]->scan)];
+  if (source.lookup.table == nullptr || !query::CanRank(*source.lookup.table)) return;
+  query::PlanOptions options = options_;
+  options.default_ns = default_ns_;
+  const Result<query::SelectPlanPtr> plan = query::PlanRowSelect(select, sources_, options);
+  if (!plan.ok()) return;
+  const query::ScanSpec& scan = static_cast<const query::RowPlan&>(**plan).scan();
+  if (scan.ranking != nullptr && scan.table == source.lookup.table) source.spec = scan;
+}
+
+Result<std::string> SqlWriter::WriteKey(const sql::Expr& e, const Scope& scope) {
+  KDB_ASSIGN_OR_RETURN(const Fragment key, WriteExpr(e, scope));
+  return ForAnything(key.sql);
+}
+
+Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
+                               const std::vector<Fragment>& items,
+                               const std::vector<ScopeColumn>& columns, std::string* sql) {
+  if (select.group_by.empty()) return Status::Ok();
+  // An input column of the name goes before an output, a position stands for the output.
+  auto output_of = [&](const sql::Expr& e) -> Result<size_t> {
+    if (IsWholeNumber(e)) return Ordinal(e, items.size(), "GROUP BY");
+    const size_t position = OutputPosition(e, columns);
+    if (position != 0) {
+      Result<ResolvedColumn> input = ResolveColumn(scope, e.path);
+      if (input.ok() && input->local) return size_t{0};
+    }
+    return position;
+  };
+  if (CountGroupingSets(select.group_by) > kMostGroupingSets) {
+    return InvalidSql(fmt::format("too many grouping sets (maximum {})", kMostGroupingSets));
+  }
+  for (size_t i = 0; i < select.group_by.size(); ++i) {
+    const sql::GroupItem& group = select.group_by[i];
+    *sql += i > 0 ? ", " : " GROUP BY ";
+    if (group.kind == sql::GroupItem::Kind::kExpr) {
+      KDB_ASSIGN_OR_RETURN(size_t position, output_of(*group.expr));
+      if (position != 0) {
+        *sql += std::to_string(position);
+        continue;
+      }
+      KDB_ASSIGN_OR_RETURN(const std::string key, WriteKey(*group.expr, scope));
+      *sql += key;
+      continue;
+    }
+    *sql += group.kind == sql::GroupItem::Kind::kRollup ? "ROLLUP ("
+            : group.kind == sql::GroupItem::Kind::kCube ? "CUBE ("
+                                                        : "GROUPING SETS (";
+    for (size_t s = 0; s < group.sets.size(); ++s) {
+      *sql += s > 0 ? ", (" : "(";
+      for (size_t k = 0; k < group.sets[s].size(); ++k) {
+        KDB_ASSIGN_OR_RETURN(size_t position, output_of(*group.sets[s][k]));
+        std::string text;
+        if (position != 0) {
+          text = items[position - 1].sql;
+        } else {
+          KDB_ASSIGN_OR_RETURN(text, WriteKey(*group.sets[s][k], scope));
+        }
+        *sql += (k > 0 ? ", " : "") + text;
+      }
+      *sql += ")";
+    }
+    *sql += ")";
+  }
+  return Status::Ok();
+}
+
+Status SqlWriter::WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* scope,
+                               const std::vector<ScopeColumn>& columns, std::string* sql) {
+  for (size_t i = 0; i < order.size(); ++i) {
+    const sql::OrderItem& item = order[i];
+    ordered_ = true;
+    *sql += i > 0 ? ", " : " ORDER BY ";
+    size_t position = OutputPosition(*item.expr, columns);
+    if (IsWholeNumber(*item.expr)) {
+      KDB_ASSIGN_OR_RETURN(position, Ordinal(*item.expr, columns.size(), "ORDER BY"));
+    } else if (item.expr->kind == sql::ExprKind::kLiteral) {
+      return InvalidSql("non-integer constant in ORDER BY");
+    }
+    KDB_RETURN_IF_ERROR(CheckOneOutput(
+        *item.expr, scope != nullptr && scope->level != nullptr && scope->level->outputs != nullptr
+                        ? *scope->level->outputs
+                        : columns));
+    if (position != 0) {
+      *sql += std::to_string(position);
+    } else if (scope == nullptr) {
+      if (item.expr->kind == sql::ExprKind::kColumn) {
+        return Status(ErrorCode::kColumnNotFound,
+                      fmt::format("No field named {}.", fmt::join(item.expr->path, ".")))
+            .At(item.expr->location);
+      }
+      return InvalidSql("ORDER BY of a set operation names output columns or positions");
+    } else {
+      KDB_ASSIGN_OR_RETURN(const std::string key, WriteKey(*item.expr, *scope));
+      *sql += key;
+    }
+    *sql += Direction(item);
+  }
+  return Status::Ok();
+}
+
+Result<std::string> SqlWriter::WriteOrderList(const std::vector<sql::OrderItem>& order,
+                                              const Scope& scope) {
+  std::string sql;
+  for (size_t i = 0; i < order.size(); ++i) {
+    KDB_ASSIGN_OR_RETURN(const std::string key, WriteKey(*order[i].expr, scope));
+    sql += i > 0 ? ", " : "ORDER BY ";
+    sql += key + Direction(order[i]);
+  }
+  return sql;
+}
+
+Status SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql) {
+  for (const auto& [word, expr] :
+       {std::pair{" LIMIT ", &select.limit}, {" OFFSET ", &select.offset}}) {
+    if (*expr == nullptr) continue;
+    // No columns here: only what surrounds the query.
+    KDB_ASSIGN_OR_RETURN(Fragment count, WriteExpr(**expr, scope));
+    *sql += word + (count.text_value ? Cast(count, DataType::Of(TypeKind::kBigInt), false).sql
+                                     : count.sql);
+  }
+  return Status::Ok();
+}
+
+}  // namespace kalamdb::analytics

@@ -1,0 +1,111 @@
+// Subqueries in expressions: EXISTS, a value, an array, IN, ANY and ALL.
+#include <utility>
+
+#include "analytics/sql_writer.h"
+
+namespace kalamdb::analytics {
+
+// (a, b) < ANY (SELECT c, d ...): how rows compare, NULLs included, is written out.
+Result<Fragment> SqlWriter::WriteRowQuantified(const sql::Expr& e, std::string_view op,
+                                               const Query& query, const Scope& scope) {
+  const std::vector<sql::ExprPtr>& row = e.args[0]->args;
+  if (row.size() != query.columns.size()) {
+    return InvalidSql("subquery has another number of columns than the row before it");
+  }
+  KDB_ASSIGN_OR_RETURN(const Args members, WriteArgs(row, scope));
+  const std::string values = QuoteIdentifier(UniqueName("values"));
+  std::vector<Args> pairs;
+  for (size_t i = 0; i < row.size(); ++i) {
+    sql::Expr column;
+    column.kind = sql::ExprKind::kColumn;
+    const ScopeColumn& other = query.columns[i];
+    Args& pair = pairs.emplace_back(
+        Args{members[i], Fragment::Of(fmt::format("{}.{}", values, other.sql), other.type)});
+    KDB_RETURN_IF_ERROR(AlignPair(op, {row[i].get(), &column}, &pair));
+  }
+  const auto compare = [&](std::string_view how, size_t i) {
+    return fmt::format("({} {} {})", pairs[i][0].sql, how, pairs[i][1].sql);
+  };
+  std::string same = compare(op, pairs.size() - 1);
+  for (size_t i = pairs.size() - 1; i-- > 0;) {
+    if (op == "=" || op == "<>") {
+      same = fmt::format("({} {} {})", compare(op, i), op == "=" ? "AND" : "OR", same);
+    } else {
+      same = fmt::format("({} OR ({} AND {}))", compare(op.substr(0, 1), i), compare("=", i), same);
+    }
+  }
+  const bool any = e.sublink == sql::SubLink::kAny;
+  return Fragment::Of(
+      fmt::format("(SELECT CASE WHEN bool_or({0}same) THEN {1} WHEN bool_or(same IS NULL) THEN "
+                  "CAST(NULL AS BOOLEAN) ELSE {2} END FROM (SELECT {3} AS same FROM ({4}) AS {5}))",
+                  any ? "" : "NOT ", any ? "TRUE" : "FALSE", any ? "FALSE" : "TRUE", same,
+                  query.sql, values),
+      DataType::Of(TypeKind::kBoolean));
+}
+
+Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope) {
+  const bool negated = std::exchange(negates_subquery_, false);
+  std::optional<Fragment> needle;
+  if (!e.args.empty() && e.args[0] != nullptr) {
+    KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*e.args[0], scope));
+    needle = std::move(written);
+  }
+  // Order and limits inside decide nothing about the order of the whole.
+  const bool ordered = ordered_;
+  const bool tainted = tainted_;
+  if (++subquery_depth_ > kMaxSubqueryDepth) return InvalidSql("Subqueries are nested too deeply");
+  const Rows rows = e.sublink == sql::SubLink::kExists ? Rows::kRelation : Rows::kValues;
+  KDB_ASSIGN_OR_RETURN(Query query, WriteQuery(*e.subquery, &scope, rows));
+  --subquery_depth_;
+  ordered_ = ordered;
+  tainted_ = tainted;
+  switch (e.sublink) {
+    case sql::SubLink::kExists:
+      return Fragment::Of("EXISTS (" + query.sql + ")", DataType::Of(TypeKind::kBoolean));
+    case sql::SubLink::kScalar:
+    case sql::SubLink::kArray: {
+      if (query.columns.size() != 1) return InvalidSql("subquery must return only one column");
+      tainted_ = tainted_ || query.columns[0].masked;
+      if (e.sublink == sql::SubLink::kArray) {
+        return Fragment::Of("ARRAY(" + query.sql + ")",
+                            DataType::ListOf(query.columns[0].type.value_or(DataType())));
+      }
+      return Fragment::Of("(" + query.sql + ")", query.columns[0].type);
+    }
+    case sql::SubLink::kAny:
+    case sql::SubLink::kAll: {
+      if (!needle) return InvalidSql("a quantified subquery needs a left side");
+      const std::string_view op = e.name.empty() ? "=" : std::string_view(e.name);
+      bool known = false;
+      for (std::string_view c : {"=", "<>", "<", "<=", ">", ">="}) known = known || op == c;
+      if (!known) return InvalidSql(fmt::format("Invalid operator '{}' before a subquery", op));
+      if (e.args[0]->kind == sql::ExprKind::kRow) {
+        // Where it filters rows, NULL is as good as false, and DuckDB can join.
+        const bool filters = scope.level != nullptr && scope.level->in_where && !negated;
+        if (op != "=" || e.sublink != sql::SubLink::kAny || !filters) {
+          return WriteRowQuantified(e, op, query, scope);
+        }
+      }
+      if (query.columns.size() == 1) {
+        sql::Expr column;
+        column.kind = sql::ExprKind::kColumn;
+        Args pair{*needle, Fragment::Of(query.columns[0].sql, query.columns[0].type)};
+        KDB_RETURN_IF_ERROR(AlignPair(op, {e.args[0].get(), &column}, &pair));
+        if (pair[0].Is(TypeKind::kDecimal) && pair[1].Is(TypeKind::kDecimal)) {
+          KDB_RETURN_IF_ERROR(Meet({e.args[0].get(), &column}, &pair).status());
+        }
+        needle = std::move(pair[0]);
+        if (pair[1].sql != query.columns[0].sql) {
+          query.sql = fmt::format("SELECT {} FROM ({}) AS {}", pair[1].sql, query.sql,
+                                  QuoteIdentifier(UniqueName("values")));
+        }
+      }
+      return Fragment::Of(fmt::format("({} {} {} ({}))", needle->sql, op,
+                                      e.sublink == sql::SubLink::kAny ? "ANY" : "ALL", query.sql),
+                          DataType::Of(TypeKind::kBoolean));
+    }
+  }
+  return InternalError("unknown kind of subquery");
+}
+
+}  // namespace kalamdb::analytics

@@ -1,0 +1,64 @@
+// Views of a request head, and the comparisons that header values need.
+#include "net/request.h"
+
+#include "base/ascii.h"
+
+namespace kalamdb::net {
+
+std::string_view MethodName(Method method) {
+  constexpr std::string_view kNames[] = {"GET", "POST", "OPTIONS", "HEAD", "OTHER"};
+  return kNames[static_cast<size_t>(method)];
+}
+
+void RequestHead::Rebase(const char* from, const char* to) {
+  auto move = [&](std::string_view* v) {
+    if (!v->empty()) *v = std::string_view(to + (v->data() - from), v->size());
+  };
+  move(&method_text);
+  move(&target);
+  for (std::string_view& v : values) move(&v);
+  for (std::string_view& v : earlier_forwarded_for) move(&v);
+}
+
+bool EqualsIgnoreCase(std::string_view a, std::string_view b) {
+  if (a.size() != b.size()) return false;
+  for (size_t i = 0; i < a.size(); ++i) {
+    if (AsciiLower(a[i]) != AsciiLower(b[i])) return false;
+  }
+  return true;
+}
+
+bool StartsWithIgnoreCase(std::string_view text, std::string_view prefix) {
+  return text.size() >= prefix.size() && EqualsIgnoreCase(text.substr(0, prefix.size()), prefix);
+}
+
+std::string_view TrimBlanks(std::string_view text) {
+  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
+  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
+  return text;
+}
+
+bool HasFormBody(const RequestHead& head) {
+  return StartsWithIgnoreCase(head.value(Header::kContentType), "multipart/form-data");
+}
+
+bool HasJsonBody(const RequestHead& head) {
+  constexpr std::string_view kSuffix = "+json";
+  const std::string_view header = head.value(Header::kContentType);
+  const std::string_view type = TrimBlanks(header.substr(0, header.find(';')));
+  return EqualsIgnoreCase(type, "application/json") ||
+         (type.size() > kSuffix.size() &&
+          EqualsIgnoreCase(type.substr(type.size() - kSuffix.size()), kSuffix));
+}
+
+bool ListHasToken(std::string_view list, std::string_view token) {
+  while (!list.empty()) {
+    const size_t comma = list.find(',');
+    if (EqualsIgnoreCase(TrimBlanks(list.substr(0, comma)), token)) return true;
+    if (comma == std::string_view::npos) break;
+    list.remove_prefix(comma + 1);
+  }
+  return false;
+}
+
+}  // namespace kalamdb::net
