@@ -64,7 +64,7 @@ SqlTokenKind SqlScanner::Advance() {
   }
   switch (*p_) {
     case '\'':
-      return Quoted(false, SqlTokenKind::kString);
+      return Quoted(p_ == continuation_, SqlTokenKind::kString);
     case '"':
     case '`':
       return Quoted(false, SqlTokenKind::kQuotedName);
@@ -185,9 +185,29 @@ SqlTokenKind SqlScanner::Quoted(bool escapes, SqlTokenKind kind) {
     }
     if (*p_ != quote) continue;
     ++p_;
-    if (Peek(0) != quote) return kind;
+    if (Peek(0) == quote) continue;
+    if (escapes) FindContinuation();
+    return kind;
   }
   return Unclosed(kind);
+}
+
+// PostgreSQL joins two strings that only blanks and -- comments separate, with a line break among
+// them. The second string has the escapes of the first.
+void SqlScanner::FindContinuation() {
+  bool line_break = false, in_comment = false;
+  const char* q = p_;
+  for (; q < end_; ++q) {
+    if (*q == '\n' || *q == '\r') {
+      line_break = true;
+      in_comment = false;
+    } else if (*q == '-' && q + 1 < end_ && q[1] == '-') {
+      in_comment = true;
+    } else if (!in_comment && ClassOf(*q) != kSpace) {
+      break;
+    }
+  }
+  if (line_break) continuation_ = q;
 }
 
 SqlTokenKind SqlScanner::Dollar() {

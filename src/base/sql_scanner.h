@@ -67,11 +67,13 @@ class SqlScanner {
   SqlTokenKind Quoted(bool escapes, SqlTokenKind kind);
   SqlTokenKind Dollar();
   SqlTokenKind Unclosed(SqlTokenKind kind);
+  void FindContinuation();
 
   const char* begin_;
   const char* p_;
   const char* end_;
-  const char* signs_end_;  // up to here every byte is a + or - that stands alone
+  const char* signs_end_;               // up to here every byte is a + or - that stands alone
+  const char* continuation_ = nullptr;  // a string that begins here continues an E'...'
   bool open_ = false;
 };
 

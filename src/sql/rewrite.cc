@@ -146,9 +146,7 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
           break;
         }
         depth.AddSymbol(token.symbol);
-        if (depth.max_nesting() > kMaxNesting || depth.max_depth() > kMaxTreeDepth) {
-          return TooDeep();
-        }
+        if (depth.max_nesting() > kMaxNesting) return TooDeep();
         if (token.symbol == ']') --brackets;
         if (token.symbol == '[' && brackets++ == 0 &&
             (i == 0 || ValueFollows(tokens[i - 1], text))) {
@@ -205,8 +203,8 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
         break;
     }
   }
-  if (depth.max_depth() > kMaxTreeDepth) return TooDeep();
-  depth_ = depth.max_depth();
+  depth_ = depth.Finish();
+  if (depth_ > kMaxTreeDepth) return TooDeep();
   return Status::Ok();
 }
 

@@ -13,36 +13,29 @@ class TreeDepth {
  public:
   // Tokens in order; `after_dot` tells words that can only be names.
   void AddSymbol(char symbol);
-  void AddOperator() { Chain(); }
+  void AddOperator() { ++levels_.back().chain; }
   void AddWord(std::string_view word, bool after_dot);
 
   [[nodiscard]] uint32_t max_nesting() const { return max_nesting_; }
-  [[nodiscard]] uint32_t max_depth() const { return max_depth_; }
+  // After the last token.
+  uint32_t Finish();
 
  private:
-  // One open parenthesis, bracket or CASE.
+  // One open parenthesis, bracket or CASE. A chain is what stands between two of comma, AND and OR.
+  // Each of its operators may lie above all others, and above the deepest level within it.
   struct Level {
     bool is_case = false;
-    uint32_t chain = 0;  // operators since the last comma, AND or OR
-    uint32_t base = 0;   // joins and set operations: their trees grow with the list
+    uint32_t chain = 0;     // operators of the current chain
+    uint32_t within = 0;    // depth of the deepest closed level in the current chain
+    uint32_t earlier = 0;   // depth of the deepest earlier chain
+    uint32_t joins = 0;     // and set operations: they lie above all chains
+    uint32_t betweens = 0;  // that wait for their AND, which ends no chain
   };
   void Push(bool is_case);
   void Pop();
-  void Chain() {
-    ++levels_.back().chain;
-    Grow();
-  }
-  void Grow() {
-    if (++depth_ > max_depth_) max_depth_ = depth_;
-  }
-  void EndChain() {
-    depth_ -= levels_.back().chain;
-    levels_.back().chain = 0;
-  }
+  void EndChain();
 
   std::vector<Level> levels_{Level{}};
-  uint32_t depth_ = 0;
-  uint32_t max_depth_ = 0;
   uint32_t max_nesting_ = 0;
 };
 

@@ -75,6 +75,26 @@ TEST(Depth, WhatIsTooDeepIsRefused) {
   }
 }
 
+// An INSERT has no limit of tokens, so only the depth protects the stack.
+TEST(Depth, EveryWayToGrowDeepIsCounted) {
+  for (const std::string& query : {
+           "SELECT 1" + Repeat(" BETWEEN 1 AND 1 IS NULL", 40000),
+           "SELECT " + Repeat("(", 200) + "1" + Repeat(Repeat("+1", 2000) + ")", 200),
+           "SELECT E''\n'\\'' " + Repeat("+1", 400000) + " --'",
+           "SELECT E'' -- '\n''\r'\\'' " + Repeat("+1", 400000) + " --'",
+           Repeat("(", 30) + "SELECT 1" + Repeat(Repeat(" UNION SELECT 1", 2000) + ")", 30),
+           Repeat("SELECT 1 AS case" + Repeat(" UNION SELECT 1", 1000) + " AS end UNION ", 60) +
+               "SELECT 1",
+       }) {
+    const Status refused = ParseStatement("INSERT INTO t " + query, Role::kUser).status();
+    EXPECT_NE(refused.message().find(std::to_string(kMaxTreeDepth)), std::string::npos)
+        << query.substr(0, 40) << ": " << refused.message();
+  }
+  EXPECT_EQ(CodeOf("SELECT 1 WHERE true" + Repeat(" AND a BETWEEN 1 AND 2", 10000)),
+            ErrorCode::kOk);
+  EXPECT_EQ(CodeOf("SELECT E'a'\n'\\'', 'b'\n'\\'"), ErrorCode::kOk);
+}
+
 TEST(Depth, ParenthesesThatCancelOutDoNotHideDepth) {
   // Brackets that do not match and words that only look like the end of a CASE.
   for (const std::string& sql :
