@@ -303,7 +303,7 @@ TokenCheck Authenticator::CheckAccessToken(std::string_view token) {
     }
     if (verified->users_version.load(std::memory_order_acquire) == version) {
       TokenCheck check;
-      check.identity = {verified->user, *verified->role};
+      check.identity = {verified->user, *verified->role, verified->oldest_access.load()};
       check.expires_seconds = verified->expires + kLeewaySeconds;
       return check;
     }
@@ -330,6 +330,7 @@ TokenCheck Authenticator::CheckAccessToken(std::string_view token) {
     return check;
   }
   check.expires_seconds = verified->expires + kLeewaySeconds;
+  verified->oldest_access = *check.identity.oldest_access;
   if (verified->role) verified->users_version.store(version, std::memory_order_release);
   impl_->tokens.Add(digest, std::move(verified));
   return check;

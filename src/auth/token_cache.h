@@ -30,6 +30,7 @@ struct VerifiedToken {
   // to be looked up again. Stays 0 without a role claim: then the stored role is looked up each
   // time.
   std::atomic<uint64_t> users_version{0};
+  std::atomic<uint32_t> oldest_access{0};  // of the account at that version
 };
 
 class TokenCache {

@@ -1,5 +1,6 @@
 // Admission and handshake of WebSocket upgrades, in the order that the protocol prescribes.
 #include "server/websocket_upgrade.h"
+#include "server/bearer.h"
 
 #include <openssl/evp.h>
 
@@ -109,10 +110,9 @@ void BeginWebSocket(IoLoop* loop, net::Transport transport, const IpAddress& pee
   live::SessionRequest request;
   request.client_ip = exchange.client.ToString();
   request.query = head.query();
-  constexpr std::string_view kBearer = "Bearer ";
-  const std::string_view authorization = head.value(net::Header::kAuthorization);
-  if (authorization.starts_with(kBearer))
-    request.bearer_token = authorization.substr(kBearer.size());
+  if (const auto token = BearerToken(head.value(net::Header::kAuthorization))) {
+    request.bearer_token = *token;
+  }
   WsConnection::Begin(loop, std::move(transport), peer, exchange.client, std::move(request),
                       handshake, std::string(rest));
 }

@@ -1,6 +1,5 @@
-// Who is connected: system.live and system.sessions. A session is a WebSocket connection that has
-// live queries: requests over HTTP leave nothing behind, and there is no bridge to PostgreSQL. Nor
-// are there transactions that outlive a request.
+// Who is connected: system.live, system.sessions and system.transactions. A session here is a
+// WebSocket connection that has live queries.
 #include <fmt/format.h>
 
 #include <algorithm>

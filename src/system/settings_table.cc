@@ -151,7 +151,8 @@ void AddRest(const ServerConfig& c, Settings* s) {
   s->Add("jobs.wal_cleanup_interval_seconds", c.jobs.wal_cleanup_interval_seconds, "Has no effect");
   s->Add("execution.handler_timeout_seconds", c.execution.handler_timeout_seconds,
          "Seconds that one statement may run (0: no limit)");
-  s->Add("execution.max_parameters", c.execution.max_parameters, "Has no effect: 50");
+  s->Add("execution.max_parameters", c.execution.max_parameters,
+         "Parameters of a request over HTTP");
   s->Add("execution.max_write_bytes", c.execution.max_write_bytes,
          "Bytes of rows that one statement may write");
   s->Add("execution.max_user_writes", c.execution.max_user_writes,

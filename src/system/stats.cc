@@ -224,7 +224,7 @@ void AddIdentity(const SystemSources& sources, Metrics* m) {
   m->Add("server_build_date", sources.build.date);
   m->Add("server_git_branch", sources.build.git_branch);
   m->Add("server_git_commit", sources.build.git_commit);
-  m->Add("cluster_mode", false);
+  m->Add("cluster_mode", static_cast<bool>(sources.cluster));
 }
 
 constexpr ColumnSpec kStats[] = {{"metric_name", T}, {"metric_value", T}};
