@@ -41,7 +41,6 @@ class HttpResponseParser::Parser final : public http::basic_parser<false> {
     if (status < 100) error = http::error::bad_status;
   }
   void on_field_impl(http::field field, Text name, Text value, Error& error) override {
-    if (is_header_done()) return;  // a trailer
     if (response_.headers.size() >= kMaxHeaders) error = http::error::header_limit;
     if (field == http::field::transfer_encoding &&
         AsciiLower(std::string_view(value)) != "chunked") {
@@ -58,12 +57,8 @@ class HttpResponseParser::Parser final : public http::basic_parser<false> {
     response_.body.append(body.data(), body.size());
     return body.size();
   }
-  void on_chunk_header_impl(uint64_t size, Text, Error& error) override {
-    CheckRoomFor(size, error);
-  }
-  size_t on_chunk_body_impl(uint64_t, Text body, Error& error) override {
-    return on_body_impl(body, error);
-  }
+  void on_chunk_header_impl(uint64_t, Text, Error&) override {}
+  size_t on_chunk_body_impl(uint64_t, Text, Error&) override { return 0; }
   void on_finish_impl(Error&) override {}
 
   bool CheckRoomFor(uint64_t bytes, Error& error) const {
@@ -88,6 +83,15 @@ Result<size_t> HttpResponseParser::Feed(std::string_view bytes) {
   boost::beast::error_code error;
   while (!error && !rest.empty() && !done_) {
     const bool in_head = !parser_->is_header_done();
+    if (!in_head && parser_->chunked()) {
+      size_t used = 0;
+      const ChunkedBody::Progress progress = chunks_.Feed(rest, &used, &response_.body);
+      if (progress == ChunkedBody::Progress::kMalformed) return MalformedResponse("bad chunk");
+      if (progress == ChunkedBody::Progress::kTooLarge) return MalformedResponse("chunk too large");
+      rest.remove_prefix(used);
+      done_ = progress == ChunkedBody::Progress::kDone;
+      continue;
+    }
     const size_t used = parser_->put(boost::asio::const_buffer(rest.data(), rest.size()), error);
     rest.remove_prefix(used);
     if (in_head) head_bytes_ += used;
@@ -100,7 +104,7 @@ Result<size_t> HttpResponseParser::Feed(std::string_view bytes) {
   }
   if (error && error != http::error::need_more) return MalformedResponse(error.message());
   if (!done_) pending_ = rest;
-  // Beast has no bound for the line before a chunk, for trailers, or for all interim answers.
+  // Beast has no bound for all interim answers together.
   if (head_bytes_ > kMaxHeadBytes || pending_.size() > kMaxHeadBytes) {
     return MalformedResponse("head too large");
   }

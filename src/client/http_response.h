@@ -1,4 +1,4 @@
-// HTTP/1.1 answers, parsed as their bytes arrive. Beast's parser does the work.
+// HTTP/1.1 answers, parsed as their bytes arrive. Beast's parser reads all but chunks.
 #pragma once
 
 #include <cstdint>
@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/chunked_body.h"
 #include "base/status.h"
 
 namespace kalamdb::client {
@@ -54,8 +55,9 @@ class HttpResponseParser {
   const bool in_pieces_;
   HttpResponse response_;
   std::unique_ptr<Parser> parser_;  // fills response_
-  std::string pending_;             // what the parser could not take yet: an unfinished line
-  size_t head_bytes_ = 0;           // those of interim answers included
+  ChunkedBody chunks_{kMaxBodyBytes};
+  std::string pending_;    // what the parser could not take yet: an unfinished line
+  size_t head_bytes_ = 0;  // those of interim answers included
   bool done_ = false;
   bool untouched_ = true;
 };

@@ -22,7 +22,6 @@ class RequestReader::Parser final : public http::basic_parser<true> {
   }
   void on_response_impl(int, Text, int, Error&) override {}
   void on_field_impl(http::field, Text name, Text value, Error&) override {
-    if (is_header_done()) return;  // a trailer
     std::string& all = request_.headers[AsciiLower(std::string_view(name))];
     if (!all.empty()) all += ',';
     all += value;
@@ -34,15 +33,14 @@ class RequestReader::Parser final : public http::basic_parser<true> {
     return body.size();
   }
   void on_chunk_header_impl(uint64_t, Text, Error&) override {}
-  size_t on_chunk_body_impl(uint64_t, Text body, Error& error) override {
-    return on_body_impl(body, error);
-  }
+  size_t on_chunk_body_impl(uint64_t, Text, Error&) override { return 0; }
   void on_finish_impl(Error&) override {}
 
   IncomingRequest& request_;
 };
 
-RequestReader::RequestReader(size_t max_body_bytes) : parser_(std::make_unique<Parser>(&request_)) {
+RequestReader::RequestReader(size_t max_body_bytes)
+    : parser_(std::make_unique<Parser>(&request_)), chunks_(max_body_bytes) {
   parser_->header_limit(kMaxHeadBytes);
   parser_->body_limit(max_body_bytes);
 }
@@ -52,7 +50,8 @@ RequestReader::~RequestReader() = default;
 RequestReader::State RequestReader::Feed(std::string* bytes) {
   std::string_view rest = *bytes;
   boost::beast::error_code error;
-  while (!error && !rest.empty() && !parser_->is_done()) {
+  const auto in_chunks = [&] { return parser_->is_header_done() && parser_->chunked(); };
+  while (!error && !rest.empty() && !parser_->is_done() && !in_chunks()) {
     rest.remove_prefix(parser_->put(boost::asio::const_buffer(rest.data(), rest.size()), error));
   }
   bytes->erase(0, bytes->size() - rest.size());
@@ -60,9 +59,16 @@ RequestReader::State RequestReader::Feed(std::string* bytes) {
     return State::kTooLarge;
   }
   if (error && error != http::error::need_more) return State::kMalformed;
-  // Beast has no bound for the line before a chunk, or for trailers.
-  if (!parser_->is_done())
+  if (in_chunks()) {
+    size_t used = 0;
+    const ChunkedBody::Progress progress = chunks_.Feed(*bytes, &used, &request_.body);
+    bytes->erase(0, used);
+    if (progress == ChunkedBody::Progress::kNeedMore) return State::kIncomplete;
+    if (progress == ChunkedBody::Progress::kMalformed) return State::kMalformed;
+    if (progress == ChunkedBody::Progress::kTooLarge) return State::kTooLarge;
+  } else if (!parser_->is_done()) {
     return bytes->size() > kMaxHeadBytes ? State::kTooLarge : State::kIncomplete;
+  }
   request_.keep_alive = parser_->keep_alive();
   return State::kComplete;
 }

@@ -1,10 +1,12 @@
-// HTTP requests, read as their bytes arrive. Beast's parser does the work.
+// HTTP requests, read as their bytes arrive. Beast's parser reads all but chunks.
 #pragma once
 
 #include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+
+#include "base/chunked_body.h"
 
 namespace kalamdb::mcp {
 
@@ -41,6 +43,7 @@ class RequestReader {
   class Parser;
   IncomingRequest request_;
   std::unique_ptr<Parser> parser_;
+  ChunkedBody chunks_;
 };
 
 }  // namespace kalamdb::mcp

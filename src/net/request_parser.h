@@ -1,7 +1,7 @@
-// Request heads and chunked bodies, both decoded by Beast's HTTP parser.
+// Request heads, decoded by Beast's HTTP parser.
 //
 // A head is parsed in one go once its last byte is there, so that nothing is allocated and no
-// parser outlives the call. Only a chunked body keeps a parser, while it is incomplete.
+// parser outlives the call.
 #pragma once
 
 #include <cstddef>

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "net/chunked_body.h"
+#include "base/chunked_body.h"
 #include "net/request_parser.h"
 #include "server/body_stream.h"
 #include "server/event_stream.h"
@@ -54,7 +54,7 @@ class HttpConnection final : public AnsweredStream {
     std::string body;
     uint64_t body_missing = 0;
     size_t body_limit = 0;
-    std::optional<net::ChunkedBody> chunked;
+    std::optional<ChunkedBody> chunked;
     int64_t body_begun_millis = 0;  // CheckArrival moves it to give or take time
     uint64_t body_received = 0;     // bytes as they came
     int64_t full_since_millis = 0;  // of the stream; 0: it has room

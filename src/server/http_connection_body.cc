@@ -51,16 +51,16 @@ size_t HttpConnection::ContinueBody(std::string_view in) {
   bool too_large = false, complete = true;
   if (p.chunked) {
     switch (p.chunked->Feed(in, &used, &p.body)) {
-      case net::ChunkedBody::Progress::kNeedMore:
+      case ChunkedBody::Progress::kNeedMore:
         complete = false;
         break;
-      case net::ChunkedBody::Progress::kMalformed:
+      case ChunkedBody::Progress::kMalformed:
         Fail(400);
         return in.size();
-      case net::ChunkedBody::Progress::kTooLarge:
+      case ChunkedBody::Progress::kTooLarge:
         too_large = true;
         break;
-      case net::ChunkedBody::Progress::kDone:
+      case ChunkedBody::Progress::kDone:
         break;
     }
   } else {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "net/chunked_body.h"
+#include "base/chunked_body.h"
 #include "net/client_address.h"
 #include "net/output_queue.h"
 #include "net/transport.h"
@@ -18,7 +18,7 @@ struct ParkedConnection {
   IpAddress peer;
   std::string input = {};  // received, and not worked on
   // `input` begins with a head, and its body in chunks is decoded so far.
-  std::optional<net::ChunkedBody> chunked = {};
+  std::optional<ChunkedBody> chunked = {};
   std::string body = {};
   net::OutputQueue output = {};
   bool ending = false;  // behind the output

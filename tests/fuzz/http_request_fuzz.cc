@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <string>
 
+#include "base/chunked_body.h"
 #include "base/inflate.h"
-#include "net/chunked_body.h"
 #include "net/client_address.h"
 #include "net/known_heads.h"
 #include "net/request_parser.h"
@@ -28,18 +28,18 @@ bool Inside(std::string_view part, std::string_view whole) {
          (part.data() >= whole.data() && part.data() + part.size() <= whole.data() + whole.size());
 }
 
-std::pair<net::ChunkedBody::Progress, std::string> Decode(std::string_view bytes, size_t step) {
-  net::ChunkedBody chunked(kLimit);
+std::pair<ChunkedBody::Progress, std::string> Decode(std::string_view bytes, size_t step) {
+  ChunkedBody chunked(kLimit);
   std::string body;
   for (size_t at = 0; at < bytes.size(); at += step) {
     const std::string_view part = bytes.substr(at, step);
     size_t used = 0;
     const auto progress = chunked.Feed(part, &used, &body);
     Require(used <= part.size() && body.size() <= kLimit);
-    if (progress != net::ChunkedBody::Progress::kNeedMore) return {progress, body};
+    if (progress != ChunkedBody::Progress::kNeedMore) return {progress, body};
     Require(used == part.size());
   }
-  return {net::ChunkedBody::Progress::kNeedMore, body};
+  return {ChunkedBody::Progress::kNeedMore, body};
 }
 
 }  // namespace

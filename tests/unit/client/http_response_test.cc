@@ -92,6 +92,13 @@ TEST(HttpResponse, BoundsTheHead) {
   EXPECT_FALSE(Parse(text + "\r\n", 4096).ok());
 }
 
+TEST(HttpResponse, TakesALastChunkThatComesByteByByte) {
+  HttpResponseParser parser;
+  ASSERT_TRUE(parser.Feed("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n").ok());
+  for (const char* piece : {"0\r\n", "\r", "\n"}) ASSERT_TRUE(parser.Feed(piece).ok());
+  EXPECT_TRUE(parser.done());
+}
+
 TEST(HttpResponse, BoundsInterimAnswersAndTheLineBeforeAChunk) {
   std::string interim;
   while (interim.size() <= HttpResponseParser::kMaxHeadBytes) interim += "HTTP/1.1 100 Go\r\n\r\n";

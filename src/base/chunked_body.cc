@@ -1,9 +1,9 @@
 // Decoding chunks.
-#include "net/chunked_body.h"
+#include "base/chunked_body.h"
 
 #include <algorithm>
 
-namespace kalamdb::net {
+namespace kalamdb {
 
 namespace {
 
@@ -100,4 +100,4 @@ ChunkedBody::Progress ChunkedBody::Feed(std::string_view bytes, size_t* used, st
   return Progress::kNeedMore;
 }
 
-}  // namespace kalamdb::net
+}  // namespace kalamdb

@@ -2,8 +2,8 @@
 //
 //   *( size [ ;extension ] CRLF  data CRLF )  0 [ ;extension ] CRLF  *( trailer CRLF )  CRLF
 //
-// Our own: Beast 1.81 asserts on a last chunk that arrives in pieces of less than five bytes, which
-// any client can send.
+// Server and clients decode them here. Beast 1.81 asserts on a last chunk that arrives in pieces of less than five bytes, which
+// any peer can send.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace kalamdb::net {
+namespace kalamdb {
 
 // A state machine over bytes; holds no memory besides itself. Extensions and trailers are dropped.
 class ChunkedBody {
@@ -48,4 +48,4 @@ class ChunkedBody {
   State state_ = State::kSize;
 };
 
-}  // namespace kalamdb::net
+}  // namespace kalamdb
