@@ -54,12 +54,14 @@ class AlterTable(unittest.TestCase):
         table(self.root, "busy")
         stop = threading.Event()
         failures, written = [], [[] for _ in range(8)]
+        # Each ALTER lets 24 rows be written beside it. Without a bound, a slow machine would get more rows to check.
+        permits = threading.Semaphore(0)
 
         def write(k):
             client = self.root.clone()
             i = k * 1000000
             try:
-                while not stop.is_set():
+                while permits.acquire() and not stop.is_set():
                     i += 1
                     client.sql("INSERT INTO n.busy (id, v) VALUES ($1, $2)", [i, "new"])
                     if i % 3 == 0:
@@ -103,12 +105,15 @@ class AlterTable(unittest.TestCase):
             for i in range(ALTERATIONS // 4):
                 for operation in ("ADD COLUMN c%d INT DEFAULT %d" % (i, i), "RENAME COLUMN c%d TO d%d" % (i, i),
                                   "ALTER COLUMN d%d TYPE BIGINT" % i, "DROP COLUMN d%d" % i):
+                    permits.release(24)
                     self.root.sql("ALTER TABLE n.busy " + operation)
         finally:
             stop.set()
+            permits.release(len(written))
             for t in threads:
                 t.join()
         self.assertEqual(failures, [])
+        self.assertGreater(sum(map(len, written)), ALTERATIONS)
         self.root.sql("INSERT INTO n.busy (id, v) VALUES (-1, 'last')")
         expected = {str(i): v for i, v in self.root.rows("SELECT id, v FROM n.busy")}
         self.assertEqual(len(expected), sum(len(w) for w in written) + 1)
@@ -158,13 +163,15 @@ class AlterTable(unittest.TestCase):
         table(self.root, "large")
         for first in range(0, 100000, 5000):
             self.root.sql("INSERT INTO n.large (id, v) VALUES " + ", ".join("(%d, 'x')" % i for i in range(first, first + 5000)))
-        took = []
+        table(self.root, "empty")
+        took = {"large": [], "empty": []}
         for i in range(9):
-            began = time.monotonic()
-            self.root.sql("ALTER TABLE n.large ADD COLUMN c%d INT DEFAULT 1" % i)
-            took.append(time.monotonic() - began)
-        # A look at every row would take ten times as long.
-        self.assertLess(sorted(took)[4], 0.05)
+            for name, times in took.items():
+                began = time.monotonic()
+                self.root.sql("ALTER TABLE n.%s ADD COLUMN c%d INT DEFAULT 1" % (name, i))
+                times.append(time.monotonic() - began)
+        # A look at every row would add a tenth of a second. The empty table shows what a busy machine adds.
+        self.assertLess(min(took["large"]), 0.02 + 2 * sorted(took["empty"])[4])
         self.assertEqual(self.root.rows("SELECT SUM(c0), SUM(c8) FROM n.large"), [["100000", "100000"]])
 
     def test_who_may_alter_what_others_use(self):
