@@ -19,6 +19,21 @@ if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage>)
   # And inlines as sparingly as in one large file; each of them is a small one.
   add_compile_options(--param=large-unit-insns=1000000)
+  # Without collecting its garbage, gcc needs some 7 % less time and up to 2 GiB. Ninja runs cores + 2 compilers.
+  cmake_host_system_information(RESULT host QUERY TOTAL_PHYSICAL_MEMORY NUMBER_OF_LOGICAL_CORES)
+  list(GET host 0 mib)
+  list(GET host 1 cores)
+  # A container may have less than its host.
+  if(EXISTS /sys/fs/cgroup/memory.max)
+    file(STRINGS /sys/fs/cgroup/memory.max limit REGEX "^[0-9]+$")
+    if(limit AND limit LESS ${mib}000000)
+      math(EXPR mib "${limit} >> 20")
+    endif()
+  endif()
+  math(EXPR mib_each "${mib} / (${cores} + 2)")
+  if(mib_each GREATER_EQUAL 3072)
+    add_compile_options(--param=ggc-min-heapsize=1500000)
+  endif()
 endif()
 include_directories(${CMAKE_SOURCE_DIR}/src)
 
