@@ -45,6 +45,13 @@ if(KDB_SANITIZE)
   set_target_properties(kdb_expr PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 endif()
 kdb_room(storage DEPS types LINK librocksdb.a libsnappy.a liblz4.a libzstd.a libbz2.a libz.a dl)
+if(KDB_SANITIZE)
+  # Every step of a memtable calls it.
+  set_source_files_properties(storage/memtable_order.cc PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
+endif()
+if(KDB_SANITIZE MATCHES "fuzzer")
+  target_compile_options(kdb_storage PRIVATE -fsanitize-coverage-allowlist=${CMAKE_SOURCE_DIR}/cmake/storage-coverage.txt)
+endif()
 kdb_room(vectors DEPS storage SELDOM index_files)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # At -O2 gcc otherwise vectorises only loops whose length it knows.

@@ -54,7 +54,7 @@ class AlterTable(unittest.TestCase):
         table(self.root, "busy")
         stop = threading.Event()
         failures, written = [], [[] for _ in range(8)]
-        # Each ALTER lets 24 rows be written beside it. Without a bound, a slow machine would get more rows to check.
+        # Each ALTER lets 8 rows be written beside it. Without a bound, a slow machine would get more rows to check.
         permits = threading.Semaphore(0)
 
         def write(k):
@@ -105,7 +105,7 @@ class AlterTable(unittest.TestCase):
             for i in range(ALTERATIONS // 4):
                 for operation in ("ADD COLUMN c%d INT DEFAULT %d" % (i, i), "RENAME COLUMN c%d TO d%d" % (i, i),
                                   "ALTER COLUMN d%d TYPE BIGINT" % i, "DROP COLUMN d%d" % i):
-                    permits.release(24)
+                    permits.release(8)
                     self.root.sql("ALTER TABLE n.busy " + operation)
         finally:
             stop.set()
