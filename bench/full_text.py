@@ -13,6 +13,7 @@ import random
 import re
 import statistics
 import sys
+import tempfile
 import time
 
 from harness import Server, kload, thousands
@@ -21,6 +22,7 @@ from rules import wait_for_compactions
 DICTIONARY = "/usr/share/dictd/gcide.dict.dz"
 BATCH = 500
 ROUNDS = 7
+INSERT = "INSERT INTO %s (id, body) VALUES ($1, $2)"
 SEARCH = """SELECT id, body FROM lib.indexed WHERE to_tsvector('english', body) @@ plainto_tsquery('english', $1)
             ORDER BY ts_rank(to_tsvector('english', body), plainto_tsquery('english', $1)) DESC LIMIT 10"""
 
@@ -67,6 +69,15 @@ def searches(server, texts, words, count):
         times[count // 2], times[count * 9 // 10], times[count * 99 // 100], 100 * sum(t <= 10 for t in times) / count)
 
 
+def inserts_per_second(server, texts, table, count):
+    """Of 16 clients, each insert with another document."""
+    with tempfile.NamedTemporaryFile("w") as bodies:
+        for i in texts.ids(count):
+            print(json.dumps({"sql": INSERT % table, "params": [i, texts.text()]}), file=bodies)
+        bodies.flush()
+        return kload("http", "127.0.0.1:%d" % server.port, "/v1/api/sql", "-c", 16, "-n", count, "--bodies", bodies.name, "-t", server.token)["per_second"]
+
+
 def times_longer(server, measure):
     ratios = []
     for r in range(ROUNDS):
@@ -99,15 +110,10 @@ def main():
             print("best 10 for %d word(s): %s" % (words, searches(server, texts, words, options.searches)), flush=True)
 
         def one_client(table):
-            return seconds(server, [("INSERT INTO %s (id, body) VALUES ($1, $2)" % table, [i, texts.text()]) for i in texts.ids(inserts)])
+            return seconds(server, [(INSERT % table, [i, texts.text()]) for i in texts.ids(inserts)])
 
         def many_clients(table):
-            # The load generator varies numbers alone: each cuts another document out of one long text.
-            long_text, size = texts.text(100 * options.words)[:12000], 6 * options.words
-            sql = "INSERT INTO %s (id, body) VALUES ($1, substr('%s', 1 + $1 * 131 %% %d, %d))" % (table, long_text, len(long_text) - size, size)
-            body = json.dumps({"sql": sql, "params": ["{i}"]}).replace('"{i}"', "{i}")
-            return 1 / kload("http", "127.0.0.1:%d" % server.port, "/v1/api/sql", "-c", 16, "-n", 5 * inserts, "-b", body, "-t", server.token,
-                             "--from", texts.ids(5 * inserts)[0])["per_second"]
+            return 1 / inserts_per_second(server, texts, table, 5 * inserts)
         print("insert, one client: %s as long as without an index" % times_longer(server, one_client), flush=True)
         print("insert, 16 clients: %s as long as without an index" % times_longer(server, many_clients), flush=True)
     finally:

@@ -1,10 +1,10 @@
 // kload: the load generator of the benchmarks. One thread, epoll.
 //
 //   kload http HOST:PORT PATH [-c IN_FLIGHT] [-n REQUESTS] [-b BODY] [-t TOKEN] [--from I |
-//   --random LOW HIGH] [--seed S] [--rate R] [--tokens FILE]
+//   --random LOW HIGH] [--seed S] [--rate R] [--tokens FILE] [--bodies FILE]
 //     keeps IN_FLIGHT connections busy with one request each; {i} in PATH and BODY is the running
 //     number, or a random one. --rate: no more than R requests a second, evenly spread. --tokens:
-//     request {i} has the token in line {i} of the file, from 0.
+//     request {i} has the token in line {i} of the file, from 0. --bodies: and so its body.
 //   kload ws HOST:PORT PATH -t TOKEN [-c SOCKETS] [-k SUBSCRIPTIONS] [-s SUBSCRIPTION] [-m CHANGES]
 //   [-w SECONDS] [--ping SECONDS] [--stamp COLUMN]
 //     opens SOCKETS, makes SUBSCRIPTIONS on each ({c} is the subscription's number over all;
@@ -63,7 +63,7 @@ int64_t EpochMicros() {
 
 struct Options {
   std::string mode, host, path, body, token, subscription, stamp;
-  std::vector<std::string> tokens;
+  std::vector<std::string> tokens, bodies;
   int port = 0;
   int connections = 1;
   int subscriptions = 1;  // of each connection
@@ -199,7 +199,8 @@ int RunHttp(const Options& o) {
   const Template body(o.body, "{i}");
   std::string fixed = " HTTP/1.1\r\nHost: " + o.host + "\r\n";
   if (!o.token.empty()) fixed += "Authorization: Bearer " + o.token + "\r\n";
-  if (!o.body.empty()) fixed += "Content-Type: application/json\r\n";
+  const bool posts = !o.body.empty() || !o.bodies.empty();
+  if (posts) fixed += "Content-Type: application/json\r\n";
   std::mt19937_64 random(o.seed);
   std::vector<Connection> connections(static_cast<size_t>(o.connections));
   const int poller = epoll_create1(0);
@@ -221,7 +222,7 @@ int RunHttp(const Options& o) {
             ? o.low + static_cast<int64_t>(random() % static_cast<uint64_t>(o.high - o.low))
             : o.from + started;
     ++started;
-    request = o.body.empty() ? "GET " : "POST ";
+    request = posts ? "POST " : "GET ";
     path.Append(&request, i);
     request += fixed;
     if (!o.tokens.empty()) {
@@ -229,6 +230,7 @@ int RunHttp(const Options& o) {
     }
     text.clear();
     body.Append(&text, i);
+    if (!o.bodies.empty()) text = o.bodies.at(static_cast<size_t>(i));
     if (!text.empty()) request += "Content-Length: " + std::to_string(text.size()) + "\r\n";
     request += "\r\n";
     request += text;
@@ -505,6 +507,8 @@ Options Parse(int argc, char** argv) {
       o.token = next();
     else if (name == "--tokens")
       o.tokens = Lines(next());
+    else if (name == "--bodies")
+      o.bodies = Lines(next());
     else if (name == "--from")
       o.from = std::atoll(next());
     else if (name == "--random") {
