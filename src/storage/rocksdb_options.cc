@@ -17,6 +17,10 @@ namespace {
 // Small files keep their filter and index blocks small enough for a small block cache.
 constexpr uint64_t kTargetFileBytes = 8 << 20;
 constexpr uint64_t kLevelBaseBytes = 32 << 20;
+// Level 0 of kSeqs is compacted after two small files, and their keys lie all over the level below,
+// which is rewritten each time. So that level is small as well.
+constexpr uint64_t kSeqsTargetFileBytes = 2 << 20;
+constexpr uint64_t kSeqsLevelBaseBytes = 8 << 20;
 // A family that is seldom written would keep old logs alive for ever; beyond this it is flushed.
 constexpr uint64_t kMaxLogBytes = 32 << 20;
 constexpr int kBloomBitsPerKey = 10;
@@ -123,6 +127,8 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
     // A look-up through an index searches every file of level 0, for no filter can tell it which
     // have nothing. Half of RocksDB's default; the memtable is larger instead.
     cf.level0_file_num_compaction_trigger = 2;
+    cf.target_file_size_base = kSeqsTargetFileBytes;
+    cf.max_bytes_for_level_base = kSeqsLevelBaseBytes;
     cf.merge_operator = std::make_shared<BlockJoiner>();
     static const EmptyBlockDropper* const dropper = new EmptyBlockDropper;  // outlives every store
     cf.compaction_filter = dropper;
