@@ -13,6 +13,7 @@
 #include "query/view.h"
 #include "sql/names.h"
 #include "sql/parser.h"
+#include "sql/rewrite.h"
 #include "sql/tree_walk.h"
 
 namespace kalamdb::live {
@@ -21,12 +22,14 @@ namespace {
 // What a query depends on beside the rows of its tables, its views included.
 class DependencyWalk final : public sql::TreeWalk {
  public:
-  DependencyWalk(const query::Sources& sources, Role role) : sources_(sources), role_(role) {}
+  DependencyWalk(const query::Sources& sources, Role role)
+      : TreeWalk(sql::kMaxTreeDepth), sources_(sources), role_(role) {}
 
   void Visit(sql::SelectPtr* select, std::string default_ns) {
     default_ns_.swap(default_ns);
     sql::StatementVariant statement(std::move(*select));
     Walk(&statement);
+    if (met_too_deep()) Fail(sql::TooDeep());  // the depths of views add up
     *select = std::move(std::get<sql::SelectPtr>(statement));
     default_ns_.swap(default_ns);
   }

@@ -4,8 +4,21 @@
 
 #include "sql/lexer.h"
 #include "sql/query_parser.h"
+#include "sql/tree_walk.h"
 
 namespace kalamdb::sql {
+namespace {
+
+// One node of libpg_query's tree can become several of ours, each below the other.
+template <typename Tree>
+Result<Tree> UnlessTooDeep(Tree tree) {
+  TreeWalk walk(kMaxTreeDepth);
+  walk.Walk(&tree);
+  if (walk.met_too_deep()) return TooDeep();
+  return tree;
+}
+
+}  // namespace
 
 void Bridge::Refuse(std::string message, int location) {
   if (error_.ok()) error_ = InvalidSql(std::move(message)).At(location);
@@ -86,7 +99,7 @@ Result<StatementVariant> Bridge::Statement(const PgQuery__ParseResult& tree) {
     }
   }
   if (failed()) return error_;
-  return statement;
+  return UnlessTooDeep(std::move(statement));
 }
 
 Result<ExprPtr> Bridge::Expression(const PgQuery__ParseResult& tree) {
@@ -102,7 +115,7 @@ Result<ExprPtr> Bridge::Expression(const PgQuery__ParseResult& tree) {
                      select->items.size() == 1 && select->items[0].alias.empty() &&
                      select->items[0].expr->kind != ExprKind::kStar;
   if (!plain) return InvalidSql("Expected a single expression");
-  return std::move(select->items[0].expr);
+  return UnlessTooDeep(std::move(select->items[0].expr));
 }
 
 }  // namespace kalamdb::sql

@@ -101,6 +101,8 @@ bool Bridge::ToType(const PgQuery__TypeName& m, DataType* type, int* array_depth
       spelling = "float";
     }
   }
+  constexpr size_t kMostDimensions = 64;
+  if (m.n_array_bounds > kMostDimensions) Unsupported("an array of so many dimensions");
   if (failed()) return false;
   Result<DataType> resolved = ResolveTypeSpelling(spelling, args, dialect_);
   if (!resolved.ok()) {

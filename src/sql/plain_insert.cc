@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/ascii.h"
 #include "sql/pg_parse.h"
 #include "sql/rewrite.h"
 #include "sql/token_cursor.h"
@@ -18,8 +19,6 @@ namespace {
 // With more columns the grammar reads it: whether one is named twice is found by comparing each with
 // all before it.
 constexpr size_t kMostColumns = 64;
-
-bool IsDigit(char c) { return c >= '0' && c <= '9'; }
 
 class PlainInsert {
  public:

@@ -51,13 +51,13 @@ bool ValueFollows(const Token& token, std::string_view text) {
   return IsWord(word, "SELECT") || IsWord(word, "THEN") || IsWord(word, "ELSE");
 }
 
+}  // namespace
+
 Status TooDeep() {
   return InvalidSql(fmt::format(
       "Statement is nested too deeply (at most {} levels of parentheses and {} chained operators)",
       kMaxNesting, kMaxTreeDepth));
 }
-
-}  // namespace
 
 void PgText::Replace(uint32_t offset, uint32_t length, std::string replacement) {
   edits_.push_back({offset, length, std::move(replacement), 0});

@@ -30,8 +30,10 @@ inline constexpr char kStandIn = '\x01';
 // Parentheses, brackets and CASE within each other.
 inline constexpr uint32_t kMaxNesting = 512;
 // Operators in one chain (a + a + ...), joins and set operations, together with what they stand in.
-// AND and OR do not count: their operands form flat lists.
+// AND and OR do not count: their operands form flat lists. It is checked twice: an estimate from the
+// tokens protects libpg_query, and the height of the finished tree protects all who walk it.
 inline constexpr uint32_t kMaxTreeDepth = 2500;
+Status TooDeep();
 
 class PgText {
  public:

@@ -34,8 +34,10 @@ uint32_t TreeDepth::Finish() {
 
 void TreeDepth::AddSymbol(char symbol) {
   switch (symbol) {
-    case '(':
     case '[':
+      AddOperator();  // a subscript
+      [[fallthrough]];
+    case '(':
       Push(false);
       break;
     case ')':
@@ -83,9 +85,11 @@ void TreeDepth::AddWord(std::string_view word, bool after_dot) {
       if (!IsWord(word, "EXCEPT")) return;
       break;
     case 7:
-      if (IsWord(word, "BETWEEN")) ++levels_.back().betweens;
-      if (IsWord(word, "COLLATE") || IsWord(word, "BETWEEN") || IsWord(word, "SIMILAR") ||
-          IsWord(word, "NOTNULL")) {
+      if (IsWord(word, "BETWEEN")) {
+        ++levels_.back().betweens;
+        return AddOperator();
+      }
+      if (IsWord(word, "COLLATE") || IsWord(word, "SIMILAR") || IsWord(word, "NOTNULL")) {
         AddOperator();
       }
       return;

@@ -2,6 +2,15 @@
 
 namespace kalamdb::sql {
 
+bool TreeWalk::Descend() {
+  if (levels_left_ == 0) {
+    met_too_deep_ = true;
+    return false;
+  }
+  --levels_left_;
+  return true;
+}
+
 void TreeWalk::Walk(StatementVariant* statement) {
   if (auto* select = std::get_if<SelectPtr>(statement)) {
     Walk(select);
@@ -16,28 +25,31 @@ void TreeWalk::Walk(StatementVariant* statement) {
 }
 
 void TreeWalk::Walk(ExprPtr* e) {
-  if (*e == nullptr) return;
+  if (*e == nullptr || !Descend()) return;
   EnterExpr(e);
   Expr& node = **e;
   WalkEach(node.operand, node.args, node.else_, node.order_by, node.filter, node.subquery);
   if (node.over != nullptr) Walk(node.over.get());
   LeaveExpr(e);
+  ++levels_left_;
 }
 
 void TreeWalk::Walk(SelectPtr* select) {
-  if (*select == nullptr) return;
+  if (*select == nullptr || !Descend()) return;
   Select& s = **select;
   WalkEach(s.with, s.left, s.right, s.values, s.from, s.distinct_on, s.items, s.where, s.group_by,
            s.having, s.windows, s.order_by, s.limit, s.offset);
   LeaveSelect(&s);
+  ++levels_left_;
 }
 
 void TreeWalk::Walk(TableRefPtr* table) {
-  if (*table == nullptr) return;
+  if (*table == nullptr || !Descend()) return;
   TableRef& t = **table;
   WalkEach(t.subquery, t.left, t.right, t.on);
   if (t.function != nullptr) Walk(&t.function->args);
   LeaveTable(&t);
+  ++levels_left_;
 }
 
 void TreeWalk::Walk(Window* window) {

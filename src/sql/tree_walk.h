@@ -7,10 +7,13 @@ namespace kalamdb::sql {
 
 class TreeWalk {
  public:
+  // Nodes that lie deeper than `max_depth` are not visited.
+  explicit TreeWalk(uint32_t max_depth = UINT32_MAX) : levels_left_(max_depth) {}
   virtual ~TreeWalk() = default;
   // Queries and DML; other statements hold no trees.
   void Walk(StatementVariant* statement);
   void Walk(ExprPtr* e);  // may hold null
+  [[nodiscard]] bool met_too_deep() const { return met_too_deep_; }
 
  protected:
   // Before the parts of a node are visited, and afterwards. What a Leave puts in is not visited.
@@ -21,6 +24,8 @@ class TreeWalk {
   virtual void LeaveSelect(Select*) {}
 
  private:
+  // False: the node lies too deep.
+  bool Descend();
   void Walk(SelectPtr* select);
   void Walk(TableRefPtr* table);
   void Walk(Window* window);
@@ -37,6 +42,9 @@ class TreeWalk {
   void WalkEach(Parts&... parts) {
     (Walk(&parts), ...);
   }
+
+  uint32_t levels_left_;
+  bool met_too_deep_ = false;
 };
 
 }  // namespace kalamdb::sql

@@ -80,6 +80,8 @@ TEST(Depth, EveryWayToGrowDeepIsCounted) {
   for (const std::string& query : {
            "SELECT 1" + Repeat(" BETWEEN 1 AND 1 IS NULL", 40000),
            "SELECT " + Repeat("(", 200) + "1" + Repeat(Repeat("+1", 2000) + ")", 200),
+           "SELECT " + Repeat("(", 350) + "a" + Repeat(")" + Repeat("[1]", 64), 350),
+           "SELECT a" + Repeat("::char(2)", 2000),
            "SELECT E''\n'\\'' " + Repeat("+1", 400000) + " --'",
            "SELECT E'' -- '\n''\r'\\'' " + Repeat("+1", 400000) + " --'",
            Repeat("(", 30) + "SELECT 1" + Repeat(Repeat(" UNION SELECT 1", 2000) + ")", 30),
