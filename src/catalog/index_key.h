@@ -16,6 +16,9 @@
 namespace kalamdb::catalog {
 
 inline constexpr char kIndexedValue = 1, kIndexedNull = 2;
+// So many of TableInfo::ComputedBytes count as one write, and one of them as so many units of work.
+inline constexpr size_t kComputedBytesOfWrite = 2048;
+inline constexpr uint64_t kUnitsPerComputedByte = 8;
 
 std::vector<std::string_view> ColumnNames(const TableInfo& table, const std::vector<uint32_t>& ids);
 // What it goes by, as CREATE INDEX has it: names of columns, and expressions in parentheses.
@@ -56,9 +59,9 @@ class RowTerms {
 
  private:
   // Of a WorkMeter, for all expressions together: some 20 microseconds, for which every other write
-  // waits, and what a long row takes to be read.
+  // waits, and what a long row takes to be read, up to kLongestRow bytes of it.
   static constexpr uint64_t kUnits = 16 << 10;
-  static constexpr uint64_t kUnitsPerRowByte = 8;
+  static constexpr size_t kLongestRow = 512 << 10;
 
   Arena arena_;
   WorkMeter work_;

@@ -271,6 +271,12 @@ struct TableInfo {
     return 1 + indexes.size() + references.size() + referrers.size() + messages_per_row() +
            file_columns();
   }
+  // The bytes that the writer may read to compute the index expressions of a row of this size.
+  [[nodiscard]] size_t ComputedBytes(size_t row_bytes) const {
+    return row_bytes * static_cast<size_t>(std::ranges::count_if(indexes, [](const IndexInfo& i) {
+             return i.method == IndexMethod::kOrdered && !i.plain();
+           }));
+  }
   [[nodiscard]] size_t file_columns() const {
     if (!schema->has_files()) return 0;
     return static_cast<size_t>(std::ranges::count_if(

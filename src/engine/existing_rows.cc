@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "engine/transaction_tables.h"
 #include "query/scan.h"
@@ -120,7 +121,8 @@ Result<size_t> PresentInSteps(const EngineDeps& deps, const catalog::TablePtr& t
   size_t rows = 0, writes = 0;
   const auto added = [&](const shard::RowWrite& write) {
     ++rows;
-    writes += 1 + catalog::WritesOfWords(write.words);
+    writes +=
+        1 + catalog::WritesOfWords(write.words) + write.row.size() / catalog::kComputedBytesOfWrite;
     if (writes < shard::kBackgroundWrites) return Status();
     writes = 0;
     return submit();

@@ -248,7 +248,7 @@ Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const 
   std::string name, job, created;
   {
     catalog::Catalog& catalog = *deps.sources.catalog;
-    const std::lock_guard lock(catalog.ddl_lock());
+    std::unique_lock lock(catalog.ddl_lock());
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
     const bool vector = s.index.method == IndexMethod::kVector;
     if (table->kind == TableKind::kStream && !vector) {
@@ -300,8 +300,10 @@ Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const 
     deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_INDEX", ns + "." + name,
                                               fmt::format("Table: {}", changed->qualified())));
     if (deps.transaction_tables != nullptr) {
-      // COMMIT enters the rows.
-      KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+      KDB_RETURN_IF_ERROR(deps.transaction_tables->Stage(change));
+      lock.unlock();
+      // COMMIT enters the committed rows.
+      KDB_RETURN_IF_ERROR(deps.transaction_tables->Follow(change, &stop));
       return created;
     }
     jobs::JobRequest request = JobFor(*changed, made);

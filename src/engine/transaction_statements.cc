@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "engine/statement_traits.h"
 #include "query/dml_target.h"
@@ -56,7 +57,11 @@ Status CheckWriteCount(const EngineDeps& deps, const Scope& caller,
   for (const shard::RowCommand& part : rows) {
     changed += part.writes.size();
     writes += part.writes.size() * part.table->writes_per_row();
-    for (const shard::RowWrite& w : part.writes) writes += catalog::WritesOfWords(w.words);
+    for (const shard::RowWrite& w : part.writes) {
+      writes += catalog::WritesOfWords(w.words) +
+                part.table->ComputedBytes(w.row.size() + w.replaced.size()) /
+                    catalog::kComputedBytesOfWrite;
+    }
   }
   // One row cannot be split, and the limits of rows and documents bound it.
   return changed > 1 && writes > most ? query::TooManyWrites(most) : Status();

@@ -92,18 +92,23 @@ Result<TableId> TransactionTables::TakeTableId() {
 
 void TransactionTables::Submit(shard::Command command) {
   shard::CommandOutcome outcome;
-  outcome.status = Stage(command);
+  outcome.status = command.meta && command.rows.empty() ? Stage(*command.meta)
+                                                        : InternalError("rows are not staged here");
+  if (outcome.status.ok()) outcome.status = Follow(*command.meta, nullptr);
   if (command.done) command.done(std::move(outcome));
 }
 
-Status TransactionTables::Stage(const shard::Command& command) {
-  if (!command.meta || !command.rows.empty()) return InternalError("rows are not staged here");
-  KDB_RETURN_IF_ERROR(Hold(2 * command.meta->batch.bytes()));
-  Status status = catalog_.Stage(*command.meta);
-  command.meta->batch.ForEach([&](const storage::BatchedWrite& w) {
+Status TransactionTables::Stage(const catalog::MetaChange& change) {
+  KDB_RETURN_IF_ERROR(Hold(2 * change.batch.bytes()));
+  return catalog_.Stage(change);
+}
+
+Status TransactionTables::Follow(const catalog::MetaChange& change, const StopToken* stop) {
+  Status status;
+  change.batch.ForEach([&](const storage::BatchedWrite& w) {
     if (!status.ok() || w.family != storage::Family::kMeta || !catalog::IsTableKey(w.key)) return;
     const TableId id = catalog::TableOfKey(w.key);
-    status = work_.Follow(id, catalog_.tables().at(id).now);
+    status = work_.Follow(id, catalog_.tables().at(id).now, stop);
   });
   return status;
 }

@@ -38,6 +38,10 @@ class TransactionTables final : public shard::CommandExecutor {
   [[nodiscard]] bool HasMade(TableId table) const;
   [[nodiscard]] bool HasMade(TableId table, const catalog::IndexInfo& index) const;
 
+  // The two steps of Submit. The first needs the catalog's lock. The second enters the transaction's
+  // own rows into new indexes, which takes long with expressions, and needs none. `stop` may be null.
+  Status Stage(const catalog::MetaChange& change);
+  Status Follow(const catalog::MetaChange& change, const StopToken* stop);
   // For changes of tables alone.
   void Submit(shard::Command command) override;
   void AddMetaListener(catalog::MetaListener* listener) override {
@@ -62,7 +66,6 @@ class TransactionTables final : public shard::CommandExecutor {
   Status Finish(int64_t emptied_millis);
   // Claims memory for all that is staged and presented, and `more`.
   Status Hold(uint64_t more);
-  Status Stage(const shard::Command& command);
   Result<TableId> TakeTableId();
 
   const EngineDeps& deps_;

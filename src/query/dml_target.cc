@@ -211,6 +211,10 @@ void BringColdRow(const catalog::TableInfo& table, const RowView& row, bool dele
   }
 }
 
+uint64_t WriterUnitsOfBytes(const catalog::TableInfo& table, size_t row_bytes) {
+  return row_bytes + table.ComputedBytes(row_bytes) * catalog::kUnitsPerComputedByte;
+}
+
 Status TooManyWrites(uint64_t most) {
   return InvalidOperation(
       fmt::format("An ordinary account changes at most {} rows and index entries at once, since "
@@ -249,6 +253,7 @@ Status WriteMemory::Add(const catalog::TableInfo& table, const shard::RowWrite& 
     first_key_ = write.key;
   }
   if (!table.indexes.empty()) {
+    KDB_RETURN_IF_ERROR(AddComputed(table, write.row.size(), old));
     constexpr size_t kBytesOfEntry = 256;  // a longer one counts as several
     size_t entries = 2 * table.indexes.size() * write.key.size();
     if (old != nullptr) {
@@ -271,6 +276,23 @@ Status WriteMemory::Add(const catalog::TableInfo& table, const shard::RowWrite& 
               (write.row.empty() ? user_bytes_ + write.key.size() : KeyBytes(table, row));
   }
   return Check();
+}
+
+Status WriteMemory::AddComputed(const catalog::TableInfo& table, size_t row_bytes,
+                                const StoredRow* old) {
+  const size_t fresh = table.ComputedBytes(row_bytes);
+  const size_t both =
+      fresh + (old == nullptr ? 0 : table.ComputedBytes(old->view().bytes().size()));
+  // A row that is there can always be deleted.
+  if (max_writes_ != 0 && fresh / catalog::kComputedBytesOfWrite > max_writes_) {
+    return InvalidOperation(
+        fmt::format("A row of {} bytes is too large for the expressions of the indexes of {} ({})",
+                    row_bytes, table.qualified(), error_words::kTooManyWrites));
+  }
+  writes_ += both / catalog::kComputedBytesOfWrite;
+  KDB_RETURN_IF_ERROR(Check());
+  const bool paid = work_ == nullptr || work_->Spend(both * catalog::kUnitsPerComputedByte);
+  return paid ? Status() : work_->status();
 }
 
 Status WriteMemory::AddWords(const catalog::TableInfo& table, const StoredRow* old, bool deletes,

@@ -171,7 +171,7 @@ Status Transaction::Keep(const storage::StagedRowPtr& row) {
   return {};
 }
 
-Status Transaction::Follow(TableId id, const catalog::TablePtr& table) {
+Status Transaction::Follow(TableId id, const catalog::TablePtr& table, const StopToken* stop) {
   const std::string prefix = storage::TablePrefix(id);
   for (auto at = parts_.lower_bound(prefix); at != parts_.end() && at->first.starts_with(prefix);
        ++at) {
@@ -180,26 +180,27 @@ Status Transaction::Follow(TableId id, const catalog::TablePtr& table) {
     // The rows know nothing of the rules that somebody else has made since.
     if (before->stale.load(std::memory_order_acquire)) return TableChangedSinceBegin(*table);
     if (table->last_index == before->last_index) continue;
-    KDB_RETURN_IF_ERROR(Reindex({table.get(), at->second.owner, at->first, nullptr}));
+    KDB_RETURN_IF_ERROR(
+        Reindex({table.get(), at->second.owner, at->first, nullptr}, before->last_index, stop));
   }
   return {};
 }
 
-Status Transaction::Reindex(const Target& to) {
+Status Transaction::Reindex(const Target& to, uint32_t last_entered, const StopToken* stop) {
   claims_.clear();
   const storage::StagedRows::Order& rows = staged_.by_key();
   for (auto at = rows.lower_bound(to.scope); at != rows.end() && at->first.starts_with(to.scope);) {
     const auto row = std::make_shared<storage::StagedRow>(*(at++)->second);
     if (IsTombstone(row->row)) continue;
-    row->entries.clear();
-    KDB_RETURN_IF_ERROR(EnterIndexes(to, row.get()));
+    if (stop != nullptr) KDB_RETURN_IF_ERROR(stop->Check());
+    KDB_RETURN_IF_ERROR(EnterIndexes(to, row.get(), last_entered));
     KDB_RETURN_IF_ERROR(Keep(row));
     staged_.ForgetHistory();
   }
   return CheckUnique(to);
 }
 
-Status Transaction::EnterIndexes(const Target& to, storage::StagedRow* row) {
+Status Transaction::EnterIndexes(const Target& to, storage::StagedRow* row, uint32_t last_entered) {
   catalog::StoredRow replaced(*to.table), values(*to.table);
   const bool deleted = IsTombstone(row->row);
   if (!row->replaced.empty()) KDB_RETURN_IF_ERROR(replaced.Set(row->replaced));
@@ -212,6 +213,7 @@ Status Transaction::EnterIndexes(const Target& to, storage::StagedRow* row) {
   const std::string_view key = std::string_view(row->key).substr(row->scope_bytes);
   for (const catalog::IndexInfo& index : to.table->indexes) {
     if (index.method != IndexMethod::kOrdered) continue;  // a search looks at all staged rows
+    if (index.number <= last_entered) continue;
     const std::string prefix = storage::IndexPrefix(to.table->id, index.number, to.owner);
     KDB_ASSIGN_OR_RETURN(std::optional<catalog::IndexEntry> entry,
                          IndexEntryOf(*to.table, index, prefix, values, key));

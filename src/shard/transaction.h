@@ -46,8 +46,8 @@ class Transaction {
 
   // The transaction itself has changed the table, or dropped it (null). The rows that it wrote
   // enter new indexes, and are committed under this version, or not at all. Savepoints must be
-  // sealed. After an error the transaction is of no use.
-  Status Follow(TableId id, const catalog::TablePtr& table);
+  // sealed. After an error the transaction is of no use. `stop` may be null.
+  Status Follow(TableId id, const catalog::TablePtr& table, const StopToken* stop);
 
   // Does all of `rows` or nothing, and answers as the writer does; nothing in it may be for a
   // STREAM table. kRetry: the table changed, or a generated key was there already. kLimit: beyond
@@ -105,10 +105,10 @@ class Transaction {
   Result<const storage::StagedRow*> WriteRow(const Target& to, RowWrite* w,
                                              CommandOutcome* outcome);
   Status Keep(const storage::StagedRowPtr& row);
-  // Stages the rows of a part again, with the entries of the indexes that it has now.
-  Status Reindex(const Target& to);
-  // Sets the entries of a row, and remembers those that no other may have.
-  Status EnterIndexes(const Target& to, storage::StagedRow* row);
+  // Stages the rows of a part again, with entries for the indexes behind `last_entered`.
+  Status Reindex(const Target& to, uint32_t last_entered, const StopToken* stop);
+  // Adds the entries of a row for the indexes behind `last_entered`, and remembers those that no other may have.
+  Status EnterIndexes(const Target& to, storage::StagedRow* row, uint32_t last_entered = 0);
   // kAlreadyExists: another row has the same values in a unique index as one of those just written.
   Status CheckUnique(const Target& to) const;
   [[nodiscard]] Result<bool> IsTaken(const Target& to, const std::string& entry,

@@ -108,6 +108,18 @@ class TestRules(AttackTest):
         self.mallory.sql("CREATE INDEX x ON bag.t (%s)" % ", ".join(parts))
         self.assertEqual(self.attack("INSERT INTO bag.t (n) SELECT 1 FROM generate_series(1, 1000) g(i)"), {"SQL_EXECUTION_ERROR"})
 
+    def test_expressions_of_indexes_over_long_texts(self):
+        self.mallory.sql("CREATE TABLE bag.l (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), v TEXT) WITH (TYPE = 'USER')")
+        for i in range(30):
+            self.mallory.sql("CREATE INDEX x%d ON bag.l ((LENGTH(UPPER(LOWER(v))) + %d))" % (i, i))
+        rows = "INSERT INTO bag.l (v) SELECT REPEAT('é', %d) FROM generate_series(1, %d) g(i)"
+        for characters, count in ((500000, 1), (20000, 50)):
+            self.assertIn("execution.max_user_writes", self.mallory.error(rows % (characters, count)).message)
+        for i in range(20):
+            self.mallory.sql("INSERT INTO bag.l VALUES (%d, REPEAT('é', 2500))" % i)
+        self.assertIn("execution.max_user_writes", self.mallory.error("UPDATE bag.l SET v = v || 'x' WHERE id IN (%s)" % ", ".join(map(str, range(20)))).message)
+        self.assertEqual(self.attack(rows % (10000, 1)), {None})
+
     def test_regular_expressions_that_grow(self):
         large = ["v ~ '((a){255}){10}%03x'" % i for i in range(2000)]
         self.mallory.sql("CREATE TABLE bag.r (id BIGINT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")

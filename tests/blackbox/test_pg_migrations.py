@@ -92,6 +92,17 @@ class TestTransactionalDdl(PgTest):
         self.db.execute("COMMIT")
         self.assert_index_has_all_rows()
 
+    def test_own_rows_stay_in_each_index_that_the_transaction_makes(self):
+        self.begin("INSERT INTO t VALUES (5, 5)", "CREATE UNIQUE INDEX by_n ON t (n)", "CREATE UNIQUE INDEX by_sum ON t ((id + n))")
+        self.assertEqual(self.rows("SELECT id FROM t WHERE n = 5"), [(5,)])
+        self.assertEqual(self.rows("SELECT id FROM t WHERE id + n = 10"), [(5,)])
+        self.db.execute("SAVEPOINT s")
+        for row in ("6, 5", "7, 3"):
+            self.assertEqual(self.state("INSERT INTO t VALUES (%s)" % row), "23505")
+            self.db.execute("ROLLBACK TO s")
+        self.db.execute("COMMIT")
+        self.assert_index_has_all_rows()
+
     def test_an_index_misses_no_row_beside_a_stream_of_writes(self):
         self.db.execute("INSERT INTO t SELECT n, n FROM generate_series(3, 500) n")
         ids = itertools.count(1000)
