@@ -448,38 +448,9 @@ void AverageCallback(duckdb_function_info info, duckdb_data_chunk input, duckdb_
 
 // --- registration
 
-duckdb_type ResultType(TypeKind kind) {
-  switch (kind) {
-    case TypeKind::kBoolean:
-      return DUCKDB_TYPE_BOOLEAN;
-    case TypeKind::kSmallInt:
-      return DUCKDB_TYPE_SMALLINT;
-    case TypeKind::kInt:
-      return DUCKDB_TYPE_INTEGER;
-    case TypeKind::kBigInt:
-      return DUCKDB_TYPE_BIGINT;
-    case TypeKind::kFloat:
-      return DUCKDB_TYPE_FLOAT;
-    case TypeKind::kDouble:
-      return DUCKDB_TYPE_DOUBLE;
-    case TypeKind::kTimestamp:
-      return DUCKDB_TYPE_TIMESTAMP;
-    case TypeKind::kDate:
-      return DUCKDB_TYPE_DATE;
-    case TypeKind::kTime:
-      return DUCKDB_TYPE_TIME;
-    case TypeKind::kBytes:
-      return DUCKDB_TYPE_BLOB;
-    case TypeKind::kUuid:
-      return DUCKDB_TYPE_UUID;
-    default:
-      return DUCKDB_TYPE_VARCHAR;
-  }
-}
-
 Status RegisterEvaluated(const DuckDbApi& api, duckdb_connection connection, const char* name,
                          const Evaluated& evaluated) {
-  Registration function(api, name, ResultType(evaluated.result), EvaluateCallback);
+  Registration function(api, name, PlainDuckDbType(evaluated.result), EvaluateCallback);
   function.Anything();
   api.scalar_function_set_bind(function.get(), BindCallback);
   api.scalar_function_set_extra_info(function.get(), new Evaluated(evaluated),

@@ -18,6 +18,33 @@ constexpr int kMaxNesting = 64;
 constexpr Int128 kDecimalBound = Int128{10'000'000'000'000'000'000U} * 10'000'000'000'000'000'000U;
 constexpr uint64_t kSignBit = uint64_t{1} << 63;
 
+Int128 ToInt128(const duckdb_hugeint& h) {
+  return static_cast<Int128>((static_cast<UInt128>(static_cast<uint64_t>(h.upper)) << 64) |
+                             h.lower);
+}
+
+Datum Timestamp(int64_t value, int64_t micros_per_unit) {
+  // The infinities have no form on the wire.
+  if (value == std::numeric_limits<int64_t>::max() ||
+      value == -std::numeric_limits<int64_t>::max()) {
+    return Datum::Null(TypeKind::kTimestamp);
+  }
+  int64_t micros = 0;
+  if (__builtin_mul_overflow(value, micros_per_unit, &micros))
+    return Datum::Null(TypeKind::kTimestamp);
+  return Datum::Int(TypeKind::kTimestamp, micros);
+}
+
+// As PostgreSQL: only 1 is singular, and what is positive behind something negative has a sign.
+void AppendUnits(std::string* out, int64_t n, std::string_view unit, bool* before) {
+  if (n == 0) return;
+  if (!out->empty()) out->push_back(' ');
+  *out += fmt::format("{}{} {}{}", *before && n > 0 ? "+" : "", n, unit, n == 1 ? "" : "s");
+  *before = n < 0;
+}
+
+}  // namespace
+
 duckdb_type PlainDuckDbType(TypeKind kind) {
   switch (kind) {
     case TypeKind::kBoolean:
@@ -47,33 +74,6 @@ duckdb_type PlainDuckDbType(TypeKind kind) {
       return DUCKDB_TYPE_VARCHAR;
   }
 }
-
-Int128 ToInt128(const duckdb_hugeint& h) {
-  return static_cast<Int128>((static_cast<UInt128>(static_cast<uint64_t>(h.upper)) << 64) |
-                             h.lower);
-}
-
-Datum Timestamp(int64_t value, int64_t micros_per_unit) {
-  // The infinities have no form on the wire.
-  if (value == std::numeric_limits<int64_t>::max() ||
-      value == -std::numeric_limits<int64_t>::max()) {
-    return Datum::Null(TypeKind::kTimestamp);
-  }
-  int64_t micros = 0;
-  if (__builtin_mul_overflow(value, micros_per_unit, &micros))
-    return Datum::Null(TypeKind::kTimestamp);
-  return Datum::Int(TypeKind::kTimestamp, micros);
-}
-
-// As PostgreSQL: only 1 is singular, and what is positive behind something negative has a sign.
-void AppendUnits(std::string* out, int64_t n, std::string_view unit, bool* before) {
-  if (n == 0) return;
-  if (!out->empty()) out->push_back(' ');
-  *out += fmt::format("{}{} {}{}", *before && n > 0 ? "+" : "", n, unit, n == 1 ? "" : "s");
-  *before = n < 0;
-}
-
-}  // namespace
 
 duckdb_logical_type MakeDuckDbType(const DuckDbApi& api, const DataType& type) {
   if (type.kind == TypeKind::kDecimal) return api.create_decimal_type(type.precision, type.scale);

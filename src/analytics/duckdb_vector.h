@@ -18,6 +18,8 @@
 
 namespace kalamdb::analytics {
 
+// Of a type without parameters. What DuckDB does not have is a text.
+duckdb_type PlainDuckDbType(TypeKind kind);
 // The caller destroys it.
 duckdb_logical_type MakeDuckDbType(const DuckDbApi& api, const DataType& type);
 

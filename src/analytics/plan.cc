@@ -120,7 +120,7 @@ Status DuckDbEngine::Impl::Run(const std::string& sql, const std::vector<ScanSou
   try {
     return Execute(use.database(), sql, scans, many_threads, bind, take, &use.broken);
   } catch (const DuckDbFailure& e) {
-    return TranslateError(e.what(), &use.broken);
+    return TranslateError(e.what(), sql, &use.broken);
   } catch (const std::bad_alloc&) {
     return LimitExceeded(kQueryMemoryExceeded);
   }
@@ -145,7 +145,7 @@ Status DuckDbEngine::Impl::Execute(DuckDbDatabase& of, const std::string& sql,
     if (Status cause = run.error(); !cause.ok()) return cause;
     if (text == nullptr) text = "";
     Status cause = run.Explanation(text);
-    return cause.ok() ? TranslateError(text, broken) : cause;
+    return cause.ok() ? TranslateError(text, sql, broken) : cause;
   };
   QueryResult result(api);
   if (bind == nullptr) {
@@ -274,7 +274,19 @@ Status AnalyticalPlan::Emit(const DuckDbApi& api, duckdb_result* result, query::
   }
 }
 
-Status TranslateError(std::string_view text, bool* broken) {
+// Whether a message quotes the path of a Parquet file that the SQL reads. It may quote any value.
+static bool NamesFileOf(std::string_view sql, std::string_view message) {
+  constexpr std::string_view kEnd = ".parquet'";
+  const size_t end = message.find(kEnd);
+  const size_t begin = end == std::string_view::npos ? end : message.rfind('\'', end);
+  if (begin == std::string_view::npos) return false;
+  const size_t reading = sql.find("read_parquet(");
+  return reading != std::string_view::npos &&
+         sql.find(message.substr(begin, end + kEnd.size() - begin), reading) !=
+             std::string_view::npos;
+}
+
+Status TranslateError(std::string_view text, std::string_view sql, bool* broken) {
   std::string_view kind;
   if (const size_t colon = text.find(" Error: "); colon != std::string_view::npos && colon < 40) {
     kind = text.substr(0, colon);
@@ -284,7 +296,7 @@ Status TranslateError(std::string_view text, bool* broken) {
   std::string message(text.substr(0, text.find('\n')));
   if (kind == "Out of Memory") return LimitExceeded(kQueryMemoryExceeded);
   // It keeps what it read of a file, and would not notice that a damaged one was repaired.
-  if (kind == "IO" || message.find(".parquet'") != std::string::npos) *broken = true;
+  if (kind == "IO" || NamesFileOf(sql, message)) *broken = true;
   if (kind == "INTERNAL" || kind == "FATAL") {
     *broken = true;
     return InternalError("Analytical engine: " + message);

@@ -96,7 +96,7 @@ class AnalyticalPlan final : public query::SelectPlan {
   std::vector<query::ResultColumn> no_columns_;  // types are known only to DuckDB
 };
 
-// What DuckDB reports, in the words and with the class that clients see. `broken` as for Release.
-Status TranslateError(std::string_view text, bool* broken);
+// What DuckDB reports of `sql`, in the words and with the class that clients see. `broken` as for Release.
+Status TranslateError(std::string_view text, std::string_view sql, bool* broken);
 
 }  // namespace kalamdb::analytics

@@ -49,6 +49,9 @@ inline constexpr int kMaxExpressionDepth = 160;
 inline constexpr int kMaxSubqueryDepth = 12;
 inline constexpr size_t kMaxOperations = 5000;     // operators, calls and queries
 inline constexpr size_t kMaxExpressions = 50'000;  // and columns and values
+// DuckDB copies a statement once for each of its WITH queries, used or not. Of all copies, in
+// expressions; an operation weighs as kExpressionsPerOperation of them.
+inline constexpr size_t kMaxCopiedExpressions = 200'000, kExpressionsPerOperation = 8;
 // A text that is copied counts as one expression for so many bytes.
 inline constexpr size_t kBytesPerExpression = 16;
 // Of one value; the answer shows no more levels either.
@@ -287,8 +290,9 @@ class SqlWriter {
   std::deque<Relation> relations_;  // scopes point at them
   size_t relations_named_ = 0;
   bool negates_subquery_ = false;  // the subquery that is written next is the operand of NOT
-  size_t tables_ = 0, operations_ = 0, expressions_ = 0;  // written so far
-  bool ordered_ = false;                                  // an ORDER BY of a query was seen
+  // Written so far.
+  size_t tables_ = 0, operations_ = 0, expressions_ = 0, with_queries_ = 0;
+  bool ordered_ = false;                 // an ORDER BY of a query was seen
   bool tainted_ = false;                 // the expression being written uses a masked column
   std::set<std::string> named_columns_;  // ScopeColumn::sql of those that expressions name
   int depth_ = 0;                        // of queries and expressions together

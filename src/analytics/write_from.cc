@@ -58,6 +58,10 @@ Status SqlWriter::CheckSize() const {
   if (expressions_ > kMaxExpressions) {
     return InvalidSql(fmt::format("Query has more than {} columns and values", kMaxExpressions));
   }
+  if (with_queries_ * (expressions_ + kExpressionsPerOperation * operations_) >
+      kMaxCopiedExpressions) {
+    return InvalidSql("Query has too many WITH queries for its size");
+  }
   return Status::Ok();
 }
 

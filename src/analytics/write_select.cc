@@ -114,6 +114,7 @@ Result<SqlWriter::Query> SqlWriter::WriteQuery(const sql::Select& select, const 
 
 Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std::string* sql) {
   for (const sql::CommonTable& table : select.with) {
+    ++with_queries_;
     const std::string name = QuoteIdentifier(UniqueName(table.name));
     if (scope->common_tables.contains(table.name)) {
       return InvalidSql(fmt::format("WITH query name \"{}\" specified more than once", table.name));

@@ -64,6 +64,9 @@ STATEMENTS = {
     # Planning.
     "columns that double": doubling_columns(),
     "ANY of many long arrays": "SELECT id FROM bag.t WHERE " + " OR ".join(["v < ANY('{' || REPEAT('a,', 30000) || 'a}')"] * 100),
+    "WITH queries that nobody reads": "WITH %s SELECT 1" % ", ".join("c%d AS (SELECT 1)" % i for i in range(2000)),
+    "long WITH queries in a chain": "WITH c0 AS (SELECT n FROM bag.t), %s SELECT n FROM c190" % ", ".join(
+        "c%d AS (SELECT n%s AS n FROM c%d)" % (i + 1, "::int::bigint" * 75, i) for i in range(190)),
     "many joins": many_joins(900),
     "many tables without a condition": "SELECT COUNT(*) FROM " + ", ".join("bag.t t%d" % i for i in range(300)),
     "deep nesting": nested("UPPER", 400, "(SELECT 'a')"),
@@ -89,6 +92,7 @@ STATEMENTS = {
     "INSERT of many rows": "INSERT INTO bag.t (id, n, v) SELECT {fresh} + i, i, 'x' FROM generate_series(1, 100000000) s(i)",
     "RETURNING long texts": "UPDATE bag.t SET n = n + 1 WHERE id < 100 RETURNING %s" % ", ".join(["REPEAT(v, 1000000)"] * 20),
     # Trees that are larger or deeper than their text.
+    "subscripts in parentheses": "DELETE FROM bag.t WHERE " + "(" * 500 + "v" + (")" + "[1]" * 64) * 500 + " = 1",
     "wide rows in order": "SELECT COUNT(*) FROM bag.t a, bag.t b WHERE (%s) < (%s)" % ((",".join(["1"] * 24000),) * 2),
     "rows in lists of rows": "SELECT " + "((" * 4 + "true" + (",1) IN (%s))" % ",".join(["(true,1)"] * 60)) * 4,
     "rows in lists of values": "SELECT " + "((" * 30 + "true" + ",1) IN (1,2))" * 30,
