@@ -81,7 +81,9 @@ int TlsSession::CheckGreeting() {
   const bool tls = head[0] == SSL3_RT_HANDSHAKE;
   if (tls && n < static_cast<ssize_t>(sizeof head)) return 0;
   const size_t size = size_t{head[6]} << 16 | size_t{head[7]} << 8 | head[8];
-  if (tls && size > kLongestGreeting) return -2;
+  // A shorter record would hide the message's length in the next one.
+  const size_t record = size_t{head[3]} << 8 | head[4];
+  if (tls && (record < SSL3_HM_HEADER_LENGTH || size > kLongestGreeting)) return -2;
   greeted_ = true;
   return 1;
 }
@@ -97,7 +99,8 @@ int TlsSession::Outcome(int returned) {
     ::send(fd_, kPlainRefusal.data(), kPlainRefusal.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
     // What lies unread when a socket closes makes the peer lose the answer.
     char rest[4096];
-    while (::recv(fd_, rest, sizeof rest, MSG_DONTWAIT) > 0) {
+    constexpr int kMostReads = 16;
+    for (int i = 0; i<kMostReads&& ::recv(fd_, rest, sizeof rest, MSG_DONTWAIT)> 0; ++i) {
     }
   }
   ERR_clear_error();

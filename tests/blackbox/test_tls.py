@@ -124,11 +124,12 @@ class TestTls(unittest.TestCase):
                         pass
                 except ConnectionResetError:
                     pass
-        # A greeting that announces more than anybody says is not waited for.
-        with socket.create_connection(("127.0.0.1", self.server.port), timeout=3) as s:
-            s.sendall(b"\x16\x03\x01\x02\x00\x01\x01\x00\x00")
-            with self.assertRaises(ConnectionResetError):
-                s.recv(100)
+        # A greeting that announces more than anybody says is not waited for, nor one that splits its length between records.
+        for greeting in (b"\x16\x03\x01\x02\x00\x01\x01\x00\x00", b"\x16\x03\x01\x00\x02\x01\x00\x16\x03"):
+            with socket.create_connection(("127.0.0.1", self.server.port), timeout=3) as s:
+                s.sendall(greeting)
+                with self.assertRaises(ConnectionResetError):
+                    s.recv(100)
         self.assertEqual(self.server.request("GET", "/health")[0], 200)
 
     def test_a_slow_reader_gets_everything(self):
