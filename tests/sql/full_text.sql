@@ -132,3 +132,11 @@ query
 SELECT encode(v, 'hex'), encode('\x01', 'hex') FROM (SELECT 'ab' || '' AS v) s
 ----
 6162|01
+
+query
+SELECT websearch_to_tsquery(repeat('-', 70) || 'cat') @@ to_tsvector('cat'), websearch_to_tsquery(repeat('-', 9001) || 'cat') @@ to_tsvector('cat')
+----
+true|false
+
+statement error an array of so many dimensions
+SELECT NULL::int[][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][]
