@@ -41,7 +41,6 @@ constexpr NoEffect kNoEffect[] = {
     {"performance.request_timeout", "execution.handler_timeout_seconds bounds statements"},
     {"performance.tokio_worker_threads", "server.workers sets the number of I/O threads"},
     {"performance.max_header_size", "a request head may have 32 KiB"},
-    {"security.max_request_body_size", "rate_limit.request_body_limit_bytes bounds bodies"},
     {"security.cors.allow_private_network", "no answer asks for it"},
     {"files.staging_path", "uploads wait in tmp/ of storage.data_path"},
     {"logging.targets.", "logging.level is the level of every target"},

@@ -159,7 +159,8 @@ void AddRest(const ServerConfig& c, Settings* s) {
          "Rows and index entries that an ordinary account may change at once (0: any number)");
   s->Add("execution.memory_limit", c.execution.memory_limit,
          "Bytes of texts, sorts and writes of all statements at work");
-  s->Add("security.max_request_body_size", c.security.max_request_body_size, "Has no effect");
+  s->Add("security.max_request_body_size", c.security.max_request_body_size,
+         "Bytes of one message on PostgreSQL's wire");
   s->Add("security.max_ws_message_size", c.security.max_ws_message_size,
          "Bytes of a WebSocket message");
   s->Add("shutdown.flush.timeout", c.shutdown.flush_timeout, "Has no effect");
