@@ -17,28 +17,6 @@ constexpr size_t kSaltBytes = 16;
 constexpr size_t kNonceBytes = 18;
 constexpr size_t kMaxMessage = 4096;
 
-std::optional<std::string> DecodeBase64(std::string_view text) {
-  if (text.size() % 4 != 0) return std::nullopt;
-  size_t padding = 0;
-  while (padding < 2 && text.ends_with('=')) {
-    text.remove_suffix(1);
-    ++padding;
-  }
-  std::string out;
-  uint32_t word = 0;
-  int bits = 0;
-  for (const char c : text) {
-    const size_t value = kBase64.find(c);
-    if (value == std::string_view::npos) return std::nullopt;
-    word = word << 6 | static_cast<uint32_t>(value);
-    bits += 6;
-    if (bits < 8) continue;
-    bits -= 8;
-    out += static_cast<char>(word >> bits & 0xff);
-  }
-  return out;
-}
-
 Digest Xor(const Digest& a, const Digest& b) {
   Digest out;
   for (size_t i = 0; i < out.size(); ++i) out[i] = a[i] ^ b[i];
@@ -67,7 +45,7 @@ std::optional<std::string_view> Attribute(char name, std::string_view* rest) {
 }
 
 bool ReadDigest(std::string_view text, Digest* out) {
-  const std::optional<std::string> bytes = DecodeBase64(text);
+  const std::optional<std::string> bytes = Base64Decode(text);
   if (!bytes || bytes->size() != out->size()) return false;
   std::copy(bytes->begin(), bytes->end(), out->begin());
   return true;
@@ -112,7 +90,7 @@ ScramExchange::ScramExchange(std::string_view secret, std::string_view name,
     if (colon < dollar && second != std::string_view::npos) {
       const auto [end, bad] = std::from_chars(rest.data(), rest.data() + colon, iterations_);
       const std::optional<std::string> salt =
-          DecodeBase64(rest.substr(colon + 1, dollar - colon - 1));
+          Base64Decode(rest.substr(colon + 1, dollar - colon - 1));
       genuine_ = bad == std::errc() && end == rest.data() + colon && salt &&
                  ReadDigest(rest.substr(dollar + 1, second - dollar - 1), &stored_key_) &&
                  ReadDigest(rest.substr(second + 1), &server_key_);
@@ -151,7 +129,7 @@ Status ScramExchange::ReadAnswer(std::string_view client_final) {
   if (proof_at == std::string_view::npos) return Malformed();
   std::string_view rest = client_final;
   if (Attribute('c', &rest) != bindings_ || Attribute('r', &rest) != nonce_) return Malformed();
-  const std::optional<std::string> proof = DecodeBase64(client_final.substr(proof_at + 3));
+  const std::optional<std::string> proof = Base64Decode(client_final.substr(proof_at + 3));
   if (!proof || proof->size() != sizeof(Digest)) return Malformed();
   proof_ = *proof;
   conversation_ += ',';

@@ -92,12 +92,13 @@ std::string Base64UrlEncode(std::string_view bytes) {
   return out;
 }
 
-bool Base64UrlDecode(std::string_view text, std::string* out) {
+// Returns the bits that are left over, or -1 for a character that is no digit of `alphabet`.
+static int DecodeBase64Digits(std::string_view alphabet, std::string_view text, std::string* out) {
   out->clear();
-  if (text.size() % 4 == 1) return false;
+  if (text.size() % 4 == 1) return -1;
   uint32_t acc = 0;
   int bits = 0;
-  for (unsigned char c : text) {
+  for (const char c : text) {
     int v;
     if (c >= 'A' && c <= 'Z') {
       v = c - 'A';
@@ -105,12 +106,12 @@ bool Base64UrlDecode(std::string_view text, std::string* out) {
       v = c - 'a' + 26;
     } else if (c >= '0' && c <= '9') {
       v = c - '0' + 52;
-    } else if (c == '-') {
+    } else if (c == alphabet[62]) {
       v = 62;
-    } else if (c == '_') {
+    } else if (c == alphabet[63]) {
       v = 63;
     } else {
-      return false;
+      return -1;
     }
     acc = (acc << 6) | static_cast<uint32_t>(v);
     bits += 6;
@@ -119,8 +120,20 @@ bool Base64UrlDecode(std::string_view text, std::string* out) {
       out->push_back(static_cast<char>((acc >> bits) & 255));
     }
   }
+  return static_cast<int>(acc & ((1U << bits) - 1));
+}
+
+std::optional<std::string> Base64Decode(std::string_view text) {
+  if (text.size() % 4 != 0) return std::nullopt;
+  for (int padding = 0; padding < 2 && text.ends_with('='); ++padding) text.remove_suffix(1);
+  std::string out;
+  if (DecodeBase64Digits(kBase64, text, &out) < 0) return std::nullopt;
+  return out;
+}
+
+bool Base64UrlDecode(std::string_view text, std::string* out) {
   // Left-over bits must be zero, or two texts would decode to the same bytes.
-  return (acc & ((1U << bits) - 1)) == 0;
+  return DecodeBase64Digits(kBase64Url, text, out) == 0;
 }
 
 }  // namespace kalamdb

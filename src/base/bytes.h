@@ -4,6 +4,7 @@
 #include <bit>
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -86,6 +87,8 @@ inline constexpr std::string_view kBase64 =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 // With padding.
 std::string Base64Encode(std::string_view bytes);
+// Nothing when `text` is no base64 with padding.
+std::optional<std::string> Base64Decode(std::string_view text);
 std::string Base64UrlEncode(std::string_view bytes);
 // False when `text` is no unpadded base64url.
 bool Base64UrlDecode(std::string_view text, std::string* out);

@@ -2,7 +2,6 @@
 #include "client/topic_consumer.h"
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
@@ -30,24 +29,6 @@ bool ReadNumber(const json::object& object, std::string_view name, int64_t* numb
   return !text.empty() && error == std::errc() && end == text.data() + text.size();
 }
 
-// Standard base64 with padding; nothing when it is none.
-std::optional<std::string> DecodeBase64(std::string_view text) {
-  if (text.size() % 4 != 0) return std::nullopt;
-  if (text.empty()) return std::string();
-  size_t padding = 0;
-  while (padding < 2 && text[text.size() - 1 - padding] == '=') ++padding;
-  // OpenSSL takes blanks and '=' anywhere.
-  const std::string_view digits = text.substr(0, text.size() - padding);
-  if (digits.find_first_not_of(kBase64) != std::string_view::npos) return std::nullopt;
-  std::string out(text.size() / 4 * 3, '\0');
-  const int n = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                reinterpret_cast<const unsigned char*>(text.data()),
-                                static_cast<int>(text.size()));
-  if (n < 0) return std::nullopt;
-  out.resize(static_cast<size_t>(n) - padding);
-  return out;
-}
-
 Status Malformed(std::string_view what) {
   return {ErrorCode::kInvalidInput, fmt::format("the server's answer is no batch: {}", what)};
 }
@@ -63,7 +44,7 @@ Result<TopicMessage> ReadMessage(const json::object& object) {
   if (key != nullptr && key->is_string()) message.key = StringMember(object, "key");
   const json::value* payload = object.if_contains("payload");
   if (payload != nullptr && payload->is_string()) {
-    std::optional<std::string> bytes = DecodeBase64(StringMember(object, "payload"));
+    std::optional<std::string> bytes = Base64Decode(StringMember(object, "payload"));
     if (!bytes) return Malformed("a payload is no base64");
     message.payload = std::move(*bytes);
   } else if (payload != nullptr && !payload->is_null()) {

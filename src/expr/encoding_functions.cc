@@ -43,30 +43,11 @@ std::string EncodeBase64(std::string_view in) {
   return out;
 }
 bool DecodeBase64(std::string_view in, std::string* out) {
-  uint32_t v = 0;
-  int digits = 0, padding = 0;
-  for (const char c : in) {
-    if (c == ' ' || c == '\n' || c == '\r' || c == '\t') continue;
-    if (c == '=') {
-      if (digits + ++padding > 4 || digits < 2) return false;
-      continue;
-    }
-    const size_t digit = kBase64.find(c);
-    if (digit == std::string_view::npos || padding > 0) return false;
-    v = v << 6 | static_cast<uint32_t>(digit);
-    if (++digits < 4) continue;
-    out->push_back(static_cast<char>(v >> 16));
-    out->push_back(static_cast<char>(v >> 8));
-    out->push_back(static_cast<char>(v));
-    v = 0;
-    digits = 0;
-  }
-  if (digits == 0) return padding == 0;
-  if (digits + padding != 4) return false;
-  v <<= 6 * padding;
-  out->push_back(static_cast<char>(v >> 16));
-  if (digits == 3) out->push_back(static_cast<char>(v >> 8));
-  return true;
+  std::string digits(in);
+  std::erase_if(digits, [](char c) { return c == ' ' || c == '\n' || c == '\r' || c == '\t'; });
+  std::optional<std::string> bytes = Base64Decode(digits);
+  if (bytes) *out = std::move(*bytes);
+  return bytes.has_value();
 }
 
 bool Is(std::string_view format, std::string_view lower) {

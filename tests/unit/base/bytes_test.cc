@@ -50,6 +50,15 @@ TEST(BigEndian, OrdersAsNumbersDo) {
   EXPECT_EQ(LoadBigEndian64(b.data()), 256U);
 }
 
+TEST(Base64, NeedsItsPaddingAndItsOwnAlphabet) {
+  for (const std::string bytes : {"", "a", "ab", "\xfb\xff\xbf"}) {
+    EXPECT_EQ(Base64Decode(Base64Encode(bytes)), bytes);
+  }
+  for (const char* text : {"YQ", "Y===", "====", "YQ==YQ==", "-_-_", "YQ =", "Y=Q="}) {
+    EXPECT_EQ(Base64Decode(text), std::nullopt) << text;
+  }
+}
+
 TEST(Base64Url, DecodesOnlyTheOneFormOfItsBytes) {
   std::string out;
   for (const std::string& bytes :
