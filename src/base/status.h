@@ -1,7 +1,7 @@
 // Errors are values. A Status is either OK or a class of error with a message for the client.
 //
 // The class decides the wire code, the HTTP status (src/server/error_reply.h) and whether ordinary
-// users may see the message (src/engine/withheld_errors.h); the message is the text without its class prefix.
+// users may see the message (src/base/withheld_errors.h); the message is the text without its class prefix.
 #pragma once
 
 #include <memory>

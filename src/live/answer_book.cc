@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/withheld_errors.h"
 #include "live/loop_hub.h"
 
 namespace kalamdb::live {
@@ -55,12 +56,14 @@ void CountDown(std::map<Key, size_t>* counts, const Key& key) {
   if (found != counts->end() && --found->second == 0) counts->erase(found);
 }
 
-AnswerNews NewsOfFailure(const Status& why) {
+AnswerNews NewsOfFailure(const Status& why, Role reader) {
   const auto ended = [&](std::string_view code, std::string_view words) {
     AnswerNews news;
     news.kind = AnswerNews::Kind::kFailed;
     news.code = code;
-    news.message = fmt::format("{}: {}", words, why.message());
+    news.message = fmt::format(
+        "{}: {}", words,
+        why.code() == ErrorCode::kTableNotFound ? why.message() : MessageFor(why, reader));
     return news;
   };
   switch (why.code()) {
@@ -141,7 +144,7 @@ void AnswerBook::Tell(const SharedAnswer& shared, AnswerNews news) {
 }
 
 void AnswerBook::Fail(SharedAnswer& shared, const Status& why) {
-  Tell(shared, NewsOfFailure(why));
+  Tell(shared, NewsOfFailure(why, shared.question.role));
   End(shared);
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/id_source.h"
 #include "base/snowflake.h"
+#include "base/withheld_errors.h"
 #include "live/live_session.h"
 #include "live/sight.h"
 
@@ -258,7 +259,7 @@ void Delivery::ReadWaitingPages() {
 }
 
 void Delivery::FailPage(const SubscriptionPtr& s, const Status& status, Purpose purpose) {
-  const std::string text = fmt::format("Execution error: {}", status.message());
+  const std::string text = fmt::format("Execution error: {}", MessageFor(status, session_->role()));
   if (purpose == Purpose::kNext && !s->unasked) {
     frames_->Error(s->id, "BATCH_FETCH_FAILED", text);
   } else {

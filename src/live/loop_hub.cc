@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/withheld_errors.h"
 #include "live/live_session.h"
 
 namespace kalamdb::live {
@@ -126,8 +127,10 @@ void LoopHub::Distribute() {
     }
     // The feed may be gone after this.
     for (const FilterFailure& f : failures) {
-      f.subscription->session->RemoveWithError(*f.subscription, "SUBSCRIPTION_FAILED",
-                                               fmt::format("Execution error: {}", f.why.message()));
+      LiveSession* const session = f.subscription->session;
+      session->RemoveWithError(
+          *f.subscription, "SUBSCRIPTION_FAILED",
+          fmt::format("Execution error: {}", MessageFor(f.why, session->role())));
     }
     if (failed.code() != ErrorCode::kCorruption && next_change_ < current_->changes.size()) {
       return;

@@ -1,7 +1,7 @@
 #include "postgres/errors.h"
 
 #include "base/characters.h"
-#include "engine/withheld_errors.h"
+#include "base/withheld_errors.h"
 #include "postgres/messages.h"
 
 namespace kalamdb::postgres {
@@ -30,7 +30,7 @@ constexpr std::pair<std::string_view, std::string_view> kTopics[] = {
     {"inside explicit transaction", "25001"}};
 
 std::string_view StateOfTopic(const Status& status, std::string_view otherwise) {
-  const std::string message = engine::WithoutQuotedParts(status.message());
+  const std::string message = WithoutQuotedParts(status.message());
   size_t first = std::string_view::npos;
   for (const auto& [words, state] : kTopics) {
     const size_t at = message.find(words);
@@ -126,7 +126,7 @@ void AppendError(std::string* out, const Status& status, Role reader, std::strin
                  size_t before) {
   ErrorFields fields;
   fields.state = SqlStateOf(status);
-  fields.message = engine::WithheldAs(status, reader);
+  fields.message = WithheldAs(status, reader);
   if (fields.message.empty()) {
     fields.message = status.message();
     const int64_t position = status.position();

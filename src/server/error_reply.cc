@@ -4,7 +4,7 @@
 
 #include "base/error_words.h"
 #include "base/json_text.h"
-#include "engine/withheld_errors.h"
+#include "base/withheld_errors.h"
 #include "sql/lexer.h"
 #include "sql/redact.h"
 
@@ -100,7 +100,7 @@ ErrorReply MakeErrorReply(const engine::Failure& failure, Role role) {
   ErrorReply reply;
   reply.http_status = c.http_status;
   reply.code = c.code;
-  if (const std::string_view instead = engine::WithheldAs(status, role); !instead.empty()) {
+  if (const std::string_view instead = WithheldAs(status, role); !instead.empty()) {
     reply.message = instead;
     return reply;  // without a place: that would tell which name is unknown
   }

@@ -41,6 +41,20 @@ class TestAnswers(unittest.TestCase):
     def follow(self, sql, who=None, **more):
         return Followed(self.live(who), sql, **more)
 
+    def test_errors_show_no_value_of_a_hidden_row(self):
+        t = self.table("(1, 'ann', '1')", "id INT PRIMARY KEY, owner TEXT, level TEXT", "TYPE = 'SHARED'")
+        self.root.sql("CREATE POLICY p ON %s FOR SELECT USING (owner = CURRENT_USER OR level::int < 3)" % t)
+        queries = ["SELECT COUNT(*) FROM " + t, "SELECT id FROM " + t]
+        live = self.live()
+        running = [live.subscribe(sql) for sql in queries]
+        self.root.sql("INSERT INTO %s VALUES (2, 'bob', 'SECRET')" % t)
+        told = [subscription.next()["message"] for subscription in running]
+        for sql in queries:
+            with self.assertRaises(SqlError) as refused:
+                live.subscribe(sql)
+            told.append(refused.exception.message)
+        self.assertEqual(told, ["Execution error: SQL statement failed"] * 4)
+
     def stat(self, name):
         return int(self.root.value("SELECT metric_value FROM system.stats WHERE metric_name = '%s'" % name))
 

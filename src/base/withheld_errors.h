@@ -8,7 +8,7 @@
 #include "base/ids.h"
 #include "base/status.h"
 
-namespace kalamdb::engine {
+namespace kalamdb {
 
 // The beginning of a message without the names and values that it quotes, for code that tells the kind
 // of an error by its words. A value that has quotes of its own may leave a part behind, so this must not
@@ -18,5 +18,10 @@ std::string WithoutQuotedParts(std::string_view message);
 // What `reader` is told instead of the message, the place of the error and the statement; empty: it
 // may read them.
 std::string_view WithheldAs(const Status& status, Role reader);
+// That, or else the message.
+inline std::string_view MessageFor(const Status& status, Role reader) {
+  const std::string_view instead = WithheldAs(status, reader);
+  return instead.empty() ? status.message() : instead;
+}
 
-}  // namespace kalamdb::engine
+}  // namespace kalamdb

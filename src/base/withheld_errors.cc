@@ -1,10 +1,10 @@
-#include "engine/withheld_errors.h"
+#include "base/withheld_errors.h"
 
 #include <cctype>
 
 #include "base/error_words.h"
 
-namespace kalamdb::engine {
+namespace kalamdb {
 
 namespace {
 
@@ -34,6 +34,7 @@ std::string_view WithoutValues(std::string_view message) {
       {"vector_search(table_id", "vector_search takes 3 or 4 literal arguments"},
       {"numeric field overflow", "numeric field overflow"},
       {"field value out of range", "date/time field value out of range"},
+      {"takes too much work", "the filter of the subscription takes too much work"},
       {"field position must not be zero", "field position must not be zero"}};
   const std::string words = WithoutQuotedParts(message);
   for (const Mistake& mistake : kMistakes) {
@@ -84,4 +85,4 @@ std::string_view WithheldAs(const Status& status, Role reader) {
   }
 }
 
-}  // namespace kalamdb::engine
+}  // namespace kalamdb
