@@ -110,6 +110,10 @@ DataType ListType(const std::vector<Fragment>& args) {
   return DataType::ListOf(element.value_or(DataType()));
 }
 
+bool IsZoned(const Fragment& value) {
+  return value.type && MarkOf(*value.type) == TypeMark::kZoned;
+}
+
 std::optional<DataType> KnownResult(std::string_view name) {
   static constexpr std::pair<std::string_view, TypeKind> kTypes[] = {
       {"array_agg", TypeKind::kList},
@@ -352,6 +356,8 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     return Fragment::Interval(std::move(sql));
   }
   if (!type) type = KnownResult(e.name);
+  if (e.name == "date_bin" && std::ranges::any_of(args, IsZoned))
+    type = MarkedType(TypeMark::kZoned);
   if (type && type->kind == TypeKind::kList) type = ListType(args);
   return Fragment::Of(std::move(sql), type);
 }

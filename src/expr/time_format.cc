@@ -13,6 +13,8 @@ namespace {
 constexpr std::array<std::string_view, 12> kMonths = {
     "January", "February", "March",     "April",   "May",      "June",
     "July",    "August",   "September", "October", "November", "December"};
+constexpr std::array<std::string_view, 12> kRomanMonths = {"I",   "II",   "III", "IV", "V",  "VI",
+                                                           "VII", "VIII", "IX",  "X",  "XI", "XII"};
 constexpr std::array<std::string_view, 7> kDays = {"Monday", "Tuesday",  "Wednesday", "Thursday",
                                                    "Friday", "Saturday", "Sunday"};
 
@@ -23,6 +25,15 @@ enum class Field : uint8_t {
   kYear2,
   kYear1,
   kIsoYear,
+  kIsoYear3,
+  kIsoYear2,
+  kIsoYear1,
+  kIsoDayOfYear,
+  kRomanMonth,
+  kFraction,
+  kOffset,
+  kOffsetMinutes,
+  kFixedFormat,
   kMonth,
   kMonthName,
   kMonthShort,
@@ -63,6 +74,9 @@ constexpr Token kTokens[] = {
     {"YY", Field::kYear2},
     {"Y", Field::kYear1},
     {"IYYY", Field::kIsoYear},
+    {"IYY", Field::kIsoYear3},
+    {"IY", Field::kIsoYear2},
+    {"IDDD", Field::kIsoDayOfYear},
     {"J", Field::kJulianDay},
     {"MONTH", Field::kMonthName},
     {"SSSSS", Field::kSecondOfDay},
@@ -82,6 +96,7 @@ constexpr Token kTokens[] = {
     {"D", Field::kWeekday},
     {"ID", Field::kIsoWeekday},
     {"IW", Field::kIsoWeek},
+    {"I", Field::kIsoYear1},
     {"WW", Field::kWeek},
     {"W", Field::kWeekOfMonth},
     {"Q", Field::kQuarter},
@@ -95,7 +110,18 @@ constexpr Token kTokens[] = {
     {"P.M.", Field::kMeridiemDots},
     {"AM", Field::kMeridiem},
     {"PM", Field::kMeridiem},
+    {"TZH", Field::kOffset},
+    {"TZM", Field::kOffsetMinutes},
     {"TZ", Field::kZone},
+    {"OF", Field::kOffset},
+    {"RM", Field::kRomanMonth},
+    {"FX", Field::kFixedFormat},
+    {"FF1", Field::kFraction},
+    {"FF2", Field::kFraction},
+    {"FF3", Field::kFraction},
+    {"FF4", Field::kFraction},
+    {"FF5", Field::kFraction},
+    {"FF6", Field::kFraction},
 };
 
 bool StartsWithWord(std::string_view s, std::string_view upper) {
@@ -148,6 +174,7 @@ constexpr int64_t kJulianDayOfEpoch = 2'440'588;
 
 // The year before 1 is 1 BC.
 int64_t YearOfEra(const Moment& m) { return m.civil.year > 0 ? m.civil.year : 1 - m.civil.year; }
+int64_t IsoYearOfEra(const Moment& m) { return m.week.year > 0 ? m.week.year : 1 - m.week.year; }
 
 // Number and width of a numeric field; -1 for the others.
 int64_t NumberOf(Field field, const Moment& m, int* width) {
@@ -172,7 +199,18 @@ int64_t NumberOf(Field field, const Moment& m, int* width) {
       return m.civil.hour * 3600 + m.civil.minute * 60 + m.civil.second;
     case Field::kIsoYear:
       *width = 4;
-      return m.week.year > 0 ? m.week.year : 1 - m.week.year;
+      return IsoYearOfEra(m);
+    case Field::kIsoYear3:
+      *width = 3;
+      return IsoYearOfEra(m) % 1000;
+    case Field::kIsoYear2:
+      return IsoYearOfEra(m) % 100;
+    case Field::kIsoYear1:
+      *width = 1;
+      return IsoYearOfEra(m) % 10;
+    case Field::kIsoDayOfYear:
+      *width = 3;
+      return (m.week.week - 1) * 7 + m.week.weekday;
     case Field::kMonth:
       return m.civil.month;
     case Field::kDay:
@@ -255,6 +293,20 @@ void AppendField(std::string* out, Field field, std::string_view pattern, bool f
     case Field::kZone:
       out->append(pattern[0] == 't' ? "utc" : "UTC");
       return;
+    case Field::kOffset:
+      out->append(fill || StartsWithWord(pattern, "TZH") ? "+00" : "+0");
+      return;
+    case Field::kOffsetMinutes:
+      out->append("00");
+      return;
+    case Field::kFraction:
+      out->append(fmt::format("{:06}", m.civil.micros), 0, static_cast<size_t>(pattern[2] - '0'));
+      return;
+    case Field::kRomanMonth:
+      return AppendName(out, kRomanMonths[static_cast<size_t>(m.civil.month - 1)], pattern,
+                        fill ? 4 : 0);
+    case Field::kFixedFormat:
+      return;
     default:
       break;
   }
@@ -332,7 +384,8 @@ class TimeReader {
     int next_width = 0;
     const bool fixed =
         !free_width_ && next != nullptr &&
-        NumberOf(next->field, Moment{{1, 1, 1, 0, 0, 0, 0}, 0, {1, 1, 1}, 1}, &next_width) >= 0;
+        (next->field == Field::kFraction ||
+         NumberOf(next->field, Moment{{1, 1, 1, 0, 0, 0, 0}, 0, {1, 1, 1}, 1}, &next_width) >= 0);
     digits_ = 0;
     while (digits_ < text_.size() && IsDigit(text_[digits_]) && !(fixed && digits_ == width))
       ++digits_;
@@ -396,15 +449,21 @@ class TimeReader {
       case Field::kSecond:
         return Number(name, 2, &time_.second);
       case Field::kMillis:
-      case Field::kMicros: {
+      case Field::kMicros:
+      case Field::kFraction: {
         // Digits behind the point: .3 is 300 milliseconds.
-        const size_t width = token.field == Field::kMillis ? 3 : 6;
+        const size_t width = token.field == Field::kMillis   ? 3
+                             : token.field == Field::kMicros ? 6
+                                                             : static_cast<size_t>(name[2] - '0');
         int64_t n = 0;
         KDB_RETURN_IF_ERROR(Number(name, width, &n));
+        if (token.field == Field::kFraction && digits_ > width) return Invalid(name);
         for (size_t i = std::min(digits_, width); i < 6; ++i) n *= 10;
         time_.micros += n;
         return {};
       }
+      case Field::kFixedFormat:  // what is strict is read like the rest
+        return {};
       case Field::kMeridiem:
         twelve_hours_ = true;
         return Either(name, "AM", "PM", &afternoon_);

@@ -162,6 +162,11 @@ Datum DateTrunc(const ScalarCall& call, Args a) {
   }
 }
 
+Datum DateTruncOfDay(const ScalarCall& call, Args a) {
+  const Datum with_midnight[] = {a[0], Instant(call, a[1].i, kDay)};
+  return with_midnight[1].null ? call.Null() : DateTrunc(call, with_midnight);
+}
+
 double Part(Unit unit, int64_t t, const CivilTime& c) {
   const int64_t days = FloorDiv(t, kDay);
   // Without the intermediate sum, so that .5 stays .5.
@@ -356,6 +361,7 @@ constexpr Overload kTimeFunctions[] = {
     {"current_time", "", 'T', kStable, TimeOfDay},
     {"localtime", "", 'T', kStable, TimeOfDay},
     {"date_trunc", "ts", '1', kPlain, DateTrunc},
+    {"date_trunc", "tD", 'z', kPlain, DateTruncOfDay},
     {"date_part", "ts", 'd', kPlain, DatePart},
     {"date_part", "tT", 'd', kPlain, TimePart},
     {"extract", "ts", 'd', kPlain, DatePart},

@@ -22,7 +22,7 @@ Result<StatementVariant> ParseDirectory(TokenCursor cursor, std::string_view wor
   if (directory->find('\0') != std::string::npos) {
     return InvalidSql(fmt::format("{} path cannot contain NUL", title));
   }
-  for (std::string_view sensitive : {"/etc/", "/root/", "/var/log/"}) {
+  for (std::string_view sensitive : {"/etc/", "/root/", "/var/log/", "c:\\windows\\"}) {
     if ((*directory + "/").starts_with(sensitive)) {
       return InvalidSql(
           fmt::format("{} path cannot write to sensitive directory: {}", title, sensitive));

@@ -30,7 +30,7 @@ Result<StatementVariant> ParseAlterType(TokenCursor cursor) {
   if (!name.ok()) return name.status();
   alter.name = std::move(*name);
   if (!cursor.AcceptAll({"ADD", "VALUE"})) {
-    return NotImplemented("ALTER TYPE other than ADD VALUE");
+    return NotImplemented("ALTER TYPE other than ADD VALUE is not supported yet");
   }
   Result<bool> if_not_exists = cursor.AcceptIfNotExists();
   if (!if_not_exists.ok()) return if_not_exists.status();

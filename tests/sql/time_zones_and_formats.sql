@@ -38,3 +38,30 @@ SELECT to_char(4, 'RN')
 
 statement error malformed array literal: "1,2"
 SELECT 1 = ANY ('1,2')
+
+query
+SELECT to_char(date_bin('1 hour', timestamptz '2024-07-01 12:30', timestamptz '2000-01-01') AT TIME ZONE 'Europe/Berlin', 'DD HH24'),
+  to_char(date_trunc('day', date '2024-07-01') AT TIME ZONE 'Europe/Berlin', 'DD HH24')
+----
+01 14|01 02
+
+query
+SELECT to_char(date_trunc('month', date '2024-07-09') AT TIME ZONE 'Europe/Berlin', 'DD HH24'), to_date('2024-02-29', 'FXYYYY-MM-DD')::text
+----
+01 02|2024-02-29
+
+query
+SELECT to_char(timestamp '2024-07-01 12:00:00.123456', 'SS.FF2TZH:TZM OF IDDD IYY IY I RM|FMrm')
+----
+00.12+00:00 +00 183 024 24 4 VII |vii
+
+statement error Reading a time by "OF" is not supported
+SELECT to_timestamp('10:11:12+02', 'HH24:MI:SSOF')
+
+statement error Reading a time by "RM" is not supported
+SELECT to_date('2024 XII', 'YYYY RM')
+
+query
+SELECT to_char(to_timestamp('2024-02-29 10:11:12.345', 'YYYY-MM-DD HH24:MI:SS.FF3'), 'SS.US')
+----
+12.345000
