@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "analytics/planning_guard.h"
+
 namespace kalamdb::analytics {
 namespace {
 
@@ -139,6 +141,7 @@ Result<std::unique_ptr<DuckDbLibrary>> DuckDbLibrary::Load(const std::string& pa
   std::call_once(CallbackOnce(), [&] {
     CallbackStorage() = loaded->api_;
     MemoryStorage() = DuckDbMemory::Install(library);
+    PlanningGuard::Install(library);
     CallbackExceptions() =
         reinterpret_cast<ExceptionGlobals* (*)()>(dlsym(library, "__cxa_get_globals"));
   });

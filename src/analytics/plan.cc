@@ -6,6 +6,7 @@
 #include "analytics/cold_scan.h"
 #include "analytics/duckdb_callback.h"
 #include "analytics/duckdb_vector.h"
+#include "analytics/planning_guard.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
@@ -147,23 +148,32 @@ Status DuckDbEngine::Impl::Execute(DuckDbDatabase& of, const std::string& sql,
     Status cause = run.Explanation(text);
     return cause.ok() ? TranslateError(text, sql, broken) : cause;
   };
+  // The handles are destroyed outside of the guard.
   QueryResult result(api);
-  if (bind == nullptr) {
-    // DuckDB plans a prepared statement over files once more when it runs.
-    if (api.query(connection.get(), sql.c_str(), result.get()) != DuckDBSuccess) {
-      return failure(api.result_error(result.get()));
-    }
-    return take(api, result.get());
-  }
   DuckDbHandle<duckdb_prepared_statement> prepared(api.destroy_prepare);
-  if (api.prepare(connection.get(), sql.c_str(), prepared.out()) != DuckDBSuccess) {
-    return failure(api.prepare_error(prepared.get()));
+  try {
+    {
+      const PlanningGuard guard(watched.interrupted(), broken);
+      if (bind == nullptr) {
+        // DuckDB plans a prepared statement over files once more when it runs.
+        if (api.query(connection.get(), sql.c_str(), result.get()) != DuckDBSuccess) {
+          return failure(api.result_error(result.get()));
+        }
+      } else {
+        if (api.prepare(connection.get(), sql.c_str(), prepared.out()) != DuckDBSuccess) {
+          return failure(api.prepare_error(prepared.get()));
+        }
+        KDB_RETURN_IF_ERROR(bind(api, prepared.get()));
+        if (api.execute_prepared_streaming(prepared.get(), result.get()) != DuckDBSuccess) {
+          return failure(api.result_error(result.get()));
+        }
+      }
+    }
+    KDB_RETURN_IF_ERROR(take(api, result.get()));
+  } catch (const DuckDbFailure& e) {
+    return failure(e.what());
   }
-  KDB_RETURN_IF_ERROR(bind(api, prepared.get()));
-  if (api.execute_prepared_streaming(prepared.get(), result.get()) != DuckDBSuccess) {
-    return failure(api.result_error(result.get()));
-  }
-  KDB_RETURN_IF_ERROR(take(api, result.get()));
+  if (bind == nullptr) return {};
   if (const char* error = api.result_error(result.get()); error != nullptr) return failure(error);
   return run.error();
 }

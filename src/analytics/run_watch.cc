@@ -74,10 +74,12 @@ void RunWatch::Loop() {
       continue;
     }
     LookAtMemory();
-    for (const Run* run : runs_) {
+    for (Run* run : runs_) {
       // Again on each look: an interrupt that comes before the query begins is forgotten.
       const bool over = run->token_ != nullptr && !run->token_->Check().ok();
-      if (over || run->took_too_much()) run->api_.interrupt(run->connection_);
+      if (!over && !run->took_too_much()) continue;
+      run->api_.interrupt(run->connection_);
+      run->interrupted_.store(true, std::memory_order_relaxed);
     }
     changed_.wait_for(lock, kLookPeriod, [this] { return ending_; });
   }

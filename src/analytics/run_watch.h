@@ -44,6 +44,8 @@ class RunWatch {
     [[nodiscard]] bool took_too_much() const {
       return took_too_much_.load(std::memory_order_relaxed);
     }
+    // Set when it is interrupted, for whatever reason.
+    [[nodiscard]] const std::atomic<bool>* interrupted() const { return &interrupted_; }
 
    private:
     friend class RunWatch;
@@ -52,7 +54,7 @@ class RunWatch {
     duckdb_connection connection_;
     const StopToken* token_;
     bool watched_ = false;
-    std::atomic<bool> took_too_much_{false};
+    std::atomic<bool> took_too_much_{false}, interrupted_{false};
     std::list<Run*>::iterator place_;
   };
 

@@ -37,8 +37,8 @@ inline constexpr size_t kMaxRepeatedBytes = 256;
 // Of one expression.
 inline constexpr size_t kMaxExpressionBytes = 8 << 20;
 
-// Bounds of what DuckDB is given to plan: it cannot be interrupted meanwhile. Measured, each for
-// itself: within them it plans for a second at most and takes less than 100 MB.
+// Bounds of what DuckDB is given to plan. Measured, each for itself: within them it plans for a
+// second at most and takes less than 100 MB. PlanningGuard ends what they let through.
 inline constexpr size_t kMaxFromColumns = 10000;  // of all tables of one FROM
 // Beside each other in one FROM: the time to order joins grows with the fourth power.
 inline constexpr size_t kMaxJoinedTables = 48;

@@ -468,6 +468,8 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
         std::string text;
         if (position != 0) {
           text = items[position - 1].sql;
+          expressions_ += 1 + text.size() / kBytesPerExpression;
+          KDB_RETURN_IF_ERROR(CheckSize());
         } else {
           KDB_ASSIGN_OR_RETURN(text, WriteKey(*group.sets[s][k], scope));
         }

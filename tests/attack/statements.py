@@ -24,6 +24,17 @@ def many_joins(n):
     return "SELECT COUNT(*) FROM bag.t t0" + "".join(" JOIN bag.t t%d ON t%d.id = t%d.id" % (i, i, i - 1) for i in range(1, n))
 
 
+def wrapped(pattern, levels, inner):
+    """`pattern` around itself; {} is the hole, and # the level."""
+    for level in range(levels):
+        inner = pattern.replace("#", str(level)).format(inner)
+    return inner
+
+
+def listed(pattern, count, between=", "):
+    return between.join(pattern.replace("#", str(i)) for i in range(count))
+
+
 def nested(function, levels, inner):
     return "SELECT " + (function + "(") * levels + inner + ")" * levels
 
@@ -65,8 +76,9 @@ STATEMENTS = {
     "columns that double": doubling_columns(),
     "ANY of many long arrays": "SELECT id FROM bag.t WHERE " + " OR ".join(["v < ANY('{' || REPEAT('a,', 30000) || 'a}')"] * 100),
     "WITH queries that nobody reads": "WITH %s SELECT 1" % ", ".join("c%d AS (SELECT 1)" % i for i in range(2000)),
-    "long WITH queries in a chain": "WITH c0 AS (SELECT n FROM bag.t), %s SELECT n FROM c190" % ", ".join(
-        "c%d AS (SELECT n%s AS n FROM c%d)" % (i + 1, "::int::bigint" * 75, i) for i in range(190)),
+    "long WITH queries in a chain": "WITH c0 AS (SELECT n FROM bag.t), %s SELECT n FROM c120" % ", ".join(
+        "c%d AS (SELECT n%s AS n FROM c%d)" % (i + 1, "::int::bigint" * 30, i) for i in range(120)),
+    "a long output in many grouping sets": "SELECT v || '%s' FROM bag.t GROUP BY GROUPING SETS ((%s))" % ("x" * 500000, listed("1", 10000)),
     "many joins": many_joins(900),
     "many tables without a condition": "SELECT COUNT(*) FROM " + ", ".join("bag.t t%d" % i for i in range(300)),
     "deep nesting": nested("UPPER", 400, "(SELECT 'a')"),
@@ -101,6 +113,16 @@ STATEMENTS = {
     "a long output, often named": "SELECT a.v || '%s' AS o FROM bag.t a JOIN bag.t b USING (id) ORDER BY %s" % ("x" * 400000, ",".join(["o || 'x'"] * 2000)),
     # Many statements in one.
     "a batch of searches": "; ".join(["SELECT " + SEARCH_OF_ROW.replace("v", "'a'")] * 200),
+}
+
+# Within all bounds of size, and planned without end.
+ENDLESS_PLANS = {
+    "many aggregates in a cube": "SELECT %s FROM (SELECT %s FROM bag.t) x GROUP BY CUBE(%s)" % (
+        listed("count(DISTINCT c0 + #)", 300), listed("n + # c#", 12), listed("c#", 12)),
+    "BETWEEN in BETWEEN": "SELECT DISTINCT %s FROM bag.t" % wrapped("({} BETWEEN true AND false)", 30, "(n > 1)"),
+    "a filter that doubles on its way down": "SELECT * FROM (%s) y WHERE n" % wrapped("SELECT (n = n) n FROM ({}) x#", 30, "SELECT n > id n FROM bag.t"),
+    "wide outer joins": "SELECT * FROM (SELECT {0} FROM bag.t) t ".format(listed("n c#", 200)) + listed(
+        "FULL JOIN (SELECT %s FROM bag.t) t# USING (%s)" % (listed("n c#", 200), listed("c#", 200)), 40, " "),
 }
 
 # A live filter that looks at each row of its subscriber for long.

@@ -9,7 +9,7 @@ import unittest
 from bystanders import AttackTest, Bystanders, Connection, TookLong
 from kalamdb import GENEROUS, PASSWORD, Live
 from pgwire import PgServer, Wire, message
-from statements import LIVE_FILTER, ROWS, STATEMENTS
+from statements import ENDLESS_PLANS, LIVE_FILTER, ROWS, STATEMENTS
 
 COPIES = 4
 # execution.handler_timeout_seconds, and how much later a statement may end.
@@ -102,7 +102,7 @@ class TestStatements(AttackTest):
     def tearDownClass(cls):
         cls.server.__exit__()
 
-    def attack(self, name, sql):
+    def attack(self, name, sql, slack=1):
         if self.hurt:
             type(self).tearDownClass()
             type(self).setUpClass()
@@ -116,9 +116,9 @@ class TestStatements(AttackTest):
         for seconds, status, code in answers:
             if not ("RETURNING" in sql and code in ("OUTCOME_UNKNOWN", "E08007")):
                 self.assertIn(status, (200, 400, 429, 503), code)
-            if seconds >= SECONDS + GRACE_SECONDS:
+            if seconds >= SECONDS + slack * GRACE_SECONDS:
                 raise TookLong("its time was over %.1f s ago" % (seconds - SECONDS))
-        self.assertLess(peak, MEMORY_LIMIT_MIB + MEMORY_BESIDE_MIB, "MiB at the peak")
+        self.assertLess(peak, MEMORY_LIMIT_MIB + slack * MEMORY_BESIDE_MIB, "MiB at the peak")
         type(self).hurt = False
 
     def test_waiting_to_be_read_counts_as_time_of_a_long_statement(self):
@@ -142,14 +142,17 @@ class TestStatements(AttackTest):
         others.check(self)
 
 
-def add_statement(name, sql):
+def add_statement(name, sql, slack=1):
     def test(self):
-        self.attack(name, sql)
+        self.attack(name, sql, slack)
     setattr(TestStatements, "test_" + name.replace(" ", "_").replace(",", ""), test)
 
 
 for _name, _sql in STATEMENTS.items():
     add_statement(_name, _sql)
+# A plan grows until it is ended, and then takes time to be freed.
+for _name, _sql in ENDLESS_PLANS.items():
+    add_statement(_name, _sql, slack=2)
 
 
 class TestStop(unittest.TestCase):

@@ -1,0 +1,92 @@
+// See planning_guard.h.
+#include "analytics/planning_guard.h"
+
+#include <dlfcn.h>
+#include <link.h>
+
+#include <algorithm>
+#include <span>
+#include <string_view>
+#include <utility>
+
+namespace kalamdb::analytics {
+namespace {
+
+// An exception in a destructor would end the process. DuckDB's destructors allocate little, so only
+// a thread that has allocated this often is refused: some 10 ms of planning.
+constexpr size_t kAllocationsAfterInterrupt = 50'000;
+// A large allocation counts as one for so many bytes, up to a hundredth of the above.
+constexpr size_t kBytesOfAllocation = 1024, kHeaviestAllocation = kAllocationsAfterInterrupt / 100;
+
+constexpr std::string_view kOperatorNew = "_Znwm";
+
+// The C++ runtime of the library, which may be another one than the server's. Written by Install.
+struct LibraryRuntime {
+  void* (*allocate)(size_t) = nullptr;
+  void (*throw_bad_alloc)() = nullptr;
+  int (*uncaught_exceptions)() = nullptr;
+};
+constinit LibraryRuntime library_runtime;
+constinit thread_local PlanningGuard* innermost_guard = nullptr;
+
+// The entry of the library's global offset table through which it calls `name`; null: none.
+void** FindJumpSlot(const link_map& map, std::string_view name) {
+  // glibc has relocated these addresses.
+  const auto entry = [&map](ElfW(Sxword) tag) -> uintptr_t {
+    for (const ElfW(Dyn)* d = map.l_ld; d->d_tag != DT_NULL; ++d) {
+      if (d->d_tag == tag) return d->d_un.d_ptr;
+    }
+    return 0;
+  };
+  if (entry(DT_PLTREL) != DT_RELA || entry(DT_JMPREL) < map.l_addr) return nullptr;
+  // With immediate binding the table is read-only.
+  if ((entry(DT_FLAGS) & DF_BIND_NOW) != 0 || (entry(DT_FLAGS_1) & DF_1_NOW) != 0) return nullptr;
+  const auto* symbols = reinterpret_cast<const ElfW(Sym)*>(entry(DT_SYMTAB));
+  const auto* names = reinterpret_cast<const char*>(entry(DT_STRTAB));
+  const std::span relocations(reinterpret_cast<const ElfW(Rela)*>(entry(DT_JMPREL)),
+                              entry(DT_PLTRELSZ) / sizeof(ElfW(Rela)));
+  for (const ElfW(Rela) & relocation : relocations) {
+    if (name == names + symbols[ELF64_R_SYM(relocation.r_info)].st_name) {
+      return reinterpret_cast<void**>(map.l_addr + relocation.r_offset);
+    }
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+bool PlanningGuard::Install(void* library) {
+  link_map* map = nullptr;
+  if (dlinfo(library, RTLD_DI_LINKMAP, &map) != 0) return false;
+  void** const slot = FindJumpSlot(*map, kOperatorNew);
+  void* const thrower = dlsym(library, "_ZSt17__throw_bad_allocv");
+  void* const counter = dlsym(library, "_ZSt19uncaught_exceptionsv");
+  if (slot == nullptr || thrower == nullptr || counter == nullptr) return false;
+  // The library was opened with RTLD_NOW, so the slot holds the function itself.
+  library_runtime = {reinterpret_cast<void* (*)(size_t)>(*slot),
+                     reinterpret_cast<void (*)()>(thrower), reinterpret_cast<int (*)()>(counter)};
+  *slot = reinterpret_cast<void*>(&Allocate);
+  return true;
+}
+
+PlanningGuard::PlanningGuard(const std::atomic<bool>* interrupted, bool* fired)
+    : interrupted_(interrupted), fired_(fired), outer_(std::exchange(innermost_guard, this)) {}
+
+PlanningGuard::~PlanningGuard() { innermost_guard = outer_; }
+
+void* PlanningGuard::Allocate(size_t bytes) {
+  PlanningGuard* const guard = innermost_guard;
+  if (guard != nullptr && guard->interrupted_->load(std::memory_order_relaxed)) [[unlikely]] {
+    guard->allocations_ += std::min(1 + bytes / kBytesOfAllocation, kHeaviestAllocation);
+    if (guard->allocations_ > kAllocationsAfterInterrupt &&
+        library_runtime.uncaught_exceptions() == 0) {
+      // DuckDB may catch it and go on. Then the next one follows.
+      guard->allocations_ = 0;
+      *guard->fired_ = true;
+      library_runtime.throw_bad_alloc();
+    }
+  }
+  return library_runtime.allocate(bytes);
+}
+
+}  // namespace kalamdb::analytics
