@@ -3,6 +3,25 @@
 #include "types/convert.h"
 
 namespace kalamdb::catalog {
+namespace {
+
+// The index of the first of the table's versions, from `begin` on, for which `still` does not hold.
+// A table may have thousands, and every cell of an old row asks.
+template <typename Predicate>
+size_t FirstVersionWithout(const TableInfo& table, size_t begin, const Predicate& still) {
+  size_t end = table.versions.size();
+  while (begin < end) {
+    const size_t middle = begin + (end - begin) / 2;
+    if (still(*table.versions[middle])) {
+      begin = middle + 1;
+    } else {
+      end = middle;
+    }
+  }
+  return begin;
+}
+
+}  // namespace
 
 Status StoredRow::Set(std::string_view encoded) {
   Result<RowView> view = RowView::Parse(encoded);
@@ -50,11 +69,15 @@ Datum StoredRow::TranslatedColumn(size_t ordinal) const {
 // between them, as a value does that is written anew after each change.
 Datum StoredRow::Convert(Datum value, DataType type, uint32_t version,
                          const kalamdb::Column& current) const {
-  for (size_t v = version; v < table_->versions.size(); ++v) {
-    const Schema& schema = *table_->versions[v];
+  const auto has_type = [&](const Schema& schema) {
     const std::optional<size_t> ordinal = schema.FindById(current.id);
-    if (!ordinal || schema.column(*ordinal).type == type) continue;
-    type = schema.column(*ordinal).type;
+    return !ordinal || schema.column(*ordinal).type == type;
+  };
+  for (size_t v = version; type != current.type; ++v) {
+    v = FirstVersionWithout(*table_, v, has_type);
+    if (v >= table_->versions.size()) break;
+    const Schema& schema = *table_->versions[v];
+    type = schema.column(*schema.FindById(current.id)).type;
     if (value.null) continue;
     // ALTER allows lossless changes only, so that a failure means a value that fits nowhere.
     Result<Datum> converted = CastDatum(value, type, &arena_);
@@ -66,29 +89,28 @@ Datum StoredRow::Convert(Datum value, DataType type, uint32_t version,
 // Old rows show the default that the column had when it was added, whatever it is now.
 Datum StoredRow::AddedDefault(uint32_t column_id, const kalamdb::Column& current) const {
   const Datum null = Datum::Null(current.type.kind);
-  for (size_t v = written_->version(); v < table_->versions.size(); ++v) {
-    const Schema& schema = *table_->versions[v];
-    const std::optional<size_t> ordinal = schema.FindById(column_id);
-    if (!ordinal) continue;
-    const ColumnDefault& added = schema.column(*ordinal).default_value;
-    Datum value = null;
-    if (added.kind == ColumnDefault::Kind::kLiteral) {
-      value = added.literal.datum();
-    } else if (added.kind == ColumnDefault::Kind::kFunction &&
-               added.function == ColumnDefault::Function::kNow &&
-               v < table_->version_millis.size()) {
-      value = Datum::Int(TypeKind::kTimestamp, table_->version_millis[v] * 1000);
-    }
-    if (value.null) return null;
-    const DataType& type = schema.column(*ordinal).type;
-    if (value.kind != type.kind) {  // NOW() of another type than TIMESTAMP
-      Result<Datum> converted = CastDatum(value, type, &arena_);
-      if (!converted.ok()) return null;
-      value = *converted;
-    }
-    return Convert(value, type, static_cast<uint32_t>(v) + 1, current);
+  const size_t v = FirstVersionWithout(*table_, written_->version(), [&](const Schema& schema) {
+    return !schema.FindById(column_id);
+  });
+  if (v >= table_->versions.size()) return null;
+  const Schema& schema = *table_->versions[v];
+  const std::optional<size_t> ordinal = schema.FindById(column_id);
+  const ColumnDefault& added = schema.column(*ordinal).default_value;
+  Datum value = null;
+  if (added.kind == ColumnDefault::Kind::kLiteral) {
+    value = added.literal.datum();
+  } else if (added.kind == ColumnDefault::Kind::kFunction &&
+             added.function == ColumnDefault::Function::kNow && v < table_->version_millis.size()) {
+    value = Datum::Int(TypeKind::kTimestamp, table_->version_millis[v] * 1000);
   }
-  return null;
+  if (value.null) return null;
+  const DataType& type = schema.column(*ordinal).type;
+  if (value.kind != type.kind) {  // NOW() of another type than TIMESTAMP
+    Result<Datum> converted = CastDatum(value, type, &arena_);
+    if (!converted.ok()) return null;
+    value = *converted;
+  }
+  return Convert(value, type, static_cast<uint32_t>(v) + 1, current);
 }
 
 }  // namespace kalamdb::catalog

@@ -46,6 +46,14 @@ bool IsLong(const std::vector<shard::RowCommand>& rows) {
   return count > kInlineReturningRows || bytes > kInlineReturningBytes;
 }
 
+// A row of an older version shows defaults that it does not hold. Its table's definition has them.
+bool MayShowLongDefaults(const std::vector<shard::RowCommand>& rows) {
+  return std::ranges::any_of(rows, [](const shard::RowCommand& part) {
+    return part.writes.size() > 1 && part.table->versions.size() > 1 &&
+           part.writes.size() * part.table->memory_bytes() > kInlineReturningBytes;
+  });
+}
+
 StatementKind KindOf(query::DmlKind kind) {
   switch (kind) {
     case query::DmlKind::kInsert:
@@ -250,7 +258,8 @@ bool Engine::RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t unit
   if (!prepared.ok()) return FailInline(call.get(), prepared.status());
   // The answer is written on the commit thread, where every other write waits for it.
   if (prepared->returning_computes()) return false;
-  if (prepared->returning() && IsLong(prepared->rows)) return false;
+  if (prepared->returning() && (IsLong(prepared->rows) || MayShowLongDefaults(prepared->rows)))
+    return false;
   if (transaction) {
     // Staging computes the entries of indexes.
     if (IsLong(prepared->rows) ||

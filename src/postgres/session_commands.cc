@@ -72,6 +72,14 @@ void Session::Run(const ShowSetting& s, const PortalPtr& portal) {
 }
 
 void Session::Run(const SessionCalls& s, const PortalPtr& portal) {
+  // An I/O thread copies them for each call. No setting and no notification is as long.
+  constexpr size_t kLongestArgument = 32 << 10;
+  for (const Value& value : portal->values) {
+    if (value.datum().has_bytes() && value.datum().text().size() > kLongestArgument) {
+      return Fail(LimitExceeded(fmt::format("an argument of {} may have {} bytes",
+                                            s.calls[0].function, kLongestArgument)));
+    }
+  }
   std::vector<std::string> row;
   for (const SessionCalls::Call& call : s.calls) {
     const auto argument = [&](size_t i) { return TextOf(call.arguments[i], portal->values); };

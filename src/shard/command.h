@@ -128,6 +128,8 @@ struct CommandOutcome {
 
 // Writes of one command of work in the background: everybody else's commands wait so long.
 inline constexpr size_t kBackgroundWrites = 64;
+// The bytes of the stored rows that such a command changes; the row that passes this is its last.
+inline constexpr size_t kBackgroundBytes = 1 << 20;
 
 // All or nothing, in this order. It is submitted to the writer, which makes a commit record of it.
 struct Command {

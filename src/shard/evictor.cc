@@ -73,10 +73,11 @@ Result<Evicted> Evictor::Evict(const catalog::TablePtr& stream, int64_t now_mill
   }
   Evicted evicted;
   Command command;
-  size_t events = 0;  // of the command
+  size_t events = 0, bytes = 0;  // of the command
   const auto commit = [&]() -> Status {
     if (events == 0) return {};
     evicted.events += std::exchange(events, 0);
+    bytes = 0;
     return executor_->Execute(std::exchange(command, {})).status;
   };
   storage::OwnedKey event;
@@ -98,7 +99,8 @@ Result<Evicted> Evictor::Evict(const catalog::TablePtr& stream, int64_t now_mill
     write.op = WriteOp::kStreamEvict;
     write.expected_seq = seq;
     evicted.bytes += it.key().size() + it.value().size();
-    if (++events == kBackgroundWrites) KDB_RETURN_IF_ERROR(commit());
+    bytes += it.value().size();
+    if (++events == kBackgroundWrites || bytes >= kBackgroundBytes) KDB_RETURN_IF_ERROR(commit());
     it.Next();
   }
   KDB_RETURN_IF_ERROR(it.status());

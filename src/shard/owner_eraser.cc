@@ -93,10 +93,11 @@ Result<size_t> OwnerEraser::EraseRows(TableId id, const StopToken& stop) {
     const bool stream = (*table)->kind == TableKind::kStream;
     RowCommand part{*table, owner_, {}, false};
     storage::RowWalk walk(*store_, all, store_->GetSnapshot(), &work);
-    while (part.writes.size() < kBackgroundWrites) {
+    for (size_t bytes = 0; part.writes.size() < kBackgroundWrites && bytes < kBackgroundBytes;) {
       KDB_ASSIGN_OR_RETURN(const bool found, walk.Next());
       if (!found) break;
       KDB_ASSIGN_OR_RETURN(const RowView row, RowView::Parse(walk.row()));
+      bytes += walk.row().size();
       RowWrite& erase = part.writes.emplace_back();
       erase.op = stream ? WriteOp::kStreamDelete : WriteOp::kErase;
       if (!stream) erase.key = walk.key();

@@ -65,12 +65,13 @@ Result<size_t> Purger::Step(int64_t now_millis, Purged* purged) {
   // One part for each owner's part of a table.
   std::map<std::pair<TableId, std::string>, size_t> parts;
   Purged step;
-  size_t entries = 0;
+  size_t entries = 0, row_bytes = 0;
   std::string position = position_;
   std::string row;
   storage::Iterator it =
       store_->NewIterator(Family::kSeqs, position_, PurgeQueueEnd(now_millis + 1), nullptr);
-  for (it.SeekToFirst(); it.Valid() && entries < kBackgroundWrites; it.Next(), ++entries) {
+  for (it.SeekToFirst(); it.Valid() && entries < kBackgroundWrites && row_bytes < kBackgroundBytes;
+       it.Next(), ++entries) {
     KDB_ASSIGN_OR_RETURN(PurgeEntry entry, ReadPurgeEntry(it.key(), it.value()));
     worked_off.batch.Delete(Family::kSeqs, it.key());
     position.assign(it.key()).push_back('\0');
@@ -93,6 +94,7 @@ Result<size_t> Purger::Step(int64_t now_millis, Purged* purged) {
       command.rows.push_back({*table, entry.owner, {}, false});
     }
     ++step.rows;
+    row_bytes += row.size();
     step.bytes[entry.table] += it.key().size() + row.size();
     RowWrite& erase = command.rows[part->second].writes.emplace_back();
     erase.op = WriteOp::kErase;

@@ -97,7 +97,7 @@ Status ShardWriter::CheckAtEnd(const Command& command) {
 }
 
 Status ShardWriter::AddAll(Command* command) {
-  added_bytes_ = 0;
+  added_bytes_ = replaced_bytes_ = 0;
   for (uint32_t i = 0; i < command->rows.size(); ++i) {
     KDB_RETURN_IF_ERROR(AddRows(&command->rows[i], i));
   }
@@ -160,6 +160,9 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   if (w->op == WriteOp::kErase) return Erase(to, *w, index, newest, purged);
   if (w->op == WriteOp::kMoveToSegment) return MoveToSegment(to, w, newest);
   if (w->op == WriteOp::kEnterIndexes) return EnterIndexes(to, *w, newest);
+  // One row can always be changed.
+  if (replaced_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);
+  replaced_bytes_ += stored.size();
   const size_t brought = w->row.size();
   KDB_ASSIGN_OR_RETURN(const Mutation::Action action, DecideWrite(*to.table, w, newest));
   added_bytes_ += std::max(brought, w->row.size()) - brought;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cassert>
 #include <limits>
+#include <numeric>
 #include <utility>
 
 #include "base/characters.h"
@@ -47,6 +48,11 @@ Schema::Schema(uint32_t version, std::vector<Column> columns)
     }
   }
   stored_.shrink_to_fit();
+  constexpr size_t kFewColumns = 16;
+  if (columns_.size() <= kFewColumns) return;
+  by_id_.resize(columns_.size());
+  std::iota(by_id_.begin(), by_id_.end(), uint16_t{0});
+  std::ranges::stable_sort(by_id_, {}, [this](uint16_t i) { return columns_[i].id; });
 }
 
 std::optional<size_t> Schema::Find(std::string_view lower_name) const {
@@ -57,6 +63,12 @@ std::optional<size_t> Schema::Find(std::string_view lower_name) const {
 }
 
 std::optional<size_t> Schema::FindById(uint32_t column_id) const {
+  if (!by_id_.empty()) {
+    const auto found = std::ranges::lower_bound(by_id_, column_id, {},
+                                                [this](uint16_t i) { return columns_[i].id; });
+    if (found == by_id_.end() || columns_[*found].id != column_id) return std::nullopt;
+    return *found;
+  }
   for (size_t i = 0; i < columns_.size(); ++i) {
     if (columns_[i].id == column_id) return i;
   }
@@ -67,7 +79,8 @@ size_t Schema::memory_bytes() const {
   const size_t kInline = std::string().capacity();
   const auto heap = [&](size_t capacity) { return capacity > kInline ? capacity + 1 : 0; };
   size_t bytes = sizeof *this + columns_.capacity() * sizeof(Column) +
-                 stored_.capacity() * sizeof(uint16_t) + slots_.capacity() * sizeof(int16_t);
+                 (stored_.capacity() + by_id_.capacity()) * sizeof(uint16_t) +
+                 slots_.capacity() * sizeof(int16_t);
   for (const Column& column : columns_) {
     bytes += heap(column.name.capacity()) + heap(column.comment.capacity());
     const Datum& literal = column.default_value.literal.datum();

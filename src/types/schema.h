@@ -107,6 +107,7 @@ class Schema {
   std::vector<Column> columns_;
   std::vector<uint16_t> stored_;
   std::vector<int16_t> slots_;
+  std::vector<uint16_t> by_id_;  // ordinals; empty in a schema with few columns
   std::optional<size_t> primary_key_;
   size_t seq_ = 0;
   size_t deleted_ = 0;

@@ -120,6 +120,19 @@ class TestRules(AttackTest):
         self.assertIn("execution.max_user_writes", self.mallory.error("UPDATE bag.l SET v = v || 'x' WHERE id IN (%s)" % ", ".join(map(str, range(20)))).message)
         self.assertEqual(self.attack(rows % (10000, 1)), {None})
 
+    def test_rows_of_an_old_version_of_a_wide_table(self):
+        self.mallory.sql("CREATE TABLE bag.w (id INT PRIMARY KEY, %s) WITH (TYPE = 'USER')" % ", ".join("c%d INT" % i for i in range(1500)))
+        self.mallory.sql("INSERT INTO bag.w (id) SELECT i FROM generate_series(1, 300) g(i)")
+        self.mallory.sql("ALTER TABLE bag.w " + ", ".join("ADD d%d INT" % i for i in range(40)))
+        self.assertEqual(self.attack("SELECT id FROM bag.w WHERE COALESCE(%s) IS NOT NULL" % ", ".join(["c1499", "d39"] * 30)), {None})
+
+    def test_the_rows_that_a_statement_replaces_count_too(self):
+        self.mallory.sql("CREATE TABLE bag.f (id BIGINT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")
+        for i in range(9):
+            self.mallory.sql("INSERT INTO bag.f SELECT %d, REPEAT('x', 10000000)" % i)
+        self.assertIn("writes more than", self.mallory.error("UPDATE bag.f SET v = '' WHERE id >= 0").message)
+        self.mallory.sql("UPDATE bag.f SET v = '' WHERE id >= 4")
+
     def test_regular_expressions_that_grow(self):
         large = ["v ~ '((a){255}){10}%03x'" % i for i in range(2000)]
         self.mallory.sql("CREATE TABLE bag.r (id BIGINT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")

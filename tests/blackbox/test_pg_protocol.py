@@ -182,6 +182,10 @@ class TestMessages(PgTest):
             self.assertEqual(self.state("DELETE FROM t WHERE id = 9"), "25006")
             self.db.execute("ROLLBACK")
 
+    def test_an_argument_of_set_config_is_short(self):
+        with self.assertRaisesRegex(psycopg.Error, "may have 32768 bytes"):
+            self.db.execute("SELECT set_config('a.b', 'x', %s)", ["false" + " " * 100_000])
+
     def test_settings_belong_to_their_session_and_transaction(self):
         self.db.execute("BEGIN; SET app.kept = 'a'")
         self.db.execute("SELECT set_config('app.local', %s, true)", ["b"])
