@@ -21,7 +21,7 @@ from rules import wait_for_compactions
 
 DICTIONARY = "/usr/share/dictd/gcide.dict.dz"
 BATCH = 500
-ROUNDS = 7
+ROUNDS = 21  # the disk makes single rounds scatter by a factor of two
 INSERT = "INSERT INTO %s (id, body) VALUES ($1, $2)"
 SEARCH = """SELECT id, body FROM lib.indexed WHERE to_tsvector('english', body) @@ plainto_tsquery('english', $1)
             ORDER BY ts_rank(to_tsvector('english', body), plainto_tsquery('english', $1)) DESC LIMIT 10"""

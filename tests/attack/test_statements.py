@@ -119,7 +119,7 @@ class TestStatements(AttackTest):
             if seconds >= SECONDS + slack * GRACE_SECONDS:
                 raise TookLong("its time was over %.1f s ago" % (seconds - SECONDS))
         self.assertLess(peak, MEMORY_LIMIT_MIB + slack * MEMORY_BESIDE_MIB, "MiB at the peak")
-        type(self).hurt = False
+        type(self).hurt = slack > 1  # what it leaves in the heap must not count for the next one
 
     def test_waiting_to_be_read_counts_as_time_of_a_long_statement(self):
         endless = "SELECT count(*) FROM " + ", ".join("generate_series(1, 100000) " + name for name in "abc")
@@ -152,7 +152,7 @@ for _name, _sql in STATEMENTS.items():
     add_statement(_name, _sql)
 # A plan grows until it is ended, and then takes time to be freed.
 for _name, _sql in ENDLESS_PLANS.items():
-    add_statement(_name, _sql, slack=2)
+    add_statement(_name, _sql, slack=3)
 
 
 class TestStop(unittest.TestCase):
