@@ -51,7 +51,7 @@ inline constexpr size_t kMaxOperations = 5000;     // operators, calls and queri
 inline constexpr size_t kMaxExpressions = 50'000;  // and columns and values
 // DuckDB copies a statement once for each of its WITH queries, used or not. Of all copies, in
 // expressions; an operation weighs as kExpressionsPerOperation of them.
-inline constexpr size_t kMaxCopiedExpressions = 200'000, kExpressionsPerOperation = 8;
+inline constexpr size_t kMaxCopiedExpressions = 400'000, kExpressionsPerOperation = 8;
 // A text that is copied counts as one expression for so many bytes.
 inline constexpr size_t kBytesPerExpression = 16;
 // Of one value; the answer shows no more levels either.

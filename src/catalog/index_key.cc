@@ -44,8 +44,7 @@ Status AppendIndexValue(const Datum& d, std::string* out) {
 }
 
 RowTerms::RowTerms(const StoredRow& row, const char* too_long)
-    : work_(nullptr,
-            kUnits + kUnitsPerComputedByte * std::min(row.view().bytes().size(), kLongestRow),
+    : work_(nullptr, kUnits + kUnitsPerComputedByte * row.view().bytes().size(),
             ErrorCode::kExecution, too_long) {
   frame_.row = &row;
   frame_.arena = &arena_;

@@ -59,9 +59,8 @@ class RowTerms {
 
  private:
   // Of a WorkMeter, for all expressions together: some 20 microseconds, for which every other write
-  // waits, and what a long row takes to be read, up to kLongestRow bytes of it.
+  // waits, and what a long row takes to be read.
   static constexpr uint64_t kUnits = 16 << 10;
-  static constexpr size_t kLongestRow = 512 << 10;
 
   Arena arena_;
   WorkMeter work_;

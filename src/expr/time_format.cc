@@ -134,7 +134,10 @@ bool StartsWithWord(std::string_view s, std::string_view upper) {
 
 const Token* TokenAt(std::string_view pattern) {
   for (const Token& token : kTokens) {
-    if (StartsWithWord(pattern, token.text)) return &token;
+    if (!StartsWithWord(pattern, token.text)) continue;
+    // "Of" is a word.
+    if (token.text == "OF" && !pattern.starts_with("OF") && !pattern.starts_with("of")) continue;
+    return &token;
   }
   return nullptr;
 }
@@ -457,7 +460,9 @@ class TimeReader {
                                                              : static_cast<size_t>(name[2] - '0');
         int64_t n = 0;
         KDB_RETURN_IF_ERROR(Number(name, width, &n));
-        if (token.field == Field::kFraction && digits_ > width) return Invalid(name);
+        if (token.field == Field::kFraction && digits_ > width) {
+          return ExecutionError(fmt::format("too many digits for \"{}\"", name));
+        }
         for (size_t i = std::min(digits_, width); i < 6; ++i) n *= 10;
         time_.micros += n;
         return {};

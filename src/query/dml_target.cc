@@ -211,10 +211,6 @@ void BringColdRow(const catalog::TableInfo& table, const RowView& row, bool dele
   }
 }
 
-uint64_t WriterUnitsOfBytes(const catalog::TableInfo& table, size_t row_bytes) {
-  return row_bytes + table.ComputedBytes(row_bytes) * catalog::kUnitsPerComputedByte;
-}
-
 Status TooManyWrites(uint64_t most) {
   return InvalidOperation(
       fmt::format("An ordinary account changes at most {} rows and index entries at once, since "

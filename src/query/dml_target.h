@@ -60,8 +60,6 @@ Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,
 inline constexpr uint64_t kWriterUnits = 128 << 10;
 // Of which each row takes, beside its bytes.
 inline constexpr uint64_t kWriterUnitsPerRow = 64;
-// For reading or making a row of this size, and for the expressions of its indexes.
-uint64_t WriterUnitsOfBytes(const catalog::TableInfo& table, size_t row_bytes);
 // A statement that writes rows which it found on a snapshot may spend this more for each of them:
 // little beside the writing.
 inline constexpr uint64_t kWriterUnitsPerFoundRow = 128;

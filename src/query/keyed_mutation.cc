@@ -18,15 +18,14 @@ class KeyedMutation final : public shard::Mutation {
     Arena arena;
     expr::EvalFrame frame = change_.context.Frame(&arena);
     frame.row = &old;
-    if (!frame.Spend(kWriterUnitsPerRow + WriterUnitsOfBytes(table, current->bytes().size())))
-      return std::move(frame.error);
+    if (!frame.Spend(kWriterUnitsPerRow + current->bytes().size())) return std::move(frame.error);
     const bool match = expr::EvalPaidPredicate(*change_.predicate, frame);
     if (!frame.error.ok()) return std::move(frame.error);
     if (!match) return Action::kNothing;
     if (change_.kind == DmlKind::kDelete) return Action::kDelete;
     KDB_RETURN_IF_ERROR(ApplyAssignments(table, old, change_.set, change_.context.rules.get(),
                                          frame, change_.writes_matches, row));
-    if (!frame.Spend(WriterUnitsOfBytes(table, row->size()))) return std::move(frame.error);
+    if (!frame.Spend(row->size())) return std::move(frame.error);
     return row->empty() ? Action::kNothing : Action::kUpdate;
   }
 

@@ -40,8 +40,7 @@ class UpsertMutation : public shard::Mutation {
     expr::EvalFrame frame = context_->Frame(&arena);
     frame.row = &old;
     frame.excluded = &excluded;
-    if (!frame.Spend(kWriterUnitsPerRow + WriterUnitsOfBytes(table, current.bytes().size())))
-      return std::move(frame.error);
+    if (!frame.Spend(kWriterUnitsPerRow + current.bytes().size())) return std::move(frame.error);
     if (conflict_->where != nullptr) {
       const bool match = expr::EvalPaidPredicate(*conflict_->where, frame);
       if (!frame.error.ok()) return std::move(frame.error);
@@ -51,7 +50,7 @@ class UpsertMutation : public shard::Mutation {
     // it.
     KDB_RETURN_IF_ERROR(ApplyAssignments(table, old, conflict_->set, context_->rules.get(), frame,
                                          /*always=*/true, row));
-    if (!frame.Spend(WriterUnitsOfBytes(table, row->size()))) return std::move(frame.error);
+    if (!frame.Spend(row->size())) return std::move(frame.error);
     return Action::kUpdate;
   }
 

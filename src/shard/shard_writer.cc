@@ -160,14 +160,16 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   if (w->op == WriteOp::kErase) return Erase(to, *w, index, newest, purged);
   if (w->op == WriteOp::kMoveToSegment) return MoveToSegment(to, w, newest);
   if (w->op == WriteOp::kEnterIndexes) return EnterIndexes(to, *w, newest);
-  // One row can always be changed.
-  if (replaced_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);
-  replaced_bytes_ += stored.size();
   const size_t brought = w->row.size();
   KDB_ASSIGN_OR_RETURN(const Mutation::Action action, DecideWrite(*to.table, w, newest));
   added_bytes_ += std::max(brought, w->row.size()) - brought;
   if (added_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);
   if (action == Mutation::Action::kNothing) return {};
+  if (action == Mutation::Action::kUpdate) {
+    // One row can always be changed.
+    if (replaced_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);
+    replaced_bytes_ += stored.size();
+  }
   bool moves = false;
   if (to.table->row_security && newest != nullptr) {
     KDB_ASSIGN_OR_RETURN(moves, MovesOutOfSight(*to.table, *w, *newest));

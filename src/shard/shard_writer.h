@@ -135,7 +135,7 @@ class ShardWriter {
   RetentionRules rules_;
   const uint64_t max_added_bytes_;
   uint64_t added_bytes_ = 0;     // to the command at hand
-  uint64_t replaced_bytes_ = 0;  // of the stored rows that it has read for its writes
+  uint64_t replaced_bytes_ = 0;  // of the stored rows that it updates
   std::vector<Shard> shards_;
   GivenKeys given_keys_;
   CommitRecord record_;

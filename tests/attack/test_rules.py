@@ -4,6 +4,7 @@ import json
 import threading
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from bystanders import AttackTest, Bystanders, Connection
 from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError
@@ -131,7 +132,19 @@ class TestRules(AttackTest):
         for i in range(9):
             self.mallory.sql("INSERT INTO bag.f SELECT %d, REPEAT('x', 10000000)" % i)
         self.assertIn("writes more than", self.mallory.error("UPDATE bag.f SET v = '' WHERE id >= 0").message)
+        self.mallory.sql("INSERT INTO bag.f (id) SELECT i FROM generate_series(0, 8) g(i) ON CONFLICT DO NOTHING")
         self.mallory.sql("UPDATE bag.f SET v = '' WHERE id >= 4")
+
+    def test_a_counter_in_a_row_with_a_partial_index_meets_no_conflict(self):
+        self.mallory.sql("CREATE TABLE bag.c (id INT PRIMARY KEY, n INT, v TEXT) WITH (TYPE = 'USER'); CREATE INDEX ON bag.c (id) WHERE n < 0")
+        self.mallory.sql("INSERT INTO bag.c VALUES (1, 0, REPEAT('x', 10000))")
+
+        def count(client):
+            for _ in range(40):
+                client.sql("UPDATE bag.c SET n = n + 1 WHERE id = 1")
+        with ThreadPoolExecutor(16) as pool:
+            list(pool.map(count, [self.mallory.clone() for _ in range(16)]))
+        self.assertEqual(self.mallory.value("SELECT n FROM bag.c"), 640)
 
     def test_regular_expressions_that_grow(self):
         large = ["v ~ '((a){255}){10}%03x'" % i for i in range(2000)]

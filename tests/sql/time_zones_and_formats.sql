@@ -65,3 +65,8 @@ query
 SELECT to_char(to_timestamp('2024-02-29 10:11:12.345', 'YYYY-MM-DD HH24:MI:SS.FF3'), 'SS.US')
 ----
 12.345000
+
+query
+SELECT to_char(date '2024-05-17', 'DDth Of Mon')
+----
+17th Of May
