@@ -53,8 +53,9 @@ class TestLogins(unittest.TestCase):
             try:
                 for _ in range(20):
                     self.assertEqual(self.login(user, password, HOME)[0], 200, user)
-                # From where they never were they have to wait, like everybody. Now and then it is their turn.
-                answers = [self.login(user, password, "192.0.2.1") for _ in range(20)]
+                # From where they never were they have to wait, like everybody. Now and then it is their turn, and
+                # that address is known afterwards: so each attempt has another one.
+                answers = [self.login(user, password, "192.0.2.%d" % (i + 1)) for i in range(20)]
             finally:
                 over.set()
                 attacker.join()
