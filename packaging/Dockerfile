@@ -6,7 +6,8 @@ RUN apt-get update && /kalamdb/scripts/package.sh /packages
 
 FROM debian:12-slim
 COPY --from=build /packages/*.deb /tmp/
-RUN apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb libstemmer0d tzdata && rm -rf /tmp/*.deb /var/lib/apt/lists/* \
+RUN apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates libcurl4 libstemmer0d tzdata \
+    && rm -rf /tmp/*.deb /var/lib/apt/lists/* \
     && install -d -o kalamdb /var/lib/kalamdb /var/log/kalamdb
 USER kalamdb
 VOLUME /var/lib/kalamdb

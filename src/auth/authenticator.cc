@@ -126,10 +126,11 @@ struct Authenticator::Impl {
 
   // The account that the token speaks of; null when there is none, and none may be made.
   // kUnauthorized: its name is not for such accounts.
-  Result<UserPtr> AccountOf(const ExternalLink& link, const std::optional<std::string>& email,
+  Result<UserPtr> AccountOf(const std::string& issuer, const VerifiedClaims& claims,
                             Patience patience) {
+    const ExternalLink link{issuer, claims.subject};
     KDB_ASSIGN_OR_RETURN(UserPtr user, users->FindLinked(link));
-    if (user != nullptr || !role_of_new) return user;
+    if (user != nullptr || !role_of_new || !claims.audience_checked) return user;
     if (patience == Patience::kNone) return Status(ErrorCode::kRetry, "");
     const std::string& name = link.subject;
     // OpenID's subjects are ASCII; anything else might look like somebody else's name.
@@ -142,7 +143,7 @@ struct Authenticator::Impl {
     created.role = *role_of_new;
     created.auth_type = AuthType::kOauth;
     created.auth_data = link.ToJson();
-    created.email = email;
+    created.email = claims.email;
     const Status done = users->Create(std::move(created));
     // Two first requests may come at once.
     if (!done.ok() && done.code() != ErrorCode::kAlreadyExists) return done;
@@ -154,7 +155,7 @@ struct Authenticator::Impl {
     return user;
   }
 
-  // kForeign: that takes some patience.
+  // kForeign: the issuer or the disk must be waited for, so call again with Patience::kSome.
   TokenCheck CheckForeign(std::string_view token, Patience patience);
 
   // Whether the account behind a verified token still is what the token says.
@@ -350,13 +351,13 @@ TokenCheck Authenticator::Impl::CheckForeign(std::string_view token, Patience pa
     if (status.code() != ErrorCode::kUnauthorized) return Refuse(unavailable);
     return refuse(AuthFailure::kInvalid, status.message());
   };
-  const Result<ForeignClaims> claims = issuers.Verify(*jwt, patience);
+  const Result<VerifiedClaims> claims = issuers.Verify(*jwt, patience);
   if (!claims.ok()) return stop(claims.status(), AuthFailure::kIssuerGone);
   const int64_t now = now_seconds();
   const AuthFailure times = CheckTimes(now, claims->expires, claims->not_before, claims->issued_at);
   if (times == AuthFailure::kExpired) return Refuse(times);
   if (times != AuthFailure::kNone) return refuse(times, kOfTheFuture);
-  const Result<UserPtr> user = AccountOf({jwt->issuer, claims->subject}, claims->email, patience);
+  const Result<UserPtr> user = AccountOf(jwt->issuer, *claims, patience);
   if (!user.ok()) return stop(user.status(), AuthFailure::kBackend);
   if (*user == nullptr || (*user)->deleted()) {
     return refuse(AuthFailure::kUserGone,
@@ -367,8 +368,8 @@ TokenCheck Authenticator::Impl::CheckForeign(std::string_view token, Patience pa
   verified->expires = claims->expires;
   verified->not_before = claims->not_before;
   verified->issued_at = claims->issued_at;
-  verified->generation = INT64_MAX;  // ends with its issuer's word, not with ours
-  verified->good_until = now + Issuers::kKeysLastSeconds;
+  verified->generation = INT64_MAX;  // our logouts do not end the tokens of another issuer
+  verified->good_until = now + claims->key_good_seconds;
   tokens.Add(Sha256(token), std::move(verified));
   TokenCheck check;
   check.identity = {(*user)->id, (*user)->role, (*user)->oldest_access};

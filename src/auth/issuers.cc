@@ -19,13 +19,15 @@ namespace {
 namespace json = boost::json;
 
 constexpr int64_t kSecond = 1'000'000;
-// From the end of one question to an issuer to the next, which may be about a key that it has made
-// since; and when it did not answer and its keys are here.
+// The least time between two requests for an issuer's keys. The long pause follows a failure while
+// older keys are at hand.
 constexpr int64_t kPauseSeconds = 5;
 constexpr int64_t kLongPauseSeconds = 30;
-// For each of two answers, when somebody cannot go on without them, and when he can.
+// Timeout of each of the two requests for keys. The short one applies while older keys are at hand.
 constexpr int kAnswerSeconds = 10;
 constexpr int kShortAnswerSeconds = 2;
+// For so long a key that an issuer has withdrawn may still be taken as good.
+constexpr int64_t kKeysLastSeconds = 600;
 // Keys go on being good for so long while their issuer cannot be reached.
 constexpr int64_t kOldKeysLastSeconds = 24 * 3600;
 constexpr size_t kShownBytes = 200;
@@ -50,7 +52,7 @@ Result<json::object> AskForObject(const WebRequest& request) {
   return std::move(value.get_object());
 }
 
-// Empty unless it is one: browsers are sent there.
+// Empty unless the member is an HTTP(S) address, because browsers are sent there.
 std::string WebAddress(const json::object& about, std::string_view name) {
   const std::string_view address = TextMember(about, name);
   const bool web = address.starts_with("https://") || address.starts_with("http://");
@@ -160,7 +162,7 @@ Result<Issuers::PublishedPtr> Issuers::Get(Issuer* issuer, std::string_view key_
   }
 }
 
-Result<ForeignClaims> Issuers::Verify(const Jwt& jwt, Patience patience) {
+Result<VerifiedClaims> Issuers::Verify(const Jwt& jwt, Patience patience) {
   const auto refuse = [](std::string why) { return Unauthorized(std::move(why)); };
   Issuer* const issuer = Find(jwt.issuer);
   if (jwt.key_id.empty()) return refuse("it names no key (kid)");
@@ -173,7 +175,9 @@ Result<ForeignClaims> Issuers::Verify(const Jwt& jwt, Patience patience) {
   if (!client.empty() && std::ranges::find(claims->audiences, client) == claims->audiences.end()) {
     return refuse(fmt::format("it is not for '{}' (aud)", client));
   }
-  return std::move(*claims);
+  const int64_t age = (clock_->MonotonicMicros() - published->fetched_micros) / kSecond;
+  return VerifiedClaims{std::move(*claims), !client.empty(),
+                        age < kKeysLastSeconds ? kKeysLastSeconds - age : kPauseSeconds};
 }
 
 Result<std::string> Issuers::AuthorizationEndpoint(std::string_view issuer) {

@@ -21,6 +21,12 @@ struct LoginCode {
   std::string code, verifier, redirect_uri;
 };
 
+// A token that a trusted issuer has signed.
+struct VerifiedClaims : ForeignClaims {
+  bool audience_checked = false;  // false: it may be meant for any application of its issuer
+  int64_t key_good_seconds = 0;   // how much longer its key counts without asking the issuer
+};
+
 // Whether a caller may be kept while an issuer is asked, for some 20 seconds at worst: not on an I/O
 // thread.
 enum class Patience : uint8_t { kNone, kSome };
@@ -36,18 +42,15 @@ class Issuers {
 
   [[nodiscard]] bool Trusts(std::string_view issuer) const;
   // What the token says, when its issuer signed it for us; its times are for the caller to check.
-  // Otherwise kUnauthorized with the reason; kUnavailable: the keys could not be had; kRetry: that
-  // takes some patience.
-  Result<ForeignClaims> Verify(const Jwt& jwt, Patience patience);
+  // Otherwise kUnauthorized with the reason; kUnavailable: the keys could not be had; kRetry: the
+  // issuer must be asked, so call again with Patience::kSome.
+  Result<VerifiedClaims> Verify(const Jwt& jwt, Patience patience);
   // Where people log in. Waits for the issuer.
   Result<std::string> AuthorizationEndpoint(std::string_view issuer);
   // The ID token of the login that `code` stands for; kUnauthorized: it stands for none. Waits for
   // the issuer.
   Result<std::string> TradeCode(std::string_view issuer, const std::string& client_secret,
                                 const LoginCode& code);
-
-  // For so long a key that an issuer has withdrawn may still be taken as good.
-  static constexpr int64_t kKeysLastSeconds = 600;
 
  private:
   struct Published;

@@ -1,5 +1,5 @@
-// libcurl, opened with dlopen when an object store is first used: linked, it would bring thirty
-// libraries and a megabyte to every server.
+// libcurl, opened with dlopen by those who send requests: linked, it would bring thirty libraries
+// and a megabyte to every server.
 #pragma once
 
 #define CURL_DISABLE_TYPECHECK

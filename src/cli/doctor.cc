@@ -49,6 +49,8 @@ class Report {
     ++problems_;
     Print(output_.Red("✗"), what, advice);
   }
+  // False when this subject was reported before: files and server may tell of the same thing.
+  bool IsNew(std::string subject) { return subjects_.insert(std::move(subject)).second; }
   // What the last line says when nothing is broken but there are notes.
   void set_verdict(std::string_view verdict) { verdict_ = verdict; }
   [[nodiscard]] std::string_view verdict() const { return verdict_; }
@@ -62,6 +64,7 @@ class Report {
   }
 
   const Output& output_;
+  std::set<std::string> subjects_;
   int problems_ = 0;
   int notes_ = 0;
   std::string_view verdict_ = "The server answers. Check the lines that are marked with !.";
@@ -82,14 +85,16 @@ void ReportCertificate(std::string_view which, const Certificate& certificate, R
       names.begin(), names.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
   const std::string what = fmt::format("{} is for {}", which, names);
   const int64_t left = certificate.expires_seconds - std::time(nullptr);
-  if (left < 0) {
+  const std::string days = fmt::format("{} day{}", left / kDay, left / kDay == 1 ? "" : "s");
+  if (!report->IsNew(fmt::format("certificate {} {}", names, certificate.expires_seconds))) {
+    report->Good(fmt::format("{} is the configured one", which));
+  } else if (left < 0) {
     report->Bad(what + " and has expired",
                 "Renew it; a running server reads the new files within seconds.");
   } else if (left / kDay < kCertificateDays) {
-    report->Note(fmt::format("{} and expires in {} days", what, left / kDay),
-                 "Check the tool that renews it.");
+    report->Note(fmt::format("{} and expires in {}", what, days), "Check the tool that renews it.");
   } else {
-    report->Good(fmt::format("{} and lasts {} days", what, left / kDay));
+    report->Good(fmt::format("{} and lasts {}", what, days));
   }
 }
 
@@ -131,19 +136,23 @@ std::optional<ServerConfig> LookAtConfig(const std::string& given, Report* repor
 
 // ---- the data directory
 
+void ReportDisk(std::string_view what, uint64_t free, uint64_t total, Report* report) {
+  if (total == 0 || !report->IsNew(fmt::format("disk {} {}", total, Size(free)))) return;
+  const std::string line = fmt::format("{} free for {}", Size(free), what);
+  const double share = static_cast<double>(free) / static_cast<double>(total);
+  constexpr uint64_t kRoomToWork = 256 << 20;  // for logs, and for files that are rewritten
+  if (share >= kLittleDisk && free >= kRoomToWork) return report->Good(line);
+  const std::string_view advice =
+      "Make room: old backups, old logs, files of other programs. A full disk refuses writes and "
+      "loses nothing.";
+  share < kLittleDisk / 10 ? report->Bad(line, advice) : report->Note(line, advice);
+}
+
 void LookAtDisk(std::string_view what, const std::string& directory, Report* report) {
   std::error_code error;
   const std::filesystem::space_info space = std::filesystem::space(directory, error);
   if (error) return;
-  const std::string free =
-      fmt::format("{} free for {} ({})", Size(space.available), what, directory);
-  const double share = static_cast<double>(space.available) / static_cast<double>(space.capacity);
-  constexpr uint64_t kRoomToWork = 256 << 20;  // for logs, and for files that are rewritten
-  if (share >= kLittleDisk && space.available >= kRoomToWork) return report->Good(free);
-  const std::string_view advice =
-      "Make room: old backups, old logs, files of other programs. A full disk refuses writes and "
-      "loses nothing.";
-  share < kLittleDisk / 10 ? report->Bad(free, advice) : report->Note(free, advice);
+  ReportDisk(fmt::format("{} ({})", what, directory), space.available, space.capacity, report);
 }
 
 // Of the log's lines of one level the last few that say something new.
@@ -275,12 +284,8 @@ void LookAtStats(Server* server, Report* report) {
     if (sign.verdict != nullptr) report->set_verdict(sign.verdict);
     sign.bad ? report->Bad(what, sign.advice) : report->Note(what, sign.advice);
   }
-  const double free = NumberOf(stats, "disk_free_bytes");
-  const double total = NumberOf(stats, "disk_total_bytes");
-  if (total > 0 && free / total < kLittleDisk) {
-    report->Bad(fmt::format("{} of its disk are free", Size(static_cast<uint64_t>(free))),
-                "Make room before writes are refused.");
-  }
+  ReportDisk("the server's data", static_cast<uint64_t>(NumberOf(stats, "disk_free_bytes")),
+             static_cast<uint64_t>(NumberOf(stats, "disk_total_bytes")), report);
 }
 
 void LookAtCosts(Server* server, Report* report) {
@@ -360,8 +365,10 @@ void ChooseAddress(const ServerConfig& config, Context* context) {
   const std::string scheme = config.server.tls_cert.empty() ? "http" : "https";
   const std::string& host = config.server.host;
   const bool any = host == "0.0.0.0" || host == "::";
-  const Result<client::Endpoint> endpoint = client::ParseServerUrl(
-      fmt::format("{}://{}:{}", scheme, any ? "localhost" : host, config.server.port));
+  const bool ipv6 = host.find(':') != std::string::npos;
+  const std::string name = any ? "localhost" : ipv6 ? fmt::format("[{}]", host) : host;
+  const Result<client::Endpoint> endpoint =
+      client::ParseServerUrl(fmt::format("{}://{}:{}", scheme, name, config.server.port));
   if (endpoint.ok()) context->endpoint = *endpoint;
 }
 
@@ -381,13 +388,21 @@ void LookAtServer(Context* context, Report* report) {
   }
   const std::string url = context->endpoint.Url();
   LookAtShownCertificate(*context, report);
-  if (!health.ok()) {
-    const bool refused = health.code() == ErrorCode::kExecution;
+  if (health.code() == ErrorCode::kExecution) {
+    if (!context->options.url && !context->options.host) {
+      // A certificate is seldom made out to the address on which the server listens.
+      return report->Note(
+          health.status().message(),
+          "Check that clients use one of the certificate's names. To see more, give "
+          "their address with --url.");
+    }
     return report->Bad(health.status().message(),
-                       refused
-                           ? "It answers. Give --url the address that clients use, with one of the "
-                             "certificate's names."
-                           : "Is it running? systemctl status kalamdb; its log says why it ended.");
+                       "Clients that use this address fail in the same way. Install a certificate "
+                       "that is made out to it, from an issuer that they trust.");
+  }
+  if (!health.ok()) {
+    return report->Bad(health.status().message(),
+                       "Is it running? systemctl status kalamdb; its log says why it ended.");
   }
   if (health->status == 503) {
     const Result<boost::json::value> document = client::ParseJson(health->body);
@@ -396,8 +411,12 @@ void LookAtServer(Context* context, Report* report) {
                               : std::string_view());
     report->Bad(fmt::format("{}: {}", url, why),
                 "Look at the disk's room and the kernel's log (dmesg).");
-  } else {
+  } else if (health->status == 200 || health->status == 403) {  // 403: asked from another machine
     report->Good(fmt::format("{} answers", url));
+  } else {
+    return report->Bad(fmt::format("{} answers with status {}", url, health->status),
+                       "Is a proxy in between, and the server behind it down? Run this on the "
+                       "server's machine, without --url.");
   }
   const Status login = Authenticate(context);
   if (!login.ok()) return report->Note(login.message(), "Without a login there is no more to see.");

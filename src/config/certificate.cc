@@ -49,7 +49,7 @@ Result<Certificate> ReadCertificate(const std::string& cert, const std::string& 
       PEM_read_X509(cert_file.get(), nullptr, nullptr, nullptr), X509_free);
   if (!certificate) return Problem(cert, "holds no certificate (PEM)");
   const std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)> secret(
-      PEM_read_PrivateKey(key_file.get(), nullptr, nullptr, nullptr), EVP_PKEY_free);
+      PEM_read_PrivateKey(key_file.get(), nullptr, NoKeyPassword, nullptr), EVP_PKEY_free);
   if (!secret) return Problem(key, "holds no key without a password (PEM)");
   if (X509_check_private_key(certificate.get(), secret.get()) != 1) {
     return Problem(key, "is not the key of " + cert);

@@ -18,6 +18,8 @@ struct Certificate {
 // Its parts, of one that OpenSSL has read. 0: it does not say when it expires.
 std::string NamesOf(x509_st* certificate);
 int64_t ExpiryOf(const x509_st* certificate);
+// A password callback for OpenSSL that has no password. OpenSSL's own would ask at the terminal.
+inline int NoKeyPassword(char*, int, int, void*) { return -1; }
 // The error says what is wrong with the files, or with the two together.
 Result<Certificate> ReadCertificate(const std::string& cert, const std::string& key);
 

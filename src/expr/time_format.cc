@@ -32,6 +32,7 @@ enum class Field : uint8_t {
   kRomanMonth,
   kFraction,
   kOffset,
+  kOffsetHours,
   kOffsetMinutes,
   kFixedFormat,
   kMonth,
@@ -110,7 +111,7 @@ constexpr Token kTokens[] = {
     {"P.M.", Field::kMeridiemDots},
     {"AM", Field::kMeridiem},
     {"PM", Field::kMeridiem},
-    {"TZH", Field::kOffset},
+    {"TZH", Field::kOffsetHours},
     {"TZM", Field::kOffsetMinutes},
     {"TZ", Field::kZone},
     {"OF", Field::kOffset},
@@ -297,7 +298,10 @@ void AppendField(std::string* out, Field field, std::string_view pattern, bool f
       out->append(pattern[0] == 't' ? "utc" : "UTC");
       return;
     case Field::kOffset:
-      out->append(fill || StartsWithWord(pattern, "TZH") ? "+00" : "+0");
+      out->append(fill ? "+00" : "+0");
+      return;
+    case Field::kOffsetHours:
+      out->append("+00");
       return;
     case Field::kOffsetMinutes:
       out->append("00");
@@ -342,7 +346,7 @@ class TimeReader {
   }
 
  private:
-  static bool IsSeparator(char c) { return c > 0 && !IsLetterOrDigit(c); }
+  static bool IsSeparator(char c) { return static_cast<signed char>(c) > 0 && !IsLetterOrDigit(c); }
   static bool Take(std::string_view* s, std::string_view upper) {
     if (!StartsWithWord(*s, upper)) return false;
     s->remove_prefix(upper.size());
@@ -358,12 +362,7 @@ class TimeReader {
   Status Step() {
     text_ = TrimBlanks(text_);
     free_width_ = Take(&pattern_, "FM") || Take(&pattern_, "TM");
-    if (const bool hours = Take(&pattern_, "TZH"); hours || Take(&pattern_, "TZM")) {
-      if (hours && !Take(&text_, "+")) west_ = Take(&text_, "-");
-      int64_t n = 0;
-      KDB_RETURN_IF_ERROR(Number(hours ? "TZH" : "TZM", 2, &n));
-      time_.offset_minutes += hours ? 60 * n : n;
-    } else if (const Token* const token = TokenAt(pattern_)) {
+    if (const Token* const token = TokenAt(pattern_)) {
       pattern_.remove_prefix(token->text.size());
       KDB_RETURN_IF_ERROR(ReadField(*token));
       if (Take(&pattern_, "TH")) SkipChars(&text_, 2);
@@ -387,7 +386,7 @@ class TimeReader {
     int next_width = 0;
     const bool fixed =
         !free_width_ && next != nullptr &&
-        (next->field == Field::kFraction ||
+        (next->field == Field::kFraction || next->field == Field::kOffsetMinutes ||
          NumberOf(next->field, Moment{{1, 1, 1, 0, 0, 0, 0}, 0, {1, 1, 1}, 1}, &next_width) >= 0);
     digits_ = 0;
     while (digits_ < text_.size() && IsDigit(text_[digits_]) && !(fixed && digits_ == width))
@@ -467,7 +466,16 @@ class TimeReader {
         time_.micros += n;
         return {};
       }
-      case Field::kFixedFormat:  // what is strict is read like the rest
+      case Field::kOffsetHours:
+      case Field::kOffsetMinutes: {
+        const bool hours = token.field == Field::kOffsetHours;
+        if (hours && !Take(&text_, "+")) west_ = Take(&text_, "-");
+        int64_t n = 0;
+        KDB_RETURN_IF_ERROR(Number(name, 2, &n));
+        time_.offset_minutes += hours ? 60 * n : n;
+        return {};
+      }
+      case Field::kFixedFormat:  // accepted, but reading stays lenient
         return {};
       case Field::kMeridiem:
         twelve_hours_ = true;

@@ -17,7 +17,7 @@ constexpr std::string_view kOrderColumn = "_order", kMadeKeyColumn = "_key";
 constexpr int64_t kOrderGap = 1 << 24;
 // JavaScript's numbers are exact up to twice as much.
 constexpr int64_t kMaxOrder = int64_t{1} << 52;
-// A message takes no further row beyond.
+// A message of differences ends with the row that reaches this size.
 constexpr size_t kDifferenceBytes = 64 << 10;
 
 Status AnswerTooLarge() {

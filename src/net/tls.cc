@@ -21,7 +21,7 @@ namespace {
 constexpr size_t kRecordBytes = 16384;
 // Of one call to Receive: they may be of a byte each.
 constexpr int kMostRecords = 64;
-// Browsers send half a kilobyte; OpenSSL would set aside up to 128 on the word of nine bytes.
+// Browsers send half a kilobyte. OpenSSL would allocate up to 128 KiB as soon as a header asks for it.
 constexpr size_t kLongestGreeting = 16384;
 // Of a connection. Honest ones need one for some hundred gigabytes.
 constexpr int kMostKeyUpdates = 100;
@@ -68,7 +68,8 @@ void TlsSession::OnMessage(int sent, int /*version*/, int type, const void* byte
       *static_cast<const unsigned char*>(bytes) != SSL3_MT_KEY_UPDATE) {
     return;
   }
-  // OpenSSL goes on as long as they come, and the loop's other connections wait: it finds the end.
+  // OpenSSL reads key updates as long as they arrive, while the loop's other connections wait.
+  // Shutting the socket down makes it return.
   auto* self = static_cast<TlsSession*>(session);
   if (++self->key_updates_ > kMostKeyUpdates) ::shutdown(self->fd_, SHUT_RDWR);
 }
@@ -100,7 +101,8 @@ int TlsSession::Outcome(int returned) {
     // What lies unread when a socket closes makes the peer lose the answer.
     char rest[4096];
     constexpr int kMostReads = 16;
-    for (int i = 0; i<kMostReads&& ::recv(fd_, rest, sizeof rest, MSG_DONTWAIT)> 0; ++i) {
+    for (int i = 0; i < kMostReads; ++i) {
+      if (::recv(fd_, rest, sizeof rest, MSG_DONTWAIT) <= 0) break;
     }
   }
   ERR_clear_error();
@@ -224,6 +226,7 @@ Result<SSL_CTX*> TlsEndpoint::Load() const {
   // X25519.
   SSL_CTX_set1_groups_list(c, "X25519:P-256:P-384");
   SSL_CTX_set_alpn_select_cb(c, ChooseProtocol, nullptr);
+  SSL_CTX_set_default_passwd_cb(c, NoKeyPassword);
   if (SSL_CTX_use_certificate_chain_file(c, cert_.c_str()) != 1) {
     return InvalidOperation(fmt::format("cannot use server.tls_cert {}: {}", cert_, LastError()));
   }
@@ -254,11 +257,15 @@ void TlsEndpoint::ReloadIfChanged() {
   if (now - looked_micros_ < kBetweenLooksMicros) return;
   looked_micros_ = now;
   const Stamp stamp = ReadStamp();
-  if (stamp == stamp_) return;
-  stamp_ = stamp;
+  const bool changed = std::exchange(stamp_, stamp) != stamp;
+  // The same files may load next time: the process may have lacked memory or file descriptors.
+  if (!changed && !reload_failed_) return;
   Result<SSL_CTX*> fresh = Load();
-  if (!fresh.ok()) {
-    log_->Error("server", "the certificate before it stays in use: {}", fresh.status().message());
+  reload_failed_ = !fresh.ok();
+  if (reload_failed_) {
+    if (changed) {
+      log_->Error("server", "the previous certificate stays in use: {}", fresh.status().message());
+    }
     return;
   }
   SSL_CTX_free(std::exchange(context_, *fresh));

@@ -88,6 +88,7 @@ class TlsEndpoint {
   std::mutex mutex_;
   ssl_ctx_st* context_ = nullptr;  // under mutex_
   Stamp stamp_;                    // under mutex_; of the last files that were tried
+  bool reload_failed_ = false;     // under mutex_
   int64_t looked_micros_ = 0;      // under mutex_
 };
 

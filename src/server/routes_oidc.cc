@@ -57,7 +57,8 @@ class ExchangeRoute : public AuthRoute {
         [&deps, find_token = std::move(find_token), secure = SecureCookies(*x)] {
           const Result<std::string> token = find_token();
           if (!token.ok()) {
-            deps.log->Warn("auth", "a login elsewhere is of no use: {}", token.status().message());
+            deps.log->Repeated(LogLevel::kWarn, "auth", "an OpenID login failed: {}",
+                               token.status().message());
             const bool refused = token.status().code() == ErrorCode::kUnauthorized;
             return AuthError(refused ? AuthFailure::kInvalid : AuthFailure::kIssuerGone);
           }

@@ -146,11 +146,13 @@ void Telemetry::Run() {
     // More may come together.
     wake_.wait_for(lock, kBetweenBatches, [this] { return stopping_; });
     const std::array<Batch, 2> batches = std::exchange(waiting_, {});
+    // A collector that hangs must not hold up the end of the server.
+    const uint64_t seconds = stopping_ ? 1 : std::max<uint64_t>(1, options_.timeout_ms / 1000);
     lock.unlock();
     for (const Kind kind : {kSpans, kLines}) {
       if (batches[kind].items == 0) continue;
       try {
-        Send(kind, batches[kind]);
+        Send(kind, batches[kind], static_cast<int>(seconds));
       } catch (const std::exception&) {
         // No memory: they are lost, and the next may fit.
       }
@@ -159,15 +161,16 @@ void Telemetry::Run() {
   }
 }
 
-void Telemetry::Send(Kind kind, const Batch& batch) {
+void Telemetry::Send(Kind kind, const Batch& batch, int seconds) {
   const bool spans = kind == kSpans;
   WebRequest request;
-  request.url = options_.endpoint + (spans ? "/v1/traces" : "/v1/logs");
+  request.url = options_.endpoint + (options_.endpoint.ends_with('/') ? "" : "/") +
+                (spans ? "v1/traces" : "v1/logs");
   request.content_type = "application/json";
   request.body = fmt::format(
       R"({{"resource{0}":[{{"resource":{1},"scope{0}":[{{"scope":{{"name":"kalamdb"}},"{2}":[{3}]}}]}}]}})",
       spans ? "Spans" : "Logs", resource_, spans ? "spans" : "logRecords", batch.text);
-  request.seconds = static_cast<int>(std::max<uint64_t>(1, options_.timeout_ms / 1000));
+  request.seconds = seconds;
   const Result<WebAnswer> answer = Ask(request);
   const bool taken = answer.ok() && answer->status / 100 == 2;
   if (taken && batch.dropped == 0) return;

@@ -61,7 +61,7 @@ class Telemetry {
 
   void Add(Kind kind, std::string_view item);
   void Run();
-  void Send(Kind kind, const Batch& batch);
+  void Send(Kind kind, const Batch& batch, int seconds);
 
   const OtlpSection options_;
   const Clock* const clock_;

@@ -266,7 +266,7 @@ Status AppendStats(const SystemSources& sources, PrometheusText* text) {
     double number = 0;
     const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
     if (error != std::errc() || end != value.data() + value.size()) return;
-    // Bytes are there as well, and endings have a meaning there.
+    // The same figure exists in bytes. Prometheus keeps _count and _total for other kinds of metric.
     if (name.ends_with("_mb")) return;
     std::string metric = fmt::format("kalamdb_{}", name);
     if (metric.ends_with("_count")) metric.replace(metric.size() - 6, 6, "s");

@@ -1,11 +1,14 @@
-"""`kalam doctor`, where something is wrong."""
+"""`kalam doctor` and the recipes for emergencies, where something is wrong."""
+import http.server
 import json
 import os
 import subprocess
+import threading
 import unittest
 
-from kalamcli import KalamCase
+from kalamcli import KALAM, KalamCase
 from kalamdb import GENEROUS, PASSWORD, Server, faketime_library
+from recipes import follow_recipe
 from test_jobs import wait_for
 
 
@@ -27,6 +30,7 @@ class Doctor(KalamCase):
             for line in ("server.toml can be read", "free for data", "No errors at the end of", "answers", "Up for", "The busiest account is 'root'", "Nothing keeps the server"):
                 self.assertIn(line, text)
             self.assertNotIn("✗", text)
+            self.assertNotIn("free for the log", text)  # it is the same disk
             root = server.login()
             root.sql("CREATE USER 'greedy' WITH PASSWORD '%s' ROLE user" % PASSWORD)
             server.login("greedy").sql("SELECT COUNT(*) FROM generate_series(1, 20000) a, generate_series(1, 20000) b WHERE a + b = 7")
@@ -44,6 +48,27 @@ class Doctor(KalamCase):
             code, text = self.examine(server, login=False)
             self.assertEqual(code, 1, text)
             self.assertIn("Is it running?", text)
+
+    def test_a_proxy_whose_server_is_down(self):
+        class Proxy(http.server.BaseHTTPRequestHandler):
+            def do_GET(self):
+                self.send_error(502)
+
+            def log_message(self, *args):
+                pass
+
+        with http.server.HTTPServer(("127.0.0.1", 0), Proxy) as proxy:
+            threading.Thread(target=proxy.serve_forever).start()
+            r = self.kalam("doctor", url="127.0.0.1:%d" % proxy.server_port)
+            proxy.shutdown()
+        self.assertIn("answers with status 502", r.stdout)
+        self.assertEqual(r.returncode, 1)
+
+    def test_the_recipe_for_a_lost_password_of_root(self):
+        with Server(extra=GENEROUS) as server:
+            server.login().sql("ALTER USER root LOGOUT")
+            follow_recipe("jwt_secret", os.path.dirname(server.config), {"kalam --token": "kalam -u 127.0.0.1:%d --token" % server.port})
+            self.assertEqual(server.login("root", "a new one").value("SELECT 1"), 1)
 
     def test_a_clock_that_jumps(self):
         offset = os.path.join(self.home, "clock")
@@ -93,6 +118,13 @@ class Doctor(KalamCase):
         self.assertIn("It speaks TLS, and the configuration that was looked at does not say so", text)
         self.assertIn("its issuer is not trusted here", text)
         self.assertIn("The certificate that it shows is for CN = localhost and lasts", text)
+        self.assertIn("✗ Connection failed", text)
+        # Without --url it asks at the listening address, which no certificate has to name.
+        r = subprocess.run([KALAM, "doctor", server.config], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60,
+                           env=self.environment(KALAMDB_SERVER_TLS_CERT=good[0], KALAMDB_SERVER_TLS_KEY=good[1]))
+        self.assertEqual(r.returncode, 0, r.stdout)
+        self.assertIn("The certificate that it shows is the configured one", r.stdout)
+        self.assertIn("! Connection failed", r.stdout)
         server.stop()
         server.extra = "[jobs]\nmax_concurrent = -1\n"
         server.write_config()

@@ -6,6 +6,7 @@ import tempfile
 import unittest
 
 from kalamdb import GENEROUS, ROOT, Server
+from recipes import follow_recipe
 
 sys.path.insert(0, os.path.join(ROOT, "tests", "formats"))
 import archive  # noqa: E402
@@ -34,11 +35,7 @@ class TestFormats(unittest.TestCase):
                     # Back to what was there before, as docs/operations.md says.
                     server.stop()
                     kept, = glob.glob(data + "before-format-*")
-                    for part in os.listdir(kept):
-                        os.makedirs(directory + "/later", exist_ok=True)
-                        if os.path.exists(data + part):
-                            os.rename(data + part, directory + "/later/" + part)
-                        os.rename(kept + "/" + part, data + part)
+                    follow_recipe("before-format-N", directory, {"/var/lib/kalamdb": data, "before-format-N": os.path.basename(kept)})
                     with open(data + "FORMAT") as f:
                         self.assertEqual(f.read(), written)
                     server.start()

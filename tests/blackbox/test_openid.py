@@ -67,6 +67,14 @@ class OpenId(unittest.TestCase):
                 self.root.sql(drop)
                 self.refused(server, token, "no account belongs to its subject '%s'" % name)
 
+    def test_no_account_is_made_for_a_token_whose_audience_is_not_checked(self):
+        with Provider() as provider, Provider() as other:
+            server = Server(extra=GENEROUS + provider.config(auto_provision=True))
+            self.addCleanup(server.__exit__)
+            server.env["KALAMDB_JWT_TRUSTED_ISSUERS"] = "kalamdb," + other.issuer
+            server.start()
+            self.refused(server, other.token("ann", "another"), "no account belongs to its subject 'ann'")
+
     def test_who_is_refused(self):
         with Provider() as provider, Provider() as foreign:
             server = self.serve(provider, auto_provision=True)

@@ -171,7 +171,7 @@ class TestTls(unittest.TestCase):
             # A key that belongs to another certificate: the pair before it stays.
             self.use((self.first[0], self.second[1]))
             deadline = time.monotonic() + 10
-            while "the certificate before it stays in use" not in self.log():
+            while "the previous certificate stays in use" not in self.log():
                 self.assertLess(time.monotonic(), deadline)
                 self.assertEqual(self.subject(), "second")
             self.assertEqual(self.subject(), "second")

@@ -70,3 +70,8 @@ query
 SELECT to_char(date '2024-05-17', 'DDth Of Mon')
 ----
 17th Of May
+
+query
+SELECT to_char(to_timestamp('2024-02-29 10:11:12+0230', 'YYYY-MM-DD HH24:MI:SSTZHTZM'), 'HH24:MI:SS')
+----
+07:41:12
