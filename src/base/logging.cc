@@ -31,6 +31,17 @@ std::string Timestamp() {
                      now.tv_nsec / 1'000'000);
 }
 
+// Valid UTF-8 without the control characters from U+007F to U+009F, which terminals obey. A message
+// may quote a client, and may be cut within a character.
+std::string ForTerminals(std::string_view message) {
+  std::string text = ToValidUtf8(message);
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] == '\x7f') text[i] = ' ';
+    if (text[i] == '\xc2' && static_cast<uint8_t>(text[i + 1]) < 0xa0) text[i] = text[i + 1] = ' ';
+  }
+  return text;
+}
+
 int OpenForAppending(const std::string& path) {
   return open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640);
 }
@@ -157,17 +168,18 @@ void Logger::WriteRepeated(LogLevel level, std::string_view target, fmt::string_
 
 void Logger::WriteLine(LogLevel level, std::string_view target, std::string_view message) {
   const std::string_view name = kLevelNames[static_cast<size_t>(level)];
+  const std::string text = ForTerminals(message);
   std::string line;
   if (json_) {
     line = fmt::format(R"({{"timestamp":"{}","level":"{}","target":)", Timestamp(), name);
     AppendJsonString(&line, target);
     line += ",\"message\":";
-    AppendJsonString(&line, message);
+    AppendJsonString(&line, text);
     line += "}\n";
   } else {
     line = fmt::format("{} {:5} {}: ", Timestamp(), name, target);
     // One entry stays one line, whatever a client put into it.
-    for (unsigned char c : message) line.push_back(c < 0x20 ? ' ' : static_cast<char>(c));
+    for (unsigned char c : text) line.push_back(c < 0x20 ? ' ' : static_cast<char>(c));
     line.push_back('\n');
   }
   std::lock_guard lock(mutex_);

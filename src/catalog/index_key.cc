@@ -1,8 +1,12 @@
 #include "catalog/index_key.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 #include <utility>
+
+#include "base/error_words.h"
 
 namespace kalamdb::catalog {
 
@@ -41,6 +45,14 @@ Status AppendIndexValue(const Datum& d, std::string* out) {
   const Status bad = AppendKey(d, out);
   if (!bad.ok()) out->pop_back();
   return bad;
+}
+
+Status CheckComputedBytes(const TableInfo& table, size_t row_bytes, size_t computed_bytes,
+                          uint64_t most_writes) {
+  if (most_writes == 0 || computed_bytes / kComputedBytesOfWrite <= most_writes) return {};
+  return InvalidOperation(
+      fmt::format("A row of {} bytes is too large for the expressions of the indexes of {} ({})",
+                  row_bytes, table.qualified(), error_words::kTooManyWrites));
 }
 
 RowTerms::RowTerms(const StoredRow& row, const char* too_long)

@@ -19,6 +19,9 @@ inline constexpr char kIndexedValue = 1, kIndexedNull = 2;
 // So many of TableInfo::ComputedBytes count as one write, and one of them as so many units of work.
 inline constexpr size_t kComputedBytesOfWrite = 2048;
 inline constexpr uint64_t kUnitsPerComputedByte = 8;
+// Refuses a row whose computed bytes alone count as more than `most_writes`; 0 sets no limit.
+Status CheckComputedBytes(const TableInfo& table, size_t row_bytes, size_t computed_bytes,
+                          uint64_t most_writes);
 
 std::vector<std::string_view> ColumnNames(const TableInfo& table, const std::vector<uint32_t>& ids);
 // What it goes by, as CREATE INDEX has it: names of columns, and expressions in parentheses.

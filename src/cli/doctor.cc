@@ -161,7 +161,9 @@ std::vector<std::string> LastOf(const std::vector<std::string>& lines, std::stri
   std::set<std::string> known;
   for (auto line = lines.rbegin(); line != lines.rend() && found.size() < kShownLines; ++line) {
     const size_t at = line->find(level);
-    if (at != std::string::npos && known.insert(line->substr(at)).second) found.push_back(*line);
+    // A level stands before the message, in which a client may have put the same word.
+    if (at <= line->find(' ') && at != std::string::npos && known.insert(line->substr(at)).second)
+      found.push_back(*line);
   }
   std::reverse(found.begin(), found.end());
   return found;

@@ -242,6 +242,27 @@ Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const EngineDeps& deps
 
 namespace {
 
+// An ordinary account cannot write a row that is too large for the expressions of the indexes. So it
+// may not add the expressions afterwards: deleting the row would hold up all other writes.
+Status CheckRowSizes(const EngineDeps& deps, const Scope& scope, const sql::CreateIndex& s,
+                     const StopToken& stop) {
+  const uint64_t most = MostWritesOf(deps, scope);
+  if (most == 0 || s.index.method != IndexMethod::kOrdered ||
+      (s.index.expressions.empty() && s.index.condition.empty())) {
+    return {};
+  }
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
+  if (table->kind == TableKind::kStream || table->FindIndex(s.index.name) != nullptr) return {};
+  KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
+  const auto check = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
+    const size_t bytes = row.view().bytes().size();
+    KDB_RETURN_IF_ERROR(
+        catalog::CheckComputedBytes(*table, bytes, table->ComputedBytes(bytes) + bytes, most));
+    return true;
+  };
+  return query::ScanAllOwners(RowsToJudge(deps, *table), *table, stop, check);
+}
+
 Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const sql::CreateIndex& s,
                               const StopToken& stop) {
   const std::string ns(NamespaceOf(s.table, scope));
@@ -371,6 +392,7 @@ Result<std::string> CreateIndex(const EngineDeps& deps, const Scope& scope,
                                 const sql::CreateIndex& s, const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   KDB_RETURN_IF_ERROR(CheckNotSystem(NamespaceOf(s.table, scope), s.table.table, "alter"));
+  KDB_RETURN_IF_ERROR(CheckRowSizes(deps, scope, s, stop));
   return s.index.primary ? AddPrimaryKey(deps, scope, s, stop) : MakeIndex(deps, scope, s, stop);
 }
 

@@ -90,6 +90,11 @@ struct Scope {
   TableId upload_table = 0;  // see SqlRequest
 };
 
+// What the actor may write at once (execution.max_user_writes); 0: no limit.
+inline uint64_t MostWritesOf(const EngineDeps& deps, const Scope& scope) {
+  return scope.actor_role < Role::kService ? deps.config->execution.max_user_writes : 0;
+}
+
 // Whose open jobs are counted; empty: an administrator's are not.
 std::string CountedAccount(const Scope& scope);
 

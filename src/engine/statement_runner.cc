@@ -97,9 +97,7 @@ query::RunContext StatementRunner::ContextFor(const Scope& scope, std::span<cons
   context.now_micros = deps_.clock->WallMicros();
   context.work = work;
   context.max_write_bytes = deps_.config->execution.max_write_bytes;
-  if (scope.actor_role < Role::kService) {
-    context.max_writes = deps_.config->execution.max_user_writes;
-  }
+  context.max_writes = MostWritesOf(deps_, scope);
   if (session_.transaction) {
     context.view = session_.transaction->work->view();
     context.catalog = sources().catalog;

@@ -51,8 +51,8 @@ Status CheckMayCommit(const OpenTransaction& t) {
 
 Status CheckWriteCount(const EngineDeps& deps, const Scope& caller,
                        const std::vector<shard::RowCommand>& rows) {
-  const uint64_t most = deps.config->execution.max_user_writes;
-  if (most == 0 || caller.actor_role >= Role::kService) return {};
+  const uint64_t most = MostWritesOf(deps, caller);
+  if (most == 0) return {};
   uint64_t changed = 0, writes = 0;
   for (const shard::RowCommand& part : rows) {
     changed += part.writes.size();

@@ -280,11 +280,7 @@ Status WriteMemory::AddComputed(const catalog::TableInfo& table, size_t row_byte
   const size_t both =
       fresh + (old == nullptr ? 0 : table.ComputedBytes(old->view().bytes().size()));
   // A row that is there can always be deleted.
-  if (max_writes_ != 0 && fresh / catalog::kComputedBytesOfWrite > max_writes_) {
-    return InvalidOperation(
-        fmt::format("A row of {} bytes is too large for the expressions of the indexes of {} ({})",
-                    row_bytes, table.qualified(), error_words::kTooManyWrites));
-  }
+  KDB_RETURN_IF_ERROR(catalog::CheckComputedBytes(table, row_bytes, fresh, max_writes_));
   writes_ += both / catalog::kComputedBytesOfWrite;
   KDB_RETURN_IF_ERROR(Check());
   const bool paid = work_ == nullptr || work_->Spend(both * catalog::kUnitsPerComputedByte);

@@ -12,6 +12,9 @@
 namespace kalamdb::shard {
 namespace {
 
+// A statement may read so many times as much as it may write: other writes wait for both.
+constexpr uint64_t kSkippedPerWritten = 4;
+
 using storage::Family;
 
 Status NotEnoughMemory(const std::exception& e) {
@@ -97,7 +100,7 @@ Status ShardWriter::CheckAtEnd(const Command& command) {
 }
 
 Status ShardWriter::AddAll(Command* command) {
-  added_bytes_ = replaced_bytes_ = 0;
+  added_bytes_ = replaced_bytes_ = skipped_bytes_ = 0;
   for (uint32_t i = 0; i < command->rows.size(); ++i) {
     KDB_RETURN_IF_ERROR(AddRows(&command->rows[i], i));
   }
@@ -164,7 +167,15 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   KDB_ASSIGN_OR_RETURN(const Mutation::Action action, DecideWrite(*to.table, w, newest));
   added_bytes_ += std::max(brought, w->row.size()) - brought;
   if (added_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);
-  if (action == Mutation::Action::kNothing) return {};
+  if (action == Mutation::Action::kNothing) {
+    if (skipped_bytes_ / kSkippedPerWritten > max_added_bytes_) {
+      return InvalidOperation(
+          fmt::format("The statement meets more than {} bytes of rows that it leaves as they are",
+                      kSkippedPerWritten * max_added_bytes_));
+    }
+    skipped_bytes_ += stored.size();
+    return {};
+  }
   if (action == Mutation::Action::kUpdate) {
     // One row can always be changed.
     if (replaced_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);

@@ -1,24 +1,18 @@
-// An entry of a memtable begins with its internal key, in a form that RocksDB's interface freezes:
-//
-//   varint    length of the next two parts
-//   bytes     key
-//   8 bytes   sequence number << 8 | kind of write, little-endian
 #include "storage/memtable_order.h"
 
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "storage/chained_memtable.h"
+#include "storage/memtable_entry.h"
 
 namespace kalamdb::storage {
 namespace {
 
-constexpr size_t kTrailerBytes = 8;
-
 class EntryOrder final : public rocksdb::MemTableRep::KeyComparator {
  public:
   rocksdb::Slice decode_key(const char* entry) const override {
-    const auto size = static_cast<uint8_t>(*entry);
-    return size < 0x80 ? rocksdb::Slice(entry + 1, size) : KeyComparator::decode_key(entry);
+    return MemtableEntry(entry).internal_key();
   }
   int operator()(const char* a, const char* b) const override {
     return Compare(decode_key(a), decode_key(b));
@@ -29,7 +23,7 @@ class EntryOrder final : public rocksdb::MemTableRep::KeyComparator {
 
  private:
   static int Compare(const rocksdb::Slice& a, const rocksdb::Slice& b) {
-    const size_t common = std::min(a.size(), b.size()) - kTrailerBytes;
+    const size_t common = std::min(a.size(), b.size()) - MemtableEntry::kTrailerBytes;
     for (size_t at = 0; at < common; at += 8) {
       // The last word may reach into the trailer. A difference there does not count.
       const uint64_t x = LoadBigEndian64(a.data() + at), y = LoadBigEndian64(b.data() + at);
@@ -45,22 +39,30 @@ class EntryOrder final : public rocksdb::MemTableRep::KeyComparator {
 
 class OrderedSkipLists final : public rocksdb::SkipListFactory {
  public:
+  explicit OrderedSkipLists(size_t hash_bytes) : hash_bytes_(hash_bytes) {}
+
+  bool IsInsertConcurrentlySupported() const override { return false; }
+  bool CanHandleDuplicatedKey() const override { return false; }
   using SkipListFactory::CreateMemTableRep;
   rocksdb::MemTableRep* CreateMemTableRep(const rocksdb::MemTableRep::KeyComparator&,
                                           rocksdb::Allocator* allocator,
                                           const rocksdb::SliceTransform* prefixes,
                                           rocksdb::Logger* log) override {
-    return SkipListFactory::CreateMemTableRep(order_, allocator, prefixes, log);
+    std::unique_ptr<rocksdb::MemTableRep> list(
+        SkipListFactory::CreateMemTableRep(order_, allocator, prefixes, log));
+    if (hash_bytes_ == 0) return list.release();
+    return NewChainedMemtable(std::move(list), order_, allocator, hash_bytes_).release();
   }
 
  private:
+  const size_t hash_bytes_;
   EntryOrder order_;  // RocksDB keeps the factory as long as its memtables
 };
 
 }  // namespace
 
-std::shared_ptr<rocksdb::MemTableRepFactory> NewMemtableFactory() {
-  return std::make_shared<OrderedSkipLists>();
+std::shared_ptr<rocksdb::MemTableRepFactory> NewMemtableFactory(size_t hash_bytes) {
+  return std::make_shared<OrderedSkipLists>(hash_bytes);
 }
 
 }  // namespace kalamdb::storage

@@ -9,7 +9,8 @@
 
 namespace kalamdb::storage {
 
-// Only for column families with the default comparator.
-std::shared_ptr<rocksdb::MemTableRepFactory> NewMemtableFactory();
+// Only for column families with the default comparator, and for one writer at a time.
+// `hash_bytes`: for storage/chained_memtable.h; 0 for a family that takes no amendments.
+std::shared_ptr<rocksdb::MemTableRepFactory> NewMemtableFactory(size_t hash_bytes);
 
 }  // namespace kalamdb::storage

@@ -83,6 +83,7 @@ rocksdb::DBOptions MakeDbOptions(const StoreOptions& options) {
   db.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
   db.writable_file_max_buffer_size = 128 << 10;
   db.enable_write_thread_adaptive_yield = false;  // writers sleep instead of spinning
+  db.allow_concurrent_memtable_write = false;     // HotStore lets one thread write at a time
   db.skip_stats_update_on_db_open = true;
   // What only memory has is of no use, and the disk may be full.
   db.avoid_flush_during_shutdown = true;
@@ -96,7 +97,7 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
                                                const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::ColumnFamilyOptions cf;
   cf.write_buffer_size = options.write_buffer_bytes[static_cast<int>(family)];
-  cf.memtable_factory = NewMemtableFactory();
+  cf.memtable_factory = NewMemtableFactory(family == Family::kSeqs ? cf.write_buffer_size / 16 : 0);
   // HotStore lets writes wait much earlier. RocksDB refuses a flush while it stops writes itself.
   cf.max_write_buffer_number = 64;
   cf.level0_stop_writes_trigger = 1 << 20;

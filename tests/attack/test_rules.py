@@ -121,6 +121,14 @@ class TestRules(AttackTest):
         self.assertIn("execution.max_user_writes", self.mallory.error("UPDATE bag.l SET v = v || 'x' WHERE id IN (%s)" % ", ".join(map(str, range(20)))).message)
         self.assertEqual(self.attack(rows % (10000, 1)), {None})
 
+    def test_expressions_that_come_after_a_long_text(self):
+        self.mallory.sql("CREATE TABLE bag.a (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER'); INSERT INTO bag.a SELECT 1, REPEAT('é', 900000)")
+        index = "CREATE INDEX later%d ON bag.a ((LENGTH(UPPER(v)) + 1))"
+        self.mallory.sql(index % 1 + ";" + index % 2)
+        self.assertIn("execution.max_user_writes", self.mallory.error(index % 3).message)
+        self.assertEqual(self.attack("DELETE FROM bag.a WHERE id = 1"), {None})
+        self.mallory.sql(index % 3)
+
     def test_rows_of_an_old_version_of_a_wide_table(self):
         self.mallory.sql("CREATE TABLE bag.w (id INT PRIMARY KEY, %s) WITH (TYPE = 'USER')" % ", ".join("c%d INT" % i for i in range(1500)))
         self.mallory.sql("INSERT INTO bag.w (id) SELECT i FROM generate_series(1, 300) g(i)")
@@ -134,6 +142,8 @@ class TestRules(AttackTest):
         self.assertIn("writes more than", self.mallory.error("UPDATE bag.f SET v = '' WHERE id >= 0").message)
         self.mallory.sql("INSERT INTO bag.f (id) SELECT i FROM generate_series(0, 8) g(i) ON CONFLICT DO NOTHING")
         self.mallory.sql("UPDATE bag.f SET v = '' WHERE id >= 4")
+        again_and_again = "INSERT INTO bag.f (id) SELECT i % 4 FROM generate_series(1, 1000) g(i) ON CONFLICT DO NOTHING"
+        self.assertIn("leaves as they are", self.mallory.error(again_and_again).message)
 
     def test_a_counter_in_a_row_with_a_partial_index_meets_no_conflict(self):
         self.mallory.sql("CREATE TABLE bag.c (id INT PRIMARY KEY, n INT, v TEXT) WITH (TYPE = 'USER'); CREATE INDEX ON bag.c (id) WHERE n < 0")

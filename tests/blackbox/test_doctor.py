@@ -31,6 +31,9 @@ class Doctor(KalamCase):
                 self.assertIn(line, text)
             self.assertNotIn("✗", text)
             self.assertNotIn("free for the log", text)  # it is the same disk
+            with open(os.path.join(server.directory, "logs", "server.log"), "a") as log:
+                log.write("2026-01-01T00:00:00.000Z WARN  auth: a token of ' ERROR storage' is refused\n")
+            self.assertIn("No errors at the end of", self.examine(server)[1])
             root = server.login()
             root.sql("CREATE USER 'greedy' WITH PASSWORD '%s' ROLE user" % PASSWORD)
             server.login("greedy").sql("SELECT COUNT(*) FROM generate_series(1, 20000) a, generate_series(1, 20000) b WHERE a + b = 7")

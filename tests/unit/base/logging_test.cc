@@ -37,6 +37,17 @@ TEST(Logger, KeepsSomeFormerFilesOfABoundedLength) {
   EXPECT_EQ(Read(path + ".1").find("line 49 of 1"), std::string::npos);
 }
 
+TEST(Logger, WritesNothingThatATerminalObeys) {
+  const TempDir directory;
+  LogOptions options;
+  options.directory = directory.path();
+  options.console = false;
+  const auto log = Logger::Open(options);
+  ASSERT_TRUE(log.ok());
+  (*log)->Info("test", "{}", "a\x1b[2J\u009b2J\x7f\u00a7 cut\xc3");
+  EXPECT_TRUE(Read(directory.path() + "/server.log").ends_with("a [2J  2J \u00a7 cut\ufffd\n"));
+}
+
 TEST(Logger, CountsTheRepeatedLinesThatItLeavesOut) {
   ManualClock clock(0);
   LogOptions options;
