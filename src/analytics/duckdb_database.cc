@@ -1,8 +1,6 @@
 // Opening DuckDB with everything but computing shut.
 #include "analytics/duckdb_database.h"
 
-#include <sys/resource.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <system_error>
@@ -11,6 +9,7 @@
 
 #include "analytics/duckdb_callback.h"
 #include "analytics/scope.h"
+#include "base/thread_priority.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -22,7 +21,7 @@ constexpr int kNiceness = 10;
 template <typename Body>
 void RunAtLowPriority(const Body& body) {
   std::thread([&] {
-    setpriority(PRIO_PROCESS, static_cast<id_t>(syscall(SYS_gettid)), kNiceness);
+    LowerThreadPriority(kNiceness);
     body();
   }).join();
 }

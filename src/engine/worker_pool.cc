@@ -1,7 +1,6 @@
 #include "engine/worker_pool.h"
 
 #include <pthread.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -12,6 +11,8 @@
 #include <thread>
 #include <unordered_map>
 #include <utility>
+
+#include "base/thread_priority.h"
 
 namespace kalamdb::engine {
 
@@ -112,10 +113,7 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
 
   void Loop() {
     pthread_setname_np(pthread_self(), options.name);
-    if (options.niceness > 0) {
-      const auto id = static_cast<id_t>(gettid());
-      setpriority(PRIO_PROCESS, id, getpriority(PRIO_PROCESS, id) + options.niceness);
-    }
+    if (options.niceness > 0) LowerThreadPriority(options.niceness);
     std::unique_lock lock(mutex);
     // A paused job that went on can leave one thread too many.
     while (threads - paused <= options.max_threads) {

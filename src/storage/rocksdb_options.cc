@@ -4,9 +4,11 @@
 #include <rocksdb/compaction_filter.h>
 #include <rocksdb/env.h>
 #include <rocksdb/filter_policy.h>
+#include <rocksdb/listener.h>
 #include <rocksdb/merge_operator.h>
 #include <rocksdb/table.h>
 
+#include "base/thread_priority.h"
 #include "storage/block.h"
 #include "storage/memtable_order.h"
 #include "storage/rocksdb_log.h"
@@ -57,6 +59,17 @@ class EmptyBlockDropper final : public rocksdb::CompactionFilter {
   }
 };
 
+// Compactions can wait for a free core; the commit thread and the I/O threads cannot. RocksDB's own
+// switch only offers a niceness of 19, with which a compaction that holds its lock delays writers.
+class NiceCompactions final : public rocksdb::EventListener {
+ public:
+  // RocksDB calls this on the thread that compacts.
+  void OnCompactionBegin(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
+    constexpr int kNiceness = 5;
+    LowerThreadPriority(kNiceness);
+  }
+};
+
 }  // namespace
 
 const std::string& FamilyName(Family family) {
@@ -72,6 +85,7 @@ rocksdb::DBOptions MakeDbOptions(const StoreOptions& options) {
   db.env =
       options.env != nullptr ? static_cast<rocksdb::Env*>(options.env) : rocksdb::Env::Default();
   db.max_background_jobs = options.max_background_jobs;
+  db.listeners.push_back(std::make_shared<NiceCompactions>());
   db.max_subcompactions = 1;
   db.max_file_opening_threads = 1;
   db.max_open_files = options.max_open_files;
