@@ -86,6 +86,9 @@ struct Fragment {
 
 // Whether it is the same for all rows, as far as its form shows it.
 bool IsConstant(const sql::Expr& e);
+// Refuses a text where an array belongs: DuckDB would take its characters for the elements. A column
+// that was declared as an array is such a text.
+Status CheckIsNoText(const Fragment& array);
 
 // Gives names once each: who wants one that is taken gets it with a number.
 class DistinctNames {

@@ -70,6 +70,13 @@ DataType UsualType(std::string_view name) {
 
 }  // namespace
 
+Status CheckIsNoText(const Fragment& array) {
+  if (!array.Is(TypeKind::kText)) return {};
+  return InvalidSql(
+      "an array is needed, and this is a text (as are columns of array types): cast it, as in "
+      "tags::text[]");
+}
+
 bool IsConstant(const sql::Expr& e) {
   if (e.kind == sql::ExprKind::kLiteral || e.kind == sql::ExprKind::kParam) return true;
   return (e.kind == sql::ExprKind::kCast || e.kind == sql::ExprKind::kOperator) &&
@@ -379,6 +386,13 @@ Result<Fragment> SqlWriter::WriteExtremeInterval(bool greatest, const Args& args
 Result<std::vector<std::string>> SqlWriter::WriteTexts(std::string_view name,
                                                        const std::vector<const sql::Expr*>& asts,
                                                        const Args& args) {
+  // The other functions of arrays let DuckDB read a literal as an array.
+  const bool counts = name == "array_length" || name == "cardinality";
+  const bool of_array = name == "unnest" || (name.starts_with("array_") && name != "array_agg");
+  if (counts || of_array) {
+    const Fragment& array = args[name == "array_prepend" ? 1 : 0];
+    if (counts || !array.text_value) KDB_RETURN_IF_ERROR(CheckIsNoText(array));
+  }
   std::vector<std::string> texts;
   const bool each = name == "regexp_matches", splits = name.starts_with("regexp_split_to_");
   if (each || splits || name == "regexp_match") {

@@ -176,6 +176,7 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
     case sql::ExprKind::kIndex: {
       KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
       if (args.size() != 2) return InvalidSql("array slices are not supported");
+      KDB_RETURN_IF_ERROR(CheckIsNoText(args[0]));
       // DuckDB counts negative places from the end; here there is nothing.
       const sql::Expr& place = *e.args[1];
       const bool counted = place.kind == sql::ExprKind::kLiteral && !place.value.null() &&

@@ -406,21 +406,24 @@ void LookAtServer(Context* context, Report* report) {
     return report->Bad(health.status().message(),
                        "Is it running? systemctl status kalamdb; its log says why it ended.");
   }
-  if (health->status == 503) {
-    const Result<boost::json::value> document = client::ParseJson(health->body);
-    const std::string why(document.ok() && document->is_object()
-                              ? client::StringMember(document->get_object(), "error")
-                              : std::string_view());
+  const Result<boost::json::value> document = client::ParseJson(health->body);
+  const bool is_ours = document.ok() && document->is_object();  // proxies answer with pages
+  if (is_ours && health->status == 503) {
+    const std::string why(client::StringMember(document->get_object(), "error"));
     report->Bad(fmt::format("{}: {}", url, why),
                 "Look at the disk's room and the kernel's log (dmesg).");
-  } else if (health->status == 200 || health->status == 403) {  // 403: asked from another machine
+  } else if (is_ours && (health->status == 200 || health->status == 403)) {
+    // 403: it was asked from another machine.
     report->Good(fmt::format("{} answers", url));
   } else {
-    return report->Bad(fmt::format("{} answers with status {}", url, health->status),
-                       "Is a proxy in between, and the server behind it down? Run this on the "
-                       "server's machine, without --url.");
+    return report->Bad(
+        fmt::format("{} answers with status {}, and not as a KalamDB server", url, health->status),
+        "Is a proxy in between, and the server behind it down? Run this on the "
+        "server's machine, without --url.");
   }
-  const Status login = Authenticate(context);
+  // A guess at root's password would count as a failed login, and lock root out in the end.
+  const Status login =
+      Authenticate(context, context->options.user ? Credentials::kAny : Credentials::kGivenOnly);
   if (!login.ok()) return report->Note(login.message(), "Without a login there is no more to see.");
   Server server(context);
   LookAtStats(&server, report);

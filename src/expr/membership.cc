@@ -1,6 +1,7 @@
 // IN lists, BETWEEN, and ANY of an array that is written as a text.
 #include <algorithm>
 
+#include "expr/json_scan.h"
 #include "expr/node.h"
 #include "types/array_text.h"
 
@@ -110,6 +111,22 @@ Status TypeNeedle(std::vector<ExprPtr>* args) {
   return Status::Ok();
 }
 
+// Clients send arrays as JSON, and an ARRAY[...] that is written to a column is stored so.
+bool ParseJsonArray(std::string_view text, ArrayElements* elements) {
+  std::string_view array;
+  if (!ParseJson(text, &array) || array[0] != '[') return false;
+  JsonForEach(array, [&](std::string_view, std::string_view element) {
+    std::optional<std::string>& added = elements->emplace_back();
+    if (element[0] == '"') {
+      AppendJsonUnescaped(&added.emplace(), element);
+    } else if (element != "null") {
+      added = element;
+    }
+    return true;
+  });
+  return true;
+}
+
 // `x op ANY ('{a,b}')` as comparisons with each element. `name` is "op any".
 Result<ExprPtr> SpellOutAny(std::string_view name, const ExprPtr& x, const Datum& array) {
   const DataType text = DataType::Of(TypeKind::kText), boolean = DataType::Of(TypeKind::kBoolean);
@@ -121,7 +138,9 @@ Result<ExprPtr> SpellOutAny(std::string_view name, const ExprPtr& x, const Datum
         fmt::format("The array of ANY or ALL has more than {} commas", kMostCommas));
   }
   ArrayElements elements;
-  if (!ParseArrayText(array.text(), &elements)) return MalformedArray(array.text());
+  if (!ParseJsonArray(array.text(), &elements) && !ParseArrayText(array.text(), &elements)) {
+    return MalformedArray(array.text());
+  }
   if (elements.empty()) return MakeConstant(Value(Datum::Bool(false)), boolean);
   const std::string_view op = name.substr(0, name.find(' '));
   std::vector<ExprPtr> parts;

@@ -352,6 +352,7 @@ class TimeReader {
     s->remove_prefix(upper.size());
     return true;
   }
+  static bool TakeFillMode(std::string_view* s) { return Take(s, "FM") || Take(s, "TM"); }
   static void SkipChars(std::string_view* s, int64_t n) { s->remove_prefix(CharOffset(*s, n)); }
   [[nodiscard]] Status Invalid(std::string_view field) const {
     return ExecutionError(fmt::format("invalid value \"{}\" for \"{}\"",
@@ -361,7 +362,7 @@ class TimeReader {
 
   Status Step() {
     text_ = TrimBlanks(text_);
-    free_width_ = Take(&pattern_, "FM") || Take(&pattern_, "TM");
+    free_width_ = TakeFillMode(&pattern_);
     if (const Token* const token = TokenAt(pattern_)) {
       pattern_.remove_prefix(token->text.size());
       KDB_RETURN_IF_ERROR(ReadField(*token));
@@ -373,7 +374,9 @@ class TimeReader {
     } else if (!pattern_.empty()) {
       const bool separator = IsSeparator(pattern_[0]);
       SkipChars(&pattern_, 1);
-      const bool sign = StartsWithWord(pattern_, "TZH") && (text_[0] == '-' || text_[0] == '+');
+      std::string_view next = pattern_;
+      (void)TakeFillMode(&next);
+      const bool sign = StartsWithWord(next, "TZH") && (text_[0] == '-' || text_[0] == '+');
       if (!separator || (IsSeparator(text_[0]) && !sign)) SkipChars(&text_, 1);
     }
     return {};
@@ -472,6 +475,7 @@ class TimeReader {
         if (hours && !Take(&text_, "+")) west_ = Take(&text_, "-");
         int64_t n = 0;
         KDB_RETURN_IF_ERROR(Number(name, 2, &n));
+        if (!hours && n > 59) return ExecutionError("time zone displacement out of range");
         time_.offset_minutes += hours ? 60 * n : n;
         return {};
       }

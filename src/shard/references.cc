@@ -99,28 +99,33 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
   return {};
 }
 
-Result<bool> References::IsThere(const Key& key) const {
+Result<bool> References::IsThere(const Key& key, LargeRows* known, ReadAllowance* reads) const {
   if (key.key.empty()) return false;
   if (key.is_entry) {
     KDB_ASSIGN_OR_RETURN(const std::string holder, entries_->Holder(key.key));
     return !holder.empty();
   }
+  const auto is_live = [](std::string_view row) -> Result<bool> {
+    if (row.empty()) return false;
+    KDB_ASSIGN_OR_RETURN(const RowView view, RowView::Parse(row));
+    return !view.deleted();
+  };
+  if (const std::string_view* const written = overlay_->Find(key.key)) return is_live(*written);
+  if (const auto at = known->find(key.key); at != known->end()) return at->second;
   std::string row;
-  if (const std::string_view* const written = overlay_->Find(key.key)) {
-    row = *written;
-  } else {
-    KDB_RETURN_IF_ERROR(store_->Get(Family::kRows, key.key, nullptr, &row).status());
-  }
-  if (row.empty()) return false;
-  KDB_ASSIGN_OR_RETURN(const RowView view, RowView::Parse(row));
-  return !view.deleted();
+  KDB_RETURN_IF_ERROR(store_->Get(Family::kRows, key.key, nullptr, &row).status());
+  KDB_RETURN_IF_ERROR(reads->Charge(row.size()));
+  KDB_ASSIGN_OR_RETURN(const bool live, is_live(row));
+  if (row.size() >= ReadAllowance::kLargeRowBytes) known->emplace(key.key, live);
+  return live;
 }
 
-Status References::CheckAtEnd() {
+Status References::CheckAtEnd(ReadAllowance* reads) {
   const std::vector<Demand> demands = std::exchange(demands_, {});
   Status retry;
+  LargeRows known;
   for (const Demand& demand : demands) {
-    KDB_ASSIGN_OR_RETURN(const bool is_there, IsThere(demand.key));
+    KDB_ASSIGN_OR_RETURN(const bool is_there, IsThere(demand.key, &known, reads));
     if (is_there) continue;
     if (!demand.referrers.empty()) {
       KDB_ASSIGN_OR_RETURN(const bool referred, entries_->HasEntry(demand.referrers));

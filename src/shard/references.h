@@ -3,9 +3,11 @@
 #pragma once
 
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "shard/index_entries.h"
+#include "shard/read_allowance.h"
 
 namespace kalamdb::shard {
 
@@ -22,7 +24,7 @@ class References {
   Status Change(const catalog::TableInfo& table, const IndexedRow& row);
   // At the end of each command, failed or not. kConstraintViolation; kRetry when a row has come
   // that ON DELETE would have changed.
-  Status CheckAtEnd();
+  Status CheckAtEnd(ReadAllowance* reads);
   // Of a command that was given up.
   void Clear() { demands_.clear(); }
 
@@ -39,7 +41,9 @@ class References {
     std::string violation;
     ErrorCode code = ErrorCode::kConstraintViolation;
   };
-  Result<bool> IsThere(const Key& key) const;
+  // Whether they are there, by key. Many rows may name one, and it is read once.
+  using LargeRows = std::unordered_map<std::string_view, bool>;
+  Result<bool> IsThere(const Key& key, LargeRows* known, ReadAllowance* reads) const;
 
   const storage::HotStore* const store_;
   const BatchOverlay* const overlay_;

@@ -12,9 +12,6 @@
 namespace kalamdb::shard {
 namespace {
 
-// A statement may read so many times as much as it may write: other writes wait for both.
-constexpr uint64_t kSkippedPerWritten = 4;
-
 using storage::Family;
 
 Status NotEnoughMemory(const std::exception& e) {
@@ -91,7 +88,7 @@ Status ShardWriter::Add(Command* command) {
 // What counts when a command is done, not while it goes on.
 Status ShardWriter::CheckAtEnd(const Command& command) {
   Status not_unique = index_entries_.CheckAtEnd();
-  const Status without_key = references_.CheckAtEnd();
+  const Status without_key = references_.CheckAtEnd(&reads_);
   if (not_unique.ok()) return without_key;
   for (const RowCommand& rows : command.rows) {
     if (rows.duplicates_retry) return {ErrorCode::kRetry, "a row came with these values"};
@@ -100,7 +97,8 @@ Status ShardWriter::CheckAtEnd(const Command& command) {
 }
 
 Status ShardWriter::AddAll(Command* command) {
-  added_bytes_ = replaced_bytes_ = skipped_bytes_ = 0;
+  added_bytes_ = replaced_bytes_ = 0;
+  reads_.Reset();
   for (uint32_t i = 0; i < command->rows.size(); ++i) {
     KDB_RETURN_IF_ERROR(AddRows(&command->rows[i], i));
   }
@@ -167,15 +165,7 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   KDB_ASSIGN_OR_RETURN(const Mutation::Action action, DecideWrite(*to.table, w, newest));
   added_bytes_ += std::max(brought, w->row.size()) - brought;
   if (added_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);
-  if (action == Mutation::Action::kNothing) {
-    if (skipped_bytes_ / kSkippedPerWritten > max_added_bytes_) {
-      return InvalidOperation(
-          fmt::format("The statement meets more than {} bytes of rows that it leaves as they are",
-                      kSkippedPerWritten * max_added_bytes_));
-    }
-    skipped_bytes_ += stored.size();
-    return {};
-  }
+  if (action == Mutation::Action::kNothing) return reads_.Charge(stored.size());
   if (action == Mutation::Action::kUpdate) {
     // One row can always be changed.
     if (replaced_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);

@@ -136,7 +136,7 @@ class ShardWriter {
   const uint64_t max_added_bytes_;
   uint64_t added_bytes_ = 0;     // to the command at hand
   uint64_t replaced_bytes_ = 0;  // of the stored rows that it updates
-  uint64_t skipped_bytes_ = 0;   // and of those that it reads and leaves alone
+  ReadAllowance reads_{max_added_bytes_};
   std::vector<Shard> shards_;
   GivenKeys given_keys_;
   CommitRecord record_;

@@ -142,8 +142,16 @@ class TestRules(AttackTest):
         self.assertIn("writes more than", self.mallory.error("UPDATE bag.f SET v = '' WHERE id >= 0").message)
         self.mallory.sql("INSERT INTO bag.f (id) SELECT i FROM generate_series(0, 8) g(i) ON CONFLICT DO NOTHING")
         self.mallory.sql("UPDATE bag.f SET v = '' WHERE id >= 4")
-        again_and_again = "INSERT INTO bag.f (id) SELECT i % 4 FROM generate_series(1, 1000) g(i) ON CONFLICT DO NOTHING"
-        self.assertIn("leaves as they are", self.mallory.error(again_and_again).message)
+
+    def test_large_rows_that_a_statement_only_reads(self):
+        self.mallory.sql("CREATE TABLE bag.f (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER');"
+                         "CREATE TABLE bag.g (id INT PRIMARY KEY, f INT REFERENCES bag.f (id)) WITH (TYPE = 'USER')")
+        for i in range(30):
+            self.mallory.sql("INSERT INTO bag.f SELECT %d, REPEAT('x', 10000000)" % i)
+        for too_many in ("INSERT INTO bag.f (id) SELECT i FROM generate_series(0, 29) g(i) ON CONFLICT DO NOTHING",
+                         "INSERT INTO bag.g SELECT i, i FROM generate_series(0, 29) g(i)"):
+            self.assertIn("bytes of large rows", self.mallory.error(too_many).message)
+        self.mallory.sql("INSERT INTO bag.g SELECT i, i % 2 FROM generate_series(1, 600) g(i)")  # each is read once
 
     def test_a_counter_in_a_row_with_a_partial_index_meets_no_conflict(self):
         self.mallory.sql("CREATE TABLE bag.c (id INT PRIMARY KEY, n INT, v TEXT) WITH (TYPE = 'USER'); CREATE INDEX ON bag.c (id) WHERE n < 0")

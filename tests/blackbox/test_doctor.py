@@ -31,6 +31,8 @@ class Doctor(KalamCase):
                 self.assertIn(line, text)
             self.assertNotIn("✗", text)
             self.assertNotIn("free for the log", text)  # it is the same disk
+            self.assertIn("Without a login", self.examine(server, login=False)[1])
+            self.assertFalse(server.login().rows("SELECT 1 FROM system.audit_log WHERE action = 'LOGIN_FAILED'"))
             with open(os.path.join(server.directory, "logs", "server.log"), "a") as log:
                 log.write("2026-01-01T00:00:00.000Z WARN  auth: a token of ' ERROR storage' is refused\n")
             self.assertIn("No errors at the end of", self.examine(server)[1])

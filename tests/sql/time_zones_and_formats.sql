@@ -75,3 +75,31 @@ query
 SELECT to_char(to_timestamp('2024-02-29 10:11:12+0230', 'YYYY-MM-DD HH24:MI:SSTZHTZM'), 'HH24:MI:SS')
 ----
 07:41:12
+
+query
+SELECT 'b "c' = ANY ('["a", "b \"c"]'), 2 = ANY ('[1, 2]'), 3 = ANY ('[1, null]') IS NULL, 'a' <> ALL ('[]')
+----
+true|true|true|true
+
+# A column holds the text of an array. Its characters are not its elements.
+statement error cast it, as in tags::text[]
+SELECT array_length(tags, 1) FROM t
+
+statement error cast it, as in tags::text[]
+SELECT tags[1] FROM t
+
+statement error cast it, as in tags::text[]
+SELECT x FROM t, unnest(tags) u(x)
+
+query
+SELECT cardinality(tags::text[] || ARRAY['new']), (tags::text[])[2], tags::text[] @> ARRAY['a'] FROM t
+----
+3|b c|true
+
+query
+SELECT to_char(to_timestamp('2024 -10', 'YYYY FMTZH'), 'YYYY HH24')
+----
+2024 10
+
+statement error time zone displacement out of range
+SELECT to_timestamp('2024 +02:60', 'YYYY TZH:TZM')
