@@ -388,7 +388,9 @@ Result<std::vector<std::string>> SqlWriter::WriteTexts(std::string_view name,
                                                        const Args& args) {
   // The other functions of arrays let DuckDB read a literal as an array.
   const bool counts = name == "array_length" || name == "cardinality";
-  const bool of_array = name == "unnest" || (name.starts_with("array_") && name != "array_agg");
+  // ARRAY_TO_STRING casts its argument to an array by itself.
+  const bool of_array = name == "unnest" || (name.starts_with("array_") && name != "array_agg" &&
+                                             name != "array_to_string");
   if (counts || of_array) {
     const Fragment& array = args[name == "array_prepend" ? 1 : 0];
     if (counts || !array.text_value) KDB_RETURN_IF_ERROR(CheckIsNoText(array));

@@ -115,6 +115,7 @@ Status TypeNeedle(std::vector<ExprPtr>* args) {
 bool ParseJsonArray(std::string_view text, ArrayElements* elements) {
   std::string_view array;
   if (!ParseJson(text, &array) || array[0] != '[') return false;
+  bool flat = true;
   JsonForEach(array, [&](std::string_view, std::string_view element) {
     std::optional<std::string>& added = elements->emplace_back();
     if (element[0] == '"') {
@@ -122,9 +123,10 @@ bool ParseJsonArray(std::string_view text, ArrayElements* elements) {
     } else if (element != "null") {
       added = element;
     }
-    return true;
+    flat = element[0] != '[';
+    return flat;
   });
-  return true;
+  return flat;
 }
 
 // `x op ANY ('{a,b}')` as comparisons with each element. `name` is "op any".

@@ -168,11 +168,12 @@ constexpr Definition kReferenceTypes[] = {
     {"regnamespace", "SELECT oid, 'pg_catalog', nspname, nspname AS shown FROM pg_namespace"},
     {"regrole", "SELECT oid, 'pg_catalog', rolname, rolname AS shown FROM pg_roles"}};
 
-constexpr Definition kArrayColumns[] = {{"conkey confkey prattrs", "CAST($1 AS int[])"},
-                                        {"polroles proallargtypes", "CAST($1 AS bigint[])"},
-                                        {"reloptions attoptions attfdwoptions stxkind relacl "
-                                         "attacl nspacl datacl typacl proacl spcacl rolconfig",
-                                         "CAST($1 AS text[])"}};
+constexpr Definition kArrayColumns[] = {
+    {"conkey confkey prattrs", "CAST($1 AS int[])"},
+    {"polroles proallargtypes", "CAST($1 AS bigint[])"},
+    {"reloptions attoptions attfdwoptions stxkind relacl "
+     "attacl nspacl datacl typacl proacl spcacl rolconfig proargnames proargmodes",
+     "CAST($1 AS text[])"}};
 
 }  // namespace
 

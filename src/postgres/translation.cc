@@ -40,6 +40,12 @@ ExprPtr Literal(const Datum& value) {
   return e;
 }
 
+// Of a subscript that counts from 0.
+void CountFromOne(ExprPtr* subscript) {
+  *subscript = Node(ExprKind::kOperator, "+", std::move(*subscript));
+  (*subscript)->args.push_back(Literal(Datum::Int(TypeKind::kInt, 1)));
+}
+
 ExprPtr CastTo(const DataType& type, ExprPtr operand, int array_depth = 0) {
   ExprPtr e = Node(ExprKind::kCast, {}, std::move(operand));
   e->type = type;
@@ -145,12 +151,18 @@ class Translation final : public sql::TreeWalk {
       node.args[0] = std::move(first.args[0]);
       return;
     }
+    // typname[0] is its first letter: tools tell array types by it.
+    if (reads_catalog_ && node.kind == ExprKind::kIndex && node.args.size() == 2 &&
+        first.kind == ExprKind::kColumn && first.path.back() == "typname") {
+      node.kind = ExprKind::kCall;
+      node.name = "substr";
+      CountFromOne(&node.args[1]);
+      node.args.push_back(Literal(Datum::Int(TypeKind::kInt, 1)));
+      return;
+    }
     if (!reads_catalog_ || !IsVector(first)) return;
     if (IsCall(node, "generate_subscripts")) node.text = "0";  // the first subscript
-    if (node.kind == ExprKind::kIndex) {
-      node.args[1] = Node(ExprKind::kOperator, "+", std::move(node.args[1]));
-      node.args[1]->args.push_back(Literal(Datum::Int(TypeKind::kInt, 1)));
-    }
+    if (node.kind == ExprKind::kIndex) CountFromOne(&node.args[1]);
   }
 
   void LeaveExpr(ExprPtr* e) override {

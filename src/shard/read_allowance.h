@@ -12,9 +12,6 @@ namespace kalamdb::shard {
 
 class ReadAllowance {
  public:
-  // Smaller rows are bounded by the number of a command's writes.
-  static constexpr size_t kLargeRowBytes = 64 << 10;
-
   explicit ReadAllowance(uint64_t max_write_bytes) : max_write_bytes_(max_write_bytes) {}
 
   // At the beginning of a command.
@@ -24,8 +21,8 @@ class ReadAllowance {
     if (row_bytes < kLargeRowBytes) return {};
     if (read_bytes_ / kReadPerWritten > max_write_bytes_) {
       return InvalidOperation(
-          fmt::format("The statement meets or refers to more than {} bytes of large rows ({} times "
-                      "execution.max_write_bytes)",
+          fmt::format("The statement or transaction meets or refers to more than {} "
+                      "bytes of large rows ({} times execution.max_write_bytes)",
                       kReadPerWritten * max_write_bytes_, kReadPerWritten));
     }
     read_bytes_ += row_bytes;
@@ -33,6 +30,8 @@ class ReadAllowance {
   }
 
  private:
+  // Smaller rows are bounded by the number of a command's writes.
+  static constexpr size_t kLargeRowBytes = 64 << 10;
   static constexpr uint64_t kReadPerWritten = 4;
 
   const uint64_t max_write_bytes_;

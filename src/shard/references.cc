@@ -99,7 +99,7 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
   return {};
 }
 
-Result<bool> References::IsThere(const Key& key, LargeRows* known, ReadAllowance* reads) const {
+Result<bool> References::IsThere(const Key& key, KnownRows* known, ReadAllowance* reads) const {
   if (key.key.empty()) return false;
   if (key.is_entry) {
     KDB_ASSIGN_OR_RETURN(const std::string holder, entries_->Holder(key.key));
@@ -116,14 +116,14 @@ Result<bool> References::IsThere(const Key& key, LargeRows* known, ReadAllowance
   KDB_RETURN_IF_ERROR(store_->Get(Family::kRows, key.key, nullptr, &row).status());
   KDB_RETURN_IF_ERROR(reads->Charge(row.size()));
   KDB_ASSIGN_OR_RETURN(const bool live, is_live(row));
-  if (row.size() >= ReadAllowance::kLargeRowBytes) known->emplace(key.key, live);
+  known->emplace(key.key, live);
   return live;
 }
 
 Status References::CheckAtEnd(ReadAllowance* reads) {
   const std::vector<Demand> demands = std::exchange(demands_, {});
   Status retry;
-  LargeRows known;
+  KnownRows known;
   for (const Demand& demand : demands) {
     KDB_ASSIGN_OR_RETURN(const bool is_there, IsThere(demand.key, &known, reads));
     if (is_there) continue;

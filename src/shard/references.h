@@ -42,8 +42,8 @@ class References {
     ErrorCode code = ErrorCode::kConstraintViolation;
   };
   // Whether they are there, by key. Many rows may name one, and it is read once.
-  using LargeRows = std::unordered_map<std::string_view, bool>;
-  Result<bool> IsThere(const Key& key, LargeRows* known, ReadAllowance* reads) const;
+  using KnownRows = std::unordered_map<std::string_view, bool>;
+  Result<bool> IsThere(const Key& key, KnownRows* known, ReadAllowance* reads) const;
 
   const storage::HotStore* const store_;
   const BatchOverlay* const overlay_;

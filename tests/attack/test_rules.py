@@ -152,6 +152,8 @@ class TestRules(AttackTest):
                          "INSERT INTO bag.g SELECT i, i FROM generate_series(0, 29) g(i)"):
             self.assertIn("bytes of large rows", self.mallory.error(too_many).message)
         self.mallory.sql("INSERT INTO bag.g SELECT i, i % 2 FROM generate_series(1, 600) g(i)")  # each is read once
+        self.mallory.sql("CREATE TABLE bag.h (id INT PRIMARY KEY, f INT) WITH (TYPE = 'USER'); INSERT INTO bag.h SELECT i, i FROM generate_series(0, 29) g(i)")
+        self.mallory.sql("ALTER TABLE bag.h ADD FOREIGN KEY (f) REFERENCES bag.f (id)")
 
     def test_a_counter_in_a_row_with_a_partial_index_meets_no_conflict(self):
         self.mallory.sql("CREATE TABLE bag.c (id INT PRIMARY KEY, n INT, v TEXT) WITH (TYPE = 'USER'); CREATE INDEX ON bag.c (id) WHERE n < 0")

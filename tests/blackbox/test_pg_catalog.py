@@ -95,6 +95,10 @@ class TestCatalog(PgTest):
             with self.subTest(sql[:80]):
                 self.assertIn(value, [cell for row in self.rows(sql) for cell in row])
 
+    def test_subscripts_of_catalog_columns(self):
+        self.assertEqual(self.rows("SELECT typname[0] FROM pg_type WHERE typname IN ('int4', '_int4') ORDER BY 1"), [("_",), ("i",)])
+        self.assertEqual(self.rows("SELECT proargnames[1], array_length(proargmodes, 1) FROM pg_proc"), [])
+
     def test_keys_in_the_standard_views(self):
         self.assertEqual(self.rows("SELECT k.column_name, u.table_name, u.column_name FROM information_schema.table_constraints c "
                                    "JOIN information_schema.key_column_usage k USING (constraint_name) JOIN "

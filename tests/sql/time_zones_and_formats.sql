@@ -103,3 +103,11 @@ SELECT to_char(to_timestamp('2024 -10', 'YYYY FMTZH'), 'YYYY HH24')
 
 statement error time zone displacement out of range
 SELECT to_timestamp('2024 +02:60', 'YYYY TZH:TZM')
+
+query
+SELECT array_to_string(json_object_keys('{"a":1,"b":2}'), '+')
+----
+a+b
+
+statement error malformed array literal
+SELECT 'a' = ANY ('[["a"]]')
