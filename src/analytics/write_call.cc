@@ -388,7 +388,7 @@ Result<std::vector<std::string>> SqlWriter::WriteTexts(std::string_view name,
                                                        const Args& args) {
   // The other functions of arrays let DuckDB read a literal as an array.
   const bool counts = name == "array_length" || name == "cardinality";
-  // ARRAY_TO_STRING casts its argument to an array by itself.
+  // DuckDB's ARRAY_TO_STRING reads a text like [a, b] as an array, and refuses other texts.
   const bool of_array = name == "unnest" || (name.starts_with("array_") && name != "array_agg" &&
                                              name != "array_to_string");
   if (counts || of_array) {

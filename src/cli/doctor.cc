@@ -87,7 +87,7 @@ void ReportCertificate(std::string_view which, const Certificate& certificate, R
   const int64_t left = certificate.expires_seconds - std::time(nullptr);
   const std::string days = fmt::format("{} day{}", left / kDay, left / kDay == 1 ? "" : "s");
   if (!report->IsNew(fmt::format("certificate {} {}", names, certificate.expires_seconds))) {
-    report->Good(fmt::format("{} is the configured one", which));
+    report->Good(fmt::format("{} is the configured one, for {}", which, names));
   } else if (left < 0) {
     report->Bad(what + " and has expired",
                 "Renew it; a running server reads the new files within seconds.");
@@ -145,7 +145,8 @@ void ReportDisk(std::string_view what, uint64_t free, uint64_t total, Report* re
   const std::string_view advice =
       "Make room: old backups, old logs, files of other programs. A full disk refuses writes and "
       "loses nothing.";
-  share < kLittleDisk / 10 ? report->Bad(line, advice) : report->Note(line, advice);
+  share < kLittleDisk / 10 || free < kRoomToWork / 8 ? report->Bad(line, advice)
+                                                     : report->Note(line, advice);
 }
 
 void LookAtDisk(std::string_view what, const std::string& directory, Report* report) {

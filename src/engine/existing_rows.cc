@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "engine/transaction_tables.h"
@@ -100,21 +102,31 @@ Result<size_t> PresentInSteps(const EngineDeps& deps, const catalog::TablePtr& t
                               const std::function<Result<catalog::TablePtr>()>& renew) {
   catalog::TablePtr current = table;
   std::vector<shard::RowCommand> parts;
-  const auto submit = [&]() -> Status {
-    while (!parts.empty()) {
+  const auto execute = [&](const std::vector<shard::RowCommand>& step) -> Status {
+    while (true) {
       KDB_RETURN_IF_ERROR(stop.Check());
       shard::Command command;
-      command.rows = parts;
+      command.rows = step;
       for (shard::RowCommand& part : command.rows) {
         part.table = current;
         part.proves_references = proves_references;
       }
       Status status = deps.executor->Execute(std::move(command)).status;
-      if (status.code() != ErrorCode::kRetry) {
-        parts.clear();
-        return status;
-      }
+      if (status.code() != ErrorCode::kRetry) return status;
       KDB_ASSIGN_OR_RETURN(current, renew());
+    }
+  };
+  const auto submit = [&]() -> Status {
+    const std::vector<shard::RowCommand> step = std::exchange(parts, {});
+    Status status = step.empty() ? Status() : execute(step);
+    if (!proves_references || status.code() != ErrorCode::kInvalidOperation) return status;
+    // Together they refer to too many large rows (shard/read_allowance.h).
+    for (const shard::RowCommand& part : step) {
+      shard::RowCommand one = part;
+      for (const shard::RowWrite& write : part.writes) {
+        one.writes = {write};
+        KDB_RETURN_IF_ERROR(execute({one}));
+      }
     }
     return {};
   };

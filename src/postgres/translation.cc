@@ -40,7 +40,7 @@ ExprPtr Literal(const Datum& value) {
   return e;
 }
 
-// Of a subscript that counts from 0.
+// Turns a subscript that counts from 0 into one that counts from 1.
 void CountFromOne(ExprPtr* subscript) {
   *subscript = Node(ExprKind::kOperator, "+", std::move(*subscript));
   (*subscript)->args.push_back(Literal(Datum::Int(TypeKind::kInt, 1)));

@@ -41,7 +41,7 @@ class References {
     std::string violation;
     ErrorCode code = ErrorCode::kConstraintViolation;
   };
-  // Whether they are there, by key. Many rows may name one, and it is read once.
+  // Whether each parent row exists, by key. Many rows may name one, and it is read once.
   using KnownRows = std::unordered_map<std::string_view, bool>;
   Result<bool> IsThere(const Key& key, KnownRows* known, ReadAllowance* reads) const;
 

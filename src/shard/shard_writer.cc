@@ -88,10 +88,7 @@ Status ShardWriter::Add(Command* command) {
 // What counts when a command is done, not while it goes on.
 Status ShardWriter::CheckAtEnd(const Command& command) {
   Status not_unique = index_entries_.CheckAtEnd();
-  // A new FOREIGN KEY has to be tried on all rows, and its author cannot split that.
-  const bool validates = std::ranges::any_of(command.rows, &RowCommand::proves_references);
-  ReadAllowance unlimited(UINT64_MAX);
-  const Status without_key = references_.CheckAtEnd(validates ? &unlimited : &reads_);
+  const Status without_key = references_.CheckAtEnd(&reads_);
   if (not_unique.ok()) return without_key;
   for (const RowCommand& rows : command.rows) {
     if (rows.duplicates_retry) return {ErrorCode::kRetry, "a row came with these values"};

@@ -184,8 +184,8 @@ class ChainedMemtable final : public MemTableRep {
   // The newest head of one key; another key with the same place pushes it out. Only the writer reads it.
   struct Slot {
     const char* head = nullptr;
-    uint32_t tag =
-        0;  // more bits of the hash, so that most other keys are told without reading the head
+    // More bits of the hash: they tell most other keys apart without reading the head.
+    uint32_t tag = 0;
     uint32_t links = 0;
   };
 
