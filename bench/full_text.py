@@ -78,9 +78,9 @@ def inserts_per_second(server, texts, table, count):
         return kload("http", "127.0.0.1:%d" % server.port, "/v1/api/sql", "-c", 16, "-n", count, "--bodies", bodies.name, "-t", server.token)["per_second"]
 
 
-def times_longer(server, measure):
+def times_longer(server, measure, rounds=ROUNDS):
     ratios = []
-    for r in range(ROUNDS):
+    for r in range(rounds):
         took = {}
         for table in ("lib.bare", "lib.indexed")[::1 if r % 2 else -1]:
             wait_for_compactions(server)
@@ -116,6 +116,11 @@ def main():
             return 1 / inserts_per_second(server, texts, table, 5 * inserts)
         print("insert, one client: %s as long as without an index" % times_longer(server, one_client), flush=True)
         print("insert, 16 clients: %s as long as without an index" % times_longer(server, many_clients), flush=True)
+
+        # Short rounds leave a part of their compactions for the pauses between them.
+        def without_pause(table):
+            return 1 / inserts_per_second(server, texts, table, 100 * inserts)
+        print("insert, 16 clients without a pause: %s as long as without an index" % times_longer(server, without_pause, 3), flush=True)
     finally:
         server.stop()
 
