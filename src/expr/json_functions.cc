@@ -217,13 +217,12 @@ Datum KeyExists(const ScalarCall& call, Args a) {
   std::string_view v;
   return ParseJson(a[0].text(), &v) ? Datum::Bool(HasKey(v, a[1].text())) : call.Null();
 }
-// ?| and ?&. The keys are an array: as JSON where it was computed, or a text like {a,b}.
+// ?| and ?&.
 template <bool kAll>
 Datum KeysExist(const ScalarCall& call, Args a) {
-  const Datum written = a[1].kind == TypeKind::kJson ? ArrayText(call, a.subspan(1)) : a[1];
-  if (written.null || !call.frame.Spend(32 * written.text().size())) return call.Null();
+  if (!call.frame.Spend(32 * a[1].text().size())) return call.Null();
   ArrayElements keys;
-  if (!ParseArrayText(written.text(), &keys)) call.frame.Fail(MalformedArray(written.text()));
+  if (!ParseArrayOfEitherForm(a[1].text(), &keys)) call.frame.Fail(MalformedArray(a[1].text()));
   std::string_view v;
   if (!call.frame.error.ok() || !ParseJson(a[0].text(), &v)) return call.Null();
   for (const std::optional<std::string>& key : keys) {

@@ -150,4 +150,22 @@ void AppendJsonCompact(std::string* out, std::string_view value) {
   }
 }
 
+bool ParseArrayOfEitherForm(std::string_view text, ArrayElements* elements) {
+  std::string_view array;
+  if (!ParseJson(text, &array) || array[0] != '[') return ParseArrayText(text, elements);
+  bool good = true;
+  JsonForEach(array, [&](std::string_view, std::string_view element) {
+    good = element[0] != '[' && elements->size() < kMaxArrayElements;
+    if (!good) return false;
+    std::optional<std::string>& added = elements->emplace_back();
+    if (element[0] == '"') {
+      AppendJsonUnescaped(&added.emplace(), element);
+    } else if (element != "null") {
+      added = element;
+    }
+    return true;
+  });
+  return good;
+}
+
 }  // namespace kalamdb::expr

@@ -7,9 +7,14 @@
 #include <string>
 #include <string_view>
 
+#include "types/array_text.h"
 #include "types/json_syntax.h"
 
 namespace kalamdb::expr {
+
+// Reads an array of one dimension that is written as {a,b} or as JSON. Clients send arrays as JSON,
+// and computed or stored arrays have that form too. False: as for ParseArrayText.
+bool ParseArrayOfEitherForm(std::string_view text, ArrayElements* elements);
 
 // What follows takes values that ParseJson has accepted.
 

@@ -111,24 +111,6 @@ Status TypeNeedle(std::vector<ExprPtr>* args) {
   return Status::Ok();
 }
 
-// Clients send arrays as JSON, and an ARRAY[...] that is written to a column is stored so.
-bool ParseJsonArray(std::string_view text, ArrayElements* elements) {
-  std::string_view array;
-  if (!ParseJson(text, &array) || array[0] != '[') return false;
-  bool flat = true;
-  JsonForEach(array, [&](std::string_view, std::string_view element) {
-    std::optional<std::string>& added = elements->emplace_back();
-    if (element[0] == '"') {
-      AppendJsonUnescaped(&added.emplace(), element);
-    } else if (element != "null") {
-      added = element;
-    }
-    flat = element[0] != '[';
-    return flat;
-  });
-  return flat;
-}
-
 // `x op ANY ('{a,b}')` as comparisons with each element. `name` is "op any".
 Result<ExprPtr> SpellOutAny(std::string_view name, const ExprPtr& x, const Datum& array) {
   const DataType text = DataType::Of(TypeKind::kText), boolean = DataType::Of(TypeKind::kBoolean);
@@ -140,9 +122,7 @@ Result<ExprPtr> SpellOutAny(std::string_view name, const ExprPtr& x, const Datum
         fmt::format("The array of ANY or ALL has more than {} commas", kMostCommas));
   }
   ArrayElements elements;
-  if (!ParseJsonArray(array.text(), &elements) && !ParseArrayText(array.text(), &elements)) {
-    return MalformedArray(array.text());
-  }
+  if (!ParseArrayOfEitherForm(array.text(), &elements)) return MalformedArray(array.text());
   if (elements.empty()) return MakeConstant(Value(Datum::Bool(false)), boolean);
   const std::string_view op = name.substr(0, name.find(' '));
   std::vector<ExprPtr> parts;

@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "expr/full_text.h"
-#include "types/array_text.h"
+#include "expr/json_scan.h"
 #include "types/convert.h"
 
 namespace kalamdb::expr {
@@ -52,12 +52,11 @@ Result<TsRanking> TsRanking::Of(std::string_view function, bool weighted,
   ranking.by_covers = function == "ts_rank_cd";
   if (args.size() == (weighted ? 4 : 3)) ranking.normalization = args.back().i;
   if (!weighted) return ranking;
-  // An array that was computed comes as JSON.
-  std::string text(TrimBlanks(args[0].text().substr(0, 1024)));
-  if (text.starts_with('[') && text.ends_with(']'))
-    text = "{" + text.substr(1, text.size() - 2) + "}";
+  constexpr size_t kLongestWeights = 1024;
   ArrayElements given;
-  if (!ParseArrayText(text, &given)) return ExecutionError("malformed array of weights");
+  if (!ParseArrayOfEitherForm(args[0].text().substr(0, kLongestWeights), &given)) {
+    return ExecutionError("malformed array of weights");
+  }
   if (given.size() < ranking.weights.size()) return ExecutionError("array of weight is too short");
   for (size_t i = 0; i < ranking.weights.size(); ++i) {
     float weight = 0;

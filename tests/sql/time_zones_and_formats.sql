@@ -81,6 +81,11 @@ SELECT 'b "c' = ANY ('["a", "b \"c"]'), 2 = ANY ('[1, 2]'), 3 = ANY ('[1, null]'
 ----
 true|true|true|true
 
+query
+SELECT '{"a":1}'::jsonb ?| '["b", "a"]', '{"a":1}'::jsonb ?& '["b", "a"]', '{"a":1}'::jsonb ?& '["a", null]'
+----
+true|false|true
+
 # A column holds the text of an array. Its characters are not its elements.
 statement error cast it, as in tags::text[]
 SELECT array_length(tags, 1) FROM t
