@@ -264,7 +264,7 @@ class SqlWriter {
                                                         const std::vector<const sql::Expr*>& asts,
                                                         const Args& args);
   // What $1, $2, ... of the spelling of a function stand for.
-  Result<std::vector<std::string>> WriteTexts(std::string_view name,
+  Result<std::vector<std::string>> WriteTexts(const expr::FunctionInfo& function,
                                               const std::vector<const sql::Expr*>& asts,
                                               const Args& args);
   static Result<Fragment> WriteExtremeInterval(bool greatest, const Args& args);

@@ -325,7 +325,7 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     const std::string hash = fmt::format("{}({}({}))", e.name, kBoundedBytesFunction, args[0].sql);
     return Fragment::Of(e.name == "md5" ? hash : "unhex(" + hash + ")", KnownResult(e.name));
   }
-  KDB_ASSIGN_OR_RETURN(std::vector<std::string> texts, WriteTexts(e.name, asts, args));
+  KDB_ASSIGN_OR_RETURN(std::vector<std::string> texts, WriteTexts(function, asts, args));
   if (e.name == "date_part" || e.name == "extract") return WriteDatePart(asts, args);
   if (e.name == "pg_typeof" && args[0].type && args[0].type->kind == TypeKind::kDateTime) {
     return Fragment::Of("CAST('timestamp with time zone' AS VARCHAR)",
@@ -383,18 +383,16 @@ Result<Fragment> SqlWriter::WriteExtremeInterval(bool greatest, const Args& args
   return Fragment::Interval(std::move(best));
 }
 
-Result<std::vector<std::string>> SqlWriter::WriteTexts(std::string_view name,
+Result<std::vector<std::string>> SqlWriter::WriteTexts(const expr::FunctionInfo& function,
                                                        const std::vector<const sql::Expr*>& asts,
                                                        const Args& args) {
-  // The other functions of arrays let DuckDB read a literal as an array.
-  const bool counts = name == "array_length" || name == "cardinality";
-  // DuckDB's ARRAY_TO_STRING reads a text like [a, b] as an array, and refuses other texts.
-  const bool of_array = name == "unnest" || (name.starts_with("array_") && name != "array_agg" &&
-                                             name != "array_to_string");
-  if (counts || of_array) {
-    const Fragment& array = args[name == "array_prepend" ? 1 : 0];
-    if (counts || !array.text_value) KDB_RETURN_IF_ERROR(CheckIsNoText(array));
+  if (function.array != expr::ArrayArgument::kNone) {
+    const Fragment& array = args[function.array == expr::ArrayArgument::kSecond ? 1 : 0];
+    if (function.array == expr::ArrayArgument::kCounted || !array.text_value) {
+      KDB_RETURN_IF_ERROR(CheckIsNoText(array));
+    }
   }
+  const std::string_view name = function.name;
   std::vector<std::string> texts;
   const bool each = name == "regexp_matches", splits = name.starts_with("regexp_split_to_");
   if (each || splits || name == "regexp_match") {

@@ -252,7 +252,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(call.args, visible));
   std::vector<const sql::Expr*> asts;
   for (const sql::ExprPtr& arg : call.args) asts.push_back(arg.get());
-  KDB_ASSIGN_OR_RETURN(const std::vector<std::string> texts, WriteTexts(call.name, asts, args));
+  KDB_ASSIGN_OR_RETURN(const std::vector<std::string> texts, WriteTexts(*function, asts, args));
   KDB_ASSIGN_OR_RETURN(std::string sql, ExpandTemplate(call.name, function->duckdb, texts));
   Relation relation;
   relation.aliased = !table.alias.empty();

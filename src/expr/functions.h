@@ -12,6 +12,10 @@ namespace kalamdb::expr {
 
 enum class FunctionKind : unsigned char { kScalar, kAggregate, kWindow, kTable };
 
+// Which argument of a function must be an array. A literal there is read as one, except with
+// kCounted: DuckDB would count the characters of that first argument.
+enum class ArrayArgument : uint8_t { kNone, kFirst, kSecond, kCounted };
+
 struct FunctionInfo {
   std::string_view name;  // lower case, as SQL spells it
   FunctionKind kind;
@@ -21,6 +25,7 @@ struct FunctionInfo {
   // DuckDB's spelling: a plain name, or a template in which $1..$9 stand for the arguments and $*
   // for all of them joined by commas, e.g. "(instr($1, $2))". Empty: not available there.
   std::string_view duckdb;
+  ArrayArgument array = ArrayArgument::kNone;
 };
 
 // DuckDB's spelling for a call with `args` arguments: FunctionInfo::duckdb, unless the number of
