@@ -161,12 +161,17 @@ class Tokenizer {
   }
   // An e-mail address, a URL or a host.
   size_t Address(size_t at) {
+    if (at < no_address_before_) return 0;
     size_t labels = at;
     const size_t host = HostEnd(at, &labels);
     if (At(labels) == '@') {
-      if (const size_t end = HostEnd(labels + 1, &labels)) return Emit(at, end);
+      size_t domain_labels = 0;
+      if (const size_t end = HostEnd(labels + 1, &domain_labels)) return Emit(at, end);
     }
-    if (host == 0) return 0;
+    if (host == 0) {
+      no_address_before_ = labels;
+      return 0;
+    }
     if (At(host) != '/' || !IsInUrl(At(host + 1))) return Emit(at, host);
     const size_t end = Emit(at, Skip(host, IsInUrl));
     return Emit(Emit(at, host), end);
@@ -260,6 +265,8 @@ class Tokenizer {
   const std::string_view text_;
   const Visit& visit_;
   uint64_t looks_ = 0;
+  // Where labels end that are no address. No rest of them is one, so a_b_c_... is read only once.
+  size_t no_address_before_ = 0;
 };
 
 }  // namespace

@@ -138,5 +138,11 @@ SELECT websearch_to_tsquery(repeat('-', 70) || 'cat') @@ to_tsvector('cat'), web
 ----
 true|false
 
+# Each word could begin the name of a host. The text is not read anew from each.
+query
+SELECT to_tsvector('simple', repeat('a_', 200000) || 'b x_y.org') @@ 'b & x_y.org'::tsquery
+----
+true
+
 statement error an array of so many dimensions
 SELECT NULL::int[][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][]
