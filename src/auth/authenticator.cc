@@ -11,7 +11,6 @@
 #include "auth/sha256.h"
 #include "auth/token_cache.h"
 #include "base/id_source.h"
-#include "base/json_text.h"
 
 namespace kalamdb::auth {
 
@@ -118,8 +117,7 @@ struct Authenticator::Impl {
     }
     constexpr size_t kShown = 200;
     if (!run_later) return;
-    (void)run_later([log = log, why = std::string(why),
-                     issuer = ToValidUtf8(std::string_view(jwt.issuer).substr(0, kShown))] {
+    (void)run_later([log = log, why = std::string(why), issuer = jwt.issuer.substr(0, kShown)] {
       log->Warn("auth", "a token of '{}' is refused: {}", issuer, why);
     });
   }

@@ -210,11 +210,19 @@ void Logger::BeginNewFile() {
     (void)!ftruncate(fd_, 0);
     return;
   }
-  for (unsigned i = kept_files_; i > 0; --i) {
-    if (rename(name(i - 1).c_str(), name(i).c_str()) != 0 && errno != ENOENT) return;
-  }
-  const int fresh = OpenForAppending(path_);
+  // No file moves before the new one is open: else each failed try would cost the oldest.
+  const std::string next = path_ + ".new";
+  const int fresh = OpenForAppending(next);
   if (fresh < 0) return;
+  bool moved = true;
+  for (unsigned i = kept_files_; moved && i > 0; --i) {
+    moved = rename(name(i - 1).c_str(), name(i).c_str()) == 0 || errno == ENOENT;
+  }
+  if (!moved || rename(next.c_str(), path_.c_str()) != 0) {
+    close(fresh);
+    unlink(next.c_str());
+    return;
+  }
   close(fd_);
   fd_ = fresh;
 }

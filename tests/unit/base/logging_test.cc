@@ -2,6 +2,7 @@
 #include "base/logging.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <filesystem>
 #include <fstream>
@@ -35,6 +36,37 @@ TEST(Logger, KeepsSomeFormerFilesOfABoundedLength) {
   EXPECT_FALSE(std::filesystem::exists(path + ".3"));
   EXPECT_NE(Read(path).find("line 49 of 1"), std::string::npos);
   EXPECT_EQ(Read(path + ".1").find("line 49 of 1"), std::string::npos);
+}
+
+TEST(Logger, LosesNoFileWhileItCannotOpenANewOne) {
+  const TempDir directory;
+  LogOptions options;
+  options.directory = directory.path();
+  options.console = false;
+  options.most_bytes = 1000;
+  options.kept_files = 2;
+  const auto log = Logger::Open(options);
+  ASSERT_TRUE(log.ok());
+  const auto write = [&](std::string_view part) {
+    for (int i = 0; i < 100; ++i) (*log)->Info("test", "line {} of {}", i, part);
+  };
+  write("before");
+  const std::string path = directory.path() + "/server.log";
+  const std::string oldest = Read(path + ".2");
+  ASSERT_FALSE(oldest.empty());
+
+  rlimit usual = {};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &usual), 0);
+  const rlimit none = {0, usual.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
+  write("meanwhile");
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &usual), 0);
+  EXPECT_EQ(Read(path + ".2"), oldest);
+  EXPECT_NE(Read(path).find("line 99 of meanwhile"), std::string::npos);
+
+  write("after");
+  EXPECT_LE(std::filesystem::file_size(path), 1000u);
+  EXPECT_FALSE(std::filesystem::exists(path + ".new"));
 }
 
 TEST(Logger, WritesNothingThatATerminalObeys) {
