@@ -11,7 +11,7 @@ import unittest
 import websocket
 
 import npm
-from kalamdb import GENEROUS, Client, Live, Server, SqlError, free_port
+from kalamdb import GENEROUS, Client, Live, Server, SqlError, faketime_library, free_port
 from openid import Provider
 
 
@@ -99,6 +99,30 @@ class OpenId(unittest.TestCase):
                 except SqlError as e:
                     self.assertLess(time.time(), deadline, e)
             self.refused(server, old, "its issuer has no such key")
+
+    def test_a_withdrawn_key_counts_for_ten_minutes_at_most(self):
+        with Provider() as provider:
+            server = Server(extra=GENEROUS + provider.config(auto_provision=True))
+            self.addCleanup(server.__exit__)
+            clock = os.path.join(server.directory, "clock")
+
+            def set_clock(ahead):
+                with open(clock + ".new", "w") as f:
+                    f.write("%+d" % ahead)
+                os.rename(clock + ".new", clock)
+
+            set_clock(0)
+            server.env.update(LD_PRELOAD=faketime_library(), FAKETIME_TIMESTAMP_FILE=clock, FAKETIME_NO_CACHE="1")
+            server.start()
+            early, late = provider.token("ann"), provider.token("bob")
+            Client(server, "ann", early).sql("SELECT 1")
+            provider.stop()
+            provider.start()  # with other keys, and no token tells the server of them
+            set_clock(540)
+            Client(server, "bob", late).sql("SELECT 1")
+            set_clock(610)
+            for token in (late, early):
+                self.refused(server, token, "its issuer has no such key")
 
     def test_accounts_are_linked_or_there_are_none(self):
         with Provider() as provider:
