@@ -32,7 +32,7 @@ add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
 set(KDB_ROOMS_WITHOUT_FUZZING config vectors jobs query analytics system engine cli)
 
 kdb_room(base LINK libz.a)
-kdb_room(config DEPS base LINK libcrypto.a SELDOM ".*")
+kdb_room(config DEPS base LINK libssl.a libcrypto.a SELDOM ".*")
 kdb_room(types DEPS base LINK libboost_json.a)
 # libstemmer's header only: the library is opened at run time.
 kdb_room(expr DEPS types LINK libpcre2-8.a libabsl_time.a libabsl_time_zone.a libabsl_strings.a libabsl_int128.a

@@ -86,7 +86,7 @@ void ReportCertificate(std::string_view which, const Certificate& certificate, R
   const std::string what = fmt::format("{} is for {}", which, names);
   const int64_t left = certificate.expires_seconds - std::time(nullptr);
   const std::string days = fmt::format("{} day{}", left / kDay, left / kDay == 1 ? "" : "s");
-  if (!report->IsNew(fmt::format("certificate {} {}", names, certificate.expires_seconds))) {
+  if (!report->IsNew("certificate " + certificate.fingerprint)) {
     report->Good(fmt::format("{} is the configured one, for {}", which, names));
   } else if (left < 0) {
     report->Bad(what + " and has expired",
@@ -355,11 +355,10 @@ void LookAtClock(Server* server, Report* report) {
 // failed renewal.
 void LookAtShownCertificate(const Context& context, Report* report) {
   if (!context.endpoint.tls) return;
-  (void)client::Socket::Connect(context.endpoint, context.options.timeouts.connect, -1,
-                                [report](x509_st* shown) {
-                                  ReportCertificate("The certificate that it shows",
-                                                    {NamesOf(shown), ExpiryOf(shown)}, report);
-                                });
+  (void)client::Socket::Connect(
+      context.endpoint, context.options.timeouts.connect, -1, [report](x509_st* shown) {
+        ReportCertificate("The certificate that it shows", Describe(shown), report);
+      });
 }
 
 // Where a server with this configuration answers, unless somebody has said where.
@@ -438,10 +437,14 @@ void LookAtServer(Context* context, Report* report) {
 
 Status RunDoctor(Context* context, const std::string& config_path) {
   Report report(context->output);
+  std::error_code ignored;
+  const std::filesystem::path started_in = std::filesystem::current_path(ignored);
   if (const auto config = LookAtConfig(config_path, &report)) {
     LookAtData(*config, &report);
     ChooseAddress(*config, context);
   }
+  // LookAtConfig has changed the directory, and SSL_CERT_FILE may be a relative path.
+  std::filesystem::current_path(started_in, ignored);
   LookAtServer(context, &report);
   PrintLine("");
   if (report.problems() == 0) {

@@ -1,25 +1,30 @@
 #include "config/certificate.h"
 
 #include <fmt/format.h>
-#include <openssl/pem.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
 
-#include <cstdio>
-#include <cstring>
 #include <ctime>
 #include <memory>
+#include <system_error>
 
 namespace kalamdb {
 namespace {
 
-using File = std::unique_ptr<FILE, int (*)(FILE*)>;
-
-Status Problem(const std::string& path, std::string_view what) {
-  return {ErrorCode::kInvalidInput, fmt::format("{} {}", path, what)};
+// The first error is the cause; those after it name the calls that it went through.
+Status Refusal(std::string_view option, const std::string& path, std::string_view needed) {
+  const unsigned long code = ERR_peek_error();
+  ERR_clear_error();
+  const std::string what = fmt::format("cannot use server.{} {}", option, path);
+  if (ERR_SYSTEM_ERROR(code)) {
+    return InvalidOperation(what + ": " + std::generic_category().message(ERR_GET_REASON(code)));
+  }
+  const char* const reason = ERR_reason_error_string(code);
+  return InvalidOperation(
+      fmt::format("{}: {} (it must hold {})", what, reason ? reason : "unknown error", needed));
 }
-
-}  // namespace
 
 std::string NamesOf(X509* certificate) {
   const std::unique_ptr<BIO, int (*)(BIO*)> text(BIO_new(BIO_s_mem()), BIO_free);
@@ -40,26 +45,44 @@ int64_t ExpiryOf(const X509* certificate) {
   return ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &parts) == 1 ? timegm(&parts) : 0;
 }
 
+}  // namespace
+
+Certificate Describe(x509_st* certificate) {
+  unsigned char digest[EVP_MAX_MD_SIZE];
+  unsigned size = 0;
+  if (X509_digest(certificate, EVP_sha256(), digest, &size) != 1) size = 0;
+  return {NamesOf(certificate), ExpiryOf(certificate), std::string(digest, digest + size)};
+}
+
+Status UseCertificate(ssl_ctx_st* context, const std::string& cert, const std::string& key) {
+  ERR_clear_error();
+  // OpenSSL's own callback would ask for a password at the terminal.
+  SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return -1; });
+  // The key comes first: then a certificate that does not fit it is noticed only by the last check.
+  if (SSL_CTX_use_PrivateKey_file(context, key.c_str(), SSL_FILETYPE_PEM) != 1) {
+    return Refusal("tls_key", key, "a key as PEM, without a password");
+  }
+  if (SSL_CTX_use_certificate_chain_file(context, cert.c_str()) != 1) {
+    return Refusal("tls_cert", cert, "certificates as PEM");
+  }
+  if (SSL_CTX_check_private_key(context) != 1) {
+    ERR_clear_error();
+    return InvalidOperation(
+        fmt::format("server.tls_key {} does not belong to server.tls_cert {}", key, cert));
+  }
+  return {};
+}
+
 Result<Certificate> ReadCertificate(const std::string& cert, const std::string& key) {
-  const File cert_file(std::fopen(cert.c_str(), "re"), std::fclose);
-  if (!cert_file) return Problem(cert, std::strerror(errno));
-  const File key_file(std::fopen(key.c_str(), "re"), std::fclose);
-  if (!key_file) return Problem(key, std::strerror(errno));
-  const std::unique_ptr<X509, void (*)(X509*)> certificate(
-      PEM_read_X509(cert_file.get(), nullptr, nullptr, nullptr), X509_free);
-  if (!certificate) return Problem(cert, "holds no certificate (PEM)");
-  const std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)> secret(
-      PEM_read_PrivateKey(key_file.get(), nullptr, NoKeyPassword, nullptr), EVP_PKEY_free);
-  if (!secret) return Problem(key, "holds no key without a password (PEM)");
-  if (X509_check_private_key(certificate.get(), secret.get()) != 1) {
-    return Problem(key, "is not the key of " + cert);
+  const std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> context(SSL_CTX_new(TLS_server_method()),
+                                                             SSL_CTX_free);
+  if (!context) return InternalError("cannot prepare TLS");
+  KDB_RETURN_IF_ERROR(UseCertificate(context.get(), cert, key));
+  X509* const certificate = SSL_CTX_get0_certificate(context.get());
+  if (X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0) {
+    return InvalidOperation(cert + " is not valid yet");
   }
-  if (X509_cmp_current_time(X509_get0_notBefore(certificate.get())) > 0) {
-    return Problem(cert, "is not valid yet");
-  }
-  const int64_t expires = ExpiryOf(certificate.get());
-  if (expires == 0) return Problem(cert, "does not say when it expires");
-  return Certificate{NamesOf(certificate.get()), expires};
+  return Describe(certificate);
 }
 
 }  // namespace kalamdb

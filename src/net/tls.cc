@@ -226,30 +226,19 @@ Result<SSL_CTX*> TlsEndpoint::Load() const {
   // X25519.
   SSL_CTX_set1_groups_list(c, "X25519:P-256:P-384");
   SSL_CTX_set_alpn_select_cb(c, ChooseProtocol, nullptr);
-  SSL_CTX_set_default_passwd_cb(c, NoKeyPassword);
-  if (SSL_CTX_use_certificate_chain_file(c, cert_.c_str()) != 1) {
-    return InvalidOperation(fmt::format("cannot use server.tls_cert {}: {}", cert_, LastError()));
-  }
-  if (SSL_CTX_use_PrivateKey_file(c, key_.c_str(), SSL_FILETYPE_PEM) != 1) {
-    return InvalidOperation(fmt::format("cannot use server.tls_key {}: {}", key_, LastError()));
-  }
-  // The calls above compare keys of one kind only.
-  if (SSL_CTX_check_private_key(c) != 1) {
-    return InvalidOperation(
-        fmt::format("server.tls_key {} does not belong to server.tls_cert: {}", key_, LastError()));
-  }
+  KDB_RETURN_IF_ERROR(UseCertificate(c, cert_, key_));
   X509* const certificate = SSL_CTX_get0_certificate(c);
   if (X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0 ||
       X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0) {
     log_->Warn("server", "clients will refuse {}: it is not valid at this time", cert_);
   }
-  log_->Info("server", "clients are shown {}, made out to {}", cert_, NamesOf(certificate));
+  log_->Info("server", "clients are shown {}, made out to {}", cert_, Describe(certificate).names);
   return context.release();
 }
 
 int64_t TlsEndpoint::expires_seconds() {
   const std::lock_guard lock(mutex_);
-  return ExpiryOf(SSL_CTX_get0_certificate(context_));
+  return Describe(SSL_CTX_get0_certificate(context_)).expires_seconds;
 }
 
 void TlsEndpoint::ReloadIfChanged() {

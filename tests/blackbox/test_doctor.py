@@ -17,9 +17,9 @@ class Doctor(KalamCase):
         r = self.kalam("doctor", server.config, *args, url="127.0.0.1:%d" % server.port, **options)
         return r.returncode, r.stdout + r.stderr
 
-    def certificate(self, name, days):
+    def certificate(self, name, days, kind="rsa:2048"):
         cert, key = os.path.join(self.home, name + ".pem"), os.path.join(self.home, name + ".key")
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-days", str(days), "-out", cert, "-keyout", key],
+        subprocess.run(["openssl", "req", "-x509", "-newkey", kind, "-nodes", "-subj", "/CN=localhost", "-days", str(days), "-out", cert, "-keyout", key],
                        check=True, stderr=subprocess.DEVNULL)
         return cert, key
 
@@ -112,8 +112,12 @@ class Doctor(KalamCase):
         server = Server(extra=GENEROUS)
         self.addCleanup(server.__exit__)
         good, other = self.certificate("good", 400), self.certificate("other", 3)
+        cut = os.path.join(self.home, "cut.pem")
+        with open(cut, "w") as f, open(good[0]) as first, open(other[0]) as second:
+            f.write(first.read() + second.read()[:300])
         for tls, line in (((good[0], good[1]), "The certificate and its key fit"), ((other[0], other[1]), "is for CN = localhost and expires in"),
-                          ((good[0], other[1]), "is not the key of"), ((good[0], "/nowhere"), "/nowhere No such file")):
+                          ((good[0], other[1]), "does not belong to"), ((good[0], "/nowhere"), "/nowhere: No such file"),
+                          ((cut, good[1]), "✗ cannot use server.tls_cert"), (self.certificate("weak", 400, "rsa:512"), "key too small")):
             server.write_config()
             text = self.examine(server, login=False, env={"KALAMDB_SERVER_TLS_CERT": tls[0], "KALAMDB_SERVER_TLS_KEY": tls[1]})[1]
             self.assertIn(line, text)
@@ -130,6 +134,10 @@ class Doctor(KalamCase):
         self.assertEqual(r.returncode, 0, r.stdout)
         self.assertIn("The certificate that it shows is the configured one", r.stdout)
         self.assertIn("! Connection failed", r.stdout)
+        # Paths in its own environment are relative to where it was started.
+        r = subprocess.run([KALAM, "doctor", server.config, "--url", "https://localhost:%d" % server.port], stdin=subprocess.DEVNULL,
+                           capture_output=True, text=True, timeout=60, cwd=self.home, env=self.environment(SSL_CERT_FILE="good.pem"))
+        self.assertEqual(r.returncode, 0, r.stdout)
         server.stop()
         server.extra = "[jobs]\nmax_concurrent = -1\n"
         server.write_config()

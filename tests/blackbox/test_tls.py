@@ -3,6 +3,7 @@ import contextlib
 import http.client
 import json
 import os
+import resource
 import select
 import shutil
 import socket
@@ -74,16 +75,21 @@ class TestTls(unittest.TestCase):
                 "-addext", "subjectAltName=DNS:localhost,IP:127.0.0.1", "-out", pair[0], "-keyout", pair[1])
         return pair
 
-    def connect(self, context=None):
-        s = socket.create_connection(("127.0.0.1", self.server.port), timeout=30)
+    def with_password(self, key):
+        locked = os.path.join(self.directory, "locked.key")
+        openssl("pkey", "-in", key, "-aes256", "-passout", "pass:secret", "-out", locked)
+        return locked
+
+    def connect(self, context=None, server=None):
+        s = socket.create_connection(("127.0.0.1", (server or self.server).port), timeout=30)
         return (context or self.server.tls).wrap_socket(s, server_hostname="localhost")
 
-    def subject(self):
-        with self.connect() as s:
+    def subject(self, server=None):
+        with self.connect(server=server) as s:
             return dict(pair[0] for pair in s.getpeercert()["subject"])["commonName"]
 
-    def log(self):
-        path = os.path.join(self.server.directory, "logs")
+    def log(self, server=None):
+        path = os.path.join((server or self.server).directory, "logs")
         return "".join(open(os.path.join(path, name)).read() for name in os.listdir(path) if name.endswith((".log", ".jsonl")))
 
     def test_statements_and_live_queries_of_every_size(self):
@@ -183,6 +189,26 @@ class TestTls(unittest.TestCase):
         self.assertEqual(wrong, [])
         self.assertGreater(len(done), 100)
 
+    def test_a_reload_that_failed_is_tried_again(self):
+        files = [shutil.copy(source, os.path.join(self.directory, "retried" + source[-4:])) for source in self.first]
+        with Server(tls=(*files, self.authority.file)) as server, self.connect(server=server):
+            # It has accepted a connection, so the files that it opens while it starts are closed.
+            pid = server.process.pid
+            limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+            taken = {int(fd) for fd in os.listdir("/proc/%d/fd" % pid)}
+            # The connection gets the last file descriptor, so the new certificate cannot be opened.
+            resource.prlimit(pid, resource.RLIMIT_NOFILE, (min(set(range(len(taken) + 1)) - taken) + 1, limits[1]))
+            for source, target in zip(self.second, files):
+                shutil.copy(source, target)
+            deadline = time.monotonic() + 20
+            while "the previous certificate stays in use" not in self.log(server):
+                self.assertLess(time.monotonic(), deadline)
+                with contextlib.suppress(OSError):  # the connection before may still have that descriptor
+                    self.subject(server)
+            resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
+            while self.subject(server) != "second":
+                self.assertLess(time.monotonic(), deadline)
+
     def test_silent_connections_are_small(self):
         raise_file_limit(CONNECTIONS + 1000)
         server = Server(GENEROUS, tls=(*self.first, self.authority.file))
@@ -260,8 +286,9 @@ class TestTls(unittest.TestCase):
         self.assertEqual(len(select.select(early, [], [], 0)[0]), len(early))
 
     def test_files_that_do_not_fit_keep_it_from_starting(self):
-        for tls, reason in (((self.first[0], self.second[1]), "key values mismatch"), ((self.first[0], "/nowhere"), "server.tls_key"),
-                            ((self.rsa()[0], self.first[1]), "does not belong")):
+        for tls, reason in (((self.first[0], self.second[1]), "does not belong"), ((self.first[0], "/nowhere"), "server.tls_key"),
+                            ((self.rsa()[0], self.first[1]), "does not belong"),
+                            ((self.first[0], self.with_password(self.first[1])), "password")):
             with self.assertRaises(RuntimeError) as raised:
                 Server(tls=(*tls, self.authority.file)).start()
             self.assertIn(reason, str(raised.exception))
