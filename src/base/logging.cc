@@ -205,26 +205,23 @@ void Logger::AppendToFile(std::string_view line) {
 // Where that fails the old file goes on, and the next try comes after as many bytes again.
 void Logger::BeginNewFile() {
   bytes_ = 0;
-  const auto name = [&](unsigned i) { return i == 0 ? path_ : fmt::format("{}.{}", path_, i); };
   if (kept_files_ == 0) {
     (void)!ftruncate(fd_, 0);
     return;
   }
-  // No file moves before the new one is open: else each failed try would cost the oldest.
-  const std::string next = path_ + ".new";
-  const int fresh = OpenForAppending(next);
-  if (fresh < 0) return;
-  bool moved = true;
-  for (unsigned i = kept_files_; moved && i > 0; --i) {
-    moved = rename(name(i - 1).c_str(), name(i).c_str()) == 0 || errno == ENOENT;
-  }
-  if (!moved || rename(next.c_str(), path_.c_str()) != 0) {
-    close(fresh);
-    unlink(next.c_str());
+  // The older files move last: else each try that fails would cost the oldest of them.
+  const std::string full = path_ + ".full";
+  const bool set_aside = rename(path_.c_str(), full.c_str()) == 0;
+  if (!set_aside && errno != ENOENT) return;
+  const int fresh = OpenForAppending(path_);
+  if (fresh < 0) {
+    if (set_aside) (void)rename(full.c_str(), path_.c_str());
     return;
   }
-  close(fd_);
-  fd_ = fresh;
+  close(std::exchange(fd_, fresh));
+  if (!set_aside) return;  // somebody else has removed it
+  const auto name = [&](unsigned i) { return i == 0 ? full : fmt::format("{}.{}", path_, i); };
+  for (unsigned i = kept_files_; i > 0; --i) (void)rename(name(i - 1).c_str(), name(i).c_str());
 }
 
 }  // namespace kalamdb

@@ -38,7 +38,7 @@ TEST(Logger, KeepsSomeFormerFilesOfABoundedLength) {
   EXPECT_EQ(Read(path + ".1").find("line 49 of 1"), std::string::npos);
 }
 
-TEST(Logger, LosesNoFileWhileItCannotOpenANewOne) {
+TEST(Logger, LosesNoFileWhileItCannotBeginANewOne) {
   const TempDir directory;
   LogOptions options;
   options.directory = directory.path();
@@ -64,9 +64,15 @@ TEST(Logger, LosesNoFileWhileItCannotOpenANewOne) {
   EXPECT_EQ(Read(path + ".2"), oldest);
   EXPECT_NE(Read(path).find("line 99 of meanwhile"), std::string::npos);
 
+  const std::string obstacle = path + ".full";  // the file in use cannot be renamed
+  std::filesystem::create_directory(obstacle);
+  write("later");
+  EXPECT_EQ(Read(path + ".2"), oldest);
+  std::filesystem::remove(obstacle);
+
   write("after");
   EXPECT_LE(std::filesystem::file_size(path), 1000u);
-  EXPECT_FALSE(std::filesystem::exists(path + ".new"));
+  EXPECT_FALSE(std::filesystem::exists(obstacle));
 }
 
 TEST(Logger, WritesNothingThatATerminalObeys) {
