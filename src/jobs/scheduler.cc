@@ -30,6 +30,11 @@ auto CallHandler(const Run& run, JobContext* context) -> decltype(run(*context))
   }
 }
 
+void LogEnd(Logger* log, const JobRecord& job) {
+  log->Log(job.status == JobStatus::kFailed ? LogLevel::kWarn : LogLevel::kInfo, "jobs",
+           "[{}] {} {}: {}", job.id, job.type, StatusName(job.status), job.message);
+}
+
 }  // namespace
 
 const JobType* Jobs::Impl::FindType(std::string_view name) const {
@@ -203,8 +208,7 @@ void Jobs::Impl::RecordOutcome(const EntryPtr& entry, JobRecord record, int64_t 
   if (!saved.ok()) {
     deps.log->Warn("jobs", "[{}] its record could not be written: {}", record.id, saved.message());
   } else if (finished && !entry->killed && !cut_off) {
-    deps.log->Info("jobs", "[{}] {} {}: {}", record.id, record.type, StatusName(record.status),
-                   record.message);
+    LogEnd(deps.log, record);
   }
 
   const std::lock_guard lock(mutex);
@@ -237,8 +241,7 @@ void Jobs::Impl::RunRecurring(const EntryPtr& entry) {
     job.updated_millis = job.finished_millis = now;
     const bool same_day = work.last.finished_millis / kDayMillis == now / kDayMillis;
     const Status saved = book.Finish(job, same_day ? work.last.id : std::string());
-    deps.log->Log(failed ? LogLevel::kWarn : LogLevel::kInfo, "jobs", "[{}] {} {}: {}", job.id,
-                  job.type, StatusName(job.status), job.message);
+    LogEnd(deps.log, job);
     if (saved.ok()) work.last = job;
   }
 
