@@ -12,8 +12,8 @@ namespace kalamdb::expr {
 
 enum class FunctionKind : unsigned char { kScalar, kAggregate, kWindow, kTable };
 
-// Which argument of a function must be an array. A literal there is read as one, except with
-// kCounted: DuckDB would count the characters of that first argument.
+// Which argument of a function must be an array, and so may not be a text. A literal is left to
+// DuckDB, except with kCounted: DuckDB would count the characters of that first argument.
 enum class ArrayArgument : uint8_t { kNone, kFirst, kSecond, kCounted };
 
 struct FunctionInfo {

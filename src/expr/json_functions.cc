@@ -8,6 +8,7 @@
 #include "expr/scalar.h"
 #include "expr/utf8.h"
 #include "types/array_text.h"
+#include "types/convert.h"
 
 namespace kalamdb::expr {
 namespace {
@@ -222,7 +223,10 @@ template <bool kAll>
 Datum KeysExist(const ScalarCall& call, Args a) {
   if (!call.frame.Spend(32 * a[1].text().size())) return call.Null();
   ArrayElements keys;
-  if (!ParseArrayOfEitherForm(a[1].text(), &keys)) call.frame.Fail(MalformedArray(a[1].text()));
+  const bool object = a[1].kind == TypeKind::kJson && TrimBlanks(a[1].text()).starts_with('{');
+  if (object || !ParseArrayOfEitherForm(a[1].text(), &keys)) {
+    call.frame.Fail(MalformedArray(a[1].text()));
+  }
   std::string_view v;
   if (!call.frame.error.ok() || !ParseJson(a[0].text(), &v)) return call.Null();
   for (const std::optional<std::string>& key : keys) {

@@ -86,6 +86,9 @@ SELECT '{"a":1}'::jsonb ?| '["b", "a"]', '{"a":1}'::jsonb ?& '["b", "a"]', '{"a"
 ----
 true|false|true
 
+statement error malformed array literal
+SELECT '{"a":1}'::jsonb ?& '{}'::jsonb
+
 # A column holds the text of an array. Its characters are not its elements.
 statement error cast it, as in tags::text[]
 SELECT array_length(tags, 1) FROM t
