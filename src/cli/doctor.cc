@@ -87,8 +87,13 @@ void ReportCertificate(std::string_view which, const Certificate& certificate, R
   const int64_t left = certificate.expires_seconds - std::time(nullptr);
   const std::string days = fmt::format("{} day{}", left / kDay, left / kDay == 1 ? "" : "s");
   if (!report->IsNew("certificate " + certificate.fingerprint)) {
-    report->Good(fmt::format("{} is the configured one, for {}", which, names));
-  } else if (left < 0) {
+    return report->Good(fmt::format("{} is the configured one, for {}", which, names));
+  }
+  if (!report->IsNew("a certificate")) {
+    report->Note(fmt::format("{} is not the configured one", which),
+                 "Unless a proxy shows it, the server could not read the files; its log says why.");
+  }
+  if (left < 0) {
     report->Bad(what + " and has expired",
                 "Renew it; a running server reads the new files within seconds.");
   } else if (left / kDay < kCertificateDays) {
@@ -137,16 +142,19 @@ std::optional<ServerConfig> LookAtConfig(const std::string& given, Report* repor
 // ---- the data directory
 
 void ReportDisk(std::string_view what, uint64_t free, uint64_t total, Report* report) {
-  if (total == 0 || !report->IsNew(fmt::format("disk {} {}", total, Size(free)))) return;
+  if (total == 0) return;
   const std::string line = fmt::format("{} free for {}", Size(free), what);
   const double share = static_cast<double>(free) / static_cast<double>(total);
   constexpr uint64_t kRoomToWork = 256 << 20;  // for logs, and for files that are rewritten
-  if (share >= kLittleDisk && free >= kRoomToWork) return report->Good(line);
+  const bool roomy = share >= kLittleDisk && free >= kRoomToWork;
+  const bool full = share < kLittleDisk / 10 || free < kRoomToWork / 8;
+  // Disks of one size and one state count as one; the free bytes change from one look to the next.
+  if (!report->IsNew(fmt::format("disk {} {} {}", total, roomy, full))) return;
+  if (roomy) return report->Good(line);
   const std::string_view advice =
       "Make room: old backups, old logs, files of other programs. A full disk refuses writes and "
       "loses nothing.";
-  share < kLittleDisk / 10 || free < kRoomToWork / 8 ? report->Bad(line, advice)
-                                                     : report->Note(line, advice);
+  full ? report->Bad(line, advice) : report->Note(line, advice);
 }
 
 void LookAtDisk(std::string_view what, const std::string& directory, Report* report) {
@@ -381,17 +389,23 @@ void LookAtServer(Context* context, Report* report) {
         std::make_unique<client::Session>(context->endpoint, context->options.timeouts);
     return context->session->Get("/health");
   };
+  const bool address_given = context->options.url || context->options.host;
   Result<client::HttpResponse> health = ask();
   if (health.ok() && health->status == 400 && !context->endpoint.tls) {
+    if (address_given) {
+      report->Bad(fmt::format("It speaks only TLS, so {} does not work", context->endpoint.Url()),
+                  "Clients must use https://.");
+    } else {
+      report->Note("It speaks TLS, and the configuration that was looked at does not say so",
+                   "Run this with the variables of the service: /etc/kalamdb/environment.");
+    }
     context->endpoint.tls = true;
     health = ask();
-    report->Note("It speaks TLS, and the configuration that was looked at does not say so",
-                 "Run this with the variables of the service: /etc/kalamdb/environment.");
   }
   const std::string url = context->endpoint.Url();
   LookAtShownCertificate(*context, report);
   if (health.code() == ErrorCode::kExecution) {
-    if (!context->options.url && !context->options.host) {
+    if (!address_given) {
       // A certificate is seldom made out to the address on which the server listens.
       return report->Note(
           health.status().message(),

@@ -124,7 +124,7 @@ class Doctor(KalamCase):
         server.env.update(KALAMDB_SERVER_TLS_CERT=good[0], KALAMDB_SERVER_TLS_KEY=good[1])
         server.start()
         text = self.examine(server, login=False)[1]
-        self.assertIn("It speaks TLS, and the configuration that was looked at does not say so", text)
+        self.assertIn("✗ It speaks only TLS, so http://127.0.0.1", text)
         self.assertIn("its issuer is not trusted here", text)
         self.assertIn("The certificate that it shows is for CN = localhost and lasts", text)
         self.assertIn("✗ Connection failed", text)
@@ -134,6 +134,12 @@ class Doctor(KalamCase):
         self.assertEqual(r.returncode, 0, r.stdout)
         self.assertIn("The certificate that it shows is the configured one", r.stdout)
         self.assertIn("! Connection failed", r.stdout)
+        self.assertNotIn("is not the configured one", r.stdout)
+        twin = self.certificate("twin", 400)
+        for env, line in (({}, "! It speaks TLS, and the configuration that was looked at does not say so"),
+                          ({"KALAMDB_SERVER_TLS_CERT": twin[0], "KALAMDB_SERVER_TLS_KEY": twin[1]}, "! The certificate that it shows is not the configured one")):
+            r = subprocess.run([KALAM, "doctor", server.config], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, env=self.environment(**env))
+            self.assertIn(line, r.stdout)
         # Paths in its own environment are relative to where it was started.
         r = subprocess.run([KALAM, "doctor", server.config, "--url", "https://localhost:%d" % server.port], stdin=subprocess.DEVNULL,
                            capture_output=True, text=True, timeout=60, cwd=self.home, env=self.environment(SSL_CERT_FILE="good.pem"))
