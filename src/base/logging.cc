@@ -211,6 +211,14 @@ void Logger::BeginNewFile() {
   }
   // The older files move last: else each try that fails would cost the oldest of them.
   const std::string full = path_ + ".full";
+  const auto name = [&](unsigned i) { return i == 0 ? full : fmt::format("{}.{}", path_, i); };
+  const auto shift = [&] {
+    for (unsigned i = kept_files_; i > 0; --i) {
+      if (rename(name(i - 1).c_str(), name(i).c_str()) != 0 && errno != ENOENT) return false;
+    }
+    return true;
+  };
+  if (access(full.c_str(), F_OK) == 0 && !shift()) return;  // an earlier rotation has left it
   const bool set_aside = rename(path_.c_str(), full.c_str()) == 0;
   if (!set_aside && errno != ENOENT) return;
   const int fresh = OpenForAppending(path_);
@@ -219,9 +227,7 @@ void Logger::BeginNewFile() {
     return;
   }
   close(std::exchange(fd_, fresh));
-  if (!set_aside) return;  // somebody else has removed it
-  const auto name = [&](unsigned i) { return i == 0 ? full : fmt::format("{}.{}", path_, i); };
-  for (unsigned i = kept_files_; i > 0; --i) (void)rename(name(i - 1).c_str(), name(i).c_str());
+  if (set_aside) shift();  // else somebody has removed the file
 }
 
 }  // namespace kalamdb

@@ -64,15 +64,17 @@ TEST(Logger, LosesNoFileWhileItCannotBeginANewOne) {
   EXPECT_EQ(Read(path + ".2"), oldest);
   EXPECT_NE(Read(path).find("line 99 of meanwhile"), std::string::npos);
 
-  const std::string obstacle = path + ".full";  // the file in use cannot be renamed
-  std::filesystem::create_directory(obstacle);
+  const std::string newer = Read(path + ".1");
+  std::filesystem::remove(path + ".2");
+  std::filesystem::create_directory(path + ".2");  // no file can be renamed to that
   write("later");
-  EXPECT_EQ(Read(path + ".2"), oldest);
-  std::filesystem::remove(obstacle);
+  EXPECT_EQ(Read(path + ".1"), newer);
+  EXPECT_NE(Read(path + ".full").find("line 99 of meanwhile"), std::string::npos);
+  std::filesystem::remove(path + ".2");
 
   write("after");
   EXPECT_LE(std::filesystem::file_size(path), 1000u);
-  EXPECT_FALSE(std::filesystem::exists(obstacle));
+  EXPECT_FALSE(std::filesystem::exists(path + ".full"));
 }
 
 TEST(Logger, WritesNothingThatATerminalObeys) {
