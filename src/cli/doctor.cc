@@ -369,6 +369,15 @@ void LookAtShownCertificate(const Context& context, Report* report) {
       });
 }
 
+bool SpeaksTls(const Context& context) {
+  client::Endpoint endpoint = context.endpoint;
+  endpoint.tls = true;
+  bool shown = false;
+  (void)client::Socket::Connect(endpoint, context.options.timeouts.connect, -1,
+                                [&shown](x509_st*) { shown = true; });
+  return shown;
+}
+
 // Where a server with this configuration answers, unless somebody has said where.
 void ChooseAddress(const ServerConfig& config, Context* context) {
   if (context->options.url || context->options.host) return;
@@ -391,7 +400,7 @@ void LookAtServer(Context* context, Report* report) {
   };
   const bool address_given = context->options.url || context->options.host;
   Result<client::HttpResponse> health = ask();
-  if (health.ok() && health->status == 400 && !context->endpoint.tls) {
+  if (health.ok() && health->status == 400 && !context->endpoint.tls && SpeaksTls(*context)) {
     if (address_given) {
       report->Bad(fmt::format("It speaks only TLS, so {} does not work", context->endpoint.Url()),
                   "Clients must use https://.");

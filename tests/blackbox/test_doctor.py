@@ -69,6 +69,22 @@ class Doctor(KalamCase):
         self.assertIn("answers with status 502", r.stdout)
         self.assertEqual(r.returncode, 1)
 
+    def test_a_refusal_is_not_taken_for_tls(self):
+        class Refusing(http.server.BaseHTTPRequestHandler):
+            timeout = 1  # a handshake need not hold the end of a line
+
+            def do_GET(self):
+                self.send_error(400)
+
+            def log_message(self, *_):
+                pass
+
+        with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Refusing) as other:
+            threading.Thread(target=other.serve_forever, daemon=True).start()
+            r = self.kalam("doctor", login=False, url="http://127.0.0.1:%d" % other.server_port)
+            other.shutdown()
+        self.assertIn("answers with status 400, and not as a KalamDB server", r.stdout)
+
     def test_the_recipe_for_a_lost_password_of_root(self):
         with Server(extra=GENEROUS) as server:
             server.login().sql("ALTER USER root LOGOUT")
