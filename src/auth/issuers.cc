@@ -98,7 +98,7 @@ bool Issuers::Trusts(std::string_view issuer) const { return Find(issuer) != nul
 Result<Issuers::Published> Issuers::Fetch(const std::string& issuer, int seconds) const {
   WebRequest request;
   request.url = issuer + (issuer.ends_with('/') ? "" : "/") + ".well-known/openid-configuration";
-  request.seconds = seconds;
+  request.timeout_millis = static_cast<uint64_t>(seconds) * 1000;
   request.stopping = stopping_;
   KDB_ASSIGN_OR_RETURN(const json::object about, AskForObject(request));
   if (TextMember(about, "issuer") != issuer) {

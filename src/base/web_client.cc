@@ -33,6 +33,14 @@ int Look(void* stopping, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
 
 }  // namespace
 
+std::string WithoutUserInfo(std::string_view url) {
+  const size_t scheme = url.find("://");
+  const size_t begin = scheme == std::string_view::npos ? 0 : scheme + 3;
+  const size_t at = url.rfind('@');  // the last: a password may hold any character unescaped
+  if (at == std::string_view::npos || at < begin) return std::string(url);
+  return fmt::format("{}{}", url.substr(0, begin), url.substr(at + 1));
+}
+
 Result<WebAnswer> Ask(const WebRequest& request) {
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<const CurlLibrary> curl, CurlLibrary::Load());
   const std::unique_ptr<CURL, decltype(curl->easy_cleanup)> handle(curl->easy_init(),
@@ -47,7 +55,7 @@ Result<WebAnswer> Ask(const WebRequest& request) {
   set(CURLOPT_PROTOCOLS_STR, "http,https");
   set(CURLOPT_NOSIGNAL, 1L);
   set(CURLOPT_ERRORBUFFER, reason);
-  set(CURLOPT_TIMEOUT, static_cast<long>(request.seconds));
+  set(CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout_millis));
   set(CURLOPT_WRITEFUNCTION, &Body::Take);
   set(CURLOPT_WRITEDATA, &body);
   if (request.stopping != nullptr) {
@@ -70,7 +78,8 @@ Result<WebAnswer> Ask(const WebRequest& request) {
     const std::string why = body.too_long       ? "the answer is too long"
                             : reason[0] != '\0' ? reason
                                                 : curl->easy_strerror(done);
-    return Status(ErrorCode::kUnavailable, fmt::format("{}: {}", request.url, why));
+    return Status(ErrorCode::kUnavailable,
+                  fmt::format("{}: {}", WithoutUserInfo(request.url), why));
   }
   WebAnswer answer;
   long status = 0;

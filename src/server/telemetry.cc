@@ -17,11 +17,13 @@ constexpr size_t kMostItems = 4096;
 constexpr size_t kMostBytes = 2 << 20;
 constexpr size_t kLongestPath = 200;
 constexpr std::chrono::seconds kBetweenBatches(1);
+constexpr std::chrono::milliseconds kTimeToEnd(1500);
 constexpr int64_t kBetweenComplaints = 60'000'000;
 
-bool IsHex(std::string_view text) {
-  return std::ranges::all_of(
-      text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
+bool IsTraceId(std::string_view text) {
+  return text.find_first_not_of('0') != std::string_view::npos &&
+         std::ranges::all_of(
+             text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
 }
 
 // The first steps of a path: what follows names single things.
@@ -65,10 +67,12 @@ Telemetry::Telemetry(const OtlpSection& options, const Clock* clock, Logger* log
 Telemetry::~Telemetry() {
   log_->set_listener(nullptr);
   {
-    const std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
     stopping_ = true;
+    wake_.notify_all();
+    // A collector that hangs must not hold up the end of the server.
+    given_up_ = !wake_.wait_for(lock, kTimeToEnd, [this] { return done_; });
   }
-  wake_.notify_one();
   thread_.join();
 }
 
@@ -82,7 +86,7 @@ Telemetry::Span::Span(Telemetry* to, std::string_view method, std::string path,
     : to_(to), method_(method), path_(std::move(path)), started_micros_(to->clock_->WallMicros()) {
   // 00-<32 digits of the trace>-<16 of the span>-<flags>
   if (parent.size() == 55 && parent[2] == '-' && parent[35] == '-' && parent[52] == '-' &&
-      IsHex(parent.substr(3, 32)) && IsHex(parent.substr(36, 16))) {
+      IsTraceId(parent.substr(3, 32)) && IsTraceId(parent.substr(36, 16))) {
     trace_ = parent.substr(3, 32);
     parent_ = parent.substr(36, 16);
   } else {
@@ -96,14 +100,16 @@ Telemetry::Span::~Span() {
         fmt::format(R"({{"traceId":"{}","spanId":"{}",)", trace_, RandomHex32().substr(0, 16));
     if (!parent_.empty()) out += fmt::format(R"("parentSpanId":"{}",)", parent_);
     out += "\"name\":";
-    const std::string_view route = RouteOf(path_);
-    AppendJsonString(&out, ToValidUtf8(fmt::format("{} {}", method_, route)));
+    // Collectors keep a list of all names, and anybody can ask for paths that do not exist.
+    const std::string_view route = status == 404 ? std::string_view() : RouteOf(path_);
+    AppendJsonString(&out, ToValidUtf8(route.empty() ? std::string(method_)
+                                                     : fmt::format("{} {}", method_, route)));
     constexpr int kServerSpan = 2;
     out += fmt::format(
         R"(,"kind":{},"startTimeUnixNano":"{}000","endTimeUnixNano":"{}000","attributes":[)",
         kServerSpan, started_micros_, to_->clock_->WallMicros());
     AppendAttribute(&out, "http.method", method_);
-    AppendAttribute(&out, "http.route", route);
+    if (!route.empty()) AppendAttribute(&out, "http.route", route);
     AppendAttribute(&out, "url.path", path_);
     AppendAttribute(&out, "http.status_code", std::to_string(status), "intValue");
     constexpr int kError = 2;
@@ -134,7 +140,7 @@ void Telemetry::Add(Kind kind, std::string_view item) {
   }
   if (batch.items++ > 0) batch.text += ',';
   batch.text += item;
-  if (waiting_[kSpans].items + waiting_[kLines].items == 1) wake_.notify_one();
+  if (waiting_[kSpans].items + waiting_[kLines].items == 1) wake_.notify_all();
 }
 
 void Telemetry::Run() {
@@ -146,22 +152,22 @@ void Telemetry::Run() {
     // More may come together.
     wake_.wait_for(lock, kBetweenBatches, [this] { return stopping_; });
     const std::array<Batch, 2> batches = std::exchange(waiting_, {});
-    // A collector that hangs must not hold up the end of the server.
-    const uint64_t seconds = stopping_ ? 1 : std::max<uint64_t>(1, options_.timeout_ms / 1000);
     lock.unlock();
     for (const Kind kind : {kSpans, kLines}) {
-      if (batches[kind].items == 0) continue;
+      if (batches[kind].items == 0 || given_up_) continue;
       try {
-        Send(kind, batches[kind], static_cast<int>(seconds));
+        Send(kind, batches[kind]);
       } catch (const std::exception&) {
         // No memory: they are lost, and the next may fit.
       }
     }
     lock.lock();
   }
+  done_ = true;
+  wake_.notify_all();
 }
 
-void Telemetry::Send(Kind kind, const Batch& batch, int seconds) {
+void Telemetry::Send(Kind kind, const Batch& batch) {
   const bool spans = kind == kSpans;
   WebRequest request;
   request.url = options_.endpoint + (options_.endpoint.ends_with('/') ? "" : "/") +
@@ -170,18 +176,21 @@ void Telemetry::Send(Kind kind, const Batch& batch, int seconds) {
   request.body = fmt::format(
       R"({{"resource{0}":[{{"resource":{1},"scope{0}":[{{"scope":{{"name":"kalamdb"}},"{2}":[{3}]}}]}}]}})",
       spans ? "Spans" : "Logs", resource_, spans ? "spans" : "logRecords", batch.text);
-  request.seconds = seconds;
+  request.timeout_millis = std::max<uint64_t>(1, options_.timeout_ms);
+  request.stopping = &given_up_;
   const Result<WebAnswer> answer = Ask(request);
   const bool taken = answer.ok() && answer->status / 100 == 2;
-  if (taken && batch.dropped == 0) return;
+  unreported_[kind] += batch.dropped + (taken ? 0 : batch.items);
+  if (unreported_[kind] == 0) return;
   const int64_t now = clock_->MonotonicMicros();
   if (now < next_complaint_micros_) return;
   next_complaint_micros_ = now + kBetweenComplaints;
-  const std::string why = taken         ? std::string("more came than can be sent")
+  const std::string why = taken && batch.dropped == 0 ? std::string("it takes them again")
+                          : taken                     ? std::string("more came than can be sent")
                           : answer.ok() ? fmt::format("it answered {}", answer->status)
                                         : std::string(answer.status().message());
-  log_->Warn("telemetry", "{} {} did not reach {}: {}", taken ? batch.dropped : batch.items,
-             spans ? "spans" : "lines of the log", request.url, why);
+  log_->Warn("telemetry", "{} {} did not reach {}: {}", std::exchange(unreported_[kind], 0),
+             spans ? "spans" : "lines of the log", WithoutUserInfo(request.url), why);
 }
 
 }  // namespace kalamdb::server

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <memory>
@@ -24,7 +25,7 @@ class Telemetry {
  public:
   // `clock` and `log` outlive it.
   Telemetry(const OtlpSection& options, const Clock* clock, Logger* log);
-  // Sends what is left, which takes no longer than the configured timeouts of two requests.
+  // Sends what is left, and gives up after 2.5 seconds at most.
   ~Telemetry();
   Telemetry(const Telemetry&) = delete;
   Telemetry& operator=(const Telemetry&) = delete;
@@ -61,7 +62,7 @@ class Telemetry {
 
   void Add(Kind kind, std::string_view item);
   void Run();
-  void Send(Kind kind, const Batch& batch, int seconds);
+  void Send(Kind kind, const Batch& batch);
 
   const OtlpSection options_;
   const Clock* const clock_;
@@ -69,10 +70,13 @@ class Telemetry {
   std::string resource_;  // JSON of who sends
   std::mutex mutex_;
   std::condition_variable wake_;
-  std::array<Batch, 2> waiting_;       // under mutex_
-  bool stopping_ = false;              // under mutex_
-  int64_t next_complaint_micros_ = 0;  // the thread's own
-  std::thread thread_;                 // last: it uses the rest
+  std::array<Batch, 2> waiting_;           // under mutex_
+  bool stopping_ = false;                  // under mutex_
+  bool done_ = false;                      // under mutex_: the thread has sent all
+  std::atomic<bool> given_up_ = false;     // ends the thread's requests
+  int64_t next_complaint_micros_ = 0;      // the thread's own
+  std::array<size_t, 2> unreported_ = {};  // the thread's own: items that were lost
+  std::thread thread_;                     // last: it uses the rest
 };
 
 }  // namespace kalamdb::server

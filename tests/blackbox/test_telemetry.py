@@ -47,7 +47,7 @@ class Telemetry(unittest.TestCase):
             body = {"sql": "SELECT 'ü'"}
             headers = {"Authorization": "Bearer " + root.token, "traceparent": "00-%s-%s-01" % (trace, parent)}
             self.assertEqual(server.request("POST", "/v1/api/sql", body, headers)[0], 200)
-            self.assertEqual(server.request("GET", "/no/such/thing/at/all?x=\"")[0], 404)
+            self.assertEqual(server.request("GET", "/no/such/thing/at/all?x=\"", None, {"traceparent": "00-%s-%s-01" % ("0" * 32, parent)})[0], 404)
             root.sql("SELECT i FROM generate_series(1, 100000) g(i)")  # an answer in parts
             server.login("root")
             server.stop()  # sends what is left
@@ -55,20 +55,20 @@ class Telemetry(unittest.TestCase):
         names = [span.name for span in spans]
         self.assertEqual(names.count("POST /v1/api/sql"), 2)
         self.assertEqual(names.count("POST /v1/api/auth/login"), 2)
-        self.assertIn("GET /no/such/thing/at", names)
-        ours = next(span for span in spans if span.parent_span_id)
+        self.assertIn("GET", names)
+        [ours] = [span for span in spans if span.parent_span_id]
         # The schema's JSON has bytes in base64; OpenTelemetry writes ids in hexadecimal, which passes for it.
         self.assertEqual([base64.b64encode(id).decode() for id in (ours.trace_id, ours.parent_span_id)], [trace, parent])
         for span in spans:
             self.assertLessEqual(span.start_time_unix_nano, span.end_time_unix_nano)
             attributes = {a.key: a.value for a in span.attributes}
-            self.assertEqual(attributes["http.status_code"].int_value, 404 if "such" in span.name else 200)
+            self.assertEqual(attributes["http.status_code"].int_value, 404 if span.name == "GET" else 200)
         lines = [record.body.string_value for path, body in collector.got if path == "/v1/logs" for r in read(path, body).resource_logs for record in r.scope_logs[0].log_records]
         self.assertTrue(any("answers on port" in line for line in lines), lines)
         self.assertTrue(any("shutting down" in line for line in lines), lines)
 
     def test_a_collector_that_is_not_there_harms_nobody(self):
-        env = {"KALAMDB_OTLP_ENABLED": "true", "KALAMDB_OTLP_ENDPOINT": "http://127.0.0.1:%d" % free_port()}
+        env = {"KALAMDB_OTLP_ENABLED": "true", "KALAMDB_OTLP_ENDPOINT": "http://me:hidden-word@127.0.0.1:%d" % free_port()}
         with Server(extra=GENEROUS, env=env) as server:
             root = server.login()
             root.sql("SELECT 1")
@@ -76,6 +76,16 @@ class Telemetry(unittest.TestCase):
             wait_for(lambda: "did not reach http://127.0.0.1" in open(log).read())
             root.sql("SELECT 1")
             self.assertEqual(server.stop(), 0)
+            self.assertNotIn("hidden-word", open(log).read())
+
+    def test_a_collector_that_hangs_does_not_hold_up_the_end(self):
+        with socket.create_server(("127.0.0.1", 0)) as collector:
+            env = {"KALAMDB_OTLP_ENABLED": "true", "KALAMDB_OTLP_ENDPOINT": "http://127.0.0.1:%d" % collector.getsockname()[1],
+                   "KALAMDB_OTLP_TIMEOUT_MS": "60000"}
+            collector.settimeout(30)
+            with Server(extra=GENEROUS, env=env) as server, collector.accept()[0]:
+                self.assertEqual(server.stop(), 0)
+                self.assertNotIn("the time to stop is over", open(server.directory + "/logs/server.log").read())
 
     def test_a_collector_that_hangs_costs_little_memory(self):
         """Anybody may ask for long paths, without an account."""
