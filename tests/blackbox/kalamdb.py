@@ -62,6 +62,22 @@ def faketime_library():
     return glob.glob("/usr/lib/*/faketime/libfaketime.so.1")[0]
 
 
+def settable_clock(server, monotonic_too=False):
+    """For a server that has not started yet. Returns a function that sets its clock so many seconds ahead of the machine's."""
+    path = os.path.join(server.directory, "clock")
+
+    def set_clock(ahead):
+        with open(path + ".new", "w") as f:
+            f.write("%+d" % ahead)
+        os.rename(path + ".new", path)
+
+    set_clock(0)
+    # With the library for threads and no cache, every thread sees a jump at the same moment.
+    server.env.update(LD_PRELOAD=faketime_library().replace("libfaketime.so", "libfaketimeMT.so"), FAKETIME_TIMESTAMP_FILE=path,
+                      FAKETIME_NO_CACHE="1", FAKETIME_DONT_FAKE_MONOTONIC="0" if monotonic_too else "1")
+    return set_clock
+
+
 def free_port():
     """Below those that the kernel gives to connections, which might take it before the server does."""
     while True:

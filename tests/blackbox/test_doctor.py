@@ -7,7 +7,7 @@ import threading
 import unittest
 
 from kalamcli import KALAM, KalamCase
-from kalamdb import GENEROUS, PASSWORD, Server, faketime_library
+from kalamdb import GENEROUS, PASSWORD, Server, settable_clock
 from recipes import follow_recipe
 from test_jobs import wait_for
 
@@ -92,19 +92,9 @@ class Doctor(KalamCase):
             self.assertEqual(server.login("root", "a new one").value("SELECT 1"), 1)
 
     def test_a_clock_that_jumps(self):
-        offset = os.path.join(self.home, "clock")
-
-        def set_clock(text):
-            with open(offset + ".new", "w") as f:
-                f.write(text)
-            os.rename(offset + ".new", offset)
-
-        set_clock("+0")
         server = Server(extra=GENEROUS)
         self.addCleanup(server.__exit__)
-        # With the library for threads and no cache, every thread sees a jump at the same moment.
-        server.env.update(LD_PRELOAD=faketime_library().replace("libfaketime.so", "libfaketimeMT.so"), FAKETIME_TIMESTAMP_FILE=offset, FAKETIME_NO_CACHE="1",
-                          FAKETIME_DONT_FAKE_MONOTONIC="1")
+        set_clock = settable_clock(server)
         server.start()
         root = server.login()
         root.sql("CREATE SHARED TABLE default.t (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), v INT)")
@@ -113,12 +103,12 @@ class Doctor(KalamCase):
             root.sql("INSERT INTO default.t (v) VALUES (1)")
             return root.value("SELECT metric_value FROM system.stats WHERE metric_name = '%s'" % jumps) != "0"
 
-        set_clock("+3h")
+        set_clock(3 * 3600)
         wait_for(lambda: noticed("clock_leaps"))
         code, text = self.examine(server)
         self.assertIn("✗ The server's clock is", text)
         self.assertEqual(code, 1)
-        set_clock("+0")
+        set_clock(0)
         wait_for(lambda: noticed("clock_regressions"))
         code, text = self.examine(server)
         self.assertIn("The clock has jumped", text)

@@ -11,7 +11,7 @@ import unittest
 import websocket
 
 import npm
-from kalamdb import GENEROUS, Client, Live, Server, SqlError, faketime_library, free_port
+from kalamdb import GENEROUS, Client, Live, Server, SqlError, free_port, settable_clock
 from openid import Provider
 
 
@@ -104,15 +104,7 @@ class OpenId(unittest.TestCase):
         with Provider() as provider:
             server = Server(extra=GENEROUS + provider.config(auto_provision=True))
             self.addCleanup(server.__exit__)
-            clock = os.path.join(server.directory, "clock")
-
-            def set_clock(ahead):
-                with open(clock + ".new", "w") as f:
-                    f.write("%+d" % ahead)
-                os.rename(clock + ".new", clock)
-
-            set_clock(0)
-            server.env.update(LD_PRELOAD=faketime_library(), FAKETIME_TIMESTAMP_FILE=clock, FAKETIME_NO_CACHE="1")
+            set_clock = settable_clock(server, monotonic_too=True)
             server.start()
             early, late = provider.token("ann"), provider.token("bob")
             Client(server, "ann", early).sql("SELECT 1")
