@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What a full-text index gives and costs, on the text of a dictionary (Debian's dict-gcide).
 
-  bench/full_text.py [--documents N] [--words N] [--searches N]
+  bench/full_text.py [--documents N] [--words N] [--searches N] [--without-blocks]
 
 A document is so many words in a row from a random place of the dictionary. Prints milliseconds of searches for the best 10, and how much
 longer an insert takes into the indexed table than into one without an index.
@@ -94,15 +94,17 @@ def main():
     parser.add_argument("--documents", type=int, default=1_000_000)
     parser.add_argument("--words", type=int, default=20)
     parser.add_argument("--searches", type=int, default=2000)
+    parser.add_argument("--without-blocks", action="store_true", help="a key for which the index keeps each posting by itself")
     options = parser.parse_args()
+    columns = "id BIGINT PRIMARY KEY%s, body TEXT" % (" DEFAULT SNOWFLAKE_ID()" if options.without_blocks else "")
     texts = Texts(options.words)
     inserts = max(options.documents // 500, 20)
     server = Server()
     try:
         server.login()
-        server.sql("""CREATE NAMESPACE lib; CREATE TABLE lib.bare (id BIGINT PRIMARY KEY, body TEXT) WITH (TYPE = 'SHARED');
-            CREATE TABLE lib.indexed (id BIGINT PRIMARY KEY, body TEXT) WITH (TYPE = 'SHARED');
-            CREATE INDEX words ON lib.indexed USING GIN (to_tsvector('english', body))""")
+        server.sql("""CREATE NAMESPACE lib; CREATE TABLE lib.bare ({0}) WITH (TYPE = 'SHARED');
+            CREATE TABLE lib.indexed ({0}) WITH (TYPE = 'SHARED');
+            CREATE INDEX words ON lib.indexed USING GIN (to_tsvector('english', body))""".format(columns))
         took = [seconds(server, ([texts.insert(table, BATCH)] for _ in range(0, options.documents, BATCH))) for table in ("lib.bare", "lib.indexed")]
         print("%s documents of %d words: loaded in %.0f s, without an index in %.0f s" % (thousands(options.documents), options.words, took[1], took[0]), flush=True)
         wait_for_compactions(server)
@@ -120,7 +122,7 @@ def main():
         # Short rounds leave a part of their compactions for the pauses between them.
         def without_pause(table):
             return 1 / inserts_per_second(server, texts, table, 100 * inserts)
-        print("insert, 16 clients without a pause: %s as long as without an index" % times_longer(server, without_pause, 3), flush=True)
+        print("insert, 16 clients without a pause: %s as long as without an index" % times_longer(server, without_pause, 7), flush=True)
     finally:
         server.stop()
 

@@ -402,11 +402,9 @@ Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
   MetaChange change;
   change.batch.Delete(Family::kMeta, NamespaceKey(ns));
 
-  std::vector<TableId> ids;
   std::vector<TablePtr> tables;
   std::vector<const TableInfo*> referring;
   KDB_RETURN_IF_ERROR(ForEachTable(ns, [&](const TableInfo& table) {
-    ids.push_back(table.id);
     tables.push_back(std::make_shared<TableInfo>(table));
     if (!table.references.empty()) referring.push_back(tables.back().get());
     return true;
@@ -426,8 +424,8 @@ Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
   for (const SequenceInfo& sequence : sequences) {
     if (sequence.ns == ns) change.batch.Append(PrepareDropSequence(sequence).batch);
   }
-  dropped->insert(dropped->end(), ids.begin(), ids.end());
-  DeleteRows(std::move(ids), &change.batch);
+  for (const TablePtr& table : tables) dropped->push_back(table->id);
+  DeleteRows(tables, &change.batch);
   return change;
 }
 
@@ -518,7 +516,7 @@ Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wa
   for (const IndexInfo& index : old->indexes) {
     if (table->FindIndex(index.name) != nullptr) continue;
     const std::string entries = storage::IndexPrefix(old->id, index.number);
-    change.batch.DeleteRange(Family::kSeqs, entries, storage::PrefixEnd(entries));
+    change.batch.DeleteRange(index.family, entries, storage::PrefixEnd(entries));
   }
   *changed = table;
   return change;
@@ -543,7 +541,7 @@ Result<MetaChange> Catalog::PrepareDropTable(const TablePtr& table) {
   MetaChange change;
   KDB_RETURN_IF_ERROR(ChangeReferrers({table.get()}, 0, &change.batch));
   DeleteTable(*table, &change.batch);
-  DeleteRows({table->id}, &change.batch);
+  DeleteRows({table}, &change.batch);
   return change;
 }
 
@@ -565,9 +563,9 @@ Result<MetaChange> Catalog::PrepareEmptyTable(const TablePtr& old, int64_t empti
   return change;
 }
 
-MetaChange Catalog::PrepareDeleteRows(TableId id) {
+MetaChange Catalog::PrepareDeleteRows(const TablePtr& table) {
   MetaChange change;
-  DeleteRows({id}, &change.batch);
+  DeleteRows({table}, &change.batch);
   return change;
 }
 

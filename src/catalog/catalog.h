@@ -170,7 +170,7 @@ class Catalog : public MetaListener {
   static MetaChange PrepareStorage(const StorageInfo& storage);
   static MetaChange PrepareDropStorage(std::string_view id);
   // Of a table that is in no catalog any more.
-  static MetaChange PrepareDeleteRows(TableId id);
+  static MetaChange PrepareDeleteRows(const TablePtr& table);
 
   // Called with every table whose version was replaced (`current` is the new one) or that was
   // dropped (`current` null); on the commit thread. A table that was emptied has another id. Set

@@ -147,7 +147,53 @@ struct PostingReader {
   std::string_view lexeme, value;  // no lexeme: the end
 };
 
+// Writes the postings of one row in one index.
+class PostingWriter {
+ public:
+  PostingWriter(const IndexInfo& index, std::string_view prefix, std::string_view key,
+                storage::WriteBatch* writes)
+      : index_(index), prefix_(prefix), key_(key), writes_(writes) {}
+
+  // An empty value: there is no posting on that side.
+  void Change(std::string_view lexeme, std::string_view before, std::string_view after) {
+    if (!index_.in_blocks) return Set(prefix_, lexeme, after);
+    const bool apart = LiesApart(after);
+    if (apart || LiesApart(before)) Set(PrefixOfLongValues(prefix_), lexeme, apart ? after : "");
+    const uint64_t row = LoadBigEndian64(key_.data()), within = KeysOfBlock(index_) - 1;
+    entry_.assign(prefix_).append(lexeme).push_back(kLexemeEnd);
+    AppendBigEndian64(&entry_, row | within);
+    member_.clear();
+    storage::AppendMember(&member_, static_cast<uint16_t>(row & within),
+                          apart ? kLiesApart : after);
+    writes_->Amend(index_.family, entry_, member_);
+  }
+
+ private:
+  [[nodiscard]] bool LiesApart(std::string_view value) const {
+    constexpr size_t kLongestInBlock = 29;  // so a block has at most 512 KiB
+    return value.size() > kLongestInBlock && index_.family == storage::Family::kPostings;
+  }
+  void Set(std::string_view prefix, std::string_view lexeme, std::string_view value) {
+    entry_.assign(prefix).append(lexeme).append(1, kLexemeEnd).append(key_);
+    if (value.empty()) {
+      writes_->Delete(index_.family, entry_);
+    } else {
+      writes_->Put(index_.family, entry_, value);
+    }
+  }
+
+  const IndexInfo& index_;
+  const std::string_view prefix_, key_;
+  storage::WriteBatch* const writes_;
+  std::string entry_, member_;
+};
+
 }  // namespace
+
+uint64_t KeysOfBlock(const IndexInfo& index) {
+  if (!index.in_blocks) return 0;
+  return index.family == storage::Family::kPostings ? 16384 : 1024;
+}
 
 bool SuitsBlocks(const TableInfo& table) {
   const std::optional<size_t> ordinal = table.schema->primary_key();
@@ -218,31 +264,18 @@ Status WritePostings(const IndexInfo& index, std::string_view prefix, std::strin
   if (index.in_blocks && key.size() != sizeof(uint64_t)) {
     return InternalError("postings in blocks need an integer key");
   }
-  std::string entry, member;
-  // Without a value the posting goes.
-  const auto write = [&](std::string_view lexeme, std::string_view value) {
-    entry.assign(prefix).append(lexeme).append(1, kLexemeEnd);
-    if (index.in_blocks) {
-      const uint64_t row = LoadBigEndian64(key.data());
-      AppendBigEndian64(&entry, row | (kKeysOfBlock - 1));
-      member.clear();
-      storage::AppendMember(&member, static_cast<uint16_t>(row % kKeysOfBlock), value);
-      writes->Amend(entry, member);
-    } else if (value.empty()) {
-      writes->Delete(storage::Family::kSeqs, entry.append(key));
-    } else {
-      writes->Put(storage::Family::kSeqs, entry.append(key), value);
-    }
-  };
+  PostingWriter out(index, prefix, key, writes);
   PostingReader before(changed.before()), after(changed.after());
   while (!before.lexeme.empty() || !after.lexeme.empty()) {
     if (!before.lexeme.empty() && (after.lexeme.empty() || before.lexeme < after.lexeme)) {
-      write(before.lexeme, {});
+      out.Change(before.lexeme, before.value, {});
       before.Next();
       continue;
     }
     const bool stays = before.lexeme == after.lexeme;
-    if (!stays || before.value != after.value || index.building) write(after.lexeme, after.value);
+    if (!stays || before.value != after.value || index.building) {
+      out.Change(after.lexeme, stays ? before.value : "", after.value);
+    }
     if (stays) before.Next();
     after.Next();
   }

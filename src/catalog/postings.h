@@ -10,9 +10,14 @@
 // That is all that matching and ranking need, so a search reads no row but those that it returns.
 //
 // With IndexInfo::in_blocks the primary key is an integer, and the postings of a lexeme for
-// kKeysOfBlock keys in a row are the members of one block (storage/block.h). The block lies under
+// KeysOfBlock keys in a row are the members of one block (storage/block.h). The block lies under
 // the last of these keys, so that a seek for any of them finds it. The number of a member is the
 // rest of its key.
+//
+// A long value would make a block too large for memory. Its member is kLiesApart, and it has a key of
+// its own:
+//
+//   key     IndexPrefix | 00 | lexeme | 00 | primary key
 #pragma once
 
 #include <string>
@@ -26,7 +31,15 @@
 namespace kalamdb::catalog {
 
 inline constexpr char kLexemeEnd = '\0';
-inline constexpr uint64_t kKeysOfBlock = 1024;
+// No value is as short, and no lexeme is empty.
+inline constexpr std::string_view kLiesApart{"\0", 1};
+
+// A power of two; 0: the index has no blocks.
+uint64_t KeysOfBlock(const IndexInfo& index);
+// What the keys of long values begin with. `prefix` is storage::IndexPrefix.
+inline std::string PrefixOfLongValues(std::string_view prefix) {
+  return std::string(prefix) + kLexemeEnd;
+}
 
 // Whether the table's keys are integers that are likely to lie close together.
 bool SuitsBlocks(const TableInfo& table);

@@ -14,6 +14,7 @@
 #include "base/status.h"
 #include "catalog/sequence.h"
 #include "expr/expr.h"
+#include "storage/keys.h"
 #include "types/index_method.h"
 #include "types/schema.h"
 #include "types/vector_metric.h"
@@ -78,6 +79,8 @@ struct IndexInfo {
   VectorMetric metric = VectorMetric::kCosine;
   // kText: the postings of rows with neighbouring keys share an entry (postings.h).
   bool in_blocks = false;
+  // Of its entries. kText: kPostings, unless it was made before format 5.
+  storage::Family family = storage::Family::kSeqs;
 
   // Whether a scan can follow it.
   [[nodiscard]] bool orders_rows() const { return method == IndexMethod::kOrdered && readable(); }
@@ -289,6 +292,9 @@ struct TableInfo {
     return std::ranges::max(by_operation);
   }
   // Rows belong to users (USER, STREAM), or to nobody (SHARED).
+  [[nodiscard]] bool WritesToPostings() const {
+    return std::ranges::count(indexes, storage::Family::kPostings, &IndexInfo::family) != 0;
+  }
   [[nodiscard]] bool owned() const {
     return kind == TableKind::kUser || kind == TableKind::kStream;
   }

@@ -11,24 +11,25 @@ namespace kalamdb::catalog {
 
 using storage::Family;
 
-void DeleteRows(std::vector<TableId> ids, storage::WriteBatch* batch) {
-  std::sort(ids.begin(), ids.end());
+void DeleteRows(std::vector<TablePtr> tables, storage::WriteBatch* batch) {
+  std::ranges::sort(tables, {}, [](const TablePtr& table) { return table->id; });
   struct Ids {
     TableId first, last;
+    bool has_postings = false;
   };
   std::vector<Ids> ranges;
-  for (const TableId id : ids) {
-    if (!ranges.empty() && ranges.back().last + 1 == id) {
-      ranges.back().last = id;
-    } else {
-      ranges.push_back({id, id});
-    }
+  for (const TablePtr& table : tables) {
+    if (ranges.empty() || ranges.back().last + 1 != table->id) ranges.push_back({table->id, 0});
+    ranges.back().last = table->id;
+    ranges.back().has_postings |= table->WritesToPostings();
   }
   for (const Ids& r : ranges) {
     const std::string begin = storage::TablePrefix(r.first);
     const std::string end = storage::TablePrefix(r.last + 1);
     batch->DeleteRange(Family::kRows, begin, end);
     batch->DeleteRange(Family::kSeqs, begin, end);
+    // Only where it is needed: during an upgrade other nodes may not know this family.
+    if (r.has_postings) batch->DeleteRange(Family::kPostings, begin, end);
     batch->DeleteRange(Family::kMeta, HorizonKey(begin), HorizonKey(end));
   }
 }

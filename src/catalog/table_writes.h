@@ -16,6 +16,6 @@ void PutTableId(TableId id, storage::WriteBatch* batch);
 void DeleteTable(const TableInfo& table, storage::WriteBatch* batch);
 // Range deletes of whole tables, neighbours together: each costs later reads a little until it is
 // compacted away.
-void DeleteRows(std::vector<TableId> ids, storage::WriteBatch* batch);
+void DeleteRows(std::vector<TablePtr> tables, storage::WriteBatch* batch);
 
 }  // namespace kalamdb::catalog

@@ -59,8 +59,9 @@ struct DatafusionSection {
 struct MemorySection {
   uint64_t budget = 0;  // bytes of anonymous memory that the process may take; 0: no such bound
   // --- without keys of their own: less with a budget
-  uint64_t write_buffer_bytes[3] = {1 << 20, 4 << 20, 4 << 20};  // catalog, rows, their order
-  uint64_t write_queue_bytes = 64 << 20;                         // of rows that wait for the writer
+  // By storage::Family: the catalog, rows, their orders, full-text indexes.
+  uint64_t write_buffer_bytes[4] = {1 << 20, 4 << 20, 4 << 20, 4 << 20};
+  uint64_t write_queue_bytes = 64 << 20;       // of rows that wait for the writer
   unsigned most_workers = 64;                  // for statements that are not short
   uint64_t beside_analytics_bytes = 16 << 20;  // what datafusion.memory_limit does not count
 };

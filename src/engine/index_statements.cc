@@ -294,7 +294,10 @@ Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const 
     index.primary = s.index.primary;
     index.method = s.index.method;
     index.metric = s.index.metric;
-    index.in_blocks = index.method == IndexMethod::kText && catalog::SuitsBlocks(*table);
+    if (index.method == IndexMethod::kText) {
+      index.family = storage::Family::kPostings;
+      index.in_blocks = catalog::SuitsBlocks(*table);
+    }
     KDB_ASSIGN_OR_RETURN(index.columns, vector ? VectorColumnId(*table, s.index.columns[0])
                                                : ColumnIds(*table, s.index.columns));
     KDB_ASSIGN_OR_RETURN(index.name, NameFor(catalog, scope.dialect, ns, table->name, s.index, {}));

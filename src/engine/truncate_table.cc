@@ -69,7 +69,7 @@ Result<std::string> EmptyTable(const EngineDeps& deps, const Scope& scope, Table
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
   catalog::TablePtr emptied;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareEmptyTable(table, 0, &emptied));
-  change.batch.Append(catalog::Catalog::PrepareDeleteRows(id).batch);
+  change.batch.Append(catalog::Catalog::PrepareDeleteRows(table).batch);
   jobs::JobRequest request = jobs::CleanupOfTable("truncate", *table);
   // Several transactions may be about to empty the table; one of them will commit.
   request.idempotency_key += fmt::format("-{}", emptied->id);

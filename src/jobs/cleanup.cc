@@ -50,7 +50,7 @@ Result<JobOutcome> CleanUp(storage::HotStore* store, const SegmentRemover& remov
   storage::ReclaimRequest request;
   KDB_ASSIGN_OR_RETURN(const std::vector<TableRange> tables, TablesOf(parameters));
   for (const TableRange& range : tables) {
-    for (const Family family : {Family::kRows, Family::kSeqs}) {
+    for (const Family family : storage::kFamiliesOfTables) {
       request.ranges.push_back(
           {family, storage::TablePrefix(range.first), storage::TablePrefix(range.last + 1)});
     }

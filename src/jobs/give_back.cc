@@ -20,7 +20,9 @@ Status GiveBack(storage::HotStore* store, const std::map<TableId, uint64_t>& rem
   for (const auto& [table, bytes] : removed) {
     const std::string begin = storage::TablePrefix(table);
     const std::string end = storage::TablePrefix(table + 1);
-    request.ranges = {{Family::kRows, begin, end}, {Family::kSeqs, begin, end}};
+    request.ranges.clear();
+    for (const Family family : storage::kFamiliesOfTables)
+      request.ranges.push_back({family, begin, end});
     request.at_most_bytes = bytes * kWorthwhilePart;
     KDB_RETURN_IF_ERROR(store->Reclaim(request).status());
   }

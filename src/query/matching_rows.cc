@@ -42,7 +42,7 @@ class MatchingRows final : public RankedKeys {
     if (scan.ranking != nullptr && !IsSubject(table, context_.role)) {
       KDB_RETURN_IF_ERROR(ReadRanking(*scan.ranking));
     }
-    walk_.emplace(sources_, context_.view.snapshot(), entries_, index.in_blocks, query_, frame_);
+    walk_.emplace(sources_, context_.view.snapshot(), entries_, index, query_, frame_);
     const bool fits = walk_->Open();
     if (!frame_.error.ok()) return frame_.error;
     return fits;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 
 #include "catalog/postings.h"
 #include "storage/block.h"
@@ -12,7 +13,7 @@ namespace {
 
 // Of a WorkMeter.
 constexpr uint64_t kUnitsPerEntry = 300, kUnitsPerKept = 200, kUnitsPerSeek = 4000,
-                   kUnitsPerDocument = 200;
+                   kUnitsPerList = 4 * kUnitsPerSeek, kUnitsPerDocument = 200;
 // Of the postings of all prefixes of a query.
 constexpr size_t kPrefixBytes = 16 << 20;
 
@@ -42,31 +43,29 @@ bool MatchesWithoutWords(const expr::TsQuery& query) {
 // prefix are of many lexemes, and are sorted in memory.
 class PostingWalk::List {
  public:
-  List(PostingWalk* walk, std::string_view word, storage::Iterator entries, std::string begin)
+  // `entries`: what the keys begin with before their lexeme.
+  List(PostingWalk* walk, std::string_view entries, std::string_view word, bool prefix,
+       uint64_t keys_of_block)
       : walk_(*walk),
         frame_(walk->frame_),
         word_(word),
-        entries_(std::move(entries)),
-        seek_(std::move(begin)),
-        shared_(seek_.size()) {}
+        keys_of_block_(keys_of_block),
+        seek_(std::string(entries).append(word).append(prefix ? 0 : 1, catalog::kLexemeEnd)),
+        shared_(seek_.size()),
+        entries_(walk->sources_.store->NewIterator(walk->index_.family, seek_,
+                                                   storage::PrefixEnd(seek_), walk->snapshot_)) {}
 
   // Of a prefix. False when what all lists keep has become too much.
   bool Load() {
     loaded_ = true;
-    for (entries_.SeekToFirst(); entries_.Valid(); entries_.Next()) {
-      if (!frame_.error.ok() || !frame_.Spend(kUnitsPerEntry)) return true;
-      const std::string_view entry = entries_.key().substr(shared_ - word_.size());
-      const size_t end = std::min(entry.find(catalog::kLexemeEnd), entry.size() - 1);
-      const std::string_view lexeme = entry.substr(0, end), key = entry.substr(end + 1);
-      if (walk_.in_blocks_) {
-        for (EnterBlock(key); NextMember(0);) {
-          if (!Keep(lexeme, member_key(), block_.value())) return false;
-        }
-      } else if (!Keep(lexeme, key, entries_.value())) {
-        return false;
-      }
-    }
-    frame_.Fail(entries_.status());
+    bool has_long_values = false;
+    const auto keep = [&](std::string_view lexeme, std::string_view key, std::string_view value) {
+      if (value != catalog::kLiesApart) return Keep(lexeme, key, value);
+      has_long_values = true;
+      return true;
+    };
+    if (!ForEachPosting(keep)) return false;
+    if (has_long_values && !LongValues(/*prefix=*/true)->ForEachPosting(keep)) return false;
     std::stable_sort(kept_.begin(), kept_.end(),
                      [this](const Kept& a, const Kept& b) { return KeyOf(a) < KeyOf(b); });
     return true;
@@ -75,6 +74,7 @@ class PostingWalk::List {
   void Rewind() {
     next_ = 0;
     placed_ = on_member_ = false;
+    if (long_values_ != nullptr) long_values_->Rewind();
   }
 
   // To the first posting at or behind `key`, never backwards. Its key; nothing: there is none.
@@ -83,21 +83,25 @@ class PostingWalk::List {
       while (next_ < kept_.size() && KeyOf(kept_[next_]) < key) ++next_;
       return next_ < kept_.size() ? std::optional(KeyOf(kept_[next_])) : std::nullopt;
     }
-    if (!walk_.in_blocks_) return MoveToEntry(key) ? at_ : std::nullopt;
+    if (keys_of_block_ == 0) return MoveToEntry(key) ? at_ : std::nullopt;
     return MoveToMember(key) ? std::optional(member_key()) : std::nullopt;
   }
 
   // Calls visit(lexeme, value) for the postings of `key`, to which it was moved.
   template <typename Visit>
-  void ForEachOf(std::string_view key, const Visit& visit) const {
+  void ForEachOf(std::string_view key, const Visit& visit) {
     if (loaded_) {
       for (size_t i = next_; i < kept_.size() && KeyOf(kept_[i]) == key; ++i) {
         const Kept& k = kept_[i];
         const std::string_view bytes = std::string_view(bytes_).substr(k.begin);
         visit(bytes.substr(0, k.lexeme), bytes.substr(size_t{k.lexeme} + k.key, k.value));
       }
-    } else if (walk_.in_blocks_) {
-      if (on_member_ && member_key() == key) visit(word_, block_.value());
+    } else if (keys_of_block_ != 0) {
+      if (!on_member_ || member_key() != key) return;
+      if (block_.value() != catalog::kLiesApart) return visit(word_, block_.value());
+      if (long_values_ == nullptr) long_values_ = LongValues(/*prefix=*/false);
+      if (long_values_->MoveTo(key) != key) return frame_.Fail(DamagedEntry());
+      long_values_->ForEachOf(key, visit);
     } else if (at_ == key) {
       visit(word_, entries_.value());
     }
@@ -110,6 +114,31 @@ class PostingWalk::List {
   };
   [[nodiscard]] std::string_view KeyOf(const Kept& k) const {
     return {bytes_.data() + k.begin + k.lexeme, k.key};
+  }
+  // The postings of the same word that lie apart from their blocks.
+  std::unique_ptr<List> LongValues(bool prefix) {
+    (void)frame_.Spend(kUnitsPerList);  // its first move sees a failure
+    return std::make_unique<List>(&walk_, catalog::PrefixOfLongValues(walk_.entries_), word_,
+                                  prefix, 0);
+  }
+  // Of a prefix: calls visit(lexeme, key, value). False as soon as that returns false.
+  template <typename Visit>
+  bool ForEachPosting(const Visit& visit) {
+    for (entries_.SeekToFirst(); entries_.Valid(); entries_.Next()) {
+      if (!frame_.error.ok() || !frame_.Spend(kUnitsPerEntry)) return true;
+      const std::string_view entry = entries_.key().substr(shared_ - word_.size());
+      const size_t end = std::min(entry.find(catalog::kLexemeEnd), entry.size() - 1);
+      const std::string_view lexeme = entry.substr(0, end), key = entry.substr(end + 1);
+      if (keys_of_block_ != 0) {
+        for (EnterBlock(key); NextMember(0);) {
+          if (!visit(lexeme, member_key(), block_.value())) return false;
+        }
+      } else if (!visit(lexeme, key, entries_.value())) {
+        return false;
+      }
+    }
+    frame_.Fail(entries_.status());
+    return true;
   }
   bool Keep(std::string_view lexeme, std::string_view key, std::string_view value) {
     const size_t bytes = sizeof(Kept) + lexeme.size() + key.size() + value.size();
@@ -156,7 +185,7 @@ class PostingWalk::List {
     const bool exists = key.size() <= sizeof(uint64_t) || ++wanted != 0;
     if (exists && on_member_) {
       if (first_ + block_.number() >= wanted) return true;
-      if (wanted - first_ < catalog::kKeysOfBlock) return NextMember(wanted) || MoveToLaterBlock();
+      if (wanted - first_ < keys_of_block_) return NextMember(wanted) || MoveToLaterBlock();
     }
     on_member_ = false;
     if (!exists || !MoveToEntry(key)) return false;
@@ -183,7 +212,7 @@ class PostingWalk::List {
       return frame_.Fail(OutOfMemory());
     }
     if (!frame_.Spend(block.size())) return;
-    first_ = LoadBigEndian64(last.data()) & ~(catalog::kKeysOfBlock - 1);
+    first_ = LoadBigEndian64(last.data()) & ~(keys_of_block_ - 1);
     block_ = storage::BlockReader(block);
   }
   // Within the block, to the next member whose key is `wanted` or more.
@@ -200,9 +229,10 @@ class PostingWalk::List {
   PostingWalk& walk_;
   expr::EvalFrame& frame_;
   std::string_view word_;
-  storage::Iterator entries_;
+  uint64_t keys_of_block_;  // 0: each posting is an entry
   std::string seek_;
   size_t shared_;  // bytes that all keys of `entries_` begin with
+  storage::Iterator entries_;
   bool placed_ = false;
   std::optional<std::string_view> at_;  // the rest of the key at which `entries_` is
   int patience_ = 8;
@@ -212,7 +242,8 @@ class PostingWalk::List {
   bool on_member_ = false;
   uint64_t first_ = 0;  // the lowest key that the block can have
   char member_key_[sizeof(uint64_t)] = {};
-  size_t largest_ = 0;  // of the blocks so far
+  size_t largest_ = 0;                 // of the blocks so far
+  std::unique_ptr<List> long_values_;  // from the first one on
 
   bool loaded_ = false;
   std::string bytes_;
@@ -221,12 +252,12 @@ class PostingWalk::List {
 };
 
 PostingWalk::PostingWalk(const Sources& sources, const storage::Snapshot* snapshot,
-                         std::string_view entries, bool in_blocks, const expr::TsQuery& query,
-                         expr::EvalFrame& frame)
+                         std::string_view entries, const catalog::IndexInfo& index,
+                         const expr::TsQuery& query, expr::EvalFrame& frame)
     : sources_(sources),
       snapshot_(snapshot),
       entries_(entries),
-      in_blocks_(in_blocks),
+      index_(index),
       query_(query),
       frame_(frame),
       matcher_(query, frame),
@@ -244,15 +275,10 @@ bool PostingWalk::Open() {
   }
   lists_.reserve(words.size());
   for (const auto& [word, parts] : words) {
-    if (!frame_.error.ok() || !frame_.Spend(4 * kUnitsPerSeek)) break;
+    if (!frame_.error.ok() || !frame_.Spend(kUnitsPerList)) break;
     const auto& [text, prefix] = word;
-    std::string begin = std::string(entries_).append(text);
-    if (!prefix) begin.push_back(catalog::kLexemeEnd);
     for (const size_t part : parts) list_of_[part] = lists_.size();
-    lists_.emplace_back(this, text,
-                        sources_.store->NewIterator(storage::Family::kSeqs, begin,
-                                                    storage::PrefixEnd(begin), snapshot_),
-                        begin);
+    lists_.emplace_back(this, entries_, text, prefix, catalog::KeysOfBlock(index_));
     if (prefix && !lists_.back().Load()) return false;
   }
   return true;

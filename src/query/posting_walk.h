@@ -18,9 +18,9 @@ bool MatchesWithoutWords(const expr::TsQuery& query);
 // Its arguments outlive it. `frame` pays, and has the errors.
 class PostingWalk {
  public:
-  // `entries`: storage::IndexPrefix; `in_blocks`: of that index. `query` is not empty, and not MatchesWithoutWords.
+  // `entries`: storage::IndexPrefix of `index`. `query` is not empty, and not MatchesWithoutWords.
   PostingWalk(const Sources& sources, const storage::Snapshot* snapshot, std::string_view entries,
-              bool in_blocks, const expr::TsQuery& query, expr::EvalFrame& frame);
+              const catalog::IndexInfo& index, const expr::TsQuery& query, expr::EvalFrame& frame);
   ~PostingWalk();
 
   // Before anything else. False: a prefix of the query has more postings than fit into memory.
@@ -46,7 +46,7 @@ class PostingWalk {
   const Sources& sources_;
   const storage::Snapshot* const snapshot_;
   const std::string_view entries_;
-  const bool in_blocks_;
+  const catalog::IndexInfo& index_;
   const expr::TsQuery& query_;
   expr::EvalFrame& frame_;
   expr::TsMatcher matcher_;

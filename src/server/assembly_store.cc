@@ -48,6 +48,7 @@ storage::StoreOptions StoreOptionsOf(const ServerConfig& config) {
   o.sync_writes = r.sync_writes;
   o.block_cache_bytes = r.block_cache_size;
   o.max_background_jobs = r.max_background_jobs;
+  static_assert(std::extent_v<decltype(config.memory.write_buffer_bytes)> == storage::kFamilies);
   std::copy(std::begin(config.memory.write_buffer_bytes),
             std::end(config.memory.write_buffer_bytes), std::begin(o.write_buffer_bytes));
   o.accept_lost_writes = r.accept_lost_writes;

@@ -46,10 +46,8 @@ Result<std::vector<storage::KeyRange>> OwnerEraser::Ranges() const {
     const std::string end = storage::PrefixEnd(scope);
     ranges.push_back({Family::kRows, scope, end});
     ranges.push_back({Family::kSeqs, scope, end});
-    KDB_ASSIGN_OR_RETURN(const std::vector<std::string> indexes, IndexScopes(id));
-    for (const std::string& entries : indexes) {
-      ranges.push_back({Family::kSeqs, entries, storage::PrefixEnd(entries)});
-    }
+    KDB_ASSIGN_OR_RETURN(const std::vector<storage::KeyRange> indexes, IndexRanges(id));
+    ranges.insert(ranges.end(), indexes.begin(), indexes.end());
   }
   ranges.push_back({Family::kSeqs, PurgeQueueBegin(), PurgeQueueEnd(INT64_MAX)});
   // The account and its horizons: all of a small family.
@@ -66,19 +64,21 @@ Result<std::vector<TableId>> OwnerEraser::OwnedTables() const {
   return ids;
 }
 
-// Prefixes of the owner's entries in the indexes of a table, and of its references to files.
-Result<std::vector<std::string>> OwnerEraser::IndexScopes(TableId id) const {
-  std::vector<std::string> scopes;
+// The owner's entries in the indexes of a table, and its references to files.
+Result<std::vector<storage::KeyRange>> OwnerEraser::IndexRanges(TableId id) const {
+  std::vector<storage::KeyRange> ranges;
   const auto table = catalog_->FindTableById(id);
-  if (table.code() == ErrorCode::kTableNotFound) return scopes;  // its own clean-up erases them
+  if (table.code() == ErrorCode::kTableNotFound) return ranges;  // its own clean-up erases them
   KDB_RETURN_IF_ERROR(table.status());
-  for (const catalog::IndexInfo& index : (*table)->indexes) {
-    scopes.push_back(storage::IndexPrefix(id, index.number, owner_));
-  }
+  const auto add = [&](Family family, uint32_t index) {
+    const std::string entries = storage::IndexPrefix(id, index, owner_);
+    ranges.push_back({family, entries, storage::PrefixEnd(entries)});
+  };
+  for (const catalog::IndexInfo& index : (*table)->indexes) add(index.family, index.number);
   if (std::ranges::any_of((*table)->versions, &Schema::has_files)) {
-    scopes.push_back(storage::IndexPrefix(id, kFileReferenceIndex, owner_));
+    add(Family::kSeqs, kFileReferenceIndex);
   }
-  return scopes;
+  return ranges;
 }
 
 Result<size_t> OwnerEraser::EraseRows(TableId id, const StopToken& stop) {
@@ -122,9 +122,9 @@ Status OwnerEraser::EraseTraces(const std::vector<TableId>& tables, const StopTo
     const std::string scope = storage::OwnerPrefix(id, owner_);
     KDB_ASSIGN_OR_RETURN(const int64_t horizon, Horizon(*store_, nullptr, scope));
     if (horizon != 0) change.batch.Delete(Family::kMeta, catalog::HorizonKey(scope));
-    KDB_ASSIGN_OR_RETURN(const std::vector<std::string> indexes, IndexScopes(id));
-    for (const std::string& entries : indexes) {
-      change.batch.DeleteRange(Family::kSeqs, entries, storage::PrefixEnd(entries));
+    KDB_ASSIGN_OR_RETURN(const std::vector<storage::KeyRange> indexes, IndexRanges(id));
+    for (const storage::KeyRange& entries : indexes) {
+      change.batch.DeleteRange(entries.family, entries.begin, entries.end);
     }
   }
   storage::Iterator it =

@@ -30,7 +30,7 @@ class OwnerEraser {
 
  private:
   [[nodiscard]] Result<std::vector<TableId>> OwnedTables() const;
-  [[nodiscard]] Result<std::vector<std::string>> IndexScopes(TableId id) const;
+  [[nodiscard]] Result<std::vector<storage::KeyRange>> IndexRanges(TableId id) const;
   Result<size_t> EraseRows(TableId id, const StopToken& stop);
   Status EraseTraces(const std::vector<TableId>& tables, const StopToken& stop);
 

@@ -9,7 +9,7 @@ Result<TableStats> StatsOfTable(const storage::HotStore& store, RowCounts* count
   TableStats stats;
   const std::string lower = storage::TablePrefix(table);
   const std::string upper = storage::PrefixEnd(lower);
-  for (const storage::Family family : {storage::Family::kRows, storage::Family::kSeqs}) {
+  for (const storage::Family family : storage::kFamiliesOfTables) {
     const storage::HotStore::RangeBytes bytes = store.ApproximateBytes(family, lower, upper);
     stats.stored_bytes += bytes.files + bytes.memtables;
     stats.memory_bytes += bytes.memtables;

@@ -28,7 +28,10 @@ bool JoinBlocks(std::span<const std::string_view> parts, bool whole, std::string
       order.push_back(uint64_t{in.number()} << 32 | values.size());
     }
   }
-  std::sort(order.begin(), order.end());
+  // The oldest part is in order, and is most often much larger than the others.
+  const auto unsorted = std::is_sorted_until(order.begin(), order.end());
+  std::sort(unsorted, order.end());
+  std::inplace_merge(order.begin(), unsorted, order.end());
   joined->clear();
   for (size_t i = 0; i < order.size(); ++i) {
     const auto number = static_cast<uint16_t>(order[i] >> 32);

@@ -1,4 +1,4 @@
-// A block is a value of kSeqs that holds many small values, its members. One write changes some of
+// A block is a value that holds many small values, its members. One write changes some of
 // them without reading the others (WriteBatch::Amend), and a reader pays for one key, not for many.
 //
 //   one member   2 bytes   its number; ascending within a block

@@ -1,7 +1,7 @@
 // The FORMAT file of a data directory: what must be known before anything else in it can be read.
 //
 //   kalamdb-data
-//   format 4          layout of keys and values
+//   format 5          layout of keys and values
 //   user_shards 8     into how many shards owners are hashed; fixed for the life of the directory
 //   hash fnv1a64      by which hash
 //
@@ -18,7 +18,7 @@ namespace kalamdb::storage {
 
 // Data of earlier formats is opened, and is of this one from then
 // on, so that no earlier program touches it.
-inline constexpr int kFormatVersion = 4;
+inline constexpr int kFormatVersion = 5;
 inline constexpr std::string_view kOwnerHashName = "fnv1a64";
 
 // Makes the file (and the directory) on first start; later compares it. `before_change` is called

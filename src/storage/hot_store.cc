@@ -57,7 +57,8 @@ Status OpeningStatus(const rocksdb::Status& s, const std::string& path) {
 
 // One write for each block, in the order of their keys: a memtable takes them fastest so.
 rocksdb::Status MoveAmendments(std::vector<BatchedWrite>* amendments,
-                               rocksdb::ColumnFamilyHandle* family, rocksdb::WriteBatch* to) {
+                               const std::vector<rocksdb::ColumnFamilyHandle*>& families,
+                               rocksdb::WriteBatch* to) {
   std::vector<BatchedWrite> all = std::exchange(*amendments, {});
   // Those of one key stay in the order of their places in the batch.
   std::sort(all.begin(), all.end(), [](const BatchedWrite& a, const BatchedWrite& b) {
@@ -70,6 +71,8 @@ rocksdb::Status MoveAmendments(std::vector<BatchedWrite>* amendments,
     parts.push_back(all[i].value);
     if (i + 1 < all.size() && all[i + 1].key == all[i].key) continue;
     if (!JoinBlocks(parts, /*whole=*/false, &joined)) return rocksdb::Status::Corruption("block");
+    // An index lies in one family, so equal keys are of the same one.
+    rocksdb::ColumnFamilyHandle* const family = families[static_cast<size_t>(all[i].family)];
     if (rocksdb::Status s = to->Merge(family, ToSlice(all[i].key), joined); !s.ok()) return s;
     parts.clear();
   }
@@ -263,7 +266,7 @@ Status HotStore::Impl::Build(const WriteBatch& batch, bool sync,
   if (!sync) added = writes->PutLogData(ToSlice(kUnsyncedMark));
   std::vector<BatchedWrite> amendments;
   const auto amend = [&] {
-    if (added.ok()) added = MoveAmendments(&amendments, handle(Family::kSeqs), writes);
+    if (added.ok()) added = MoveAmendments(&amendments, families, writes);
   };
   batch.ForEach([&](const BatchedWrite& w) {
     if (w.kind == WriteKind::kDeleteRange) amend();
@@ -529,9 +532,11 @@ std::vector<std::pair<std::string, uint64_t>> HotStore::Stats() const {
   stats.emplace_back("rocksdb_recoveries", impl_->health->recoveries());
   one("rocksdb_snapshots", Properties::kNumSnapshots);
   stats.emplace_back("known_dead_ranges", impl_->dead_ranges.size());
-  static constexpr std::pair<Family, const char*> kKeys[] = {{Family::kMeta, "rocksdb_meta_keys"},
-                                                             {Family::kRows, "rocksdb_row_keys"},
-                                                             {Family::kSeqs, "rocksdb_seq_keys"}};
+  static constexpr std::pair<Family, const char*> kKeys[] = {
+      {Family::kMeta, "rocksdb_meta_keys"},
+      {Family::kRows, "rocksdb_row_keys"},
+      {Family::kSeqs, "rocksdb_seq_keys"},
+      {Family::kPostings, "rocksdb_posting_keys"}};
   for (const auto& [family, name] : kKeys) {
     uint64_t value = 0;
     if (impl_->db->GetIntProperty(impl_->handle(family), Properties::kEstimateNumKeys, &value)) {

@@ -7,6 +7,7 @@
 #include <rocksdb/listener.h>
 #include <rocksdb/merge_operator.h>
 #include <rocksdb/table.h>
+#include <rocksdb/table_properties.h>
 
 #include "base/thread_priority.h"
 #include "storage/block.h"
@@ -19,10 +20,10 @@ namespace {
 // Small files keep their filter and index blocks small enough for a small block cache.
 constexpr uint64_t kTargetFileBytes = 8 << 20;
 constexpr uint64_t kLevelBaseBytes = 32 << 20;
-// Level 0 of kSeqs is compacted after two small files, and their keys lie all over the level below,
-// which is rewritten each time. So that level is small as well.
-constexpr uint64_t kSeqsTargetFileBytes = 2 << 20;
-constexpr uint64_t kSeqsLevelBaseBytes = 8 << 20;
+// The files in level 0 of indexes are small, and their keys lie all over the level below, which is
+// rewritten each time. So that level is small as well.
+constexpr uint64_t kIndexTargetFileBytes = 2 << 20;
+constexpr uint64_t kIndexLevelBaseBytes = 8 << 20;
 // A family that is seldom written would keep old logs alive for ever; beyond this it is flushed.
 constexpr uint64_t kMaxLogBytes = 32 << 20;
 constexpr int kBloomBitsPerKey = 10;
@@ -59,6 +60,33 @@ class EmptyBlockDropper final : public rocksdb::CompactionFilter {
   }
 };
 
+// Asks for a compaction of each file that deletes a range of keys, level by level. A family that is
+// no longer written would otherwise keep a dropped index for ever.
+class CompactRangeDeletions final : public rocksdb::TablePropertiesCollectorFactory {
+ public:
+  const char* Name() const override { return kName; }
+  rocksdb::TablePropertiesCollector* CreateTablePropertiesCollector(Context) override {
+    return new Collector;
+  }
+
+ private:
+  static constexpr const char* kName = "kalamdb.range-deletions";
+  struct Collector final : rocksdb::TablePropertiesCollector {
+    const char* Name() const override { return kName; }
+    rocksdb::Status AddUserKey(const rocksdb::Slice&, const rocksdb::Slice&,
+                               rocksdb::EntryType type, rocksdb::SequenceNumber,
+                               uint64_t) override {
+      deletes_range = deletes_range || type == rocksdb::kEntryRangeDeletion;
+      return {};
+    }
+    rocksdb::Status Finish(rocksdb::UserCollectedProperties*) override { return {}; }
+    rocksdb::UserCollectedProperties GetReadableProperties() const override { return {}; }
+    bool NeedCompact() const override { return deletes_range; }
+
+    bool deletes_range = false;
+  };
+};
+
 // Compactions can wait for a free core; the commit thread and the I/O threads cannot. RocksDB's own
 // switch only offers a niceness of 19, with which a compaction that holds its lock delays writers.
 class NiceCompactions final : public rocksdb::EventListener {
@@ -74,7 +102,8 @@ class NiceCompactions final : public rocksdb::EventListener {
 
 const std::string& FamilyName(Family family) {
   // kMeta is RocksDB's own default family: it always exists, so it may as well be used.
-  static const std::string names[kFamilies] = {rocksdb::kDefaultColumnFamilyName, "rows", "seqs"};
+  static const std::string names[kFamilies] = {rocksdb::kDefaultColumnFamilyName, "rows", "seqs",
+                                               "postings"};
   return names[static_cast<int>(family)];
 }
 
@@ -111,7 +140,7 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
                                                const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::ColumnFamilyOptions cf;
   cf.write_buffer_size = options.write_buffer_bytes[static_cast<int>(family)];
-  cf.memtable_factory = NewMemtableFactory(family == Family::kSeqs ? cf.write_buffer_size / 16 : 0);
+  cf.memtable_factory = NewMemtableFactory(TakesBlocks(family) ? cf.write_buffer_size / 16 : 0);
   // HotStore lets writes wait much earlier. RocksDB refuses a flush while it stops writes itself.
   cf.max_write_buffer_number = 64;
   cf.level0_stop_writes_trigger = 1 << 20;
@@ -142,8 +171,13 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
     // A look-up through an index searches every file of level 0, for no filter can tell it which
     // have nothing. Half of RocksDB's default; the memtable is larger instead.
     cf.level0_file_num_compaction_trigger = 2;
-    cf.target_file_size_base = kSeqsTargetFileBytes;
-    cf.max_bytes_for_level_base = kSeqsLevelBaseBytes;
+  }
+  if (family == Family::kPostings) {
+    cf.table_properties_collector_factories.push_back(std::make_shared<CompactRangeDeletions>());
+  }
+  if (TakesBlocks(family)) {
+    cf.target_file_size_base = kIndexTargetFileBytes;
+    cf.max_bytes_for_level_base = kIndexLevelBaseBytes;
     cf.merge_operator = std::make_shared<BlockJoiner>();
     static const EmptyBlockDropper* const dropper = new EmptyBlockDropper;  // outlives every store
     cf.compaction_filter = dropper;

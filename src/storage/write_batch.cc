@@ -22,7 +22,7 @@ Result<WriteBatch> WriteBatch::Parse(std::string data) {
     const uint64_t size = uint64_t{LoadFixed<uint32_t>(p + 1)} + LoadFixed<uint32_t>(p + 5);
     const auto kind = static_cast<WriteKind>(tag >> 4);
     const bool known = kind == WriteKind::kAmend
-                           ? static_cast<Family>(tag & 15) == Family::kSeqs
+                           ? TakesBlocks(static_cast<Family>(tag & 15))
                            : kind <= WriteKind::kDeleteRange && (tag & 15) < kFamilies;
     if (!known || size > left - kHeadBytes) {
       return Corruption("a batch of writes is damaged");

@@ -47,9 +47,9 @@ class WriteBatch {
   void DeleteRange(Family family, std::string_view begin, std::string_view end) {
     Add(WriteKind::kDeleteRange, family, begin, end);
   }
-  // Changes members of the block under a key of kSeqs, which need not exist (block.h).
-  void Amend(std::string_view key, std::string_view members) {
-    Add(WriteKind::kAmend, Family::kSeqs, key, members);
+  // Changes members of the block under a key, which need not exist (block.h). The family TakesBlocks.
+  void Amend(Family family, std::string_view key, std::string_view members) {
+    Add(WriteKind::kAmend, family, key, members);
   }
   void Append(const WriteBatch& other) { data_.append(other.data_); }
 

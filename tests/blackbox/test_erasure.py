@@ -60,6 +60,21 @@ class TestErasure(unittest.TestCase):
             for marker in markers:
                 self.assertEqual(files_with(server, marker), [])
 
+    def test_the_words_of_a_dropped_index_leave_the_files(self):
+        with Server() as server:
+            root, marker = server.login(), random_text()
+            # Only the index has the text in this order.
+            root.sql("CREATE TABLE default.notes (id INT PRIMARY KEY, v TEXT); INSERT INTO notes VALUES (1, '%s');"
+                     "CREATE INDEX words ON default.notes USING GIN (to_tsvector('simple', reverse(v)))" % ("x" + marker + "x")[::-1])
+            server.stop()
+            server.start()
+            self.assertTrue(files_with(server, marker))
+            server.login().sql("DROP INDEX words")
+            server.stop()
+            server.start()  # writes the deletion from the log to a file
+            # The manifest names the first and the last key of files that are gone.
+            wait_for(lambda: all(name.startswith("MANIFEST") for name in files_with(server, marker)))
+
 
 if __name__ == "__main__":
     unittest.main()

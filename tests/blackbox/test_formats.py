@@ -64,6 +64,11 @@ class TestFormats(unittest.TestCase):
         self.assertEqual(clients["bob"].sql("DELETE FROM f.notes WHERE n > 30")[0]["row_count"], 26)
         clients["ann"].sql("INSERT INTO f.events (id, v) VALUES (9, 'new')")
 
+        if ["texts", "shared"] in tables:
+            root.sql("INSERT INTO f.texts (id, body) VALUES (2000, repeat('red ', 50)); UPDATE f.texts SET body = 'cat' WHERE id = 2")
+            found = root.rows("SELECT id FROM f.texts WHERE to_tsvector('simple', body) @@ 'red' ORDER BY id")
+            self.assertEqual(found, [[1], [2000], [5000]])
+
         written = {question: clients.ask(question) for question in rows}
         self.assertNotEqual(written, rows)
         self.assertEqual(server.stop(), 0)

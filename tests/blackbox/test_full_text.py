@@ -42,13 +42,20 @@ class TestFullText(PgTest):
         self.assertEqual(self.state("COMMIT"), "57014")
 
     def test_keys_at_the_ends_of_blocks_and_of_all_integers_are_found(self):
-        keys = [-2**63, -2**63 + 1, -1025, -1024, -1, 0, 1022, 1023, 1024, 2047, 5000, 2**63 - 1025, 2**63 - 2, 2**63 - 1]
+        keys = [-2**63, -2**63 + 1, -16385, -16384, -1, 0, 16382, 16383, 16384, 32767, 50000, 2**63 - 16385, 2**63 - 2, 2**63 - 1]
         self.db.execute("DROP TABLE t; CREATE TABLE t (id bigint PRIMARY KEY, body text); " + INDEX)
         for n, key in reversed(list(enumerate(keys))):
             self.db.execute("INSERT INTO t VALUES (%s, %s)", (key, "red " * 200 + ("cat", "dog")[n % 2]))
         self.assertEqual((self.found("red"), self.found("red cat"), self.found("dog red")), (keys, keys[::2], keys[1::2]))
-        self.db.execute("DELETE FROM t WHERE id BETWEEN -1024 AND 1023")
+        self.db.execute("DELETE FROM t WHERE id BETWEEN -16384 AND 16383")
         self.assertEqual(self.found("red"), keys[:3] + keys[8:])
+
+    def test_a_posting_moves_out_of_its_block_and_back(self):
+        self.db.execute(INDEX)
+        for times in (100, 1, 20, 60, 0, 40):
+            self.db.execute("UPDATE t SET body = %s WHERE id = 2", ("red " * times + "fish",))
+            self.assertEqual(self.found("red"), {0: [3, 1], 1: [3, 1, 2]}.get(times, [2, 3, 1]))
+            self.assertEqual(self.rows("SELECT id FROM t WHERE %s @@ 're:* <-> fish'" % DOCUMENT), [(2,)] * bool(times))
 
     def test_the_default_language_need_not_be_named(self):
         self.db.execute(INDEX)

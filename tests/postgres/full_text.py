@@ -47,7 +47,9 @@ class FullText(Round):
         self.shared = self.chance.random() < 0.5
         self.writer, self.session = ("root", root) if self.shared else ("ann", clients["ann"])
         # Postings of integer keys lie in blocks: in one or two, or in many.
-        self.step = self.chance.choice([1, 1, 101, 1024])
+        self.step = self.chance.choice([1, 1, 1601, 16384])
+        # Some texts repeat their words so often that the postings lie apart from their blocks.
+        self.repeats = self.chance.choice([[1], [1, 1, 1, 14, 30]])
         key = self.chance.choice(["INT", "INT", "DECIMAL(9, 0)"])
         self.as_root("CREATE TABLE {t} (id %s PRIMARY KEY, title TEXT, body TEXT, n INT)" % key,
                      " WITH (TYPE = '%s')" % ("SHARED" if self.shared else "USER"))
@@ -79,7 +81,7 @@ class FullText(Round):
         return {"t": lambda: self.ns + ".t", "v": lambda: self.document, "k": lambda: str(self.key(self.chance.randrange(ROWS + 10))),
                 "n": lambda: str(self.chance.randrange(7)), "l": lambda: self.chance.choice(["1", "3", "10"]), "w": lambda: self.chance.choice(WORDS),
                 "m": lambda: self.chance.choice(["1", "2", "4", "8", "16", "32", "5"]),
-                "d": lambda: quoted(self.some(WORDS, 12)) if self.chance.random() < 0.95 else "NULL"}
+                "d": lambda: quoted(" ".join([self.some(WORDS, 12)] * self.chance.choice(self.repeats))) if self.chance.random() < 0.95 else "NULL"}
 
     def search(self, form=None):
         form = (form or self.chance.choice(SEARCHES)).replace(" R ", " %s " % self.chance.choice(RANKS))

@@ -12,7 +12,7 @@ class TruncateTest : public LiveTest {
     const catalog::TablePtr old = Table("t");
     catalog::TablePtr emptied;
     Meta(catalog_->PrepareEmptyTable(old, clock_.WallMillis() + 1, &emptied).Take());
-    Meta(catalog::Catalog::PrepareDeleteRows(old->id));
+    Meta(catalog::Catalog::PrepareDeleteRows(old));
     clock_.Advance(1000);
   }
   // Users see the rows with n = 1. The changes of the test are not subject to it.

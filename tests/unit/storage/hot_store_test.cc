@@ -256,12 +256,12 @@ TEST_F(HotStoreTest, AThoroughReclaimLeavesNothingInAnyFile) {
   EXPECT_EQ(Keys("a", "z"), "a");
 }
 
-class BlockTest : public HotStoreTest {
+class BlockTest : public HotStoreTest, public testing::WithParamInterface<Family> {
  protected:
   void Amend(const std::string& key, uint16_t number, std::string_view value) {
     std::string member;
     AppendMember(&member, number, value);
-    batch_.Amend(key, member);
+    batch_.Amend(GetParam(), key, member);
   }
   void Write() {
     ASSERT_TRUE(store_->Write(WriteBatch::Parse(std::string(batch_.data())).Take(), false).ok());
@@ -270,7 +270,7 @@ class BlockTest : public HotStoreTest {
   void Compact() {
     Write();
     ReclaimRequest request;
-    request.ranges = {{Family::kSeqs, TablePrefix(0), TablePrefix(9)}};
+    request.ranges = {{GetParam(), TablePrefix(0), TablePrefix(9)}};
     request.thorough = true;
     ASSERT_TRUE(store_->Reclaim(request).ok());
   }
@@ -279,14 +279,14 @@ class BlockTest : public HotStoreTest {
   WriteBatch batch_;
 };
 
-TEST_F(BlockTest, BlocksFollowAModelThroughFilesSnapshotsAndRestarts) {
+TEST_P(BlockTest, BlocksFollowAModelThroughFilesSnapshotsAndRestarts) {
   using Model = std::map<std::string, std::map<uint16_t, std::string>>;
   const auto expect = [this](const Model& model, const Snapshot* snapshot) {
     std::map<std::string, std::string> wanted, found;
     for (const auto& [key, members] : model) {
       for (const auto& [number, value] : members) AppendMember(&wanted[key], number, value);
     }
-    Iterator it = store_->NewIterator(Family::kSeqs, prefix_, PrefixEnd(prefix_), snapshot);
+    Iterator it = store_->NewIterator(GetParam(), prefix_, PrefixEnd(prefix_), snapshot);
     for (it.SeekToFirst(); it.Valid(); it.Next()) {
       if (!it.value().empty()) found.emplace(it.key(), it.value());
     }
@@ -306,7 +306,7 @@ TEST_F(BlockTest, BlocksFollowAModelThroughFilesSnapshotsAndRestarts) {
       if (value.empty()) model[key].erase(number);
       if (chance() % 20 == 0) Write();
       if (chance() % 100 != 0) continue;
-      batch_.DeleteRange(Family::kSeqs, prefix_ + "3", prefix_ + "7");
+      batch_.DeleteRange(GetParam(), prefix_ + "3", prefix_ + "7");
       model.erase(model.lower_bound(prefix_ + "3"), model.lower_bound(prefix_ + "7"));
     }
     Write();
@@ -323,17 +323,19 @@ TEST_F(BlockTest, BlocksFollowAModelThroughFilesSnapshotsAndRestarts) {
   }
 }
 
-TEST_F(BlockTest, CompactionsDropEmptyBlocksAndNoOtherEmptyValue) {
+TEST_P(BlockTest, CompactionsDropEmptyBlocksAndNoOtherEmptyValue) {
   const std::string others[] = {IndexPrefix(1, 0, "") + "file", OwnerPrefix(1, "somebody") + "row"};
-  for (const std::string& key : others) Put(Family::kSeqs, key, "");
+  for (const std::string& key : others) Put(GetParam(), key, "");
   Amend(prefix_ + "word", 7, "posting");
   Compact();
   Amend(prefix_ + "word", 7, "");
   Compact();
   Compact();
-  EXPECT_EQ(Get(Family::kSeqs, prefix_ + "word"), "none");
-  for (const std::string& key : others) EXPECT_EQ(Get(Family::kSeqs, key), "");
+  EXPECT_EQ(Get(GetParam(), prefix_ + "word"), "none");
+  for (const std::string& key : others) EXPECT_EQ(Get(GetParam(), key), "");
 }
+
+INSTANTIATE_TEST_SUITE_P(Families, BlockTest, testing::Values(Family::kSeqs, Family::kPostings));
 
 TEST(Block, ADamagedPartIsNotJoined) {
   std::string block, joined;
