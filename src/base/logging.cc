@@ -166,7 +166,8 @@ void Logger::WriteRepeated(LogLevel level, std::string_view target, fmt::string_
   }
 }
 
-void Logger::WriteLine(LogLevel level, std::string_view target, std::string_view message) {
+std::string Logger::FormatLine(LogLevel level, std::string_view target,
+                               std::string_view message) const {
   const std::string_view name = kLevelNames[static_cast<size_t>(level)];
   const std::string text = ForTerminals(message);
   std::string line;
@@ -182,6 +183,11 @@ void Logger::WriteLine(LogLevel level, std::string_view target, std::string_view
     for (unsigned char c : text) line.push_back(c < 0x20 ? ' ' : static_cast<char>(c));
     line.push_back('\n');
   }
+  return line;
+}
+
+void Logger::WriteLine(LogLevel level, std::string_view target, std::string_view message) {
+  const std::string line = FormatLine(level, target, message);
   std::lock_guard lock(mutex_);
   if (fd_ >= 0) AppendToFile(line);
   if (console_) Show(STDERR_FILENO, line);
@@ -196,38 +202,45 @@ void Logger::set_listener(Listener listener) {
 void Logger::AppendToFile(std::string_view line) {
   if (most_bytes_ != 0 && bytes_ + line.size() > most_bytes_) {
     bytes_ = BytesOf(fd_);  // somebody else may have cut it
-    if (bytes_ + line.size() > most_bytes_) BeginNewFile();
+    const int error = bytes_ + line.size() > most_bytes_ ? BeginNewFile() : 0;
+    if (error != 0) {
+      WriteAll(fd_, FormatLine(LogLevel::kWarn, "server",
+                               fmt::format("cannot rotate {}: {}", path_, std::strerror(error))));
+    }
   }
   WriteAll(fd_, line);  // a log that cannot be written must not stop the server
   bytes_ += line.size();
 }
 
 // Where that fails the old file goes on, and the next try comes after as many bytes again.
-void Logger::BeginNewFile() {
+int Logger::BeginNewFile() {
   bytes_ = 0;
-  if (kept_files_ == 0) {
-    (void)!ftruncate(fd_, 0);
-    return;
-  }
-  // The older files move last: else each try that fails would cost the oldest of them.
+  if (kept_files_ == 0) return ftruncate(fd_, 0) == 0 ? 0 : errno;
+  // The older files move last, and only up to the first free name: else each try that fails would
+  // cost the oldest of them.
   const std::string full = path_ + ".full";
   const auto name = [&](unsigned i) { return i == 0 ? full : fmt::format("{}.{}", path_, i); };
+  const auto exists = [&](unsigned i) { return access(name(i).c_str(), F_OK) == 0; };
   const auto shift = [&] {
-    for (unsigned i = kept_files_; i > 0; --i) {
-      if (rename(name(i - 1).c_str(), name(i).c_str()) != 0 && errno != ENOENT) return false;
+    unsigned last = 1;
+    while (last < kept_files_ && exists(last)) ++last;
+    for (unsigned i = last; i > 0; --i) {
+      if (rename(name(i - 1).c_str(), name(i).c_str()) != 0 && errno != ENOENT) return errno;
     }
-    return true;
+    return 0;
   };
-  if (access(full.c_str(), F_OK) == 0 && !shift()) return;  // an earlier rotation has left it
+  // An earlier rotation may have left the file.
+  if (const int error = exists(0) ? shift() : 0; error != 0) return error;
   const bool set_aside = rename(path_.c_str(), full.c_str()) == 0;
-  if (!set_aside && errno != ENOENT) return;
+  if (!set_aside && errno != ENOENT) return errno;
   const int fresh = OpenForAppending(path_);
   if (fresh < 0) {
+    const int error = errno;
     if (set_aside) (void)rename(full.c_str(), path_.c_str());
-    return;
+    return error;
   }
   close(std::exchange(fd_, fresh));
-  if (set_aside) shift();  // else somebody has removed the file
+  return set_aside ? shift() : 0;  // else somebody has removed the file
 }
 
 }  // namespace kalamdb

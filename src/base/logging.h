@@ -93,9 +93,11 @@ class Logger {
   void Write(LogLevel level, std::string_view target, fmt::string_view format,
              fmt::format_args args) noexcept;
   void WriteLine(LogLevel level, std::string_view target, std::string_view message);
+  [[nodiscard]] std::string FormatLine(LogLevel level, std::string_view target,
+                                       std::string_view message) const;
   // The caller holds mutex_, as for what follows.
   void AppendToFile(std::string_view line);
-  void BeginNewFile();
+  int BeginNewFile();  // 0, or an errno
 
   LogLevel level_ = LogLevel::kInfo;
   bool console_ = false;

@@ -70,11 +70,31 @@ TEST(Logger, LosesNoFileWhileItCannotBeginANewOne) {
   write("later");
   EXPECT_EQ(Read(path + ".1"), newer);
   EXPECT_NE(Read(path + ".full").find("line 99 of meanwhile"), std::string::npos);
+  EXPECT_NE(Read(path).find("cannot rotate"), std::string::npos);
   std::filesystem::remove(path + ".2");
 
   write("after");
   EXPECT_LE(std::filesystem::file_size(path), 1000u);
   EXPECT_FALSE(std::filesystem::exists(path + ".full"));
+}
+
+TEST(Logger, MovesFormerFilesOnlyAsFarAsTheFirstFreeName) {
+  const TempDir directory;
+  LogOptions options;
+  options.directory = directory.path();
+  options.console = false;
+  options.most_bytes = 1000;
+  options.kept_files = 3;
+  const std::string path = directory.path() + "/server.log";
+  std::ofstream(path + ".2") << "older";
+  std::ofstream(path + ".3") << "oldest";
+  const auto log = Logger::Open(options);
+  ASSERT_TRUE(log.ok());
+  for (int i = 0; i < 100 && !std::filesystem::exists(path + ".1"); ++i)
+    (*log)->Info("test", "line");
+  EXPECT_NE(Read(path + ".1"), "");
+  EXPECT_EQ(Read(path + ".2"), "older");
+  EXPECT_EQ(Read(path + ".3"), "oldest");
 }
 
 TEST(Logger, WritesNothingThatATerminalObeys) {
