@@ -57,6 +57,16 @@ Status CheckLogging(const LoggingSection& logging) {
                     "that the collector has for it (4318)",
                     otlp.protocol));
   }
+  // A part of the password would be taken for the host, be sent to a name server, and be logged.
+  const std::string_view address =
+      std::string_view(otlp.endpoint)
+          .substr(otlp.endpoint.find("://") == std::string::npos ? 0
+                                                                 : otlp.endpoint.find("://") + 3);
+  const size_t at = address.rfind('@');
+  if (otlp.enabled && at != std::string_view::npos && address.find_first_of("@/?#") < at) {
+    return Refuse(
+        "logging.otlp.endpoint: percent-encode @, /, ? and # in the name and the password");
+  }
   constexpr std::string_view kChoice = "Must be one of: error, warn, info, debug, trace";
   if (!IsOneOf(logging.level, kLevels)) {
     return Refuse(fmt::format("Invalid log level '{}'. {}", logging.level, kChoice));

@@ -167,6 +167,15 @@ TEST(Config, RefusesCollectorsThatSpeakAnotherProtocol) {
             std::string::npos);
 }
 
+TEST(Config, RefusesACollectorsPasswordThatCouldPassForAHost) {
+  for (const std::string password : {"a@secret/b", "secret/", "a@secret", "secret?", "secret#"}) {
+    const std::string refusal = Refusal(WithSections(
+        "[logging.otlp]\nenabled = true\nendpoint = \"http://name:" + password + "@host\"\n"));
+    EXPECT_NE(refusal.find("percent-encode"), std::string::npos) << password;
+    EXPECT_EQ(refusal.find("secret"), std::string::npos);
+  }
+}
+
 TEST(Config, TrustsTheIssuersOfAllSections) {
   auto c = Load(WithSections(
       std::string("[auth]\njwt_trusted_issuers = \"kalamdb, https://a, https://b\"\n") + kSecret +
