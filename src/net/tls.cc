@@ -190,7 +190,8 @@ Result<std::unique_ptr<TlsEndpoint>> TlsEndpoint::Open(std::string cert, std::st
   std::unique_ptr<TlsEndpoint> endpoint(
       new TlsEndpoint(std::move(cert), std::move(key), clock, log));
   endpoint->stamp_ = endpoint->ReadStamp();
-  KDB_ASSIGN_OR_RETURN(endpoint->context_, endpoint->Load());
+  KDB_ASSIGN_OR_RETURN(SSL_CTX* const context, endpoint->Load());
+  endpoint->Use(context);
   endpoint->looked_micros_ = clock->MonotonicMicros();
   return endpoint;
 }
@@ -232,13 +233,19 @@ Result<SSL_CTX*> TlsEndpoint::Load() const {
       X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0) {
     log_->Warn("server", "clients will refuse {}: it is not valid at this time", cert_);
   }
-  log_->Info("server", "clients are shown {}, made out to {}", cert_, Describe(certificate).names);
   return context.release();
 }
 
 int64_t TlsEndpoint::expires_seconds() {
   const std::lock_guard lock(mutex_);
-  return Describe(SSL_CTX_get0_certificate(context_)).expires_seconds;
+  return expires_seconds_;
+}
+
+void TlsEndpoint::Use(SSL_CTX* context) {
+  SSL_CTX_free(std::exchange(context_, context));
+  const auto certificate = Describe(SSL_CTX_get0_certificate(context_));
+  expires_seconds_ = certificate.expires_seconds;
+  log_->Info("server", "clients are shown {}, made out to {}", cert_, certificate.names);
 }
 
 void TlsEndpoint::ReloadIfChanged() {
@@ -257,7 +264,7 @@ void TlsEndpoint::ReloadIfChanged() {
     }
     return;
   }
-  SSL_CTX_free(std::exchange(context_, *fresh));
+  Use(*fresh);
 }
 
 std::unique_ptr<TlsSession> TlsEndpoint::Accept(int fd) {

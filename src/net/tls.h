@@ -80,13 +80,16 @@ class TlsEndpoint {
       : cert_(std::move(cert)), key_(std::move(key)), clock_(clock), log_(log) {}
   [[nodiscard]] Stamp ReadStamp() const;
   [[nodiscard]] Result<ssl_ctx_st*> Load() const;
-  void ReloadIfChanged();  // the caller holds mutex_
+  // The caller holds mutex_ for these, once others know the object.
+  void Use(ssl_ctx_st* context);  // and owns it
+  void ReloadIfChanged();
 
   const std::string cert_, key_;
   const Clock* const clock_;
   Logger* const log_;
   std::mutex mutex_;
   ssl_ctx_st* context_ = nullptr;  // under mutex_
+  int64_t expires_seconds_ = 0;    // under mutex_
   Stamp stamp_;                    // under mutex_; of the last files that were tried
   bool reload_failed_ = false;     // under mutex_
   int64_t looked_micros_ = 0;      // under mutex_
