@@ -254,6 +254,7 @@ class Connection {
       ? new WebSocket(`${this.#base.replace(/^http/, 'ws')}/v1/ws`) : new EventSocket(this.#base, token);
     socket.onopen = () => socket.send(JSON.stringify({type: 'authenticate', method: 'jwt', token, protocol: {compression: 'none'}}));
     socket.onclose = ({code}) => this.#lose(socket, code === 1008);
+    socket.onerror = () => socket.readyState || this.#lose(socket, false);  // Node 20 closes none that never opened
     socket.onmessage = ({data}) => {
       if (this.#socket !== socket || this.#ended) return;
       this.#listen(socket);
@@ -360,6 +361,28 @@ const isLater = (a, b) => a.length > b.length || (a.length === b.length && a > b
 const quoted = value => typeof value === 'boolean' || value === null ? `${value}`
   : typeof value === 'bigint' || Number.isFinite(value) ? `(${value})`  // -(-1), not --1
   : `'${`${parameter(value)}`.replaceAll("'", "''")}'`;
+// Comments, quoted parts and words, as the server reads them; the last group is the number of a placeholder.
+const TOKEN = /--[^\n\r]*|\/\*|e'(?:[^'\\]|\\[^]|'')*'|'[^']*'|"[^"]*"|`[^`]*`|\$((?!\d)[\w\x80-\uffff]*)\$[^]*?\$\1\$|[a-z_\x80-\uffff][\w$\x80-\uffff]*|\$(\d+)/gi;
+
+/** The text without its comments, and with `args` in the places of $1, $2. */
+function withValues(text, args) {
+  let made = '', at = 0;
+  for (let token; TOKEN.lastIndex = at, token = TOKEN.exec(text);) {
+    const [all, , n] = token;
+    made += text.slice(at, token.index);
+    at = TOKEN.lastIndex;
+    for (let depth = +(all === '/*'); depth;) {
+      const mark = /\/\*|\*\//.exec(text.slice(at));
+      if (!mark) return `${made}/*`;
+      at += mark.index + 2;
+      depth += mark[0] === '/*' ? 1 : -1;
+    }
+    // The server reports a placeholder without a value.
+    made += /^(--|\/\*)/.test(all) ? ' ' : n - 1 in args ? ` ${quoted(args[n - 1] ?? null)} ` : all;
+  }
+  return made + text.slice(at);
+}
+
 const names = columns => columns.map(({name}) => name);
 
 /**
@@ -403,8 +426,7 @@ class LiveQuery {
     this.#options = {...options, orderBy, ...(this.#descending && {first: options.last, last: options.first})};
     this.#size = options.last ?? options.first;
     // A subscription has no parameters.
-    this.#text = text.replace(/'(?:[^']|'')*'|"[^"]*"|\$(\d+)/g, (all, n) => n ? quoted(options.args?.[n - 1] ?? null) : all)
-      .replace(/[\s;]+$/, '');
+    this.#text = withValues(text, options.args ?? []).replace(/[\s;]+$/, '');
   }
 
   get #subscription() { return `${this.#id}.${this.#turn}`; }

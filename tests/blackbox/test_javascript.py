@@ -60,6 +60,9 @@ class Javascript(unittest.TestCase):
         a, b, c = ({"name": name, "n": n} for name, n in zip("abc", "123"))
         self.assertEqual(self.run_script("answers.mjs"), [[b, a], [c, b], [c, b], [a]])
 
+    def test_no_argument_of_a_live_query_becomes_sql(self):
+        self.assertEqual(self.run_script("arguments.mjs"), [])
+
     def test_the_library_is_small(self):
         _, _, packed = self.server.request("GET", "/kalam.js", headers={"Accept-Encoding": "gzip"})
         print("       /kalam.js, compressed: %d bytes" % len(packed))
@@ -74,7 +77,7 @@ class Javascript(unittest.TestCase):
 
     def test_options(self):
         self.root.sql("CREATE USER TABLE js.docs (id INT PRIMARY KEY, doc JSON)")
-        self.assertEqual(self.run_script("options.mjs"), {"user": "reader", "newest": ['{"id":3}', '{"id":2}'], "status": ["online", "offline"],
+        self.assertEqual(self.run_script("options.mjs", flags=["--experimental-websocket"]), {"user": "reader", "newest": ['{"id":3}', '{"id":2}'], "status": ["online", "offline"],
                                                           "after": "Not logged in"})
 
 
