@@ -246,6 +246,10 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
       call.kind == sql::ExprKind::kCall ? expr::FindFunction(call.name) : nullptr;
   if (function == nullptr) return InvalidSql(fmt::format("Invalid function '{}'.", call.name));
   if (function->kind != expr::FunctionKind::kTable || function->duckdb.empty()) {
+    if (call.name.ends_with("_tsquery")) {
+      return NotImplemented(fmt::format(
+          "In FROM, write this function after a comma: FROM table, {}(...) AS name", call.name));
+    }
     return NotImplemented(fmt::format("Function '{}' cannot be used in FROM", call.name));
   }
   KDB_RETURN_IF_ERROR(CheckArguments(call, *function));

@@ -34,6 +34,10 @@ std::string_view WithoutValues(std::string_view message) {
       {"vector_search(table_id", "vector_search takes 3 or 4 literal arguments"},
       {"numeric field overflow", "numeric field overflow"},
       {"field value out of range", "date/time field value out of range"},
+      {"invalid value  for ", "a text does not fit the format of the date or time"},
+      {"time zone  not recognized", "time zone not recognized"},
+      {"malformed array literal", "malformed array literal"},
+      {"invalid regular expression", "invalid regular expression"},
       {"takes too much work", "the filter of the subscription takes too much work"},
       {"field position must not be zero", "field position must not be zero"}};
   const std::string words = WithoutQuotedParts(message);

@@ -1,5 +1,7 @@
 #include "postgres/errors.h"
 
+#include <span>
+
 #include "base/characters.h"
 #include "base/withheld_errors.h"
 #include "postgres/messages.h"
@@ -10,8 +12,20 @@ namespace {
 
 constexpr size_t kLongestMessage = 4096;
 
-// The first of these that stands in a message, outside of quotes, gives the state.
-constexpr std::pair<std::string_view, std::string_view> kTopics[] = {
+// Words of a message, and the state that they stand for.
+using Topic = std::pair<std::string_view, std::string_view>;
+
+// Mistakes in the text of a statement that are no syntax errors.
+constexpr Topic kTopicsOfTexts[] = {{"Invalid function", "42883"},
+                                    {"No function matches", "42883"},
+                                    {") does not exist", "42883"},
+                                    {"must appear in the GROUP BY clause", "42803"},
+                                    {"aggregate functions are not allowed", "42803"},
+                                    {"aggregate function calls cannot be nested", "42803"},
+                                    {"is not in select list", "42P10"},
+                                    {"Ambiguous reference", "42702"}};
+
+constexpr Topic kTopicsOfValues[] = {
     {"Primary key violation", "23505"},
     {"Unique constraint violation", "23505"},
     {"violates foreign key", "23503"},
@@ -23,16 +37,28 @@ constexpr std::pair<std::string_view, std::string_view> kTopics[] = {
     {"is GENERATED ALWAYS", "428C9"},
     {"division by zero", "22012"},
     {"out of range", "22003"},
+    {"field value out of range", "22008"},
+    {"invalid value  for ", "22007"},  // both quoted parts are gone
+    {"time zone  not recognized", "22023"},
+    {"invalid regular expression", "2201B"},
+    {"cannot take square root", "2201F"},
+    {"cannot take logarithm", "2201E"},
+    {"More than one row returned by a subquery", "21000"},
+    {"syntax error in ts", "42601"},
+    {"text search configuration", "42704"},
+    {"malformed array literal", "22P02"},
     {"invalid input", "22P02"},
     {"Cannot cast", "22P02"},
     {"cast value", "22P02"},
     {"read-only transaction", "25006"},
     {"inside explicit transaction", "25001"}};
 
-std::string_view StateOfTopic(const Status& status, std::string_view otherwise) {
+// The first topic that stands in the message, outside of quotes, gives the state.
+std::string_view StateOfTopic(const Status& status, std::string_view otherwise,
+                              std::span<const Topic> topics = kTopicsOfValues) {
   const std::string message = WithoutQuotedParts(status.message());
   size_t first = std::string_view::npos;
-  for (const auto& [words, state] : kTopics) {
+  for (const auto& [words, state] : topics) {
     const size_t at = message.find(words);
     if (at >= first) continue;
     first = at;
@@ -55,7 +81,7 @@ std::string_view SqlStateOf(const Status& status) {
     case ErrorCode::kBatchParse:
     case ErrorCode::kEmptySql:
       if (status.message().starts_with("Unsupported")) return kNotSupported;
-      return status.message().starts_with("Invalid function") ? "42883" : "42601";
+      return StateOfTopic(status, "42601", kTopicsOfTexts);
     case ErrorCode::kInvalidInput:
       return kProtocolViolation;
     case ErrorCode::kInvalidParameter:
@@ -85,6 +111,7 @@ std::string_view SqlStateOf(const Status& status) {
     case ErrorCode::kSystemColumn:
       return "42939";
     case ErrorCode::kInvalidOperation:
+      if (WithoutQuotedParts(status.message()) == "Column  does not exist") return "42703";
       return StateOfTopic(status, "55000");
     case ErrorCode::kInvalidSchemaEvolution:
       return "55000";
