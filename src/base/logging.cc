@@ -204,8 +204,11 @@ void Logger::AppendToFile(std::string_view line) {
     bytes_ = BytesOf(fd_);  // somebody else may have cut it
     const int error = bytes_ + line.size() > most_bytes_ ? BeginNewFile() : 0;
     if (error != 0) {
-      WriteAll(fd_, FormatLine(LogLevel::kWarn, "server",
-                               fmt::format("cannot rotate {}: {}", path_, std::strerror(error))));
+      const std::string warning = FormatLine(
+          LogLevel::kWarn, "server",
+          fmt::format("cannot rotate {} and its former files: {}", path_, std::strerror(error)));
+      WriteAll(fd_, warning);
+      if (console_) Show(STDERR_FILENO, warning);
     }
   }
   WriteAll(fd_, line);  // a log that cannot be written must not stop the server

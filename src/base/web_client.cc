@@ -36,7 +36,8 @@ int Look(void* stopping, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
 std::string WithoutUserInfo(std::string_view url) {
   const size_t scheme = url.find("://");
   const size_t begin = scheme == std::string_view::npos ? 0 : scheme + 3;
-  const size_t at = url.rfind('@');  // the last: a password may hold any character unescaped
+  const size_t at =
+      url.rfind('@');  // the last: an unescaped one in a password must not show the rest
   if (at == std::string_view::npos || at < begin) return std::string(url);
   return fmt::format("{}{}", url.substr(0, begin), url.substr(at + 1));
 }

@@ -21,7 +21,7 @@ constexpr NoEffect kNoEffect[] = {
     {"server.ui_path", "the page is part of the program, at /ui"},
     {"storage.rocksdb.disable_wal", "the write-ahead log is always on"},
     {"storage.rocksdb.compact_on_startup", "compaction runs by itself"},
-    {"storage.rocksdb.cf_profiles.", "memtables have fixed bounds of 1, 4 and 2 MiB"},
+    {"storage.rocksdb.cf_profiles.", "memtables have fixed bounds"},
     {"datafusion.max_partitions", "datafusion.query_parallelism bounds the threads of a query"},
     {"datafusion.batch_size", "the analytical engine chooses its own batches"},
     {"flush.default_row_limit", "a table without a flush policy is flushed by command"},

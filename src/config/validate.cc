@@ -49,6 +49,14 @@ Status CheckServer(ServerSection* server) {
   return {};
 }
 
+// Whether a part of a password could be taken for the host: it would go to a name server, and into
+// the log.
+bool HasAmbiguousUserInfo(std::string_view url) {
+  if (const size_t scheme = url.find("://"); scheme != url.npos) url.remove_prefix(scheme + 3);
+  const size_t at = url.rfind('@');
+  return at != url.npos && url.find_first_of("@/?#") < at;
+}
+
 Status CheckLogging(const LoggingSection& logging) {
   const OtlpSection& otlp = logging.otlp;
   if (otlp.enabled && otlp.protocol != "http") {
@@ -57,15 +65,10 @@ Status CheckLogging(const LoggingSection& logging) {
                     "that the collector has for it (4318)",
                     otlp.protocol));
   }
-  // A part of the password would be taken for the host, be sent to a name server, and be logged.
-  const std::string_view address =
-      std::string_view(otlp.endpoint)
-          .substr(otlp.endpoint.find("://") == std::string::npos ? 0
-                                                                 : otlp.endpoint.find("://") + 3);
-  const size_t at = address.rfind('@');
-  if (otlp.enabled && at != std::string_view::npos && address.find_first_of("@/?#") < at) {
+  if (otlp.enabled && HasAmbiguousUserInfo(otlp.endpoint)) {
     return Refuse(
-        "logging.otlp.endpoint: percent-encode @, /, ? and # in the name and the password");
+        "logging.otlp.endpoint: percent-encode @, /, ? and # in the name and the password, and @ "
+        "in the path");
   }
   constexpr std::string_view kChoice = "Must be one of: error, warn, info, debug, trace";
   if (!IsOneOf(logging.level, kLevels)) {

@@ -81,7 +81,7 @@ class TlsEndpoint {
   [[nodiscard]] Stamp ReadStamp() const;
   [[nodiscard]] Result<ssl_ctx_st*> Load() const;
   // The caller holds mutex_ for these, once others know the object.
-  void Use(ssl_ctx_st* context);  // and owns it
+  void Use(ssl_ctx_st* context);  // takes ownership
   void ReloadIfChanged();
 
   const std::string cert_, key_;
