@@ -243,7 +243,7 @@ Status HotStore::Impl::Open(const std::string& path, const StoreOptions& options
   }
 
   std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;
-  for (int f = 0; f < kFamilies; ++f) {
+  for (int f = 0; f < options.families; ++f) {
     const auto family = static_cast<Family>(f);
     descriptors.emplace_back(FamilyName(family), MakeFamilyOptions(family, options, cache));
   }
@@ -538,6 +538,7 @@ std::vector<std::pair<std::string, uint64_t>> HotStore::Stats() const {
       {Family::kSeqs, "rocksdb_seq_keys"},
       {Family::kPostings, "rocksdb_posting_keys"}};
   for (const auto& [family, name] : kKeys) {
+    if (static_cast<size_t>(family) >= impl_->families.size()) break;
     uint64_t value = 0;
     if (impl_->db->GetIntProperty(impl_->handle(family), Properties::kEstimateNumKeys, &value)) {
       stats.emplace_back(name, value);
