@@ -147,6 +147,19 @@ struct PostingReader {
   std::string_view lexeme, value;  // no lexeme: the end
 };
 
+// Of an index in blocks.
+struct BlockLayout {
+  uint64_t keys;
+  size_t longest_value;  // bytes; a longer one lies apart
+};
+constexpr BlockLayout kBlocks = {16384, 29}, kBlocksBeforeFormat5 = {1024, SIZE_MAX};
+static_assert(kBlocks.keys * (3 + kBlocks.longest_value) <= 512 << 10,
+              "searches hold whole blocks");
+
+const BlockLayout& LayoutOf(const IndexInfo& index) {
+  return index.family == storage::Family::kPostings ? kBlocks : kBlocksBeforeFormat5;
+}
+
 // Writes the postings of one row in one index.
 class PostingWriter {
  public:
@@ -170,8 +183,7 @@ class PostingWriter {
 
  private:
   [[nodiscard]] bool LiesApart(std::string_view value) const {
-    constexpr size_t kLongestInBlock = 29;  // so a block has at most 512 KiB
-    return value.size() > kLongestInBlock && index_.family == storage::Family::kPostings;
+    return value.size() > LayoutOf(index_).longest_value;
   }
   void Set(std::string_view prefix, std::string_view lexeme, std::string_view value) {
     entry_.assign(prefix).append(lexeme).append(1, kLexemeEnd).append(key_);
@@ -190,10 +202,7 @@ class PostingWriter {
 
 }  // namespace
 
-uint64_t KeysOfBlock(const IndexInfo& index) {
-  if (!index.in_blocks) return 0;
-  return index.family == storage::Family::kPostings ? 16384 : 1024;
-}
+uint64_t KeysOfBlock(const IndexInfo& index) { return index.in_blocks ? LayoutOf(index).keys : 0; }
 
 bool SuitsBlocks(const TableInfo& table) {
   const std::optional<size_t> ordinal = table.schema->primary_key();

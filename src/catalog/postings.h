@@ -14,8 +14,8 @@
 // the last of these keys, so that a seek for any of them finds it. The number of a member is the
 // rest of its key.
 //
-// A long value would make a block too large for memory. Its member is kLiesApart, and it has a key of
-// its own:
+// Long values would make a block too large for memory. In the family kPostings, the member of a
+// value of more than 29 bytes is kLiesApart, and the value has a key of its own:
 //
 //   key     IndexPrefix | 00 | lexeme | 00 | primary key
 #pragma once
@@ -31,12 +31,13 @@
 namespace kalamdb::catalog {
 
 inline constexpr char kLexemeEnd = '\0';
-// No value is as short, and no lexeme is empty.
+// Every real value is longer.
 inline constexpr std::string_view kLiesApart{"\0", 1};
 
 // A power of two; 0: the index has no blocks.
 uint64_t KeysOfBlock(const IndexInfo& index);
-// What the keys of long values begin with. `prefix` is storage::IndexPrefix.
+// What the keys of long values begin with; no lexeme is empty, so no block does. `prefix` is
+// storage::IndexPrefix.
 inline std::string PrefixOfLongValues(std::string_view prefix) {
   return std::string(prefix) + kLexemeEnd;
 }

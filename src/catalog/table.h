@@ -291,10 +291,10 @@ struct TableInfo {
     for (const RouteInfo& route : routes) ++by_operation[static_cast<size_t>(route.operation)];
     return std::ranges::max(by_operation);
   }
-  // Rows belong to users (USER, STREAM), or to nobody (SHARED).
-  [[nodiscard]] bool WritesToPostings() const {
+  [[nodiscard]] bool UsesPostingsFamily() const {
     return std::ranges::count(indexes, storage::Family::kPostings, &IndexInfo::family) != 0;
   }
+  // Rows belong to users (USER, STREAM), or to nobody (SHARED).
   [[nodiscard]] bool owned() const {
     return kind == TableKind::kUser || kind == TableKind::kStream;
   }

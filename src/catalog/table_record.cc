@@ -267,7 +267,7 @@ void DecodeReferences(uint8_t version, ByteReader* in, TableInfo* table) {
 
 // The oldest format that holds the table, so that as many earlier servers as possible read it.
 uint8_t VersionFor(const TableInfo& table) {
-  if (table.WritesToPostings()) return 11;
+  if (table.UsesPostingsFamily()) return 11;
   if (std::ranges::any_of(table.indexes, &IndexInfo::in_blocks)) return 10;
   for (const IndexInfo& index : table.indexes) {
     if (index.method != IndexMethod::kOrdered) return 9;

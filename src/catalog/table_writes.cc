@@ -21,7 +21,7 @@ void DeleteRows(std::vector<TablePtr> tables, storage::WriteBatch* batch) {
   for (const TablePtr& table : tables) {
     if (ranges.empty() || ranges.back().last + 1 != table->id) ranges.push_back({table->id, 0});
     ranges.back().last = table->id;
-    ranges.back().has_postings |= table->WritesToPostings();
+    ranges.back().has_postings |= table->UsesPostingsFamily();
   }
   for (const Ids& r : ranges) {
     const std::string begin = storage::TablePrefix(r.first);

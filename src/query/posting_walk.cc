@@ -12,8 +12,9 @@ namespace kalamdb::query {
 namespace {
 
 // Of a WorkMeter.
-constexpr uint64_t kUnitsPerEntry = 300, kUnitsPerKept = 200, kUnitsPerSeek = 4000,
-                   kUnitsPerList = 4 * kUnitsPerSeek, kUnitsPerDocument = 200;
+constexpr uint64_t kUnitsPerKept = 200, kUnitsPerDocument = 200;
+// A query with so few words may keep an iterator for each (entry_window.h).
+constexpr size_t kFewWords = 4;
 // Of the postings of all prefixes of a query.
 constexpr size_t kPrefixBytes = 16 << 20;
 
@@ -43,17 +44,15 @@ bool MatchesWithoutWords(const expr::TsQuery& query) {
 // prefix are of many lexemes, and are sorted in memory.
 class PostingWalk::List {
  public:
-  // `entries`: what the keys begin with before their lexeme.
-  List(PostingWalk* walk, std::string_view entries, std::string_view word, bool prefix,
+  // `scope`: what the keys begin with before their lexeme.
+  List(PostingWalk* walk, std::string_view scope, std::string_view word, bool is_prefix,
        uint64_t keys_of_block)
       : walk_(*walk),
         frame_(walk->frame_),
         word_(word),
         keys_of_block_(keys_of_block),
-        seek_(std::string(entries).append(word).append(prefix ? 0 : 1, catalog::kLexemeEnd)),
-        shared_(seek_.size()),
-        entries_(walk->sources_.store->NewIterator(walk->index_.family, seek_,
-                                                   storage::PrefixEnd(seek_), walk->snapshot_)) {}
+        entries_(&walk->source_,
+                 std::string(scope).append(word).append(is_prefix ? 0 : 1, catalog::kLexemeEnd)) {}
 
   // Of a prefix. False when what all lists keep has become too much.
   bool Load() {
@@ -65,7 +64,7 @@ class PostingWalk::List {
       return true;
     };
     if (!ForEachPosting(keep)) return false;
-    if (has_long_values && !LongValues(/*prefix=*/true)->ForEachPosting(keep)) return false;
+    if (has_long_values && !LongValues(/*is_prefix=*/true)->ForEachPosting(keep)) return false;
     std::stable_sort(kept_.begin(), kept_.end(),
                      [this](const Kept& a, const Kept& b) { return KeyOf(a) < KeyOf(b); });
     return true;
@@ -73,17 +72,22 @@ class PostingWalk::List {
 
   void Rewind() {
     next_ = 0;
-    placed_ = on_member_ = false;
+    on_entry_ = on_member_ = false;
+    entries_.Rewind();
     if (long_values_ != nullptr) long_values_->Rewind();
   }
 
   // To the first posting at or behind `key`, never backwards. Its key; nothing: there is none.
   std::optional<std::string_view> MoveTo(std::string_view key) {
+    if (!walk_.goes_on()) return std::nullopt;
     if (loaded_) {
       while (next_ < kept_.size() && KeyOf(kept_[next_]) < key) ++next_;
       return next_ < kept_.size() ? std::optional(KeyOf(kept_[next_])) : std::nullopt;
     }
-    if (keys_of_block_ == 0) return MoveToEntry(key) ? at_ : std::nullopt;
+    if (keys_of_block_ == 0) {
+      on_entry_ = entries_.MoveTo(key);
+      return on_entry_ ? std::optional(entries_.key()) : std::nullopt;
+    }
     return MoveToMember(key) ? std::optional(member_key()) : std::nullopt;
   }
 
@@ -99,10 +103,10 @@ class PostingWalk::List {
     } else if (keys_of_block_ != 0) {
       if (!on_member_ || member_key() != key) return;
       if (block_.value() != catalog::kLiesApart) return visit(word_, block_.value());
-      if (long_values_ == nullptr) long_values_ = LongValues(/*prefix=*/false);
+      if (long_values_ == nullptr) long_values_ = LongValues(/*is_prefix=*/false);
       if (long_values_->MoveTo(key) != key) return frame_.Fail(DamagedEntry());
       long_values_->ForEachOf(key, visit);
-    } else if (at_ == key) {
+    } else if (on_entry_ && entries_.key() == key) {
       visit(word_, entries_.value());
     }
   }
@@ -116,19 +120,19 @@ class PostingWalk::List {
     return {bytes_.data() + k.begin + k.lexeme, k.key};
   }
   // The postings of the same word that lie apart from their blocks.
-  std::unique_ptr<List> LongValues(bool prefix) {
-    (void)frame_.Spend(kUnitsPerList);  // its first move sees a failure
+  std::unique_ptr<List> LongValues(bool is_prefix) {
     return std::make_unique<List>(&walk_, catalog::PrefixOfLongValues(walk_.entries_), word_,
-                                  prefix, 0);
+                                  is_prefix, 0);
   }
   // Of a prefix: calls visit(lexeme, key, value). False as soon as that returns false.
   template <typename Visit>
   bool ForEachPosting(const Visit& visit) {
-    for (entries_.SeekToFirst(); entries_.Valid(); entries_.Next()) {
-      if (!frame_.error.ok() || !frame_.Spend(kUnitsPerEntry)) return true;
-      const std::string_view entry = entries_.key().substr(shared_ - word_.size());
+    std::string entry;
+    for (bool more = entries_.MoveTo(""); more && walk_.goes_on(); more = entries_.Next()) {
+      entry.assign(word_).append(entries_.key());
       const size_t end = std::min(entry.find(catalog::kLexemeEnd), entry.size() - 1);
-      const std::string_view lexeme = entry.substr(0, end), key = entry.substr(end + 1);
+      const std::string_view lexeme(entry.data(), end),
+          key = std::string_view(entry).substr(end + 1);
       if (keys_of_block_ != 0) {
         for (EnterBlock(key); NextMember(0);) {
           if (!visit(lexeme, member_key(), block_.value())) return false;
@@ -137,46 +141,18 @@ class PostingWalk::List {
         return false;
       }
     }
-    frame_.Fail(entries_.status());
     return true;
   }
   bool Keep(std::string_view lexeme, std::string_view key, std::string_view value) {
     const size_t bytes = sizeof(Kept) + lexeme.size() + key.size() + value.size();
-    if (walk_.bytes_ + bytes > kPrefixBytes || !walk_.Hold(bytes)) return false;
+    walk_.prefix_bytes_ += bytes;
+    // The containers grow by doubling.
+    if (walk_.prefix_bytes_ > kPrefixBytes || !walk_.Hold(2 * bytes)) return false;
     kept_.push_back({static_cast<uint32_t>(bytes_.size()), static_cast<uint16_t>(lexeme.size()),
                      static_cast<uint16_t>(key.size()), static_cast<uint16_t>(value.size())});
     bytes_.append(lexeme).append(key).append(value);
     (void)frame_.Spend(kUnitsPerKept);  // Load sees a failure
     return true;
-  }
-
-  // To the first entry of the store at or behind `key`. False: there is none.
-  bool MoveToEntry(std::string_view key) {
-    // A step costs a twentieth of a seek. Where steps did not get there, fewer are tried next time.
-    constexpr int kManySteps = 24, kFewSteps = 3;
-    int steps = 0;
-    for (; placed_ && steps < patience_ && at_ && *at_ < key; ++steps) {
-      entries_.Next();
-      Look();
-    }
-    if (!placed_ || (at_ && *at_ < key)) {
-      seek_.resize(shared_);
-      entries_.Seek(seek_.append(key));
-      Look();
-      if (std::exchange(placed_, true)) patience_ = ++seeks_ % 8 == 0 ? kManySteps : kFewSteps;
-      if (!frame_.Spend(kUnitsPerSeek)) return false;
-    } else if (steps > 1) {
-      patience_ = kManySteps;
-    }
-    return frame_.Spend(kUnitsPerEntry * static_cast<uint64_t>(steps)) && at_;
-  }
-  void Look() {
-    if (entries_.Valid()) {
-      at_ = entries_.key().substr(shared_);
-    } else {
-      at_.reset();
-      frame_.Fail(entries_.status());
-    }
   }
 
   // `key` is empty, or the key of a row, or such a key and one byte more.
@@ -188,32 +164,23 @@ class PostingWalk::List {
       if (wanted - first_ < keys_of_block_) return NextMember(wanted) || MoveToLaterBlock();
     }
     on_member_ = false;
-    if (!exists || !MoveToEntry(key)) return false;
-    EnterBlock(*at_);
+    if (!exists || !entries_.MoveTo(key)) return false;
+    EnterBlock(entries_.key());
     return NextMember(wanted) || MoveToLaterBlock();
   }
   bool MoveToLaterBlock() {
-    while (frame_.error.ok()) {
-      entries_.Next();
-      Look();
-      if (!at_ || !frame_.Spend(kUnitsPerEntry)) break;
-      EnterBlock(*at_);
+    while (walk_.goes_on() && entries_.Next()) {
+      EnterBlock(entries_.key());
       if (NextMember(0)) return true;
     }
     return false;
   }
-  // The entry at hand, which lies under `last`. It has no members when `frame_` fails.
+  // The entry at hand, which lies under `last`. It has no members when it is damaged.
   void EnterBlock(std::string_view last) {
-    const std::string_view block = entries_.value();
     block_ = storage::BlockReader();
     if (last.size() != sizeof(uint64_t)) return frame_.Fail(DamagedEntry());
-    if (block.size() > largest_ &&
-        !walk_.Hold(block.size() - std::exchange(largest_, block.size()))) {
-      return frame_.Fail(OutOfMemory());
-    }
-    if (!frame_.Spend(block.size())) return;
     first_ = LoadBigEndian64(last.data()) & ~(keys_of_block_ - 1);
-    block_ = storage::BlockReader(block);
+    block_ = storage::BlockReader(entries_.value());
   }
   // Within the block, to the next member whose key is `wanted` or more.
   bool NextMember(uint64_t wanted) {
@@ -230,20 +197,14 @@ class PostingWalk::List {
   expr::EvalFrame& frame_;
   std::string_view word_;
   uint64_t keys_of_block_;  // 0: each posting is an entry
-  std::string seek_;
-  size_t shared_;  // bytes that all keys of `entries_` begin with
-  storage::Iterator entries_;
-  bool placed_ = false;
-  std::optional<std::string_view> at_;  // the rest of the key at which `entries_` is
-  int patience_ = 8;
-  unsigned seeks_ = 0;
+  EntryWindow entries_;
+  bool on_entry_ = false;  // without blocks
 
   storage::BlockReader block_;
   bool on_member_ = false;
   uint64_t first_ = 0;  // the lowest key that the block can have
   char member_key_[sizeof(uint64_t)] = {};
-  size_t largest_ = 0;                 // of the blocks so far
-  std::unique_ptr<List> long_values_;  // from the first one on
+  std::unique_ptr<List> long_values_;  // made when the first long value is met
 
   bool loaded_ = false;
   std::string bytes_;
@@ -254,8 +215,8 @@ class PostingWalk::List {
 PostingWalk::PostingWalk(const Sources& sources, const storage::Snapshot* snapshot,
                          std::string_view entries, const catalog::IndexInfo& index,
                          const expr::TsQuery& query, expr::EvalFrame& frame)
-    : sources_(sources),
-      snapshot_(snapshot),
+    : source_{sources.store, index.family, snapshot, &frame,
+              [this](size_t bytes) { return Hold(bytes); }},
       entries_(entries),
       index_(index),
       query_(query),
@@ -273,15 +234,25 @@ bool PostingWalk::Open() {
     const expr::TsQuery::Part& part = query_.parts[i];
     if (part.op == expr::TsQuery::Op::kWord) words[{part.word, part.prefix}].push_back(i);
   }
+  source_.keeps_iterators = words.size() <= kFewWords;
   lists_.reserve(words.size());
   for (const auto& [word, parts] : words) {
-    if (!frame_.error.ok() || !frame_.Spend(kUnitsPerList)) break;
+    if (!frame_.error.ok()) break;
     const auto& [text, prefix] = word;
     for (const size_t part : parts) list_of_[part] = lists_.size();
     lists_.emplace_back(this, entries_, text, prefix, catalog::KeysOfBlock(index_));
     if (prefix && !lists_.back().Load()) return false;
+    (void)lists_.back().MoveTo("");  // its first block tells whether the word fits
+    if (!fits_) return false;
   }
+  open_ = true;
   return true;
+}
+
+bool PostingWalk::Hold(size_t bytes) {
+  fits_ = fits_ && memory_.Hold(bytes_ += bytes);
+  if (!fits_ && open_) frame_.Fail(OutOfMemory());
+  return fits_;
 }
 
 void PostingWalk::Rewind() {

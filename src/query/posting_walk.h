@@ -9,6 +9,7 @@
 
 #include "expr/full_text.h"
 #include "query/context.h"
+#include "query/entry_window.h"
 
 namespace kalamdb::query {
 
@@ -23,7 +24,8 @@ class PostingWalk {
               const catalog::IndexInfo& index, const expr::TsQuery& query, expr::EvalFrame& frame);
   ~PostingWalk();
 
-  // Before anything else. False: a prefix of the query has more postings than fit into memory.
+  // Before anything else. False: the postings of the query's prefixes, or the first blocks of its
+  // words, do not fit into memory.
   bool Open();
   // Back to before the first document.
   void Rewind();
@@ -40,11 +42,12 @@ class PostingWalk {
   // there on; nothing: it matches no more at all.
   std::optional<std::string_view> Earliest(size_t part);
   void ReadDocument();
-  // Whether the lists may hold so many bytes more.
-  bool Hold(size_t bytes) { return memory_.Hold(2 * (bytes_ += bytes)); }
+  // Whether the lists may hold so many bytes more. If not, Open returns false, or later `frame_`
+  // fails.
+  bool Hold(size_t bytes);
+  [[nodiscard]] bool goes_on() const { return fits_ && frame_.error.ok(); }
 
-  const Sources& sources_;
-  const storage::Snapshot* const snapshot_;
+  WindowSource source_;
   const std::string_view entries_;
   const catalog::IndexInfo& index_;
   const expr::TsQuery& query_;
@@ -54,7 +57,9 @@ class PostingWalk {
   std::vector<List> lists_;           // one for each different word, ascending
   std::vector<size_t> list_of_;       // by part
   MemoryClaim memory_;
-  size_t bytes_ = 0;  // that the lists hold
+  size_t bytes_ = 0;         // that the lists hold
+  size_t prefix_bytes_ = 0;  // of the postings of prefixes
+  bool open_ = false, fits_ = true;
   std::string key_;
   bool on_document_ = false;
   expr::TsVector document_;  // with the query's lexemes alone

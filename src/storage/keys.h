@@ -53,8 +53,8 @@ std::string TablePrefix(TableId table);
 std::string IndexPrefix(TableId table, uint32_t index, std::string_view owner);
 std::string IndexPrefix(TableId table, uint32_t index);  // of all owners
 std::string IndexesPrefix(TableId table);
-// Whether a key of kSeqs or kPostings is an entry of an index other than 0. Such an entry has a value, unless it
-// is a block without members (block.h): compactions drop those that have none.
+// Whether a key of kSeqs or kPostings is an entry of an index other than 0. Such an entry has a
+// value, unless it is a block without members (block.h): compactions drop those that have none.
 bool IsOfDeclaredIndex(std::string_view key);
 // First key behind every key that starts with `prefix`; empty when there is none.
 std::string PrefixEnd(std::string_view prefix);

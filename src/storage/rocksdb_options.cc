@@ -175,9 +175,11 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
   if (family == Family::kPostings) {
     cf.table_properties_collector_factories.push_back(std::make_shared<CompactRangeDeletions>());
   }
-  if (TakesBlocks(family)) {
+  if (family == Family::kSeqs || family == Family::kPostings) {
     cf.target_file_size_base = kIndexTargetFileBytes;
     cf.max_bytes_for_level_base = kIndexLevelBaseBytes;
+  }
+  if (TakesBlocks(family)) {
     cf.merge_operator = std::make_shared<BlockJoiner>();
     static const EmptyBlockDropper* const dropper = new EmptyBlockDropper;  // outlives every store
     cf.compaction_filter = dropper;

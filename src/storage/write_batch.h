@@ -47,7 +47,8 @@ class WriteBatch {
   void DeleteRange(Family family, std::string_view begin, std::string_view end) {
     Add(WriteKind::kDeleteRange, family, begin, end);
   }
-  // Changes members of the block under a key, which need not exist (block.h). The family TakesBlocks.
+  // Changes members of the block under a key, which need not exist (block.h). Only for a family
+  // that TakesBlocks.
   void Amend(Family family, std::string_view key, std::string_view members) {
     Add(WriteKind::kAmend, family, key, members);
   }

@@ -64,10 +64,19 @@ class Followed(Mirror):
 
     def __init__(self, live, sql, **more):
         super().__init__()
-        live.counter += 1
-        self.live, self.sql, self.id = live, sql, "s%d" % live.counter
-        live.send({"type": "subscribe", "subscription": {"id": self.id, "sql": sql, "options": {}, "replaces": True, **more}})
+        self.live, self.sql = live, sql
+        self.subscribe(**more)
+
+    def subscribe(self, **more):
+        self.live.counter += 1
+        self.id, self.whole = "s%d" % self.live.counter, False
+        self.live.send({"type": "subscribe", "subscription": {"id": self.id, "sql": self.sql, "options": {}, "replaces": True, **more}})
         self.wait(lambda: True)
+
+    def resume(self):
+        """Ends the subscription, and begins another from the last message that it has taken."""
+        self.live.send({"type": "unsubscribe", "subscription_id": self.id})
+        self.subscribe(options={"from": self.seq})
 
     def wait(self, condition, seconds=20):
         """Until the answer is whole and fulfils the condition. An error of the subscription is raised."""

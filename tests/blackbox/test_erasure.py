@@ -1,4 +1,4 @@
-"""DROP USER ... CASCADE leaves nothing of the account's rows in the data directory."""
+"""DROP USER ... CASCADE leaves nothing of the account's rows in the store's tables and logs."""
 import base64
 import os
 import unittest
@@ -19,6 +19,11 @@ def files_with(server, marker):
         except FileNotFoundError:
             pass  # it went while it was looked for
     return found
+
+
+def is_gone(server, marker):
+    """The manifest names the first and the last key of files that are gone."""
+    return all(name.startswith("MANIFEST") for name in files_with(server, marker))
 
 
 def random_text():
@@ -60,6 +65,19 @@ class TestErasure(unittest.TestCase):
             for marker in markers:
                 self.assertEqual(files_with(server, marker), [])
 
+    def test_the_words_of_a_dropped_account_leave_the_files(self):
+        with Server() as server:
+            root, marker = server.login(), random_text()
+            root.sql("CREATE TABLE default.notes (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER');"
+                     "CREATE INDEX words ON default.notes USING GIN (to_tsvector('simple', v));"
+                     "CREATE USER ann WITH PASSWORD 'pw-of-the-account' ROLE user")
+            server.login("ann", "pw-of-the-account").sql("INSERT INTO notes VALUES (1, repeat('x%sx ', 50))" % marker)
+            server.stop()
+            server.start()
+            root = server.login()
+            self.assertEqual(ended(root, job_of(root.sql("DROP USER ann CASCADE")))["status"], "completed")
+            wait_for(lambda: is_gone(server, marker))
+
     def test_the_words_of_a_dropped_index_leave_the_files(self):
         with Server() as server:
             root, marker = server.login(), random_text()
@@ -72,8 +90,7 @@ class TestErasure(unittest.TestCase):
             server.login().sql("DROP INDEX words")
             server.stop()
             server.start()  # writes the deletion from the log to a file
-            # The manifest names the first and the last key of files that are gone.
-            wait_for(lambda: all(name.startswith("MANIFEST") for name in files_with(server, marker)))
+            wait_for(lambda: is_gone(server, marker))
 
 
 if __name__ == "__main__":

@@ -66,8 +66,9 @@ class TestFormats(unittest.TestCase):
 
         if ["texts", "shared"] in tables:
             root.sql("INSERT INTO f.texts (id, body) VALUES (2000, repeat('red ', 50)); UPDATE f.texts SET body = 'cat' WHERE id = 2")
-            found = root.rows("SELECT id FROM f.texts WHERE to_tsvector('simple', body) @@ 'red' ORDER BY id")
-            self.assertEqual(found, [[1], [2000], [5000]])
+            search = "SELECT id FROM f.texts WHERE to_tsvector('simple', body) @@ 'red' ORDER BY id"
+            self.assertIn("full-text index by_word", str(root.rows("EXPLAIN " + search)))
+            self.assertEqual(root.rows(search), [[1], [2000], [5000]])
 
         written = {question: clients.ask(question) for question in rows}
         self.assertNotEqual(written, rows)

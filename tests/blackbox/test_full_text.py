@@ -51,11 +51,15 @@ class TestFullText(PgTest):
         self.assertEqual(self.found("red"), keys[:3] + keys[8:])
 
     def test_a_posting_moves_out_of_its_block_and_back(self):
-        self.db.execute(INDEX)
+        # Row 4 makes every search for the prefix read the long postings, also those that should be gone.
+        self.db.execute(INDEX + "; INSERT INTO t VALUES (4, repeat('reed ', 100))")
         for times in (100, 1, 20, 60, 0, 40):
             self.db.execute("UPDATE t SET body = %s WHERE id = 2", ("red " * times + "fish",))
             self.assertEqual(self.found("red"), {0: [3, 1], 1: [3, 1, 2]}.get(times, [2, 3, 1]))
             self.assertEqual(self.rows("SELECT id FROM t WHERE %s @@ 're:* <-> fish'" % DOCUMENT), [(2,)] * bool(times))
+            rank = "ts_rank(%s, 're:*')" % DOCUMENT
+            ranked = "SELECT id FROM t WHERE %s ORDER BY %s DESC, id LIMIT 1 OFFSET 1"
+            self.assertEqual(self.rows(ranked % (DOCUMENT + " @@ 're:*'", rank)), self.rows(ranked % ("true", rank)))
 
     def test_the_default_language_need_not_be_named(self):
         self.db.execute(INDEX)

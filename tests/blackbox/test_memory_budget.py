@@ -5,7 +5,7 @@ import time
 import unittest
 
 from kalamdb import SqlError
-from test_memory import MemoryTest, anonymous, fill
+from test_memory import MemoryTest, anonymous, fill, status
 
 MEASURES = True
 
@@ -14,6 +14,26 @@ BUDGET = 32
 
 
 class TestBudget(MemoryTest):
+    def test_a_search_for_many_frequent_words_stays_within_the_budget(self):
+        server, root = self.start("[memory]\nbudget = \"%dMiB\"\n" % BUDGET)
+        words = " ".join("w%d" % i for i in range(128))
+        root.sql("CREATE TABLE default.texts (id INT PRIMARY KEY, v TEXT); CREATE INDEX ON default.texts USING GIN (to_tsvector('simple', v))")
+        for first in range(0, 16384, 64):
+            root.sql("INSERT INTO texts VALUES " + ", ".join("(%d, $1)" % (first + i) for i in range(64)), [words])
+        search = "SELECT id FROM texts WHERE to_tsvector('simple', v) @@ plainto_tsquery('simple', $1) AND id + 0 >= 0 LIMIT 1"
+        self.assertEqual(root.rows(search, [words]), [[0]], "the table is read instead")
+
+        # Now the first blocks are small, and the lack of memory shows while the search runs.
+        root.sql("INSERT INTO texts VALUES " + ", ".join("(%d, $1)" % (-16384 * i) for i in range(1, 65)), [words])
+        server.stop()
+        server.start()
+        root = server.login()
+        root.sql(search, ["w1"])
+        before = anonymous(server)
+        self.assertEqual(root.error(search, [words]).status, 503)
+        peak, of_files = status(server, "VmHWM", "RssFile")
+        self.say("more for a search that is refused", peak - of_files - before, 8)
+
     def test_a_budget_is_kept_under_every_load(self):
         server, root = self.start("[memory]\nbudget = \"%dMiB\"\n" % BUDGET)
         fill(root, 50000)

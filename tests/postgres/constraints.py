@@ -42,6 +42,8 @@ class Constraints(Round):
     def __init__(self, number, postgres, root, clients):
         super().__init__(number, postgres, root, clients)
         self.indexes = 0
+        self.as_root("CREATE TABLE {s}.drawn (id UUID PRIMARY KEY DEFAULT gen_random_uuid(), n INT); INSERT INTO {s}.drawn (n) VALUES (1), (2), (3)")
+        self.both("root", self.fill("SELECT count(DISTINCT id), min(substr(id::text, 15, 1)), max(substr(id::text, 15, 1)) FROM {s}.drawn"))
         self.as_root("CREATE TYPE {s}.mood AS ENUM ('glad', 'sad')")
         self.as_root("CREATE DOMAIN {s}.small AS INT CHECK (VALUE < 6)")
         self.as_root("CREATE TABLE {p} (%s)" % self.chance.choice(PARENT), " WITH (TYPE = 'SHARED')")

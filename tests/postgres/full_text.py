@@ -6,6 +6,7 @@
 Each round has a table with an index, which is made before its rows or after them. The table is a user's own, or shared under a policy.
 Its rows change, also within transactions, and go to Parquet files. Ranks are compared by the order of the rows.
 """
+import math
 import re
 import sys
 
@@ -27,6 +28,10 @@ SEARCHES = ["SELECT id FROM {t} WHERE {v} @@ Q ORDER BY R DESC, id LIMIT {l}", "
             "SELECT id FROM {t}, Q AS asked WHERE {v} @@ asked ORDER BY ts_rank({v}, asked) DESC, id LIMIT {l}",
             "SELECT n, count(*) FROM {t} WHERE {v} @@ Q GROUP BY n ORDER BY n",
             "WITH best AS (SELECT id, R AS r FROM {t} WHERE {v} @@ Q ORDER BY r DESC, id LIMIT {l}) SELECT id, rank() OVER (ORDER BY r DESC) FROM best ORDER BY id"]
+FUSION = """WITH by_words AS (SELECT id, R AS r FROM {t} WHERE {v} @@ Q ORDER BY r DESC, id LIMIT 10),
+    by_meaning AS (SELECT id, DISTANCE AS d FROM {t}_v ORDER BY d LIMIT 10),
+    places AS (SELECT id, row_number() OVER (ORDER BY r DESC, id) AS place FROM by_words UNION ALL SELECT id, row_number() OVER (ORDER BY d) FROM by_meaning)
+    SELECT id FROM places GROUP BY id ORDER BY sum(1e0 / (60 + place)) DESC, id LIMIT 8"""
 CHANGES = ["INSERT INTO {t} (id, title, body, n) VALUES ({k}, {d}, {d}, {n}) ON CONFLICT (id) DO UPDATE SET body = EXCLUDED.body",
            "INSERT INTO {t} (id, title, body, n) VALUES ({k}, {d}, {d}, {n}) ON CONFLICT DO NOTHING", "UPDATE {t} SET body = {d} WHERE id = {k}",
            "UPDATE {t} SET body = body || ' {w}' WHERE id % 7 = {n}", "UPDATE {t} SET n = {n} WHERE id = {k}", "DELETE FROM {t} WHERE id = {k}",
@@ -103,7 +108,10 @@ class FullText(Round):
         for _ in range(12):
             self.change(self.fill(self.chance.choice(CHANGES)))
             self.both(self.chance.choice(["ann", self.writer]), self.search())
+        # Of many words, and of many entries for each: the search reads them a few at a time.
+        self.both(self.writer, self.fill("SELECT id FROM {t} WHERE {v} @@ '(cat | dog | rat) & (fat | water | ru:*)' ORDER BY id"))
         self.transaction()
+        self.fusion()
         for word in ("cat", "dog", "fat", "rat", "water", "tree"):
             self.both(self.writer, self.fill("SELECT id FROM {t} WHERE {v} @@ '%s' ORDER BY ts_rank({v}, '%s', 2) DESC, id LIMIT 8" % (word, word)))
 
@@ -125,6 +133,22 @@ class FullText(Round):
             self.log.append("root: FLUSH")
             for job in re.findall(r"FL-\w+", self.root.sql("STORAGE FLUSH ALL IN " + self.ns)[0]["message"]):
                 ended(self.root, job)
+
+    def fusion(self):
+        """The judge has no vectors: they lie on a circle, where the angle orders them as their cosine distance does."""
+        self.root.sql(self.fill("CREATE TABLE {t}_v (id INT PRIMARY KEY, e EMBEDDING(2)) WITH (TYPE = 'SHARED'); ALTER TABLE {t}_v CREATE VECTOR INDEX e"))
+        angles = {self.key(row): step / 25 for row, step in enumerate(self.chance.sample(range(ROWS), ROWS))}
+        self.root.sql(self.fill("INSERT INTO {t}_v VALUES ") + ", ".join("(%d, '[%f, %f]')" % (key, math.cos(a), math.sin(a)) for key, a in angles.items()))
+        self.root.sql(self.fill("ALTER TABLE {t}_v SET ACCESS LEVEL PUBLIC"))
+        self.pg.execute(self.fill("CREATE TABLE {t}_v (id INT, angle FLOAT8); INSERT INTO {t}_v VALUES ") + ", ".join("(%d, %f)" % row for row in angles.items()))
+        search = self.search(FUSION)
+        self.log.append("%s: %s" % (self.writer, search))
+        self.statements += 1
+        self.pg.execute(search.replace("DISTANCE", "angle"))
+        want = [int(id) for id, in self.pg.fetchall()]
+        got = [int(id) for id, in self.session.rows(search.replace("DISTANCE", "cosine_distance(e, '[1, 0]')"))]
+        if got != want:
+            raise Wrong("%s instead of %s" % (got, want))
 
     def transaction(self):
         """A search sees what its transaction has written."""

@@ -13,7 +13,8 @@ from kalamdb import Live
 from mirror import Followed
 
 ROOMS = ["'a'", "'b'", "'c'", "''", "NULL"]
-FILTERS = ["true", "true", "n > 2", "room <> 'b'", "n IS NULL OR id < 12", "upper(room) IN ('A', 'C')", "price < 5"]
+FILTERS = ["true", "true", "n > 2", "room <> 'b'", "n IS NULL OR id < 12", "upper(room) IN ('A', 'C')", "price < 5", "to_tsvector('simple', room) @@ 'a | c'",
+           "n = ANY ('{1, 3, 5}')"]
 GROUPS = ["room", "n", "n % 3", "upper(room)", "n > 3", "price", "room, n % 2"]
 AGGREGATES = ["COUNT(*)", "COUNT(n)", "SUM(n)", "SUM(price)", "AVG(n)", "MIN(n)", "MAX(room)", "MAX(price)", "SUM(n * id) + 1",
               "COUNT(*) FILTER (WHERE n > 3)", "COUNT(DISTINCT n)", "SUM(CAST(n AS DOUBLE PRECISION))", "COALESCE(MIN(id), 0) - MAX(n)"]
@@ -118,6 +119,7 @@ class LiveAnswers(Round):
                     self.write(2)
                 self.upset(step)
                 self.write(self.chance.randrange(6))
+                self.chance.choice(followers).resume()
                 for followed in followers:
                     self.check(followed)
         finally:
