@@ -358,11 +358,13 @@ class EventSocket {
 }
 
 const isLater = (a, b) => a.length > b.length || (a.length === b.length && a > b);  // of two _seq
+// A text begins with an escape, and keeps no blank and no sign: where its place is misjudged, it is a syntax error and never SQL.
+const escaped = char => `\\u${char.charCodeAt().toString(16).padStart(4, 0)}`;
 const quoted = value => typeof value === 'boolean' || value === null ? `${value}`
   : typeof value === 'bigint' || Number.isFinite(value) ? `(${value})`  // -(-1), not --1
-  : `'${`${parameter(value)}`.replaceAll("'", "''")}'`;
+  : `E'${`${parameter(value)}`.replace(/^[\0-\x7f]|\s|[^\w\x80-\uffff]/g, escaped)}'`;
 // Comments, quoted parts and words, as the server reads them; the last group is the number of a placeholder.
-const TOKEN = /--[^\n\r]*|\/\*|e'(?:[^'\\]|\\[^]|'')*'|'[^']*'|"[^"]*"|`[^`]*`|\$((?!\d)[\w\x80-\uffff]*)\$[^]*?\$\1\$|[a-z_\x80-\uffff][\w$\x80-\uffff]*|\$(\d+)/gi;
+const TOKEN = /--[^\n\r]*|\/\*|[eE]'(?:[^'\\]|\\[^]|'')*'|'[^']*'|"[^"]*"|`[^`]*`|\$((?!\d)[\w\x80-\uffff]*)\$[^]*?\$\1\$|[a-zA-Z_\x80-\uffff][\w$\x80-\uffff]*|\$(\d+)/g;
 
 /** The text without its comments, and with `args` in the places of $1, $2. */
 function withValues(text, args) {
