@@ -40,6 +40,7 @@ constexpr Topic kTopicsOfValues[] = {
     {"field value out of range", "22008"},
     {"invalid value  for ", "22007"},  // both quoted parts are gone
     {"time zone  not recognized", "22023"},
+    {"invalid regular expression option", "22023"},
     {"invalid regular expression", "2201B"},
     {"cannot take square root", "2201F"},
     {"cannot take logarithm", "2201E"},
@@ -111,10 +112,10 @@ std::string_view SqlStateOf(const Status& status) {
     case ErrorCode::kSystemColumn:
       return "42939";
     case ErrorCode::kInvalidOperation:
-      if (WithoutQuotedParts(status.message()) == "Column  does not exist") return "42703";
-      return StateOfTopic(status, "55000");
     case ErrorCode::kInvalidSchemaEvolution:
-      return "55000";
+      if (WithoutQuotedParts(status.message()) == "Column  does not exist") return "42703";
+      return status.code() == ErrorCode::kInvalidOperation ? StateOfTopic(status, "55000")
+                                                           : "55000";
     case ErrorCode::kExecution:
       return StateOfTopic(status, "22000");
     case ErrorCode::kLimit:

@@ -53,10 +53,12 @@ SELECT 1 / (n - 1) FROM e.t
 SELECT 2147483647::bigint * 9223372036854775807
 SELECT room::int FROM e.t
 SELECT 1 = ANY ('{a}')
+SELECT regexp_replace(room, 'a', '', 'z') FROM e.t
 SELECT sqrt(-n) FROM e.t
 SELECT ln(n - 1) FROM e.t
 SELECT (SELECT id FROM e.t)
 """.strip().splitlines()
+OF_ADMINS = ["ALTER TABLE e.t DROP COLUMN nope", "ALTER TABLE e.t RENAME COLUMN nope TO other"]
 
 
 def refusal(cursor, statement):
@@ -87,7 +89,7 @@ def main():
         for user in ("root", "ann"):
             connection = psycopg2.connect(server.url(user))
             connection.autocommit = True
-            for statement in PLACED + TOLD + OTHERS:
+            for statement in PLACED + TOLD + OTHERS + (OF_ADMINS if user == "root" else []):
                 got = refusal(connection.cursor(), statement)
                 problem = difference(statement, user, got, refusal(judge, statement))
                 if problem:
