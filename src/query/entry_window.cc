@@ -11,8 +11,6 @@ namespace {
 
 // Of a WorkMeter.
 constexpr uint64_t kUnitsPerEntry = 300, kUnitsPerSeek = 4000, kUnitsPerIterator = 12000;
-// A read ends with the entry that passes this.
-constexpr size_t kWindowBytes = 32 << 10;
 // So many steps cost what a seek costs.
 constexpr size_t kStepsPerSeek = 24;
 constexpr size_t kHeadBytes = 2 * sizeof(uint32_t);
@@ -66,7 +64,7 @@ bool EntryWindow::Read(std::string_view key) {
     const std::string_view rest = iterator_->key().substr(shared_), value = iterator_->value();
     const size_t bytes = copies_.size() + kHeadBytes + rest.size() + value.size();
     if (bytes > held_) {
-      const size_t room = std::max(bytes, std::min(2 * held_, kWindowBytes));
+      const size_t room = std::max(bytes, std::min(2 * held_, source_->window_bytes));
       if (!source_->hold(room - held_)) break;
       copies_.reserve(held_ = room);
     }
@@ -77,7 +75,7 @@ bool EntryWindow::Read(std::string_view key) {
     for (const std::string_view part : {std::string_view(head, kHeadBytes), rest, value}) {
       copies_.insert(copies_.end(), part.begin(), part.end());
     }
-    if (--left == 0 || bytes >= kWindowBytes) {
+    if (--left == 0 || bytes >= source_->window_bytes) {
       complete_ = false;
       break;
     }

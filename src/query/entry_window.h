@@ -24,6 +24,7 @@ struct WindowSource {
   expr::EvalFrame* frame;  // pays, and has the errors
   // Whether the windows may hold so many bytes more. A window that may not is at its end.
   std::function<bool(size_t)> hold;
+  size_t window_bytes = 0;       // a read ends with the entry that reaches them
   bool keeps_iterators = false;  // makes reads cheaper; for few windows only
 };
 

@@ -13,8 +13,10 @@ namespace {
 
 // Of a WorkMeter.
 constexpr uint64_t kUnitsPerKept = 200, kUnitsPerDocument = 200;
-// A query with so few words may keep an iterator for each (entry_window.h).
+// The windows of a query with so few words keep their iterators (entry_window.h).
 constexpr size_t kFewWords = 4;
+// How far one window reads ahead, and all of a query: that must never make it lack memory.
+constexpr size_t kWindowBytes = 32 << 10, kBytesOfAllWindows = MemoryClaim::kFreeBytes / 2;
 // Of the postings of all prefixes of a query.
 constexpr size_t kPrefixBytes = 16 << 20;
 
@@ -234,6 +236,7 @@ bool PostingWalk::Open() {
     const expr::TsQuery::Part& part = query_.parts[i];
     if (part.op == expr::TsQuery::Op::kWord) words[{part.word, part.prefix}].push_back(i);
   }
+  source_.window_bytes = std::min(kWindowBytes, kBytesOfAllWindows / words.size());
   source_.keeps_iterators = words.size() <= kFewWords;
   lists_.reserve(words.size());
   for (const auto& [word, parts] : words) {

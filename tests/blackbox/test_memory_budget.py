@@ -34,6 +34,14 @@ class TestBudget(MemoryTest):
         peak, of_files = status(server, "VmHWM", "RssFile")
         self.say("more for a search that is refused", peak - of_files - before, 8)
 
+    def test_reading_ahead_makes_no_search_lack_memory(self):
+        _, root = self.start("[memory]\nbudget = \"%dMiB\"\n" % BUDGET)
+        words = " ".join("w%d" % i for i in range(128))
+        root.sql("CREATE TABLE default.texts (id TEXT PRIMARY KEY, v TEXT); CREATE INDEX ON default.texts USING GIN (to_tsvector('simple', v))")
+        for first in range(0, 3200, 64):
+            root.sql("INSERT INTO texts VALUES " + ", ".join("('row %d', $1)" % (first + i) for i in range(64)), [words])
+        self.assertEqual(len(root.rows("SELECT id FROM texts WHERE to_tsvector('simple', v) @@ plainto_tsquery('simple', $1)", [words])), 3200)
+
     def test_a_budget_is_kept_under_every_load(self):
         server, root = self.start("[memory]\nbudget = \"%dMiB\"\n" % BUDGET)
         fill(root, 50000)

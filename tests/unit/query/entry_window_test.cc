@@ -28,6 +28,7 @@ class EntryWindowTest : public testing::TestWithParam<bool> {
                nullptr,
                &frame_,
                [this](size_t bytes) { return (held_ += bytes) <= room_; },
+               32 << 10,
                GetParam()};
   }
 
