@@ -134,7 +134,7 @@ class TestMessages(PgTest):
                            "SELECT * FROM nowhere": "42P01", "SELECT nothing()": "42883", "SELEC": "42601", "SELECT 'x'::int": "22P02",
                            "CREATE TABLE t (id INT)": "42P07", "BEGIN ISOLATION LEVEL SERIALIZABLE": "0A000", "SET nothing = 1": "42704",
                            "SELECT 2147483647 + id FROM t": "22003", "SAVEPOINT a": "25P01",
-                           "SELECT now() AT TIME ZONE 'division by zero'": "22000"}.items():
+                           "SELECT now() AT TIME ZONE 'division by zero'": "22023"}.items():
             self.assertEqual(self.state(sql), state, sql)
         with self.assertRaises(psycopg.Error) as raised:
             self.db.execute("SELECT 'ü'; SELECT x FROM t")
