@@ -11,39 +11,45 @@ MEASURES = True
 
 SECONDS = int(os.environ.get("MEMORY_SECONDS", "12"))
 BUDGET = 32
+WITH_BUDGET = "[memory]\nbudget = \"%dMiB\"\n" % BUDGET
+WORDS = " ".join("w%d" % i for i in range(128))
+
+
+def insert_texts(client, keys):
+    for first in range(0, len(keys), 64):
+        client.sql("INSERT INTO texts VALUES " + ", ".join("(%s, $1)" % key for key in keys[first:first + 64]), [WORDS])
 
 
 class TestBudget(MemoryTest):
+    def start_with_texts(self, key_type, keys):
+        """An indexed table whose rows all have WORDS. `keys` are SQL."""
+        server, root = self.start(WITH_BUDGET)
+        root.sql("CREATE TABLE default.texts (id %s PRIMARY KEY, v TEXT); CREATE INDEX ON default.texts USING GIN (to_tsvector('simple', v))" % key_type)
+        insert_texts(root, keys)
+        return server, root
+
     def test_a_search_for_many_frequent_words_stays_within_the_budget(self):
-        server, root = self.start("[memory]\nbudget = \"%dMiB\"\n" % BUDGET)
-        words = " ".join("w%d" % i for i in range(128))
-        root.sql("CREATE TABLE default.texts (id INT PRIMARY KEY, v TEXT); CREATE INDEX ON default.texts USING GIN (to_tsvector('simple', v))")
-        for first in range(0, 16384, 64):
-            root.sql("INSERT INTO texts VALUES " + ", ".join("(%d, $1)" % (first + i) for i in range(64)), [words])
+        server, root = self.start_with_texts("INT", range(16384))
         search = "SELECT id FROM texts WHERE to_tsvector('simple', v) @@ plainto_tsquery('simple', $1) AND id + 0 >= 0 LIMIT 1"
-        self.assertEqual(root.rows(search, [words]), [[0]], "the table is read instead")
+        self.assertEqual(root.rows(search, [WORDS]), [[0]], "the table is read instead")
 
         # Now the first blocks are small, and the lack of memory shows while the search runs.
-        root.sql("INSERT INTO texts VALUES " + ", ".join("(%d, $1)" % (-16384 * i) for i in range(1, 65)), [words])
+        insert_texts(root, [-16384 * i for i in range(1, 65)])
         server.stop()
         server.start()
         root = server.login()
         root.sql(search, ["w1"])
         before = anonymous(server)
-        self.assertEqual(root.error(search, [words]).status, 503)
+        self.assertEqual(root.error(search, [WORDS]).status, 503)
         peak, of_files = status(server, "VmHWM", "RssFile")
         self.say("more for a search that is refused", peak - of_files - before, 8)
 
     def test_reading_ahead_makes_no_search_lack_memory(self):
-        _, root = self.start("[memory]\nbudget = \"%dMiB\"\n" % BUDGET)
-        words = " ".join("w%d" % i for i in range(128))
-        root.sql("CREATE TABLE default.texts (id TEXT PRIMARY KEY, v TEXT); CREATE INDEX ON default.texts USING GIN (to_tsvector('simple', v))")
-        for first in range(0, 3200, 64):
-            root.sql("INSERT INTO texts VALUES " + ", ".join("('row %d', $1)" % (first + i) for i in range(64)), [words])
-        self.assertEqual(len(root.rows("SELECT id FROM texts WHERE to_tsvector('simple', v) @@ plainto_tsquery('simple', $1)", [words])), 3200)
+        _, root = self.start_with_texts("TEXT", ["'row %d'" % i for i in range(3200)])
+        self.assertEqual(len(root.rows("SELECT id FROM texts WHERE to_tsvector('simple', v) @@ plainto_tsquery('simple', $1)", [WORDS])), 3200)
 
     def test_a_budget_is_kept_under_every_load(self):
-        server, root = self.start("[memory]\nbudget = \"%dMiB\"\n" % BUDGET)
+        server, root = self.start(WITH_BUDGET)
         fill(root, 50000)
         over = threading.Event()
         asked, refused, wrong, most = {}, {}, [], [0.0]

@@ -17,13 +17,18 @@ std::string Read(const std::string& path) {
   return {std::istreambuf_iterator<char>(in), {}};
 }
 
-TEST(Logger, KeepsSomeFormerFilesOfABoundedLength) {
-  const TempDir directory;
+LogOptions SmallFiles(const TempDir& directory, unsigned kept_files) {
   LogOptions options;
   options.directory = directory.path();
   options.console = false;
   options.most_bytes = 1000;
-  options.kept_files = 2;
+  options.kept_files = kept_files;
+  return options;
+}
+
+TEST(Logger, KeepsSomeFormerFilesOfABoundedLength) {
+  const TempDir directory;
+  const LogOptions options = SmallFiles(directory, 2);
   for (int part = 0; part < 2; ++part) {  // a later process goes on with the file
     const auto log = Logger::Open(options);
     ASSERT_TRUE(log.ok());
@@ -40,11 +45,7 @@ TEST(Logger, KeepsSomeFormerFilesOfABoundedLength) {
 
 TEST(Logger, LosesNoFileWhileItCannotBeginANewOne) {
   const TempDir directory;
-  LogOptions options;
-  options.directory = directory.path();
-  options.console = false;
-  options.most_bytes = 1000;
-  options.kept_files = 2;
+  const LogOptions options = SmallFiles(directory, 2);
   const auto log = Logger::Open(options);
   ASSERT_TRUE(log.ok());
   const auto write = [&](std::string_view part) {
@@ -80,11 +81,7 @@ TEST(Logger, LosesNoFileWhileItCannotBeginANewOne) {
 
 TEST(Logger, MovesFormerFilesOnlyAsFarAsTheFirstFreeName) {
   const TempDir directory;
-  LogOptions options;
-  options.directory = directory.path();
-  options.console = false;
-  options.most_bytes = 1000;
-  options.kept_files = 3;
+  const LogOptions options = SmallFiles(directory, 3);
   const std::string path = directory.path() + "/server.log";
   std::ofstream(path + ".2") << "older";
   std::ofstream(path + ".3") << "oldest";
