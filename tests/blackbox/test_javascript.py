@@ -77,8 +77,10 @@ class Javascript(unittest.TestCase):
 
     def test_options(self):
         self.root.sql("CREATE USER TABLE js.docs (id INT PRIMARY KEY, doc JSON)")
-        self.assertEqual(self.run_script("options.mjs", flags=["--experimental-websocket"]), {"user": "reader", "newest": ['{"id":3}', '{"id":2}'], "status": ["online", "offline"],
-                                                          "after": "Not logged in"})
+        for flags in ([], ["--experimental-websocket"]):
+            self.root.sql("TRUNCATE js.docs")
+            self.assertEqual(self.run_script("options.mjs", flags=flags),
+                             {"user": "reader", "newest": ['{"id":3}', '{"id":2}'], "status": ["online", "offline"], "after": "Not logged in"})
 
 
 if __name__ == "__main__":
