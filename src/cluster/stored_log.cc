@@ -28,8 +28,6 @@ Result<std::unique_ptr<StoredLog>> StoredLog::Open(const std::string& directory,
   storage::StoreOptions options;
   options.log = log;
   options.env = env;
-  // It uses kMeta alone. Logs have always had three families, and earlier programs open no other log.
-  options.families = 3;
   options.max_open_files = 64;
   options.max_background_jobs = 1;
   options.block_cache_bytes = 256 << 10;

@@ -27,7 +27,7 @@ void Flusher::WaitForRoom() {
     const StoreHealth::Events seen = health_->events();
     health_->set_flushes_due(false);
     uint64_t full = 0;
-    for (auto* family : families_) full = std::max(full, FullMemtables(family));
+    for (auto* family : families_.All()) full = std::max(full, FullMemtables(family));
     if (full != 0) health_->set_flushes_due(true);
     if (full <= kMaxFullMemtables) return;
     health_->WaitForEvent(seen, kFlushLook);
@@ -47,10 +47,11 @@ Status Flusher::FlushAll() noexcept {
   const auto flushed = [&](rocksdb::ColumnFamilyHandle* family) {
     return FullMemtables(family) == 0 || health_->flushed_up_to(family->GetID()) > last;
   };
+  const std::vector<rocksdb::ColumnFamilyHandle*> families = families_.All();
   rocksdb::FlushOptions begin;
   begin.wait = false;  // it does not end when the flush fails
   begin.allow_write_stall = true;
-  if (const rocksdb::Status s = db_->Flush(begin, families_); !s.ok()) {
+  if (const rocksdb::Status s = db_->Flush(begin, families); !s.ok()) {
     return StorageError(fmt::format("flush memtables: {}", s.ToString()));
   }
   for (;;) {
@@ -58,7 +59,7 @@ Status Flusher::FlushAll() noexcept {
     if (seen.failures != failures) {
       return StorageError(fmt::format("flush memtables: {}", health_->problem()));
     }
-    if (std::all_of(families_.begin(), families_.end(), flushed)) return {};
+    if (std::ranges::all_of(families, flushed)) return {};
     if (health_->corrupt() || stopping_) {
       return StorageError("flush memtables: the store has stopped");
     }
@@ -79,7 +80,7 @@ bool Flusher::LeaveLogs() {
   // files again.
   const int held = health_->TakeHeldDeletions();
   rocksdb::WriteBatch nothing;
-  for (auto* family : families_) (void)nothing.Delete(family, "");
+  for (auto* family : families_.All()) (void)nothing.Delete(family, "");
   rocksdb::WriteOptions memory_only;
   memory_only.disableWAL = true;
   if (!db_->Write(memory_only, &nothing).ok() || !FlushAll().ok()) {

@@ -6,9 +6,9 @@
 
 #include <atomic>
 #include <chrono>
-#include <vector>
 
 #include "base/status.h"
+#include "storage/families.h"
 #include "storage/log_ledger.h"
 #include "storage/store_health.h"
 
@@ -18,8 +18,7 @@ namespace kalamdb::storage {
 class Flusher {
  public:
   // All of them outlive it.
-  Flusher(rocksdb::DB* db, const std::vector<rocksdb::ColumnFamilyHandle*>& families,
-          StoreHealth* health, LogLedger* ledger)
+  Flusher(rocksdb::DB* db, const Families& families, StoreHealth* health, LogLedger* ledger)
       : db_(db), families_(families), health_(health), ledger_(ledger) {}
 
   // Writes what is in memory to files. Refused while the store has stopped writing.
@@ -50,7 +49,7 @@ class Flusher {
   bool LeaveLogs();
 
   rocksdb::DB* const db_;
-  const std::vector<rocksdb::ColumnFamilyHandle*>& families_;
+  const Families& families_;
   StoreHealth* const health_;
   LogLedger* const ledger_;
   std::atomic<bool> stopping_{false};

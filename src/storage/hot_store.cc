@@ -16,6 +16,7 @@
 #include "base/process_memory.h"
 #include "storage/block.h"
 #include "storage/checkpoint.h"
+#include "storage/families.h"
 #include "storage/flusher.h"
 #include "storage/log_ledger.h"
 #include "storage/log_scan.h"
@@ -56,8 +57,7 @@ Status OpeningStatus(const rocksdb::Status& s, const std::string& path) {
 }
 
 // One write for each block, in the order of their keys: a memtable takes them fastest so.
-rocksdb::Status MoveAmendments(std::vector<BatchedWrite>* amendments,
-                               const std::vector<rocksdb::ColumnFamilyHandle*>& families,
+rocksdb::Status MoveAmendments(std::vector<BatchedWrite>* amendments, const Families& families,
                                rocksdb::WriteBatch* to) {
   std::vector<BatchedWrite> all = std::exchange(*amendments, {});
   // Those of one key stay in the order of their places in the batch.
@@ -72,7 +72,7 @@ rocksdb::Status MoveAmendments(std::vector<BatchedWrite>* amendments,
     if (i + 1 < all.size() && all[i + 1].key == all[i].key) continue;
     if (!JoinBlocks(parts, /*whole=*/false, &joined)) return rocksdb::Status::Corruption("block");
     // An index lies in one family, so equal keys are of the same one.
-    rocksdb::ColumnFamilyHandle* const family = families[static_cast<size_t>(all[i].family)];
+    rocksdb::ColumnFamilyHandle* const family = families.Find(all[i].family);
     if (rocksdb::Status s = to->Merge(family, ToSlice(all[i].key), joined); !s.ok()) return s;
     parts.clear();
   }
@@ -160,7 +160,7 @@ struct HotStore::Impl {
   std::unique_ptr<rocksdb::Env> env;
   std::shared_ptr<rocksdb::Cache> cache;
   std::unique_ptr<rocksdb::DB> db;
-  std::vector<rocksdb::ColumnFamilyHandle*> families;  // by Family
+  Families families;
   // Nobody writes while the store recovers.
   std::mutex writing;
   Clock::time_point next_recovery;  // under `writing`
@@ -168,8 +168,8 @@ struct HotStore::Impl {
   DeadRanges dead_ranges;
 
   ~Impl() {
-    for (auto* family : families) (void)db->DestroyColumnFamilyHandle(family);
     if (db == nullptr) return;
+    families.Close(db.get());
     db.reset();
     ledger->Close();
   }
@@ -188,9 +188,8 @@ struct HotStore::Impl {
   // As Flusher::Recover. Under `writing`.
   bool Recover() noexcept;
   bool RecoverIfDue() { return Clock::now() >= next_recovery && Recover(); }
-  [[nodiscard]] rocksdb::ColumnFamilyHandle* handle(Family f) const {
-    return families[static_cast<size_t>(f)];
-  }
+  // Makes the family that `batch` needs. Under `writing`.
+  Status AddFamilyFor(const WriteBatch& batch);
   // What the ranges take in files, deleted or not.
   [[nodiscard]] uint64_t FileBytes(const std::vector<KeyRange>& ranges) const;
   // Deletes files that hold nothing but keys of the range.
@@ -242,17 +241,12 @@ Status HotStore::Impl::Open(const std::string& path, const StoreOptions& options
     }
   }
 
-  std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;
-  for (int f = 0; f < options.families; ++f) {
-    const auto family = static_cast<Family>(f);
-    descriptors.emplace_back(FamilyName(family), MakeFamilyOptions(family, options, cache));
-  }
   rocksdb::DB* opened = nullptr;
-  rocksdb::Status s = rocksdb::DB::Open(db_options, path, descriptors, &families, &opened);
+  rocksdb::Status s = families.Open(db_options, path, options, cache, &opened);
   if (s.IsCorruption() && options.accept_lost_writes) {
     // One family was written to a file after the damage. The others take what can be read.
     db_options.wal_recovery_mode = rocksdb::WALRecoveryMode::kSkipAnyCorruptedRecords;
-    s = rocksdb::DB::Open(db_options, path, descriptors, &families, &opened);
+    s = families.Open(db_options, path, options, cache, &opened);
   }
   db.reset(opened);
   if (s.ok()) flusher.emplace(opened, families, health.get(), ledger.get());
@@ -271,7 +265,7 @@ Status HotStore::Impl::Build(const WriteBatch& batch, bool sync,
   batch.ForEach([&](const BatchedWrite& w) {
     if (w.kind == WriteKind::kDeleteRange) amend();
     if (!added.ok()) return;
-    rocksdb::ColumnFamilyHandle* to = handle(w.family);
+    rocksdb::ColumnFamilyHandle* to = families.Find(w.family);
     switch (w.kind) {
       case WriteKind::kPut:
         added = writes->Put(to, ToSlice(w.key), ToSlice(w.value));
@@ -291,6 +285,13 @@ Status HotStore::Impl::Build(const WriteBatch& batch, bool sync,
   return ToStatus(added, "build a batch");
 }
 
+Status HotStore::Impl::AddFamilyFor(const WriteBatch& batch) {
+  if (families.Find(Family::kPostings) != nullptr) return {};
+  bool needed = false;
+  batch.ForEach([&](const BatchedWrite& w) { needed = needed || w.family == Family::kPostings; });
+  return needed ? ToStatus(families.AddPostings(db.get()), "make a column family") : Status();
+}
+
 bool HotStore::Impl::Recover() noexcept {
   const bool recovered = flusher->Recover();
   if (!recovered) next_recovery = Clock::now() + recovery_pause;
@@ -301,27 +302,32 @@ uint64_t HotStore::Impl::FileBytes(const std::vector<KeyRange>& ranges) const {
   uint64_t sum = 0;
   for (const KeyRange& range : ranges) {
     const rocksdb::Range keys(ToSlice(range.begin), ToSlice(range.end));
+    rocksdb::ColumnFamilyHandle* const family = families.Find(range.family);
     uint64_t bytes = 0;
-    if (db->GetApproximateSizes({}, handle(range.family), &keys, 1, &bytes).ok()) sum += bytes;
+    if (family != nullptr && db->GetApproximateSizes({}, family, &keys, 1, &bytes).ok())
+      sum += bytes;
   }
   return sum;
 }
 
 Status HotStore::Impl::DropFiles(const KeyRange& range) {
+  rocksdb::ColumnFamilyHandle* const family = families.Find(range.family);
+  if (family == nullptr) return {};
   const rocksdb::Slice begin = ToSlice(range.begin);
   const rocksdb::Slice end = ToSlice(range.end);
   const rocksdb::RangePtr keys(&begin, &end);
-  return ToStatus(rocksdb::DeleteFilesInRanges(db.get(), handle(range.family), &keys, 1, false),
-                  "delete files");
+  return ToStatus(rocksdb::DeleteFilesInRanges(db.get(), family, &keys, 1, false), "delete files");
 }
 
 Status HotStore::Impl::Compact(const KeyRange& range, std::atomic<bool>* stopped) {
+  rocksdb::ColumnFamilyHandle* const family = families.Find(range.family);
+  if (family == nullptr) return {};
   rocksdb::CompactRangeOptions options;
   options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
   options.canceled = stopped;
   const rocksdb::Slice begin = ToSlice(range.begin);
   const rocksdb::Slice end = ToSlice(range.end);
-  const rocksdb::Status s = db->CompactRange(options, handle(range.family), &begin, &end);
+  const rocksdb::Status s = db->CompactRange(options, family, &begin, &end);
   if (!s.ok() && stopped != nullptr && *stopped) {
     return {ErrorCode::kUnavailable, "the compaction was stopped"};
   }
@@ -330,9 +336,11 @@ Status HotStore::Impl::Compact(const KeyRange& range, std::atomic<bool>* stopped
 
 Result<bool> HotStore::Get(Family family, std::string_view key, const Snapshot* snapshot,
                            std::string* value) const {
+  rocksdb::ColumnFamilyHandle* const from = impl_->families.Find(family);
+  if (from == nullptr) return false;
   rocksdb::ReadOptions read;
   if (snapshot != nullptr) read.snapshot = snapshot->impl_->snapshot;
-  const rocksdb::Status s = impl_->db->Get(read, impl_->handle(family), ToSlice(key), value);
+  const rocksdb::Status s = impl_->db->Get(read, from, ToSlice(key), value);
   if (s.ok()) return true;
   if (s.IsNotFound()) return false;
   return ToStatus(s, "read");
@@ -350,7 +358,9 @@ Iterator HotStore::NewIterator(Family family, std::string_view lower, std::strin
   if (!lower.empty()) read.iterate_lower_bound = &impl->lower_slice;
   if (!upper.empty()) read.iterate_upper_bound = &impl->upper_slice;
   read.max_skippable_internal_keys = patience;
-  impl->it.reset(impl_->db->NewIterator(read, impl_->handle(family)));
+  rocksdb::ColumnFamilyHandle* const from = impl_->families.Find(family);
+  impl->it.reset(from != nullptr ? impl_->db->NewIterator(read, from)
+                                 : rocksdb::NewEmptyIterator());
   return Iterator(std::move(impl));
 }
 
@@ -368,16 +378,6 @@ DeadRanges& HotStore::dead_ranges() const { return impl_->dead_ranges; }
 Status HotStore::Write(const WriteBatch& batch, bool sync) {
   rocksdb::WriteOptions options;
   options.sync = sync && impl_->sync_writes;
-  rocksdb::WriteBatch writes;
-  Status built;
-  try {
-    built = impl_->Build(batch, options.sync, &writes);
-  } catch (const std::exception& e) {
-    built = Status(ErrorCode::kUnavailable,
-                   fmt::format("not enough memory for this write ({})", e.what()));
-  }
-  KDB_RETURN_IF_ERROR(std::move(built));
-
   const auto stopped = [] {
     return Status(ErrorCode::kUnavailable,
                   "the disk does not take writes at the moment; nothing was changed");
@@ -389,6 +389,14 @@ Status HotStore::Write(const WriteBatch& batch, bool sync) {
   }
   impl_->flusher->WaitForRoom();
   if (impl_->health->stopped() && !impl_->RecoverIfDue()) return stopped();
+  KDB_RETURN_IF_ERROR(impl_->AddFamilyFor(batch));
+  rocksdb::WriteBatch writes;
+  try {
+    KDB_RETURN_IF_ERROR(impl_->Build(batch, options.sync, &writes));
+  } catch (const std::exception& e) {
+    return {ErrorCode::kUnavailable,
+            fmt::format("not enough memory for this write ({})", e.what())};
+  }
   impl_->dead_ranges.BeginBatch([&batch](const auto& visit) {
     batch.ForEach([&](const BatchedWrite& w) {
       if (w.kind == WriteKind::kPut || w.kind == WriteKind::kAmend) visit(w.family, w.key, w.value);
@@ -435,7 +443,14 @@ Status HotStore::FlushMemtables() {
 Status HotStore::Checkpoint(const std::string& directory) {
   // What is written behind the flush is in logs, which are copied.
   KDB_RETURN_IF_ERROR(impl_->flusher->Flush());
-  return WriteCheckpoint(impl_->db.get(), impl_->ledger.get(), directory);
+  const size_t families = impl_->families.size();
+  KDB_RETURN_IF_ERROR(WriteCheckpoint(impl_->db.get(), impl_->ledger.get(), directory));
+  if (impl_->families.size() == families) return {};
+  // The copied manifest may lack the new family. RocksDB would then skip its writes in the logs.
+  std::error_code error;
+  std::filesystem::remove_all(directory, error);
+  if (error) return StorageError(fmt::format("remove '{}': {}", directory, error.message()));
+  return Checkpoint(directory);
 }
 
 uint64_t HotStore::LastWrite() const { return impl_->db->GetLatestSequenceNumber(); }
@@ -489,8 +504,9 @@ size_t HotStore::MemtableBytes() const {
 HotStore::RangeBytes HotStore::ApproximateBytes(Family family, std::string_view lower,
                                                 std::string_view upper) const {
   const rocksdb::Range range(ToSlice(lower), ToSlice(upper));
-  rocksdb::ColumnFamilyHandle* from = impl_->handle(family);
+  rocksdb::ColumnFamilyHandle* from = impl_->families.Find(family);
   RangeBytes bytes;
+  if (from == nullptr) return bytes;
   rocksdb::SizeApproximationOptions files;
   files.include_memtables = false;
   files.include_files = true;
@@ -538,9 +554,9 @@ std::vector<std::pair<std::string, uint64_t>> HotStore::Stats() const {
       {Family::kSeqs, "rocksdb_seq_keys"},
       {Family::kPostings, "rocksdb_posting_keys"}};
   for (const auto& [family, name] : kKeys) {
-    if (static_cast<size_t>(family) >= impl_->families.size()) break;
+    rocksdb::ColumnFamilyHandle* const from = impl_->families.Find(family);
     uint64_t value = 0;
-    if (impl_->db->GetIntProperty(impl_->handle(family), Properties::kEstimateNumKeys, &value)) {
+    if (from == nullptr || impl_->db->GetIntProperty(from, Properties::kEstimateNumKeys, &value)) {
       stats.emplace_back(name, value);
     }
   }

@@ -22,8 +22,6 @@ struct StoreOptions {
   bool sync_writes = true;
   size_t block_cache_bytes = 2 << 20;
   size_t write_buffer_bytes[kFamilies] = {1 << 20, 4 << 20, 2 << 20, 4 << 20};
-  // Only so many families exist, from kMeta on. Nothing may name another one.
-  int families = kFamilies;
   int max_background_jobs = 2;
   int max_open_files = 512;  // at least 20; RocksDB's tables alone
   // Opens a store whose write-ahead log is missing or damaged: what was written from there on is

@@ -56,7 +56,7 @@ class TestMemory(MemoryTest):
         server, root = self.start()
         # Which pages of the program are resident depends on how they lie in the page cache.
         self.say("resident at rest", settled(server, 6, "VmRSS"), 6)
-        self.say("of it anonymous", status(server, "RssAnon")[0], 2.0)
+        self.say("of it anonymous", status(server, "RssAnon")[0], 1.9)
         before = status(server, "RssAnon")[0]
         fill(root, ROWS)
         peak = status(server, "VmHWM")[0]

@@ -1,0 +1,93 @@
+// The family of postings is made with the first write to it.
+#include <gtest/gtest.h>
+#include <rocksdb/db.h>
+
+#include <thread>
+
+#include "storage/hot_store.h"
+#include "temp_dir.h"
+#include "unsynced_env.h"
+
+namespace kalamdb::storage {
+namespace {
+
+Status PutRowAndPosting(HotStore* store, std::string_view key) {
+  WriteBatch batch;
+  batch.Put(Family::kRows, key, "row");
+  batch.Put(Family::kPostings, key, "posting");
+  return store->Write(batch, true);
+}
+
+bool HasKey(const HotStore& store, Family family, std::string_view key) {
+  std::string value;
+  return *store.Get(family, key, nullptr, &value);
+}
+
+size_t FamiliesIn(const std::string& path) {
+  std::vector<std::string> names;
+  EXPECT_TRUE(rocksdb::DB::ListColumnFamilies({}, path, &names).ok());
+  return names.size();
+}
+
+TEST(Families, PostingsAreEmptyAndCostNoFamilyUntilOneIsWritten) {
+  const TempDir dir;
+  const std::unique_ptr<HotStore> store = HotStore::Open(dir.path(), {}).Take();
+  EXPECT_FALSE(HasKey(*store, Family::kPostings, "a"));
+  {
+    Iterator all = store->NewIterator(Family::kPostings, "", "", nullptr);
+    all.SeekToFirst();
+    EXPECT_TRUE(!all.Valid() && all.status().ok());
+  }
+  EXPECT_EQ(store->ApproximateBytes(Family::kPostings, "a", "z").files, 0U);
+  ReclaimRequest request;
+  request.ranges = {{Family::kPostings, "a", "z"}};
+  request.closed = request.thorough = true;
+  EXPECT_TRUE(store->Reclaim(request).ok());
+  EXPECT_EQ(FamiliesIn(dir.path()), 3U);
+  ASSERT_TRUE(PutRowAndPosting(store.get(), "a").ok());
+  EXPECT_TRUE(HasKey(*store, Family::kPostings, "a"));
+  EXPECT_EQ(FamiliesIn(dir.path()), 4U);
+}
+
+TEST(Families, EachStepOfTheFirstWriteMayFailAndThePowerAfterIt) {
+  for (int step = 1; step < 16; ++step) {
+    for (const bool goes_on : {false, true}) {
+      SCOPED_TRACE(fmt::format("step {}, goes on: {}", step, goes_on));
+      const TempDir dir;
+      UnsyncedEnv disk;
+      StoreOptions options;
+      options.env = disk.env.get();
+      options.recovery_pause_millis = 0;
+      std::unique_ptr<HotStore> store = HotStore::Open(dir.path(), options).Take();
+      disk.fs->FailOnceAfter(step);
+      const bool taken = PutRowAndPosting(store.get(), "a").ok();
+      if (goes_on) {
+        ASSERT_TRUE(UntilTaken([&] { return PutRowAndPosting(store.get(), "b"); }).ok());
+      }
+      disk.fs->Crash();
+      store.reset();
+      disk.fs->LosePower(nullptr);
+      const auto opened = HotStore::Open(dir.path(), {});
+      ASSERT_TRUE(opened.ok()) << opened.status().message();
+      EXPECT_EQ(HasKey(**opened, Family::kRows, "a"), taken);
+      EXPECT_EQ(HasKey(**opened, Family::kPostings, "a"), taken);
+      EXPECT_EQ(HasKey(**opened, Family::kPostings, "b"), goes_on);
+    }
+  }
+}
+
+TEST(Families, ACheckpointBesideTheFirstPostingHasNoRowWithoutIt) {
+  for (int round = 0; round < 20; ++round) {
+    const TempDir dir;
+    const std::unique_ptr<HotStore> store = HotStore::Open(dir.path() + "/store", {}).Take();
+    {
+      const std::jthread writer([&] { EXPECT_TRUE(PutRowAndPosting(store.get(), "a").ok()); });
+      ASSERT_TRUE(store->Checkpoint(dir.path() + "/copy").ok());
+    }
+    const std::unique_ptr<HotStore> copy = HotStore::Open(dir.path() + "/copy", {}).Take();
+    EXPECT_EQ(HasKey(*copy, Family::kPostings, "a"), HasKey(*copy, Family::kRows, "a"));
+  }
+}
+
+}  // namespace
+}  // namespace kalamdb::storage
