@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """What a full-text index gives and costs, on the text of a dictionary (Debian's dict-gcide).
 
-  bench/full_text.py [--documents N] [--words N] [--searches N] [--without-blocks]
+  bench/full_text.py [--documents N] [--words N] [--searches N] [--keys sequence|uuid]
 
 A document is so many words in a row from a random place of the dictionary. Prints milliseconds of searches for the best 10, and how much
 longer an insert takes into the indexed table than into one without an index.
@@ -15,6 +15,7 @@ import statistics
 import sys
 import tempfile
 import time
+import uuid
 
 from harness import Server, kload, thousands
 from rules import wait_for_compactions
@@ -28,14 +29,14 @@ SEARCH = """SELECT id, body FROM lib.indexed WHERE to_tsvector('english', body) 
 
 
 class Texts:
-    def __init__(self, length):
+    def __init__(self, length, keys):
         try:
             with gzip.open(DICTIONARY, "rt", errors="replace") as f:
                 # Without pronunciations, and the sources that every entry names.
                 self.words = re.findall(r"[A-Za-z]{2,}", re.sub(r"\[[^\]]*\]|\\[^\\\n]*\\", " ", f.read()))
         except FileNotFoundError:
             sys.exit("%s is missing: apt-get install dict-gcide" % DICTIONARY)
-        self.length, self.chance, self.next_id = length, random.Random(1), 0
+        self.length, self.keys, self.chance, self.next_id = length, keys, random.Random(1), 0
 
     def text(self, length=None):
         length = length or self.length
@@ -43,11 +44,13 @@ class Texts:
         return " ".join(self.words[at:at + length])
 
     def ids(self, count):
+        if self.keys == "uuid":
+            return [str(uuid.UUID(int=self.chance.getrandbits(128), version=4)) for _ in range(count)]
         self.next_id += count
         return range(self.next_id - count, self.next_id)
 
     def insert(self, table, rows):
-        return "INSERT INTO %s (id, body) VALUES %s" % (table, ", ".join("(%d, '%s')" % (i, self.text()) for i in self.ids(rows)))
+        return "INSERT INTO %s (id, body) VALUES %s" % (table, ", ".join("(%r, '%s')" % (i, self.text()) for i in self.ids(rows)))
 
 
 def seconds(server, statements):
@@ -94,10 +97,10 @@ def main():
     parser.add_argument("--documents", type=int, default=1_000_000)
     parser.add_argument("--words", type=int, default=20)
     parser.add_argument("--searches", type=int, default=2000)
-    parser.add_argument("--without-blocks", action="store_true", help="a key for which the index keeps each posting by itself")
+    parser.add_argument("--keys", choices=("sequence", "uuid"), default="sequence", help="integers in a row, or random UUIDs, for which the index numbers the rows")
     options = parser.parse_args()
-    columns = "id BIGINT PRIMARY KEY%s, body TEXT" % (" DEFAULT SNOWFLAKE_ID()" if options.without_blocks else "")
-    texts = Texts(options.words)
+    columns = "id %s PRIMARY KEY, body TEXT" % ("UUID" if options.keys == "uuid" else "BIGINT")
+    texts = Texts(options.words, options.keys)
     inserts = max(options.documents // 500, 20)
     server = Server()
     try:

@@ -204,7 +204,7 @@ class PostingWriter {
 
 uint64_t KeysOfBlock(const IndexInfo& index) { return index.in_blocks ? LayoutOf(index).keys : 0; }
 
-bool SuitsBlocks(const TableInfo& table) {
+bool HasDenseKeys(const TableInfo& table) {
   const std::optional<size_t> ordinal = table.schema->primary_key();
   if (!ordinal) return false;
   const Column& key = table.schema->column(*ordinal);
@@ -266,15 +266,22 @@ size_t WritesOfWords(std::string_view words) {
 
 Status WritePostings(const IndexInfo& index, std::string_view prefix, std::string_view key,
                      const RowChangeSides& change, std::string_view words,
-                     storage::WriteBatch* writes) {
+                     const NumberRow& number_row, storage::WriteBatch* writes) {
   KDB_RETURN_IF_ERROR(index.CheckBound());
   const ChangedWords changed(index, change, words);
   if (!changed.complete()) return {ErrorCode::kNeedsPool, "a text has to be stemmed"};
+  PostingReader before(changed.before()), after(changed.after());
+  std::string number;
+  if (index.numbered) {
+    const PostingSides sides{!before.lexeme.empty() || index.building, !after.lexeme.empty()};
+    KDB_ASSIGN_OR_RETURN(number, number_row(sides));
+    if (number.empty()) return {};
+    key = number;
+  }
   if (index.in_blocks && key.size() != sizeof(uint64_t)) {
     return InternalError("postings in blocks need an integer key");
   }
   PostingWriter out(index, prefix, key, writes);
-  PostingReader before(changed.before()), after(changed.after());
   while (!before.lexeme.empty() || !after.lexeme.empty()) {
     if (!before.lexeme.empty() && (after.lexeme.empty() || before.lexeme < after.lexeme)) {
       out.Change(before.lexeme, before.value, {});

@@ -18,8 +18,17 @@
 // value of more than 29 bytes is kLiesApart, and the value has a key of its own:
 //
 //   key     IndexPrefix | 00 | lexeme | 00 | primary key
+//
+// With IndexInfo::numbered a row that has postings gets a number, counted from 0 for each owner.
+// The number, 8 bytes big-endian, takes the place of the primary key above. So keys of any type
+// share blocks. A row keeps its number while it has postings, and no number is given twice.
+//
+//   IndexPrefix | 00 00 01                 -> the last number that was given
+//   IndexPrefix | 00 00 02 | primary key   -> number
+//   IndexPrefix | 00 00 03 | number        -> primary key
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -42,8 +51,19 @@ inline std::string PrefixOfLongValues(std::string_view prefix) {
   return std::string(prefix) + kLexemeEnd;
 }
 
-// Whether the table's keys are integers that are likely to lie close together.
-bool SuitsBlocks(const TableInfo& table);
+// Of a numbered index.
+inline std::string KeyOfLastNumber(std::string_view prefix) {
+  return std::string(prefix).append("\0\0\1", 3);
+}
+inline std::string PrefixOfNumbers(std::string_view prefix) {
+  return std::string(prefix).append("\0\0\2", 3);
+}
+inline std::string PrefixOfKeys(std::string_view prefix) {
+  return std::string(prefix).append("\0\0\3", 3);
+}
+
+// Whether the table's keys are integers that are likely to lie close together. They need no numbers.
+bool HasDenseKeys(const TableInfo& table);
 
 // Sets the counts of `document` and the positions of `lexeme`. False: the value is damaged.
 bool ReadPosting(std::string_view value, expr::TsVector* document, expr::TsVector::Lexeme* lexeme);
@@ -79,10 +99,17 @@ size_t CountPostings(std::string_view words);
 // How many ordinary writes the postings in `words` are worth.
 size_t WritesOfWords(std::string_view words);
 
+// Whether a row may have postings before a change, and whether it has any afterwards.
+struct PostingSides {
+  bool before, after;
+};
+// Gives the number of a row, and writes that it has or loses it. Empty: it had none, and needs none.
+using NumberRow = std::function<Result<std::string>(PostingSides)>;
+
 // Adds the postings that change to `writes`. `prefix` is storage::IndexPrefix, `key` the primary
-// key part. kNeedsPool: `words` was prepared for other values.
+// key part. `number_row` is for a numbered index. kNeedsPool: `words` was prepared for other values.
 Status WritePostings(const IndexInfo& index, std::string_view prefix, std::string_view key,
                      const RowChangeSides& change, std::string_view words,
-                     storage::WriteBatch* writes);
+                     const NumberRow& number_row, storage::WriteBatch* writes);
 
 }  // namespace kalamdb::catalog

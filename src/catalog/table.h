@@ -79,6 +79,8 @@ struct IndexInfo {
   VectorMetric metric = VectorMetric::kCosine;
   // kText: the postings of rows with neighbouring keys share an entry (postings.h).
   bool in_blocks = false;
+  // kText, in blocks: postings name their rows by numbers, not by primary keys.
+  bool numbered = false;
   // Of its entries. kText: kPostings, unless it was made before format 5.
   storage::Family family = storage::Family::kSeqs;
 

@@ -11,7 +11,7 @@
 namespace kalamdb::catalog {
 namespace {
 
-constexpr uint8_t kTableRecordVersion = 11;
+constexpr uint8_t kTableRecordVersion = 12;
 constexpr uint8_t kNullable = 1, kPrimaryKey = 2, kHasComment = 4, kIsSeq = 8, kIsDeleted = 16,
                   kHasLength = 32, kIsZoned = 64;
 // A record that claims more is damaged; nothing is allocated for it.
@@ -19,7 +19,7 @@ constexpr uint64_t kMaxColumns = 65535;
 constexpr uint64_t kMaxVersions = 1 << 20;
 constexpr uint64_t kMaxIndexes = 1 << 16;
 constexpr uint8_t kUnique = 1, kBuilding = 2, kPrimary = 4, kHasTerms = 8, kHasMethod = 16,
-                  kInBlocks = 32, kInPostings = 64;
+                  kInBlocks = 32, kInPostings = 64, kNumbered = 128;
 constexpr uint8_t kForUsers = 1, kForServices = 2;
 
 void AppendByte(std::string* out, uint8_t b) { out->push_back(static_cast<char>(b)); }
@@ -141,7 +141,7 @@ void EncodeIndexes(std::string* out, const TableInfo& table) {
     AppendByte(out, (index.unique ? kUnique : 0) | (index.building ? kBuilding : 0) |
                         (index.primary ? kPrimary : 0) | (index.plain() ? 0 : kHasTerms) |
                         (index.method == IndexMethod::kOrdered ? 0 : kHasMethod) |
-                        (index.in_blocks ? kInBlocks : 0) |
+                        (index.in_blocks ? kInBlocks : 0) | (index.numbered ? kNumbered : 0) |
                         (index.family == storage::Family::kPostings ? kInPostings : 0));
     if (index.method != IndexMethod::kOrdered) {
       AppendByte(out, static_cast<uint8_t>(index.method));
@@ -167,6 +167,7 @@ void DecodeIndexes(uint8_t version, ByteReader* in, TableInfo* table) {
     index.building = (flags & kBuilding) != 0;
     index.primary = (flags & kPrimary) != 0;
     index.in_blocks = (flags & kInBlocks) != 0;
+    index.numbered = (flags & kNumbered) != 0;
     if ((flags & kInPostings) != 0) index.family = storage::Family::kPostings;
     if ((flags & kHasMethod) != 0) {
       index.method = static_cast<IndexMethod>(in->Byte());
@@ -267,6 +268,7 @@ void DecodeReferences(uint8_t version, ByteReader* in, TableInfo* table) {
 
 // The oldest format that holds the table, so that as many earlier servers as possible read it.
 uint8_t VersionFor(const TableInfo& table) {
+  if (std::ranges::any_of(table.indexes, &IndexInfo::numbered)) return 12;
   if (table.UsesPostingsFamily()) return 11;
   if (std::ranges::any_of(table.indexes, &IndexInfo::in_blocks)) return 10;
   for (const IndexInfo& index : table.indexes) {

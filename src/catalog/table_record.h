@@ -1,6 +1,6 @@
 // The stored form of a table: everything but its id, which is the key.
 //
-//   byte      format version: 11; earlier ones lack what is marked with a later one. A table is
+//   byte      format version: 12; earlier ones lack what is marked with a later one. A table is
 //             written in the oldest version from 6 on that holds it, which earlier servers read
 //   byte      kind (TableKind)
 //   text      namespace, name                   text: varint length, bytes
@@ -19,7 +19,8 @@
 //   varint    4: the highest number of an index, then the number of indexes, and for each: varint
 //             number; text name; byte flags: 1 unique, 2 being built, 4 the primary key, 8 with
 //             expressions, 16 (9:) with a method, and then byte IndexMethod, byte VectorMetric,
-//             32 (10:) postings in blocks, 64 (11:) entries in the family kPostings;
+//             32 (10:) postings in blocks, 64 (11:) entries in the family kPostings, 128 (12:)
+//             numbered rows;
 //             varint number of columns, varint column ids, 0 for an expression; 6:
 //             varint when it was built, ms; if flagged the text of each expression and that of the
 //             condition

@@ -296,7 +296,8 @@ Result<std::string> MakeIndex(const EngineDeps& deps, const Scope& scope, const 
     index.metric = s.index.metric;
     if (index.method == IndexMethod::kText) {
       index.family = storage::Family::kPostings;
-      index.in_blocks = catalog::SuitsBlocks(*table);
+      index.in_blocks = true;
+      index.numbered = !catalog::HasDenseKeys(*table);
     }
     KDB_ASSIGN_OR_RETURN(index.columns, vector ? VectorColumnId(*table, s.index.columns[0])
                                                : ColumnIds(*table, s.index.columns));

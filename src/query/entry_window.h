@@ -40,6 +40,7 @@ class EntryWindow {
   bool Next();
   // Back to before the first entry.
   void Rewind();
+  [[nodiscard]] bool on_entry() const { return on_entry_; }
   // Of the entry at hand; valid until the next move.
   [[nodiscard]] std::string_view key() const { return key_; }
   [[nodiscard]] std::string_view value() const { return value_; }

@@ -4,8 +4,8 @@
 #include <optional>
 
 #include "expr/ts_language.h"
+#include "query/best_matches.h"
 #include "query/index_range.h"
-#include "query/posting_walk.h"
 #include "query/row_rules.h"
 #include "query/visibility.h"
 #include "types/type_marks.h"
@@ -45,6 +45,9 @@ class MatchingRows final : public RankedKeys {
     walk_.emplace(sources_, context_.view.snapshot(), entries_, index, query_, frame_);
     const bool fits = walk_->Open();
     if (!frame_.error.ok()) return frame_.error;
+    if (ranking_ || walk_->numbered()) {
+      best_.emplace(&*walk_, ranking_ ? &*ranking_ : nullptr, own_rows(), wanted_);
+    }
     return fits;
   }
 
@@ -60,14 +63,10 @@ class MatchingRows final : public RankedKeys {
   [[nodiscard]] bool Gave(const std::string&, int64_t) const override { return false; }
 
  private:
-  struct Candidate {
-    float rank;
-    std::string key;
-  };
   static constexpr uint64_t kMostKeysAtOnce = 256;
 
-  static bool IsBetter(float rank, const std::string& key, const Candidate& other) {
-    return rank != other.rank ? rank > other.rank : key < other.key;
+  [[nodiscard]] BestMatches::OwnRows own_rows() const {
+    return {&context_.view, scope_, !own_.empty()};
   }
 
   Status ReadRanking(const Ranking& ranking) {
@@ -87,20 +86,22 @@ class MatchingRows final : public RankedKeys {
     return {};
   }
 
-  // The index knows nothing of what the transaction has written.
-  bool NextCommitted() {
+  // The next primary key part in their order; null: there is none.
+  const std::string* NextCommitted() {
+    if (best_) return best_->Peek() != nullptr ? &best_->Take().key : nullptr;
     while (walk_->Next()) {
-      if (own_.empty() || !context_.view.Replaces(scope_ + walk_->key())) return true;
+      if (!own_rows().Has(walk_->key())) return &walk_->key();
     }
-    return false;
+    return nullptr;
   }
 
   void NextByKey(std::vector<std::string>* keys) {
     // Few at first: a LIMIT may want no more.
     const uint64_t most = std::clamp<uint64_t>(given_, 8, kMostKeysAtOnce);
     while (keys->size() < most && !at_end_) {
-      at_end_ = !NextCommitted();
-      std::string key = at_end_ ? "" : scope_ + walk_->key();
+      const std::string* const committed = NextCommitted();
+      at_end_ = committed == nullptr;
+      std::string key = at_end_ ? "" : scope_ + *committed;
       while (next_own_ < own_.size() && (at_end_ || own_[next_own_] < key)) {
         keys->emplace_back(own_[next_own_++]);
       }
@@ -117,45 +118,17 @@ class MatchingRows final : public RankedKeys {
     }
     // With enough rows, only those of the same rank as the last can still get before it.
     const bool enough = accepted_ >= wanted_;
-    if (enough && (ties_by_key_ || !last_)) return;
+    if (enough && (ties_by_key_ || !best_->last())) return;
     // The more rows WHERE has refused, the more are offered at once.
     const uint64_t most =
         enough ? kMostKeysAtOnce
                : std::min(std::max(wanted_ - accepted_, (given_ - accepted_) / 2), kMostKeysAtOnce);
     while (keys->size() < most) {
-      if (best_.empty() && !at_end_) FindNextBest();
-      if (best_.empty() || (enough && best_.back().rank != last_->rank)) break;
-      last_ = std::move(best_.back());
-      best_.pop_back();
-      keys->push_back(scope_ + last_->key);
+      const BestMatches::Match* const next = best_->Peek();
+      if (next == nullptr || (enough && next->rank != best_->last()->rank)) break;
+      keys->push_back(scope_ + best_->Take().key);
     }
     given_ += keys->size();
-  }
-
-  // Ranks all matches, and keeps the best of those behind `last_`: more of them each time.
-  void FindNextBest() {
-    constexpr uint64_t kFewest = 512, kMostBytes = 4 << 20;
-    const uint64_t room = std::max({kFewest, wanted_, 16 * given_});
-    const auto better = [](const Candidate& a, const Candidate& b) {
-      return IsBetter(a.rank, a.key, b);
-    };
-    size_t bytes = 0;
-    at_end_ = true;
-    for (walk_->Rewind(); NextCommitted();) {
-      const float rank = walk_->Rank(*ranking_);
-      const std::string& key = walk_->key();
-      if (last_ && (key == last_->key || IsBetter(rank, key, *last_))) continue;
-      at_end_ = at_end_ && best_.size() < room && bytes < kMostBytes;
-      if (!at_end_) {
-        if (!IsBetter(rank, key, best_.front())) continue;
-        std::pop_heap(best_.begin(), best_.end(), better);
-        best_.pop_back();
-      }
-      bytes += sizeof(Candidate) + key.size();
-      best_.push_back({rank, key});
-      std::push_heap(best_.begin(), best_.end(), better);
-    }
-    std::sort(best_.rbegin(), best_.rend(), better);
   }
 
   const Sources& sources_;
@@ -167,14 +140,13 @@ class MatchingRows final : public RankedKeys {
   std::optional<PostingWalk> walk_;    // nothing: no row matches
   std::vector<std::string_view> own_;  // keys that the transaction has written, ascending
   size_t next_own_ = 0;
-  bool at_end_ = false;  // the walk has nothing beyond `best_`
+  bool at_end_ = false;  // of the keys in their order
   uint64_t given_ = 0, accepted_ = 0;
 
   std::optional<expr::TsRanking> ranking_;  // nothing: by key
   uint64_t wanted_ = 0;
   bool ties_by_key_ = false;
-  std::vector<Candidate> best_;    // not given yet, the best last
-  std::optional<Candidate> last_;  // that was given
+  std::optional<BestMatches> best_;  // nothing: the walk has the wanted order
 };
 
 // The text of which `document` is the to_tsvector in the default language, named or not; or null.

@@ -74,7 +74,7 @@ class PostingWalk::List {
 
   void Rewind() {
     next_ = 0;
-    on_entry_ = on_member_ = false;
+    on_member_ = false;
     entries_.Rewind();
     if (long_values_ != nullptr) long_values_->Rewind();
   }
@@ -87,8 +87,7 @@ class PostingWalk::List {
       return next_ < kept_.size() ? std::optional(KeyOf(kept_[next_])) : std::nullopt;
     }
     if (keys_of_block_ == 0) {
-      on_entry_ = entries_.MoveTo(key);
-      return on_entry_ ? std::optional(entries_.key()) : std::nullopt;
+      return entries_.MoveTo(key) ? std::optional(entries_.key()) : std::nullopt;
     }
     return MoveToMember(key) ? std::optional(member_key()) : std::nullopt;
   }
@@ -108,7 +107,7 @@ class PostingWalk::List {
       if (long_values_ == nullptr) long_values_ = LongValues(/*is_prefix=*/false);
       if (long_values_->MoveTo(key) != key) return frame_.Fail(DamagedEntry());
       long_values_->ForEachOf(key, visit);
-    } else if (on_entry_ && entries_.key() == key) {
+    } else if (entries_.on_entry() && entries_.key() == key) {
       visit(word_, entries_.value());
     }
   }
@@ -200,7 +199,6 @@ class PostingWalk::List {
   std::string_view word_;
   uint64_t keys_of_block_;  // 0: each posting is an entry
   EntryWindow entries_;
-  bool on_entry_ = false;  // without blocks
 
   storage::BlockReader block_;
   bool on_member_ = false;
@@ -226,6 +224,7 @@ PostingWalk::PostingWalk(const Sources& sources, const storage::Snapshot* snapsh
       matcher_(query, frame),
       wordless_(WordlessParts(query)),
       list_of_(query.parts.size()),
+      keys_(&source_, catalog::PrefixOfKeys(entries)),
       memory_(sources.memory) {}
 
 PostingWalk::~PostingWalk() = default;
@@ -236,7 +235,7 @@ bool PostingWalk::Open() {
     const expr::TsQuery::Part& part = query_.parts[i];
     if (part.op == expr::TsQuery::Op::kWord) words[{part.word, part.prefix}].push_back(i);
   }
-  source_.window_bytes = std::min(kWindowBytes, kBytesOfAllWindows / words.size());
+  source_.window_bytes = std::min(kWindowBytes, kBytesOfAllWindows / (words.size() + numbered()));
   source_.keeps_iterators = words.size() <= kFewWords;
   lists_.reserve(words.size());
   for (const auto& [word, parts] : words) {
@@ -262,6 +261,14 @@ void PostingWalk::Rewind() {
   for (List& list : lists_) list.Rewind();
   key_.clear();
   on_document_ = false;
+}
+
+std::optional<std::string_view> PostingWalk::KeyOf(uint64_t number) {
+  if (number < std::exchange(looked_up_, number)) keys_.Rewind();
+  std::string wanted;
+  AppendBigEndian64(&wanted, number);
+  if (!keys_.MoveTo(wanted) || keys_.key() != wanted) return std::nullopt;
+  return keys_.value();
 }
 
 std::optional<std::string_view> PostingWalk::Earliest(size_t index) {

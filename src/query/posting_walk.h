@@ -1,5 +1,5 @@
 // Walks the documents that match a query, by the postings of a full-text index alone
-// (catalog/postings.h), in the order of their primary keys.
+// (catalog/postings.h), in the order of their primary keys, or of their numbers.
 #pragma once
 
 #include <optional>
@@ -31,8 +31,14 @@ class PostingWalk {
   void Rewind();
   // False at the end, and when `frame` has failed.
   bool Next();
-  // The primary key part.
+  [[nodiscard]] bool numbered() const { return index_.numbered; }
+  // The primary key part, unless it is numbered.
   [[nodiscard]] const std::string& key() const { return key_; }
+  // If it is numbered.
+  [[nodiscard]] uint64_t number() const { return LoadBigEndian64(key_.data()); }
+  // The primary key part of a number, valid until the next call. Cheapest in ascending order.
+  // Nothing: `frame` has failed, or the row is gone and another stemmer has left a posting of it.
+  std::optional<std::string_view> KeyOf(uint64_t number);
   float Rank(const expr::TsRanking& ranking) { return matcher_.Rank(document_, ranking); }
 
  private:
@@ -56,6 +62,8 @@ class PostingWalk {
   const std::vector<bool> wordless_;  // by part: MatchesWithoutWords
   std::vector<List> lists_;           // one for each different word, ascending
   std::vector<size_t> list_of_;       // by part
+  EntryWindow keys_;                  // of numbers
+  uint64_t looked_up_ = 0;            // the number that `keys_` was moved to
   MemoryClaim memory_;
   size_t bytes_ = 0;         // that the lists hold
   size_t prefix_bytes_ = 0;  // of the postings of prefixes

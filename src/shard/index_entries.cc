@@ -25,10 +25,13 @@ Status IndexEntries::Change(const catalog::TableInfo& table, const IndexedRow& r
     const std::string prefix = storage::IndexPrefix(table.id, index.number, row.owner);
     if (index.method == IndexMethod::kText) {
       if (row.owner_is_erased) continue;
+      const auto number_row = [&](catalog::PostingSides sides) {
+        return numbers_.Change(prefix, row.key, sides, writes);
+      };
       KDB_RETURN_IF_ERROR(catalog::WritePostings(
           index, prefix, row.key,
           {row.before.empty() ? nullptr : &before, row.after.empty() ? nullptr : &after}, row.words,
-          writes));
+          std::cref(number_row), writes));
       continue;
     }
     if (index.method == IndexMethod::kVector) {
@@ -147,6 +150,7 @@ void IndexEntries::Rollback(size_t mark) {
 }
 
 void IndexEntries::Clear() {
+  numbers_.Clear();
   kept_.clear();
   noted_.clear();
   changed_.clear();

@@ -18,6 +18,7 @@
 #include "catalog/postings.h"
 #include "catalog/stored_row.h"
 #include "shard/batch_overlay.h"
+#include "shard/document_numbers.h"
 #include "storage/hot_store.h"
 #include "storage/write_batch.h"
 
@@ -41,7 +42,7 @@ class IndexEntries {
  public:
   // Both outlive it. The overlay holds the entries of the batch as well as its rows.
   IndexEntries(const storage::HotStore* store, BatchOverlay* overlay)
-      : store_(store), overlay_(overlay) {}
+      : store_(store), overlay_(overlay), numbers_(store, overlay) {}
 
   // Adds what follows from a change to `writes`.
   Status Change(const catalog::TableInfo& table, const IndexedRow& row,
@@ -77,6 +78,7 @@ class IndexEntries {
 
   const storage::HotStore* const store_;
   BatchOverlay* const overlay_;
+  DocumentNumbers numbers_;
   std::unordered_multimap<std::string, Dispute> disputes_;  // by entry
   // Entries of indexes that FOREIGN KEYs need, as the batch leaves them, and what each was before.
   std::map<std::string, bool, std::less<>> noted_;

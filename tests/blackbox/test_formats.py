@@ -65,10 +65,16 @@ class TestFormats(unittest.TestCase):
         clients["ann"].sql("INSERT INTO f.events (id, v) VALUES (9, 'new')")
 
         if ["texts", "shared"] in tables:
-            root.sql("INSERT INTO f.texts (id, body) VALUES (2000, repeat('red ', 50)); UPDATE f.texts SET body = 'cat' WHERE id = 2")
+            root.sql("INSERT INTO f.texts (id, body) VALUES (1023, 'red'), (1024, 'red'), (2000, repeat('red ', 50));"
+                     "UPDATE f.texts SET body = 'cat' WHERE id = 2")
             search = "SELECT id FROM f.texts WHERE to_tsvector('simple', body) @@ 'red' ORDER BY id"
             self.assertIn("full-text index by_word", str(root.rows("EXPLAIN " + search)))
-            self.assertEqual(root.rows(search), [[1], [2000], [5000]])
+            self.assertEqual(root.rows(search), [[1], [1023], [1024], [2000], [5000]])
+        if ["pages", "shared"] in tables:
+            root.sql("INSERT INTO f.pages (id, body) VALUES ('b', 'red'); UPDATE f.pages SET body = 'cat' WHERE id = 'c'")
+            search = "SELECT id FROM f.pages WHERE to_tsvector('simple', body) @@ 'red' ORDER BY id"
+            self.assertIn("full-text index by_page_word", str(root.rows("EXPLAIN " + search)))
+            self.assertEqual(root.rows(search), [["a"], ["b"], ["d"]])
 
         written = {question: clients.ask(question) for question in rows}
         self.assertNotEqual(written, rows)

@@ -1,4 +1,5 @@
 """Full-text search beside other parts of the server. What it finds is judged in tests/postgres/full_text.py."""
+import random
 from concurrent.futures import ThreadPoolExecutor
 
 from clusters import until
@@ -60,6 +61,40 @@ class TestFullText(PgTest):
             rank = "ts_rank(%s, 're:*')" % DOCUMENT
             ranked = "SELECT id FROM t WHERE %s ORDER BY %s DESC, id LIMIT 1 OFFSET 1"
             self.assertEqual(self.rows(ranked % (DOCUMENT + " @@ 're:*'", rank)), self.rows(ranked % ("true", rank)))
+
+    def test_numbered_rows_come_in_the_order_of_rank_and_key(self):
+        # More rows than a block has, and than a search looks up at once; most of them have one rank.
+        keys = random.Random(1).sample(range(10**6), 20000)
+        times = {"%06d" % key: 1 + (key % 100 == 0) + (key % 5000 == 0) for key in keys}
+        self.db.execute("DROP TABLE t; CREATE TABLE t (id text PRIMARY KEY, body text); " + INDEX)
+        self.db.execute("INSERT INTO t VALUES " + ", ".join("('%s', '%s')" % (key, "red " * n) for key, n in times.items()))
+        search = "SELECT id FROM t WHERE %s @@ 'red' " % DOCUMENT
+        rank = "ORDER BY ts_rank(%s, 'red') DESC" % DOCUMENT
+
+        def check():
+            by_key = sorted(times)
+            by_rank = sorted(by_key, key=lambda key: -times[key])
+            for rest, ids in ((rank + ", id LIMIT 10", by_rank[:10]), (rank + ", id LIMIT 10 OFFSET 300", by_rank[300:310]),
+                              (rank + ", id DESC LIMIT 30", sorted(by_key[::-1], key=lambda key: -times[key])[:30]),
+                              ("AND id LIKE '%%777' " + rank + " LIMIT 10", [key for key in by_rank if key.endswith("777")][:10]),
+                              ("ORDER BY id LIMIT 3", by_key[:3]), ("", by_key)):
+                self.assertEqual([id for id, in self.rows(search + rest)], ids, rest)
+        check()
+        self.db.execute("BEGIN; DELETE FROM t WHERE id LIKE '%%00' AND id < '5'; INSERT INTO t VALUES ('new', 'red red')")
+        times = dict({key: n for key, n in times.items() if not (key.endswith("00") and key < "5")}, new=2)
+        check()
+        self.db.execute("COMMIT")
+        check()
+
+    def test_a_row_has_one_number_whatever_happens_to_it(self):
+        self.db.execute("DROP TABLE t; CREATE TABLE t (id text PRIMARY KEY, body text, n int UNIQUE); INSERT INTO t VALUES ('a', 'red', 1), ('b', NULL, 2); " + INDEX)
+        self.assertEqual(self.state("INSERT INTO t VALUES ('c', 'red cats', 3), ('d', 'red cats', 3)"), "23505")
+        for change, ids in (("INSERT INTO t VALUES ('d', 'dog'), ('c', 'red dog')", "ac"), ("UPDATE t SET body = 'red' WHERE id = 'b'", "abc"),
+                            ("UPDATE t SET body = 'the' WHERE id = 'a'", "bc"), ("UPDATE t SET body = 'red'", "abcd"),
+                            ("BEGIN; DELETE FROM t WHERE id = 'd'; INSERT INTO t VALUES ('d', 'red fish'); COMMIT", "abcd"),
+                            ("DELETE FROM t WHERE id > 'b'", "ab"), ("INSERT INTO t VALUES ('e', 'red'), ('c', 'fish')", "abe")):
+            self.db.execute(change)
+            self.assertEqual((self.found("red"), self.found("cats")), (list(ids), []), change)
 
     def test_the_default_language_need_not_be_named(self):
         self.db.execute(INDEX)

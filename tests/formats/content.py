@@ -214,5 +214,15 @@ def words(clients):
             for query in ("red", "red & ca:*", "blue | fish | dog")]
 
 
+def words_of_text_keys(clients):
+    """A full-text index of a table whose keys are no integers."""
+    clients["root"].sql("CREATE TABLE f.pages (id TEXT PRIMARY KEY, body TEXT); CREATE INDEX by_page_word ON f.pages USING GIN (to_tsvector('simple', body));"
+                        "INSERT INTO f.pages VALUES ('d', 'red cat'), ('c', 'red red dog'), ('b', 'red fish'), ('a', 'blue cat');"
+                        "DELETE FROM f.pages WHERE id = 'b'; UPDATE f.pages SET body = 'red car' WHERE id = 'a'")
+    return ["root: SELECT id FROM f.pages WHERE {0} @@ '{1}' ORDER BY ts_rank({0}, '{1}') DESC LIMIT 5".format("to_tsvector('simple', body)", query)
+            for query in ("red", "red & ca:*", "blue | fish | dog")]
+
+
 PARTS = {part.__name__: part for part in
-         (accounts, namespaces, types, keys, owners, events, catalog, altered, history, rules, sequences, topics, vectors, words, counts)}
+         (accounts, namespaces, types, keys, owners, events, catalog, altered, history, rules, sequences, topics, vectors, words,
+          words_of_text_keys, counts)}

@@ -51,11 +51,11 @@ class FullText(Round):
         self.document = self.chance.choice(DOCUMENTS)
         self.shared = self.chance.random() < 0.5
         self.writer, self.session = ("root", root) if self.shared else ("ann", clients["ann"])
-        # Postings of integer keys lie in blocks: in one or two, or in many.
+        # Postings of integer keys lie in blocks: in one or two, or in many. Rows with other keys get numbers.
         self.step = self.chance.choice([1, 1, 1601, 16384])
         # Some texts repeat their words so often that the postings lie apart from their blocks.
         self.repeats = self.chance.choice([[1], [1, 1, 1, 14, 30]])
-        key = self.chance.choice(["INT", "INT", "DECIMAL(9, 0)"])
+        key = self.chance.choice(["INT", "DECIMAL(9, 0)"])
         self.as_root("CREATE TABLE {t} (id %s PRIMARY KEY, title TEXT, body TEXT, n INT)" % key,
                      " WITH (TYPE = '%s')" % ("SHARED" if self.shared else "USER"))
         self.pg.execute(self.fill("GRANT ALL ON {t} TO PUBLIC"))
@@ -123,7 +123,8 @@ class FullText(Round):
 
     def load(self):
         def insert():
-            return self.fill("INSERT INTO {t} (id, title, body, n) VALUES " + ", ".join("(%d, {d}, {d}, {n})" % self.key(i) for i in range(ROWS)))
+            rows = self.chance.sample(range(ROWS), ROWS)  # so their numbers have another order than their keys
+            return self.fill("INSERT INTO {t} (id, title, body, n) VALUES " + ", ".join("(%d, {d}, {d}, {n})" % self.key(i) for i in rows))
         self.change(insert())
         if not self.shared:
             self.clients["ben"].sql(insert())

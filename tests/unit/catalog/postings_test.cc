@@ -55,7 +55,7 @@ class PostingsTest : public CatalogFixture {
     WorkMeter work(nullptr);
     storage::WriteBatch batch;
     EXPECT_TRUE(PrepareWords(table, {nullptr, &row}, &work, &words).ok());
-    EXPECT_TRUE(WritePostings(index, "", "12345678", {nullptr, &row}, words, &batch).ok());
+    EXPECT_TRUE(WritePostings(index, "", "12345678", {nullptr, &row}, words, {}, &batch).ok());
     std::vector<std::pair<WriteKind, Family>> writes;
     batch.ForEach([&](const BatchedWrite& w) { writes.emplace_back(w.kind, w.family); });
     return writes;

@@ -1,0 +1,72 @@
+// The committed documents of a PostingWalk by rank, and those of one rank by primary key. One pass
+// over all matches finds the next few; each pass keeps more than the one before.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "query/posting_walk.h"
+#include "storage/read_view.h"
+
+namespace kalamdb::query {
+
+// Its arguments outlive it. The walk's frame has the errors.
+class BestMatches {
+ public:
+  struct Match {
+    float rank;
+    std::string key;  // primary key part
+  };
+  // The rows that the transaction has written. The index knows nothing of them, so they are left out.
+  struct OwnRows {
+    const storage::ReadView* view;
+    std::string_view scope;  // storage::OwnerPrefix
+    bool any;
+
+    [[nodiscard]] bool Has(std::string_view key) const {
+      return any && view->Replaces(std::string(scope).append(key));
+    }
+  };
+
+  // `ranking` null: all have one rank. `wanted`: how many are likely to be taken.
+  BestMatches(PostingWalk* walk, const expr::TsRanking* ranking, OwnRows own, uint64_t wanted)
+      : walk_(*walk), ranking_(ranking), own_(own), wanted_(wanted) {}
+
+  // The best of those that were not taken; null: there is none.
+  const Match* Peek();
+  // Takes what Peek has given.
+  const Match& Take();
+  // What was taken last.
+  [[nodiscard]] const std::optional<Match>& last() const { return last_; }
+
+ private:
+  struct Numbered {
+    float rank;
+    uint64_t number;
+  };
+
+  void FindNextBest();
+  // Looks up the keys of those of `numbered_` that can be among the best, and offers them.
+  void OfferNumbered();
+  void Offer(float rank, std::string_view key);
+
+  PostingWalk& walk_;
+  const expr::TsRanking* const ranking_;
+  const OwnRows own_;
+  const uint64_t wanted_;
+  uint64_t taken_ = 0;
+  std::optional<Match> last_;
+  // Not taken yet. During a pass a heap with the worst first; afterwards sorted, the best last.
+  std::vector<Match> best_;
+  bool has_all_ = false;  // no match lies behind `best_`
+
+  // Of the pass at hand.
+  uint64_t room_ = 0;               // in `best_`
+  size_t bytes_ = 0;                // of all that went into `best_`
+  bool is_full_ = false;            // a match has found no room
+  std::vector<Numbered> numbered_;  // whose keys are not looked up yet
+};
+
+}  // namespace kalamdb::query

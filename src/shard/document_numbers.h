@@ -1,0 +1,38 @@
+// Gives numbers to the rows of a full-text index that does not go by primary keys
+// (catalog/postings.h), and takes them back.
+#pragma once
+
+#include <deque>
+#include <string>
+#include <string_view>
+
+#include "catalog/postings.h"
+#include "shard/batch_overlay.h"
+#include "storage/hot_store.h"
+#include "storage/write_batch.h"
+
+namespace kalamdb::shard {
+
+// Belongs to the commit thread. What it changes is taken back with the overlay and the writes.
+class DocumentNumbers {
+ public:
+  // Both outlive it.
+  DocumentNumbers(const storage::HotStore* store, BatchOverlay* overlay)
+      : store_(store), overlay_(overlay) {}
+
+  // As catalog::NumberRow. `prefix` is storage::IndexPrefix, `key` the primary key part.
+  Result<std::string> Change(std::string_view prefix, std::string_view key,
+                             catalog::PostingSides sides, storage::WriteBatch* writes);
+  // With the overlay.
+  void Clear() { kept_.clear(); }
+
+ private:
+  // The number under a key; empty: there is none.
+  Result<std::string> Read(const std::string& entry) const;
+
+  const storage::HotStore* const store_;
+  BatchOverlay* const overlay_;
+  std::deque<std::string> kept_;  // numbers that the overlay points at
+};
+
+}  // namespace kalamdb::shard
