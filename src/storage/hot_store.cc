@@ -18,6 +18,7 @@
 #include "storage/checkpoint.h"
 #include "storage/families.h"
 #include "storage/flusher.h"
+#include "storage/kept_directory.h"
 #include "storage/log_ledger.h"
 #include "storage/log_scan.h"
 #include "storage/rocksdb_options.h"
@@ -188,8 +189,8 @@ struct HotStore::Impl {
   // As Flusher::Recover. Under `writing`.
   bool Recover() noexcept;
   bool RecoverIfDue() { return Clock::now() >= next_recovery && Recover(); }
-  // Makes the family that `batch` needs. Under `writing`.
-  Status AddFamilyFor(const WriteBatch& batch);
+  // Makes the family that `batch` needs. False: the store has stopped writing. Under `writing`.
+  bool AddFamilyFor(const WriteBatch& batch);
   // What the ranges take in files, deleted or not.
   [[nodiscard]] uint64_t FileBytes(const std::vector<KeyRange>& ranges) const;
   // Deletes files that hold nothing but keys of the range.
@@ -226,7 +227,7 @@ Status HotStore::Impl::Open(const std::string& path, const StoreOptions& options
 
   rocksdb::DBOptions db_options = MakeDbOptions(options);
   ledger = std::make_shared<LogLedger>(db_options.env->GetFileSystem(), path, health.get());
-  env = rocksdb::NewCompositeEnv(ledger);
+  env = rocksdb::NewCompositeEnv(KeepDirectoryOpen(ledger, path));
   db_options.env = env.get();
   db_options.listeners.push_back(health);
   rocksdb::FileLock* lock = nullptr;
@@ -285,11 +286,14 @@ Status HotStore::Impl::Build(const WriteBatch& batch, bool sync,
   return ToStatus(added, "build a batch");
 }
 
-Status HotStore::Impl::AddFamilyFor(const WriteBatch& batch) {
-  if (families.Find(Family::kPostings) != nullptr) return {};
+bool HotStore::Impl::AddFamilyFor(const WriteBatch& batch) {
+  if (families.Find(Family::kPostings) != nullptr) return true;
   bool needed = false;
   batch.ForEach([&](const BatchedWrite& w) { needed = needed || w.family == Family::kPostings; });
-  return needed ? ToStatus(families.AddPostings(db.get()), "make a column family") : Status();
+  if (!needed) return true;
+  const rocksdb::Status s = families.AddPostings(db.get());
+  if (!s.ok()) health->Fail("make a column family: " + s.ToString());
+  return s.ok();
 }
 
 bool HotStore::Impl::Recover() noexcept {
@@ -389,7 +393,8 @@ Status HotStore::Write(const WriteBatch& batch, bool sync) {
   }
   impl_->flusher->WaitForRoom();
   if (impl_->health->stopped() && !impl_->RecoverIfDue()) return stopped();
-  KDB_RETURN_IF_ERROR(impl_->AddFamilyFor(batch));
+  if (!impl_->AddFamilyFor(batch) && !(impl_->Recover() && impl_->AddFamilyFor(batch)))
+    return stopped();
   rocksdb::WriteBatch writes;
   try {
     KDB_RETURN_IF_ERROR(impl_->Build(batch, options.sync, &writes));

@@ -1,6 +1,7 @@
 // The family of postings is made with the first write to it.
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>
+#include <sys/resource.h>
 
 #include <thread>
 
@@ -74,6 +75,33 @@ TEST(Families, EachStepOfTheFirstWriteMayFailAndThePowerAfterIt) {
       EXPECT_EQ(HasKey(**opened, Family::kPostings, "b"), goes_on);
     }
   }
+}
+
+TEST(Families, AFullDiskAtTheFirstPostingStopsTheStoreUntilThereIsRoom) {
+  const TempDir dir;
+  UnsyncedEnv disk;
+  StoreOptions options;
+  options.env = disk.env.get();
+  const std::unique_ptr<HotStore> store = HotStore::Open(dir.path(), options).Take();
+  disk.fs->SetFull(true);
+  EXPECT_EQ(PutRowAndPosting(store.get(), "a").code(), ErrorCode::kUnavailable);
+  EXPECT_NE(store->WriteProblem(), "");
+  disk.fs->SetFull(false);
+  EXPECT_TRUE(UntilTaken([&] { return PutRowAndPosting(store.get(), "b"); }).ok());
+  EXPECT_EQ(store->WriteProblem(), "");
+}
+
+TEST(Families, TheFirstPostingNeedsNoFreeDescriptor) {
+  const TempDir dir;
+  const std::unique_ptr<HotStore> store = HotStore::Open(dir.path(), {}).Take();
+  rlimit before{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
+  const rlimit none{0, before.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
+  const Status written = PutRowAndPosting(store.get(), "a");
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &before), 0);
+  EXPECT_TRUE(written.ok()) << written.message();
+  EXPECT_TRUE(HasKey(*store, Family::kPostings, "a"));
 }
 
 TEST(Families, ACheckpointBesideTheFirstPostingHasNoRowWithoutIt) {
