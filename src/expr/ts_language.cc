@@ -4,6 +4,7 @@
 #include <libstemmer.h>
 
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <unordered_set>
 
@@ -24,10 +25,18 @@ struct Snowball {
   decltype(&sb_stemmer_stem) stem = nullptr;
   decltype(&sb_stemmer_length) length = nullptr;
 
-  Snowball() {
+  // Null: it cannot be opened. That may pass, as a lack of descriptors does, so the next call tries again.
+  static const Snowball* Open() {
+    static std::atomic<const Snowball*> opened{nullptr};
+    if (const Snowball* known = opened) return known;
     void* library = dlopen("libstemmer.so.0d", RTLD_NOW | RTLD_LOCAL);  // Debian's name
     if (library == nullptr) library = dlopen("libstemmer.so.0", RTLD_NOW | RTLD_LOCAL);
-    if (library == nullptr) return;
+    if (library == nullptr) return nullptr;
+    static const Snowball snowball(library);
+    return opened = &snowball;
+  }
+
+  explicit Snowball(void* library) {
     make = reinterpret_cast<decltype(make)>(dlsym(library, "sb_stemmer_new"));
     destroy = reinterpret_cast<decltype(destroy)>(dlsym(library, "sb_stemmer_delete"));
     stem = reinterpret_cast<decltype(stem)>(dlsym(library, "sb_stemmer_stem"));
@@ -111,19 +120,19 @@ class Stemmer {
     if (language_.stop_words != nullptr && language_.stop_words()->contains(word)) {
       return std::string_view();
     }
-    static const Snowball snowball;
-    if (stemmer_ == nullptr && snowball.make != nullptr) {
-      stemmer_ = {snowball.make(language_.name, nullptr), snowball.destroy};
+    const Snowball* const snowball = Snowball::Open();
+    if (stemmer_ == nullptr && snowball != nullptr && snowball->make != nullptr) {
+      stemmer_ = {snowball->make(language_.name, nullptr), snowball->destroy};
     }
     if (stemmer_ == nullptr) {
       return NotImplemented(fmt::format(
           "stems of {} words take the library libstemmer; 'simple' does not", language_.name));
     }
     const sb_symbol* const stem =
-        snowball.stem(stemmer_.get(), reinterpret_cast<const sb_symbol*>(word.data()),
-                      static_cast<int>(word.size()));
+        snowball->stem(stemmer_.get(), reinterpret_cast<const sb_symbol*>(word.data()),
+                       static_cast<int>(word.size()));
     if (stem == nullptr) return OutOfMemory();
-    const auto size = static_cast<size_t>(snowball.length(stemmer_.get()));
+    const auto size = static_cast<size_t>(snowball->length(stemmer_.get()));
     return size == 0 ? word : std::string_view(reinterpret_cast<const char*>(stem), size);
   }
 
