@@ -180,6 +180,7 @@ Status FillChunk(ScanState& state, duckdb_data_chunk chunk) {
     if (state.cursor != nullptr) {
       KDB_ASSIGN_OR_RETURN(bool more, state.cursor->Next());
       if (!more) {
+        state.cursor.reset();  // DuckDB keeps the state until the whole statement ends
         state.done = true;
         break;
       }

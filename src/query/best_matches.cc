@@ -65,7 +65,8 @@ void BestMatches::OfferNumbered() {
 void BestMatches::Offer(float rank, std::string_view key) {
   if (last_ && (key == last_->key || IsBetter(rank, key, *last_))) return;
   if (own_.Has(key)) return;
-  is_full_ = is_full_ || best_.size() >= room_ || bytes_ >= kMostBytes;
+  is_full_ = is_full_ || best_.size() >= room_ || bytes_ >= kMostBytes ||
+             !memory_.Hold(2 * bytes_);  // the vector grows by doubling
   if (is_full_) {
     if (!IsBetter(rank, key, best_.front())) return;
     std::pop_heap(best_.begin(), best_.end(), kBetter);

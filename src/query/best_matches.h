@@ -30,9 +30,11 @@ class BestMatches {
     }
   };
 
-  // `ranking` null: all have one rank. `wanted`: how many are likely to be taken.
-  BestMatches(PostingWalk* walk, const expr::TsRanking* ranking, OwnRows own, uint64_t wanted)
-      : walk_(*walk), ranking_(ranking), own_(own), wanted_(wanted) {}
+  // `ranking` null: all have one rank. `wanted`: how many are likely to be taken. Where `memory` has no
+  // room for them, it takes more passes.
+  BestMatches(PostingWalk* walk, const expr::TsRanking* ranking, OwnRows own, uint64_t wanted,
+              MemoryBudget* memory)
+      : walk_(*walk), ranking_(ranking), own_(own), wanted_(wanted), memory_(memory) {}
 
   // The best of those that were not taken; null: there is none.
   const Match* Peek();
@@ -56,6 +58,7 @@ class BestMatches {
   const expr::TsRanking* const ranking_;
   const OwnRows own_;
   const uint64_t wanted_;
+  MemoryClaim memory_;
   uint64_t taken_ = 0;
   std::optional<Match> last_;
   // Not taken yet. During a pass a heap with the worst first; afterwards sorted, the best last.

@@ -45,14 +45,14 @@ class MatchingRows final : public RankedKeys {
     walk_.emplace(sources_, context_.view.snapshot(), entries_, index, query_, frame_);
     const bool fits = walk_->Open();
     if (!frame_.error.ok()) return frame_.error;
-    if (ranking_ || walk_->numbered()) {
-      best_.emplace(&*walk_, ranking_ ? &*ranking_ : nullptr, own_rows(), wanted_);
+    if (ranking_ || (walk_->numbered() && scan.by_key)) {
+      best_.emplace(&*walk_, ranking_ ? &*ranking_ : nullptr, own_rows(), wanted_, sources_.memory);
     }
     return fits;
   }
 
   Result<Step> Next(std::vector<std::string>* keys) override {
-    if (walk_) ranking_ ? NextByRank(keys) : NextByKey(keys);
+    if (walk_) ranking_ ? NextByRank(keys) : NextUnranked(keys);
     if (!frame_.error.ok()) return frame_.error;
     return keys->empty() ? Step::kDone : Step::kKeys;
   }
@@ -86,22 +86,27 @@ class MatchingRows final : public RankedKeys {
     return {};
   }
 
-  // The next primary key part in their order; null: there is none.
-  const std::string* NextCommitted() {
-    if (best_) return best_->Peek() != nullptr ? &best_->Take().key : nullptr;
-    while (walk_->Next()) {
-      if (!own_rows().Has(walk_->key())) return &walk_->key();
+  // The next primary key part; nothing: there is none.
+  std::optional<std::string_view> NextCommitted() {
+    if (best_) {
+      if (best_->Peek() == nullptr) return std::nullopt;
+      return best_->Take().key;
     }
-    return nullptr;
+    while (walk_->Next()) {
+      const std::optional<std::string_view> key =
+          walk_->numbered() ? walk_->KeyOf(walk_->number()) : std::string_view(walk_->key());
+      if (key && !own_rows().Has(*key)) return key;
+    }
+    return std::nullopt;
   }
 
-  void NextByKey(std::vector<std::string>* keys) {
+  void NextUnranked(std::vector<std::string>* keys) {
     // Few at first: a LIMIT may want no more.
     const uint64_t most = std::clamp<uint64_t>(given_, 8, kMostKeysAtOnce);
     while (keys->size() < most && !at_end_) {
-      const std::string* const committed = NextCommitted();
-      at_end_ = committed == nullptr;
-      std::string key = at_end_ ? "" : scope_ + *committed;
+      const std::optional<std::string_view> committed = NextCommitted();
+      at_end_ = !committed;
+      std::string key = at_end_ ? "" : std::string(scope_).append(*committed);
       while (next_own_ < own_.size() && (at_end_ || own_[next_own_] < key)) {
         keys->emplace_back(own_[next_own_++]);
       }
@@ -140,10 +145,10 @@ class MatchingRows final : public RankedKeys {
   std::optional<PostingWalk> walk_;    // nothing: no row matches
   std::vector<std::string_view> own_;  // keys that the transaction has written, ascending
   size_t next_own_ = 0;
-  bool at_end_ = false;  // of the keys in their order
+  bool at_end_ = false;  // of the unranked keys
   uint64_t given_ = 0, accepted_ = 0;
 
-  std::optional<expr::TsRanking> ranking_;  // nothing: by key
+  std::optional<expr::TsRanking> ranking_;  // nothing: unranked
   uint64_t wanted_ = 0;
   bool ties_by_key_ = false;
   std::optional<BestMatches> best_;  // nothing: the walk has the wanted order

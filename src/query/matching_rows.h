@@ -1,5 +1,5 @@
-// The rows whose documents match a query, by a full-text index: in the order of their keys, or the
-// best first. WHERE and policies see these rows as in any scan.
+// The rows whose documents match a query, by a full-text index: in the order of their keys or
+// numbers, or the best first. WHERE and policies see these rows as in any scan.
 #pragma once
 
 #include <memory>

@@ -178,8 +178,12 @@ class RowPlanner {
     const bool single = path == AccessPath::Kind::kPoint;
     bool stored_order = single;
     if (!stream && schema.primary_key() == first.ordinal) {
-      stored_order = path != AccessPath::Kind::kSeqRange && path != AccessPath::Kind::kIndex &&
-                     (path != AccessPath::Kind::kWords || !descending);
+      stored_order = path != AccessPath::Kind::kSeqRange && path != AccessPath::Kind::kIndex;
+      if (path == AccessPath::Kind::kWords) {
+        // A numbered index finds the first few keys cheaply, but all of them only in many passes.
+        const bool numbered = scan.table->indexes[scan.path.index].numbered;
+        scan.by_key = stored_order = !descending && (!numbered || select_.limit != nullptr);
+      }
     } else if (first.ordinal == schema.seq_ordinal()) {
       if (stream || path == AccessPath::Kind::kSeqRange) {
         stored_order = true;

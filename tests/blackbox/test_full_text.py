@@ -1,5 +1,6 @@
 """Full-text search beside other parts of the server. What it finds is judged in tests/postgres/full_text.py."""
 import random
+import resource
 from concurrent.futures import ThreadPoolExecutor
 
 from clusters import until
@@ -77,9 +78,11 @@ class TestFullText(PgTest):
             for rest, ids in ((rank + ", id LIMIT 10", by_rank[:10]), (rank + ", id LIMIT 10 OFFSET 300", by_rank[300:310]),
                               (rank + ", id DESC LIMIT 30", sorted(by_key[::-1], key=lambda key: -times[key])[:30]),
                               ("AND id LIKE '%%777' " + rank + " LIMIT 10", [key for key in by_rank if key.endswith("777")][:10]),
-                              ("ORDER BY id LIMIT 3", by_key[:3]), ("", by_key)):
+                              ("ORDER BY id LIMIT 3", by_key[:3]), ("ORDER BY id LIMIT 9000", by_key[:9000]), ("ORDER BY id", by_key)):
                 self.assertEqual([id for id, in self.rows(search + rest)], ids, rest)
         check()
+        # Without an order nothing is sorted, so a LIMIT ends the search.
+        self.assertEqual([id for id, in self.rows(search + "LIMIT 3")], list(times)[:3])
         self.db.execute("BEGIN; DELETE FROM t WHERE id LIKE '%%00' AND id < '5'; INSERT INTO t VALUES ('new', 'red red')")
         times = dict({key: n for key, n in times.items() if not (key.endswith("00") and key < "5")}, new=2)
         check()
@@ -155,6 +158,16 @@ class TestFullText(PgTest):
         self.assertEqual([row["id"] for row in search.rows], [3])
         self.db.execute("INSERT INTO t VALUES (4, 'a mouse'), (5, 'two dogs')")
         self.assertEqual([row["id"] for _, row in search.changes(1)], [5])
+
+    def test_the_stemmer_is_opened_once_descriptors_are_free_again(self):
+        with Server() as server:
+            root, pid = server.login(), server.process.pid
+            root.sql("SELECT to_tsvector('simple', 'cats')")
+            limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+            resource.prlimit(pid, resource.RLIMIT_NOFILE, (3, limits[1]))
+            self.assertIn("libstemmer", root.error("SELECT to_tsvector('cats')").message)
+            resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
+            self.assertEqual(root.value("SELECT to_tsvector('cats')"), "'cat':1")
 
     def test_a_job_enters_rows_into_its_own_index_alone(self):
         """Else the writer would stem for an index that was made meanwhile, and the job would fail with that index's errors."""
