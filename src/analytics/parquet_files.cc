@@ -1,5 +1,6 @@
 #include "analytics/parquet_files.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -130,21 +131,21 @@ Status ParquetFiles::Read(const std::string& path, const Schema& schema,
   query::RunContext context;
   context.stop = stop;
   std::vector<Datum> slots(schema.stored().size());
-  size_t next = 0;  // of `seqs`
-  Status failed;    // of `visit`
+  Status failed;  // of `visit`
   const auto take = [&](const DuckDbApi& api, duckdb_result* result) {
     Arena arena;
     return ForEachChunk(api, result,
                         [&](const std::vector<VectorReader>& columns, idx_t n) -> Status {
-                          for (idx_t i = 0; i < n && next < seqs.size(); ++i) {
+                          for (idx_t i = 0; i < n; ++i) {
                             KDB_ASSIGN_OR_RETURN(const Datum seq, columns[0].Read(i, &arena));
-                            while (next < seqs.size() && seqs[next] < seq.i) ++next;
-                            if (next == seqs.size() || seqs[next] != seq.i) continue;
+                            // With IN, DuckDB gives the row groups in any order.
+                            const auto asked = std::ranges::lower_bound(seqs, seq.i);
+                            if (asked == seqs.end() || *asked != seq.i) continue;
                             for (size_t slot = 0; slot < slots.size(); ++slot) {
                               KDB_ASSIGN_OR_RETURN(slots[slot], columns[slot + 1].Read(i, &arena));
                               slots[slot].kind = schema.column(schema.stored()[slot]).type.kind;
                             }
-                            failed = visit(next++, slots);
+                            failed = visit(static_cast<size_t>(asked - seqs.begin()), slots);
                             KDB_RETURN_IF_ERROR(failed);
                             arena.Reset();
                           }

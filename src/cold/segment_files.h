@@ -33,7 +33,7 @@ class SegmentFiles {
   // Gets the index of a _seq that was asked for, and the stored columns of its row.
   using RowVisitor = std::function<Status(size_t index, std::span<const Datum> slots)>;
   // Reads the rows with the given _seq, which rise. `schema`: the one that the file was written
-  // with. A row that the file does not have is left out.
+  // with. They come in any order. A row that the file does not have is left out.
   virtual Status Read(const std::string& path, const Schema& schema, std::span<const int64_t> seqs,
                       const StopToken* stop, const RowVisitor& visit) = 0;
 };

@@ -76,6 +76,15 @@ class History(unittest.TestCase):
         for form, result in zip(forms, before):
             self.assertEqual(self.root.sql(form)[0], result, form)
 
+    def test_rows_that_lie_in_several_groups_of_one_file_are_read_together(self):
+        self.root.sql("CREATE TABLE h.groups (id UUID PRIMARY KEY DEFAULT gen_random_uuid(), n INT, v TEXT) WITH (TYPE = 'SHARED');"
+                      "INSERT INTO h.groups (n, v) SELECT i, 'v' || i FROM generate_series(1, 70000) i")
+        forms = ["SELECT id, n, v FROM h.groups WHERE id > '%x0000000-0000-0000-0000-000000000000' ORDER BY id LIMIT %d" % (first, rows)
+                 for first in range(4) for rows in (2, 5, 30, 100)]
+        before = [self.root.rows(form) for form in forms]
+        flush(self.root, "h.groups")
+        self.assertEqual([self.root.rows(form) for form in forms], before)
+
     def test_other_programs_read_the_files(self):
         columns = ", ".join("%s %s" % (name, kind) for name, kind, _ in TYPES)
         self.root.sql("CREATE TABLE h.open (id INT PRIMARY KEY, %s) WITH (TYPE = 'SHARED')" % columns)
