@@ -279,7 +279,7 @@ Status WritePostings(const IndexInfo& index, std::string_view prefix, std::strin
     key = number;
   }
   if (index.in_blocks && key.size() != sizeof(uint64_t)) {
-    return InternalError("postings in blocks need an integer key");
+    return InternalError("postings in blocks need an integer key or a number");
   }
   PostingWriter out(index, prefix, key, writes);
   while (!before.lexeme.empty() || !after.lexeme.empty()) {

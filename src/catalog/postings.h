@@ -9,7 +9,7 @@
 //
 // That is all that matching and ranking need, so a search reads no row but those that it returns.
 //
-// With IndexInfo::in_blocks the primary key is an integer, and the postings of a lexeme for
+// With IndexInfo::in_blocks the key is an integer or a number (below). The postings of a lexeme for
 // KeysOfBlock keys in a row are the members of one block (storage/block.h). The block lies under
 // the last of these keys, so that a seek for any of them finds it. The number of a member is the
 // rest of its key.
@@ -52,17 +52,17 @@ inline std::string PrefixOfLongValues(std::string_view prefix) {
 }
 
 // Of a numbered index.
-inline std::string KeyOfLastNumber(std::string_view prefix) {
+inline std::string LastNumberKey(std::string_view prefix) {
   return std::string(prefix).append("\0\0\1", 3);
 }
-inline std::string PrefixOfNumbers(std::string_view prefix) {
+inline std::string NumberByKeyPrefix(std::string_view prefix) {
   return std::string(prefix).append("\0\0\2", 3);
 }
-inline std::string PrefixOfKeys(std::string_view prefix) {
+inline std::string KeyByNumberPrefix(std::string_view prefix) {
   return std::string(prefix).append("\0\0\3", 3);
 }
 
-// Whether the table's keys are integers that are likely to lie close together. They need no numbers.
+// Whether the keys are integers that are likely to lie close together, and so need no numbers.
 bool HasDenseKeys(const TableInfo& table);
 
 // Sets the counts of `document` and the positions of `lexeme`. False: the value is damaged.
@@ -103,11 +103,13 @@ size_t WritesOfWords(std::string_view words);
 struct PostingSides {
   bool before, after;
 };
-// Gives the number of a row, and writes that it has or loses it. Empty: it had none, and needs none.
+// Returns the number of a row. A row gets one with its first postings, and loses it with its last.
+// Empty: it had none, and needs none.
 using NumberRow = std::function<Result<std::string>(PostingSides)>;
 
 // Adds the postings that change to `writes`. `prefix` is storage::IndexPrefix, `key` the primary
-// key part. `number_row` is for a numbered index. kNeedsPool: `words` was prepared for other values.
+// key part. `number_row` is for a numbered index. kNeedsPool: `words` was prepared for other
+// values.
 Status WritePostings(const IndexInfo& index, std::string_view prefix, std::string_view key,
                      const RowChangeSides& change, std::string_view words,
                      const NumberRow& number_row, storage::WriteBatch* writes);

@@ -77,7 +77,7 @@ struct IndexInfo {
   // kVector: it has one column, and no more of the above than a name.
   IndexMethod method = IndexMethod::kOrdered;
   VectorMetric metric = VectorMetric::kCosine;
-  // kText: the postings of rows with neighbouring keys share an entry (postings.h).
+  // kText: the postings of neighbouring rows share an entry (postings.h).
   bool in_blocks = false;
   // kText, in blocks: postings name their rows by numbers, not by primary keys.
   bool numbered = false;

@@ -25,7 +25,7 @@ struct Snowball {
   decltype(&sb_stemmer_stem) stem = nullptr;
   decltype(&sb_stemmer_length) length = nullptr;
 
-  // Null: it cannot be opened. That may pass, as a lack of descriptors does, so the next call tries again.
+  // Null: it cannot be opened. The next call tries again, for descriptors may be free by then.
   static const Snowball* Open() {
     static std::atomic<const Snowball*> opened{nullptr};
     if (const Snowball* known = opened) return known;

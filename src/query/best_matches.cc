@@ -6,17 +6,10 @@
 namespace kalamdb::query {
 namespace {
 
-// Of the matches that one pass keeps. It keeps fewer where it has to look up the key of each.
+// One pass keeps at least so many matches: fewer where their ranks spare it look-ups of keys.
 constexpr uint64_t kFewest = 512, kFewestLookedUp = 16;
 constexpr size_t kMostBytes = 4 << 20;
 constexpr size_t kNumberedAtOnce = 8192;
-
-bool IsBetter(float rank, std::string_view key, const BestMatches::Match& other) {
-  return rank != other.rank ? rank > other.rank : key < other.key;
-}
-constexpr auto kBetter = [](const BestMatches::Match& a, const BestMatches::Match& b) {
-  return IsBetter(a.rank, a.key, b);
-};
 
 }  // namespace
 
@@ -34,15 +27,15 @@ const BestMatches::Match& BestMatches::Take() {
 
 void BestMatches::FindNextBest() {
   const bool looks_up = walk_.numbered();
-  room_ =
-      std::max({looks_up && ranking_ != nullptr ? kFewestLookedUp : kFewest, wanted_, 16 * taken_});
+  room_ = std::max(
+      {looks_up && before_.ranking != nullptr ? kFewestLookedUp : kFewest, wanted_, 16 * taken_});
   bytes_ = 0;
   is_full_ = false;
   for (walk_.Rewind(); walk_.Next();) {
-    const float rank = ranking_ != nullptr ? walk_.Rank(*ranking_) : 0;
+    const float rank = before_.ranking != nullptr ? walk_.Rank(*before_.ranking) : 0;
     if ((last_ && rank > last_->rank) || (is_full_ && rank < best_.front().rank)) continue;
     if (!looks_up) {
-      Offer(rank, walk_.key());
+      Offer(rank, *walk_.Key());
       continue;
     }
     numbered_.push_back({rank, walk_.number()});
@@ -50,7 +43,7 @@ void BestMatches::FindNextBest() {
   }
   OfferNumbered();
   has_all_ = !is_full_;
-  std::sort(best_.rbegin(), best_.rend(), kBetter);
+  std::sort(best_.rbegin(), best_.rend(), before_);
 }
 
 void BestMatches::OfferNumbered() {
@@ -63,18 +56,18 @@ void BestMatches::OfferNumbered() {
 }
 
 void BestMatches::Offer(float rank, std::string_view key) {
-  if (last_ && (key == last_->key || IsBetter(rank, key, *last_))) return;
+  if (last_ && (key == last_->key || before_(rank, key, *last_))) return;
   if (own_.Has(key)) return;
   is_full_ = is_full_ || best_.size() >= room_ || bytes_ >= kMostBytes ||
              !memory_.Hold(2 * bytes_);  // the vector grows by doubling
   if (is_full_) {
-    if (!IsBetter(rank, key, best_.front())) return;
-    std::pop_heap(best_.begin(), best_.end(), kBetter);
+    if (!before_(rank, key, best_.front())) return;
+    std::pop_heap(best_.begin(), best_.end(), before_);
     best_.pop_back();
   }
   bytes_ += sizeof(Match) + key.size();
   best_.push_back({rank, std::string(key)});
-  std::push_heap(best_.begin(), best_.end(), kBetter);
+  std::push_heap(best_.begin(), best_.end(), before_);
 }
 
 }  // namespace kalamdb::query

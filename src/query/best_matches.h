@@ -12,14 +12,25 @@
 
 namespace kalamdb::query {
 
-// Its arguments outlive it. The walk's frame has the errors.
+// Its arguments outlive it. After each call, look for an error in the frame of the walk.
 class BestMatches {
  public:
   struct Match {
     float rank;
     std::string key;  // primary key part
   };
-  // The rows that the transaction has written. The index knows nothing of them, so they are left out.
+  struct Order {
+    const expr::TsRanking* ranking;  // null: all have one rank
+    bool keys_descend;
+
+    // Whether a match of this rank and key comes before `other`.
+    bool operator()(float rank, std::string_view key, const Match& other) const {
+      if (rank != other.rank) return rank > other.rank;
+      return keys_descend ? key > other.key : key < other.key;
+    }
+    bool operator()(const Match& a, const Match& b) const { return (*this)(a.rank, a.key, b); }
+  };
+  // The rows that the transaction has written. The index does not know them, so they are left out.
   struct OwnRows {
     const storage::ReadView* view;
     std::string_view scope;  // storage::OwnerPrefix
@@ -30,11 +41,9 @@ class BestMatches {
     }
   };
 
-  // `ranking` null: all have one rank. `wanted`: how many are likely to be taken. Where `memory` has no
-  // room for them, it takes more passes.
-  BestMatches(PostingWalk* walk, const expr::TsRanking* ranking, OwnRows own, uint64_t wanted,
-              MemoryBudget* memory)
-      : walk_(*walk), ranking_(ranking), own_(own), wanted_(wanted), memory_(memory) {}
+  // `wanted`: how many are likely to be taken. If `memory` has no room for them, more passes run.
+  BestMatches(PostingWalk* walk, Order order, OwnRows own, uint64_t wanted, MemoryBudget* memory)
+      : walk_(*walk), before_(order), own_(own), wanted_(wanted), memory_(memory) {}
 
   // The best of those that were not taken; null: there is none.
   const Match* Peek();
@@ -55,7 +64,7 @@ class BestMatches {
   void Offer(float rank, std::string_view key);
 
   PostingWalk& walk_;
-  const expr::TsRanking* const ranking_;
+  const Order before_;
   const OwnRows own_;
   const uint64_t wanted_;
   MemoryClaim memory_;

@@ -39,20 +39,23 @@ class MatchingRows final : public RankedKeys {
     context_.view.ForEachOwnKey(scope_, [this](const std::string& key) { own_.push_back(key); });
     if (!frame_.Spend(kUnitsPerRow * own_.size())) return frame_.error;
     // Ranking can fail, and no error may tell of a row that a policy hides.
-    if (scan.ranking != nullptr && !IsSubject(table, context_.role)) {
-      KDB_RETURN_IF_ERROR(ReadRanking(*scan.ranking));
+    bool ordered =
+        scan.ranking != nullptr && (scan.ranking->by_key() || !IsSubject(table, context_.role));
+    if (ordered) {
+      KDB_ASSIGN_OR_RETURN(ordered, ReadRanking(*scan.ranking));
     }
     walk_.emplace(sources_, context_.view.snapshot(), entries_, index, query_, frame_);
     const bool fits = walk_->Open();
     if (!frame_.error.ok()) return frame_.error;
-    if (ranking_ || (walk_->numbered() && scan.by_key)) {
-      best_.emplace(&*walk_, ranking_ ? &*ranking_ : nullptr, own_rows(), wanted_, sources_.memory);
+    if (ordered) {
+      const BestMatches::Order order{ranking_ ? &*ranking_ : nullptr, scan.ranking->keys_descend};
+      best_.emplace(&*walk_, order, own_rows(), wanted_, sources_.memory);
     }
     return fits;
   }
 
   Result<Step> Next(std::vector<std::string>* keys) override {
-    if (walk_) ranking_ ? NextByRank(keys) : NextUnranked(keys);
+    if (walk_) best_ ? NextBest(keys) : NextUnranked(keys);
     if (!frame_.error.ok()) return frame_.error;
     return keys->empty() ? Step::kDone : Step::kKeys;
   }
@@ -69,32 +72,31 @@ class MatchingRows final : public RankedKeys {
     return {&context_.view, scope_, !own_.empty()};
   }
 
-  Status ReadRanking(const Ranking& ranking) {
+  // False: an argument is NULL, and all matches are needed.
+  Result<bool> ReadRanking(const Ranking& ranking) {
+    const Datum limit = ranking.limit->Eval(frame_);
+    const Datum offset =
+        ranking.offset != nullptr ? ranking.offset->Eval(frame_) : Datum::BigInt(0);
+    if (!frame_.error.ok()) return frame_.error;
+    if (limit.null || offset.null) return false;
+    wanted_ = static_cast<uint64_t>(limit.i) + static_cast<uint64_t>(offset.i);
+    ties_by_key_ = ranking.ties_by_key;
+    if (ranking.by_key()) return true;
     std::vector<Datum> args;
     const size_t document = DocumentArg(*ranking.order);
     for (const expr::ExprPtr& arg : ranking.order->args()) {
       args.push_back(args.size() == document ? Datum::Text("") : expr::EvalPaid(*arg, frame_));
     }
-    const Datum limit = ranking.limit->Eval(frame_);
-    const Datum offset =
-        ranking.offset != nullptr ? ranking.offset->Eval(frame_) : Datum::BigInt(0);
     if (!frame_.error.ok()) return frame_.error;
-    if (limit.null || offset.null || std::ranges::any_of(args, &Datum::null)) return {};
+    if (std::ranges::any_of(args, &Datum::null)) return false;
     KDB_ASSIGN_OR_RETURN(ranking_, expr::TsRanking::Of(ranking.order->name(), document == 1, args));
-    wanted_ = static_cast<uint64_t>(limit.i) + static_cast<uint64_t>(offset.i);
-    ties_by_key_ = ranking.ties_by_key;
-    return {};
+    return true;
   }
 
   // The next primary key part; nothing: there is none.
   std::optional<std::string_view> NextCommitted() {
-    if (best_) {
-      if (best_->Peek() == nullptr) return std::nullopt;
-      return best_->Take().key;
-    }
     while (walk_->Next()) {
-      const std::optional<std::string_view> key =
-          walk_->numbered() ? walk_->KeyOf(walk_->number()) : std::string_view(walk_->key());
+      const std::optional<std::string_view> key = walk_->Key();
       if (key && !own_rows().Has(*key)) return key;
     }
     return std::nullopt;
@@ -115,7 +117,7 @@ class MatchingRows final : public RankedKeys {
     given_ += keys->size();
   }
 
-  void NextByRank(std::vector<std::string>* keys) {
+  void NextBest(std::vector<std::string>* keys) {
     if (next_own_ < own_.size()) {
       keys->assign(own_.begin(), own_.end());
       next_own_ = own_.size();
@@ -148,10 +150,10 @@ class MatchingRows final : public RankedKeys {
   bool at_end_ = false;  // of the unranked keys
   uint64_t given_ = 0, accepted_ = 0;
 
-  std::optional<expr::TsRanking> ranking_;  // nothing: unranked
+  std::optional<expr::TsRanking> ranking_;  // nothing: no rank is needed
   uint64_t wanted_ = 0;
   bool ties_by_key_ = false;
-  std::optional<BestMatches> best_;  // nothing: the walk has the wanted order
+  std::optional<BestMatches> best_;  // nothing: rows come in the order of the walk
 };
 
 // The text of which `document` is the to_tsvector in the default language, named or not; or null.

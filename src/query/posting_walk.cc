@@ -224,7 +224,7 @@ PostingWalk::PostingWalk(const Sources& sources, const storage::Snapshot* snapsh
       matcher_(query, frame),
       wordless_(WordlessParts(query)),
       list_of_(query.parts.size()),
-      keys_(&source_, catalog::PrefixOfKeys(entries)),
+      keys_(&source_, catalog::KeyByNumberPrefix(entries)),
       memory_(sources.memory) {}
 
 PostingWalk::~PostingWalk() = default;

@@ -32,12 +32,15 @@ class PostingWalk {
   // False at the end, and when `frame` has failed.
   bool Next();
   [[nodiscard]] bool numbered() const { return index_.numbered; }
-  // The primary key part, unless it is numbered.
-  [[nodiscard]] const std::string& key() const { return key_; }
-  // If it is numbered.
+  // The primary key part of the document at hand; otherwise as KeyOf.
+  std::optional<std::string_view> Key() {
+    return numbered() ? KeyOf(number()) : std::string_view(key_);
+  }
+  // Of the document at hand, in a numbered index.
   [[nodiscard]] uint64_t number() const { return LoadBigEndian64(key_.data()); }
   // The primary key part of a number, valid until the next call. Cheapest in ascending order.
-  // Nothing: `frame` has failed, or the row is gone and another stemmer has left a posting of it.
+  // Nothing: `frame` has failed, or the row is gone. A row leaves postings behind when the version
+  // of the stemmer has changed since it was written.
   std::optional<std::string_view> KeyOf(uint64_t number);
   float Rank(const expr::TsRanking& ranking) { return matcher_.Rank(document_, ranking); }
 
@@ -62,7 +65,7 @@ class PostingWalk {
   const std::vector<bool> wordless_;  // by part: MatchesWithoutWords
   std::vector<List> lists_;           // one for each different word, ascending
   std::vector<size_t> list_of_;       // by part
-  EntryWindow keys_;                  // of numbers
+  EntryWindow keys_;                  // from numbers to primary keys
   uint64_t looked_up_ = 0;            // the number that `keys_` was moved to
   MemoryClaim memory_;
   size_t bytes_ = 0;         // that the lists hold

@@ -32,6 +32,11 @@ std::shared_ptr<const Ranking> ChooseRanking(const ScanSpec& scan, const expr::E
     if (count != nullptr && !count->deterministic()) return nullptr;
   }
   if (path == AccessPath::Kind::kWords) {
+    if (order->node() == expr::Node::kColumn &&
+        order->index() == scan.table->schema->primary_key()) {
+      return std::make_shared<Ranking>(
+          Ranking{scan.path.index, order, limit, offset, true, key.descending});
+    }
     if (!IsRankOf(scan, *order, key)) return nullptr;
     return std::make_shared<Ranking>(Ranking{scan.path.index, order, limit, offset, ties_by_key});
   }

@@ -16,6 +16,10 @@ struct Ranking {
   expr::ExprPtr order;          // what the rows are ordered by first
   expr::ExprPtr limit, offset;  // BIGINT; `offset` may be null
   bool ties_by_key = false;     // rows that tie in `order` may come in the order of their keys
+  bool keys_descend = false;    // `order` is the primary key, descending
+
+  // Of a full-text index: whether `order` is the primary key, and no rank.
+  [[nodiscard]] bool by_key() const { return order->node() == expr::Node::kColumn; }
 };
 
 // Whether the table has an index that ranks.

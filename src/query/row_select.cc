@@ -178,12 +178,9 @@ class RowPlanner {
     const bool single = path == AccessPath::Kind::kPoint;
     bool stored_order = single;
     if (!stream && schema.primary_key() == first.ordinal) {
-      stored_order = path != AccessPath::Kind::kSeqRange && path != AccessPath::Kind::kIndex;
-      if (path == AccessPath::Kind::kWords) {
-        // A numbered index finds the first few keys cheaply, but all of them only in many passes.
-        const bool numbered = scan.table->indexes[scan.path.index].numbered;
-        scan.by_key = stored_order = !descending && (!numbered || select_.limit != nullptr);
-      }
+      stored_order = path != AccessPath::Kind::kSeqRange && path != AccessPath::Kind::kIndex &&
+                     (path != AccessPath::Kind::kWords ||
+                      (!descending && !scan.table->indexes[scan.path.index].numbered));
     } else if (first.ordinal == schema.seq_ordinal()) {
       if (stream || path == AccessPath::Kind::kSeqRange) {
         stored_order = true;
@@ -259,8 +256,8 @@ class RowPlanner {
     return true;
   }
 
-  // By primary key when it is in the output. Rows come so by themselves, unless they were found by
-  // _seq.
+  // By primary key when it is in the output. Most paths give rows so by themselves. The matches of
+  // a numbered full-text index stay unsorted, so that a LIMIT ends their search.
   Status DefaultOrder() {
     const ScanSpec& scan = plan_->scan_;
     if (scan.table == nullptr || scan.table->kind == TableKind::kStream) return Status::Ok();

@@ -51,7 +51,6 @@ struct ScanSpec {
   AccessPath path;
   expr::ExprPtr predicate;  // null: all; evaluated on every row that the path yields
   bool include_deleted = false;
-  bool by_key = false;        // kWords: in key order, also where the index numbers its rows
   bool by_seq = false;        // in _seq order instead of key order (kOwner; kSeqRange always is)
   bool reverse = false;       // not for kPoint, kKeys and kWords
   Deed deed = Deed::kSelect;  // what is to be done to the rows
@@ -70,7 +69,7 @@ struct ScanSpec {
 // value, then the primary key. An expression ends them.
 std::vector<size_t> IndexOrder(const catalog::TableInfo& table, const AccessPath& path);
 
-// `visit` gets each matching row; false stops. Order is key order (STREAM: _seq order).
+// `visit` gets each matching row; false stops. The order is that of the scan's path.
 // `key`: the primary key part of the storage key (STREAM: its 8 bytes of _seq).
 // Errors: evaluation errors, those of context.work: each row that is looked at costs something.
 using RowVisitor = std::function<Result<bool>(std::string_view key, const StoredRow& row)>;

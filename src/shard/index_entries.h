@@ -18,7 +18,7 @@
 #include "catalog/postings.h"
 #include "catalog/stored_row.h"
 #include "shard/batch_overlay.h"
-#include "shard/document_numbers.h"
+#include "shard/row_numbers.h"
 #include "storage/hot_store.h"
 #include "storage/write_batch.h"
 
@@ -78,7 +78,7 @@ class IndexEntries {
 
   const storage::HotStore* const store_;
   BatchOverlay* const overlay_;
-  DocumentNumbers numbers_;
+  RowNumbers numbers_;
   std::unordered_multimap<std::string, Dispute> disputes_;  // by entry
   // Entries of indexes that FOREIGN KEYs need, as the batch leaves them, and what each was before.
   std::map<std::string, bool, std::less<>> noted_;

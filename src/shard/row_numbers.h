@@ -14,16 +14,16 @@
 namespace kalamdb::shard {
 
 // Belongs to the commit thread. What it changes is taken back with the overlay and the writes.
-class DocumentNumbers {
+class RowNumbers {
  public:
   // Both outlive it.
-  DocumentNumbers(const storage::HotStore* store, BatchOverlay* overlay)
+  RowNumbers(const storage::HotStore* store, BatchOverlay* overlay)
       : store_(store), overlay_(overlay) {}
 
   // As catalog::NumberRow. `prefix` is storage::IndexPrefix, `key` the primary key part.
   Result<std::string> Change(std::string_view prefix, std::string_view key,
                              catalog::PostingSides sides, storage::WriteBatch* writes);
-  // With the overlay.
+  // Call it when the overlay is cleared.
   void Clear() { kept_.clear(); }
 
  private:

@@ -40,7 +40,7 @@ rocksdb::Status Families::AddPostings(rocksdb::DB* db) {
   if (Find(kFamily) != nullptr) return {};
   rocksdb::Status s = db->CreateColumnFamily(MakeFamilyOptions(kFamily, options_, cache_),
                                              FamilyName(kFamily), &handles_.back());
-  // The family can exist although a later step has failed.
+  // With a handle the family works. Only the OPTIONS file has failed then, which we never read.
   if (handles_.back() == nullptr) return s;
   size_.store(kFamilies, std::memory_order_release);
   return {};

@@ -15,7 +15,7 @@
 
 namespace kalamdb::storage {
 
-// Thread-safe, but for Open, Add and Close: one of them at a time.
+// Thread-safe, but for Open, AddPostings and Close: one of them at a time.
 class Families {
  public:
   // Opens the store with the families that it has.
@@ -24,7 +24,7 @@ class Families {
                        rocksdb::DB** db);
   // Before the store is closed.
   void Close(rocksdb::DB* db);
-  // Makes kPostings, unless it exists. It lasts when this returns.
+  // Makes kPostings, unless it exists. It is on the disk when this returns.
   rocksdb::Status AddPostings(rocksdb::DB* db);
 
   // Null: it does not exist yet, and so has no keys.

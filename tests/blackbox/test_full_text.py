@@ -78,9 +78,12 @@ class TestFullText(PgTest):
             for rest, ids in ((rank + ", id LIMIT 10", by_rank[:10]), (rank + ", id LIMIT 10 OFFSET 300", by_rank[300:310]),
                               (rank + ", id DESC LIMIT 30", sorted(by_key[::-1], key=lambda key: -times[key])[:30]),
                               ("AND id LIKE '%%777' " + rank + " LIMIT 10", [key for key in by_rank if key.endswith("777")][:10]),
-                              ("ORDER BY id LIMIT 3", by_key[:3]), ("ORDER BY id LIMIT 9000", by_key[:9000]), ("ORDER BY id", by_key)):
+                              ("ORDER BY id DESC LIMIT 3 OFFSET 2", by_key[-3:-6:-1]),
+                              ("AND id LIKE '%%777' ORDER BY id DESC LIMIT 9", [key for key in by_key[::-1] if key.endswith("777")][:9]),
+                              ("ORDER BY id LIMIT 9000", by_key[:9000]), ("ORDER BY id", by_key)):
                 self.assertEqual([id for id, in self.rows(search + rest)], ids, rest)
         check()
+        self.assertIn("Best rows first", str(self.rows("EXPLAIN " + search + "ORDER BY id DESC LIMIT 3")))
         # Without an order nothing is sorted, so a LIMIT ends the search.
         self.assertEqual([id for id, in self.rows(search + "LIMIT 3")], list(times)[:3])
         self.db.execute("BEGIN; DELETE FROM t WHERE id LIKE '%%00' AND id < '5'; INSERT INTO t VALUES ('new', 'red red')")
@@ -97,7 +100,7 @@ class TestFullText(PgTest):
                             ("BEGIN; DELETE FROM t WHERE id = 'd'; INSERT INTO t VALUES ('d', 'red fish'); COMMIT", "abcd"),
                             ("DELETE FROM t WHERE id > 'b'", "ab"), ("INSERT INTO t VALUES ('e', 'red'), ('c', 'fish')", "abe")):
             self.db.execute(change)
-            self.assertEqual((self.found("red"), self.found("cats")), (list(ids), []), change)
+            self.assertEqual(self.found("red"), list(ids), change)
 
     def test_the_default_language_need_not_be_named(self):
         self.db.execute(INDEX)

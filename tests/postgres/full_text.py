@@ -25,6 +25,7 @@ RANKS = ["ts_rank({v}, Q)", "ts_rank({v}, Q)", "ts_rank_cd({v}, Q)", "ts_rank({v
 SEARCHES = ["SELECT id FROM {t} WHERE {v} @@ Q ORDER BY R DESC, id LIMIT {l}", "SELECT id FROM {t} WHERE {v} @@ Q AND n > 2 ORDER BY R DESC, id LIMIT {l} OFFSET 2",
             "SELECT id FROM {t} WHERE Q @@ {v} ORDER BY R DESC, n, id DESC LIMIT {l}", "SELECT id FROM {t} WHERE {v} @@ Q ORDER BY id",
             "SELECT id FROM {t} WHERE {v} @@ Q ORDER BY id DESC LIMIT {l}", "SELECT count(*) FROM {t} WHERE {v} @@ Q",
+            "SELECT id FROM {t} WHERE {v} @@ Q AND n > 2 ORDER BY id LIMIT {l} OFFSET 2",
             "SELECT id FROM {t}, Q AS asked WHERE {v} @@ asked ORDER BY ts_rank({v}, asked) DESC, id LIMIT {l}",
             "SELECT n, count(*) FROM {t} WHERE {v} @@ Q GROUP BY n ORDER BY n",
             "WITH best AS (SELECT id, R AS r FROM {t} WHERE {v} @@ Q ORDER BY r DESC, id LIMIT {l}) SELECT id, rank() OVER (ORDER BY r DESC) FROM best ORDER BY id"]

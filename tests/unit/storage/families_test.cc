@@ -3,7 +3,8 @@
 #include <rocksdb/db.h>
 #include <sys/resource.h>
 
-#include <thread>
+#include <functional>
+#include <utility>
 
 #include "storage/hot_store.h"
 #include "temp_dir.h"
@@ -51,7 +52,9 @@ TEST(Families, PostingsAreEmptyAndCostNoFamilyUntilOneIsWritten) {
 }
 
 TEST(Families, EachStepOfTheFirstWriteMayFailAndThePowerAfterIt) {
-  for (int step = 1; step < 16; ++step) {
+  bool failed = true;
+  for (int step = 0; failed; ++step) {
+    ASSERT_LT(step, 100);
     for (const bool goes_on : {false, true}) {
       SCOPED_TRACE(fmt::format("step {}, goes on: {}", step, goes_on));
       const TempDir dir;
@@ -62,6 +65,8 @@ TEST(Families, EachStepOfTheFirstWriteMayFailAndThePowerAfterIt) {
       std::unique_ptr<HotStore> store = HotStore::Open(dir.path(), options).Take();
       disk.fs->FailOnceAfter(step);
       const bool taken = PutRowAndPosting(store.get(), "a").ok();
+      failed = disk.fs->failed_once();
+      ASSERT_TRUE(failed || step > 3);
       if (goes_on) {
         ASSERT_TRUE(UntilTaken([&] { return PutRowAndPosting(store.get(), "b"); }).ok());
       }
@@ -104,17 +109,31 @@ TEST(Families, TheFirstPostingNeedsNoFreeDescriptor) {
   EXPECT_TRUE(HasKey(*store, Family::kPostings, "a"));
 }
 
-TEST(Families, ACheckpointBesideTheFirstPostingHasNoRowWithoutIt) {
-  for (int round = 0; round < 20; ++round) {
-    const TempDir dir;
-    const std::unique_ptr<HotStore> store = HotStore::Open(dir.path() + "/store", {}).Take();
-    {
-      const std::jthread writer([&] { EXPECT_TRUE(PutRowAndPosting(store.get(), "a").ok()); });
-      ASSERT_TRUE(store->Checkpoint(dir.path() + "/copy").ok());
-    }
-    const std::unique_ptr<HotStore> copy = HotStore::Open(dir.path() + "/copy", {}).Take();
-    EXPECT_EQ(HasKey(*copy, Family::kPostings, "a"), HasKey(*copy, Family::kRows, "a"));
+// Calls `action` once, before the next file is opened to be read through.
+struct BeforeReading final : rocksdb::FileSystemWrapper {
+  BeforeReading() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+  const char* Name() const override { return "BeforeReading"; }
+  rocksdb::IOStatus NewSequentialFile(const std::string& path, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSSequentialFile>* file,
+                                      rocksdb::IODebugContext* dbg) override {
+    if (action) std::exchange(action, nullptr)();
+    return target()->NewSequentialFile(path, options, file, dbg);
   }
+
+  std::function<void()> action;
+};
+
+TEST(Families, ACheckpointBeginsAgainWhenTheFamilyIsMadeMeanwhile) {
+  const TempDir dir;
+  const auto files = std::make_shared<BeforeReading>();
+  const std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(files);
+  StoreOptions options;
+  options.env = env.get();
+  const std::unique_ptr<HotStore> store = HotStore::Open(dir.path() + "/store", options).Take();
+  files->action = [&] { EXPECT_TRUE(PutRowAndPosting(store.get(), "a").ok()); };
+  ASSERT_TRUE(store->Checkpoint(dir.path() + "/copy").ok());
+  const std::unique_ptr<HotStore> copy = HotStore::Open(dir.path() + "/copy", {}).Take();
+  EXPECT_TRUE(HasKey(*copy, Family::kRows, "a") && HasKey(*copy, Family::kPostings, "a"));
 }
 
 }  // namespace

@@ -64,6 +64,11 @@ class UnsyncedFs : public rocksdb::FileSystemWrapper {
     std::lock_guard lock(mutex_);
     return changes_left_ == 0;
   }
+  // Whether the failure of FailOnceAfter has happened.
+  [[nodiscard]] bool failed_once() const {
+    std::lock_guard lock(mutex_);
+    return once_ && changes_left_ == -1;
+  }
   // A full disk: no file grows by more than what still has room.
   void SetFull(bool full, size_t room = 0) {
     std::lock_guard lock(mutex_);
