@@ -8,7 +8,7 @@ namespace {
 
 // One pass keeps at least so many matches: fewer where their ranks spare it look-ups of keys.
 constexpr uint64_t kFewest = 512, kFewestLookedUp = 16;
-constexpr size_t kMostBytes = 4 << 20;
+constexpr size_t kMostBytes = 16 << 20;
 constexpr size_t kNumberedAtOnce = 8192;
 
 }  // namespace

@@ -39,23 +39,25 @@ class MatchingRows final : public RankedKeys {
     context_.view.ForEachOwnKey(scope_, [this](const std::string& key) { own_.push_back(key); });
     if (!frame_.Spend(kUnitsPerRow * own_.size())) return frame_.error;
     // Ranking can fail, and no error may tell of a row that a policy hides.
-    bool ordered =
+    ranked_ =
         scan.ranking != nullptr && (scan.ranking->by_key() || !IsSubject(table, context_.role));
-    if (ordered) {
-      KDB_ASSIGN_OR_RETURN(ordered, ReadRanking(*scan.ranking));
+    if (ranked_) {
+      KDB_ASSIGN_OR_RETURN(ranked_, ReadRanking(*scan.ranking));
     }
     walk_.emplace(sources_, context_.view.snapshot(), entries_, index, query_, frame_);
     const bool fits = walk_->Open();
     if (!frame_.error.ok()) return frame_.error;
-    if (ordered) {
+    if (ranked_) {
       const BestMatches::Order order{ranking_ ? &*ranking_ : nullptr, scan.ranking->keys_descend};
       best_.emplace(&*walk_, order, own_rows(), wanted_, sources_.memory);
+    } else if (scan.by_key && walk_->numbered()) {
+      best_.emplace(&*walk_, BestMatches::Order{}, own_rows(), kKeysOfFirstPass, sources_.memory);
     }
     return fits;
   }
 
   Result<Step> Next(std::vector<std::string>* keys) override {
-    if (walk_) best_ ? NextBest(keys) : NextUnranked(keys);
+    if (walk_) ranked_ ? NextBest(keys) : NextUnranked(keys);
     if (!frame_.error.ok()) return frame_.error;
     return keys->empty() ? Step::kDone : Step::kKeys;
   }
@@ -66,19 +68,19 @@ class MatchingRows final : public RankedKeys {
   [[nodiscard]] bool Gave(const std::string&, int64_t) const override { return false; }
 
  private:
-  static constexpr uint64_t kMostKeysAtOnce = 256;
+  static constexpr uint64_t kMostKeysAtOnce = 256, kKeysOfFirstPass = 4096;
 
   [[nodiscard]] BestMatches::OwnRows own_rows() const {
     return {&context_.view, scope_, !own_.empty()};
   }
 
-  // False: an argument is NULL, and all matches are needed.
+  // False: an argument is NULL or negative, and all matches are needed.
   Result<bool> ReadRanking(const Ranking& ranking) {
     const Datum limit = ranking.limit->Eval(frame_);
     const Datum offset =
         ranking.offset != nullptr ? ranking.offset->Eval(frame_) : Datum::BigInt(0);
     if (!frame_.error.ok()) return frame_.error;
-    if (limit.null || offset.null) return false;
+    if (limit.null || offset.null || limit.i < 0 || offset.i < 0) return false;
     wanted_ = static_cast<uint64_t>(limit.i) + static_cast<uint64_t>(offset.i);
     ties_by_key_ = ranking.ties_by_key;
     if (ranking.by_key()) return true;
@@ -95,6 +97,10 @@ class MatchingRows final : public RankedKeys {
 
   // The next primary key part; nothing: there is none.
   std::optional<std::string_view> NextCommitted() {
+    if (best_) {
+      if (best_->Peek() == nullptr) return std::nullopt;
+      return best_->Take().key;
+    }
     while (walk_->Next()) {
       const std::optional<std::string_view> key = walk_->Key();
       if (key && !own_rows().Has(*key)) return key;
@@ -151,6 +157,7 @@ class MatchingRows final : public RankedKeys {
   uint64_t given_ = 0, accepted_ = 0;
 
   std::optional<expr::TsRanking> ranking_;  // nothing: no rank is needed
+  bool ranked_ = false;                     // only the first `wanted_` rows of an order are needed
   uint64_t wanted_ = 0;
   bool ties_by_key_ = false;
   std::optional<BestMatches> best_;  // nothing: rows come in the order of the walk

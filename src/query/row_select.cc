@@ -179,8 +179,8 @@ class RowPlanner {
     bool stored_order = single;
     if (!stream && schema.primary_key() == first.ordinal) {
       stored_order = path != AccessPath::Kind::kSeqRange && path != AccessPath::Kind::kIndex &&
-                     (path != AccessPath::Kind::kWords ||
-                      (!descending && !scan.table->indexes[scan.path.index].numbered));
+                     (path != AccessPath::Kind::kWords || !descending);
+      scan.by_key = stored_order;
     } else if (first.ordinal == schema.seq_ordinal()) {
       if (stream || path == AccessPath::Kind::kSeqRange) {
         stored_order = true;

@@ -51,6 +51,7 @@ struct ScanSpec {
   AccessPath path;
   expr::ExprPtr predicate;  // null: all; evaluated on every row that the path yields
   bool include_deleted = false;
+  bool by_key = false;        // kWords: in key order, also where the index numbers its rows
   bool by_seq = false;        // in _seq order instead of key order (kOwner; kSeqRange always is)
   bool reverse = false;       // not for kPoint, kKeys and kWords
   Deed deed = Deed::kSelect;  // what is to be done to the rows

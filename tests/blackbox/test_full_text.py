@@ -92,6 +92,15 @@ class TestFullText(PgTest):
         self.db.execute("COMMIT")
         check()
 
+    def test_numbered_rows_are_not_held_to_be_ordered_by_key(self):
+        with Server(GENEROUS + "[datafusion]\nmemory_limit = 16777216\n") as server:
+            root = server.login()
+            root.sql("CREATE TABLE t (id bigint PRIMARY KEY DEFAULT SNOWFLAKE_ID(), body text, pad text); " + INDEX)
+            for _ in range(8):
+                root.sql("INSERT INTO t (body, pad) SELECT 'red', repeat('x', 50000) FROM generate_series(1, 100)")
+            last = "SELECT id, pad FROM t WHERE %s ORDER BY id LIMIT 1 OFFSET 799"
+            self.assertEqual(root.rows(last % "body @@ 'red'"), root.rows(last % "true"))
+
     def test_a_row_has_one_number_whatever_happens_to_it(self):
         self.db.execute("DROP TABLE t; CREATE TABLE t (id text PRIMARY KEY, body text, n int UNIQUE); INSERT INTO t VALUES ('a', 'red', 1), ('b', NULL, 2); " + INDEX)
         self.assertEqual(self.state("INSERT INTO t VALUES ('c', 'red cats', 3), ('d', 'red cats', 3)"), "23505")

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "temp_dir.h"
+#include "../storage/temp_dir.h"
 
 namespace kalamdb::shard {
 namespace {
