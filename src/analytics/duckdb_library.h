@@ -36,7 +36,7 @@ namespace kalamdb::analytics {
   X(init_get_column_index) X(init_set_error) X(init_set_init_data) X(init_set_max_threads) X(interrupt) X(is_null_value) \
   X(library_version) X(list_type_child_type) X(list_vector_get_child) \
   X(map_type_key_type) X(map_type_value_type) X(open_ext) X(prepare) X(prepare_error) X(query) X(register_scalar_function) \
-  X(register_scalar_function_set) X(register_table_function) X(result_error) X(result_error_type) \
+  X(register_scalar_function_set) X(register_table_function) X(result_error) X(result_error_type) X(row_count) \
   X(scalar_function_add_parameter) X(scalar_function_bind_get_argument) \
   X(scalar_function_bind_get_argument_count) X(scalar_function_bind_get_extra_info) \
   X(scalar_function_bind_set_error) X(scalar_function_get_bind_data) \

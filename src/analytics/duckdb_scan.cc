@@ -77,6 +77,7 @@ class BufferedRows {
 struct ScanState {
   const DuckDbApi* api;
   AnalyticalRun* run;
+  const ScanSource* source;
   const Schema* schema;
   std::vector<idx_t> columns;  // ordinals, as DuckDB wants them
   std::unique_ptr<query::ScanCursor> cursor;
@@ -121,6 +122,7 @@ Status StartScan(const ScanBind& bind, duckdb_init_info info) {
   auto state = std::make_unique<ScanState>();
   state->api = &api;
   state->run = bind.run;
+  state->source = bind.source;
   if (bind.source->numbers != nullptr) {
     state->numbers = bind.source->numbers.get();
     api.init_set_max_threads(info, 1);
@@ -204,7 +206,7 @@ Status FillChunk(ScanState& state, duckdb_data_chunk chunk) {
     ++n;
   }
   state.api->data_chunk_set_size(chunk, n);
-  return Status::Ok();
+  return state.source->check_chunk ? state.source->check_chunk(n, bytes) : Status();
 }
 
 void BindScanCallback(duckdb_bind_info info) {

@@ -12,7 +12,7 @@
 namespace kalamdb::analytics {
 namespace {
 
-// Beyond so many rows those between the first and the last are read as well, and left out here.
+// So many rows are named in the statement. More come from a scan of their _seq.
 constexpr size_t kMaxListedRows = 32;
 
 // Calls `visit` with the readers of each chunk's columns and its number of rows.
@@ -24,20 +24,27 @@ Status ForEachChunk(const DuckDbApi& api, duckdb_result* result, const Visit& vi
     KDB_ASSIGN_OR_RETURN(VectorType described, DescribeType(api, type.get()));
     types.push_back(std::move(described));
   }
-  while (true) {
+  for (idx_t left = api.row_count(result); left > 0;) {
     DuckDbHandle<duckdb_data_chunk> chunk(api.destroy_data_chunk, api.fetch_chunk(*result));
-    if (chunk.get() == nullptr) return {};
+    // DuckDB reports no error when it lacks the memory to hand out a chunk.
+    if (chunk.get() == nullptr) return LimitExceeded(kQueryMemoryExceeded);
     std::vector<VectorReader> readers;
     readers.reserve(types.size());
     for (size_t i = 0; i < types.size(); ++i) {
       readers.emplace_back(api, types[i], api.data_chunk_get_vector(chunk.get(), i));
     }
-    KDB_RETURN_IF_ERROR(visit(readers, api.data_chunk_get_size(chunk.get())));
+    const idx_t rows = api.data_chunk_get_size(chunk.get());
+    KDB_RETURN_IF_ERROR(visit(readers, rows));
+    left -= rows;
   }
+  return {};
 }
 
 // Rows of one group are in memory together until they are written.
 constexpr int kRowsOfGroup = 32768;
+// The memory of queries has room for so many groups. Each thread of a reader holds up to two, in
+// buffers that DuckDB rounds up to a power of two.
+constexpr size_t kGroupsInMemory = 16;
 
 std::string CopyStatement(const Schema& schema, const std::string& path, int rows_of_group) {
   std::string columns, ids;
@@ -75,7 +82,9 @@ std::string ReadStatement(const std::string& path, const Schema& schema,
   sql += fmt::format(
       " FROM read_parquet({}, hive_partitioning = false) WHERE \"{}\" BETWEEN {} AND {}",
       QuoteText(path), kSeqColumn, seqs.front(), seqs.back());
-  if (seqs.size() > 2 && seqs.size() <= kMaxListedRows) {
+  if (seqs.size() > kMaxListedRows) {
+    sql += fmt::format(" AND \"{0}\" IN (SELECT \"{0}\" FROM kdb_scan(0))", kSeqColumn);
+  } else if (seqs.size() > 1) {
     sql += fmt::format(" AND \"{}\" IN ({})", kSeqColumn, fmt::join(seqs, ", "));
   }
   return sql;
@@ -116,6 +125,17 @@ Result<uint64_t> ParquetFiles::Write(const cold::RowsToWrite& rows, const std::s
   std::vector<ScanSource> scans;
   scans.push_back(std::move(source));
   for (int rows_of_group = kRowsOfGroup;; rows_of_group /= 8) {
+    size_t group_rows = 0, group_bytes = 0;
+    scans[0].check_chunk = [&](size_t n, size_t bytes) -> Status {
+      group_rows += n;
+      group_bytes += bytes;
+      if (rows_of_group > 1 &&
+          group_bytes > engine_->impl_->options.memory_limit_bytes / kGroupsInMemory) {
+        return LimitExceeded("a row group is too large");
+      }
+      if (group_rows >= static_cast<size_t>(rows_of_group)) group_rows = group_bytes = 0;
+      return {};
+    };
     const Status copied = engine_->impl_->Run(
         CopyStatement(*rows.table->schema, path, rows_of_group), scans, context, nullptr, count);
     if (copied.ok()) return written;
@@ -132,6 +152,7 @@ Status ParquetFiles::Read(const std::string& path, const Schema& schema,
   context.stop = stop;
   std::vector<Datum> slots(schema.stored().size());
   Status failed;  // of `visit`
+  std::vector<bool> given(seqs.size());
   const auto take = [&](const DuckDbApi& api, duckdb_result* result) {
     Arena arena;
     return ForEachChunk(api, result,
@@ -145,14 +166,33 @@ Status ParquetFiles::Read(const std::string& path, const Schema& schema,
                               KDB_ASSIGN_OR_RETURN(slots[slot], columns[slot + 1].Read(i, &arena));
                               slots[slot].kind = schema.column(schema.stored()[slot]).type.kind;
                             }
-                            failed = visit(static_cast<size_t>(asked - seqs.begin()), slots);
+                            const auto index = static_cast<size_t>(asked - seqs.begin());
+                            given[index] = true;
+                            failed = visit(index, slots);
                             KDB_RETURN_IF_ERROR(failed);
                             arena.Reset();
                           }
                           return {};
                         });
   };
-  Status read = engine_->impl_->Run(ReadStatement(path, schema, seqs), {}, context, nullptr, take);
+  std::vector<ScanSource> scans;
+  if (seqs.size() > kMaxListedRows) {
+    scans.emplace_back().numbers = std::make_shared<std::vector<int64_t>>(seqs.begin(), seqs.end());
+  }
+  Status read =
+      engine_->impl_->Run(ReadStatement(path, schema, seqs), scans, context, nullptr, take);
+  if (read.code() == ErrorCode::kLimit && failed.ok() && seqs.size() > 1) {
+    // The rows are too large to be in DuckDB's memory together, so each half is read by itself.
+    const size_t half = seqs.size() / 2;
+    for (const auto& [first, count] :
+         {std::pair(size_t{0}, half), std::pair(half, seqs.size() - half)}) {
+      const auto visit_rest = [&, first = first](size_t index, std::span<const Datum> row) {
+        return given[first + index] ? Status() : visit(first + index, row);
+      };
+      KDB_RETURN_IF_ERROR(Read(path, schema, seqs.subspan(first, count), stop, visit_rest));
+    }
+    return {};
+  }
   if (read.ok() || !failed.ok() || read.code() == ErrorCode::kTimeout ||
       read.code() == ErrorCode::kUnavailable || read.code() == ErrorCode::kLimit) {
     return read;

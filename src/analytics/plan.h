@@ -26,8 +26,8 @@ struct DuckDbEngine::Impl {
   void Release(std::shared_ptr<DuckDbDatabase> database, bool broken);
 
   // Runs `sql`, in which kdb_scan(n) is the n-th of `scans`. `bind` gives it its values, `take` the
-  // answer, which is computed meanwhile. Without `bind` it has no values, and the answer is small
-  // and there at once.
+  // answer, which is computed meanwhile. Without `bind` it has no values, and the whole answer
+  // is in DuckDB's memory at once.
   using Bind = std::function<Status(const DuckDbApi& api, duckdb_prepared_statement statement)>;
   using Take = std::function<Status(const DuckDbApi& api, duckdb_result* result)>;
   Status Run(const std::string& sql, const std::vector<ScanSource>& scans,

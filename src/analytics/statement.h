@@ -2,6 +2,7 @@
 // stand for. Internal to the analytical engine.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,6 +23,8 @@ struct ScanSource {
   bool cold = false;
   // Instead of a table: one column of numbers, called _seq.
   std::shared_ptr<const std::vector<int64_t>> numbers;
+  // If set, it learns how many rows and bytes of texts each chunk has. Its error ends the run.
+  std::function<Status(size_t rows, size_t bytes)> check_chunk;
   [[nodiscard]] const Schema& schema() const {
     return lookup.table != nullptr ? *lookup.table->schema : *lookup.virtual_table->schema();
   }

@@ -34,7 +34,7 @@ struct FlushDeps {
   uint64_t first_number = 0;
 };
 
-// A point read looks at one row group of 32 768 rows, and at the index of all in the file.
+// A point read looks at one row group of up to 32 768 rows, and at the index of all in the file.
 inline constexpr uint64_t kRowsPerSegment = 128 << 10;
 
 // Writes the file `number` of an owner's part. Nobody knows the segment before the store does, and

@@ -85,6 +85,27 @@ class History(unittest.TestCase):
         flush(self.root, "h.groups")
         self.assertEqual([self.root.rows(form) for form in forms], before)
 
+    def test_a_file_that_is_larger_than_the_memory_of_queries_is_read_in_every_way(self):
+        with Server(extra=GENEROUS + "[datafusion]\nmemory_limit = 33554432\n") as server:
+            root = server.login()
+            root.sql("CREATE TABLE wide (id INT PRIMARY KEY, v TEXT)")
+            for first in range(0, 24000, 2000):
+                root.sql("INSERT INTO wide SELECT i, repeat(md5(i::text), 64) FROM generate_series(%d, %d) i" % (first, first + 1999))
+            forms = ["SELECT id, md5(v) FROM wide WHERE id IN (%s)" % ", ".join(map(str, range(0, 24000, step))) for step in (23999, 1000, 400)]
+            forms.append("SELECT max(v), sum(length(v)) FROM wide")
+            before = [root.rows(form) for form in forms]
+            flush(root, "default.wide")
+            for form, rows in zip(forms, before):
+                self.assertEqual(root.rows(form), rows, form)
+
+            # A walk that began with short rows asks for many long ones at once.
+            root.sql("CREATE TABLE uneven (id INT PRIMARY KEY, v TEXT); INSERT INTO uneven SELECT i, 's' FROM generate_series(-5500, -1) i")
+            for first in range(0, 6000, 1000):
+                root.sql("INSERT INTO uneven SELECT i, repeat(md5(i::text), 256) FROM generate_series(%d, %d) i" % (first, first + 999))
+            flush(root, "default.uneven")
+            root.sql("CREATE UNIQUE INDEX ON uneven (left(v, 32)) WHERE id >= 0")
+            self.assertEqual(root.rows("SELECT id FROM uneven WHERE id >= 0 AND left(v, 32) = md5('5999')"), [[5999]])
+
     def test_other_programs_read_the_files(self):
         columns = ", ".join("%s %s" % (name, kind) for name, kind, _ in TYPES)
         self.root.sql("CREATE TABLE h.open (id INT PRIMARY KEY, %s) WITH (TYPE = 'SHARED')" % columns)
