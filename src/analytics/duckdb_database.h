@@ -10,6 +10,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <thread>
 #include <unordered_map>
 #include <vector>
 
@@ -39,11 +40,16 @@ class AnalyticalRun {
   }
 
   // What functions return for one row alone may be a constant of the plan, which stays until the run
-  // ends in memory that DuckDB does not count. False when such texts are too long together.
+  // ends in memory that DuckDB does not count. False when such texts are too long together, or when
+  // the planner's copies of this one would be: DuckDB then leaves the call in the plan.
   bool KeepText(size_t bytes) {
-    return bytes < kShortText ||
-           texts_kept_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= buffer_limit / 4;
+    if (bytes < kShortText) return true;
+    const size_t most = buffer_limit / 4;
+    if (planner_ == std::this_thread::get_id() && bytes > most / kCopiesOfConstant) return false;
+    return texts_kept_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= most;
   }
+  // The thread that made the run plans it, until it calls this.
+  void EndPlanning() { planner_ = std::thread::id(); }
 
   // The first failure of a scan, as it was before DuckDB wrapped it.
   void Fail(const Status& status) {
@@ -73,7 +79,10 @@ class AnalyticalRun {
   static constexpr size_t kLimitBytesPerKeptValue = 64;
 
   static constexpr size_t kShortText = 64 << 10;
+  // DuckDB holds so many copies of a constant while it writes out a plan, as for a slow statement.
+  static constexpr size_t kCopiesOfConstant = 8;
 
+  std::atomic<std::thread::id> planner_{std::this_thread::get_id()};
   std::atomic<uint64_t> values_kept_{0}, texts_kept_{0};
   mutable std::mutex mutex_;
   Status error_;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "analytics/duckdb_callback.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/plan.h"
 #include "analytics/scope.h"

@@ -151,6 +151,7 @@ Status DuckDbEngine::Impl::Execute(DuckDbDatabase& of, const std::string& sql,
   // The handles are destroyed outside of the guard.
   QueryResult result(api);
   DuckDbHandle<duckdb_prepared_statement> prepared(api.destroy_prepare);
+  DuckDbHandle<duckdb_pending_result> pending(api.destroy_pending);
   try {
     {
       const PlanningGuard guard(watched.interrupted(), broken);
@@ -164,7 +165,11 @@ Status DuckDbEngine::Impl::Execute(DuckDbDatabase& of, const std::string& sql,
           return failure(api.prepare_error(prepared.get()));
         }
         KDB_RETURN_IF_ERROR(bind(api, prepared.get()));
-        if (api.execute_prepared_streaming(prepared.get(), result.get()) != DuckDBSuccess) {
+        if (api.pending_prepared_streaming(prepared.get(), pending.out()) != DuckDBSuccess) {
+          return failure(api.pending_error(pending.get()));
+        }
+        run.EndPlanning();
+        if (api.execute_pending(pending.get(), result.get()) != DuckDBSuccess) {
           return failure(api.result_error(result.get()));
         }
       }
@@ -304,7 +309,11 @@ Status TranslateError(std::string_view text, std::string_view sql, bool* broken)
   }
   // Behind the first line: positions in SQL that the client never wrote, and candidates.
   std::string message(text.substr(0, text.find('\n')));
-  if (kind == "Out of Memory") return LimitExceeded(kQueryMemoryExceeded);
+  // What DuckDB throws inside a callback of ours comes back as JSON, under another kind.
+  if (kind == "Out of Memory" || message == kQueryMemoryExceeded ||
+      message.starts_with(R"({"exception_type":"Out of Memory")")) {
+    return LimitExceeded(kQueryMemoryExceeded);
+  }
   // It keeps what it read of a file, and would not notice that a damaged one was repaired.
   if (kind == "IO" || NamesFileOf(sql, message)) *broken = true;
   if (kind == "INTERNAL" || kind == "FATAL") {

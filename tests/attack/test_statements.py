@@ -130,6 +130,14 @@ class TestStatements(AttackTest):
         if max(seconds for seconds, _, _ in answers) >= SECONDS + GRACE_SECONDS:
             raise TookLong(str(answers))
 
+    def test_the_planner_gets_no_long_text_to_copy(self):
+        """EXPLAIN does what the record of a slow statement does."""
+        self.mallory.sql("SELECT count(*) FROM generate_series(1, 2) a, generate_series(1, 2) b")  # opens DuckDB
+        with Bystanders(self.server) as others:
+            before = others.peak_mib()
+            self.root.sql("EXPLAIN SELECT max(length(repeat('x', 12000000) || i)) FROM generate_series(1, 1) s(i)")
+        self.assertLess(others.peak_mib() - before, 5 * 12, "MiB; the planner would hold eight copies")
+
     def test_a_live_filter(self):
         fill(self.root, self.mallory)
         live = Live(self.server, self.mallory.token)

@@ -71,7 +71,9 @@ TEST_F(AnalyticsTest, TextsInVectorsCountAsMemory) {
        {"SELECT max(length(repeat('x', 16000000) || i)) FROM generate_series(1, 3000) s(i)",
         "SELECT length(string_agg(repeat('x', 100000), ',')) FROM generate_series(1, 100000) "
         "s(i)"}) {
-    EXPECT_EQ(Refused(sql).message(), "Query memory limit exceeded") << sql;
+    const Status status = Refused(sql);
+    EXPECT_EQ(status.message(), "Query memory limit exceeded") << sql;
+    EXPECT_EQ(status.code(), ErrorCode::kLimit) << sql;
   }
   EXPECT_EQ(One("SELECT count(*) FROM rooms a, rooms b"), R"("9")");
   EXPECT_LT(ReadAnonymousBytes(), before + analytics::AnalyticsOptions().memory_limit_bytes);
