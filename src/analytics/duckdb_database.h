@@ -10,7 +10,6 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <thread>
 #include <unordered_map>
 #include <vector>
 
@@ -30,7 +29,8 @@ class AnalyticalRun {
   const query::Sources& sources;
   const std::vector<ScanSource>& scans;
   const query::RunContext& context;
-  const size_t buffer_limit;  // bytes that the rows of one virtual table may take
+  const size_t buffer_limit;   // bytes that the rows of one virtual table may take
+  bool only_explains = false;  // DuckDB writes out the plan and does not execute it
 
   // Aggregates that keep every value do so in memory that DuckDB does not count: so many more.
   // False when they are too many.
@@ -40,16 +40,13 @@ class AnalyticalRun {
   }
 
   // What functions return for one row alone may be a constant of the plan, which stays until the run
-  // ends in memory that DuckDB does not count. False when such texts are too long together, or when
-  // the planner's copies of this one would be: DuckDB then leaves the call in the plan.
+  // ends in memory that DuckDB does not count. False when such texts are too long together:
+  // the planner then leaves the call in the plan.
   bool KeepText(size_t bytes) {
     if (bytes < kShortText) return true;
-    const size_t most = buffer_limit / 4;
-    if (planner_ == std::this_thread::get_id() && bytes > most / kCopiesOfConstant) return false;
-    return texts_kept_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= most;
+    if (only_explains) bytes *= kCopiesInExplanation;
+    return texts_kept_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= buffer_limit / 4;
   }
-  // The thread that made the run plans it, until it calls this.
-  void EndPlanning() { planner_ = std::thread::id(); }
 
   // The first failure of a scan, as it was before DuckDB wrapped it.
   void Fail(const Status& status) {
@@ -79,10 +76,9 @@ class AnalyticalRun {
   static constexpr size_t kLimitBytesPerKeptValue = 64;
 
   static constexpr size_t kShortText = 64 << 10;
-  // DuckDB holds so many copies of a constant while it writes out a plan, as for a slow statement.
-  static constexpr size_t kCopiesOfConstant = 8;
+  // DuckDB holds so many copies of a constant while it writes out a plan.
+  static constexpr size_t kCopiesInExplanation = 8;
 
-  std::atomic<std::thread::id> planner_{std::this_thread::get_id()};
   std::atomic<uint64_t> values_kept_{0}, texts_kept_{0};
   mutable std::mutex mutex_;
   Status error_;

@@ -1,6 +1,9 @@
 // Loading, opening and letting go of DuckDB.
 #include "analytics/duckdb_engine.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <utility>
 
 #include "analytics/plan.h"
@@ -69,7 +72,10 @@ Result<std::shared_ptr<DuckDbDatabase>> DuckDbEngine::Impl::Acquire() {
                       // Plans, and values between DuckDB and us, are in our heap.
                       options.memory_limit_bytes + options.beside_limit_bytes / 4 * 5,
                       options.memory_elsewhere);
-    settings.temp_directory = options.temp_directory;
+    // A broken database may still be at work, and each names its files in the same way.
+    if (!options.spill_prefix.empty()) {
+      settings.temp_directory = fmt::format("{}-{}", options.spill_prefix, ++databases_opened);
+    }
     settings.threads = options.threads;
     settings.directories = options.directories;
     KDB_ASSIGN_OR_RETURN(std::unique_ptr<DuckDbDatabase> opened,
@@ -91,7 +97,7 @@ void DuckDbEngine::Impl::Release(std::shared_ptr<DuckDbDatabase> released, bool 
   const DuckDbMemory* memory = library->memory();
   if (active > 0) return;
   const size_t held = memory == nullptr ? 0 : memory->held();
-  if (held > kMemoryKept) memory->ReturnFree();
+  if (held > std::min(kMemoryKept, options.memory_limit_bytes / 4)) memory->ReturnFree();
   // Plans and states of aggregates are on the heap.
   if (ReadAnonymousBytes() > held + kMemoryKept) ReturnFreeHeap();
 }

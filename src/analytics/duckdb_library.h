@@ -28,16 +28,14 @@ namespace kalamdb::analytics {
   X(create_logical_type) X(create_scalar_function) X(create_scalar_function_set) X(create_table_function) \
   X(data_chunk_get_column_count) X(data_chunk_get_size) X(data_chunk_get_vector) X(data_chunk_set_size) \
   X(decimal_internal_type) X(decimal_scale) X(decimal_width) X(destroy_client_context) X(destroy_config) \
-  X(destroy_data_chunk) X(destroy_error_data) X(destroy_expression) X(destroy_logical_type) \
-  X(destroy_pending) X(destroy_prepare) X(destroy_result) \
+  X(destroy_data_chunk) X(destroy_error_data) X(destroy_expression) X(destroy_logical_type) X(destroy_prepare) X(destroy_result) \
   X(destroy_scalar_function) X(destroy_scalar_function_set) X(destroy_table_function) X(destroy_value) \
-  X(disconnect) X(enum_dictionary_size) X(enum_dictionary_value) X(enum_internal_type) X(execute_pending) \
+  X(disconnect) X(enum_dictionary_size) X(enum_dictionary_value) X(enum_internal_type) X(execute_prepared_streaming) \
   X(expression_fold) X(expression_is_foldable) X(expression_return_type) X(fetch_chunk) X(free) X(function_get_init_data) \
   X(function_set_error) X(get_int64) X(get_type_id) X(get_varchar) X(init_get_bind_data) X(init_get_column_count) \
   X(init_get_column_index) X(init_set_error) X(init_set_init_data) X(init_set_max_threads) X(interrupt) X(is_null_value) \
   X(library_version) X(list_type_child_type) X(list_vector_get_child) \
-  X(map_type_key_type) X(map_type_value_type) X(open_ext) X(pending_error) X(pending_prepared_streaming) \
-  X(prepare) X(prepare_error) X(query) X(register_scalar_function) \
+  X(map_type_key_type) X(map_type_value_type) X(open_ext) X(prepare) X(prepare_error) X(query) X(register_scalar_function) \
   X(register_scalar_function_set) X(register_table_function) X(result_error) X(result_error_type) X(row_count) \
   X(scalar_function_add_parameter) X(scalar_function_bind_get_argument) \
   X(scalar_function_bind_get_argument_count) X(scalar_function_bind_get_extra_info) \

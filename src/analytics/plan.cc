@@ -133,6 +133,7 @@ Status DuckDbEngine::Impl::Execute(DuckDbDatabase& of, const std::string& sql,
                                    const Take& take, bool* broken) {
   const DuckDbApi& api = of.api();
   AnalyticalRun run(sources, scans, context, options.memory_limit_bytes);
+  run.only_explains = sql.starts_with("EXPLAIN ") && !sql.starts_with("EXPLAIN ANALYZE ");
   DuckDbDatabase::Connection connection(&of, &run);
   KDB_RETURN_IF_ERROR(connection.status());
   const StopToken* stop = query::StopOf(sources, context);
@@ -151,7 +152,6 @@ Status DuckDbEngine::Impl::Execute(DuckDbDatabase& of, const std::string& sql,
   // The handles are destroyed outside of the guard.
   QueryResult result(api);
   DuckDbHandle<duckdb_prepared_statement> prepared(api.destroy_prepare);
-  DuckDbHandle<duckdb_pending_result> pending(api.destroy_pending);
   try {
     {
       const PlanningGuard guard(watched.interrupted(), broken);
@@ -165,11 +165,7 @@ Status DuckDbEngine::Impl::Execute(DuckDbDatabase& of, const std::string& sql,
           return failure(api.prepare_error(prepared.get()));
         }
         KDB_RETURN_IF_ERROR(bind(api, prepared.get()));
-        if (api.pending_prepared_streaming(prepared.get(), pending.out()) != DuckDBSuccess) {
-          return failure(api.pending_error(pending.get()));
-        }
-        run.EndPlanning();
-        if (api.execute_pending(pending.get(), result.get()) != DuckDBSuccess) {
+        if (api.execute_prepared_streaming(prepared.get(), result.get()) != DuckDBSuccess) {
           return failure(api.result_error(result.get()));
         }
       }
@@ -309,6 +305,8 @@ Status TranslateError(std::string_view text, std::string_view sql, bool* broken)
   }
   // Behind the first line: positions in SQL that the client never wrote, and candidates.
   std::string message(text.substr(0, text.find('\n')));
+  // DuckDB goes on counting a block that its allocator refused, for as long as the database is open.
+  if (message.find("(bad allocation)") != std::string::npos) *broken = true;
   // What DuckDB throws inside a callback of ours comes back as JSON, under another kind.
   if (kind == "Out of Memory" || message == kQueryMemoryExceeded ||
       message.starts_with(R"({"exception_type":"Out of Memory")")) {

@@ -64,6 +64,7 @@ struct DuckDbEngine::Impl {
   int active = 0;                            // runs under way
   bool used = false;                         // since the last look of ReleaseIfIdle
   int64_t idle_since_micros = 0;
+  uint64_t databases_opened = 0;
 };
 
 class AnalyticalPlan final : public query::SelectPlan {

@@ -175,7 +175,7 @@ void Assembly::Impl::OpenAnalytics() {
   analytics::AnalyticsOptions analytics_options;
   analytics_options.memory_limit_bytes = config.datafusion.memory_limit;
   analytics_options.beside_limit_bytes = config.memory.beside_analytics_bytes;
-  analytics_options.temp_directory = config.storage.data_path + "/tmp";
+  analytics_options.spill_prefix = config.storage.data_path + "/tmp/spill";
   analytics_options.threads = static_cast<int>(config.datafusion.query_parallelism);
   analytics_options.memory_elsewhere = [this] {
     return statement_memory->taken() + kParsedSizeFactor * request_memory->taken() +

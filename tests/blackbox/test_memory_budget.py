@@ -5,6 +5,7 @@ import time
 import unittest
 
 from kalamdb import SqlError
+from test_history import flush
 from test_memory import MemoryTest, anonymous, fill, status
 
 MEASURES = True
@@ -47,6 +48,15 @@ class TestBudget(MemoryTest):
     def test_reading_ahead_makes_no_search_lack_memory(self):
         _, root = self.start_with_texts("TEXT", ["'row %d'" % i for i in range(3200)])
         self.assertEqual(len(root.rows("SELECT id FROM texts WHERE to_tsvector('simple', v) @@ plainto_tsquery('simple', $1)", [WORDS])), 3200)
+
+    def test_rows_of_a_kilobyte_are_flushed(self):
+        _, root = self.start(WITH_BUDGET)
+        root.sql("CREATE TABLE default.notes (id INT PRIMARY KEY, v TEXT)")
+        for first in range(0, 6000, 50):
+            root.sql("INSERT INTO notes VALUES " + ", ".join("(%d, '%s')" % (i, os.urandom(512).hex()) for i in range(first, first + 50)))
+        last = root.value("SELECT v FROM notes WHERE id = 5999")
+        self.assertIn("(6000 rows, 1 files)", flush(root, "default.notes"))
+        self.assertEqual(root.value("SELECT v FROM notes WHERE id = 5999"), last)
 
     def test_a_budget_is_kept_under_every_load(self):
         server, root = self.start(WITH_BUDGET)

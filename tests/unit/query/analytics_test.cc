@@ -506,6 +506,17 @@ TEST_F(AnalyticsTest, SpillsWhatDoesNotFitIntoMemory) {
       sources_,
       analytics::AnalyticsOptions{KDB_DUCKDB_LIBRARY, 24 << 20, 16 << 20, path_ + "/spill", 1, 5});
   EXPECT_EQ(One(std::string(kSort)), R"("999990" "row number 999999")");
+  EXPECT_TRUE(std::filesystem::exists(path_ + "/spill-1"));
+
+  // DuckDB would go on counting what its allocator refuses, so another database takes its place.
+  // That one has its own files: other runs may still use those of the first.
+  EXPECT_EQ(
+      Refused("SELECT max(length(repeat('x', 100000) || i)) FROM generate_series(1, 3000) s(i)")
+          .code(),
+      ErrorCode::kLimit);
+  EXPECT_EQ(One(std::string(kSort)), R"("999990" "row number 999999")");
+  EXPECT_FALSE(std::filesystem::exists(path_ + "/spill-1"));
+  EXPECT_TRUE(std::filesystem::exists(path_ + "/spill-2"));
 }
 
 }  // namespace
