@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "analytics/duckdb_callback.h"
 #include "analytics/plan.h"
 #include "analytics/sql_writer.h"
 #include "base/process_memory.h"
@@ -78,9 +79,13 @@ Result<std::shared_ptr<DuckDbDatabase>> DuckDbEngine::Impl::Acquire() {
     }
     settings.threads = options.threads;
     settings.directories = options.directories;
-    KDB_ASSIGN_OR_RETURN(std::unique_ptr<DuckDbDatabase> opened,
-                         DuckDbDatabase::Open(library->api(), settings, sources.ids));
-    database = std::move(opened);
+    Result<std::unique_ptr<DuckDbDatabase>> opened =
+        DuckDbDatabase::Open(library->api(), settings, sources.ids);
+    if (!opened.ok() && library->memory() != nullptr && library->memory()->TakeRefusal()) {
+      library->memory()->ReturnFree();
+      return LimitExceeded(kQueryMemoryExceeded);
+    }
+    KDB_ASSIGN_OR_RETURN(database, std::move(opened));
   }
   ++active;
   used = true;
@@ -94,8 +99,11 @@ void DuckDbEngine::Impl::Release(std::shared_ptr<DuckDbDatabase> released, bool 
   // Runs that still use a broken database keep it until they end.
   if (broken && database == released) database.reset();
   released.reset();
-  const DuckDbMemory* memory = library->memory();
+  DuckDbMemory* memory = library->memory();
   if (active > 0) return;
+  // A database goes on counting each block that the allocator refused, so its limit shrinks. It is
+  // replaced only when no run uses it: two databases cannot make room for each other.
+  if (memory != nullptr && memory->TakeRefusal()) database.reset();
   const size_t held = memory == nullptr ? 0 : memory->held();
   if (held > std::min(kMemoryKept, options.memory_limit_bytes / 4)) memory->ReturnFree();
   // Plans and states of aggregates are on the heap.

@@ -65,7 +65,10 @@ bool DuckDbMemory::Take(size_t bytes) {
   bool reserved = false;
   do {
     const bool fits = bytes <= limit && held <= limit - bytes;
-    if (!fits && !reserved && !(reserved = TakeFromReserve(bytes))) return false;
+    if (!fits && !reserved && !(reserved = TakeFromReserve(bytes))) {
+      refused_.store(true, std::memory_order_relaxed);
+      return false;
+    }
   } while (!held_.compare_exchange_weak(held, held + bytes, std::memory_order_relaxed));
   return true;
 }

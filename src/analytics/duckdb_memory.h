@@ -22,6 +22,8 @@ class DuckDbMemory {
   [[nodiscard]] size_t limit() const { return limit_.load(std::memory_order_relaxed); }
   // Bytes that the allocator holds, free ones that it keeps for a while included.
   [[nodiscard]] size_t held() const { return held_.load(std::memory_order_relaxed); }
+  // Whether an allocation was refused since the last call.
+  [[nodiscard]] bool TakeRefusal() { return refused_.exchange(false, std::memory_order_relaxed); }
   // Gives the free ones back to the system. Thread-safe.
   void ReturnFree() const;
 
@@ -38,6 +40,7 @@ class DuckDbMemory {
   const void* hooks_ = nullptr;  // the allocator calls them for as long as the process lives
   std::atomic<size_t> limit_{SIZE_MAX};
   std::atomic<size_t> held_{0};
+  std::atomic<bool> refused_{false};
 };
 
 }  // namespace kalamdb::analytics

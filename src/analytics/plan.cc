@@ -305,8 +305,6 @@ Status TranslateError(std::string_view text, std::string_view sql, bool* broken)
   }
   // Behind the first line: positions in SQL that the client never wrote, and candidates.
   std::string message(text.substr(0, text.find('\n')));
-  // DuckDB goes on counting a block that its allocator refused, for as long as the database is open.
-  if (message.find("(bad allocation)") != std::string::npos) *broken = true;
   // What DuckDB throws inside a callback of ours comes back as JSON, under another kind.
   if (kind == "Out of Memory" || message == kQueryMemoryExceeded ||
       message.starts_with(R"({"exception_type":"Out of Memory")")) {

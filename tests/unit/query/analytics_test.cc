@@ -509,7 +509,7 @@ TEST_F(AnalyticsTest, SpillsWhatDoesNotFitIntoMemory) {
   EXPECT_TRUE(std::filesystem::exists(path_ + "/spill-1"));
 
   // DuckDB would go on counting what its allocator refuses, so another database takes its place.
-  // That one has its own files: other runs may still use those of the first.
+  // Each has its own files, because runs may still use a database that broke.
   EXPECT_EQ(
       Refused("SELECT max(length(repeat('x', 100000) || i)) FROM generate_series(1, 3000) s(i)")
           .code(),
