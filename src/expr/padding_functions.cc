@@ -10,16 +10,6 @@ namespace {
 
 using Args = std::span<const Datum>;
 
-// Writes `s` so many times from `out` on, and returns the end. Each copy doubles what is there.
-char* WriteRepeated(std::string_view s, size_t times, char* out) {
-  const size_t size = s.size() * times;
-  if (size == 0) return out;
-  std::memcpy(out, s.data(), s.size());
-  for (size_t at = s.size(); at < size; at *= 2)
-    std::memcpy(out + at, out, std::min(at, size - at));
-  return out + size;
-}
-
 Datum Pad(const ScalarCall& call, Args a, bool left) {
   const std::string_view s = a[0].text();
   const std::string_view fill = a.size() > 2 ? a[2].text() : std::string_view(" ");
@@ -35,7 +25,7 @@ Datum Pad(const ScalarCall& call, Args a, bool left) {
   char* const out = call.Allocate(padding + s.size());
   if (out == nullptr) return call.Null();
   char* at = left ? out : std::copy(s.begin(), s.end(), out);
-  at = WriteRepeated(fill, times, at);
+  for (size_t i = 0; i < times; ++i) at = std::copy(fill.begin(), fill.end(), at);
   at = std::copy(rest.begin(), rest.end(), at);
   if (left) std::copy(s.begin(), s.end(), at);
   return call.View({out, padding + s.size()});
@@ -52,7 +42,7 @@ Datum Repeat(const ScalarCall& call, Args a) {
   const size_t size = s.size() * static_cast<size_t>(a[1].i);
   char* const out = call.Allocate(size);
   if (out == nullptr) return call.Null();
-  WriteRepeated(s, static_cast<size_t>(a[1].i), out);
+  for (size_t at = 0; at < size; at += s.size()) std::memcpy(out + at, s.data(), s.size());
   return call.View({out, size});
 }
 
