@@ -18,7 +18,8 @@ namespace {
 constexpr const char* kScanName = "kdb_scan";
 // A chunk of wide rows ends behind this much text: whatever is computed of it lives at once.
 constexpr size_t kMaxChunkBytes = 1 << 20;
-// Or behind this part of the memory of queries, if that is less.
+// For a file it ends behind this part of the memory of queries, if that is less: a row group holds
+// whole chunks. Not for queries, where the text of a chunk of one row counts as kept (KeepText).
 constexpr size_t kChunksInMemory = 64;
 
 struct ScanBind {
@@ -180,8 +181,11 @@ Status FillChunk(ScanState& state, duckdb_data_chunk chunk) {
   const idx_t capacity = state.api->vector_size();
   idx_t n = 0;
   size_t bytes = 0;
-  const size_t most_bytes = std::min(kMaxChunkBytes, state.run->buffer_limit / kChunksInMemory);
-  while (n < capacity && bytes <= most_bytes) {
+  const size_t most_bytes =
+      state.source->check_chunk == nullptr
+          ? kMaxChunkBytes
+          : std::clamp<size_t>(state.run->buffer_limit / kChunksInMemory, 1, kMaxChunkBytes);
+  while (n < capacity && bytes < most_bytes) {
     if (state.cursor != nullptr) {
       KDB_ASSIGN_OR_RETURN(bool more, state.cursor->Next());
       if (!more) {

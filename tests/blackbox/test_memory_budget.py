@@ -58,6 +58,13 @@ class TestBudget(MemoryTest):
         self.assertIn("(6000 rows, 1 files)", flush(root, "default.notes"))
         self.assertEqual(root.value("SELECT v FROM notes WHERE id = 5999"), last)
 
+    def test_functions_of_wide_rows_are_streamed(self):
+        _, root = self.start(WITH_BUDGET)
+        root.sql("CREATE TABLE default.notes (id INT PRIMARY KEY, v TEXT)")
+        for i in range(20):
+            root.sql("INSERT INTO notes VALUES ($1, repeat('x', 140000))", [i])
+        self.assertEqual([row[0] for row in root.rows("SELECT length(upper(v)), row_number() OVER () FROM notes")], [140000] * 20)
+
     def test_a_budget_is_kept_under_every_load(self):
         server, root = self.start(WITH_BUDGET)
         fill(root, 50000)
