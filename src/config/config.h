@@ -45,6 +45,7 @@ struct StorageSection {
   std::string user_tables_template = "{namespace}/{tableName}/{userId}";
   uint64_t request_timeout_secs = 60;
   uint64_t connect_timeout_secs = 10;
+  uint64_t key_cache_bytes = 32 << 20;    // of rows that were read by their keys
   uint64_t remote_cache_bytes = 1 << 30;  // of files of object stores on this machine
   RocksDbSection rocksdb;
 };

@@ -50,6 +50,7 @@ Status ShareOutMemory(RawConfig* raw) {
   share("execution.max_write_bytes", rest / 8, &c.execution.max_write_bytes);
   share("max_transaction_buffer_bytes", rest / 8, &c.max_transaction_buffer_bytes);
   share("storage.rocksdb.block_cache_size", rest / 16, &c.storage.rocksdb.block_cache_size);
+  share("storage.key_cache_bytes", rest / 16, &c.storage.key_cache_bytes);
   share("performance.max_request_memory_bytes", rest / 4 / kParsedSizeFactor,
         &c.performance.max_request_memory_bytes);
   share("postgres.max_session_memory_bytes", rest / 8, &c.postgres.max_session_memory_bytes);

@@ -84,6 +84,7 @@ void ReadStorage(Section s, StorageSection* c) {
   Section timeouts = s.Sub("remote_timeouts");
   timeouts.GetDuration("request_timeout_secs", &c->request_timeout_secs);
   timeouts.GetDuration("connect_timeout_secs", &c->connect_timeout_secs);
+  s.Get("key_cache_bytes", &c->key_cache_bytes);
   s.Get("remote_cache_bytes", &c->remote_cache_bytes);
   ReadRocksDb(s.Sub("rocksdb"), &c->rocksdb);
 }

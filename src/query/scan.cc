@@ -50,8 +50,8 @@ Status LookUp(const Sources& sources, const ScanSpec& spec, const RunContext& co
   const size_t prefix = buffers->key.size();
   // What cannot be a key (NaN, too long) equals no key.
   if (!AppendKey(value, &buffers->key).ok()) return Status::Ok();
-  KDB_ASSIGN_OR_RETURN(const bool found,
-                       context.view.Get(buffers->key, &buffers->value, frame.work));
+  KDB_ASSIGN_OR_RETURN(const bool found, context.view.Get(buffers->key, &buffers->value, frame.work,
+                                                          storage::Keep::kYes));
   if (!found) return Status::Ok();
   if (!frame.Spend(kUnitsPerRow + buffers->value.size())) return frame.error;
   StoredRow row(table);

@@ -164,8 +164,8 @@ Status ScanCursor::StartIndex() {
   if (NamesOneEntry(*spec_->table, spec_->path)) {
     by_key_ = true;
     context_.view = context_.view.Fixed();  // the entry and its row are of one moment
-    KDB_ASSIGN_OR_RETURN(const bool found,
-                         context_.view.FindByEntry(range->lower, prefix_, &value_));
+    KDB_ASSIGN_OR_RETURN(const bool found, context_.view.FindByEntry(range->lower, prefix_, &value_,
+                                                                     storage::Keep::kYes));
     if (found) keys_.push_back(prefix_ + value_);
     return {};
   }
@@ -240,7 +240,9 @@ Result<bool> ScanCursor::NextKey() {
     } else {
       if (next_key_ == keys_.size()) return false;
       key = &keys_[next_key_++];
-      KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(*key, &value_));
+      const bool one_row = by_key_ && keys_.size() == 1;
+      const storage::Keep keep = one_row ? storage::Keep::kYes : storage::Keep::kNo;
+      KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(*key, &value_, keep));
       if (!found && spec_->path.kind == AccessPath::Kind::kIndex) {
         return Corruption("a row named by an index is missing");
       }

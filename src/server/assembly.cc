@@ -188,6 +188,7 @@ void Assembly::Impl::ShedCaches() {
   catalog->TrimCache();
   authenticator->TrimCache();
   broker->ReleaseMemory();
+  store->ClearKeyCache();
   if (HttpServer* const server = serving.load(); server != nullptr) server->ReleaseMemory();
   if (store->MemtableBytes() > kFlushWorthBytes) {
     if (const Status flushed = store->FlushMemtables(); !flushed.ok()) {

@@ -47,6 +47,7 @@ storage::StoreOptions StoreOptionsOf(const ServerConfig& config) {
   storage::StoreOptions o;
   o.sync_writes = r.sync_writes;
   o.block_cache_bytes = r.block_cache_size;
+  o.key_cache_bytes = config.storage.key_cache_bytes;
   o.max_background_jobs = r.max_background_jobs;
   static_assert(std::extent_v<decltype(config.memory.write_buffer_bytes)> == storage::kFamilies);
   std::copy(std::begin(config.memory.write_buffer_bytes),

@@ -59,15 +59,16 @@ class DeadRanges {
            const Moment& moment);
 
   // Around each write of a batch, one at a time. `for_each_put(visit)` calls visit(family, key,
-  // value) for all that the batch puts.
+  // value) for all that the batch puts. Returns the batch's number, as Moment::batches counts.
   template <typename ForEachPut>
-  void BeginBatch(const ForEachPut& for_each_put) {
+  uint64_t BeginBatch(const ForEachPut& for_each_put) {
     const std::lock_guard lock(mutex_);
     ++begun_;
-    if (size() == 0) return;
+    if (size() == 0) return begun_;
     for_each_put([this](Family family, std::string_view key, std::string_view value) {
       Put(family, key, value);
     });
+    return begun_;
   }
   void EndBatch() { written_.store(begun_, std::memory_order_release); }
   [[nodiscard]] uint64_t batches_written() const {

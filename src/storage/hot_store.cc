@@ -19,6 +19,7 @@
 #include "storage/families.h"
 #include "storage/flusher.h"
 #include "storage/kept_directory.h"
+#include "storage/key_cache.h"
 #include "storage/log_ledger.h"
 #include "storage/log_scan.h"
 #include "storage/rocksdb_options.h"
@@ -167,7 +168,9 @@ struct HotStore::Impl {
   Clock::time_point next_recovery;  // under `writing`
   std::optional<Flusher> flusher;   // while the store is open
   DeadRanges dead_ranges;
+  KeyCache keys;
 
+  explicit Impl(const StoreOptions& options) : keys(options.key_cache_bytes) {}
   ~Impl() {
     if (db == nullptr) return;
     families.Close(db.get());
@@ -210,7 +213,7 @@ Result<std::unique_ptr<HotStore>> HotStore::Open(const std::string& path,
   std::error_code ec;
   std::filesystem::create_directories(path, ec);
   if (ec) return StorageError(fmt::format("create '{}': {}", path, ec.message()));
-  auto impl = std::make_unique<Impl>();
+  auto impl = std::make_unique<Impl>(options);
   KDB_RETURN_IF_ERROR(impl->Open(path, options));
   return std::unique_ptr<HotStore>(new HotStore(std::move(impl)));
 }
@@ -339,15 +342,19 @@ Status HotStore::Impl::Compact(const KeyRange& range, std::atomic<bool>* stopped
 }
 
 Result<bool> HotStore::Get(Family family, std::string_view key, const Snapshot* snapshot,
-                           std::string* value) const {
+                           std::string* value, Keep keep) const {
   rocksdb::ColumnFamilyHandle* const from = impl_->families.Find(family);
   if (from == nullptr) return false;
+  const uint64_t moment =
+      snapshot != nullptr ? snapshot->moment().batches : impl_->dead_ranges.batches_written();
+  if (impl_->keys.Find(family, key, moment, value)) return true;
   rocksdb::ReadOptions read;
   if (snapshot != nullptr) read.snapshot = snapshot->impl_->snapshot;
   const rocksdb::Status s = impl_->db->Get(read, from, ToSlice(key), value);
-  if (s.ok()) return true;
   if (s.IsNotFound()) return false;
-  return ToStatus(s, "read");
+  if (!s.ok()) return ToStatus(s, "read");
+  if (keep == Keep::kYes) impl_->keys.Add(family, key, moment, *value);
+  return true;
 }
 
 Iterator HotStore::NewIterator(Family family, std::string_view lower, std::string_view upper,
@@ -402,12 +409,14 @@ Status HotStore::Write(const WriteBatch& batch, bool sync) {
     return {ErrorCode::kUnavailable,
             fmt::format("not enough memory for this write ({})", e.what())};
   }
-  impl_->dead_ranges.BeginBatch([&batch](const auto& visit) {
+  const uint64_t number = impl_->dead_ranges.BeginBatch([&batch](const auto& visit) {
     batch.ForEach([&](const BatchedWrite& w) {
       if (w.kind == WriteKind::kPut || w.kind == WriteKind::kAmend) visit(w.family, w.key, w.value);
     });
   });
+  impl_->keys.BeginBatch(number, batch);
   Status written = impl_->WriteOrRecover(options, &writes);
+  if (!written.ok()) impl_->keys.Clear();
   impl_->dead_ranges.EndBatch();
   return written;
 }
@@ -522,6 +531,8 @@ HotStore::RangeBytes HotStore::ApproximateBytes(Family family, std::string_view 
   return bytes;
 }
 
+void HotStore::ClearKeyCache() { impl_->keys.Clear(); }
+
 void HotStore::ReleaseMemory() {
   impl_->cache->EraseUnRefEntries();
   // The threads that write files have freed much as well.
@@ -552,6 +563,11 @@ std::vector<std::pair<std::string, uint64_t>> HotStore::Stats() const {
   stats.emplace_back("rocksdb_writes_stopped", impl_->health->stopped() ? 1 : 0);
   stats.emplace_back("rocksdb_recoveries", impl_->health->recoveries());
   one("rocksdb_snapshots", Properties::kNumSnapshots);
+  const KeyCache::Stats keys = impl_->keys.stats();
+  stats.emplace_back("key_cache_bytes", keys.bytes);
+  stats.emplace_back("key_cache_entries", keys.entries);
+  stats.emplace_back("key_cache_hits", keys.hits);
+  stats.emplace_back("key_cache_misses", keys.misses);
   stats.emplace_back("known_dead_ranges", impl_->dead_ranges.size());
   static constexpr std::pair<Family, const char*> kKeys[] = {
       {Family::kMeta, "rocksdb_meta_keys"},

@@ -21,6 +21,7 @@ namespace kalamdb::storage {
 struct StoreOptions {
   bool sync_writes = true;
   size_t block_cache_bytes = 2 << 20;
+  size_t key_cache_bytes = 32 << 20;
   size_t write_buffer_bytes[kFamilies] = {1 << 20, 4 << 20, 2 << 20, 4 << 20};
   int max_background_jobs = 2;
   int max_open_files = 512;  // at least 20; RocksDB's tables alone
@@ -106,6 +107,9 @@ struct Reclaimed {
   uint64_t bytes = 0;  // of files, estimated
 };
 
+// Whether a value that was read stays in memory (key_cache.h). Who reads many keys once says no.
+enum class Keep : bool { kNo, kYes };
+
 class HotStore {
  public:
   // Opens or creates the store in `path`. kUnavailable when another process holds it; kCorruption
@@ -116,7 +120,7 @@ class HotStore {
 
   // False without an error: no such key. A null snapshot reads the newest state.
   Result<bool> Get(Family family, std::string_view key, const Snapshot* snapshot,
-                   std::string* value) const;
+                   std::string* value, Keep keep = Keep::kNo) const;
   // `patience`: how many entries that RocksDB has deleted one move may pass; 0: any number.
   [[nodiscard]] Iterator NewIterator(Family family, std::string_view lower, std::string_view upper,
                                      const Snapshot* snapshot, uint64_t patience = 0) const;
@@ -157,6 +161,7 @@ class HotStore {
 
   // Writes memtables to files and returns memory; for the quiet step. Blocks.
   Status FlushMemtables();
+  void ClearKeyCache();
   // Forgets the blocks that were read from files, but for those in use, and what the thread that
   // writes files keeps of the heap; for the quiet step. Blocks.
   void ReleaseMemory();

@@ -20,7 +20,7 @@ Status ReadView::Complete(std::span<ColdRow> rows, WorkMeter* work) const {
 }
 
 Result<bool> ReadView::FindByEntry(const std::string& entry, std::string_view scope,
-                                   std::string* key) const {
+                                   std::string* key, Keep keep) const {
   if (staged_ != nullptr) {
     for (auto [at, end] = staged_->by_entry().equal_range(entry); at != end; ++at) {
       const StagedRow& own = *at->second;
@@ -29,7 +29,8 @@ Result<bool> ReadView::FindByEntry(const std::string& entry, std::string_view sc
       return true;
     }
   }
-  KDB_ASSIGN_OR_RETURN(const bool found, store_->Get(Family::kSeqs, entry, snapshot_.get(), key));
+  KDB_ASSIGN_OR_RETURN(const bool found,
+                       store_->Get(Family::kSeqs, entry, snapshot_.get(), key, keep));
   // What the transaction has written since is above.
   return found && (staged_ == nullptr || staged_->Find(std::string(scope).append(*key)) == nullptr);
 }

@@ -30,8 +30,9 @@ class ReadView {
   // The newest version of a row, deleted or not; false: there is none. `key` is one of kRows. A
   // cold row is read from its segment, unless `work` has a budget: then it fails with the status of
   // that.
-  Result<bool> Get(std::string_view key, std::string* row, WorkMeter* work) const {
-    KDB_ASSIGN_OR_RETURN(const bool found, GetHeader(key, row));
+  Result<bool> Get(std::string_view key, std::string* row, WorkMeter* work,
+                   Keep keep = Keep::kNo) const {
+    KDB_ASSIGN_OR_RETURN(const bool found, GetHeader(key, row, keep));
     if (!found || !IsColdHeader(*row)) return found;
     ColdRow cold{std::string(key), std::move(*row)};
     KDB_RETURN_IF_ERROR(Complete({&cold, 1}, work));
@@ -39,19 +40,19 @@ class ReadView {
     return true;
   }
   // The same, but of a cold row the header alone: which version it is, and that there is one.
-  Result<bool> GetHeader(std::string_view key, std::string* row) const {
+  Result<bool> GetHeader(std::string_view key, std::string* row, Keep keep = Keep::kNo) const {
     if (staged_ != nullptr) {
       if (const StagedRow* own = staged_->Find(key)) {
         *row = own->row;
         return true;
       }
     }
-    return store_->Get(Family::kRows, key, snapshot_.get(), row);
+    return store_->Get(Family::kRows, key, snapshot_.get(), row, keep);
   }
   // The row that has an entry of a unique index, if there is one: the part of its key behind
   // `scope`, the OwnerPrefix of both.
-  Result<bool> FindByEntry(const std::string& entry, std::string_view scope,
-                           std::string* key) const;
+  Result<bool> FindByEntry(const std::string& entry, std::string_view scope, std::string* key,
+                           Keep keep = Keep::kNo) const;
   // Whether the transaction has written a row that has an index entry in [lower, upper).
   [[nodiscard]] bool HasOwnEntry(std::string_view lower, std::string_view upper) const;
   // Whether it has written the row of this key.

@@ -56,6 +56,7 @@ MemoryReport ReadMemoryReport(const SystemSources& sources) {
     const auto stats = sources.store->Stats();
     add("storage", "memtables", Figure(stats, "rocksdb_memtable_bytes"));
     add("storage", "block_cache", Figure(stats, "rocksdb_block_cache_bytes"));
+    add("storage", "key_cache", Figure(stats, "key_cache_bytes"));
     add("storage", "table_readers", Figure(stats, "rocksdb_table_reader_bytes"));
   }
   if (sources.catalog != nullptr) add("catalog", "tables", sources.catalog->memory_bytes());

@@ -83,6 +83,8 @@ void AddLogging(const LoggingSection& c, Settings* s) {
 }
 
 void AddMaintenance(const ServerConfig& c, Settings* s) {
+  s->Add("storage.key_cache_bytes", c.storage.key_cache_bytes,
+         "Bytes of rows that are kept for reads by key");
   s->Add("storage.remote_cache_bytes", c.storage.remote_cache_bytes,
          "Bytes of files of object stores that are kept on this machine");
   s->Add("flush.default_row_limit", c.flush.default_row_limit, "Has no effect");

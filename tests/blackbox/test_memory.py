@@ -86,6 +86,19 @@ class TestMemory(MemoryTest):
         self.assertGreater(received, 100_000)
         self.say("more for a slow client of %d rows" % ROWS, most, 8)
 
+    def test_rows_that_are_read_by_key_are_kept_until_the_server_is_quiet(self):
+        server, root = self.start()
+        fill(root, 3000)
+        kept = lambda: int(root.value("SELECT bytes FROM system.memory WHERE part = 'key_cache'"))  # noqa: E731
+        root.sql("SELECT * FROM m.rows WHERE id IN (%s)" % ", ".join(map(str, range(100))))
+        self.assertEqual(kept(), 0)
+        for i in range(3000):
+            root.sql("SELECT body FROM m.rows WHERE id = $1", [i])
+        self.assertGreater(kept(), 3000 * 100)
+        self.assertLess(kept(), 3000 * 200)
+        settled(server, 6, "VmRSS")
+        self.assertEqual(kept(), 0)
+
     def test_the_report_explains_the_process(self):
         server, root = self.start()
         fill(root, 20000)
