@@ -25,7 +25,10 @@ ssize_t Transport::Send(const iovec* pieces, size_t count) {
   message.msg_iov = const_cast<iovec*>(pieces);
   message.msg_iovlen = count;
   for (;;) {
-    const ssize_t n = ::sendmsg(fd(), &message, MSG_NOSIGNAL | MSG_DONTWAIT);
+    constexpr int kFlags = MSG_NOSIGNAL | MSG_DONTWAIT;
+    // send spares the kernel the copies of the message and of its vector.
+    const ssize_t n = count == 1 ? ::send(fd(), pieces->iov_base, pieces->iov_len, kFlags)
+                                 : ::sendmsg(fd(), &message, kFlags);
     if (n >= 0) return n;
     if (errno == EINTR) continue;
     return errno == EAGAIN || errno == EWOULDBLOCK ? 0 : -1;

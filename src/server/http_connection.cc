@@ -111,8 +111,7 @@ void HttpConnection::DrivePending() {
     if (rest.size() != hold.size()) hold.erase(0, hold.size() - rest.size());
     pending_->bytes = std::move(hold);
   }
-  FlushAnswers();
-  ChooseWait();
+  SendAnswers();
 }
 
 void HttpConnection::Drive(std::string_view in) {
@@ -124,8 +123,7 @@ void HttpConnection::Drive(std::string_view in) {
     if (!pending_) pending_ = std::make_unique<Pending>();
     pending_->bytes.assign(rest);
   }
-  FlushAnswers();
-  ChooseWait();
+  SendAnswers();
 }
 
 std::string_view HttpConnection::Consume(std::string_view in) {
@@ -425,7 +423,6 @@ void HttpConnection::GiveUp(Response response) {
   if (FlushAnswers()) ChooseWait();
 }
 
-// Decides what the connection waits for next.
 void HttpConnection::ChooseWait() {
   if (closed() || moved_ || lingering()) return;
   if (answered_ && loop_->context()->has_successor && (!ending_ || blocked())) return Park();

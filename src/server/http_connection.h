@@ -113,7 +113,7 @@ class HttpConnection final : public AnsweredStream {
   void WriteHead(std::string* out, int status, std::string_view content_type,
                  std::string_view headers, size_t content_length, bool streaming);
   void Write(Response response);
-  void ChooseWait();
+  void ChooseWait() override;
 
   std::unique_ptr<Pending> pending_;
   // Of the next request's token; null: nobody was asked.

@@ -30,6 +30,8 @@ constexpr size_t kKeptEntries = 256;
 // WebSockets are written for so long before the loop looks at its other work.
 constexpr int64_t kFlushSliceMicros = 200;
 constexpr size_t kFlushesBetweenLooks = 8;
+// An answer that has waited so long is sent as soon as the loop is done with the stream at hand.
+constexpr int64_t kHoldMicros = 200;
 // Between two log lines about exceptions.
 constexpr int64_t kReportPauseMillis = 1000;
 
@@ -145,7 +147,10 @@ void IoLoop::Run() {
 
 void IoLoop::Turn() {
   poller_.AnnounceWait();
-  poller_.Wait(MillisToWait());
+  in_events_ = true;
+  Guard([this] { poller_.Wait(MillisToWait()); });
+  in_events_ = false;
+  SendHeld();
   ReadOn();
   ShakeHands();
   if (woken_.load()) Drain();
@@ -160,6 +165,24 @@ void IoLoop::Turn() {
     FlushDirty();
   }
   ReleaseClosed();
+}
+
+void IoLoop::HoldAnswers(Stream* stream) {
+  if (held_count_ == 0) held_since_micros_ = context_->deps.clock->MonotonicMicros();
+  held_[held_count_++] = stream;
+}
+
+void IoLoop::SendHeldIfDue() {
+  if (held_count_ == held_.size() ||
+      (held_count_ != 0 &&
+       context_->deps.clock->MonotonicMicros() - held_since_micros_ >= kHoldMicros)) {
+    SendHeld();
+  }
+}
+
+void IoLoop::SendHeld() {
+  for (size_t i = 0; i < held_count_; ++i) held_[i]->Guard([s = held_[i]] { s->SendHeld(); });
+  held_count_ = 0;
 }
 
 int IoLoop::MillisToWait() const {
@@ -291,6 +314,7 @@ void IoLoop::Park(ParkedConnection connection) {
 }
 
 bool IoLoop::CloseOldestIdle() {
+  SendHeld();  // these streams still look as idle as they were before their requests
   for (const DeadlineClass idle : {DeadlineClass::kFirstByte, DeadlineClass::kKeepAlive}) {
     if (Deadline* d = deadlines_.First(idle)) {
       deadlines_.Disarm(d);

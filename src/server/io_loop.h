@@ -10,6 +10,7 @@
 // that a burst of them to thousands of subscribers keeps nobody else waiting (fan_out_share.h).
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <condition_variable>
 #include <functional>
@@ -103,6 +104,12 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   // uses it.
   std::string& answers() { return answers_; }
   Stream* driver = nullptr;
+  // While the loop hands out events, streams leave short answers in their queues, and the loop sends
+  // those of several in a row. A client that sleeps is then woken once for all of its connections.
+  [[nodiscard]] bool holds_answers() const { return in_events_ && held_count_ < held_.size(); }
+  void HoldAnswers(Stream* stream);
+  // Between the events of two streams.
+  void SendHeldIfDue();
   // Something threw while a connection was served: what it left in the loop's buffer is dropped.
   void ReportFailure(std::string_view what);
   // "date: ...\r\n", of this second.
@@ -131,6 +138,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   // Whether something of WebSockets waits for its time.
   [[nodiscard]] bool FanOutWaits() const;
   void NoteRequest();
+  void SendHeld();
   void ReadOn();
   void ShakeHands();
   void FlushDirty();
@@ -163,6 +171,11 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   std::vector<Stream*> unread_;
   std::list<Stream*> handshakes_;
   Stream* first_closed_ = nullptr;
+  // Streams whose answers wait. They need no reference: they are sent before the turn frees any.
+  std::array<Stream*, 16> held_{};
+  size_t held_count_ = 0;
+  int64_t held_since_micros_ = 0;
+  bool in_events_ = false;
   // To be flushed: those whose round goes on, from `next_to_flush_` on, and those of the next one.
   std::vector<Stream*> flushing_, dirty_;
   size_t next_to_flush_ = 0;

@@ -101,7 +101,7 @@ void PostgresConnection::Drive(std::string_view in) {
       if (kept_.size() < kept_.capacity() / 4) kept_.shrink_to_fit();
     }
   }
-  if (FlushAnswers()) ChooseWait();
+  SendAnswers();
 }
 
 std::string_view PostgresConnection::Consume(std::string_view in) {
@@ -268,7 +268,6 @@ void PostgresConnection::OnStreamChunks(std::vector<std::string> chunks, bool en
   OnFinished();
 }
 
-// Decides what the connection waits for next.
 void PostgresConnection::ChooseWait() {
   if (closed() || lingering()) return;
   if (phase_ == Phase::kEnding) {

@@ -84,7 +84,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   std::string_view Consume(std::string_view in);
   // The bytes of `in` that it used; nothing: the message is not complete.
   std::optional<size_t> ReadMessage(std::string_view in);
-  void ChooseWait();
+  void ChooseWait() override;
 
   // --- postgres_login.cc
   void OnGreeting(std::string_view body);

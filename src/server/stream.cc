@@ -10,6 +10,8 @@ namespace kalamdb::server {
 namespace {
 // Of the buffer for answers, when it is empty.
 constexpr size_t kKeepAnswersCapacity = 131072;
+// Longer answers are not worth the copy that holding them takes.
+constexpr size_t kMostHeldBytes = 4096;
 }  // namespace
 
 struct Stream::SendDeadline final : Deadline {
@@ -88,6 +90,7 @@ void Stream::OnEvents(uint32_t events) {
     if (events & (EPOLLOUT | EPOLLHUP | EPOLLERR)) OnWriteReady();
     if (!in_read_list_) ReadOn();  // new bytes give a backlog no better place
   });
+  loop_->SendHeldIfDue();
 }
 
 void Stream::ReadOn() {
@@ -148,6 +151,25 @@ bool Stream::FlushAnswers() {
     return false;
   }
   return queue_.empty() || Flush();
+}
+
+void Stream::SendAnswers() {
+  std::string& out = loop_->answers();
+  const bool may_hold = !out.empty() && out.size() <= kMostHeldBytes && !closed_ &&
+                        queue_.empty() && loop_->holds_answers();
+  if (!may_hold && !held_) {
+    if (FlushAnswers()) ChooseWait();
+    return;
+  }
+  queue_.Append(out);
+  out.clear();
+  wants_read_ = false;  // what comes next may close the socket or hand it over
+  if (!std::exchange(held_, true)) loop_->HoldAnswers(this);
+}
+
+void Stream::SendHeld() {
+  held_ = false;
+  if (Flush()) ChooseWait();
 }
 
 void Stream::OnWriteReady() {

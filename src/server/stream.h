@@ -73,6 +73,8 @@ class Stream : private Deadline, private net::Pollable {
   virtual void OnSendStalled() = 0;
   // The kernel took bytes; the queue holds `queue_.bytes()` now.
   virtual void OnProgress() {}
+  // Decides what the connection waits for next. It may be called twice, and after Close.
+  virtual void ChooseWait() {}
   // Once, from Close.
   virtual void OnClose() = 0;
 
@@ -93,6 +95,9 @@ class Stream : private Deadline, private net::Pollable {
   bool Flush();
   // Sends what this pass has written into the loop's buffer for answers; likewise.
   bool FlushAnswers();
+  // The same, and then ChooseWait. Both may come a moment later, when the loop has served some more
+  // connections that are ready (IoLoop::HoldAnswers). For the end of a pass over input.
+  void SendAnswers();
   // A pass sends its answers together, up to this.
   static constexpr size_t kFlushAnswersAt = 65536;
   [[nodiscard]] bool blocked() const { return blocked_; }
@@ -125,6 +130,7 @@ class Stream : private Deadline, private net::Pollable {
   void ReadOn();
   void Read();
   void OnWriteReady();
+  void SendHeld();
 
   net::Transport transport_;
   Stream* prev_ = nullptr;  // of the loop's list
@@ -138,6 +144,7 @@ class Stream : private Deadline, private net::Pollable {
   bool peer_ended_ = false;
   bool blocked_ = false;
   bool lingering_ = false;
+  bool held_ = false;  // the queue has answers that the loop sends in a moment
   bool in_flush_list_ = false;
   bool in_read_list_ = false;  // or in the loop's queue of handshakes
 };
