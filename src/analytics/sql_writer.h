@@ -62,6 +62,7 @@ inline constexpr int kMaxValueLevels = 64;
 struct Fragment {
   std::string sql;
   std::optional<DataType> type;  // when known
+  uint8_t places = 0;            // of a parameter: expr::PlacesOfValue
   bool text_value = false;       // a text literal or parameter: takes the type of what it meets
   bool parameter = false;        // as the request brought it
   bool interval = false;         // known to be an INTERVAL, which is no type of ours

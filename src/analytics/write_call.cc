@@ -427,7 +427,8 @@ expr::ExprPtr SqlWriter::Probe(const sql::Expr& ast, const Fragment& arg, size_t
   if (ast.kind == sql::ExprKind::kLiteral && ast.value.datum().kind == type.kind) {
     return expr::MakeConstant(ast.value, type);
   }
-  if (ast.kind == sql::ExprKind::kParam && arg.parameter) return expr::MakeParam(i, type);
+  if (ast.kind == sql::ExprKind::kParam && arg.parameter)
+    return expr::MakeParam(i, type, arg.places);
   return expr::MakeColumn(i, type);
 }
 

@@ -4,6 +4,7 @@
 
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
+#include "expr/node.h"
 #include "query/expr_binder.h"
 #include "types/convert.h"
 
@@ -95,6 +96,9 @@ void SqlWriter::Unify(const std::vector<const sql::Expr*>& asts, Args* args) {
   }
   if (!target) return;
   const TypeKind kind = target->kind;
+  for (size_t i = 0; kind == TypeKind::kDecimal && i < args->size(); ++i) {
+    if ((*args)[i].text_value) target = expr::TypeOfText(*Probe(*asts[i], (*args)[i], i), *target);
+  }
   for (Fragment& arg : *args) {
     const bool number_for_instant =
         (IsDateTimeKind(kind) || kind == TypeKind::kDate) && arg.type && IsInteger(arg.type->kind);

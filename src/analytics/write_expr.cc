@@ -280,6 +280,7 @@ Result<Fragment> SqlWriter::WriteParam(const sql::Expr& e) {
   if (type.kind == TypeKind::kNull) return Fragment::Of("NULL", type);
   Fragment param = Fragment::Of(Bind({BoundValue::Kind::kParam, index, {}}), type);
   param.parameter = true;
+  param.places = expr::PlacesOfValue(options_.params[index].datum());
   param.text_value = type.kind == TypeKind::kText;
   if (!param.text_value) param.sql = fmt::format("CAST({} AS {})", param.sql, DuckDbTypeName(type));
   return param;

@@ -7,7 +7,10 @@ namespace kalamdb::engine {
 void StatementCache::AppendKey(std::string* key, std::string_view text, std::string_view ns,
                                std::span<const Value> params) {
   AppendVarint(key, params.size());
-  for (const Value& p : params) key->push_back(static_cast<char>(p.datum().kind));
+  for (const Value& p : params) {
+    key->push_back(static_cast<char>(p.datum().kind));
+    key->push_back(static_cast<char>(expr::PlacesOfValue(p.datum())));
+  }
   AppendLengthPrefixed(key, ns);
   key->append(text);
 }

@@ -298,7 +298,7 @@ Result<ExprPtr> MakeArithmetic(std::string_view name, std::vector<ExprPtr> args)
   for (int side = 0; side < 2; ++side) {
     const Expr& other = *args[1 - side];
     if ((IsUntyped(*args[side]) || IsBareNull(*args[side])) && IsNumeric(other.type().kind)) {
-      KDB_ASSIGN_OR_RETURN(args[side], MakeCast(args[side], other.type()));
+      KDB_ASSIGN_OR_RETURN(args[side], MakeCast(args[side], TypeOfText(*args[side], other.type())));
     }
   }
   // NULL op NULL is NULL of a number.

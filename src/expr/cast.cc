@@ -130,18 +130,15 @@ Status CastOperand(ExprPtr* arg, const DataType& to) {
   return Status::Ok();
 }
 
+// The scale that an untyped text needs as a DECIMAL.
+uint8_t PlacesOf(const Expr& text) {
+  return IsConstant(text) ? PlacesOfValue(text.constant().datum()) : text.places();
+}
+
 // A text that is compared with a value of `type` has all of its digits, whatever scale that has.
 Status ReadText(ExprPtr* text, DataType type) {
   if (type.kind == TypeKind::kDecimal) {
-    size_t fraction = 10;  // of a text that is not known yet
-    if (IsConstant(**text)) {
-      const std::string_view digits = TrimBlanks((*text)->constant().datum().text());
-      const size_t point = digits.find('.');
-      fraction = point == std::string_view::npos ? 0 : digits.size() - point - 1;
-    }
-    type = DataType::Decimal(
-        kMaxDecimalPrecision,
-        static_cast<uint8_t>(std::clamp<size_t>(fraction, type.scale, kMaxDecimalPrecision)));
+    type = DataType::Decimal(kMaxDecimalPrecision, std::max(type.scale, PlacesOf(**text)));
   }
   return CastOperand(text, type);
 }
@@ -218,6 +215,23 @@ bool ShortestDecimal(double v, Datum* out) {
   }
   *out = Datum::Decimal(negative ? -digits : digits, static_cast<uint8_t>(scale));
   return true;
+}
+
+uint8_t PlacesOfValue(const Datum& value) {
+  return value.kind == TypeKind::kText && !value.null ? DecimalPlaces(value.text()) : 0;
+}
+
+DataType TypeOfText(const Expr& text, DataType beside) {
+  // Places beyond these do not take whole digits away from the other value.
+  constexpr int kSurePlaces = 10;
+  if (beside.kind != TypeKind::kDecimal || !IsUntyped(text)) return beside;
+  const int whole = beside.precision - beside.scale;
+  const int places =
+      std::min<int>(PlacesOf(text), std::max(kMaxDecimalPrecision - whole, kSurePlaces));
+  if (places <= beside.scale) return beside;
+  return DataType::Decimal(
+      static_cast<uint8_t>(std::min<int>(whole + places, kMaxDecimalPrecision)),
+      static_cast<uint8_t>(places));
 }
 
 DataType PromoteNumeric(const DataType& a, const DataType& b) {
@@ -304,6 +318,7 @@ Result<DataType> UnifyResults(std::string_view what, std::span<ExprPtr*> operand
     }
   }
   if (type.kind == TypeKind::kNull) return type;
+  for (ExprPtr* operand : operands) type = TypeOfText(**operand, type);
   for (ExprPtr* operand : operands) {
     ExprPtr& e = *operand;
     if (e->type() == type) continue;

@@ -134,7 +134,7 @@ Result<ExprPtr> MakeConditional(std::string_view name, std::vector<ExprPtr> args
     // The result is the first operand as it is; only the comparison may need another form of it.
     ExprPtr a = args[0], b = args[1];
     if (IsUntyped(*a) && !IsBareNull(*b)) {
-      KDB_ASSIGN_OR_RETURN(a, MakeCast(a, b->type()));
+      KDB_ASSIGN_OR_RETURN(a, MakeCast(a, TypeOfText(*a, b->type())));
     }
     ExprPtr compared = a;
     KDB_RETURN_IF_ERROR(UnifyForComparison("=", true, &compared, &b));

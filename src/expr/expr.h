@@ -102,6 +102,8 @@ class Expr {
   [[nodiscard]] const std::vector<ExprPtr>& args() const { return args_; }
   // kColumn, kExcluded: ordinal. kParam: 0-based index.
   [[nodiscard]] size_t index() const { return index_; }
+  // kParam: see PlacesOfValue.
+  [[nodiscard]] virtual uint8_t places() const { return 0; }
   // kConstant.
   [[nodiscard]] const Value& constant() const { return constant_; }
   // Same inputs, same result; false for NOW(), ids and RANDOM() anywhere below. CURRENT_USER is
@@ -141,7 +143,10 @@ class Expr {
 ExprPtr MakeConstant(Value value, DataType type);
 ExprPtr MakeColumn(size_t ordinal, DataType type);
 ExprPtr MakeExcluded(size_t ordinal, DataType type);
-ExprPtr MakeParam(size_t index, DataType type);
+ExprPtr MakeParam(size_t index, DataType type, uint8_t places = 0);
+// The decimal places of a text that is a number; else 0. Beside its kind, this is all that a plan
+// takes from the value of a parameter.
+uint8_t PlacesOfValue(const Datum& value);
 
 // A function or operator call. `name` is lower case: "+", "=", "and", "or", "not", "is null", "is
 // not null", "is true", "is not true", "is false", "is not false", "is distinct from", "is not

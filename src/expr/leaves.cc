@@ -37,7 +37,7 @@ class ColumnNode final : public Expr {
 
 class ParamNode final : public Expr {
  public:
-  ParamNode(size_t index, DataType type) {
+  ParamNode(size_t index, DataType type, uint8_t places) : places_(places) {
     node_ = Node::kParam;
     type_ = type;
     index_ = index;
@@ -66,6 +66,10 @@ class ParamNode final : public Expr {
     }
     return *cast;
   }
+  [[nodiscard]] uint8_t places() const override { return places_; }
+
+ private:
+  const uint8_t places_;
 };
 
 }  // namespace
@@ -79,6 +83,8 @@ ExprPtr MakeColumn(size_t ordinal, DataType type) {
 ExprPtr MakeExcluded(size_t ordinal, DataType type) {
   return std::make_shared<ColumnNode>(Node::kExcluded, ordinal, type);
 }
-ExprPtr MakeParam(size_t index, DataType type) { return std::make_shared<ParamNode>(index, type); }
+ExprPtr MakeParam(size_t index, DataType type, uint8_t places) {
+  return std::make_shared<ParamNode>(index, type, places);
+}
 
 }  // namespace kalamdb::expr

@@ -105,7 +105,7 @@ Status TypeNeedle(std::vector<ExprPtr>* args) {
   for (size_t i = 1; i < args->size(); ++i) {
     const Expr& item = *(*args)[i];
     if (IsUntyped(item) || IsBareNull(item)) continue;
-    KDB_ASSIGN_OR_RETURN((*args)[0], MakeCast((*args)[0], item.type()));
+    KDB_ASSIGN_OR_RETURN((*args)[0], MakeCast((*args)[0], TypeOfText(*(*args)[0], item.type())));
     return Status::Ok();
   }
   return Status::Ok();

@@ -109,6 +109,9 @@ Status UnifyForComparison(std::string_view name, bool equality, ExprPtr* a, Expr
 // Brings operands to one type (CASE, COALESCE, GREATEST, IN a VALUES list). `what` names the
 // construct.
 Result<DataType> UnifyResults(std::string_view what, std::span<ExprPtr*> operands);
+// The type as which an untyped text is read beside a value of the type `beside`. A DECIMAL gets
+// more places if the text needs them.
+DataType TypeOfText(const Expr& text, DataType beside);
 // The type that numbers of two types meet in.
 DataType PromoteNumeric(const DataType& a, const DataType& b);
 

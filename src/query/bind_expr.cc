@@ -245,7 +245,8 @@ Result<ExprPtr> ExprBinder::BindParam(const sql::Expr& ast) {
     return Status(ErrorCode::kParameterBinding,
                   fmt::format("No value found for placeholder with id ${}", ast.number));
   }
-  return expr::MakeParam(index, DataType::Of(scope_.params[index].datum().kind));
+  const Datum& value = scope_.params[index].datum();
+  return expr::MakeParam(index, DataType::Of(value.kind), expr::PlacesOfValue(value));
 }
 
 Result<ExprPtr> ExprBinder::BindColumn(const sql::Expr& ast) {

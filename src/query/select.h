@@ -23,8 +23,9 @@ enum class EngineChoice : uint8_t {
 
 struct PlanOptions {
   std::string default_ns = "default";
-  std::span<const Value> params;  // kinds only: a plan is valid for other values of the same kinds
-  uint64_t default_limit = 0;     // limits.default_query_limit, limits.max_query_limit; 0: none
+  // A plan is valid for other values of the same kinds and places (expr::PlacesOfValue).
+  std::span<const Value> params;
+  uint64_t default_limit = 0;  // limits.default_query_limit, limits.max_query_limit; 0: none
   uint64_t max_limit = 0;
   EngineChoice engine = EngineChoice::kAuto;
   sql::Dialect dialect = sql::Dialect::kKalam;

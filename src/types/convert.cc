@@ -347,6 +347,24 @@ Result<Datum> CoerceForColumn(const Datum& d, const DataType& to, std::string_vi
   return Convert({d, to, arena, true, column});
 }
 
+uint8_t DecimalPlaces(std::string_view text) {
+  constexpr size_t kLongestNumber = 400;
+  if (text.size() > kLongestNumber) return 0;
+  text = TrimBlanks(text);
+  const size_t end = std::min(text.find_first_not_of("+-.0123456789"), text.size());
+  int64_t exponent = 0;
+  const bool has_exponent = end < text.size() && (text[end] == 'e' || text[end] == 'E') &&
+                            ParseInt64(text.substr(end + 1), &exponent);
+  const std::string_view digits = text.substr(0, end);
+  const size_t last = digits.find_last_of("123456789");
+  if ((end < text.size() && !has_exponent) || last == std::string_view::npos) return 0;
+  const size_t point = std::min(digits.find('.'), end);
+  const int64_t places =
+      static_cast<int64_t>(last) - static_cast<int64_t>(point) + (last < point ? 1 : 0);
+  return static_cast<uint8_t>(std::clamp<int64_t>(
+      places - std::clamp<int64_t>(exponent, INT32_MIN, INT32_MAX), 0, kMaxDecimalPrecision));
+}
+
 Result<Datum> CastDatum(const Datum& d, const DataType& to, Arena* arena) {
   return Convert({d, to, arena, false, {}});
 }
