@@ -17,17 +17,21 @@ namespace {
 
 using Action = Mutation::Action;
 
-// Asked by the writer when the version that a row replaces is no longer the newest.
+// Asked by the writer when the version that a row replaces is no longer the newest, and for a row
+// that ON CONFLICT has inserted.
 class FirstCommitterWins final : public Mutation {
  public:
-  explicit FirstCommitterWins(catalog::TablePtr table) : table_(std::move(table)) {}
-  Result<Action> Decide(const RowView*, std::string* row) override {
+  FirstCommitterWins(catalog::TablePtr table, bool inserts)
+      : table_(std::move(table)), inserts_(inserts) {}
+  Result<Action> Decide(const RowView* current, std::string* row) override {
+    if (inserts_ && current == nullptr) return Action::kInsert;
     return ChangedSinceBegin(*table_, *row);
   }
   [[nodiscard]] bool reads_row() const override { return false; }
 
  private:
   const catalog::TablePtr table_;
+  const bool inserts_;
 };
 
 Status TableChangedSinceBegin(const catalog::TableInfo& table) {
@@ -86,8 +90,9 @@ Status Transaction::WritePart(RowCommand* part, CommandOutcome* outcome) {
   } else if (known->second.table != part->table) {
     return TableChangedSinceBegin(table);
   }
+  if (part->duplicates_retry) known->second.duplicates_retry = true;
   KDB_ASSIGN_OR_RETURN(int64_t* const last_seq, LastSeq(table, part->owner));
-  const Target to{&table, part->owner, known->first, last_seq};
+  const Target to{&table, part->owner, known->first, last_seq, part->duplicates_retry};
   claims_.clear();
   for (RowWrite& w : part->writes) {
     KDB_ASSIGN_OR_RETURN(const storage::StagedRow* const written, WriteRow(to, &w, outcome));
@@ -141,11 +146,13 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
   row->scope_bytes = to.scope.size();
   row->row = std::move(w->row);
   row->generated = w->op == WriteOp::kInsertGenerated;
+  row->upserted = action == Action::kInsert && (w->op == WriteOp::kMutate || to.on_conflict);
   row->replaced = std::move(w->replaced);
   row->words = std::move(w->words);
   if (const storage::StagedRow* const before = staged_.Find(key_)) {
     row->replaces = before->replaces;
     row->generated = row->generated || (before->generated && action == Action::kUpdate);
+    row->upserted = row->upserted || before->upserted;
     row->replaced = before->replaced;
     row->words += before->words;
   } else if (found && !newest.deleted()) {
@@ -307,14 +314,19 @@ Command Transaction::TakeWrites() {
       const Part& part = parts_.find(staged->scope())->second;
       if (part.table == nullptr) continue;
       scope = staged->scope();
-      commands.push_back({part.table, part.owner, {}, false});
-      conflict = std::make_shared<FirstCommitterWins>(part.table);
+      commands.push_back({part.table, part.owner, {}, false, part.duplicates_retry});
+      conflict = std::make_shared<FirstCommitterWins>(part.table, /*inserts=*/false);
     }
     RowWrite& w = commands.back().writes.emplace_back();
     w.key = staged->key.substr(scope.size());
     w.row = std::move(staged->row);
     w.replaced = std::move(staged->replaced);
     w.words = std::move(staged->words);
+    if (staged->replaces == 0 && staged->upserted) {
+      w.op = WriteOp::kMutate;
+      w.mutation = std::make_shared<FirstCommitterWins>(commands.back().table, /*inserts=*/true);
+      continue;
+    }
     if (staged->replaces == 0) {
       w.op = staged->generated ? WriteOp::kInsertGenerated : WriteOp::kInsert;
       continue;

@@ -85,6 +85,7 @@ class Transaction {
   struct Part {
     catalog::TablePtr table;  // null: the transaction has dropped it
     std::string owner;
+    bool duplicates_retry = false;  // as that of RowCommand
   };
   struct Savepoint {
     std::string name;
@@ -98,6 +99,7 @@ class Transaction {
     std::string_view owner;
     std::string_view scope;
     int64_t* last_seq;
+    bool on_conflict = false;  // the statement has ON CONFLICT for a unique index
   };
 
   Status WritePart(RowCommand* part, CommandOutcome* outcome);
