@@ -55,6 +55,12 @@ class Answer : public query::ResultSink {
   // Of a request that describes: one type for each parameter.
   virtual void Takes(std::vector<DataType> /*parameters*/) {}
 
+  // How many bytes the wire makes of one at most: in a binary value, and of a control character.
+  struct Growth {
+    size_t binary = 1, control = 1;
+  };
+  [[nodiscard]] virtual Growth growth() const { return {}; }
+
   // One of the two, once.
   virtual void End(const Ending& ending) = 0;
   virtual void Fail(const Failure& failure, const Ending& ending) = 0;

@@ -27,8 +27,9 @@ Scope CallerOf(const SqlRequest& request) {
   return caller;
 }
 
-Call::Call(const EngineDeps& d, SqlRequest r, AnswerPtr a)
+Call::Call(const EngineDeps& d, LongRows* l, SqlRequest r, AnswerPtr a)
     : deps(d),
+      long_rows(l),
       request(std::move(r)),
       answer(std::move(a)),
       started_micros(d.clock->MonotonicMicros()) {

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "engine/long_rows.h"
 #include "engine/session.h"
 #include "engine/sql_service.h"
 #include "engine/statement_cache.h"
@@ -23,9 +24,10 @@ Scope CallerOf(const SqlRequest& request);
 
 // Shared by whoever works on it, one at a time.
 struct Call {
-  Call(const EngineDeps& d, SqlRequest r, AnswerPtr a);
+  Call(const EngineDeps& d, LongRows* l, SqlRequest r, AnswerPtr a);
 
   const EngineDeps& deps;
+  LongRows* const long_rows;
   const SqlRequest request;
   const AnswerPtr answer;
   const int64_t started_micros;

@@ -72,10 +72,12 @@ Engine::Engine(const EngineDeps& deps)
     : deps_(deps),
       cache_(deps.config->execution.sql_plan_cache_max_entries,
              deps.config->execution.sql_plan_cache_max_bytes,
-             static_cast<int64_t>(deps.config->execution.sql_plan_cache_ttl_seconds) * 1'000'000) {}
+             static_cast<int64_t>(deps.config->execution.sql_plan_cache_ttl_seconds) * 1'000'000),
+      long_rows_(deps.config->execution.memory_limit) {}
 
 void Engine::Execute(SqlRequest request, AnswerPtr answer) {
-  const auto call = std::make_shared<Call>(deps_, std::move(request), std::move(answer));
+  const auto call =
+      std::make_shared<Call>(deps_, &long_rows_, std::move(request), std::move(answer));
   if (deps_.activity != nullptr) deps_.activity->Touch();
   if (call->request.sql.size() > sql::kMaxSqlBytes) {
     call->Fail(InvalidSql(fmt::format("SQL query too long: {} bytes (maximum {} bytes)",

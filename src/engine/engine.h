@@ -36,6 +36,7 @@ class Engine final : public SqlService {
 
   const EngineDeps deps_;
   StatementCache cache_;
+  LongRows long_rows_;
   InlinePace pace_;
 };
 

@@ -317,6 +317,7 @@ bool RequestRun::RunStatement(size_t i) {
   }
   if (single) call_.answer->Start(Pace::kStreamed, reads_ ? &stop : nullptr);
   StatementRows rows(call_.answer.get(), scope.role);
+  rows.CountLongRows(call_.long_rows, &call_.request.user);
   StatementRunner runner(call_.deps, &call_.session, budget_);
   if (call_.request.read_only) runner.SetReadOnly();
   if (single) runner.BeginWith(call_);  // what is known of its only statement

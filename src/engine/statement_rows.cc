@@ -3,6 +3,29 @@
 #include <fmt/format.h>
 
 namespace kalamdb::engine {
+namespace {
+
+// No wire has a greater Answer::Growth.
+constexpr size_t kMostGrowth = 8;
+
+// About the most that a wire makes of the texts and binary values in a row.
+size_t EncodedBytes(std::span<const Datum> cells, Answer::Growth growth) {
+  size_t bytes = 0;
+  for (const Datum& cell : cells) {
+    if (cell.null || !cell.has_bytes()) continue;
+    if (!IsTextual(cell.kind) && cell.kind != TypeKind::kList) {
+      bytes += growth.binary * cell.text().size();
+      continue;
+    }
+    for (const char c : cell.text()) {
+      const bool has_letter = c == '"' || c == '\\' || c == '\n' || c == '\r' || c == '\t';
+      bytes += has_letter ? 2 : static_cast<unsigned char>(c) < ' ' ? growth.control : 1;
+    }
+  }
+  return bytes;
+}
+
+}  // namespace
 
 Status StatementRows::Begin(const std::vector<query::ResultColumn>& columns) {
   begun_ = true;
@@ -21,6 +44,12 @@ Status StatementRows::Row(std::span<const Datum> cells) {
   if (at_once_ && bytes > kAtOnceBytes) return {ErrorCode::kNeedsPool, ""};
   if (bytes > kMaxRowMebibytes << 20)
     return LimitExceeded(fmt::format("a row of a result may have {} MiB", kMaxRowMebibytes));
+  if (long_rows_ == nullptr || bytes * kMostGrowth <= LongRows::kFreeBytes) return Show(cells);
+  return long_rows_->Send(*account_, EncodedBytes(cells, answer_->growth()),
+                          [&] { return Show(cells); });
+}
+
+Status StatementRows::Show(std::span<const Datum> cells) {
   ++rows_;
   if (masked_.empty()) return answer_->Row(cells);
   shown_.assign(cells.begin(), cells.end());

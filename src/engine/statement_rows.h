@@ -8,6 +8,7 @@
 
 #include "base/ids.h"
 #include "engine/answer.h"
+#include "engine/long_rows.h"
 
 namespace kalamdb::engine {
 
@@ -18,6 +19,12 @@ class StatementRows final : public query::ResultSink {
   StatementRows(Answer* answer, Role reader, bool at_once = false)
       : answer_(answer), masks_(!IsAdmin(reader)), at_once_(at_once) {}
 
+  // For a statement on a worker, whose rows may be long. Both outlive this.
+  void CountLongRows(LongRows* long_rows, const std::string* account) {
+    long_rows_ = long_rows;
+    account_ = account;
+  }
+
   Status Begin(const std::vector<query::ResultColumn>& columns) override;
   Status Row(std::span<const Datum> cells) override;
   // Once, if Begin was called, however the statement ended.
@@ -26,7 +33,11 @@ class StatementRows final : public query::ResultSink {
   [[nodiscard]] bool begun() const { return begun_; }
 
  private:
+  Status Show(std::span<const Datum> cells);
+
   Answer* const answer_;
+  LongRows* long_rows_ = nullptr;
+  const std::string* account_ = nullptr;
   const bool masks_;
   const bool at_once_;
   bool begun_ = false;

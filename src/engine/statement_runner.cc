@@ -166,7 +166,8 @@ shard::CommandOutcome StatementRunner::Write(std::vector<shard::RowCommand> rows
     }
     if (outcome.status.code() == ErrorCode::kUnavailable && t.lasting) {
       outcome.status = Status(ErrorCode::kUnavailable,
-                              "the transactions that are open hold too much memory: commit them, "
+                              "the transactions that are open hold too much memory "
+                              "(execution.memory_limit): commit them, "
                               "roll them back, or retry");
     }
     return outcome;

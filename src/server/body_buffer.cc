@@ -60,6 +60,7 @@ Status BodyBuffer::SpillIfFull() {
     return StorageError(fmt::format("cannot write a temporary file: {}", std::strerror(errno)));
   }
   tail_.clear();
+  if (tail_.capacity() > 4 * kChunkBytes) tail_.shrink_to_fit();
   // Later results fill the memory again only in pieces of a chunk.
   bound_ = kChunkBytes;
   return {};

@@ -30,6 +30,8 @@ class JsonAnswer final : public engine::Answer {
   void EndRows(std::string_view as_user, bool truncated) override;
   void Changed(query::DmlKind kind, uint64_t rows, std::string_view as_user) override;
   void Message(std::string_view text, std::string_view as_user) override;
+  // "255," and \u0001
+  [[nodiscard]] Growth growth() const override { return {4, 6}; }
   void End(const engine::Ending& ending) override;
   void Fail(const engine::Failure& failure, const engine::Ending& ending) override;
   [[nodiscard]] const std::atomic<bool>* gone() const override { return reply_.gone(); }

@@ -12,6 +12,7 @@ namespace {
 // How often a worker that waits for a slow reader looks whether its statement has to end.
 constexpr std::chrono::milliseconds kStopLook(100);
 constexpr int64_t kFairBytesPerSecond = 64 << 10;
+constexpr size_t kMostQueuedAtOnce = 2 << 20;
 }  // namespace
 
 ReplyChannel::ReplyChannel(std::shared_ptr<IoLoop> loop, AnsweredStream* connection,
@@ -50,6 +51,18 @@ bool ReplyChannel::Begin(Response head) {
 }
 
 bool ReplyChannel::Write(std::string chunk, StopToken* stop) {
+  // The caller has counted the memory of a long chunk, so it stays here until most of it is sent.
+  std::string_view rest = chunk;
+  while (rest.size() > kMostQueuedAtOnce) {
+    // An error can only follow the whole row.
+    if (stop != nullptr && !stop->Check().ok()) stop = nullptr;
+    if (!Queue(std::string(rest.substr(0, kStreamBound)), stop)) return false;
+    rest.remove_prefix(kStreamBound);
+  }
+  return Queue(rest.size() == chunk.size() ? std::move(chunk) : std::string(rest), stop);
+}
+
+bool ReplyChannel::Queue(std::string chunk, StopToken* stop) {
   if (state_ != State::kStreaming) return false;
   if (chunk.empty()) return !gone_.load(std::memory_order_acquire);
   Streaming& s = *streaming_;

@@ -44,7 +44,7 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
   // The body comes with Write; `head` has none.
   bool Begin(Response head);
   // Blocks while more than kStreamBound bytes are unsent, no longer than `stop` allows. Not on an
-  // I/O thread.
+  // I/O thread. A chunk of several MiB is waited for in spite of `stop`, until the client has most of it.
   bool Write(std::string chunk, StopToken* stop = nullptr);
   void End();
   // Dropped without an answer, or in the middle of one.
@@ -86,6 +86,7 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
     bool broken = false;  // abandoned in the middle
     Response head;
   };
+  bool Queue(std::string chunk, StopToken* stop);
   void Schedule();
   void DeliverOnLoop();
   void DeliverStream();

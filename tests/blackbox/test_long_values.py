@@ -30,6 +30,18 @@ class TestLongValues(unittest.TestCase):
                 self.ann.post({"sql": sql})  # the analytical engine may or may not have room for it
                 self.assertLess(self.peak_mib(), MOST_MIB)
 
+    def test_rows_that_nobody_reads(self):
+        self.start()
+        body = json.dumps({"sql": "SELECT %s FROM m.t WHERE id = 1" % ", ".join("body AS c%d" % i for i in range(40))})
+        statuses = []
+        for _ in range(12):
+            connection = self.server.connect()
+            self.addCleanup(connection.close)
+            connection.request("POST", "/v1/api/sql", body, {"Authorization": "Bearer " + self.ann.token, "Content-Type": "application/json"})
+            statuses.append(connection.getresponse().status)
+        self.assertEqual(statuses, [200] + [503] * 11)
+        self.assertEqual(len(self.server.login().value("SELECT repeat('x', 5000000)")), 5000000, "other accounts have room")
+
     def test_groups_of_live_queries(self):
         for sql in ("SELECT count(*) FROM m.t GROUP BY " + BODIES, "SELECT %s FROM m.t GROUP BY id" % MAXIMA):
             with self.subTest(sql[:20]):

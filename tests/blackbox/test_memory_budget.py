@@ -45,6 +45,15 @@ class TestBudget(MemoryTest):
         peak, of_files = status(server, "VmHWM", "RssFile")
         self.say("more for a search that is refused", peak - of_files - before, 8)
 
+    def test_a_row_counts_while_it_is_encoded_and_sent(self):
+        server, root = self.start(WITH_BUDGET)
+        root.sql("INSERT INTO m.rows VALUES (1, repeat('a', 500000), repeat(chr(1), 500000))")
+        select = lambda column, times: "SELECT %s FROM m.rows WHERE id = 1" % ", ".join("%s AS c%d" % (column, i) for i in range(times))  # noqa: E731
+        self.assertEqual(root.rows(select("room", 6)), [["a" * 500000] * 6])
+        self.assertEqual(root.value(select("body", 1)), "\1" * 500000)
+        for sql in (select("room", 60), select("body", 6)):
+            self.assertIn("execution.memory_limit", root.error(sql).message)
+
     def test_reading_ahead_makes_no_search_lack_memory(self):
         _, root = self.start_with_texts("TEXT", ["'row %d'" % i for i in range(3200)])
         self.assertEqual(len(root.rows("SELECT id FROM texts WHERE to_tsvector('simple', v) @@ plainto_tsquery('simple', $1)", [WORDS])), 3200)

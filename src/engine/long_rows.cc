@@ -1,0 +1,43 @@
+#include "engine/long_rows.h"
+
+#include <absl/cleanup/cleanup.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace kalamdb::engine {
+
+Status LongRows::Send(const std::string& account, uint64_t bytes,
+                      const std::function<Status()>& send) {
+  if (bytes <= kFreeBytes) return send();
+  if (bytes / 2 > limit_) {
+    return LimitExceeded(fmt::format(
+        "a row of the result needs up to {} bytes, more than twice execution.memory_limit", bytes));
+  }
+  const uint64_t counted = std::min(bytes, share());
+  if (!Take(account, counted)) {
+    return {ErrorCode::kUnavailable, "too many long rows are on their way to clients; retry"};
+  }
+  const absl::Cleanup give = [&] { Give(account, counted); };
+  return send();
+}
+
+bool LongRows::Take(const std::string& account, uint64_t bytes) {
+  const std::lock_guard lock(mutex_);
+  const auto own = by_account_.find(account);
+  if (taken_ + bytes > limit_ || (own != by_account_.end() && own->second + bytes > share())) {
+    return false;
+  }
+  by_account_[account] += bytes;
+  taken_ += bytes;
+  return true;
+}
+
+void LongRows::Give(const std::string& account, uint64_t bytes) {
+  const std::lock_guard lock(mutex_);
+  taken_ -= bytes;
+  const auto own = by_account_.find(account);
+  if (own != by_account_.end() && (own->second -= bytes) == 0) by_account_.erase(own);
+}
+
+}  // namespace kalamdb::engine

@@ -1,0 +1,40 @@
+// Bounds the memory of long rows of results, from their encoding until their client has read them.
+// The client decides how long that takes, so each account has a share, and statements that sort or
+// write draw on another budget.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <string>
+
+#include "base/status.h"
+
+namespace kalamdb::engine {
+
+// Thread-safe.
+class LongRows {
+ public:
+  // Shorter rows are not counted.
+  static constexpr uint64_t kFreeBytes = 1 << 20;
+
+  // `limit`: bytes of all accounts together. One account may have two thirds of it.
+  explicit LongRows(uint64_t limit) : limit_(limit) {}
+
+  // Runs `send` while a row of `bytes` counts for the account. A row above an account's share takes
+  // all of that. kLimit: the row has more than twice the limit. kUnavailable: there is no room now.
+  Status Send(const std::string& account, uint64_t bytes, const std::function<Status()>& send);
+
+ private:
+  bool Take(const std::string& account, uint64_t bytes);
+  void Give(const std::string& account, uint64_t bytes);
+  [[nodiscard]] uint64_t share() const { return limit_ / 3 * 2; }
+
+  const uint64_t limit_;
+  std::mutex mutex_;
+  uint64_t taken_ = 0;
+  std::map<std::string, uint64_t> by_account_;
+};
+
+}  // namespace kalamdb::engine
