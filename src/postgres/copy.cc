@@ -98,8 +98,10 @@ Result<std::string> CopyReader::NextInsert() {
     if (row.size() != types_.size())
       return Malformed(fmt::format("{} fields are expected", types_.size()));
     values += values.empty() ? "(" : ",(";
-    for (const std::optional<std::string>& field : row)
-      values += field ? QuoteText(*field) + ',' : "NULL,";
+    for (size_t i = 0; i < row.size(); ++i) {
+      values += row[i] ? QuoteText(WithoutOffset(*row[i], TypeOfOid(types_[i]).kind)) : "NULL";
+      values += ',';
+    }
     values.back() = ')';
     ++rows_;
   }
@@ -135,7 +137,7 @@ size_t CopyReader::EndOfLine(std::string_view rest) const {
       ++i;
     } else if (format_.csv && c == format_.quote) {
       quoted = !quoted;
-    } else if (c == '\n' && !quoted) {
+    } else if ((c == '\n' || c == '\r') && !quoted) {
       return i;
     }
   }
@@ -144,11 +146,17 @@ size_t CopyReader::EndOfLine(std::string_view rest) const {
 
 Result<bool> CopyReader::ReadLine(Row* row) {
   const std::string_view rest = std::string_view(bytes_).substr(read_);
-  const size_t end = EndOfLine(rest);
-  if (end == std::string_view::npos && !ended_) return false;
-  std::string_view line = rest.substr(0, end);
-  read_ += std::min(line.size() + 1, rest.size());
-  if (line.ends_with('\r')) line.remove_suffix(1);
+  const std::string_view line = rest.substr(0, EndOfLine(rest));
+  const std::string_view behind = rest.substr(line.size());
+  const bool may_go_on = behind.empty() || (behind == "\r" && line_end_ != "\r");
+  if (may_go_on && !ended_) return false;
+  const std::string_view line_end = behind.substr(0, behind.starts_with("\r\n") ? 2 : 1);
+  if (line_end_.empty()) line_end_ = line_end;
+  // The mark at the end often comes from another program than the rows.
+  if (!line_end.empty() && line_end != line_end_ && line != "\\.") {
+    return Malformed("it has a carriage return or a newline that is neither escaped nor quoted");
+  }
+  read_ += line.size() + line_end.size();
   closed_ = line == "\\.";
   KDB_ASSIGN_OR_RETURN(*row, format_.csv ? SplitCsv(line) : SplitText(line));
   return true;

@@ -50,6 +50,7 @@ class CopyReader {
   const CopyFormat format_;
   std::string head_;            // of each INSERT
   std::vector<int32_t> types_;  // of the columns
+  std::string line_end_;        // of the first line; all have the same
   std::string bytes_;
   size_t read_ = 0;        // of them
   size_t incomplete_ = 0;  // of those behind, that are known to be no whole row

@@ -1,5 +1,7 @@
 #include "postgres/errors.h"
 
+#include <fmt/format.h>
+
 #include <span>
 
 #include "base/characters.h"
@@ -104,6 +106,7 @@ std::string_view SqlStateOf(const Status& status) {
     case ErrorCode::kNotFound:
       if (status.message().starts_with("Table ")) return "42P01";
       if (status.message().starts_with("Namespace ")) return "3F000";
+      if (status.message().starts_with("Savepoint ")) return "3B001";
       return "42704";
     case ErrorCode::kTableNotFound:
       return "42P01";
@@ -153,10 +156,15 @@ void AppendError(std::string* out, const ErrorFields& fields) {
 void AppendError(std::string* out, const Status& status, Role reader, std::string_view sql,
                  size_t before) {
   ErrorFields fields;
+  std::string worded;
   fields.state = SqlStateOf(status);
   fields.message = WithheldAs(status, reader);
   if (fields.message.empty()) {
     fields.message = status.message();
+    if (status.code() == ErrorCode::kTableNotFound) {
+      worded = fmt::format("relation \"{}\" does not exist", status.message());
+      fields.message = worded;
+    }
     const int64_t position = status.position();
     if (!sql.empty() && position >= 0 && position <= static_cast<int64_t>(sql.size())) {
       fields.position = before + CountCharacters(sql.substr(0, static_cast<size_t>(position))) + 1;

@@ -32,6 +32,8 @@ inline constexpr std::string_view kNotSupported = "0A000";
 // Drivers that read this message prepare their statement anew.
 inline constexpr std::string_view kStalePlan = "cached plan must not change result type";
 
+inline constexpr std::string_view kCancelledByUser = "canceling statement due to user request";
+
 Status SessionsHoldTooMuch();
 
 // The SQLSTATE of an error; its message tells apart what one code of ours stands for.

@@ -55,6 +55,13 @@ void RowMessages::Row(std::string* out, std::span<const Datum> cells) {
   }
 }
 
+std::vector<int32_t> OidsOf(const std::vector<query::ResultColumn>& columns) {
+  std::vector<int32_t> oids;
+  oids.reserve(columns.size());
+  for (const query::ResultColumn& column : columns) oids.push_back(WireTypeOf(column.type).oid);
+  return oids;
+}
+
 size_t BytesOf(const std::vector<query::ResultColumn>& columns) {
   size_t bytes = 0;
   for (const query::ResultColumn& column : columns) bytes += sizeof column + column.name.size();
@@ -78,8 +85,8 @@ Status ResultWriter::Begin(const std::vector<query::ResultColumn>& columns) {
     outcome_.columns = columns;
     return {};
   }
-  const auto oid = [](const query::ResultColumn& column) { return WireTypeOf(column.type).oid; };
-  if (!wish_.promised.empty() && !std::ranges::equal(wish_.promised, columns, {}, {}, oid)) {
+  if (wish_.notes_types) outcome_.types = OidsOf(columns);
+  if (!wish_.promised.empty() && wish_.promised != OidsOf(columns)) {
     return NotImplemented(std::string(kStalePlan));
   }
   body_.reserve(kUsualBytes);
@@ -159,8 +166,7 @@ void ResultWriter::Fail(const engine::Failure& failure, const engine::Ending& en
   outcome_.failed = true;
   body_.clear();  // it may say that the rows are complete
   if (failure.status.code() == ErrorCode::kUnavailable && gone()->load(std::memory_order_relaxed)) {
-    AppendError(&body_,
-                {.state = kCancelled, .message = "canceling statement due to user request"});
+    AppendError(&body_, {.state = kCancelled, .message = kCancelledByUser});
   } else {
     AppendError(&body_, failure.status, wish_.reader,
                 wish_.before ? failure.request : std::string_view(), wish_.before.value_or(0));

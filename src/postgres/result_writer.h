@@ -57,6 +57,7 @@ void AppendRowDescription(std::string* out, const std::vector<query::ResultColum
 // 'C'
 void AppendComplete(std::string* out, std::string_view tag);
 
+std::vector<int32_t> OidsOf(const std::vector<query::ResultColumn>& columns);
 size_t BytesOf(const std::vector<query::ResultColumn>& columns);
 
 // Of a client that takes some at a time.
@@ -75,19 +76,21 @@ struct Outcome {
   std::vector<DataType> parameters;
   std::vector<query::ResultColumn> columns;
   std::unique_ptr<KeptRows> kept;
+  std::vector<int32_t> types;  // of the columns, if the wish was to note them
 };
 
 class ResultWriter final : public engine::Answer {
  public:
   struct Wish {
     std::string tag;  // of the statement; empty: the client hears of it only if it fails
-    std::optional<size_t> before;            // see Statement; nothing: the client did not write it
-    std::unique_ptr<RowFormat> format;       // null: only the columns are wanted
-    std::vector<int32_t> promised;           // types that the client was told before, if any
-    bool tells_no_data = false;              // 'n' is owed if there are no rows
-    bool tells_message = false;              // what the engine says in words is a notice
-    Role reader = Role::kAnonymous;          // of errors
-    std::shared_ptr<MemoryBudget> keeps_in;  // not null: rows go to Outcome::kept
+    std::optional<size_t> before;       // see Statement; nothing: the client did not write it
+    std::unique_ptr<RowFormat> format;  // null: only the columns are wanted
+    std::vector<int32_t> promised;      // types that the client was told before, if any
+    bool notes_types = false;
+    bool tells_no_data = false;                 // 'n' is owed if there are no rows
+    bool tells_message = false;                 // what the engine says in words is a notice
+    Role reader = Role::kAnonymous;             // of errors
+    std::shared_ptr<MemoryBudget> keeps_in;     // not null: rows go to Outcome::kept
     std::shared_ptr<TransactionKeeper> keeper;  // null: outside of blocks
   };
   explicit ResultWriter(Wish wish) : wish_(std::move(wish)) {}
@@ -105,6 +108,8 @@ class ResultWriter final : public engine::Answer {
   void Changed(query::DmlKind kind, uint64_t rows, std::string_view as_user) override;
   void Message(std::string_view text, std::string_view as_user) override;
   void Takes(std::vector<DataType> parameters) override;
+  // Hexadecimal digits; the escapes of COPY.
+  [[nodiscard]] Growth growth() const override { return {2, 2}; }
   void End(const engine::Ending& ending) override;
   void Fail(const engine::Failure& failure, const engine::Ending& ending) override;
   [[nodiscard]] const std::atomic<bool>* gone() const override { return outlet_->gone(); }

@@ -14,9 +14,10 @@ Session::Session(Host* host, engine::SqlService* engine, Account account, Settin
       initial_(settings),
       settings_(std::move(settings)) {}
 
-void Session::Open(uint32_t secret) {
+void Session::Open(uint32_t secret, const Settings::Entries& asked) {
   std::string& out = host_->out();
   MessageWriter(&out, 'R').Int32(0);
+  for (const auto& [name, value] : asked) WarnIfIgnored(name, value);
   settings_->Report(nullptr, &out);
   MessageWriter(&out, 'K').Int32(settings_->process()).Int32(secret);
   Ready();
@@ -114,6 +115,7 @@ void Session::OnQuery(std::string_view sql) {
 void Session::RunNextOfScript() {
   std::vector<Statement>& statements = script_->statements;
   if (script_->next == statements.size()) return script_.reset();
+  if (FailIfCancelled()) return;
   const auto portal = std::make_shared<Portal>();
   portal->prepared = std::make_shared<Prepared>(Prepared{std::move(statements[script_->next++])});
   portal->owes = Portal::Owes::kColumns;
@@ -130,8 +132,11 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
   if (!CheckBlock(statement)) return;
   const auto send_some = [this, portal, most] {
     if (portal->rows == nullptr) return;  // it gave none, and has said so
-    if (std::exchange(portal->owes, {}) != Portal::Owes::kNothing)
+    if (std::exchange(portal->owes, {}) != Portal::Owes::kNothing) {
       TellColumns(portal->rows->columns, portal->formats);
+      if (!portal->prepared->described)
+        NoteTold(portal->prepared.get(), OidsOf(portal->rows->columns));
+    }
     SendRows(portal, most == 0 ? UINT64_MAX : most, false, [this, portal](uint64_t sent) {
       if (portal->rows->sent < portal->rows->messages.size()) {
         MessageWriter(&host_->out(), 's');
@@ -146,7 +151,10 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
     return Describe(portal->prepared,
                     [=, this] { Commit([=, this] { RunPortal(portal, alone, most); }); });
   }
-  if (std::exchange(portal->ran, true)) return Fail(InvalidOperation("the portal has run already"));
+  if (std::exchange(portal->ran, true)) {
+    if (statement.tag == "SELECT") return AppendComplete(&host_->out(), TagOfRows("SELECT", 0));
+    return Fail(InvalidOperation("the portal has run already"));
+  }
   if (block_ == nullptr && !alone && statement.joins_blocks()) OpenBlock(/*implicit=*/true);
   if (statement.own != nullptr) {
     std::visit([&](const auto& own) { Run(own, portal); }, *statement.own);
@@ -174,18 +182,33 @@ ResultWriter::Wish Session::WishOf(const Portal& portal, bool describes) {
   wish.tells_no_data = portal.owes == Portal::Owes::kColumnsOrNoData;
   wish.tells_message = !prepared.statement.joins_blocks();
   wish.format = std::make_unique<RowMessages>(portal.formats, describes);
-  for (const query::ResultColumn& column : prepared.columns)
-    wish.promised.push_back(WireTypeOf(column.type).oid);
+  // A client that does not ask for the columns again reads the rows as it was told last.
+  if (portal.owes == Portal::Owes::kNothing || prepared.described) wish.promised = prepared.told;
   return wish;
 }
 
 void Session::RunInEngine(const PortalPtr& portal, Then then) {
-  Submit(RequestOf(portal.get(), portal->prepared->statement.sql),
-         WishOf(*portal, portal->owes != Portal::Owes::kNothing), std::move(then));
+  const bool describes = portal->owes != Portal::Owes::kNothing;
+  ResultWriter::Wish wish = WishOf(*portal, describes);
+  if (describes && !then && !portal->prepared->described) {
+    wish.notes_types = true;
+    then = [this, portal](Outcome& outcome) {
+      NoteTold(portal->prepared.get(), std::move(outcome.types));
+    };
+  }
+  Submit(RequestOf(portal.get(), portal->prepared->statement.sql), std::move(wish),
+         std::move(then));
+}
+
+void Session::NoteTold(Prepared* prepared, std::vector<int32_t> types) {
+  if (types == prepared->told) return;
+  // The statement has succeeded, also if there is no memory for this.
+  if (!Remember(prepared, std::move(types), 0)) prepared->told.clear();
 }
 
 void Session::RunKeeping(const PortalPtr& portal, const std::string& sql,
                          std::function<void()> then) {
+  // Its columns are told with the first rows that it sends.
   ResultWriter::Wish wish = WishOf(*portal, /*describes=*/false);
   wish.keeps_in = account_.memory;
   Submit(RequestOf(portal.get(), sql), std::move(wish),
@@ -264,6 +287,12 @@ void Session::Abort() {
   if (block_->implicit) RollBack();
 }
 
+bool Session::FailIfCancelled() {
+  if (!std::exchange(cancelled_, false)) return false;
+  Fail({.state = kCancelled, .message = kCancelledByUser});
+  return true;
+}
+
 void Session::Warn(std::string_view state, std::string_view message) {
   AppendError(&host_->out(), {.severity = "WARNING", .state = state, .message = message});
 }
@@ -272,7 +301,7 @@ void Session::Ready() {
   if (block_ != nullptr && block_->implicit)
     return Commit([] {});  // the next Step comes here again
   if (block_ == nullptr) ClosePortals();
-  skipping_ = owes_ready_ = false;
+  skipping_ = owes_ready_ = cancelled_ = false;
   MessageWriter(&host_->out(), 'Z').Byte(block_ == nullptr ? 'I' : block_->failed ? 'E' : 'T');
 }
 

@@ -60,11 +60,14 @@ class Session {
   Session& operator=(const Session&) = delete;
 
   // The login is done: tells the settings, the key for cancelling, and that it waits for queries.
-  void Open(uint32_t secret);
+  // `asked`: the settings of the start-up message.
+  void Open(uint32_t secret, const Settings::Entries& asked);
   // Whether it waits for OnFinished.
   [[nodiscard]] bool busy() const { return busy_; }
   // `status`: why the host could not do what it was asked.
   void OnFinished(Status status);
+  // A cancel request: the script or the COPY that is under way ends at its next step.
+  void Cancel() { cancelled_ = script_ != nullptr || copying_ != nullptr; }
   // Does one piece of work; not while it is busy. False: there is none, and it takes the next message.
   bool Step();
   // `body` is needed for the call only. False: other work comes first; offer the message again after it.
@@ -80,6 +83,7 @@ class Session {
     std::vector<int32_t> types;  // of the first parameters; 0: not known
     bool described = false;
     Columns columns;
+    std::vector<int32_t> told;  // types of the columns, as the client has last heard them
     MemoryShare memory, columns_memory;
   };
   using PreparedPtr = std::shared_ptr<Prepared>;
@@ -94,6 +98,7 @@ class Session {
     bool held = false;  // beyond its transaction
     MemoryShare memory;
     std::unique_ptr<KeptRows> rows;  // that the client takes some at a time
+    uint64_t number = 0;             // rises with each one that the session keeps
   };
   using PortalPtr = std::shared_ptr<Portal>;
   // A Query message.
@@ -109,10 +114,12 @@ class Session {
       std::string savepoint;
       SettingsPtr settings, lasting;
       size_t notifications = 0;
+      uint64_t last_portal = 0;
       MemoryShare memory;
     };
     bool implicit = false;  // of a script, a pipeline or a COPY; it ends with that
     bool failed = false;
+    uint64_t last_portal = 0;     // of those from before it
     SettingsPtr before, lasting;  // the settings after ROLLBACK, and after COMMIT
     std::vector<Mark> savepoints;
     std::vector<std::pair<Notify, MemoryShare>> notifications;
@@ -130,6 +137,7 @@ class Session {
   // `alone`: no other statement follows before the client waits. `most`: rows, 0: all.
   void RunPortal(const PortalPtr& portal, bool alone, uint64_t most);
   void RunInEngine(const PortalPtr& portal, Then then = nullptr);
+  void NoteTold(Prepared* prepared, std::vector<int32_t> types);
   // Runs `sql` with the values of the portal, which keeps its rows.
   void RunKeeping(const PortalPtr& portal, const std::string& sql, std::function<void()> then);
   static engine::SqlRequest RequestOf(Portal* portal, std::string sql);
@@ -149,6 +157,7 @@ class Session {
   void Fail(const Status& status);
   // What an error does to the block, and to the messages and statements behind it.
   void Abort();
+  bool FailIfCancelled();
   void Warn(std::string_view state, std::string_view message);
   // Ends an implicit block, and tells that it waits for the client.
   void Ready();
@@ -169,8 +178,12 @@ class Session {
   // Reads the values again whose types were not known before Describe.
   static Status Retype(Portal* portal);
   void ClosePortals();  // that end with their transaction
+  // Their rows may be rolled back.
+  void ClosePortalsAfter(uint64_t number);
   static Result<PortalPtr> BindValues(const PreparedPtr& prepared, const Bind& bind);
   void Describe(const PreparedPtr& prepared, std::function<void()> then);
+  // Keeps the types of the columns that the client is told, and counts them with `other_bytes`. False: there is no memory for them.
+  bool Remember(Prepared* prepared, std::vector<int32_t> told, size_t other_bytes);
   void TellColumns(const Columns& columns, const std::vector<int16_t>& formats);
 
   // --- session_blocks.cc
@@ -181,6 +194,7 @@ class Session {
   void RollBack();
   void EndBlock(SettingsPtr settings);
   void Adopt(SettingsPtr settings);
+  void WarnIfIgnored(std::string_view name, std::string_view value);
   bool Change(const SetSetting& change);
   bool Send(Notify notification);
   void Run(const BeginBlock& s, const PortalPtr& portal);
@@ -224,8 +238,10 @@ class Session {
   bool skipping_ = false;      // after an error, until Sync
   bool owes_ready_ = false;    // once the work at hand is done
   bool pending_runs_ = false;  // pending_ was executed, and not only described
+  bool cancelled_ = false;
   uint32_t pending_rows_ = 0;  // that it may give; 0: all
   PortalPtr pending_;
+  uint64_t last_portal_ = 0;    // Portal::number
   Status refusal_;              // of the host
   std::function<void()> next_;  // Step
   std::unique_ptr<Script> script_;

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "postgres/session.h"
+#include "sql/lexer.h"
 
 namespace kalamdb::postgres {
 
@@ -23,6 +24,7 @@ bool Session::CheckBlock(const Statement& statement) {
 void Session::OpenBlock(bool implicit) {
   block_ = std::make_unique<Block>();
   block_->implicit = implicit;
+  block_->last_portal = last_portal_;
   block_->before = block_->lasting = settings_;
 }
 
@@ -42,7 +44,10 @@ void Session::Commit(std::function<void()> then) {
   });
 }
 
-void Session::RollBack() { EndBlock(block_->before); }
+void Session::RollBack() {
+  ClosePortalsAfter(block_->last_portal);
+  EndBlock(block_->before);
+}
 
 void Session::EndBlock(SettingsPtr settings) {
   block_ = nullptr;
@@ -55,8 +60,14 @@ void Session::Adopt(SettingsPtr settings) {
   settings_ = std::move(settings);
 }
 
+void Session::WarnIfIgnored(std::string_view name, std::string_view value) {
+  if (!Settings::Ignores(name, value)) return;
+  Warn(kWarning, fmt::format("{} stays \"{}\" here", name, *settings_->Get(name)));
+}
+
 bool Session::Change(const SetSetting& change) {
-  const bool local = change.local || change.name.starts_with("transaction_");
+  const std::string name = sql::FoldCase(change.name);
+  const bool local = change.local || name.starts_with("transaction_");
   const auto changed = [&](const SettingsPtr& from) -> Result<SettingsPtr> {
     if (change.name.empty()) return initial_;
     const Result<std::string> first = initial_->Get(change.name);
@@ -70,17 +81,18 @@ bool Session::Change(const SetSetting& change) {
     Fail(now.ok() ? later.status() : now.status());
     return false;
   }
-  if (change.value && Settings::Ignores(change.name, *change.value)) {
-    Warn(kWarning, fmt::format("{} stays \"{}\" here", change.name, *settings_->Get(change.name)));
-  }
+  if (change.value) WarnIfIgnored(change.name, *change.value);
   if (block_ == nullptr && local) {
     Warn(kNoTransaction, "this setting holds within a transaction block only");
     return true;
   }
   if (block_ != nullptr && !local) block_->lasting = later.Take();
-  const bool stays_read_only = change.name.empty() && block_ != nullptr && settings_->read_only();
+  // Defaults are for the next transaction.
+  const bool read_only = settings_->read_only();
+  const bool keeps_mode = block_ != nullptr && name != "transaction_read_only";
   Adopt(now.Take());
-  return !stays_read_only || Change({"transaction_read_only", "on"});
+  return !keeps_mode || read_only == settings_->read_only() ||
+         Change({"transaction_read_only", read_only ? "on" : "off"});
 }
 
 bool Session::Send(Notify notification) {
@@ -138,7 +150,8 @@ void Session::Run(const Savepoint& s, const PortalPtr& portal) {
   }
   std::vector<Block::Mark>& marks = block_->savepoints;
   if (s.deed == Savepoint::Deed::kSet) {
-    Block::Mark mark{s.name, settings_, block_->lasting, block_->notifications.size()};
+    Block::Mark mark{s.name, settings_, block_->lasting, block_->notifications.size(),
+                     last_portal_};
     if (!Hold(&mark.memory, s.name.size() + 2 * Settings::kMostBytes)) return;
     marks.push_back(std::move(mark));
     return RunInEngine(portal);
@@ -148,6 +161,7 @@ void Session::Run(const Savepoint& s, const PortalPtr& portal) {
     if (marks.empty()) return;
     if (s.deed == Savepoint::Deed::kRelease) return marks.pop_back();
     block_->failed = false;
+    ClosePortalsAfter(marks.back().last_portal);
     block_->lasting = marks.back().lasting;
     block_->notifications.resize(marks.back().notifications);
     Adopt(marks.back().settings);

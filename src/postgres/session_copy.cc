@@ -23,6 +23,7 @@ void Session::Run(const CopyStatement& s, const PortalPtr& portal) {
 }
 
 void Session::OnCopyMessage(char type, std::string_view body) {
+  if (FailIfCancelled()) return;
   CopyReader& reader = copying_->reader;
   switch (type) {
     case 'd':
@@ -49,6 +50,7 @@ void Session::StoreCopied() {
   const auto insert = std::make_shared<Result<std::string>>(std::string());
   Await([this, insert] {
     if (!insert->ok()) return Fail(insert->status());
+    if (FailIfCancelled()) return;
     if (!(*insert)->empty()) {
       engine::SqlRequest request;
       request.sql = insert->Take();

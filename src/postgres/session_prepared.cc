@@ -14,6 +14,8 @@ constexpr size_t kMostPortals = 256;
 }  // namespace
 
 void Session::OnParse(std::string_view body) {
+  // If this fails, a Bind must not find the statement before it.
+  if (body.starts_with('\0')) prepared_.erase("");
   using Named = std::pair<std::string, PreparedPtr>;
   const auto read = [](std::string_view bytes) -> Result<Named> {
     KDB_ASSIGN_OR_RETURN(Parse parse, ReadParse(bytes));
@@ -58,12 +60,17 @@ bool Session::Keep(const std::string& name, const PortalPtr& portal) {
              (value.datum().has_bytes() ? value.datum().text().size() : 0);
   }
   if ((!name.empty() || bytes > kShortMessage) && !Hold(&portal->memory, bytes)) return false;
+  portal->number = ++last_portal_;
   portals_.insert_or_assign(name, portal);
   return true;
 }
 
 void Session::ClosePortals() {
   std::erase_if(portals_, [](const auto& named) { return !named.second->held; });
+}
+
+void Session::ClosePortalsAfter(uint64_t number) {
+  std::erase_if(portals_, [number](const auto& named) { return named.second->number > number; });
 }
 
 Session::PreparedPtr Session::FindPrepared(std::string_view name) {
@@ -197,6 +204,15 @@ bool Session::RunPending(char type, std::string_view body) {
   return true;
 }
 
+bool Session::Remember(Prepared* prepared, std::vector<int32_t> told, size_t other_bytes) {
+  const size_t bytes = told.size() * sizeof(int32_t) + other_bytes;
+  if ((prepared->memory.bytes() != 0 || bytes > kShortMessage) &&
+      !prepared->columns_memory.Resize(account_.memory, bytes))
+    return false;
+  prepared->told = std::move(told);
+  return true;
+}
+
 void Session::TellColumns(const Columns& columns, const std::vector<int16_t>& formats) {
   if (!columns.empty()) return AppendRowDescription(&host_->out(), columns, formats);
   MessageWriter(&host_->out(), 'n');
@@ -208,10 +224,8 @@ void Session::Describe(const PreparedPtr& prepared, std::function<void()> then) 
   const auto learn = [this, prepared, then = std::move(then)](Outcome& outcome) {
     const SessionStatement* own = prepared->statement.own.get();
     Columns columns = own != nullptr ? ColumnsOf(*own) : std::move(outcome.columns);
-    const size_t bytes = BytesOf(columns);
-    if ((prepared->memory.bytes() != 0 || bytes > kShortMessage) &&
-        !Hold(&prepared->columns_memory, bytes))
-      return;
+    if (!Remember(prepared.get(), OidsOf(columns), BytesOf(columns)))
+      return Fail(SessionsHoldTooMuch());
     prepared->columns = std::move(columns);
     outcome.parameters.resize(prepared->types.size());
     for (size_t i = 0; i < prepared->types.size(); ++i) {

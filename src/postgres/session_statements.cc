@@ -19,7 +19,7 @@ using sql::TokenKind;
 
 using Parsed = Result<std::unique_ptr<const SessionStatement>>;
 
-// Of a list of modes, calls or values, through which an I/O thread goes.
+// An I/O thread reads lists of modes, calls and values, so they are short.
 constexpr size_t kMostListed = 64;
 constexpr size_t kLongestOwn = 32 << 10;  // bytes of such a statement, unless it holds a query
 
@@ -211,6 +211,23 @@ Parsed ParseExecute(TokenCursor* cursor) {
   return Is(std::move(execute));
 }
 
+// WITH may also begin a statement that changes rows.
+bool IsQuery(std::string_view text) {
+  std::vector<Token> tokens;
+  if (TagOfStatement(text) != "SELECT" || !sql::Lex(text, &tokens).ok()) return false;
+  TokenCursor cursor(text, tokens);
+  if (!cursor.Accept("WITH")) return true;
+  while (!cursor.AtEnd() && !cursor.Is("SELECT")) {
+    if (!cursor.IsSymbol('(')) {
+      cursor.Skip();
+    } else if (!cursor.SkipParentheses() || cursor.Is("INSERT") || cursor.Is("UPDATE") ||
+               cursor.Is("DELETE")) {
+      return false;
+    }
+  }
+  return true;
+}
+
 Parsed ParseDeclare(TokenCursor* cursor) {
   DeclareCursor declare;
   KDB_ASSIGN_OR_RETURN(declare.name, ParseName(cursor));
@@ -222,7 +239,7 @@ Parsed ParseDeclare(TokenCursor* cursor) {
   declare.held = !cursor->AcceptAll({"WITHOUT", "HOLD"}) && cursor->AcceptAll({"WITH", "HOLD"});
   KDB_RETURN_IF_ERROR(cursor->Expect("FOR"));
   declare.sql = cursor->Rest();
-  if (TagOfStatement(declare.sql) != "SELECT") return cursor->Expected("a query");
+  if (!IsQuery(declare.sql)) return cursor->Expected("a query");
   return Is(std::move(declare));
 }
 
@@ -328,7 +345,7 @@ Parsed ParseCopy(TokenCursor* cursor) {
     if (!cursor->SkipParentheses()) return cursor->Expected(")");
     if (cursor->position() > begin + 2)
       copy.query = cursor->Between(begin + 1, cursor->position() - 1);
-    if (TagOfStatement(copy.query) != "SELECT" || !cursor->Is("TO"))
+    if (!IsQuery(copy.query) || !cursor->Is("TO"))
       return InvalidSql("Expected: COPY (SELECT ...) TO STDOUT");
   } else {
     KDB_RETURN_IF_ERROR(cursor->Table().status());
@@ -383,6 +400,10 @@ Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
   if (tag == "SET") return ParseSet(&cursor);
   if (tag == "RESET") {
     if (cursor.Is("CONSUMER") && cursor.Is("GROUP", 1)) return IsTheEngines();
+    if (cursor.Accept("ROLE") || cursor.AcceptAll({"SESSION", "AUTHORIZATION"})) {
+      KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
+      return Is(Nothing{});
+    }
     KDB_ASSIGN_OR_RETURN(std::string name, ParseSettingName(&cursor));
     KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
     return Is(SetSettings{{{std::move(name)}}});

@@ -26,7 +26,7 @@ bool Statement::joins_blocks() const {
   const std::string_view verb = TakeWord(&object);
   return own != nullptr ||
          IsAmong(verb, "SELECT INSERT UPDATE DELETE EXECUTE SHOW DESC DESCRIBE EXPLAIN COMMENT") ||
-         IsAmong(object, "TABLE INDEX VIEW TYPE DOMAIN SEQUENCE SCHEMA");
+         IsAmong(object, "TABLE INDEX VIEW TYPE DOMAIN SEQUENCE SCHEMA NAMESPACE");
 }
 
 bool Statement::repairs_block() const {

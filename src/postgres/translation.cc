@@ -397,7 +397,8 @@ class Translation final : public sql::TreeWalk {
   // current_setting(name [, missing_ok])
   void TranslateSetting(ExprPtr* e) {
     const std::vector<ExprPtr>& args = (*e)->args;
-    const Datum* name = ConstantOf(*args[0]);
+    const bool cast = args[0]->kind == ExprKind::kCast && IsTextual(args[0]->type.kind);
+    const Datum* name = ConstantOf(cast ? *args[0]->args[0] : *args[0]);
     if (name == nullptr || name->kind != TypeKind::kText) return;
     use_ = Translator::Use::kOnce;
     Value value;

@@ -299,10 +299,7 @@ size_t OffsetAt(std::string_view text) {
 }
 
 Result<Value> ValueOfText(std::string_view text, const DataType& type) {
-  if (KindIn(type.kind, KindSet(TypeKind::kDate, TypeKind::kTime, TypeKind::kTimestamp))) {
-    text = TrimBlanks(text);
-    text = text.substr(0, OffsetAt(text));
-  }
+  text = WithoutOffset(text, type.kind);
   const TypeKind kind = engine::NullParameter(type).datum().kind;
   if (kind == TypeKind::kText) return Value(Datum::Text(text));
   Arena arena;
@@ -381,6 +378,12 @@ Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool bina
   if (type.kind == TypeKind::kDecimal) FitDecimal(*bytes, &type);
   KDB_ASSIGN_OR_RETURN(Value value, ValueOfText(*bytes, type));
   return Parameter{std::move(value), type};
+}
+
+std::string_view WithoutOffset(std::string_view text, TypeKind kind) {
+  if (!KindIn(kind, KindSet(TypeKind::kDate, TypeKind::kTime, TypeKind::kTimestamp))) return text;
+  text = TrimBlanks(text);
+  return text.substr(0, OffsetAt(text));
 }
 
 bool HasOffset(std::string_view text) {

@@ -32,6 +32,8 @@ Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool bina
 // Whether the text is a date or a time with an offset that matters. Drivers append their own zone to
 // all of them, and rely on columns without a zone to drop it.
 bool HasOffset(std::string_view text);
+// What a value of this kind takes of the text.
+std::string_view WithoutOffset(std::string_view text, TypeKind kind);
 
 // The elements of a text like {1,"two",NULL}, as values of parameters. A DECIMAL `element` that has no
 // digits yet gets those that all of them need.

@@ -149,7 +149,13 @@ std::optional<size_t> PostgresConnection::ReadMessage(std::string_view in) {
       OnGreeting(body);
     }
   } else if (phase_ == Phase::kOpen) {
-    if (!session_->OnMessage(in[0], body)) return 0;
+    // The session answers some statements itself, such as FETCH.
+    const std::string_view why = in[0] == 'Q' || in[0] == 'E' ? WhyNot() : std::string_view();
+    if (!why.empty()) {
+      Refuse(postgres::kAdminShutdown, why);
+    } else if (!session_->OnMessage(in[0], body)) {
+      return 0;
+    }
   } else if (in[0] == 'p') {
     OnLoginMessage(body);
   } else {
@@ -205,6 +211,10 @@ void PostgresConnection::Run(engine::SqlRequest request,
 void PostgresConnection::Resume() {
   const std::unique_ptr<Throttled> waited = std::move(throttled_);
   if (waited == nullptr || phase_ != Phase::kOpen) return;
+  if (waited->cancelled) {
+    session_->OnFinished({ErrorCode::kTimeout, std::string(postgres::kCancelledByUser)});
+    return Drive({});
+  }
   Run(std::move(waited->request), std::move(waited->writer));
   if (FlushAnswers()) ChooseWait();
 }
@@ -234,7 +244,10 @@ std::shared_ptr<ReplyChannel> PostgresConnection::Defer() {
 }
 
 void PostgresConnection::CancelStatement() {
-  if (channel_ != nullptr && phase_ == Phase::kOpen) channel_->ClientEnded();
+  if (phase_ != Phase::kOpen) return;
+  session_->Cancel();
+  if (throttled_ != nullptr) throttled_->cancelled = true;
+  if (channel_ != nullptr) channel_->ClientEnded();
 }
 
 void PostgresConnection::OnAnswer(Response response) {
@@ -321,7 +334,11 @@ void PostgresConnection::OnReadDeadline(DeadlineClass) { Close(); }
 void PostgresConnection::OnClose() {
   if (channel_) channel_->Detach();
   channel_.reset();
-  if (process_ != 0) loop_->context()->postgres_sessions.Remove(process_);
+  if (process_ != 0) {
+    loop_->context()->postgres_sessions.Remove(process_);
+    // So that a quiet step gives its memory back.
+    if (ActivityMonitor* const activity = loop_->context()->deps.activity) activity->Touch();
+  }
   if (std::exchange(counted_, false)) loop_->context()->http_connections.Close(peer_);
   channels_ = nullptr;
 }

@@ -53,6 +53,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   struct Throttled {
     engine::SqlRequest request;
     std::shared_ptr<postgres::ResultWriter> writer;
+    bool cancelled = false;
   };
 
   PostgresConnection(IoLoop* loop, net::Transport transport, const IpAddress& peer);

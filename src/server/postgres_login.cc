@@ -55,12 +55,13 @@ void PostgresConnection::OnGreeting(std::string_view body) {
 void PostgresConnection::BeginLogin(postgres::StartUp start) {
   constexpr int32_t kMajor = 3;
   ServerContext& context = *loop_->context();
+  loop_->CountRequest();
   if (start.version >> 16 != kMajor) {
     return Refuse(postgres::kNotSupported, "unsupported frontend protocol: this server has 3.0");
   }
   if ((start.version & 0xffff) != 0 || !start.unknown_options.empty()) {
     MessageWriter message(&loop_->answers(), 'v');
-    message.Int32(0).Int32(static_cast<int64_t>(start.unknown_options.size()));
+    message.Int32(kMajor << 16).Int32(static_cast<int64_t>(start.unknown_options.size()));
     for (const std::string& option : start.unknown_options) message.Text(option);
   }
   const bool private_line = encrypted() || peer_.loopback();
@@ -198,7 +199,7 @@ void PostgresConnection::OpenSession(Login* login) {
   session_ =
       std::make_unique<postgres::Session>(this, deps.sql, std::move(account), std::move(settings));
   phase_ = Phase::kOpen;
-  session_->Open(key->secret);
+  session_->Open(key->secret, start.settings);
 }
 
 }  // namespace kalamdb::server

@@ -97,6 +97,10 @@ class Wire:
     def __init__(self, server, user="root", before_proof=lambda: None):
         self.socket = socket.create_connection(("127.0.0.1", server.pg_port), timeout=60)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        if server.tls:
+            self.send(message("", struct.pack("!i", 80877103)))
+            self.socket.recv(1)
+            self.socket = server.tls.wrap_socket(self.socket, server_hostname="127.0.0.1")
         self.input = self.socket.makefile("rb")
         self.send(message("", struct.pack("!i", 3 << 16), "user", user, ""))
         self.read()
@@ -109,7 +113,15 @@ class Wire:
         key, last = hmac.digest(self.salted[salt], b"Client Key", "sha256"), b"c=biws,r=" + nonce
         signature = hmac.digest(hashlib.sha256(key).digest(), b",".join((first, challenge, last)), "sha256")
         before_proof()
-        self.ask(message("p", last + b",p=" + base64.b64encode(bytes(a ^ b for a, b in zip(key, signature)))))
+        self.send(message("p", last + b",p=" + base64.b64encode(bytes(a ^ b for a, b in zip(key, signature)))))
+        self.port = server.pg_port
+        self.key = dict(iter(self.read, ("Z", b"I")))["K"]
+
+    def cancel(self):
+        """Returns when the server has taken the request."""
+        with socket.create_connection(("127.0.0.1", self.port), timeout=60) as other:
+            other.sendall(message("", struct.pack("!i", 80877102), self.key))
+            other.recv(1)
 
     def send(self, *messages):
         self.socket.sendall(b"".join(messages))

@@ -42,6 +42,10 @@ class TestApplications(unittest.TestCase):
         self.run_program("pgbench", "-i")
         self.assertIn("20/20", self.run_program("pgbench", "-t", "20"))
         self.assertEqual(self.server.psql("-Atc", "SELECT count(*) FROM pgbench_accounts"), "100000\n")
+        for script in ("select-only", "simple-update"):
+            self.assertIn("3200/3200", self.run_program("pgbench", "-n", "-b", script, "-M", "prepared", "-c", "16", "-t", "200", "--max-tries", "10"))
+        sums = "SELECT sum(abalance) - (SELECT sum(delta) FROM pgbench_history) FROM pgbench_accounts"
+        self.assertEqual(self.server.psql("-Atc", sums), "0\n")
 
     def test_a_dump_is_loaded_and_behaves_as_its_origin(self):
         origin = "postgresql://judge@127.0.0.1:%d/postgres" % self.enterContext(Postgres()).port

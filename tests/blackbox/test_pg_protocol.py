@@ -2,8 +2,10 @@
 import datetime
 import decimal
 import json
+import os
 import socket
 import struct
+import subprocess
 import tempfile
 import threading
 import unittest
@@ -46,6 +48,23 @@ class TestLogins(PgTest):
         self.assertIn(b"57P01", cat.read()[1])
         self.assertRaises(ConnectionError, cat.read)
 
+    def test_cursors_end_with_their_account(self):
+        self.db.execute("CREATE USER eve WITH PASSWORD '%s' ROLE user" % PASSWORD)
+        eve = Wire(self.server, "eve")
+        self.assertEqual(eve.ask(message("Q", "DECLARE c CURSOR WITH HOLD FOR SELECT 1")), "C Z")
+        self.db.execute("ALTER USER eve LOGOUT")
+        eve.send(message("Q", "FETCH c"))
+        self.assertIn(b"57P01", eve.read()[1])
+
+    def test_a_newer_protocol_is_offered_version_3_0(self):
+        with socket.create_connection(("127.0.0.1", self.server.pg_port)) as s:
+            s.sendall(message("", struct.pack("!hh", 3, 2), "user", "ann", ""))
+            self.assertEqual(s.makefile("rb").read(13), message("v", struct.pack("!hhi", 3, 0, 0)))
+
+    def test_a_time_zone_that_is_ignored_at_the_start_gets_a_warning(self):
+        done = subprocess.run(["psql", "-Xc", "", self.server.url()], env={**os.environ, "PGTZ": "Europe/Berlin"}, capture_output=True, text=True)
+        self.assertIn('timezone stays "UTC"', done.stderr)
+
     def test_a_proof_ends_with_its_password(self):
         self.db.execute("CREATE USER dan WITH PASSWORD '%s' ROLE user" % PASSWORD)
         with self.assertRaises(ConnectionError):
@@ -76,6 +95,16 @@ class TestLogins(PgTest):
                 db.execute("SELECT 1")
             self.assertGreater((datetime.datetime.now() - begun).total_seconds(), 0.4)
 
+    def test_a_statement_that_waits_for_the_rate_is_cancelled(self):
+        with PgServer("[rate_limit]\nmax_queries_per_sec = 1\n") as server:
+            wire = Wire(server)
+            wire.send(*[message("Q", "SELECT 1")] * 30)
+            wire.ask()
+            answers = set()
+            while "E57014 Z" not in answers:  # the statements run out if none is cancelled
+                wire.cancel()
+                answers.add(wire.ask())
+
     def test_the_server_ends_with_sessions_at_work(self):
         with PgServer() as server:
             idle, busy = Wire(server), Wire(server)
@@ -102,6 +131,7 @@ class TestMessages(PgTest):
 
     def test_a_portal_writes_once(self):
         self.assertEqual(self.wire.ask(parse("UPDATE t SET n = n + 1"), bind(), execute(), execute(), SYNC), "1 2 C E55000 Z")
+        self.assertEqual(self.wire.ask(parse("SELECT 1"), bind(), execute(), execute(), SYNC), "1 2 D C C Z")
 
     def test_what_is_empty_or_malformed(self):
         self.assertEqual(self.wire.ask(message("Q", "; -- nothing")), "I Z")
@@ -109,6 +139,7 @@ class TestMessages(PgTest):
         self.assertEqual(self.wire.ask(parse("SELECT $1"), bind(), execute(), SYNC), "1 E08P01 Z")
         self.assertEqual(self.wire.ask(bind(b"\xff"), execute(), SYNC), "E22P02 Z")
         self.assertEqual(self.wire.ask(parse("SELECT 1; SELECT 2"), SYNC), "E42601 Z")
+        self.assertEqual(self.wire.ask(bind(b"1"), execute(), SYNC), "E26000 Z")
 
     def test_binary_values_of_types_that_nobody_named(self):
         self.assertEqual(self.wire.ask(parse("SELECT n FROM t WHERE id = $1"), bind(struct.pack("!i", 2), binary=True), execute(), SYNC),
@@ -118,7 +149,7 @@ class TestMessages(PgTest):
         inserts = [part for key in (b"4", b"1", b"5") for part in (bind(key), execute())]
         self.assertEqual(self.wire.ask(parse("INSERT INTO t (id) VALUES ($1)"), *inserts, SYNC), "1 2 C 2 E23505 Z")
         self.assertEqual(self.wire.ask(message("Q", "DELETE FROM t; SELECT 1 / 0; SELECT 1")), "C E22012 Z")
-        for wrong in ("SELEC 1", "CREATE USER", "DESC nothing", "MERGE INTO t"):
+        for wrong in ("SELEC 1", "CREATE USER", "DESC nothing", "MERGE INTO t", "CREATE NAMESPACE half; SELECT 1 / 0"):
             self.state("DELETE FROM t; " + wrong)
         self.assertEqual(self.value("SELECT count(*) FROM t"), 3)
         self.assertEqual(self.wire.ask(*inserts[:2], *inserts[4:], SYNC), "2 C 2 C Z")
@@ -126,8 +157,13 @@ class TestMessages(PgTest):
 
     def test_a_described_statement_never_gives_other_columns(self):
         self.wire.ask(parse("SELECT * FROM t", "all"), message("D", b"S", "all"), SYNC)
+        self.wire.ask(parse("SELECT * FROM t", "by portal"), bind(statement="by portal"), message("D", b"P", ""), execute(), SYNC)
+        self.assertEqual(self.wire.ask(bind(statement="by portal"), execute(), SYNC), "2 D D D C Z")
+        self.wire.ask(parse("SELECT * FROM t", "limited"), bind(statement="limited"), message("D", b"P", ""), execute(most=1), SYNC)
         self.db.execute("ALTER TABLE t ADD COLUMN v TEXT")
-        self.assertEqual(self.wire.ask(bind(statement="all"), execute(), SYNC), "2 E0A000 Z")
+        for name in ("all", "by portal", "limited"):
+            self.assertEqual(self.wire.ask(bind(statement=name), execute(), SYNC), "2 E0A000 Z")
+        self.assertEqual(self.wire.ask(bind(statement="by portal"), message("D", b"P", ""), execute(most=1), SYNC), "2 T D s Z")
 
     def test_errors_have_a_state_and_a_position(self):
         for sql, state in {"INSERT INTO t VALUES (9, NULL)": "23502", "INSERT INTO t VALUES (9, -1)": "23514", "SELECT x FROM t": "42703",
@@ -147,6 +183,18 @@ class TestMessages(PgTest):
         self.assertEqual(self.rows("SELECT n FROM t"), [(1,), (0,), (0,)])
         self.assertEqual(self.state("COMMIT"), "40001")
         self.assertEqual(self.value("SELECT sum(n) FROM t"), 6)
+
+    def test_the_second_of_two_upserts_has_to_retry(self):
+        self.db.execute("CREATE TABLE job (id INT PRIMARY KEY, k TEXT UNIQUE)")
+        other = self.session()
+        for second, state in {"(1, 'b') ON CONFLICT DO NOTHING": "40001", "(2, 'a') ON CONFLICT DO NOTHING": "40001",
+                              "(1, 'b') ON CONFLICT (id) DO UPDATE SET k = 'c'": "40001",
+                              "(1, 'a') ON CONFLICT (k) DO UPDATE SET k = 'c'": "40001",
+                              "(2, 'a') ON CONFLICT (k) DO UPDATE SET k = 'c'": "40001", "(1, 'b')": "23505", "(2, 'a')": "23505"}.items():
+            other.execute("BEGIN; INSERT INTO job VALUES " + second)
+            self.db.execute("INSERT INTO job VALUES (1, 'a')")
+            self.assertEqual(self.state("COMMIT", db=other), state, second)
+            self.db.execute("DELETE FROM job")
 
     def test_a_savepoint_repairs_any_error(self):
         self.db.execute("BEGIN; DELETE FROM t WHERE id = 1; SAVEPOINT a")
@@ -176,7 +224,9 @@ class TestMessages(PgTest):
             self.assertIn(self.state("SELECT %s FROM wide %s" % (",".join("v" * 1500), rest))[:2], ("53", "54"))
 
     def test_read_only(self):
-        for begin in ("BEGIN READ ONLY", "BEGIN READ ONLY; RESET ALL", "SET default_transaction_read_only = on"):
+        for begin in ("BEGIN READ ONLY", "BEGIN READ ONLY; RESET ALL", "BEGIN; SELECT set_config('Transaction_Read_Only', 'on', true)",
+                      "BEGIN READ ONLY; SET default_transaction_read_only = off",
+                      "SET default_transaction_read_only = on"):
             self.db.execute("DELETE FROM t WHERE id = 9")
             self.db.execute(begin)
             self.assertEqual(self.state("DELETE FROM t WHERE id = 9"), "25006")
@@ -204,6 +254,39 @@ class TestMessages(PgTest):
         self.db.execute("SET statement_timeout = '100ms'")
         with self.assertRaisesRegex(psycopg.errors.QueryCanceled, "statement_timeout"):
             self.db.execute(LONG)
+
+    def test_a_cancel_ends_a_copy_and_a_script(self):
+        self.wire.send(message("Q", "COPY t (id) FROM STDIN"), message("d", b"8\n"))
+        self.assertEqual(self.wire.read()[0], "G")
+        self.wire.cancel()
+        self.db.execute("SELECT 1")
+        self.assertEqual(self.wire.ask(message("d", b"9\n"), message("c")), "E57014 Z")
+        # The script waits for its client, who does not read.
+        self.wire.send(message("Q", "SELECT repeat('x', 20000);" * 5000 + "INSERT INTO t (id) VALUES (9)"))
+        self.wire.read()
+        self.wire.cancel()
+        self.assertTrue(self.wire.ask().endswith("E57014 Z"))
+        self.assertEqual(self.wire.ask(message("Q", "SELECT * FROM t WHERE id > 3")), "T C Z")
+
+    def test_a_cancel_within_a_long_row_leaves_the_session(self):
+        self.db.execute("CREATE TABLE long_rows (id INT PRIMARY KEY, v TEXT); INSERT INTO long_rows SELECT id, repeat('x', 1000000) FROM t")
+        self.wire.send(message("Q", "SELECT %s FROM long_rows" % ",".join("v" * 30)))
+        self.wire.read()
+        self.wire.cancel()
+        self.assertEqual(self.wire.ask(), "D E57014 Z")
+
+    def test_a_rollback_closes_the_cursors_that_it_passes(self):
+        self.db.execute("DECLARE older CURSOR WITH HOLD FOR SELECT 1")
+        for script in ("BEGIN; DECLARE c CURSOR WITH HOLD FOR SELECT 1; ROLLBACK", "BEGIN; SAVEPOINT s; DECLARE c CURSOR FOR SELECT 1; ROLLBACK TO s"):
+            self.db.execute(script)
+            self.assertEqual(self.state("FETCH c"), "34000")
+        self.db.execute("ROLLBACK")
+        self.assertEqual(self.value("FETCH older"), 1)
+
+    def test_cursors_and_copy_take_no_statement_that_writes(self):
+        for form in ("DECLARE c CURSOR WITH HOLD FOR %s", "COPY (%s) TO STDOUT"):
+            self.assertEqual(self.wire.ask(message("Q", form % "WITH x AS (SELECT 1) INSERT INTO t (id) VALUES (9)")), "E42601 Z")
+            self.assertRegex(self.wire.ask(message("Q", form % "WITH x (a) AS (SELECT 1), y AS (SELECT 2) SELECT a FROM x")), "C Z$")
 
     def test_cursors(self):
         with self.db.transaction(), self.db.cursor("Some") as cursor:
@@ -259,6 +342,39 @@ class TestValues(PgTest):
         sent = "2024-01-01T00:30:00.000+05:00"
         self.assertEqual(self.rows("INSERT INTO moments VALUES (%s, %s, %s, %s) RETURNING d::text, t::text, z::timestamp::text, v", [sent] * 4),
                          [("2024-01-01", "2024-01-01 00:30:00", "2023-12-31 19:30:00", sent)])
+
+    def test_copy_drops_the_zone_too(self):
+        self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
+        self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
+        self.assertEqual(self.server.psql("-Atc", "TABLE copied"), "2024-01-01|2024-01-01 00:30:00|2023-12-31 19:30:00+00\n")
+
+    def test_lines_of_copy_end_in_one_of_three_ways(self):
+        self.db.execute("CREATE TABLE lines (v TEXT)")
+
+        def load(text, options):
+            self.db.execute("DELETE FROM lines")
+            with self.db.cursor().copy("COPY lines FROM STDIN " + options) as copy:
+                copy.write(text)
+            return [v for v, in self.rows("SELECT v FROM lines ORDER BY v")]
+        for end in ("\n", "\r\n", "\r"):
+            self.assertEqual(load(end.join(("v", "a", '"b\r\nc"', "")), "CSV HEADER"), ["a", "b\r\nc"])
+            self.assertEqual(load(end.join(("a", "b\\\rc", "d")), ""), ["a", "b\rc", "d"])
+        self.assertRaises(psycopg.DataError, load, "a\nb\rc\n", "")
+
+    def test_a_text_beside_a_decimal_keeps_its_digits(self):
+        self.db.execute("CREATE TABLE prices (id INT PRIMARY KEY, n NUMERIC(10, 2)); INSERT INTO prices VALUES (1, 1000)")
+        for form, value in {"n * %s": "1075", "%s + n": "1001.075", "n / %s < 931": True, "coalesce(%s, n)": "1.075", "least(n, %s)": "1.075",
+                            "CASE WHEN n > 0 THEN %s ELSE n END": "1.075", "nullif(%s, n)": "1.075", "%s IN (n, 1.08::numeric(3, 2))": False}.items():
+            for table in ("prices", "prices JOIN prices other (id, m) USING (id)"):  # both engines
+                sql = "SELECT %s FROM %s" % (form, table)
+                expected = decimal.Decimal(value)
+                self.assertEqual(self.value(sql % "'1.075'"), expected, sql)
+                self.value(sql, ["2"])  # its plan must not serve the next value
+                for text in ("1.075", "1075e-3", " 1.07500"):
+                    self.assertEqual(self.value(sql, [text]), expected, sql)
+        self.assertEqual(self.value("SELECT (n + %s)::text FROM prices", ["1.500"]), "1001.50")
+        self.assertEqual(self.value("SELECT n * %s * %s * %s FROM prices", ["2", "1.19", "0.9"]), 2142)
+        self.assertEqual(self.value("SELECT coalesce(n, %s) FROM prices", ["0." + "3" * 38]), 1000)
 
     def test_copy_reads_what_it_writes(self):
         rows = [*zip(*VALUES.values()), (None,) * len(VALUES)]
