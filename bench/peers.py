@@ -203,7 +203,7 @@ WORK = {("insert", 16): ("synced insert, 16 in flight", 20_000), ("insert", 64):
 
 
 def measure(rounds, scale):
-    """The peers, with the rates of each round by kind of work and then by peer."""
+    """The memory of each peer right after reads and at rest, and the rates of each round by kind of work and then by peer."""
     binary("bench", "kload")
     peers = [peer() for peer in PEERS]
     rates = {work: {peer.name: [] for peer in peers} for work in WORK}
@@ -219,8 +219,12 @@ def measure(rounds, scale):
                     few = n // scale // (10 if isinstance(peer, SQLite) and kind == "insert" else 1)
                     rates[kind, in_flight][peer.name].append(getattr(peer, kind)(in_flight, few))
             print("round %d of %d" % (r + 1, rounds), flush=True)
+        busy = {}
+        for peer in peers:
+            peer.read(16, 5 * ROWS // scale)
+            busy[peer.name] = peer.memory()
         time.sleep(QUIET_SECONDS)
-        return {peer.name: peer.memory() for peer in peers}, rates
+        return {peer.name: (busy[peer.name], peer.memory()) for peer in peers}, rates
     finally:
         for peer in started:
             peer.stop()
@@ -235,7 +239,8 @@ def text(rounds, memory, rates):
             ratio = "" if measured is own else " (%.2f)" % statistics.median(a / b for a, b in zip(own, measured))
             cells.append(thousands(statistics.median(measured)) + ratio)
         lines.append("| %s | %s |" % (WORK[work][0], " | ".join(cells)))
-    lines.append("| memory at rest afterwards | %s |" % " | ".join("%.0f MiB" % m if m else "" for m in memory.values()))
+    for when, figures in zip(("right after the reads", "at rest afterwards"), zip(*memory.values())):
+        lines.append("| memory %s | %s |" % (when, " | ".join("%.0f MiB" % m if m else "" for m in figures)))
     return """# Beside other servers
 
 The same work on the same machine, each server with its own protocol and load generator: `bench/peers.py`. Writes wait for the disk
