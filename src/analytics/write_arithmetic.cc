@@ -4,6 +4,7 @@
 
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
+#include "expr/node.h"
 #include "query/expr_binder.h"
 #include "types/convert.h"
 
@@ -53,6 +54,11 @@ Result<Fragment> SqlWriter::WriteArithmetic(std::string_view op, const sql::Expr
   if (!additive && op != "*" && op != "/" && op != "%" && op != "^" && op != "&" && op != "|" &&
       op != "#" && op != "<<" && op != ">>") {
     return InvalidSql(fmt::format("Invalid operator '{}'", op));
+  }
+  for (size_t i = 0; op == "*" && i < 2; ++i) {
+    if (!args[i].text_value || !args[1 - i].Is(TypeKind::kDecimal)) continue;
+    args[i] =
+        Cast(args[i], expr::TypeOfFactor(*Probe(*asts[i], args[i], i), *args[1 - i].type), false);
   }
   // Decimals and texts beside numbers; dates and times keep their own rules (date + 1, timestamp -
   // timestamp).

@@ -298,7 +298,9 @@ Result<ExprPtr> MakeArithmetic(std::string_view name, std::vector<ExprPtr> args)
   for (int side = 0; side < 2; ++side) {
     const Expr& other = *args[1 - side];
     if ((IsUntyped(*args[side]) || IsBareNull(*args[side])) && IsNumeric(other.type().kind)) {
-      KDB_ASSIGN_OR_RETURN(args[side], MakeCast(args[side], TypeOfText(*args[side], other.type())));
+      const DataType type = op == ArithmeticOp::kMul ? TypeOfFactor(*args[side], other.type())
+                                                     : TypeOfText(*args[side], other.type());
+      KDB_ASSIGN_OR_RETURN(args[side], MakeCast(args[side], type));
     }
   }
   // NULL op NULL is NULL of a number.

@@ -130,6 +130,9 @@ Status CastOperand(ExprPtr* arg, const DataType& to) {
   return Status::Ok();
 }
 
+// A text keeps so many places even if the result then overflows. Further ones go where there is no room.
+constexpr int kSurePlaces = 10;
+
 // The scale that an untyped text needs as a DECIMAL.
 uint8_t PlacesOf(const Expr& text) {
   return IsConstant(text) ? PlacesOfValue(text.constant().datum()) : text.places();
@@ -222,8 +225,6 @@ uint8_t PlacesOfValue(const Datum& value) {
 }
 
 DataType TypeOfText(const Expr& text, DataType beside) {
-  // Places beyond these do not take whole digits away from the other value.
-  constexpr int kSurePlaces = 10;
   if (beside.kind != TypeKind::kDecimal || !IsUntyped(text)) return beside;
   const int whole = beside.precision - beside.scale;
   const int places =
@@ -232,6 +233,13 @@ DataType TypeOfText(const Expr& text, DataType beside) {
   return DataType::Decimal(
       static_cast<uint8_t>(std::min<int>(whole + places, kMaxDecimalPrecision)),
       static_cast<uint8_t>(places));
+}
+
+DataType TypeOfFactor(const Expr& text, const DataType& beside) {
+  if (beside.kind != TypeKind::kDecimal || !IsUntyped(text)) return beside;
+  const int room = std::max(kMaxDecimalPrecision - beside.scale, kSurePlaces);
+  const int places = std::min<int>(PlacesOf(text), room);
+  return DataType::Decimal(kMaxDecimalPrecision, static_cast<uint8_t>(places));
 }
 
 DataType PromoteNumeric(const DataType& a, const DataType& b) {

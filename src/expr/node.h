@@ -112,6 +112,8 @@ Result<DataType> UnifyResults(std::string_view what, std::span<ExprPtr*> operand
 // The type as which an untyped text is read beside a value of the type `beside`. A DECIMAL gets
 // more places if the text needs them.
 DataType TypeOfText(const Expr& text, DataType beside);
+// The same in a product. Scales add up there, so the text gets only the places that it needs.
+DataType TypeOfFactor(const Expr& text, const DataType& beside);
 // The type that numbers of two types meet in.
 DataType PromoteNumeric(const DataType& a, const DataType& b);
 

@@ -348,21 +348,28 @@ Result<Datum> CoerceForColumn(const Datum& d, const DataType& to, std::string_vi
 }
 
 uint8_t DecimalPlaces(std::string_view text) {
-  constexpr size_t kLongestNumber = 400;
-  if (text.size() > kLongestNumber) return 0;
+  // Of a longer text only the beginning is read, and its rest may have places too.
+  constexpr size_t kMostRead = 400;
+  constexpr uint8_t kPlacesOfLongTexts = 10;
+  if (text.size() > kMostRead) {
+    return std::max(DecimalPlaces(text.substr(0, kMostRead)), kPlacesOfLongTexts);
+  }
   text = TrimBlanks(text);
   const size_t end = std::min(text.find_first_not_of("+-.0123456789"), text.size());
   int64_t exponent = 0;
   const bool has_exponent = end < text.size() && (text[end] == 'e' || text[end] == 'E') &&
                             ParseInt64(text.substr(end + 1), &exponent);
   const std::string_view digits = text.substr(0, end);
-  const size_t last = digits.find_last_of("123456789");
-  if ((end < text.size() && !has_exponent) || last == std::string_view::npos) return 0;
+  const size_t first = digits.find_first_of("123456789");
+  if ((end < text.size() && !has_exponent) || first == std::string_view::npos) return 0;
   const size_t point = std::min(digits.find('.'), end);
-  const int64_t places =
-      static_cast<int64_t>(last) - static_cast<int64_t>(point) + (last < point ? 1 : 0);
-  return static_cast<uint8_t>(std::clamp<int64_t>(
-      places - std::clamp<int64_t>(exponent, INT32_MIN, INT32_MAX), 0, kMaxDecimalPrecision));
+  const auto power_of_ten = [&](size_t at) {
+    return static_cast<int64_t>(point) - static_cast<int64_t>(at) - (at < point ? 1 : 0) +
+           std::clamp<int64_t>(exponent, INT32_MIN, INT32_MAX);
+  };
+  const int64_t whole = std::clamp<int64_t>(power_of_ten(first) + 1, 0, kMaxDecimalPrecision);
+  return static_cast<uint8_t>(std::clamp<int64_t>(-power_of_ten(digits.find_last_of("123456789")),
+                                                  0, kMaxDecimalPrecision - whole));
 }
 
 Result<Datum> CastDatum(const Datum& d, const DataType& to, Arena* arena) {

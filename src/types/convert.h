@@ -42,7 +42,7 @@ bool ParseDateDays(std::string_view text, int32_t* out);
 bool ParseTimeMicros(std::string_view text, int64_t* out);
 // Rounds half away from zero to `scale`; false when it is no number or exceeds precision 38.
 bool ParseDecimal(std::string_view text, uint8_t scale, Int128* out);
-// The scale that a DECIMAL needs for this number, 38 at most: 2 for 1.250 and 125e-2. 0 for other texts.
+// The scale that a DECIMAL needs for this number, as far as its 38 digits go: 2 for 1.250 and 125e-2. 0 for other short texts.
 uint8_t DecimalPlaces(std::string_view text);
 // PostgreSQL's two forms: \x6162 in hexadecimal digits, or text where \\ is a backslash and \001 an
 // octal byte. Appends.

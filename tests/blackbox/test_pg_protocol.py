@@ -373,7 +373,11 @@ class TestValues(PgTest):
                 for text in ("1.075", "1075e-3", " 1.07500"):
                     self.assertEqual(self.value(sql, [text]), expected, sql)
         self.assertEqual(self.value("SELECT (n + %s)::text FROM prices", ["1.500"]), "1001.50")
-        self.assertEqual(self.value("SELECT n * %s * %s * %s FROM prices", ["2", "1.19", "0.9"]), 2142)
+        for table in ("prices", "prices JOIN prices other (id, m) USING (id)"):
+            self.assertEqual(self.value("SELECT (n * %s * %s * '1.19' * %s)::text FROM " + table, ["1.075", "2", "0.9"]), "2302.65000000")
+            self.assertEqual(self.value("SELECT n * '0.3333333333333333' * '500' FROM " + table), decimal.Decimal("166666.66666666665"))
+            self.assertEqual(self.value("SELECT n = %s FROM " + table, ["1000.004" + "0" * 420]), False)
+            self.assertEqual(self.value("SELECT n < %s FROM " + table, ["100000000000." + "1" * 28]), True)
         self.assertEqual(self.value("SELECT coalesce(n, %s) FROM prices", ["0." + "3" * 38]), 1000)
 
     def test_copy_reads_what_it_writes(self):
