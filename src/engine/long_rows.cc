@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 
 namespace kalamdb::engine {
 
@@ -16,18 +17,20 @@ Status LongRows::Send(const std::string& account, uint64_t bytes,
   }
   const uint64_t counted = std::min(bytes, share());
   if (!Take(account, counted)) {
-    return {ErrorCode::kUnavailable, "too many long rows are on their way to clients; retry"};
+    return {ErrorCode::kUnavailable, "too many long rows are on their way to clients"};
   }
   const absl::Cleanup give = [&] { Give(account, counted); };
   return send();
 }
 
 bool LongRows::Take(const std::string& account, uint64_t bytes) {
-  const std::lock_guard lock(mutex_);
-  const auto own = by_account_.find(account);
-  if (taken_ + bytes > limit_ || (own != by_account_.end() && own->second + bytes > share())) {
-    return false;
-  }
+  constexpr std::chrono::seconds kPatience{1};
+  std::unique_lock lock(mutex_);
+  const auto has_room = [&] {
+    const auto own = by_account_.find(account);
+    return taken_ + bytes <= limit_ && (own == by_account_.end() || own->second + bytes <= share());
+  };
+  if (!given_.wait_for(lock, kPatience, has_room)) return false;
   by_account_[account] += bytes;
   taken_ += bytes;
   return true;
@@ -38,6 +41,7 @@ void LongRows::Give(const std::string& account, uint64_t bytes) {
   taken_ -= bytes;
   const auto own = by_account_.find(account);
   if (own != by_account_.end() && (own->second -= bytes) == 0) by_account_.erase(own);
+  given_.notify_all();
 }
 
 }  // namespace kalamdb::engine

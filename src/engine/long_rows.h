@@ -3,6 +3,7 @@
 // write draw on another budget.
 #pragma once
 
+#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -23,7 +24,7 @@ class LongRows {
   explicit LongRows(uint64_t limit) : limit_(limit) {}
 
   // Runs `send` while a row of `bytes` counts for the account. A row above an account's share takes
-  // all of that. kLimit: the row has more than twice the limit. kUnavailable: there is no room now.
+  // all of that. kLimit: the row has more than twice the limit. kUnavailable: there was no room for a second.
   Status Send(const std::string& account, uint64_t bytes, const std::function<Status()>& send);
 
  private:
@@ -33,6 +34,7 @@ class LongRows {
 
   const uint64_t limit_;
   std::mutex mutex_;
+  std::condition_variable given_;
   uint64_t taken_ = 0;
   std::map<std::string, uint64_t> by_account_;
 };

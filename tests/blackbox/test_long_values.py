@@ -34,12 +34,12 @@ class TestLongValues(unittest.TestCase):
         self.start()
         body = json.dumps({"sql": "SELECT %s FROM m.t WHERE id = 1" % ", ".join("body AS c%d" % i for i in range(40))})
         statuses = []
-        for _ in range(12):
+        for _ in range(3):
             connection = self.server.connect()
             self.addCleanup(connection.close)
             connection.request("POST", "/v1/api/sql", body, {"Authorization": "Bearer " + self.ann.token, "Content-Type": "application/json"})
             statuses.append(connection.getresponse().status)
-        self.assertEqual(statuses, [200] + [503] * 11)
+        self.assertEqual(statuses, [200, 503, 503])
         self.assertEqual(len(self.server.login().value("SELECT repeat('x', 5000000)")), 5000000, "other accounts have room")
 
     def test_groups_of_live_queries(self):
