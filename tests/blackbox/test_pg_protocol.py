@@ -175,6 +175,8 @@ class TestMessages(PgTest):
         with self.assertRaises(psycopg.Error) as raised:
             self.db.execute("SELECT 'ü'; SELECT x FROM t")
         self.assertEqual(raised.exception.diag.statement_position, "20")
+        self.assertRaisesRegex(psycopg.Error, 'relation "public.nowhere" does not exist', self.db.execute, "SELECT * FROM nowhere")
+        self.assertEqual(self.state("BEGIN; ROLLBACK TO nowhere"), "3B001")
 
     def test_the_second_committer_has_to_retry(self):
         self.assertEqual(self.value("SHOW transaction_isolation"), "repeatable read")
@@ -244,6 +246,8 @@ class TestMessages(PgTest):
         self.db.execute("COMMIT")
         self.assertEqual(self.rows(both), [("a", None)])
         self.assertEqual(self.session().execute(both).fetchall(), [(None, None)])
+        self.db.execute("RESET ROLE")
+        self.assertEqual(self.value("SELECT current_setting(%s::varchar)", ["app.kept"]), "a")
 
     def test_statements_are_cancelled_and_time_out(self):
         def cancel():
