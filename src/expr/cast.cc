@@ -237,7 +237,7 @@ DataType TypeOfText(const Expr& text, DataType beside) {
 
 DataType TypeOfFactor(const Expr& text, const DataType& beside) {
   if (beside.kind != TypeKind::kDecimal || !IsUntyped(text)) return beside;
-  const int room = std::max(kMaxDecimalPrecision - beside.scale, kSurePlaces);
+  const int room = std::max(kMaxDecimalPrecision - beside.precision, kSurePlaces);
   const int places = std::min<int>(PlacesOf(text), room);
   return DataType::Decimal(kMaxDecimalPrecision, static_cast<uint8_t>(places));
 }

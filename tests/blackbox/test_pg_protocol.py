@@ -380,6 +380,8 @@ class TestValues(PgTest):
         for table in ("prices", "prices JOIN prices other (id, m) USING (id)"):
             self.assertEqual(self.value("SELECT (n * %s * %s * '1.19' * %s)::text FROM " + table, ["1.075", "2", "0.9"]), "2302.65000000")
             self.assertEqual(self.value("SELECT n * '0.3333333333333333' * '500' FROM " + table), decimal.Decimal("166666.66666666665"))
+            for factor in (decimal.Decimal(1) / 3, decimal.Decimal(0.333333)):
+                self.assertEqual(self.value("SELECT round(n::numeric * %%s, 2) + round(n * %%s, 2) FROM %s" % table, [str(factor)] * 2), decimal.Decimal("666.66"))
             self.assertEqual(self.value("SELECT n = %s FROM " + table, ["1000.004" + "0" * 420]), False)
             self.assertEqual(self.value("SELECT n < %s FROM " + table, ["100000000000." + "1" * 28]), True)
         self.assertEqual(self.value("SELECT coalesce(n, %s) FROM prices", ["0." + "3" * 38]), 1000)
