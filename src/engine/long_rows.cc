@@ -4,7 +4,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <chrono>
+
+#include "engine/workers.h"
 
 namespace kalamdb::engine {
 
@@ -16,21 +17,26 @@ Status LongRows::Send(const std::string& account, uint64_t bytes,
         "a row of the result needs up to {} bytes, more than twice execution.memory_limit", bytes));
   }
   const uint64_t counted = std::min(bytes, share());
-  if (!Take(account, counted)) {
-    return {ErrorCode::kUnavailable, "too many long rows are on their way to clients"};
+  if (!Take(account, counted, {})) {
+    constexpr std::chrono::milliseconds kPatience{1000}, kPatienceInTurn{20};
+    const WorkerPool::Pause pause(kPausedByClients);
+    // A statement that could not pause keeps a worker from others while it waits.
+    if (!Take(account, counted, pause.paused() ? kPatience : kPatienceInTurn)) {
+      return {ErrorCode::kUnavailable, "too many long rows are on their way to clients"};
+    }
   }
   const absl::Cleanup give = [&] { Give(account, counted); };
   return send();
 }
 
-bool LongRows::Take(const std::string& account, uint64_t bytes) {
-  constexpr std::chrono::seconds kPatience{1};
+bool LongRows::Take(const std::string& account, uint64_t bytes,
+                    std::chrono::milliseconds patience) {
   std::unique_lock lock(mutex_);
   const auto has_room = [&] {
     const auto own = by_account_.find(account);
     return taken_ + bytes <= limit_ && (own == by_account_.end() || own->second + bytes <= share());
   };
-  if (!given_.wait_for(lock, kPatience, has_room)) return false;
+  if (!given_.wait_for(lock, patience, has_room)) return false;
   by_account_[account] += bytes;
   taken_ += bytes;
   return true;

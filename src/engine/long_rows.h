@@ -3,6 +3,7 @@
 // write draw on another budget.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
@@ -24,11 +25,11 @@ class LongRows {
   explicit LongRows(uint64_t limit) : limit_(limit) {}
 
   // Runs `send` while a row of `bytes` counts for the account. A row above an account's share takes
-  // all of that. kLimit: the row has more than twice the limit. kUnavailable: there was no room for a second.
+  // all of that. kLimit: the row has more than twice the limit. kUnavailable: no room came in time.
   Status Send(const std::string& account, uint64_t bytes, const std::function<Status()>& send);
 
  private:
-  bool Take(const std::string& account, uint64_t bytes);
+  bool Take(const std::string& account, uint64_t bytes, std::chrono::milliseconds patience);
   void Give(const std::string& account, uint64_t bytes);
   [[nodiscard]] uint64_t share() const { return limit_ / 3 * 2; }
 

@@ -77,6 +77,7 @@ class WorkerPool {
     ~Pause();
     Pause(const Pause&) = delete;
     Pause& operator=(const Pause&) = delete;
+    [[nodiscard]] bool paused() const { return paused_; }
 
    private:
     bool paused_ = false;
