@@ -403,7 +403,8 @@ TEST(Config, OneBudgetBoundsAllMemory) {
   EXPECT_EQ(large->memory.budget, uint64_t{8} << 30);
   const auto together = [](const ServerConfig& c) {
     return c.datafusion.memory_limit + c.execution.memory_limit + c.memory.write_queue_bytes +
-           c.memory.beside_analytics_bytes + c.storage.rocksdb.block_cache_size + c.storage.key_cache_bytes;
+           c.memory.beside_analytics_bytes + c.storage.rocksdb.block_cache_size +
+           c.storage.key_cache_bytes;
   };
   EXPECT_LT(together(*small), 32U << 20);
   const auto unbounded = Load(WithSections(std::string("[auth]\n") + kSecret));
