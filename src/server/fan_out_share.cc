@@ -3,11 +3,17 @@
 
 namespace kalamdb::server {
 
+void FanOutShare::NoteRequest(int64_t now) {
+  if (now - notes_[oldest_note_] <= kRequestMicros) frequent_until_ = now + kRequestMicros;
+  notes_[oldest_note_] = now;
+  oldest_note_ = (oldest_note_ + 1) % notes_.size();
+}
+
 bool FanOutShare::Yields(int64_t now) {
   if (burst_since_ == 0) burst_since_ = now;
   if (now - burst_since_ < kBurstMicros) return false;  // soon over, perhaps
   if (now < its_turn_until_) return false;
-  if (now - last_request_ > kRequestMicros) {
+  if (now > frequent_until_) {
     yields_until_ = 0;
     return false;
   }

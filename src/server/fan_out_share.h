@@ -1,11 +1,14 @@
 // Whose time it is on an I/O thread while a burst of changes is on its way to WebSockets: theirs,
 // or that of requests alone.
 //
-// A burst that has gone on for a millisecond lets requests go first for as long as they come and
-// go; then four milliseconds belong to them, one to the WebSockets, and so on. Without requests the
-// WebSockets have it all. Times are monotonic microseconds.
+// A burst that has gone on for a millisecond lets requests go first for as long as they are
+// frequent; then four milliseconds belong to them, one to the WebSockets, and so on. Otherwise the
+// WebSockets have it all, and a request waits for one slice at most. Times are monotonic
+// microseconds.
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 
 namespace kalamdb::server {
@@ -17,7 +20,7 @@ class FanOutShare {
   // Whether somebody waits, and a request is worth noting.
   [[nodiscard]] bool bursting() const { return burst_since_ != 0; }
   // A request came, or was answered.
-  void NoteRequest(int64_t now) { last_request_ = now; }
+  void NoteRequest(int64_t now);
   // Something waits for WebSockets: whether it goes on waiting.
   [[nodiscard]] bool Yields(int64_t now);
   // What Yields said last.
@@ -26,14 +29,18 @@ class FanOutShare {
   static constexpr int64_t kBurstMicros = 1000;
   static constexpr int64_t kRequestShareMicros = 4000;
   static constexpr int64_t kFanOutShareMicros = 1000;
-  // A request so long ago has no others behind it.
+  // Requests count as frequent for kRequestMicros after so many notes came within that time. Time that
+  // is reserved for fewer would mostly be slept away.
+  static constexpr int kFrequentNotes = 6;
   static constexpr int64_t kRequestMicros = 1000;
 
  private:
   int64_t burst_since_ = 0;   // 0: no burst
   int64_t yields_until_ = 0;  // 0: the requests' time has not begun
   int64_t its_turn_until_ = 0;
-  int64_t last_request_ = 0;
+  int64_t frequent_until_ = 0;
+  std::array<int64_t, kFrequentNotes - 1> notes_{};  // the times of the last ones, as a ring
+  size_t oldest_note_ = 0;
 };
 
 }  // namespace kalamdb::server

@@ -36,6 +36,11 @@ TEST(FanOutShare, RequestsThatNeverPauseGetFourFifths) {
   EXPECT_NEAR(static_cast<double>(Yielded(&share, kBegin, 1'000'000, 100)), 800'000, 8000);
 }
 
+TEST(FanOutShare, AThousandWritesASecondPutNothingOff) {
+  FanOutShare share;
+  EXPECT_EQ(Yielded(&share, kBegin, 1'000'000, 500), 0);  // each comes, and is answered
+}
+
 TEST(FanOutShare, OnceRequestsStopTheBurstGoesOn) {
   FanOutShare share;
   EXPECT_GT(Yielded(&share, kBegin, 3000, 100), 0);
