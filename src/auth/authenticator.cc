@@ -285,10 +285,10 @@ std::optional<Ticket> Authenticator::ReadTicket(TicketPurpose purpose, std::stri
   return Ticket{claims.subject, claims.generation, claims.role.value_or("")};
 }
 
-TokenCheck Authenticator::CheckAccessToken(std::string_view token) {
+TokenCheck Authenticator::CheckAccessToken(std::string_view token, LastDigest* last) {
   if (token.empty()) return Refuse(AuthFailure::kMissing);
   if (token.size() > kMaxTokenBytes) return Refuse(AuthFailure::kMalformed);
-  const Digest digest = Sha256(token);
+  const Digest digest = last != nullptr ? last->Of(token) : Sha256(token);
   // Before the account is read: a change after that raises it again.
   const uint64_t version = impl_->users->version();
   std::shared_ptr<VerifiedToken> verified = impl_->tokens.Find(digest);

@@ -10,6 +10,7 @@
 #include "auth/issuers.h"
 #include "auth/login_book.h"
 #include "auth/scram.h"
+#include "auth/sha256.h"
 #include "auth/users.h"
 #include "base/logging.h"
 #include "config/config.h"
@@ -102,8 +103,8 @@ class Authenticator {
 
   // A bearer token for SQL, /me and the WebSocket. Microseconds when the token was seen before (a
   // bounded cache keyed by the token's digest; the user's current record decides each time). I/O
-  // threads.
-  TokenCheck CheckAccessToken(std::string_view token);
+  // threads. `last`: the thread's own; may be null.
+  TokenCheck CheckAccessToken(std::string_view token, LastDigest* last = nullptr);
   // After kForeign: asks the issuer for its keys when they are not here, and gives whoever it speaks
   // of an account if the configuration says so. CheckAccessToken knows the token for some minutes
   // then. Blocks: worker threads only.

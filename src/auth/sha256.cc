@@ -5,6 +5,7 @@
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
 
+#include <algorithm>
 #include <cstring>
 #include <new>
 
@@ -63,7 +64,22 @@ Digest HmacSha256(std::string_view key, std::string_view message) {
 }
 
 bool SameBytes(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
+  if (a.size() != b.size()) return false;
+  // OpenSSL compares 16 bytes in one step, and any other number byte by byte.
+  constexpr size_t kStep = 16;
+  int differ = 0;
+  for (size_t at = 0; at < a.size(); at += kStep) {
+    differ |= CRYPTO_memcmp(a.data() + at, b.data() + at, std::min(kStep, a.size() - at));
+  }
+  return differ == 0;
+}
+
+const Digest& LastDigest::Of(std::string_view bytes) {
+  if (!digest_ || !SameBytes(bytes, bytes_)) {
+    bytes_ = bytes;
+    digest_ = Sha256(bytes);
+  }
+  return *digest_;
 }
 
 }  // namespace kalamdb::auth

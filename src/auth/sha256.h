@@ -6,7 +6,9 @@
 #pragma once
 
 #include <array>
+#include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace kalamdb::auth {
@@ -31,6 +33,17 @@ Digest Sha256(std::string_view bytes);
 Digest HmacSha256(std::string_view key, std::string_view message);
 // Takes the same time wherever the bytes differ.
 bool SameBytes(std::string_view a, std::string_view b);
+
+// Sha256 that remembers its last input: a busy client sends the same token again and again, and
+// comparing it takes a tenth of the time. For one thread.
+class LastDigest {
+ public:
+  const Digest& Of(std::string_view bytes);
+
+ private:
+  std::string bytes_;
+  std::optional<Digest> digest_;
+};
 
 inline std::string_view AsBytes(const Digest& digest) {
   return {reinterpret_cast<const char*>(digest.data()), digest.size()};

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -60,6 +61,10 @@ class Answer : public query::ResultSink {
     size_t binary = 1, control = 1;
   };
   [[nodiscard]] virtual Growth growth() const { return {}; }
+
+  // Runs `rest` on the I/O thread that the request came from, or here if there is none. The commit
+  // thread calls it, so that no write waits while the answer to another is made.
+  virtual void Resume(std::function<void()> rest) { rest(); }
 
   // One of the two, once.
   virtual void End(const Ending& ending) = 0;

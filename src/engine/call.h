@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <exception>
+#include <functional>
 #include <memory>
 #include <new>
 #include <optional>
@@ -61,6 +62,21 @@ struct Call {
   std::string cache_key;         // where its plan belongs; empty: nowhere
   bool needs_analytics = false;  // the row engine has declined it
   bool decide_outside = false;   // the writer has refused to evaluate its expressions
+
+  // On an I/O thread: submits the command without waiting. `then` runs on this thread afterwards, as
+  // a step of the call, and finds the outcome in `committed`. It must keep the call alive.
+  template <typename Step>
+  void Commit(shard::Command command, Step then) {
+    if (command.empty()) return then();
+    std::function<void()> rest = [this, then = std::move(then)] { Guard(then); };
+    command.done = [this, to = answer,
+                    rest = std::move(rest)](shard::CommandOutcome outcome) mutable {
+      committed = std::move(outcome);
+      to->Resume(std::move(rest));  // the call may be gone before this returns
+    };
+    deps.executor->Submit(std::move(command));
+  }
+  shard::CommandOutcome committed;
 
   // The answer is complete.
   void End();

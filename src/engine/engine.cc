@@ -13,7 +13,7 @@ namespace kalamdb::engine {
 
 namespace {
 
-// Rows of RETURNING that the commit thread may write into an answer, and their bytes.
+// Rows of RETURNING that an I/O thread may write into an answer, and their bytes.
 constexpr size_t kInlineReturningRows = 64;
 constexpr size_t kInlineReturningBytes = 128 << 10;
 // Rows of a transaction whose end an I/O thread sees to.
@@ -138,16 +138,9 @@ void Engine::EndInline(const CallPtr& call) {
   Result<shard::Command> writes = BeginCommit(deps_, &call->session);
   call->session.transaction.End();
   if (!writes.ok()) return answer(writes.status());
-  shard::Command command = writes.Take();
-  command.done = [call, answer, id = std::move(id)](const shard::CommandOutcome& outcome) {
-    call->Guard([&] { answer(EndCommit(&call->session, id, outcome.status)); });
-  };
-  Submit(std::move(command));
-}
-
-void Engine::Submit(shard::Command command) {
-  if (command.empty()) return command.done({});
-  deps_.executor->Submit(std::move(command));
+  call->Commit(writes.Take(), [call, answer, id = std::move(id)] {
+    answer(EndCommit(&call->session, id, call->committed.status));
+  });
 }
 
 bool Engine::TryInline(const CallPtr& call, const InlineLimits& limits) {
@@ -258,7 +251,7 @@ bool Engine::RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t unit
   Result<query::PreparedDml> prepared = plan.Prepare(context);
   if (BelongsOnWorker(prepared.code())) return false;
   if (!prepared.ok()) return FailInline(call.get(), prepared.status());
-  // The answer is written on the commit thread, where every other write waits for it.
+  // The answer is written on this thread after the commit, without a budget of work.
   if (prepared->returning_computes()) return false;
   if (prepared->returning() && (IsLong(prepared->rows) || MayShowLongDefaults(prepared->rows)))
     return false;
@@ -273,11 +266,10 @@ bool Engine::RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t unit
   }
   shard::Command command;
   command.rows = std::move(prepared->rows);
-  command.done = [this, call, prepared = std::move(*prepared), user = scope.user,
-                  role = scope.role](const shard::CommandOutcome& outcome) {
-    call->Guard([&] { AnswerDml(call, prepared, outcome, user, role); });
-  };
-  Submit(std::move(command));
+  call->Commit(std::move(command),
+               [this, call, prepared = std::move(*prepared), user = scope.user, role = scope.role] {
+                 AnswerDml(call, prepared, call->committed, user, role);
+               });
   return true;
 }
 

@@ -26,7 +26,6 @@ class Engine final : public SqlService {
   bool TryInLasting(const CallPtr& call, const InlineLimits& limits);
   bool TryInEntered(const CallPtr& call, const InlineLimits& limits);  // once the call holds it
   void EndInline(const CallPtr& call);                                 // its COMMIT or ROLLBACK
-  void Submit(shard::Command command);
   Status PlanInline(Call* call, uint64_t units);
   bool RunInlineSelect(Call* call, const Scope& scope, uint64_t units);
   bool RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t units);

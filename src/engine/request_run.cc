@@ -167,14 +167,8 @@ bool RequestRun::TryAtOnce(uint64_t units, std::function<void()> run_elsewhere) 
   }
   // Which statement is at fault, and how it is said, is found out by running them one by one.
   if (inserts) run_elsewhere_ = std::move(run_elsewhere);
-  command.done = [self = shared_from_this()](const shard::CommandOutcome& outcome) {
-    self->call_.Guard([&] { self->EndAtOnce(outcome.status); });
-  };
-  if (command.rows.empty()) {
-    command.done({});
-  } else {
-    call_.deps.executor->Submit(std::move(command));
-  }
+  call_.Commit(std::move(command),
+               [self = shared_from_this()] { self->EndAtOnce(self->call_.committed.status); });
   return true;
 }
 

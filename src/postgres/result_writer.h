@@ -24,6 +24,8 @@ class Outlet {
   // Or in parts: waits while the client does not read. False: nobody does any more.
   virtual bool Write(std::string bytes, StopToken* stop) = 0;
   virtual void End(std::string bytes) = 0;
+  // As engine::Answer::Resume.
+  virtual void Resume(std::function<void()> rest) { rest(); }
   // Set when the client has gone, or has asked for the statement to be cancelled.
   [[nodiscard]] virtual const std::atomic<bool>* gone() const = 0;
 };
@@ -110,6 +112,7 @@ class ResultWriter final : public engine::Answer {
   void Takes(std::vector<DataType> parameters) override;
   // Hexadecimal digits; the escapes of COPY.
   [[nodiscard]] Growth growth() const override { return {2, 2}; }
+  void Resume(std::function<void()> rest) override { outlet_->Resume(std::move(rest)); }
   void End(const engine::Ending& ending) override;
   void Fail(const engine::Failure& failure, const engine::Ending& ending) override;
   [[nodiscard]] const std::atomic<bool>* gone() const override { return outlet_->gone(); }

@@ -21,7 +21,8 @@ double Exchange::took_millis() const {
 bool Exchange::encrypted() const { return connection->encrypted(); }
 auth::TokenCheck Exchange::CheckToken(std::string_view token) {
   using auth::AuthFailure;
-  auth::TokenCheck check = context->deps.authenticator->CheckAccessToken(token);
+  auth::TokenCheck check =
+      context->deps.authenticator->CheckAccessToken(token, connection->loop()->last_token());
   if (check.failure != AuthFailure::kForeign) return check;
   if (issuer_answer == nullptr) {
     foreign_token = token;

@@ -112,7 +112,8 @@ void IoLoop::DeliverAll(std::shared_ptr<ReplyChannel> first) {
   while (first) {
     const std::shared_ptr<ReplyChannel> reply = std::move(first);
     first = std::move(reply->next_in_loop_);
-    reply->Deliver();
+    Guard([&] { reply->Deliver(); });
+    SendHeldIfDue();
   }
 }
 
@@ -123,6 +124,14 @@ void IoLoop::Guard(const Step& step) {
   } catch (const std::exception& e) {
     ReportFailure(e.what());
   }
+}
+
+template <typename Step>
+void IoLoop::HoldingAnswers(const Step& step) {
+  holding_ = true;
+  Guard(step);
+  holding_ = false;
+  SendHeld();
 }
 
 void IoLoop::ReportFailure(std::string_view what) {
@@ -147,10 +156,7 @@ void IoLoop::Run() {
 
 void IoLoop::Turn() {
   poller_.AnnounceWait();
-  in_events_ = true;
-  Guard([this] { poller_.Wait(MillisToWait()); });
-  in_events_ = false;
-  SendHeld();
+  HoldingAnswers([this] { poller_.Wait(MillisToWait()); });
   ReadOn();
   ShakeHands();
   if (woken_.load()) Drain();
@@ -271,7 +277,7 @@ void IoLoop::Drain() {
     woken_.store(false);
   }
   if (replies) NoteRequest();
-  DeliverAll(std::move(replies));
+  HoldingAnswers([&] { DeliverAll(std::move(replies)); });
   for (const auto& f : posted) Guard(f);
   // Destroyed outside the lock: what they own may post.
   posted.clear();
@@ -456,6 +462,7 @@ const std::string& IoLoop::date_header() {
 void IoLoop::ReleaseMemory() {
   std::string().swap(answers_);
   heads_.Clear();
+  std::exchange(last_token_, {});
   if (scratch_) madvise(scratch_, kScratchBytes, MADV_DONTNEED);
   ReleaseThreadMemory();
 }

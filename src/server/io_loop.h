@@ -23,6 +23,7 @@
 #include <utility>
 #include <vector>
 
+#include "auth/sha256.h"
 #include "base/latency_histogram.h"
 #include "live/session.h"
 #include "net/client_address.h"
@@ -100,15 +101,16 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   static constexpr size_t kScratchBytes = 65536;
   [[nodiscard]] char* scratch() const { return scratch_; }
   net::KnownHeads& heads() { return heads_; }
+  auth::LastDigest* last_token() { return &last_token_; }
   // Answers on their way out of one pass over a connection's requests. `driver` is the stream that
   // uses it.
   std::string& answers() { return answers_; }
   Stream* driver = nullptr;
-  // While the loop hands out events, streams leave short answers in their queues, and the loop sends
+  // While the loop hands out events or replies, streams leave short answers in their queues, and the loop sends
   // those of several in a row. A client that sleeps is then woken once for all of its connections.
-  [[nodiscard]] bool holds_answers() const { return in_events_ && held_count_ < held_.size(); }
+  [[nodiscard]] bool holds_answers() const { return holding_ && held_count_ < held_.size(); }
   void HoldAnswers(Stream* stream);
-  // Between the events of two streams.
+  // Between two events or replies.
   void SendHeldIfDue();
   // Something threw while a connection was served: what it left in the loop's buffer is dropped.
   void ReportFailure(std::string_view what);
@@ -126,8 +128,11 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   // Runs what somebody posted. What throws in it ends there.
   template <typename Step>
   void Guard(const Step& step);
+  // Likewise, and sends the answers that streams have held meanwhile.
+  template <typename Step>
+  void HoldingAnswers(const Step& step);
   std::shared_ptr<ReplyChannel> TakeReplies();  // the caller holds mutex_
-  static void DeliverAll(std::shared_ptr<ReplyChannel> first);
+  void DeliverAll(std::shared_ptr<ReplyChannel> first);
   [[nodiscard]] int MillisToWait() const;
   // Of the next deadline or delayed call.
   [[nodiscard]] int64_t NextTime() const;
@@ -175,7 +180,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   std::array<Stream*, 16> held_{};
   size_t held_count_ = 0;
   int64_t held_since_micros_ = 0;
-  bool in_events_ = false;
+  bool holding_ = false;
   // To be flushed: those whose round goes on, from `next_to_flush_` on, and those of the next one.
   std::vector<Stream*> flushing_, dirty_;
   size_t next_to_flush_ = 0;
@@ -185,6 +190,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   LatencyHistogram live_delays_;
   char* scratch_ = nullptr;
   net::KnownHeads heads_;
+  auth::LastDigest last_token_;
   std::string answers_;
   std::string date_header_;
   int64_t date_second_ = -1;

@@ -32,6 +32,7 @@ class JsonAnswer final : public engine::Answer {
   void Message(std::string_view text, std::string_view as_user) override;
   // "255," and \u0001
   [[nodiscard]] Growth growth() const override { return {4, 6}; }
+  void Resume(std::function<void()> rest) override { reply_.Resume(std::move(rest)); }
   void End(const engine::Ending& ending) override;
   void Fail(const engine::Failure& failure, const engine::Ending& ending) override;
   [[nodiscard]] const std::atomic<bool>* gone() const override { return reply_.gone(); }

@@ -37,6 +37,7 @@ class ChannelOutlet final : public postgres::Outlet {
   void End(std::string bytes) override {
     if (bytes.empty() || channel_->Write(std::move(bytes))) channel_->End();
   }
+  void Resume(std::function<void()> rest) override { channel_->Resume(std::move(rest)); }
   [[nodiscard]] const std::atomic<bool>* gone() const override { return &channel_->client_gone(); }
 
  private:

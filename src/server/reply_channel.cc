@@ -39,6 +39,11 @@ void ReplyChannel::Complete(Response response) {
   loop_->PostReply(shared_from_this());
 }
 
+void ReplyChannel::Resume(std::function<void()> rest) {
+  resumed_ = std::move(rest);
+  if (!loop_->PostReply(shared_from_this())) std::exchange(resumed_, nullptr)();
+}
+
 bool ReplyChannel::Begin(Response head) {
   if (state_ != State::kOpen || gone_.load(std::memory_order_acquire)) return false;
   state_ = State::kStreaming;
@@ -159,6 +164,7 @@ void ReplyChannel::Deliver() {
 }
 
 void ReplyChannel::DeliverOnLoop() {
+  if (resumed_) return std::exchange(resumed_, nullptr)();
   if (lost_) {
     if (connection_) connection_->Close();
     return;

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -41,6 +42,9 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
 
   // --- the computing side
   void Complete(Response response);
+  // Before any answer: the loop's thread becomes the computing side and runs `rest`, also if the
+  // connection is gone. Takes no memory. Once the loop has stopped, `rest` runs here.
+  void Resume(std::function<void()> rest);
   // The body comes with Write; `head` has none.
   bool Begin(Response head);
   // Blocks while more than kStreamBound bytes are unsent, no longer than `stop` allows. Not on an
@@ -98,6 +102,7 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
   MemoryShare memory_;
   bool delivering_ = false;     // the loop's thread; a part of a stream has come
   State state_ = State::kOpen;  // the computing side
+  std::function<void()> resumed_;
   std::unique_ptr<Response> response_;
   std::unique_ptr<Streaming> streaming_;
   bool lost_ = false;                           // there was no memory for an answer
@@ -125,6 +130,7 @@ class ChannelReply final : public Reply {
   }
   void End() override { channel_->End(); }
   [[nodiscard]] const std::atomic<bool>* gone() const { return &channel_->client_gone(); }
+  void Resume(std::function<void()> rest) { channel_->Resume(std::move(rest)); }
 
  private:
   const std::shared_ptr<ReplyChannel> channel_;

@@ -29,6 +29,7 @@ class Stream : private Deadline, private net::Pollable {
   virtual void OnShutdown() = 0;
   // Ends the connection now. Safe to call again.
   void Close();
+  [[nodiscard]] IoLoop* loop() const { return loop_; }
   [[nodiscard]] bool closed() const { return closed_; }
   [[nodiscard]] bool encrypted() const { return transport_.encrypted(); }
   // Runs a step of this stream. What throws in it (memory that is not to be had) ends this
