@@ -147,8 +147,10 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
 Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* purged) {
   BuildKey(to, w->key);
   std::string_view stored;
-  if (w->op != WriteOp::kInsertGenerated || given_keys_.MayHold(w->key)) {
+  if (ceiling_.MayHold(row_key_) &&
+      (w->op != WriteOp::kInsertGenerated || given_keys_.MayHold(w->key))) {
     KDB_ASSIGN_OR_RETURN(stored, Newest());
+    if (stored.empty()) ceiling_.NoteMiss(*store_, to.scope, row_key_);
   } else if (const std::string_view* row = overlay_.Find(row_key_)) {
     stored = *row;
   }
@@ -398,6 +400,7 @@ Status ShardWriter::Finish() {
 void ShardWriter::Clear(bool applied) {
   if (applied) given_keys_.Stored();
   for (Shard& shard : shards_) shard.written = false;
+  ceiling_.Raise(record_.writes());
   record_.Clear();
   origins_.clear();
   overlay_.Clear();

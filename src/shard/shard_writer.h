@@ -13,6 +13,7 @@
 #include "shard/derived_writes.h"
 #include "shard/given_keys.h"
 #include "shard/index_entries.h"
+#include "shard/key_ceiling.h"
 #include "shard/local_executor.h"
 #include "shard/references.h"
 #include "shard/shard_map.h"
@@ -139,6 +140,7 @@ class ShardWriter {
   ReadAllowance reads_{max_added_bytes_};
   std::vector<Shard> shards_;
   GivenKeys given_keys_;
+  KeyCeiling ceiling_;
   CommitRecord record_;
   std::vector<Origin> origins_;  // of the record's changes
   BatchOverlay overlay_;
