@@ -456,10 +456,6 @@ void HttpConnection::ChooseWait() {
   WaitReadable();
 }
 
-void HttpConnection::OnDrained() {
-  if (answered_) DrivePending();
-}
-
 void HttpConnection::OnProgress() {
   if (channel_) channel_->SetUnsent(queue_.bytes());
 }

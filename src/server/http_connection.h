@@ -72,7 +72,6 @@ class HttpConnection final : public AnsweredStream {
 
   void OnReadable() override;
   void OnResume() override { DrivePending(); }
-  void OnDrained() override;
   void OnProgress() override;
   void OnReadDeadline(DeadlineClass which) override;
   void OnSendStalled() override { Close(); }

@@ -311,14 +311,12 @@ void PostgresConnection::ChooseWait() {
 
 void PostgresConnection::OnDrained() {
   if (channels_ != nullptr) channels_->OnDrained(/*was_blocked=*/true);
-  Drive({});
 }
 
 void PostgresConnection::FlushTurn() {
-  const bool was_blocked = blocked();
   if (lingering() || !Flush()) return;
   if (channels_ != nullptr && phase_ == Phase::kOpen) {
-    if (!blocked()) channels_->OnDrained(was_blocked);
+    if (!blocked()) channels_->OnDrained(/*was_blocked=*/false);
     if (std::optional<Status> outcome = channels_->TakeOutcome())
       session_->OnFinished(std::move(*outcome));
     if (!channels_->end_reason().empty()) Refuse(postgres::kAdminShutdown, channels_->end_reason());

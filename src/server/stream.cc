@@ -87,7 +87,7 @@ void Stream::OnEvents(uint32_t events) {
   if (encrypted()) events |= EPOLLIN | EPOLLOUT;
   if (events & (EPOLLIN | kEnded)) readable_ = true;
   Guard([&] {
-    if (events & (EPOLLOUT | EPOLLHUP | EPOLLERR)) OnWriteReady();
+    if (blocked_ && (events & (EPOLLOUT | EPOLLHUP | EPOLLERR))) Flush();
     if (!in_read_list_) ReadOn();  // new bytes give a backlog no better place
   });
   loop_->SendHeldIfDue();
@@ -95,7 +95,8 @@ void Stream::OnEvents(uint32_t events) {
 
 void Stream::ReadOn() {
   if (std::exchange(yielded_, false) && !closed_) {
-    OnResume();
+    if (std::exchange(drain_untold_, false) && !blocked_) OnDrained();
+    if (!closed_) OnResume();
     if (in_read_list_) return;
   }
   if (closed_ || !wants_read_ || !readable_) return;
@@ -128,6 +129,10 @@ bool Stream::Flush() {
     blocked_ = false;
     if (send_deadline_) loop_->Disarm(send_deadline_.get());
     send_deadline_.reset();
+    // Whoever flushes may be in the middle of something, and the socket's next edge finds nothing to
+    // do. So what waited for the queue goes on from the loop.
+    drain_untold_ = true;
+    Yield();
   }
   if (sent > 0) OnProgress();
   return !closed_;
@@ -170,11 +175,6 @@ void Stream::SendAnswers() {
 void Stream::SendHeld() {
   held_ = false;
   if (Flush()) ChooseWait();
-}
-
-void Stream::OnWriteReady() {
-  if (!blocked_) return;
-  if (Flush() && !blocked_) OnDrained();
 }
 
 void Stream::Expired(DeadlineClass which) {

@@ -65,10 +65,10 @@ class Stream : private Deadline, private net::Pollable {
 
   // --- events
   virtual void OnReadable() = 0;
-  // Others had their turn after Yield.
+  // Others had their turn after Yield, or the queue has drained.
   virtual void OnResume() {}
-  // The queue was blocked and is empty now.
-  virtual void OnDrained() = 0;
+  // The queue was blocked and is empty now, whoever flushed it. OnResume follows.
+  virtual void OnDrained() {}
   virtual void OnReadDeadline(DeadlineClass which) = 0;
   // The socket took nothing for the duration of `send_class_`.
   virtual void OnSendStalled() = 0;
@@ -130,7 +130,6 @@ class Stream : private Deadline, private net::Pollable {
   // Goes on reading if it is wanted and there may be something.
   void ReadOn();
   void Read();
-  void OnWriteReady();
   void SendHeld();
 
   net::Transport transport_;
@@ -144,6 +143,7 @@ class Stream : private Deadline, private net::Pollable {
   bool readable_ = false;  // recv has not said yet that nothing is there
   bool peer_ended_ = false;
   bool blocked_ = false;
+  bool drain_untold_ = false;  // OnDrained is due
   bool lingering_ = false;
   bool held_ = false;  // the queue has answers that the loop sends in a moment
   bool in_flush_list_ = false;

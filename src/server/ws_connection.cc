@@ -48,7 +48,7 @@ void WsConnection::OnReadable() {
 
 void WsConnection::OnResume() {
   const std::unique_ptr<std::string> bytes = std::move(backlog_);
-  if (phase_ != Phase::kEnded) Receive(bytes->data(), bytes->size());
+  if (bytes != nullptr && phase_ != Phase::kEnded) Receive(bytes->data(), bytes->size());
 }
 
 void WsConnection::Receive(char* bytes, size_t size) {
