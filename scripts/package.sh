@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 out=$(realpath -m "${1:-build/packages}")
 ./run --build
-version=$(sed -n 's/.*kVersion = "\(.*\)".*/\1/p' src/server/version.h)
+version=$(sed -n 's/^project(kalamdb VERSION \([^ ]*\).*/\1/p' CMakeLists.txt)
 arch=$(dpkg --print-architecture)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

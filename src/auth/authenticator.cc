@@ -10,6 +10,7 @@
 #include "auth/password.h"
 #include "auth/sha256.h"
 #include "auth/token_cache.h"
+#include "base/ascii.h"
 #include "base/id_source.h"
 
 namespace kalamdb::auth {
@@ -18,7 +19,6 @@ namespace {
 
 constexpr std::string_view kOfTheFuture =
     "it is of the future: look at the clock here, and at its issuer's";
-constexpr std::string_view kRoot = "root";
 constexpr int kBootstrapCost = 12;
 // The refresh token outlives the access token by this factor.
 constexpr int64_t kRefreshFactor = 7;
@@ -455,14 +455,14 @@ LoginResult Authenticator::Login(const LoginAttempt& attempt) {
     return result;
   };
   const std::string& id = attempt.user;
-  if (!BadIdReason(id).empty() || id.find_first_not_of(" \t") == std::string::npos) {
+  if (!BadIdReason(id).empty() || IsBlank(id)) {
     return fail(AuthFailure::kMalformed);
   }
   const Result<UserPtr> found = impl_->users->Find(id);
   if (!found.ok()) return fail(AuthFailure::kBackend);
   UserPtr user = WithPassword(*found);
   // That there is a root is no secret.
-  if (user != nullptr && user->id == kRoot && user->password_hash.empty()) {
+  if (user != nullptr && user->id == kRootUser && user->password_hash.empty()) {
     if (attempt.password.empty()) return fail(AuthFailure::kSetupRequired);
     if (!attempt.local) return fail(AuthFailure::kRemoteDenied);
   }
@@ -529,10 +529,10 @@ Status Authenticator::CheckPasswordPolicy(std::string_view password, bool comple
 
 Status Authenticator::EnsureRoot(std::string_view root_password) {
   impl_->bcrypt_cost = std::max(impl_->bcrypt_cost.load(), kBootstrapCost);
-  KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->users->Find(kRoot));
+  KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->users->Find(kRootUser));
   if (existing != nullptr) return {};
   User root;
-  root.id = std::string(kRoot);
+  root.id = std::string(kRootUser);
   root.role = Role::kSystem;
   root.auth_type = AuthType::kInternal;
   root.email = "root@localhost";
@@ -544,7 +544,7 @@ Status Authenticator::EnsureRoot(std::string_view root_password) {
 }
 
 Result<bool> Authenticator::NeedsSetup() {
-  KDB_ASSIGN_OR_RETURN(const UserPtr root, impl_->users->Find(kRoot));
+  KDB_ASSIGN_OR_RETURN(const UserPtr root, impl_->users->Find(kRootUser));
   return root == nullptr || root->password_hash.empty();
 }
 

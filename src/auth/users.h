@@ -18,6 +18,9 @@
 
 namespace kalamdb::auth {
 
+// The account that every server has.
+inline constexpr std::string_view kRootUser = "root";
+
 enum class AuthType : uint8_t { kPassword = 1, kOauth = 2, kInternal = 3 };
 
 // The refresh tokens that follow from one login, each traded for the next.

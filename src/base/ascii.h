@@ -23,6 +23,24 @@ inline std::string AsciiUpper(std::string_view text) {
   return out;
 }
 
+// Without the spaces, tabs and line breaks at its ends.
+constexpr std::string_view Trim(std::string_view text) {
+  constexpr std::string_view kBlank = " \t\r\n\f\v";
+  const size_t first = text.find_first_not_of(kBlank);
+  if (first == std::string_view::npos) return {};
+  return text.substr(first, text.find_last_not_of(kBlank) - first + 1);
+}
+constexpr bool IsBlank(std::string_view text) { return Trim(text).empty(); }
+
+// Between two `quote`, which are doubled inside.
+inline std::string Quoted(std::string_view text, char quote) {
+  std::string out(1, quote);
+  for (const char c : text) out.append(c == quote ? 2 : 1, c);
+  return out + quote;
+}
+// A name of SQL.
+inline std::string QuoteName(std::string_view name) { return Quoted(name, '"'); }
+
 // What a hexadecimal digit of either case stands for; -1 when it is none.
 constexpr int HexDigit(char c) {
   if (IsDigit(c)) return c - '0';

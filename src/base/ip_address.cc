@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "base/ascii.h"
 #include "base/json_text.h"
 
 namespace kalamdb {
@@ -75,6 +76,12 @@ std::string IpAddress::ToString() const {
   char buffer[INET6_ADDRSTRLEN];
   return inet_ntop(AF_INET6, bytes.data(), buffer, sizeof buffer) ? std::string(buffer)
                                                                   : std::string();
+}
+
+bool IsLoopbackHost(std::string_view host) {
+  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  const std::optional<IpAddress> address = IpAddress::Parse(host);
+  return address ? address->loopback() : AsciiLower(host) == "localhost";
 }
 
 size_t IpAddressHash::operator()(const IpAddress& a) const {

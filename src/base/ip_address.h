@@ -27,6 +27,9 @@ struct IpAddress {
   friend bool operator==(const IpAddress& a, const IpAddress& b) = default;
 };
 
+// Whether the host of a URL or of a listener is this machine: "localhost" or a loopback address.
+bool IsLoopbackHost(std::string_view host);
+
 struct IpAddressHash {
   size_t operator()(const IpAddress& a) const;
 };

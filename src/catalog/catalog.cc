@@ -45,8 +45,7 @@ Status StaleTable(const TableInfo& table) {
   return {ErrorCode::kRetry, fmt::format("table {} changed", table.qualified())};
 }
 
-// Ids of versions that the caller kept: a version of the same number and columns is the old one.
-bool SameColumns(const Schema& a, const Schema& b) {
+bool SameVersionAndColumns(const Schema& a, const Schema& b) {
   if (a.version() != b.version()) return false;
   std::string x, y;
   EncodeColumns(a, &x);
@@ -469,7 +468,7 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
     table->sequences = rules->sequences;
   }
   if (options.access_level != old->options.access_level) ++table->policy_version;
-  if (schema != old->schema && !SameColumns(*schema, *old->schema)) {
+  if (schema != old->schema && !SameVersionAndColumns(*schema, *old->schema)) {
     // Nobody knows which columns an expression reads that is not bound.
     KDB_RETURN_IF_ERROR(old->CheckBound());
     KDB_RETURN_IF_ERROR(CheckRowWidth("A table", schema->stored().size()));

@@ -85,7 +85,7 @@ Status WriteTemplate(const fs::path& root, const AgentTemplate& file, const std:
 void Ask(const char* what, std::string fallback, std::string* value) {
   if (!value->empty()) return;
   const std::optional<std::string> typed = AskLine(fmt::format("{} [{}]: ", what, fallback));
-  *value = typed ? std::string(client::Trim(*typed)) : std::string();
+  *value = typed ? std::string(Trim(*typed)) : std::string();
   SetDefault(value, fallback);
 }
 

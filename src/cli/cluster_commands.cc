@@ -15,8 +15,6 @@
 namespace kalamdb::cli {
 namespace {
 
-using client::Trim;
-
 constexpr size_t kMaxListedGroups = 5;
 constexpr size_t kMaxFailedGroups = 10;
 constexpr size_t kSampledGroups = 8;

@@ -15,9 +15,9 @@ inline Status ParseError(const std::string& text) {
 
 // Removes the first word from `rest` and returns it.
 inline std::string_view TakeWord(std::string_view* rest) {
-  *rest = client::Trim(*rest);
+  *rest = Trim(*rest);
   const std::string_view word = rest->substr(0, rest->find_first_of(" \t\r\n"));
-  *rest = client::Trim(rest->substr(word.size()));
+  *rest = Trim(rest->substr(word.size()));
   return word;
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "base/sql_scanner.h"
+#include "cli/meta_commands.h"
 #include "cli/sql_words.h"
 #include "client/text.h"
 
@@ -331,7 +332,7 @@ Completion CompleteCommand(std::string_view text, size_t command, size_t cursor,
   if (cursor <= name_end) {
     completion.begin = command;
     Candidates out(text.substr(command, cursor - command));
-    for (const std::string_view name : ShellCommands()) out.Add(name, std::string(name));
+    for (const std::string& name : ShellCommands()) out.Add(name, name);
     completion.candidates = out.Take();
     return completion;
   }

@@ -213,7 +213,7 @@ Status RunSetupWizard(Context* context) {
   while (user.empty() || user == "root") {
     const std::optional<std::string> typed = AskLine("User (not root): ");
     if (!typed) return cancelled;
-    user = client::Trim(*typed);
+    user = Trim(*typed);
   }
   const std::optional<std::string> password = ask_twice("Password");
   if (!password) return cancelled;
@@ -221,8 +221,7 @@ Status RunSetupWizard(Context* context) {
   if (!root_password) return cancelled;
   const std::optional<std::string> email = AskLine("Email (may be empty): ");
   if (!email) return cancelled;
-  const Status done =
-      context->session->SetUp(user, *password, *root_password, client::Trim(*email));
+  const Status done = context->session->SetUp(user, *password, *root_password, Trim(*email));
   if (!done.ok()) {
     return {done.code(), fmt::format("Server setup required: {}", done.message())};
   }

@@ -257,12 +257,12 @@ Result<uint64_t> Number(std::string_view option, std::string_view text) {
 Result<ConsumeOptions> ParseConsume(std::string_view arguments) {
   ConsumeOptions options;
   const auto take = [&arguments] {
-    arguments = client::Trim(arguments);
+    arguments = Trim(arguments);
     const std::string_view word = arguments.substr(0, arguments.find_first_of(" \t\r\n"));
     arguments.remove_prefix(word.size());
     return word;
   };
-  arguments = client::Trim(arguments);
+  arguments = Trim(arguments);
   while (!arguments.empty() && arguments.back() == ';') arguments.remove_suffix(1);
   for (std::string_view word = take(); !word.empty(); word = take()) {
     if (word.substr(0, 2) != "--") {

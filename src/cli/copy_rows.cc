@@ -48,7 +48,7 @@ Status Wrong(std::string text) { return {ErrorCode::kInvalidInput, std::move(tex
 
 // The last word of `rest`, which loses it; one in quotes may hold blanks.
 std::string_view TakeLastWord(std::string_view* rest, bool* quoted) {
-  *rest = client::Trim(*rest);
+  *rest = Trim(*rest);
   *quoted = rest->size() > 1 && (rest->back() == '\'' || rest->back() == '"');
   const size_t before =
       *quoted ? rest->rfind(rest->back(), rest->size() - 2) : rest->find_last_of(" \t\r\n");
@@ -85,7 +85,7 @@ Result<CopyRequest> ParseCopy(std::string_view text) {
     format = FormatByName(AsciiLower(word.substr(std::min(word.size(), word.rfind('.') + 1))));
   }
   const std::string direction = AsciiLower(TakeLastWord(&text, &quoted));
-  request.subject = client::Trim(text);
+  request.subject = Trim(text);
   if (request.subject.empty() || request.path.empty() || quoted ||
       (direction != "from" && direction != "to")) {
     return usage;
@@ -179,7 +179,7 @@ class JsonLinesSource : public RowSource {
       if (!more) return false;
       ++line_;
       position_ += text.size() + 1;
-    } while (client::Trim(text).empty());
+    } while (Trim(text).empty());
     const Result<boost::json::value> value = client::ParseJson(text);
     if (!value.ok()) return Wrong(fmt::format("line {}: {}", line_, value.status().message()));
     KDB_RETURN_IF_ERROR(ReadObject(*value, line_, row));
@@ -296,7 +296,7 @@ class Batch {
   [[nodiscard]] std::string InsertOf(size_t count) const {
     std::string names;
     for (const std::string& column : columns_) {
-      names += (names.empty() ? "" : ", ") + client::QuoteName(column);
+      names += (names.empty() ? "" : ", ") + QuoteName(column);
     }
     std::string sql = fmt::format("INSERT INTO {} ({}) VALUES ", table_, names);
     for (size_t i = 0; i < count; ++i) sql.append(i == 0 ? "" : ", ").append(rows_[i]);

@@ -20,7 +20,7 @@ Meta Commands
   \x [on|off]                   each row as a list of its columns
   \i FILE                       run the statements of a file
   \o [FILE]                     write answers into a file, and to the terminal again
-  \e                            edit the last statement in VISUAL or EDITOR
+  \e, \edit                     edit the last statement in VISUAL or EDITOR
   \copy T FROM FILE             put the rows of a file (csv, json, jsonl) into a table
   \copy T|(SELECT ...) TO FILE  write rows into a file
   \timing [on|off]              how long statements take
@@ -46,7 +46,7 @@ Cluster Commands (for administrators)
   \cluster clear | join ID RPC API | drain N | remove N
 
 Credentials
-  \show-credentials             what is stored for this instance
+  \show-credentials             what is stored for this instance; also \credentials
   \update-credentials USER PW   log in and store the tokens
   \delete-credentials           forget them
 

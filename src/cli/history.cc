@@ -145,7 +145,7 @@ std::string DecodeEntry(std::string base64) {
 }  // namespace
 
 bool MayBeRemembered(std::string_view text) {
-  text = client::Trim(text);
+  text = Trim(text);
   if (text.empty() || text.size() > kMaxEntryBytes) return false;
   if (text.find('\0') != std::string_view::npos) return false;
   const std::string lower = AsciiLower(text);
@@ -167,7 +167,7 @@ std::vector<std::string> ReadHistory(std::string_view file, size_t limit) {
   };
   while (!file.empty()) {
     const size_t end = file.find('\n');
-    const std::string_view line = client::Trim(file.substr(0, end));
+    const std::string_view line = Trim(file.substr(0, end));
     file.remove_prefix(end == std::string_view::npos ? file.size() : end + 1);
     if (line == kSeparator) {
       take();
@@ -203,7 +203,7 @@ History::History(std::string path, size_t limit) : path_(std::move(path)), limit
 }
 
 Status History::Add(std::string_view text) {
-  text = client::Trim(text);
+  text = Trim(text);
   if (limit_ == 0 || !MayBeRemembered(text)) return Status::Ok();
   if (!entries_.empty() && entries_.back() == text) return Status::Ok();
   entries_.emplace_back(text);

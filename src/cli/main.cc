@@ -38,7 +38,7 @@ Output MakeOutput(const Options& options, const ShellConfig& config) {
 }
 
 Status RunCommandText(Context* context, const std::string& text) {
-  const std::string_view command = client::Trim(text);
+  const std::string_view command = Trim(text);
   if (command.empty()) return {ErrorCode::kInvalidInput, "Parse error: Empty command"};
   if (command.front() == '\\') return RunMetaCommand(context, command).status();
   return RunSql(context, text);

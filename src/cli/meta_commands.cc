@@ -23,7 +23,6 @@
 namespace kalamdb::cli {
 namespace {
 
-using client::Trim;
 using client::WithoutSemicolon;
 
 std::string_view WithoutQuotes(std::string_view text) {
@@ -316,6 +315,12 @@ constexpr std::array kCommands = {
 };
 
 }  // namespace
+
+std::vector<std::string> ShellCommands() {
+  std::vector<std::string> names;
+  for (const Command& command : kCommands) names.push_back(fmt::format("\\{}", command.name));
+  return names;
+}
 
 std::string_view MetaCommandIn(std::string_view text) {
   text = Trim(text);

@@ -1,7 +1,9 @@
 // Backslash commands.
 #pragma once
 
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/status.h"
 #include "cli/context.h"
@@ -19,6 +21,8 @@ bool EndsWithQuit(std::string_view text);
 // Runs one line that begins with a backslash.
 Result<AfterCommand> RunMetaCommand(Context* context, std::string_view line);
 
+// All names of commands, with their backslash.
+std::vector<std::string> ShellCommands();
 std::string_view HelpText();
 
 }  // namespace kalamdb::cli

@@ -72,7 +72,7 @@ class Lines {
 
   // Takes one line; false when the shell is to end.
   bool Take(const std::string& line, bool empty_line_submits) {
-    const std::string_view text = client::Trim(line);
+    const std::string_view text = Trim(line);
     Status status;
     if (pending_.empty() && text.empty()) return true;
     if (pending_.empty() && !MetaCommandIn(text).empty()) return Run(context_, text, &status);
@@ -151,7 +151,7 @@ class TypedShell {
           context_->output.Say("Goodbye!");
           return;
         case LineInput::kCancelled:
-          SayCancelled(!client::Trim(text).empty());
+          SayCancelled(!Trim(text).empty());
           break;
         case LineInput::kLine:
           if (!Take(text)) return;
@@ -200,7 +200,7 @@ class TypedShell {
     Result<std::string> edited = EditText(last_statement_);
     interrupt_.Take();
     Report(*context_, edited.status());
-    if (edited.ok()) editor_.BeginWith(std::string(client::Trim(*edited)));
+    if (edited.ok()) editor_.BeginWith(std::string(Trim(*edited)));
   }
 
   static bool ChangesNames(std::string_view text) {

@@ -54,50 +54,6 @@ constexpr auto kTypes = std::to_array<std::string_view>(
      "DATETIME",  "EMBEDDING", "SERIAL",  "BIGSERIAL", "INT2",    "INT4",      "INT8",
      "FLOAT4",    "FLOAT8"});
 
-constexpr auto kShellCommands = std::to_array<std::string_view>({"\\help",
-                                                                 "\\quit",
-                                                                 "\\history",
-                                                                 "\\dt",
-                                                                 "\\tables",
-                                                                 "\\describe",
-                                                                 "\\l",
-                                                                 "\\dn",
-                                                                 "\\dp",
-                                                                 "\\du",
-                                                                 "\\x",
-                                                                 "\\i",
-                                                                 "\\o",
-                                                                 "\\e",
-                                                                 "\\d+",
-                                                                 "\\copy",
-                                                                 "\\timing",
-                                                                 "\\format",
-                                                                 "\\info",
-                                                                 "\\session",
-                                                                 "\\sessions",
-                                                                 "\\stats",
-                                                                 "\\metrics",
-                                                                 "\\health",
-                                                                 "\\flush",
-                                                                 "\\as",
-                                                                 "\\refresh-tables",
-                                                                 "\\refresh",
-                                                                 "\\live",
-                                                                 "\\subscribe",
-                                                                 "\\watch",
-                                                                 "\\unsubscribe",
-                                                                 "\\unwatch",
-                                                                 "\\consume",
-                                                                 "\\cluster",
-                                                                 "\\show-credentials",
-                                                                 "\\credentials",
-                                                                 "\\update-credentials",
-                                                                 "\\delete-credentials",
-                                                                 "\\d",
-                                                                 "\\q",
-                                                                 "\\h",
-                                                                 "\\?"});
-
 constexpr auto kSystemTables = std::to_array<KnownTable>({
     {"system", "audit_log"},
     {"system", "cluster"},
@@ -158,7 +114,6 @@ bool Contains(const std::array<std::string_view, N>& sorted, std::string_view wo
 std::span<const std::string_view> SqlKeywords() { return kKeywords; }
 std::span<const std::string_view> StatementKeywords() { return kStatements; }
 std::span<const std::string_view> SqlTypes() { return kTypes; }
-std::span<const std::string_view> ShellCommands() { return kShellCommands; }
 std::span<const KnownTable> SystemTables() { return kSystemTables; }
 
 bool IsSqlKeyword(std::string_view word) {

@@ -11,8 +11,6 @@ std::span<const std::string_view> SqlKeywords();
 // Those that begin a statement.
 std::span<const std::string_view> StatementKeywords();
 std::span<const std::string_view> SqlTypes();
-// With their backslash.
-std::span<const std::string_view> ShellCommands();
 // Tables that every server has, as namespace and table.
 struct KnownTable {
   std::string_view space;

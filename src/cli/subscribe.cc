@@ -36,24 +36,23 @@ Result<client::SubscribeOptions> TakeOptions(std::string* sql) {
     return Status(ErrorCode::kInvalidInput, "Parse error: a live query is one SELECT statement");
   }
   *sql = statements[0];
-  if (AsciiLower(*sql).rfind("subscribe to ", 0) == 0) *sql = client::Trim(sql->substr(13));
+  if (AsciiLower(*sql).rfind("subscribe to ", 0) == 0) *sql = Trim(sql->substr(13));
   const std::string lower = AsciiLower(*sql);
   const size_t at = lower.rfind("options");
   if (at == std::string::npos || at == 0 || lower.back() != ')' ||
       std::isspace(static_cast<unsigned char>(lower[at - 1])) == 0) {
     return options;
   }
-  std::string_view list = client::Trim(std::string_view(lower).substr(at + 7));
+  std::string_view list = Trim(std::string_view(lower).substr(at + 7));
   if (list.size() < 2 || list.front() != '(' || list.find('(', 1) != std::string_view::npos)
     return options;
   list = list.substr(1, list.size() - 2);
-  while (!client::Trim(list).empty()) {
+  while (!Trim(list).empty()) {
     const std::string_view entry = list.substr(0, list.find(','));
     list.remove_prefix(std::min(list.size(), entry.size() + 1));
     const size_t equals = entry.find('=');
-    const std::string_view name = client::Trim(entry.substr(0, equals));
-    std::string_view text =
-        equals == std::string_view::npos ? "" : client::Trim(entry.substr(equals + 1));
+    const std::string_view name = Trim(entry.substr(0, equals));
+    std::string_view text = equals == std::string_view::npos ? "" : Trim(entry.substr(equals + 1));
     if (text.size() >= 2 && text.front() == '\'' && text.back() == '\'')
       text = text.substr(1, text.size() - 2);
     int64_t value = 0;
@@ -73,7 +72,7 @@ Result<client::SubscribeOptions> TakeOptions(std::string* sql) {
                     fmt::format("Parse error: unknown option of a live query: {}", name));
     }
   }
-  *sql = client::Trim(sql->substr(0, at));
+  *sql = Trim(sql->substr(0, at));
   return options;
 }
 
@@ -307,7 +306,7 @@ class Follower {
 }  // namespace
 
 Status RunSubscription(Context* context, std::string_view sql, const SubscriptionLimits& limits) {
-  std::string text(client::Trim(sql));
+  std::string text(Trim(sql));
   KDB_ASSIGN_OR_RETURN(client::SubscribeOptions options, TakeOptions(&text));
   options.namespace_id = context->namespace_id;
   return RunSubscription(context, text, options, limits);

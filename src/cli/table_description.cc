@@ -119,7 +119,7 @@ void SayWhatItIs(Context* context, std::string_view table) {
 }  // namespace
 
 void ShortenTableList(std::string_view sql, client::SqlReply* reply) {
-  const std::string lower = AsciiLower(client::Trim(sql));
+  const std::string lower = AsciiLower(Trim(sql));
   if (lower.rfind("show tables", 0) != 0 || reply->results.size() != 1) return;
   Shorten(&reply->results[0], "");
 }

@@ -3,19 +3,6 @@
 
 #include <fmt/format.h>
 
-#ifndef KDB_VERSION
-#define KDB_VERSION "0.1.0"
-#endif
-#ifndef KDB_GIT_COMMIT
-#define KDB_GIT_COMMIT "unknown"
-#endif
-#ifndef KDB_GIT_BRANCH
-#define KDB_GIT_BRANCH "unknown"
-#endif
-#ifndef KDB_BUILD_TIME
-#define KDB_BUILD_TIME __DATE__ " " __TIME__
-#endif
-
 namespace kalamdb::cli {
 
 std::string_view Version() { return KDB_VERSION; }

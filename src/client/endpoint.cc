@@ -6,6 +6,7 @@
 
 #include <charconv>
 
+#include "base/ip_address.h"
 #include "client/text.h"
 
 namespace kalamdb::client {
@@ -35,15 +36,6 @@ std::string Endpoint::Url() const {
 }
 
 bool Endpoint::IsLoopback() const { return IsLoopbackHost(host); }
-
-bool IsLoopbackHost(std::string_view host) {
-  const std::string name = AsciiLower(host);
-  if (name == "localhost") return true;
-  in_addr v4{};
-  if (inet_pton(AF_INET, name.c_str(), &v4) == 1) return (ntohl(v4.s_addr) >> 24) == 127;
-  in6_addr v6{};
-  return inet_pton(AF_INET6, name.c_str(), &v6) == 1 && IN6_IS_ADDR_LOOPBACK(&v6);
-}
 
 Result<Endpoint> ParseServerUrl(std::string_view text) {
   std::string_view rest = Trim(text);

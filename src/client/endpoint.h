@@ -28,7 +28,4 @@ struct Endpoint {
 // so.
 Result<Endpoint> ParseServerUrl(std::string_view text);
 
-// localhost, 127.0.0.0/8 or ::1.
-bool IsLoopbackHost(std::string_view host);
-
 }  // namespace kalamdb::client

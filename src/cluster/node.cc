@@ -111,7 +111,7 @@ void Node::Work(int64_t now) {
     answers_ = arrival.reply ? arrival.from : 0;
     bool kept = true;
     for (const std::string& message : arrival.messages) {
-      kept = kept && Keep(replica_->Receive(arrival.from, message, now));
+      kept = kept && Survives(replica_->Receive(arrival.from, message, now));
     }
     {
       const std::lock_guard lock(inbox_mutex_);
@@ -126,17 +126,17 @@ void Node::Work(int64_t now) {
     }
     if (!kept) return;
   }
-  if (replica_->due() <= now && !Keep(replica_->OnTime(now))) return;
+  if (replica_->due() <= now && !Survives(replica_->OnTime(now))) return;
   if (announce_at_ <= now) {
     announce_at_ = INT64_MAX;
-    if (committed_ == replica_->last() && !Keep(replica_->SendHeartbeats(now))) return;
+    if (committed_ == replica_->last() && !Survives(replica_->SendHeartbeats(now))) return;
   }
   Tend(now);
   Compact(now);
   Publish();
 }
 
-bool Node::Keep(const Status& status) {
+bool Node::Survives(const Status& status) {
   switch (status.code()) {
     case ErrorCode::kOk:
     case ErrorCode::kRetry:
@@ -179,7 +179,7 @@ void Node::Tend(int64_t now) {
   if (hands_over_) return;
   if (barrier_term_ != term) {
     const Result<uint64_t> barrier = replica_->Propose(EntryKind::kBarrier, {}, now);
-    if (barrier.code() == ErrorCode::kUnavailable || !Keep(barrier.status())) return;
+    if (barrier.code() == ErrorCode::kUnavailable || !Survives(barrier.status())) return;
     barrier_ = *barrier;
     barrier_term_ = term;
   }
@@ -234,7 +234,7 @@ Status Node::CutLog(uint64_t cut, int64_t now) {
   if (cut <= log_->state().base.index) return {};
   KDB_ASSIGN_OR_RETURN(const LogBase base, replica_->BaseAt(cut));
   const Status done = replica_->OnBase(base, now);
-  (void)Keep(done);
+  (void)Survives(done);
   return done;
 }
 
@@ -520,7 +520,7 @@ Status Node::Commit(std::string data, std::unique_lock<std::mutex>* lock) {
   const uint64_t term = leads_in_;
   const Result<uint64_t> index = replica_->Propose(EntryKind::kRecord, std::move(data), Now());
   if (index.code() == ErrorCode::kUnavailable) return index.status();
-  if (!Keep(index.status())) {
+  if (!Survives(index.status())) {
     return {ErrorCode::kOutcomeUnknown, "the log of the cluster failed on this node"};
   }
   changed_.wait(*lock, [&] {
@@ -555,7 +555,7 @@ Result<std::string> Node::Next(uint64_t* position) {
       lock.unlock();
       const Status applied = ApplyFileEntry(entry->data, options_.data_path);
       lock.lock();
-      if (!Keep(applied)) return applied;
+      if (!Survives(applied)) return applied;
       ++*position;
       continue;
     }

@@ -158,15 +158,15 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // What a node sees to besides the log.
   void Tend(int64_t now);
   std::vector<Replica> Replicas(int64_t now);
-  // The leader: takes in who has asked, and moves votes (placement.h).
+  // On the leader: adds nodes that asked to join, and chooses the voters (placement.h).
   void TendMembers(int64_t now);
   // Ends the live queries of a node that hears nothing of a leader any more.
   void TendReaders();
   // A node that the cluster does not know tells the others where it is.
   void AskToJoin(int64_t now);
   void SetDuty(Duty duty);
-  // An error of the replica ends it.
-  bool Keep(const Status& status);
+  // Logs an error of the replica. False: it is fatal, and the node leaves the cluster.
+  bool Survives(const Status& status);
   std::string Envelope(uint64_t to);
   PeerLink* LinkTo(uint64_t id);
   Status CheckPosition(uint64_t position);

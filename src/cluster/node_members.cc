@@ -80,7 +80,7 @@ void Node::TendMembers(int64_t now) {
   if (status.ok() && id != 0) {
     logger_->Info("cluster", "node {} {}", id, placed->votes ? "votes" : "is a standby");
   }
-  if (status.code() != ErrorCode::kUnavailable) (void)Keep(status);
+  if (status.code() != ErrorCode::kUnavailable) (void)Survives(status);
 }
 
 void Node::AskToJoin(int64_t now) {

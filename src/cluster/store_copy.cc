@@ -9,6 +9,7 @@
 #include <fstream>
 
 #include "base/descriptors.h"
+#include "base/durable_file.h"
 #include "base/percent.h"
 #include "base/secret_file.h"
 #include "client/http_client.h"
@@ -63,13 +64,6 @@ struct File {
   }
   const int fd;
 };
-
-Status SyncDirectory(const std::string& path) {
-  const int fd = open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  const bool synced = fd >= 0 && fsync(fd) == 0;
-  if (fd >= 0) close(fd);
-  return synced ? Status() : StorageError(fmt::format("sync '{}': {}", path, std::strerror(errno)));
-}
 
 client::Timeouts CopyTimeouts() {
   client::Timeouts t;
@@ -158,7 +152,7 @@ class Fetch {
       from += piece.size();
     }
     if (fsync(file.fd) != 0) return FileError("sync", path, {errno, std::generic_category()});
-    return SyncDirectory(path.parent_path());
+    return SyncPath(path.parent_path());
   }
 
   const NodeOptions& options_;
@@ -274,7 +268,7 @@ Status FetchCopy(const NodeOptions& options, const std::string& data_path, uint6
   const File complete(directory + "/COMPLETE");
   if (complete.fd < 0 || fsync(complete.fd) != 0) return StorageError("cannot finish the copy");
   log->Info("cluster", "has copied the leader's data");
-  return SyncDirectory(directory);
+  return SyncPath(directory);
 }
 
 Status AdoptCopy(const std::string& data_path) {
@@ -287,7 +281,7 @@ Status AdoptCopy(const std::string& data_path) {
       fs::rename(copy / part, fs::path(data_path) / part, error);
       if (error) return FileError("move", copy / part, error);
     }
-    KDB_RETURN_IF_ERROR(SyncDirectory(data_path));
+    KDB_RETURN_IF_ERROR(SyncPath(data_path));
   }
   fs::remove_all(copy, error);
   return {};

@@ -6,6 +6,8 @@
 
 #include <cerrno>
 
+#include "base/durable_file.h"
+
 namespace kalamdb::cold {
 
 Status FileError(std::string_view doing, const std::filesystem::path& path,
@@ -21,12 +23,7 @@ Status MakeDirectory(const std::filesystem::path& path) {
 
 Status SyncFile(const std::filesystem::path& base, const std::filesystem::path& relative) {
   for (std::filesystem::path part = relative;; part = part.parent_path()) {
-    const std::filesystem::path path = base / part;
-    const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-    const bool synced = fd >= 0 && fsync(fd) == 0;
-    const std::error_code error(errno, std::generic_category());
-    if (fd >= 0) close(fd);
-    if (!synced) return FileError("sync", path, error);
+    KDB_RETURN_IF_ERROR(SyncPath(base / part));
     if (!part.has_relative_path()) return {};
   }
 }

@@ -8,19 +8,14 @@
 #include <fstream>
 #include <thread>
 
+#include "base/ascii.h"
+#include "base/ip_address.h"
 #include "config/ip_range.h"
 #include "config/raw_config.h"
 
 namespace kalamdb {
 
 namespace config {
-
-std::string_view Trim(std::string_view text) {
-  constexpr std::string_view kBlank = " \t\r\n";
-  const size_t first = text.find_first_not_of(kBlank);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlank) - first + 1);
-}
 
 std::vector<std::string> SplitList(std::string_view text) {
   std::vector<std::string> items;
@@ -89,9 +84,9 @@ unsigned ServerConfig::io_threads() const {
 }
 
 bool ServerConfig::exposed() const {
-  if (!config::IsLoopbackHost(server.host)) return true;
-  const std::string_view origin = config::Trim(server.public_origin);
-  return !origin.empty() && !config::IsLoopbackHost(config::HostOf(origin));
+  if (!IsLoopbackHost(server.host)) return true;
+  const std::string_view origin = Trim(server.public_origin);
+  return !origin.empty() && !IsLoopbackHost(config::HostOf(origin));
 }
 
 std::map<std::string, std::string> ReadEnvironment() {

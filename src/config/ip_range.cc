@@ -57,17 +57,4 @@ bool IpRange::Contains(std::string_view address) const {
   return ((bytes[whole] ^ base_[whole]) & mask) == 0;
 }
 
-bool IsLoopbackHost(std::string_view host) {
-  if (host.size() >= 2 && host.front() == '[' && host.back() == ']') {
-    host = host.substr(1, host.size() - 2);
-  }
-  constexpr std::string_view kName = "localhost";
-  if (host.size() == kName.size()) {
-    bool same = true;
-    for (size_t i = 0; i < kName.size(); ++i) same = same && (host[i] | 0x20) == kName[i];
-    if (same) return true;
-  }
-  return host == "::1" || IpRange::Parse("127.0.0.0/8")->Contains(host);
-}
-
 }  // namespace kalamdb::config

@@ -21,7 +21,4 @@ class IpRange {
   int prefix_ = 128;                      // bits of base_ that count
 };
 
-// 127.0.0.0/8, ::1, and the name localhost, with or without brackets.
-bool IsLoopbackHost(std::string_view host);
-
 }  // namespace kalamdb::config

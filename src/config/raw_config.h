@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "base/ascii.h"
 #include "config/config.h"
 #include "config/section.h"
 
@@ -38,6 +39,5 @@ void WarnAboutOptionsWithoutEffect(RawConfig* raw);
 
 // A comma-separated list, items trimmed, empty ones dropped.
 std::vector<std::string> SplitList(std::string_view text);
-std::string_view Trim(std::string_view text);
 
 }  // namespace kalamdb::config

@@ -47,7 +47,7 @@ Result<std::string> Run(const char* command) {
 
 // "libc6:amd64 (>= 2.34)" names libc6.
 std::string_view NameOf(std::string_view text) {
-  text = client::Trim(text);
+  text = Trim(text);
   return text.substr(0, text.find_first_of(" (:"));
 }
 
@@ -55,7 +55,7 @@ std::string_view NameOf(std::string_view text) {
 
 void ParseDependencies(std::string_view package, std::string_view kind, std::string_view field,
                        int64_t* group, std::vector<Dependency>* out) {
-  if (client::Trim(field).empty()) return;
+  if (Trim(field).empty()) return;
   for (const std::string_view entry : Split(field, ',')) {
     ++*group;
     bool alternative = false;

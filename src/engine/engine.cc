@@ -79,11 +79,8 @@ void Engine::Execute(SqlRequest request, AnswerPtr answer) {
   const auto call =
       std::make_shared<Call>(deps_, &long_rows_, std::move(request), std::move(answer));
   if (deps_.activity != nullptr) deps_.activity->Touch();
-  if (call->request.sql.size() > sql::kMaxSqlBytes) {
-    call->Fail(InvalidSql(fmt::format("SQL query too long: {} bytes (maximum {} bytes)",
-                                      call->request.sql.size(), sql::kMaxSqlBytes)),
-               false, 1, "");
-    return;
+  if (const Status too_long = sql::CheckSqlLength(call->request.sql); !too_long.ok()) {
+    return call->Fail(too_long, false, 1, "");
   }
   if (!HasRoom(call, call->started_micros, MemoryGuard::Room::kLittle)) return;
   call->Guard([&] {

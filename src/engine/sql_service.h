@@ -33,7 +33,6 @@ struct SqlRequest {
   // first statement counts.
   std::optional<uint32_t> oldest_access;
   std::string client_ip;
-  std::string request_id;
   sql::Dialect dialect = sql::Dialect::kKalam;
   std::shared_ptr<const Translator> translator;  // may be null
   bool read_only = false;                        // statements that change anything are refused

@@ -11,8 +11,6 @@ namespace kalamdb::engine {
 
 namespace {
 
-constexpr std::string_view kRoot = "root";
-
 Status CheckUserId(std::string_view id) {
   const std::string_view reason = BadIdReason(id);
   if (reason.empty()) return {};
@@ -57,7 +55,7 @@ void Audit(const EngineDeps& deps, const Scope& scope, std::string action,
 // What every change of an account needs: admin rights, and system rights over root and system
 // accounts.
 Status CheckMayChange(const Scope& scope, const auth::User& target) {
-  if (target.id == kRoot && scope.role != Role::kSystem) {
+  if (target.id == auth::kRootUser && scope.role != Role::kSystem) {
     return Unauthorized("Only a System role account may change 'root'");
   }
   if (target.role == Role::kSystem && scope.role != Role::kSystem) {
@@ -128,7 +126,7 @@ Result<std::string> AlterUser(const EngineDeps& deps, const Scope& scope, const 
   if (s.change == Change::kRole && s.role == Role::kSystem && scope.role != Role::kSystem) {
     return Unauthorized("DBA cannot grant System role");
   }
-  if (s.change == Change::kRole && s.user == kRoot && s.role != Role::kSystem) {
+  if (s.change == Change::kRole && s.user == auth::kRootUser && s.role != Role::kSystem) {
     return Unauthorized("'root' cannot be demoted");
   }
   std::string hash;
@@ -193,7 +191,7 @@ Result<std::string> AlterUser(const EngineDeps& deps, const Scope& scope, const 
 
 Result<std::string> DropUser(const EngineDeps& deps, const Scope& scope, const sql::DropUser& s) {
   if (!IsAdmin(scope.role)) return Unauthorized("DROP USER requires DBA or System role");
-  if (s.user == kRoot) return Unauthorized("'root' cannot be dropped");
+  if (s.user == auth::kRootUser) return Unauthorized("'root' cannot be dropped");
   if (s.user == scope.actor) return Unauthorized("An account cannot drop itself");
   // The account, the job and the audit entry are one commit.
   catalog::MetaChange with;

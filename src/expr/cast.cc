@@ -72,8 +72,6 @@ class ShortestDecimalNode final : public Operation {
   }
 };
 
-bool IsInstant(TypeKind k) { return IsDateTimeKind(k) || k == TypeKind::kDate; }
-
 int NumericRank(TypeKind k) {
   switch (k) {
     case TypeKind::kSmallInt:

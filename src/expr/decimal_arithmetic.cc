@@ -81,16 +81,6 @@ class DecimalNode final : public Operation {
 
 }  // namespace
 
-Int128 PowerOfTen(int n) {
-  static constexpr auto kPowers = [] {
-    std::array<Int128, 39> powers{};
-    powers[0] = 1;
-    for (size_t i = 1; i < powers.size(); ++i) powers[i] = powers[i - 1] * 10;
-    return powers;
-  }();
-  return kPowers[static_cast<size_t>(n)];
-}
-
 Result<ExprPtr> MakeDecimalArithmetic(Op op, std::string_view name, std::vector<ExprPtr> args) {
   DataType type = PromoteNumeric(args[0]->type(), args[1]->type());
   if (op == Op::kMul) {

@@ -223,7 +223,7 @@ template <bool kAll>
 Datum KeysExist(const ScalarCall& call, Args a) {
   if (!call.frame.Spend(32 * a[1].text().size())) return call.Null();
   ArrayElements keys;
-  const bool object = a[1].kind == TypeKind::kJson && TrimBlanks(a[1].text()).starts_with('{');
+  const bool object = a[1].kind == TypeKind::kJson && Trim(a[1].text()).starts_with('{');
   if (object || !ParseArrayOfEitherForm(a[1].text(), &keys)) {
     call.frame.Fail(MalformedArray(a[1].text()));
   }

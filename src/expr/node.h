@@ -1,5 +1,5 @@
 // What the nodes of this room share: the base of everything that has operands, and how operands are
-// read. Private to src/expr.
+// read. For src/expr and the writer of DuckDB's SQL.
 #pragma once
 
 #include <algorithm>
@@ -79,8 +79,6 @@ Status NoOperator(std::string_view name, std::span<const ExprPtr> args);
 // Whether a node over `args` would be within kMaxDepth and kMaxSize.
 Status CheckSize(std::span<const ExprPtr> args);
 
-// 10^n as a 128-bit integer, n in 0..38.
-Int128 PowerOfTen(int n);
 // The shortest decimal that reads back as the double; false beyond 38 digits, for NaN and
 // infinities.
 bool ShortestDecimal(double v, Datum* out);

@@ -71,7 +71,7 @@ class TrimSet {
   std::array<bool, 256> single_{};  // by first byte; decides alone for ASCII
 };
 
-Datum Trim(const ScalarCall& call, Args a, bool front, bool back) {
+Datum TrimEnds(const ScalarCall& call, Args a, bool front, bool back) {
   std::string_view s = a[0].text();
   const TrimSet set(a.size() > 1 ? a[1].text() : std::string_view(" "), call.frame);
   while (front && !s.empty()) {
@@ -93,9 +93,9 @@ Datum Trim(const ScalarCall& call, Args a, bool front, bool back) {
   }
   return call.View(s);
 }
-Datum TrimBoth(const ScalarCall& call, Args a) { return Trim(call, a, true, true); }
-Datum TrimLeft(const ScalarCall& call, Args a) { return Trim(call, a, true, false); }
-Datum TrimRight(const ScalarCall& call, Args a) { return Trim(call, a, false, true); }
+Datum TrimBoth(const ScalarCall& call, Args a) { return TrimEnds(call, a, true, true); }
+Datum TrimLeft(const ScalarCall& call, Args a) { return TrimEnds(call, a, true, false); }
+Datum TrimRight(const ScalarCall& call, Args a) { return TrimEnds(call, a, false, true); }
 
 constexpr Overload kPaddingFunctions[] = {
     {"lpad", "ti", 't', kPlain, LeftPad},    {"lpad", "tit", 't', kPlain, LeftPad},

@@ -328,7 +328,7 @@ class TimeReader {
 
   // Fields behind the end of the text keep their defaults.
   Result<WrittenTime> Read() {
-    while (!pattern_.empty() && !TrimBlanks(text_).empty()) KDB_RETURN_IF_ERROR(Step());
+    while (!pattern_.empty() && !Trim(text_).empty()) KDB_RETURN_IF_ERROR(Step());
     if (twelve_hours_) {
       if (time_.hour < 1 || time_.hour > 12) {
         return ExecutionError(
@@ -361,7 +361,7 @@ class TimeReader {
   }
 
   Status Step() {
-    text_ = TrimBlanks(text_);
+    text_ = Trim(text_);
     free_width_ = TakeFillMode(&pattern_);
     if (const Token* const token = TokenAt(pattern_)) {
       pattern_.remove_prefix(token->text.size());
@@ -369,7 +369,7 @@ class TimeReader {
       if (Take(&pattern_, "TH")) SkipChars(&text_, 2);
     } else if (Take(&pattern_, "\"")) {
       const std::string_view quoted = pattern_.substr(0, pattern_.find('"'));
-      SkipChars(&text_, CountChars(TrimBlanks(quoted)));
+      SkipChars(&text_, CountChars(Trim(quoted)));
       SkipChars(&pattern_, CountChars(quoted) + 1);
     } else if (!pattern_.empty()) {
       const bool separator = IsSeparator(pattern_[0]);

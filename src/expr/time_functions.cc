@@ -17,8 +17,6 @@ using Args = std::span<const Datum>;
 constexpr int64_t kSecond = 1'000'000;
 constexpr int64_t kDay = 86'400 * kSecond;
 
-int64_t FloorDiv(int64_t v, int64_t by) { return v / by - (v % by < 0 ? 1 : 0); }
-
 // Without the product of the whole days, which may not fit.
 int64_t SinceMidnight(int64_t micros) { return (micros % kDay + kDay) % kDay; }
 

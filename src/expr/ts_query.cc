@@ -53,7 +53,7 @@ class QueryReader {
     return {};
   }
   bool AtEnd() {
-    rest_ = TrimBlanks(rest_);
+    rest_ = Trim(rest_);
     return rest_.empty() || failed();
   }
   bool Take(char c) {

@@ -62,7 +62,7 @@ bool TakePositions(std::string_view* text, TsPositions* positions) {
     if (weight >= 0) text->remove_prefix(1);
     positions->push_back(TsPosition(place, std::max(weight, 0)));
   } while (text->starts_with(','));
-  return TrimBlanks(text->substr(0, 1)).empty();
+  return Trim(text->substr(0, 1)).empty();
 }
 
 }  // namespace
@@ -102,7 +102,7 @@ bool TakeLexeme(std::string_view* text, std::string_view ends, std::string* lexe
 
 Result<TsVector> ParseTsVector(std::string_view text) {
   std::vector<TsVector::Lexeme> lexemes;
-  for (text = TrimBlanks(text); !text.empty(); text = TrimBlanks(text)) {
+  for (text = Trim(text); !text.empty(); text = Trim(text)) {
     if (lexemes.size() == kMaxLexemes) return TooManyLexemes();
     TsVector::Lexeme& lexeme = lexemes.emplace_back();
     if (!TakeLexeme(&text, ":", &lexeme.text) || lexeme.text.size() > kMaxLexemeBytes ||

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "base/error_words.h"
 #include "live/live_session.h"
 
@@ -17,11 +18,7 @@ constexpr size_t kMaxTextBytesPerConnection = 1 << 20;
 constexpr size_t kMostBehind = 1000;
 constexpr size_t kMostBehindBytes = 2 << 20;
 // Of a subscription's SQL. An I/O thread parses it again when its table is altered.
-constexpr size_t kMaxSqlBytes = 32 << 10;
-
-bool IsBlank(std::string_view text) {
-  return text.find_first_not_of(" \t\r\n\f\v") == std::string_view::npos;
-}
+constexpr size_t kMaxLiveSqlBytes = 32 << 10;
 
 }  // namespace
 
@@ -32,10 +29,10 @@ void LiveSession::Subscribe(ClientMessage message) {
                   "Subscription ID cannot be empty");
     return;
   }
-  if (message.sql.size() > kMaxSqlBytes) {
+  if (message.sql.size() > kMaxLiveSqlBytes) {
     frames_.Error(id, "UNSUPPORTED",
                   fmt::format("Invalid operation: the SQL of a subscription may have {} bytes",
-                              kMaxSqlBytes));
+                              kMaxLiveSqlBytes));
     return;
   }
   Refusal refusal;

@@ -238,7 +238,7 @@ class Connection {
     if (AsciiLower(header.substr(0, kScheme.size())) != kScheme) {
       return Unauthorized("Send an access token of the database as Authorization: Bearer.");
     }
-    token_ = client::Trim(header.substr(kScheme.size()));
+    token_ = Trim(header.substr(kScheme.size()));
     const IpAddress caller = CallerBehind(peer_, request_.Header("x-forwarded-for"));
     const std::string network = caller.Network().ToString();
     if (!shared_.throttle.Allows(network)) {

@@ -79,7 +79,7 @@ Result<json::array> VectorOf(const ToolCall& call) {
     return InvalidOperation(fmt::format("'vector' must have 1 to {} numbers, not all of them 0.",
                                         kMaxEmbeddingDimension));
   }
-  if (client::Trim(text).empty()) return InvalidOperation("'text' is missing or empty.");
+  if (Trim(text).empty()) return InvalidOperation("'text' is missing or empty.");
   if (!call.account.settings().embeddings) {
     return InvalidOperation(
         "No embedding model is configured, so a text cannot be stored or found by meaning. Tell "

@@ -61,7 +61,7 @@ class StdioTransport {
                 .text);
       return;
     }
-    if (client::Trim(line).empty()) return;
+    if (Trim(line).empty()) return;
     const Message message = ParseMessage(line);
     if (message.kind == Message::Kind::kInvalid) Write(message.refusal.text);
     if (message.kind == Message::Kind::kNotification) peer_->OnNotification(message);

@@ -161,11 +161,11 @@ ToolResult CallTool(Account* account, std::string_view name, json::object argume
 }
 
 std::string QuotedTable(std::string_view name) {
-  std::string plain = AsciiLower(client::Trim(name));
+  std::string plain = AsciiLower(Trim(name));
   std::erase(plain, '"');
   const size_t dot = plain.find('.');
-  if (dot == std::string::npos) return client::QuoteName(plain);
-  return client::QuoteName(plain.substr(0, dot)) + "." + client::QuoteName(plain.substr(dot + 1));
+  if (dot == std::string::npos) return QuoteName(plain);
+  return QuoteName(plain.substr(0, dot)) + "." + QuoteName(plain.substr(dot + 1));
 }
 
 bool ResultRoom::Take(const json::value& value) {

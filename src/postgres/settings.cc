@@ -91,7 +91,7 @@ Status NoSuchSetting(std::string_view name) {
 std::optional<uint32_t> MillisOf(std::string_view text) {
   uint32_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  const std::string_view unit = TrimBlanks(text.substr(static_cast<size_t>(end - text.data())));
+  const std::string_view unit = Trim(text.substr(static_cast<size_t>(end - text.data())));
   const uint32_t factor = unit.empty() || unit == "ms" ? 1
                           : unit == "s"                ? 1000
                           : unit == "min"              ? 60'000
@@ -103,7 +103,7 @@ std::optional<uint32_t> MillisOf(std::string_view text) {
 
 std::string FirstOfPath(std::string_view path) {
   for (const std::string_view part : WordsOf(path, ',')) {
-    std::string name = sql::FoldCase(TrimBlanks(part));
+    std::string name = sql::FoldCase(Trim(part));
     std::erase(name, '"');
     if (!name.empty() && !IsAmong(name, "$user pg_catalog")) return name;
   }

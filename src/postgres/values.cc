@@ -12,6 +12,7 @@
 #include "sql/lexer.h"
 #include "types/array_text.h"
 #include "types/convert.h"
+#include "types/type_marks.h"
 
 namespace kalamdb::postgres {
 
@@ -317,7 +318,7 @@ void AppendCellText(std::string* out, const Datum& cell, const DataType& type) {
     out->push_back(cell.b ? 't' : 'f');
   } else if (cell.kind == TypeKind::kList) {
     AppendList(out, cell, type, false);
-  } else if (cell.kind == TypeKind::kDateTime) {
+  } else if (cell.kind == TypeKind::kDateTime || MarkOf(type) == TypeMark::kZoned) {
     AppendText(out, cell);
     const bool before_christ = out->ends_with(" BC");
     out->insert(out->size() - (before_christ ? 3 : 0), "+00");
@@ -382,7 +383,7 @@ Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool bina
 
 std::string_view WithoutOffset(std::string_view text, TypeKind kind) {
   if (!KindIn(kind, KindSet(TypeKind::kDate, TypeKind::kTime, TypeKind::kTimestamp))) return text;
-  text = TrimBlanks(text);
+  text = Trim(text);
   return text.substr(0, OffsetAt(text));
 }
 

@@ -12,14 +12,6 @@ using expr::ExprPtr;
 
 namespace {
 
-// Sums are kept in 128 bits, so that the order of rows cannot make one overflow that does not in
-// the end.
-Int128 PowerOfTen(int n) {
-  Int128 p = 1;
-  for (int i = 0; i < n; ++i) p *= 10;
-  return p;
-}
-
 bool HasMinMax(TypeKind kind) {
   return IsNumeric(kind) || kind == TypeKind::kText || IsDateTimeKind(kind) ||
          kind == TypeKind::kDate || kind == TypeKind::kTime;

@@ -12,7 +12,7 @@ void FanOutShare::NoteRequest(int64_t now) {
 bool FanOutShare::Yields(int64_t now) {
   if (burst_since_ == 0) burst_since_ = now;
   if (now - burst_since_ < kBurstMicros) return false;  // soon over, perhaps
-  if (now < its_turn_until_) return false;
+  if (now < fan_out_until_) return false;
   if (now > frequent_until_) {
     yields_until_ = 0;
     return false;
@@ -20,7 +20,7 @@ bool FanOutShare::Yields(int64_t now) {
   if (yields_until_ == 0) yields_until_ = now + kRequestShareMicros;
   if (now < yields_until_) return true;
   yields_until_ = 0;
-  its_turn_until_ = now + kFanOutShareMicros;
+  fan_out_until_ = now + kFanOutShareMicros;
   return false;
 }
 

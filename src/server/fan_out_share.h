@@ -1,5 +1,4 @@
-// Whose time it is on an I/O thread while a burst of changes is on its way to WebSockets: theirs,
-// or that of requests alone.
+// Divides the time of an I/O thread between requests and a burst of changes for WebSockets.
 //
 // A burst that has gone on for a millisecond lets requests go first for as long as they are
 // frequent; then four milliseconds belong to them, one to the WebSockets, and so on. Otherwise the
@@ -37,7 +36,7 @@ class FanOutShare {
  private:
   int64_t burst_since_ = 0;   // 0: no burst
   int64_t yields_until_ = 0;  // 0: the requests' time has not begun
-  int64_t its_turn_until_ = 0;
+  int64_t fan_out_until_ = 0;
   int64_t frequent_until_ = 0;
   std::array<int64_t, kFrequentNotes - 1> notes_{};  // the times of the last ones, as a ring
   size_t oldest_note_ = 0;

@@ -286,7 +286,6 @@ ServerStats HttpServer::stats() const {
   s.connection_bytes =
       (s.connections - std::min(s.connections, s.websockets)) * sizeof(HttpConnection) +
       s.websockets * sizeof(WsConnection);
-  s.rate_limit_entries = c.sql_limiter.entries() + c.auth_limiter.entries() + c.guard.entries();
   return s;
 }
 

@@ -87,7 +87,6 @@ struct ServerStats {
   uint64_t slow_clients_closed = 0;         // WebSockets, 1013
   int64_t certificate_expires_seconds = 0;  // Unix time; 0: there is none
   LatencyHistogram::Counts live_delays;     // see IoLoop::live_delays
-  size_t rate_limit_entries = 0;
   size_t connection_bytes = 0;  // of connections themselves, without what they are about to send
 };
 

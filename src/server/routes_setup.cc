@@ -1,6 +1,7 @@
 // First-run bootstrap.
 #include "server/routes_setup.h"
 
+#include "base/ascii.h"
 #include "server/auth_route.h"
 #include "server/foreign_page.h"
 #include "server/router.h"
@@ -9,7 +10,6 @@ namespace kalamdb::server {
 
 namespace {
 
-constexpr std::string_view kRoot = "root";
 constexpr char kSetupPath[] = "/v1/api/auth/setup", kSetupStatusPath[] = "/v1/api/auth/status";
 constexpr int kSetupBcryptCost = 12;
 
@@ -44,12 +44,12 @@ Response SetUp(const ServerDeps& deps, const SetupRequest& request) {
   if (!*needed) return AlreadyConfigured();
   if (auto weak = WeakPassword("DBA user password: ", request.password)) return *weak;
   if (auto weak = WeakPassword("Root password: ", request.root_password)) return *weak;
-  const bool blank = request.user.find_first_not_of(" \t\r\n") == std::string::npos;
+  const bool blank = IsBlank(request.user);
   if (const std::string_view why = BadIdReason(request.user); blank || !why.empty()) {
     return AuthError(400, "invalid_user",
                      blank ? "User id must not be blank" : fmt::format("Invalid user id: {}", why));
   }
-  if (request.user == kRoot) {
+  if (request.user == auth::kRootUser) {
     return AuthError(400, "invalid_user", "The user id 'root' is taken by the system account");
   }
   const Result<auth::UserPtr> existing = deps.users->Find(request.user);
@@ -65,7 +65,7 @@ Response SetUp(const ServerDeps& deps, const SetupRequest& request) {
 
   // Root first: a failure behind it leaves a server that its owner can log in to. Two set-ups at
   // once are told apart here, where changes of an account are in order.
-  const Status root_set = deps.users->Change(kRoot, [&](auth::User* root) {
+  const Status root_set = deps.users->Change(auth::kRootUser, [&](auth::User* root) {
     if (!root->password_hash.empty()) return Status(ErrorCode::kAlreadyExists, "configured");
     root->password_hash = *root_hash;
     root->auth_data.clear();

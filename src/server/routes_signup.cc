@@ -32,7 +32,7 @@ std::string_view BadChoiceReason(std::string_view user) {
   if (!std::all_of(user.begin(), user.end(), plain)) {
     return "Choose a name of small letters a to z, digits, and . _ - + @";
   }
-  return auth::IsOperatorsName(user) ? "This name means who runs the server" : "";
+  return auth::IsOperatorsName(user) ? "This name is reserved" : "";
 }
 
 Response Failed() { return AuthError(500, "internal_error", "Authentication failed"); }
@@ -106,7 +106,7 @@ class SignupRoute final : public AuthRoute {
     if (const std::string* email = fields->Find("email")) account.email = *email;
     if (!WithinRate(*x)) return x->Answer(RateLimited("sign-up"));
 
-    const bool blank = account.user.find_first_not_of(" \t\r\n") == std::string::npos;
+    const bool blank = IsBlank(account.user);
     if (const std::string_view why = BadIdReason(account.user); blank || !why.empty()) {
       return x->Answer(
           AuthError(400, "invalid_user",

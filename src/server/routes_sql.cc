@@ -130,7 +130,6 @@ class SqlRoute final : public Route {
     request.role = x.identity.role;
     request.oldest_access = x.identity.oldest_access;
     request.client_ip = x.client.ToString();
-    request.request_id = x.head.value(net::Header::kRequestId);
     return request;
   }
 

@@ -1,8 +1,10 @@
 // Fields of a SQL request and the binding of JSON values to parameters.
 #include "server/sql_body.h"
 
+#include "base/ascii.h"
 #include "base/ids.h"
 #include "server/json_visit.h"
+#include "sql/parser.h"
 
 namespace kalamdb::server {
 
@@ -63,10 +65,7 @@ Status CheckBody(SqlBody* body, bool has_namespace) {
       return Status(ErrorCode::kInvalidInput, fmt::format("Invalid namespace_id: {}", why));
     }
   }
-  if (body->sql.size() > kMaxSqlBytes) {
-    return InvalidSql(fmt::format("SQL query too long: {} bytes (maximum {} bytes)",
-                                  body->sql.size(), kMaxSqlBytes));
-  }
+  KDB_RETURN_IF_ERROR(sql::CheckSqlLength(body->sql));
   body->has_params = !body->params.empty();
   return Status::Ok();
 }
@@ -146,10 +145,6 @@ class ParamsJson final : public JsonVisitor {
   SqlBody* const out_;
   ParamsReader params_;
 };
-
-bool IsBlank(std::string_view text) {
-  return text.find_first_not_of(" \t\r\n") == std::string_view::npos;
-}
 
 }  // namespace
 

@@ -27,7 +27,6 @@ struct SqlBody {
 // More parameters than this are refused while reading; how many a statement may have is for the
 // engine to say.
 inline constexpr size_t kMaxReadParams = 1024;
-inline constexpr size_t kMaxSqlBytes = 1048576;
 
 // kInvalidInput: malformed body. kInvalidParameter: array or object as a parameter.
 // kParameterBinding: too many of them. kInvalidSql: text too long. kEmptySql: a form without

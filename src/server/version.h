@@ -3,9 +3,10 @@
 
 #include <string_view>
 
+#include "server/features.h"
+
 namespace kalamdb::server {
 
-inline constexpr std::string_view kVersion = "0.1.0";
 std::string_view BuildDate();
 
 }  // namespace kalamdb::server

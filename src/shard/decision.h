@@ -1,5 +1,5 @@
-// What a write does to its row, seen the newest version: the same in the writer and in a
-// transaction.
+// Decides what a write does, given the newest version of its row. The writer and transactions both
+// use it.
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,4 @@
-// The way to change anything.
+// The interface through which every command is submitted to the commit thread.
 #pragma once
 
 #include "base/status.h"

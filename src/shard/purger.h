@@ -1,4 +1,4 @@
-// Removes deleted rows for good once nobody is promised to hear of them any more (purge_queue.h).
+// Removes tombstones when their retention time is over (purge_queue.h).
 #pragma once
 
 #include <atomic>

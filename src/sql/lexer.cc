@@ -107,11 +107,14 @@ Status Lex(std::string_view text, std::vector<Token>* out) {
       .At(open.offset);
 }
 
+Status CheckSqlLength(std::string_view text) {
+  if (text.size() <= kMaxSqlBytes) return {};
+  return InvalidSql(
+      fmt::format("SQL query too long: {} bytes (maximum {} bytes)", text.size(), kMaxSqlBytes));
+}
+
 Status CheckSqlText(std::string_view text) {
-  if (text.size() > kMaxSqlBytes) {
-    return InvalidSql(
-        fmt::format("SQL query too long: {} bytes (maximum {} bytes)", text.size(), kMaxSqlBytes));
-  }
+  KDB_RETURN_IF_ERROR(CheckSqlLength(text));
   if (std::memchr(text.data(), '\0', text.size()) != nullptr) {
     return InvalidSql("SQL text contains a NUL byte");
   }

@@ -18,6 +18,8 @@
 namespace kalamdb::sql {
 
 inline constexpr size_t kMaxSqlBytes = 1048576;
+// kInvalidSql when the text is longer.
+Status CheckSqlLength(std::string_view text);
 
 // Parts of `text`. Errors: kBatchParse (unterminated quote or comment), kEmptySql.
 Result<std::vector<std::string_view>> SplitBatch(std::string_view text);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/ascii.h"
 #include "sql/tree_depth.h"
 
 namespace kalamdb::sql {
@@ -32,16 +33,6 @@ bool IsValueFunction(std::string_view word) {
     default:
       return false;
   }
-}
-
-std::string QuoteName(std::string_view name) {
-  std::string quoted = "\"";
-  for (char c : name) {
-    if (c == '"') quoted.push_back('"');
-    quoted.push_back(c);
-  }
-  quoted.push_back('"');
-  return quoted;
 }
 
 // Whether a value begins behind the token, so that a bracket there is no subscript.

@@ -1,4 +1,5 @@
 #include "sql/table_options.h"
+#include "base/ascii.h"
 #include "sql/names.h"
 
 #include <fmt/format.h>
@@ -16,12 +17,6 @@ template <typename T>
 bool ParseWhole(std::string_view text, T* out) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *out);
   return !text.empty() && error == std::errc() && end == text.data() + text.size();
-}
-
-std::string_view Trim(std::string_view text) {
-  const size_t first = text.find_first_not_of(" \t\r\n");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t\r\n") - first + 1);
 }
 
 // rows:N | interval:S | rows:N,interval:S

@@ -8,9 +8,9 @@
 namespace kalamdb {
 
 bool ParseArrayText(std::string_view text, ArrayElements* elements) {
-  text = TrimBlanks(text);
+  text = Trim(text);
   if (!text.starts_with('{') || !text.ends_with('}')) return false;
-  for (text = TrimBlanks(text.substr(1, text.size() - 2)); !text.empty();) {
+  for (text = Trim(text.substr(1, text.size() - 2)); !text.empty();) {
     if (elements->size() == kMaxArrayElements) return false;
     std::string element;
     const bool quoted = text.front() == '"';
@@ -21,13 +21,13 @@ bool ParseArrayText(std::string_view text, ArrayElements* elements) {
       element += text[i];
     }
     if (quoted ? i++ == text.size() : i == 0) return false;
-    const std::string_view plain = quoted ? element : TrimBlanks(element);
+    const std::string_view plain = quoted ? element : Trim(element);
     elements->emplace_back();
     if (quoted || plain.size() != 4 || AsciiLower(plain) != "null") elements->back() = plain;
-    text = TrimBlanks(text.substr(i));
+    text = Trim(text.substr(i));
     if (text.empty()) break;
     if (text[0] != ',' || text.size() == 1) return false;
-    text = TrimBlanks(text.substr(1));
+    text = Trim(text.substr(1));
   }
   return true;
 }

@@ -13,8 +13,6 @@ constexpr int64_t kMicrosPerMinute = 60 * kMicrosPerSecond;
 constexpr int64_t kMicrosPerHour = 60 * kMicrosPerMinute;
 constexpr int kMaxYearDigits = 7;  // DATE reaches into the year 5 881 580
 
-int64_t FloorDiv(int64_t a, int64_t b) { return a / b - (a % b < 0 ? 1 : 0); }
-
 bool IsLeap(int64_t year) { return year % 4 == 0 && (year % 100 != 0 || year % 400 == 0); }
 int DaysOfMonth(int64_t year, int month) {
   static constexpr int kDays[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
@@ -139,7 +137,7 @@ bool ToInt64(Int128 v, int64_t* out) {
 
 // An instant in microseconds, which may lie outside of what a timestamp holds.
 bool ParseInstant(std::string_view text, Int128* micros) {
-  text = TrimBlanks(text);
+  text = Trim(text);
   const bool before_christ = RemoveEra(&text);
   Scanner in(text);
   int64_t days = 0;
@@ -208,7 +206,7 @@ bool ParseDateDays(std::string_view text, int32_t* out) {
 }
 
 bool ParseTimeMicros(std::string_view text, int64_t* out) {
-  Scanner in(TrimBlanks(text));
+  Scanner in(Trim(text));
   return TakeTime(&in, out) && in.done() && *out < kMicrosPerDay;
 }
 

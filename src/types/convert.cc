@@ -267,7 +267,7 @@ Result<Datum> ToUuid(const Conversion& c) {
   }
   if (!IsTextual(c.from.kind)) return c.NoSuchCast();
   unsigned char bytes[16];
-  if (!ParseUuid(TrimBlanks(c.from.text()), bytes)) {
+  if (!ParseUuid(Trim(c.from.text()), bytes)) {
     return bad("expected 32 hexadecimal digits, with or without hyphens");
   }
   return Datum::Bytes(c.to.kind,
@@ -354,7 +354,7 @@ uint8_t DecimalPlaces(std::string_view text) {
   if (text.size() > kMostRead) {
     return std::max(DecimalPlaces(text.substr(0, kMostRead)), kPlacesOfLongTexts);
   }
-  text = TrimBlanks(text);
+  text = Trim(text);
   const size_t end = std::min(text.find_first_not_of("+-.0123456789"), text.size());
   int64_t exponent = 0;
   const bool has_exponent = end < text.size() && (text[end] == 'e' || text[end] == 'E') &&

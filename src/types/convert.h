@@ -4,6 +4,7 @@
 // to UTC, DECIMAL rounds half away from zero, integers for timestamps are microseconds).
 #pragma once
 
+#include "base/ascii.h"
 #include "types/datum.h"
 
 namespace kalamdb {
@@ -27,9 +28,6 @@ Result<Datum> CastDatum(const Datum& d, const DataType& to, Arena* arena);
 // Whether CastDatum brings every value of `from` to `to` without loss, so that a column's type may
 // change while its rows stay as they are.
 bool IsWidening(const DataType& from, const DataType& to);
-
-// Without the blanks, tabs and line ends around it.
-std::string_view TrimBlanks(std::string_view text);
 
 // Parsers of text, blanks around it aside; false when it is none.
 bool ParseInt64(std::string_view text, int64_t* out);

@@ -94,6 +94,7 @@ inline constexpr uint64_t kByteKinds =
 inline bool IsDateTimeKind(TypeKind k) {
   return k == TypeKind::kTimestamp || k == TypeKind::kDateTime;
 }
+inline bool IsInstant(TypeKind k) { return IsDateTimeKind(k) || k == TypeKind::kDate; }
 
 // Appends the JSON of the wire's data_type: "BigInt" (with quotes), {"Embedding":384},
 // {"Decimal":{"precision":10,"scale":2}}. kNull and kList are "Text".

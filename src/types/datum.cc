@@ -53,7 +53,6 @@ int CompareEmbeddings(std::string_view a, std::string_view b) {
   return Sign(a.size() > b.size(), a.size() < b.size());
 }
 
-bool IsInstant(TypeKind k) { return IsDateTimeKind(k) || k == TypeKind::kDate; }
 Int128 InstantMicros(const Datum& d) {
   return d.kind == TypeKind::kDate ? static_cast<Int128>(d.i) * kMicrosPerDay : Int128{d.i};
 }

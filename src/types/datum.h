@@ -19,6 +19,10 @@
 namespace kalamdb {
 
 inline constexpr int64_t kMicrosPerDay = 86'400'000'000;
+// Rounds down, also before 1970. `unit` is positive.
+constexpr int64_t FloorDiv(int64_t time, int64_t unit) {
+  return time / unit - (time % unit < 0 ? 1 : 0);
+}
 
 // 24 bytes, trivially copyable. Which member counts follows from `kind`:
 //   kBoolean                                   b

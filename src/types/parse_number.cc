@@ -27,7 +27,7 @@ bool EqualsIgnoringCase(std::string_view text, std::string_view lower) {
 // not.
 template <typename Number>
 bool ParseWhole(std::string_view text, Number* out) {
-  text = TrimBlanks(text);
+  text = Trim(text);
   if (text.starts_with('+')) {
     text.remove_prefix(1);
     if (text.starts_with('-')) return false;
@@ -63,7 +63,7 @@ std::string_view TakeDigits(std::string_view* text) {
 }
 
 bool TakeApart(std::string_view text, NumberText* out) {
-  text = TrimBlanks(text);
+  text = Trim(text);
   if (text.starts_with('-') || text.starts_with('+')) {
     out->negative = text.front() == '-';
     text.remove_prefix(1);
@@ -115,7 +115,7 @@ void SkipBlanks(std::string_view* text) {
 }
 
 bool AppendEmbeddingOf(std::string_view text, std::string* out) {
-  text = TrimBlanks(text);
+  text = Trim(text);
   if (text.size() < 2 || text.front() != '[' || text.back() != ']') return false;
   text = text.substr(1, text.size() - 2);
   SkipBlanks(&text);
@@ -136,19 +136,13 @@ bool AppendEmbeddingOf(std::string_view text, std::string* out) {
 
 }  // namespace
 
-std::string_view TrimBlanks(std::string_view text) {
-  const size_t from = text.find_first_not_of(kBlanks);
-  if (from == std::string_view::npos) return {};
-  return text.substr(from, text.find_last_not_of(kBlanks) - from + 1);
-}
-
 bool ParseInt64(std::string_view text, int64_t* out) { return ParseWhole(text, out); }
 bool ParseDouble(std::string_view text, double* out) { return ParseWhole(text, out); }
 bool ParseFloat(std::string_view text, float* out) { return ParseWhole(text, out); }
 
 // Any beginning of a word that no other begins with will do.
 bool ParseBool(std::string_view text, bool* out) {
-  text = TrimBlanks(text);
+  text = Trim(text);
   if (text.empty() || text == "o" || text == "O") return false;
   for (const auto& [word, value] : {std::pair{std::string_view("true"), true},
                                     {"yes", true},

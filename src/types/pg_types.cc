@@ -1,5 +1,7 @@
 #include "types/pg_types.h"
 
+#include "types/type_marks.h"
+
 #include <algorithm>
 
 namespace kalamdb {
@@ -53,7 +55,7 @@ WireType WireTypeOf(const DataType& type, uint32_t max_length) {
   constexpr int32_t kModifierBase = 4;
   if (max_length != 0) return {kVarcharOid, -1, static_cast<int32_t>(max_length) + kModifierBase};
   if (type.kind == K::kList) return {OfKind(type.element().kind).array, -1, -1};
-  const PgType& pg = OfKind(type.kind);
+  const PgType& pg = OfKind(MarkOf(type) == TypeMark::kZoned ? K::kDateTime : type.kind);
   const bool sized = type.kind == K::kDecimal && type.precision != 0;
   return {pg.oid, pg.size, sized ? (type.precision << 16 | type.scale) + kModifierBase : -1};
 }

@@ -141,6 +141,14 @@ class TestHttp(unittest.TestCase):
         self.assertEqual(at, sorted(at))
         self.assertNotIn(-1, at)
 
+    def test_pipelined_writes_see_each_other(self):
+        self.root.sql("CREATE TABLE default.piped (id INT PRIMARY KEY, n INT); INSERT INTO piped VALUES (1, 0)")
+        body = json.dumps({"sql": "UPDATE piped SET n = n + 1 WHERE id = 1 RETURNING n"})
+        request = ("POST /v1/api/sql HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: Bearer %s\r\n"
+                   "Content-Length: %d\r\n%%s\r\n%s" % (self.root.token, len(body), body))
+        answer = self.raw((request % "" * 49 + request % "Connection: close\r\n").encode())
+        self.assertEqual([int(part.split(b"]")[0]) for part in answer.split(b'"rows":[[')[1:]], list(range(1, 51)))
+
     def test_bad_heads_are_refused(self):
         self.assertIn(b" 400 ", self.raw(b"NONSENSE\r\n\r\n", 3))
         self.assertIn(b" 431 ", self.raw(b"GET /health HTTP/1.1\r\nHost: x\r\n" + b"A: b\r\n" * 200 + b"\r\n", 3))

@@ -347,6 +347,16 @@ class TestValues(PgTest):
         self.assertEqual(self.rows("INSERT INTO moments VALUES (%s, %s, %s, %s) RETURNING d::text, t::text, z::timestamp::text, v", [sent] * 4),
                          [("2024-01-01", "2024-01-01 00:30:00", "2023-12-31 19:30:00", sent)])
 
+    def test_every_instant_is_sent_and_read_with_a_zone(self):
+        self.server.login().sql("CREATE TABLE public.zoned (id INT PRIMARY KEY, z TIMESTAMPTZ) WITH (TYPE = 'SHARED')")
+        self.db.execute("INSERT INTO zoned VALUES (1, %s)", ["1970-01-01 05:00:00+05"])
+        self.server.psql("-c", "COPY zoned FROM STDIN CSV", text="2,1970-01-01 05:00:00+05")
+        epoch = datetime.datetime(1970, 1, 1, tzinfo=datetime.timezone.utc)
+        for binary in (False, True):
+            for sql in ("SELECT z, to_timestamp(0) FROM zoned WHERE id = 1", "SELECT min(z), max(z) FROM zoned GROUP BY id / 10"):
+                self.assertEqual(self.db.execute(sql, binary=binary).fetchall(), [(epoch, epoch)], sql)
+        self.assertEqual([value.tzinfo is None for value in self.rows("SELECT now(), localtimestamp")[0]], [False, True])
+
     def test_copy_drops_the_zone_too(self):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))

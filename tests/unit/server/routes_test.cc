@@ -47,7 +47,6 @@ TEST_F(Routes, SqlBodiesCarryTypedParameters) {
   EXPECT_EQ(got.user, "alice");
   EXPECT_EQ(got.role, Role::kUser);
   EXPECT_EQ(got.client_ip, "127.0.0.1");
-  EXPECT_EQ(got.request_id, "req-7");
   EXPECT_TRUE(got.has_params);
   ASSERT_EQ(got.params.size(), 8U);
   EXPECT_EQ(got.params[0].datum().i, 9007199254740993);
