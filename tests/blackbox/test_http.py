@@ -149,6 +149,15 @@ class TestHttp(unittest.TestCase):
         answer = self.raw((request % "" * 49 + request % "Connection: close\r\n").encode())
         self.assertEqual([int(part.split(b"]")[0]) for part in answer.split(b'"rows":[[')[1:]], list(range(1, 51)))
 
+    def test_a_short_write_may_return_more_than_a_socket_takes(self):
+        self.root.sql("CREATE TABLE default.wide (id INT PRIMARY KEY, v TEXT)")
+        self.root.sql("INSERT INTO wide VALUES (1, repeat(chr(1), 1200000))")
+        for i in range(16):
+            self.root.sql("ALTER TABLE wide ADD COLUMN c%d TEXT DEFAULT '%s'" % (i, "\1" * 16_000))
+        sizes = lambda rows: [[len(cell) for cell in row[1:18]] for row in rows]  # noqa: E731
+        self.assertEqual(sizes(self.root.rows("DELETE FROM wide WHERE id >= 0 RETURNING *")), [[1_200_000] + [16_000] * 16])
+        self.assertEqual(self.root.rows("SELECT id FROM wide"), [])
+
     def test_bad_heads_are_refused(self):
         self.assertIn(b" 400 ", self.raw(b"NONSENSE\r\n\r\n", 3))
         self.assertIn(b" 431 ", self.raw(b"GET /health HTTP/1.1\r\nHost: x\r\n" + b"A: b\r\n" * 200 + b"\r\n", 3))
