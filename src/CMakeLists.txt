@@ -117,7 +117,7 @@ add_dependencies(kdb_server page)
 target_sources(kdb_server PRIVATE ${web}/assets.S ${web}/assets.inc)
 set_source_files_properties(${web}/assets.S PROPERTIES COMPILE_OPTIONS -Wno-unused-command-line-argument)
 target_include_directories(kdb_server PRIVATE ${web})
-# What is in: the assembly alone knows (src/server/features.h).
+# The version, the commit and the features of this build (server/features.h).
 configure_file(server/features.h.in ${CMAKE_BINARY_DIR}/generated/server/features.h)
 target_include_directories(kdb_server PUBLIC ${CMAKE_BINARY_DIR}/generated)
 # For programs of others (docs/client.md).

@@ -32,13 +32,13 @@ constexpr std::string_view Trim(std::string_view text) {
 }
 constexpr bool IsBlank(std::string_view text) { return Trim(text).empty(); }
 
-// Between two `quote`, which are doubled inside.
+// Puts `quote` around the text, and doubles each `quote` inside it.
 inline std::string Quoted(std::string_view text, char quote) {
   std::string out(1, quote);
   for (const char c : text) out.append(c == quote ? 2 : 1, c);
   return out + quote;
 }
-// A name of SQL.
+// A quoted SQL identifier.
 inline std::string QuoteName(std::string_view name) { return Quoted(name, '"'); }
 
 // What a hexadecimal digit of either case stands for; -1 when it is none.

@@ -7,11 +7,11 @@
 #include <fstream>
 #include <map>
 
+#include "base/ascii.h"
 #include "base/json_text.h"
 #include "cli/agent_templates.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
-#include "client/text.h"
 
 namespace kalamdb::cli {
 namespace fs = std::filesystem;

@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "cli/terminal.h"
 #include "cli/user_files.h"
-#include "client/text.h"
 
 namespace kalamdb::cli {
 namespace {

@@ -13,7 +13,6 @@
 #include "cli/connect.h"
 #include "cli/terminal.h"
 #include "client/json.h"
-#include "client/text.h"
 #include "client/topic_consumer.h"
 
 namespace kalamdb::cli {

@@ -14,11 +14,11 @@
 #include <cstring>
 #include <filesystem>
 
+#include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/descriptors.h"
 #include "cli/user_files.h"
 #include "client/display_width.h"
-#include "client/text.h"
 
 namespace kalamdb::cli {
 namespace {

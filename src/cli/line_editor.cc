@@ -20,6 +20,7 @@
 #include <clocale>
 #include <cstring>
 
+#include "base/ascii.h"
 #include "base/descriptors.h"
 #include "cli/completion.h"
 #include "cli/history_menu.h"
@@ -27,7 +28,6 @@
 #include "cli/user_files.h"
 #include "client/display_width.h"
 #include "client/statement_split.h"
-#include "client/text.h"
 
 namespace kalamdb::cli {
 namespace {

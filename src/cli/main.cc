@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "base/ascii.h"
 #include "cli/connect.h"
 #include "cli/consume.h"
 #include "cli/context.h"
@@ -19,7 +20,6 @@
 #include "cli/terminal.h"
 #include "cli/user_files.h"
 #include "client/script_reader.h"
-#include "client/text.h"
 
 namespace kalamdb::cli {
 namespace {

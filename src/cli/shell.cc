@@ -10,6 +10,7 @@
 #include <array>
 #include <iostream>
 
+#include "base/ascii.h"
 #include "cli/connect.h"
 #include "cli/external_program.h"
 #include "cli/health.h"
@@ -20,7 +21,6 @@
 #include "cli/user_files.h"
 #include "cli/version.h"
 #include "client/statement_split.h"
-#include "client/text.h"
 
 namespace kalamdb::cli {
 namespace {

@@ -8,12 +8,12 @@
 
 #include <charconv>
 
+#include "base/ascii.h"
 #include "cli/event_printer.h"
 #include "cli/terminal.h"
 #include "client/json.h"
 #include "client/live_connection.h"
 #include "client/statement_split.h"
-#include "client/text.h"
 
 namespace kalamdb::cli {
 namespace {

@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/ascii.h"
 #include "client/system_columns.h"
-#include "client/text.h"
 
 namespace kalamdb::cli {
 namespace {

@@ -6,8 +6,8 @@
 
 #include <charconv>
 
+#include "base/ascii.h"
 #include "base/ip_address.h"
-#include "client/text.h"
 
 namespace kalamdb::client {
 namespace {

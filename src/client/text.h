@@ -1,4 +1,4 @@
-// ASCII text: what several files of the client need.
+// SQL text: helpers that several files of the client need.
 #pragma once
 
 #include <string>

@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <set>
 
-#include "client/text.h"
+#include "base/ascii.h"
 
 namespace kalamdb::demo {
 namespace {

@@ -189,8 +189,8 @@ void Call::ReportIfSlow(double took_millis) const {
   if (!taken) deps.costs->EndPlan(number, {});
 }
 
-// A statement may end on an I/O thread, which must not wait for the disk: a
-// worker writes the line. Dropped when there is none, or no memory.
+// A statement may end on an I/O thread, which must not wait for the disk, so a worker writes the
+// line. Dropped when there is none, or no memory.
 void Call::LogSoon(std::function<void(Logger*)> write) const {
   try {
     (void)deps.workers->admin.TryRun("",

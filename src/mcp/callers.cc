@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "client/text.h"
+#include "base/ascii.h"
 
 namespace kalamdb::mcp {
 

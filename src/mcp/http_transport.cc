@@ -10,8 +10,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/ascii.h"
 #include "client/json.h"
-#include "client/text.h"
 #include "mcp/callers.h"
 #include "mcp/http_request.h"
 #include "mcp/http_sessions.h"

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/ascii.h"
 #include "client/cell_text.h"
 #include "client/json.h"
-#include "client/text.h"
 #include "mcp/tool.h"
 #include "types/data_type.h"
 

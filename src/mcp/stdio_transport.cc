@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <cstdio>
 
-#include "client/text.h"
+#include "base/ascii.h"
 #include "mcp/peer.h"
 #include "mcp/threads.h"
 #include "mcp/transports.h"

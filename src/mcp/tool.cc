@@ -6,8 +6,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/ascii.h"
 #include "client/json.h"
-#include "client/text.h"
 
 namespace kalamdb::mcp {
 namespace json = boost::json;

@@ -28,8 +28,8 @@ class FanOutShare {
   static constexpr int64_t kBurstMicros = 1000;
   static constexpr int64_t kRequestShareMicros = 4000;
   static constexpr int64_t kFanOutShareMicros = 1000;
-  // Requests count as frequent for kRequestMicros after so many notes came within that time. Time that
-  // is reserved for fewer would mostly be slept away.
+  // Requests are frequent when this many arrive or are answered within kRequestMicros. With fewer,
+  // the thread would sleep through most of the reserved time.
   static constexpr int kFrequentNotes = 6;
   static constexpr int64_t kRequestMicros = 1000;
 

@@ -43,7 +43,7 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
   // --- the computing side
   void Complete(Response response);
   // Before any answer: the loop's thread becomes the computing side and runs `rest`, also if the
-  // connection is gone. Takes no memory. Once the loop has stopped, `rest` runs here.
+  // connection is gone. Allocates nothing. Once the loop has stopped, `rest` runs here.
   void Resume(std::function<void()> rest);
   // The body comes with Write; `head` has none.
   bool Begin(Response head);

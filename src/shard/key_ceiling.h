@@ -16,7 +16,7 @@ namespace kalamdb::shard {
 // Belongs to the commit thread, which is the only writer of rows. All keys are those of Family::kRows.
 class KeyCeiling {
  public:
-  // After so many look-ups in vain, one seek asks whether anything lies behind the key.
+  // After this many look-ups that found nothing, one seek checks whether a higher key exists.
   static constexpr size_t kMissesPerSeek = 256;
 
   // False: the store has no such key.
@@ -25,7 +25,7 @@ class KeyCeiling {
   }
   // A look-up of `key`, which begins with `scope`, found no row. May throw std::bad_alloc.
   void NoteMiss(const storage::HotStore& store, std::string_view scope, std::string_view key);
-  // For each batch that may have reached the store, before the next question.
+  // Call it for each batch that may have reached the store, before the next MayHold.
   void Raise(const storage::WriteBatch& written) noexcept;
 
  private:

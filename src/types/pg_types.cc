@@ -1,8 +1,8 @@
 #include "types/pg_types.h"
 
-#include "types/type_marks.h"
-
 #include <algorithm>
+
+#include "types/type_marks.h"
 
 namespace kalamdb {
 

@@ -39,7 +39,7 @@ TEST_F(Routes, SqlBodiesCarryTypedParameters) {
       "/v1/api/sql",
       R"({"other":{"deep":[1,{"sql":"x"}]},"sql":"echo \u00e9\n","namespace_id":"app",)"
       R"("params":[9007199254740993,-9223372036854775808,1.5,0.1,18446744073709551615,"t\"x",true,null]})",
-      Bearer() + "X-Request-ID: req-7\r\n"));
+      Bearer()));
   ASSERT_EQ(r.result_int(), 200U) << r.body();
   const engine::SqlRequest got = sql_.last();
   EXPECT_EQ(got.sql, "echo \u00e9\n");
