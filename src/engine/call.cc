@@ -65,7 +65,7 @@ void Call::LeaveLasting() {
   session.transaction = {};
 }
 
-Ending Call::MakeEnding(ErrorCode code) {
+Ending Call::MakeEnding(ErrorCode outcome) {
   if (session.transaction && session.transaction->lasting) {
     open_transaction_ = session.transaction->id;
   }
@@ -73,12 +73,12 @@ Ending Call::MakeEnding(ErrorCode code) {
   if (listed != nullptr) listed->Leave();
   const int64_t micros = deps.clock->MonotonicMicros() - started_micros;
   if (deps.metrics != nullptr) {
-    const bool disk = code == ErrorCode::kUnavailable && deps.sources.store != nullptr &&
+    const bool disk = outcome == ErrorCode::kUnavailable && deps.sources.store != nullptr &&
                       !deps.sources.store->WriteProblem().empty();
-    deps.metrics->Record(kind, micros, disk ? ErrorCode::kStorage : code);
+    deps.metrics->Record(kind, micros, disk ? ErrorCode::kStorage : outcome);
   }
   if (deps.costs != nullptr) {
-    const bool failed = code != ErrorCode::kOk;
+    const bool failed = outcome != ErrorCode::kOk;
     const int64_t worked = micros - waited_micros;
     if (queued_micros == 0 && planned != nullptr) NoteTables(*planned, worked, failed);
     deps.costs->Charge(request.user, {1, failed ? 1U : 0U, worked, worked}, table_costs_);

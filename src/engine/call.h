@@ -64,18 +64,19 @@ struct Call {
   bool decide_outside = false;   // the writer has refused to evaluate its expressions
 
   // On an I/O thread: submits the command without waiting. `then` runs on this thread afterwards, as
-  // a step of the call, and finds `outcome` set. It must keep the call alive.
+  // a step of the call, and finds the outcome in `committed`. It must keep the call alive.
   template <typename Step>
   void Commit(shard::Command command, Step then) {
     if (command.empty()) return then();
     std::function<void()> rest = [this, then = std::move(then)] { Guard(then); };
-    command.done = [this, to = answer, rest = std::move(rest)](shard::CommandOutcome done) mutable {
-      outcome = std::move(done);
+    command.done = [this, to = answer,
+                    rest = std::move(rest)](shard::CommandOutcome outcome) mutable {
+      committed = std::move(outcome);
       to->Resume(std::move(rest));  // the call may be gone before this returns
     };
     deps.executor->Submit(std::move(command));
   }
-  shard::CommandOutcome outcome;  // of the writes that an I/O thread has committed or staged
+  shard::CommandOutcome committed;
 
   // The answer is complete.
   void End();
@@ -110,7 +111,7 @@ struct Call {
   // that began is cut off when the call goes.
   void BreakOff(Status status);
   // Lets go of the transaction, so that the client's next request finds it free.
-  Ending MakeEnding(ErrorCode code);
+  Ending MakeEnding(ErrorCode outcome);
   void LogSoon(std::function<void(Logger*)> write) const;
   void ReportIfSlow(double took_millis) const;
 

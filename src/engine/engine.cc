@@ -44,38 +44,12 @@ bool IsLong(const std::vector<shard::RowCommand>& rows) {
   return count > kInlineReturningRows || bytes > kInlineReturningBytes;
 }
 
-WorkerPool& PoolOf(const Call& call) {
-  return IsAdmin(call.request.role) ? call.deps.workers->admin : call.deps.workers->statements;
-}
-
-// The rows are committed, or staged in the call's transaction.
-void FailReturning(Call* call, const Status& why) {
-  if (call->session.transaction) call->session.transaction->failed = true;
-  call->Fail(call->session.took_effect ? WrittenWithoutAnswer(why) : why, true, 1,
-             call->request.sql);
-}
-
-// Ends the call with the rows of its outcome. False: they are too long for Pace::kAtOnce.
-bool AnswerReturning(Call* call, const query::PreparedDml& prepared, const std::string& user,
-                     Role role, Pace pace) {
-  const bool at_once = pace == Pace::kAtOnce;
-  call->answer->Start(pace, nullptr);
-  StatementRows rows(call->answer.get(), role, at_once);
-  if (!at_once) rows.CountLongRows(call->long_rows, &call->request.user);
-  query::RunContext context;
-  context.user = user;
-  context.role = role;
-  context.params = call->request.params;
-  context.now_micros = call->deps.clock->WallMicros();
-  const Status emitted = prepared.EmitRows(context, call->outcome.rows, rows);
-  if (at_once && emitted.code() == ErrorCode::kNeedsPool) return false;
-  if (emitted.ok()) {
-    rows.End(user, false);
-    call->End();
-  } else {
-    FailReturning(call, emitted);
-  }
-  return true;
+// A row of an older version shows defaults that it does not hold. Its table's definition has them.
+bool MayShowLongDefaults(const std::vector<shard::RowCommand>& rows) {
+  return std::ranges::any_of(rows, [](const shard::RowCommand& part) {
+    return part.table->versions.size() > 1 &&
+           part.writes.size() * part.table->memory_bytes() > kInlineReturningBytes;
+  });
 }
 
 StatementKind KindOf(query::DmlKind kind) {
@@ -160,7 +134,7 @@ void Engine::EndInline(const CallPtr& call) {
   call->session.transaction.End();
   if (!writes.ok()) return answer(writes.status());
   call->Commit(writes.Take(), [call, answer, id = std::move(id)] {
-    answer(EndCommit(&call->session, id, call->outcome.status));
+    answer(EndCommit(&call->session, id, call->committed.status));
   });
 }
 
@@ -272,30 +246,33 @@ bool Engine::RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t unit
   Result<query::PreparedDml> prepared = plan.Prepare(context);
   if (BelongsOnWorker(prepared.code())) return false;
   if (!prepared.ok()) return FailInline(call.get(), prepared.status());
-  // RETURNING is evaluated after the commit, without a budget of work.
-  if (prepared->returning_computes() || (prepared->returning() && IsLong(prepared->rows)))
+  // This thread writes the answer after the commit, when it is too late to move. So it must be short.
+  if (prepared->returning_computes()) return false;
+  if (prepared->returning() && (IsLong(prepared->rows) || MayShowLongDefaults(prepared->rows)))
     return false;
   if (transaction) {
+    // A deletion does not carry its row, so its length is not known here.
+    if (prepared->returning() && prepared->kind == query::DmlKind::kDelete) return false;
     // Staging computes the entries of indexes.
     if (IsLong(prepared->rows) ||
         !std::ranges::all_of(plan.table()->indexes, &catalog::IndexInfo::plain))
       return false;
-    shard::CommandOutcome staged = transaction->work->Write(std::move(prepared->rows));
-    if (!staged.status.ok()) return false;
-    call->outcome = std::move(staged);
-    AnswerDml(call, *prepared, scope.user, scope.role);
-    return true;
+    const shard::CommandOutcome staged = transaction->work->Write(std::move(prepared->rows));
+    if (staged.status.ok()) AnswerDml(call, *prepared, staged, scope.user, scope.role);
+    return staged.status.ok();
   }
   shard::Command command;
   command.rows = std::move(prepared->rows);
-  call->Commit(std::move(command), [this, call, prepared = std::move(*prepared), user = scope.user,
-                                    role = scope.role] { AnswerDml(call, prepared, user, role); });
+  if (prepared->returning()) command.most_changed_bytes = kInlineReturningBytes;
+  call->Commit(std::move(command),
+               [this, call, prepared = std::move(*prepared), user = scope.user, role = scope.role] {
+                 AnswerDml(call, prepared, call->committed, user, role);
+               });
   return true;
 }
 
 void Engine::AnswerDml(const CallPtr& call, const query::PreparedDml& prepared,
-                       const std::string& user, Role role) {
-  const shard::CommandOutcome& outcome = call->outcome;
+                       const shard::CommandOutcome& outcome, const std::string& user, Role role) {
   call->session.took_effect = outcome.status.ok() && !call->session.transaction;
   if (outcome.status.code() == ErrorCode::kRetry ||
       outcome.status.code() == ErrorCode::kNeedsPool) {
@@ -307,28 +284,31 @@ void Engine::AnswerDml(const CallPtr& call, const query::PreparedDml& prepared,
     call->Fail(outcome.status, true, 1, call->request.sql);
     return;
   }
-  if (!prepared.returning()) {
+  if (prepared.returning()) {
+    call->answer->Start(Pace::kTogether, nullptr);
+    StatementRows rows(call->answer.get(), role);
+    query::RunContext context;
+    context.user = user;
+    context.role = role;
+    context.params = call->request.params;
+    context.now_micros = deps_.clock->WallMicros();
+    if (Status bad = prepared.EmitRows(context, outcome.rows, rows); !bad.ok()) {
+      call->Fail(call->session.took_effect ? WrittenWithoutAnswer(bad) : bad, true, 1,
+                 call->request.sql);
+      return;
+    }
+    rows.End(user, false);
+  } else {
     call->answer->Start(Pace::kAtOnce, nullptr);
     call->answer->Changed(prepared.kind, prepared.ChangedRows(outcome), user);
-    return call->End();
   }
-  if (AnswerReturning(call.get(), prepared, user, role, Pace::kAtOnce)) return;
-  // Only now is it known how long the rows are. A worker may wait for the client to take them.
-  Job job;
-  job.account = call->request.user;
-  job.run = [call, prepared, user, role] {
-    call->Guard([&] { AnswerReturning(call.get(), prepared, user, role, Pace::kTogether); });
-  };
-  for (const std::string& row : outcome.rows) job.bytes += row.size();
-  job.what = call->request.sql;
-  if (PoolOf(*call).Submit(std::move(job)) != WorkerPool::Admission::kTaken) {
-    FailReturning(call.get(), Status(ErrorCode::kUnavailable, "too many statements are waiting"));
-  }
+  call->End();
 }
 
 void Engine::MoveToWorker(const CallPtr& call) {
   call->queued_micros = deps_.clock->MonotonicMicros();
   if (!HasRoom(call, call->queued_micros, MemoryGuard::Room::kPlenty)) return;
+  WorkerPool& pool = IsAdmin(call->request.role) ? deps_.workers->admin : deps_.workers->statements;
   Job job;
   job.account = call->request.user;
   job.run = [this, call] { call->Guard([&] { RequestRun(call, &cache_).Run(); }); };
@@ -337,7 +317,7 @@ void Engine::MoveToWorker(const CallPtr& call) {
     job.bytes += sizeof(Value) + (param.datum().has_bytes() ? param.datum().text().size() : 0);
   }
   job.what = call->request.sql;
-  switch (PoolOf(*call).Submit(std::move(job))) {
+  switch (pool.Submit(std::move(job))) {
     case WorkerPool::Admission::kTaken:
       break;
     case WorkerPool::Admission::kAccountFull:

@@ -29,8 +29,8 @@ class Engine final : public SqlService {
   Status PlanInline(Call* call, uint64_t units);
   bool RunInlineSelect(Call* call, const Scope& scope, uint64_t units);
   bool RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t units);
-  void AnswerDml(const CallPtr& call, const query::PreparedDml& prepared, const std::string& user,
-                 Role role);
+  void AnswerDml(const CallPtr& call, const query::PreparedDml& prepared,
+                 const shard::CommandOutcome& outcome, const std::string& user, Role role);
   void MoveToWorker(const CallPtr& call);
 
   const EngineDeps deps_;

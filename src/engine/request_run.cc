@@ -168,7 +168,7 @@ bool RequestRun::TryAtOnce(uint64_t units, std::function<void()> run_elsewhere) 
   // Which statement is at fault, and how it is said, is found out by running them one by one.
   if (inserts) run_elsewhere_ = std::move(run_elsewhere);
   call_.Commit(std::move(command),
-               [self = shared_from_this()] { self->EndAtOnce(self->call_.outcome.status); });
+               [self = shared_from_this()] { self->EndAtOnce(self->call_.committed.status); });
   return true;
 }
 

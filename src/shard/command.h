@@ -138,6 +138,8 @@ struct Command {
   std::optional<catalog::MetaChange> meta;
   // Runs on the commit thread after the sync (or on failure). Must be short and must not block.
   std::function<void(CommandOutcome)> done;
+  // kNeedsPool refuses it if the rows that it changes have more bytes than this. 0: no bound.
+  size_t most_changed_bytes = 0;
 
   [[nodiscard]] bool empty() const { return rows.empty() && topics.empty() && !meta; }
 };

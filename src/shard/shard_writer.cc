@@ -27,6 +27,16 @@ std::string_view RowBefore(const RowWrite& w, const RowView* newest) {
   return w.replaced.empty() ? w.row : w.replaced;
 }
 
+// Of the rows as RETURNING gets them.
+size_t BytesOfChanges(const CommitRecord& record, size_t first) {
+  size_t bytes = 0;
+  for (size_t i = first; i < record.changes(); ++i) {
+    const ChangedRow row = record.change(i);
+    bytes += row.new_row.empty() ? row.old_row.size() : row.new_row.size();
+  }
+  return bytes;
+}
+
 RowChange::Kind KindOfChange(Mutation::Action action) {
   if (action == Mutation::Action::kInsert) return RowChange::Kind::kInsert;
   return action == Mutation::Action::kUpdate ? RowChange::Kind::kUpdate : RowChange::Kind::kDelete;
@@ -61,6 +71,7 @@ Result<std::unique_ptr<ShardWriter>> ShardWriter::Open(storage::HotStore* store,
 Status ShardWriter::Add(Command* command) {
   const CommitRecord::Mark mark = record_.mark();
   const size_t overlay_mark = overlay_.size(), entries_mark = index_entries_.mark();
+  const size_t first_change = record_.changes();
   const size_t horizons_mark = horizons_.size();
   const TopicWriter::Mark topics_mark = topics_.BeginCommand();
   Status status;
@@ -68,6 +79,10 @@ Status ShardWriter::Add(Command* command) {
     status = AddAll(command);
     const Status checked = CheckAtEnd(*command);
     if (status.ok()) status = checked;
+    if (status.ok() && command->most_changed_bytes != 0 &&
+        BytesOfChanges(record_, first_change) > command->most_changed_bytes) {
+      status = Status(ErrorCode::kNeedsPool, "");
+    }
   } catch (const std::exception& e) {
     status = NotEnoughMemory(e);
   }

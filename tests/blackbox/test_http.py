@@ -151,7 +151,8 @@ class TestHttp(unittest.TestCase):
 
     def test_a_short_write_may_return_more_than_a_socket_takes(self):
         self.root.sql("CREATE TABLE default.wide (id INT PRIMARY KEY, v TEXT)")
-        self.root.sql("INSERT INTO wide VALUES (1, repeat(chr(1), 1200000))")
+        self.root.sql("INSERT INTO wide VALUES (1, repeat(chr(1), 1200000)), (2, repeat('b', 200000))")
+        self.assertEqual(self.root.rows("DELETE FROM wide WHERE id >= 2 RETURNING v"), [["b" * 200_000]])
         for i in range(16):
             self.root.sql("ALTER TABLE wide ADD COLUMN c%d TEXT DEFAULT '%s'" % (i, "\1" * 16_000))
         sizes = lambda rows: [[len(cell) for cell in row[1:18]] for row in rows]  # noqa: E731

@@ -69,6 +69,18 @@ TEST_F(Pipeline, ACommandThatFailsLeavesNothingToThoseBehindIt) {
   EXPECT_EQ(executor_->stats().conflicts, 1u);
 }
 
+TEST_F(Pipeline, ACommandMayBoundTheRowsThatItGetsBack) {
+  const int64_t seq = Execute(table_, "u", {Insert(*table_, 1, std::string(1000, 'a'))}).last_seq;
+  const auto remove = [&](size_t most) {
+    Command command = CommandOf(table_, "u", {Delete(1, seq)});
+    command.most_changed_bytes = most;
+    return executor_->Execute(std::move(command));
+  };
+  EXPECT_EQ(remove(1000).status.code(), ErrorCode::kNeedsPool);
+  EXPECT_FALSE(View(Stored(*table_, "u", 1)).deleted());
+  EXPECT_EQ(remove(2000).deleted, 1u);
+}
+
 TEST_F(Pipeline, AMetaChangeCountsForEveryCommandBehindIt) {
   HeldExecutor held(executor_.get());
   TablePtr altered;
