@@ -58,9 +58,12 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   target_compile_options(kdb_vectors PRIVATE -fvect-cost-model=dynamic)
 endif()
 kdb_room(catalog DEPS expr storage)
-kdb_room(sql DEPS expr LINK libpg_query.a -Wl,--wrap=pg_query__parse_result__get_packed_size
-         -Wl,--wrap=pg_query__parse_result__pack
+include(${CMAKE_SOURCE_DIR}/cmake/pg-query-nodes.cmake)
+kdb_room(sql DEPS expr LINK libpg_query.a
          SELDOM ".*_statements" "alter_.*" column_spec create_table file_placeholders named_type redact storage_ddl table_options)
+target_sources(kdb_sql PRIVATE $<TARGET_OBJECTS:pg_query_nodes>)
+# The linker must take them before it reaches the library.
+target_link_options(kdb_sql INTERFACE -Wl,--undefined=pg_query__node__init)
 kdb_room(shard DEPS catalog)
 kdb_room(jobs DEPS shard catalog SELDOM ".*")
 kdb_room(topics DEPS jobs shard catalog SELDOM retention)

@@ -148,18 +148,10 @@ Status RunWithStackFor(uint32_t depth, const std::function<void()>& work) {
 }  // namespace kalamdb::sql
 
 // libpg_query has no call that returns its tree. It serialises the tree for its callers: it asks
-// for the size, allocates that much and has it filled. The linker hands both calls to these
-// functions (--wrap, src/CMakeLists.txt), which read the tree instead.
-extern "C" {
-size_t __real_pg_query__parse_result__get_packed_size(const PgQuery__ParseResult* tree);
-size_t __real_pg_query__parse_result__pack(const PgQuery__ParseResult* tree, uint8_t* out);
-
-size_t __wrap_pg_query__parse_result__get_packed_size(const PgQuery__ParseResult* tree);
-size_t __wrap_pg_query__parse_result__pack(const PgQuery__ParseResult* tree, uint8_t* out);
-
-size_t __wrap_pg_query__parse_result__get_packed_size(const PgQuery__ParseResult* tree) {
+// for the size, allocates that much and has it filled. These two functions take the place of the
+// library's (cmake/pg-query-nodes.cmake), and read the tree instead.
+extern "C" size_t pg_query__parse_result__get_packed_size(const PgQuery__ParseResult* tree) {
   kalamdb::sql::Reader* reader = kalamdb::sql::current_reader;
-  if (reader == nullptr) return __real_pg_query__parse_result__get_packed_size(tree);
   // No exception may pass the C frames above.
   try {
     (*reader->read)(*tree);
@@ -169,10 +161,4 @@ size_t __wrap_pg_query__parse_result__get_packed_size(const PgQuery__ParseResult
   return 0;
 }
 
-size_t __wrap_pg_query__parse_result__pack(const PgQuery__ParseResult* tree, uint8_t* out) {
-  if (kalamdb::sql::current_reader == nullptr) {
-    return __real_pg_query__parse_result__pack(tree, out);
-  }
-  return 0;
-}
-}
+extern "C" size_t pg_query__parse_result__pack(const PgQuery__ParseResult*, uint8_t*) { return 0; }
