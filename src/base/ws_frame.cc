@@ -136,8 +136,9 @@ struct MessageReader::State {
   [[nodiscard]] bool at_rest() const { return !in_frame && !in_message && header_have == 0; }
 };
 
-MessageReader::MessageReader(Sender sender, uint64_t max_message)
-    : max_message_(max_message), sender_(sender) {}
+MessageReader::MessageReader(Sender sender, uint64_t max_message) : sender_(sender) {
+  set_max_message(max_message);
+}
 MessageReader::~MessageReader() = default;
 
 size_t MessageReader::held() const { return state_ == nullptr ? 0 : state_->message.capacity(); }

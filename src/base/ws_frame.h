@@ -8,6 +8,7 @@
 // a server.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -67,8 +68,8 @@ class MessageReader {
   // Unmasks in place. 0, or the code to close with after a violation; nothing may be fed after
   // that.
   [[nodiscard]] int Feed(char* bytes, size_t size, MessageSink* sink);
-  // From the next message on.
-  void set_max_message(uint64_t bytes) { max_message_ = bytes; }
+  // From the next message on; 4 GiB at most.
+  void set_max_message(uint64_t bytes) { max_message_ = std::min<uint64_t>(bytes, UINT32_MAX); }
   // Of a message that is not complete.
   [[nodiscard]] size_t held() const;
   // Whether it is in the middle of a message that is over the limit.
@@ -79,8 +80,8 @@ class MessageReader {
   int Run(State* s, char* bytes, size_t size, MessageSink* sink);
   int FinishFrame(State* s, std::string_view payload, MessageSink* sink, bool* stop) const;
 
-  uint64_t max_message_;
   std::unique_ptr<State> state_;  // only in the middle of a message or frame
+  uint32_t max_message_ = 0;
   const Sender sender_;
 };
 

@@ -48,12 +48,9 @@ void AnswerDelivery::Take(Subscription& s, const AnswerNews& news) {
   }
   if (news.kind != AnswerNews::Kind::kDifferences || place.number == 0) return NeedWhole(s);
   place.number = news.number;
-  for (const SharedBytes& body : news.bodies) {
-    s.held.push_back({0, body});
-    s.held_bytes += body->size() + sizeof(Subscription::Held);
-  }
+  for (const SharedBytes& body : news.bodies) s.held.Add(0, body);
   GoOn(s);
-  if (s.held_bytes > loop_->deps().config->websocket.max_snapshot_buffer_bytes) {
+  if (s.held.bytes() > loop_->deps().config->websocket.max_snapshot_buffer_bytes) {
     loop_->CountFallBehind();
     NeedWhole(s);
   }
@@ -61,8 +58,7 @@ void AnswerDelivery::Take(Subscription& s, const AnswerNews& news) {
 
 void AnswerDelivery::NeedWhole(Subscription& s) {
   s.answer->number = 0;
-  std::vector<Subscription::Held>().swap(s.held);
-  s.held_bytes = 0;
+  s.held.Clear();
   // The answer is sent in a later turn of the loop, because all its subscribers may need it at once.
   outbox_->NotifyWhenDrained();
 }
@@ -104,7 +100,7 @@ void AnswerDelivery::SendPage(Subscription& s) {
   AnswerPlace& place = *s.answer;
   const Answer& answer = *place.paged;
   const uint64_t most =
-      std::max<uint64_t>(1, (s.options ? *s.options : SnapshotOptions()).batch_size);
+      std::max<uint64_t>(1, (s.options ? *s.options : SnapshotOptions()).page_rows());
   Page page;
   for (size_t bytes = 0; place.next_row < answer.rows.size() && page.rows.size() < most &&
                          bytes < kAnswerPageBytes;) {
@@ -155,10 +151,9 @@ void AnswerDelivery::NextPage(Subscription& s) {
 }
 
 void AnswerDelivery::SendHeld(Subscription& s) {
-  for (const Subscription::Held& change : std::exchange(s.held, {})) {
+  for (const HeldChanges::Change& change : s.held.Take()) {
     session_->delivery().SendChange(s, change.body);
   }
-  s.held_bytes = 0;
 }
 
 void AnswerDelivery::TellToReload(const Subscription& s) {

@@ -68,10 +68,7 @@ Result<std::optional<SnapshotOptions>> ParseOptions(const json::object& subscrip
   const json::object& o = v->as_object();
   SnapshotOptions out;
   KDB_ASSIGN_OR_RETURN(const auto batch, Count(o, "batch_size", UINT64_MAX));
-  if (batch) {
-    out.batch_size = *batch;
-    out.batch_size_given = true;
-  }
+  if (batch) out.batch_size = static_cast<uint32_t>(std::min<uint64_t>(*batch, UINT32_MAX));
   KDB_ASSIGN_OR_RETURN(const auto last, Count(o, "last_rows", UINT32_MAX));
   if (last) out.last_rows = static_cast<uint32_t>(*last);
   KDB_ASSIGN_OR_RETURN(out.from, Sequence(o, "from"));
@@ -261,7 +258,7 @@ std::string OptionsJson(const SnapshotOptions& options) {
   const auto add = [&](std::string_view key, auto value) {
     fmt::format_to(std::back_inserter(out), "{}\"{}\":{}", out.size() > 1 ? "," : "", key, value);
   };
-  if (options.batch_size_given) add("batch_size", options.batch_size);
+  if (options.batch_size) add("batch_size", *options.batch_size);
   if (options.from) add("from", *options.from);
   if (options.last_rows) add("last_rows", *options.last_rows);
   out.push_back('}');

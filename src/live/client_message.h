@@ -13,10 +13,11 @@
 namespace kalamdb::live {
 
 struct SnapshotOptions {
-  uint64_t batch_size = 1000;
+  std::optional<uint32_t> batch_size;
   std::optional<uint32_t> last_rows;
   std::optional<int64_t> from;
-  bool batch_size_given = false;
+
+  [[nodiscard]] uint32_t page_rows() const { return batch_size.value_or(1000); }
 };
 
 struct ClientMessage {

@@ -54,8 +54,9 @@ int64_t PositionAtBoundary(const Subscription& s, int64_t restored_millis, int64
 
 }  // namespace
 
-Delivery::Delivery(LiveSession* session, LoopHub* loop, Outbox* outbox, FrameWriter* frames)
-    : session_(session), loop_(loop), outbox_(outbox), frames_(frames) {}
+LoopHub* Delivery::hub() const { return session_->loop_; }
+Outbox* Delivery::outbox() const { return frames()->outbox(); }
+FrameWriter* Delivery::frames() const { return &session_->frames_; }
 
 Delivery::~Delivery() {
   if (alive_) *alive_ = false;
@@ -71,7 +72,7 @@ bool Delivery::Attached(const Subscription& s) const {
 }
 
 bool Delivery::QueueFull() const {
-  return outbox_->queued_bytes() > deps().config->websocket.max_queued_bytes;
+  return outbox()->queued_bytes() > deps().config->websocket.max_queued_bytes;
 }
 
 Result<int64_t> Delivery::Boundary(const Subscription& s, const storage::Snapshot& snapshot) const {
@@ -100,7 +101,7 @@ void Delivery::Begin(const SubscriptionPtr& s) {
   }
   PageRequest page;
   page.boundary = s->boundary;
-  page.limit = s->options->batch_size;
+  page.limit = s->options->page_rows();
   if (s->options->from) {
     page.after = *s->options->from;
     page.known_until = s->options->from;
@@ -133,7 +134,7 @@ void Delivery::Begin(const SubscriptionPtr& s) {
 void Delivery::NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_seq) {
   PageRequest page;
   page.boundary = s->boundary;
-  page.limit = s->options->batch_size;
+  page.limit = s->options->page_rows();
   page.after = last_seq.value_or(s->options->from.value_or(0));
   if (s->options->from) {
     page.after = std::max(page.after, *s->options->from);
@@ -148,7 +149,7 @@ bool Delivery::SentUnasked(const Subscription& s, std::optional<int64_t> last_se
 }
 
 void Delivery::ExpectRequest(const SubscriptionPtr& s) {
-  auto go_on = [this, s, sent = s->batch_num, alive = Alive(), loop = loop_] {
+  auto go_on = [this, s, sent = s->batch_num, alive = Alive(), loop = hub()] {
     if (!*alive) return;
     std::lock_guard lock(loop->mutex);
     if (!Attached(*s) || s->reading || s->ready || s->batch_num != sent) return;
@@ -156,9 +157,9 @@ void Delivery::ExpectRequest(const SubscriptionPtr& s) {
     NextPage(s, s->delivered);
   };
   if (s->unasked) {
-    loop_->loop()->PostFlushed(std::move(go_on));
+    hub()->loop()->PostFlushed(std::move(go_on));
   } else {
-    loop_->loop()->PostAfter(kRequestPauseMillis, std::move(go_on));
+    hub()->loop()->PostAfter(kRequestPauseMillis, std::move(go_on));
   }
 }
 
@@ -175,7 +176,7 @@ void Delivery::StartPage(const SubscriptionPtr& s, PageRequest request,
     if (!waiting_) waiting_ = std::make_unique<std::deque<WaitingPage>>();
     std::erase_if(*waiting_, [this](const WaitingPage& w) { return !Attached(*w.s); });
     waiting_->push_back({s, std::move(request), purpose});
-    outbox_->NotifyWhenDrained();
+    outbox()->NotifyWhenDrained();
     return;
   }
   // Asked after the snapshot was taken: a row that a newer version of the table wrote can only be
@@ -202,7 +203,7 @@ void Delivery::StartPage(const SubscriptionPtr& s, PageRequest request,
   // The worker knows the sources only; the session may be gone before it ends.
   const bool queued = deps().run_blocking(
       session_->user(),
-      [this, s, request = std::move(request), purpose, snapshot, now, alive = Alive(), loop = loop_,
+      [this, s, request = std::move(request), purpose, snapshot, now, alive = Alive(), loop = hub(),
        sources = deps().sources, clock = deps().clock,
        seconds = deps().config->execution.handler_timeout_seconds] {
         auto result = std::make_shared<Result<Page>>(
@@ -220,7 +221,7 @@ void Delivery::StartPage(const SubscriptionPtr& s, PageRequest request,
   if (queued) return;
   s->reading = false;
   // Nobody waits for the answer to a catch-up: it begins anew once a worker is free.
-  if (catches_up && loop_->AwaitWorker()) return;
+  if (catches_up && hub()->AwaitWorker()) return;
   FailPage(s, Status(ErrorCode::kUnavailable, "too many reads are waiting; retry"), purpose);
 }
 
@@ -228,8 +229,8 @@ void Delivery::StartPage(const SubscriptionPtr& s, PageRequest request,
 void Delivery::StartLater(const SubscriptionPtr& s, PageRequest request,
                           storage::SnapshotPtr snapshot, Purpose purpose) {
   s->reading = true;
-  loop_->loop()->Post([this, s, request = std::move(request), snapshot = std::move(snapshot),
-                       purpose, alive = Alive(), loop = loop_]() mutable {
+  hub()->loop()->Post([this, s, request = std::move(request), snapshot = std::move(snapshot),
+                       purpose, alive = Alive(), loop = hub()]() mutable {
     if (!*alive) return;
     std::lock_guard lock(loop->mutex);
     s->reading = false;
@@ -255,13 +256,13 @@ void Delivery::ReadWaitingPages() {
     if (!Attached(s)) continue;
     StartAnew(page.s, std::move(page.request), page.purpose);
   }
-  if (waiting_) outbox_->NotifyWhenDrained();
+  if (waiting_) outbox()->NotifyWhenDrained();
 }
 
 void Delivery::FailPage(const SubscriptionPtr& s, const Status& status, Purpose purpose) {
   const std::string text = fmt::format("Execution error: {}", MessageFor(status, session_->role()));
   if (purpose == Purpose::kNext && !s->unasked) {
-    frames_->Error(s->id, "BATCH_FETCH_FAILED", text);
+    frames()->Error(s->id, "BATCH_FETCH_FAILED", text);
   } else {
     // What passes can be asked for again.
     const bool passes = status.code() == ErrorCode::kUnavailable;
@@ -273,7 +274,7 @@ void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, Purpose p
   if (!Attached(*s)) return;  // removed or replaced meanwhile
   // Whoever falls behind during a read is passed over when the queue drains.
   if (s->state == Subscription::State::kLagging && purpose != Purpose::kCatchUp)
-    outbox_->NotifyWhenDrained();
+    outbox()->NotifyWhenDrained();
   if (purpose == Purpose::kEmptied) {
     FinishEmptied(*s, page);
     return;
@@ -333,10 +334,10 @@ void Delivery::SendPage(Subscription& s, const Page& page, bool last, Purpose pu
   for (const PageRow& row : page.rows) {
     if (!row.is_delete) continue;
     ++s.deletes_reported;
-    frames_->Change(s.id, std::make_shared<std::string>(
-                              ChangeBody(s.serialization, ChangeType::kDelete, row.encoded)));
+    frames()->Change(s.id, std::make_shared<std::string>(
+                               ChangeBody(s.serialization, ChangeType::kDelete, row.encoded)));
   }
-  frames_->Message(BatchMessage(s.serialization, s.id, page, control));
+  frames()->Message(BatchMessage(s.serialization, s.id, page, control));
   // Before the snapshot is ready a client would take it for the end of the subscription.
   if (s.resume_too_old && last) {
     s.resume_too_old = false;
@@ -345,7 +346,7 @@ void Delivery::SendPage(Subscription& s, const Page& page, bool last, Purpose pu
 }
 
 void Delivery::TellToReload(const Subscription& s, std::string_view why) {
-  frames_->Error(s.id, "RESUME_TOO_OLD", why);
+  frames()->Error(s.id, "RESUME_TOO_OLD", why);
 }
 
 void Delivery::TellOfSight(Subscription& s) {
@@ -385,26 +386,24 @@ void Delivery::FinishRepeat(const SubscriptionPtr& s, const Page& page) {
 }
 
 void Delivery::SendAck(const Subscription& s, const BatchControl& control) {
-  frames_->Message(AckMessage(s.serialization, s.id, control, *s.query));
+  frames()->Message(AckMessage(s.serialization, s.id, control, *s.query));
 }
 
 void Delivery::SendColumns(const Subscription& s) {
-  frames_->Message(ColumnsMessage(s.serialization, s.id, *s.query));
+  frames()->Message(ColumnsMessage(s.serialization, s.id, *s.query));
 }
 
 void Delivery::GoLive(Subscription& s) {
-  std::vector<Subscription::Held> held;
-  held.swap(s.held);
-  s.held_bytes = 0;
+  const std::vector<HeldChanges::Change> held = s.held.Take();
   if (s.overflowed) {
     s.overflowed = false;
-    loop_->CountFallBehind();
+    hub()->CountFallBehind();
     s.state = Subscription::State::kLagging;
-    outbox_->NotifyWhenDrained();
+    outbox()->NotifyWhenDrained();
     return;
   }
   s.state = Subscription::State::kLive;
-  for (const Subscription::Held& change : held) Deliver(s, change.seq, change.body);
+  for (const HeldChanges::Change& change : held) Deliver(s, change.seq, change.body);
 }
 
 // ---- changes
@@ -413,7 +412,7 @@ void Delivery::FallBehind(Subscription& s, int64_t offered) {
   switch (s.state) {
     case Subscription::State::kSnapshot:
       s.overflowed = true;
-      std::vector<Subscription::Held>().swap(s.held);
+      s.held.Clear();
       return;
     case Subscription::State::kLagging:
       s.missed = true;
@@ -422,8 +421,8 @@ void Delivery::FallBehind(Subscription& s, int64_t offered) {
       s.state = Subscription::State::kLagging;
       // What was worked off and did not concern it is not looked at again.
       s.delivered = std::max(s.delivered, offered);
-      loop_->CountFallBehind();
-      outbox_->NotifyWhenDrained();
+      hub()->CountFallBehind();
+      outbox()->NotifyWhenDrained();
   }
 }
 
@@ -432,12 +431,10 @@ void Delivery::Deliver(Subscription& s, int64_t seq, const SharedBytes& body) {
   switch (s.state) {
     case Subscription::State::kSnapshot:
       if (s.overflowed) return;
-      s.held_bytes += body->size() + sizeof(Subscription::Held);
-      if (s.held_bytes > deps().config->websocket.max_snapshot_buffer_bytes) {
+      s.held.Add(seq, body);
+      if (s.held.bytes() > deps().config->websocket.max_snapshot_buffer_bytes) {
         FallBehind(s, seq - 1);
-        return;
       }
-      s.held.push_back({seq, body});
       return;
     case Subscription::State::kLagging:
       s.missed = true;
@@ -447,7 +444,7 @@ void Delivery::Deliver(Subscription& s, int64_t seq, const SharedBytes& body) {
         FallBehind(s, seq - 1);
         return;
       }
-      outbox_->NoteCommit(loop_->current_commit_micros());
+      outbox()->NoteCommit(hub()->current_commit_micros());
       SendChange(s, body);
       s.delivered = seq;
   }
@@ -456,18 +453,18 @@ void Delivery::Deliver(Subscription& s, int64_t seq, const SharedBytes& body) {
 void Delivery::SendChange(Subscription& s, const SharedBytes& body) {
   ++s.changes;
   s.last_update_millis = deps().clock->WallMillis();
-  frames_->Change(s.id, body);
+  frames()->Change(s.id, body);
 }
 
 // ---- catching up
 
 void Delivery::CatchUp(const SubscriptionPtr& s) {
   if (QueueFull()) {
-    outbox_->NotifyWhenDrained();
+    outbox()->NotifyWhenDrained();
     return;
   }
   // Reading up to the point where a worker is needed would be in vain.
-  if (loop_->awaits_worker()) return;
+  if (hub()->awaits_worker()) return;
   if (s->emptied != nullptr) {
     ReadEmptied(s);
     return;
@@ -500,7 +497,7 @@ void Delivery::FinishCatchUp(Subscription& s, const Page& page) {
   for (const PageRow& row : page.rows) SendRow(s, row);
   s.delivered = page.has_more ? page.last_seq.value_or(s.delivered) : s.boundary;
   if (page.has_more || s.missed) {
-    outbox_->NotifyWhenDrained();
+    outbox()->NotifyWhenDrained();
     return;
   }
   s.state = Subscription::State::kLive;
@@ -546,8 +543,8 @@ void Delivery::FinishEmptied(Subscription& s, const Result<Page>& page) {
     for (const PageRow& row : page->rows) SendRow(s, row);
   }
   if (!page.ok() || page->too_many_deletes || page->horizon != 0) {
-    frames_->Error(s.id, "RESUME_TOO_OLD",
-                   "The table was emptied, and more is gone than is reported row by row; reload");
+    frames()->Error(s.id, "RESUME_TOO_OLD",
+                    "The table was emptied, and more is gone than is reported row by row; reload");
   }
   // What the table has got since is caught up next.
   s.emptied.reset();

@@ -26,7 +26,7 @@ class Delivery {
  public:
   using SubscriptionPtr = std::shared_ptr<Subscription>;
 
-  Delivery(LiveSession* session, LoopHub* loop, Outbox* outbox, FrameWriter* frames);
+  explicit Delivery(LiveSession* session) : session_(session) {}
   ~Delivery();
 
   // Of a subscription that is registered already: acknowledges it, with the first page if it has a
@@ -99,13 +99,13 @@ class Delivery {
                                          const storage::Snapshot& snapshot) const;
   // Whether the subscription is still one of an open connection.
   [[nodiscard]] bool Attached(const Subscription& s) const;
-  [[nodiscard]] const HubDeps& deps() const { return loop_->deps(); }
+  [[nodiscard]] const HubDeps& deps() const { return hub()->deps(); }
+  // The session's.
+  [[nodiscard]] LoopHub* hub() const;
+  [[nodiscard]] Outbox* outbox() const;
+  [[nodiscard]] FrameWriter* frames() const;
 
   LiveSession* const session_;
-  LoopHub* const loop_;
-  Outbox* const outbox_;
-  FrameWriter* const frames_;
-
   std::shared_ptr<bool> alive_;  // null until somebody asks
   // Asked for while the queue was full, one a subscription; null: none.
   std::unique_ptr<std::deque<WaitingPage>> waiting_;

@@ -22,6 +22,7 @@ class FrameWriter {
     gzip_ = gzip;
   }
   [[nodiscard]] Serialization serialization() const { return serialization_; }
+  [[nodiscard]] Outbox* outbox() const { return outbox_; }
 
   // A message of this connection's serialization.
   void Message(std::string message);

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/ascii.h"
+#include "base/bytes.h"
 #include "base/id_source.h"
 #include "base/inflate.h"
 #include "base/percent.h"
@@ -29,22 +30,24 @@ std::string Option(std::string_view query, std::string_view name) {
 
 LiveSession::LiveSession(LoopHub* loop, Outbox* outbox, SessionRequest request)
     : loop_(loop),
-      outbox_(outbox),
       frames_(outbox),
-      delivery_(this, loop, outbox, &frames_),
+      delivery_(this),
       request_(std::make_unique<SessionRequest>(std::move(request))),
       tokens_(loop->deps().config->rate_limit.max_messages_per_sec) {
   compress_ = Option(request_->query, "compress") != "false";
   tokens_micros_ = deps().clock->MonotonicMicros();
   last_activity_millis_ = deps().clock->WallMillis();
-  const std::string id = RandomHex32();
-  std::copy_n(id.begin(), connection_id_.size(), connection_id_.begin());
+  RandomBytes(connection_id_.data(), connection_id_.size());
   loop_->Add(this);
 }
 
 LiveSession::~LiveSession() = default;  // OnClosed has run: the loop knows this session no more
 
 const HubDeps& LiveSession::deps() const { return loop_->deps(); }
+
+std::string LiveSession::connection_id() const {
+  return HexEncode({connection_id_.data(), connection_id_.size()});
+}
 
 // ---- the connection
 
@@ -75,7 +78,7 @@ void LiveSession::OnAuthTimeout() {
   std::lock_guard lock(loop_->mutex);
   frames_.Text(AuthError("Authentication timeout - no auth message received within 3 seconds"));
   closing_ = true;
-  outbox_->Close(1008, "Authentication timeout");
+  outbox()->Close(1008, "Authentication timeout");
 }
 
 void LiveSession::OnClosed() {
@@ -91,7 +94,7 @@ void LiveSession::EndForRights() {
   closing_ = true;
   while (!subscriptions_.empty()) Remove(subscriptions_.back()->id);
   consumers_.reset();
-  outbox_->Close(1008, "Authentication failed");
+  outbox()->Close(1008, "Authentication failed");
 }
 
 bool LiveSession::TakeMessageTokens(size_t bytes) {
@@ -105,7 +108,7 @@ bool LiveSession::TakeMessageTokens(size_t bytes) {
                   fmt::format("Too many messages: rate_limit.max_messages_per_sec is {}", rate));
     if (++refusals_ == kMostRefusals) {
       closing_ = true;
-      outbox_->Close(1008, "Too many messages");
+      outbox()->Close(1008, "Too many messages");
     }
     return false;
   }
@@ -123,7 +126,7 @@ void LiveSession::OnTooLarge() {
 
 void LiveSession::CloseImpatient() {
   closing_ = true;
-  outbox_->Close(1008, "Too many messages before the one at hand was answered");
+  outbox()->Close(1008, "Too many messages before the one at hand was answered");
 }
 
 void LiveSession::RefuseLargeMessage() {
@@ -138,7 +141,7 @@ void LiveSession::OnText(std::string_view text) {
   auto message = ParseClientMessage(Serialization::kJson, text);
   if (!message.ok()) {
     closing_ = true;
-    outbox_->Close(1011, fmt::format("Invalid message: {}", message.status().message()));
+    outbox()->Close(1011, fmt::format("Invalid message: {}", message.status().message()));
     return;
   }
   Handle(message.Take());
@@ -232,7 +235,7 @@ void LiveSession::HandleConsumer(ClientMessage message) {
                          "Topic consumption requires service, dba, or system role");
   }
   if (consumers_ == nullptr) {
-    consumers_ = std::make_unique<TopicConsumers>(&deps(), loop_->loop(), outbox_, &frames_);
+    consumers_ = std::make_unique<TopicConsumers>(&deps(), loop_->loop(), outbox(), &frames_);
   }
   if (message.fetch) return consumers_->Begin(id, std::move(*message.fetch));
   consumers_->Acknowledge(id, std::move(*message.ack));
@@ -246,10 +249,10 @@ void LiveSession::Authenticate(std::string_view token, Serialization serializati
         AuthSuccess(identity_.user, RoleName(identity_.role), frames_.serialization(), gzip_));
     return;
   }
-  if (!outbox_->AllowAuthAttempt()) {
+  if (!outbox()->AllowAuthAttempt()) {
     frames_.Text(AuthError("Too many authentication attempts. Please retry shortly."));
     closing_ = true;
-    outbox_->Close(1008, "Authentication failed");
+    outbox()->Close(1008, "Authentication failed");
     return;
   }
   const auth::TokenCheck check = deps().authenticator->CheckAccessToken(token);
@@ -300,13 +303,13 @@ void LiveSession::FinishAuthentication(const auth::TokenCheck& check, Serializat
                                        bool gzip) {
   if (check.failure == auth::AuthFailure::kIssuerGone) {
     closing_ = true;
-    outbox_->Close(1013, "The issuer of the token cannot be asked; try again");
+    outbox()->Close(1013, "The issuer of the token cannot be asked; try again");
     return;
   }
   if (!check.ok()) {
     frames_.Text(AuthError("Invalid credentials"));
     closing_ = true;
-    outbox_->Close(1008, "Authentication failed");
+    outbox()->Close(1008, "Authentication failed");
     return;
   }
   identity_ = check.identity;

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <atomic>
+#include <forward_list>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -33,7 +34,7 @@ class LiveSession final : public Session {
 
   // --- With the loop's mutex held.
   [[nodiscard]] Delivery& delivery() { return delivery_; }
-  [[nodiscard]] AnswerDelivery answers() { return {this, loop_, outbox_, &frames_}; }
+  [[nodiscard]] AnswerDelivery answers() { return {this, loop_, outbox(), &frames_}; }
   // The subscription exists from here on, in place of the one that had its id.
   void Accept(const std::shared_ptr<Subscription>& s);
   // Ends a subscription, and tells the client unless a successor under its id is on its way.
@@ -47,9 +48,7 @@ class LiveSession final : public Session {
   void EndForRights();
   [[nodiscard]] const std::string& user() const override { return identity_.user; }
   [[nodiscard]] Role role() const { return identity_.role; }
-  [[nodiscard]] std::string_view connection_id() const {
-    return {connection_id_.data(), connection_id_.size()};
-  }
+  [[nodiscard]] std::string connection_id() const;  // 32 hexadecimal digits
   [[nodiscard]] LiveInfo Info(const Subscription& s) const;
   [[nodiscard]] const std::vector<std::shared_ptr<Subscription>>& subscriptions() const {
     return subscriptions_;
@@ -82,10 +81,11 @@ class LiveSession final : public Session {
   // Of all subscriptions but those of this id.
   [[nodiscard]] size_t TextBytesBeside(std::string_view id) const;
   Place PlaceOf(std::string_view id);
-  Place SuccessorOf(std::string_view id);
+  [[nodiscard]] SubscriptionPtr SuccessorOf(std::string_view id) const;  // null: none
   void DropSuccessor(std::string_view id);
   void Detach(Subscription* s);
   [[nodiscard]] const HubDeps& deps() const;
+  [[nodiscard]] Outbox* outbox() const { return frames_.outbox(); }
 
   // What the client sends while somebody else works on an earlier message.
   struct Waiting {
@@ -98,12 +98,15 @@ class LiveSession final : public Session {
   };
   void HandleWaiting(Waiting* waited);
 
+  friend class Delivery;
+  friend class LoopHub;
+
+  // Every subscriber pays for these members: tests/blackbox/test_memory.py has the bound.
   LoopHub* const loop_;
-  Outbox* const outbox_;
   FrameWriter frames_;
   Delivery delivery_;
   auth::Identity identity_;
-  std::array<char, 32> connection_id_;
+  std::array<char, 16> connection_id_;
   std::unique_ptr<SessionRequest> request_;  // until authenticated
   // For the issuer of the token, or for a worker that reads a long subscription; null: for nobody.
   std::unique_ptr<Waiting> waiting_;
@@ -114,15 +117,14 @@ class LiveSession final : public Session {
   bool gzip_ = false;     // negotiated, whatever compress_ says
   bool closing_ = false;
   uint16_t refusals_ = 0;
-  double tokens_;
+  uint32_t place_ = 0;  // among the loop's sessions
+  float tokens_;
   int64_t tokens_micros_ = 0;
   std::atomic<int64_t> last_activity_millis_{0};  // read by threads that list
   int64_t ends_seconds_ = INT64_MAX;              // with the token, Unix time
-  friend class LoopHub;
-  size_t place_ = 0;  // among the loop's sessions
   Subscriptions subscriptions_;
   // Read their first page while the subscription whose id they carry still stands; one an id.
-  Subscriptions successors_;
+  std::forward_list<SubscriptionPtr> successors_;
 };
 
 }  // namespace kalamdb::live

@@ -100,10 +100,10 @@ void LiveSession::FinishSubscribe(ClientMessage message, SubscriptionQueryPtr qu
     frames_.Error(id, code, text);
   };
   if (message.options && message.options->last_rows &&
-      *message.options->last_rows > message.options->batch_size) {
+      *message.options->last_rows > message.options->page_rows()) {
     refuse("UNSUPPORTED", fmt::format("last_rows ({}) cannot exceed batch_size ({}); paginated "
                                       "last_rows replay is not supported",
-                                      *message.options->last_rows, message.options->batch_size));
+                                      *message.options->last_rows, message.options->page_rows()));
     return;
   }
   const bool needs_answer = query == nullptr && refusal.code == kNeedsAnswer;
@@ -140,12 +140,12 @@ void LiveSession::FinishSubscribe(ClientMessage message, SubscriptionQueryPtr qu
   // Of several that follow each other under one id the last one counts.
   DropSuccessor(id);
   if (replaces) {
-    successors_.push_back(s);
+    successors_.push_front(s);
   } else {
     subscriptions_.push_back(s);
   }
   if (needs_answer) {
-    s->answer = std::make_shared<AnswerPlace>();
+    s->answer = std::make_unique<AnswerPlace>();
     s->answer->subscription = s;
     s->answer->default_ns = std::move(message.default_ns);
     s->answer->replaces = message.replaces;
@@ -171,22 +171,22 @@ LiveSession::Place LiveSession::PlaceOf(std::string_view id) {
                       [&](const SubscriptionPtr& s) { return s->id == id; });
 }
 
-LiveSession::Place LiveSession::SuccessorOf(std::string_view id) {
-  return std::find_if(successors_.begin(), successors_.end(),
-                      [&](const SubscriptionPtr& s) { return s->id == id; });
+LiveSession::SubscriptionPtr LiveSession::SuccessorOf(std::string_view id) const {
+  for (const SubscriptionPtr& s : successors_) {
+    if (s->id == id) return s;
+  }
+  return nullptr;
 }
 
 void LiveSession::DropSuccessor(std::string_view id) {
-  const Place found = SuccessorOf(id);
-  if (found == successors_.end()) return;
-  Detach(found->get());
-  successors_.erase(found);
+  const SubscriptionPtr found = SuccessorOf(id);
+  if (found == nullptr) return;
+  Detach(found.get());
+  successors_.remove(found);
 }
 
 void LiveSession::Accept(const SubscriptionPtr& s) {
-  const Place found = SuccessorOf(s->id);
-  if (found == successors_.end() || *found != s) return;
-  successors_.erase(found);
+  if (successors_.remove(s) == 0) return;
   // The place in the user's count passes on.
   SubscriptionPtr& place = *PlaceOf(s->id);
   Detach(place.get());
@@ -210,7 +210,7 @@ void LiveSession::NextBatch(const ClientMessage& message) {
     return;
   }
   if (Delivery::SentUnasked(*s, message.last_seq)) return;
-  if (s->reading || SuccessorOf(s->id) != successors_.end()) {
+  if (s->reading || SuccessorOf(s->id) != nullptr) {
     frames_.Error(s->id, "BATCH_FETCH_FAILED",
                   "Invalid operation: a batch of this subscription is being read");
     return;
@@ -237,14 +237,14 @@ bool LiveSession::Remove(std::string_view id) {
 void LiveSession::RemoveWithError(Subscription& s, std::string_view code,
                                   std::string_view message) {
   const std::string id = s.id;  // outlives the subscription
-  const Place successor = SuccessorOf(id);
-  if (successor == successors_.end()) {
+  const SubscriptionPtr successor = SuccessorOf(id);
+  if (successor == nullptr) {
     Remove(id);
-  } else if (successor->get() == &s) {
+  } else if (successor.get() == &s) {
     DropSuccessor(id);
   } else {
     // The client waits for the answer to the successor, and that alone may be an error.
-    Accept(SubscriptionPtr(*successor));
+    Accept(successor);
     return;
   }
   frames_.Error(id, code, message);
@@ -256,13 +256,10 @@ void LiveSession::OnDrained() {
   if (consumers_ != nullptr) consumers_->OnDrained();
   delivery_.ReadWaitingPages();
   CatchUp();
-  Subscriptions askers;
-  for (const Subscriptions* all : {&subscriptions_, &successors_}) {
-    std::copy_if(all->begin(), all->end(), std::back_inserter(askers),
-                 [](const SubscriptionPtr& s) { return s->answer != nullptr; });
-  }
-  for (const SubscriptionPtr& s : askers) {
-    if (s->session != nullptr) answers().GoOn(*s);
+  Subscriptions all = subscriptions_;  // GoOn may remove some
+  all.insert(all.end(), successors_.begin(), successors_.end());
+  for (const SubscriptionPtr& s : all) {
+    if (s->answer != nullptr && s->session != nullptr) answers().GoOn(*s);
   }
 }
 
@@ -278,7 +275,7 @@ void LiveSession::CatchUp() {
 void LiveSession::CatchUpSoon() {
   for (const SubscriptionPtr& s : subscriptions_) {
     if (s->state == Subscription::State::kLagging && !s->reading)
-      return outbox_->NotifyWhenDrained();
+      return outbox()->NotifyWhenDrained();
   }
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "live/client_message.h"
+#include "live/held_changes.h"
 #include "live/subscription_query.h"
 #include "storage/hot_store.h"
 
@@ -14,8 +15,6 @@ namespace kalamdb::live {
 
 class LiveSession;
 struct AnswerPlace;
-
-using SharedBytes = std::shared_ptr<const std::string>;
 
 struct Subscription {
   enum class State : uint8_t {
@@ -25,25 +24,29 @@ struct Subscription {
                // later
   };
 
+  Subscription();
+  ~Subscription();
+
   std::string id;  // the client's, verbatim
   // One of the two is set. With `answer` the state stays kSnapshot (answer_delivery.h).
   SubscriptionQueryPtr query;
-  std::shared_ptr<AnswerPlace> answer;
+  std::unique_ptr<AnswerPlace> answer;
   SharedBytes sql;                           // as received; equal ones of a shape are one
   std::unique_ptr<SnapshotOptions> options;  // null: none were given
   LiveSession* session = nullptr;            // null once removed
   State state = State::kSnapshot;
   Serialization serialization = Serialization::kJson;  // the connection's
-  bool reading = false;                                // a page is being read on a worker thread
-  bool overflowed = false;  // held changes passed their bound and were given up: catch up instead
-  bool missed = false;      // a change was dropped since the last catching up began
-  bool resume_too_old = false;  // deletes are not reported: told once the snapshot is ready
-  bool ready = false;           // the last page was sent
-  bool costly = false;          // its pages are for a worker from the beginning
-  bool unasked = false;         // a page was sent that the client had not asked for
+  bool reading : 1 = false;                            // a page is being read on a worker thread
+  bool overflowed : 1 =
+      false;                // held changes passed their bound and were given up: catch up instead
+  bool missed : 1 = false;  // a change was dropped since the last catching up began
+  bool resume_too_old : 1 = false;  // deletes are not reported: told once the snapshot is ready
+  bool ready : 1 = false;           // the last page was sent
+  bool costly : 1 = false;          // its pages are for a worker from the beginning
+  bool unasked : 1 = false;         // a page was sent that the client had not asked for
   // A resume sent rows that the client may hold in an older version: they come once more as
   // updates, which take every older version out.
-  bool replaces = false;
+  bool replaces : 1 = false;
   uint32_t batch_num = 0;
   uint32_t deletes_reported = 0;
   uint32_t place = 0;  // the feed's: among the subscribers of its shape
@@ -54,13 +57,7 @@ struct Subscription {
   int64_t told_horizon = 0;  // see PageRequest
   int64_t first_row = 0;     // _seq of the first row in the pages; 0: none yet
 
-  // Held while state is kSnapshot. Bodies are shared with other subscriptions.
-  struct Held {
-    int64_t seq;
-    SharedBytes body;
-  };
-  std::vector<Held> held;
-  size_t held_bytes = 0;
+  HeldChanges held;  // while state is kSnapshot
 
   // Its table was emptied: the rows that the client may hold, until it was told that they are gone.
   struct Emptied {

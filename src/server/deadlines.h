@@ -38,8 +38,8 @@ class Deadline {
   friend class Deadlines;
   Deadline* prev_ = nullptr;
   Deadline* next_ = nullptr;
-  int64_t at_ = 0;
-  DeadlineClass which_ = DeadlineClass::kCount;  // kCount: not armed
+  int64_t at_ : 56 = 0;
+  DeadlineClass which_ : 8 = DeadlineClass::kCount;  // kCount: not armed
 
  public:
   [[nodiscard]] bool armed() const { return which_ != DeadlineClass::kCount; }

@@ -53,8 +53,8 @@ class LiveConnection : public Stream, public live::Outbox {
 
   void EndSession();
 
-  const IpAddress client_;
   std::unique_ptr<live::Session> session_;
+  const IpAddress client_;
   Phase phase_ = Phase::kOpen;
 
  private:
@@ -68,9 +68,9 @@ class LiveConnection : public Stream, public live::Outbox {
   // The client does not read.
   void GiveUp();
 
-  int64_t oldest_commit_ = 0;  // of the changes in the queue; 0: none, or the socket was full
   bool drain_wanted_ = false;  // the session asked to be told when the queue is empty
   bool drained_ = false;       // it is, and the session is told in the next turn
+  int64_t oldest_commit_ = 0;  // of the changes in the queue; 0: none, or the socket was full
 };
 
 }  // namespace kalamdb::server

@@ -116,8 +116,8 @@ class Stream : private Deadline, private net::Pollable {
 
   IoLoop* const loop_;
   const IpAddress peer_;
-  net::OutputQueue queue_;
   DeadlineClass send_class_ = DeadlineClass::kSend;
+  net::OutputQueue queue_;
 
  private:
   friend class IoLoop;

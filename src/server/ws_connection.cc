@@ -51,6 +51,15 @@ void WsConnection::OnResume() {
   if (bytes != nullptr && phase_ != Phase::kEnded) Receive(bytes->data(), bytes->size());
 }
 
+bool WsConnection::CountHeld() {
+  if (reader_.held() <= kSmallMessage) {
+    memory_.reset();
+    return true;
+  }
+  if (memory_ == nullptr) memory_ = std::make_unique<MemoryShare>();
+  return memory_->Resize(loop_->context()->request_memory, reader_.held());
+}
+
 void WsConnection::Receive(char* bytes, size_t size) {
   if (session_) {
     session_->OnActivity();
@@ -67,9 +76,7 @@ void WsConnection::Receive(char* bytes, size_t size) {
     }
     code = reader_.Feed(bytes + fed, std::min(kFedAtOnce, size - fed), this);
   }
-  const size_t held = reader_.held();
-  if (code == 0 && (held > kSmallMessage || memory_.bytes() != 0) &&
-      !memory_.Resize(loop_->context()->request_memory, held > kSmallMessage ? held : 0)) {
+  if (code == 0 && !CountHeld()) {
     return Close(1013, "Too many large messages at once; try again");
   }
   if (code != 0) {

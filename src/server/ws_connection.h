@@ -42,12 +42,14 @@ class WsConnection final : public LiveConnection, private ws::MessageSink {
   bool OnPeerClose(int code, std::string_view reason) override;
 
   void Receive(char* bytes, size_t size);
+  // Counts what the reader holds of a long message. False: the server has no room for it.
+  bool CountHeld();
   void QueueFrame(ws::Opcode opcode, std::string_view payload);
   void ArmForActivity();
 
   ws::MessageReader reader_;
   std::unique_ptr<std::string> backlog_;  // bytes for its next turn
-  MemoryShare memory_;                    // of a long message that is not complete
+  std::unique_ptr<MemoryShare> memory_;   // of a long message that is not complete; else null
 };
 
 }  // namespace kalamdb::server

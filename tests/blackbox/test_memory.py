@@ -6,9 +6,11 @@ import time
 import unittest
 
 from kalamdb import GENEROUS, PASSWORD, Server
+from wsloop import Loop, Socket, raise_file_limit
 
 MIB = 1 << 20
 ROWS = int(os.environ.get("MEMORY_ROWS", "200000"))
+SUBSCRIBERS = 2000
 
 
 def status(server, *names):
@@ -36,6 +38,23 @@ def fill(client, rows, table="m.rows"):
                    ", ".join("(%d, 'room-%d', 'a message of ordinary length, number %d')" % (i, i % 31, i) for i in range(first, first + 1000)))
 
 
+class Subscriber:
+    """One connection with one subscription."""
+
+    def __init__(self, loop, port, token):
+        self.ready = False
+        self.socket = Socket(loop, port, token, self)
+
+    def on_open(self):
+        self.socket.send({"type": "subscribe", "subscription": {"id": "s", "sql": "SELECT * FROM m.rows WHERE room = 'room-1'"}})
+
+    def on_message(self, message):
+        self.ready |= message["type"] == "subscription_ack"
+
+    def on_closed(self, _):
+        pass
+
+
 class MemoryTest(unittest.TestCase):
     def start(self, extra=""):
         server = Server(GENEROUS + extra)
@@ -47,16 +66,37 @@ class MemoryTest(unittest.TestCase):
         return server, root
 
     def say(self, what, figure, most):
-        print("       %s: %.1f MiB (at most %.1f)" % (what, figure, most))
+        print("       %s: %.2f MiB (at most %.1f)" % (what, figure, most))
         self.assertLessEqual(figure, most, what)
 
 
 class TestMemory(MemoryTest):
-    def test_at_rest_before_and_after_work(self):
+    def test_a_fresh_server(self):
+        # Every I/O thread has a stack, and their number follows the machine.
+        with Server(env={"KALAMDB_SERVER_WORKERS": "1"}) as server:
+            # Which pages of the program are resident depends on how they lie in the page cache.
+            self.say("resident when fresh", settled(server, 6, "VmRSS"), 6)
+            self.say("of it anonymous", settled(server, 1.7), 1.7)
+
+    def test_subscribers(self):
+        raise_file_limit(2 * SUBSCRIBERS + 500)
         server, root = self.start()
-        # Which pages of the program are resident depends on how they lie in the page cache.
-        self.say("resident at rest", settled(server, 6, "VmRSS"), 6)
-        self.say("of it anonymous", status(server, "RssAnon")[0], 1.9)
+        loop = Loop()
+
+        def subscribe():
+            for _ in range(SUBSCRIBERS):
+                subscriber = Subscriber(loop, server.port, root.token)
+                self.addCleanup(subscriber.socket.socket.close)
+                loop.until(lambda: subscriber.ready, 60, "the subscription")
+            return anonymous(server)
+
+        # The first of them pay for what all share.
+        first = subscribe()
+        self.say("more for 10 000 subscribers, from %d" % SUBSCRIBERS, (subscribe() - first) / SUBSCRIBERS * 10000, 7)
+
+    def test_at_rest_after_work(self):
+        server, root = self.start()
+        settled(server, 6, "VmRSS")
         before = status(server, "RssAnon")[0]
         fill(root, ROWS)
         peak = status(server, "VmHWM")[0]

@@ -83,8 +83,8 @@ TEST(ClientMessages, TellNoOptionsFromEmptyOnes) {
   EXPECT_FALSE(Parse(head + R"(,"options":null}})").options);
   const ClientMessage m = Parse(head + R"(,"options":{}}})");
   ASSERT_TRUE(m.options);
-  EXPECT_EQ(m.options->batch_size, 1000u);
-  EXPECT_FALSE(m.options->batch_size_given);
+  EXPECT_EQ(m.options->page_rows(), 1000u);
+  EXPECT_FALSE(m.options->batch_size);
   EXPECT_EQ(m.subscription_id, " a ");
 }
 
@@ -190,7 +190,6 @@ TEST(ClientMessages, ShowOptionsWithSortedKeys) {
   EXPECT_EQ(OptionsJson(options), "{}");
   options.from = 3;
   options.batch_size = 5;
-  options.batch_size_given = true;
   EXPECT_EQ(OptionsJson(options), R"({"batch_size":5,"from":3})");
 }
 
