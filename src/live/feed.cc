@@ -11,6 +11,11 @@ namespace kalamdb::live {
 
 namespace {
 
+// What an I/O thread encodes of one large change. Subscriptions that need it in yet another
+// projection read it from storage. Small bodies do not count.
+constexpr size_t kEncodedBytesOfChange = 16 << 20;
+constexpr size_t kSmallBodyBytes = 4 << 10;
+
 enum class Event : uint8_t { kNone, kInsert, kUpdate, kLeft, kDelete, kCount };
 
 struct ChangedRow {
@@ -189,14 +194,20 @@ void Feed::Rebind(const catalog::TablePtr& table) {
       rebound.emplace(key, std::move(shape));  // of a later statement, which is on its way here
       continue;
     }
-    auto moved = std::make_shared<SubscriptionQuery>(*shape->query);
-    moved->table = table;
+    const auto with_table = [&](const SubscriptionQuery& query) {
+      auto copy = std::make_shared<SubscriptionQuery>(query);
+      copy->table = table;
+      return copy;
+    };
+    auto moved = with_table(*shape->query);
     for (Subscription* s : shape->subscribers) {
       // Who subscribed after a still later statement stays with the table of that.
       const catalog::TableInfo& bound = *s->query->table;
       if (bound.stale.load(std::memory_order_acquire) &&
           bound.schema->version() <= table->schema->version()) {
-        s->query = moved;
+        // A subscription keeps its own guard, because the SightIndex lists it under the tables of
+        // that guard. The guard of the shape may name others.
+        s->query = s->query->guard == moved->guard ? moved : with_table(*s->query);
       }
     }
     shape->query = std::move(moved);
@@ -228,6 +239,7 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
     if (!unreadable.ok()) break;
     const ChangedRow row{change, has_old ? &old_row : nullptr, has_new ? &new_row : nullptr};
     std::fill(encodings.begin(), encodings.end(), Encodings());
+    size_t encoded = 0;  // bytes
     const auto offer = [&](const std::vector<Shape*>& shapes) {
       for (Shape* shape : shapes) {
         // Bound to columns that these rows may not have. Its snapshots hold these changes.
@@ -248,8 +260,15 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
         auto& bodies = encodings[shape->projection].bodies[static_cast<size_t>(*event)];
         for (Subscription* s : shape->subscribers) {
           SharedBytes& body = bodies[static_cast<size_t>(s->serialization)];
-          if (body == nullptr) body = Encode(*shape->query, row, *event, s->serialization);
-          sink.Deliver(*s, change.seq, body);
+          if (body == nullptr && encoded < kEncodedBytesOfChange) {
+            body = Encode(*shape->query, row, *event, s->serialization);
+            if (body->size() > kSmallBodyBytes) encoded += body->size();
+          }
+          if (body != nullptr) {
+            sink.Deliver(*s, change.seq, body);
+          } else {
+            sink.LeaveToWorker(*s, change.seq - 1);
+          }
         }
       }
     };

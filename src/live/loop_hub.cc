@@ -395,6 +395,8 @@ void LoopHub::Rebind(Subscription* s, const catalog::TablePtr& table) {
   s->query = std::move(query);
   feed.Add(s);
   Watch(s);
+  // Held changes are encoded with the former columns.
+  if (told && !s->held.empty()) s->session->delivery().FallBehind(*s, s->boundary);
   if (told) s->session->delivery().SendColumns(*s);
   if (sees_others) s->session->delivery().TellOfSight(*s);
 }

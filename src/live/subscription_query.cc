@@ -179,9 +179,11 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
     if (rules.ok() && *rules != nullptr) guard->looked_up = (*rules)->looked_up();
     query->guard = std::move(guard);
     query->fingerprint.push_back(static_cast<char>(who.role));
+    query->fingerprint.push_back(query->hides_old_values() ? 'h' : 'o');
     AppendLengthPrefixed(&query->fingerprint, who.user);
   }
   AppendLengthPrefixed(&query->fingerprint, who.default_ns);
+  query->fingerprint.push_back(of_view ? 'v' : 't');
   query->fingerprint.push_back(query->all_columns ? '*' : 'c');
   query->fingerprint.push_back(query->masks_secrets ? 'm' : 'p');
   AppendVarint(&query->fingerprint, query->columns.size());

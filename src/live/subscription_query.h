@@ -34,7 +34,7 @@ struct SubscriptionQuery {
   std::string default_ns;         // as the subscriber gave it
   bool masks_secrets = false;     // the subscriber may not read credentials: they show as "***"
   std::shared_ptr<const Guard> guard;  // null: no policy applies
-  std::string fingerprint;             // equal for equal filter, projection, masking and guard
+  std::string fingerprint;  // equal if filter, projection, masking, guard and of_view are
   // A conjunct `column = constant`, by which changes find this query without evaluating it; -1:
   // none.
   int equality_column = -1;

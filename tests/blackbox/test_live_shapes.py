@@ -1,0 +1,86 @@
+"""Subscriptions that share one shape (src/live/feed.h) keep their own rights and columns when tables change."""
+import itertools
+import unittest
+
+from kalamdb import Live, Server
+
+MEMBERS = "room IN (SELECT room FROM a.members WHERE who = CURRENT_USER())"
+
+
+class TestLiveShapes(unittest.TestCase):
+    def setUp(self):
+        self.server = Server().start()
+        self.addCleanup(self.server.__exit__)
+        self.root = self.server.login()
+        self.addCleanup(self.root.close)
+        self.root.sql("CREATE NAMESPACE a; CREATE USER ann WITH PASSWORD 'pw' ROLE user;"
+                      "CREATE TABLE a.t (id INT PRIMARY KEY, room TEXT, body TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC');"
+                      "CREATE TABLE a.members (id INT PRIMARY KEY, room TEXT, who TEXT) WITH (TYPE = 'SHARED')")
+        self.token = self.server.login("ann", "pw").token
+
+    def connect(self):
+        live = Live(self.server, self.token)
+        self.addCleanup(live.close)
+        return live
+
+    def next_change(self, subscription):
+        while (message := subscription.next())["type"] != "change":
+            pass
+        return message
+
+    def test_a_subscriber_watches_the_emptied_table_of_a_policy_after_further_ddl(self):
+        self.root.sql("CREATE POLICY p ON a.t USING (%s)" % MEMBERS)
+        live = self.connect()
+        s = live.subscribe("SELECT * FROM a.t")
+        self.root.sql("TRUNCATE a.members")
+        self.assertEqual(s.next()["code"], "RESUME_TOO_OLD")
+        self.root.sql("COMMENT ON TABLE a.t IS 'x'")
+        live.close()
+        for i in range(20):
+            live = self.connect()
+            s = live.subscribe("SELECT * FROM a.t WHERE room = '%d'" % i)
+            self.root.sql("INSERT INTO a.members VALUES (%d, 'x', 'ann')" % i, retry=False)
+            self.assertEqual(s.next()["code"], "RESUME_TOO_OLD")
+            live.close()
+
+    def test_equal_subscriptions_get_no_hidden_values_when_a_policy_begins_to_look_up(self):
+        self.root.sql("CREATE POLICY p ON a.t USING (room = 'lobby')")
+        live = self.connect()
+        both = [live.subscribe("SELECT * FROM a.t") for _ in range(2)]
+        self.root.sql("ALTER POLICY p ON a.t USING (room = 'lobby' OR %s)" % MEMBERS)
+        self.root.sql("INSERT INTO a.t VALUES (1, 'x', 'secret'), (2, 'lobby', '')")
+        for s in both:
+            self.assertEqual(self.next_change(s)["rows"][0]["id"], 2)
+        self.root.sql("BEGIN; UPDATE a.t SET body = 'redacted' WHERE id = 1; INSERT INTO a.members VALUES (1, 'x', 'ann'); COMMIT")
+        for s in both:
+            self.assertNotIn("secret", str(self.next_change(s)))
+
+    def test_a_subscriber_of_a_table_outlasts_one_of_its_view(self):
+        self.root.sql("CREATE VIEW a.v AS SELECT * FROM a.t")
+        self.connect().subscribe("SELECT * FROM a.v")
+        s = self.connect().subscribe("SELECT * FROM a.t")
+        self.root.sql("ALTER TABLE a.t ADD COLUMN c INT")
+        self.assertEqual(s.next()["type"], "schema_change")
+
+    def test_changes_that_wait_for_the_last_page_come_with_the_new_columns(self):
+        self.root.sql("INSERT INTO a.t (id) VALUES (1), (2), (3), (4), (5)")
+        live = self.connect()
+        live.send({"type": "subscribe", "subscription": {"id": "s", "sql": "SELECT * FROM a.t", "options": {"batch_size": 1}}})
+        messages = live.queue_of("s")
+        messages.get(timeout=30)
+        self.root.sql("INSERT INTO a.t VALUES (6, '', 'new'); ALTER TABLE a.t RENAME COLUMN body TO words")
+        column = "body"
+        while (message := messages.get(timeout=30))["type"] != "change":
+            if message["type"] == "schema_change":
+                column = "words"
+        self.assertEqual(message["rows"][0].get(column), "new")
+
+    def test_a_large_row_reaches_every_projection(self):
+        each = [self.connect().subscribe("SELECT %s FROM a.t" % ", ".join(order)) for order in itertools.permutations(["id", "room", "body"])]
+        self.root.sql("INSERT INTO a.t VALUES (1, '', REPEAT(CHR(1), 700000))")
+        for s in each:
+            self.assertEqual(len(s.next(60)["rows"][0]["body"]), 700000)
+
+
+if __name__ == "__main__":
+    unittest.main()
