@@ -96,7 +96,8 @@ class TestMemory(MemoryTest):
 
     def test_at_rest_after_work(self):
         server, root = self.start()
-        settled(server, 6, "VmRSS")
+        self.say("resident at rest", settled(server, 6, "VmRSS"), 6)
+        self.say("of it anonymous", status(server, "RssAnon")[0], 1.9)
         before = status(server, "RssAnon")[0]
         fill(root, ROWS)
         peak = status(server, "VmHWM")[0]
