@@ -9,6 +9,12 @@ namespace {
 constexpr size_t kAnswerPageBytes = 128 << 10;
 }  // namespace
 
+AnswerDelivery::AnswerDelivery(LiveSession* session)
+    : session_(session),
+      loop_(session->loop_),
+      outbox_(session->outbox()),
+      frames_(&session->frames_) {}
+
 bool AnswerDelivery::QueueFull() const { return session_->delivery().QueueFull(); }
 
 void AnswerDelivery::Join(Subscription& s, std::string user) {

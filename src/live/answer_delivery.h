@@ -34,8 +34,7 @@ struct AnswerPlace {
 // It holds no state: the session makes one for each call.
 class AnswerDelivery {
  public:
-  AnswerDelivery(LiveSession* session, LoopHub* loop, Outbox* outbox, FrameWriter* frames)
-      : session_(session), loop_(loop), outbox_(outbox), frames_(frames) {}
+  explicit AnswerDelivery(LiveSession* session);
 
   // `user`: empty, or the session's when the answer is known to be personal.
   void Join(Subscription& s, std::string user);

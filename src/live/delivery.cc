@@ -16,6 +16,8 @@ namespace {
 constexpr uint64_t kInlinePageUnits = 1 << 20;
 // Rows of one step of catching up: the queue is looked at between two of them.
 constexpr uint64_t kCatchUpRows = 500;
+// Of one connection. Their pages enter its queue however full that is by then.
+constexpr size_t kMaxReadsOnWorkers = 4;
 constexpr std::string_view kMuchWasDeleted =
     "More was deleted since then than is remembered or reported row by row; reload";
 
@@ -144,8 +146,9 @@ void Delivery::NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_se
   StartPage(s, std::move(page), deps().sources.store->GetSnapshot(), Purpose::kNext);
 }
 
-bool Delivery::SentUnasked(const Subscription& s, std::optional<int64_t> last_seq) {
-  return s.unasked && last_seq && (*last_seq < s.delivered || s.reading);
+void Delivery::OnRequest(const SubscriptionPtr& s, std::optional<int64_t> last_seq) {
+  if (s->ready || s->reading || last_seq.value_or(s->delivered) != s->delivered) return;
+  NextPage(s, last_seq);
 }
 
 void Delivery::ExpectRequest(const SubscriptionPtr& s) {
@@ -170,12 +173,8 @@ void Delivery::StartPage(const SubscriptionPtr& s, PageRequest request,
     return;
   }
   // Who asks for pages and does not read them gets no further ones.
-  const bool catches_up = purpose == Purpose::kCatchUp || purpose == Purpose::kEmptied;
-  if (!catches_up && QueueFull()) {
-    s->reading = true;
-    if (!waiting_) waiting_ = std::make_unique<std::deque<WaitingPage>>();
-    std::erase_if(*waiting_, [this](const WaitingPage& w) { return !Attached(*w.s); });
-    waiting_->push_back({s, std::move(request), purpose});
+  if (!CatchesUp(purpose) && QueueFull()) {
+    Wait({s, std::move(request), purpose});
     outbox()->NotifyWhenDrained();
     return;
   }
@@ -189,29 +188,35 @@ void Delivery::StartPage(const SubscriptionPtr& s, PageRequest request,
   request.deletes = s->deletes_reported;
   request.first_row = s->first_row;
   request.told_horizon = s->told_horizon;
-  const int64_t now = deps().clock->WallMicros();
   if (!s->costly) {
     WorkMeter work(nullptr, kInlinePageUnits, ErrorCode::kNeedsPool);
-    auto page = ReadPage(deps().sources, request, snapshot, now, &work);
+    auto page = ReadPage(deps().sources, request, snapshot, deps().clock->WallMicros(), &work);
     if (page.code() == ErrorCode::kRetry) return StartLater(s, std::move(request), {}, purpose);
     if (page.code() != ErrorCode::kNeedsPool) {
       FinishPage(s, std::move(page), purpose);
       return;
     }
   }
+  if (WorkersFull()) return Wait({s, std::move(request), purpose});
+  ReadOnWorker(s, std::move(request), std::move(snapshot), purpose);
+}
+
+void Delivery::ReadOnWorker(const SubscriptionPtr& s, PageRequest request,
+                            storage::SnapshotPtr snapshot, Purpose purpose) {
   s->reading = true;
+  ++reads().on_workers;
   // The worker knows the sources only; the session may be gone before it ends.
   const bool queued = deps().run_blocking(
       session_->user(),
-      [this, s, request = std::move(request), purpose, snapshot, now, alive = Alive(), loop = hub(),
-       sources = deps().sources, clock = deps().clock,
+      [this, s, request = std::move(request), purpose, snapshot, now = deps().clock->WallMicros(),
+       alive = Alive(), loop = hub(), sources = deps().sources, clock = deps().clock,
        seconds = deps().config->execution.handler_timeout_seconds] {
         auto result = std::make_shared<Result<Page>>(
             ReadPageAnyway(sources, request, snapshot, now, clock, seconds));
         loop->loop()->Post([this, s, request, purpose, alive, loop, result] {
           if (!*alive) return;
           std::lock_guard lock(loop->mutex);
-          s->reading = false;
+          EndRead(*s);
           if (result->code() == ErrorCode::kRetry && Attached(*s)) {
             return StartLater(s, request, {}, purpose);
           }
@@ -219,9 +224,9 @@ void Delivery::StartPage(const SubscriptionPtr& s, PageRequest request,
         });
       });
   if (queued) return;
-  s->reading = false;
+  EndRead(*s);
   // Nobody waits for the answer to a catch-up: it begins anew once a worker is free.
-  if (catches_up && hub()->AwaitWorker()) return;
+  if (CatchesUp(purpose) && hub()->AwaitWorker()) return;
   FailPage(s, Status(ErrorCode::kUnavailable, "too many reads are waiting; retry"), purpose);
 }
 
@@ -246,17 +251,41 @@ void Delivery::StartAnew(const SubscriptionPtr& s, PageRequest request, Purpose 
   StartPage(s, std::move(request), deps().sources.store->GetSnapshot(), purpose);
 }
 
+void Delivery::EndRead(Subscription& s) {
+  s.reading = false;
+  --reads_->on_workers;
+  if (!reads_->waiting.empty() && !session_->closing()) outbox()->NotifyWhenDrained();
+  ReleaseIdleReads();
+}
+
+void Delivery::Wait(WaitingPage page) {
+  page.s->reading = true;
+  std::erase_if(reads().waiting, [this](const WaitingPage& w) { return !Attached(*w.s); });
+  reads_->waiting.push_back(std::move(page));
+}
+
+bool Delivery::WorkersFull() const { return reads_ && reads_->on_workers >= kMaxReadsOnWorkers; }
+
+Delivery::Reads& Delivery::reads() {
+  if (!reads_) reads_ = std::make_unique<Reads>();
+  return *reads_;
+}
+
+void Delivery::ReleaseIdleReads() {
+  if (reads_->on_workers == 0 && reads_->waiting.empty()) reads_.reset();
+}
+
 void Delivery::ReadWaitingPages() {
-  while (waiting_ && !QueueFull()) {
-    WaitingPage page = std::move(waiting_->front());
-    waiting_->pop_front();
-    if (waiting_->empty()) waiting_.reset();
-    Subscription& s = *page.s;
-    s.reading = false;
-    if (!Attached(s)) continue;
-    StartAnew(page.s, std::move(page.request), page.purpose);
+  while (reads_ && !reads_->waiting.empty() && !WorkersFull()) {
+    if (QueueFull()) return outbox()->NotifyWhenDrained();
+    WaitingPage page = std::move(reads_->waiting.front());
+    reads_->waiting.pop_front();
+    ReleaseIdleReads();
+    page.s->reading = false;
+    if (!Attached(*page.s)) continue;
+    CatchesUp(page.purpose) ? CatchUp(page.s)
+                            : StartAnew(page.s, std::move(page.request), page.purpose);
   }
-  if (waiting_) outbox()->NotifyWhenDrained();
 }
 
 void Delivery::FailPage(const SubscriptionPtr& s, const Status& status, Purpose purpose) {
@@ -272,9 +301,6 @@ void Delivery::FailPage(const SubscriptionPtr& s, const Status& status, Purpose 
 
 void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, Purpose purpose) {
   if (!Attached(*s)) return;  // removed or replaced meanwhile
-  // Whoever falls behind during a read is passed over when the queue drains.
-  if (s->state == Subscription::State::kLagging && purpose != Purpose::kCatchUp)
-    outbox()->NotifyWhenDrained();
   if (purpose == Purpose::kEmptied) {
     FinishEmptied(*s, page);
     return;
@@ -292,10 +318,6 @@ void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, Purpose p
     return;
   }
   if (purpose == Purpose::kFirst) session_->Accept(s);
-  if (s->ready) {
-    SendPage(*s, *page, !page->has_more, purpose);  // once more: the client asked again
-    return;
-  }
   // RESUME_TOO_OLD goes out before any row that would move the client's resume position.
   s->resume_too_old |= page->too_many_deletes || page->horizon != 0;
   s->told_horizon = std::max(s->told_horizon, page->horizon);
@@ -548,6 +570,7 @@ void Delivery::FinishEmptied(Subscription& s, const Result<Page>& page) {
   }
   // What the table has got since is caught up next.
   s.emptied.reset();
+  outbox()->NotifyWhenDrained();
 }
 
 }  // namespace kalamdb::live

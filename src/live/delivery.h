@@ -9,7 +9,7 @@
 // Everything runs on the connection's loop with the loop's lock held.
 #pragma once
 
-#include <deque>
+#include <list>
 #include <memory>
 #include <optional>
 
@@ -33,10 +33,10 @@ class Delivery {
   // snapshot. LiveSession::Accept is called before the acknowledgement; if there is none,
   // RemoveWithError.
   void Begin(const SubscriptionPtr& s);
-  // The page behind `last_seq`; none: from the beginning.
-  void NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_seq);
-  // Whether the page behind `last_seq` was sent before the client asked for it.
-  [[nodiscard]] static bool SentUnasked(const Subscription& s, std::optional<int64_t> last_seq);
+  // The client asks for the page behind `last_seq`; none: for the first page again. A request for
+  // any page but the next is ignored: that page was sent without a request, or the request was meant
+  // for an earlier subscription with the same id.
+  void OnRequest(const SubscriptionPtr& s, std::optional<int64_t> last_seq);
   void Deliver(Subscription& s, int64_t seq, const SharedBytes& body);
   // Changes of the subscription were lost on the way here: it catches up from storage. Those up to
   // `offered` were not, whether they concerned it or not.
@@ -52,7 +52,7 @@ class Delivery {
   void SendColumns(const Subscription& s);
   // What the subscriber may see has changed, with none of the rows.
   void TellOfSight(Subscription& s);
-  // Nothing is queued any more: pages that waited for that.
+  // Starts the pages that wait, as far as the queue and the workers have room.
   void ReadWaitingPages();
   // Whatever the state of the subscription is.
   void SendChange(Subscription& s, const SharedBytes& body);
@@ -64,16 +64,34 @@ class Delivery {
  private:
   enum class Purpose : uint8_t { kFirst, kNext, kRepeat, kCatchUp, kEmptied };
 
+  static bool CatchesUp(Purpose p) { return p == Purpose::kCatchUp || p == Purpose::kEmptied; }
+
   struct WaitingPage {
     SubscriptionPtr s;  // its `reading` is set
     PageRequest request;
     Purpose purpose;
   };
 
+  struct Reads {
+    size_t on_workers = 0;
+    // For room in the queue or for one of the reads on workers to end; one a subscription.
+    std::list<WaitingPage> waiting;
+  };
+
+  // The page behind `last_seq`; none: from the beginning.
+  void NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_seq);
   // Reads a page here when it is short, on a worker otherwise, and goes on with FinishPage.
   void StartPage(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
                  Purpose purpose);
-  // The same once this turn of the loop is over; without a snapshot with a new one.
+  void ReadOnWorker(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
+                    Purpose purpose);
+  void EndRead(Subscription& s);
+  // ReadWaitingPages starts the page anew.
+  void Wait(WaitingPage page);
+  [[nodiscard]] bool WorkersFull() const;
+  Reads& reads();
+  void ReleaseIdleReads();
+  // Like StartPage, once this turn of the loop is over; without a snapshot with a new one.
   void StartLater(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
                   Purpose purpose);
   void StartAnew(const SubscriptionPtr& s, PageRequest request, Purpose purpose);
@@ -106,9 +124,8 @@ class Delivery {
   [[nodiscard]] FrameWriter* frames() const;
 
   LiveSession* const session_;
-  std::shared_ptr<bool> alive_;  // null until somebody asks
-  // Asked for while the queue was full, one a subscription; null: none.
-  std::unique_ptr<std::deque<WaitingPage>> waiting_;
+  std::shared_ptr<bool> alive_;   // null until somebody asks
+  std::unique_ptr<Reads> reads_;  // null: no page waits or is on a worker
 };
 
 }  // namespace kalamdb::live

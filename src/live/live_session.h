@@ -34,7 +34,7 @@ class LiveSession final : public Session {
 
   // --- With the loop's mutex held.
   [[nodiscard]] Delivery& delivery() { return delivery_; }
-  [[nodiscard]] AnswerDelivery answers() { return {this, loop_, outbox(), &frames_}; }
+  [[nodiscard]] AnswerDelivery answers() { return AnswerDelivery(this); }
   // The subscription exists from here on, in place of the one that had its id.
   void Accept(const std::shared_ptr<Subscription>& s);
   // Ends a subscription, and tells the client unless a successor under its id is on its way.
@@ -98,6 +98,7 @@ class LiveSession final : public Session {
   };
   void HandleWaiting(Waiting* waited);
 
+  friend class AnswerDelivery;
   friend class Delivery;
   friend class LoopHub;
 

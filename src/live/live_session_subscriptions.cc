@@ -186,6 +186,7 @@ void LiveSession::DropSuccessor(std::string_view id) {
 }
 
 void LiveSession::Accept(const SubscriptionPtr& s) {
+  s->predecessor_failed = false;
   if (successors_.remove(s) == 0) return;
   // The place in the user's count passes on.
   SubscriptionPtr& place = *PlaceOf(s->id);
@@ -209,13 +210,7 @@ void LiveSession::NextBatch(const ClientMessage& message) {
                     s->id));
     return;
   }
-  if (Delivery::SentUnasked(*s, message.last_seq)) return;
-  if (s->reading || SuccessorOf(s->id) != nullptr) {
-    frames_.Error(s->id, "BATCH_FETCH_FAILED",
-                  "Invalid operation: a batch of this subscription is being read");
-    return;
-  }
-  delivery_.NextPage(s, message.last_seq);
+  delivery_.OnRequest(s, message.last_seq);
 }
 
 void LiveSession::Detach(Subscription* s) {
@@ -237,6 +232,7 @@ bool LiveSession::Remove(std::string_view id) {
 void LiveSession::RemoveWithError(Subscription& s, std::string_view code,
                                   std::string_view message) {
   const std::string id = s.id;  // outlives the subscription
+  const bool both_failed = s.predecessor_failed;
   const SubscriptionPtr successor = SuccessorOf(id);
   if (successor == nullptr) {
     Remove(id);
@@ -245,9 +241,14 @@ void LiveSession::RemoveWithError(Subscription& s, std::string_view code,
   } else {
     // The client waits for the answer to the successor, and that alone may be an error.
     Accept(successor);
+    successor->predecessor_failed = true;
     return;
   }
   frames_.Error(id, code, message);
+  // Without this the client would take it that the former subscription stays.
+  if (both_failed) {
+    frames_.Error(id, "SUBSCRIPTION_FAILED", "The former subscription with this id has ended too");
+  }
 }
 
 void LiveSession::OnDrained() {
@@ -256,10 +257,12 @@ void LiveSession::OnDrained() {
   if (consumers_ != nullptr) consumers_->OnDrained();
   delivery_.ReadWaitingPages();
   CatchUp();
-  Subscriptions all = subscriptions_;  // GoOn may remove some
-  all.insert(all.end(), successors_.begin(), successors_.end());
-  for (const SubscriptionPtr& s : all) {
-    if (s->answer != nullptr && s->session != nullptr) answers().GoOn(*s);
+  Subscriptions to_answers;  // a copy, because GoOn may remove some
+  const auto has_answer = [](const SubscriptionPtr& s) { return s->answer != nullptr; };
+  std::ranges::copy_if(subscriptions_, std::back_inserter(to_answers), has_answer);
+  std::ranges::copy_if(successors_, std::back_inserter(to_answers), has_answer);
+  for (const SubscriptionPtr& s : to_answers) {
+    if (s->session != nullptr) answers().GoOn(*s);
   }
 }
 

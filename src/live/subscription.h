@@ -36,14 +36,14 @@ struct Subscription {
   LiveSession* session = nullptr;            // null once removed
   State state = State::kSnapshot;
   Serialization serialization = Serialization::kJson;  // the connection's
-  bool reading : 1 = false;                            // a page is being read on a worker thread
-  bool overflowed : 1 =
-      false;                // held changes passed their bound and were given up: catch up instead
-  bool missed : 1 = false;  // a change was dropped since the last catching up began
-  bool resume_too_old : 1 = false;  // deletes are not reported: told once the snapshot is ready
-  bool ready : 1 = false;           // the last page was sent
-  bool costly : 1 = false;          // its pages are for a worker from the beginning
-  bool unasked : 1 = false;         // a page was sent that the client had not asked for
+  bool reading : 1 = false;                            // a page is being read, or waits for that
+  bool overflowed : 1 = false;          // too many changes were held: it catches up instead
+  bool predecessor_failed : 1 = false;  // the one that it replaces; cleared when it is acknowledged
+  bool missed : 1 = false;              // a change was dropped since the last catching up began
+  bool resume_too_old : 1 = false;      // deletes are not reported: told once the snapshot is ready
+  bool ready : 1 = false;               // the last page was sent
+  bool costly : 1 = false;              // its pages are for a worker from the beginning
+  bool unasked : 1 = false;             // a page was sent that the client had not asked for
   // A resume sent rows that the client may hold in an older version: they come once more as
   // updates, which take every older version out.
   bool replaces : 1 = false;

@@ -123,12 +123,18 @@ TEST_F(MsgpackTest, EveryMessageSaysWhatItsJsonSays) {
       "({}, true, -5, 9007199254740993, 0.1, 1, -0.5, 'gr\u00fc\u00df \"x\"', '2024-05-01 "
       "10:00:00', '1969-01-01 00:00:00', '2024-05-01', '23:59:59', '{{\"a\": [1]}}', "
       "'\\x00ff', '00112233-4455-6677-8899-aabbccddeeff', '[0.5, 1, -2]')";
-  for (int i = 1; i <= 5; ++i)
+  const auto boundary = [&] {
+    return shard::SnapshotBoundary(*store_, executor_->shards(), *store_->GetSnapshot(),
+                                   *Table("every"), "")
+        .Take();
+  };
+  int64_t first_page = 0;
+  for (int i = 1; i <= 5; ++i) {
     Change(fmt::format("INSERT INTO every VALUES {}", fmt::format(fmt::runtime(kRow), i)));
+    if (i == 4) first_page = boundary();
+  }
   Change("INSERT INTO every (id, big) VALUES (6, 1)");  // the rest is null
-  const int64_t middle = shard::SnapshotBoundary(*store_, executor_->shards(),
-                                                 *store_->GetSnapshot(), *Table("every"), "")
-                             .Take();
+  const int64_t middle = boundary();
 
   SubscribeBoth("live", "SELECT * FROM app.every", "");
   SubscribeBoth("some \\\"id\\\"", "SELECT t, num, e FROM app.every WHERE s < 100", "{}");
@@ -143,8 +149,8 @@ TEST_F(MsgpackTest, EveryMessageSaysWhatItsJsonSays) {
   EXPECT_GT(Same("changes"), 10u);
   // The last page, and the changes that were held back for it.
   SayToBoth(R"({"type":"next_batch","subscription_id":"pages","last_seq_id":null})");
-  SayToBoth(
-      fmt::format(R"({{"type":"next_batch","subscription_id":"pages","last_seq_id":{}}})", middle));
+  SayToBoth(fmt::format(R"({{"type":"next_batch","subscription_id":"pages","last_seq_id":{}}})",
+                        first_page));
   EXPECT_GT(Same("the last page"), 4u);
 
   FillQueues(config_.websocket.max_queued_bytes + 1);

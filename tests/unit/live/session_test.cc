@@ -46,23 +46,45 @@ TEST_F(LiveTest, AFullQueueIsCaughtUpFromStorageWithoutGapOrRepeat) {
   EXPECT_EQ(Changes(), Texts({"insert 5"}));
 }
 
-TEST_F(LiveTest, APageReadWhileLaggingDoesNotEndTheCatchingUp) {
+TEST_F(LiveTest, ARequestForAPageOfAReplacedSubscriptionIsIgnored) {
+  Change("INSERT INTO t (id) VALUES (1), (2), (3), (4), (5), (6)");
+  const Texts former = Subscribe("s", "SELECT id FROM app.t WHERE id > 3", R"({"batch_size":2})");
+  const Texts first = Subscribe("s", "SELECT id FROM app.t", R"({"batch_size":3})");
+  NextBatch("s", LastSeq(former.at(1)));
+  EXPECT_EQ(outbox_.Take(), Texts());
+  NextBatch("s", LastSeq(first.at(1)));
+  const Texts rest = outbox_.Take();
+  ASSERT_EQ(rest.size(), 1u);
+  EXPECT_NE(rest[0].find(R"("id":4)"), std::string::npos) << rest[0];
+  NextBatch("s", LastSeq(former.at(1)));
+  EXPECT_EQ(outbox_.Take(), Texts()) << "no page follows the last one";
+}
+
+TEST_F(LiveTest, AConnectionHasFourReadsOnWorkersAndTheOthersFollow) {
   InsertManyRows();
-  Subscribe("s", "SELECT id FROM app.t WHERE n = 7", "{}");
-  RunJobs();
-  outbox_.Take();
-  outbox_.queued = config_.websocket.max_queued_bytes + 1;
-  Change("INSERT INTO t (id, n) VALUES (9001, 7)");
-  loop_.Run();
-  outbox_.queued = 0;
-  NextBatch("s", 0);  // harmless after `ready`
+  for (int i = 0; i < 10; ++i)
+    Subscribe(std::to_string(i), "SELECT id FROM app.t WHERE n = 7", "{}");
+  size_t answered = 0;
+  for (const size_t reads : {4u, 4u, 2u}) {
+    ASSERT_EQ(jobs_.size(), reads);
+    RunJobs();
+    answered += outbox_.Take().size() / 2;  // the acknowledgement and a page
+    Drained();
+  }
+  EXPECT_EQ(answered, 10u);
+}
+
+TEST_F(LiveTest, TheClientHearsWhenASubscriptionAndItsReplacementBothFail) {
+  InsertManyRows();
+  Subscribe("s", "SELECT id FROM app.t WHERE 1 / (id - 9001) = 5");
+  Subscribe("s", "SELECT id FROM app.t WHERE 1 / (id - 2500) = 5", "{}");
   ASSERT_EQ(jobs_.size(), 1u);
-  Drained();  // passes over the subscription that is being read
+  Change("INSERT INTO t (id) VALUES (9001)");
+  loop_.Run();
   RunJobs();
-  outbox_.Take();
-  Drained();
-  RunJobs();
-  EXPECT_EQ(Changes(), Texts({"insert 9001"}));
+  const Texts errors = outbox_.Take();
+  ASSERT_EQ(errors.size(), 2u);
+  EXPECT_NE(errors[1].find("has ended too"), std::string::npos) << errors[1];
 }
 
 TEST_F(LiveTest, ALoopThatIsFarBehindCatchesUpFromStorage) {
@@ -432,9 +454,9 @@ TEST_F(LiveTest, AFullQueueOfWorkersIsAskedOnceForAllThatLag) {
 
 TEST_F(LiveTest, PagesWaitUntilTheClientHasReadWhatIsQueued) {
   Change("INSERT INTO t (id) VALUES (1), (2), (3)");
-  Subscribe("before", "SELECT id FROM app.t", R"({"batch_size":2})");
+  const Texts first = Subscribe("before", "SELECT id FROM app.t", R"({"batch_size":2})");
   outbox_.queued = config_.websocket.max_queued_bytes + 1;
-  NextBatch("before", 0);
+  NextBatch("before", LastSeq(first.at(1)));
   EXPECT_EQ(Subscribe("gone", "SELECT id FROM app.t", "{}"), Texts());
   EXPECT_EQ(Subscribe("s", "SELECT id FROM app.t", "{}"), Texts());
   session_->OnText(R"({"type":"unsubscribe","subscription_id":"gone"})");
