@@ -268,7 +268,10 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
     ScopeColumn column;
     column.name = name;
     column.sql = QuoteIdentifier(ColumnName(name));
-    for (const Fragment& arg : args) column.shape = Larger(column.shape, arg.shape);
+    for (const Fragment& arg : args) {
+      column.shape = Larger(column.shape, arg.shape);
+      column.masked |= arg.masked;
+    }
     relation.columns.push_back(std::move(column));
   }
   if (call.name == "unnest" && args[0].Is(TypeKind::kList) &&

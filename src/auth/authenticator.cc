@@ -510,7 +510,8 @@ LoginResult Authenticator::Login(const LoginAttempt& attempt) {
 
 Result<std::string> Authenticator::HashPassword(std::string_view password, int cost) {
   KDB_ASSIGN_OR_RETURN(std::string hash, HashBcrypt(password, cost));
-  if (impl_->scram_secrets) hash += ' ' + MakeScramSecret(password);
+  // Nobody logs in with the empty password (Compare), so it gets no secret.
+  if (impl_->scram_secrets && !password.empty()) hash += ' ' + MakeScramSecret(password);
   return hash;
 }
 

@@ -39,15 +39,22 @@ std::vector<LoginThrottle::Limit> LoginThrottle::LimitsOf(const Attempt& attempt
           {Key('i', attempt.network), address_per_minute_, address_per_minute_}};
 }
 
+double LoginThrottle::Allowance::TokensAt(int64_t now_micros) const {
+  const double minutes = static_cast<double>(now_micros - at_micros) / kMinuteMicros;
+  return std::min(double{most} - in_use, tokens + minutes * per_minute);
+}
+
 int LoginThrottle::Refill(const Limit& limit, Allowance** allowance) {
   const int64_t now = clock_->MonotonicMicros();
   auto it = allowances_.find(limit.key);
   if (it == allowances_.end()) {
-    it = allowances_.emplace(limit.key, Allowance{limit.most, now, 0}).first;
+    it = allowances_
+             .emplace(limit.key, Allowance{limit.most, now, 0, static_cast<float>(limit.most),
+                                           static_cast<float>(limit.per_minute)})
+             .first;
   }
   Allowance& a = it->second;
-  a.tokens = std::min(limit.most - a.in_use, a.tokens + static_cast<double>(now - a.at_micros) *
-                                                            limit.per_minute / kMinuteMicros);
+  a.tokens = a.TokensAt(now);
   a.at_micros = now;
   *allowance = &a;
   // What was refilled in tiny steps may lack a trace of the whole.
@@ -117,11 +124,23 @@ void LoginThrottle::Sweep() {
   std::erase_if(allowances_, [&](const auto& entry) {
     return entry.second.in_use == 0 && now - entry.second.at_micros >= kFullAgainMicros;
   });
-  for (auto it = allowances_.begin();
-       allowances_.size() >= kMaxAllowances && it != allowances_.end();) {
-    it = it->second.in_use == 0 ? allowances_.erase(it) : std::next(it);
-  }
+  if (allowances_.size() >= kMaxAllowances) ForgetFullest(now);
   sweep_at_ = std::min(kMaxAllowances, std::max<size_t>(256, allowances_.size() * 2));
+}
+
+// A forgotten allowance is full again. So those go that gain least by it: a flood of invented names
+// must not give new guesses at an account. A quarter goes, which makes room for many attempts.
+void LoginThrottle::ForgetFullest(int64_t now_micros) {
+  std::vector<std::pair<double, decltype(allowances_)::iterator>> by_fill;
+  by_fill.reserve(allowances_.size());
+  for (auto it = allowances_.begin(); it != allowances_.end(); ++it) {
+    const Allowance& a = it->second;
+    if (a.in_use == 0) by_fill.emplace_back(a.TokensAt(now_micros) / a.most, it);
+  }
+  const auto kept = by_fill.begin() + static_cast<ptrdiff_t>(by_fill.size() / 4);
+  std::nth_element(by_fill.begin(), kept, by_fill.end(),
+                   [](const auto& a, const auto& b) { return a.first > b.first; });
+  for (auto it = by_fill.begin(); it != kept; ++it) allowances_.erase(it->second);
 }
 
 void LoginThrottle::Trim() {

@@ -22,7 +22,7 @@
 
 namespace kalamdb::auth {
 
-// Thread-safe. Bounded: only comparisons make entries, and those take a processor's time.
+// Thread-safe. Bounded: when there are too many allowances, the fullest are forgotten.
 class LoginThrottle {
  public:
   struct Attempt {
@@ -68,6 +68,9 @@ class LoginThrottle {
     double tokens = 0;
     int64_t at_micros = 0;  // monotonic; 0: never used
     int in_use = 0;
+    float most = 0, per_minute = 0;
+
+    [[nodiscard]] double TokensAt(int64_t now_micros) const;
   };
   struct Limit {
     std::string key;
@@ -79,6 +82,7 @@ class LoginThrottle {
   // Seconds until `limit` has a token; 0: it has. The caller holds mutex_.
   int Refill(const Limit& limit, Allowance** allowance);
   void Sweep();
+  void ForgetFullest(int64_t now_micros);
 
   const Clock* const clock_;
   const double address_per_minute_;

@@ -38,6 +38,12 @@ size_t BytesOf(const User& user) {
 }
 
 // Whether more than the bookkeeping of logins differs.
+// Tokens carry the address, and a token that is too long is refused.
+Status CheckEmail(const User& user) {
+  if (!user.email || user.email->size() <= kMaxEmailBytes) return {};
+  return InvalidOperation(fmt::format("An e-mail address may have {} bytes", kMaxEmailBytes));
+}
+
 bool IsEdited(const User& a, const User& b) {
   return a.role != b.role || a.password_hash != b.password_hash || a.email != b.email ||
          a.auth_type != b.auth_type || a.auth_data != b.auth_data || a.storage_id != b.storage_id ||
@@ -206,6 +212,7 @@ Status Users::Create(User user) {
   if (const std::string_view reason = BadIdReason(user.id); !reason.empty()) {
     return InvalidOperation(fmt::format("User id {}", reason));
   }
+  KDB_RETURN_IF_ERROR(CheckEmail(user));
   const std::lock_guard lock(impl_->change_mutex);
   KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->Read(user.id));
   if (existing != nullptr) return AlreadyExists(fmt::format("User '{}' already exists", user.id));
@@ -230,6 +237,9 @@ Status Users::Change(std::string_view id, const std::function<Status(User*)>& ch
   User user = *existing;
   KDB_RETURN_IF_ERROR(change(&user));
   user.id = existing->id;
+  if (user.email != existing->email) KDB_RETURN_IF_ERROR(CheckEmail(user));
+  // Or the tokens of the former role would be good again once the account gets it back.
+  if (user.role != existing->role) user.LogOutEverywhere();
   if (user.password_hash != existing->password_hash) ++user.generation;
   if (user.generation != existing->generation) user.families.clear();
   if (IsEdited(user, *existing)) user.updated_millis = impl_->clock->WallMillis();

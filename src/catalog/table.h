@@ -138,6 +138,8 @@ struct PolicyInfo {
   bool for_users = true, for_services = true;
   // SQL over a row that is there, and over one that is written; empty: none given.
   std::string using_text, check_text;
+
+  bool operator==(const PolicyInfo&) const = default;
 };
 
 // What happened to a row.

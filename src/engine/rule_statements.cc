@@ -64,16 +64,19 @@ Result<bool> LookInto(const query::Sources& sources,
 }
 
 // A policy answers questions about the tables that it looks into: its author has to be allowed to
-// read them whole. `before`, which may be null: what others have answered for.
-Status CheckAuthor(const Scope& scope, const query::RowRules& rules,
-                   const query::RowRules* before) {
-  for (const auto& [table, user_column] : rules.looked_up()) {
-    const TableId id = table->id;
-    const auto is_same = [id](const query::LookedUpTable& t) { return t.table->id == id; };
-    if (before != nullptr &&
-        std::any_of(before->looked_up().begin(), before->looked_up().end(), is_same)) {
-      continue;
-    }
+// read them whole. Policies that `old` has too, under whatever name, are not this author's.
+Status CheckAuthor(const EngineDeps& deps, const Scope& scope, const catalog::TableInfo& old,
+                   const catalog::TableInfo& wanted) {
+  catalog::TableInfo authored = wanted;
+  std::erase_if(authored.policies, [&](catalog::PolicyInfo policy) {
+    return std::ranges::any_of(old.policies, [&](const catalog::PolicyInfo& former) {
+      policy.name = former.name;
+      return policy == former;
+    });
+  });
+  if (authored.policies.empty()) return {};
+  KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps.sources, authored, nullptr));
+  for (const auto& [table, user_column] : rules->looked_up()) {
     if (query::MayRead(*table, scope.role) && !query::IsSubject(*table, scope.role)) continue;
     return PermissionDenied("A policy looks only into tables that its author may read whole");
   }
@@ -100,8 +103,7 @@ Result<catalog::TablePtr> Commit(const EngineDeps& deps, const Scope& scope,
           "Policies of {} cannot look into the table itself, nor into one whose policies do",
           old->qualified()));
     }
-    const auto before = query::RowRules::Of(deps.sources, *old);
-    KDB_RETURN_IF_ERROR(CheckAuthor(scope, **rules, before.ok() ? before->get() : nullptr));
+    KDB_RETURN_IF_ERROR(CheckAuthor(deps, scope, *old, wanted));
   }
   if (hint != nullptr && !unindexed.empty()) {
     *hint = fmt::format(

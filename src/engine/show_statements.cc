@@ -122,7 +122,8 @@ Status ShowManifest(const EngineDeps& deps, const Scope& scope, StatementRows& r
         auto table = deps.sources.catalog->FindTable(cells[ns].text(), cells[name].text());
         if (!table.ok()) return false;
         if ((*table)->owned()) return cells[owner].text() == scope.user;
-        return query::CheckRead({*table, nullptr}, scope.role).ok();
+        return query::CheckRead({*table, nullptr}, scope.role).ok() &&
+               !query::IsSubject(**table, scope.role);
       },
       rows);
 }
@@ -184,20 +185,16 @@ Status ShowStats(const EngineDeps& deps, const Scope& scope, const sql::ShowStat
           : shard::StatsOfTable(*deps.sources.store, deps.row_counts, table->id, &any_size, &stop));
   const std::string version = std::to_string(table->schema->version());
   // How many rows a policy hides is nobody's business either.
-  const bool counted = stats.count && !query::IsSubject(*table, scope.role);
+  const bool hidden = query::IsSubject(*table, scope.role);
+  const bool counted = stats.count && !hidden;
   const std::string live = counted ? std::to_string(stats.count->rows) : "";
   const std::string deleted = counted ? std::to_string(stats.count->tombstones) : "";
-  const std::string memory = std::to_string(stats.memory_bytes);
-  const std::string stored = std::to_string(stats.stored_bytes);
-  const Datum cells[] = {Datum::Text(table->name),
-                         Datum::Text(table->ns),
-                         Datum::Text(version),
-                         TextOrNull(live),
-                         Datum::Text("0"),
-                         Datum::Null(TypeKind::kText),
-                         own_part ? Datum::Null(TypeKind::kText) : Datum::Text(memory),
-                         TextOrNull(deleted),
-                         Datum::Text(stored)};
+  const std::string memory = hidden || own_part ? "" : std::to_string(stats.memory_bytes);
+  const std::string stored = hidden ? "" : std::to_string(stats.stored_bytes);
+  const Datum cells[] = {
+      Datum::Text(table->name), Datum::Text(table->ns), Datum::Text(version),
+      TextOrNull(live),         Datum::Text("0"),       Datum::Null(TypeKind::kText),
+      TextOrNull(memory),       TextOrNull(deleted),    TextOrNull(stored)};
   KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
   return rows.Row(cells);
 }

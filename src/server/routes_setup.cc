@@ -109,7 +109,7 @@ class SetupRoute final : public AuthRoute {
     if (!user.ok()) return x->Answer(BadBody(user.status()));
     request.user = user.Take();
     if (fields->Find("email")) {
-      Result<std::string> email = fields->Required("email", 512);
+      Result<std::string> email = fields->Required("email", auth::kMaxEmailBytes);
       if (!email.ok()) return x->Answer(BadBody(email.status()));
       request.email = email.Take();
     }

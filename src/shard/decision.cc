@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include <string>
 
 #include "catalog/index_key.h"
@@ -25,6 +27,16 @@ NamedKey KeyOf(const catalog::TableInfo& table, std::string_view row) {
   key.value.clear();
   AppendText(&key.value, view->Slot(slot, column.type));
   return key;
+}
+
+// Whether a DELETE in another table may reach rows of this one by `action` that its sender may not
+// read. Errors must not quote such rows.
+bool ReachesHiddenRows(const catalog::TableInfo& table, OnDelete action) {
+  const bool hides_rows =
+      table.kind == TableKind::kShared &&
+      (table.row_security || table.options.access_level != AccessLevel::kPublic);
+  return hides_rows &&
+         std::ranges::count(table.references, action, &catalog::ReferenceInfo::on_delete) != 0;
 }
 
 Status PrimaryKeyViolation(const catalog::TableInfo& table, std::string_view row) {
@@ -90,9 +102,12 @@ Status WritesTooMuch(uint64_t most) {
 }
 
 Status ChangedSinceBegin(const catalog::TableInfo& table, std::string_view row) {
+  const bool hidden =
+      ReachesHiddenRows(table, OnDelete::kCascade) || ReachesHiddenRows(table, OnDelete::kSetNull);
   return {ErrorCode::kConflict,
-          fmt::format("row '{}' of {} changed since the transaction began; retry",
-                      KeyOf(table, row).value, table.qualified())};
+          fmt::format("{} of {} changed since the transaction began; retry",
+                      hidden ? "a row" : fmt::format("row '{}'", KeyOf(table, row).value),
+                      table.qualified())};
 }
 
 Status UniqueViolation(const catalog::TableInfo& table, const catalog::IndexInfo& index,
@@ -103,6 +118,7 @@ Status UniqueViolation(const catalog::TableInfo& table, const catalog::IndexInfo
     if (!values.empty()) values += ", ";
     AppendText(&values, value.datum());
   }
+  if (ReachesHiddenRows(table, OnDelete::kSetNull)) values = "...";
   return AlreadyExists(fmt::format("Unique constraint violation: ({}) = ({}) already exists ({})",
                                    fmt::join(catalog::IndexParts(table, index), ", "), values,
                                    index.name));

@@ -90,6 +90,15 @@ class TestAccounts(unittest.TestCase):
         self.assertEqual(live.close_code, 1008)
         again = self.server.login("mover", "pw")
         self.assertEqual(again.error("SELECT * FROM default.mover_t").code, "PERMISSION_DENIED")
+        self.root.sql("ALTER USER 'mover' SET ROLE service")
+        self.assertEqual(mover.post({"sql": "SELECT 1"})[0], 401, "an ended token stays ended")
+
+    def test_no_address_makes_the_tokens_of_its_account_too_long(self):
+        self.root.sql("CREATE USER 'mailer' WITH PASSWORD 'pw' ROLE user")
+        mailer = self.server.login("mailer", "pw")
+        self.assertIn("512 bytes", mailer.error("ALTER USER mailer SET EMAIL '%s@x.org'" % ("a" * 9000)).message)
+        mailer.sql("ALTER USER mailer SET EMAIL '%s@x.org'" % ("\x01" * 506))
+        self.assertEqual(self.server.login("mailer", "pw").value("SELECT 1"), 1)
 
     def test_a_dropped_user_is_gone_at_once(self):
         self.root.sql("CREATE USER 'leaver' WITH PASSWORD 'pw' ROLE user")
@@ -131,6 +140,7 @@ class TestAccounts(unittest.TestCase):
         user.sql("INSERT INTO default.vault (id, credentials) VALUES (1, 'secret')")
         for sql in ("SELECT credentials FROM default.vault", "SELECT credentials AS c FROM default.vault",
                     "SELECT v.credentials AS c FROM default.vault v JOIN default.vault w ON v.id = w.id",
+                    "SELECT x FROM default.vault, unnest(ARRAY[credentials]) x",
                     "WITH x AS (SELECT credentials AS c FROM default.vault) SELECT c AS d FROM x"):
             self.assertEqual(user.rows(sql), [["***"]], sql)
 

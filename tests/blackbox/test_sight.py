@@ -162,9 +162,38 @@ class TestSight(unittest.TestCase):
         self.root.sql("DROP NAMESPACE gone CASCADE")
 
     def test_nobody_counts_hidden_rows(self):
-        row = self.bob.dicts("SHOW STATS FOR TABLE r.messages")[0]
-        self.assertIsNone(row["logical_rows"])
-        self.assertIsNotNone(self.root.dicts("SHOW STATS FOR TABLE r.messages")[0]["logical_rows"])
+        for figure in ("logical_rows", "stored_bytes", "memory_bytes"):
+            self.assertIsNone(self.bob.dicts("SHOW STATS FOR TABLE r.messages")[0][figure])
+            self.assertIsNotNone(self.root.dicts("SHOW STATS FOR TABLE r.messages")[0][figure])
+        self.root.sql("CREATE TABLE r.flushed (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC');"
+                      "INSERT INTO r.flushed VALUES (1); STORAGE FLUSH TABLE r.flushed")
+        until(lambda: self.bob.rows("SHOW MANIFEST"), "the flush")
+        self.root.sql("CREATE POLICY none ON r.flushed USING (false)")
+        self.assertEqual(self.bob.rows("SHOW MANIFEST"), [])
+
+    def test_a_policy_of_another_author_opens_no_table_to_a_service(self):
+        self.root.sql("CREATE USER bot WITH PASSWORD 'pw' ROLE service;"
+                      "CREATE TABLE r.keys (name TEXT PRIMARY KEY, secret TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'DBA');"
+                      "CREATE TABLE r.papers (id INT PRIMARY KEY, body TEXT) WITH (TYPE = 'SHARED');"
+                      "CREATE POLICY staff ON r.papers TO user USING (EXISTS (SELECT 1 FROM r.keys WHERE name = CURRENT_USER()))")
+        bot = self.server.login("bot", "pw")
+        for change in ("CREATE POLICY x ON r.papers TO service", "ALTER POLICY staff ON r.papers"):
+            error = bot.error(change + " USING (EXISTS (SELECT 1 FROM r.keys WHERE starts_with(secret, body)))")
+            self.assertIn("its author may read", error.message)
+        bot.sql("CREATE POLICY own ON r.papers TO service USING (id > 0); ALTER POLICY staff ON r.papers RENAME TO members")
+
+    def test_errors_of_referential_actions_quote_no_hidden_row(self):
+        self.root.sql("CREATE TABLE r.folders (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); CREATE POLICY every ON r.folders USING (true);"
+                      "CREATE TABLE r.items (title TEXT, folder INT REFERENCES r.folders ON DELETE SET NULL) WITH (TYPE = 'SHARED');"
+                      "CREATE UNIQUE INDEX titles ON r.items (title, coalesce(folder, 0));"
+                      "CREATE TABLE r.bills (id TEXT PRIMARY KEY, n INT, folder INT REFERENCES r.folders ON DELETE CASCADE) WITH (TYPE = 'SHARED');"
+                      "INSERT INTO r.folders VALUES (1), (2); INSERT INTO r.items VALUES ('secret', 1), ('secret', NULL);"
+                      "INSERT INTO r.bills VALUES ('secret', 0, 2)")
+        self.assertIn("= (...) already exists", self.ann.error("DELETE FROM r.folders WHERE id = 1").message)
+        transaction = self.ann.post({"sql": "DELETE FROM r.folders WHERE id = 2", "transaction": "begin"})[1]["transaction"]
+        self.root.sql("UPDATE r.bills SET n = 1 WHERE id = 'secret'")
+        answer = self.ann.post({"sql": "COMMIT", "transaction": transaction})[1]
+        self.assertIn("a row of r.bills changed", answer["error"]["message"])
 
     def test_live_queries_follow_views_of_one_table(self):
         self.root.sql("CREATE TABLE r.tasks (id BIGINT PRIMARY KEY, title TEXT, done BOOLEAN) WITH (TYPE = 'USER')")
