@@ -49,7 +49,7 @@ void PrintRow(std::string_view name, std::string_view value) {
 void PrintClusterRows(Context* context) {
   const Result<ClusterView> cluster = AskCluster(context);
   if (!cluster.ok()) {
-    // Who is no admin may not read it.
+    // Only administrators may read it.
     PrintRow("Cluster", "unknown");
     return;
   }

@@ -129,15 +129,21 @@ class Backup {
     return error ? FileError("read", directory_, error) : Status();
   }
 
+  // Path and size are not enough: the former copy may be of another data directory, or damaged.
+  [[nodiscard]] bool FormerHas(const fs::path& name, const Segment& segment) const {
+    std::error_code missing;
+    if (former_.empty() || fs::file_size(former_ / name, missing) != segment.bytes) return false;
+    const Result<uint32_t> checksum = ChecksumOf((former_ / name).string());
+    return checksum.ok() && *checksum == segment.checksum;
+  }
+
   Status CopySegments(const storage::Snapshot* snapshot) const {
     return ForEachSegment(
         *source_.store, snapshot, "",
         [&](std::string_view scope, const Segment& segment) -> Result<bool> {
           KDB_RETURN_IF_ERROR(stop_.Check());
-          // No two segments of a storage ever have the same path.
           const fs::path name = fs::path("storage") / segment.storage_id / segment.path;
-          std::error_code missing;
-          if (!former_.empty() && fs::file_size(former_ / name, missing) == segment.bytes) {
+          if (FormerHas(name, segment)) {
             KDB_RETURN_IF_ERROR(CopyFile(former_ / name, copy_ / name));
             return true;
           }
@@ -295,6 +301,8 @@ Result<bool> AdoptRestored(const std::string& data_path) {
     KDB_RETURN_IF_ERROR(move(data / part, before / part));
     KDB_RETURN_IF_ERROR(move(staged / part, data / part));
   }
+  // A cluster's log describes the former data. With it the node would join its former cluster.
+  KDB_RETURN_IF_ERROR(move(data / "log", before / "log"));
   fs::remove_all(data / "cache", error);  // of files that had these names elsewhere
   KDB_RETURN_IF_ERROR(SyncFileSystem(data));
   fs::remove_all(staged, error);

@@ -6,6 +6,7 @@
 #include <fstream>
 #include <set>
 
+#include "base/ip_address.h"
 #include "config/ip_range.h"
 #include "config/raw_config.h"
 #include "config/storage_template.h"
@@ -254,8 +255,7 @@ Status CheckNodeAddress(std::string_view whose, std::string_view address, bool a
         "Invalid cluster configuration: {} has to be an address that other nodes can reach",
         whose));
   }
-  if (tls || allow_http || name == "localhost" || name.starts_with("127.") || name == "[::1]")
-    return {};
+  if (tls || allow_http || IsLoopbackHost(name)) return {};
   return Refuse(
       fmt::format("Invalid cluster configuration: {} is on another machine, and nodes show each "
                   "other a key: it has to begin with https://",

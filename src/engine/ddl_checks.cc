@@ -24,7 +24,7 @@ Status CheckNotAnonymous(const Scope& scope) {
       "operations.");
 }
 
-// Others keep their rows in it: a default or a column of the wrong kind is enough to stop them.
+// Other accounts have rows in the table too, and a bad default or column can make their writes fail.
 Status CheckMayAlter(const Scope& scope, const catalog::TableInfo& table) {
   bool allowed = scope.role >= Role::kService;
   if (table.kind == TableKind::kShared) {

@@ -141,10 +141,17 @@ Result<std::string> UseOf(const EngineDeps& deps, const std::string& id) {
   return files != 0 ? fmt::format("{} uploaded file(s) are still in it", files) : std::string();
 }
 
+// The entry of the audit log has no details: settings hold credentials.
+Status CommitStorage(const EngineDeps& deps, const Scope& scope, std::string action,
+                     const std::string& id, catalog::MetaChange change) {
+  deps.audit->AddTo(&change, MakeAuditEntry(scope, std::move(action), id, ""));
+  return deps.executor->Execute(std::move(change));
+}
+
 }  // namespace
 
-Result<std::string> CreateStorage(const EngineDeps& deps, const sql::CreateStorage& s,
-                                  const StopToken& stop) {
+Result<std::string> CreateStorage(const EngineDeps& deps, const Scope& scope,
+                                  const sql::CreateStorage& s, const StopToken& stop) {
   StorageInfo storage;
   storage.id = storage.name = s.id;
   storage.type = s.type;
@@ -168,12 +175,13 @@ Result<std::string> CreateStorage(const EngineDeps& deps, const sql::CreateStora
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_RETURN_IF_ERROR(check_new());
   storage.created_millis = storage.updated_millis = deps.clock->WallMillis();
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(catalog::Catalog::PrepareStorage(storage)));
+  KDB_RETURN_IF_ERROR(CommitStorage(deps, scope, "CREATE_STORAGE", s.id,
+                                    catalog::Catalog::PrepareStorage(storage)));
   return fmt::format("Storage '{}' created successfully", s.id);
 }
 
-Result<std::string> AlterStorage(const EngineDeps& deps, const sql::AlterStorage& s,
-                                 const StopToken& stop) {
+Result<std::string> AlterStorage(const EngineDeps& deps, const Scope& scope,
+                                 const sql::AlterStorage& s, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(auto storage, deps.sources.catalog->FindStorage(s.id));
   if (!storage) return NoSuchStorage(s.id);
   const int64_t seen_millis = storage->updated_millis;
@@ -187,12 +195,13 @@ Result<std::string> AlterStorage(const EngineDeps& deps, const sql::AlterStorage
                   fmt::format("Storage '{}' was altered by somebody else; retry", s.id));
   }
   storage->updated_millis = std::max(deps.clock->WallMillis(), seen_millis + 1);
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(catalog::Catalog::PrepareStorage(*storage)));
+  KDB_RETURN_IF_ERROR(CommitStorage(deps, scope, "ALTER_STORAGE", s.id,
+                                    catalog::Catalog::PrepareStorage(*storage)));
   return fmt::format("Storage '{}' altered successfully", s.id);
 }
 
-Result<std::string> DropStorage(const EngineDeps& deps, const sql::DropStorage& s,
-                                const StopToken& stop) {
+Result<std::string> DropStorage(const EngineDeps& deps, const Scope& scope,
+                                const sql::DropStorage& s, const StopToken& stop) {
   if (s.id == catalog::kLocalStorage) return InvalidOperation("Storage 'local' cannot be dropped");
   // What is being written may be on its way there.
   std::unique_lock<cold::TurnMutex> working;
@@ -206,7 +215,8 @@ Result<std::string> DropStorage(const EngineDeps& deps, const sql::DropStorage& 
   if (!storage) return NoSuchStorage(s.id);
   KDB_ASSIGN_OR_RETURN(const std::string use, UseOf(deps, s.id));
   if (!use.empty()) return InvalidOperation(fmt::format("Cannot drop storage '{}': {}", s.id, use));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(catalog::Catalog::PrepareDropStorage(s.id)));
+  KDB_RETURN_IF_ERROR(
+      CommitStorage(deps, scope, "DROP_STORAGE", s.id, catalog::Catalog::PrepareDropStorage(s.id)));
   deps.sources.storages->Release(*storage);
   return fmt::format("Storage '{}' dropped successfully", s.id);
 }

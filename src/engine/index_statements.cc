@@ -194,7 +194,10 @@ Result<jobs::JobOutcome> RunIndexJob(const EngineDeps& deps, jobs::JobContext* c
   const Result<size_t> rows = PresentInSteps(deps, *table, index->number,
                                              /*proves_references=*/false, context->stop, renew);
   if (!rows.ok()) {
-    // What stopped the job lets it begin again; with anything else the rows are at odds.
+    if (rows.code() == ErrorCode::kTableNotFound) {
+      return jobs::JobOutcome::Skipped("The table was emptied or dropped");
+    }
+    // A job that was stopped begins again. Otherwise the rows violate the index.
     const bool stopped = !context->stop.Check().ok();
     if (!stopped &&
         (rows.code() == ErrorCode::kAlreadyExists || rows.code() == ErrorCode::kExecution)) {

@@ -27,7 +27,7 @@ void RequestRun::Run() {
   const int64_t now = call_.deps.clock->MonotonicMicros();
   call_.waited_micros = now - call_.queued_micros;
   if (seconds > 0 && now - call_.limited_since() > static_cast<int64_t>(seconds) * 1'000'000) {
-    // Nobody expects the answer any more, and who would only adds to the load.
+    // The client has given up by now, and running the statement would only add to the load.
     call_.Fail(
         Status(ErrorCode::kUnavailable, fmt::format("the statement waited for its turn longer than "
                                                     "execution.handler_timeout_seconds ({}); retry",

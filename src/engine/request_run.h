@@ -46,7 +46,7 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   bool PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand>* writes);
   // Of that transaction, without BEGIN and COMMIT.
   [[nodiscard]] std::span<const sql::Statement> Inner() const;
-  // The writer has answered; on its thread.
+  // The writer has answered.
   void EndAtOnce(const Status& outcome);
   // What the request says of transactions, before its first statement and behind its last.
   Status EnterTransaction();

@@ -1,9 +1,9 @@
 // Requests in SQL, from the text to the results.
 //
 // Where a request runs: a single short statement (point read, small scan, INSERT, UPDATE or DELETE
-// by key) runs on the I/O thread that it arrived on, its commit finishing asynchronously;
-// everything else (batches, DDL, long scans, the analytical engine) runs start to end on a worker
-// thread, where waiting is allowed.
+// by key) runs on the I/O thread that it arrived on, its commit finishing asynchronously. So
+// does a short transaction. Everything else (other batches, DDL, long scans, the analytical engine)
+// runs start to end on a worker thread, where waiting is allowed.
 #pragma once
 
 #include <optional>

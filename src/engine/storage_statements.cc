@@ -96,17 +96,25 @@ Result<std::string> WorkOnAll(const EngineDeps& deps, const Scope& scope,
                      NounOf(s.work), jobs.size(), ns, fmt::join(jobs, ", "));
 }
 
-Result<std::string> BackupDatabase(const EngineDeps& deps, const sql::BackupDatabase& s) {
+Result<std::string> BackupDatabase(const EngineDeps& deps, const Scope& scope,
+                                   const sql::BackupDatabase& s) {
+  KDB_RETURN_IF_ERROR(CheckAvailable(deps));
   KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(cold::BackupTo(s.directory)));
+  RecordAudit(deps, MakeAuditEntry(scope, "BACKUP_DATABASE", s.directory, "Job: " + job),
+              "a backup");
   return fmt::format("Database backup started to '{}'. Job ID: {}", s.directory, job);
 }
 
-Result<std::string> RestoreDatabase(const EngineDeps& deps, const sql::RestoreDatabase& s) {
+Result<std::string> RestoreDatabase(const EngineDeps& deps, const Scope& scope,
+                                    const sql::RestoreDatabase& s) {
+  KDB_RETURN_IF_ERROR(CheckAvailable(deps));
   KDB_RETURN_IF_ERROR(cold::CheckBackup(s.directory));
   if (deps.sources.storages->in_cluster()) {
     return NotImplemented("RESTORE DATABASE is for a server without a cluster");
   }
   KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(cold::RestoreFrom(s.directory)));
+  RecordAudit(deps, MakeAuditEntry(scope, "RESTORE_DATABASE", s.directory, "Job: " + job),
+              "a restore");
   return fmt::format(
       "Database restore started from '{}'. Job ID: {}. Server restart required after completion.",
       s.directory, job);

@@ -245,7 +245,7 @@ void Delivery::StartLater(const SubscriptionPtr& s, PageRequest request,
   });
 }
 
-// The snapshot of then is gone: as between two pages, see FinishPage.
+// Reads with a new snapshot. Rows may have left the filter since the former one; see FinishPage.
 void Delivery::StartAnew(const SubscriptionPtr& s, PageRequest request, Purpose purpose) {
   if (purpose == Purpose::kFirst && s->options->from) FallBehind(*s, s->boundary);
   StartPage(s, std::move(request), deps().sources.store->GetSnapshot(), purpose);
@@ -293,9 +293,9 @@ void Delivery::FailPage(const SubscriptionPtr& s, const Status& status, Purpose 
   if (purpose == Purpose::kNext && !s->unasked) {
     frames()->Error(s->id, "BATCH_FETCH_FAILED", text);
   } else {
-    // What passes can be asked for again.
-    const bool passes = status.code() == ErrorCode::kUnavailable;
-    session_->RemoveWithError(*s, passes ? "BATCH_FETCH_FAILED" : "SUBSCRIPTION_FAILED", text);
+    // After a temporary failure the client may subscribe again.
+    const bool temporary = status.code() == ErrorCode::kUnavailable;
+    session_->RemoveWithError(*s, temporary ? "BATCH_FETCH_FAILED" : "SUBSCRIPTION_FAILED", text);
   }
 }
 

@@ -193,8 +193,8 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
     KDB_ASSIGN_OR_RETURN(moves, MovesOutOfSight(*to.table, *w, *newest));
   }
   KDB_RETURN_IF_ERROR(Put(to, w, index, KindOfChange(action), newest));
-  // Who has missed this change, or the tombstone that it replaces, cannot be told later which row
-  // it was.
+  // A client that missed this change, or the tombstone that it replaces, cannot be told later which
+  // row it was.
   if (moves) *purged = std::max(*purged, newest->deleted() ? newest->seq() : to.shard->seq.last());
   return {};
 }

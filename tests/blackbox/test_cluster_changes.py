@@ -369,6 +369,30 @@ class TestHistory(ClusterTest):
         job = ended(self.root, job_of(self.root.sql("BACKUP DATABASE TO '%s'" % self.enterContext(tempfile.TemporaryDirectory()))))
         self.assertGreaterEqual(int(re.search(r"entry (\d+)", job["message"])[1]), before)
 
+    def test_a_restored_node_begins_a_new_cluster(self):
+        first, *others = self.serve()
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        self.cluster.hand_to(first)
+        root = first.login()
+        root.sql("CREATE TABLE kept (id INT PRIMARY KEY); INSERT INTO kept VALUES (1)")
+        ended(root, job_of(root.sql("BACKUP DATABASE TO '%s'" % directory)))
+        root.sql("INSERT INTO kept VALUES (2)")
+        for node in others + [first]:
+            node.stop()
+        as_member, first.extra = first.extra, GENEROUS
+        root = first.start().login()
+        ended(root, job_of(root.sql("RESTORE DATABASE FROM '%s'" % directory)))
+        first.stop()
+        first.start().stop()  # the backup takes the place of the data
+        first.extra, first.options = as_member, ["--first-node"]
+        first.start()
+        for node in others:
+            shutil.rmtree(node.directory + "/data")
+            node.start()
+        self.cluster.settle()
+        self.cluster.hand_to(others[0])
+        self.assertEqual(others[0].login().rows("SELECT id FROM kept"), [[1]])
+
     def test_every_leader_writes_to_shared_storages(self):
         s3, volume = self.enterContext(S3Server()), self.enterContext(tempfile.TemporaryDirectory())
         nodes = self.serve(settings=["shared_directories = true"] * 3)

@@ -536,6 +536,18 @@ class Backups(unittest.TestCase):
                 codes.append(messages.get(timeout=30).get("code"))
             live.close()
 
+    def test_a_backup_takes_no_file_from_that_of_another_server(self):
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        for text in ("aaaa", "bbbb"):  # the files have the same path and size
+            with Server() as server:
+                root = server.login()
+                root.sql("CREATE TABLE t (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED'); INSERT INTO t VALUES (1, '%s')" % text)
+                flush(root, "default.t")
+                self.backup(root, directory)
+                self.assertEqual(root.rows("SELECT target FROM system.audit_log WHERE action = 'BACKUP_DATABASE'"), [[directory]])
+                self.restore(server, root, directory)
+                self.assertEqual(root.value("SELECT v FROM t"), text)
+
     def test_backups_into_one_directory_after_a_restore(self):
         # DuckDB must not take the directory for a part of the rows.
         directory = os.path.join(tempfile.mkdtemp(prefix="kalamdb-test-"), "id=5")

@@ -48,6 +48,8 @@ class Storages(unittest.TestCase):
         wait_for(lambda: not glob.glob(directory + "/of"))
         wait_for(lambda: "file(s)" not in (self.root.sql("DROP STORAGE IF EXISTS archive") or [{}])[0]["message"])
         self.assertIn("does not exist (skipped)", self.root.sql("DROP STORAGE IF EXISTS archive")[0]["message"])
+        self.assertEqual(self.root.rows("SELECT action FROM system.audit_log WHERE target = 'archive' ORDER BY action"),
+                         [["CREATE_STORAGE"], ["DROP_STORAGE"]])
 
     def test_a_table_in_a_bucket(self):
         self.table("remote", "bucket", rows=500)

@@ -277,6 +277,7 @@ api_addr = "http://localhost:8125"
       {"[cluster]\n", "node_id"},
       {"[cluster]\nnode_id = 1\n" + peer + "1\napi_addr = \"http://localhost:1\"\n", "two nodes"},
       {"[cluster]\nnode_id = 1\n" + peer + "2\napi_addr = \"http://b:1\"\n", "https://"},
+      {"[cluster]\nnode_id = 1\napi_addr = \"http://127.example.com:1\"\n", "https://"},
       {"[cluster]\nnode_id = 1\n" + peer + "2\napi_addr = \"b:1\"\n", "URL"},
       {"[cluster]\nnode_id = 1\napi_addr = \"https://0.0.0.0:1\"\n", "can reach"}};
   for (const auto& [section, why] : kRefused) {
