@@ -238,9 +238,10 @@ Status Users::Change(std::string_view id, const std::function<Status(User*)>& ch
   KDB_RETURN_IF_ERROR(change(&user));
   user.id = existing->id;
   if (user.email != existing->email) KDB_RETURN_IF_ERROR(CheckEmail(user));
-  // Or the tokens of the former role would be good again once the account gets it back.
-  if (user.role != existing->role) user.LogOutEverywhere();
-  if (user.password_hash != existing->password_hash) ++user.generation;
+  // Refresh tokens of a former role must not be good again when the account gets that role back.
+  if (user.password_hash != existing->password_hash || user.role != existing->role) {
+    ++user.generation;
+  }
   if (user.generation != existing->generation) user.families.clear();
   if (IsEdited(user, *existing)) user.updated_millis = impl_->clock->WallMillis();
   return impl_->Commit(user, with);

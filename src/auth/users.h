@@ -96,8 +96,7 @@ class Users final : public catalog::MetaListener {
   Status Create(User user);
   // Reads, lets `change` alter a copy, commits; serialised with other changes. kNotFound when
   // missing or deleted; an error of `change` is returned and nothing is written. `updated_millis`
-  // is set here. A new password begins a new generation, which ends the refresh tokens; a new role
-  // ends all tokens.
+  // is set here. A new password or role begins a new generation, which ends the refresh tokens.
   // `with`: what is to be part of the same commit; taken when it is made. Null: nothing.
   Status Change(std::string_view id, const std::function<Status(User*)>& change,
                 catalog::MetaChange* with = nullptr);

@@ -84,6 +84,7 @@ class TestAccounts(unittest.TestCase):
         self.root.sql("CREATE TABLE default.mover_t (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
         live = Live(self.server, mover.token)
         live.subscribe("SELECT * FROM default.mover_t")
+        refresh = json.loads(self.server.request("POST", "/v1/api/auth/login", {"user": "mover", "password": "pw"})[2])["refresh_token"]
         self.root.sql("ALTER USER 'mover' SET ROLE user")
         self.assertEqual(mover.post({"sql": "SELECT 1"})[0], 401)
         self.assertTrue(live.closed.wait(10))
@@ -91,7 +92,7 @@ class TestAccounts(unittest.TestCase):
         again = self.server.login("mover", "pw")
         self.assertEqual(again.error("SELECT * FROM default.mover_t").code, "PERMISSION_DENIED")
         self.root.sql("ALTER USER 'mover' SET ROLE service")
-        self.assertEqual(mover.post({"sql": "SELECT 1"})[0], 401, "an ended token stays ended")
+        self.assertEqual(self.server.request("POST", "/v1/api/auth/refresh", headers={"Authorization": "Bearer " + refresh})[0], 401)
 
     def test_no_address_makes_the_tokens_of_its_account_too_long(self):
         self.root.sql("CREATE USER 'mailer' WITH PASSWORD 'pw' ROLE user")
