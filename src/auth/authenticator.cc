@@ -81,6 +81,8 @@ struct Authenticator::Impl {
   std::optional<Role> role_of_new;  // accounts that a foreign token brings; nothing: it brings none
   bool scram_secrets;               // whether new passwords get one
   mutable std::atomic<int64_t> next_complaint_micros{0};
+  // Digests of SCRAM secrets that are not of the empty password: that test takes 10 ms.
+  std::array<std::atomic<size_t>, 64> nonempty_secrets{};
   TokenCache tokens{kMaxTokens, kMaxTokenCacheBytes};
 
   [[nodiscard]] int64_t now_seconds() const { return clock->WallMicros() / 1'000'000; }
@@ -186,6 +188,17 @@ struct Authenticator::Impl {
     if (cost == 0) (void)MatchesBcrypt(password, DecoyHash(highest));
     for (int c = cost; c != 0 && c < highest; ++c) (void)MatchesBcrypt(password, DecoyHash(c));
     return false;
+  }
+
+  // A proof of the empty password is refused as that password is.
+  bool Compare(const ScramExchange& proof, std::string_view scram_secret) {
+    if (!proof.Proves(scram_secret)) return false;
+    const size_t digest = std::hash<std::string_view>()(scram_secret);
+    std::atomic<size_t>& known = nonempty_secrets[digest % nonempty_secrets.size()];
+    if (known == digest) return true;
+    if (proof.IsOfEmptyPassword()) return false;
+    known = digest;
+    return true;
   }
 
   // `token`: of the refresh token, its expiry aside.
@@ -479,7 +492,7 @@ LoginResult Authenticator::Login(const LoginAttempt& attempt) {
     // record end with its generation.
     for (int i = 1;; ++i) {
       right = attempt.proof != nullptr
-                  ? attempt.proof->Proves(ScramPart(HashOf(user)))
+                  ? impl_->Compare(*attempt.proof, ScramPart(HashOf(user)))
                   : impl_->Compare(attempt.password, std::string(BcryptPart(HashOf(user))));
       const Result<UserPtr> newest = impl_->users->Find(id);
       if (!newest.ok()) return fail(AuthFailure::kBackend);
@@ -510,8 +523,7 @@ LoginResult Authenticator::Login(const LoginAttempt& attempt) {
 
 Result<std::string> Authenticator::HashPassword(std::string_view password, int cost) {
   KDB_ASSIGN_OR_RETURN(std::string hash, HashBcrypt(password, cost));
-  // Nobody logs in with the empty password (Compare), so it gets no secret.
-  if (impl_->scram_secrets && !password.empty()) hash += ' ' + MakeScramSecret(password);
+  if (impl_->scram_secrets) hash += ' ' + MakeScramSecret(password);
   return hash;
 }
 
@@ -524,10 +536,6 @@ std::optional<ScramExchange> Authenticator::BeginScram(const std::string& user,
   return ScramExchange(secret, user, impl_->secret);
 }
 
-Status Authenticator::CheckPasswordPolicy(std::string_view password, bool complexity) {
-  return CheckPassword(password, complexity);
-}
-
 Status Authenticator::EnsureRoot(std::string_view root_password) {
   impl_->bcrypt_cost = std::max(impl_->bcrypt_cost.load(), kBootstrapCost);
   KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->users->Find(kRootUser));
@@ -537,7 +545,7 @@ Status Authenticator::EnsureRoot(std::string_view root_password) {
   root.role = Role::kSystem;
   root.auth_type = AuthType::kInternal;
   root.email = "root@localhost";
-  root.storage_id = "local";
+  root.storage_id = catalog::kLocalStorage;
   if (!root_password.empty()) {
     KDB_ASSIGN_OR_RETURN(root.password_hash, HashPassword(root_password, kBootstrapCost));
   }

@@ -138,9 +138,6 @@ class Authenticator {
   // Nothing: the account has no SCRAM secret, and a client that cannot be overheard is to say its
   // password instead.
   std::optional<ScramExchange> BeginScram(const std::string& user, bool may_say_password);
-  // Basic policy of setup; with `complexity` the configured one of CREATE and ALTER USER. The
-  // message starts "Weak password: ".
-  static Status CheckPasswordPolicy(std::string_view password, bool complexity);
 
   // Creates root on first start (docs/http.md).
   Status EnsureRoot(std::string_view root_password);

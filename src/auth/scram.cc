@@ -147,6 +147,10 @@ bool ScramExchange::Proves(std::string_view secret) const {
   return SameBytes(AsBytes(Sha256(AsBytes(client_key))), AsBytes(stored_key_)) && genuine_;
 }
 
+bool ScramExchange::IsOfEmptyPassword() const {
+  return HmacSha256(AsBytes(SaltPassword("", salt_, iterations_)), "Server Key") == server_key_;
+}
+
 std::string ScramExchange::Conclusion() const {
   return "v=" + Base64Encode(AsBytes(HmacSha256(AsBytes(server_key_), conversation_)));
 }

@@ -38,6 +38,8 @@ class ScramExchange {
   Status ReadAnswer(std::string_view client_final);
   // Whether it knows the password of `secret`, which may have changed since the challenge.
   [[nodiscard]] bool Proves(std::string_view secret) const;
+  // Whether the secret was made of the empty password. As much work as MakeScramSecret.
+  [[nodiscard]] bool IsOfEmptyPassword() const;
   // The server's last message, by which the client knows that the server knew the password too.
   [[nodiscard]] std::string Conclusion() const;
 

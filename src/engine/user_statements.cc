@@ -5,6 +5,7 @@
 #include <boost/json.hpp>
 #include <optional>
 
+#include "auth/password.h"
 #include "engine/user_erasure.h"
 
 namespace kalamdb::engine {
@@ -19,9 +20,7 @@ Status CheckUserId(std::string_view id) {
 
 Result<std::string> HashNewPassword(const EngineDeps& deps, std::string_view password) {
   if (deps.config->auth.enforce_password_complexity) {
-    if (Status weak = auth::Authenticator::CheckPasswordPolicy(password, true); !weak.ok()) {
-      return InvalidOperation(std::string(weak.message()));
-    }
+    KDB_RETURN_IF_ERROR(auth::CheckPassword(password, /*complexity=*/true));
   }
   return deps.authenticator->HashPassword(password,
                                           static_cast<int>(deps.config->auth.bcrypt_cost));

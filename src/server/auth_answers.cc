@@ -1,6 +1,7 @@
 // Bodies, cookies and errors of the auth routes.
 #include "server/auth_answers.h"
 
+#include "auth/password.h"
 #include "base/json_text.h"
 #include "server/bearer.h"
 #include "server/json_visit.h"
@@ -91,6 +92,14 @@ bool HasJsonContentType(const net::RequestHead& head) {
 
 Response AuthError(int status, std::string_view error, std::string_view message) {
   return Response::Json(status, ErrorAndMessage(error, message));
+}
+
+std::optional<Response> WeakPassword(const ServerDeps& deps, std::string_view password,
+                                     std::string_view prefix) {
+  const Status status =
+      auth::CheckPassword(password, deps.config->auth.enforce_password_complexity);
+  if (status.ok()) return std::nullopt;
+  return AuthError(400, "weak_password", fmt::format("{}{}", prefix, status.message()));
 }
 
 Response TooManyAttempts(std::string_view what, int wait_seconds) {

@@ -34,6 +34,9 @@ class CredentialFields {
 bool HasJsonContentType(const net::RequestHead& head);
 Response AuthError(int status, std::string_view error, std::string_view message);
 Response AuthError(auth::AuthFailure failure);
+// The 400 for a new password that the configured policy refuses. `prefix` begins its message.
+std::optional<Response> WeakPassword(const ServerDeps& deps, std::string_view password,
+                                     std::string_view prefix = {});
 // 429, to be tried again after some seconds.
 Response TooManyAttempts(std::string_view what, int wait_seconds);
 // {"id":...,"role":...,"email":...,"created_at":...,"updated_at":...}

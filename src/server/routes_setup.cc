@@ -29,21 +29,14 @@ Response AlreadyConfigured() {
   return AuthError(409, "already_configured", "Server is already configured");
 }
 
-// "DBA user password: Weak password: ..." of `password`, or nothing.
-std::optional<Response> WeakPassword(std::string_view whose, std::string_view password) {
-  const Status status = auth::Authenticator::CheckPasswordPolicy(password, false);
-  if (status.ok()) return std::nullopt;
-  return AuthError(400, "weak_password", fmt::format("{}{}", whose, status.message()));
-}
-
 // Worker thread.
 Response SetUp(const ServerDeps& deps, const SetupRequest& request) {
   const Response failed = AuthError(500, "internal_error", "Authentication failed");
   const Result<bool> needed = deps.authenticator->NeedsSetup();
   if (!needed.ok()) return failed;
   if (!*needed) return AlreadyConfigured();
-  if (auto weak = WeakPassword("DBA user password: ", request.password)) return *weak;
-  if (auto weak = WeakPassword("Root password: ", request.root_password)) return *weak;
+  if (auto weak = WeakPassword(deps, request.password, "DBA user password: ")) return *weak;
+  if (auto weak = WeakPassword(deps, request.root_password, "Root password: ")) return *weak;
   const bool blank = IsBlank(request.user);
   if (const std::string_view why = BadIdReason(request.user); blank || !why.empty()) {
     return AuthError(400, "invalid_user",
@@ -80,7 +73,7 @@ Response SetUp(const ServerDeps& deps, const SetupRequest& request) {
   user.role = Role::kDba;
   user.email = request.email;
   user.auth_type = auth::AuthType::kPassword;
-  user.storage_id = "local";
+  user.storage_id = catalog::kLocalStorage;
   user.created_millis = user.updated_millis = deps.clock->WallMillis();
   const Status created = deps.users->Create(user);
   if (!created.ok() && created.code() != ErrorCode::kAlreadyExists) return failed;

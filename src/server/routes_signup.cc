@@ -37,12 +37,6 @@ std::string_view BadChoiceReason(std::string_view user) {
 
 Response Failed() { return AuthError(500, "internal_error", "Authentication failed"); }
 
-std::optional<Response> WeakPassword(std::string_view password) {
-  const Status status = auth::Authenticator::CheckPasswordPolicy(password, false);
-  if (status.ok()) return std::nullopt;
-  return AuthError(400, "weak_password", status.message());
-}
-
 void Record(const ServerDeps& deps, std::string action, std::string_view actor,
             std::string_view user, std::string ip) {
   auth::AuditEntry entry;
@@ -117,7 +111,8 @@ class SignupRoute final : public AuthRoute {
         return x->Answer(AuthError(400, "invalid_user", why));
       }
     }
-    if (auto weak = WeakPassword(account.password)) return x->Answer(std::move(*weak));
+    if (auto weak = WeakPassword(x->context->deps, account.password))
+      return x->Answer(std::move(*weak));
     if (allowed == "invite") {
       const std::string* token = fields->Find("ticket");
       const auto ticket = x->context->deps.authenticator->ReadTicket(
@@ -199,7 +194,7 @@ class ResetRoute final : public AuthRoute {
     const ServerDeps& deps = x->context->deps;
     const auto ticket = deps.authenticator->ReadTicket(TicketPurpose::kReset, *token);
     if (!ticket) return x->Answer(Spent());
-    if (auto weak = WeakPassword(*password)) return x->Answer(std::move(*weak));
+    if (auto weak = WeakPassword(deps, *password)) return x->Answer(std::move(*weak));
     AnswerFromWorker(
         x, "reset",
         [&deps, ticket = *ticket, password = password.Take(), ip = x->client.ToString(),

@@ -94,7 +94,7 @@ class Wire:
 
     salted = {}
 
-    def __init__(self, server, user="root", before_proof=lambda: None):
+    def __init__(self, server, user="root", before_proof=lambda: None, password=PASSWORD):
         self.socket = socket.create_connection(("127.0.0.1", server.pg_port), timeout=60)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if server.tls:
@@ -109,7 +109,7 @@ class Wire:
         challenge = self.read()[1][4:]
         nonce, salt, rounds = (part[2:] for part in challenge.split(b","))
         if salt not in self.salted:
-            self.salted[salt] = hashlib.pbkdf2_hmac("sha256", PASSWORD.encode(), base64.b64decode(salt), int(rounds))
+            self.salted[salt] = hashlib.pbkdf2_hmac("sha256", password.encode(), base64.b64decode(salt), int(rounds))
         key, last = hmac.digest(self.salted[salt], b"Client Key", "sha256"), b"c=biws,r=" + nonce
         signature = hmac.digest(hashlib.sha256(key).digest(), b",".join((first, challenge, last)), "sha256")
         before_proof()

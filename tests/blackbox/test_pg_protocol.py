@@ -72,11 +72,8 @@ class TestLogins(PgTest):
 
     def test_the_empty_password_opens_no_session(self):
         self.db.execute("CREATE USER blank WITH PASSWORD '' ROLE user")
-        with socket.create_connection(("127.0.0.1", self.server.pg_port), timeout=60) as s, s.makefile("rb") as answers:
-            s.sendall(message("", struct.pack("!i", 3 << 16), "user", "blank", ""))
-            self.assertEqual(answers.read(9), message("R", struct.pack("!i", 3)), "it has no SCRAM secret")
-            s.sendall(message("p", ""))
-            self.assertIn(b"password authentication failed", answers.read())
+        with self.assertRaises(ConnectionError):
+            Wire(self.server, "blank", password="")
 
     def test_an_older_password_is_asked_for_in_the_clear(self):
         with Server() as before:

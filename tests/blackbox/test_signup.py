@@ -8,13 +8,13 @@ OTHER = "another fine password"
 
 
 class Signup(unittest.TestCase):
-    def server(self, signup):
+    def server(self, signup, settings=""):
         server = Server(extra=GENEROUS.replace("[rate_limit]", "[rate_limit]\nmax_signups_per_ip_per_hour = 3") + "[auth]\n")
         server.write_config()
         text = open(server.config).read()
         head, auth, rest = text.partition("[auth]\n")
         # One section of each name.
-        text = head + auth + 'signup = "%s"\n' % signup + rest.replace("[auth]\n", "")
+        text = head + auth + 'signup = "%s"\n' % signup + settings + rest.replace("[auth]\n", "")
         server.write_config = lambda: open(server.config, "w").write(text)
         server.start()
         self.addCleanup(server.__exit__)
@@ -28,6 +28,11 @@ class Signup(unittest.TestCase):
     def test_nobody_signs_up_unless_it_is_allowed(self):
         status, answer = self.post(self.server("off"), "signup", {"user": "ann", "password": PASSWORD})
         self.assertEqual((status, answer["error"]), (403, "forbidden"))
+
+    def test_a_new_password_follows_the_configured_policy(self):
+        server = self.server("open", "enforce_password_complexity = true\n")
+        self.assertEqual(self.post(server, "signup", {"user": "ann", "password": OTHER})[1].get("error"), "weak_password")
+        self.assertEqual(self.post(server, "signup", {"user": "ann", "password": OTHER + " A1"})[0], 200)
 
     def test_anybody_makes_an_account_of_the_lowest_role(self):
         server = self.server("open")
