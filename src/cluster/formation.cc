@@ -47,6 +47,16 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, const std::strin
   return Open(options, data_path, clock, log);
 }
 
+Status CheckNotMember(const std::string& data_path) {
+  std::error_code error;
+  // The directory alone may be the place of the server's log files.
+  if (!std::filesystem::exists(data_path + "/log/CURRENT", error)) return {};
+  return InvalidOperation(fmt::format(
+      "{0} belongs to a member of a cluster, and the configuration has no [cluster] section. Put "
+      "the section back, or move {0}/log away to leave the cluster for good",
+      data_path));
+}
+
 Result<std::unique_ptr<Node>> EnterAgain(const NodeOptions& options, const std::string& data_path,
                                          int interrupt_fd, const Clock* clock, Logger* log) {
   ReplicaState before;

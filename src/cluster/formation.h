@@ -14,7 +14,10 @@ namespace kalamdb::cluster {
 // never begins a second one. kInvalidOperation when `interrupt_fd` becomes readable meanwhile.
 Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, const std::string& data_path,
                                     bool first, int interrupt_fd, const Clock* clock, Logger* log);
-// The same for a node whose duty is Duty::kCopy, and which has ended.
+// For a server without a cluster. kInvalidOperation if its data belongs to a member of one: what it
+// wrote alone would be in no log, and the member would return with data that differs from the others'.
+Status CheckNotMember(const std::string& data_path);
+// The same as Enter for a node whose duty is Duty::kCopy, and which has ended.
 Result<std::unique_ptr<Node>> EnterAgain(const NodeOptions& options, const std::string& data_path,
                                          int interrupt_fd, const Clock* clock, Logger* log);
 

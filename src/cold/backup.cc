@@ -170,6 +170,7 @@ class Backup {
       const fs::path name = fs::path("storage") / upload.storage_id / upload.path;
       const fs::path to = copy_ / name;
       std::error_code missing;
+      // Unlike that of a segment, the path holds an id that was made of the time of the upload.
       if (!former_.empty() && fs::file_size(former_ / name, missing) == upload.size) {
         return CopyFile(former_ / name, to);
       }
@@ -257,7 +258,8 @@ Status StageBackup(const std::string& directory, const std::string& data_path, i
   KDB_RETURN_IF_ERROR(MakeDirectory(staged / "restored"));
   for (const auto& of_storage : fs::directory_iterator(from / "storage", error)) {
     const fs::path id = of_storage.path().filename();
-    const fs::path to = id == "local" ? staged / "storage" : staged / "restored" / id;
+    const fs::path to =
+        id == catalog::kLocalStorage ? staged / "storage" : staged / "restored" / id;
     KDB_RETURN_IF_ERROR(CopyTree(of_storage.path(), to, stop));
   }
   if (error) return FileError("read", from / "storage", error);
@@ -301,8 +303,6 @@ Result<bool> AdoptRestored(const std::string& data_path) {
     KDB_RETURN_IF_ERROR(move(data / part, before / part));
     KDB_RETURN_IF_ERROR(move(staged / part, data / part));
   }
-  // A cluster's log describes the former data. With it the node would join its former cluster.
-  KDB_RETURN_IF_ERROR(move(data / "log", before / "log"));
   fs::remove_all(data / "cache", error);  // of files that had these names elsewhere
   KDB_RETURN_IF_ERROR(SyncFileSystem(data));
   fs::remove_all(staged, error);

@@ -104,6 +104,8 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
   if (config.cluster.enabled) {
     KDB_ASSIGN_OR_RETURN(node, cluster::Enter(membership, config.storage.data_path,
                                               options.first_node, signals, &clock, log));
+  } else {
+    KDB_RETURN_IF_ERROR(cluster::CheckNotMember(config.storage.data_path));
   }
   Succession succession;
   for (bool ready = false;;) {

@@ -380,6 +380,9 @@ class TestHistory(ClusterTest):
         for node in others + [first]:
             node.stop()
         as_member, first.extra = first.extra, GENEROUS
+        with self.assertRaisesRegex(RuntimeError, "belongs to a member of a cluster"):
+            first.start()
+        shutil.rmtree(first.directory + "/data/log")
         root = first.start().login()
         ended(root, job_of(root.sql("RESTORE DATABASE FROM '%s'" % directory)))
         first.stop()
