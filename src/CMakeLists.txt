@@ -80,7 +80,7 @@ kdb_room(system DEPS query auth topics jobs config
          SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
 kdb_room(engine DEPS system query auth topics jobs sql shard config
          SELDOM "alter_.*" "ddl_.*" "(cluster|index|reference|rule|sequence|show|storage|topic|type|user|view)_statements"
-         change_owner column_change create_statement describe explain file_service transaction_tables truncate_table user_erasure)
+         change_owner column_change constraint_validation create_statement describe explain file_service transaction_tables truncate_table user_erasure)
 kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
 set(server_rooms engine auth topics jobs net config)
 if(KDB_ANALYTICS)

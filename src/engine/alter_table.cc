@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "engine/column_change.h"
+#include "engine/constraint_validation.h"
 #include "engine/ddl.h"
 #include "engine/ddl_checks.h"
 #include "engine/existing_rows.h"
@@ -25,23 +26,17 @@ using Op = sql::AlterTable::Op;
 Status CheckRows(const EngineDeps& deps, const catalog::TableInfo& table,
                  const ColumnChange& change, const StopToken& stop) {
   if (change.rows == ColumnChange::Rows::kAny) return {};
-  if (change.rows == ColumnChange::Rows::kNone && deps.transaction_tables != nullptr)
-    deps.transaction_tables->RelyOnRows(table.id);
-
-  Status refusal;
-  KDB_RETURN_IF_ERROR(query::ScanAllOwners(
-      RowsToJudge(deps, table), table, stop,
-      [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
-        if (change.rows == ColumnChange::Rows::kNone) {
-          refusal = {ErrorCode::kInvalidSchemaEvolution,
-                     "a column that is NOT NULL without a default, or whose default differs from "
-                     "row to row or is a FILE, can be added to an empty table only"};
-        } else if (row.Column(change.not_null).null) {
-          refusal = HasNullRows(table.schema->column(change.not_null));
-        }
-        return refusal.ok();
-      }));
-  return refusal;
+  const storage::ReadView rows = RowsToJudge(deps, table);
+  if (change.rows == ColumnChange::Rows::kNotNull) {
+    return CheckNoNulls(rows, table, change.not_null, stop);
+  }
+  if (deps.transaction_tables != nullptr) deps.transaction_tables->RelyOnRows(table.id);
+  return query::ScanAllOwners(
+      rows, table, stop, [](std::string_view, const query::StoredRow&) -> Result<bool> {
+        return Status(ErrorCode::kInvalidSchemaEvolution,
+                      "a column that is NOT NULL without a default, or whose default differs from "
+                      "row to row or is a FILE, can be added to an empty table only");
+      });
 }
 
 // One ALTER TABLE with the catalog's lock held.
@@ -53,8 +48,8 @@ class Alteration {
   // `checks`: of the new column's type. `change`: what the rows that are there have still to be
   // looked at for.
   Result<std::string> ChangeColumn(const sql::AlterTable& s,
-                                   const std::vector<sql::CheckSpec>& checks,
-                                   ColumnChange* change) {
+                                   const std::vector<sql::CheckSpec>& checks, ColumnChange* change,
+                                   PendingValidation* validation) {
     KDB_ASSIGN_OR_RETURN(*change, ChangeColumns(*table_, s, scope_.dialect));
     if (!change->changes) {
       change->rows = ColumnChange::Rows::kAny;
@@ -73,7 +68,12 @@ class Alteration {
     }
     KDB_RETURN_IF_ERROR(ChangeSequences(s, &change->columns));
     if (!checks.empty()) KDB_RETURN_IF_ERROR(AddChecks(checks, *change, s.column.name));
-    KDB_RETURN_IF_ERROR(Commit(change->what, change->columns, table_->options));
+    catalog::MetaChange with;
+    if (change->rows != ColumnChange::Rows::kAny) {
+      KDB_RETURN_IF_ERROR(
+          validation->AddTo(&with, *table_, {Constraint::Kind::kNotNull, s.column.name}));
+    }
+    KDB_RETURN_IF_ERROR(Commit(change->what, change->columns, table_->options, with));
     return Altered(change->what);
   }
 
@@ -163,11 +163,10 @@ class Alteration {
                        table_->qualified(), what, table_->schema->version());
   }
 
-  // The next version of the table, which is table_ afterwards.
+  // The next version of the table, which is table_ afterwards. `with` is part of the same commit.
   Status Commit(const std::string& what, std::vector<Column> columns,
-                const catalog::TableOptions& options) {
+                const catalog::TableOptions& options, const catalog::MetaChange& with = {}) {
     catalog::TablePtr altered;
-
     KDB_ASSIGN_OR_RETURN(
         catalog::MetaChange change,
         deps_.sources.catalog->PrepareAlterTable(
@@ -176,6 +175,7 @@ class Alteration {
             options, deps_.clock->WallMillis(), &altered, &next_));
     KDB_RETURN_IF_ERROR(CheckRules(*altered));
     sequences_.AddTo(&change);
+    change.batch.Append(with.batch);
     KDB_RETURN_IF_ERROR(CommitWithAudit(
         fmt::format("{}, New Version: {}", what, altered->schema->version()), std::move(change)));
     table_ = altered;
@@ -192,9 +192,8 @@ class Alteration {
   }
 
   Status CommitWithAudit(const std::string& what, catalog::MetaChange change) {
-    deps_.audit->AddTo(&change, MakeAuditEntry(scope_, "ALTER_TABLE", table_->qualified(),
-                                               fmt::format("Operation: {}", what)));
-    return deps_.executor->Execute(std::move(change));
+    return CommitAudited(deps_, scope_, std::move(change), "ALTER_TABLE", table_->qualified(),
+                         fmt::format("Operation: {}", what));
   }
 
   const EngineDeps& deps_;
@@ -242,6 +241,7 @@ Result<std::string> AlterDefinition(const EngineDeps& deps, const Scope& scope,
   catalog::TablePtr before;
   ColumnChange change;
   std::string answer;
+  PendingValidation validation(deps);
   {
     const std::lock_guard lock(deps.sources.catalog->ddl_lock());
     // Its type may have changed since.
@@ -253,14 +253,13 @@ Result<std::string> AlterDefinition(const EngineDeps& deps, const Scope& scope,
     if (s.op == Op::kSetAccessLevel) return alteration.SetAccessLevel(s.access_level);
     if (s.op == Op::kRenameTable) return alteration.Rename(s.new_name);
     if (s.op == Op::kCommentOnTable) return alteration.Comment(s.text);
-    KDB_ASSIGN_OR_RETURN(answer, alteration.ChangeColumn(s, checks, &change));
+    KDB_ASSIGN_OR_RETURN(answer, alteration.ChangeColumn(s, checks, &change, &validation));
   }
-  // What is written from now on keeps the new rule. Should the process end before the look, a NULL
-  // may stay in a column that is NOT NULL; reading it is no error.
   const Status late = CheckRows(deps, *before, change, stop);
-  if (late.ok()) return answer;
-  KDB_RETURN_IF_ERROR(AlterDefinition(deps, scope, Undo(s), stop).status());
-  return late;
+  if (!late.ok()) KDB_RETURN_IF_ERROR(AlterDefinition(deps, scope, Undo(s), stop).status());
+  validation.Withdraw();
+  KDB_RETURN_IF_ERROR(late);
+  return answer;
 }
 
 }  // namespace kalamdb::engine

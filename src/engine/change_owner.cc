@@ -70,9 +70,7 @@ Result<std::string> ChangeOwner(const EngineDeps& deps, const Scope& scope,
     KDB_RETURN_IF_ERROR(s.of == Of::kType ? GiveType(staged, name, user)
                                           : GiveRelation(staged, scope, name, user));
     const std::string target = name.schema + "." + name.table;
-    catalog::MetaChange audit;
-    staged.audit->AddTo(&audit, MakeAuditEntry(scope, "CHANGE_OWNER", target, "Owner: " + user));
-    KDB_RETURN_IF_ERROR(staged.executor->Execute(std::move(audit)));
+    KDB_RETURN_IF_ERROR(CommitAudited(staged, scope, {}, "CHANGE_OWNER", target, "Owner: " + user));
     return fmt::format("{} belongs to {}", target, user);
   });
 }

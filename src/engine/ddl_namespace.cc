@@ -75,8 +75,7 @@ Result<std::string> CreateNamespace(const EngineDeps& deps, const Scope& scope,
   info.created_millis = deps.clock->WallMillis();
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareCreateNamespace(info));
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_NAMESPACE", s.name));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_NAMESPACE", s.name));
   return fmt::format("Namespace '{}' created successfully", s.name);
 }
 
@@ -98,10 +97,8 @@ Result<std::string> AlterNamespace(const EngineDeps& deps, const Scope& scope,
   found->options_json = boost::json::serialize(options);
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareAlterNamespace(*found));
-  auth::AuditEntry entry = MakeAuditEntry(scope, "ALTER_NAMESPACE", s.name);
-  entry.details = found->options_json;
-  deps.audit->AddTo(&change, std::move(entry));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_NAMESPACE", s.name,
+                                    found->options_json));
   return fmt::format("Namespace '{}' altered successfully", s.name);
 }
 
@@ -146,11 +143,10 @@ Result<std::string> DropNamespace(const EngineDeps& deps, const Scope& scope,
         deps.jobs->AddTo(&change, jobs::CleanupOfNamespace(s.name, std::move(tables))));
     cleanup.emplace(std::move(ticket));
   }
-  auth::AuditEntry entry = MakeAuditEntry(scope, "DROP_NAMESPACE", s.name);
-  if (s.cascade) entry.details = "CASCADE";
-  if (cleanup) entry.details += fmt::format(", Cleanup Job: {}", cleanup->id());
-  deps.audit->AddTo(&change, std::move(entry));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  std::string details = s.cascade ? "CASCADE" : "";
+  if (cleanup) details += fmt::format(", Cleanup Job: {}", cleanup->id());
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, std::move(change), "DROP_NAMESPACE", s.name, details));
   if (cleanup) ReleaseJob(deps, std::move(*cleanup));
   return fmt::format("Namespace '{}' dropped successfully", s.name);
 }

@@ -141,13 +141,6 @@ Result<std::string> UseOf(const EngineDeps& deps, const std::string& id) {
   return files != 0 ? fmt::format("{} uploaded file(s) are still in it", files) : std::string();
 }
 
-// The entry of the audit log has no details: settings hold credentials.
-Status CommitStorage(const EngineDeps& deps, const Scope& scope, std::string action,
-                     const std::string& id, catalog::MetaChange change) {
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, std::move(action), id, ""));
-  return deps.executor->Execute(std::move(change));
-}
-
 }  // namespace
 
 Result<std::string> CreateStorage(const EngineDeps& deps, const Scope& scope,
@@ -175,8 +168,8 @@ Result<std::string> CreateStorage(const EngineDeps& deps, const Scope& scope,
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_RETURN_IF_ERROR(check_new());
   storage.created_millis = storage.updated_millis = deps.clock->WallMillis();
-  KDB_RETURN_IF_ERROR(CommitStorage(deps, scope, "CREATE_STORAGE", s.id,
-                                    catalog::Catalog::PrepareStorage(storage)));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, catalog::Catalog::PrepareStorage(storage),
+                                    "CREATE_STORAGE", s.id));
   return fmt::format("Storage '{}' created successfully", s.id);
 }
 
@@ -195,8 +188,8 @@ Result<std::string> AlterStorage(const EngineDeps& deps, const Scope& scope,
                   fmt::format("Storage '{}' was altered by somebody else; retry", s.id));
   }
   storage->updated_millis = std::max(deps.clock->WallMillis(), seen_millis + 1);
-  KDB_RETURN_IF_ERROR(CommitStorage(deps, scope, "ALTER_STORAGE", s.id,
-                                    catalog::Catalog::PrepareStorage(*storage)));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, catalog::Catalog::PrepareStorage(*storage),
+                                    "ALTER_STORAGE", s.id));
   return fmt::format("Storage '{}' altered successfully", s.id);
 }
 
@@ -216,7 +209,7 @@ Result<std::string> DropStorage(const EngineDeps& deps, const Scope& scope,
   KDB_ASSIGN_OR_RETURN(const std::string use, UseOf(deps, s.id));
   if (!use.empty()) return InvalidOperation(fmt::format("Cannot drop storage '{}': {}", s.id, use));
   KDB_RETURN_IF_ERROR(
-      CommitStorage(deps, scope, "DROP_STORAGE", s.id, catalog::Catalog::PrepareDropStorage(s.id)));
+      CommitAudited(deps, scope, catalog::Catalog::PrepareDropStorage(s.id), "DROP_STORAGE", s.id));
   deps.sources.storages->Release(*storage);
   return fmt::format("Storage '{}' dropped successfully", s.id);
 }

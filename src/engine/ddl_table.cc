@@ -161,9 +161,8 @@ Result<std::string> CreateTable(const EngineDeps& deps, const Scope& scope,
                        catalog.PrepareCreateTable(std::move(table), std::move(columns), &created));
   KDB_RETURN_IF_ERROR(query::RowRules::Of(deps.sources, *created).status());
   sequences.AddTo(&change);
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_TABLE", ns + "." + name,
-                                            fmt::format("Type: {}", TableKindName(kind))));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_TABLE", ns + "." + name,
+                                    fmt::format("Type: {}", TableKindName(kind))));
   std::string message = CreatedMessage(kind, ns, name);
   if (!s.widened.empty()) {
     message += fmt::format(" (BIGINT, as generated ids need it: {})", fmt::join(s.widened, ", "));
@@ -209,10 +208,9 @@ Result<std::string> DropOneTable(const EngineDeps& deps, const Scope& scope,
   request.account = CountedAccount(scope);
   KDB_ASSIGN_OR_RETURN(jobs::JobTicket cleanup, deps.jobs->AddTo(&change, std::move(request)));
   const std::string job = cleanup.id();
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "DROP_TABLE", table->qualified(),
-                                            fmt::format("Type: {}, Cleanup Job: {}",
-                                                        TableKindTitle(table->kind), job)));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, std::move(change), "DROP_TABLE", table->qualified(),
+                    fmt::format("Type: {}, Cleanup Job: {}", TableKindTitle(table->kind), job)));
   ReleaseJob(deps, std::move(cleanup));
   return fmt::format("Table {} dropped successfully. Cleanup job: {}", table->qualified(), job);
 }

@@ -12,6 +12,15 @@
 
 namespace kalamdb::engine {
 
+namespace {
+
+Status HasNullRows(const Column& column) {
+  return {ErrorCode::kConstraintViolation,
+          fmt::format("column '{}' has rows that are NULL", column.name)};
+}
+
+}  // namespace
+
 storage::ReadView RowsToJudge(const EngineDeps& deps, const catalog::TableInfo& table) {
   if (deps.transaction_tables == nullptr) return storage::ReadView(deps.sources.store);
   return deps.transaction_tables->RowsToJudge(table.id);
@@ -21,9 +30,13 @@ bool HasRowsToEnter(const EngineDeps& deps, const catalog::TableInfo& table) {
   return deps.transaction_tables == nullptr || !deps.transaction_tables->HasMade(table.id);
 }
 
-Status HasNullRows(const Column& column) {
-  return {ErrorCode::kConstraintViolation,
-          fmt::format("column '{}' has rows that are NULL", column.name)};
+Status CheckNoNulls(const storage::ReadView& rows, const catalog::TableInfo& table, size_t ordinal,
+                    const StopToken& stop) {
+  const auto check = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
+    if (row.Column(ordinal).null) return HasNullRows(table.schema->column(ordinal));
+    return true;
+  };
+  return query::ScanAllOwners(rows, table, stop, check);
 }
 
 Status CheckExistingRows(const query::Sources& sources, const storage::ReadView& rows,

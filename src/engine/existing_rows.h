@@ -19,7 +19,9 @@ bool HasRowsToEnter(const EngineDeps& deps, const catalog::TableInfo& table);
 // kConstraintViolation: a row fails one of the table's checks, or lacks a value that is NOT NULL.
 Status CheckExistingRows(const query::Sources& sources, const storage::ReadView& rows,
                          const catalog::TableInfo& table, const StopToken& stop);
-Status HasNullRows(const Column& column);
+// The same for NULLs in one column.
+Status CheckNoNulls(const storage::ReadView& rows, const catalog::TableInfo& table, size_t ordinal,
+                    const StopToken& stop);
 
 // kConflict: the two views differ in a row of the table.
 Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& after,

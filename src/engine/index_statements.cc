@@ -144,9 +144,8 @@ Status ChangeMetric(const EngineDeps& deps, const Scope& scope, const catalog::T
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
                                                        table, std::move(wanted), &changed));
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_INDEX", table->ns + "." + index.name,
-                                            fmt::format("Table: {}", table->qualified())));
-  return deps.executor->Execute(std::move(change));
+  return CommitAudited(deps, scope, std::move(change), "CREATE_INDEX", table->ns + "." + index.name,
+                       fmt::format("Table: {}", table->qualified()));
 }
 
 jobs::JobRequest JobFor(const catalog::TableInfo& table, const catalog::IndexInfo& index) {
@@ -384,12 +383,23 @@ Result<std::string> AddPrimaryKey(const EngineDeps& deps, const Scope& scope,
 }
 
 // Plans that read the index are stale before its entries go: else a statement could find none of
-// them, and take that for an answer.
+// them, and take that for an answer. If the statement ends before it withdraws `rebuild`, that job
+// makes the index readable again.
 Result<catalog::TablePtr> StopReading(const EngineDeps& deps, const catalog::TablePtr& table,
-                                      std::string_view name) {
+                                      const catalog::IndexInfo& index,
+                                      std::optional<jobs::JobTicket>* rebuild) {
   catalog::TableInfo wanted = *table;
-  for (catalog::IndexInfo& index : wanted.indexes) index.building |= index.name == name;
-  KDB_RETURN_IF_ERROR(ReplaceTable(deps, table, std::move(wanted)));
+  for (catalog::IndexInfo& other : wanted.indexes) other.building |= other.number == index.number;
+  catalog::TablePtr unread;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       deps.sources.catalog->PrepareChangeRules(table, std::move(wanted), &unread));
+  if (deps.transaction_tables == nullptr && !index.building) {
+    jobs::JobRequest request = JobFor(*table, index);
+    request.idempotency_key.clear();  // the job that built the index may not have ended yet
+    KDB_ASSIGN_OR_RETURN(jobs::JobTicket job, deps.jobs->AddTo(&change, std::move(request)));
+    rebuild->emplace(std::move(job));
+  }
+  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
   return deps.sources.catalog->FindTableById(table->id);
 }
 
@@ -443,16 +453,18 @@ Result<std::string> DropIndex(const EngineDeps& deps, const Scope& scope, const 
   if (table->IsReferenceIndex(*table->FindIndex(s.name))) {
     return InvalidOperation(fmt::format("A FOREIGN KEY needs index {}: drop that first", s.name));
   }
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr unread, StopReading(deps, table, s.name));
+  std::optional<jobs::JobTicket> rebuild;
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr unread,
+                       StopReading(deps, table, *table->FindIndex(s.name), &rebuild));
   catalog::TableInfo wanted = *unread;
   std::erase_if(wanted.indexes,
                 [&](const catalog::IndexInfo& index) { return index.name == s.name; });
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareChangeRules(unread, std::move(wanted), &changed));
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "DROP_INDEX", ns + "." + s.name,
-                                            fmt::format("Table: {}", table->qualified())));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  if (rebuild) rebuild->Withdraw(&change);
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_INDEX", ns + "." + s.name,
+                                    fmt::format("Table: {}", table->qualified())));
   return fmt::format("Index {}.{} dropped successfully", ns, s.name);
 }
 

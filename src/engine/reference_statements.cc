@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "catalog/index_key.h"
+#include "engine/constraint_validation.h"
 #include "engine/ddl_checks.h"
 #include "engine/existing_rows.h"
 #include "engine/index_statements.h"
@@ -184,24 +185,10 @@ Result<catalog::ReferenceInfo> ResolveReference(const EngineDeps& deps, const Sc
   return reference;
 }
 
-// Has the writer look up what the committed rows refer to.
-Status ProveReference(const EngineDeps& deps, TableId id, const catalog::ReferenceInfo& reference,
-                      const StopToken& stop) {
-  const auto with_it_alone = [&]() -> Result<catalog::TablePtr> {
-    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableById(id));
-    auto copy = std::make_shared<TableInfo>(*table);
-    copy->indexes.clear();
-    copy->references = {reference};
-    return catalog::TablePtr(std::move(copy));
-  };
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, with_it_alone());
-  return PresentInSteps(deps, table, /*index=*/0, /*proves_references=*/true, stop, with_it_alone)
-      .status();
-}
-
 // The table has the index that the reference needs. Gives the table with the reference as its last.
 Result<catalog::TablePtr> CommitReference(const EngineDeps& deps, const Scope& scope,
-                                          const sql::AddReference& s) {
+                                          const sql::AddReference& s,
+                                          PendingValidation* validation) {
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
@@ -217,9 +204,10 @@ Result<catalog::TablePtr> CommitReference(const EngineDeps& deps, const Scope& s
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareChangeRules(table, std::move(wanted), &changed));
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "ADD_REFERENCE", table->qualified(),
-                                            fmt::format("Name: {}", reference.name)));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(
+      validation->AddTo(&change, *table, {Constraint::Kind::kReference, reference.name}));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ADD_REFERENCE",
+                                    table->qualified(), fmt::format("Name: {}", reference.name)));
   return changed;
 }
 
@@ -241,8 +229,21 @@ Status AddReferences(const EngineDeps& deps, const Scope& scope, const sql::Crea
   return {};
 }
 
-// Outside of a transaction the rows are looked at twice, as for a check: before the reference
-// counts, and again for what was written meanwhile.
+Status ProveReference(const EngineDeps& deps, TableId id, const catalog::ReferenceInfo& reference,
+                      const StopToken& stop) {
+  const auto with_it_alone = [&]() -> Result<catalog::TablePtr> {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableById(id));
+    auto copy = std::make_shared<TableInfo>(*table);
+    copy->indexes.clear();
+    copy->references = {reference};
+    return catalog::TablePtr(std::move(copy));
+  };
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, with_it_alone());
+  return PresentInSteps(deps, table, /*index=*/0, /*proves_references=*/true, stop, with_it_alone)
+      .status();
+}
+
+// Outside of a transaction the rows are scanned twice (constraint_validation.h).
 Result<std::string> AddReference(const EngineDeps& deps, const Scope& scope,
                                  const sql::AddReference& s, const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
@@ -260,15 +261,18 @@ Result<std::string> AddReference(const EngineDeps& deps, const Scope& scope,
     create.index.of_reference = true;
     KDB_RETURN_IF_ERROR(CreateIndex(deps, scope, create, stop).status());
   }
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr changed, CommitReference(deps, scope, s));
+  PendingValidation validation(deps);
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr changed,
+                       CommitReference(deps, scope, s, &validation));
   const Status late =
       proves_now ? ProveReference(deps, changed->id, changed->references.back(), stop) : Status();
-  if (late.ok()) {
-    return fmt::format("Constraint {} of {} created successfully", planned.name,
-                       table->qualified());
+  if (!late.ok()) {
+    KDB_RETURN_IF_ERROR(
+        DropReference(deps, scope, {table->ns, table->name, planned.name}).status());
   }
-  KDB_RETURN_IF_ERROR(DropReference(deps, scope, {table->ns, table->name, planned.name}).status());
-  return late;
+  validation.Withdraw();
+  KDB_RETURN_IF_ERROR(late);
+  return fmt::format("Constraint {} of {} created successfully", planned.name, table->qualified());
 }
 
 Result<std::vector<Referrer>> ReferrersOf(const EngineDeps& deps, const TableInfo& table) {
@@ -304,9 +308,8 @@ Result<bool> DropReference(const EngineDeps& deps, const Scope& scope, const sql
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareChangeRules(table, std::move(wanted), &changed));
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "DROP_REFERENCE", table->qualified(),
-                                            fmt::format("Name: {}", s.name)));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_REFERENCE",
+                                    table->qualified(), fmt::format("Name: {}", s.name)));
   return true;
 }
 

@@ -17,6 +17,10 @@ Status AddReferences(const EngineDeps& deps, const Scope& scope, const sql::Crea
 Result<std::string> AddReference(const EngineDeps& deps, const Scope& scope,
                                  const sql::AddReference& s, const StopToken& stop);
 
+// Has the writer look up what the committed rows of the table refer to.
+Status ProveReference(const EngineDeps& deps, TableId id, const catalog::ReferenceInfo& reference,
+                      const StopToken& stop);
+
 struct Referrer {
   catalog::TablePtr table;
   catalog::ReferrerInfo constraint;

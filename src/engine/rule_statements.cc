@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "engine/constraint_validation.h"
 #include "engine/ddl_checks.h"
 #include "engine/existing_rows.h"
 #include "query/row_rules.h"
@@ -68,6 +69,7 @@ Result<bool> LookInto(const query::Sources& sources,
 Status CheckAuthor(const EngineDeps& deps, const Scope& scope, const catalog::TableInfo& old,
                    const catalog::TableInfo& wanted) {
   catalog::TableInfo authored = wanted;
+  authored.checks.clear();
   std::erase_if(authored.policies, [&](catalog::PolicyInfo policy) {
     return std::ranges::any_of(old.policies, [&](const catalog::PolicyInfo& former) {
       policy.name = former.name;
@@ -84,11 +86,11 @@ Status CheckAuthor(const EngineDeps& deps, const Scope& scope, const catalog::Ta
 }
 
 // Commits the changed table once its rules can be compiled. `hint`, which may be null, gets what
-// would make its policies fast.
+// would make its policies fast. `validation`: of a new check.
 Result<catalog::TablePtr> Commit(const EngineDeps& deps, const Scope& scope,
                                  const catalog::TablePtr& old, catalog::TableInfo wanted,
                                  std::string_view action, const std::string& rule,
-                                 std::string* hint) {
+                                 std::string* hint, PendingValidation* validation = nullptr) {
   std::vector<std::string> unindexed;
   const auto rules = query::RowRules::Compile(deps.sources, wanted, &unindexed);
   // What cannot be compiled any more can be dropped all the same, one after the other.
@@ -116,9 +118,11 @@ Result<catalog::TablePtr> Commit(const EngineDeps& deps, const Scope& scope,
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareChangeRules(old, std::move(wanted), &changed));
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, std::string(action), old->qualified(),
-                                            fmt::format("Name: {}", rule)));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  if (validation != nullptr) {
+    KDB_RETURN_IF_ERROR(validation->AddTo(&change, *old, {Constraint::Kind::kCheck, rule}));
+  }
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), std::string(action),
+                                    old->qualified(), fmt::format("Name: {}", rule)));
   return changed;
 }
 
@@ -308,8 +312,7 @@ void NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& spe
   }
 }
 
-// The rows are looked at twice, with nothing locked: before the check counts, so that it stands in
-// nobody's way for nothing, and for what was written meanwhile.
+// The rows are scanned twice, with nothing locked (constraint_validation.h).
 Result<std::string> AddCheck(const EngineDeps& deps, const Scope& scope, const sql::AddCheck& s,
                              const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckText(s.check.text));
@@ -332,19 +335,21 @@ Result<std::string> AddCheck(const EngineDeps& deps, const Scope& scope, const s
     KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, wanted), wanted, stop));
   }
   catalog::TablePtr changed;
+  PendingValidation validation(deps);
   {
     const std::lock_guard lock(deps.sources.catalog->ddl_lock());
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToRule(deps, scope, s.table));
     KDB_ASSIGN_OR_RETURN(catalog::TableInfo wanted, with_check(*table));
-    KDB_ASSIGN_OR_RETURN(changed,
-                         Commit(deps, scope, table, std::move(wanted), "ADD_CHECK", name, nullptr));
+    KDB_ASSIGN_OR_RETURN(changed, Commit(deps, scope, table, std::move(wanted), "ADD_CHECK", name,
+                                         nullptr, &validation));
   }
   const Status late = CheckExistingRows(deps.sources, RowsToJudge(deps, *changed), *changed, stop);
-  if (late.ok()) {
-    return fmt::format("Constraint {} of {} created successfully", name, changed->qualified());
+  if (!late.ok()) {
+    KDB_RETURN_IF_ERROR(DropCheck(deps, scope, {s.table.schema, s.table.table, name}).status());
   }
-  KDB_RETURN_IF_ERROR(DropCheck(deps, scope, {s.table.schema, s.table.table, name}).status());
-  return late;
+  validation.Withdraw();
+  KDB_RETURN_IF_ERROR(late);
+  return fmt::format("Constraint {} of {} created successfully", name, changed->qualified());
 }
 
 Result<bool> DropCheck(const EngineDeps& deps, const Scope& scope, const sql::DropIndex& s) {

@@ -18,6 +18,13 @@ auth::AuditEntry MakeAuditEntry(const Scope& scope, std::string action, std::str
   return entry;
 }
 
+Status CommitAudited(const EngineDeps& deps, const Scope& scope, catalog::MetaChange change,
+                     std::string action, std::string target, std::string details) {
+  deps.audit->AddTo(
+      &change, MakeAuditEntry(scope, std::move(action), std::move(target), std::move(details)));
+  return deps.executor->Execute(std::move(change));
+}
+
 void RecordAudit(const EngineDeps& deps, auth::AuditEntry entry, std::string what) {
   deps.audit->RecordAsync(
       std::move(entry), [log = deps.log, what = std::move(what)](const Status& status) {

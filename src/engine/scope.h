@@ -102,6 +102,10 @@ std::string CountedAccount(const Scope& scope);
 auth::AuditEntry MakeAuditEntry(const Scope& scope, std::string action, std::string target,
                                 std::string details = {});
 
+// Commits `change` together with its entry in the audit log, and waits for that.
+Status CommitAudited(const EngineDeps& deps, const Scope& scope, catalog::MetaChange change,
+                     std::string action, std::string target, std::string details = {});
+
 // Records what needs no commit of its own to go with, without waiting. `what` was done; the log
 // names it should the record fail.
 void RecordAudit(const EngineDeps& deps, auth::AuditEntry entry, std::string what);

@@ -178,9 +178,7 @@ Status DefineSequence(const EngineDeps& deps, const Scope& scope, const Sequence
                       const sql::SequenceOptions& options, std::string action) {
   if (options.owner) KDB_RETURN_IF_ERROR(GiveToColumn(deps, scope, sequence, options));
   KDB_RETURN_IF_ERROR(ChangeSequence(deps, sequence, options));
-  catalog::MetaChange audit;
-  deps.audit->AddTo(&audit, MakeAuditEntry(scope, std::move(action), sequence.qualified()));
-  return deps.executor->Execute(std::move(audit));
+  return CommitAudited(deps, scope, {}, std::move(action), sequence.qualified());
 }
 
 // The owner goes: one column, or all columns of the table (0).
@@ -272,8 +270,8 @@ Result<std::string> DropSequence(const EngineDeps& deps, const Scope& scope,
     const std::lock_guard lock(staged.sources.catalog->ddl_lock());
     KDB_RETURN_IF_ERROR(RenewCopies(staged, *found, /*disown=*/true));
     catalog::MetaChange change = catalog::Catalog::PrepareDropSequence(*found);
-    staged.audit->AddTo(&change, MakeAuditEntry(scope, "DROP_SEQUENCE", found->qualified()));
-    KDB_RETURN_IF_ERROR(staged.executor->Execute(std::move(change)));
+    KDB_RETURN_IF_ERROR(
+        CommitAudited(staged, scope, std::move(change), "DROP_SEQUENCE", found->qualified()));
     return fmt::format("Sequence {} dropped successfully", found->qualified());
   });
 }

@@ -43,12 +43,6 @@ Status ApplyOptions(const catalog::Catalog& catalog, const sql::TopicOptions& op
   return catalog.FindTopic(topic->dead_letter_topic).status();
 }
 
-Status CommitTopicChange(const EngineDeps& deps, const Scope& scope, catalog::MetaChange change,
-                         std::string action, const std::string& topic, std::string details = {}) {
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, std::move(action), topic, std::move(details)));
-  return deps.executor->Execute(std::move(change));
-}
-
 Status CheckNoDeadLettersOf(const catalog::Catalog& catalog, const std::string& name) {
   KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, catalog.ListTopics());
   const auto user = std::ranges::find(all, name, &catalog::TopicInfo::dead_letter_topic);
@@ -99,7 +93,7 @@ Result<std::string> CreateTopic(const EngineDeps& deps, const Scope& scope,
   KDB_ASSIGN_OR_RETURN(const catalog::MetaChange id, catalog.PrepareTableId(&topic.id));
   catalog::MetaChange change = catalog::Catalog::PrepareTopic(topic);
   change.batch.Append(id.batch);
-  KDB_RETURN_IF_ERROR(CommitTopicChange(deps, scope, std::move(change), "CREATE_TOPIC", s.topic));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_TOPIC", s.topic));
   return fmt::format("Created topic '{}' with {} partition(s)", s.topic, s.partitions);
 }
 
@@ -109,8 +103,8 @@ Result<std::string> AlterTopic(const EngineDeps& deps, const Scope& scope,
   KDB_ASSIGN_OR_RETURN(catalog::TopicInfo topic, deps.sources.catalog->FindTopic(s.topic));
   KDB_RETURN_IF_ERROR(ApplyOptions(*deps.sources.catalog, s.options, &topic));
   topic.updated_millis = deps.clock->WallMillis();
-  KDB_RETURN_IF_ERROR(CommitTopicChange(deps, scope, catalog::Catalog::PrepareTopic(topic),
-                                        "ALTER_TOPIC", s.topic));
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, catalog::Catalog::PrepareTopic(topic), "ALTER_TOPIC", s.topic));
   deps.topic_retention->DueBy(topic.updated_millis);
   return fmt::format("Altered topic '{}'", s.topic);
 }
@@ -157,8 +151,7 @@ Result<std::string> ChangeTopicSource(const EngineDeps& deps, const Scope& scope
   topic.updated_millis = deps.clock->WallMillis();
   change.batch.Append(catalog::Catalog::PrepareTopic(topic).batch);
   const std::string done = fmt::format("{} source {}", s.removes ? "Removed" : "Added", source);
-  KDB_RETURN_IF_ERROR(
-      CommitTopicChange(deps, scope, std::move(change), "ALTER_TOPIC", s.topic, done));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_TOPIC", s.topic, done));
   return fmt::format("{} {} topic '{}'", done, s.removes ? "from" : "to", s.topic);
 }
 
@@ -183,8 +176,8 @@ Result<std::string> EmptyTopic(const EngineDeps& deps, const Scope& scope,
   KDB_ASSIGN_OR_RETURN(jobs::JobRequest cleanup,
                        topics::PrepareCleanup(*deps.sources.store, *topic, s.drops, &change));
   KDB_ASSIGN_OR_RETURN(const jobs::JobTicket job, deps.jobs->AddTo(&change, std::move(cleanup)));
-  KDB_RETURN_IF_ERROR(CommitTopicChange(deps, scope, std::move(change),
-                                        s.drops ? "DROP_TOPIC" : "CLEAR_TOPIC", s.topic));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change),
+                                    s.drops ? "DROP_TOPIC" : "CLEAR_TOPIC", s.topic));
   return s.drops
              ? fmt::format("Dropped topic '{}' and scheduled cleanup job [{}]", s.topic, job.id())
              : fmt::format("Scheduled cleanup job [{}] for topic '{}'", job.id(), s.topic);

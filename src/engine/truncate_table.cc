@@ -75,10 +75,9 @@ Result<std::string> EmptyTable(const EngineDeps& deps, const Scope& scope, Table
   request.idempotency_key += fmt::format("-{}", emptied->id);
   KDB_ASSIGN_OR_RETURN(jobs::JobTicket cleanup, deps.jobs->AddTo(&change, std::move(request)));
   const std::string job = cleanup.id();
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "TRUNCATE_TABLE", table->qualified(),
-                                            fmt::format("Type: {}, Cleanup Job: {}",
-                                                        TableKindTitle(table->kind), job)));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, std::move(change), "TRUNCATE_TABLE", table->qualified(),
+                    fmt::format("Type: {}, Cleanup Job: {}", TableKindTitle(table->kind), job)));
   ReleaseJob(deps, std::move(cleanup));
   KDB_RETURN_IF_ERROR(RedirectReferences(deps, *emptied));
   sql::SequenceOptions restart;

@@ -95,8 +95,8 @@ Result<std::string> CreateType(const EngineDeps& deps, const Scope& scope,
     return AlreadyExists(fmt::format("type \"{}.{}\" already exists", type.ns, type.name));
   }
   catalog::MetaChange change = catalog::Catalog::PrepareType(type);
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_TYPE", type.ns + "." + type.name));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, std::move(change), "CREATE_TYPE", type.ns + "." + type.name));
   return fmt::format("Type {}.{} created successfully", type.ns, type.name);
 }
 
@@ -133,9 +133,8 @@ Result<std::string> AlterType(const EngineDeps& deps, const Scope& scope, const 
                          catalog.PrepareChangeRules(table, std::move(wanted), &changed));
     change.batch.Append(of_table.batch);
   }
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "ALTER_TYPE", qualified,
-                                            fmt::format("Add value: {}", s.value)));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_TYPE", qualified,
+                                    fmt::format("Add value: {}", s.value)));
   return fmt::format("Type {} altered successfully", qualified);
 }
 
@@ -158,8 +157,7 @@ Result<std::string> DropType(const EngineDeps& deps, const Scope& scope, const s
         query::MayRead(*table, scope.role) ? table->qualified() : "another table"));
   }
   catalog::MetaChange change = catalog::Catalog::PrepareDropType(*type);
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "DROP_TYPE", qualified));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_TYPE", qualified));
   return fmt::format("Type {} dropped successfully", qualified);
 }
 

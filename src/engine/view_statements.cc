@@ -54,8 +54,8 @@ Result<std::string> CreateView(const EngineDeps& deps, const Scope& scope,
   }
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareView(view));
   KDB_RETURN_IF_ERROR(CheckReading(deps, scope, view, change));
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_VIEW", view.ns + "." + view.name));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, std::move(change), "CREATE_VIEW", view.ns + "." + view.name));
   return fmt::format("View {}.{} created successfully", view.ns, view.name);
 }
 
@@ -69,8 +69,8 @@ Result<std::string> DropView(const EngineDeps& deps, const Scope& scope, const s
     return NotFound(fmt::format("View '{}' not found in namespace '{}'", s.name.table, ns));
   }
   catalog::MetaChange change = catalog::Catalog::PrepareDropView(*view);
-  deps.audit->AddTo(&change, MakeAuditEntry(scope, "DROP_VIEW", ns + "." + s.name.table));
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, std::move(change), "DROP_VIEW", ns + "." + s.name.table));
   return fmt::format("View {}.{} dropped successfully", ns, s.name.table);
 }
 

@@ -24,8 +24,13 @@ struct JobContext {
   std::atomic<bool>& stopped;
 };
 
-// What a run came to. An error instead fails the job; kUnavailable, kRetry, kStorage and
-// kOutcomeUnknown let it be tried again first, with growing pauses.
+// A job that ends with such an error is tried again, with growing pauses.
+inline bool IsTransient(ErrorCode code) {
+  return code == ErrorCode::kUnavailable || code == ErrorCode::kRetry ||
+         code == ErrorCode::kStorage || code == ErrorCode::kOutcomeUnknown;
+}
+
+// What a run came to. An error instead fails the job, unless it is transient.
 struct JobOutcome {
   enum class Kind : uint8_t { kCompleted, kSkipped, kAgain } kind = Kind::kCompleted;
   std::string message;

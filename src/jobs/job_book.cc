@@ -62,6 +62,10 @@ void JobBook::AddOpen(const JobRecord& job, storage::WriteBatch* batch) {
   batch->Put(Family::kMeta, OpenKey(job.id), EncodeJob(job));
 }
 
+void JobBook::RemoveOpen(std::string_view id, storage::WriteBatch* batch) {
+  batch->Delete(Family::kMeta, OpenKey(id));
+}
+
 Status JobBook::SaveOpen(const JobRecord& job) {
   storage::WriteBatch batch;
   AddOpen(job, &batch);
@@ -70,7 +74,7 @@ Status JobBook::SaveOpen(const JobRecord& job) {
 
 Status JobBook::Finish(const JobRecord& job, std::string_view replaces) {
   storage::WriteBatch batch;
-  batch.Delete(Family::kMeta, OpenKey(job.id));
+  RemoveOpen(job.id, &batch);
   batch.Put(Family::kMeta, FinishedKey(job.id), EncodeJob(job));
   if (!replaces.empty()) batch.Delete(Family::kMeta, FinishedKey(replaces));
   return Commit(std::move(batch));

@@ -32,6 +32,7 @@ class JobBook {
   static std::string OrderOf(std::string_view id);
 
   static void AddOpen(const JobRecord& job, storage::WriteBatch* batch);
+  static void RemoveOpen(std::string_view id, storage::WriteBatch* batch);
   Status SaveOpen(const JobRecord& job);
   // Moves the job to the finished ones. `replaces`: id of a finished job that goes; empty: none.
   Status Finish(const JobRecord& job, std::string_view replaces);

@@ -60,6 +60,9 @@ class JobTicket {
   JobTicket& operator=(JobTicket&&) = delete;
   ~JobTicket();
   [[nodiscard]] const std::string& id() const { return id_; }
+  // Deletes the job with `change`: if that is committed before the ticket ends, the job never runs.
+  // So a job can stand by to finish a statement that is interrupted.
+  void Withdraw(catalog::MetaChange* change) const { JobBook::RemoveOpen(id_, &change->batch); }
 
  private:
   friend class Jobs;

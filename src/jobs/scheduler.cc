@@ -16,11 +16,6 @@ constexpr int64_t kBlockedPauseMillis = 10'000;
 constexpr int64_t kDayMillis = 86'400'000;
 constexpr int64_t kMaxWaitMillis = 30 * kDayMillis;
 
-bool MayPass(ErrorCode code) {
-  return code == ErrorCode::kUnavailable || code == ErrorCode::kRetry ||
-         code == ErrorCode::kStorage || code == ErrorCode::kOutcomeUnknown;
-}
-
 template <typename Run>
 auto CallHandler(const Run& run, JobContext* context) -> decltype(run(*context)) {
   try {
@@ -170,7 +165,7 @@ JobRecord Jobs::Impl::Work(Entry* entry, int64_t* pause_millis) {
         *pause_millis = std::max<int64_t>(1, outcome->pause_millis);
         break;
     }
-  } else if (MayPass(outcome.code()) && job.retries < job.max_retries) {
+  } else if (IsTransient(outcome.code()) && job.retries < job.max_retries) {
     const auto backoff = static_cast<int64_t>(deps.retry_backoff_ms) << std::min(job.retries, 20U);
     *pause_millis = std::clamp<int64_t>(backoff, 1, kMaxBackoffMillis);
     ++job.retries;
@@ -250,7 +245,7 @@ void Jobs::Impl::RunRecurring(const EntryPtr& entry) {
   open.erase(JobBook::OrderOf(job.id));
   work.running = false;
   const int64_t pause =
-      failed && MayPass(error.code()) ? kRecurringRetryMillis : kRecurringPauseMillis;
+      failed && IsTransient(error.code()) ? kRecurringRetryMillis : kRecurringPauseMillis;
   const int64_t due = outcome.ok() ? outcome->next_due_millis : now + pause;
   work.due_millis = std::min(work.due_millis.load(), due);
   Dispatch();

@@ -5,6 +5,7 @@
 #include "cold/backup_jobs.h"
 #include "cold/segment_remover.h"
 #include "cold/user_export.h"
+#include "engine/constraint_validation.h"
 #include "engine/index_statements.h"
 #include "engine/user_erasure.h"
 #include "jobs/cleanup.h"
@@ -279,6 +280,7 @@ Status Assembly::Impl::OpenRooms() {
   file_service = std::make_unique<engine::FileService>(MakeEngineDeps());
   jobs->Register(engine::ErasureType(MakeEngineDeps()));
   jobs->Register(engine::IndexType(MakeEngineDeps()));
+  jobs->Register(engine::ValidationType(MakeEngineDeps()));
 
   authenticator->issuers().set_stopping(&stopping);
   if (follows) return {};  // the leader has done the rest

@@ -105,7 +105,8 @@ bool EmitSchema(const TableInfo& table, size_t version, RowWriter& rows) {
     rows.Null();
   }
   rows.Bool(version == table.versions.size());
-  rows.Text(HasStorage(table) ? std::string_view(table.options.storage_id) : "local");
+  rows.Text(HasStorage(table) ? std::string_view(table.options.storage_id)
+                              : catalog::kLocalStorage);
   if (table.kind == TableKind::kUser) {
     rows.Bool(table.options.use_user_storage);
   } else {

@@ -1,0 +1,80 @@
+"""A crash between the commit of a constraint and its second scan leaves no constraint that rows violate."""
+import contextlib
+import threading
+import unittest
+
+from kalamdb import Server, SqlError
+from test_jobs import wait_for
+
+ROWS = 100000
+ATTEMPTS = 60
+
+
+class InterruptedConstraints(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.server = cls.enterClassContext(Server())
+        cls.server.login().sql(
+            "CREATE TABLE t (id INT PRIMARY KEY, v INT) WITH (TYPE = 'SHARED'); CREATE TABLE p (id INT PRIMARY KEY) WITH (TYPE = 'SHARED');"
+            "INSERT INTO p VALUES (1); INSERT INTO t SELECT g, 1 FROM generate_series(1, %d) AS s(g); CREATE INDEX ON t (v)" % ROWS)
+
+    def jobs(self, root):
+        return root.dicts("SELECT * FROM system.jobs WHERE job_type = 'validate_constraint' ORDER BY created_at")
+
+    def has(self, root, mark):
+        return mark in root.rows("SHOW CREATE TABLE t")[0][1]
+
+    def interrupt(self, add, drop, mark, value):
+        """Writes `value` during the first scan and kills the server during the second. Returns the job. A lost race is run again."""
+        def run(client):
+            with contextlib.suppress(Exception):
+                client.sql("ALTER TABLE t " + add, retry=False)
+
+        for _ in range(ATTEMPTS):
+            root = self.server.login()
+            root.sql("DELETE FROM t WHERE id = 0")
+            if self.has(root, mark):
+                root.sql("ALTER TABLE t " + drop)
+            known = len(self.jobs(root))
+            thread = threading.Thread(target=run, args=(root.clone(),))
+            thread.start()
+            root.value("SELECT count(*) FROM t WHERE id < %d AND id %% 2 = 0" % (ROWS // 20))  # the scan gets ahead
+            try:
+                root.sql("INSERT INTO t VALUES (0, %s)" % value)
+            except SqlError:
+                thread.join()
+                continue
+            while thread.is_alive() and not self.has(root, mark):
+                pass
+            self.server.kill()
+            thread.join()
+            root = self.server.start().login()
+            if len(self.jobs(root)) > known:
+                job = wait_for(lambda: (lambda last: last["finished_at"] and last)(self.jobs(root)[-1]))
+                if job["status"] != "skipped":
+                    return root, job
+            self.assertFalse(value != "1" and self.has(root, mark), "a row violates the constraint")
+        self.fail("the statement was never interrupted")
+
+    def check(self, add, drop, mark, violation):
+        root, job = self.interrupt(add, drop, mark, violation)
+        self.assertEqual((job["status"], self.has(root, mark)), ("failed", False), job)
+        self.assertIn("was dropped", job["message"])
+        root, job = self.interrupt(add, drop, mark, "1")
+        self.assertEqual((job["status"], self.has(root, mark)), ("completed", True), job)
+        jobs = self.jobs(root)
+        root.sql("ALTER TABLE t %s; ALTER TABLE t %s; ALTER TABLE t %s" % (drop, add, drop))
+        self.assertEqual(self.jobs(root), jobs, "a statement that ends leaves no job")
+
+    def test_check(self):
+        self.check("ADD CONSTRAINT positive CHECK (v > 0)", "DROP CONSTRAINT positive", "positive", "-1")
+
+    def test_foreign_key(self):
+        self.check("ADD CONSTRAINT parent FOREIGN KEY (v) REFERENCES p", "DROP CONSTRAINT parent", "FOREIGN KEY", "-1")
+
+    def test_not_null(self):
+        self.check("ALTER v SET NOT NULL", "ALTER v DROP NOT NULL", "v INT NOT NULL", "NULL")
+
+
+if __name__ == "__main__":
+    unittest.main()
