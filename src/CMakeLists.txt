@@ -31,7 +31,9 @@ add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
 # No fuzz target tests a parser of these rooms. Without the fuzzer's counters they compile faster, and their unit tests run faster.
 set(KDB_ROOMS_WITHOUT_FUZZING config vectors jobs query analytics system engine cli)
 
-kdb_room(base LINK libz.a)
+kdb_room(base LINK libz.a libcrypto.a)
+# It asks OpenSSL for an older interface than its neighbours.
+set_source_files_properties(base/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 kdb_room(config DEPS base LINK libssl.a libcrypto.a SELDOM ".*")
 kdb_room(types DEPS base LINK libboost_json.a)
 # libstemmer's header only: the library is opened at run time.
@@ -72,8 +74,6 @@ kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libminizip.a libz.a
          "upload.*" user_export zip_file)
 kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
          SELDOM external_link issuers key_set "login_.*" password scram)
-# It asks OpenSSL for an older interface than its neighbours.
-set_source_files_properties(auth/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 kdb_room(query DEPS sql cold vectors shard catalog
          SELDOM clone_ast explanation expr_text grouping_plan interval_text parameter_types row_explain view)
 kdb_room(system DEPS query auth topics jobs config

@@ -8,10 +8,10 @@
 #include "auth/jwt.h"
 #include "auth/login_throttle.h"
 #include "auth/password.h"
-#include "auth/sha256.h"
 #include "auth/token_cache.h"
 #include "base/ascii.h"
 #include "base/id_source.h"
+#include "base/sha256.h"
 
 namespace kalamdb::auth {
 
@@ -64,6 +64,14 @@ std::string NameOf(TicketPurpose purpose) {
   return purpose == TicketPurpose::kSignup ? "signup" : "reset";
 }
 
+// How long a follower waits for an account that the leader has.
+constexpr std::chrono::seconds kReplicaWait{2};
+
+// Claims::asker of a ticket. It changes when the access tokens of that account end.
+std::string AskerClaim(std::string_view user, Role role, uint32_t oldest_access) {
+  return fmt::format("{}/{}/{}", user, RoleName(role), oldest_access);
+}
+
 }  // namespace
 
 struct Authenticator::Impl {
@@ -84,6 +92,8 @@ struct Authenticator::Impl {
   // Digests of SCRAM secrets that are not of the empty password: that test takes 10 ms.
   std::array<std::atomic<size_t>, 64> nonempty_secrets{};
   TokenCache tokens{kMaxTokens, kMaxTokenCacheBytes};
+  AuditLog* audit = nullptr;                                       // null in some tests
+  std::function<bool(std::string_view)> leader_refuses = nullptr;  // empty: this is no follower
 
   [[nodiscard]] int64_t now_seconds() const { return clock->WallMicros() / 1'000'000; }
 
@@ -130,6 +140,7 @@ struct Authenticator::Impl {
                             Patience patience) {
     const ExternalLink link{issuer, claims.subject};
     KDB_ASSIGN_OR_RETURN(UserPtr user, users->FindLinked(link));
+    if (user == nullptr && leader_refuses) return Status(ErrorCode::kRetry, "");
     if (user != nullptr || !role_of_new || !claims.audience_checked) return user;
     if (patience == Patience::kNone) return Status(ErrorCode::kRetry, "");
     const std::string& name = link.subject;
@@ -143,7 +154,7 @@ struct Authenticator::Impl {
     created.role = *role_of_new;
     created.auth_type = AuthType::kOauth;
     created.auth_data = link.ToJson();
-    created.email = claims.email;
+    if (CheckEmail(claims.email).ok()) created.email = claims.email;
     const Status done = users->Create(std::move(created));
     // Two first requests may come at once.
     if (!done.ok() && done.code() != ErrorCode::kAlreadyExists) return done;
@@ -151,6 +162,15 @@ struct Authenticator::Impl {
     if (user == nullptr) return Unauthorized(std::string(done.message()));
     if (done.ok() && log != nullptr) {
       log->Info("auth", "account '{}' is made for an identity of {}", user->id, link.issuer);
+    }
+    if (done.ok() && audit != nullptr) {
+      AuditEntry entry;
+      entry.actor = user->id;
+      entry.action = "SIGN_UP";
+      entry.target = "user:" + user->id;
+      entry.details = link.ToJson();
+      // The log has the line above, should this fail.
+      audit->RecordAsync(std::move(entry), [](const Status&) {});
     }
     return user;
   }
@@ -172,7 +192,12 @@ struct Authenticator::Impl {
     const UserPtr& user = *found;
     const bool outdated = user != nullptr && token.generation < user->oldest_access;
     check.failure = CheckAccount(user, token.role, outdated);
-    if (check.ok()) check.identity = {user->id, user->role, user->oldest_access};
+    if (check.ok()) {
+      check.identity = {user->id, user->role, user->oldest_access};
+    } else if (leader_refuses && (user == nullptr || (check.failure == AuthFailure::kRoleChanged &&
+                                                      token.generation > user->generation))) {
+      check.failure = AuthFailure::kForeign;  // the token is newer than this node's accounts
+    }
     return check;
   }
 
@@ -277,8 +302,9 @@ Authenticator::Authenticator(const AuthConfig& config, Users* users, const Clock
 Authenticator::~Authenticator() = default;
 
 std::string Authenticator::IssueTicket(TicketPurpose purpose, const Ticket& ticket,
-                                       int64_t expires_seconds) {
+                                       const Identity& asker, int64_t expires_seconds) {
   Claims claims;
+  claims.asker = AskerClaim(asker.user, asker.role, asker.oldest_access.value_or(0));
   claims.issuer = std::string(kIssuer);
   claims.subject = ticket.user;
   claims.issued_at = impl_->now_seconds();
@@ -294,6 +320,16 @@ std::optional<Ticket> Authenticator::ReadTicket(TicketPurpose purpose, std::stri
   if (token.empty() || token.size() > kMaxTokenBytes ||
       impl_->Verify(token, &claims) != AuthFailure::kNone || claims.token_type != NameOf(purpose)) {
     return std::nullopt;
+  }
+  // Tickets of earlier versions name no asker. No id holds a slash.
+  if (claims.asker) {
+    const Result<UserPtr> found =
+        impl_->users->Find(claims.asker->substr(0, claims.asker->find('/')));
+    const UserPtr asker = found.ok() ? *found : nullptr;
+    if (asker == nullptr || asker->deleted() ||
+        *claims.asker != AskerClaim(asker->id, asker->role, asker->oldest_access)) {
+      return std::nullopt;
+    }
   }
   return Ticket{claims.subject, claims.generation, claims.role.value_or("")};
 }
@@ -389,12 +425,33 @@ TokenCheck Authenticator::Impl::CheckForeign(std::string_view token, Patience pa
 }
 
 TokenCheck Authenticator::CheckForeignToken(std::string_view token) {
-  return impl_->CheckForeign(token, Patience::kSome);
+  if (!impl_->leader_refuses) return impl_->CheckForeign(token, Patience::kSome);
+  const std::optional<Jwt> jwt = ReadJwt(token);
+  const bool own = jwt && jwt->issuer == kIssuer;
+  std::optional<std::chrono::steady_clock::time_point> deadline;
+  while (true) {
+    const uint64_t version = impl_->users->version();
+    TokenCheck check = own ? CheckAccessToken(token) : impl_->CheckForeign(token, Patience::kSome);
+    if (check.failure != AuthFailure::kForeign) return check;
+    if (!deadline) {
+      if (impl_->leader_refuses(token)) return Refuse(AuthFailure::kUserGone);
+      deadline = std::chrono::steady_clock::now() + kReplicaWait;
+    }
+    if (std::chrono::steady_clock::now() > *deadline ||
+        !impl_->users->WaitForChange(version, *deadline))
+      return Refuse(AuthFailure::kIssuerGone);
+  }
+}
+
+void Authenticator::set_audit(AuditLog* audit) { impl_->audit = audit; }
+
+void Authenticator::set_leader_refuses(std::function<bool(std::string_view)> leader_refuses) {
+  impl_->leader_refuses = std::move(leader_refuses);
 }
 
 LoginResult Authenticator::LoginWithForeignToken(std::string_view token) {
   LoginResult result;
-  const TokenCheck check = CheckForeignToken(token);
+  const TokenCheck check = impl_->CheckForeign(token, Patience::kSome);
   result.failure = check.failure;
   if (!check.ok()) return result;
   Result<UserPtr> user = impl_->users->Find(check.identity.user);

@@ -7,12 +7,13 @@
 #include <string>
 #include <string_view>
 
+#include "auth/audit.h"
 #include "auth/issuers.h"
 #include "auth/login_book.h"
 #include "auth/scram.h"
-#include "auth/sha256.h"
 #include "auth/users.h"
 #include "base/logging.h"
+#include "base/sha256.h"
 #include "config/config.h"
 
 namespace kalamdb::auth {
@@ -32,7 +33,8 @@ enum class AuthFailure : uint8_t {
   kUserGone,
   kRoleChanged,
   kEmptySubject,
-  kForeign,     // a token of another issuer, which has to be asked: CheckForeignToken does
+  // The token's issuer has to be asked, or the leader of the cluster: CheckForeignToken does
+  kForeign,
   kIssuerGone,  // ... which cannot be asked
   kStolen,      // a refresh token that somebody else has used before
   kBackend
@@ -101,13 +103,19 @@ class Authenticator {
                 Logger* log = nullptr);
   ~Authenticator();
 
+  // Both before the first request. The log gets the accounts that tokens of other issuers bring.
+  void set_audit(AuditLog* audit);
+  // For a follower of a cluster, whose accounts may lag behind and which cannot make any. The
+  // function shows a token to the leader, and may block.
+  void set_leader_refuses(std::function<bool(std::string_view token)> leader_refuses);
+
   // A bearer token for SQL, /me and the WebSocket. Microseconds when the token was seen before (a
   // bounded cache keyed by the token's digest; the user's current record decides each time). I/O
   // threads. `last`: the thread's own; may be null.
   TokenCheck CheckAccessToken(std::string_view token, LastDigest* last = nullptr);
   // After kForeign: asks the issuer for its keys when they are not here, and gives whoever it speaks
   // of an account if the configuration says so. CheckAccessToken knows the token for some minutes
-  // then. Blocks: worker threads only.
+  // then. A follower also waits here for an account that the leader has. Blocks: worker threads only.
   TokenCheck CheckForeignToken(std::string_view token);
   // Tokens of our own for one of another issuer. Blocks likewise.
   LoginResult LoginWithForeignToken(std::string_view token);
@@ -120,8 +128,9 @@ class Authenticator {
   Tokens Issue(const User& user);
   // A token of one use, for somebody who has no password yet or has lost it. It says nothing by
   // itself: for kSignup the name must be free when it is used, for kReset the password must be the
-  // one of `generation`.
-  std::string IssueTicket(TicketPurpose purpose, const Ticket& ticket, int64_t expires_seconds);
+  // one of `generation`. It ends with the access tokens of `asker`.
+  std::string IssueTicket(TicketPurpose purpose, const Ticket& ticket, const Identity& asker,
+                          int64_t expires_seconds);
   // Nothing: no such ticket, or too late.
   std::optional<Ticket> ReadTicket(TicketPurpose purpose, std::string_view token);
   // Ends every token of the account, and its WebSockets. Waits for the commit: worker threads only.

@@ -4,9 +4,9 @@
 
 #include <boost/json.hpp>
 
-#include "auth/sha256.h"
 #include "base/bytes.h"
 #include "base/json_text.h"
+#include "base/sha256.h"
 
 namespace kalamdb::auth {
 
@@ -116,7 +116,8 @@ std::optional<Claims> ReadClaims(const Jwt& jwt) {
       !OptionalText(*object, "email", &claims.email) ||
       !OptionalText(*object, "role", &claims.role) ||
       !OptionalText(*object, "token_type", &claims.token_type) ||
-      !OptionalText(*object, "sid", &login) || !OptionalCount(*object, "gen", &claims.generation) ||
+      !OptionalText(*object, "by", &claims.asker) || !OptionalText(*object, "sid", &login) ||
+      !OptionalCount(*object, "gen", &claims.generation) ||
       !OptionalCount(*object, "turn", &claims.turn)) {
     return std::nullopt;
   }
@@ -188,6 +189,10 @@ std::string SignHs256(const Claims& claims, std::string_view secret) {
   if (!claims.login.empty()) {
     payload += ",\"sid\":";
     AppendJsonString(&payload, claims.login);
+  }
+  if (claims.asker) {
+    payload += ",\"by\":";
+    AppendJsonString(&payload, *claims.asker);
   }
   payload += '}';
   std::string token(kHeader);

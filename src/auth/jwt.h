@@ -31,6 +31,7 @@ struct Claims {
   int64_t generation = 0;
   int64_t turn = 0;
   std::string login;
+  std::optional<std::string> asker;  // of a ticket: who asked for it ("by")
 };
 
 struct Jwt {

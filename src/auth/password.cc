@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <memory>
 
-#include "auth/sha256.h"
 #include "base/ascii.h"
 #include "base/id_source.h"
+#include "base/sha256.h"
 
 namespace kalamdb::auth {
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "auth/sha256.h"
+#include "base/sha256.h"
 #include "base/status.h"
 
 namespace kalamdb::auth {

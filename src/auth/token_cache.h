@@ -11,8 +11,8 @@
 #include <string>
 
 #include "auth/generation_cache.h"
-#include "auth/sha256.h"
 #include "base/ids.h"
+#include "base/sha256.h"
 
 namespace kalamdb::auth {
 

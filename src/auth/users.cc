@@ -3,14 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <condition_variable>
 #include <mutex>
 #include <shared_mutex>
 
 #include "auth/generation_cache.h"
-#include "auth/sha256.h"
 #include "auth/user_record.h"
 #include "base/ascii.h"
 #include "base/bytes.h"
+#include "base/sha256.h"
 #include "catalog/meta_keys.h"
 
 namespace kalamdb::auth {
@@ -38,12 +39,6 @@ size_t BytesOf(const User& user) {
 }
 
 // Whether more than the bookkeeping of logins differs.
-// Tokens carry the address, and a token that is too long is refused.
-Status CheckEmail(const User& user) {
-  if (!user.email || user.email->size() <= kMaxEmailBytes) return {};
-  return InvalidOperation(fmt::format("An e-mail address may have {} bytes", kMaxEmailBytes));
-}
-
 bool IsEdited(const User& a, const User& b) {
   return a.role != b.role || a.password_hash != b.password_hash || a.email != b.email ||
          a.auth_type != b.auth_type || a.auth_data != b.auth_data || a.storage_id != b.storage_id ||
@@ -65,6 +60,11 @@ Status NotFoundUser(std::string_view id) {
 
 }  // namespace
 
+Status CheckEmail(const std::optional<std::string>& email) {
+  if (!email || email->size() <= kMaxEmailBytes) return {};
+  return InvalidOperation(fmt::format("An e-mail address may have {} bytes", kMaxEmailBytes));
+}
+
 bool IsOperatorsName(std::string_view id) {
   constexpr std::string_view kNames[] = {"root",      "system", "admin",   "administrator",
                                          "anonymous", "dba",    "service", "kalamdb"};
@@ -79,7 +79,8 @@ struct Users::Impl {
   std::mutex change_mutex;  // one change is read, decided and committed at a time
 
   std::atomic<uint64_t> version{1};
-  std::shared_mutex mutex;  // guards `cache`, and `version` against the filling of it
+  std::shared_mutex mutex;              // guards `cache`, and `version` against the filling of it
+  std::condition_variable_any changed;  // `version`
   GenerationCache<std::string, UserPtr, TextHash, std::equal_to<>> cache{kMaxCached,
                                                                          kMaxCachedBytes};
   std::function<void(std::string_view)> on_rights_changed;
@@ -132,6 +133,7 @@ void Users::OnRecordChanged(const catalog::MetaRecordChange& change) {
     if (after != nullptr) impl_->cache.Add(after->id, after, BytesOf(*after));
     impl_->version.fetch_add(1, std::memory_order_release);
   }
+  impl_->changed.notify_all();
   if (before != nullptr && RightsChanged(*before, after.get()) && impl_->on_rights_changed) {
     impl_->on_rights_changed(id);
   }
@@ -208,11 +210,16 @@ Result<size_t> Users::Count() {
 
 uint64_t Users::version() const { return impl_->version.load(std::memory_order_acquire); }
 
+bool Users::WaitForChange(uint64_t seen, std::chrono::steady_clock::time_point deadline) {
+  std::shared_lock lock(impl_->mutex);
+  return impl_->changed.wait_until(lock, deadline, [&] { return version() != seen; });
+}
+
 Status Users::Create(User user) {
   if (const std::string_view reason = BadIdReason(user.id); !reason.empty()) {
     return InvalidOperation(fmt::format("User id {}", reason));
   }
-  KDB_RETURN_IF_ERROR(CheckEmail(user));
+  KDB_RETURN_IF_ERROR(CheckEmail(user.email));
   const std::lock_guard lock(impl_->change_mutex);
   KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->Read(user.id));
   if (existing != nullptr) return AlreadyExists(fmt::format("User '{}' already exists", user.id));
@@ -237,7 +244,7 @@ Status Users::Change(std::string_view id, const std::function<Status(User*)>& ch
   User user = *existing;
   KDB_RETURN_IF_ERROR(change(&user));
   user.id = existing->id;
-  if (user.email != existing->email) KDB_RETURN_IF_ERROR(CheckEmail(user));
+  if (user.email != existing->email) KDB_RETURN_IF_ERROR(CheckEmail(user.email));
   // Refresh tokens of a former role must not be good again when the account gets that role back.
   if (user.password_hash != existing->password_hash || user.role != existing->role) {
     ++user.generation;

@@ -1,6 +1,7 @@
 // Accounts: records in kMeta, read through a bounded cache, changed through the commit pipeline.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -64,7 +65,10 @@ struct User {
 };
 using UserPtr = std::shared_ptr<const User>;
 
+// Tokens carry the address, and a token that is too long is refused.
 inline constexpr size_t kMaxEmailBytes = 512;
+// kInvalidOperation: no account may have this address.
+Status CheckEmail(const std::optional<std::string>& email);
 
 // Whether people take whoever has this name for somebody who runs the server.
 bool IsOperatorsName(std::string_view id);
@@ -90,6 +94,8 @@ class Users final : public catalog::MetaListener {
   Result<size_t> Count();
   // Rises with every committed change of any user: cached token checks compare it.
   [[nodiscard]] uint64_t version() const;
+  // Blocks until the version is another than `seen`. False: the deadline came first.
+  bool WaitForChange(uint64_t seen, std::chrono::steady_clock::time_point deadline);
 
   // Create fails with kAlreadyExists when the id exists, also soft-deleted. They wait for the
   // commit: worker threads only.

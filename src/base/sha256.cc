@@ -1,6 +1,6 @@
 // The low-level functions are deprecated since OpenSSL 3.0, and still its fastest way (sha256.h).
 #define OPENSSL_API_COMPAT 10100
-#include "auth/sha256.h"
+#include "base/sha256.h"
 
 #include <openssl/crypto.h>
 #include <openssl/sha.h>
@@ -9,7 +9,7 @@
 #include <cstring>
 #include <new>
 
-namespace kalamdb::auth {
+namespace kalamdb {
 
 namespace {
 
@@ -82,4 +82,4 @@ const Digest& LastDigest::Of(std::string_view bytes) {
   return *digest_;
 }
 
-}  // namespace kalamdb::auth
+}  // namespace kalamdb

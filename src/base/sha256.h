@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace kalamdb::auth {
+namespace kalamdb {
 
 using Digest = std::array<unsigned char, 32>;
 
@@ -49,4 +49,4 @@ inline std::string_view AsBytes(const Digest& digest) {
   return {reinterpret_cast<const char*>(digest.data()), digest.size()};
 }
 
-}  // namespace kalamdb::auth
+}  // namespace kalamdb

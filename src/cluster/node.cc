@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "auth/sha256.h"
 #include "base/bytes.h"
+#include "base/sha256.h"
 #include "catalog/meta_keys.h"
 #include "cluster/file_entry.h"
 
@@ -37,7 +37,7 @@ constexpr int64_t kAnnounceMillis = 3;
 
 std::string ClusterKey(std::string_view secret, std::string_view cluster_id) {
   const std::string purpose = fmt::format("kalamdb cluster {}", cluster_id);
-  return HexEncode(auth::AsBytes(auth::HmacSha256(secret, purpose)));
+  return HexEncode(AsBytes(HmacSha256(secret, purpose)));
 }
 
 Node::Node(const NodeOptions& options, std::unique_ptr<StoredLog> log, const Clock* clock,
@@ -216,10 +216,13 @@ void Node::Compact(int64_t now) {
 }
 
 Result<uint64_t> Node::Purge(uint64_t upto) {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   KDB_RETURN_IF_ERROR(CutLog(upto, Now()));
   Publish();
-  return log_->state().base.index;
+  const uint64_t base = log_->state().base.index;
+  lock.unlock();
+  KDB_RETURN_IF_ERROR(log_->Reclaim(base));
+  return base;
 }
 
 Status Node::CutLog(uint64_t cut, int64_t now) {

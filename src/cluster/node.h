@@ -106,7 +106,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // The leader: a standby votes in the place of that node. Waits for it.
   Status Drain(uint64_t id);
   // Cuts the log up to `upto`, but for entries that the store (OnDurable) or a running node lacks.
-  // Returns the last entry that is gone.
+  // Returns the last entry that is gone, also from the disk.
   Result<uint64_t> Purge(uint64_t upto);
   // The leader: as Agree, for an entry of file_entry.h.
   Status AgreeOnFiles(std::string entry);

@@ -121,6 +121,14 @@ uint64_t StoredLog::Behind(uint64_t bytes) const {
   return index;
 }
 
+Status StoredLog::Reclaim(uint64_t base) {
+  storage::ReclaimRequest request;
+  request.ranges = {{Family::kMeta, EntryKey(0), EntryKey(base + 1)}};
+  request.deleted_by = store_->LastWrite();
+  request.thorough = true;
+  return store_->Reclaim(request).status();
+}
+
 Status StoredLog::Bind(storage::HotStore* store, std::string_view key, std::string_view position) {
   std::string value;
   KDB_ASSIGN_OR_RETURN(const bool bound, store_->Get(Family::kMeta, kBoundKey, nullptr, &value));

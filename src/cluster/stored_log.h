@@ -27,6 +27,9 @@ class StoredLog final : public ReplicaLog {
   // A copy in a directory that is made for it. Thread-safe.
   Status Checkpoint(const std::string& directory) { return store_->Checkpoint(directory); }
 
+  // Removes the bytes of the entries up to `base`, which were cut, from the disk. Thread-safe.
+  Status Reclaim(uint64_t base);
+
   // Before the log is applied to a server's store for the first time: writes `position` under `key`
   // there. A store without it is another one, and has lost what came before the log.
   Status Bind(storage::HotStore* store, std::string_view key, std::string_view position);

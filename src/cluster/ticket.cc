@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "auth/sha256.h"
 #include "base/bytes.h"
+#include "base/sha256.h"
 #include "catalog/meta_keys.h"
 #include "cluster/file_entry.h"
 
@@ -40,7 +40,7 @@ std::string TicketHeader(const Ticket& ticket, std::string_view key) {
 }
 
 std::optional<Ticket> ParseTicket(std::string_view header, std::string_view key) {
-  if (header.size() <= key.size() || !auth::SameBytes(header.substr(0, key.size()), key)) return {};
+  if (header.size() <= key.size() || !SameBytes(header.substr(0, key.size()), key)) return {};
   const char* at = header.data() + key.size();
   const char* const end = header.data() + header.size();
   Ticket ticket;

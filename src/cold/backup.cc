@@ -170,13 +170,13 @@ class Backup {
       const fs::path name = fs::path("storage") / upload.storage_id / upload.path;
       const fs::path to = copy_ / name;
       std::error_code missing;
-      // Unlike that of a segment, the path holds an id that was made of the time of the upload.
-      if (!former_.empty() && fs::file_size(former_ / name, missing) == upload.size) {
+      if (!former_.empty() && CheckUploadFile(upload, (former_ / name).string()).ok()) {
         return CopyFile(former_ / name, to);
       }
       const Result<std::string> from =
           source_.storages->Locate(upload.storage_id, upload.path, upload.size, to, &stop_);
-      Status copied = from.ok() && *from != to.string() ? CopyFile(*from, to) : from.status();
+      Status copied = from.ok() ? CheckUploadFile(upload, *from) : from.status();
+      if (copied.ok() && *from != to.string()) copied = CopyFile(*from, to);
       if (copied.ok()) return {};
       // It may be on its way in or out.
       fs::remove(to, missing);

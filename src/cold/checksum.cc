@@ -10,19 +10,42 @@
 
 namespace kalamdb::cold {
 
-Result<uint32_t> ChecksumOf(const std::string& path) {
+namespace {
+
+Status ForEachPiece(const std::string& path,
+                    const std::function<void(const unsigned char*, size_t)>& take) {
   constexpr size_t kPieceBytes = 256 << 10;
   const std::unique_ptr<FILE, int (*)(FILE*)> file(std::fopen(path.c_str(), "rbe"), std::fclose);
   if (file == nullptr) return FileError("read", path, {errno, std::generic_category()});
   std::vector<unsigned char> piece(kPieceBytes);
-  uLong sum = crc32(0, nullptr, 0);
   while (const size_t size = std::fread(piece.data(), 1, piece.size(), file.get())) {
-    sum = crc32(sum, piece.data(), static_cast<uInt>(size));
+    take(piece.data(), size);
   }
-  if (std::ferror(file.get()) != 0) {
-    return FileError("read", path, {errno, std::generic_category()});
-  }
+  if (std::ferror(file.get()) == 0) return {};
+  return FileError("read", path, {errno, std::generic_category()});
+}
+
+}  // namespace
+
+Result<uint32_t> ChecksumOf(const std::string& path) {
+  uLong sum = crc32(0, nullptr, 0);
+  KDB_RETURN_IF_ERROR(ForEachPiece(path, [&](const unsigned char* bytes, size_t size) {
+    sum = crc32(sum, bytes, static_cast<uInt>(size));
+  }));
   return static_cast<uint32_t>(sum);
+}
+
+Status CheckUploadHash(const Upload& upload, const Digest& found) {
+  if (AsBytes(found) == upload.key.sha256) return {};
+  return Corruption(fmt::format("the uploaded file {} in the storage '{}' is damaged", upload.path,
+                                upload.storage_id));
+}
+
+Status CheckUploadFile(const Upload& upload, const std::string& path) {
+  Sha256Stream hash;
+  KDB_RETURN_IF_ERROR(
+      ForEachPiece(path, [&](const unsigned char* bytes, size_t size) { hash.Add(bytes, size); }));
+  return CheckUploadHash(upload, hash.Finish());
 }
 
 }  // namespace kalamdb::cold

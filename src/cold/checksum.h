@@ -5,11 +5,17 @@
 #include <cstdint>
 #include <string>
 
+#include "base/sha256.h"
 #include "base/status.h"
+#include "cold/upload_record.h"
 
 namespace kalamdb::cold {
 
 // CRC-32 of a file of this machine.
 Result<uint32_t> ChecksumOf(const std::string& path);
+
+// kCorruption: the bytes are not the ones that were uploaded.
+Status CheckUploadHash(const Upload& upload, const Digest& found);
+Status CheckUploadFile(const Upload& upload, const std::string& path);
 
 }  // namespace kalamdb::cold

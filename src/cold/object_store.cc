@@ -7,6 +7,7 @@
 
 #include "base/json_text.h"
 #include "base/percent.h"
+#include "base/web_client.h"
 #include "cold/files.h"
 #include "cold/object_answer.h"
 
@@ -174,12 +175,13 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
   curl_->easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
   curl_->slist_free_all(headers);
   KDB_RETURN_IF_ERROR(request->stopped);
+  const std::string endpoint = WithoutUserInfo(settings_.endpoint);
   if (request->received > request->most_bytes) {
-    return StorageError(fmt::format("{} sends more than the file has", settings_.endpoint));
+    return StorageError(fmt::format("{} sends more than the file has", endpoint));
   }
   if (done != CURLE_OK) {
-    return StorageError(fmt::format("{}: {}", settings_.endpoint,
-                                    reason[0] != '\0' ? reason : curl_->easy_strerror(done)));
+    return StorageError(
+        fmt::format("{}: {}", endpoint, reason[0] != '\0' ? reason : curl_->easy_strerror(done)));
   }
   if (status / 100 == 2) return {};
   const Result<ObjectAnswer> answer = ParseObjectAnswer(request->answer);
@@ -187,7 +189,7 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
       answer.ok() && !answer->code.empty()
           ? fmt::format("{}: {}", answer->code, ToValidUtf8(answer->text.substr(0, kReasonBytes)))
           : "no reason";
-  const std::string message = fmt::format("{} answered {} ({})", settings_.endpoint, status, why);
+  const std::string message = fmt::format("{} answered {} ({})", endpoint, status, why);
   return status == 404 ? NotFound(message) : StorageError(message);
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/json_text.h"
+#include "cold/checksum.h"
 #include "cold/files.h"
 #include "cold/segment_paths.h"
 #include "cold/storages.h"
@@ -104,6 +105,7 @@ Result<bool> AddTable(const ExportSource& source, const RowsToWrite& rows, const
         KDB_ASSIGN_OR_RETURN(
             const std::string file,
             source.storages->Locate(upload.storage_id, upload.path, upload.size, part, &stop));
+        KDB_RETURN_IF_ERROR(CheckUploadFile(upload, file));
         return archive->Add(directory + std::string(upload.name()), file, stop);
       }));
   return true;

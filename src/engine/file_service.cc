@@ -1,4 +1,5 @@
 #include "engine/file_service.h"
+#include "cold/checksum.h"
 
 #include <fmt/format.h>
 
@@ -141,7 +142,19 @@ Result<cold::Upload> FileService::Find(const auth::Identity& reader,
 }
 
 Status FileService::Read(const cold::Upload& upload, const cold::FileRead& read) const {
-  return deps_.sources.storages->Read(upload.storage_id, upload.path, read, deps_.sources.stop);
+  cold::FileRead checked = read;
+  Sha256Stream hash;
+  uint64_t left = upload.size;
+  if (read.length == upload.size) {
+    checked.take = [&](std::string_view piece) -> Status {
+      hash.Add(piece.data(), piece.size());
+      left -= piece.size();
+      if (left == 0 && !piece.empty())
+        KDB_RETURN_IF_ERROR(cold::CheckUploadHash(upload, hash.Finish()));
+      return read.take(piece);
+    };
+  }
+  return deps_.sources.storages->Read(upload.storage_id, upload.path, checked, deps_.sources.stop);
 }
 
 }  // namespace kalamdb::engine

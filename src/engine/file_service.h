@@ -41,6 +41,7 @@ class FileService {
 
   // Returns kNotFound if there is no such file, and also if the reader sees no row that names it.
   Result<cold::Upload> Find(const auth::Identity& reader, const FileAddress& address) const;
+  // A read of the whole file fails before its last piece if the file is damaged.
   Status Read(const cold::Upload& upload, const cold::FileRead& read) const;
 
  private:

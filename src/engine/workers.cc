@@ -118,6 +118,7 @@ PoolOptions ForwardPool(Logger* log) {
   PoolOptions o = Pool("forwards", 0, log);
   o.max_threads = kForwards;
   o.share = kForwards / 4;
+  o.max_queued_of_account = kQueuedOfAccount;
   return o;
 }
 

@@ -76,6 +76,10 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
                                  ? 3600
                                  : config.execution.handler_timeout_seconds + 5));
     deps.forwarder = forwarder.get();
+    if (follows) {
+      authenticator->set_leader_refuses(
+          [this](std::string_view token) { return forwarder->LeaderRefuses(token); });
+    }
   }
   deps.version = kVersion;
   deps.build_date = BuildDate();

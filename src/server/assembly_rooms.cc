@@ -232,6 +232,7 @@ Status Assembly::Impl::OpenRooms() {
       config.auth, users.get(), &clock,
       [this](std::function<void()> run) { return workers->admin.TryRun("", std::move(run)); },
       config.rate_limit.max_auth_requests_per_ip_per_sec, log);
+  authenticator->set_audit(audit.get());
   sources.store = store.get();
   sources.catalog = catalog.get();
   sources.storages = storages.get();

@@ -85,6 +85,25 @@ void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
   reply->Complete(request.ticket ? Response::Empty(kDeclined) : Failed());
 }
 
+bool Forwarder::LeaderRefuses(std::string_view token) {
+  const std::optional<Attempt> attempt = node_->watch().NextAttempt();
+  if (!attempt || state_ != State::kRuns) return false;
+  const std::unique_ptr<client::HttpClient> http = Connection(attempt->address);
+  if (http == nullptr) return false;
+  http->SetInterrupt(attempt->give_up->fd());
+  client::HttpRequest request;
+  request.method = "GET";
+  request.path = "/v1/api/auth/me";
+  request.headers = fmt::format("Authorization: Bearer {}\r\n{}", token, TicketLine(*attempt));
+  const Result<client::HttpResponse> answer = http->Send(request);
+  return answer.ok() && answer->status == 401;
+}
+
+std::string Forwarder::TicketLine(const Attempt& attempt) const {
+  return fmt::format("X-KalamDB-Ticket: {}\r\n",
+                     cluster::TicketHeader(attempt.ticket, node_->options().key));
+}
+
 bool Forwarder::HadNoEffect(const Attempt& attempt) {
   const auto deadline = std::chrono::steady_clock::now() + kLeaderWait;
   for (;;) {
@@ -123,8 +142,7 @@ bool Forwarder::Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyCh
   if (http == nullptr) return false;
   http->SetInterrupt(attempt.give_up->fd());
   const size_t own_headers = request->headers.size();
-  request->headers += fmt::format("X-KalamDB-Ticket: {}\r\n",
-                                  cluster::TicketHeader(attempt.ticket, node_->options().key));
+  request->headers += TicketLine(attempt);
   bool streams = false;
   request->take_piece = [&](client::HttpResponse* partial) {
     if (!std::exchange(streams, true)) {

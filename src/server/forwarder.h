@@ -38,6 +38,9 @@ class Forwarder {
   // a leader may have done it, and did not answer.
   void Ask(ForwardedRequest request, ReplyChannel* reply);
   static Response Failed();
+  // Shows the token to the leader, which makes the account of an OpenID token if it may. False also
+  // when no leader answers. Blocks.
+  bool LeaderRefuses(std::string_view token);
   // The server ends: nobody waits for a leader any more, and for its answer only a moment.
   void Stop(bool has_successor);
 
@@ -47,6 +50,7 @@ class Forwarder {
 
   // False: the request has had no effect, and may be sent again.
   bool Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyChannel* reply);
+  [[nodiscard]] std::string TicketLine(const Attempt& attempt) const;
   // Waits until the log tells.
   bool HadNoEffect(const Attempt& attempt);
   // Null: the address is none.

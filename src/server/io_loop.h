@@ -23,8 +23,8 @@
 #include <utility>
 #include <vector>
 
-#include "auth/sha256.h"
 #include "base/latency_histogram.h"
+#include "base/sha256.h"
 #include "live/session.h"
 #include "net/client_address.h"
 #include "net/known_heads.h"
@@ -101,7 +101,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   static constexpr size_t kScratchBytes = 65536;
   [[nodiscard]] char* scratch() const { return scratch_; }
   net::KnownHeads& heads() { return heads_; }
-  auth::LastDigest* last_token() { return &last_token_; }
+  LastDigest* last_token() { return &last_token_; }
   // Answers on their way out of one pass over a connection's requests. `driver` is the stream that
   // uses it.
   std::string& answers() { return answers_; }
@@ -190,7 +190,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   LatencyHistogram live_delays_;
   char* scratch_ = nullptr;
   net::KnownHeads heads_;
-  auth::LastDigest last_token_;
+  LastDigest last_token_;
   std::string answers_;
   std::string date_header_;
   int64_t date_second_ = -1;

@@ -1,7 +1,7 @@
 // Bodies and headers of the protection layer (they are not the SQL envelope).
 #include "server/protection.h"
 
-#include "auth/sha256.h"
+#include "base/sha256.h"
 #include "server/bearer.h"
 
 #include "server/server_context.h"
@@ -44,7 +44,7 @@ Response TooManyConnections(uint32_t current, uint32_t max) {
 bool IsFromNode(const ServerContext& context, const net::RequestHead& head) {
   if (context.deps.cluster == nullptr || !head.path().starts_with("/v1/api/cluster/")) return false;
   const auto key = BearerToken(head.value(net::Header::kAuthorization));
-  return key && auth::SameBytes(*key, context.deps.cluster->options().key);
+  return key && SameBytes(*key, context.deps.cluster->options().key);
 }
 
 std::optional<cluster::Ticket> TicketOf(const ServerContext& context,

@@ -1,6 +1,6 @@
 // What a node does with the requests that only a leader can answer, while it is none.
 #include "cluster/node.h"
-#include "server/auth_answers.h"
+#include "server/auth_route.h"
 #include "server/bearer.h"
 #include "server/forwarder.h"
 #include "server/protection.h"
@@ -16,6 +16,8 @@ namespace kalamdb::server {
 namespace {
 
 constexpr size_t kMostForwarded = 100 << 20;
+
+bool IsForAuth(const net::RequestHead& head) { return head.path().starts_with("/v1/api/auth/"); }
 
 // Whose share of the threads a request takes. The leader judges the token again.
 std::string ShareOf(const Exchange& x) {
@@ -67,6 +69,7 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
   }
 
   void Ask() {
+    if (channel->client_gone()) return;
     if (IoLoop::NowMillis() >= wait_until) {
       return deps.forwarder->Ask(std::move(request), channel.get());
     }
@@ -90,16 +93,21 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
 class ForwardRoute final : public Route {
  public:
   // A request is forwarded whole, and again should the lead change: it has to fit into the memory.
+  // As on the leader, only a small body is read without a valid token.
   std::optional<Response> Admit(Exchange* x) const override {
     const net::RequestHead& head = x->head;
-    if (!MayUpload(head)) return std::nullopt;
+    if (IsForAuth(head) || (!head.chunked && head.content_length <= AuthRoute::kMaxBody)) {
+      return std::nullopt;
+    }
+    if (auto refusal = RequireBearer(x)) return refusal;
     const bool fits =
         !head.chunked && head.content_length <= LimitBody(*x->context, head, kMaxFormBytes);
-    if (fits) return std::nullopt;
-    if (auto refusal = RequireBearer(x)) return refusal;
+    if (fits || !MayUpload(head)) return std::nullopt;
     return NotLeader(*x);
   }
-  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return kMostForwarded; }
+  [[nodiscard]] size_t body_limit(const net::RequestHead& head) const override {
+    return IsForAuth(head) ? AuthRoute::kMaxBody : kMostForwarded;
+  }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
     return Response::Empty(fault == BodyFault::kNoMemory   ? 503
                            : fault == BodyFault::kTooLarge ? 413

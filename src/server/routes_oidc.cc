@@ -3,6 +3,7 @@
 #include "auth/jwt.h"
 #include "base/json_text.h"
 #include "server/auth_route.h"
+#include "server/login_reports.h"
 #include "server/router.h"
 
 namespace kalamdb::server {
@@ -54,7 +55,8 @@ class ExchangeRoute : public AuthRoute {
     const ServerDeps& deps = x->context->deps;
     AnswerFromWorker(
         x, kWhat,
-        [&deps, find_token = std::move(find_token), secure = SecureCookies(*x)] {
+        [&deps, find_token = std::move(find_token), secure = SecureCookies(*x),
+         ip = x->client.ToString()] {
           const Result<std::string> token = find_token();
           if (!token.ok()) {
             deps.log->Repeated(LogLevel::kWarn, "auth", "an OpenID login failed: {}",
@@ -64,6 +66,7 @@ class ExchangeRoute : public AuthRoute {
           }
           const auth::LoginResult login = deps.authenticator->LoginWithForeignToken(*token);
           if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
+          if (IsAdmin(login.user->role)) AuditLogin(deps, "LOGIN", login.user->id, *login.user, ip);
           return TokensAnswer(*login.user, login.tokens, secure);
         },
         deps.identities);

@@ -98,6 +98,8 @@ class SignupRoute final : public AuthRoute {
     if (!password.ok()) return x->Answer(BadBody(password.status()));
     account.password = password.Take();
     if (const std::string* email = fields->Find("email")) account.email = *email;
+    if (const Status bad = auth::CheckEmail(account.email); !bad.ok())
+      return x->Answer(BadBody(bad));
     if (!WithinRate(*x)) return x->Answer(RateLimited("sign-up"));
 
     const bool blank = IsBlank(account.user);
@@ -166,13 +168,16 @@ class TicketRoute final : public AuthRoute {
       if ((*found)->role >= actor.role) {
         return x->Answer(AuthError(403, "forbidden", "Only for accounts of a lower role"));
       }
+      if ((*found)->auth_type == auth::AuthType::kOauth) {
+        return x->Answer(AuthError(403, "forbidden", "The account logs in at another issuer"));
+      }
       ticket.generation = (*found)->generation;
       ticket.role = RoleName((*found)->role);
     }
     const int64_t expires =
         deps.clock->WallMillis() / 1000 + (reset ? kResetSeconds : kInvitationSeconds);
     const std::string token = deps.authenticator->IssueTicket(
-        reset ? TicketPurpose::kReset : TicketPurpose::kSignup, ticket, expires);
+        reset ? TicketPurpose::kReset : TicketPurpose::kSignup, ticket, actor, expires);
     Record(deps, reset ? "RESET_TICKET" : "INVITATION", actor.user, *user, x->client.ToString());
     x->Answer(Response::Json(200, fmt::format(R"({{"ticket":"{}","expires_at":"{}"}})", token,
                                               Rfc3339(expires * 1000))));

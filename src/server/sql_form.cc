@@ -5,10 +5,10 @@
 
 #include <algorithm>
 
-#include "auth/sha256.h"
 #include "base/descriptors.h"
 #include "base/id_source.h"
 #include "base/json_text.h"
+#include "base/sha256.h"
 #include "cold/files.h"
 #include "engine/file_service.h"
 #include "net/multipart.h"
@@ -94,7 +94,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
     field_ = nullptr;
     cold::StagedFile* const file = std::exchange(file_, nullptr);
     if (file == nullptr) return {};
-    file->ref.sha256 = auth::AsBytes(hash_->Finish());
+    file->ref.sha256 = AsBytes(hash_->Finish());
     if (file->ref.mime.empty()) file->ref.mime = GuessMediaType(first_bytes_, file->ref.name);
     return CheckType(file->ref);
   }
@@ -245,8 +245,8 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
   // The current part is written to one of these. If both are null, it is skipped.
   std::string* field_ = nullptr;
   cold::StagedFile* file_ = nullptr;
-  std::optional<auth::Sha256Stream> hash_;  // of file_
-  std::string first_bytes_;                 // of file_
+  std::optional<Sha256Stream> hash_;  // of file_
+  std::string first_bytes_;           // of file_
 };
 
 }  // namespace

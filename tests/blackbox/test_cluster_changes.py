@@ -9,6 +9,7 @@ import shutil
 import signal
 import socket
 import statistics
+import subprocess
 import tempfile
 import threading
 import time
@@ -368,6 +369,61 @@ class TestHistory(ClusterTest):
         before = int(self.root.value("SELECT committed FROM system.cluster_groups"))
         job = ended(self.root, job_of(self.root.sql("BACKUP DATABASE TO '%s'" % self.enterContext(tempfile.TemporaryDirectory()))))
         self.assertGreaterEqual(int(re.search(r"entry (\d+)", job["message"])[1]), before)
+
+    def test_an_account_is_erased_by_the_documented_steps(self):
+        leader, *others = self.serve()
+        self.cluster.hand_to(leader)
+        root, marker = self.at(leader), os.urandom(32).hex()
+        root.sql("CREATE USER TABLE notes (id INT PRIMARY KEY, v TEXT); CREATE USER ann WITH PASSWORD 'a long password' ROLE user")
+        root.sql("EXECUTE AS USER ann (INSERT INTO notes VALUES (1, '%s'))" % marker)
+        left = lambda: subprocess.run(["grep", "-rl", marker, *(node.directory + "/data" for node in self.cluster.nodes)], capture_output=True).stdout
+        root.sql("DROP USER ann CASCADE")
+        until(lambda: root.rows("SELECT 1 FROM system.jobs WHERE job_type = 'user_cleanup' AND status = 'completed'"), "the job ends")
+        self.assertTrue(left())
+        root.sql("CLUSTER PURGE %s" % root.dicts("CLUSTER SNAPSHOT")[0]["snapshot_index"])
+        for node in others:
+            node.stop()
+            shutil.rmtree(node.directory + "/data")
+            node.start()
+            self.cluster.settle()
+        self.assertEqual(left(), b"")
+
+    def test_a_follower_waits_for_an_account_that_is_new(self):
+        leader, follower, _ = self.serve()
+        self.cluster.hand_to(leader)
+        for i in range(20):
+            follower.process.send_signal(signal.SIGSTOP)
+            try:
+                self.at(leader).sql("CREATE USER u%d WITH PASSWORD 'a long password' ROLE user" % i)
+                token = leader.login("u%d" % i, "a long password").token
+                connection = follower.connect()
+                connection.request("POST", "/v1/api/live/ticket", b"", {"Authorization": "Bearer " + token})
+            finally:
+                follower.process.send_signal(signal.SIGCONT)
+            self.assertEqual(connection.getresponse().status, 200)
+            connection.close()
+
+    def test_a_follower_reads_no_large_body_of_a_stranger(self):
+        leader, follower, _ = self.serve()
+        self.cluster.hand_to(leader)
+        for path, status in (("sql", 401), ("topics/ack", 401), ("auth/login", 413)):
+            connection = follower.connect(timeout=4)
+            connection.request("POST", "/v1/api/" + path, headers={"Content-Length": "5000000"})
+            self.assertEqual(connection.getresponse().status, status)
+            connection.close()
+
+    def test_one_account_cannot_fill_the_queue_of_a_follower(self):
+        leader, follower, _ = self.serve()
+        self.cluster.hand_to(leader)
+        self.root.sql("CREATE USER ann WITH PASSWORD 'a long password' ROLE user")
+        ann = follower.login("ann", "a long password")
+        headers = {"Authorization": "Bearer " + ann.token, "Content-Type": "application/json"}
+        self.assertEqual(follower.request("POST", "/v1/api/live/ticket", b"", headers)[0], 200)  # the follower knows her
+        connections = [self.enterContext(contextlib.closing(follower.connect())) for _ in range(400)]
+        for connection in connections:  # nobody reads these answers, so her threads stay taken
+            connection.request("POST", "/v1/api/sql", json.dumps({"sql": "SELECT repeat('x', 1000) FROM generate_series(1, 100000)"}), headers)
+        self.assertEqual(connections[-1].getresponse().status, 503)
+        self.assertEqual(self.at(follower).value("SELECT 'served'"), "served")
 
     def test_a_restored_node_begins_a_new_cluster(self):
         first, *others = self.serve()

@@ -1,13 +1,16 @@
 """FILE columns: uploads, downloads, who may read a file, and that it goes with its last row."""
 import contextlib
+import glob
 import gzip
 import hashlib
+import http.client
 import io
 import json
 import os
 import select
 import socket
 import subprocess
+import tempfile
 import unittest
 import zipfile
 from concurrent.futures import ThreadPoolExecutor
@@ -432,6 +435,23 @@ class Restarts(FilesCase):
         self.server.start()
         self.holds(t, 1)
         self.assertEqual([download(self.ann, t, ref)[0] for ref in (kept, deleted)], [200, 404])
+
+    def test_a_damaged_file_is_not_passed_on(self):
+        with Server(GENEROUS + LIMITS) as server, tempfile.TemporaryDirectory() as directory:
+            root = server.login()
+            root.sql("CREATE NAMESPACE app; CREATE USER TABLE app.t (id INT PRIMARY KEY, f FILE)")
+            small, large = insert(root, "app.t", 1, b"pay 100"), insert(root, "app.t", 2, LARGE[:600000])
+            for path in glob.glob(server.directory + "/data/storage/app/t/**/f0001/*", recursive=True):
+                with open(path, "r+b") as f:
+                    f.write(b"take 99")
+            self.assertEqual(download(root, "app.t", small)[0], 500)
+            with self.assertRaises((http.client.HTTPException, OSError)):
+                download(root, "app.t", large)
+            backup = "BACKUP DATABASE TO '%s'" % directory
+            for statement in (backup, "EXPORT USER DATA"):
+                self.assertIn("is damaged", ended(root, job_of(root.sql(statement)))["message"])
+            root.sql("DELETE FROM app.t WHERE id > 0")
+            self.assertEqual(ended(root, job_of(root.sql(backup)))["status"], "completed")
 
     def test_other_storages_and_backups(self):
         s3 = S3Server().start()

@@ -11,6 +11,7 @@ import unittest
 import websocket
 
 import npm
+from clusters import Cluster, until
 from kalamdb import GENEROUS, Client, Live, Server, SqlError, free_port, settable_clock
 from openid import Provider
 
@@ -66,6 +67,20 @@ class OpenId(unittest.TestCase):
                 token = provider.token(name)
                 self.root.sql(drop)
                 self.refused(server, token, "no account belongs to its subject '%s'" % name)
+
+    def test_a_follower_has_the_leader_make_the_account(self):
+        with Provider() as provider, Cluster(3, GENEROUS + provider.config(auto_provision=True)) as cluster:
+            cluster.settle()
+            leader = cluster.leader()
+            follower = next(node for node in cluster.nodes if node is not leader)
+            live = Live(follower, provider.token("ann"))
+            self.addCleanup(live.close)
+            self.assertEqual(live.auth["type"], "auth_success")
+            self.assertEqual(follower.request("POST", "/v1/api/live/ticket", b"", {"Authorization": "Bearer " + provider.token("bob")})[0], 200)
+            self.assertEqual(follower.request("POST", "/v1/api/live/ticket", b"", {"Authorization": "Bearer " + provider.token("root")})[0], 401)
+            root = leader.login()
+            until(lambda: root.rows("SELECT target FROM system.audit_log WHERE action = 'SIGN_UP' ORDER BY 1") == [["user:ann"], ["user:bob"]],
+                  "both accounts are in the audit log")
 
     def test_no_account_is_made_for_a_token_whose_audience_is_not_checked(self):
         with Provider() as provider, Provider() as other:

@@ -47,6 +47,7 @@ class Signup(unittest.TestCase):
                             ({"user": "bob", "password": "12345678"}, "weak_password"), ({"user": "a/b", "password": OTHER}, "invalid_user")):
             self.assertEqual(self.post(server, "signup", body)[1]["error"], error, body)
         self.assertEqual(self.post(server, "signup", {"user": "eve", "password": OTHER, "role": "dba"})[0], 400)
+        self.assertEqual(self.post(server, "signup", {"user": "eve", "password": OTHER, "email": "e" * 600})[0], 400)
         root = server.login()
         self.assertEqual(root.value("SELECT COUNT(*) FROM system.audit_log WHERE action = 'SIGN_UP'"), "1")
         answers = [self.post(server, "signup", {"user": "u%d" % i, "password": OTHER})[0] for i in range(3)]
@@ -73,6 +74,22 @@ class Signup(unittest.TestCase):
         # A ticket is no token, and who has the lowest role gets none.
         self.assertEqual(Client(server, "ann", ticket).post({"sql": "SELECT 1"})[0], 401)
         self.assertEqual(self.post(server, "ticket", {"user": "eve", "for": "signup"}, answer["access_token"])[0], 403)
+
+    def test_a_ticket_ends_with_the_tokens_of_who_asked_for_it(self):
+        server = self.server("invite")
+        root = server.login()
+        root.sql("CREATE USER 'ann' WITH PASSWORD '%s' ROLE user" % PASSWORD)
+        for i, end in enumerate(("DROP USER %s", "ALTER USER %s SET ROLE user", "ALTER USER %s LOGOUT")):
+            name = "shop%d" % i
+            root.sql("CREATE USER %s WITH PASSWORD '%s' ROLE service" % (name, PASSWORD))
+            token = server.login(name).token
+            reset = self.post(server, "ticket", {"user": "ann", "for": "reset"}, token)[1]["ticket"]
+            invitation = self.post(server, "ticket", {"user": "bob", "for": "signup"}, token)[1]["ticket"]
+            root.sql(end % name)
+            self.assertEqual(self.post(server, "reset", {"ticket": reset, "password": OTHER})[0], 403, end)
+            self.assertEqual(self.post(server, "signup", {"user": "bob", "password": OTHER, "ticket": invitation})[0], 403, end)
+        root.sql("""CREATE USER far WITH OAUTH '{"provider": "https://issuer.example.org", "subject": "far"}' ROLE user""")
+        self.assertEqual(self.post(server, "ticket", {"user": "far", "for": "reset"}, root.token)[0], 403)
 
     def test_a_lost_password_is_replaced_once(self):
         server = self.server("off")

@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "auth/key_set.h"
-#include "auth/sha256.h"
 #include "base/bytes.h"
+#include "base/sha256.h"
 
 namespace kalamdb::auth {
 namespace {
