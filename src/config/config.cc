@@ -102,7 +102,7 @@ std::map<std::string, std::string> ReadEnvironment() {
 Result<ServerConfig> LoadConfig(const std::string& path,
                                 const std::map<std::string, std::string>& environment) {
   KDB_ASSIGN_OR_RETURN(const std::string text, config::ReadText(path));
-  const toml::parse_result parsed = toml::parse(text, path);
+  toml::parse_result parsed = toml::parse(text, path);
   if (!parsed) {
     const toml::parse_error& error = parsed.error();
     return config::Fatal(fmt::format("Failed to load {}: {} (line {}, column {})", path,
@@ -110,7 +110,7 @@ Result<ServerConfig> LoadConfig(const std::string& path,
                                      error.source().begin.column));
   }
   config::RawConfig raw;
-  if (Status s = config::ReadFile(parsed.table(), &raw); !s.ok()) {
+  if (Status s = config::ReadFile(std::move(parsed).table(), &raw); !s.ok()) {
     return config::Fatal(fmt::format("Failed to load {}: {}", path, s.message()));
   }
   if (Status s = config::ApplyEnvironment(environment, &raw); !s.ok()) {
@@ -122,7 +122,6 @@ Result<ServerConfig> LoadConfig(const std::string& path,
   if (Status s = config::ShareOutMemory(&raw); !s.ok()) {
     return config::Fatal(fmt::format("Invalid configuration after overrides: {}", s.message()));
   }
-  config::WarnAboutOptionsWithoutEffect(&raw);
   raw.server.storage.data_path = config::Absolute(raw.server.storage.data_path);
   raw.server.logging.logs_path = config::Absolute(raw.server.logging.logs_path);
   return std::move(raw.server);

@@ -1,5 +1,6 @@
 // server.toml and environment variables as one validated structure. Members carry the names of the
-// keys (docs/configuration.md lists every key, its default and its effect).
+// keys (docs/configuration.md lists every key, its default and its effect). A new option needs a
+// member here, with its default, and a row in options.cc.
 #pragma once
 
 #include <cstdint>
@@ -17,9 +18,6 @@ struct ServerSection {
   std::string public_origin;
   std::string tls_cert, tls_key;  // files; empty: no TLS
   unsigned workers = 0;           // 0: cores - 1, at least 1, at most 4
-  std::string api_version = "v1";
-  bool enable_http2 = false;
-  std::string ui_path;
 };
 
 struct RocksDbSection {
@@ -27,16 +25,8 @@ struct RocksDbSection {
   int max_open_files = 512;
   int max_background_jobs = 4;
   bool sync_writes = true;
-  bool disable_wal = false;
-  bool compact_on_startup = false;
   // No key of the file: an operator says it for one start, on the command line.
   bool accept_lost_writes = false;
-  struct CfProfile {
-    uint64_t write_buffer_size = 0;
-    int max_write_buffers = 2;
-  };
-  CfProfile system_meta{32768, 2}, system_index{32768, 2}, hot_data{131072, 2}, hot_index{65536, 2},
-      raft{262144, 2};
 };
 
 struct StorageSection {
@@ -53,8 +43,6 @@ struct StorageSection {
 struct DatafusionSection {
   uint64_t memory_limit = 134217728;
   unsigned query_parallelism = 2;
-  unsigned max_partitions = 4;
-  unsigned batch_size = 1024;
 };
 
 struct MemorySection {
@@ -68,18 +56,8 @@ struct MemorySection {
 };
 
 struct FlushSection {
-  uint64_t default_row_limit = 10000;
-  uint64_t default_time_interval = 300;
-  uint64_t flush_batch_size = 10000;
   uint64_t check_interval_seconds = 60;
   uint64_t max_segments = 32;  // of an owner's part of a table; 0: any number
-};
-
-struct ManifestCacheSection {
-  int64_t eviction_interval_seconds = 300;
-  uint64_t max_entries = 500;
-  uint64_t eviction_ttl_days = 7;
-  uint32_t user_table_weight_factor = 10;
 };
 
 struct RetentionSection {
@@ -90,8 +68,6 @@ struct RetentionSection {
 };
 
 struct StreamSection {
-  uint64_t default_ttl_seconds = 10;
-  uint64_t default_max_buffer = 10000;
   uint64_t eviction_interval_seconds = 60;
 };
 
@@ -163,26 +139,17 @@ struct AuthConfig {
   std::vector<TrustedIssuer> issuers;  // of all the sections; made when the file is read
   int64_t jwt_expiry_hours = 24;
   bool cookie_secure = true;
-  uint64_t min_password_length = 8;
-  uint64_t max_password_length = 1024;
   uint32_t bcrypt_cost = 12;
   bool enforce_password_complexity = false;
   bool allow_remote_setup = false;
   std::string signup = "off";  // or "invite", "open"
   bool scram_secrets = false;  // are made with new passwords; no key: [postgres] is what needs them
-  std::string pg_auth_token;
-};
-
-struct UserManagementSection {
-  int64_t deletion_grace_period_days = 30;
-  std::string cleanup_job_schedule = "0 2 * * *";
 };
 
 struct JobsSection {
   uint32_t max_concurrent = 10;
   uint32_t max_retries = 3;
   uint64_t retry_backoff_ms = 100;
-  uint64_t wal_cleanup_interval_seconds = 300;
 };
 
 struct ExecutionSection {
@@ -198,7 +165,6 @@ struct ExecutionSection {
 };
 
 struct LimitsSection {
-  uint64_t max_message_size = 1048576;
   uint64_t max_query_limit = 0;
   uint64_t default_query_limit = 0;
   uint64_t max_tables_per_namespace =
@@ -206,15 +172,12 @@ struct LimitsSection {
 };
 
 struct PerformanceSection {
-  uint64_t request_timeout = 30;
   uint64_t keepalive_timeout = 75;
   uint64_t max_connections = 25000;
   int backlog = 4096;
-  unsigned tokio_worker_threads = 0;
   unsigned worker_max_blocking_threads = 32;
   uint64_t client_request_timeout = 5;
   uint64_t client_disconnect_timeout = 2;
-  uint64_t max_header_size = 16384;
   uint64_t max_request_memory_bytes = 134217728;  // bodies of all requests together
 };
 
@@ -226,7 +189,6 @@ struct CorsSection {
   std::vector<std::string> expose_headers;
   bool allow_credentials = false;
   uint64_t max_age = 3600;
-  bool allow_private_network = false;
 };
 
 struct SecuritySection {
@@ -241,7 +203,6 @@ struct FilesSection {
   uint64_t max_size_bytes = 26214400;
   uint64_t max_files_per_request = 20;
   uint64_t max_files_per_folder = 5000;
-  std::string staging_path = "./data/tmp";
   std::vector<std::string> allowed_mime_types;
 };
 
@@ -258,15 +219,10 @@ struct LoggingSection {
   std::string logs_path = "./logs";  // absolute after loading
   bool log_to_console = true;
   std::string format = "compact";
-  std::map<std::string, std::string> targets;
   uint64_t slow_query_threshold_ms = 1200;
   uint64_t max_file_bytes = 64 << 20;  // 0: any
   unsigned max_files = 4;              // former ones, beside the one that is written
   OtlpSection otlp;
-};
-
-struct ShutdownSection {
-  uint32_t flush_timeout = 300;
 };
 
 struct ClusterSection {
@@ -294,14 +250,12 @@ struct ServerConfig {
   MemorySection memory;
   DatafusionSection datafusion;
   FlushSection flush;
-  ManifestCacheSection manifest_cache;
   RetentionSection retention;
   StreamSection stream;
   TopicsSection topics;
   WebSocketSection websocket;
   RateLimitSection rate_limit;
   AuthConfig auth;
-  UserManagementSection user_management;
   JobsSection jobs;
   ExecutionSection execution;
   LimitsSection limits;
@@ -309,17 +263,25 @@ struct ServerConfig {
   SecuritySection security;
   FilesSection files;
   LoggingSection logging;
-  ShutdownSection shutdown;
   ClusterSection cluster;
   PostgresSection postgres;
   // Things that start-up should say, e.g. options without effect. One line each.
   std::vector<std::string> warnings;
+  // Values that were given to options without effect, by key, for ListSettings.
+  std::map<std::string, std::string> ignored;
 
   // cores - 1, within 1 and 4, unless `server.workers` says otherwise.
   [[nodiscard]] unsigned io_threads() const;
   // Whether clients from other machines can reach the HTTP address.
   [[nodiscard]] bool exposed() const;
 };
+
+struct Setting {
+  std::string_view name;
+  std::string value, description;
+};
+// The value of every option that is no secret.
+std::vector<Setting> ListSettings(ServerConfig config);
 
 // Of this process, for LoadConfig.
 std::map<std::string, std::string> ReadEnvironment();

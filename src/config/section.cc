@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <sstream>
-
 namespace kalamdb::config {
 
 namespace {
@@ -29,10 +27,20 @@ std::string_view TypeWord(const toml::node& node) {
 
 }  // namespace
 
-Section::~Section() {
+void Section::ListUnread(std::vector<std::string>* names) const {
   if (table_ == nullptr) return;
   for (const auto& [key, node] : *table_) {
-    if (!seen_.contains(key.str())) notes_->unknown.push_back(FullName(key.str()));
+    const std::string name = FullName(key.str());
+    // A key in quotes may hold a dot, and is then not the option that it looks like.
+    if (!notes_->read.contains(name) || key.str().find('.') != std::string_view::npos) {
+      names->push_back(name);
+    } else if (notes_->entered.contains(name)) {
+      Section(node.as_table(), name, notes_).ListUnread(names);
+      if (!node.is_array()) continue;
+      for (const toml::node& item : *node.as_array()) {
+        Section(item.as_table(), name, notes_).ListUnread(names);
+      }
+    }
   }
 }
 
@@ -44,6 +52,7 @@ Section Section::Sub(std::string_view key) {
     WrongType(key, "a section", *node);
     node = nullptr;
   }
+  if (node != nullptr) notes_->entered.insert(FullName(key));
   return {node == nullptr ? nullptr : node->as_table(), FullName(key), notes_};
 }
 
@@ -58,7 +67,6 @@ void Section::Get(std::string_view key, bool* out) {
   if (node == nullptr) return;
   const auto* value = node->as_boolean();
   if (value == nullptr) return WrongType(key, "a boolean", *node);
-  Changed(key, value->get() != *out);
   *out = value->get();
 }
 
@@ -70,7 +78,6 @@ void Section::Get(std::string_view key, std::string* out) {
   if (value->get().find('\0') != std::string::npos) {
     return WrongType(key, "a string without NUL", *node);
   }
-  Changed(key, value->get() != *out);
   *out = value->get();
 }
 
@@ -86,24 +93,23 @@ void Section::Get(std::string_view key, std::vector<std::string>* out) {
     if (text == nullptr) return WrongType(key, "a list of strings", item);
     items.push_back(text->get());
   }
-  Changed(key, items != *out);
   *out = std::move(items);
 }
 
-void Section::GetAll(std::map<std::string, std::string>* out) {
-  if (table_ == nullptr) return;
-  for (const auto& [key, node] : *table_) {
-    std::string text;
-    Get(key.str(), &text);
-    (*out)[std::string(key.str())] = text;
-  }
+std::string Section::TextOf(std::string_view key) {
+  const toml::node* node = Find(key);
+  if (node == nullptr) return {};
+  if (const auto* text = node->as_string()) return text->get();
+  if (const auto* number = node->as_integer()) return std::to_string(number->get());
+  if (const auto* on = node->as_boolean()) return on->get() ? "true" : "false";
+  if (const auto* table = node->as_table(); table != nullptr && table->empty()) return {};
+  return std::string(TypeWord(*node));
 }
 
-void Section::Skip(std::string_view key) { (void)Find(key); }
-
 const toml::node* Section::Find(std::string_view key) {
-  seen_.emplace(key);
-  return table_ == nullptr ? nullptr : table_->get(key);
+  const toml::node* const node = table_ == nullptr ? nullptr : table_->get(key);
+  if (node != nullptr) notes_->read.insert(FullName(key));
+  return node;
 }
 
 bool Section::Integer(std::string_view key, int64_t least, int64_t most, int64_t* out) {
@@ -121,11 +127,6 @@ bool Section::Integer(std::string_view key, int64_t least, int64_t most, int64_t
   }
   *out = value->get();
   return true;
-}
-
-void Section::Changed(std::string_view key, bool differs) {
-  notes_->given.insert(FullName(key));
-  if (differs) notes_->changed.insert(FullName(key));
 }
 
 void Section::WrongType(std::string_view key, std::string_view expected, const toml::node& node) {

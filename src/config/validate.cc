@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <fstream>
 #include <set>
 
 #include "base/ip_address.h"
@@ -75,12 +74,6 @@ Status CheckLogging(const LoggingSection& logging) {
   if (!IsOneOf(logging.level, kLevels)) {
     return Refuse(fmt::format("Invalid log level '{}'. {}", logging.level, kChoice));
   }
-  for (const auto& [target, level] : logging.targets) {
-    if (!IsOneOf(level, kLevels)) {
-      return Refuse(
-          fmt::format("Invalid log level '{}' for target '{}'. {}", level, target, kChoice));
-    }
-  }
   if (!IsOneOf(logging.format, kFormats)) {
     return Refuse(fmt::format("Invalid log format '{}'. Must be one of: compact, pretty, json",
                               logging.format));
@@ -90,20 +83,9 @@ Status CheckLogging(const LoggingSection& logging) {
 }
 
 Status CheckLimits(const LimitsSection& limits) {
-  if (limits.max_message_size == 0) return Refuse("max_message_size cannot be 0");
   if (limits.max_query_limit != 0 && limits.default_query_limit > limits.max_query_limit) {
     return Refuse(fmt::format("default_query_limit ({}) cannot exceed max_query_limit ({})",
                               limits.default_query_limit, limits.max_query_limit));
-  }
-  return {};
-}
-
-Status CheckUserManagement(const UserManagementSection& section) {
-  if (section.deletion_grace_period_days < 0) {
-    return Refuse("deletion_grace_period_days cannot be negative");
-  }
-  if (Trim(section.cleanup_job_schedule).empty()) {
-    return Refuse("cleanup_job_schedule cannot be empty");
   }
   return {};
 }
@@ -132,25 +114,6 @@ Status CheckProxyRanges(std::vector<std::string>* ranges) {
   }
   *ranges = std::move(kept);
   return {};
-}
-
-Status CheckCertificate(std::string_view name, const std::string& value) {
-  if (value.empty()) {
-    return Refuse(fmt::format(
-        "Invalid rpc_tls configuration: rpc_tls.enabled=true but {} is not configured", name));
-  }
-  if (value.find("-----BEGIN") != std::string::npos) return {};
-  if (!std::ifstream(value).good()) {
-    return Refuse(fmt::format("Invalid rpc_tls configuration: cannot read {} '{}'", name, value));
-  }
-  return {};
-}
-
-Status CheckRpcTls(const RpcTls& tls) {
-  if (!tls.enabled) return {};
-  KDB_RETURN_IF_ERROR(CheckCertificate("ca_cert", tls.ca_cert));
-  KDB_RETURN_IF_ERROR(CheckCertificate("server_cert", tls.server_cert));
-  return CheckCertificate("server_key", tls.server_key);
 }
 
 Status CheckExposure(ServerConfig* config) {
@@ -302,10 +265,8 @@ Status Validate(RawConfig* raw) {
   KDB_RETURN_IF_ERROR(CheckServer(&config->server));
   KDB_RETURN_IF_ERROR(CheckLogging(config->logging));
   KDB_RETURN_IF_ERROR(CheckLimits(config->limits));
-  KDB_RETURN_IF_ERROR(CheckUserManagement(config->user_management));
   KDB_RETURN_IF_ERROR(CheckStorage(&config->storage));
   KDB_RETURN_IF_ERROR(CheckProxyRanges(&config->security.trusted_proxy_ranges));
-  KDB_RETURN_IF_ERROR(CheckRpcTls(raw->rpc_tls));
   KDB_RETURN_IF_ERROR(CheckExposure(config));
   if (config->topics.visibility_timeout_secs == 0 || config->topics.retention_check_seconds == 0) {
     return Refuse(

@@ -69,7 +69,7 @@ void AddLimits(const ServerConfig& config, const Machine& machine, Metrics* m) {
   m->Add("connection_backlog", config.performance.backlog);
   m->Add("worker_max_blocking_threads", config.performance.worker_max_blocking_threads);
   m->Add("datafusion_query_parallelism", config.datafusion.query_parallelism);
-  m->Add("datafusion_max_partitions", config.datafusion.max_partitions);
+  m->Add("datafusion_max_partitions", config.datafusion.query_parallelism);
   m->Add("datafusion_memory_limit_mb", config.datafusion.memory_limit / kMiB);
 }
 

@@ -96,7 +96,7 @@ timeout = 300
   EXPECT_EQ(c->auth.bcrypt_cost, 6U);
   EXPECT_EQ(c->auth.jwt_trusted_issuers,
             (std::vector<std::string>{"kalamdb", "https://id.example"}));
-  EXPECT_EQ(c->storage.rocksdb.hot_data.write_buffer_size, 777U);
+  EXPECT_EQ(c->ignored["storage.rocksdb.cf_profiles.hot_data.write_buffer_size"], "777");
   EXPECT_EQ(c->rate_limit.max_queries_per_sec, 7U);
   EXPECT_EQ(c->security.trusted_proxy_ranges, (std::vector<std::string>{"10.0.0.0/8", "::1"}));
   EXPECT_TRUE(c->security.cors.allow_credentials) << "the section exists";
@@ -119,11 +119,8 @@ TEST(Config, RefusesAFileThatIsMissingBrokenOrIncomplete) {
   EXPECT_EQ(missing.status().message(), "Config file not found: /nonexistent/server.toml");
   EXPECT_TRUE(Refusal("[server\n").starts_with("Failed to load FILE: ")) << Refusal("[server\n");
   EXPECT_EQ(Refusal("[storage]\n"), "Failed to load FILE: missing section [server]");
-  EXPECT_EQ(Refusal(WithSections("[shutdown]\n")),
-            "Failed to load FILE: missing key `flush` in section [shutdown]");
-  EXPECT_EQ(Refusal(WithSections("[storage.rocksdb.cf_profiles.raft]\nwrite_buffer_size=1\n")),
-            "Failed to load FILE: missing key `max_write_buffers` in section "
-            "[storage.rocksdb.cf_profiles.raft]");
+  EXPECT_EQ(Refusal(WithSections("[postgres]\n")),
+            "Failed to load FILE: missing key `port` in section [postgres]");
 }
 
 TEST(Config, RefusesWrongTypesAndNumbersOutOfRange) {
@@ -159,6 +156,54 @@ TEST(Config, TellsOptionsThatChangeNothing) {
   EXPECT_TRUE(Warns(*c, "server.enable_http2 has no effect: only HTTP/1.1 is served"));
   EXPECT_TRUE(Warns(*c, "server.ui_path has no effect"));
   EXPECT_FALSE(Warns(*c, "files.max_size_bytes")) << "it was set to its default";
+}
+
+TEST(Config, NoOptionWithoutEffectStopsTheStart) {
+  auto c = Load(WithSections(std::string("[auth]\n") + kSecret + R"(
+[rpc_tls]
+enabled = true
+[user_management]
+deletion_grace_period_days = "never"
+[logging.targets]
+raft = "loud"
+[storage.rocksdb.cf_profiles.raft]
+write_buffer_size = 1
+[cluster]
+node_id = 1
+election_timeout_ms = [150, 300]
+[[cluster.peers]]
+node_id = 2
+api_addr = "https://b:1"
+rpc_addr = "b:2"
+colour = "red"
+)"));
+  ASSERT_TRUE(c.ok()) << c.status().message();
+  for (const std::string key :
+       {"rpc_tls.enabled", "user_management.deletion_grace_period_days", "logging.targets",
+        "cf_profiles.raft.write_buffer_size", "cluster.election_timeout_ms", "peers.rpc_addr"}) {
+    EXPECT_TRUE(Warns(*c, key + " has no effect")) << key;
+  }
+  EXPECT_TRUE(Warns(*c, "unknown option cluster.peers.colour"));
+  EXPECT_EQ(c->warnings.size(), 7U);
+}
+
+TEST(Config, ListsEverySettingButSecrets) {
+  auto c = Load(
+      WithSections("[files]\nallowed_mime_types = ['a', 'b']\n[rpc_tls]\nserver_key = 'hidden'\n"),
+      {{"KALAMDB_JWT_SECRET", "hidden"},
+       {"KALAMDB_ROOT_PASSWORD", "hidden"},
+       {"KALAMDB_OIDC_CLIENT_SECRET", "hidden"},
+       {"KALAMDB_PG_AUTH_TOKEN", "hidden"},
+       {"KALAMDB_OTLP_ENDPOINT", "http://name:hidden@host"}});
+  ASSERT_TRUE(c.ok()) << c.status().message();
+  EXPECT_FALSE(Warns(*c, "hidden"));
+  std::map<std::string_view, std::string> values;
+  for (const Setting& setting : ListSettings(*c)) {
+    EXPECT_EQ(setting.value.find("hidden"), std::string::npos) << setting.name;
+    EXPECT_TRUE(values.emplace(setting.name, setting.value).second) << setting.name;
+  }
+  EXPECT_EQ(values["files.allowed_mime_types"], "a, b");
+  EXPECT_EQ(values["storage.rocksdb.sync_writes"], "true");
 }
 
 TEST(Config, RefusesCollectorsThatSpeakAnotherProtocol) {
@@ -303,21 +348,10 @@ TEST(ConfigRefusal, SaysTheReasonsOfTheManual) {
        "server.public_origin must start with http:// or https://"},
       {server + rest + "[limits]\n[logging]\nlevel = \"WARN\"\n",
        "Invalid log level 'WARN'. Must be one of: error, warn, info, debug, trace"},
-      {server + rest + "[limits]\n[logging.targets]\nraft = \"loud\"\n",
-       "Invalid log level 'loud' for target 'raft'. Must be one of: error, warn, info, debug, "
-       "trace"},
       {server + rest + "[limits]\n[logging]\nformat = \"xml\"\n",
        "Invalid log format 'xml'. Must be one of: compact, pretty, json"},
-      {server + rest + "[limits]\nmax_message_size = 0\n[logging]\n",
-       "max_message_size cannot be 0"},
       {server + rest + "[limits]\nmax_query_limit = 10\ndefault_query_limit = 20\n[logging]\n",
        "default_query_limit (20) cannot exceed max_query_limit (10)"},
-      {WithSections("[user_management]\ndeletion_grace_period_days = -1\n"),
-       "deletion_grace_period_days cannot be negative"},
-      {WithSections("[user_management]\ncleanup_job_schedule = \"  \"\n"),
-       "cleanup_job_schedule cannot be empty"},
-      {WithSections("[rpc_tls]\nenabled = true\n"),
-       "Invalid rpc_tls configuration: rpc_tls.enabled=true but ca_cert is not configured"},
       {WithSections("[auth]\njwt_expiry_hours = 0\n"), "auth.jwt_expiry_hours must be at least 1"},
   };
   for (const RefusalCase& c : cases) {

@@ -388,7 +388,7 @@ TEST_F(SystemTablesTest, StatsNameEveryMetricOnceInOrder) {
 TEST_F(SystemTablesTest, SettingsListNoSecretAndShowEffectiveValues) {
   config_.auth.jwt_secret = "VERY-SECRET";
   config_.auth.root_password = "VERY-SECRET";
-  config_.auth.pg_auth_token = "VERY-SECRET";
+  config_.auth.oidc.client_secret = "VERY-SECRET";
   config_.server.port = 8123;
   std::map<std::string, std::string> settings;
   std::vector<std::string> names;
