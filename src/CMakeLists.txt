@@ -29,7 +29,7 @@ add_custom_command(OUTPUT ${web}/assets.S ${web}/assets.inc COMMAND ${CMAKE_SOUR
 add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
 
 # No fuzz target tests a parser of these rooms. Without the fuzzer's counters they compile faster, and their unit tests run faster.
-set(KDB_ROOMS_WITHOUT_FUZZING config vectors jobs query analytics system engine cli)
+set(KDB_ROOMS_WITHOUT_FUZZING config vectors jobs query analytics system ddl engine cli)
 
 kdb_room(base LINK libz.a libcrypto.a)
 # It asks OpenSSL for an older interface than its neighbours.
@@ -78,9 +78,11 @@ kdb_room(query DEPS sql cold vectors shard catalog
          SELDOM clone_ast explanation expr_text grouping_plan interval_text parameter_types row_explain view)
 kdb_room(system DEPS query auth topics jobs config
          SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
-kdb_room(engine DEPS system query auth topics jobs sql shard config
-         SELDOM "alter_.*" "ddl_.*" "(cluster|index|reference|rule|sequence|show|storage|topic|type|user|view)_statements"
-         change_owner column_change constraint_validation create_statement describe explain file_service transaction_tables truncate_table user_erasure)
+kdb_room(ddl DEPS query auth jobs config
+         SELDOM ".*_(statements|access)" "(alter|change|column|constraint|transaction|truncate)_.*" deps)
+kdb_room(engine DEPS ddl system query auth topics jobs sql shard config
+         SELDOM "(cluster|show|storage|topic|user)_statements" create_statement describe explain file_service
+         storage_definitions user_erasure)
 kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
 set(server_rooms engine auth topics jobs net config)
 if(KDB_ANALYTICS)

@@ -3,7 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
-#include "engine/ddl_checks.h"
+#include "ddl/table_access.h"
 
 namespace kalamdb::engine {
 namespace {

@@ -1,8 +1,9 @@
 // CLUSTER ...: who leads, and who belongs to the cluster.
 #pragma once
 
-#include "engine/ddl.h"
+#include "engine/deps.h"
 #include "engine/statement_rows.h"
+#include "sql/statement.h"
 
 namespace kalamdb::engine {
 

@@ -2,8 +2,8 @@
 #pragma once
 
 #include "engine/call.h"
+#include "engine/deps.h"
 #include "engine/inline_pace.h"
-#include "engine/scope.h"
 #include "engine/sql_service.h"
 #include "engine/statement_cache.h"
 

@@ -4,7 +4,7 @@
 #include <span>
 #include <string>
 
-#include "engine/scope.h"
+#include "engine/deps.h"
 #include "engine/statement_rows.h"
 #include "engine/statement_runner.h"
 #include "sql/statement.h"

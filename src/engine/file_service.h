@@ -6,7 +6,7 @@
 #include <string>
 
 #include "cold/uploads.h"
-#include "engine/scope.h"
+#include "engine/deps.h"
 #include "engine/sql_service.h"
 #include "sql/file_placeholders.h"
 

@@ -1,4 +1,5 @@
 #include "engine/request_run.h"
+#include "query/dml_target.h"
 
 #include <fmt/format.h>
 
@@ -128,7 +129,7 @@ bool RequestRun::PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand
     planned.dml = *plan;
     call_.NoteTables(planned, call_.deps.clock->MonotonicMicros() - begun, false);
   }
-  return CheckWriteCount(call_.deps, call_.session.caller, *writes).ok();
+  return query::CheckWriteCount(MostWritesOf(call_.deps, call_.session.caller), *writes).ok();
 }
 
 bool RequestRun::RunToCommit(WorkMeter* budget, std::vector<shard::RowCommand>* writes) {

@@ -1,7 +1,7 @@
 // Who asks, in which namespace, with which transaction: what one statement leaves for the next.
 #pragma once
 
-#include "engine/scope.h"
+#include "engine/deps.h"
 #include "engine/transactions.h"
 
 namespace kalamdb::engine {

@@ -1,5 +1,5 @@
 #include "engine/show_statements.h"
-#include "engine/ddl_checks.h"
+#include "ddl/table_access.h"
 
 #include <fmt/format.h>
 
@@ -10,8 +10,8 @@
 #include "base/json_text.h"
 #include "base/percent.h"
 #include "cold/user_export.h"
+#include "ddl/table_statements.h"
 #include "engine/create_statement.h"
-#include "engine/ddl.h"
 #include "query/binder.h"
 #include "query/row_rules.h"
 #include "shard/table_stats.h"
@@ -71,7 +71,7 @@ Result<query::TableLookup> FindShown(const EngineDeps& deps, const Scope& scope,
   auto found = query::FindReadable(deps.sources, name.schema, name.table, scope.ns, scope.role);
   if (found.code() == ErrorCode::kTableNotFound || found.code() == ErrorCode::kPermissionDenied) {
     return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table,
-                                NamespaceOf(name, scope)));
+                                ddl::NamespaceOf(name, scope)));
   }
   return found;
 }
@@ -219,7 +219,7 @@ Status ShowAll(const EngineDeps& deps, StatementRows& rows) {
 
 Status ShowColumns(const EngineDeps& deps, const Scope& scope, const sql::ShowColumns& s,
                    StatementRows& rows) {
-  const std::string_view ns = NamespaceOf(s.name, scope);
+  const std::string_view ns = ddl::NamespaceOf(s.name, scope);
   KDB_RETURN_IF_ERROR(query::FindSource(deps.sources, ns, s.name.table, scope.ns).status());
   static constexpr HandmadeColumn kColumns[] = {
       {"table_catalog", TypeKind::kText}, {"table_schema", TypeKind::kText},
@@ -280,8 +280,8 @@ Status DescribeTable(const EngineDeps& deps, const Scope& scope, const sql::Desc
 
 Status ShowCreateTable(const EngineDeps& deps, const Scope& scope, const sql::ShowCreateTable& s,
                        StatementRows& rows) {
-  KDB_ASSIGN_OR_RETURN(const auto view,
-                       deps.sources.catalog->FindView(NamespaceOf(s.name, scope), s.name.table));
+  KDB_ASSIGN_OR_RETURN(const auto view, deps.sources.catalog->FindView(
+                                            ddl::NamespaceOf(s.name, scope), s.name.table));
   std::string text;
   // Its text names tables and columns that not everybody may know of.
   if (view && IsAdmin(scope.role)) {
@@ -324,7 +324,7 @@ Status DescribeQueryEngine(const EngineDeps& deps, const Scope& scope,
 
 Status SubscribeTo(const EngineDeps& deps, const Scope& scope, const sql::SubscribeTo& s,
                    StatementRows& rows) {
-  const std::string ns(NamespaceOf(s.name, scope));
+  const std::string ns(ddl::NamespaceOf(s.name, scope));
   std::string url;
   if (deps.config->server.public_origin.empty()) {
     url = fmt::format("ws://{}:{}/v1/ws", deps.config->server.host, deps.config->server.port);

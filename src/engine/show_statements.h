@@ -2,7 +2,7 @@
 // answer.
 #pragma once
 
-#include "engine/scope.h"
+#include "engine/deps.h"
 #include "engine/statement_rows.h"
 #include "sql/statement.h"
 

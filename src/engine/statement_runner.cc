@@ -2,22 +2,22 @@
 
 #include <fmt/format.h>
 
+#include "ddl/index_statements.h"
+#include "ddl/reference_statements.h"
+#include "ddl/rule_statements.h"
+#include "ddl/sequence_statements.h"
+#include "ddl/table_statements.h"
+#include "ddl/type_statements.h"
+#include "ddl/view_statements.h"
 #include "engine/cluster_statements.h"
-#include "engine/ddl.h"
-#include "engine/ddl_storage.h"
 #include "engine/explain.h"
-#include "engine/index_statements.h"
-#include "engine/reference_statements.h"
-#include "engine/rule_statements.h"
-#include "engine/sequence_statements.h"
 #include "engine/show_statements.h"
 #include "engine/statement_traits.h"
+#include "engine/storage_definitions.h"
 #include "engine/storage_statements.h"
 #include "engine/topic_statements.h"
 #include "engine/transaction_statements.h"
-#include "engine/type_statements.h"
 #include "engine/user_statements.h"
-#include "engine/view_statements.h"
 #include "query/scan.h"
 #include "query/sequences.h"
 #include "sql/names.h"
@@ -71,7 +71,7 @@ void StatementRunner::BeginWith(const Call& call) {
 
 const EngineDeps& StatementRunner::deps() const {
   const TransactionLease& t = session_.transaction;
-  return t && t->ddl != nullptr ? t->ddl->deps() : deps_;
+  return t && t->ddl != nullptr ? t->ddl->deps : deps_;
 }
 
 query::PlanOptions StatementRunner::OptionsFor(const Scope& scope, std::span<const Value> params,
@@ -265,7 +265,7 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
   if (session_.transaction && traits.changes_tables) {
     OpenTransaction& t = *session_.transaction;
     if (t.ddl == nullptr)
-      t.ddl = std::make_unique<TransactionTables>(deps_, t.work.get(), t.memory.get());
+      t.ddl = std::make_unique<TransactionDdl>(deps_, t.work.get(), t.memory.get());
     t.work->SealSavepoints();
   }
   session_.took_effect = session_.took_effect || !traits.fits_transactions;
@@ -288,9 +288,11 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
             KDB_RETURN_IF_ERROR(CheckParams(*d.config, params, scope->dialect));
             return RunDml(statement, *scope, params, rows, stop);
           },
-          [&](const sql::CreateNamespace& s) { return Message(CreateNamespace(d, *scope, s)); },
-          [&](const sql::DropNamespace& s) { return Message(DropNamespace(d, *scope, s)); },
-          [&](const sql::AlterNamespace& s) { return Message(AlterNamespace(d, *scope, s)); },
+          [&](const sql::CreateNamespace& s) {
+            return Message(ddl::CreateNamespace(d, *scope, s));
+          },
+          [&](const sql::DropNamespace& s) { return Message(ddl::DropNamespace(d, *scope, s)); },
+          [&](const sql::AlterNamespace& s) { return Message(ddl::AlterNamespace(d, *scope, s)); },
           [&](const sql::UseNamespace& s) -> Result<StatementResult> {
             KDB_ASSIGN_OR_RETURN(const auto found, d.sources.catalog->FindNamespace(s.name));
             if (!found && !sql::IsSystemNamespace(s.name)) {
@@ -299,27 +301,37 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
             scope->ns = s.name;
             return Message(fmt::format("Namespace switched to '{}'", s.name));
           },
-          [&](const sql::CreateTable& s) { return Message(CreateTable(d, *scope, s)); },
-          [&](const sql::CreateIndex& s) { return Message(CreateIndex(d, *scope, s, stop)); },
-          [&](const sql::AddCheck& s) { return Message(AddCheck(d, *scope, s, stop)); },
-          [&](const sql::CreatePolicy& s) { return Message(CreatePolicy(d, *scope, s)); },
-          [&](const sql::AlterPolicy& s) { return Message(AlterPolicy(d, *scope, s)); },
-          [&](const sql::DropPolicy& s) { return Message(DropPolicy(d, *scope, s)); },
-          [&](const sql::DropIndex& s) { return Message(DropIndex(d, *scope, s)); },
-          [&](const sql::CreateView& s) { return Message(CreateView(d, *scope, s)); },
-          [&](const sql::DropView& s) { return Message(DropView(d, *scope, s)); },
-          [&](const sql::CreateType& s) { return Message(CreateType(d, *scope, s)); },
-          [&](const sql::AlterType& s) { return Message(AlterType(d, *scope, s)); },
-          [&](const sql::DropType& s) { return Message(DropType(d, *scope, s)); },
-          [&](const sql::DropTable& s) { return Message(DropTable(d, *scope, s, stop)); },
-          [&](const sql::TruncateTable& s) { return Message(TruncateTable(d, *scope, s, stop)); },
-          [&](const sql::AlterTable& s) { return Message(AlterTable(d, *scope, s, stop)); },
-          [&](const sql::AlterSteps& s) { return Message(AlterSteps(d, *scope, s, stop)); },
-          [&](const sql::AddReference& s) { return Message(AddReference(d, *scope, s, stop)); },
-          [&](const sql::CreateSequence& s) { return Message(CreateSequence(d, *scope, s, stop)); },
-          [&](const sql::AlterSequence& s) { return Message(AlterSequence(d, *scope, s, stop)); },
-          [&](const sql::DropSequence& s) { return Message(DropSequence(d, *scope, s, stop)); },
-          [&](const sql::ChangeOwner& s) { return Message(ChangeOwner(d, *scope, s, stop)); },
+          [&](const sql::CreateTable& s) { return Message(ddl::CreateTable(d, *scope, s)); },
+          [&](const sql::CreateIndex& s) { return Message(ddl::CreateIndex(d, *scope, s, stop)); },
+          [&](const sql::AddCheck& s) { return Message(ddl::AddCheck(d, *scope, s, stop)); },
+          [&](const sql::CreatePolicy& s) { return Message(ddl::CreatePolicy(d, *scope, s)); },
+          [&](const sql::AlterPolicy& s) { return Message(ddl::AlterPolicy(d, *scope, s)); },
+          [&](const sql::DropPolicy& s) { return Message(ddl::DropPolicy(d, *scope, s)); },
+          [&](const sql::DropIndex& s) { return Message(ddl::DropIndex(d, *scope, s)); },
+          [&](const sql::CreateView& s) { return Message(ddl::CreateView(d, *scope, s)); },
+          [&](const sql::DropView& s) { return Message(ddl::DropView(d, *scope, s)); },
+          [&](const sql::CreateType& s) { return Message(ddl::CreateType(d, *scope, s)); },
+          [&](const sql::AlterType& s) { return Message(ddl::AlterType(d, *scope, s)); },
+          [&](const sql::DropType& s) { return Message(ddl::DropType(d, *scope, s)); },
+          [&](const sql::DropTable& s) { return Message(ddl::DropTable(d, *scope, s, stop)); },
+          [&](const sql::TruncateTable& s) {
+            return Message(ddl::TruncateTable(d, *scope, s, stop));
+          },
+          [&](const sql::AlterTable& s) { return Message(ddl::AlterTable(d, *scope, s, stop)); },
+          [&](const sql::AlterSteps& s) { return Message(ddl::AlterSteps(d, *scope, s, stop)); },
+          [&](const sql::AddReference& s) {
+            return Message(ddl::AddReference(d, *scope, s, stop));
+          },
+          [&](const sql::CreateSequence& s) {
+            return Message(ddl::CreateSequence(d, *scope, s, stop));
+          },
+          [&](const sql::AlterSequence& s) {
+            return Message(ddl::AlterSequence(d, *scope, s, stop));
+          },
+          [&](const sql::DropSequence& s) {
+            return Message(ddl::DropSequence(d, *scope, s, stop));
+          },
+          [&](const sql::ChangeOwner& s) { return Message(ddl::ChangeOwner(d, *scope, s, stop)); },
           [&](const sql::DescribeTable& s) {
             return Rows(DescribeTable(d, *scope, s, rows), rows);
           },

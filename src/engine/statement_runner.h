@@ -6,7 +6,7 @@
 #include <string>
 
 #include "engine/call.h"
-#include "engine/scope.h"
+#include "engine/deps.h"
 #include "engine/statement_rows.h"
 #include "query/dml.h"
 #include "query/select.h"

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "base/ascii.h"
-#include "engine/ddl_checks.h"
-#include "engine/rule_statements.h"
+#include "ddl/rule_statements.h"
+#include "ddl/table_access.h"
 #include "topics/broker.h"
 #include "topics/retention.h"
 
@@ -111,10 +111,11 @@ Result<std::string> AlterTopic(const EngineDeps& deps, const Scope& scope,
 
 Result<std::string> ChangeTopicSource(const EngineDeps& deps, const Scope& scope,
                                       const sql::ChangeTopicSource& s) {
-  KDB_RETURN_IF_ERROR(CheckNotSystem(NamespaceOf(s.table, scope), s.table.table, "publish"));
+  KDB_RETURN_IF_ERROR(
+      ddl::CheckNotSystem(ddl::NamespaceOf(s.table, scope), s.table.table, "publish"));
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(catalog::TopicInfo topic, deps.sources.catalog->FindTopic(s.topic));
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, ddl::FindToAlter(deps, scope, s.table));
   const auto operation = static_cast<catalog::Operation>(s.operation);
   const std::string source =
       fmt::format("{} ON {}", table->qualified(), catalog::OperationTitle(operation));
@@ -143,7 +144,7 @@ Result<std::string> ChangeTopicSource(const EngineDeps& deps, const Scope& scope
       return InvalidOperation(
           fmt::format("One kind of change of a table may feed {} topics", kMaxTopicsOfTable));
     }
-    KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
+    KDB_RETURN_IF_ERROR(ddl::CheckRuleBytes(wanted));
   }
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(

@@ -49,24 +49,6 @@ Status CheckMayCommit(const OpenTransaction& t) {
 
 }  // namespace
 
-Status CheckWriteCount(const EngineDeps& deps, const Scope& caller,
-                       const std::vector<shard::RowCommand>& rows) {
-  const uint64_t most = MostWritesOf(deps, caller);
-  if (most == 0) return {};
-  uint64_t changed = 0, writes = 0;
-  for (const shard::RowCommand& part : rows) {
-    changed += part.writes.size();
-    writes += part.writes.size() * part.table->writes_per_row();
-    for (const shard::RowWrite& w : part.writes) {
-      writes += catalog::WritesOfWords(w.words) +
-                part.table->ComputedBytes(w.row.size() + w.replaced.size()) /
-                    catalog::kComputedBytesOfWrite;
-    }
-  }
-  // One row cannot be split, and the limits of rows and documents bound it.
-  return changed > 1 && writes > most ? query::TooManyWrites(most) : Status();
-}
-
 std::string TransactionStarted(std::string_view id) {
   return fmt::format("Transaction started ({})", id);
 }
@@ -89,7 +71,7 @@ Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session,
   Status outcome;
   if (session->transaction && session->transaction->ddl != nullptr) {
     outcome = CheckMayCommit(*session->transaction);
-    if (outcome.ok()) outcome = session->transaction->ddl->Commit(session->caller, stop);
+    if (outcome.ok()) outcome = session->transaction->ddl->tables.Commit(session->caller, stop);
   } else {
     KDB_ASSIGN_OR_RETURN(shard::Command command, BeginCommit(deps, session));
     if (!command.empty()) {
@@ -108,7 +90,7 @@ Result<shard::Command> BeginCommit(const EngineDeps& deps, Session* session) {
   Status refused = CheckMayCommit(t);
   if (refused.ok()) {
     shard::Command writes = t.work->TakeWrites();
-    refused = CheckWriteCount(deps, session->caller, writes.rows);
+    refused = query::CheckWriteCount(MostWritesOf(deps, session->caller), writes.rows);
     if (refused.ok()) return writes;
   }
   session->transaction.End();

@@ -20,9 +20,6 @@ Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session,
 // been ended by its owner, what came of it. Nothing to commit is kOk. An error of the first ends
 // the transaction.
 Result<shard::Command> BeginCommit(const EngineDeps& deps, Session* session);
-// Refuses what an ordinary account may not write at once (execution.max_user_writes).
-Status CheckWriteCount(const EngineDeps& deps, const Scope& caller,
-                       const std::vector<shard::RowCommand>& rows);
 // What BEGIN answers.
 std::string TransactionStarted(std::string_view id);
 Result<std::string> EndCommit(Session* session, std::string_view id, const Status& outcome);

@@ -17,11 +17,22 @@
 #include "base/clock.h"
 #include "base/id_source.h"
 #include "config/config.h"
-#include "engine/transaction_tables.h"
+#include "ddl/transaction_tables.h"
+#include "engine/deps.h"
 #include "jobs/job.h"
 #include "shard/transaction.h"
 
 namespace kalamdb::engine {
+
+// The DDL of a transaction, and what its later statements run with.
+struct TransactionDdl {
+  TransactionDdl(const EngineDeps& committed, shard::Transaction* work, MemoryBudget* memory)
+      : tables(committed, work, memory), deps(committed) {
+    static_cast<ddl::Deps&>(deps) = tables.deps();
+  }
+  ddl::TransactionTables tables;
+  EngineDeps deps;
+};
 
 struct OpenTransaction {
   enum class End : uint8_t { kNone, kTimedOut, kKilled };
@@ -38,7 +49,7 @@ struct OpenTransaction {
 
   // --- of the request that has it; of the book while none does
   std::unique_ptr<shard::Transaction> work;  // null once it has ended
-  std::unique_ptr<TransactionTables> ddl;    // null: it has no DDL
+  std::unique_ptr<TransactionDdl> ddl;       // null: it has no DDL
   bool failed = false;                       // a statement did: only ROLLBACK is left
 
   void GiveUpWork() {

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-#include "engine/scope.h"
+#include "engine/deps.h"
 #include "jobs/job.h"
 #include "jobs/jobs.h"
 

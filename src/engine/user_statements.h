@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "engine/scope.h"
+#include "engine/deps.h"
 #include "sql/statement.h"
 
 namespace kalamdb::engine {

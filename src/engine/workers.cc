@@ -177,4 +177,9 @@ std::string Workers::Unfinished() const {
   return out;
 }
 
+Status CommitPaused(shard::CommandExecutor* executor, shard::Command command) {
+  const WorkerPool::Pause pause(kPausedByCommits);
+  return executor->Execute(std::move(command)).status;
+}
+
 }  // namespace kalamdb::engine

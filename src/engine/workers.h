@@ -8,6 +8,7 @@
 
 #include "config/config.h"
 #include "engine/worker_pool.h"
+#include "shard/executor.h"
 
 namespace kalamdb::engine {
 
@@ -49,5 +50,8 @@ inline constexpr int kPausedByClients = 4;
 inline constexpr int kPausedByCommits = 14;
 // Likewise because a storage takes their uploads.
 inline constexpr int kPausedByStorages = 4;
+
+// Executes the command while the job of this thread is paused.
+Status CommitPaused(shard::CommandExecutor* executor, shard::Command command);
 
 }  // namespace kalamdb::engine

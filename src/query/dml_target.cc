@@ -211,6 +211,22 @@ void BringColdRow(const catalog::TableInfo& table, const RowView& row, bool dele
   }
 }
 
+Status CheckWriteCount(uint64_t most, const std::vector<shard::RowCommand>& rows) {
+  if (most == 0) return {};
+  uint64_t changed = 0, writes = 0;
+  for (const shard::RowCommand& part : rows) {
+    changed += part.writes.size();
+    writes += part.writes.size() * part.table->writes_per_row();
+    for (const shard::RowWrite& w : part.writes) {
+      writes += catalog::WritesOfWords(w.words) +
+                part.table->ComputedBytes(w.row.size() + w.replaced.size()) /
+                    catalog::kComputedBytesOfWrite;
+    }
+  }
+  // One row cannot be split, and the limits of rows and documents bound it.
+  return changed > 1 && writes > most ? TooManyWrites(most) : Status();
+}
+
 Status TooManyWrites(uint64_t most) {
   return InvalidOperation(
       fmt::format("An ordinary account changes at most {} rows and index entries at once, since "

@@ -94,6 +94,8 @@ struct WriterContext {
 };
 
 Status TooManyWrites(uint64_t most);
+// Refuses a commit of more than `most` rows and index entries; 0: there is no limit.
+Status CheckWriteCount(uint64_t most, const std::vector<shard::RowCommand>& rows);
 
 // Gives a write what the writer needs of a row that it changes or deletes and cannot read, because
 // the row is in a segment.

@@ -5,8 +5,8 @@
 #include "cold/backup_jobs.h"
 #include "cold/segment_remover.h"
 #include "cold/user_export.h"
-#include "engine/constraint_validation.h"
-#include "engine/index_statements.h"
+#include "ddl/constraint_validation.h"
+#include "ddl/index_statements.h"
 #include "engine/user_erasure.h"
 #include "jobs/cleanup.h"
 #include "jobs/eviction.h"
@@ -280,8 +280,8 @@ Status Assembly::Impl::OpenRooms() {
   engine = std::make_unique<engine::Engine>(MakeEngineDeps());
   file_service = std::make_unique<engine::FileService>(MakeEngineDeps());
   jobs->Register(engine::ErasureType(MakeEngineDeps()));
-  jobs->Register(engine::IndexType(MakeEngineDeps()));
-  jobs->Register(engine::ValidationType(MakeEngineDeps()));
+  jobs->Register(ddl::IndexType(MakeEngineDeps()));
+  jobs->Register(ddl::ValidationType(MakeEngineDeps()));
 
   authenticator->issuers().set_stopping(&stopping);
   if (follows) return {};  // the leader has done the rest

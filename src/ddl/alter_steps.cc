@@ -1,0 +1,158 @@
+// ALTER TABLE that takes more than one step: several operations, and what depends on a column.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <variant>
+
+#include "catalog/index_key.h"
+#include "ddl/existing_rows.h"
+#include "ddl/index_statements.h"
+#include "ddl/reference_statements.h"
+#include "ddl/rule_statements.h"
+#include "ddl/sequence_statements.h"
+#include "ddl/table_access.h"
+#include "ddl/table_statements.h"
+#include "ddl/transaction_tables.h"
+#include "query/row_rules.h"
+
+namespace kalamdb::ddl {
+namespace {
+
+// The constraints and indexes that need the column, in an order in which they can be dropped.
+Result<std::vector<sql::DropIndex>> DependentsOf(const Deps& deps, const catalog::TableInfo& table,
+                                                 size_t ordinal, bool cascade) {
+  const Column& column = table.schema->column(ordinal);
+  const auto has_it = [&](const std::vector<uint32_t>& ids) {
+    return std::find(ids.begin(), ids.end(), column.id) != ids.end();
+  };
+  std::vector<sql::DropIndex> drops;
+  // A FOREIGN KEY takes its index along, which is then not there any more.
+  const auto drop = [&](const catalog::TableInfo& of, const std::string& name) {
+    drops.push_back({of.ns, of.name, name, /*if_exists=*/true});
+  };
+  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, table));
+  for (const Referrer& referrer : referrers) {
+    if (!has_it(referrer.constraint.columns)) continue;
+    if (!cascade) return StillReferredTo(table, referrer);
+    drop(*referrer.table, referrer.constraint.name);
+  }
+  for (const catalog::ReferenceInfo& r : table.references) {
+    if (has_it(r.columns) || (r.table == 0 && has_it(table.KeyColumns(r.key)))) drop(table, r.name);
+  }
+  KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Of(deps.sources, table));
+  if (rules != nullptr) {
+    for (const std::string& name : rules->ChecksThatRead(ordinal)) drop(table, name);
+  }
+  for (const catalog::IndexInfo& index : table.indexes) {
+    if (catalog::IndexReads(table, index, column)) drop(table, index.name);
+  }
+  return drops;
+}
+
+Status DropDependents(const Deps& deps, const Scope& scope, const sql::AlterTable& s) {
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
+  const std::optional<size_t> ordinal = table->schema->Find(s.column.name);
+  if (!ordinal) return {};
+  KDB_ASSIGN_OR_RETURN(const auto drops, DependentsOf(deps, *table, *ordinal, s.cascade));
+  for (const sql::DropIndex& drop : drops) {
+    KDB_RETURN_IF_ERROR(DropIndex(deps, scope, drop).status());
+  }
+  return {};
+}
+
+// The sequence of the statement's column if that is an identity.
+std::optional<catalog::SequenceInfo> IdentityOf(const Deps& deps, const Scope& scope,
+                                                const sql::AlterTable& s) {
+  const Result<catalog::TablePtr> table = FindToAlter(deps, scope, s.name);
+  if (!table.ok()) return std::nullopt;  // the operation itself tells why
+  const Schema& schema = *(*table)->schema;
+  const std::optional<size_t> ordinal = schema.Find(s.column.name);
+  const auto* const its = ordinal ? (*table)->SequenceOf(schema.column(*ordinal).id) : nullptr;
+  if (its == nullptr || its->identity == Identity::kNone) return std::nullopt;
+  return its->sequence;
+}
+
+// An identity counts as far as the type of its column allows.
+Status RetypeIdentity(const Deps& deps, const Scope& scope, const sql::AlterTable& s) {
+  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  const auto sequence = IdentityOf(deps, scope, s);
+  sql::SequenceOptions options;
+  options.type = s.column.type.kind;
+  return sequence ? ChangeSequence(deps, *sequence, options) : Status();
+}
+
+// TYPE VARCHAR(n): a length that is new or shorter is a rule for the rows that are there.
+Result<std::string> LimitLength(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
+                                const StopToken& stop) {
+  KDB_ASSIGN_OR_RETURN(std::string message, AlterDefinition(deps, scope, s, stop));
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
+  const Schema* const before = table->version(table->schema->version() - 1);
+  const auto ordinal = before == nullptr ? std::nullopt : before->Find(s.column.name);
+  if (!ordinal) return message;  // nothing has changed
+  const uint32_t former = before->column(*ordinal).max_length;
+  if (former != 0 && former <= s.column.max_length) return message;
+  KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
+  KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, *table), *table, stop));
+  return message;
+}
+
+// ADD COLUMN IF NOT EXISTS of a column that is there adds none of its constraints either.
+size_t StepsSkippedBy(const Deps& deps, const Scope& scope, const sql::AlterSteps::Step& step) {
+  const auto* const s = std::get_if<sql::AlterTable>(&step);
+  if (s == nullptr || s->op != sql::AlterTable::Op::kAddColumn) return 0;
+  const Result<catalog::TablePtr> table = FindToAlter(deps, scope, s->name);
+  return table.ok() && (*table)->schema->Find(s->column.name) ? s->constraints : 0;
+}
+
+struct StepRunner {
+  const Deps& deps;
+  const Scope& scope;
+  const StopToken& stop;
+
+  auto operator()(const sql::AlterTable& s) const { return AlterTable(deps, scope, s, stop); }
+  auto operator()(const sql::CreateIndex& s) const { return CreateIndex(deps, scope, s, stop); }
+  auto operator()(const sql::AddCheck& s) const { return AddCheck(deps, scope, s, stop); }
+  auto operator()(const sql::AddReference& s) const { return AddReference(deps, scope, s, stop); }
+  auto operator()(const sql::DropIndex& s) const { return DropIndex(deps, scope, s); }
+};
+
+}  // namespace
+
+Result<std::string> AlterTable(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
+                               const StopToken& stop) {
+  const bool drops = s.op == sql::AlterTable::Op::kDropColumn &&
+                     (s.cascade || scope.dialect == sql::Dialect::kPostgres);
+  const bool retypes = s.op == sql::AlterTable::Op::kModifyColumn &&
+                       (s.column.max_length != 0 || IdentityOf(deps, scope, s));
+  if (!drops && !retypes) return AlterDefinition(deps, scope, s, stop);
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+    KDB_RETURN_IF_ERROR(drops ? DropDependents(staged, scope, s)
+                              : RetypeIdentity(staged, scope, s));
+    if (s.column.max_length != 0) return LimitLength(staged, scope, s, stop);
+    return AlterDefinition(staged, scope, s, stop);
+  });
+}
+
+Result<std::string> AlterSteps(const Deps& deps, const Scope& scope, const sql::AlterSteps& s,
+                               const StopToken& stop) {
+  const std::string_view ns = NamespaceOf(s.table, scope);
+  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
+  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, s.table.table, "alter"));
+  if (s.if_exists && FindToAlter(deps, scope, s.table).code() == ErrorCode::kNotFound) {
+    return fmt::format("Table {}.{} does not exist (skipped)", ns, s.table.table);
+  }
+  if (s.steps.size() == 1) return std::visit(StepRunner{deps, scope, stop}, s.steps[0]);
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+    std::vector<std::string> messages;
+    for (size_t next = 0; next < s.steps.size();) {
+      KDB_RETURN_IF_ERROR(stop.Check());
+      const sql::AlterSteps::Step& step = s.steps[next];
+      next += 1 + StepsSkippedBy(staged, scope, step);
+      const StepRunner run{staged, scope, stop};
+      KDB_ASSIGN_OR_RETURN(messages.emplace_back(), std::visit(run, step));
+    }
+    return fmt::format("{}", fmt::join(messages, "; "));
+  });
+}
+
+}  // namespace kalamdb::ddl

@@ -1,0 +1,265 @@
+// ALTER TABLE: who may, what it makes of the table, and one commit for it with its audit entry.
+#include <fmt/format.h>
+
+#include "ddl/column_change.h"
+#include "ddl/constraint_validation.h"
+#include "ddl/existing_rows.h"
+#include "ddl/rule_statements.h"
+#include "ddl/sequence_statements.h"
+#include "ddl/table_access.h"
+#include "ddl/table_statements.h"
+#include "ddl/transaction_tables.h"
+#include "ddl/type_statements.h"
+#include "query/dml_target.h"
+#include "query/row_rules.h"
+#include "query/scan.h"
+#include "sql/named_type.h"
+#include "sql/names.h"
+
+namespace kalamdb::ddl {
+
+namespace {
+
+using Op = sql::AlterTable::Op;
+
+// Whether the rows that `table` and its earlier versions wrote allow the change.
+Status CheckRows(const Deps& deps, const catalog::TableInfo& table, const ColumnChange& change,
+                 const StopToken& stop) {
+  if (change.rows == ColumnChange::Rows::kAny) return {};
+  const storage::ReadView rows = RowsToJudge(deps, table);
+  if (change.rows == ColumnChange::Rows::kNotNull) {
+    return CheckNoNulls(rows, table, change.not_null, stop);
+  }
+  if (deps.transaction_tables != nullptr) deps.transaction_tables->RelyOnRows(table.id);
+  return query::ScanAllOwners(
+      rows, table, stop, [](std::string_view, const query::StoredRow&) -> Result<bool> {
+        return Status(ErrorCode::kInvalidSchemaEvolution,
+                      "a column that is NOT NULL without a default, or whose default differs from "
+                      "row to row or is a FILE, can be added to an empty table only");
+      });
+}
+
+// One ALTER TABLE with the catalog's lock held.
+class Alteration {
+ public:
+  Alteration(const Deps& deps, const Scope& scope, catalog::TablePtr table)
+      : deps_(deps), scope_(scope), table_(std::move(table)), next_(*table_) {}
+
+  // `checks`: of the new column's type. `change`: what the rows that are there have still to be
+  // looked at for.
+  Result<std::string> ChangeColumn(const sql::AlterTable& s,
+                                   const std::vector<sql::CheckSpec>& checks, ColumnChange* change,
+                                   PendingValidation* validation) {
+    KDB_ASSIGN_OR_RETURN(*change, ChangeColumns(*table_, s, scope_.dialect));
+    if (!change->changes) {
+      change->rows = ColumnChange::Rows::kAny;
+      return Unchanged(change->what);
+    }
+    // Conditions of named types go with their columns.
+    if (s.op == Op::kDropColumn) {
+      std::erase_if(next_.checks, [&](const auto& check) { return check.column == s.column.name; });
+    }
+    for (catalog::CheckInfo& check : next_.checks) {
+      if (s.op != Op::kRenameColumn) break;
+      if (check.column == s.column.name) check.column = s.new_name;
+      if (check.column.empty() && scope_.dialect == sql::Dialect::kPostgres) {
+        check.text = sql::WithColumnRenamed(check.text, s.column.name, s.new_name);
+      }
+    }
+    KDB_RETURN_IF_ERROR(ChangeSequences(s, &change->columns));
+    if (!checks.empty()) KDB_RETURN_IF_ERROR(AddChecks(checks, *change, s.column.name));
+    catalog::MetaChange with;
+    if (change->rows != ColumnChange::Rows::kAny) {
+      KDB_RETURN_IF_ERROR(
+          validation->AddTo(&with, *table_, {Constraint::Kind::kNotNull, s.column.name}));
+    }
+    KDB_RETURN_IF_ERROR(Commit(change->what, change->columns, table_->options, with));
+    return Altered(change->what);
+  }
+
+  Result<std::string> SetAccessLevel(AccessLevel level) {
+    if (table_->kind != TableKind::kShared)
+      return InvalidOperation("ACCESS LEVEL can only be set on SHARED tables");
+    if (level == AccessLevel::kDba && !IsAdmin(scope_.role)) {
+      return Unauthorized("Insufficient privileges to alter table");
+    }
+    const std::string what = fmt::format("SET ACCESS LEVEL {}", AccessLevelTitle(level));
+    if (table_->options.access_level == level) return Unchanged(what);
+    catalog::TableOptions options = table_->options;
+    options.access_level = level;
+    KDB_RETURN_IF_ERROR(Commit(what, table_->schema->columns(), options));
+    return Altered(what);
+  }
+
+  Result<std::string> Rename(const std::string& name) {
+    const std::string what = fmt::format("RENAME TO {}", name);
+    if (name == table_->name) return Unchanged(what);
+    if (std::string reason = sql::BadTableNameReason(name, scope_.dialect); !reason.empty()) {
+      return InvalidOperation(std::move(reason));
+    }
+    catalog::TablePtr renamed;
+    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                         deps_.sources.catalog->PrepareRenameTable(table_, name, &renamed));
+    KDB_RETURN_IF_ERROR(CheckRules(*renamed));
+    std::string answer = Altered(what);
+    KDB_RETURN_IF_ERROR(CommitWithAudit(what, std::move(change)));
+    return answer;
+  }
+
+  Result<std::string> Comment(const std::string& text) {
+    next_.comment = text;
+    catalog::TablePtr changed;
+    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                         deps_.sources.catalog->PrepareChangeRules(table_, next_, &changed));
+    KDB_RETURN_IF_ERROR(CommitWithAudit("COMMENT", std::move(change)));
+    return Altered("COMMENT");
+  }
+
+ private:
+  Status ChangeSequences(const sql::AlterTable& s, std::vector<Column>* columns) {
+    if (s.op == Op::kDropColumn || s.op == Op::kDropIdentity) {
+      return sequences_.Drop(table_->schema->column(*table_->schema->Find(s.column.name)).id);
+    }
+    const bool sets_default = s.op == Op::kAddColumn || s.op == Op::kAddIdentity ||
+                              s.op == Op::kSetDefault || s.op == Op::kDropDefault;
+    for (Column& column : *columns) {
+      if (sets_default && column.name == s.column.name) return sequences_.Define(s.column, &column);
+    }
+    return {};
+  }
+
+  // The rows that are there have the default of the new column, which has to pass.
+  Status AddChecks(const std::vector<sql::CheckSpec>& checks, const ColumnChange& change,
+                   const std::string& name) {
+    catalog::TableInfo fresh = *table_;
+    fresh.schema = std::make_shared<const Schema>(table_->schema->version() + 1, change.columns);
+    fresh.checks.clear();
+    fresh.policies.clear();
+    NameChecks(table_->name, checks, &fresh.checks);
+    KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps_.sources, fresh, nullptr));
+    query::RunContext context;
+    context.now_micros = deps_.clock->WallMillis() * 1000;
+    Arena arena;
+    expr::EvalFrame frame = query::MakeFrame(deps_.sources, context, &arena);
+    const size_t ordinal = *fresh.schema->Find(name);
+    std::vector<Datum> row(ordinal + 1);
+    if (change.rows != ColumnChange::Rows::kNone) {
+      KDB_ASSIGN_OR_RETURN(
+          row[ordinal], query::EvalDefault(fresh, fresh.schema->column(ordinal), nullptr, frame));
+      KDB_RETURN_IF_ERROR(rules->Check(fresh, frame, expr::DatumRow(row)));
+    }
+    NameChecks(table_->name, checks, &next_.checks);
+    fresh.checks = next_.checks;
+    fresh.policies = table_->policies;
+    return CheckRuleBytes(fresh);
+  }
+
+  [[nodiscard]] std::string Altered(std::string_view what) const {
+    return fmt::format("Table {} altered successfully: {} (version {})", table_->qualified(), what,
+                       table_->schema->version());
+  }
+  [[nodiscard]] std::string Unchanged(std::string_view what) const {
+    return fmt::format("Table {} unchanged: {} (version {} - no changes needed)",
+                       table_->qualified(), what, table_->schema->version());
+  }
+
+  // The next version of the table, which is table_ afterwards. `with` is part of the same commit.
+  Status Commit(const std::string& what, std::vector<Column> columns,
+                const catalog::TableOptions& options, const catalog::MetaChange& with = {}) {
+    catalog::TablePtr altered;
+    KDB_ASSIGN_OR_RETURN(
+        catalog::MetaChange change,
+        deps_.sources.catalog->PrepareAlterTable(
+            table_,
+            std::make_shared<const Schema>(table_->schema->version() + 1, std::move(columns)),
+            options, deps_.clock->WallMillis(), &altered, &next_));
+    KDB_RETURN_IF_ERROR(CheckRules(*altered));
+    sequences_.AddTo(&change);
+    change.batch.Append(with.batch);
+    KDB_RETURN_IF_ERROR(CommitWithAudit(
+        fmt::format("{}, New Version: {}", what, altered->schema->version()), std::move(change)));
+    table_ = altered;
+    return {};
+  }
+
+  // Checks and policies, also those of other tables, have to understand the table's name and columns still.
+  Status CheckRules(const catalog::TableInfo& wanted) {
+    KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps_, *table_, &wanted));
+    const auto rules = query::RowRules::Compile(deps_.sources, wanted, nullptr);
+    if (rules.ok()) return {};
+    return InvalidOperation(fmt::format("A constraint or policy of {} does not allow that: {}",
+                                        table_->qualified(), rules.status().message()));
+  }
+
+  Status CommitWithAudit(const std::string& what, catalog::MetaChange change) {
+    return CommitAudited(deps_, scope_, std::move(change), "ALTER_TABLE", table_->qualified(),
+                         fmt::format("Operation: {}", what));
+  }
+
+  const Deps& deps_;
+  const Scope& scope_;
+  catalog::TablePtr table_;
+  catalog::TableInfo next_;  // has the checks and sequences of the next version
+  ColumnSequences sequences_{deps_, scope_, &next_};
+};
+
+// Finds rows that are against the change before it counts, so that the look after it seldom has
+// anything to undo.
+Status LookAhead(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
+                 const StopToken& stop) {
+  if (s.op == Op::kRenameTable || s.op == Op::kSetAccessLevel || s.op == Op::kCommentOnTable) {
+    return {};
+  }
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
+  KDB_ASSIGN_OR_RETURN(const ColumnChange change, ChangeColumns(*table, s, scope.dialect));
+  if (!change.changes || change.rows == ColumnChange::Rows::kAny) return {};
+  KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
+  return CheckRows(deps, *table, change, stop);
+}
+
+// The statement that takes `s` back. It is needed when a row that was written during the change
+// breaks the new rule.
+sql::AlterTable Undo(const sql::AlterTable& s) {
+  sql::AlterTable undo;
+  undo.name = s.name;
+  undo.column.name = s.column.name;
+  undo.op = s.op == Op::kAddColumn ? Op::kDropColumn : Op::kDropNotNull;
+  return undo;
+}
+
+}  // namespace
+
+Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope,
+                                    const sql::AlterTable& given, const StopToken& stop) {
+  sql::AlterTable s = given;
+  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
+  const std::string ns(NamespaceOf(s.name, scope));
+  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, s.name.table, "alter"));
+  std::vector<sql::CheckSpec> checks;
+  KDB_RETURN_IF_ERROR(ResolveType(deps, scope, s.name.table, &s.column, &checks));
+  KDB_RETURN_IF_ERROR(LookAhead(deps, scope, s, stop));
+  catalog::TablePtr before;
+  ColumnChange change;
+  std::string answer;
+  PendingValidation validation(deps);
+  {
+    const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+    // Its type may have changed since.
+    s.column = given.column;
+    checks.clear();
+    KDB_RETURN_IF_ERROR(ResolveType(deps, scope, s.name.table, &s.column, &checks));
+    KDB_ASSIGN_OR_RETURN(before, FindToAlter(deps, scope, s.name));
+    Alteration alteration(deps, scope, before);
+    if (s.op == Op::kSetAccessLevel) return alteration.SetAccessLevel(s.access_level);
+    if (s.op == Op::kRenameTable) return alteration.Rename(s.new_name);
+    if (s.op == Op::kCommentOnTable) return alteration.Comment(s.text);
+    KDB_ASSIGN_OR_RETURN(answer, alteration.ChangeColumn(s, checks, &change, &validation));
+  }
+  const Status late = CheckRows(deps, *before, change, stop);
+  if (!late.ok()) KDB_RETURN_IF_ERROR(AlterDefinition(deps, scope, Undo(s), stop).status());
+  validation.Withdraw();
+  KDB_RETURN_IF_ERROR(late);
+  return answer;
+}
+
+}  // namespace kalamdb::ddl

@@ -1,0 +1,310 @@
+#include "ddl/column_change.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "catalog/index_key.h"
+#include "sql/column_spec.h"
+#include "sql/names.h"
+#include "types/convert.h"
+#include "types/type_marks.h"
+
+namespace kalamdb::ddl {
+
+namespace {
+
+using Op = sql::AlterTable::Op;
+
+uint32_t NextColumnId(const catalog::TableInfo& table) {
+  uint32_t last = 0;
+  for (const SchemaPtr& schema : table.versions) {
+    for (const Column& c : schema->columns()) last = std::max(last, c.id);
+  }
+  return last + 1;
+}
+
+Status NoSuchColumn(std::string_view name) {
+  return {ErrorCode::kInvalidSchemaEvolution, fmt::format("Column '{}' does not exist", name)};
+}
+
+// Whether each row gets a value of its own, so that rows that are there cannot share one.
+bool DiffersByRow(const ColumnDefault& value) {
+  return value.kind == ColumnDefault::Kind::kFunction &&
+         value.function != ColumnDefault::Function::kNow;
+}
+
+class Change {
+ public:
+  Change(const catalog::TableInfo& table, const sql::AlterTable& s, sql::Dialect dialect)
+      : table_(table), schema_(*table.schema), s_(s), dialect_(dialect) {
+    out_.columns = schema_.columns();
+  }
+
+  Result<ColumnChange> Make() {
+    KDB_RETURN_IF_ERROR(s_.op == Op::kAddColumn ? Add() : ChangeExisting());
+    return std::move(out_);
+  }
+
+ private:
+  static Status Refuse(std::string why) {
+    return {ErrorCode::kInvalidSchemaEvolution, std::move(why)};
+  }
+
+  Status Add() {
+    const sql::ColumnSpec& spec = s_.column;
+    out_.what = fmt::format("ADD COLUMN {} {}", spec.name, SqlTypeName(spec.type));
+    if (sql::IsReservedColumn(spec.name)) {
+      return Refuse(fmt::format("Cannot add column '{}': reserved system column name", spec.name));
+    }
+    if (std::string reason = sql::BadColumnNameReason(spec.name, dialect_); !reason.empty()) {
+      return InvalidOperation(std::move(reason));
+    }
+    if (schema_.Find(spec.name)) {
+      out_.changes = false;
+      if (s_.if_exists) return {};
+      return Refuse(fmt::format("Column '{}' already exists", spec.name));
+    }
+    const bool has_default = spec.default_value.kind != ColumnDefault::Kind::kNone;
+    const bool null_default = spec.default_value.kind == ColumnDefault::Kind::kLiteral &&
+                              spec.default_value.literal.null();
+    const bool lacks_value = spec.not_null && (!has_default || null_default);
+    if (lacks_value && dialect_ == sql::Dialect::kKalam) {
+      return Refuse(fmt::format(
+          "Cannot add column '{}': NOT NULL needs a DEFAULT for the rows that are there",
+          spec.name));
+    }
+    if (lacks_value || DiffersByRow(spec.default_value)) out_.rows = ColumnChange::Rows::kNone;
+    // Nobody would look at the length of the text that NOW() gives the rows that are there.
+    if (spec.max_length != 0 && spec.default_value.kind == ColumnDefault::Kind::kFunction) {
+      out_.rows = ColumnChange::Rows::kNone;
+    }
+    // No commit would count their references to the file.
+    if (spec.type.kind == TypeKind::kFile && has_default && !null_default) {
+      out_.rows = ColumnChange::Rows::kNone;
+    }
+    Column column;
+    column.id = NextColumnId(table_);
+    column.name = spec.name;
+    column.type = spec.type;
+    column.max_length = spec.max_length;
+    column.nullable = !spec.not_null;
+    column.default_value = spec.default_value;
+    KDB_RETURN_IF_ERROR(FitDefault(&column));
+    // Behind the last column of the table's own.
+    const auto system = std::find_if(out_.columns.begin(), out_.columns.end(),
+                                     [](const Column& c) { return c.is_system(); });
+    out_.columns.insert(system, std::move(column));
+    return {};
+  }
+
+  Status ChangeExisting() {
+    const std::string& name = s_.column.name;
+    const std::optional<size_t> ordinal = schema_.Find(name);
+    if (ordinal && schema_.column(*ordinal).is_system()) {
+      const char* verb = s_.op == Op::kDropColumn     ? "drop"
+                         : s_.op == Op::kRenameColumn ? "rename"
+                                                      : "modify";
+      return Refuse(fmt::format("Cannot {} column '{}': system column cannot be {}", verb, name,
+                                s_.op == Op::kDropColumn ? "modified" : "altered"));
+    }
+    if (!ordinal) {
+      if (s_.op != Op::kDropColumn || !s_.if_exists) return NoSuchColumn(name);
+      out_.what = fmt::format("DROP COLUMN {}", name);
+      out_.changes = false;
+      return {};
+    }
+    Column& column = out_.columns[*ordinal];
+    if (IsIdentity(column) &&
+        (s_.op == Op::kSetDefault || s_.op == Op::kDropDefault || s_.op == Op::kDropNotNull)) {
+      return Refuse(fmt::format("Column '{}' is an identity column: DROP IDENTITY first", name));
+    }
+    switch (s_.op) {
+      case Op::kDropColumn:
+        return Drop(*ordinal);
+      case Op::kRenameColumn:
+        return Rename(&column);
+      case Op::kModifyColumn:
+        return Modify(*ordinal, &column);
+      case Op::kSetNotNull:
+      case Op::kDropNotNull:
+        out_.what = fmt::format("ALTER COLUMN {} {} NOT NULL", name,
+                                s_.op == Op::kSetNotNull ? "SET" : "DROP");
+        return SetNullable(*ordinal, &column, s_.op == Op::kDropNotNull);
+      case Op::kSetDefault:
+        return SetDefault(&column);
+      case Op::kAddIdentity:
+      case Op::kDropIdentity:
+        return ChangeIdentity(&column);
+      case Op::kCommentOnColumn:
+        out_.what = fmt::format("COMMENT ON COLUMN {}", name);
+        out_.changes = std::exchange(column.comment, s_.text) != s_.text;
+        return {};
+      case Op::kDropDefault:
+        out_.what = fmt::format("ALTER COLUMN {} DROP DEFAULT", name);
+        out_.changes = column.default_value.kind != ColumnDefault::Kind::kNone;
+        column.default_value = {};
+        return {};
+      default:
+        return InternalError("no operation on a column");
+    }
+  }
+
+  [[nodiscard]] bool IsIdentity(const Column& column) const {
+    return table_.IdentityOf(column.id) != Identity::kNone;
+  }
+
+  // The caller sees to the sequence.
+  Status ChangeIdentity(Column* column) {
+    const bool adds = s_.op == Op::kAddIdentity;
+    out_.what = fmt::format("ALTER COLUMN {} {} IDENTITY", column->name, adds ? "ADD" : "DROP");
+    if (adds) {
+      if (!column->nullable && column->default_value.kind == ColumnDefault::Kind::kNone) return {};
+      return Refuse(
+          fmt::format("Column '{}' has to be NOT NULL and without a default to become an identity",
+                      column->name));
+    }
+    out_.changes = IsIdentity(*column);
+    column->default_value = {};
+    if (out_.changes || s_.if_exists) return {};
+    return Refuse(fmt::format("Column '{}' is not an identity column", column->name));
+  }
+
+  Status Drop(size_t ordinal) {
+    const Column& column = schema_.column(ordinal);
+    out_.what = fmt::format("DROP COLUMN {}", column.name);
+    if (table_.IsInPrimaryKey(column)) {
+      return Refuse(fmt::format("Cannot drop column '{}': it is in the PRIMARY KEY", column.name));
+    }
+    if (const catalog::IndexInfo* index = IndexOf(column)) {
+      return Refuse(
+          fmt::format("Cannot drop column '{}': index '{}' needs it", column.name, index->name));
+    }
+    if (std::count_if(out_.columns.begin(), out_.columns.end(),
+                      [](const Column& c) { return !c.is_system(); }) == 1) {
+      return Refuse(fmt::format("Cannot drop column '{}': it is the last one", column.name));
+    }
+    out_.columns.erase(out_.columns.begin() + static_cast<std::ptrdiff_t>(ordinal));
+    return {};
+  }
+
+  // An index that has the column; null: none.
+  [[nodiscard]] const catalog::IndexInfo* IndexOf(const Column& column) const {
+    for (const catalog::IndexInfo& index : table_.indexes) {
+      if (catalog::IndexReads(table_, index, column)) return &index;
+    }
+    return nullptr;
+  }
+
+  Status Rename(Column* column) {
+    out_.what = fmt::format("RENAME COLUMN {} TO {}", column->name, s_.new_name);
+    if (s_.new_name == column->name) {
+      out_.changes = false;
+      return {};
+    }
+    if (schema_.Find(s_.new_name)) {
+      return Refuse(fmt::format("Column '{}' already exists", s_.new_name));
+    }
+    const catalog::IndexInfo* const index = IndexOf(*column);
+    if (index != nullptr && !index->plain()) {
+      return Refuse(fmt::format("Cannot rename column '{}': an expression of index '{}' names it",
+                                column->name, index->name));
+    }
+    if (std::string reason = sql::BadColumnNameReason(s_.new_name, dialect_); !reason.empty()) {
+      return InvalidOperation(std::move(reason));
+    }
+    column->name = s_.new_name;
+    return {};
+  }
+
+  Status Modify(size_t ordinal, Column* column) {
+    const DataType to = s_.column.type;
+    out_.what = fmt::format("MODIFY COLUMN {} {}", column->name, SqlTypeName(to));
+    bool changes = std::exchange(column->max_length, s_.column.max_length) != s_.column.max_length;
+    if (column->type != to) {
+      // Expressions may have other values over a wider type, and their entries would be wrong.
+      for (const catalog::IndexInfo& index : table_.indexes) {
+        if (index.plain() || !catalog::IndexReads(table_, index, *column)) continue;
+        return Refuse(fmt::format("Cannot modify column '{}': an expression of index '{}' reads it",
+                                  column->name, index.name));
+      }
+      // Keys are stored in the order-preserving form of their type.
+      const bool allowed =
+          column->primary_key || IndexOf(*column) != nullptr
+              ? IsInteger(column->type.kind) && IsInteger(to.kind) && IsWidening(column->type, to)
+              : IsWidening(column->type, to);
+      if (!allowed && Unmarked(column->type) != Unmarked(to)) {
+        return Refuse(fmt::format("Column '{}' cannot change from {} to {}: values might be lost",
+                                  column->name, SqlTypeName(column->type), SqlTypeName(to)));
+      }
+      column->type = to;
+      KDB_RETURN_IF_ERROR(FitDefault(column));
+      changes = true;
+    }
+    if (s_.nullability_given) {
+      KDB_RETURN_IF_ERROR(SetNullable(ordinal, column, !s_.column.not_null));
+      changes = changes || out_.changes;
+    }
+    out_.changes = changes;
+    return {};
+  }
+
+  Status SetNullable(size_t ordinal, Column* column, bool nullable) {
+    if (nullable && table_.IsInPrimaryKey(*column)) {
+      return Refuse(
+          fmt::format("Column '{}' is a PRIMARY KEY and cannot be nullable", column->name));
+    }
+    out_.changes = column->nullable != nullable;
+    if (out_.changes && !nullable) {
+      out_.rows = ColumnChange::Rows::kNotNull;
+      out_.not_null = ordinal;
+    }
+    column->nullable = nullable;
+    return {};
+  }
+
+  Status SetDefault(Column* column) {
+    column->default_value = s_.column.default_value;
+    KDB_RETURN_IF_ERROR(FitDefault(column));
+    out_.what = fmt::format("ALTER COLUMN {} SET DEFAULT {}", column->name,
+                            catalog::DefaultText(*column).value_or("NULL"));
+    return {};
+  }
+
+  const catalog::TableInfo& table_;
+  const Schema& schema_;
+  const sql::AlterTable& s_;
+  const sql::Dialect dialect_;
+  ColumnChange out_;
+};
+
+}  // namespace
+
+Status FitDefault(Column* column) {
+  ColumnDefault& value = column->default_value;
+  if (value.kind == ColumnDefault::Kind::kFunction &&
+      !sql::DefaultFunctionFits(value.function, column->type.kind)) {
+    return Status(ErrorCode::kInvalidSchemaEvolution,
+                  fmt::format("The default {} does not fit column '{}' of type {}",
+                              catalog::DefaultText(*column).value_or(""), column->name,
+                              SqlTypeName(column->type)));
+  }
+  if (value.kind != ColumnDefault::Kind::kLiteral) return {};
+  if (value.literal.null()) {
+    value.literal = Value(Datum::Null(column->type.kind));
+    return {};
+  }
+  Arena arena;
+  KDB_ASSIGN_OR_RETURN(const Datum fitted,
+                       CoerceForColumn(value.literal.datum(), column->type, column->name, &arena));
+  value.literal = Value(fitted);
+  return CheckTextLength(*column, value.literal.datum());
+}
+
+Result<ColumnChange> ChangeColumns(const catalog::TableInfo& table, const sql::AlterTable& s,
+                                   sql::Dialect dialect) {
+  return Change(table, s, dialect).Make();
+}
+
+}  // namespace kalamdb::ddl

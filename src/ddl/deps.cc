@@ -1,0 +1,35 @@
+#include "ddl/deps.h"
+
+namespace kalamdb::ddl {
+
+std::string CountedAccount(const Scope& scope) {
+  return IsAdmin(scope.actor_role) ? std::string() : scope.actor;
+}
+
+auth::AuditEntry MakeAuditEntry(const Scope& scope, std::string action, std::string target,
+                                std::string details) {
+  auth::AuditEntry entry;
+  entry.actor = scope.actor;
+  entry.action = std::move(action);
+  entry.target = std::move(target);
+  entry.details = std::move(details);
+  entry.ip_address = scope.client_ip;
+  return entry;
+}
+
+Status CommitAudited(const Deps& deps, const Scope& scope, catalog::MetaChange change,
+                     std::string action, std::string target, std::string details) {
+  deps.audit->AddTo(
+      &change, MakeAuditEntry(scope, std::move(action), std::move(target), std::move(details)));
+  return deps.executor->Execute(std::move(change));
+}
+
+void RecordAudit(const Deps& deps, auth::AuditEntry entry, std::string what) {
+  deps.audit->RecordAsync(
+      std::move(entry), [log = deps.log, what = std::move(what)](const Status& status) {
+        if (!status.ok())
+          log->Repeated(LogLevel::kError, "audit", "cannot record {}: {}", what, status.message());
+      });
+}
+
+}  // namespace kalamdb::ddl

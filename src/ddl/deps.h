@@ -1,0 +1,62 @@
+// What DDL statements work with, and how they get into the audit log.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "auth/audit.h"
+#include "auth/users.h"
+#include "base/clock.h"
+#include "base/logging.h"
+#include "catalog/catalog.h"
+#include "config/config.h"
+#include "jobs/jobs.h"
+#include "query/analytics.h"
+#include "query/context.h"
+#include "query/statement_scope.h"
+#include "shard/executor.h"
+
+namespace kalamdb::ddl {
+
+class TransactionTables;
+
+using Scope = query::StatementScope;
+
+// Not owned; all outlive the statements.
+struct Deps {
+  const ServerConfig* config = nullptr;
+  const Clock* clock = nullptr;
+  Logger* log = nullptr;
+  query::Sources sources;
+  query::AnalyticalEngine* analytics = nullptr;  // null in a minimal build
+  shard::CommandExecutor* executor = nullptr;
+  auth::Users* users = nullptr;
+  auth::AuditLog* audit = nullptr;
+  jobs::Jobs* jobs = nullptr;
+  // Of the statement's transaction; null: DDL commits by itself.
+  TransactionTables* transaction_tables = nullptr;
+  // Executes the command of a transaction. The account's next statement may begin meanwhile.
+  Status (*commit)(shard::CommandExecutor*, shard::Command) = nullptr;
+};
+
+// What the actor may write at once (execution.max_user_writes); 0: no limit.
+inline uint64_t MostWritesOf(const Deps& deps, const Scope& scope) {
+  return scope.actor_role < Role::kService ? deps.config->execution.max_user_writes : 0;
+}
+
+// Whose open jobs are counted; empty: an administrator's are not.
+std::string CountedAccount(const Scope& scope);
+
+// What `scope`'s actor did, for the audit log.
+auth::AuditEntry MakeAuditEntry(const Scope& scope, std::string action, std::string target,
+                                std::string details = {});
+
+// Commits `change` together with its entry in the audit log, and waits for that.
+Status CommitAudited(const Deps& deps, const Scope& scope, catalog::MetaChange change,
+                     std::string action, std::string target, std::string details = {});
+
+// Records what needs no commit of its own to go with, without waiting. `what` was done; the log
+// names it should the record fail.
+void RecordAudit(const Deps& deps, auth::AuditEntry entry, std::string what);
+
+}  // namespace kalamdb::ddl

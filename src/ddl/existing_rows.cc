@@ -1,0 +1,161 @@
+#include "ddl/existing_rows.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "catalog/index_key.h"
+#include "catalog/postings.h"
+#include "ddl/transaction_tables.h"
+#include "query/scan.h"
+#include "types/row_codec.h"
+
+namespace kalamdb::ddl {
+
+namespace {
+
+Status HasNullRows(const Column& column) {
+  return {ErrorCode::kConstraintViolation,
+          fmt::format("column '{}' has rows that are NULL", column.name)};
+}
+
+}  // namespace
+
+storage::ReadView RowsToJudge(const Deps& deps, const catalog::TableInfo& table) {
+  if (deps.transaction_tables == nullptr) return storage::ReadView(deps.sources.store);
+  return deps.transaction_tables->RowsToJudge(table.id);
+}
+
+bool HasRowsToEnter(const Deps& deps, const catalog::TableInfo& table) {
+  return deps.transaction_tables == nullptr || !deps.transaction_tables->HasMade(table.id);
+}
+
+Status CheckNoNulls(const storage::ReadView& rows, const catalog::TableInfo& table, size_t ordinal,
+                    const StopToken& stop) {
+  const auto check = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
+    if (row.Column(ordinal).null) return HasNullRows(table.schema->column(ordinal));
+    return true;
+  };
+  return query::ScanAllOwners(rows, table, stop, check);
+}
+
+Status CheckExistingRows(const query::Sources& sources, const storage::ReadView& rows,
+                         const catalog::TableInfo& table, const StopToken& stop) {
+  KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Of(sources, table));
+  query::RunContext context;
+  context.role = Role::kSystem;
+  WorkMeter work(&stop);
+  context.work = &work;
+  Arena arena;
+  expr::EvalFrame frame = query::MakeFrame(sources, context, &arena);
+  const auto check = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
+    if (arena.bytes() > 0) arena.Reset();
+    for (const size_t ordinal : table.schema->stored()) {
+      const Column& column = table.schema->column(ordinal);
+      if (!column.nullable && row.Column(ordinal).null) return HasNullRows(column);
+    }
+    if (rules != nullptr) KDB_RETURN_IF_ERROR(rules->Check(table, frame, row));
+    return true;
+  };
+  return query::ScanAllOwners(rows, table, stop, check);
+}
+
+Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& after,
+                     const catalog::TableInfo& table, const StopToken& stop) {
+  storage::RowRange all = storage::RowsWithPrefix(storage::TablePrefix(table.id));
+  WorkMeter work(&stop);
+  storage::ViewWalk earlier(before, all, &work), later(after, all, &work);
+  while (work.Spend(query::kUnitsPerRow)) {
+    KDB_ASSIGN_OR_RETURN(const bool had, earlier.Next());
+    KDB_ASSIGN_OR_RETURN(const bool has, later.Next());
+    if (!had && !has) return {};
+    bool same = had == has && earlier.key() == later.key();
+    if (same) {
+      // A flush gives a row other bytes, and leaves its version.
+      KDB_ASSIGN_OR_RETURN(const RowView then, RowView::Parse(earlier.row()));
+      KDB_ASSIGN_OR_RETURN(const RowView now, RowView::Parse(later.row()));
+      same = then.seq() == now.seq();
+    }
+    if (!same) {
+      return {ErrorCode::kConflict,
+              fmt::format("rows of {} were written since the transaction began; retry",
+                          table.qualified())};
+    }
+  }
+  return work.status();
+}
+
+Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table, uint32_t index,
+                   const StopToken& stop, std::vector<shard::RowCommand>* parts,
+                   const std::function<Status(const shard::RowWrite&)>& added) {
+  WorkMeter work(&stop);
+  const auto present = [&](std::string_view key, const query::StoredRow& row) -> Result<bool> {
+    if (rows.Replaces(storage::TablePrefix(table->id).append(key))) return true;
+    std::string owner;
+    if (!ReadEscaped(&key, &owner)) return Corruption("the key of a row is damaged");
+    if (parts->empty() || parts->back().table != table || parts->back().owner != owner) {
+      parts->push_back({table, std::move(owner), {}, false});
+      parts->back().entered_index = index;
+    }
+    shard::RowWrite& enter = parts->back().writes.emplace_back();
+    enter.op = shard::WriteOp::kEnterIndexes;
+    enter.key = key;
+    enter.row = row.view().bytes();
+    enter.expected_seq = row.view().seq();
+    KDB_RETURN_IF_ERROR(catalog::PrepareWords(*table, {nullptr, &row}, &work, &enter.words,
+                                              {.building = true, .number = index}));
+    KDB_RETURN_IF_ERROR(added(enter));
+    return true;
+  };
+  return query::ScanAllOwners(rows, *table, stop, present);
+}
+
+Result<size_t> PresentInSteps(const Deps& deps, const catalog::TablePtr& table, uint32_t index,
+                              bool proves_references, const StopToken& stop,
+                              const std::function<Result<catalog::TablePtr>()>& renew) {
+  catalog::TablePtr current = table;
+  std::vector<shard::RowCommand> parts;
+  const auto execute = [&](const std::vector<shard::RowCommand>& step) -> Status {
+    while (true) {
+      KDB_RETURN_IF_ERROR(stop.Check());
+      shard::Command command;
+      command.rows = step;
+      for (shard::RowCommand& part : command.rows) {
+        part.table = current;
+        part.proves_references = proves_references;
+      }
+      Status status = deps.executor->Execute(std::move(command)).status;
+      if (status.code() != ErrorCode::kRetry) return status;
+      KDB_ASSIGN_OR_RETURN(current, renew());
+    }
+  };
+  const auto submit = [&]() -> Status {
+    const std::vector<shard::RowCommand> step = std::exchange(parts, {});
+    Status status = step.empty() ? Status() : execute(step);
+    if (!proves_references || status.code() != ErrorCode::kInvalidOperation) return status;
+    // Together they refer to too many large rows (shard/read_allowance.h).
+    for (const shard::RowCommand& part : step) {
+      shard::RowCommand one = part;
+      for (const shard::RowWrite& write : part.writes) {
+        one.writes = {write};
+        KDB_RETURN_IF_ERROR(execute({one}));
+      }
+    }
+    return {};
+  };
+  size_t rows = 0, writes = 0;
+  const auto added = [&](const shard::RowWrite& write) {
+    ++rows;
+    writes +=
+        1 + catalog::WritesOfWords(write.words) + write.row.size() / catalog::kComputedBytesOfWrite;
+    if (writes < shard::kBackgroundWrites) return Status();
+    writes = 0;
+    return submit();
+  };
+  KDB_RETURN_IF_ERROR(
+      PresentRows(storage::ReadView(deps.sources.store), table, index, stop, &parts, added));
+  KDB_RETURN_IF_ERROR(submit());
+  return rows;
+}
+
+}  // namespace kalamdb::ddl

@@ -1,0 +1,43 @@
+// The rows that a table has already when it gets a new index or rule.
+#pragma once
+
+#include <functional>
+#include <vector>
+
+#include "ddl/deps.h"
+#include "query/row_rules.h"
+
+namespace kalamdb::ddl {
+
+// The rows that a new rule of the table has to be tried on. In a transaction these are the ones that
+// it sees, and COMMIT tries the rules again on the newest rows.
+storage::ReadView RowsToJudge(const Deps& deps, const catalog::TableInfo& table);
+
+// Whether a new index of the table lacks entries at first (IndexInfo::building).
+bool HasRowsToEnter(const Deps& deps, const catalog::TableInfo& table);
+
+// kConstraintViolation: a row fails one of the table's checks, or lacks a value that is NOT NULL.
+Status CheckExistingRows(const query::Sources& sources, const storage::ReadView& rows,
+                         const catalog::TableInfo& table, const StopToken& stop);
+// The same for NULLs in one column.
+Status CheckNoNulls(const storage::ReadView& rows, const catalog::TableInfo& table, size_t ordinal,
+                    const StopToken& stop);
+
+// kConflict: the two views differ in a row of the table.
+Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& after,
+                     const catalog::TableInfo& table, const StopToken& stop);
+
+// Adds a write to `parts` for each committed row that the view has not replaced, and calls `added`
+// after each. The writer enters such a row into the index with the number `index`; 0 stands for all
+// that are being built.
+Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table, uint32_t index,
+                   const StopToken& stop, std::vector<shard::RowCommand>* parts,
+                   const std::function<Status(const shard::RowWrite&)>& added);
+
+// Presents all committed rows to the writer in small commands, while others go on writing, and
+// gives their number. `renew` gives the table anew when it was altered meanwhile.
+Result<size_t> PresentInSteps(const Deps& deps, const catalog::TablePtr& table, uint32_t index,
+                              bool proves_references, const StopToken& stop,
+                              const std::function<Result<catalog::TablePtr>()>& renew);
+
+}  // namespace kalamdb::ddl

@@ -1,0 +1,479 @@
+#include "ddl/index_statements.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "catalog/index_key.h"
+#include "catalog/postings.h"
+#include "ddl/existing_rows.h"
+#include "ddl/reference_statements.h"
+#include "ddl/rule_statements.h"
+#include "ddl/table_access.h"
+#include "ddl/table_statements.h"
+#include "ddl/transaction_tables.h"
+#include "jobs/parameters.h"
+#include "query/scan.h"
+#include "sql/names.h"
+#include "types/row_codec.h"
+
+namespace kalamdb::ddl {
+namespace {
+
+constexpr std::string_view kIndexJob = "index";
+// Each makes every write to the table dearer.
+constexpr size_t kMaxIndexes = 32, kMaxIndexParts = 32;
+constexpr std::ptrdiff_t kMaxTextIndexes = 4;
+
+// The table that has an index of this name; null: none.
+Result<catalog::TablePtr> FindOwner(catalog::Catalog& catalog, const std::string& ns,
+                                    const std::string& index) {
+  TableId id = 0;
+  KDB_RETURN_IF_ERROR(catalog.ForEachTable(ns, [&](const catalog::TableInfo& table) {
+    if (table.FindIndex(index) != nullptr) id = table.id;
+    return id == 0;
+  }));
+  if (id == 0) return catalog::TablePtr();
+  return catalog.FindTableById(id);
+}
+
+std::string DefaultName(const std::string& table, const sql::IndexSpec& spec) {
+  if (spec.primary) return table + "_pkey";
+  if (spec.method == IndexMethod::kVector)
+    return fmt::format("{}_{}_vector", table, spec.columns[0]);
+  std::vector<std::string> columns = spec.columns;
+  std::replace(columns.begin(), columns.end(), std::string(), std::string("expr"));
+  return fmt::format("{}_{}_{}", table, fmt::join(columns, "_"), spec.unique ? "key" : "idx");
+}
+
+// Checks what was given and finds a name for what was not. `others`: indexes made along with it.
+Result<std::string> NameFor(catalog::Catalog& catalog, sql::Dialect dialect, const std::string& ns,
+                            const std::string& table, const sql::IndexSpec& spec,
+                            const std::vector<catalog::IndexInfo>& others) {
+  std::set<std::string, std::less<>> names;
+  for (const catalog::IndexInfo& other : others) names.insert(other.name);
+  KDB_RETURN_IF_ERROR(catalog.ForEachTable(ns, [&](const catalog::TableInfo& info) {
+    if (spec.of_reference && info.name != table) return true;
+    for (const catalog::IndexInfo& index : info.indexes) names.insert(index.name);
+    return true;
+  }));
+  const std::string wanted = spec.name.empty() ? DefaultName(table, spec) : spec.name;
+  if (!spec.name.empty() && !spec.of_reference) {
+    if (std::string reason = sql::BadTableNameReason(wanted, dialect); !reason.empty()) {
+      return InvalidOperation(std::move(reason));
+    }
+  }
+  std::string name = wanted;
+  for (int i = 1;; ++i) {
+    if (!names.contains(name)) return name;
+    if (!spec.name.empty()) return AlreadyExists(fmt::format("Index '{}' already exists", name));
+    name = fmt::format("{}{}", wanted, i);
+  }
+}
+
+Status CheckColumn(const std::string& name, const DataType& type) {
+  if (catalog::IsIndexable(type)) return {};
+  return InvalidOperation(
+      fmt::format("Column '{}' of type {} cannot be in an index", name, SqlTypeName(type)));
+}
+
+Status CheckRoom(size_t indexes) {
+  if (indexes <= kMaxIndexes) return {};
+  return InvalidOperation(fmt::format("A table may have {} indexes", kMaxIndexes));
+}
+
+Status CheckParts(size_t parts) {
+  if (parts <= kMaxIndexParts) return {};
+  return InvalidOperation(fmt::format("An index may have {} columns", kMaxIndexParts));
+}
+
+Result<std::vector<uint32_t>> ColumnIds(const catalog::TableInfo& table,
+                                        const std::vector<std::string>& names) {
+  KDB_RETURN_IF_ERROR(CheckParts(names.size()));
+  std::vector<uint32_t> ids;
+  for (const std::string& name : names) {
+    if (name.empty()) {
+      ids.push_back(0);  // an expression
+      continue;
+    }
+    const std::optional<size_t> ordinal = table.schema->Find(name);
+    if (!ordinal || table.schema->column(*ordinal).is_system()) {
+      return Status(ErrorCode::kColumnNotFound,
+                    fmt::format("Column '{}' does not exist in {}", name, table.qualified()));
+    }
+    const Column& column = table.schema->column(*ordinal);
+    KDB_RETURN_IF_ERROR(CheckColumn(name, column.type));
+    ids.push_back(column.id);
+  }
+  return ids;
+}
+
+// The id of the column that is to get a vector index.
+Result<std::vector<uint32_t>> VectorColumnId(const catalog::TableInfo& table,
+                                             const std::string& name) {
+  if (table.kind == TableKind::kStream) {
+    return InvalidOperation("Vector indexing is only supported for USER/SHARED tables");
+  }
+  const std::optional<size_t> ordinal = table.schema->Find(name);
+  if (!ordinal) return InvalidOperation(fmt::format("Column '{}' does not exist", name));
+  const Column& column = table.schema->column(*ordinal);
+  if (column.type.kind != TypeKind::kEmbedding) {
+    return InvalidOperation(fmt::format("Column '{}' is not EMBEDDING", name));
+  }
+  return std::vector{column.id};
+}
+
+std::string CreatedMessage(const catalog::TableInfo& table, const sql::IndexSpec& spec,
+                           const std::string& name) {
+  if (spec.method == IndexMethod::kVector) {
+    return fmt::format("Vector index enabled on {}.{} ({})", table.qualified(), spec.columns[0],
+                       NamesOf(spec.metric).title);
+  }
+  return fmt::format("Index {}.{} created successfully", table.ns, name);
+}
+
+// The entries of a vector index are the same for all metrics.
+Status ChangeMetric(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
+                    const catalog::IndexInfo& index, VectorMetric metric) {
+  if (index.metric == metric) return {};
+  catalog::TableInfo wanted = *table;
+  wanted.indexes[static_cast<size_t>(&index - table->indexes.data())].metric = metric;
+  catalog::TablePtr changed;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
+                                                       table, std::move(wanted), &changed));
+  return CommitAudited(deps, scope, std::move(change), "CREATE_INDEX", table->ns + "." + index.name,
+                       fmt::format("Table: {}", table->qualified()));
+}
+
+jobs::JobRequest JobFor(const catalog::TableInfo& table, const catalog::IndexInfo& index) {
+  return {kIndexJob,
+          fmt::format("{{\"table_id\":\"{}\",\"index\":\"{}\",\"id\":{}}}", table.qualified(),
+                      index.name, table.id),
+          fmt::format("index-{}-{}", table.id, index.number)};
+}
+
+// Makes an index known as built, or takes it away. Its name may belong to another one by now.
+Status EndBuilding(const Deps& deps, TableId id, uint32_t number, bool built) {
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  const std::lock_guard lock(catalog.ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
+  catalog::TableInfo wanted = *table;
+  std::vector<catalog::IndexInfo>& indexes = wanted.indexes;
+  const auto index = std::ranges::find(indexes, number, &catalog::IndexInfo::number);
+  if (index == indexes.end()) return NotFound("The index was dropped");
+  if (built) {
+    index->building = false;
+    catalog.NoteIndexReady(id, index->number);
+  } else {
+    indexes.erase(index);
+  }
+  return ReplaceTable(deps, table, std::move(wanted));
+}
+
+Result<jobs::JobOutcome> RunIndexJob(const Deps& deps, jobs::JobContext* context) {
+  KDB_ASSIGN_OR_RETURN(const uint64_t number, jobs::NumberParameter(context->parameters, "id"));
+  KDB_ASSIGN_OR_RETURN(const std::string name, jobs::TextParameter(context->parameters, "index"));
+  const auto id = static_cast<TableId>(number);
+  const auto table = deps.sources.catalog->FindTableById(id);
+  const catalog::IndexInfo* const index = table.ok() ? (*table)->FindIndex(name) : nullptr;
+  if (table.code() == ErrorCode::kTableNotFound || (table.ok() && index == nullptr)) {
+    return jobs::JobOutcome::Skipped("The index was dropped");
+  }
+  KDB_RETURN_IF_ERROR(table.status());
+  if (!index->building) return jobs::JobOutcome::Skipped("The index is built");
+  const auto renew = [&]() -> Result<catalog::TablePtr> {
+    KDB_ASSIGN_OR_RETURN(catalog::TablePtr altered, deps.sources.catalog->FindTableById(id));
+    const catalog::IndexInfo* const now = altered->FindIndex(name);
+    if (now == nullptr || now->number != index->number) return NotFound("The index was dropped");
+    return altered;
+  };
+  const Result<size_t> rows = PresentInSteps(deps, *table, index->number,
+                                             /*proves_references=*/false, context->stop, renew);
+  if (!rows.ok()) {
+    if (rows.code() == ErrorCode::kTableNotFound) {
+      return jobs::JobOutcome::Skipped("The table was emptied or dropped");
+    }
+    // A job that was stopped begins again. Otherwise the rows violate the index.
+    const bool stopped = !context->stop.Check().ok();
+    if (!stopped &&
+        (rows.code() == ErrorCode::kAlreadyExists || rows.code() == ErrorCode::kExecution)) {
+      KDB_RETURN_IF_ERROR(EndBuilding(deps, id, index->number, /*built=*/false));
+    }
+    return rows.status();
+  }
+  KDB_RETURN_IF_ERROR(EndBuilding(deps, id, index->number, /*built=*/true));
+  return jobs::JobOutcome::Completed(
+      fmt::format("Index {} of {}: {} rows", name, (*table)->qualified(), *rows));
+}
+
+}  // namespace
+
+Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, const Scope& scope,
+                                                          const std::string& ns,
+                                                          const sql::CreateTable& s) {
+  std::vector<catalog::IndexInfo> indexes;
+  for (const sql::IndexSpec& spec : s.indexes) {
+    KDB_RETURN_IF_ERROR(CheckParts(spec.columns.size()));
+    catalog::IndexInfo index;
+    index.unique = spec.unique;
+    index.primary = spec.primary;
+    bool only_key = spec.columns.size() == 1;
+    for (const std::string& name : spec.columns) {
+      const auto column = std::find_if(s.columns.begin(), s.columns.end(),
+                                       [&](const sql::ColumnSpec& c) { return c.name == name; });
+      if (column == s.columns.end()) {
+        return Status(ErrorCode::kColumnNotFound,
+                      fmt::format("Column '{}' of UNIQUE does not exist", name));
+      }
+      KDB_RETURN_IF_ERROR(CheckColumn(name, column->type));
+      index.columns.push_back(static_cast<uint32_t>(column - s.columns.begin()) + 1);
+      only_key = only_key && column->primary_key;
+    }
+    if (only_key) continue;  // it is unique as it is
+    KDB_ASSIGN_OR_RETURN(
+        index.name, NameFor(*deps.sources.catalog, scope.dialect, ns, s.name.table, spec, indexes));
+    index.number = static_cast<uint32_t>(indexes.size()) + 1;
+    indexes.push_back(std::move(index));
+  }
+  KDB_RETURN_IF_ERROR(CheckRoom(indexes.size()));
+  return indexes;
+}
+
+namespace {
+
+// An ordinary account cannot write a row that is too large for the expressions of the indexes. So it
+// may not add the expressions afterwards: deleting the row would hold up all other writes.
+Status CheckRowSizes(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
+                     const StopToken& stop) {
+  const uint64_t most = MostWritesOf(deps, scope);
+  if (most == 0 || s.index.method != IndexMethod::kOrdered ||
+      (s.index.expressions.empty() && s.index.condition.empty())) {
+    return {};
+  }
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
+  if (table->kind == TableKind::kStream || table->FindIndex(s.index.name) != nullptr) return {};
+  KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
+  const auto check = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
+    const size_t bytes = row.view().bytes().size();
+    KDB_RETURN_IF_ERROR(
+        catalog::CheckComputedBytes(*table, bytes, table->ComputedBytes(bytes) + bytes, most));
+    return true;
+  };
+  return query::ScanAllOwners(RowsToJudge(deps, *table), *table, stop, check);
+}
+
+Result<std::string> MakeIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
+                              const StopToken& stop) {
+  const std::string ns(NamespaceOf(s.table, scope));
+  std::string name, job, created;
+  {
+    catalog::Catalog& catalog = *deps.sources.catalog;
+    std::unique_lock lock(catalog.ddl_lock());
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
+    const bool vector = s.index.method == IndexMethod::kVector;
+    if (table->kind == TableKind::kStream && !vector) {
+      return InvalidOperation("STREAM tables have no indexes");
+    }
+    if (const auto* const there = vector ? table->VectorIndexOf(s.index.columns[0]) : nullptr) {
+      KDB_RETURN_IF_ERROR(ChangeMetric(deps, scope, table, *there, s.index.metric));
+      return CreatedMessage(*table, s.index, there->name);
+    }
+    if (s.if_not_exists && table->FindIndex(s.index.name) != nullptr) {
+      return fmt::format("Index {}.{} already exists (skipped)", ns, s.index.name);
+    }
+    // An expression may fail for some rows, which tells of them too.
+    if (s.index.unique || !s.index.expressions.empty() || !s.index.condition.empty()) {
+      KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
+    }
+    if (s.index.primary &&
+        (table->PrimaryIndex() != nullptr || !table->schema->Find(kRowIdColumn))) {
+      return InvalidOperation(fmt::format("{} has a PRIMARY KEY already", table->qualified()));
+    }
+    catalog::IndexInfo index;
+    index.primary = s.index.primary;
+    index.method = s.index.method;
+    index.metric = s.index.metric;
+    if (index.method == IndexMethod::kText) {
+      index.family = storage::Family::kPostings;
+      index.in_blocks = true;
+      index.numbered = !catalog::HasDenseKeys(*table);
+    }
+    KDB_ASSIGN_OR_RETURN(index.columns, vector ? VectorColumnId(*table, s.index.columns[0])
+                                               : ColumnIds(*table, s.index.columns));
+    KDB_ASSIGN_OR_RETURN(index.name, NameFor(catalog, scope.dialect, ns, table->name, s.index, {}));
+    index.unique = s.index.unique;
+    for (const std::string& text : s.index.expressions) index.terms.push_back({text, nullptr});
+    index.condition.text = s.index.condition;
+    index.building = HasRowsToEnter(deps, *table);
+    catalog::TableInfo wanted = *table;
+    wanted.indexes.push_back(std::move(index));
+    KDB_RETURN_IF_ERROR(CheckRoom(wanted.indexes.size()));
+    if (std::ranges::count(wanted.indexes, IndexMethod::kText, &catalog::IndexInfo::method) >
+        kMaxTextIndexes) {
+      return InvalidOperation(
+          fmt::format("A table may have {} full-text indexes", kMaxTextIndexes));
+    }
+    KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
+    catalog::TablePtr changed;
+    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                         catalog.PrepareChangeRules(table, std::move(wanted), &changed));
+    const catalog::IndexInfo& made = changed->indexes.back();
+    name = made.name;
+    created = CreatedMessage(*changed, s.index, name);
+
+    deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_INDEX", ns + "." + name,
+                                              fmt::format("Table: {}", changed->qualified())));
+    if (deps.transaction_tables != nullptr) {
+      KDB_RETURN_IF_ERROR(deps.transaction_tables->Stage(change));
+      lock.unlock();
+      // COMMIT enters the committed rows.
+      KDB_RETURN_IF_ERROR(deps.transaction_tables->Follow(change, &stop));
+      return created;
+    }
+    jobs::JobRequest request = JobFor(*changed, made);
+    request.account = CountedAccount(scope);
+    KDB_ASSIGN_OR_RETURN(const jobs::JobTicket ticket,
+                         deps.jobs->AddTo(&change, std::move(request)));
+    KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+    job = ticket.id();
+  }
+  KDB_ASSIGN_OR_RETURN(const std::optional<jobs::JobRecord> done, deps.jobs->Wait(job, stop));
+  if (!done) {
+    std::string message = fmt::format("Index {}.{} is being built. Job ID: {}", ns, name, job);
+    // PostgreSQL's clients read no message of a success, and would rely on the index.
+    if (scope.dialect == sql::Dialect::kPostgres) return Status(ErrorCode::kTimeout, message);
+    return message;
+  }
+  if (done->status == jobs::JobStatus::kFailed) return InvalidOperation(done->message);
+  if (done->status == jobs::JobStatus::kCancelled) {
+    return InvalidOperation(fmt::format("Job {} was killed; DROP INDEX {}.{}", job, ns, name));
+  }
+  return created;
+}
+
+// The columns become NOT NULL before, and nullable again when the key cannot be made.
+Result<std::string> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
+                                  const StopToken& stop) {
+  std::vector<std::string> nullable;
+  {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
+    for (const std::string& name : s.index.columns) {
+      const std::optional<size_t> ordinal = table->schema->Find(name);
+      if (ordinal && table->schema->column(*ordinal).nullable) nullable.push_back(name);
+    }
+  }
+  const auto alter = [&](sql::AlterTable::Op op) -> Status {
+    sql::AlterTable change;
+    change.name = s.table;
+    change.op = op;
+    for (const std::string& name : nullable) {
+      change.column.name = name;
+      KDB_RETURN_IF_ERROR(AlterTable(deps, scope, change, stop).status());
+    }
+    return {};
+  };
+  const Status ready = alter(sql::AlterTable::Op::kSetNotNull);
+  Result<std::string> made =
+      ready.ok() ? MakeIndex(deps, scope, s, stop) : Result<std::string>(ready);
+  if (!made.ok()) KDB_RETURN_IF_ERROR(alter(sql::AlterTable::Op::kDropNotNull));
+  return made;
+}
+
+// Plans that read the index are stale before its entries go: else a statement could find none of
+// them, and take that for an answer. If the statement ends before it withdraws `rebuild`, that job
+// makes the index readable again.
+Result<catalog::TablePtr> StopReading(const Deps& deps, const catalog::TablePtr& table,
+                                      const catalog::IndexInfo& index,
+                                      std::optional<jobs::JobTicket>* rebuild) {
+  catalog::TableInfo wanted = *table;
+  for (catalog::IndexInfo& other : wanted.indexes) other.building |= other.number == index.number;
+  catalog::TablePtr unread;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       deps.sources.catalog->PrepareChangeRules(table, std::move(wanted), &unread));
+  if (deps.transaction_tables == nullptr && !index.building) {
+    jobs::JobRequest request = JobFor(*table, index);
+    request.idempotency_key.clear();  // the job that built the index may not have ended yet
+    KDB_ASSIGN_OR_RETURN(jobs::JobTicket job, deps.jobs->AddTo(&change, std::move(request)));
+    rebuild->emplace(std::move(job));
+  }
+  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  return deps.sources.catalog->FindTableById(table->id);
+}
+
+}  // namespace
+
+Result<std::string> CreateIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
+                                const StopToken& stop) {
+  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
+  KDB_RETURN_IF_ERROR(CheckNotSystem(NamespaceOf(s.table, scope), s.table.table, "alter"));
+  KDB_RETURN_IF_ERROR(CheckRowSizes(deps, scope, s, stop));
+  return s.index.primary ? AddPrimaryKey(deps, scope, s, stop) : MakeIndex(deps, scope, s, stop);
+}
+
+Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s) {
+  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
+  const std::string ns = s.schema.empty() ? scope.ns : s.schema;
+  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, s.name, "alter"));
+  if (s.naming != sql::DropIndex::Naming::kName) {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, {ns, s.table}));
+    const std::optional<size_t> column = table->schema->Find(s.name);
+    if (s.naming == sql::DropIndex::Naming::kColumn ||
+        (table->FindIndex(s.name) == nullptr && column &&
+         table->schema->column(*column).type.kind == TypeKind::kEmbedding)) {
+      KDB_RETURN_IF_ERROR(VectorColumnId(*table, s.name).status());
+      if (const catalog::IndexInfo* const index = table->VectorIndexOf(s.name)) {
+        KDB_RETURN_IF_ERROR(
+            DropIndex(deps, scope, {ns, s.table, index->name, /*if_exists=*/true}).status());
+      }
+      return fmt::format("Vector index disabled on {}.{}", table->qualified(), s.name);
+    }
+  }
+  if (!s.table.empty()) {
+    KDB_ASSIGN_OR_RETURN(const bool dropped, DropCheck(deps, scope, s));
+    if (dropped) return fmt::format("Constraint {}.{} dropped successfully", s.table, s.name);
+    KDB_ASSIGN_OR_RETURN(const bool unreferred, DropReference(deps, scope, s));
+    if (unreferred) return fmt::format("Constraint {}.{} dropped successfully", s.table, s.name);
+  }
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  const std::lock_guard lock(catalog.ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindOwner(catalog, ns, s.name));
+  if (table == nullptr || (!s.table.empty() && table->name != s.table)) {
+    if (s.if_exists) return fmt::format("Index {}.{} does not exist (skipped)", ns, s.name);
+    return NotFound(fmt::format("Index '{}' not found in namespace '{}'", s.name, ns));
+  }
+  KDB_RETURN_IF_ERROR(CheckMayAlter(scope, *table));
+  if (s.table.empty() && table->FindIndex(s.name)->primary) {
+    return InvalidOperation(
+        fmt::format("Index {} is the PRIMARY KEY: ALTER TABLE {} DROP CONSTRAINT {}", s.name,
+                    table->qualified(), s.name));
+  }
+  if (table->IsReferenceIndex(*table->FindIndex(s.name))) {
+    return InvalidOperation(fmt::format("A FOREIGN KEY needs index {}: drop that first", s.name));
+  }
+  std::optional<jobs::JobTicket> rebuild;
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr unread,
+                       StopReading(deps, table, *table->FindIndex(s.name), &rebuild));
+  catalog::TableInfo wanted = *unread;
+  std::erase_if(wanted.indexes,
+                [&](const catalog::IndexInfo& index) { return index.name == s.name; });
+  catalog::TablePtr changed;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       catalog.PrepareChangeRules(unread, std::move(wanted), &changed));
+  if (rebuild) rebuild->Withdraw(&change);
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_INDEX", ns + "." + s.name,
+                                    fmt::format("Table: {}", table->qualified())));
+  return fmt::format("Index {}.{} dropped successfully", ns, s.name);
+}
+
+jobs::JobType IndexType(const Deps& deps) {
+  jobs::JobType type;
+  type.name = kIndexJob;
+  type.prefix = "IX";
+  type.run = [deps](jobs::JobContext& context) { return RunIndexJob(deps, &context); };
+  return type;
+}
+
+}  // namespace kalamdb::ddl

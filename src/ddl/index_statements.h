@@ -1,0 +1,26 @@
+// CREATE INDEX and DROP INDEX, UNIQUE, and the job that enters the rows which are there.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "ddl/deps.h"
+#include "jobs/job.h"
+#include "sql/statement.h"
+
+namespace kalamdb::ddl {
+
+// Waits until the index is built, or as long as `stop` lets it: the job goes on by itself then.
+Result<std::string> CreateIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
+                                const StopToken& stop);
+Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s);
+
+// The indexes of a new table, whose columns get the ids 1, 2, ...; with the catalog's lock held.
+Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, const Scope& scope,
+                                                          const std::string& ns,
+                                                          const sql::CreateTable& s);
+
+// Enters the rows of a table into its index that is being built.
+jobs::JobType IndexType(const Deps& deps);
+
+}  // namespace kalamdb::ddl

@@ -1,0 +1,155 @@
+// CREATE, ALTER and DROP NAMESPACE.
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "ddl/rule_statements.h"
+#include "ddl/table_statements.h"
+#include "ddl/transaction_tables.h"
+#include "jobs/cleanup.h"
+#include "sql/names.h"
+
+#include <algorithm>
+
+namespace kalamdb::ddl {
+
+namespace {
+
+Status CheckAdmin(const Scope& scope, std::string_view verb) {
+  if (IsAdmin(scope.role)) return {};
+  return Unauthorized(
+      fmt::format("Insufficient privileges to {} namespace. DBA or System role required.", verb));
+}
+
+// Whether tables of other namespaces refer to those of `ns`, their policies look into them, or they
+// have columns of types of `ns`.
+Status CheckNothingNeeds(const Deps& deps, const std::string& ns) {
+  Status refusal;
+  const auto refuse = [&](const catalog::TableInfo& table, std::string_view how) {
+    refusal = InvalidOperation(fmt::format("{} {} a table of namespace '{}': drop that first",
+                                           table.qualified(), how, ns));
+    return false;
+  };
+  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+    if (table.ns == ns) return true;
+    for (const catalog::ReferenceInfo& r : table.references) {
+      const auto other = deps.sources.catalog->FindTableById(r.table);
+      if (other.ok() && (*other)->ns == ns) return refuse(table, "refers to");
+    }
+    for (const catalog::ColumnSequence& its : table.sequences) {
+      if (its.sequence.ns != ns) continue;
+      refusal =
+          InvalidOperation(fmt::format("{} takes values of sequence {}: drop that default first",
+                                       table.qualified(), its.sequence.qualified()));
+      return false;
+    }
+    const auto is_wanted = [&](const catalog::TableInfo& other) { return other.ns == ns; };
+    const std::string types = ns + ".";
+    for (const catalog::CheckInfo& check : table.checks) {
+      if (!check.type.starts_with(types)) continue;
+      refusal = InvalidOperation(fmt::format("{} has columns of type {}: drop those first",
+                                             table.qualified(), check.type));
+      return false;
+    }
+    return !LooksInto(deps, table, is_wanted) || refuse(table, "has a policy that looks into");
+  }));
+  return refusal;
+}
+
+}  // namespace
+
+Result<std::string> CreateNamespace(const Deps& deps, const Scope& scope,
+                                    const sql::CreateNamespace& s) {
+  KDB_RETURN_IF_ERROR(CheckAdmin(scope, "create"));
+  std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  // A name that exists is told so even when it could not be created today (`default`, `dba`).
+  KDB_ASSIGN_OR_RETURN(const auto found, deps.sources.catalog->FindNamespace(s.name));
+  if (found) {
+    if (s.if_not_exists) return fmt::format("Namespace '{}' already exists", s.name);
+    return AlreadyExists(fmt::format("Namespace '{}' already exists", s.name));
+  }
+  if (std::string reason = sql::BadNamespaceNameReason(s.name); !reason.empty()) {
+    return InvalidSql(std::move(reason));
+  }
+  catalog::NamespaceInfo info;
+  info.name = s.name;
+  info.created_millis = deps.clock->WallMillis();
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       deps.sources.catalog->PrepareCreateNamespace(info));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_NAMESPACE", s.name));
+  return fmt::format("Namespace '{}' created successfully", s.name);
+}
+
+Result<std::string> AlterNamespace(const Deps& deps, const Scope& scope,
+                                   const sql::AlterNamespace& s) {
+  KDB_RETURN_IF_ERROR(CheckAdmin(scope, "alter"));
+  std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(auto found, deps.sources.catalog->FindNamespace(s.name));
+  if (!found || sql::IsSystemNamespace(s.name))
+    return NotFound(fmt::format("Namespace '{}' not found", s.name));
+  boost::system::error_code error;
+  boost::json::value options = boost::json::parse(found->options_json, error);
+  if (error || !options.is_object()) options = boost::json::object();
+  for (const auto& [key, json] : s.options) {
+    boost::json::value v = boost::json::parse(json, error);
+    if (error) return InvalidSql("Invalid value format: " + json);
+    options.as_object()[key] = std::move(v);
+  }
+  found->options_json = boost::json::serialize(options);
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       deps.sources.catalog->PrepareAlterNamespace(*found));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_NAMESPACE", s.name,
+                                    found->options_json));
+  return fmt::format("Namespace '{}' altered successfully", s.name);
+}
+
+Result<std::string> DropNamespace(const Deps& deps, const Scope& scope,
+                                  const sql::DropNamespace& s) {
+  KDB_RETURN_IF_ERROR(CheckAdmin(scope, "drop"));
+  if (s.name == "default" || s.name == "dba" || sql::IsSystemNamespace(s.name)) {
+    return InvalidOperation(
+        fmt::format("Namespace '{}' is reserved and cannot be dropped", s.name));
+  }
+  std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const auto found, deps.sources.catalog->FindNamespace(s.name));
+  if (!found) {
+    if (s.if_exists) return fmt::format("Namespace '{}' does not exist", s.name);
+    return NotFound(fmt::format("Namespace '{}' not found", s.name));
+  }
+  if (!s.cascade) {
+    KDB_ASSIGN_OR_RETURN(size_t tables, deps.sources.catalog->CountTables(s.name));
+    KDB_ASSIGN_OR_RETURN(const auto views, deps.sources.catalog->ListViews());
+    for (const catalog::ViewInfo& view : views) tables += view.ns == s.name ? 1 : 0;
+    KDB_ASSIGN_OR_RETURN(const auto sequences, deps.sources.catalog->ListSequences());
+    const auto is_inside = [&](const catalog::SequenceInfo& one) { return one.ns == s.name; };
+    if (tables == 0 && std::any_of(sequences.begin(), sequences.end(), is_inside)) {
+      return InvalidOperation(fmt::format(
+          "Namespace '{0}' is not empty: it has sequences; use DROP NAMESPACE {0} CASCADE",
+          s.name));
+    }
+    if (tables > 0) {
+      return InvalidOperation(fmt::format(
+          "Namespace '{}' is not empty: it has {} table(s); use DROP NAMESPACE {} CASCADE", s.name,
+          tables, s.name));
+    }
+  }
+  KDB_RETURN_IF_ERROR(CheckNothingNeeds(deps, s.name));
+  std::vector<TableId> tables;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       deps.sources.catalog->PrepareDropNamespace(s.name, &tables));
+  std::optional<jobs::JobTicket> cleanup;
+  if (!tables.empty()) {
+    KDB_ASSIGN_OR_RETURN(
+        jobs::JobTicket ticket,
+        deps.jobs->AddTo(&change, jobs::CleanupOfNamespace(s.name, std::move(tables))));
+    cleanup.emplace(std::move(ticket));
+  }
+  std::string details = s.cascade ? "CASCADE" : "";
+  if (cleanup) details += fmt::format(", Cleanup Job: {}", cleanup->id());
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, std::move(change), "DROP_NAMESPACE", s.name, details));
+  if (cleanup) ReleaseJob(deps, std::move(*cleanup));
+  return fmt::format("Namespace '{}' dropped successfully", s.name);
+}
+
+}  // namespace kalamdb::ddl

@@ -1,0 +1,316 @@
+#include "ddl/reference_statements.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "catalog/index_key.h"
+#include "ddl/constraint_validation.h"
+#include "ddl/existing_rows.h"
+#include "ddl/index_statements.h"
+#include "ddl/table_access.h"
+#include "ddl/transaction_tables.h"
+#include "query/binder.h"
+
+namespace kalamdb::ddl {
+namespace {
+
+using catalog::IndexInfo;
+using catalog::TableInfo;
+
+// Each is looked up for every row that is written.
+constexpr size_t kMaxReferences = 32;
+
+// A table as references see it: the new one has no schema yet.
+struct Referred {
+  const std::vector<Column>& columns;
+  std::vector<IndexInfo> indexes;  // of ReliableIndexes
+
+  [[nodiscard]] const Column* Find(std::string_view name) const {
+    const auto found = std::find_if(columns.begin(), columns.end(), [&](const Column& c) {
+      return c.name == name && !c.is_system();
+    });
+    return found == columns.end() ? nullptr : &*found;
+  }
+};
+
+// Those that have all rows, at the latest when the statement's change is committed.
+std::vector<IndexInfo> ReliableIndexes(const Deps& deps, const TableInfo& table) {
+  const TransactionTables* const own = deps.transaction_tables;
+  std::vector<IndexInfo> indexes = table.indexes;
+  std::erase_if(indexes, [&](const IndexInfo& index) {
+    return !index.plain() || (index.building && (own == nullptr || !own->HasMade(table.id, index)));
+  });
+  return indexes;
+}
+
+// Values are compared as they are stored.
+bool SameForm(const DataType& a, const DataType& b) {
+  return a == b || (IsInteger(a.kind) && IsInteger(b.kind)) ||
+         (a.kind == TypeKind::kText && b.kind == TypeKind::kText);
+}
+
+// The columns that are referred to where none are named.
+Result<std::vector<std::string>> PrimaryKeyOf(const Referred& table, std::string_view name) {
+  for (const Column& column : table.columns) {
+    if (column.primary_key && !column.is_system()) return std::vector{column.name};
+  }
+  for (const IndexInfo& index : table.indexes) {
+    if (!index.primary) continue;
+    std::vector<std::string> names;
+    for (const uint32_t id : index.columns) {
+      for (const Column& column : table.columns) {
+        if (column.id == id) names.push_back(column.name);
+      }
+    }
+    return names;
+  }
+  return InvalidOperation(fmt::format("there is no primary key for referenced table \"{}\"", name));
+}
+
+// Brings the columns of both sides into the order of the key that they name.
+Status FindKey(const sql::ReferenceSpec& spec, const Referred& own, const Referred& other,
+               catalog::ReferenceInfo* reference) {
+  std::vector<std::string> referred = spec.referred;
+  if (referred.empty()) {
+    KDB_ASSIGN_OR_RETURN(referred, PrimaryKeyOf(other, spec.table.table));
+  }
+  if (referred.size() != spec.columns.size()) {
+    return InvalidSql("number of referencing and referenced columns for foreign key disagree");
+  }
+  std::vector<std::pair<uint32_t, uint32_t>> pairs;  // ids: referred, own
+  bool is_storage_key = false;
+  for (size_t i = 0; i < referred.size(); ++i) {
+    const Column* const to = other.Find(referred[i]);
+    const Column* const from = own.Find(spec.columns[i]);
+    if (to == nullptr || from == nullptr) {
+      return {ErrorCode::kColumnNotFound,
+              fmt::format("column \"{}\" referenced in foreign key constraint does not exist",
+                          to == nullptr ? referred[i] : spec.columns[i])};
+    }
+    if (!SameForm(from->type, to->type)) {
+      return InvalidOperation(
+          fmt::format("Columns '{}' and '{}' of a FOREIGN KEY are of types {} and {}", from->name,
+                      to->name, SqlTypeName(from->type), SqlTypeName(to->type)));
+    }
+    pairs.emplace_back(to->id, from->id);
+    is_storage_key = to->primary_key;
+  }
+  if (pairs.size() == 1 && is_storage_key) {
+    reference->columns = {pairs[0].second};
+    return {};
+  }
+  for (const IndexInfo& index : other.indexes) {
+    if (!index.unique || index.columns.size() != pairs.size()) continue;
+    std::vector<uint32_t> columns;
+    for (const uint32_t id : index.columns) {
+      const auto pair =
+          std::find_if(pairs.begin(), pairs.end(), [id](const auto& p) { return p.first == id; });
+      if (pair != pairs.end()) columns.push_back(pair->second);
+    }
+    if (columns.size() != pairs.size()) continue;
+    reference->key = index.number;
+    reference->columns = std::move(columns);
+    return {};
+  }
+  return InvalidOperation(
+      fmt::format("there is no unique constraint matching given keys for referenced table \"{}\"",
+                  spec.table.table));
+}
+
+// The table of another name that `spec` refers to.
+Result<catalog::TablePtr> FindReferred(const Deps& deps, const Scope& scope,
+                                       const sql::ReferenceSpec& spec, TableKind kind) {
+  // It holds on to that table and its rows.
+  KDB_ASSIGN_OR_RETURN(catalog::TablePtr other, FindToAlter(deps, scope, spec.table));
+  if (other->referrers.size() >= kMaxReferences) {
+    return InvalidOperation(
+        fmt::format("{} foreign keys refer to {} already", kMaxReferences, other->qualified()));
+  }
+  if (other->kind == kind) return other;
+  return InvalidOperation(
+      "REFERENCES goes from a USER table to a USER table, between rows of one user, or from a "
+      "SHARED table to a SHARED table");
+}
+
+// `entries` is 0 when the table has no index by which the rows that name a key are found.
+Result<catalog::ReferenceInfo> ResolveReference(const Deps& deps, const Scope& scope,
+                                                const sql::ReferenceSpec& spec,
+                                                const std::vector<Column>& columns,
+                                                const TableInfo& table) {
+  if (table.kind == TableKind::kStream) {
+    return InvalidOperation("Events of STREAM tables refer to nothing");
+  }
+  if (table.references.size() >= kMaxReferences) {
+    return InvalidOperation(fmt::format("A table may have {} foreign keys", kMaxReferences));
+  }
+  // Tools make names of the tables and columns on both sides.
+  constexpr size_t kMaxNameBytes = 512;
+  if (spec.name.size() > kMaxNameBytes) {
+    return InvalidOperation(
+        fmt::format("The name of a FOREIGN KEY may have {} bytes", kMaxNameBytes));
+  }
+  const Referred own{columns, ReliableIndexes(deps, table)};
+  catalog::ReferenceInfo reference;
+  reference.name = spec.name.empty()
+                       ? fmt::format("{}_{}_fkey", table.name, fmt::join(spec.columns, "_"))
+                       : spec.name;
+  if (NamespaceOf(spec.table, scope) == table.ns && spec.table.table == table.name) {
+    KDB_RETURN_IF_ERROR(FindKey(spec, own, own, &reference));
+  } else {
+    KDB_ASSIGN_OR_RETURN(const auto other, FindReferred(deps, scope, spec, table.kind));
+    const Referred there{other->schema->columns(), ReliableIndexes(deps, *other)};
+    KDB_RETURN_IF_ERROR(FindKey(spec, own, there, &reference));
+    reference.table = other->id;
+  }
+  reference.on_delete = spec.on_delete;
+  // The column that the storage goes by never changes.
+  if (spec.follows_updates && reference.key != 0) {
+    return NotImplemented(
+        "ON UPDATE with CASCADE or SET NULL is for references to a PRIMARY KEY of one column, "
+        "which never changes");
+  }
+  for (const IndexInfo& index : own.indexes) {
+    if (reference.entries == 0 && index.columns == reference.columns) {
+      reference.entries = index.number;
+    }
+  }
+  const auto has_name = [&](const catalog::ReferenceInfo& r) { return r.name == reference.name; };
+  if (std::any_of(table.references.begin(), table.references.end(), has_name)) {
+    return AlreadyExists(fmt::format("Constraint '{}' already exists", reference.name));
+  }
+  return reference;
+}
+
+// The table has the index that the reference needs. Gives the table with the reference as its last.
+Result<catalog::TablePtr> CommitReference(const Deps& deps, const Scope& scope,
+                                          const sql::AddReference& s,
+                                          PendingValidation* validation) {
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  const std::lock_guard lock(catalog.ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
+  KDB_ASSIGN_OR_RETURN(
+      const catalog::ReferenceInfo reference,
+      ResolveReference(deps, scope, s.reference, table->schema->columns(), *table));
+  if (reference.entries == 0) {
+    return InvalidOperation(fmt::format(
+        "Index {} is not built yet; add the FOREIGN KEY again when it is", reference.name));
+  }
+  TableInfo wanted = *table;
+  wanted.references.push_back(reference);
+  catalog::TablePtr changed;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       catalog.PrepareChangeRules(table, std::move(wanted), &changed));
+  KDB_RETURN_IF_ERROR(
+      validation->AddTo(&change, *table, {Constraint::Kind::kReference, reference.name}));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ADD_REFERENCE",
+                                    table->qualified(), fmt::format("Name: {}", reference.name)));
+  return changed;
+}
+
+}  // namespace
+
+Status AddReferences(const Deps& deps, const Scope& scope, const sql::CreateTable& s,
+                     const std::vector<Column>& columns, TableInfo* table) {
+  for (const sql::ReferenceSpec& spec : s.references) {
+    KDB_ASSIGN_OR_RETURN(catalog::ReferenceInfo reference,
+                         ResolveReference(deps, scope, spec, columns, *table));
+    if (reference.entries == 0) {
+      IndexInfo& index = table->indexes.emplace_back();
+      reference.entries = index.number = ++table->last_index;
+      index.name = reference.name;
+      index.columns = reference.columns;
+    }
+    table->references.push_back(std::move(reference));
+  }
+  return {};
+}
+
+Status ProveReference(const Deps& deps, TableId id, const catalog::ReferenceInfo& reference,
+                      const StopToken& stop) {
+  const auto with_it_alone = [&]() -> Result<catalog::TablePtr> {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableById(id));
+    auto copy = std::make_shared<TableInfo>(*table);
+    copy->indexes.clear();
+    copy->references = {reference};
+    return catalog::TablePtr(std::move(copy));
+  };
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, with_it_alone());
+  return PresentInSteps(deps, table, /*index=*/0, /*proves_references=*/true, stop, with_it_alone)
+      .status();
+}
+
+// Outside of a transaction the rows are scanned twice (constraint_validation.h).
+Result<std::string> AddReference(const Deps& deps, const Scope& scope, const sql::AddReference& s,
+                                 const StopToken& stop) {
+  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
+  KDB_RETURN_IF_ERROR(CheckNotSystem(NamespaceOf(s.table, scope), s.table.table, "alter"));
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
+  KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
+  KDB_ASSIGN_OR_RETURN(
+      const catalog::ReferenceInfo planned,
+      ResolveReference(deps, scope, s.reference, table->schema->columns(), *table));
+  const bool proves_now = deps.transaction_tables == nullptr;
+  if (proves_now) KDB_RETURN_IF_ERROR(ProveReference(deps, table->id, planned, stop));
+  if (planned.entries == 0) {
+    const auto columns = catalog::ColumnNames(*table, planned.columns);
+    sql::CreateIndex create{s.table, {planned.name, {columns.begin(), columns.end()}}};
+    create.index.of_reference = true;
+    KDB_RETURN_IF_ERROR(CreateIndex(deps, scope, create, stop).status());
+  }
+  PendingValidation validation(deps);
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr changed,
+                       CommitReference(deps, scope, s, &validation));
+  const Status late =
+      proves_now ? ProveReference(deps, changed->id, changed->references.back(), stop) : Status();
+  if (!late.ok()) {
+    KDB_RETURN_IF_ERROR(
+        DropReference(deps, scope, {table->ns, table->name, planned.name}).status());
+  }
+  validation.Withdraw();
+  KDB_RETURN_IF_ERROR(late);
+  return fmt::format("Constraint {} of {} created successfully", planned.name, table->qualified());
+}
+
+Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, const TableInfo& table) {
+  std::vector<Referrer> all;
+  for (const catalog::ReferrerInfo& referrer : table.referrers) {
+    if (referrer.table == 0) continue;
+    const auto other = deps.sources.catalog->FindTableById(referrer.table);
+    if (other.code() == ErrorCode::kTableNotFound) continue;  // it went with its namespace
+    KDB_RETURN_IF_ERROR(other.status());
+    all.push_back({*other, referrer});
+  }
+  return all;
+}
+
+Status StillReferredTo(const TableInfo& table, const Referrer& referrer) {
+  return InvalidOperation(fmt::format("{} refers to {} (constraint {}): drop that first",
+                                      referrer.table->qualified(), table.qualified(),
+                                      referrer.constraint.name));
+}
+
+Result<bool> DropReference(const Deps& deps, const Scope& scope, const sql::DropIndex& s) {
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  const std::lock_guard lock(catalog.ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
+                       FindToAlter(deps, scope, {s.schema, s.table}));
+  TableInfo wanted = *table;
+  const auto is_it = [&](const catalog::ReferenceInfo& r) { return r.name == s.name; };
+  if (std::erase_if(wanted.references, is_it) == 0) return false;
+  // Its index goes with it, where that was made for it.
+  std::erase_if(wanted.indexes, [&](const IndexInfo& index) {
+    return index.name == s.name && !index.unique && !wanted.IsReferenceIndex(index);
+  });
+  catalog::TablePtr changed;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       catalog.PrepareChangeRules(table, std::move(wanted), &changed));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_REFERENCE",
+                                    table->qualified(), fmt::format("Name: {}", s.name)));
+  return true;
+}
+
+}  // namespace kalamdb::ddl

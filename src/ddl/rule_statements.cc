@@ -1,0 +1,364 @@
+#include "ddl/rule_statements.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "ddl/constraint_validation.h"
+#include "ddl/existing_rows.h"
+#include "ddl/table_access.h"
+#include "query/row_rules.h"
+#include "query/scan.h"
+
+namespace kalamdb::ddl {
+namespace {
+
+using catalog::PolicyInfo;
+
+// All policies of a table are looked at for each row.
+constexpr size_t kMaxPolicies = 64;
+constexpr size_t kMaxChecks = 64;
+constexpr size_t kMaxConditionBytes = 16 << 10;
+
+Result<catalog::TablePtr> FindToRule(const Deps& deps, const Scope& scope,
+                                     const sql::TableName& name) {
+  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
+  KDB_RETURN_IF_ERROR(CheckNotSystem(NamespaceOf(name, scope), name.table, "alter"));
+  return FindToAlter(deps, scope, name);
+}
+
+Result<catalog::TablePtr> FindForPolicy(const Deps& deps, const Scope& scope,
+                                        const sql::TableName& name) {
+  if (scope.role < Role::kService) {
+    return PermissionDenied("Policies are made by service, dba and system accounts");
+  }
+  KDB_ASSIGN_OR_RETURN(catalog::TablePtr table, FindToRule(deps, scope, name));
+  if (table->kind != TableKind::kShared) {
+    return InvalidOperation(
+        fmt::format("Policies are for SHARED tables; the rows of {} belong to their users",
+                    table->qualified()));
+  }
+  return table;
+}
+
+template <typename Rule>
+auto FindRule(std::vector<Rule>& rules, const std::string& name) {
+  return std::find_if(rules.begin(), rules.end(), [&](const Rule& r) { return r.name == name; });
+}
+
+// Whether policies of `tables`, or of those that these look into, look into the table `id`: tables
+// that lead to each other would keep each other in memory. `seen`: tables that do not.
+Result<bool> LookInto(const query::Sources& sources,
+                      const std::vector<query::LookedUpTable>& tables, TableId id,
+                      std::set<TableId>* seen) {
+  for (const auto& [table, user_column] : tables) {
+    if (table->id == id) return true;
+    if (!seen->insert(table->id).second) continue;
+    KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Of(sources, *table));
+    if (rules == nullptr) continue;
+    KDB_ASSIGN_OR_RETURN(const bool found, LookInto(sources, rules->looked_up(), id, seen));
+    if (found) return true;
+  }
+  return false;
+}
+
+// A policy answers questions about the tables that it looks into: its author has to be allowed to
+// read them whole. Policies that `old` has too, under whatever name, are not this author's.
+Status CheckAuthor(const Deps& deps, const Scope& scope, const catalog::TableInfo& old,
+                   const catalog::TableInfo& wanted) {
+  catalog::TableInfo authored = wanted;
+  authored.checks.clear();
+  std::erase_if(authored.policies, [&](catalog::PolicyInfo policy) {
+    return std::ranges::any_of(old.policies, [&](const catalog::PolicyInfo& former) {
+      policy.name = former.name;
+      return policy == former;
+    });
+  });
+  if (authored.policies.empty()) return {};
+  KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps.sources, authored, nullptr));
+  for (const auto& [table, user_column] : rules->looked_up()) {
+    if (query::MayRead(*table, scope.role) && !query::IsSubject(*table, scope.role)) continue;
+    return PermissionDenied("A policy looks only into tables that its author may read whole");
+  }
+  return {};
+}
+
+// Commits the changed table once its rules can be compiled. `hint`, which may be null, gets what
+// would make its policies fast. `validation`: of a new check.
+Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const catalog::TablePtr& old,
+                                 catalog::TableInfo wanted, std::string_view action,
+                                 const std::string& rule, std::string* hint,
+                                 PendingValidation* validation = nullptr) {
+  std::vector<std::string> unindexed;
+  const auto rules = query::RowRules::Compile(deps.sources, wanted, &unindexed);
+  // What cannot be compiled any more can be dropped all the same, one after the other.
+  if (!rules.ok() && !action.starts_with("DROP")) return rules.status();
+  if (!action.starts_with("DROP")) {
+    KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
+    std::set<TableId> seen;
+    KDB_ASSIGN_OR_RETURN(const bool cycle,
+                         LookInto(deps.sources, (*rules)->looked_up(), old->id, &seen));
+    if (cycle) {
+      return InvalidOperation(fmt::format(
+          "Policies of {} cannot look into the table itself, nor into one whose policies do",
+          old->qualified()));
+    }
+    KDB_RETURN_IF_ERROR(CheckAuthor(deps, scope, *old, wanted));
+  }
+  if (hint != nullptr && !unindexed.empty()) {
+    *hint = fmt::format(
+        " (it reads through all rows of {} each time: an index on the columns that it compares "
+        "makes it fast)",
+        fmt::join(unindexed, ", "));
+  }
+  if (rules.ok()) wanted.policy_columns = (*rules)->PolicyColumns(*wanted.schema);
+  if (action.ends_with("POLICY")) wanted.policies_millis = deps.clock->WallMillis() + 1;
+  catalog::TablePtr changed;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       deps.sources.catalog->PrepareChangeRules(old, std::move(wanted), &changed));
+  if (validation != nullptr) {
+    KDB_RETURN_IF_ERROR(validation->AddTo(&change, *old, {Constraint::Kind::kCheck, rule}));
+  }
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), std::string(action),
+                                    old->qualified(), fmt::format("Name: {}", rule)));
+  return changed;
+}
+
+Status CheckText(const std::string& text) {
+  if (text.size() <= kMaxConditionBytes) return {};
+  return InvalidSql(fmt::format("A condition may have {} bytes", kMaxConditionBytes));
+}
+
+// `wanted`, or that with a number behind it.
+std::string FreeName(const std::string& wanted, const std::vector<catalog::CheckInfo>& others) {
+  std::string name = wanted;
+  const auto taken = [&] {
+    return std::any_of(others.begin(), others.end(),
+                       [&](const catalog::CheckInfo& c) { return c.name == name; });
+  };
+  for (int i = 1; taken(); ++i) name = fmt::format("{}{}", wanted, i);
+  return name;
+}
+
+}  // namespace
+
+Status CheckRuleBytes(const catalog::TableInfo& table) {
+  constexpr size_t kMaxRuleBytes = 64 << 10;
+  size_t bytes = 0;
+  for (const catalog::CheckInfo& check : table.checks) bytes += check.text.size();
+  for (const catalog::IndexInfo& index : table.indexes) {
+    for (const catalog::IndexTerm& term : index.terms) bytes += term.text.size();
+    bytes += index.condition.text.size();
+  }
+  for (const PolicyInfo& policy : table.policies) {
+    bytes += policy.using_text.size() + policy.check_text.size();
+  }
+  for (const catalog::RouteInfo& route : table.routes) bytes += route.filter.text.size();
+  if (table.checks.size() > kMaxChecks) {
+    return InvalidOperation(fmt::format("A table may have {} checks", kMaxChecks));
+  }
+  if (bytes <= kMaxRuleBytes) return {};
+  return InvalidOperation(
+      fmt::format("Checks, policies, filters of topics and expressions of indexes of a table may "
+                  "have {} bytes together",
+                  kMaxRuleBytes));
+}
+
+Result<std::string> CreatePolicy(const Deps& deps, const Scope& scope, const sql::CreatePolicy& s) {
+  KDB_RETURN_IF_ERROR(CheckText(s.using_text));
+  KDB_RETURN_IF_ERROR(CheckText(s.check_text));
+  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindForPolicy(deps, scope, s.table));
+  catalog::TableInfo wanted = *table;
+  if (FindRule(wanted.policies, s.name) != wanted.policies.end()) {
+    return AlreadyExists(
+        fmt::format("Policy '{}' of {} already exists", s.name, table->qualified()));
+  }
+  if (wanted.policies.size() >= kMaxPolicies) {
+    return InvalidOperation(fmt::format("A table may have {} policies", kMaxPolicies));
+  }
+  PolicyInfo& policy = wanted.policies.emplace_back();
+  policy.name = s.name;
+  policy.command = static_cast<PolicyInfo::Command>(s.command);
+  policy.for_users = s.for_users;
+  policy.for_services = s.for_services;
+  policy.using_text = s.using_text;
+  policy.check_text = s.check_text;
+  wanted.row_security = true;
+  std::string hint;
+  KDB_RETURN_IF_ERROR(
+      Commit(deps, scope, table, std::move(wanted), "CREATE_POLICY", s.name, &hint).status());
+  const std::string_view first =
+      table->row_security ? ""
+                          : ". From now on users and services see and write only what a policy of "
+                            "the table allows";
+  return fmt::format("Policy {} of {} created successfully{}{}", s.name, table->qualified(), first,
+                     hint);
+}
+
+Result<std::string> AlterPolicy(const Deps& deps, const Scope& scope, const sql::AlterPolicy& s) {
+  KDB_RETURN_IF_ERROR(CheckText(s.using_text));
+  KDB_RETURN_IF_ERROR(CheckText(s.check_text));
+  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindForPolicy(deps, scope, s.table));
+  catalog::TableInfo wanted = *table;
+  const auto policy = FindRule(wanted.policies, s.name);
+  if (policy == wanted.policies.end()) {
+    return NotFound(fmt::format("Policy '{}' of {} not found", s.name, table->qualified()));
+  }
+  if (!s.new_name.empty()) {
+    if (FindRule(wanted.policies, s.new_name) != wanted.policies.end()) {
+      return AlreadyExists(
+          fmt::format("Policy '{}' of {} already exists", s.new_name, table->qualified()));
+    }
+    policy->name = s.new_name;
+  }
+  const bool reads = policy->command == PolicyInfo::Command::kSelect ||
+                     policy->command == PolicyInfo::Command::kDelete;
+  if (!s.using_text.empty()) {
+    if (policy->command == PolicyInfo::Command::kInsert) {
+      return InvalidSql("only WITH CHECK expression allowed for INSERT");
+    }
+    policy->using_text = s.using_text;
+  }
+  if (!s.check_text.empty()) {
+    if (reads) return InvalidSql("WITH CHECK cannot be applied to SELECT or DELETE");
+    policy->check_text = s.check_text;
+  }
+  std::string hint;
+  KDB_RETURN_IF_ERROR(
+      Commit(deps, scope, table, std::move(wanted), "ALTER_POLICY", s.name, &hint).status());
+  return fmt::format("Policy {} of {} altered successfully{}", s.name, table->qualified(), hint);
+}
+
+Result<std::string> DropPolicy(const Deps& deps, const Scope& scope, const sql::DropPolicy& s) {
+  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindForPolicy(deps, scope, s.table));
+  catalog::TableInfo wanted = *table;
+  const auto policy = FindRule(wanted.policies, s.name);
+  if (policy == wanted.policies.end()) {
+    if (s.if_exists) {
+      return fmt::format("Policy {} of {} does not exist (skipped)", s.name, table->qualified());
+    }
+    return NotFound(fmt::format("Policy '{}' of {} not found", s.name, table->qualified()));
+  }
+  wanted.policies.erase(policy);
+  const bool last = wanted.policies.empty();
+  KDB_RETURN_IF_ERROR(
+      Commit(deps, scope, table, std::move(wanted), "DROP_POLICY", s.name, nullptr).status());
+  return fmt::format(
+      "Policy {} of {} dropped successfully{}", s.name, table->qualified(),
+      last ? ". No policy is left: users and services see nothing of the table" : "");
+}
+
+bool LooksInto(const Deps& deps, const catalog::TableInfo& table,
+               const std::function<bool(const catalog::TableInfo&)>& is_wanted) {
+  if (table.policies.empty()) return false;
+  const auto rules = query::RowRules::Of(deps.sources, table);
+  // Policies that cannot be compiled protect nothing that a change could break.
+  if (!rules.ok()) return false;
+  const auto& all = (*rules)->looked_up();
+  return std::any_of(all.begin(), all.end(),
+                     [&](const query::LookedUpTable& t) { return is_wanted(*t.table); });
+}
+
+Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
+                        const catalog::TableInfo* wanted,
+                        const std::function<bool(TableId)>& is_gone) {
+  const auto same_column = [](const Column& a, const Column& b) {
+    return a.id == b.id && a.name == b.name && a.type == b.type;
+  };
+  const bool keeps_name = wanted != nullptr && wanted->name == table.name;
+  if (table.kind != TableKind::kShared ||
+      (keeps_name &&
+       std::ranges::equal(table.schema->columns(), wanted->schema->columns(), same_column))) {
+    return {};
+  }
+  Status refusal;
+  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", [&](const catalog::TableInfo& other) {
+    if (other.id == table.id || (is_gone && is_gone(other.id)) ||
+        !LooksInto(deps, other, [&](const catalog::TableInfo& t) { return t.id == table.id; })) {
+      return true;
+    }
+    std::string how;
+    if (const auto rules = query::RowRules::Of(deps.sources, other); keeps_name && rules.ok()) {
+      const std::string column = (*rules)->ColumnInTheWay(table.id, *wanted->schema);
+      if (column.empty()) return true;
+      how = fmt::format(" and name a column '{}'", column);
+    }
+    refusal = InvalidOperation(fmt::format("Policies of {} look into {}{}: drop those first",
+                                           other.qualified(), table.qualified(), how));
+    return false;
+  }));
+  return refusal;
+}
+
+void NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& specs,
+                std::vector<catalog::CheckInfo>* checks) {
+  for (const sql::CheckSpec& spec : specs) {
+    const bool given = !spec.name.empty() && spec.type.empty();
+    std::string wanted = spec.name;
+    if (wanted.empty()) {
+      wanted =
+          spec.subject.empty() ? table + "_check" : fmt::format("{}_{}_check", table, spec.subject);
+    }
+    checks->push_back(
+        {given ? wanted : FreeName(wanted, *checks), spec.text, spec.type, spec.column});
+  }
+}
+
+// The rows are scanned twice, with nothing locked (constraint_validation.h).
+Result<std::string> AddCheck(const Deps& deps, const Scope& scope, const sql::AddCheck& s,
+                             const StopToken& stop) {
+  KDB_RETURN_IF_ERROR(CheckText(s.check.text));
+  std::string name;
+  const auto with_check = [&](const catalog::TableInfo& table) -> Result<catalog::TableInfo> {
+    catalog::TableInfo wanted = table;
+    if (!s.check.name.empty() && FindRule(wanted.checks, s.check.name) != wanted.checks.end()) {
+      return AlreadyExists(
+          fmt::format("Constraint '{}' of {} already exists", s.check.name, table.qualified()));
+    }
+    NameChecks(table.name, {s.check}, &wanted.checks);
+    name = wanted.checks.back().name;
+    KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
+    return wanted;
+  };
+  {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToRule(deps, scope, s.table));
+    KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
+    KDB_ASSIGN_OR_RETURN(const catalog::TableInfo wanted, with_check(*table));
+    KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, wanted), wanted, stop));
+  }
+  catalog::TablePtr changed;
+  PendingValidation validation(deps);
+  {
+    const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToRule(deps, scope, s.table));
+    KDB_ASSIGN_OR_RETURN(catalog::TableInfo wanted, with_check(*table));
+    KDB_ASSIGN_OR_RETURN(changed, Commit(deps, scope, table, std::move(wanted), "ADD_CHECK", name,
+                                         nullptr, &validation));
+  }
+  const Status late = CheckExistingRows(deps.sources, RowsToJudge(deps, *changed), *changed, stop);
+  if (!late.ok()) {
+    KDB_RETURN_IF_ERROR(DropCheck(deps, scope, {s.table.schema, s.table.table, name}).status());
+  }
+  validation.Withdraw();
+  KDB_RETURN_IF_ERROR(late);
+  return fmt::format("Constraint {} of {} created successfully", name, changed->qualified());
+}
+
+Result<bool> DropCheck(const Deps& deps, const Scope& scope, const sql::DropIndex& s) {
+  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToRule(deps, scope, {s.schema, s.table}));
+  catalog::TableInfo wanted = *table;
+  const auto check = FindRule(wanted.checks, s.name);
+  if (check == wanted.checks.end()) return false;
+  wanted.checks.erase(check);
+  KDB_RETURN_IF_ERROR(
+      Commit(deps, scope, table, std::move(wanted), "DROP_CHECK", s.name, nullptr).status());
+  return true;
+}
+
+}  // namespace kalamdb::ddl

@@ -1,0 +1,36 @@
+// CHECK and policies: which rows a table takes, and whom it shows them to.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "ddl/deps.h"
+#include "sql/statement.h"
+
+namespace kalamdb::ddl {
+
+Result<std::string> CreatePolicy(const Deps& deps, const Scope& scope, const sql::CreatePolicy& s);
+Result<std::string> AlterPolicy(const Deps& deps, const Scope& scope, const sql::AlterPolicy& s);
+Result<std::string> DropPolicy(const Deps& deps, const Scope& scope, const sql::DropPolicy& s);
+Result<std::string> AddCheck(const Deps& deps, const Scope& scope, const sql::AddCheck& s,
+                             const StopToken& stop);
+// Whether the table of `s` has such a check, which is then gone.
+Result<bool> DropCheck(const Deps& deps, const Scope& scope, const sql::DropIndex& s);
+
+// Whether policies of `table` look into one that `is_wanted`.
+bool LooksInto(const Deps& deps, const catalog::TableInfo& table,
+               const std::function<bool(const catalog::TableInfo&)>& is_wanted);
+// Whether the policies that look into `table` mean the same when it becomes `wanted`, or is dropped
+// (null). `is_gone`, which may be empty, tells the tables whose policies do not count.
+Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
+                        const catalog::TableInfo* wanted,
+                        const std::function<bool(TableId)>& is_gone = {});
+
+// Bounds the checks and policies of a table: their conditions are compiled on threads that others
+// wait for, and stay in memory with the table.
+Status CheckRuleBytes(const catalog::TableInfo& table);
+// Gives the checks of a new table their names.
+void NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& specs,
+                std::vector<catalog::CheckInfo>* checks);
+
+}  // namespace kalamdb::ddl

@@ -1,0 +1,30 @@
+// What statements about tables check before they look at the table.
+#pragma once
+
+#include <string_view>
+
+#include "ddl/deps.h"
+#include "sql/statement.h"
+
+namespace kalamdb::ddl {
+
+// The namespace of `name`, the scope's when it names none.
+std::string_view NamespaceOf(const sql::TableName& name, const Scope& scope);
+// `verb`: create, alter, drop.
+Status CheckNotSystem(std::string_view ns, std::string_view table, std::string_view verb);
+Status CheckNotAnonymous(const Scope& scope);
+
+// Whether the scope's role, or its user as the one who made the table, may change what it is.
+Status CheckMayAlter(const Scope& scope, const catalog::TableInfo& table);
+// Whether the scope may learn if rows of the table fulfil a rule: whoever made a USER table does not
+// know what others keep in it.
+Status CheckMayJudgeRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
+// The table of a statement that changes what it is.
+Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
+                                      const sql::TableName& name);
+
+// Commits `wanted`, a changed copy of the table (Catalog::PrepareChangeRules), as a part of a
+// statement that has its audit entry elsewhere. With the catalog's lock held.
+Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::TableInfo wanted);
+
+}  // namespace kalamdb::ddl

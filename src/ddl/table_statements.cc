@@ -1,0 +1,253 @@
+// CREATE TABLE and DROP TABLE.
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+
+#include "ddl/column_change.h"
+#include "ddl/index_statements.h"
+#include "ddl/reference_statements.h"
+#include "ddl/rule_statements.h"
+#include "ddl/sequence_statements.h"
+#include "ddl/table_access.h"
+#include "ddl/table_statements.h"
+#include "ddl/transaction_tables.h"
+#include "ddl/type_statements.h"
+#include "jobs/cleanup.h"
+#include "query/binder.h"
+#include "query/row_rules.h"
+#include "sql/names.h"
+
+#include <map>
+
+namespace kalamdb::ddl {
+
+namespace {
+
+Status CheckColumnNames(const sql::CreateTable& s, sql::Dialect dialect) {
+  for (const sql::ColumnSpec& c : s.columns) {
+    if (std::string reason = sql::BadColumnNameReason(c.name, dialect); !reason.empty()) {
+      return InvalidOperation(std::move(reason));
+    }
+  }
+  return {};
+}
+
+// Each table takes memory and disk as long as it is there, and only an administrator can drop it.
+Status CheckRoom(const Deps& deps, const Scope& scope, const std::string& ns) {
+  const uint64_t most = deps.config->limits.max_tables_per_namespace;
+  if (most == 0 || IsAdmin(scope.role)) return {};
+  KDB_ASSIGN_OR_RETURN(const size_t tables, deps.sources.catalog->CountTables(ns));
+  return CheckTableLimit(deps, ns, tables);
+}
+
+// An option of the namespace, for applications whose users write SQL of their own. Where strangers
+// can become users, it has to be given.
+bool MayHoldTablesOfUsers(const ServerConfig& config, const catalog::NamespaceInfo& ns) {
+  const bool unsaid = config.auth.signup != "open";
+  boost::system::error_code error;
+  const boost::json::value options = boost::json::parse(ns.options_json, error);
+  if (error || !options.is_object()) return unsaid;
+  const boost::json::value* allowed = options.get_object().if_contains("users_create_tables");
+  return allowed != nullptr && allowed->is_bool() ? allowed->get_bool() : unsaid;
+}
+
+std::string CreatedMessage(TableKind kind, std::string_view ns, std::string_view table) {
+  return fmt::format("CREATE TABLE via Raft consensus: {} table {}.{} created successfully",
+                     TableKindName(kind), ns, table);
+}
+
+}  // namespace
+
+Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
+                                const sql::CreateTable& given) {
+  sql::CreateTable s = given;
+  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
+  const std::string ns(NamespaceOf(s.name, scope));
+  const std::string& name = s.name.table;
+  TableKind kind = s.kind;
+  std::optional<AccessLevel> level = s.access_level;
+  if (kind == TableKind::kShared && !IsAdmin(scope.role) && ns == scope.user) {
+    // A user's own namespace holds the user's own tables.
+    kind = TableKind::kUser;
+    level.reset();
+  }
+  if (kind == TableKind::kShared && scope.role < Role::kService) {
+    return Unauthorized("Insufficient privileges to create shared tables");
+  }
+  if (level == AccessLevel::kDba && !IsAdmin(scope.role)) {
+    return Unauthorized("Insufficient privileges to create shared tables with ACCESS_LEVEL DBA");
+  }
+  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, name, "create"));
+  if (std::string reason = sql::BadTableNameReason(name, scope.dialect); !reason.empty()) {
+    return InvalidOperation(std::move(reason));
+  }
+
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  std::lock_guard lock(catalog.ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const auto found_ns, catalog.FindNamespace(ns));
+  if (!found_ns) {
+    return NotFound(fmt::format(
+        "Namespace '{}' does not exist. Create it first with CREATE NAMESPACE {}", ns, ns));
+  }
+  if (scope.role < Role::kService && !MayHoldTablesOfUsers(*deps.config, *found_ns)) {
+    return PermissionDenied(
+        fmt::format("Only service, dba and system accounts create tables in '{}'", ns));
+  }
+  if (auto existing = catalog.FindTable(ns, name); existing.ok()) {
+    // Of a table that the caller may not read, not even its kind is told.
+    const bool readable = query::CheckRead({*existing, nullptr}, scope.role).ok();
+    if (s.if_not_exists) return CreatedMessage(readable ? (*existing)->kind : kind, ns, name);
+    return AlreadyExists(fmt::format("Table {}.{} already exists", ns, name));
+  } else if (existing.code() != ErrorCode::kTableNotFound) {
+    return existing.status();
+  }
+  KDB_ASSIGN_OR_RETURN(const auto storage, catalog.FindStorage(s.storage_id));
+  if (!storage) return NotFound(fmt::format("Storage '{}' does not exist", s.storage_id));
+  if (s.storage_id != catalog::kLocalStorage && scope.role < Role::kService) {
+    return PermissionDenied("STORAGE_ID requires the role service, dba or system");
+  }
+  KDB_RETURN_IF_ERROR(CheckColumnNames(s, scope.dialect));
+  for (sql::ColumnSpec& column : s.columns) {
+    const Status known = ResolveType(deps, scope, name, &column, &s.checks);
+    if (known.ok()) continue;
+    return Status(known.code(), fmt::format("Invalid CREATE TABLE statement: {}", known.message()))
+        .At(known.position());
+  }
+  KDB_RETURN_IF_ERROR(CheckRoom(deps, scope, ns));
+
+  catalog::TableInfo table;
+  table.ns = ns;
+  table.name = name;
+  table.kind = kind;
+  table.created_millis = deps.clock->WallMillis();
+  table.created_by = scope.user;
+  table.options.storage_id = s.storage_id;
+  table.options.use_user_storage = s.use_user_storage;
+  table.options.flush_rows = s.flush_policy.rows;
+  table.options.flush_interval_seconds = s.flush_policy.interval_seconds;
+  table.options.compression = s.compression;
+  table.options.access_level = level.value_or(AccessLevel::kPrivate);
+  table.options.ttl_seconds = s.ttl_seconds.value_or(0);
+  table.options.eviction_strategy = s.eviction_strategy;
+  table.options.max_stream_size_bytes = s.max_stream_size_bytes;
+  table.options.deleted_retention_hours = s.deleted_retention_hours;
+
+  ColumnSequences sequences(deps, scope, &table);
+  std::vector<Column> columns;
+  columns.reserve(s.columns.size());
+  for (const sql::ColumnSpec& c : s.columns) {
+    Column column;
+    column.id = static_cast<uint32_t>(columns.size()) + 1;
+    column.name = c.name;
+    column.type = c.type;
+    column.max_length = c.max_length;
+    column.nullable = !c.not_null && !c.primary_key;
+    column.primary_key = c.primary_key;
+    column.default_value = c.default_value;
+    KDB_RETURN_IF_ERROR(FitDefault(&column));
+    KDB_RETURN_IF_ERROR(sequences.Define(c, &column));
+    columns.push_back(std::move(column));
+  }
+  if (!s.indexes.empty() && kind == TableKind::kStream) {
+    return InvalidOperation(
+        "STREAM tables have no indexes, and so no UNIQUE and no PRIMARY KEY of several columns");
+  }
+  KDB_ASSIGN_OR_RETURN(table.indexes, IndexesOfNewTable(deps, scope, ns, s));
+  table.last_index = static_cast<uint32_t>(table.indexes.size());
+  KDB_RETURN_IF_ERROR(AddReferences(deps, scope, s, columns, &table));
+  NameChecks(name, s.checks, &table.checks);
+  KDB_RETURN_IF_ERROR(CheckRuleBytes(table));
+  catalog::TablePtr created;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       catalog.PrepareCreateTable(std::move(table), std::move(columns), &created));
+  KDB_RETURN_IF_ERROR(query::RowRules::Of(deps.sources, *created).status());
+  sequences.AddTo(&change);
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_TABLE", ns + "." + name,
+                                    fmt::format("Type: {}", TableKindName(kind))));
+  std::string message = CreatedMessage(kind, ns, name);
+  if (!s.widened.empty()) {
+    message += fmt::format(" (BIGINT, as generated ids need it: {})", fmt::join(s.widened, ", "));
+  }
+  if (!s.without_effect.empty()) {
+    message += fmt::format(" (without effect: {})", fmt::join(s.without_effect, ", "));
+  }
+  return message;
+}
+
+namespace {
+
+// Null: it is not there, and need not be.
+Result<catalog::TablePtr> FindToDrop(const Deps& deps, const Scope& scope,
+                                     const sql::TableName& name, bool if_exists) {
+  const std::string_view ns = NamespaceOf(name, scope);
+  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, name.table, "drop"));
+  auto found = deps.sources.catalog->FindTable(ns, name.table);
+  if (!IsAdmin(scope.role) &&
+      (!found.ok() || !(*found)->owned() || (*found)->created_by != scope.user)) {
+    return Unauthorized("Insufficient privileges to drop this table");
+  }
+  if (found.code() != ErrorCode::kTableNotFound) return found;
+  if (if_exists) return catalog::TablePtr();
+  return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns));
+}
+
+Result<std::string> DropOneTable(const Deps& deps, const Scope& scope, const sql::TableName& name,
+                                 bool if_exists) {
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  std::lock_guard lock(catalog.ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToDrop(deps, scope, name, if_exists));
+  if (table == nullptr) {
+    return fmt::format("Table {}.{} does not exist (skipped)", NamespaceOf(name, scope),
+                       name.table);
+  }
+  KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps, *table, nullptr));
+  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
+  if (!referrers.empty()) return StillReferredTo(*table, referrers.front());
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareDropTable(table));
+  KDB_RETURN_IF_ERROR(DropOwnedSequences(deps, *table, &change));
+  jobs::JobRequest request = jobs::CleanupOfTable("drop_table", *table);
+  request.account = CountedAccount(scope);
+  KDB_ASSIGN_OR_RETURN(jobs::JobTicket cleanup, deps.jobs->AddTo(&change, std::move(request)));
+  const std::string job = cleanup.id();
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, std::move(change), "DROP_TABLE", table->qualified(),
+                    fmt::format("Type: {}, Cleanup Job: {}", TableKindTitle(table->kind), job)));
+  ReleaseJob(deps, std::move(cleanup));
+  return fmt::format("Table {} dropped successfully. Cleanup job: {}", table->qualified(), job);
+}
+
+// Drops the FOREIGN KEYs between the tables and, with CASCADE, those of other tables to them.
+Status DropReferencesTo(const Deps& deps, const Scope& scope, const sql::DropTable& s) {
+  std::map<TableId, catalog::TablePtr> tables;
+  for (const sql::TableName& name : s.names) {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToDrop(deps, scope, name, s.if_exists));
+    if (table != nullptr) tables.emplace(table->id, table);
+  }
+  for (const auto& [id, table] : tables) {
+    KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
+    for (const Referrer& r : referrers) {
+      if (!s.cascade && !tables.contains(r.table->id)) continue;
+      KDB_RETURN_IF_ERROR(
+          DropReference(deps, scope, {r.table->ns, r.table->name, r.constraint.name}).status());
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> DropTable(const Deps& deps, const Scope& scope, const sql::DropTable& s,
+                              const StopToken& stop) {
+  if (s.names.size() == 1 && !s.cascade) return DropOneTable(deps, scope, s.names[0], s.if_exists);
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+    KDB_RETURN_IF_ERROR(DropReferencesTo(staged, scope, s));
+    std::vector<std::string> messages;
+    for (const sql::TableName& name : s.names) {
+      KDB_RETURN_IF_ERROR(stop.Check());
+      KDB_ASSIGN_OR_RETURN(messages.emplace_back(), DropOneTable(staged, scope, name, s.if_exists));
+    }
+    return fmt::format("{}", fmt::join(messages, "; "));
+  });
+}
+
+}  // namespace kalamdb::ddl

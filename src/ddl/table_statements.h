@@ -1,0 +1,41 @@
+// CREATE, ALTER, DROP and TRUNCATE of namespaces and tables: rights, checks, one commit together
+// with its audit entry. Worker threads only. Each returns the message of its result.
+#pragma once
+
+#include <string>
+
+#include "ddl/deps.h"
+#include "sql/statement.h"
+
+namespace kalamdb::ddl {
+
+Result<std::string> CreateNamespace(const Deps& deps, const Scope& scope,
+                                    const sql::CreateNamespace& s);
+Result<std::string> AlterNamespace(const Deps& deps, const Scope& scope,
+                                   const sql::AlterNamespace& s);
+Result<std::string> DropNamespace(const Deps& deps, const Scope& scope,
+                                  const sql::DropNamespace& s);
+Result<std::string> CreateTable(const Deps& deps, const Scope& scope, const sql::CreateTable& s);
+Result<std::string> AlterTable(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
+                               const StopToken& stop);
+Result<std::string> DropTable(const Deps& deps, const Scope& scope, const sql::DropTable& s,
+                              const StopToken& stop);
+Result<std::string> TruncateTable(const Deps& deps, const Scope& scope, const sql::TruncateTable& s,
+                                  const StopToken& stop);
+
+Result<std::string> AlterSteps(const Deps& deps, const Scope& scope, const sql::AlterSteps& s,
+                               const StopToken& stop);
+Result<std::string> ChangeOwner(const Deps& deps, const Scope& scope, const sql::ChangeOwner& s,
+                                const StopToken& stop);
+
+// The operation alone: AlterTable also sees to what depends on the column.
+Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
+                                    const StopToken& stop);
+
+// TableInfo::emptied_millis has to lie behind the commit that empties a table, or a client that saw
+// the last rows could resume without noticing. The first guesses such a time. The second sets a
+// later one if the commit took longer; it needs the catalog's lock.
+Result<int64_t> TimeBehindCommit(const Deps& deps);
+Status CorrectEmptiedTime(const Deps& deps, TableId table, int64_t guessed_millis);
+
+}  // namespace kalamdb::ddl

@@ -1,0 +1,284 @@
+#include "ddl/transaction_tables.h"
+#include "catalog/meta_keys.h"
+#include "catalog/postings.h"
+#include "ddl/existing_rows.h"
+#include "ddl/rule_statements.h"
+#include "ddl/table_access.h"
+#include "ddl/table_statements.h"
+#include "query/dml_target.h"
+#include "shard/counters.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace kalamdb::ddl {
+
+namespace {
+
+using StagedTable = catalog::StagedCatalog::StagedTable;
+
+// How often a statement with a transaction of its own begins, while it meets conflicts.
+constexpr int kMaxDdlAttempts = 8;
+
+bool HasNewReferences(const StagedTable& table) {
+  const auto& known = table.committed->references;
+  const auto is_new = [&](const catalog::ReferenceInfo& r) {
+    return std::find(known.begin(), known.end(), r) == known.end();
+  };
+  return std::any_of(table.now->references.begin(), table.now->references.end(), is_new);
+}
+
+bool MayRefuseRows(const StagedTable& table) {
+  return HasNewReferences(table) ||
+         std::ranges::any_of(table.now->indexes, [&](const catalog::IndexInfo& index) {
+           return table.IsNew(index) && (index.unique || !index.plain());
+         });
+}
+
+bool DropsValues(const StagedTable& table) {
+  return table.now == nullptr ||
+         std::ranges::any_of(table.committed->schema->columns(), [&](const Column& column) {
+           return !table.now->schema->FindById(column.id);
+         });
+}
+
+}  // namespace
+
+TransactionTables::TransactionTables(const Deps& deps, shard::Transaction* work,
+                                     MemoryBudget* memory)
+    : deps_(deps),
+      work_(*work),
+      catalog_(deps.sources.catalog, deps.sources.store, [this] { return TakeTableId(); }),
+      staged_(deps),
+      memory_(memory) {
+  staged_.sources.catalog = &catalog_;
+  staged_.executor = this;
+  staged_.transaction_tables = this;
+}
+
+TransactionTables::~TransactionTables() {
+  if (counters_.empty()) return;
+  try {
+    deps_.sources.counters->Discard(counters_);
+  } catch (const std::bad_alloc&) {
+    // A few bytes stay in the store, which nobody reads.
+  }
+}
+
+storage::ReadView TransactionTables::RowsToJudge(TableId table) {
+  judged_.insert(table);
+  return work_.view();
+}
+
+bool TransactionTables::HasMade(TableId table) const {
+  const auto staged = catalog_.tables().find(table);
+  return staged != catalog_.tables().end() && staged->second.committed == nullptr;
+}
+
+bool TransactionTables::HasMade(TableId table, const catalog::IndexInfo& index) const {
+  const auto staged = catalog_.tables().find(table);
+  return staged != catalog_.tables().end() && staged->second.IsNew(index);
+}
+
+Result<TableId> TransactionTables::TakeTableId() {
+  TableId id = 0;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps_.sources.catalog->PrepareTableId(&id));
+  KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::move(change)));
+  return id;
+}
+
+void TransactionTables::Submit(shard::Command command) {
+  shard::CommandOutcome outcome;
+  outcome.status = command.meta && command.rows.empty() ? Stage(*command.meta)
+                                                        : InternalError("rows are not staged here");
+  if (outcome.status.ok()) outcome.status = Follow(*command.meta, nullptr);
+  if (command.done) command.done(std::move(outcome));
+}
+
+Status TransactionTables::Stage(const catalog::MetaChange& change) {
+  KDB_RETURN_IF_ERROR(Hold(2 * change.batch.bytes()));
+  return catalog_.Stage(change);
+}
+
+Status TransactionTables::Follow(const catalog::MetaChange& change, const StopToken* stop) {
+  Status status;
+  change.batch.ForEach([&](const storage::BatchedWrite& w) {
+    if (!status.ok() || w.family != storage::Family::kMeta || !catalog::IsTableKey(w.key)) return;
+    const TableId id = catalog::TableOfKey(w.key);
+    status = work_.Follow(id, catalog_.tables().at(id).now, stop);
+  });
+  return status;
+}
+
+Status TransactionTables::Hold(uint64_t more) {
+  // Each table is kept as its record, and decoded.
+  const uint64_t bytes = 2 * catalog_.bytes() + presented_bytes_ + more;
+  const uint64_t most = deps_.config->max_transaction_buffer_bytes;
+  if (bytes <= most && memory_.Hold(bytes)) return {};
+  if (presented_bytes_ > 0) {
+    return LimitExceeded(
+        "the rows for new indexes and FOREIGN KEYs do not fit the transaction's memory: make each "
+        "in a statement of its own, outside of transactions");
+  }
+  if (bytes <= most) return OutOfMemory();
+  return InvalidOperation(
+      fmt::format("the changes of tables exceed the transaction's buffer limit of {} bytes", most));
+}
+
+Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
+                                const StopToken& stop, std::vector<shard::RowCommand>* rows) {
+  const TableId id = table.committed->id;
+  const bool stays = table.now != nullptr;
+  const auto is_new = [&](const catalog::IndexInfo& index) { return table.IsNew(index); };
+  const bool presents =
+      stays && (HasNewReferences(table) || std::ranges::any_of(table.now->indexes, is_new));
+  const bool judges = stays && judged_.contains(id);
+  // The rows that it writes may be a copy of what it drops, which lacks the writes of others.
+  const bool relies = relied_on_.contains(id) || (work_.rows() > 0 && DropsValues(table));
+  if (!presents && !judges && !relies) return {};
+  shard::RowCommand& unwritten = rows->emplace_back();
+  unwritten.table = table.committed;
+  unwritten.watched = table.committed->watch.Look();
+  // What the writer took before that look is in the store once it answers.
+  KDB_RETURN_IF_ERROR(deps_.executor->Execute(shard::Command()).status);
+  const storage::ReadView newest = work_.NewestView();
+  if (relies)
+    KDB_RETURN_IF_ERROR(CheckSameRows(
+        work_.FirstView(), storage::ReadView(deps_.sources.store).Fixed(), *table.committed, stop));
+  // Others may have put rows there since the statement was allowed, and errors tell of rows.
+  if (judges || (presents && MayRefuseRows(table)))
+    KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps_, caller, *table.committed));
+  if (judges) KDB_RETURN_IF_ERROR(CheckExistingRows(staged_.sources, newest, *table.now, stop));
+  if (!presents) return {};
+  return PresentRows(newest, table.now, /*index=*/0, stop, rows, [this](const shard::RowWrite& w) {
+    presented_bytes_ += sizeof w + w.key.size() + w.row.size() + w.words.size();
+    return Hold(0);
+  });
+}
+
+Status TransactionTables::Complete(shard::RowCommand* part, const StopToken& stop) {
+  const auto staged = catalog_.tables().find(part->table->id);
+  if (staged == catalog_.tables().end()) return {};
+  if (staged->second.now == nullptr) return {};  // the part only watches a table that is dropped
+  part->proves_references = staged->second.committed != nullptr && HasNewReferences(staged->second);
+  if (!part->table->compares_rows()) return {};
+  const storage::ReadView committed = storage::ReadView(deps_.sources.store).Fixed();
+  const std::string scope = storage::OwnerPrefix(part->table->id, part->owner);
+  WorkMeter work(&stop);
+  for (shard::RowWrite& w : part->writes) {
+    if (w.op == shard::WriteOp::kEnterIndexes) continue;
+    const bool deletes = w.op == shard::WriteOp::kDelete;
+    const bool replaces = deletes || w.op == shard::WriteOp::kUpdate;
+    if (replaces && w.replaced.empty()) {
+      KDB_RETURN_IF_ERROR(committed.Get(scope + w.key, &w.replaced, &work).status());
+      presented_bytes_ += w.replaced.size();
+      if (w.replaced.empty()) continue;  // the row is gone, and the commit a conflict
+    }
+    catalog::StoredRow before(*part->table), after(*part->table);
+    if (replaces) KDB_RETURN_IF_ERROR(before.Set(w.replaced));
+    KDB_RETURN_IF_ERROR(after.Set(w.row));
+    const size_t held = w.words.size();
+    KDB_RETURN_IF_ERROR(catalog::PrepareWords(
+        *part->table, {replaces ? &before : nullptr, deletes ? nullptr : &after}, &work, &w.words));
+    presented_bytes_ += std::max(held, w.words.size()) - held;
+    KDB_RETURN_IF_ERROR(Hold(0));
+  }
+  return {};
+}
+
+Status TransactionTables::CheckTableLimits() {
+  for (const std::string& ns : catalog_.GrownNamespaces()) {
+    KDB_ASSIGN_OR_RETURN(const size_t tables, catalog_.CountTables(ns));
+    if (tables > 0) KDB_RETURN_IF_ERROR(CheckTableLimit(deps_, ns, tables - 1));
+  }
+  return {};
+}
+
+Status TransactionTables::CheckPoliciesOfOthers() const {
+  std::map<TableId, const catalog::TableInfo*> outcomes;  // of committed tables; null: dropped
+  for (const auto& [id, table] : catalog_.tables()) {
+    if (table.committed != nullptr) outcomes.try_emplace(id, table.now.get());
+    if (table.empties != 0 && table.now != nullptr) outcomes[table.empties] = table.now.get();
+  }
+  const auto is_dropped = [&](TableId id) {
+    return outcomes.contains(id) && outcomes[id] == nullptr;
+  };
+  for (const auto& [id, table] : catalog_.tables()) {
+    if (table.committed == nullptr) continue;
+    const Status held = CheckLookUpsHold(deps_, *table.committed, outcomes[id], is_dropped);
+    if (held.code() == ErrorCode::kInvalidOperation) return {ErrorCode::kConflict, held.message()};
+    KDB_RETURN_IF_ERROR(held);
+  }
+  return {};
+}
+
+Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
+  // Rows are read before the lock is taken, so that nobody's DDL waits for that.
+  shard::Command command;
+  for (const auto& [id, table] : catalog_.tables()) {
+    if (table.committed == nullptr) continue;
+    KDB_RETURN_IF_ERROR(Prove(table, caller, stop, &command.rows));
+  }
+  shard::Command written = work_.TakeWrites();
+  for (shard::RowCommand& part : written.rows) command.rows.push_back(std::move(part));
+  command.topics = std::move(written.topics);
+  for (shard::RowCommand& part : command.rows) KDB_RETURN_IF_ERROR(Complete(&part, stop));
+  KDB_RETURN_IF_ERROR(query::CheckWriteCount(MostWritesOf(deps_, caller), command.rows));
+
+  const std::lock_guard lock(catalog_.ddl_lock());
+  if (!IsAdmin(caller.role)) KDB_RETURN_IF_ERROR(CheckTableLimits());
+  KDB_ASSIGN_OR_RETURN(const int64_t emptied_millis, TimeBehindCommit(deps_));
+  KDB_ASSIGN_OR_RETURN(command.meta, catalog_.Combine(emptied_millis));
+  KDB_RETURN_IF_ERROR(CheckPoliciesOfOthers());
+  const Status outcome = deps_.commit(deps_.executor, std::move(command));
+  if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) counters_.clear();
+  KDB_RETURN_IF_ERROR(outcome);
+  const Status finished = Finish(emptied_millis);
+  if (!finished.ok()) deps_.log->Warn("engine", "rows are left: {}", finished.message());
+  return {};
+}
+
+Status TransactionTables::Finish(int64_t emptied_millis) {
+  for (const auto& [id, table] : catalog_.tables()) {
+    if (table.now == nullptr || table.empties == 0) continue;
+    KDB_RETURN_IF_ERROR(CorrectEmptiedTime(deps_, id, emptied_millis));
+  }
+  // Only now are the plans stale that would read them.
+  catalog::MetaChange leftovers = catalog_.Leftovers();
+  return leftovers.batch.empty() ? Status() : deps_.executor->Execute(std::move(leftovers));
+}
+
+Result<std::string> Atomically(const Deps& deps, const Scope& scope, const StopToken& stop,
+                               const DdlSteps& steps) {
+  if (deps.transaction_tables != nullptr) return steps(deps);
+  for (int attempt = 1;; ++attempt) {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    shard::Transaction no_rows(deps.sources.store, shard::ShardMap(), 0, nullptr);
+    TransactionTables tables(deps, &no_rows, deps.sources.memory);
+    KDB_ASSIGN_OR_RETURN(std::string message, steps(tables.deps()));
+    const Status outcome = tables.Commit(scope, stop);
+    if (outcome.ok()) return message;
+    if (outcome.code() != ErrorCode::kConflict && outcome.code() != ErrorCode::kRetry)
+      return outcome;
+    if (attempt == kMaxDdlAttempts)
+      return Status(ErrorCode::kConflict, std::string(outcome.message()));
+  }
+}
+
+void ReleaseJob(const Deps& deps, jobs::JobTicket job) {
+  if (deps.transaction_tables != nullptr) deps.transaction_tables->Keep(std::move(job));
+}
+
+Status CheckTableLimit(const Deps& deps, const std::string& ns, size_t tables) {
+  const uint64_t most = deps.config->limits.max_tables_per_namespace;
+  if (most == 0 || tables < most) return {};
+  return InvalidOperation(fmt::format(
+      "Namespace '{}' has {} tables: limits.max_tables_per_namespace allows more to administrators "
+      "only",
+      ns, tables));
+}
+
+}  // namespace kalamdb::ddl

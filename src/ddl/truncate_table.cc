@@ -1,0 +1,124 @@
+// TRUNCATE: the table gets a new id, and a job deletes the rows of the former one.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "base/snowflake.h"
+#include "ddl/reference_statements.h"
+#include "ddl/sequence_statements.h"
+#include "ddl/table_access.h"
+#include "ddl/table_statements.h"
+#include "ddl/transaction_tables.h"
+#include "jobs/cleanup.h"
+#include "shard/shard_map.h"
+
+namespace kalamdb::ddl {
+
+namespace {
+
+// No row that is there has a _seq of a later time.
+Result<int64_t> NewestTime(const Deps& deps) {
+  KDB_ASSIGN_OR_RETURN(const int64_t newest,
+                       shard::NewestSeq(*deps.sources.store, shard::ShardMap(), nullptr));
+  return std::max(SnowflakeMillis(newest), deps.clock->WallMillis());
+}
+
+// The tables that are named and, with CASCADE, all that refer to them.
+Result<std::vector<TableId>> TablesToEmpty(const Deps& deps, const Scope& scope,
+                                           const sql::TruncateTable& s) {
+  std::vector<TableId> ids;
+  std::set<TableId> known;
+  for (const sql::TableName& name : s.names) {
+    KDB_RETURN_IF_ERROR(CheckNotSystem(NamespaceOf(name, scope), name.table, "truncate"));
+    if (!IsAdmin(scope.role)) return Unauthorized("Insufficient privileges to truncate this table");
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, name));
+    if (known.insert(table->id).second) ids.push_back(table->id);
+  }
+  for (size_t i = 0; i < ids.size(); ++i) {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
+                         deps.sources.catalog->FindTableById(ids[i]));
+    KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
+    for (const Referrer& referrer : referrers) {
+      if (!known.insert(referrer.table->id).second) continue;
+      if (!s.cascade) return StillReferredTo(*table, referrer);
+      ids.push_back(referrer.table->id);
+    }
+  }
+  return ids;
+}
+
+// An emptied table has another id, which the tables that refer to it have to learn.
+Status RedirectReferences(const Deps& deps, const catalog::TableInfo& emptied) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, emptied));
+  for (const Referrer& referrer : referrers) {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
+                         deps.sources.catalog->FindTableById(referrer.table->id));
+    catalog::TableInfo wanted = *table;
+    for (catalog::ReferenceInfo& reference : wanted.references) {
+      if (reference.table == emptied.emptied_id) reference.table = emptied.id;
+    }
+    KDB_RETURN_IF_ERROR(ReplaceTable(deps, table, std::move(wanted)));
+  }
+  return {};
+}
+
+// In a transaction, whose COMMIT sets the time.
+Result<std::string> EmptyTable(const Deps& deps, const Scope& scope, TableId id,
+                               bool restart_identity) {
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
+  catalog::TablePtr emptied;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareEmptyTable(table, 0, &emptied));
+  change.batch.Append(catalog::Catalog::PrepareDeleteRows(table).batch);
+  jobs::JobRequest request = jobs::CleanupOfTable("truncate", *table);
+  // Several transactions may be about to empty the table; one of them will commit.
+  request.idempotency_key += fmt::format("-{}", emptied->id);
+  KDB_ASSIGN_OR_RETURN(jobs::JobTicket cleanup, deps.jobs->AddTo(&change, std::move(request)));
+  const std::string job = cleanup.id();
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, std::move(change), "TRUNCATE_TABLE", table->qualified(),
+                    fmt::format("Type: {}, Cleanup Job: {}", TableKindTitle(table->kind), job)));
+  ReleaseJob(deps, std::move(cleanup));
+  KDB_RETURN_IF_ERROR(RedirectReferences(deps, *emptied));
+  sql::SequenceOptions restart;
+  restart.restart.given = true;
+  for (const catalog::ColumnSequence& its : table->sequences) {
+    if (restart_identity && its.owned) {
+      KDB_RETURN_IF_ERROR(ChangeSequence(deps, its.sequence, restart));
+    }
+  }
+  return fmt::format("Table {} truncated successfully. Cleanup job: {}", table->qualified(), job);
+}
+
+}  // namespace
+
+Result<int64_t> TimeBehindCommit(const Deps& deps) {
+  KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps));
+  return now + shard::kCommitMillis;
+}
+
+Status CorrectEmptiedTime(const Deps& deps, TableId id, int64_t guessed_millis) {
+  KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps));
+  if (now < guessed_millis) return {};
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableById(id));
+  catalog::TableInfo wanted = *table;
+  wanted.emptied_millis = now + 1;
+  return ReplaceTable(deps, table, std::move(wanted));
+}
+
+Result<std::string> TruncateTable(const Deps& deps, const Scope& scope, const sql::TruncateTable& s,
+                                  const StopToken& stop) {
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+    const std::lock_guard lock(staged.sources.catalog->ddl_lock());
+    KDB_ASSIGN_OR_RETURN(const std::vector<TableId> ids, TablesToEmpty(staged, scope, s));
+    std::vector<std::string> messages;
+    for (const TableId id : ids) {
+      KDB_ASSIGN_OR_RETURN(messages.emplace_back(),
+                           EmptyTable(staged, scope, id, s.restart_identity));
+    }
+    return fmt::format("{}", fmt::join(messages, "; "));
+  });
+}
+
+}  // namespace kalamdb::ddl

@@ -1,0 +1,197 @@
+#include "ddl/type_statements.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+
+#include "catalog/meta_keys.h"
+#include "ddl/rule_statements.h"
+#include "ddl/table_access.h"
+#include "ddl/transaction_tables.h"
+#include "query/binder.h"
+#include "sql/column_spec.h"
+#include "sql/named_type.h"
+#include "sql/names.h"
+
+namespace kalamdb::ddl {
+namespace {
+
+constexpr size_t kMaxDefinitionBytes = 16 << 10;
+
+Status CheckMayDefine(const Scope& scope, std::string_view ns, const std::string& name,
+                      std::string_view verb) {
+  if (scope.role < Role::kService) {
+    return PermissionDenied("Types are made by service, dba and system accounts");
+  }
+  return CheckNotSystem(ns, name, verb);
+}
+
+Status CheckLength(const std::string& definition) {
+  if (definition.size() <= kMaxDefinitionBytes) return {};
+  return InvalidSql(fmt::format("A type may be defined by {} bytes", kMaxDefinitionBytes));
+}
+
+// kNotFound: there is no such type.
+Result<catalog::TypeInfo> FindType(const Deps& deps, const std::string& ns,
+                                   const std::string& name) {
+  KDB_ASSIGN_OR_RETURN(std::optional<catalog::TypeInfo> type,
+                       deps.sources.catalog->FindType(ns, name));
+  if (!type) return NotFound(fmt::format("type \"{}.{}\" does not exist", ns, name));
+  return std::move(*type);
+}
+
+// Tables with columns of the type.
+Result<std::vector<TableId>> UsersOf(catalog::Catalog& catalog, const std::string& type) {
+  std::vector<TableId> tables;
+  KDB_RETURN_IF_ERROR(catalog.ForEachTable("", [&](const catalog::TableInfo& table) {
+    if (std::any_of(table.checks.begin(), table.checks.end(),
+                    [&](const catalog::CheckInfo& check) { return check.type == type; })) {
+      tables.push_back(table.id);
+    }
+    return true;
+  }));
+  return tables;
+}
+
+Status AddLabel(const sql::AlterType& s, std::vector<std::string>* labels) {
+  auto place = labels->end();
+  if (!s.neighbour.empty()) {
+    place = std::find(labels->begin(), labels->end(), s.neighbour);
+    if (place == labels->end()) {
+      return InvalidOperation(fmt::format("\"{}\" is not an existing enum label", s.neighbour));
+    }
+    if (!s.before) ++place;
+  }
+  labels->insert(place, s.value);
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> CreateType(const Deps& deps, const Scope& scope, const sql::CreateType& s) {
+  catalog::TypeInfo type;
+  type.ns = NamespaceOf(s.name, scope);
+  type.name = s.name.table;
+  type.definition = s.definition;
+  type.created_by = scope.user;
+  type.created_millis = deps.clock->WallMillis();
+  KDB_RETURN_IF_ERROR(CheckMayDefine(scope, type.ns, type.name, "create"));
+  if (std::string reason = sql::BadTableNameReason(type.name, scope.dialect); !reason.empty()) {
+    return InvalidOperation(std::move(reason));
+  }
+  if (IsSqlTypeName(type.name)) {
+    return AlreadyExists(fmt::format("type \"{}\" already exists", type.name));
+  }
+  KDB_RETURN_IF_ERROR(CheckLength(type.definition));
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  const std::lock_guard lock(catalog.ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const auto ns, catalog.FindNamespace(type.ns));
+  if (!ns) return NotFound(fmt::format("Namespace '{}' does not exist", type.ns));
+  KDB_ASSIGN_OR_RETURN(const auto existing, catalog.FindType(type.ns, type.name));
+  if (existing) {
+    return AlreadyExists(fmt::format("type \"{}.{}\" already exists", type.ns, type.name));
+  }
+  catalog::MetaChange change = catalog::Catalog::PrepareType(type);
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, std::move(change), "CREATE_TYPE", type.ns + "." + type.name));
+  return fmt::format("Type {}.{} created successfully", type.ns, type.name);
+}
+
+Result<std::string> AlterType(const Deps& deps, const Scope& scope, const sql::AlterType& s) {
+  const std::string ns(NamespaceOf(s.name, scope));
+  KDB_RETURN_IF_ERROR(CheckMayDefine(scope, ns, s.name.table, "alter"));
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  const std::lock_guard lock(catalog.ddl_lock());
+  KDB_ASSIGN_OR_RETURN(catalog::TypeInfo type, FindType(deps, ns, s.name.table));
+  const std::string qualified = type.ns + "." + type.name;
+  KDB_ASSIGN_OR_RETURN(sql::NamedType known, sql::ParseNamedType(type.definition));
+  if (known.labels.empty()) return InvalidOperation(fmt::format("{} is not an enum", qualified));
+  if (std::find(known.labels.begin(), known.labels.end(), s.value) != known.labels.end()) {
+    if (s.if_not_exists) return fmt::format("Type {} has '{}' (skipped)", qualified, s.value);
+    return AlreadyExists(fmt::format("enum label \"{}\" already exists", s.value));
+  }
+  KDB_RETURN_IF_ERROR(AddLabel(s, &known.labels));
+  type.definition = sql::EnumDefinition(known.labels);
+  KDB_RETURN_IF_ERROR(CheckLength(type.definition));
+  // It has to be readable again.
+  KDB_ASSIGN_OR_RETURN(known, sql::ParseNamedType(type.definition));
+  catalog::MetaChange change = catalog::Catalog::PrepareType(type);
+  KDB_ASSIGN_OR_RETURN(const std::vector<TableId> tables, UsersOf(catalog, qualified));
+  for (const TableId id : tables) {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
+    KDB_RETURN_IF_ERROR(CheckMayAlter(scope, *table));
+    catalog::TableInfo wanted = *table;
+    for (catalog::CheckInfo& check : wanted.checks) {
+      if (check.type == qualified) check.text = known.condition;
+    }
+    KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
+    catalog::TablePtr changed;
+    KDB_ASSIGN_OR_RETURN(const catalog::MetaChange of_table,
+                         catalog.PrepareChangeRules(table, std::move(wanted), &changed));
+    change.batch.Append(of_table.batch);
+  }
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_TYPE", qualified,
+                                    fmt::format("Add value: {}", s.value)));
+  return fmt::format("Type {} altered successfully", qualified);
+}
+
+Result<std::string> DropType(const Deps& deps, const Scope& scope, const sql::DropType& s) {
+  const std::string ns(NamespaceOf(s.name, scope));
+  KDB_RETURN_IF_ERROR(CheckMayDefine(scope, ns, s.name.table, "drop"));
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  const std::lock_guard lock(catalog.ddl_lock());
+  const Result<catalog::TypeInfo> type = FindType(deps, ns, s.name.table);
+  if (type.code() == ErrorCode::kNotFound && s.if_exists) {
+    return fmt::format("Type {}.{} does not exist (skipped)", ns, s.name.table);
+  }
+  KDB_RETURN_IF_ERROR(type.status());
+  const std::string qualified = type->ns + "." + type->name;
+  KDB_ASSIGN_OR_RETURN(const std::vector<TableId> tables, UsersOf(catalog, qualified));
+  if (!tables.empty()) {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(tables[0]));
+    return InvalidOperation(fmt::format(
+        "cannot drop type {} because other objects depend on it: columns of {}", qualified,
+        query::MayRead(*table, scope.role) ? table->qualified() : "another table"));
+  }
+  catalog::MetaChange change = catalog::Catalog::PrepareDropType(*type);
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_TYPE", qualified));
+  return fmt::format("Type {} dropped successfully", qualified);
+}
+
+Status ResolveType(const Deps& deps, const Scope& scope, const std::string& table,
+                   sql::ColumnSpec* column, std::vector<sql::CheckSpec>* checks) {
+  if (column->type_name.table.empty()) return {};
+
+  const sql::TableName name = std::exchange(column->type_name, {});
+  const std::string ns(NamespaceOf(name, scope));
+  const Result<catalog::TypeInfo> type = FindType(deps, ns, name.table);
+  if (type.code() == ErrorCode::kNotFound) {
+    return InvalidSql(fmt::format("Unsupported custom data type '{}{}{}'", name.schema,
+                                  name.schema.empty() ? "" : ".", name.table))
+        .At(column->type_offset);
+  }
+  KDB_RETURN_IF_ERROR(type.status());
+  if (deps.transaction_tables != nullptr) {
+    KDB_RETURN_IF_ERROR(deps.transaction_tables->RelyOn(catalog::TypeKey(ns, name.table)));
+  }
+  KDB_ASSIGN_OR_RETURN(sql::NamedType known, sql::ParseNamedType(type->definition));
+  column->type = known.column.type;
+  column->not_null = column->not_null || known.column.not_null;
+  if (column->default_value.kind == ColumnDefault::Kind::kNone) {
+    column->default_value = std::move(known.column.default_value);
+  }
+  (void)sql::WidenForIds(column);
+  if (column->primary_key && column->type.kind == TypeKind::kEmbedding) {
+    return InvalidSql(fmt::format("PRIMARY KEY column '{}' cannot be of type {}", column->name,
+                                  SqlTypeName(column->type)));
+  }
+  if (!known.condition.empty()) {
+    checks->push_back({fmt::format("{}_{}_check", table, column->name), std::move(known.condition),
+                       type->ns + "." + type->name, column->name});
+  }
+  return {};
+}
+
+}  // namespace kalamdb::ddl

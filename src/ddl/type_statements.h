@@ -1,0 +1,23 @@
+// CREATE TYPE, CREATE DOMAIN, ALTER TYPE, and what columns of such types get.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "ddl/deps.h"
+#include "sql/statement.h"
+
+namespace kalamdb::ddl {
+
+Result<std::string> CreateType(const Deps& deps, const Scope& scope, const sql::CreateType& s);
+// Tables that have columns of the type take the new label in the same commit.
+Result<std::string> AlterType(const Deps& deps, const Scope& scope, const sql::AlterType& s);
+Result<std::string> DropType(const Deps& deps, const Scope& scope, const sql::DropType& s);
+
+// Replaces the named type of a column of `table`, if it has one, by what it stands for, and adds
+// its condition to `checks`. The caller brings a default of the column's own to the type
+// (FitDefault), and holds the catalog's lock if it commits what comes of it.
+Status ResolveType(const Deps& deps, const Scope& scope, const std::string& table,
+                   sql::ColumnSpec* column, std::vector<sql::CheckSpec>* checks);
+
+}  // namespace kalamdb::ddl

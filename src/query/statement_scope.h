@@ -1,0 +1,25 @@
+// Who a statement runs for.
+#pragma once
+
+#include <string>
+
+#include "base/ids.h"
+#include "sql/dialect.h"
+
+namespace kalamdb::query {
+
+// `actor` asked; `user` with `role` is who it runs as (EXECUTE AS USER).
+struct StatementScope {
+  std::string user;
+  Role role = Role::kAnonymous;
+  std::string actor;
+  Role actor_role = Role::kAnonymous;
+  std::string ns;  // of unqualified names
+  std::string client_ip;
+  [[nodiscard]] bool impersonating() const { return as_other; }
+  bool as_other = false;
+  sql::Dialect dialect = sql::Dialect::kKalam;
+  TableId upload_table = 0;  // see engine::SqlRequest
+};
+
+}  // namespace kalamdb::query
