@@ -1,7 +1,7 @@
 # The target pg_query_nodes: the functions with which libpg_query initialises the nodes of a parse tree.
 #
 # The library's own lie in one object file with the descriptors for serialising a tree. The server serialises none
-# (src/sql/pg_parse.cc), but the loader would relocate those 185 KiB in every process. These functions use the same
+# (src/sql/pg_parse.cc), but the loader would relocate the descriptors in every process. These functions use the same
 # initialisers from the library's header, without descriptors. A call that needs descriptors does not link.
 find_file(KDB_PG_QUERY_NODES pg_query/pg_query.pb-c.h REQUIRED)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${KDB_PG_QUERY_NODES})

@@ -178,7 +178,7 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   const catalog::TablePtr table = (*scans)[n].lookup.table;
   if (table == nullptr || table->kind == TableKind::kStream) return as_it_is;
   // DuckDB knows nothing of policies.
-  if (query::IsSubject(*table, context.role)) return as_it_is;
+  if (query::PoliciesApply(*table, context.role)) return as_it_is;
   if ((*scans)[n].spec.FetchesByKey()) return as_it_is;
   if ((*scans)[n].spec.path.kind == query::AccessPath::Kind::kIndex) {
     KDB_ASSIGN_OR_RETURN(const bool few, query::LeadsToFew(sources, (*scans)[n].spec, context));

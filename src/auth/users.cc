@@ -12,6 +12,7 @@
 #include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/sha256.h"
+#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 
 namespace kalamdb::auth {
@@ -183,7 +184,7 @@ Status Users::LinkOldAccounts() {
     }
     return true;
   }));
-  AppendFixed<int64_t>(&value, 1);
+  value = catalog::EncodeCounter(1);
   change.batch.Put(Family::kMeta, done, value);
   return impl_->executor->Execute(std::move(change));
 }

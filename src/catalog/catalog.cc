@@ -4,6 +4,7 @@
 #include <map>
 
 #include "base/bytes.h"
+#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "catalog/prepared_tables.h"
 #include "catalog/records.h"
@@ -156,12 +157,7 @@ struct Catalog::Impl {
   }
 
   Result<TableId> NextTableId() const {
-    std::string value;
-    KDB_ASSIGN_OR_RETURN(const bool found,
-                         store->Get(Family::kMeta, CounterKey(kTableIdCounter), nullptr, &value));
-    if (!found) return TableId{1};
-    if (value.size() != 8) return Corruption("counter 'table_id' is damaged");
-    const auto last = LoadFixed<uint64_t>(value.data());
+    KDB_ASSIGN_OR_RETURN(const int64_t last, ReadCounter(*store, CounterKey(kTableIdCounter)));
     // The last id stays free: a table's rows end where those of the next id begin.
     if (last >= UINT32_MAX - 1) return InternalError("all table ids are used up");
     return static_cast<TableId>(last + 1);

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/sha256.h"
+#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "cluster/file_entry.h"
 
@@ -467,9 +468,8 @@ uint64_t Node::leads_in() const {
 Status Node::Open(storage::HotStore* store) {
   {
     const std::lock_guard lock(mutex_);
-    std::string first;
-    AppendFixed<uint64_t>(&first, kFirstIndex);
-    KDB_RETURN_IF_ERROR(log_->Bind(store, catalog::CounterKey(shard::kLogPosition), first));
+    KDB_RETURN_IF_ERROR(log_->Bind(store, catalog::CounterKey(shard::kLogPosition),
+                                   catalog::EncodeCounter(kFirstIndex)));
     if (!Serves(Duty::kLead)) return {};
   }
   KDB_ASSIGN_OR_RETURN(uint64_t position, shard::ReadLogPosition(*store));
@@ -493,8 +493,7 @@ Status Node::Open(storage::HotStore* store) {
 
 Status Node::Agree(shard::CommitRecord* record) {
   std::unique_lock lock(mutex_);
-  std::string position;
-  AppendFixed<uint64_t>(&position, replica_->last() + 1);
+  const std::string position = catalog::EncodeCounter(static_cast<int64_t>(replica_->last() + 1));
   record->writes().Put(storage::Family::kMeta, catalog::CounterKey(shard::kLogPosition), position);
   {
     const std::lock_guard inbox(inbox_mutex_);

@@ -30,7 +30,7 @@
 
 namespace kalamdb::cluster {
 
-// The log of a cluster begins behind it.
+// The position that stands for the data of the first node. The first entry of the log follows it.
 inline constexpr uint64_t kFirstIndex = 1;
 
 struct NodeOptions {

@@ -80,7 +80,7 @@ Status CheckColumn(const std::string& name, const DataType& type) {
       fmt::format("Column '{}' of type {} cannot be in an index", name, SqlTypeName(type)));
 }
 
-Status CheckRoom(size_t indexes) {
+Status CheckIndexCount(size_t indexes) {
   if (indexes <= kMaxIndexes) return {};
   return InvalidOperation(fmt::format("A table may have {} indexes", kMaxIndexes));
 }
@@ -238,7 +238,7 @@ Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, cons
     index.number = static_cast<uint32_t>(indexes.size()) + 1;
     indexes.push_back(std::move(index));
   }
-  KDB_RETURN_IF_ERROR(CheckRoom(indexes.size()));
+  KDB_RETURN_IF_ERROR(CheckIndexCount(indexes.size()));
   return indexes;
 }
 
@@ -310,7 +310,7 @@ Result<std::string> MakeIndex(const Deps& deps, const Scope& scope, const sql::C
     index.building = HasRowsToEnter(deps, *table);
     catalog::TableInfo wanted = *table;
     wanted.indexes.push_back(std::move(index));
-    KDB_RETURN_IF_ERROR(CheckRoom(wanted.indexes.size()));
+    KDB_RETURN_IF_ERROR(CheckIndexCount(wanted.indexes.size()));
     if (std::ranges::count(wanted.indexes, IndexMethod::kText, &catalog::IndexInfo::method) >
         kMaxTextIndexes) {
       return InvalidOperation(

@@ -79,7 +79,7 @@ Status CheckAuthor(const Deps& deps, const Scope& scope, const catalog::TableInf
   if (authored.policies.empty()) return {};
   KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps.sources, authored, nullptr));
   for (const auto& [table, user_column] : rules->looked_up()) {
-    if (query::MayRead(*table, scope.role) && !query::IsSubject(*table, scope.role)) continue;
+    if (query::MayRead(*table, scope.role) && !query::PoliciesApply(*table, scope.role)) continue;
     return PermissionDenied("A policy looks only into tables that its author may read whole");
   }
   return {};

@@ -33,7 +33,7 @@ Status CheckColumnNames(const sql::CreateTable& s, sql::Dialect dialect) {
 }
 
 // Each table takes memory and disk as long as it is there, and only an administrator can drop it.
-Status CheckRoom(const Deps& deps, const Scope& scope, const std::string& ns) {
+Status CheckTableCount(const Deps& deps, const Scope& scope, const std::string& ns) {
   const uint64_t most = deps.config->limits.max_tables_per_namespace;
   if (most == 0 || IsAdmin(scope.role)) return {};
   KDB_ASSIGN_OR_RETURN(const size_t tables, deps.sources.catalog->CountTables(ns));
@@ -113,7 +113,7 @@ Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
     return Status(known.code(), fmt::format("Invalid CREATE TABLE statement: {}", known.message()))
         .At(known.position());
   }
-  KDB_RETURN_IF_ERROR(CheckRoom(deps, scope, ns));
+  KDB_RETURN_IF_ERROR(CheckTableCount(deps, scope, ns));
 
   catalog::TableInfo table;
   table.ns = ns;

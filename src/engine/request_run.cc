@@ -114,7 +114,7 @@ bool RequestRun::PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand
     if (!plan.ok() || (*plan)->table()->kind == TableKind::kStream) return false;
     // A policy may look for rows that the block has written itself. Nothing else here reads any: the
     // row engine takes no subquery among values, and keys and references are the writer's.
-    if (query::IsSubject(*(*plan)->table(), scope.role)) return false;
+    if (query::PoliciesApply(*(*plan)->table(), scope.role)) return false;
     Result<query::PreparedDml> prepared = (*plan)->Prepare(runner.ContextFor(scope, {}, budget));
     if (!prepared.ok()) return false;
     for (shard::RowCommand& part : prepared->rows) {

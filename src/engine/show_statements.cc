@@ -123,7 +123,7 @@ Status ShowManifest(const EngineDeps& deps, const Scope& scope, StatementRows& r
         if (!table.ok()) return false;
         if ((*table)->owned()) return cells[owner].text() == scope.user;
         return query::CheckRead({*table, nullptr}, scope.role).ok() &&
-               !query::IsSubject(**table, scope.role);
+               !query::PoliciesApply(**table, scope.role);
       },
       rows);
 }
@@ -185,7 +185,7 @@ Status ShowStats(const EngineDeps& deps, const Scope& scope, const sql::ShowStat
           : shard::StatsOfTable(*deps.sources.store, deps.row_counts, table->id, &any_size, &stop));
   const std::string version = std::to_string(table->schema->version());
   // How many rows a policy hides is nobody's business either.
-  const bool hidden = query::IsSubject(*table, scope.role);
+  const bool hidden = query::PoliciesApply(*table, scope.role);
   const bool counted = stats.count && !hidden;
   const std::string live = counted ? std::to_string(stats.count->rows) : "";
   const std::string deleted = counted ? std::to_string(stats.count->tombstones) : "";

@@ -179,7 +179,7 @@ Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::Analytic
 
   for (const catalog::TablePtr& table : std::vector(bound->tables)) {
     bound->personal |= table->owned();
-    if (!query::IsSubject(*table, question.role)) continue;
+    if (!query::PoliciesApply(*table, question.role)) continue;
     bound->personal = true;
     KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Of(sources, *table));
     if (rules == nullptr) continue;

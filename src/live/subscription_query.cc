@@ -173,7 +173,7 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
     query->masks_secrets |= key && IsSecretColumn(schema.column(*key).name);
   }
 
-  if (query::IsSubject(*table, who.role)) {
+  if (query::PoliciesApply(*table, who.role)) {
     auto guard = std::make_shared<Guard>(Guard{sources, std::string(who.user), who.role, {}});
     const auto rules = query::RowRules::Of(sources, *table);
     if (rules.ok() && *rules != nullptr) guard->looked_up = (*rules)->looked_up();
@@ -217,7 +217,7 @@ Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row,
   context.role = guard.role;
   context.view = storage::ReadView(guard.sources.store);
   context.work = work;
-  return query::RowGate(guard.sources, *query.table, context).Sees(query::Deed::kSelect, row);
+  return query::RowGate(guard.sources, *query.table, context).Sees(query::RowAction::kSelect, row);
 }
 
 Result<bool> PassesOwnFilter(const SubscriptionQuery& query, const query::StoredRow& row,

@@ -15,19 +15,19 @@ namespace {
 constexpr size_t kLongestMessage = 4096;
 
 // Words of a message, and the state that they stand for.
-using Topic = std::pair<std::string_view, std::string_view>;
+using Phrase = std::pair<std::string_view, std::string_view>;
 
 // Mistakes in the text of a statement that are no syntax errors.
-constexpr Topic kTopicsOfTexts[] = {{"Invalid function", "42883"},
-                                    {"No function matches", "42883"},
-                                    {") does not exist", "42883"},
-                                    {"must appear in the GROUP BY clause", "42803"},
-                                    {"aggregate functions are not allowed", "42803"},
-                                    {"aggregate function calls cannot be nested", "42803"},
-                                    {"is not in select list", "42P10"},
-                                    {"Ambiguous reference", "42702"}};
+constexpr Phrase kPhrasesOfTexts[] = {{"Invalid function", "42883"},
+                                      {"No function matches", "42883"},
+                                      {") does not exist", "42883"},
+                                      {"must appear in the GROUP BY clause", "42803"},
+                                      {"aggregate functions are not allowed", "42803"},
+                                      {"aggregate function calls cannot be nested", "42803"},
+                                      {"is not in select list", "42P10"},
+                                      {"Ambiguous reference", "42702"}};
 
-constexpr Topic kTopicsOfValues[] = {
+constexpr Phrase kPhrasesOfValues[] = {
     {"Primary key violation", "23505"},
     {"Unique constraint violation", "23505"},
     {"violates foreign key", "23503"},
@@ -56,12 +56,12 @@ constexpr Topic kTopicsOfValues[] = {
     {"read-only transaction", "25006"},
     {"inside explicit transaction", "25001"}};
 
-// The first topic that stands in the message, outside of quotes, gives the state.
-std::string_view StateOfTopic(const Status& status, std::string_view otherwise,
-                              std::span<const Topic> topics = kTopicsOfValues) {
+// The first phrase that stands in the message, outside of quotes, gives the state.
+std::string_view StateOfPhrase(const Status& status, std::string_view otherwise,
+                               std::span<const Phrase> phrases = kPhrasesOfValues) {
   const std::string message = WithoutQuotedParts(status.message());
   size_t first = std::string_view::npos;
-  for (const auto& [words, state] : topics) {
+  for (const auto& [words, state] : phrases) {
     const size_t at = message.find(words);
     if (at >= first) continue;
     first = at;
@@ -84,7 +84,7 @@ std::string_view SqlStateOf(const Status& status) {
     case ErrorCode::kBatchParse:
     case ErrorCode::kEmptySql:
       if (status.message().starts_with("Unsupported")) return kNotSupported;
-      return StateOfTopic(status, "42601", kTopicsOfTexts);
+      return StateOfPhrase(status, "42601", kPhrasesOfTexts);
     case ErrorCode::kInvalidInput:
       return kProtocolViolation;
     case ErrorCode::kInvalidParameter:
@@ -96,9 +96,9 @@ std::string_view SqlStateOf(const Status& status) {
     case ErrorCode::kUnauthorized:
       return "42501";
     case ErrorCode::kAlreadyExists:
-      return StateOfTopic(status, status.message().starts_with("Namespace ") ? "42P06" : "42P07");
+      return StateOfPhrase(status, status.message().starts_with("Namespace ") ? "42P06" : "42P07");
     case ErrorCode::kConstraintViolation:
-      return StateOfTopic(status, "23000");
+      return StateOfPhrase(status, "23000");
     case ErrorCode::kConflict:
     case ErrorCode::kIdempotentConflict:
     case ErrorCode::kRetry:
@@ -117,10 +117,10 @@ std::string_view SqlStateOf(const Status& status) {
     case ErrorCode::kInvalidOperation:
     case ErrorCode::kInvalidSchemaEvolution:
       if (WithoutQuotedParts(status.message()) == "Column  does not exist") return "42703";
-      return status.code() == ErrorCode::kInvalidOperation ? StateOfTopic(status, "55000")
+      return status.code() == ErrorCode::kInvalidOperation ? StateOfPhrase(status, "55000")
                                                            : "55000";
     case ErrorCode::kExecution:
-      return StateOfTopic(status, "22000");
+      return StateOfPhrase(status, "22000");
     case ErrorCode::kLimit:
       return "54000";
     case ErrorCode::kTimeout:

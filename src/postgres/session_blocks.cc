@@ -149,7 +149,7 @@ void Session::Run(const Savepoint& s, const PortalPtr& portal) {
         {.state = kNoTransaction, .message = "savepoints can only be used in transaction blocks"});
   }
   std::vector<Block::Mark>& marks = block_->savepoints;
-  if (s.deed == Savepoint::Deed::kSet) {
+  if (s.action == Savepoint::Action::kSet) {
     Block::Mark mark{s.name, settings_, block_->lasting, block_->notifications.size(),
                      last_portal_};
     if (!Hold(&mark.memory, s.name.size() + 2 * Settings::kMostBytes)) return;
@@ -159,7 +159,7 @@ void Session::Run(const Savepoint& s, const PortalPtr& portal) {
   RunInEngine(portal, [this, s, &marks](Outcome&) {
     while (!marks.empty() && marks.back().savepoint != s.name) marks.pop_back();
     if (marks.empty()) return;
-    if (s.deed == Savepoint::Deed::kRelease) return marks.pop_back();
+    if (s.action == Savepoint::Action::kRelease) return marks.pop_back();
     block_->failed = false;
     ClosePortalsAfter(marks.back().last_portal);
     block_->lasting = marks.back().lasting;

@@ -152,10 +152,10 @@ Parsed ParseCalls(TokenCursor* cursor) {
   return acts && cursor->AtEnd() ? Is(std::move(select)) : IsTheEngines();
 }
 
-Parsed ParseSavepoint(TokenCursor* cursor, Savepoint::Deed deed) {
+Parsed ParseSavepoint(TokenCursor* cursor, Savepoint::Action action) {
   if (cursor->Peek(1).kind != TokenKind::kEnd) cursor->Accept("SAVEPOINT");
   KDB_ASSIGN_OR_RETURN(std::string name, cursor->Name("the name of a savepoint"));
-  return Is(Savepoint{deed, std::move(name)});
+  return Is(Savepoint{action, std::move(name)});
 }
 
 // Behind BEGIN, START, COMMIT, END, ROLLBACK or ABORT.
@@ -166,7 +166,7 @@ Parsed ParseBlockWord(TokenCursor* cursor, std::string_view word) {
     return Is(BeginBlock{std::move(modes)});
   }
   if (word == "ROLLBACK" && cursor->Accept("TO"))
-    return ParseSavepoint(cursor, Savepoint::Deed::kRollBack);
+    return ParseSavepoint(cursor, Savepoint::Action::kRollBack);
   cursor->AcceptAll({"AND", "NO", "CHAIN"});
   KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
   return Is(EndOfBlock{IsAmong(word, "COMMIT END")});
@@ -395,8 +395,8 @@ Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
   if (cursor.Accept("SELECT")) return ParseCalls(&cursor);
   cursor.Skip();
   if (IsAmong(tag, "BEGIN START COMMIT END ROLLBACK ABORT")) return ParseBlockWord(&cursor, tag);
-  if (tag == "SAVEPOINT") return ParseSavepoint(&cursor, Savepoint::Deed::kSet);
-  if (tag == "RELEASE") return ParseSavepoint(&cursor, Savepoint::Deed::kRelease);
+  if (tag == "SAVEPOINT") return ParseSavepoint(&cursor, Savepoint::Action::kSet);
+  if (tag == "RELEASE") return ParseSavepoint(&cursor, Savepoint::Action::kRelease);
   if (tag == "SET") return ParseSet(&cursor);
   if (tag == "RESET") {
     if (cursor.Is("CONSUMER") && cursor.Is("GROUP", 1)) return IsTheEngines();

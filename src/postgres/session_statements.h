@@ -45,7 +45,7 @@ struct EndOfBlock {
 };
 // The engine runs it too.
 struct Savepoint {
-  enum class Deed : uint8_t { kSet, kRelease, kRollBack } deed;
+  enum class Action : uint8_t { kSet, kRelease, kRollBack } action;
   std::string name;
 };
 struct DiscardAll {};

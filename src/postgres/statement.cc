@@ -32,7 +32,7 @@ bool Statement::joins_blocks() const {
 bool Statement::repairs_block() const {
   const auto* savepoint = std::get_if<Savepoint>(own.get());
   return sql.empty() || std::get_if<EndOfBlock>(own.get()) != nullptr ||
-         (savepoint != nullptr && savepoint->deed == Savepoint::Deed::kRollBack);
+         (savepoint != nullptr && savepoint->action == Savepoint::Action::kRollBack);
 }
 
 size_t Statement::memory_bytes() const {

@@ -3,14 +3,11 @@
 #include "base/characters.h"
 #include "expr/functions.h"
 #include "query/binder.h"
+#include "sql/names.h"
 #include "types/convert.h"
 
 namespace kalamdb::query {
 namespace {
-
-bool IsVirtualNamespace(std::string_view ns) {
-  return ns == "system" || ns == "information_schema" || ns == "pg_catalog" || ns == "datafusion";
-}
 
 Status Denied(Role role, std::string_view table, std::string_view reason) {
   return PermissionDenied(fmt::format("Access denied: Role '{}' cannot access table '{}'. {}",
@@ -147,7 +144,7 @@ Result<TableLookup> FindSource(const Sources& sources, std::string_view schema,
     found.virtual_table = sources.virtual_tables->Find(ns, table);
     if (found.virtual_table != nullptr) return found;
   }
-  if (!IsVirtualNamespace(ns)) {
+  if (!sql::IsSystemNamespace(ns)) {
     Result<catalog::TablePtr> stored = sources.catalog->FindTable(ns, table);
     if (stored.ok()) {
       found.table = stored.Take();
@@ -160,12 +157,12 @@ Result<TableLookup> FindSource(const Sources& sources, std::string_view schema,
 
 namespace {
 
-Status SharedDenied(const catalog::TableInfo& table, Role role, std::string_view deed) {
+Status SharedDenied(const catalog::TableInfo& table, Role role, std::string_view action) {
   return Denied(
       role, table.qualified(),
       fmt::format("Shared table {} denied (access_level={}). CREATE POLICY lets users read "
                   "and write rows; ACCESS_LEVEL = 'PUBLIC' lets them read all",
-                  deed, AccessLevelTitle(table.options.access_level)));
+                  action, AccessLevelTitle(table.options.access_level)));
 }
 
 Status CheckReadStored(const catalog::TableInfo& info, Role role) {

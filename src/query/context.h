@@ -51,7 +51,7 @@ inline constexpr uint64_t kUnitsPerRow = 2048;
 inline constexpr uint64_t kMaxWriteBytes = 64 << 20;
 
 // What is done to a row, as policies tell it apart.
-enum class Deed : uint8_t { kSelect, kInsert, kUpdate, kDelete };
+enum class RowAction : uint8_t { kSelect, kInsert, kUpdate, kDelete };
 inline constexpr size_t kDeeds = 4;
 
 // Bound when a statement runs, never part of a cached plan.

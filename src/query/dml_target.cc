@@ -345,7 +345,7 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
   std::vector<storage::ColdRow> newest;  // of the mutations among the writes at hand
   const catalog::TableInfo& table = *command->table;
   std::optional<RowGate> gate;
-  if (IsSubject(table, context.role)) gate.emplace(sources, table, context);
+  if (PoliciesApply(table, context.role)) gate.emplace(sources, table, context);
   const bool insert = kind == DmlKind::kInsert;
   StoredRow old(table), fresh(table);
   for (size_t begin = 0, end = 0; begin < writes.size(); begin = end) {
@@ -381,8 +381,9 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
         const bool knows_old = live && (gate || !table.indexes.empty());
         if (knows_old) KDB_RETURN_IF_ERROR(old.Set(stored));
         if (live && gate) {
-          const Deed deed = kind == DmlKind::kDelete ? Deed::kDelete : Deed::kUpdate;
-          KDB_ASSIGN_OR_RETURN(seen, gate->Sees(deed, old));
+          const RowAction action =
+              kind == DmlKind::kDelete ? RowAction::kDelete : RowAction::kUpdate;
+          KDB_ASSIGN_OR_RETURN(seen, gate->Sees(action, old));
           if (!seen && !insert) continue;  // to this run there is no such row
           // Nothing that the statement computes looks at it.
           if (!seen && write.mutation->reads_row()) return RowGate::Violation(table);
@@ -392,7 +393,8 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
         if (action == shard::Mutation::Action::kNothing) continue;
         if (gate && action == shard::Mutation::Action::kUpdate) {
           KDB_RETURN_IF_ERROR(fresh.Set(write.row));
-          KDB_RETURN_IF_ERROR(gate->CheckNew(Deed::kUpdate, fresh, live && seen ? &old : nullptr));
+          KDB_RETURN_IF_ERROR(
+              gate->CheckNew(RowAction::kUpdate, fresh, live && seen ? &old : nullptr));
         }
         if (live) BringColdRow(table, row, action == shard::Mutation::Action::kDelete, &write);
         if (knows_old) replaced = &old;

@@ -15,7 +15,7 @@ Result<bool> MayReadFile(const Sources& sources, const catalog::TableInfo& table
   WorkMeter unbounded(StopOf(sources, context));
   if (committed.work == nullptr) committed.work = &unbounded;
   std::optional<RowGate> gate;
-  if (IsSubject(table, context.role)) gate.emplace(sources, table, committed);
+  if (PoliciesApply(table, context.role)) gate.emplace(sources, table, committed);
   const std::string scope = upload.scope();
   const auto shows_it = [&](const shard::FileReference& reference) -> Result<bool> {
     if (!committed.work->Spend(kUnitsPerRow)) return committed.work->status();
@@ -33,7 +33,7 @@ Result<bool> MayReadFile(const Sources& sources, const catalog::TableInfo& table
     }
     StoredRow row(table);
     KDB_RETURN_IF_ERROR(row.Set(bytes));
-    return gate->Sees(Deed::kSelect, row);
+    return gate->Sees(RowAction::kSelect, row);
   };
   return shard::HasFileReference(*sources.store, committed.view.snapshot(), table, upload.owner,
                                  upload.key, shows_it);

@@ -77,7 +77,7 @@ class GroupingPlanner final : public AggregateCollector {
                          BindFromTable(*select_.from[0], sources_, options_, &scope_));
     // Events expire without a change, and what policies say of a former row is not known.
     if (from.table == nullptr || from.table->kind == TableKind::kStream ||
-        IsSubject(*from.table, options_.reader)) {
+        PoliciesApply(*from.table, options_.reader)) {
       return NotKept();
     }
     for (const Column& column : from.table->schema->columns()) {

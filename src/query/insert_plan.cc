@@ -78,7 +78,8 @@ class InsertPlan::Builder final : public ResultSink {
         frame_(MakeFrame(plan.sources_, context, &arena_)),
         slots_(schema_.stored().size()),
         given_(schema_.stored().size()) {
-    if (IsSubject(*plan.table_, context.role)) gate_.emplace(plan.sources_, *plan.table_, context);
+    if (PoliciesApply(*plan.table_, context.role))
+      gate_.emplace(plan.sources_, *plan.table_, context);
     if (plan.conflict_ != nullptr && !stream_) {
       writer_ = std::make_shared<WriterContext>(plan.table_, rules, plan.sources_, context);
       upsert_ = MakeUpsert(writer_, plan.conflict_);
@@ -226,10 +227,10 @@ class InsertPlan::Builder final : public ResultSink {
     KDB_RETURN_IF_ERROR(row.Set(encoded));
     KDB_RETURN_IF_ERROR(rules_->Check(*plan_.table_, frame_, row));
     if (!gate_) return {};
-    KDB_RETURN_IF_ERROR(gate_->CheckNew(Deed::kInsert, row));
+    KDB_RETURN_IF_ERROR(gate_->CheckNew(RowAction::kInsert, row));
     // What tells of rows shows only those that the run may see.
     if (plan_.returning_ == nullptr && plan_.conflict_ == nullptr) return {};
-    KDB_ASSIGN_OR_RETURN(const bool seen, gate_->Sees(Deed::kSelect, row));
+    KDB_ASSIGN_OR_RETURN(const bool seen, gate_->Sees(RowAction::kSelect, row));
     return seen ? Status() : RowGate::Violation(*plan_.table_);
   }
 
@@ -315,7 +316,7 @@ Result<PreparedDml> InsertPlan::Prepare(const RunContext& context) const {
   KDB_RETURN_IF_ERROR(CheckWrite(*table_, context.role));
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<const RowRules> rules,
                        RowRules::Of(sources_, *table_));
-  if (IsSubject(*table_, context.role)) {
+  if (PoliciesApply(*table_, context.role)) {
     if (rules == nullptr) return RowGate::Violation(*table_);
     // Policies look into other tables, which the writer cannot.
     if (conflict_ != nullptr && !context.decide_outside) {

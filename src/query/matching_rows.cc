@@ -40,7 +40,7 @@ class MatchingRows final : public RankedKeys {
     if (!frame_.Spend(kUnitsPerRow * own_.size())) return frame_.error;
     // Ranking can fail, and no error may tell of a row that a policy hides.
     ranked_ =
-        scan.ranking != nullptr && (scan.ranking->by_key() || !IsSubject(table, context_.role));
+        scan.ranking != nullptr && (scan.ranking->by_key() || !PoliciesApply(table, context_.role));
     if (ranked_) {
       KDB_ASSIGN_OR_RETURN(ranked_, ReadRanking(*scan.ranking));
     }

@@ -39,18 +39,18 @@ Result<ExprPtr> BindCondition(std::string_view kind, const std::string& name,
   return bound;
 }
 
-bool Covers(PolicyInfo::Command command, Deed deed) {
+bool Covers(PolicyInfo::Command command, RowAction action) {
   switch (command) {
     case PolicyInfo::Command::kAll:
       return true;
     case PolicyInfo::Command::kSelect:
-      return deed == Deed::kSelect;
+      return action == RowAction::kSelect;
     case PolicyInfo::Command::kInsert:
-      return deed == Deed::kInsert;
+      return action == RowAction::kInsert;
     case PolicyInfo::Command::kUpdate:
-      return deed == Deed::kUpdate;
+      return action == RowAction::kUpdate;
     case PolicyInfo::Command::kDelete:
-      return deed == Deed::kDelete;
+      return action == RowAction::kDelete;
   }
   return false;
 }
@@ -104,7 +104,7 @@ Result<std::shared_ptr<const RowRules>> RowRules::Compile(const Sources& sources
                            policy.for_services ? &rules->services_ : nullptr}) {
       if (role == nullptr) continue;
       for (size_t i = 0; i < kDeeds; ++i) {
-        if (!Covers(policy.command, static_cast<Deed>(i))) continue;
+        if (!Covers(policy.command, static_cast<RowAction>(i))) continue;
         if (old_row != nullptr) KDB_RETURN_IF_ERROR(Allow(old_row, &role->old_row[i]));
         if (new_row != nullptr) KDB_RETURN_IF_ERROR(Allow(new_row, &role->new_row[i]));
       }
@@ -224,24 +224,25 @@ Result<bool> RowGate::Passes(const ExprPtr& condition, const expr::ColumnSource&
   return passes;
 }
 
-Result<bool> RowGate::Sees(Deed deed, const expr::ColumnSource& row) {
+Result<bool> RowGate::Sees(RowAction action, const expr::ColumnSource& row) {
   KDB_RETURN_IF_ERROR(rules_.status());
   if (policies_ == nullptr) return false;
   KDB_ASSIGN_OR_RETURN(const bool reads,
-                       Passes(policies_->old_row[static_cast<size_t>(Deed::kSelect)], row));
-  if (!reads || deed == Deed::kSelect) return reads;
-  return Passes(policies_->old_row[static_cast<size_t>(deed)], row);
+                       Passes(policies_->old_row[static_cast<size_t>(RowAction::kSelect)], row));
+  if (!reads || action == RowAction::kSelect) return reads;
+  return Passes(policies_->old_row[static_cast<size_t>(action)], row);
 }
 
-Status RowGate::CheckNew(Deed deed, const expr::ColumnSource& row, const expr::ColumnSource* old) {
+Status RowGate::CheckNew(RowAction action, const expr::ColumnSource& row,
+                         const expr::ColumnSource* old) {
   KDB_RETURN_IF_ERROR(rules_.status());
   bool allowed = false;
   if (policies_ != nullptr) {
-    KDB_ASSIGN_OR_RETURN(allowed, Passes(policies_->new_row[static_cast<size_t>(deed)], row));
+    KDB_ASSIGN_OR_RETURN(allowed, Passes(policies_->new_row[static_cast<size_t>(action)], row));
     // An update reads, so that it may not lose sight of the row.
-    if (allowed && deed == Deed::kUpdate) {
-      KDB_ASSIGN_OR_RETURN(allowed,
-                           Passes(policies_->old_row[static_cast<size_t>(Deed::kSelect)], row));
+    if (allowed && action == RowAction::kUpdate) {
+      KDB_ASSIGN_OR_RETURN(
+          allowed, Passes(policies_->old_row[static_cast<size_t>(RowAction::kSelect)], row));
     }
   }
   if (!allowed) return Violation(table_);

@@ -13,7 +13,7 @@
 namespace kalamdb::query {
 
 // Whether accounts of this role see and write only what a policy of the table allows.
-inline bool IsSubject(const catalog::TableInfo& table, Role role) {
+inline bool PoliciesApply(const catalog::TableInfo& table, Role role) {
   return table.row_security && !IsAdmin(role);
 }
 
@@ -73,12 +73,12 @@ class RowGate {
 
   // Whether the run sees a row that it wants to read, update or delete. Who changes rows also reads
   // them.
-  Result<bool> Sees(Deed deed, const expr::ColumnSource& row);
+  Result<bool> Sees(RowAction action, const expr::ColumnSource& row);
   // The run may not write what it wants to.
   static Status Violation(const catalog::TableInfo& table);
   // Returns Violation if the run may not write this row, or else the result of CheckNamedFiles.
   // `old` is the row that it replaces, if the run sees one.
-  Status CheckNew(Deed deed, const expr::ColumnSource& row,
+  Status CheckNew(RowAction action, const expr::ColumnSource& row,
                   const expr::ColumnSource* old = nullptr);
 
  private:

@@ -24,7 +24,7 @@ ScanCursor::ScanCursor(const Sources& sources, const ScanSpec& spec, const RunCo
       frame_(MakeFrame(sources, context_, &arena_)),
       visibility_(*spec.table, context, spec.include_deleted) {
   if (context_.work == nullptr) frame_.work = context_.work = &own_work_;
-  if (IsSubject(*spec.table, context.role)) {
+  if (PoliciesApply(*spec.table, context.role)) {
     gate_ = std::make_unique<RowGate>(sources, *spec.table, context_);
   }
   AppendVisiblePrefix(*spec.table, context, &prefix_);
@@ -218,7 +218,7 @@ Result<bool> ScanCursor::Accept(std::string_view encoded) {
   if (!visibility_.Sees(view)) return false;
   // Before anything that the client wrote looks at the row.
   if (gate_ != nullptr) {
-    KDB_ASSIGN_OR_RETURN(const bool seen, gate_->Sees(spec_->deed, row_));
+    KDB_ASSIGN_OR_RETURN(const bool seen, gate_->Sees(spec_->action, row_));
     if (!seen) return false;
   }
   if (predicate_ == nullptr) return true;

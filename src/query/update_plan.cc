@@ -57,8 +57,8 @@ class RowSelectionPlan final : public DmlPlan {
   class Builder;
   class SelectedRows;
 
-  [[nodiscard]] Deed deed() const {
-    return kind_ == DmlKind::kDelete ? Deed::kDelete : Deed::kUpdate;
+  [[nodiscard]] RowAction action() const {
+    return kind_ == DmlKind::kDelete ? RowAction::kDelete : RowAction::kUpdate;
   }
   // Predicate and SET for the writer. Null: they are nothing for it.
   Result<std::shared_ptr<shard::Mutation>> PrepareMutation(
@@ -95,14 +95,15 @@ class RowSelectionPlan::Builder {
         memory_(*memory),
         frame_(MakeFrame(plan.sources_, context, &arena_)),
         values_(plan.set_.size()) {
-    if (IsSubject(*plan.table_, context.role)) gate_.emplace(plan.sources_, *plan.table_, context);
+    if (PoliciesApply(*plan.table_, context.role))
+      gate_.emplace(plan.sources_, *plan.table_, context);
   }
 
   // `selected`: values that the selection computed, uncoerced.
   Status Add(std::string_view key, const StoredRow& row, std::span<const Datum> selected) {
     if (row.view().deleted()) return Status::Ok();
     if (gate_ && plan_.selection_ != nullptr) {
-      KDB_ASSIGN_OR_RETURN(const bool seen, gate_->Sees(plan_.deed(), row));
+      KDB_ASSIGN_OR_RETURN(const bool seen, gate_->Sees(plan_.action(), row));
       if (!seen) return Status::Ok();
     }
     if (arena_.bytes() > 0) arena_.Reset();
@@ -142,7 +143,7 @@ class RowSelectionPlan::Builder {
       if (gate_) {
         StoredRow fresh(*plan_.table_);
         KDB_RETURN_IF_ERROR(fresh.Set(write.row));
-        KDB_RETURN_IF_ERROR(gate_->CheckNew(Deed::kUpdate, fresh, &row));
+        KDB_RETURN_IF_ERROR(gate_->CheckNew(RowAction::kUpdate, fresh, &row));
       }
       write.op = shard::WriteOp::kUpdate;
       write.key = key;
@@ -282,7 +283,7 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
                        RowRules::Of(sources_, *table_));
   // Policies and ON DELETE look into other tables, which the writer cannot.
   const bool acts = kind_ == DmlKind::kDelete && HasReferentialActions(*table_);
-  if ((IsSubject(*table_, context.role) || acts) && !context.decide_outside) {
+  if ((PoliciesApply(*table_, context.role) || acts) && !context.decide_outside) {
     RunContext outside = context;
     outside.decide_outside = true;
     return Prepare(outside);
@@ -407,7 +408,7 @@ class SelectionPlanner {
       KDB_RETURN_IF_ERROR(PlanSelection(s));
     } else {
       plan_->scan_.table = plan_->table_;
-      plan_->scan_.deed = plan_->deed();
+      plan_->scan_.action = plan_->action();
       plan_->scan_.path = ChooseAccessPath(info, plan_->scan_.predicate, false);
       const AccessPath::Kind path = plan_->scan_.path.kind;
       plan_->keyed_ = (path == AccessPath::Kind::kPoint || path == AccessPath::Kind::kKeys) &&

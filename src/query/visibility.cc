@@ -10,8 +10,7 @@ namespace kalamdb::query {
 
 void AppendVisiblePrefix(const catalog::TableInfo& table, const RunContext& context,
                          std::string* key) {
-  AppendBigEndian32(key, table.id);
-  AppendEscaped(table.owned() ? context.user : std::string_view(), key);
+  storage::AppendOwnerPrefix(table.id, table.owned() ? context.user : std::string_view(), key);
 }
 
 void AppendVisibleEntries(const catalog::TableInfo& table, const catalog::IndexInfo& index,

@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "base/bytes.h"
+#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "cluster/file_entry.h"
 #include "cold/backup_jobs.h"
@@ -17,16 +17,6 @@ namespace {
 
 constexpr std::string_view kSnowflakeCounter = "snowflake";
 constexpr std::string_view kRestoredCounter = "restored";
-
-Result<int64_t> ReadCounter(const storage::HotStore& store, std::string_view name) {
-  std::string value;
-  KDB_ASSIGN_OR_RETURN(const bool found, store.Get(storage::Family::kMeta,
-                                                   catalog::CounterKey(name), nullptr, &value));
-  if (!found) return int64_t{0};
-  if (value.size() != sizeof(int64_t))
-    return Corruption(fmt::format("counter {} is damaged", name));
-  return LoadFixed<int64_t>(value.data());
-}
 
 Status MakeDirectories(const std::string& path) {
   std::error_code error;
@@ -176,8 +166,10 @@ Status Assembly::Impl::OpenStore() {
   }
   KDB_ASSIGN_OR_RETURN(row_counts, shard::RowCounts::Open(store.get(), executor.get(), shards));
   if (restored) KDB_RETURN_IF_ERROR(WriteCounter(kRestoredCounter, clock.WallMillis()));
-  KDB_ASSIGN_OR_RETURN(restored_millis, ReadCounter(*store, kRestoredCounter));
-  KDB_ASSIGN_OR_RETURN(int64_t mark, ReadCounter(*store, kSnowflakeCounter));
+  KDB_ASSIGN_OR_RETURN(restored_millis,
+                       catalog::ReadCounter(*store, catalog::CounterKey(kRestoredCounter)));
+  KDB_ASSIGN_OR_RETURN(int64_t mark,
+                       catalog::ReadCounter(*store, catalog::CounterKey(kSnowflakeCounter)));
   // What was there before the restore has given ids that the backup does not know of.
   if (restored)
     mark = std::max(mark, SnowflakeFloor(clock.WallMillis() + IdSource::kMostAheadMillis));
@@ -187,19 +179,16 @@ Status Assembly::Impl::OpenStore() {
 }
 
 Status Assembly::Impl::WriteCounter(std::string_view name, int64_t number) {
-  std::string value;
-  AppendFixed<int64_t>(&value, number);
   catalog::MetaChange change;
-  change.batch.Put(storage::Family::kMeta, catalog::CounterKey(name), value);
+  change.batch.Put(storage::Family::kMeta, catalog::CounterKey(name),
+                   catalog::EncodeCounter(number));
   return executor->Execute(std::move(change));
 }
 
 void Assembly::Impl::ReserveIds(int64_t mark) {
-  std::string value;
-  AppendFixed<int64_t>(&value, mark);
   shard::Command command;
   command.meta.emplace().batch.Put(storage::Family::kMeta, catalog::CounterKey(kSnowflakeCounter),
-                                   value);
+                                   catalog::EncodeCounter(mark));
   command.done = [this](const shard::CommandOutcome& outcome) {
     if (outcome.status.ok()) return;
     log->Repeated(LogLevel::kError, "ids", "cannot reserve ids: {}", outcome.status.message());

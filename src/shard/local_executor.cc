@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "base/process_memory.h"
+#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "catalog/postings.h"
 #include "shard/local_executor.h"
@@ -78,13 +79,9 @@ constexpr std::chrono::milliseconds kRetryPause{500};
 }  // namespace
 
 Result<uint64_t> ReadLogPosition(const storage::HotStore& store) {
-  std::string value;
-  KDB_ASSIGN_OR_RETURN(
-      const bool found,
-      store.Get(storage::Family::kMeta, catalog::CounterKey(kLogPosition), nullptr, &value));
-  if (!found) return uint64_t{0};
-  if (value.size() != sizeof(uint64_t)) return Corruption("the position in the log is damaged");
-  return LoadFixed<uint64_t>(value.data());
+  KDB_ASSIGN_OR_RETURN(const int64_t position,
+                       catalog::ReadCounter(store, catalog::CounterKey(kLogPosition)));
+  return static_cast<uint64_t>(position);
 }
 
 CommandOutcome CommandExecutor::Execute(Command command) {

@@ -5,22 +5,10 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 
 namespace kalamdb::shard {
-namespace {
-
-// 0: there is no such record.
-Result<int64_t> ReadSeq(const storage::HotStore& store, const storage::Snapshot* snapshot,
-                        const std::string& key) {
-  std::string value;
-  KDB_ASSIGN_OR_RETURN(const bool found, store.Get(storage::Family::kMeta, key, snapshot, &value));
-  if (!found) return int64_t{0};
-  if (value.size() != sizeof(int64_t)) return Corruption("a stored _seq is damaged");
-  return LoadFixed<int64_t>(value.data());
-}
-
-}  // namespace
 
 int ShardMap::Of(const catalog::TableInfo& table, std::string_view owner) const {
   if (!table.owned()) return user_shards + 1;
@@ -41,14 +29,15 @@ std::string ShardMap::CounterKey(int shard) const {
 Result<int64_t> SnapshotBoundary(const storage::HotStore& store, const ShardMap& shards,
                                  const storage::Snapshot& snapshot, const catalog::TableInfo& table,
                                  std::string_view owner) {
-  return ReadSeq(store, &snapshot, shards.CounterKey(shards.Of(table, owner)));
+  return catalog::ReadCounter(store, shards.CounterKey(shards.Of(table, owner)), &snapshot);
 }
 
 Result<int64_t> NewestSeq(const storage::HotStore& store, const ShardMap& shards,
                           const storage::Snapshot* snapshot) {
   int64_t newest = 0;
   for (int i = 0; i < shards.Count(); ++i) {
-    KDB_ASSIGN_OR_RETURN(const int64_t seq, ReadSeq(store, snapshot, shards.CounterKey(i)));
+    KDB_ASSIGN_OR_RETURN(const int64_t seq,
+                         catalog::ReadCounter(store, shards.CounterKey(i), snapshot));
     newest = std::max(newest, seq);
   }
   return newest;
@@ -56,7 +45,7 @@ Result<int64_t> NewestSeq(const storage::HotStore& store, const ShardMap& shards
 
 Result<int64_t> Horizon(const storage::HotStore& store, const storage::Snapshot* snapshot,
                         std::string_view scope) {
-  return ReadSeq(store, snapshot, catalog::HorizonKey(scope));
+  return catalog::ReadCounter(store, catalog::HorizonKey(scope), snapshot);
 }
 
 }  // namespace kalamdb::shard

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "catalog/stored_row.h"
 #include "shard/decision.h"
@@ -56,11 +57,8 @@ Result<std::unique_ptr<ShardWriter>> ShardWriter::Open(storage::HotStore* store,
   bool has_rows = false;
   for (int i = 0; i < options.shards.Count(); ++i) {
     std::string key = options.shards.CounterKey(i);
-    std::string value;
-    KDB_ASSIGN_OR_RETURN(const bool found, store->Get(Family::kMeta, key, nullptr, &value));
-    if (found && value.size() != 8) return Corruption("shard counter is damaged");
-    const int64_t last = found ? LoadFixed<int64_t>(value.data()) : 0;
-    has_rows |= found;
+    KDB_ASSIGN_OR_RETURN(const int64_t last, catalog::ReadCounter(*store, key));
+    has_rows |= last != 0;
     writer->shards_.push_back(
         {SnowflakeGenerator(clock, options.worker_id, last), std::move(key), false});
   }

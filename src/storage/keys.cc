@@ -14,9 +14,13 @@ std::string TablePrefix(TableId table) {
 std::string OwnerPrefix(TableId table, std::string_view owner) {
   std::string key;
   key.reserve(sizeof(TableId) + owner.size() + 2);
-  AppendBigEndian32(&key, table);
-  AppendEscaped(owner, &key);
+  AppendOwnerPrefix(table, owner, &key);
   return key;
+}
+
+void AppendOwnerPrefix(TableId table, std::string_view owner, std::string* key) {
+  AppendBigEndian32(key, table);
+  AppendEscaped(owner, key);
 }
 
 std::string IndexesPrefix(TableId table) {

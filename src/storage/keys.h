@@ -46,6 +46,7 @@ constexpr bool TakesBlocks(Family family) {
 
 // Prefix of everything that one owner has in one table, in kRows and in kSeqs alike.
 std::string OwnerPrefix(TableId table, std::string_view owner);
+void AppendOwnerPrefix(TableId table, std::string_view owner, std::string* key);
 // Prefix of a whole table.
 std::string TablePrefix(TableId table);
 // Prefix of the entries that one owner's rows have in an index of the table, and of those of all

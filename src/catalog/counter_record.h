@@ -1,0 +1,18 @@
+// Reads and writes the records of meta_keys.h that hold one number: 8 bytes, little-endian.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/status.h"
+#include "storage/hot_store.h"
+
+namespace kalamdb::catalog {
+
+std::string EncodeCounter(int64_t value);
+// 0: there is no such record. `snapshot` null: the newest value.
+Result<int64_t> ReadCounter(const storage::HotStore& store, std::string_view key,
+                            const storage::Snapshot* snapshot = nullptr);
+
+}  // namespace kalamdb::catalog
