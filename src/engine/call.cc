@@ -27,14 +27,21 @@ Scope CallerOf(const SqlRequest& request) {
   return caller;
 }
 
+Session SessionOf(const SqlRequest& request) {
+  Session session;
+  session.caller = CallerOf(request);
+  session.translator = request.translator.get();
+  session.declared = request.declared;
+  return session;
+}
+
 Call::Call(const EngineDeps& d, LongRows* l, SqlRequest r, AnswerPtr a)
     : deps(d),
       long_rows(l),
       request(std::move(r)),
       answer(std::move(a)),
-      started_micros(d.clock->MonotonicMicros()) {
-  session.caller = CallerOf(request);
-}
+      started_micros(d.clock->MonotonicMicros()),
+      session(SessionOf(request)) {}
 
 const Result<std::vector<std::string_view>>& Call::Texts() {
   if (!texts_) texts_ = sql::SplitBatch(request.sql);

@@ -22,6 +22,8 @@
 namespace kalamdb::engine {
 
 Scope CallerOf(const SqlRequest& request);
+// `request` outlives it.
+Session SessionOf(const SqlRequest& request);
 
 // Shared by whoever works on it, one at a time.
 struct Call {
@@ -33,7 +35,7 @@ struct Call {
   const AnswerPtr answer;
   const int64_t started_micros;
   int64_t queued_micros = 0;  // when it began to wait for a worker; 0: it did not
-  int64_t waited_micros = 0;  // for that
+  int64_t waited_micros = 0;  // how long it waited
   // When the time limit of its first statement began.
   [[nodiscard]] int64_t limited_since() const {
     return request.arrived_micros != 0 ? request.arrived_micros : queued_micros;

@@ -56,8 +56,12 @@ Result<PlanParts> ExplainWrite(const EngineDeps& deps, const StatementRunner& ru
 Result<PlanParts> PartsOf(const EngineDeps& deps, const StatementRunner& runner, const Scope& scope,
                           std::string_view text, std::span<const Value> params,
                           const StopToken& stop, bool analyze) {
-  KDB_ASSIGN_OR_RETURN(const sql::Statement statement,
+  KDB_ASSIGN_OR_RETURN(sql::Statement statement,
                        sql::ParseStatement(text, scope.role, scope.dialect));
+  if (const Session& session = runner.session(); session.translator != nullptr) {
+    KDB_RETURN_IF_ERROR(
+        session.translator->Translate({params, session.declared}, &statement).status());
+  }
   const auto* select = std::get_if<sql::SelectPtr>(&statement.body);
   if (select == nullptr && analyze) {
     return InvalidOperation(
@@ -101,8 +105,7 @@ std::string PlanOf(const EngineDeps& deps, const SqlRequest& request) {
   constexpr uint64_t kMostSeconds = 2;
   const Result<std::vector<std::string_view>> texts = sql::SplitBatch(request.sql);
   if (!texts.ok() || texts->size() != 1) return {};
-  Session session;
-  session.caller = CallerOf(request);
+  Session session = SessionOf(request);
   const StatementRunner runner(deps, &session);
   StopToken stop;
   stop.LimitTime(deps.clock, kMostSeconds);

@@ -3,6 +3,7 @@
 
 #include "engine/deps.h"
 #include "engine/transactions.h"
+#include "engine/translator.h"
 
 namespace kalamdb::engine {
 
@@ -11,6 +12,9 @@ struct Session {
   TransactionLease transaction;  // none: each statement commits by itself
   // Something was committed, or may have been: who asked must not simply ask again.
   bool took_effect = false;
+  // Of the request (SqlRequest), for the statement within an EXPLAIN.
+  const Translator* translator = nullptr;
+  std::span<const DataType> declared;
 };
 
 }  // namespace kalamdb::engine

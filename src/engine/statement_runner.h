@@ -1,4 +1,5 @@
-// Runs one parsed statement to its end, waiting where it must. Worker threads only.
+// Runs one parsed statement to its end. On a worker it waits where it must; an I/O thread gives it a
+// budget.
 #pragma once
 
 #include <cstdint>
@@ -50,6 +51,7 @@ class StatementRunner {
                                               WorkMeter* work) const;
   [[nodiscard]] query::RunContext ContextFor(const Scope& scope, std::span<const Value> params,
                                              WorkMeter* work) const;
+  [[nodiscard]] const Session& session() const { return session_; }
   // With the tables of the open transaction.
   [[nodiscard]] const query::Sources& sources() const { return deps().sources; }
   Result<query::DmlPlanPtr> PlanDml(const sql::Statement& statement,

@@ -25,8 +25,11 @@ bool Statement::joins_blocks() const {
   std::string_view object = tag;
   const std::string_view verb = TakeWord(&object);
   return own != nullptr ||
-         IsAmong(verb, "SELECT INSERT UPDATE DELETE EXECUTE SHOW DESC DESCRIBE EXPLAIN COMMENT") ||
-         IsAmong(object, "TABLE INDEX VIEW TYPE DOMAIN SEQUENCE SCHEMA NAMESPACE");
+         IsAmong(verb,
+                 "SELECT INSERT UPDATE DELETE EXECUTE SHOW DESC DESCRIBE EXPLAIN COMMENT CONSUME "
+                 "ACK") ||
+         (IsAmong(object, "TABLE INDEX VIEW TYPE DOMAIN SEQUENCE SCHEMA NAMESPACE") &&
+          tag != "ALTER NAMESPACE");
 }
 
 bool Statement::repairs_block() const {

@@ -16,7 +16,7 @@ struct Statement {
   size_t before = 0;  // characters of the message in front of it
   std::unique_ptr<const SessionStatement> own;  // null: it is the engine's
 
-  // Whether it can be part of a transaction.
+  // Whether it can be part of a transaction. It has to agree with engine::StatementTraits.
   [[nodiscard]] bool joins_blocks() const;
   // Whether it may follow an error in one.
   [[nodiscard]] bool repairs_block() const;

@@ -243,6 +243,20 @@ class TestMessages(PgTest):
         with self.assertRaisesRegex(psycopg.Error, "may have 32768 bytes"):
             self.db.execute("SELECT set_config('a.b', 'x', %s)", ["false" + " " * 100_000])
 
+    def test_an_acknowledgement_shares_the_fate_of_its_message(self):
+        self.db.execute("CREATE TABLE done (id INT PRIMARY KEY)")
+        self.db.execute("CREATE TOPIC public.work")
+        self.assertIsNotNone(self.state("INSERT INTO done VALUES (1); ACK public.nowhere GROUP 'g' UPTO OFFSET 0"))
+        self.assertIsNotNone(self.state("INSERT INTO done VALUES (1); CONSUME FROM public.work; SELECT 1 / 0"))
+        self.assertEqual(self.db.execute("SELECT count(*) FROM done").fetchone(), (0,))
+        self.db.execute("INSERT INTO done VALUES (1); ALTER NAMESPACE public SET OPTIONS (users_create_tables = true)")
+
+    def test_explain_takes_what_the_wire_takes(self):
+        self.db.execute("CREATE TABLE explained (id INT PRIMARY KEY)")
+        for sql, params in (("DELETE FROM explained", None), ("SELECT pg_table_is_visible(id) FROM explained", None),
+                            ("SELECT id FROM explained WHERE id = ANY(%s)", [[1, 2]])):
+            self.assertTrue(self.db.execute("EXPLAIN " + sql, params).fetchall(), sql)
+
     def test_settings_belong_to_their_session_and_transaction(self):
         self.db.execute("BEGIN; SET app.kept = 'a'")
         self.db.execute("SELECT set_config('app.local', %s, true)", ["b"])
