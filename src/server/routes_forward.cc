@@ -69,7 +69,6 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
   }
 
   void Ask() {
-    if (channel->client_gone()) return;
     if (IoLoop::NowMillis() >= wait_until) {
       return deps.forwarder->Ask(std::move(request), channel.get());
     }

@@ -403,6 +403,16 @@ class TestHistory(ClusterTest):
             self.assertEqual(connection.getresponse().status, 200)
             connection.close()
 
+    def test_a_follower_forwards_the_write_of_a_client_that_has_stopped_sending(self):
+        leader, follower, _ = self.serve()
+        self.cluster.hand_to(leader)
+        for _ in range(20):
+            with contextlib.closing(follower.connect()) as connection:
+                connection.request("POST", "/v1/api/sql", json.dumps({"sql": "UPDATE t SET n = n + 1 WHERE id = 1"}),
+                                   {"Authorization": "Bearer " + self.root.token, "Content-Type": "application/json"})
+                connection.sock.shutdown(socket.SHUT_WR)
+                self.assertEqual(connection.getresponse().status, 200)
+
     def test_a_follower_reads_no_large_body_of_a_stranger(self):
         leader, follower, _ = self.serve()
         self.cluster.hand_to(leader)
