@@ -15,12 +15,6 @@ namespace kalamdb::ddl {
 
 namespace {
 
-Status CheckAdmin(const Scope& scope, std::string_view verb) {
-  if (IsAdmin(scope.role)) return {};
-  return Unauthorized(
-      fmt::format("Insufficient privileges to {} namespace. DBA or System role required.", verb));
-}
-
 // Whether tables of other namespaces refer to those of `ns`, their policies look into them, or they
 // have columns of types of `ns`.
 Status CheckNothingNeeds(const Deps& deps, const std::string& ns) {
@@ -60,7 +54,6 @@ Status CheckNothingNeeds(const Deps& deps, const std::string& ns) {
 
 Result<std::string> CreateNamespace(const Deps& deps, const Scope& scope,
                                     const sql::CreateNamespace& s) {
-  KDB_RETURN_IF_ERROR(CheckAdmin(scope, "create"));
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
   // A name that exists is told so even when it could not be created today (`default`, `dba`).
   KDB_ASSIGN_OR_RETURN(const auto found, deps.sources.catalog->FindNamespace(s.name));
@@ -82,7 +75,6 @@ Result<std::string> CreateNamespace(const Deps& deps, const Scope& scope,
 
 Result<std::string> AlterNamespace(const Deps& deps, const Scope& scope,
                                    const sql::AlterNamespace& s) {
-  KDB_RETURN_IF_ERROR(CheckAdmin(scope, "alter"));
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(auto found, deps.sources.catalog->FindNamespace(s.name));
   if (!found || sql::IsSystemNamespace(s.name))
@@ -105,7 +97,6 @@ Result<std::string> AlterNamespace(const Deps& deps, const Scope& scope,
 
 Result<std::string> DropNamespace(const Deps& deps, const Scope& scope,
                                   const sql::DropNamespace& s) {
-  KDB_RETURN_IF_ERROR(CheckAdmin(scope, "drop"));
   if (s.name == "default" || s.name == "dba" || sql::IsSystemNamespace(s.name)) {
     return InvalidOperation(
         fmt::format("Namespace '{}' is reserved and cannot be dropped", s.name));

@@ -377,7 +377,6 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
             return Message(fmt::format("Live query killed: {}", s.live_id));
           },
           [&](const sql::KillJob& s) -> Result<StatementResult> {
-            KDB_RETURN_IF_ERROR(AdminOnly(*scope, "KILL JOB"));
             KDB_RETURN_IF_ERROR(d.jobs->Kill(s.job_id));
             RecordAudit(d, MakeAuditEntry(*scope, "KILL_JOB", s.job_id), "KILL JOB");
             return Message(fmt::format("Job {} killed: cancelled", s.job_id));

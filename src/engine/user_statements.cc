@@ -86,7 +86,6 @@ Status CheckFormerPassword(const EngineDeps& deps, const sql::AlterUser& s) {
 
 Result<std::string> CreateUser(const EngineDeps& deps, const Scope& scope,
                                const sql::CreateUser& s) {
-  if (!IsAdmin(scope.role)) return Unauthorized("CREATE USER requires DBA or System role");
   KDB_RETURN_IF_ERROR(CheckUserId(s.user));
   if (s.role == Role::kSystem && scope.role != Role::kSystem)
     return Unauthorized("DBA cannot grant System role");
@@ -189,7 +188,6 @@ Result<std::string> AlterUser(const EngineDeps& deps, const Scope& scope, const 
 }
 
 Result<std::string> DropUser(const EngineDeps& deps, const Scope& scope, const sql::DropUser& s) {
-  if (!IsAdmin(scope.role)) return Unauthorized("DROP USER requires DBA or System role");
   if (s.user == auth::kRootUser) return Unauthorized("'root' cannot be dropped");
   if (s.user == scope.actor) return Unauthorized("An account cannot drop itself");
   // The account, the job and the audit entry are one commit.

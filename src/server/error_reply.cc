@@ -107,7 +107,7 @@ ErrorReply MakeErrorReply(const engine::Failure& failure, Role role) {
   reply.details = Place(status, failure.request);
   if (failure.running) {
     reply.message = fmt::format("Statement {} failed: ", failure.number);
-    if (!status.message().starts_with("Admin privileges")) reply.message += c.prefix;
+    reply.message += c.prefix;
     if (IsAdmin(role)) {
       if (!reply.details.empty()) reply.details += ": ";
       reply.details += sql::RedactSecrets(failure.text);

@@ -18,8 +18,12 @@ Status AdminOnly(std::string_view what) {
 
 class Classifier {
  public:
-  Classifier(std::string_view text, Tokens tokens, Role role, Dialect dialect)
-      : text_(text), tokens_(tokens), cursor_(text, tokens, dialect), role_(role) {}
+  Classifier(std::string_view text, Tokens tokens, Role sender, Role role, Dialect dialect)
+      : text_(text),
+        tokens_(tokens),
+        cursor_(text, tokens, dialect),
+        sender_(sender),
+        role_(role) {}
 
   Result<ClassifiedStatement> Run() {
     if (tokens_.empty()) {
@@ -237,8 +241,8 @@ class Classifier {
   }
 
   Parsed Show() {
-    if (cursor_.Is("ALL") && !IsAdmin(role_)) return AdminOnly("SHOW ALL");
-    if (cursor_.Is("COLUMNS") && !IsAdmin(role_)) return AdminOnly("SHOW COLUMNS");
+    if (cursor_.Is("ALL") && !IsAdmin(sender_)) return AdminOnly("SHOW ALL");
+    if (cursor_.Is("COLUMNS") && !IsAdmin(sender_)) return AdminOnly("SHOW COLUMNS");
     for (std::string_view what : {"TABLES", "CREATE", "NAMESPACES", "STORAGES", "STATS", "MANIFEST",
                                   "ALL", "COLUMNS", "EXPORT"}) {
       if (cursor_.Is(what)) return ParseShow(cursor_);
@@ -254,12 +258,12 @@ class Classifier {
       cursor_.Skip();
       return ParseDescribeTable(cursor_);
     }
-    if (!IsAdmin(role_)) return AdminOnly(brief ? "DESC" : "DESCRIBE");
+    if (!IsAdmin(sender_)) return AdminOnly(brief ? "DESC" : "DESCRIBE");
     return ParseDescribeQueryEngine(cursor_);
   }
 
   Result<StatementVariant> ParseExplain() {
-    if (!IsAdmin(role_)) return AdminOnly("EXPLAIN commands");
+    if (!IsAdmin(sender_)) return AdminOnly("EXPLAIN commands");
     Explain explain;
     explain.analyze = cursor_.Accept("ANALYZE");
     cursor_.Accept("VERBOSE");
@@ -332,14 +336,15 @@ class Classifier {
   std::string_view text_;
   Tokens tokens_;
   TokenCursor cursor_;
+  Role sender_;  // counts for statements that only show something
   Role role_;
 };
 
 }  // namespace
 
-Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Role role,
-                                             Dialect dialect) {
-  return Classifier(text, tokens, role, dialect).Run();
+Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Role sender,
+                                             Role role, Dialect dialect) {
+  return Classifier(text, tokens, sender, role, dialect).Run();
 }
 
 }  // namespace kalamdb::sql

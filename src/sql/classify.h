@@ -16,8 +16,9 @@ struct ClassifiedStatement {
 };
 
 // Parses one statement, wrapper taken off. Statements that only admins may run are refused with
-// kPermissionDenied before anything else about them is looked at.
-Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Role role,
-                                             Dialect dialect);
+// kPermissionDenied before anything else about them is looked at. `role` is the one that the
+// statement runs with, which EXECUTE AS USER makes lower than that of the `sender`.
+Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Role sender,
+                                             Role role, Dialect dialect);
 
 }  // namespace kalamdb::sql

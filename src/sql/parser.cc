@@ -40,8 +40,8 @@ Result<Statement> Parse(std::string_view text, Role role, Dialect dialect) {
     inner = (*wrapper)->inner;
     statement.execute_as = std::move((*wrapper)->user);
   }
-  // The actor's role counts, not the target's.
-  Result<ClassifiedStatement> parsed = ClassifyAndParse(text, inner, role, dialect);
+  const Role runs_as = statement.execute_as ? std::min(role, Role::kUser) : role;
+  Result<ClassifiedStatement> parsed = ClassifyAndParse(text, inner, role, runs_as, dialect);
   if (!parsed.ok()) return parsed.status();
   statement.body = std::move(parsed->body);
   statement.max_param = parsed->max_param;

@@ -160,10 +160,19 @@ TEST(ExecuteAsUser, MalformedWrappers) {
             ErrorCode::kInvalidSql);
 }
 
-TEST(ExecuteAsUser, TheActorsRoleCounts) {
-  EXPECT_EQ(ParseStatement("EXECUTE AS USER a (DROP NAMESPACE x)", Role::kUser).code(),
-            ErrorCode::kPermissionDenied);
-  EXPECT_TRUE(ParseStatement("EXECUTE AS USER a (DROP NAMESPACE x)", Role::kDba).ok());
+TEST(ExecuteAsUser, AdministersNothingAndExplainsForAdministrators) {
+  for (const char* sql :
+       {"DROP NAMESPACE x", "CREATE USER b WITH PASSWORD 'x' ROLE dba", "DROP USER b",
+        "KILL JOB 'j'", "RESTORE DATABASE FROM '/x'", "BACKUP DATABASE TO '/x'", "DROP VIEW v",
+        "DROP STORAGE s", "DROP TOPIC a.b", "CLUSTER STEPDOWN", "STORAGE FLUSH ALL"}) {
+    EXPECT_TRUE(ParseStatement(sql, Role::kSystem).ok()) << sql;
+    EXPECT_EQ(ParseStatement(fmt::format("EXECUTE AS USER a ({})", sql), Role::kSystem).code(),
+              ErrorCode::kPermissionDenied)
+        << sql;
+  }
+  const char* const explain = "EXECUTE AS USER a (EXPLAIN SELECT 1)";
+  EXPECT_TRUE(ParseStatement(explain, Role::kDba).ok());
+  EXPECT_EQ(ParseStatement(explain, Role::kService).code(), ErrorCode::kPermissionDenied);
 }
 
 TEST(ExecuteAsUser, ErrorsInsideAreLocatedInTheWholeText) {
