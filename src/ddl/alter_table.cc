@@ -70,8 +70,10 @@ class Alteration {
     if (!checks.empty()) KDB_RETURN_IF_ERROR(AddChecks(checks, *change, s.column.name));
     catalog::MetaChange with;
     if (change->rows != ColumnChange::Rows::kAny) {
-      KDB_RETURN_IF_ERROR(
-          validation->AddTo(&with, *table_, {Constraint::Kind::kNotNull, s.column.name}));
+      const auto kind =
+          s.op == Op::kAddColumn ? Constraint::Kind::kNewColumn : Constraint::Kind::kNotNull;
+      const uint32_t id = std::ranges::find(change->columns, s.column.name, &Column::name)->id;
+      KDB_RETURN_IF_ERROR(validation->AddTo(&with, table_, {kind, s.column.name, id}));
     }
     KDB_RETURN_IF_ERROR(Commit(change->what, change->columns, table_->options, with));
     return Altered(change->what);
@@ -217,16 +219,6 @@ Status LookAhead(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
   return CheckRows(deps, *table, change, stop);
 }
 
-// The statement that takes `s` back. It is needed when a row that was written during the change
-// breaks the new rule.
-sql::AlterTable Undo(const sql::AlterTable& s) {
-  sql::AlterTable undo;
-  undo.name = s.name;
-  undo.column.name = s.column.name;
-  undo.op = s.op == Op::kAddColumn ? Op::kDropColumn : Op::kDropNotNull;
-  return undo;
-}
-
 }  // namespace
 
 Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope,
@@ -255,11 +247,14 @@ Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope,
     if (s.op == Op::kCommentOnTable) return alteration.Comment(s.text);
     KDB_ASSIGN_OR_RETURN(answer, alteration.ChangeColumn(s, checks, &change, &validation));
   }
-  const Status late = CheckRows(deps, *before, change, stop);
-  if (!late.ok()) KDB_RETURN_IF_ERROR(AlterDefinition(deps, scope, Undo(s), stop).status());
-  validation.Withdraw();
-  KDB_RETURN_IF_ERROR(late);
+  KDB_RETURN_IF_ERROR(validation.Finish(scope, CheckRows(deps, *before, change, stop)));
   return answer;
+}
+
+Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
+                   const sql::AlterTable& s) {
+  ColumnChange change;
+  return Alteration(deps, scope, table).ChangeColumn(s, {}, &change, nullptr).status();
 }
 
 }  // namespace kalamdb::ddl

@@ -15,116 +15,138 @@
 namespace kalamdb::ddl {
 namespace {
 
+using Kind = Constraint::Kind;
+
 constexpr std::string_view kValidationJob = "validate_constraint";
-// By Constraint::Kind. They are stored in the job's parameters.
-constexpr std::string_view kConstraintKinds[] = {"CHECK", "FOREIGN KEY", "NOT NULL"};
+// With pauses of up to ten minutes. A job that gave up would leave a constraint that rows violate.
+constexpr int kValidationRetries = 2000;
+// By Kind. They are stored in the job's parameters.
+constexpr std::string_view kConstraintKinds[] = {"CHECK", "FOREIGN KEY", "NOT NULL", "NOT NULL"};
 
 Result<Constraint> ConstraintOfJob(std::string_view parameters) {
   KDB_ASSIGN_OR_RETURN(const std::string kind, jobs::TextParameter(parameters, "kind"));
   KDB_ASSIGN_OR_RETURN(std::string name, jobs::TextParameter(parameters, "name"));
+  KDB_ASSIGN_OR_RETURN(const uint64_t column, jobs::NumberParameter(parameters, "column"));
   const auto* const known = std::ranges::find(kConstraintKinds, kind);
   if (known == std::end(kConstraintKinds)) return Corruption("unknown kind of constraint");
-  return Constraint{static_cast<Constraint::Kind>(known - kConstraintKinds), std::move(name)};
+  return Constraint{static_cast<Kind>(known - kConstraintKinds), std::move(name),
+                    static_cast<uint32_t>(column)};
 }
 
-bool HasConstraint(const catalog::TableInfo& table, const Constraint& constraint) {
+// Null: the table is gone, or no longer has the constraint.
+Result<catalog::TablePtr> FindConstrained(const Deps& deps, TableId id,
+                                          const Constraint& constraint) {
+  const auto found = deps.sources.catalog->FindTableById(id);
+  if (found.code() == ErrorCode::kTableNotFound) return catalog::TablePtr();
+  KDB_RETURN_IF_ERROR(found.status());
+  const catalog::TableInfo& table = **found;
   const auto is_it = [&](const auto& other) { return other.name == constraint.name; };
-  if (constraint.kind == Constraint::Kind::kCheck) return std::ranges::any_of(table.checks, is_it);
-  if (constraint.kind == Constraint::Kind::kReference) {
-    return std::ranges::any_of(table.references, is_it);
+  bool has_it = false;
+  if (constraint.kind == Kind::kCheck) {
+    has_it = std::ranges::any_of(table.checks, is_it);
+  } else if (constraint.kind == Kind::kReference) {
+    has_it = std::ranges::any_of(table.references, is_it);
+  } else if (const auto ordinal = table.schema->FindById(constraint.column)) {
+    has_it = constraint.kind == Kind::kNewColumn || !table.schema->column(*ordinal).nullable;
   }
-  const std::optional<size_t> ordinal = table.schema->Find(constraint.name);
-  return ordinal && !table.schema->column(*ordinal).nullable;
+  return has_it ? *found : nullptr;
 }
 
 // The table has the constraint.
 Status ScanRows(const Deps& deps, const catalog::TableInfo& table, const Constraint& constraint,
                 const StopToken& stop) {
   const storage::ReadView rows(deps.sources.store);
-  if (constraint.kind == Constraint::Kind::kNotNull) {
-    return CheckNoNulls(rows, table, *table.schema->Find(constraint.name), stop);
+  if (constraint.kind == Kind::kNotNull) {
+    return CheckNoNulls(rows, table, *table.schema->FindById(constraint.column), stop);
   }
-  if (constraint.kind == Constraint::Kind::kReference) {
+  if (constraint.kind == Kind::kReference) {
     const auto it =
         std::ranges::find(table.references, constraint.name, &catalog::ReferenceInfo::name);
     return ProveReference(deps, table.id, *it, stop);
   }
   catalog::TableInfo with_it_alone = table;
   std::erase_if(with_it_alone.checks, [&](const auto& c) { return c.name != constraint.name; });
-  return CheckExistingRows(deps.sources, rows, with_it_alone, stop);
+  return CheckExistingRows(deps.sources, rows, with_it_alone, stop, /*tests_nulls=*/false);
 }
 
-Status DropViolated(const Deps& deps, const catalog::TableInfo& table, const Constraint& constraint,
-                    const StopToken& stop) {
-  Scope scope;
-  scope.user = scope.actor = "system";
-  scope.role = scope.actor_role = Role::kSystem;
-  if (constraint.kind == Constraint::Kind::kNotNull) {
-    sql::AlterTable s;
-    s.name = {table.ns, table.name};
-    s.op = sql::AlterTable::Op::kDropNotNull;
-    s.column.name = constraint.name;
-    return AlterDefinition(deps, scope, s, stop).status();
-  }
-  const sql::DropIndex s{table.ns, table.name, constraint.name};
-  if (constraint.kind == Constraint::Kind::kCheck) return DropCheck(deps, scope, s).status();
-  return DropReference(deps, scope, s).status();
+// False: it was gone already.
+Result<bool> DropViolated(const Deps& deps, const Scope& scope, TableId id,
+                          const Constraint& constraint) {
+  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindConstrained(deps, id, constraint));
+  if (table == nullptr) return false;
+  if (constraint.kind == Kind::kCheck) return DropCheck(deps, scope, table, constraint.name);
+  if (constraint.kind == Kind::kReference)
+    return DropReference(deps, scope, table, constraint.name);
+  sql::AlterTable undo;
+  undo.op = constraint.kind == Kind::kNewColumn ? sql::AlterTable::Op::kDropColumn
+                                                : sql::AlterTable::Op::kDropNotNull;
+  undo.column.name = table->schema->column(*table->schema->FindById(constraint.column)).name;
+  KDB_RETURN_IF_ERROR(RelaxColumn(deps, scope, table, undo));
+  return true;
 }
 
 Result<jobs::JobOutcome> RunValidation(const Deps& deps, const jobs::JobContext& context) {
-  KDB_ASSIGN_OR_RETURN(const uint64_t id, jobs::NumberParameter(context.parameters, "id"));
+  KDB_ASSIGN_OR_RETURN(const uint64_t number, jobs::NumberParameter(context.parameters, "id"));
+  const auto id = static_cast<TableId>(number);
   KDB_ASSIGN_OR_RETURN(const Constraint constraint, ConstraintOfJob(context.parameters));
-  // Null: the table or the constraint is gone.
-  const auto find = [&]() -> Result<catalog::TablePtr> {
-    auto found = deps.sources.catalog->FindTableById(static_cast<TableId>(id));
-    const bool gone = found.ok() ? !HasConstraint(**found, constraint)
-                                 : found.code() == ErrorCode::kTableNotFound;
-    return gone ? Result(catalog::TablePtr()) : found;
-  };
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr before, find());
-  const Status scanned = before ? ScanRows(deps, *before, constraint, context.stop) : Status();
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, find());  // it may have another name by now
-  if (before == nullptr || table == nullptr) {
-    return jobs::JobOutcome::Skipped("The constraint was dropped, or its table emptied");
-  }
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindConstrained(deps, id, constraint));
+  const auto gone = jobs::JobOutcome::Skipped("The constraint is gone, or its table was emptied");
+  if (table == nullptr) return gone;
   const std::string what =
       fmt::format("{} {} of {}", kConstraintKinds[static_cast<size_t>(constraint.kind)],
                   constraint.name, table->qualified());
+  const Status scanned = ScanRows(deps, *table, constraint, context.stop);
   if (scanned.ok()) return jobs::JobOutcome::Completed(fmt::format("No row violates {}", what));
   if (!context.stop.Check().ok() || jobs::IsTransient(scanned.code())) return scanned;
-  KDB_RETURN_IF_ERROR(DropViolated(deps, *table, constraint, context.stop));
+  Scope scope;
+  scope.user = scope.actor = "system";
+  scope.role = scope.actor_role = Role::kSystem;
+  KDB_ASSIGN_OR_RETURN(const bool dropped, DropViolated(deps, scope, id, constraint));
+  if (!dropped) return gone;
   return InvalidOperation(fmt::format("{} was dropped: {}", what, scanned.message()));
 }
 
 }  // namespace
 
-Status PendingValidation::AddTo(catalog::MetaChange* change, const catalog::TableInfo& table,
-                                const Constraint& constraint) {
+Status PendingValidation::AddTo(catalog::MetaChange* change, const catalog::TablePtr& table,
+                                Constraint constraint) {
+  table_ = table;
+  constraint_ = std::move(constraint);
   if (deps_.transaction_tables != nullptr) return {};
   jobs::JobRequest request;
   request.type = kValidationJob;
-  request.parameters =
-      fmt::format(R"({{"table_id":"{}","id":{},"kind":"{}","name":)", table.qualified(), table.id,
-                  kConstraintKinds[static_cast<size_t>(constraint.kind)]);
-  AppendJsonString(&request.parameters, constraint.name);
+  request.parameters = fmt::format(
+      R"({{"table_id":"{}","id":{},"kind":"{}","column":{},"name":)", table->qualified(), table->id,
+      kConstraintKinds[static_cast<size_t>(constraint_.kind)], constraint_.column);
+  AppendJsonString(&request.parameters, constraint_.name);
   request.parameters += '}';
   KDB_ASSIGN_OR_RETURN(jobs::JobTicket job, deps_.jobs->AddTo(change, std::move(request)));
   job_.emplace(std::move(job));
   return {};
 }
 
-void PendingValidation::Withdraw() {
-  if (!job_) return;
-  catalog::MetaChange change;
-  job_->Withdraw(&change);
-  // If this commit fails, the job runs and finds nothing to drop.
-  (void)deps_.executor->Execute(std::move(change));
+Status PendingValidation::Finish(const Scope& scope, const Status& scanned) {
+  if (!scanned.ok() && table_ != nullptr) {
+    // TRUNCATE gives the table another id.
+    const auto named = deps_.sources.catalog->FindTable(table_->ns, table_->name);
+    const TableId id = named.ok() && (*named)->emptied_id == table_->id ? (*named)->id : table_->id;
+    KDB_RETURN_IF_ERROR(DropViolated(deps_, scope, id, constraint_).status());
+  }
+  if (job_) {
+    catalog::MetaChange change;
+    job_->Withdraw(&change);
+    // If this commit fails, the job runs and finds nothing to drop.
+    (void)deps_.executor->Execute(std::move(change));
+  }
+  return scanned;
 }
 
 jobs::JobType ValidationType(const Deps& deps) {
   jobs::JobType type;
   type.name = kValidationJob;
   type.prefix = "VC";
+  type.max_retries = kValidationRetries;
   type.run = [deps](jobs::JobContext& context) { return RunValidation(deps, context); };
   return type;
 }

@@ -14,25 +14,30 @@
 namespace kalamdb::ddl {
 
 struct Constraint {
-  enum class Kind : uint8_t { kCheck, kReference, kNotNull };
+  // kNewColumn: one that can be added to an empty table only. Its statement drops the column. Its job
+  // treats it as kNotNull, because others may have written values into it by then.
+  enum class Kind : uint8_t { kCheck, kReference, kNotNull, kNewColumn };
   Kind kind = Kind::kCheck;
-  std::string name;  // kNotNull: of the column
+  std::string name;     // of the constraint, or of the column when the statement ran
+  uint32_t column = 0;  // its id
 };
 
-// The job of one statement. It begins when this object ends, unless it was withdrawn.
+// The job of one statement. It begins when this object ends, unless Finish has withdrawn it.
 class PendingValidation {
  public:
   explicit PendingValidation(const Deps& deps) : deps_(deps) {}
 
   // Stores the job with the change that adds the constraint. A transaction needs none: its COMMIT
   // scans the rows.
-  Status AddTo(catalog::MetaChange* change, const catalog::TableInfo& table,
-               const Constraint& constraint);
-  // The rows satisfy the constraint, or it was dropped.
-  void Withdraw();
+  Status AddTo(catalog::MetaChange* change, const catalog::TablePtr& table, Constraint constraint);
+  // Returns `scanned`, the outcome of the second scan, and drops the constraint if that is an error.
+  // Others may have renamed the table or the column meanwhile. Takes the catalog's lock.
+  Status Finish(const Scope& scope, const Status& scanned);
 
  private:
   const Deps& deps_;
+  catalog::TablePtr table_;  // null: AddTo was not called
+  Constraint constraint_;
   std::optional<jobs::JobTicket> job_;
 };
 

@@ -40,7 +40,7 @@ Status CheckNoNulls(const storage::ReadView& rows, const catalog::TableInfo& tab
 }
 
 Status CheckExistingRows(const query::Sources& sources, const storage::ReadView& rows,
-                         const catalog::TableInfo& table, const StopToken& stop) {
+                         const catalog::TableInfo& table, const StopToken& stop, bool tests_nulls) {
   KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Of(sources, table));
   query::RunContext context;
   context.role = Role::kSystem;
@@ -52,7 +52,7 @@ Status CheckExistingRows(const query::Sources& sources, const storage::ReadView&
     if (arena.bytes() > 0) arena.Reset();
     for (const size_t ordinal : table.schema->stored()) {
       const Column& column = table.schema->column(ordinal);
-      if (!column.nullable && row.Column(ordinal).null) return HasNullRows(column);
+      if (tests_nulls && !column.nullable && row.Column(ordinal).null) return HasNullRows(column);
     }
     if (rules != nullptr) KDB_RETURN_IF_ERROR(rules->Check(table, frame, row));
     return true;

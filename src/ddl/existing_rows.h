@@ -18,7 +18,8 @@ bool HasRowsToEnter(const Deps& deps, const catalog::TableInfo& table);
 
 // kConstraintViolation: a row fails one of the table's checks, or lacks a value that is NOT NULL.
 Status CheckExistingRows(const query::Sources& sources, const storage::ReadView& rows,
-                         const catalog::TableInfo& table, const StopToken& stop);
+                         const catalog::TableInfo& table, const StopToken& stop,
+                         bool tests_nulls = true);
 // The same for NULLs in one column.
 Status CheckNoNulls(const storage::ReadView& rows, const catalog::TableInfo& table, size_t ordinal,
                     const StopToken& stop);

@@ -431,14 +431,16 @@ Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::D
       return fmt::format("Vector index disabled on {}.{}", table->qualified(), s.name);
     }
   }
-  if (!s.table.empty()) {
-    KDB_ASSIGN_OR_RETURN(const bool dropped, DropCheck(deps, scope, s));
-    if (dropped) return fmt::format("Constraint {}.{} dropped successfully", s.table, s.name);
-    KDB_ASSIGN_OR_RETURN(const bool unreferred, DropReference(deps, scope, s));
-    if (unreferred) return fmt::format("Constraint {}.{} dropped successfully", s.table, s.name);
-  }
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
+  if (!s.table.empty()) {
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr named, FindToAlter(deps, scope, {ns, s.table}));
+    KDB_ASSIGN_OR_RETURN(bool dropped, DropCheck(deps, scope, named, s.name));
+    if (!dropped) {
+      KDB_ASSIGN_OR_RETURN(dropped, DropReference(deps, scope, named, s.name));
+    }
+    if (dropped) return fmt::format("Constraint {}.{} dropped successfully", s.table, s.name);
+  }
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindOwner(catalog, ns, s.name));
   if (table == nullptr || (!s.table.empty() && table->name != s.table)) {
     if (s.if_exists) return fmt::format("Index {}.{} does not exist (skipped)", ns, s.name);

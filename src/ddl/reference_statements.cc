@@ -205,7 +205,7 @@ Result<catalog::TablePtr> CommitReference(const Deps& deps, const Scope& scope,
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareChangeRules(table, std::move(wanted), &changed));
   KDB_RETURN_IF_ERROR(
-      validation->AddTo(&change, *table, {Constraint::Kind::kReference, reference.name}));
+      validation->AddTo(&change, table, {Constraint::Kind::kReference, reference.name}));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ADD_REFERENCE",
                                     table->qualified(), fmt::format("Name: {}", reference.name)));
   return changed;
@@ -266,12 +266,7 @@ Result<std::string> AddReference(const Deps& deps, const Scope& scope, const sql
                        CommitReference(deps, scope, s, &validation));
   const Status late =
       proves_now ? ProveReference(deps, changed->id, changed->references.back(), stop) : Status();
-  if (!late.ok()) {
-    KDB_RETURN_IF_ERROR(
-        DropReference(deps, scope, {table->ns, table->name, planned.name}).status());
-  }
-  validation.Withdraw();
-  KDB_RETURN_IF_ERROR(late);
+  KDB_RETURN_IF_ERROR(validation.Finish(scope, late));
   return fmt::format("Constraint {} of {} created successfully", planned.name, table->qualified());
 }
 
@@ -293,23 +288,21 @@ Status StillReferredTo(const TableInfo& table, const Referrer& referrer) {
                                       referrer.constraint.name));
 }
 
-Result<bool> DropReference(const Deps& deps, const Scope& scope, const sql::DropIndex& s) {
+Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
+                           const std::string& name) {
   catalog::Catalog& catalog = *deps.sources.catalog;
-  const std::lock_guard lock(catalog.ddl_lock());
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
-                       FindToAlter(deps, scope, {s.schema, s.table}));
   TableInfo wanted = *table;
-  const auto is_it = [&](const catalog::ReferenceInfo& r) { return r.name == s.name; };
+  const auto is_it = [&](const catalog::ReferenceInfo& r) { return r.name == name; };
   if (std::erase_if(wanted.references, is_it) == 0) return false;
   // Its index goes with it, where that was made for it.
   std::erase_if(wanted.indexes, [&](const IndexInfo& index) {
-    return index.name == s.name && !index.unique && !wanted.IsReferenceIndex(index);
+    return index.name == name && !index.unique && !wanted.IsReferenceIndex(index);
   });
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareChangeRules(table, std::move(wanted), &changed));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_REFERENCE",
-                                    table->qualified(), fmt::format("Name: {}", s.name)));
+                                    table->qualified(), fmt::format("Name: {}", name)));
   return true;
 }
 

@@ -30,7 +30,8 @@ Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, const catalog::Table
 // Why the table has to stay, and to keep its rows.
 Status StillReferredTo(const catalog::TableInfo& table, const Referrer& referrer);
 
-// Whether the table of `s` has such a FOREIGN KEY, which is then gone.
-Result<bool> DropReference(const Deps& deps, const Scope& scope, const sql::DropIndex& s);
+// Whether the table has such a FOREIGN KEY, which is then gone. With the catalog's lock held.
+Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
+                           const std::string& name);
 
 }  // namespace kalamdb::ddl

@@ -119,7 +119,7 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareChangeRules(old, std::move(wanted), &changed));
   if (validation != nullptr) {
-    KDB_RETURN_IF_ERROR(validation->AddTo(&change, *old, {Constraint::Kind::kCheck, rule}));
+    KDB_RETURN_IF_ERROR(validation->AddTo(&change, old, {Constraint::Kind::kCheck, rule}));
   }
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), std::string(action),
                                     old->qualified(), fmt::format("Name: {}", rule)));
@@ -340,24 +340,19 @@ Result<std::string> AddCheck(const Deps& deps, const Scope& scope, const sql::Ad
     KDB_ASSIGN_OR_RETURN(changed, Commit(deps, scope, table, std::move(wanted), "ADD_CHECK", name,
                                          nullptr, &validation));
   }
-  const Status late = CheckExistingRows(deps.sources, RowsToJudge(deps, *changed), *changed, stop);
-  if (!late.ok()) {
-    KDB_RETURN_IF_ERROR(DropCheck(deps, scope, {s.table.schema, s.table.table, name}).status());
-  }
-  validation.Withdraw();
-  KDB_RETURN_IF_ERROR(late);
+  KDB_RETURN_IF_ERROR(validation.Finish(
+      scope, CheckExistingRows(deps.sources, RowsToJudge(deps, *changed), *changed, stop)));
   return fmt::format("Constraint {} of {} created successfully", name, changed->qualified());
 }
 
-Result<bool> DropCheck(const Deps& deps, const Scope& scope, const sql::DropIndex& s) {
-  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToRule(deps, scope, {s.schema, s.table}));
+Result<bool> DropCheck(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
+                       const std::string& name) {
   catalog::TableInfo wanted = *table;
-  const auto check = FindRule(wanted.checks, s.name);
+  const auto check = FindRule(wanted.checks, name);
   if (check == wanted.checks.end()) return false;
   wanted.checks.erase(check);
   KDB_RETURN_IF_ERROR(
-      Commit(deps, scope, table, std::move(wanted), "DROP_CHECK", s.name, nullptr).status());
+      Commit(deps, scope, table, std::move(wanted), "DROP_CHECK", name, nullptr).status());
   return true;
 }
 

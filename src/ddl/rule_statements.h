@@ -14,8 +14,9 @@ Result<std::string> AlterPolicy(const Deps& deps, const Scope& scope, const sql:
 Result<std::string> DropPolicy(const Deps& deps, const Scope& scope, const sql::DropPolicy& s);
 Result<std::string> AddCheck(const Deps& deps, const Scope& scope, const sql::AddCheck& s,
                              const StopToken& stop);
-// Whether the table of `s` has such a check, which is then gone.
-Result<bool> DropCheck(const Deps& deps, const Scope& scope, const sql::DropIndex& s);
+// Whether the table has such a check, which is then gone. With the catalog's lock held.
+Result<bool> DropCheck(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
+                       const std::string& name);
 
 // Whether policies of `table` look into one that `is_wanted`.
 bool LooksInto(const Deps& deps, const catalog::TableInfo& table,

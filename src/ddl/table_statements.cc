@@ -32,7 +32,7 @@ Status CheckColumnNames(const sql::CreateTable& s, sql::Dialect dialect) {
   return {};
 }
 
-// Each table takes memory and disk as long as it is there, and only an administrator can drop it.
+// Each table takes memory and disk as long as it is there.
 Status CheckTableCount(const Deps& deps, const Scope& scope, const std::string& ns) {
   const uint64_t most = deps.config->limits.max_tables_per_namespace;
   if (most == 0 || IsAdmin(scope.role)) return {};
@@ -227,8 +227,10 @@ Status DropReferencesTo(const Deps& deps, const Scope& scope, const sql::DropTab
     KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
     for (const Referrer& r : referrers) {
       if (!s.cascade && !tables.contains(r.table->id)) continue;
-      KDB_RETURN_IF_ERROR(
-          DropReference(deps, scope, {r.table->ns, r.table->name, r.constraint.name}).status());
+      const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr other,
+                           FindToAlter(deps, scope, {r.table->ns, r.table->name}));
+      KDB_RETURN_IF_ERROR(DropReference(deps, scope, other, r.constraint.name).status());
     }
   }
   return {};

@@ -1,5 +1,6 @@
-// CREATE, ALTER, DROP and TRUNCATE of namespaces and tables: rights, checks, one commit together
-// with its audit entry. Worker threads only. Each returns the message of its result.
+// CREATE, ALTER, DROP and TRUNCATE of namespaces and tables: checks, and one commit together with its
+// audit entry. sql/classify.h refuses the statements about namespaces to all but administrators.
+// Worker threads only. Each returns the message of its result.
 #pragma once
 
 #include <string>
@@ -31,6 +32,10 @@ Result<std::string> ChangeOwner(const Deps& deps, const Scope& scope, const sql:
 // The operation alone: AlterTable also sees to what depends on the column.
 Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
                                     const StopToken& stop);
+
+// DROP COLUMN or DROP NOT NULL of this table, whatever `s` calls it. With the catalog's lock held.
+Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
+                   const sql::AlterTable& s);
 
 // TableInfo::emptied_millis has to lie behind the commit that empties a table, or a client that saw
 // the last rows could resume without noticing. The first guesses such a time. The second sets a

@@ -237,7 +237,7 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) counters_.clear();
   KDB_RETURN_IF_ERROR(outcome);
   const Status finished = Finish(emptied_millis);
-  if (!finished.ok()) deps_.log->Warn("engine", "rows are left: {}", finished.message());
+  if (!finished.ok()) deps_.log->Warn("ddl", "rows are left: {}", finished.message());
   return {};
 }
 

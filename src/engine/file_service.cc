@@ -1,8 +1,8 @@
 #include "engine/file_service.h"
-#include "cold/checksum.h"
 
 #include <fmt/format.h>
 
+#include "cold/checksum.h"
 #include "engine/call.h"
 #include "engine/statement_runner.h"
 #include "query/binder.h"

@@ -1,5 +1,4 @@
 #include "engine/request_run.h"
-#include "query/dml_target.h"
 
 #include <fmt/format.h>
 
@@ -9,6 +8,7 @@
 #include "engine/describe.h"
 #include "engine/statement_traits.h"
 #include "engine/transaction_statements.h"
+#include "query/dml_target.h"
 #include "query/row_rules.h"
 #include "sql/parser.h"
 

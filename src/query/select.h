@@ -15,11 +15,7 @@ namespace kalamdb::query {
 class AnalyticalEngine;
 class Explanation;
 
-enum class EngineChoice : uint8_t {
-  kAuto,
-  kRowOnly,
-  kAnalyticsOnly
-};  // the latter two for differential tests
+enum class EngineChoice : uint8_t { kAuto, kRowOnly, kAnalyticsOnly };
 
 struct PlanOptions {
   std::string default_ns = "default";

@@ -4,6 +4,7 @@
 #include "base/ascii.h"
 #include "server/auth_route.h"
 #include "server/foreign_page.h"
+#include "server/login_reports.h"
 #include "server/router.h"
 
 namespace kalamdb::server {
@@ -21,7 +22,7 @@ std::optional<Response> RefuseStranger(const Exchange& x, std::string_view from_
 }
 
 struct SetupRequest {
-  std::string user, password, root_password;
+  std::string user, password, root_password, ip;
   std::optional<std::string> email;
 };
 
@@ -77,6 +78,7 @@ Response SetUp(const ServerDeps& deps, const SetupRequest& request) {
   user.created_millis = user.updated_millis = deps.clock->WallMillis();
   const Status created = deps.users->Create(user);
   if (!created.ok() && created.code() != ErrorCode::kAlreadyExists) return failed;
+  AuditLogin(deps, "SETUP", user.id, user, request.ip);
 
   std::string body = "{\"user\":";
   AppendUser(&body, user);
@@ -110,6 +112,7 @@ class SetupRoute final : public AuthRoute {
     if (auto refusal = RefuseStranger(*x, "Setup is only allowed from localhost")) {
       return x->Answer(std::move(*refusal));
     }
+    request.ip = x->client.ToString();
     AnswerFromWorker(x, "setup", [deps = &x->context->deps, request = std::move(request)] {
       return SetUp(*deps, request);
     });

@@ -2,12 +2,15 @@
 import contextlib
 import threading
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from kalamdb import Server, SqlError
 from test_jobs import wait_for
 
 ROWS = 100000
 ATTEMPTS = 60
+# While it runs, the first scan begins. It misses a later row, which the second scan then finds last.
+HEAD_START = "SELECT count(*) FROM t WHERE id < %d AND id %% 2 = 0" % (ROWS // 20)
 
 
 class InterruptedConstraints(unittest.TestCase):
@@ -32,15 +35,15 @@ class InterruptedConstraints(unittest.TestCase):
 
         for _ in range(ATTEMPTS):
             root = self.server.login()
-            root.sql("DELETE FROM t WHERE id = 0")
+            root.sql("DELETE FROM t WHERE id = 9999999")
             if self.has(root, mark):
                 root.sql("ALTER TABLE t " + drop)
             known = len(self.jobs(root))
             thread = threading.Thread(target=run, args=(root.clone(),))
             thread.start()
-            root.value("SELECT count(*) FROM t WHERE id < %d AND id %% 2 = 0" % (ROWS // 20))  # the scan gets ahead
+            root.value(HEAD_START)
             try:
-                root.sql("INSERT INTO t VALUES (0, %s)" % value)
+                root.sql("INSERT INTO t VALUES (9999999, %s)" % value)
             except SqlError:
                 thread.join()
                 continue
@@ -65,6 +68,25 @@ class InterruptedConstraints(unittest.TestCase):
         jobs = self.jobs(root)
         root.sql("ALTER TABLE t %s; ALTER TABLE t %s; ALTER TABLE t %s" % (drop, add, drop))
         self.assertEqual(self.jobs(root), jobs, "a statement that ends leaves no job")
+
+    def test_a_failed_statement_finds_its_column_under_another_name(self):
+        root = self.server.login()
+        for _ in range(ATTEMPTS):
+            root.sql("DELETE FROM t WHERE id = 9999999; ALTER TABLE t ALTER v DROP NOT NULL")
+            with ThreadPoolExecutor(1) as pool:
+                altered = pool.submit(root.clone().post, {"sql": "ALTER TABLE t ALTER v SET NOT NULL"})
+                root.value(HEAD_START)
+                root.post({"sql": "INSERT INTO t VALUES (9999999, NULL)"})
+                while not altered.done() and not self.has(root, "v INT NOT NULL"):
+                    pass
+                root.sql("ALTER TABLE t RENAME v TO w")
+                raced = not altered.done()
+            failed, has_it = altered.result()[0] != 200, self.has(root, "w INT NOT NULL")
+            root.sql("ALTER TABLE t RENAME w TO v; ALTER TABLE t ALTER v DROP NOT NULL")
+            self.assertEqual(has_it, not failed, altered.result())
+            if raced and failed:
+                return
+        self.fail("the column was never renamed during the statement")
 
     def test_check(self):
         self.check("ADD CONSTRAINT positive CHECK (v > 0)", "DROP CONSTRAINT positive", "positive", "-1")
