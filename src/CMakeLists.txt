@@ -73,7 +73,7 @@ kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libminizip.a libz.a
          SELDOM "backup.*" bucket_settings "file_.*" flush_job ".*_store" object_answer "segment_(paths|remover)" "storage.*"
          "upload.*" user_export zip_file)
 kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
-         SELDOM external_link issuers key_set "login_.*" password scram)
+         SELDOM external_link issuers key_set "login_.*" "password.*" scram)
 kdb_room(query DEPS sql cold vectors shard catalog
          SELDOM clone_ast explanation expr_text grouping_plan interval_text parameter_types row_explain view)
 kdb_room(system DEPS query auth topics jobs config

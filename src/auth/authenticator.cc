@@ -2,14 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <atomic>
 #include <optional>
 
-#include "auth/jwt.h"
-#include "auth/login_throttle.h"
-#include "auth/password.h"
-#include "auth/token_cache.h"
-#include "base/ascii.h"
+#include "auth/authenticator_state.h"
 #include "base/id_source.h"
 #include "base/sha256.h"
 
@@ -19,15 +14,10 @@ namespace {
 
 constexpr std::string_view kOfTheFuture =
     "it is of the future: look at the clock here, and at its issuer's";
-constexpr int kBootstrapCost = 12;
 // The refresh token outlives the access token by this factor.
 constexpr int64_t kRefreshFactor = 7;
 // Wrong passwords of one address in a minute, for each login that it may send in a second.
 constexpr double kWrongPerAllowed = 3;
-// A password that is set anew while it is compared is compared again, this often at most.
-constexpr int kMaxComparisons = 3;
-constexpr size_t kMaxTokens = 4096;
-constexpr size_t kMaxTokenCacheBytes = 1 << 20;
 
 std::optional<Role> RoleOf(std::string_view name) {
   for (const Role role : {Role::kUser, Role::kService, Role::kDba, Role::kSystem}) {
@@ -50,16 +40,6 @@ AuthFailure CheckTimes(int64_t now, int64_t expires, int64_t not_before, int64_t
   return AuthFailure::kNone;
 }
 
-// Null: nobody can log in there with a password.
-UserPtr WithPassword(const UserPtr& user) {
-  const bool none = user == nullptr || user->deleted() || user->auth_type == AuthType::kOauth;
-  return none ? nullptr : user;
-}
-
-std::string_view HashOf(const UserPtr& user) {
-  return user == nullptr ? std::string_view() : std::string_view(user->password_hash);
-}
-
 std::string NameOf(TicketPurpose purpose) {
   return purpose == TicketPurpose::kSignup ? "signup" : "reset";
 }
@@ -74,215 +54,147 @@ std::string AskerClaim(std::string_view user, Role role, uint32_t oldest_access)
 
 }  // namespace
 
-struct Authenticator::Impl {
-  std::string secret;
-  int64_t expiry_hours;
-  // The highest cost of any hash that was met, or may be.
-  std::atomic<int> bcrypt_cost;
-  Users* users;
-  const Clock* clock;
-  LoginBook logins;
-  LoginThrottle throttle;
-  Issuers issuers;
-  Logger* log;
-  RunLater run_later;
-  std::optional<Role> role_of_new;  // accounts that a foreign token brings; nothing: it brings none
-  bool scram_secrets;               // whether new passwords get one
-  mutable std::atomic<int64_t> next_complaint_micros{0};
-  // Digests of SCRAM secrets that are not of the empty password: that test takes 10 ms.
-  std::array<std::atomic<size_t>, 64> nonempty_secrets{};
-  TokenCache tokens{kMaxTokens, kMaxTokenCacheBytes};
-  AuditLog* audit = nullptr;                                       // null in some tests
-  std::function<bool(std::string_view)> leader_refuses = nullptr;  // empty: this is no follower
-
-  [[nodiscard]] int64_t now_seconds() const { return clock->WallMicros() / 1'000'000; }
-
-  // Algorithm, issuer, signature, times and subject: all that the token itself can tell.
-  AuthFailure Verify(std::string_view token, Claims* claims) const {
-    const std::optional<Jwt> jwt = ReadJwt(token);
-    if (!jwt) return AuthFailure::kMalformed;
-    if (issuers.Trusts(jwt->issuer)) return AuthFailure::kForeign;
-    if (jwt->issuer != kIssuer) {
-      Complain(*jwt, "its issuer is not trusted (auth.jwt_trusted_issuers, auth.oidc)");
-      return AuthFailure::kInvalid;
-    }
-    if (!VerifyHs256(*jwt, secret)) return AuthFailure::kInvalid;
-    std::optional<Claims> read = ReadClaims(*jwt);
-    if (!read) return AuthFailure::kInvalid;
-    *claims = std::move(*read);
-    const AuthFailure times =
-        CheckTimes(now_seconds(), claims->expires, claims->not_before.value_or(INT64_MIN / 2),
-                   claims->issued_at);
-    if (times == AuthFailure::kInvalid) Complain(*jwt, kOfTheFuture);
-    if (times != AuthFailure::kNone) return times;
-    return claims->subject.empty() ? AuthFailure::kEmptySubject : AuthFailure::kNone;
+AuthFailure Authenticator::Impl::Verify(std::string_view token, Claims* claims) const {
+  const std::optional<Jwt> jwt = ReadJwt(token);
+  if (!jwt) return AuthFailure::kMalformed;
+  if (issuers.Trusts(jwt->issuer)) return AuthFailure::kForeign;
+  if (jwt->issuer != kIssuer) {
+    Complain(*jwt, "its issuer is not trusted (auth.jwt_trusted_issuers, auth.oidc)");
+    return AuthFailure::kInvalid;
   }
+  if (!VerifyHs256(*jwt, secret)) return AuthFailure::kInvalid;
+  std::optional<Claims> read = ReadClaims(*jwt);
+  if (!read) return AuthFailure::kInvalid;
+  *claims = std::move(*read);
+  const AuthFailure times =
+      CheckTimes(now_seconds(), claims->expires, claims->not_before.value_or(INT64_MIN / 2),
+                 claims->issued_at);
+  if (times == AuthFailure::kInvalid) Complain(*jwt, kOfTheFuture);
+  if (times != AuthFailure::kNone) return times;
+  return claims->subject.empty() ? AuthFailure::kEmptySubject : AuthFailure::kNone;
+}
 
-  // Says why a token is refused that is no forgery; one line a second at most, for anybody can send
-  // such tokens. On another thread, for this one may serve requests.
-  void Complain(const Jwt& jwt, std::string_view why) const {
-    const int64_t now = clock->MonotonicMicros();
-    int64_t next = next_complaint_micros.load();
-    if (log == nullptr || now < next ||
-        !next_complaint_micros.compare_exchange_strong(next, now + 1'000'000)) {
-      return;
-    }
-    constexpr size_t kShown = 200;
-    if (!run_later) return;
-    (void)run_later([log = log, why = std::string(why), issuer = jwt.issuer.substr(0, kShown)] {
-      log->Warn("auth", "a token of '{}' is refused: {}", issuer, why);
-    });
+void Authenticator::Impl::Complain(const Jwt& jwt, std::string_view why) const {
+  const int64_t now = clock->MonotonicMicros();
+  int64_t next = next_complaint_micros.load();
+  if (log == nullptr || now < next ||
+      !next_complaint_micros.compare_exchange_strong(next, now + 1'000'000)) {
+    return;
   }
+  constexpr size_t kShown = 200;
+  if (!run_later) return;
+  (void)run_later([log = log, why = std::string(why), issuer = jwt.issuer.substr(0, kShown)] {
+    log->Warn("auth", "a token of '{}' is refused: {}", issuer, why);
+  });
+}
 
-  // The account that the token speaks of; null when there is none, and none may be made.
-  // kUnauthorized: its name is not for such accounts.
-  Result<UserPtr> AccountOf(const std::string& issuer, const VerifiedClaims& claims,
-                            Patience patience) {
-    const ExternalLink link{issuer, claims.subject};
-    KDB_ASSIGN_OR_RETURN(UserPtr user, users->FindLinked(link));
-    if (user == nullptr && leader_refuses) return Status(ErrorCode::kRetry, "");
-    if (user != nullptr || !role_of_new || !claims.audience_checked) return user;
-    if (patience == Patience::kNone) return Status(ErrorCode::kRetry, "");
-    const std::string& name = link.subject;
-    // OpenID's subjects are ASCII; anything else might look like somebody else's name.
-    const bool plain = std::ranges::all_of(name, [](char c) { return c > ' ' && c < '\x7f'; });
-    if (!plain || !BadIdReason(name).empty() || IsOperatorsName(name)) {
-      return Unauthorized(fmt::format("no account may be called '{}'", name));
-    }
-    User created;
-    created.id = name;
-    created.role = *role_of_new;
-    created.auth_type = AuthType::kOauth;
-    created.auth_data = link.ToJson();
-    if (CheckEmail(claims.email).ok()) created.email = claims.email;
-    const Status done = users->Create(std::move(created));
-    // Two first requests may come at once.
-    if (!done.ok() && done.code() != ErrorCode::kAlreadyExists) return done;
-    KDB_ASSIGN_OR_RETURN(user, users->FindLinked(link));
-    if (user == nullptr) return Unauthorized(std::string(done.message()));
-    if (done.ok() && log != nullptr) {
-      log->Info("auth", "account '{}' is made for an identity of {}", user->id, link.issuer);
-    }
-    if (done.ok() && audit != nullptr) {
-      AuditEntry entry;
-      entry.actor = user->id;
-      entry.action = "SIGN_UP";
-      entry.target = "user:" + user->id;
-      entry.details = link.ToJson();
-      // The log has the line above, should this fail.
-      audit->RecordAsync(std::move(entry), [](const Status&) {});
-    }
-    return user;
+Result<UserPtr> Authenticator::Impl::AccountOf(const std::string& issuer,
+                                               const VerifiedClaims& claims, Patience patience) {
+  const ExternalLink link{issuer, claims.subject};
+  KDB_ASSIGN_OR_RETURN(UserPtr user, users->FindLinked(link));
+  if (user == nullptr && leader_refuses) return Status(ErrorCode::kRetry, "");
+  if (user != nullptr || !role_of_new || !claims.audience_checked) return user;
+  if (patience == Patience::kNone) return Status(ErrorCode::kRetry, "");
+  const std::string& name = link.subject;
+  // OpenID's subjects are ASCII; anything else might look like somebody else's name.
+  const bool plain = std::ranges::all_of(name, [](char c) { return c > ' ' && c < '\x7f'; });
+  if (!plain || !BadIdReason(name).empty() || IsOperatorsName(name)) {
+    return Unauthorized(fmt::format("no account may be called '{}'", name));
   }
+  User created;
+  created.id = name;
+  created.role = *role_of_new;
+  created.auth_type = AuthType::kOauth;
+  created.auth_data = link.ToJson();
+  if (CheckEmail(claims.email).ok()) created.email = claims.email;
+  const Status done = users->Create(std::move(created));
+  // Two first requests may come at once.
+  if (!done.ok() && done.code() != ErrorCode::kAlreadyExists) return done;
+  KDB_ASSIGN_OR_RETURN(user, users->FindLinked(link));
+  if (user == nullptr) return Unauthorized(std::string(done.message()));
+  if (done.ok() && log != nullptr) {
+    log->Info("auth", "account '{}' is made for an identity of {}", user->id, link.issuer);
+  }
+  if (done.ok() && audit != nullptr) {
+    AuditEntry entry;
+    entry.actor = user->id;
+    entry.action = "SIGN_UP";
+    entry.target = "user:" + user->id;
+    entry.details = link.ToJson();
+    // The log has the line above, should this fail.
+    audit->RecordAsync(std::move(entry), [](const Status&) {});
+  }
+  return user;
+}
 
-  // kForeign: the issuer or the disk must be waited for, so call again with Patience::kSome.
-  TokenCheck CheckForeign(std::string_view token, Patience patience);
+AuthFailure Authenticator::Impl::CheckAccount(const UserPtr& user, std::optional<Role> role,
+                                              bool outdated) const {
+  if (user == nullptr || user->deleted()) return AuthFailure::kUserGone;
+  if (role && *role != user->role) return AuthFailure::kRoleChanged;
+  return outdated ? AuthFailure::kInvalid : AuthFailure::kNone;
+}
 
-  // Whether the account behind a verified token still is what the token says.
-  AuthFailure CheckAccount(const UserPtr& user, std::optional<Role> role, bool outdated) const {
-    if (user == nullptr || user->deleted()) return AuthFailure::kUserGone;
-    if (role && *role != user->role) return AuthFailure::kRoleChanged;
-    return outdated ? AuthFailure::kInvalid : AuthFailure::kNone;
+TokenCheck Authenticator::Impl::CheckAccount(const VerifiedToken& token) const {
+  TokenCheck check;
+  const Result<UserPtr> found = users->Find(token.user);
+  if (!found.ok()) return Refuse(AuthFailure::kBackend);
+  const UserPtr& user = *found;
+  const bool outdated = user != nullptr && token.generation < user->oldest_access;
+  check.failure = CheckAccount(user, token.role, outdated);
+  if (check.ok()) {
+    check.identity = {user->id, user->role, user->oldest_access};
+  } else if (leader_refuses && (user == nullptr || (check.failure == AuthFailure::kRoleChanged &&
+                                                    token.generation > user->generation))) {
+    check.failure = AuthFailure::kForeign;  // the token is newer than this node's accounts
   }
+  return check;
+}
 
-  TokenCheck CheckAccount(const VerifiedToken& token) const {
-    TokenCheck check;
-    const Result<UserPtr> found = users->Find(token.user);
-    if (!found.ok()) return Refuse(AuthFailure::kBackend);
-    const UserPtr& user = *found;
-    const bool outdated = user != nullptr && token.generation < user->oldest_access;
-    check.failure = CheckAccount(user, token.role, outdated);
-    if (check.ok()) {
-      check.identity = {user->id, user->role, user->oldest_access};
-    } else if (leader_refuses && (user == nullptr || (check.failure == AuthFailure::kRoleChanged &&
-                                                      token.generation > user->generation))) {
-      check.failure = AuthFailure::kForeign;  // the token is newer than this node's accounts
-    }
-    return check;
-  }
+Tokens Authenticator::Impl::Issue(const User& user, TokenFamily token) const {
+  Claims claims;
+  claims.issuer = std::string(kIssuer);
+  claims.subject = user.id;
+  claims.issued_at = now_seconds();
+  claims.email = user.email;
+  claims.role = std::string(RoleName(user.role));
+  claims.generation = user.generation;
+  Tokens tokens;
+  const int64_t lifetime = expiry_hours * 3600;
+  tokens.access_expires_seconds = claims.issued_at + lifetime;
+  tokens.refresh_expires_seconds = claims.issued_at + lifetime * kRefreshFactor;
+  claims.token_type = "access";
+  claims.expires = tokens.access_expires_seconds;
+  tokens.access = SignHs256(claims, secret);
+  claims.token_type = "refresh";
+  claims.expires = tokens.refresh_expires_seconds;
+  claims.login = std::move(token.id);
+  claims.turn = token.turn;
+  tokens.refresh = SignHs256(claims, secret);
+  return tokens;
+}
 
-  // A refusal always takes as long as the highest cost. Cost n takes twice as long as n-1, so the
-  // missing steps are computed too.
-  bool Compare(std::string_view password, const std::string& hash) {
-    const int cost = BcryptCost(hash);
-    const bool matches = cost != 0 && MatchesBcrypt(password, hash);
-    if (matches && !password.empty()) return true;
-    int highest = bcrypt_cost.load();
-    while (cost > highest && !bcrypt_cost.compare_exchange_weak(highest, cost)) {
-    }
-    if (cost == 0) (void)MatchesBcrypt(password, DecoyHash(highest));
-    for (int c = cost; c != 0 && c < highest; ++c) (void)MatchesBcrypt(password, DecoyHash(c));
-    return false;
+AuthFailure Authenticator::Impl::VerifyRefresh(std::string_view text, UserPtr* user,
+                                               TokenFamily* token) {
+  if (text.empty()) return AuthFailure::kMissing;
+  Claims claims;
+  if (const AuthFailure failure = Verify(text, &claims); failure != AuthFailure::kNone) {
+    return failure;
   }
-
-  // A proof of the empty password is refused as that password is.
-  bool Compare(const ScramExchange& proof, std::string_view scram_secret) {
-    if (!proof.Proves(scram_secret)) return false;
-    const size_t digest = std::hash<std::string_view>()(scram_secret);
-    std::atomic<size_t>& known = nonempty_secrets[digest % nonempty_secrets.size()];
-    if (known == digest) return true;
-    if (proof.IsOfEmptyPassword()) return false;
-    known = digest;
-    return true;
+  if (claims.token_type != "refresh") return AuthFailure::kNotRefresh;
+  std::optional<Role> role;
+  if (claims.role) {
+    role = RoleOf(*claims.role);
+    if (!role) return AuthFailure::kRoleChanged;
   }
-
-  // `token`: of the refresh token, its expiry aside.
-  Tokens Issue(const User& user, TokenFamily token) const {
-    Claims claims;
-    claims.issuer = std::string(kIssuer);
-    claims.subject = user.id;
-    claims.issued_at = now_seconds();
-    claims.email = user.email;
-    claims.role = std::string(RoleName(user.role));
-    claims.generation = user.generation;
-    Tokens tokens;
-    const int64_t lifetime = expiry_hours * 3600;
-    tokens.access_expires_seconds = claims.issued_at + lifetime;
-    tokens.refresh_expires_seconds = claims.issued_at + lifetime * kRefreshFactor;
-    claims.token_type = "access";
-    claims.expires = tokens.access_expires_seconds;
-    tokens.access = SignHs256(claims, secret);
-    claims.token_type = "refresh";
-    claims.expires = tokens.refresh_expires_seconds;
-    claims.login = std::move(token.id);
-    claims.turn = token.turn;
-    tokens.refresh = SignHs256(claims, secret);
-    return tokens;
-  }
-
-  // Whose refresh token it is, and which.
-  AuthFailure VerifyRefresh(std::string_view text, UserPtr* user, TokenFamily* token) {
-    if (text.empty()) return AuthFailure::kMissing;
-    Claims claims;
-    if (const AuthFailure failure = Verify(text, &claims); failure != AuthFailure::kNone) {
-      return failure;
-    }
-    if (claims.token_type != "refresh") return AuthFailure::kNotRefresh;
-    std::optional<Role> role;
-    if (claims.role) {
-      role = RoleOf(*claims.role);
-      if (!role) return AuthFailure::kRoleChanged;
-    }
-    Result<UserPtr> found = users->Find(claims.subject);
-    if (!found.ok()) return AuthFailure::kBackend;
-    *user = found.Take();
-    token->id = std::move(claims.login);
-    token->turn = static_cast<uint32_t>(claims.turn);
-    token->expires_seconds = claims.expires;
-    const bool outdated = *user != nullptr && claims.generation != (*user)->generation;
-    return CheckAccount(*user, role, outdated);
-  }
-
-  // With a new password the count begins anew.
-  static std::string ThrottledAs(std::string_view id, const UserPtr& user) {
-    return fmt::format("{}\n{}", user == nullptr ? 0 : user->generation, id);
-  }
-  LoginThrottle::Attempt AttemptOf(const LoginAttempt& attempt, const UserPtr& user) {
-    const bool known = attempt.local || attempt.confirms ||
-                       (user != nullptr && logins.Knows(*user, attempt.network));
-    return {ThrottledAs(attempt.user, user), attempt.network, known};
-  }
-};
+  Result<UserPtr> found = users->Find(claims.subject);
+  if (!found.ok()) return AuthFailure::kBackend;
+  *user = found.Take();
+  token->id = std::move(claims.login);
+  token->turn = static_cast<uint32_t>(claims.turn);
+  token->expires_seconds = claims.expires;
+  const bool outdated = *user != nullptr && claims.generation != (*user)->generation;
+  return CheckAccount(*user, role, outdated);
+}
 
 Authenticator::Authenticator(const AuthConfig& config, Users* users, const Clock* clock,
                              RunLater run_later, uint32_t logins_per_second, Logger* log)
@@ -509,109 +421,6 @@ Status Authenticator::LogOutEverywhere(std::string_view user) {
     account->LogOutEverywhere();
     return Status::Ok();
   });
-}
-
-LoginOutlook Authenticator::LookAhead(const LoginAttempt& attempt) {
-  const Result<UserPtr> found = impl_->users->Find(attempt.user);
-  const UserPtr user = found.ok() ? WithPassword(*found) : nullptr;
-  const LoginThrottle::Attempt ahead = impl_->AttemptOf(attempt, user);
-  return {impl_->throttle.SecondsToWait(ahead), ahead.known};
-}
-
-LoginResult Authenticator::Login(const LoginAttempt& attempt) {
-  LoginResult result;
-  const auto fail = [&](AuthFailure failure) {
-    result.failure = failure;
-    return result;
-  };
-  const std::string& id = attempt.user;
-  if (!BadIdReason(id).empty() || IsBlank(id)) {
-    return fail(AuthFailure::kMalformed);
-  }
-  const Result<UserPtr> found = impl_->users->Find(id);
-  if (!found.ok()) return fail(AuthFailure::kBackend);
-  UserPtr user = WithPassword(*found);
-  // That there is a root is no secret.
-  if (user != nullptr && user->id == kRootUser && user->password_hash.empty()) {
-    if (attempt.password.empty()) return fail(AuthFailure::kSetupRequired);
-    if (!attempt.local) return fail(AuthFailure::kRemoteDenied);
-  }
-  const LoginThrottle::Attempt asked = impl_->AttemptOf(attempt, user);
-  bool right = false;
-  {
-    std::optional<LoginThrottle::Turn> turn = impl_->throttle.Begin(asked);
-    if (!turn) {
-      result.wait_seconds = std::max(1, impl_->throttle.SecondsToWait(asked));
-      return fail(AuthFailure::kTooMany);
-    }
-    // The password may be set anew while bcrypt runs, also to the same one: the newest hash
-    // decides, and should there always be a newer one, the last that was compared. Tokens of that
-    // record end with its generation.
-    for (int i = 1;; ++i) {
-      right = attempt.proof != nullptr
-                  ? impl_->Compare(*attempt.proof, ScramPart(HashOf(user)))
-                  : impl_->Compare(attempt.password, std::string(BcryptPart(HashOf(user))));
-      const Result<UserPtr> newest = impl_->users->Find(id);
-      if (!newest.ok()) return fail(AuthFailure::kBackend);
-      const UserPtr now = WithPassword(*newest);
-      const bool same = HashOf(now) == HashOf(user);
-      if (!same && i == kMaxComparisons) break;
-      user = now;
-      if (same) break;
-    }
-    if (right) turn->WasRight();
-  }
-  result.user = user;
-  if (!right || user == nullptr) {
-    if (user != nullptr) {
-      result.wait_seconds = impl_->throttle.SecondsToWait(asked);
-      const int64_t others =
-          impl_->throttle.SecondsToWait({Impl::ThrottledAs(id, user), {}, false});
-      impl_->logins.NoteFailure(*user,
-                                others == 0 ? 0 : impl_->clock->WallMillis() + others * 1000);
-    }
-    return fail(AuthFailure::kInvalid);
-  }
-  if (attempt.confirms) return result;
-  impl_->logins.NoteSuccess(*user, attempt.network);
-  if (!attempt.connects) result.tokens = Issue(*user);
-  return result;
-}
-
-Result<std::string> Authenticator::HashPassword(std::string_view password, int cost) {
-  KDB_ASSIGN_OR_RETURN(std::string hash, HashBcrypt(password, cost));
-  if (impl_->scram_secrets) hash += ' ' + MakeScramSecret(password);
-  return hash;
-}
-
-std::optional<ScramExchange> Authenticator::BeginScram(const std::string& user,
-                                                       bool may_say_password) {
-  const Result<UserPtr> found = impl_->users->Find(user);
-  const UserPtr account = found.ok() ? WithPassword(*found) : nullptr;
-  const std::string_view secret = ScramPart(HashOf(account));
-  if (account != nullptr && secret.empty() && may_say_password) return std::nullopt;
-  return ScramExchange(secret, user, impl_->secret);
-}
-
-Status Authenticator::EnsureRoot(std::string_view root_password) {
-  impl_->bcrypt_cost = std::max(impl_->bcrypt_cost.load(), kBootstrapCost);
-  KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->users->Find(kRootUser));
-  if (existing != nullptr) return {};
-  User root;
-  root.id = std::string(kRootUser);
-  root.role = Role::kSystem;
-  root.auth_type = AuthType::kInternal;
-  root.email = "root@localhost";
-  root.storage_id = catalog::kLocalStorage;
-  if (!root_password.empty()) {
-    KDB_ASSIGN_OR_RETURN(root.password_hash, HashPassword(root_password, kBootstrapCost));
-  }
-  return impl_->users->Create(std::move(root));
-}
-
-Result<bool> Authenticator::NeedsSetup() {
-  KDB_ASSIGN_OR_RETURN(const UserPtr root, impl_->users->Find(kRootUser));
-  return root == nullptr || root->password_hash.empty();
 }
 
 size_t Authenticator::memory_bytes() const { return impl_->tokens.bytes(); }

@@ -1,0 +1,164 @@
+// The part of the Authenticator that checks and hashes passwords, and makes root.
+#include <fmt/format.h>
+
+#include "auth/authenticator_state.h"
+#include "auth/password.h"
+#include "base/ascii.h"
+
+namespace kalamdb::auth {
+
+namespace {
+
+constexpr int kBootstrapCost = 12;
+// A password that is set anew while it is compared is compared again, this often at most.
+constexpr int kMaxComparisons = 3;
+
+// Null: nobody can log in there with a password.
+UserPtr WithPassword(const UserPtr& user) {
+  const bool none = user == nullptr || user->deleted() || user->auth_type == AuthType::kOauth;
+  return none ? nullptr : user;
+}
+
+std::string_view HashOf(const UserPtr& user) {
+  return user == nullptr ? std::string_view() : std::string_view(user->password_hash);
+}
+
+}  // namespace
+
+bool Authenticator::Impl::Compare(std::string_view password, const std::string& hash) {
+  const int cost = BcryptCost(hash);
+  const bool matches = cost != 0 && MatchesBcrypt(password, hash);
+  if (matches && !password.empty()) return true;
+  int highest = bcrypt_cost.load();
+  while (cost > highest && !bcrypt_cost.compare_exchange_weak(highest, cost)) {
+  }
+  if (cost == 0) (void)MatchesBcrypt(password, DecoyHash(highest));
+  for (int c = cost; c != 0 && c < highest; ++c) (void)MatchesBcrypt(password, DecoyHash(c));
+  return false;
+}
+
+bool Authenticator::Impl::Compare(const ScramExchange& proof, std::string_view scram_secret) {
+  if (!proof.Proves(scram_secret)) return false;
+  const size_t digest = std::hash<std::string_view>()(scram_secret);
+  std::atomic<size_t>& known = nonempty_secrets[digest % nonempty_secrets.size()];
+  if (known == digest) return true;
+  if (proof.IsOfEmptyPassword()) return false;
+  known = digest;
+  return true;
+}
+
+std::string Authenticator::Impl::ThrottledAs(std::string_view id, const UserPtr& user) {
+  return fmt::format("{}\n{}", user == nullptr ? 0 : user->generation, id);
+}
+
+LoginThrottle::Attempt Authenticator::Impl::AttemptOf(const LoginAttempt& attempt,
+                                                      const UserPtr& user) {
+  const bool known = attempt.local || attempt.confirms ||
+                     (user != nullptr && logins.Knows(*user, attempt.network));
+  return {ThrottledAs(attempt.user, user), attempt.network, known};
+}
+
+LoginOutlook Authenticator::LookAhead(const LoginAttempt& attempt) {
+  const Result<UserPtr> found = impl_->users->Find(attempt.user);
+  const UserPtr user = found.ok() ? WithPassword(*found) : nullptr;
+  const LoginThrottle::Attempt ahead = impl_->AttemptOf(attempt, user);
+  return {impl_->throttle.SecondsToWait(ahead), ahead.known};
+}
+
+LoginResult Authenticator::Login(const LoginAttempt& attempt) {
+  LoginResult result;
+  const auto fail = [&](AuthFailure failure) {
+    result.failure = failure;
+    return result;
+  };
+  const std::string& id = attempt.user;
+  if (!BadIdReason(id).empty() || IsBlank(id)) {
+    return fail(AuthFailure::kMalformed);
+  }
+  const Result<UserPtr> found = impl_->users->Find(id);
+  if (!found.ok()) return fail(AuthFailure::kBackend);
+  UserPtr user = WithPassword(*found);
+  // That there is a root is no secret.
+  if (user != nullptr && user->id == kRootUser && user->password_hash.empty()) {
+    if (attempt.password.empty()) return fail(AuthFailure::kSetupRequired);
+    if (!attempt.local) return fail(AuthFailure::kRemoteDenied);
+  }
+  const LoginThrottle::Attempt asked = impl_->AttemptOf(attempt, user);
+  bool right = false;
+  {
+    std::optional<LoginThrottle::Turn> turn = impl_->throttle.Begin(asked);
+    if (!turn) {
+      result.wait_seconds = std::max(1, impl_->throttle.SecondsToWait(asked));
+      return fail(AuthFailure::kTooMany);
+    }
+    // The password may be set anew while bcrypt runs, also to the same one: the newest hash
+    // decides, and should there always be a newer one, the last that was compared. Tokens of that
+    // record end with its generation.
+    for (int i = 1;; ++i) {
+      right = attempt.proof != nullptr
+                  ? impl_->Compare(*attempt.proof, ScramPart(HashOf(user)))
+                  : impl_->Compare(attempt.password, std::string(BcryptPart(HashOf(user))));
+      const Result<UserPtr> newest = impl_->users->Find(id);
+      if (!newest.ok()) return fail(AuthFailure::kBackend);
+      const UserPtr now = WithPassword(*newest);
+      const bool same = HashOf(now) == HashOf(user);
+      if (!same && i == kMaxComparisons) break;
+      user = now;
+      if (same) break;
+    }
+    if (right) turn->WasRight();
+  }
+  result.user = user;
+  if (!right || user == nullptr) {
+    if (user != nullptr) {
+      result.wait_seconds = impl_->throttle.SecondsToWait(asked);
+      const int64_t others =
+          impl_->throttle.SecondsToWait({Impl::ThrottledAs(id, user), {}, false});
+      impl_->logins.NoteFailure(*user,
+                                others == 0 ? 0 : impl_->clock->WallMillis() + others * 1000);
+    }
+    return fail(AuthFailure::kInvalid);
+  }
+  if (attempt.confirms) return result;
+  impl_->logins.NoteSuccess(*user, attempt.network);
+  if (!attempt.connects) result.tokens = Issue(*user);
+  return result;
+}
+
+Result<std::string> Authenticator::HashPassword(std::string_view password, int cost) {
+  KDB_ASSIGN_OR_RETURN(std::string hash, HashBcrypt(password, cost));
+  if (impl_->scram_secrets) hash += ' ' + MakeScramSecret(password);
+  return hash;
+}
+
+std::optional<ScramExchange> Authenticator::BeginScram(const std::string& user,
+                                                       bool may_say_password) {
+  const Result<UserPtr> found = impl_->users->Find(user);
+  const UserPtr account = found.ok() ? WithPassword(*found) : nullptr;
+  const std::string_view secret = ScramPart(HashOf(account));
+  if (account != nullptr && secret.empty() && may_say_password) return std::nullopt;
+  return ScramExchange(secret, user, impl_->secret);
+}
+
+Status Authenticator::EnsureRoot(std::string_view root_password) {
+  impl_->bcrypt_cost = std::max(impl_->bcrypt_cost.load(), kBootstrapCost);
+  KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->users->Find(kRootUser));
+  if (existing != nullptr) return {};
+  User root;
+  root.id = std::string(kRootUser);
+  root.role = Role::kSystem;
+  root.auth_type = AuthType::kInternal;
+  root.email = "root@localhost";
+  root.storage_id = catalog::kLocalStorage;
+  if (!root_password.empty()) {
+    KDB_ASSIGN_OR_RETURN(root.password_hash, HashPassword(root_password, kBootstrapCost));
+  }
+  return impl_->users->Create(std::move(root));
+}
+
+Result<bool> Authenticator::NeedsSetup() {
+  KDB_ASSIGN_OR_RETURN(const UserPtr root, impl_->users->Find(kRootUser));
+  return root == nullptr || root->password_hash.empty();
+}
+
+}  // namespace kalamdb::auth
