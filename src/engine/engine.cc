@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/ascii.h"
 #include "engine/request_run.h"
 #include "engine/statement_runner.h"
 #include "engine/transaction_statements.h"
@@ -33,6 +34,12 @@ bool FailInline(Call* call, const Status& status) {
   if (call->session.transaction) return false;
   call->Fail(status, true, 1, call->request.sql);
   return true;
+}
+
+// Whether the text is this word in any case, perhaps with a semicolon.
+bool IsOnly(std::string_view sql, std::string_view upper_word) {
+  if (sql.ends_with(';')) sql.remove_suffix(1);
+  return sql.size() == upper_word.size() && AsciiUpper(sql) == upper_word;
 }
 
 bool IsLong(const std::vector<shard::RowCommand>& rows) {
@@ -112,7 +119,7 @@ bool Engine::TryInEntered(const CallPtr& call, const InlineLimits& limits) {
   const OpenTransaction& t = *call->session.transaction;
   // Cached plans know the committed tables only.
   if (t.ddl != nullptr || t.end != OpenTransaction::End::kNone) return false;
-  const bool ends = call->request.sql == "COMMIT" || call->request.sql == "ROLLBACK";
+  const bool ends = IsOnly(call->request.sql, "COMMIT") || IsOnly(call->request.sql, "ROLLBACK");
   if (!ends) return !t.failed && TryInline(call, limits);
   if (t.work->rows() > kInlineCommitRows) return false;
   EndInline(call);
@@ -126,7 +133,7 @@ void Engine::EndInline(const CallPtr& call) {
     call->answer->Message(*message, call->request.user);
     call->End();
   };
-  if (call->request.sql == "ROLLBACK") {
+  if (IsOnly(call->request.sql, "ROLLBACK")) {
     return answer(RollbackTransaction(&call->session));
   }
   std::string id = call->session.transaction->id;
@@ -233,11 +240,11 @@ bool Engine::RunInlineSelect(Call* call, const Scope& scope, uint64_t units) {
 
 bool Engine::RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t units) {
   const query::DmlPlan& plan = *call->planned->dml;
-  if (Status bad = CheckWriteTarget(scope, *plan.table()); !bad.ok()) {
+  const TransactionLease& transaction = call->session.transaction;
+  if (Status bad = CheckWriteTarget(scope, *plan.table(), static_cast<bool>(transaction));
+      !bad.ok()) {
     return FailInline(call.get(), bad);
   }
-  const TransactionLease& transaction = call->session.transaction;
-  if (transaction && plan.table()->kind == TableKind::kStream) return false;
   const StatementRunner runner(deps_, &call->session);
   WorkMeter work(nullptr, units, ErrorCode::kNeedsPool);
   query::RunContext context = runner.ContextFor(scope, call->request.params, &work);

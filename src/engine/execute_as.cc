@@ -70,7 +70,10 @@ Result<Scope> ImpersonatedScopeAhead(const EngineDeps& deps, const Scope& actor,
   return Impersonate(deps, actor, target, /*audits_success=*/false);
 }
 
-Status CheckWriteTarget(const Scope& scope, const catalog::TableInfo& table) {
+Status CheckWriteTarget(const Scope& scope, const catalog::TableInfo& table, bool in_transaction) {
+  if (in_transaction && table.kind == TableKind::kStream) {
+    return InvalidOperation("stream tables are not supported inside explicit transactions");
+  }
   // Files are kept under the table's id, which TRUNCATE changes.
   if (scope.upload_table != 0 && scope.upload_table != table.id) {
     return {ErrorCode::kConflict,

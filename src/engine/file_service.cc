@@ -60,7 +60,7 @@ Result<FileService::Target> FileService::FindTarget(
   KDB_ASSIGN_OR_RETURN(
       catalog::TablePtr table,
       FindTable(name.schema.empty() ? scope.ns : name.schema, name.table, "File uploads are"));
-  KDB_RETURN_IF_ERROR(CheckWriteTarget(scope, *table));
+  KDB_RETURN_IF_ERROR(CheckWriteTarget(scope, *table, /*in_transaction=*/false));
   KDB_RETURN_IF_ERROR(query::CheckWrite(*table, scope.role));
   if (!table->schema->has_files()) {
     return BadFileRequest(fmt::format("Table {} has no FILE column", table->qualified()));

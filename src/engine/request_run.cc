@@ -111,7 +111,8 @@ bool RequestRun::PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand
   for (const sql::Statement& statement : Inner()) {
     const int64_t begun = call_.deps.clock->MonotonicMicros();
     const Result<query::DmlPlanPtr> plan = runner.PlanDml(statement, options);
-    if (!plan.ok() || (*plan)->table()->kind == TableKind::kStream) return false;
+    if (!plan.ok() || !CheckWriteTarget(scope, *(*plan)->table(), /*in_transaction=*/true).ok())
+      return false;
     // A policy may look for rows that the block has written itself. Nothing else here reads any: the
     // row engine takes no subquery among values, and keys and references are the writer's.
     if (query::PoliciesApply(*(*plan)->table(), scope.role)) return false;
@@ -284,7 +285,7 @@ bool RequestRun::RunStatement(size_t i) {
     Fail(bad, true, i);
     return false;
   }
-  // What RETURNING tells of was done: its time is no reason to keep it back.
+  // Only a request that reads ends when its client leaves: writes are carried out.
   call_.Limit(i == 0 ? call_.limited_since() : call_.deps.clock->MonotonicMicros(), reads_);
   StopToken& stop = *call_.stop;
   if (i == 0 && call_.request.begins_transaction &&

@@ -200,10 +200,7 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
     if (dml_ == nullptr || dml_->stale()) {
       KDB_ASSIGN_OR_RETURN(dml_, PlanDml(statement, options));
     }
-    KDB_RETURN_IF_ERROR(CheckWriteTarget(scope, *dml_->table()));
-    if (in_transaction && dml_->table()->kind == TableKind::kStream) {
-      return InvalidOperation("stream tables are not supported inside explicit transactions");
-    }
+    KDB_RETURN_IF_ERROR(CheckWriteTarget(scope, *dml_->table(), in_transaction));
     context.view = newest.Fixed();
     context.sent_back = attempt > 0;
     Result<query::PreparedDml> prepared = dml_->Prepare(context);

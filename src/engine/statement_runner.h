@@ -85,8 +85,9 @@ Result<Scope> ImpersonatedScope(const EngineDeps& deps, const Scope& actor,
 // The same for a look ahead of the statement: only a refusal is audited.
 Result<Scope> ImpersonatedScopeAhead(const EngineDeps& deps, const Scope& actor,
                                      const std::string& target);
-// Writes to SHARED tables are on nobody's behalf, and uploaded files go to the table that has them.
-Status CheckWriteTarget(const Scope& scope, const catalog::TableInfo& table);
+// Every path that writes rows calls it. Writes to SHARED tables are on nobody's behalf, STREAM tables
+// take no part in transactions, and uploaded files go to the table that has them.
+Status CheckWriteTarget(const Scope& scope, const catalog::TableInfo& table, bool in_transaction);
 // Number and size of parameters (execution.max_parameters and max_parameter_size_bytes).
 Status CheckParams(const ServerConfig& config, std::span<const Value> params, sql::Dialect dialect);
 

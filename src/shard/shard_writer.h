@@ -44,7 +44,7 @@ class ShardWriter {
 
   // Of all commands since Clear.
   [[nodiscard]] const CommitRecord& record() const { return record_; }
-  // That its writes will have, but for some counters; 0: no command changed anything.
+  // The size of the record's writes, without some counters; 0: no command changed anything.
   [[nodiscard]] size_t bytes() const { return record_.writes().bytes() + topics_.bytes(); }
   // After Finish, for who completes it.
   [[nodiscard]] CommitRecord* finished() { return &record_; }
