@@ -15,6 +15,8 @@
 
 namespace kalamdb::server {
 
+struct ServerDeps;
+
 // Body fields of login and setup: strings, each at most once, no others than `known`. A field that
 // may be null reads as absent then.
 class CredentialFields {
