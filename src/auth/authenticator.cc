@@ -55,7 +55,7 @@ std::string AskerClaim(std::string_view user, Role role, uint32_t oldest_access)
 }  // namespace
 
 AuthFailure Authenticator::Impl::Verify(std::string_view token, Claims* claims) const {
-  const std::optional<Jwt> jwt = ReadJwt(token);
+  std::optional<Jwt> jwt = ReadJwt(token);
   if (!jwt) return AuthFailure::kMalformed;
   if (issuers.Trusts(jwt->issuer)) return AuthFailure::kForeign;
   if (jwt->issuer != kIssuer) {
@@ -63,9 +63,8 @@ AuthFailure Authenticator::Impl::Verify(std::string_view token, Claims* claims) 
     return AuthFailure::kInvalid;
   }
   if (!VerifyHs256(*jwt, secret)) return AuthFailure::kInvalid;
-  std::optional<Claims> read = ReadClaims(*jwt);
-  if (!read) return AuthFailure::kInvalid;
-  *claims = std::move(*read);
+  if (!jwt->claims) return AuthFailure::kInvalid;
+  *claims = std::move(*jwt->claims);
   const AuthFailure times =
       CheckTimes(now_seconds(), claims->expires, claims->not_before.value_or(INT64_MIN / 2),
                  claims->issued_at);
@@ -127,24 +126,25 @@ Result<UserPtr> Authenticator::Impl::AccountOf(const std::string& issuer,
   return user;
 }
 
-AuthFailure Authenticator::Impl::CheckAccount(const UserPtr& user, std::optional<Role> role,
+AuthFailure Authenticator::Impl::CheckAccount(const AccountState& account, std::optional<Role> role,
                                               bool outdated) const {
-  if (user == nullptr || user->deleted()) return AuthFailure::kUserGone;
-  if (role && *role != user->role) return AuthFailure::kRoleChanged;
+  if (!account.active) return AuthFailure::kUserGone;
+  if (role && *role != account.role) return AuthFailure::kRoleChanged;
   return outdated ? AuthFailure::kInvalid : AuthFailure::kNone;
 }
 
 TokenCheck Authenticator::Impl::CheckAccount(const VerifiedToken& token) const {
   TokenCheck check;
-  const Result<UserPtr> found = users->Find(token.user);
-  if (!found.ok()) return Refuse(AuthFailure::kBackend);
-  const UserPtr& user = *found;
-  const bool outdated = user != nullptr && token.generation < user->oldest_access;
-  check.failure = CheckAccount(user, token.role, outdated);
+  const Result<AccountState> account = users->FindState(token.user);
+  check.failure =
+      account.ok() ? CheckAccount(*account, token.role, token.generation < account->oldest_access)
+                   : AuthFailure::kBackend;
   if (check.ok()) {
-    check.identity = {user->id, user->role, user->oldest_access};
-  } else if (leader_refuses && (user == nullptr || (check.failure == AuthFailure::kRoleChanged &&
-                                                    token.generation > user->generation))) {
+    check.identity = {token.user, account->role, account->oldest_access};
+    check.expires_seconds = token.expires + kLeewaySeconds;
+  } else if (leader_refuses && account.ok() &&
+             (!account->exists || (check.failure == AuthFailure::kRoleChanged &&
+                                   token.generation > account->generation))) {
     check.failure = AuthFailure::kForeign;  // the token is newer than this node's accounts
   }
   return check;
@@ -192,8 +192,8 @@ AuthFailure Authenticator::Impl::VerifyRefresh(std::string_view text, UserPtr* u
   token->id = std::move(claims.login);
   token->turn = static_cast<uint32_t>(claims.turn);
   token->expires_seconds = claims.expires;
-  const bool outdated = *user != nullptr && claims.generation != (*user)->generation;
-  return CheckAccount(*user, role, outdated);
+  if (*user == nullptr) return AuthFailure::kUserGone;
+  return CheckAccount((*user)->state(), role, claims.generation != (*user)->generation);
 }
 
 Authenticator::Authenticator(const AuthConfig& config, Users* users, const Clock* clock,
@@ -250,49 +250,30 @@ TokenCheck Authenticator::CheckAccessToken(std::string_view token, LastDigest* l
   if (token.empty()) return Refuse(AuthFailure::kMissing);
   if (token.size() > kMaxTokenBytes) return Refuse(AuthFailure::kMalformed);
   const Digest digest = last != nullptr ? last->Of(token) : Sha256(token);
-  // Before the account is read: a change after that raises it again.
-  const uint64_t version = impl_->users->version();
-  std::shared_ptr<VerifiedToken> verified = impl_->tokens.Find(digest);
-  if (verified != nullptr && impl_->now_seconds() > verified->good_until) verified = nullptr;
-  if (verified != nullptr) {
-    const AuthFailure times = CheckTimes(impl_->now_seconds(), verified->expires,
-                                         verified->not_before, verified->issued_at);
-    if (times != AuthFailure::kNone) {
-      if (times == AuthFailure::kExpired) impl_->tokens.Erase(digest);
-      return Refuse(times);
-    }
-    if (verified->users_version.load(std::memory_order_acquire) == version) {
-      TokenCheck check;
-      check.identity = {verified->user, *verified->role, verified->oldest_access.load()};
-      check.expires_seconds = verified->expires + kLeewaySeconds;
-      return check;
-    }
-  } else {
-    Claims claims;
-    const AuthFailure failure = impl_->Verify(token, &claims);
-    if (failure == AuthFailure::kForeign) return impl_->CheckForeign(token, Patience::kNone);
-    if (failure != AuthFailure::kNone) return Refuse(failure);
-    if (claims.token_type != "access") return Refuse(AuthFailure::kInvalid);
-    verified = std::make_shared<VerifiedToken>();
-    verified->user = std::move(claims.subject);
-    verified->expires = claims.expires;
-    verified->not_before = claims.not_before.value_or(INT64_MIN / 2);
-    verified->issued_at = claims.issued_at;
-    verified->generation = claims.generation;
-    if (claims.role) {
-      verified->role = RoleOf(*claims.role);
-      if (!verified->role) return Refuse(AuthFailure::kInvalid);
-    }
-  }
-  TokenCheck check = impl_->CheckAccount(*verified);
-  if (!check.ok()) {
-    impl_->tokens.Erase(digest);
-    return check;
-  }
-  check.expires_seconds = verified->expires + kLeewaySeconds;
-  verified->oldest_access = *check.identity.oldest_access;
-  if (verified->role) verified->users_version.store(version, std::memory_order_release);
-  impl_->tokens.Add(digest, std::move(verified));
+  const std::optional<VerifiedToken> known = impl_->tokens.Find(digest);
+  const int64_t now = impl_->now_seconds();
+  if (!known || now > known->good_until) return impl_->CheckNewToken(token, digest);
+  const AuthFailure times = CheckTimes(now, known->expires, known->not_before, known->issued_at);
+  TokenCheck check = times == AuthFailure::kNone ? impl_->CheckAccount(*known) : Refuse(times);
+  if (!check.ok()) impl_->tokens.Erase(digest);
+  return check;
+}
+
+TokenCheck Authenticator::Impl::CheckNewToken(std::string_view token, const Digest& digest) {
+  Claims claims;
+  const AuthFailure failure = Verify(token, &claims);
+  if (failure == AuthFailure::kForeign) return CheckForeign(token, Patience::kNone);
+  if (failure != AuthFailure::kNone) return Refuse(failure);
+  if (claims.token_type != "access") return Refuse(AuthFailure::kInvalid);
+  const VerifiedToken verified{.user = std::move(claims.subject),
+                               .expires = claims.expires,
+                               .not_before = claims.not_before.value_or(INT64_MIN / 2),
+                               .issued_at = claims.issued_at,
+                               .generation = claims.generation,
+                               .role = claims.role ? RoleOf(*claims.role) : std::nullopt};
+  if (claims.role && !verified.role) return Refuse(AuthFailure::kInvalid);
+  TokenCheck check = CheckAccount(verified);
+  if (check.ok()) tokens.Add(digest, verified);
   return check;
 }
 
@@ -322,14 +303,14 @@ TokenCheck Authenticator::Impl::CheckForeign(std::string_view token, Patience pa
     return refuse(AuthFailure::kUserGone,
                   fmt::format("no account belongs to its subject '{}'", claims->subject));
   }
-  auto verified = std::make_shared<VerifiedToken>();
-  verified->user = (*user)->id;
-  verified->expires = claims->expires;
-  verified->not_before = claims->not_before;
-  verified->issued_at = claims->issued_at;
-  verified->generation = INT64_MAX;  // our logouts do not end the tokens of another issuer
-  verified->good_until = now + claims->key_good_seconds;
-  tokens.Add(Sha256(token), std::move(verified));
+  VerifiedToken verified;
+  verified.user = (*user)->id;
+  verified.expires = claims->expires;
+  verified.not_before = claims->not_before;
+  verified.issued_at = claims->issued_at;
+  verified.generation = INT64_MAX;  // our logouts do not end the tokens of another issuer
+  verified.good_until = now + claims->key_good_seconds;
+  tokens.Add(Sha256(token), verified);
   TokenCheck check;
   check.identity = {(*user)->id, (*user)->role, (*user)->oldest_access};
   check.expires_seconds = claims->expires + kLeewaySeconds;
@@ -427,6 +408,7 @@ size_t Authenticator::memory_bytes() const { return impl_->tokens.bytes(); }
 
 void Authenticator::TrimCache() {
   impl_->tokens.Clear();
+  impl_->users->TrimCache();
   impl_->throttle.Trim();
 }
 

@@ -51,8 +51,11 @@ struct Authenticator::Impl {
                             Patience patience);
   // kForeign: the issuer or the disk must be waited for, so call again with Patience::kSome.
   TokenCheck CheckForeign(std::string_view token, Patience patience);
+  // An access token that is not in the cache, where it is put if it is good.
+  TokenCheck CheckNewToken(std::string_view token, const Digest& digest);
   // Whether the account behind a verified token still is what the token says.
-  AuthFailure CheckAccount(const UserPtr& user, std::optional<Role> role, bool outdated) const;
+  AuthFailure CheckAccount(const AccountState& account, std::optional<Role> role,
+                           bool outdated) const;
   TokenCheck CheckAccount(const VerifiedToken& token) const;
   // `token`: of the refresh token, its expiry aside.
   Tokens Issue(const User& user, TokenFamily token) const;

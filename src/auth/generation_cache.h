@@ -6,8 +6,9 @@
 // synchronised by itself.
 #pragma once
 
+#include <boost/unordered/unordered_flat_map.hpp>
 #include <cstddef>
-#include <unordered_map>
+#include <string_view>
 #include <utility>
 
 namespace kalamdb::auth {
@@ -34,13 +35,12 @@ class GenerationCache {
   }
   // `bytes`: what the entry holds outside the map.
   void Add(Key key, Value value, size_t bytes) {
-    bytes += kEntryBytes;
-    if (bytes > half_bytes_) return;
-    if (young_.size() >= half_entries_ || young_bytes_ + bytes > half_bytes_) {
-      old_ = std::move(young_);
-      old_bytes_ = young_bytes_;
-      young_ = {};
-      young_bytes_ = 0;
+    if (kFirstSlots * kSlotBytes + bytes > half_bytes_) return;
+    // A full map doubles.
+    const size_t slots = (young_.bucket_count() + 1) * (young_.size() < young_.max_load() ? 1 : 2);
+    if (young_.size() >= half_entries_ || slots * kSlotBytes + young_bytes_ + bytes > half_bytes_) {
+      old_ = std::exchange(young_, Map());
+      old_bytes_ = std::exchange(young_bytes_, 0);
     }
     if (young_.insert_or_assign(std::move(key), std::move(value)).second) young_bytes_ += bytes;
   }
@@ -52,23 +52,28 @@ class GenerationCache {
     if (old_.empty()) old_bytes_ = 0;
   }
   void Clear() {
-    young_ = {};
-    old_ = {};
+    young_ = Map();
+    old_ = Map();
     young_bytes_ = old_bytes_ = 0;
   }
   [[nodiscard]] size_t size() const { return young_.size() + old_.size(); }
   // An upper bound: an erased entry is counted until its generation goes.
-  [[nodiscard]] size_t bytes() const { return young_bytes_ + old_bytes_; }
+  [[nodiscard]] size_t bytes() const {
+    return (young_.bucket_count() + old_.bucket_count()) * kSlotBytes + young_bytes_ + old_bytes_;
+  }
 
  private:
-  using Map = std::unordered_map<Key, Value, Hash, Equal>;
-  // A node with its hash, its next pointer, the heap's header, and its share of the buckets.
-  static constexpr size_t kEntryBytes = sizeof(typename Map::value_type) + 40;
+  using Map = boost::unordered_flat_map<Key, Value, Hash, Equal>;
+  static constexpr size_t kSlotBytes = sizeof(typename Map::value_type) + 2;
+  static constexpr size_t kFirstSlots = 30;  // of the smallest map
 
   size_t half_entries_;
   size_t half_bytes_;
   Map young_, old_;
-  size_t young_bytes_ = 0, old_bytes_ = 0;
+  size_t young_bytes_ = 0, old_bytes_ = 0;  // outside the maps
 };
+
+// What a copy of this text takes beside the std::string itself.
+inline size_t HeapBytesOf(std::string_view text) { return text.size() > 15 ? text.size() + 16 : 0; }
 
 }  // namespace kalamdb::auth

@@ -38,7 +38,8 @@ class Document {
 };
 
 // Whether the claim is as it may be: missing, or (when it may be null) null, or of the kind.
-bool OptionalText(const json::object& object, const char* name, std::optional<std::string>* out) {
+bool OptionalText(const json::object& object, json::string_view name,
+                  std::optional<std::string>* out) {
   const json::value* value = object.if_contains(name);
   if (value == nullptr || value->is_null()) return true;
   if (!value->is_string()) return false;
@@ -47,7 +48,7 @@ bool OptionalText(const json::object& object, const char* name, std::optional<st
 }
 
 // Likewise for a number that is 0 when missing.
-bool OptionalCount(const json::object& object, const char* name, int64_t* out) {
+bool OptionalCount(const json::object& object, json::string_view name, int64_t* out) {
   const json::value* value = object.if_contains(name);
   if (value == nullptr || value->is_null()) return true;
   if (!value->is_int64()) return false;
@@ -55,13 +56,59 @@ bool OptionalCount(const json::object& object, const char* name, int64_t* out) {
   return *out >= 0 && *out <= UINT32_MAX;
 }
 
-bool Seconds(const json::object& object, const char* name, int64_t* out) {
+bool Seconds(const json::object& object, json::string_view name, int64_t* out) {
   const json::value* value = object.if_contains(name);
   if (value == nullptr || !value->is_int64()) return false;
   *out = value->get_int64();
   // Later arithmetic stays far from overflow.
   constexpr int64_t kMost = int64_t{1} << 40;
   return *out > -kMost && *out < kMost;
+}
+
+std::optional<Claims> ReadClaims(const json::object& object) {
+  Claims claims;
+  std::optional<std::string> issuer;
+  std::optional<std::string> subject;
+  std::optional<std::string> login;
+  if (!OptionalText(object, "iss", &issuer) || !issuer || !OptionalText(object, "sub", &subject) ||
+      !subject || !Seconds(object, "exp", &claims.expires) ||
+      !Seconds(object, "iat", &claims.issued_at) || !OptionalText(object, "email", &claims.email) ||
+      !OptionalText(object, "role", &claims.role) ||
+      !OptionalText(object, "token_type", &claims.token_type) ||
+      !OptionalText(object, "by", &claims.asker) || !OptionalText(object, "sid", &login) ||
+      !OptionalCount(object, "gen", &claims.generation) ||
+      !OptionalCount(object, "turn", &claims.turn)) {
+    return std::nullopt;
+  }
+  claims.issuer = std::move(*issuer);
+  claims.subject = std::move(*subject);
+  if (login) claims.login = std::move(*login);
+  if (const json::value* nbf = object.if_contains("nbf"); nbf != nullptr && !nbf->is_null()) {
+    int64_t seconds = 0;
+    if (!Seconds(object, "nbf", &seconds)) return std::nullopt;
+    claims.not_before = seconds;
+  }
+  return claims;
+}
+
+// `text`: the first part of a token.
+bool ReadHeader(std::string_view text, Jwt* jwt) {
+  if (text == kHeader) {
+    jwt->algorithm = "HS256";
+    return true;
+  }
+  std::string header;
+  if (!Base64UrlDecode(text, &header)) return false;
+  const Document head(header);
+  std::optional<std::string> algorithm, key_id;
+  if (head.object() == nullptr || !OptionalText(*head.object(), "alg", &algorithm) || !algorithm ||
+      !OptionalText(*head.object(), "kid", &key_id)) {
+    return false;
+  }
+  jwt->algorithm = std::move(*algorithm);
+  if (key_id) jwt->key_id = std::move(*key_id);
+  // An extension that we do not know must not be ignored (RFC 7515 4.1.11).
+  return !head.object()->contains("crit");
 }
 
 }  // namespace
@@ -73,63 +120,23 @@ std::optional<Jwt> ReadJwt(std::string_view token) {
   if (first == std::string_view::npos || first == last) return std::nullopt;
   if (token.find('.', first + 1) != last) return std::nullopt;
   Jwt jwt;
-  std::string header;
-  if (!Base64UrlDecode(token.substr(0, first), &header) ||
+  if (!ReadHeader(token.substr(0, first), &jwt) ||
       !Base64UrlDecode(token.substr(first + 1, last - first - 1), &jwt.payload) ||
       !Base64UrlDecode(token.substr(last + 1), &jwt.signature)) {
     return std::nullopt;
   }
   jwt.signed_part = std::string(token.substr(0, last));
-  const Document head(header);
-  if (head.object() == nullptr) return std::nullopt;
-  const json::value* algorithm = head.object()->if_contains("alg");
-  if (algorithm == nullptr || !algorithm->is_string()) return std::nullopt;
-  jwt.algorithm.assign(algorithm->get_string().data(), algorithm->get_string().size());
-  std::optional<std::string> key_id;
-  if (!OptionalText(*head.object(), "kid", &key_id)) return std::nullopt;
-  if (key_id) jwt.key_id = std::move(*key_id);
-  // An extension that we do not know must not be ignored (RFC 7515 4.1.11).
-  if (head.object()->contains("crit")) return std::nullopt;
   const Document body(jwt.payload);
   if (body.object() == nullptr) return std::nullopt;
   std::optional<std::string> issuer;
   if (OptionalText(*body.object(), "iss", &issuer) && issuer) jwt.issuer = std::move(*issuer);
+  jwt.claims = ReadClaims(*body.object());
   return jwt;
 }
 
 bool VerifyHs256(const Jwt& jwt, std::string_view secret) {
   if (jwt.algorithm != "HS256") return false;
   return SameBytes(AsBytes(HmacSha256(secret, jwt.signed_part)), jwt.signature);
-}
-
-std::optional<Claims> ReadClaims(const Jwt& jwt) {
-  const Document body(jwt.payload);
-  const json::object* object = body.object();
-  if (object == nullptr) return std::nullopt;
-  Claims claims;
-  std::optional<std::string> issuer;
-  std::optional<std::string> subject;
-  std::optional<std::string> login;
-  if (!OptionalText(*object, "iss", &issuer) || !issuer ||
-      !OptionalText(*object, "sub", &subject) || !subject ||
-      !Seconds(*object, "exp", &claims.expires) || !Seconds(*object, "iat", &claims.issued_at) ||
-      !OptionalText(*object, "email", &claims.email) ||
-      !OptionalText(*object, "role", &claims.role) ||
-      !OptionalText(*object, "token_type", &claims.token_type) ||
-      !OptionalText(*object, "by", &claims.asker) || !OptionalText(*object, "sid", &login) ||
-      !OptionalCount(*object, "gen", &claims.generation) ||
-      !OptionalCount(*object, "turn", &claims.turn)) {
-    return std::nullopt;
-  }
-  claims.issuer = std::move(*issuer);
-  claims.subject = std::move(*subject);
-  if (login) claims.login = std::move(*login);
-  if (const json::value* nbf = object->if_contains("nbf"); nbf != nullptr && !nbf->is_null()) {
-    int64_t seconds = 0;
-    if (!Seconds(*object, "nbf", &seconds)) return std::nullopt;
-    claims.not_before = seconds;
-  }
-  return claims;
 }
 
 std::optional<ForeignClaims> ReadForeignClaims(const Jwt& jwt) {

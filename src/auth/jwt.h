@@ -41,13 +41,13 @@ struct Jwt {
   std::string signed_part;  // header and payload as they were sent
   std::string signature;
   std::string payload;  // JSON, an object
+  // Nothing when sub, exp, iat or iss is missing or a claim is of the wrong kind. Verify first.
+  std::optional<Claims> claims;
 };
 
 // Nothing when the token is malformed: not three parts, no JSON objects, no algorithm.
 std::optional<Jwt> ReadJwt(std::string_view token);
 bool VerifyHs256(const Jwt& jwt, std::string_view secret);
-// Nothing when sub, exp, iat or iss is missing or a claim is of the wrong kind. Verify first.
-std::optional<Claims> ReadClaims(const Jwt& jwt);
 
 // Of a token of another issuer.
 struct ForeignClaims {

@@ -4,31 +4,23 @@
 
 namespace kalamdb::auth {
 
-namespace {
-// The shared block: control block and heap header included.
-size_t BytesOf(const VerifiedToken& token) {
-  return sizeof(VerifiedToken) + 32 + (token.user.size() > 15 ? token.user.capacity() + 16 : 0);
-}
-}  // namespace
-
-std::shared_ptr<VerifiedToken> TokenCache::Find(const Digest& digest) {
-  std::shared_ptr<VerifiedToken> token;
+std::optional<VerifiedToken> TokenCache::Find(const Digest& digest) {
+  std::optional<VerifiedToken> token;
   {
     const std::shared_lock lock(mutex_);
     bool old = false;
     const auto* found = cache_.Find(digest, &old);
-    if (found == nullptr) return nullptr;
+    if (found == nullptr) return token;
     token = *found;
     if (!old) return token;
   }
-  Add(digest, token);
+  Add(digest, *token);
   return token;
 }
 
-void TokenCache::Add(const Digest& digest, std::shared_ptr<VerifiedToken> token) {
-  const size_t bytes = BytesOf(*token);
+void TokenCache::Add(const Digest& digest, const VerifiedToken& token) {
   const std::unique_lock lock(mutex_);
-  cache_.Add(digest, std::move(token), bytes);
+  cache_.Add(digest, token, HeapBytesOf(token.user));
 }
 
 void TokenCache::Erase(const Digest& digest) {

@@ -3,9 +3,7 @@
 // use by the caller. Thread-safe, bounded in entries and bytes.
 #pragma once
 
-#include <atomic>
 #include <cstring>
-#include <memory>
 #include <optional>
 #include <shared_mutex>
 #include <string>
@@ -26,19 +24,14 @@ struct VerifiedToken {
   // Unix seconds; of a token of another issuer, whose key may be withdrawn. Then it is looked at
   // anew.
   int64_t good_until = INT64_MAX;
-  // At this version of the accounts the user existed with the claimed role; at another one it has
-  // to be looked up again. Stays 0 without a role claim: then the stored role is looked up each
-  // time.
-  std::atomic<uint64_t> users_version{0};
-  std::atomic<uint32_t> oldest_access{0};  // of the account at that version
 };
 
 class TokenCache {
  public:
   TokenCache(size_t max_entries, size_t max_bytes) : cache_(max_entries, max_bytes) {}
 
-  std::shared_ptr<VerifiedToken> Find(const Digest& digest);
-  void Add(const Digest& digest, std::shared_ptr<VerifiedToken> token);
+  std::optional<VerifiedToken> Find(const Digest& digest);
+  void Add(const Digest& digest, const VerifiedToken& token);
   void Erase(const Digest& digest);
   void Clear();
   [[nodiscard]] size_t bytes() const;
@@ -53,7 +46,7 @@ class TokenCache {
   };
 
   mutable std::shared_mutex mutex_;
-  GenerationCache<Digest, std::shared_ptr<VerifiedToken>, Hash, std::equal_to<>> cache_;
+  GenerationCache<Digest, VerifiedToken, Hash, std::equal_to<>> cache_;
 };
 
 }  // namespace kalamdb::auth

@@ -48,7 +48,7 @@ bool IsEdited(const User& a, const User& b) {
 
 // Whether what was open to the account may no longer be. `after` null: it is gone.
 bool RightsChanged(const User& before, const User* after) {
-  return after == nullptr || !after->StillAdmits(before.role, before.oldest_access);
+  return after == nullptr || !after->state().StillAdmits(before.role, before.oldest_access);
 }
 
 std::string LinkKey(const ExternalLink& link) {
@@ -73,6 +73,8 @@ bool IsOperatorsName(std::string_view id) {
 }
 
 struct Users::Impl {
+  explicit Impl(size_t state_cache_bytes) : states(SIZE_MAX, state_cache_bytes) {}
+
   storage::HotStore* store;
   shard::CommandExecutor* executor;
   const Clock* clock;
@@ -80,10 +82,11 @@ struct Users::Impl {
   std::mutex change_mutex;  // one change is read, decided and committed at a time
 
   std::atomic<uint64_t> version{1};
-  std::shared_mutex mutex;              // guards `cache`, and `version` against the filling of it
+  std::shared_mutex mutex;              // guards both caches, and `version` against their filling
   std::condition_variable_any changed;  // `version`
   GenerationCache<std::string, UserPtr, TextHash, std::equal_to<>> cache{kMaxCached,
                                                                          kMaxCachedBytes};
+  GenerationCache<std::string, AccountState, TextHash, std::equal_to<>> states;
   std::function<void(std::string_view)> on_rights_changed;
 
   Result<UserPtr> Read(std::string_view id) {
@@ -103,8 +106,9 @@ struct Users::Impl {
   }
 };
 
-Users::Users(storage::HotStore* store, shard::CommandExecutor* executor, const Clock* clock)
-    : impl_(std::make_unique<Impl>()) {
+Users::Users(storage::HotStore* store, shard::CommandExecutor* executor, const Clock* clock,
+             size_t state_cache_bytes)
+    : impl_(std::make_unique<Impl>(state_cache_bytes)) {
   impl_->store = store;
   impl_->executor = executor;
   impl_->clock = clock;
@@ -131,6 +135,7 @@ void Users::OnRecordChanged(const catalog::MetaRecordChange& change) {
   {
     const std::unique_lock lock(impl_->mutex);
     impl_->cache.Erase(id);
+    impl_->states.Erase(id);
     if (after != nullptr) impl_->cache.Add(after->id, after, BytesOf(*after));
     impl_->version.fetch_add(1, std::memory_order_release);
   }
@@ -162,6 +167,28 @@ Result<UserPtr> Users::Find(std::string_view id) {
     impl_->cache.Add(user->id, user, BytesOf(*user));
   }
   return user;
+}
+
+Result<AccountState> Users::FindState(std::string_view id) {
+  uint64_t seen = 0;
+  AccountState state;
+  {
+    const std::shared_lock lock(impl_->mutex);
+    bool old = false;
+    if (const AccountState* cached = impl_->states.Find(id, &old)) {
+      if (!old) return *cached;
+      state = *cached;
+    }
+    seen = version();
+  }
+  if (!state.exists) {
+    KDB_ASSIGN_OR_RETURN(const UserPtr user, impl_->Read(id));
+    if (user == nullptr) return state;
+    state = user->state();
+  }
+  const std::unique_lock lock(impl_->mutex);
+  if (version() == seen) impl_->states.Add(std::string(id), state, HeapBytesOf(id));  // as in Find
+  return state;
 }
 
 Result<UserPtr> Users::FindLinked(const ExternalLink& link) {
@@ -276,12 +303,13 @@ void Users::set_on_rights_changed(std::function<void(std::string_view user)> f) 
 
 size_t Users::memory_bytes() const {
   const std::shared_lock lock(impl_->mutex);
-  return impl_->cache.bytes();
+  return impl_->cache.bytes() + impl_->states.bytes();
 }
 
 void Users::TrimCache() {
   const std::unique_lock lock(impl_->mutex);
   impl_->cache.Clear();
+  impl_->states.Clear();
 }
 
 }  // namespace kalamdb::auth

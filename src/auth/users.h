@@ -33,6 +33,20 @@ struct TokenFamily {
   bool ended = false;
 };
 
+// What each request checks its token against; the fields are those of User.
+struct AccountState {
+  bool active = false;  // it exists and is not dropped
+  bool exists = false;
+  Role role = Role::kAnonymous;
+  uint32_t generation = 0;
+  uint32_t oldest_access = 0;
+
+  // Whether a caller who was admitted with this role and this `oldest_access` may go on.
+  [[nodiscard]] bool StillAdmits(Role admitted_role, uint32_t admitted_access) const {
+    return active && role == admitted_role && oldest_access == admitted_access;
+  }
+};
+
 struct User {
   std::string id;
   std::string password_hash;  // bcrypt, perhaps with a SCRAM secret (scram.h); empty: none
@@ -56,9 +70,8 @@ struct User {
   std::vector<TokenFamily> families;
 
   [[nodiscard]] bool deleted() const { return deleted_millis != 0; }
-  // Whether a caller who was admitted with this role and this `oldest_access` may go on.
-  [[nodiscard]] bool StillAdmits(Role admitted_role, uint32_t admitted_access) const {
-    return !deleted() && role == admitted_role && oldest_access == admitted_access;
+  [[nodiscard]] AccountState state() const {
+    return {!deleted(), true, role, generation, oldest_access};
   }
   // Ends every token that is out; its WebSockets are closed.
   void LogOutEverywhere() { oldest_access = ++generation; }
@@ -77,7 +90,9 @@ bool IsOperatorsName(std::string_view id);
 // Outlives the last commit of `executor`.
 class Users final : public catalog::MetaListener {
  public:
-  Users(storage::HotStore* store, shard::CommandExecutor* executor, const Clock* clock);
+  // `state_cache_bytes` bounds what FindState remembers.
+  Users(storage::HotStore* store, shard::CommandExecutor* executor, const Clock* clock,
+        size_t state_cache_bytes = 1 << 20);
   ~Users() override;
 
   [[nodiscard]] bool Keeps(std::string_view key) const override;
@@ -85,6 +100,8 @@ class Users final : public catalog::MetaListener {
 
   // Null: no such user. Soft-deleted users are returned, with deleted() set.
   Result<UserPtr> Find(std::string_view id);
+  // Many more of these than of whole accounts stay in memory.
+  Result<AccountState> FindState(std::string_view id);
   // Whom another issuer knows by that subject, dropped or not; null: nobody here.
   Result<UserPtr> FindLinked(const ExternalLink& link);
   // Makes the records that FindLinked goes by for accounts of before there were any. Once, at the
@@ -92,7 +109,7 @@ class Users final : public catalog::MetaListener {
   Status LinkOldAccounts();
   Status ForEach(const std::function<bool(const User&)>& visit);
   Result<size_t> Count();
-  // Rises with every committed change of any user: cached token checks compare it.
+  // Rises with every committed change of any user.
   [[nodiscard]] uint64_t version() const;
   // Blocks until the version is another than `seen`. False: the deadline came first.
   bool WaitForChange(uint64_t seen, std::chrono::steady_clock::time_point deadline);

@@ -92,48 +92,50 @@ std::string Base64UrlEncode(std::string_view bytes) {
   return out;
 }
 
-// Returns the bits that are left over, or -1 for a character that is no digit of `alphabet`.
-static int DecodeBase64Digits(std::string_view alphabet, std::string_view text, std::string* out) {
+// What each character stands for; -1: it is no digit.
+using DigitValues = std::array<int8_t, 256>;
+static constexpr DigitValues ValuesOfDigits(std::string_view alphabet) {
+  DigitValues values{};
+  values.fill(-1);
+  for (int8_t i = 0; i < 64; ++i) values[static_cast<uint8_t>(alphabet[i])] = i;
+  return values;
+}
+static constexpr DigitValues kBase64Values = ValuesOfDigits(kBase64);
+static constexpr DigitValues kBase64UrlValues = ValuesOfDigits(kBase64Url);
+
+// Returns the bits that are left over, or -1 for a character that is no digit.
+static int DecodeBase64Digits(const DigitValues& values, std::string_view text, std::string* out) {
   out->clear();
   if (text.size() % 4 == 1) return -1;
-  uint32_t acc = 0;
-  int bits = 0;
-  for (const char c : text) {
-    int v;
-    if (c >= 'A' && c <= 'Z') {
-      v = c - 'A';
-    } else if (c >= 'a' && c <= 'z') {
-      v = c - 'a' + 26;
-    } else if (c >= '0' && c <= '9') {
-      v = c - '0' + 52;
-    } else if (c == alphabet[62]) {
-      v = 62;
-    } else if (c == alphabet[63]) {
-      v = 63;
-    } else {
-      return -1;
-    }
-    acc = (acc << 6) | static_cast<uint32_t>(v);
-    bits += 6;
-    if (bits >= 8) {
-      bits -= 8;
-      out->push_back(static_cast<char>((acc >> bits) & 255));
-    }
+  out->resize(text.size() * 3 / 4);
+  char* to = out->data();
+  const auto digit = [&](size_t at) { return int32_t{values[static_cast<uint8_t>(text[at])]}; };
+  for (; text.size() >= 4; text.remove_prefix(4)) {
+    const int32_t word = digit(0) << 18 | digit(1) << 12 | digit(2) << 6 | digit(3);
+    if (word < 0) return -1;
+    *to++ = static_cast<char>(word >> 16);
+    *to++ = static_cast<char>(word >> 8);
+    *to++ = static_cast<char>(word);
   }
-  return static_cast<int>(acc & ((1U << bits) - 1));
+  int32_t rest = 0;
+  for (size_t at = 0; at < text.size(); ++at) rest = rest << 6 | digit(at);
+  if (rest < 0) return -1;
+  size_t bits = 6 * text.size();
+  for (; bits >= 8; bits -= 8) *to++ = static_cast<char>(rest >> (bits - 8));
+  return rest & ((1 << bits) - 1);
 }
 
 std::optional<std::string> Base64Decode(std::string_view text) {
   if (text.size() % 4 != 0) return std::nullopt;
   for (int padding = 0; padding < 2 && text.ends_with('='); ++padding) text.remove_suffix(1);
   std::string out;
-  if (DecodeBase64Digits(kBase64, text, &out) < 0) return std::nullopt;
+  if (DecodeBase64Digits(kBase64Values, text, &out) < 0) return std::nullopt;
   return out;
 }
 
 bool Base64UrlDecode(std::string_view text, std::string* out) {
   // Left-over bits must be zero, or two texts would decode to the same bytes.
-  return DecodeBase64Digits(kBase64Url, text, out) == 0;
+  return DecodeBase64Digits(kBase64UrlValues, text, out) == 0;
 }
 
 }  // namespace kalamdb

@@ -5,10 +5,10 @@
 #include <netinet/in.h>
 
 #include <algorithm>
+#include <charconv>
 #include <cstring>
 
 #include "base/ascii.h"
-#include "base/json_text.h"
 
 namespace kalamdb {
 
@@ -66,12 +66,13 @@ IpAddress IpAddress::Network() const {
 std::string IpAddress::ToString() const {
   if (!known()) return {};
   if (family == 4) {  // of most requests; inet_ntop takes ten times as long
-    std::string text;
+    char text[INET_ADDRSTRLEN];
+    char* end = text;
     for (size_t i = 0; i < 4; ++i) {
-      if (i > 0) text += '.';
-      AppendInteger(&text, bytes[i]);
+      end = std::to_chars(end, end + 3, bytes[i]).ptr;
+      *end++ = '.';
     }
-    return text;
+    return {text, end - 1};
   }
   char buffer[INET6_ADDRSTRLEN];
   return inet_ntop(AF_INET6, bytes.data(), buffer, sizeof buffer) ? std::string(buffer)

@@ -3,6 +3,8 @@
 #include <charconv>
 #include <cstdint>
 
+#include "base/ascii_runs.h"
+
 namespace kalamdb {
 
 namespace {
@@ -32,6 +34,7 @@ size_t Utf8SequenceLength(const unsigned char* p, const unsigned char* end) {
 }  // namespace
 
 void AppendInteger(std::string* out, int64_t value) {
+  if (value >= 0 && value <= 9) return out->push_back(static_cast<char>('0' + value));
   char digits[20];
   const auto end = std::to_chars(digits, digits + sizeof digits, value).ptr;
   out->append(digits, static_cast<size_t>(end - digits));
@@ -49,7 +52,8 @@ void AppendJsonString(std::string* out, std::string_view text) {
   while (p < end) {
     const unsigned char c = *p;
     if (c >= 0x20 && c != '"' && c != '\\' && c < 0x80) {
-      ++p;
+      p += AsciiRunLength<'"', '\\'>(
+          {reinterpret_cast<const char*>(p), static_cast<size_t>(end - p)});
       continue;
     }
     if (c >= 0x80) {

@@ -67,7 +67,7 @@ size_t SmallHeap::PageWithRoom(size_t size) {
   } else {
     use_.resident += kPageBytes;
   }
-  pages_[page].size = static_cast<uint8_t>(size);
+  sizes_[page] = static_cast<uint8_t>(size);
   Insert(size, page);
   return page;
 }
@@ -82,14 +82,14 @@ void SmallHeap::Drain(size_t size, size_t kept, Cache* cache) {
 void SmallHeap::Release(uint32_t offset) {
   const size_t number = offset / kPageBytes;
   Page& page = pages_[number];
-  const uint32_t bytes = (page.size + 1) * kStep, within = offset % kPageBytes;
+  const uint32_t bytes = (sizes_[number] + 1) * kStep, within = offset % kPageBytes;
   uint64_t& word = page.taken[within / bytes / kWordBits];
   const uint64_t bit = uint64_t{1} << within / bytes % kWordBits;
   if ((word & bit) == 0 || within % bytes != 0) AbortOnBadFree();
   word &= ~bit;
   use_.allocated -= bytes;
-  if (--page.count != 0) return Insert(page.size, number);
-  Erase(page.size, number);
+  if (--page.count != 0) return Insert(sizes_[number], number);
+  Erase(sizes_[number], number);
   Insert(kEmpty, number);
   Insert(kEmptyResident, number);
   ++empty_resident_;

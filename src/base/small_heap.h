@@ -22,7 +22,7 @@ class SmallHeap {
   // Freed objects that one thread keeps, so that it seldom takes the lock.
   class Cache {
     friend class SmallHeap;
-    static constexpr size_t kPlaces = 16;
+    static constexpr size_t kPlaces = 32;
     std::array<uint8_t, kSizes> counts_{};
     std::array<std::array<uint32_t, kPlaces>, kSizes> offsets_{};
   };
@@ -44,10 +44,10 @@ class SmallHeap {
   [[nodiscard]] bool Owns(const void* p) const { return OffsetOf(p) < reserved_; }
   // The next two take an object that it Owns.
   [[nodiscard]] size_t BytesOf(const void* p) const {
-    return (pages_[OffsetOf(p) / kPageBytes].size + 1) * kStep;
+    return (sizes_[OffsetOf(p) / kPageBytes] + 1) * kStep;
   }
   void Free(void* p, Cache* cache) {
-    const size_t size = pages_[OffsetOf(p) / kPageBytes].size;
+    const size_t size = sizes_[OffsetOf(p) / kPageBytes];
     uint8_t& count = cache->counts_[size];
     if (count != 0 && cache->offsets_[size][count - 1] == OffsetOf(p)) AbortOnBadFree();
     if (count == Cache::kPlaces) Drain(size, Cache::kPlaces / 2, cache);
@@ -67,7 +67,6 @@ class SmallHeap {
   struct Page {
     std::array<uint64_t, kPageBytes / kStep / kWordBits> taken{};
     uint16_t count = 0;
-    uint8_t size = 0;  // 0: kStep bytes, 1: twice that, ...
   };
 
   [[nodiscard]] uintptr_t OffsetOf(const void* p) const {
@@ -86,6 +85,9 @@ class SmallHeap {
 
   char* begin_ = nullptr;
   size_t reserved_ = 0;
+  // Of the objects of each page. 0: kStep bytes, 1: twice that, ... Every Free reads it, so it shares no
+  // cache line with the bitmaps, which other threads keep changing.
+  std::array<uint8_t, kPages> sizes_{};
 
   alignas(64) std::mutex mutex_;
   size_t used_pages_ = 0;  // those behind were never touched

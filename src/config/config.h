@@ -50,8 +50,9 @@ struct MemorySection {
   // --- without keys of their own: less with a budget
   // By storage::Family: the catalog, rows, their orders, full-text indexes.
   uint64_t write_buffer_bytes[4] = {1 << 20, 4 << 20, 4 << 20, 4 << 20};
-  uint64_t write_queue_bytes = 64 << 20;       // of rows that wait for the writer
-  unsigned most_workers = 64;                  // for statements that are not short
+  uint64_t write_queue_bytes = 64 << 20;    // of rows that wait for the writer
+  uint64_t account_cache_bytes = 16 << 20;  // for the checks of tokens; 100 000 accounts take 6 MiB
+  unsigned most_workers = 64;               // for statements that are not short
   uint64_t beside_analytics_bytes = 16 << 20;  // what datafusion.memory_limit does not count
 };
 

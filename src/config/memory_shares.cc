@@ -62,6 +62,7 @@ Status ShareOutMemory(RawConfig* raw) {
   // Each may take what it is allowed at the same time.
   c.memory.most_workers = static_cast<unsigned>(std::clamp<uint64_t>(rest / (24 * kMiB), 1, 64));
   c.memory.write_queue_bytes = std::min(c.memory.write_queue_bytes, rest / 8);
+  c.memory.account_cache_bytes = std::min(c.memory.account_cache_bytes, rest / 32);
   c.memory.beside_analytics_bytes = std::min(c.memory.beside_analytics_bytes, rest / 8);
   return {};
 }

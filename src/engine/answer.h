@@ -12,6 +12,7 @@
 
 #include "base/status.h"
 #include "base/stop_token.h"
+#include "engine/encoded_columns.h"
 #include "query/context.h"
 #include "query/dml.h"
 
@@ -50,6 +51,8 @@ class Answer : public query::ResultSink {
   // Begins, or begins anew: what was written so far is forgotten. Not once rows have left. `stop`,
   // which may be null, ends the waiting of kStreamed.
   virtual void Start(Pace pace, StopToken* stop) = 0;
+  // As Begin, for a plan that will run again.
+  virtual Status BeginCached(EncodedColumns* cached) { return Begin(cached->columns()); }
   virtual void EndRows(std::string_view as_user, bool truncated) = 0;
   virtual void Changed(query::DmlKind kind, uint64_t rows, std::string_view as_user) = 0;
   virtual void Message(std::string_view text, std::string_view as_user) = 0;

@@ -17,25 +17,23 @@ constexpr size_t kPlannedBytes = 16 << 10;
 }  // namespace
 
 Scope CallerOf(const SqlRequest& request) {
-  Scope caller;
-  caller.user = caller.actor = request.user;
-  caller.role = caller.actor_role = request.role;
-  caller.ns = request.ns.empty() ? "default" : request.ns;
-  caller.client_ip = request.client_ip;
-  caller.dialect = request.dialect;
-  caller.upload_table = request.upload_table;
-  return caller;
+  return {.user = request.user,
+          .role = request.role,
+          .actor = request.user,
+          .actor_role = request.role,
+          .ns = request.ns.empty() ? "default" : request.ns,
+          .client_ip = request.client_ip,
+          .dialect = request.dialect,
+          .upload_table = request.upload_table};
 }
 
 Session SessionOf(const SqlRequest& request) {
-  Session session;
-  session.caller = CallerOf(request);
-  session.translator = request.translator.get();
-  session.declared = request.declared;
-  return session;
+  return {.caller = CallerOf(request),
+          .translator = request.translator.get(),
+          .declared = request.declared};
 }
 
-Call::Call(const EngineDeps& d, LongRows* l, SqlRequest r, AnswerPtr a)
+Call::Call(const EngineDeps& d, LongRows* l, SqlRequest&& r, AnswerPtr a)
     : deps(d),
       long_rows(l),
       request(std::move(r)),
@@ -70,6 +68,20 @@ Status Call::EnterLasting() {
 void Call::LeaveLasting() {
   if (request.transaction.empty()) session.transaction.End();
   session.transaction = {};
+}
+
+void Call::Submit(shard::Command&& command) {
+  command.done = [this](shard::CommandOutcome outcome) {
+    committed = std::move(outcome);
+    // The call may be gone before Resume returns.
+    AnswerPtr(answer)->Resume(std::exchange(after_commit_, nullptr));
+  };
+  try {
+    deps.executor->Submit(std::move(command));
+  } catch (...) {
+    after_commit_ = nullptr;
+    throw;
+  }
 }
 
 Ending Call::MakeEnding(ErrorCode outcome) {

@@ -27,7 +27,7 @@ Session SessionOf(const SqlRequest& request);
 
 // Shared by whoever works on it, one at a time.
 struct Call {
-  Call(const EngineDeps& d, LongRows* l, SqlRequest r, AnswerPtr a);
+  Call(const EngineDeps& d, LongRows* l, SqlRequest&& r, AnswerPtr a);
 
   const EngineDeps& deps;
   LongRows* const long_rows;
@@ -60,6 +60,9 @@ struct Call {
   // --- what is known of its only statement before it moves to a worker
   // EXECUTE AS USER that was allowed, and recorded.
   std::optional<Scope> impersonated;
+  [[nodiscard]] const Scope& runs_as() const {
+    return impersonated ? *impersonated : session.caller;
+  }
   CachedStatementPtr planned;    // null: not planned yet
   std::string cache_key;         // where its plan belongs; empty: nowhere
   bool needs_analytics = false;  // the row engine has declined it
@@ -68,15 +71,10 @@ struct Call {
   // On an I/O thread: submits the command without waiting. `then` runs on this thread afterwards, as
   // a step of the call, and finds the outcome in `committed`. It must keep the call alive.
   template <typename Step>
-  void Commit(shard::Command command, Step then) {
+  void Commit(shard::Command&& command, Step then) {
     if (command.empty()) return then();
-    std::function<void()> rest = [this, then = std::move(then)] { Guard(then); };
-    command.done = [this, to = answer,
-                    rest = std::move(rest)](shard::CommandOutcome outcome) mutable {
-      committed = std::move(outcome);
-      to->Resume(std::move(rest));  // the call may be gone before this returns
-    };
-    deps.executor->Submit(std::move(command));
+    after_commit_ = [this, then = std::move(then)] { Guard(then); };
+    Submit(std::move(command));
   }
   shard::CommandOutcome committed;
 
@@ -109,6 +107,7 @@ struct Call {
   }
 
  private:
+  void Submit(shard::Command&& command);
   // Fails in the middle of a statement. An answer that was given already ignores this one; a stream
   // that began is cut off when the call goes.
   void BreakOff(Status status);
@@ -118,7 +117,8 @@ struct Call {
   void ReportIfSlow(double took_millis) const;
 
   std::optional<Result<std::vector<std::string_view>>> texts_;
-  std::string open_transaction_;  // for Ending
+  std::function<void()> after_commit_;  // keeps this call alive until the commit thread answers
+  std::string open_transaction_;        // for Ending
   std::vector<std::pair<TableId, system::Cost>> table_costs_;
 };
 using CallPtr = std::shared_ptr<Call>;

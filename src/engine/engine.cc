@@ -80,7 +80,7 @@ Engine::Engine(const EngineDeps& deps)
              static_cast<int64_t>(deps.config->execution.sql_plan_cache_ttl_seconds) * 1'000'000),
       long_rows_(deps.config->execution.memory_limit) {}
 
-void Engine::Execute(SqlRequest request, AnswerPtr answer) {
+void Engine::Execute(SqlRequest&& request, AnswerPtr answer) {
   const auto call =
       std::make_shared<Call>(deps_, &long_rows_, std::move(request), std::move(answer));
   if (deps_.activity != nullptr) deps_.activity->Touch();
@@ -176,16 +176,15 @@ bool Engine::TryInline(const CallPtr& call, const InlineLimits& limits) {
     return FailInline(call.get(), bad);
   }
   call->kind = call->planned->select ? StatementKind::kSelect : KindOf(call->planned->dml->kind());
-  Scope scope = call->session.caller;
   if (call->planned->execute_as) {
-    auto impersonated = ImpersonatedScope(deps_, scope, *call->planned->execute_as);
+    auto impersonated = ImpersonatedScope(deps_, call->session.caller, *call->planned->execute_as);
     if (!impersonated.ok()) {
       call->Fail(impersonated.status(), false, 1, request.sql);
       return true;
     }
-    scope = std::move(*impersonated);
-    call->impersonated = scope;
+    call->impersonated = std::move(*impersonated);
   }
+  const Scope& scope = call->runs_as();
   return call->planned->select ? RunInlineSelect(call.get(), scope, limits.units)
                                : RunInlineDml(call, scope, limits.units);
 }
@@ -213,6 +212,7 @@ Status Engine::PlanInline(Call* call, uint64_t units) {
   if (const auto* select = std::get_if<sql::SelectPtr>(&statement.body)) {
     KDB_ASSIGN_OR_RETURN(cached->select,
                          query::PlanSelect(**select, deps_.sources, deps_.analytics, options));
+    cached->encoded_columns = std::make_shared<EncodedColumns>(cached->select->columns());
   } else {
     KDB_ASSIGN_OR_RETURN(cached->dml, runner.PlanDml(statement, options));
   }
@@ -225,6 +225,7 @@ bool Engine::RunInlineSelect(Call* call, const Scope& scope, uint64_t units) {
   if (plan.analytical()) return false;
   call->answer->Start(Pace::kAtOnce, nullptr);
   StatementRows rows(call->answer.get(), scope.role, /*at_once=*/true);
+  rows.set_encoded_columns(call->planned->encoded_columns.get());
   const StatementRunner runner(deps_, &call->session);
   WorkMeter work(nullptr, units, ErrorCode::kNeedsPool);
   query::RunContext context = runner.ContextFor(scope, call->request.params, &work);
@@ -265,21 +266,22 @@ bool Engine::RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t unit
         !std::ranges::all_of(plan.table()->indexes, &catalog::IndexInfo::plain))
       return false;
     const shard::CommandOutcome staged = transaction->work->Write(std::move(prepared->rows));
-    if (staged.status.ok()) AnswerDml(call, *prepared, staged, scope.user, scope.role);
+    if (staged.status.ok()) AnswerDml(call, *prepared, staged);
     return staged.status.ok();
   }
   shard::Command command;
   command.rows = std::move(prepared->rows);
   if (prepared->returning()) command.most_changed_bytes = kInlineReturningBytes;
-  call->Commit(std::move(command),
-               [this, call, prepared = std::move(*prepared), user = scope.user, role = scope.role] {
-                 AnswerDml(call, prepared, call->committed, user, role);
-               });
+  call->Commit(std::move(command), [this, call, prepared = std::move(*prepared)] {
+    AnswerDml(call, prepared, call->committed);
+  });
   return true;
 }
 
 void Engine::AnswerDml(const CallPtr& call, const query::PreparedDml& prepared,
-                       const shard::CommandOutcome& outcome, const std::string& user, Role role) {
+                       const shard::CommandOutcome& outcome) {
+  const std::string& user = call->runs_as().user;
+  const Role role = call->runs_as().role;
   call->session.took_effect = outcome.status.ok() && !call->session.transaction;
   if (outcome.status.code() == ErrorCode::kRetry ||
       outcome.status.code() == ErrorCode::kNeedsPool) {

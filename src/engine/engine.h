@@ -12,7 +12,7 @@ namespace kalamdb::engine {
 class Engine final : public SqlService {
  public:
   explicit Engine(const EngineDeps& deps);
-  void Execute(SqlRequest request, AnswerPtr answer) override;
+  void Execute(SqlRequest&& request, AnswerPtr answer) override;
 
   [[nodiscard]] StatementCache& cache() { return cache_; }
 
@@ -30,7 +30,7 @@ class Engine final : public SqlService {
   bool RunInlineSelect(Call* call, const Scope& scope, uint64_t units);
   bool RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t units);
   void AnswerDml(const CallPtr& call, const query::PreparedDml& prepared,
-                 const shard::CommandOutcome& outcome, const std::string& user, Role role);
+                 const shard::CommandOutcome& outcome);
   void MoveToWorker(const CallPtr& call);
 
   const EngineDeps deps_;

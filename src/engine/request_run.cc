@@ -270,10 +270,10 @@ void RequestRun::TakeOver() {
 
 Status CheckAccount(auth::Users* users, const SqlRequest& request,
                     std::optional<uint32_t>* oldest_access) {
-  KDB_ASSIGN_OR_RETURN(const auth::UserPtr user, users->Find(request.user));
-  if (user == nullptr) return {};  // an id that has no account
-  if (!*oldest_access) *oldest_access = user->oldest_access;
-  if (user->StillAdmits(request.role, **oldest_access)) return {};
+  KDB_ASSIGN_OR_RETURN(const auth::AccountState account, users->FindState(request.user));
+  if (!account.exists) return {};
+  if (!*oldest_access) *oldest_access = account.oldest_access;
+  if (account.StillAdmits(request.role, **oldest_access)) return {};
   return Unauthorized("the account was changed while the request ran");
 }
 

@@ -67,7 +67,7 @@ class SqlService {
  public:
   virtual ~SqlService() = default;
   // I/O threads. Never blocks.
-  virtual void Execute(SqlRequest request, AnswerPtr answer) = 0;
+  virtual void Execute(SqlRequest&& request, AnswerPtr answer) = 0;
 };
 
 }  // namespace kalamdb::engine

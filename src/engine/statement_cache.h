@@ -15,6 +15,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "engine/encoded_columns.h"
 #include "query/dml.h"
 #include "query/select.h"
 
@@ -25,9 +26,14 @@ struct CachedStatement {
   query::SelectPlanPtr select;
   query::DmlPlanPtr dml;
   std::optional<std::string> execute_as;
+  std::shared_ptr<EncodedColumns> encoded_columns = nullptr;  // of `select`; may be null
   [[nodiscard]] bool stale() const { return select ? select->stale() : dml && dml->stale(); }
   [[nodiscard]] size_t memory_bytes() const {
-    return sizeof *this + (select ? select->memory_bytes() : dml ? dml->memory_bytes() : 0);
+    return sizeof *this +
+           (select ? select->memory_bytes()
+            : dml  ? dml->memory_bytes()
+                   : 0) +
+           (encoded_columns ? encoded_columns->memory_bytes() : 0);
   }
 };
 using CachedStatementPtr = std::shared_ptr<const CachedStatement>;

@@ -33,7 +33,8 @@ Status StatementRows::Begin(const std::vector<query::ResultColumn>& columns) {
     const query::ResultColumn& c = columns[i];
     if (c.masked || IsSecretColumn(c.name)) masked_.push_back(i);
   }
-  return answer_->Begin(columns);
+  const bool cached = encoded_columns_ != nullptr && &encoded_columns_->columns() == &columns;
+  return cached ? answer_->BeginCached(encoded_columns_) : answer_->Begin(columns);
 }
 
 Status StatementRows::Row(std::span<const Datum> cells) {

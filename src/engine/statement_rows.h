@@ -24,6 +24,8 @@ class StatementRows final : public query::ResultSink {
     long_rows_ = long_rows;
     account_ = account;
   }
+  // Those of the plan that runs; may be null.
+  void set_encoded_columns(EncodedColumns* columns) { encoded_columns_ = columns; }
 
   Status Begin(const std::vector<query::ResultColumn>& columns) override;
   Status Row(std::span<const Datum> cells) override;
@@ -38,6 +40,7 @@ class StatementRows final : public query::ResultSink {
   Answer* const answer_;
   LongRows* long_rows_ = nullptr;
   const std::string* account_ = nullptr;
+  EncodedColumns* encoded_columns_ = nullptr;
   const bool masks_;
   const bool at_once_;
   bool begun_ = false;

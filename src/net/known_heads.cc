@@ -1,6 +1,9 @@
 #include "net/known_heads.h"
 
+#include <algorithm>
 #include <charconv>
+
+#include "base/ascii_runs.h"
 
 namespace kalamdb::net {
 namespace {
@@ -19,37 +22,56 @@ bool ReadLength(std::string_view text, uint64_t* length) {
 
 }  // namespace
 
-bool KnownHeads::Known::Fits(std::string_view other, uint64_t* content_length) const {
-  if (other.size() != bytes.size()) return false;
-  if (length.empty()) return other == bytes;
-  const auto at = static_cast<size_t>(length.data() - bytes.data());
-  const size_t behind = at + length.size();
-  return other.substr(0, at) == std::string_view(bytes).substr(0, at) &&
-         other.substr(behind) == std::string_view(bytes).substr(behind) &&
-         ReadLength(other.substr(at, length.size()), content_length);
+bool KnownHeads::Known::Match(std::string_view other, RequestHead* out) const {
+  std::array<std::string_view, 2> values;  // of the variable fields in `other`
+  uint64_t content_length = 0;
+  std::string_view rest = other;
+  const char* compared = bytes.data();
+  for (size_t i = 0; i < variable.size(); ++i) {
+    const std::string_view own = head.value(variable[i]);
+    if (own.empty()) continue;
+    const std::string_view before(compared, own.data());
+    if (!rest.starts_with(before)) return false;
+    rest.remove_prefix(before.size());
+    const std::string_view value = values[i] = rest.substr(0, AsciiRunLength<'\x7f'>(rest));
+    if (value.empty() || value.front() == ' ' || value.back() == ' ') return false;
+    if (variable[i] == Header::kContentLength && !ReadLength(value, &content_length)) return false;
+    rest.remove_prefix(value.size());
+    compared = own.data() + own.size();
+  }
+  if (rest != std::string_view(compared, bytes.data() + bytes.size())) return false;
+
+  const auto move_to_other = [&](std::string_view& view) {
+    size_t at = static_cast<size_t>(view.data() - bytes.data()), size = view.size();
+    for (size_t i = 0; i < variable.size(); ++i) {
+      const std::string_view own = head.value(variable[i]);
+      if (own.empty()) continue;
+      if (own.data() < view.data()) at += values[i].size() - own.size();
+      if (own.data() == view.data()) size = values[i].size();
+    }
+    view = {other.data() + at, size};
+  };
+  *out = head;
+  out->content_length = content_length;
+  out->ForEachView(move_to_other);
+  return true;
 }
 
 HeadFault KnownHeads::Parse(std::string_view bytes, RequestHead* head) {
-  for (size_t i = 0; i < known_.size(); ++i) {
-    const size_t at = (latest_ + i) % known_.size();
-    const Known& known = known_[at];
-    uint64_t content_length = 0;
-    if (!known.Fits(bytes, &content_length)) continue;
-    latest_ = at;
-    *head = known.head;
-    head->Rebase(known.bytes.data(), bytes.data());
-    head->content_length = content_length;
-    return HeadFault::kNone;
+  if (bytes.size() > kLongestHead) return ParseHead(bytes, head);
+  for (size_t i = 0, at = latest_; i < known_.size(); ++i) {
+    if (known_[at].Match(bytes, head)) {
+      latest_ = at;
+      return HeadFault::kNone;
+    }
+    if (++at == known_.size()) at = 0;
   }
   const HeadFault fault = ParseHead(bytes, head);
-  if (fault == HeadFault::kNone && bytes.size() <= kLongestHead) Remember(bytes, *head);
+  if (fault == HeadFault::kNone) Remember(bytes, *head);
   return fault;
 }
 
 void KnownHeads::Remember(std::string_view bytes, const RequestHead& head) {
-  const std::string_view length = head.value(Header::kContentLength);
-  uint64_t number = 0;
-  if (head.has(Header::kContentLength) && !ReadLength(length, &number)) return;
   known_.reserve(kMostHeads);  // their heads point into them
   if (known_.size() < kMostHeads) known_.emplace_back();
   latest_ = (latest_ + 1) % known_.size();
@@ -57,11 +79,12 @@ void KnownHeads::Remember(std::string_view bytes, const RequestHead& head) {
   known.bytes = bytes;
   known.head = head;
   known.head.Rebase(bytes.data(), known.bytes.data());
-  known.length = known.head.value(Header::kContentLength);
+  known.variable = {Header::kAuthorization, Header::kContentLength};
+  std::ranges::sort(known.variable, {}, [&](Header field) { return head.value(field).data(); });
 }
 
 void KnownHeads::Clear() {
-  known_ = {};
+  std::vector<Known>().swap(known_);
   latest_ = 0;
 }
 

@@ -1,7 +1,8 @@
-// Heads of requests that were parsed lately. Those of one client are alike but for the length of
-// the body, and need no second look.
+// Heads of requests that were parsed lately. Those of one application differ only in the token and in
+// the length of the body, so they need no second parse.
 #pragma once
 
+#include <array>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,10 +21,11 @@ class KnownHeads {
  private:
   struct Known {
     std::string bytes;
-    RequestHead head;         // of `bytes`
-    std::string_view length;  // the digits of Content-Length in `bytes`; may be empty
-    // Whether `other` differs in these digits alone. `content_length`: what they say there.
-    bool Fits(std::string_view other, uint64_t* content_length) const;
+    RequestHead head;  // of `bytes`
+    // The fields whose values may differ, in the order in which `bytes` has them.
+    std::array<Header, 2> variable;
+    // If `other` differs only in plain values of these fields, fills `out` as ParseHead would.
+    bool Match(std::string_view other, RequestHead* out) const;
   };
   void Remember(std::string_view bytes, const RequestHead& head);
 

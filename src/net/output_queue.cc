@@ -10,6 +10,7 @@ namespace {
 constexpr size_t kJoinBelow = 2048;      // pieces smaller than this are copied behind the last one
 constexpr size_t kSegmentBytes = 65536;  // and begin a new segment beyond this
 constexpr size_t kMaxVectors = 64;
+constexpr size_t kLargestSpare = 4096;  // bytes
 
 }  // namespace
 
@@ -25,6 +26,13 @@ struct OutputQueue::State {
   size_t bytes = 0;
 };
 
+OutputQueue::Spares::Spares() = default;
+OutputQueue::Spares::~Spares() = default;
+
+void OutputQueue::Spares::Clear() {
+  while (count_ != 0) states_[--count_].reset();
+}
+
 OutputQueue::OutputQueue() = default;
 OutputQueue::~OutputQueue() = default;
 OutputQueue::OutputQueue(OutputQueue&& other) noexcept = default;
@@ -34,8 +42,21 @@ size_t OutputQueue::bytes() const { return state_ ? state_->bytes : 0; }
 
 void OutputQueue::Clear() { state_.reset(); }
 
-void OutputQueue::Append(std::string_view bytes) {
+void OutputQueue::Recycle(Spares* spares) {
+  auto& segments = state_->segments;
+  const bool is_short = segments.size() == 1 && segments.capacity() == 1 && !segments[0].shared &&
+                        segments[0].own.capacity() <= kLargestSpare;
+  if (!is_short || spares == nullptr || spares->count_ == spares->states_.size()) return Clear();
+  segments[0].own.clear();
+  state_->head_sent = 0;
+  spares->states_[spares->count_++] = std::move(state_);
+}
+
+void OutputQueue::Append(std::string_view bytes, Spares* spares) {
   if (bytes.empty()) return;
+  if (!state_ && spares != nullptr && spares->count_ != 0) {
+    state_ = std::move(spares->states_[--spares->count_]);
+  }
   if (!state_) state_ = std::make_unique<State>();
   auto& segments = state_->segments;
   if (segments.empty() || segments.back().shared ||
@@ -60,7 +81,7 @@ void OutputQueue::AppendShared(std::shared_ptr<const std::string> bytes) {
   state_->segments.push_back({{}, std::move(bytes)});
 }
 
-OutputQueue::Outcome OutputQueue::Flush(Transport* transport, size_t* sent) {
+OutputQueue::Outcome OutputQueue::Flush(Transport* transport, size_t* sent, Spares* spares) {
   *sent = 0;
   while (state_) {
     State& s = *state_;
@@ -77,6 +98,10 @@ OutputQueue::Outcome OutputQueue::Flush(Transport* transport, size_t* sent) {
     auto taken = static_cast<size_t>(n);
     *sent += taken;
     s.bytes -= taken;
+    if (s.bytes == 0) {
+      Recycle(spares);
+      break;
+    }
     const bool all = taken == offered;
     taken += s.head_sent;
     while (s.first < s.segments.size() && taken >= s.segments[s.first].view().size()) {
@@ -84,9 +109,7 @@ OutputQueue::Outcome OutputQueue::Flush(Transport* transport, size_t* sent) {
       s.segments[s.first++] = {};
     }
     s.head_sent = taken;
-    if (s.first == s.segments.size()) {
-      state_.reset();
-    } else if (s.first >= kMaxVectors) {
+    if (s.first >= kMaxVectors) {
       s.segments.erase(s.segments.begin(), s.segments.begin() + static_cast<ptrdiff_t>(s.first));
       s.first = 0;
     }

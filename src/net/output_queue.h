@@ -2,6 +2,7 @@
 // they lie.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -13,13 +14,28 @@ namespace kalamdb::net {
 
 // Holds no memory while empty.
 class OutputQueue {
+  struct State;
+
  public:
+  // The memory of a few short queues that have drained. One thread lends it to its queues in turn.
+  class Spares {
+   public:
+    Spares();
+    ~Spares();
+    void Clear();
+
+   private:
+    friend class OutputQueue;
+    std::array<std::unique_ptr<State>, 16> states_;
+    size_t count_ = 0;
+  };
+
   OutputQueue();
   ~OutputQueue();
   OutputQueue(OutputQueue&& other) noexcept;
   OutputQueue& operator=(OutputQueue&& other) noexcept;
 
-  void Append(std::string_view bytes);
+  void Append(std::string_view bytes, Spares* spares = nullptr);
   void AppendOwned(std::string bytes);
   void AppendShared(std::shared_ptr<const std::string> bytes);
   [[nodiscard]] bool empty() const { return state_ == nullptr; }
@@ -27,11 +43,13 @@ class OutputQueue {
 
   enum class Outcome : uint8_t { kDrained, kBlocked, kFailed };
   // Writes until all is taken or the transport is full. `sent`: bytes taken by this call.
-  Outcome Flush(Transport* transport, size_t* sent);
+  Outcome Flush(Transport* transport, size_t* sent, Spares* spares = nullptr);
   void Clear();
 
  private:
-  struct State;
+  // Gives up the state, whose bytes are all sent.
+  void Recycle(Spares* spares);
+
   std::unique_ptr<State> state_;
 };
 

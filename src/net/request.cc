@@ -11,17 +11,12 @@ std::string_view MethodName(Method method) {
 }
 
 void RequestHead::Rebase(const char* from, const char* to) {
-  auto move = [&](std::string_view* v) {
-    if (!v->empty()) *v = std::string_view(to + (v->data() - from), v->size());
-  };
-  move(&method_text);
-  move(&target);
-  for (std::string_view& v : values) move(&v);
-  for (std::string_view& v : earlier_forwarded_for) move(&v);
+  ForEachView([&](std::string_view& view) { view = {to + (view.data() - from), view.size()}; });
 }
 
 bool EqualsIgnoreCase(std::string_view a, std::string_view b) {
   if (a.size() != b.size()) return false;
+  if (a == b) return true;
   for (size_t i = 0; i < a.size(); ++i) {
     if (AsciiLower(a[i]) != AsciiLower(b[i])) return false;
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <cstdint>
 #include <string_view>
 #include <vector>
@@ -66,6 +67,18 @@ struct RequestHead {
   [[nodiscard]] std::string_view query() const {
     const size_t at = target.find('?');
     return at == std::string_view::npos ? std::string_view() : target.substr(at + 1);
+  }
+  // Lets `change` alter each view that is not empty.
+  template <typename Change>
+  void ForEachView(const Change& change) {
+    const auto visit = [&](std::string_view& view) {
+      if (!view.empty()) change(view);
+    };
+    visit(method_text);
+    visit(target);
+    for (uint32_t left = present; left != 0; left &= left - 1)
+      visit(values[std::countr_zero(left)]);
+    for (std::string_view& view : earlier_forwarded_for) visit(view);
   }
   // After the bytes behind the views were copied from `from` to `to`.
   void Rebase(const char* from, const char* to);

@@ -217,7 +217,7 @@ class InsertPlan::Builder final : public ResultSink {
   }
 
   // Later rows of the statement meet it.
-  void Keep(shard::RowWrite write) {
+  void Keep(shard::RowWrite&& write) {
     for (std::string& key : taken_) keys_.insert(std::move(key));
     writes_.push_back(std::move(write));
   }

@@ -15,25 +15,33 @@ constexpr size_t kKeptBufferBytes = 64 << 10;
 
 struct Buffers {
   std::string key, value;
+  bool lent = false;
 };
 
 // Lends the thread's buffers to one lookup; a scan inside its visitor gets fresh ones.
 class BorrowedBuffers {
  public:
-  BorrowedBuffers() : buffers_(std::exchange(Kept(), {})) { buffers_.key.clear(); }
+  BorrowedBuffers()
+      : fresh_(Kept().lent ? std::make_unique<Buffers>() : nullptr),
+        buffers_(fresh_ ? fresh_.get() : &Kept()) {
+    buffers_->lent = true;
+    buffers_->key.clear();
+  }
   ~BorrowedBuffers() {
-    if (buffers_.value.capacity() <= kKeptBufferBytes) Kept() = std::move(buffers_);
+    buffers_->lent = false;
+    if (buffers_->value.capacity() > kKeptBufferBytes) std::string().swap(buffers_->value);
   }
   BorrowedBuffers(const BorrowedBuffers&) = delete;
   BorrowedBuffers& operator=(const BorrowedBuffers&) = delete;
-  Buffers* operator->() { return &buffers_; }
+  Buffers* operator->() { return buffers_; }
 
  private:
   static Buffers& Kept() {
     thread_local Buffers kept;
     return kept;
   }
-  Buffers buffers_;
+  const std::unique_ptr<Buffers> fresh_;
+  Buffers* const buffers_;
 };
 
 Status LookUp(const Sources& sources, const ScanSpec& spec, const RunContext& context,

@@ -220,7 +220,8 @@ void Assembly::Impl::OpenAnalytics() {
 }
 
 Status Assembly::Impl::OpenRooms() {
-  users = std::make_unique<auth::Users>(store.get(), executor.get(), &clock);
+  users = std::make_unique<auth::Users>(store.get(), executor.get(), &clock,
+                                        config.memory.account_cache_bytes);
   audit = std::make_unique<auth::AuditLog>(store.get(), executor.get(), &clock);
   KDB_RETURN_IF_ERROR(OpenJobs());
   OpenTopics();

@@ -52,7 +52,7 @@ void BodyStream::Finish(std::shared_ptr<ReplyChannel> channel) {
   lock.unlock();
   if (Schedule()) return;
   channel_ = nullptr;  // no worker looks at it
-  channel->Complete(busy_);
+  channel->Complete(Response(busy_));
 }
 
 void BodyStream::Cancel() noexcept {

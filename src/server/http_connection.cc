@@ -282,7 +282,7 @@ void HttpConnection::AskIssuer(const Exchange& exchange) {
       exchange.network(), [channel, answer, anew, authenticator = deps.authenticator] {
         const ChannelReply guard(channel);  // answers should this end with an exception
         answer->failure = authenticator->CheckForeignToken(answer->token).failure;
-        channel->Complete(anew);
+        channel->Complete(Response(anew));
       });
   if (!taken) channel->Complete(std::move(anew));
 }
@@ -315,7 +315,7 @@ std::shared_ptr<ReplyChannel> HttpConnection::Defer() {
   return channel_;
 }
 
-void HttpConnection::OnAnswer(Response response) {
+void HttpConnection::OnAnswer(Response&& response) {
   if (answered_ || closed()) return;
   if (channel_) {
     answer_ = std::move(channel_->answer());
@@ -395,7 +395,7 @@ void HttpConnection::WriteHead(std::string* out, int status, std::string_view co
   out->append("\r\n");
 }
 
-void HttpConnection::Write(Response response) {
+void HttpConnection::Write(Response&& response) {
   std::string& out = loop_->answers();
   WriteHead(&out, response.status, response.content_type, response.headers, response.body.size(),
             false);

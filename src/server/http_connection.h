@@ -32,7 +32,7 @@ class HttpConnection final : public AnsweredStream {
                        Response refusal);
 
   // --- the answer to the request at hand; the loop's thread
-  void OnAnswer(Response response) override;
+  void OnAnswer(Response&& response) override;
   void OnStreamBegin(const Response& head) override;
   void OnStreamChunks(std::vector<std::string> chunks, bool end, bool broken) override;
   std::shared_ptr<ReplyChannel> Defer();
@@ -111,7 +111,7 @@ class HttpConnection final : public AnsweredStream {
   std::optional<Response> CheckArrival();
   void WriteHead(std::string* out, int status, std::string_view content_type,
                  std::string_view headers, size_t content_length, bool streaming);
-  void Write(Response response);
+  void Write(Response&& response);
   void ChooseWait() override;
 
   std::unique_ptr<Pending> pending_;

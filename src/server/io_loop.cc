@@ -462,6 +462,7 @@ const std::string& IoLoop::date_header() {
 void IoLoop::ReleaseMemory() {
   std::string().swap(answers_);
   heads_.Clear();
+  spare_queues_.Clear();
   std::exchange(last_token_, {});
   if (scratch_) madvise(scratch_, kScratchBytes, MADV_DONTNEED);
   ReleaseThreadMemory();

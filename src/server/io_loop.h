@@ -28,6 +28,7 @@
 #include "live/session.h"
 #include "net/client_address.h"
 #include "net/known_heads.h"
+#include "net/output_queue.h"
 #include "net/poller.h"
 #include "server/deadlines.h"
 #include "server/fan_out_share.h"
@@ -101,6 +102,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   static constexpr size_t kScratchBytes = 65536;
   [[nodiscard]] char* scratch() const { return scratch_; }
   net::KnownHeads& heads() { return heads_; }
+  net::OutputQueue::Spares* spare_queues() { return &spare_queues_; }
   LastDigest* last_token() { return &last_token_; }
   // Answers on their way out of one pass over a connection's requests. `driver` is the stream that
   // uses it.
@@ -190,6 +192,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   LatencyHistogram live_delays_;
   char* scratch_ = nullptr;
   net::KnownHeads heads_;
+  net::OutputQueue::Spares spare_queues_;
   LastDigest last_token_;
   std::string answers_;
   std::string date_header_;

@@ -69,6 +69,13 @@ Status JsonAnswer::Begin(const std::vector<query::ResultColumn>& columns) {
   return {};
 }
 
+Status JsonAnswer::BeginCached(engine::EncodedColumns* cached) {
+  BeginResult(kRowAnswerBytes);
+  rows_ = 0;
+  body().append(cached->Text(BeginRows));
+  return {};
+}
+
 Status JsonAnswer::Row(std::span<const Datum> cells) {
   std::string& body = this->body();
   AppendRow(&body, rows_++ == 0, cells);
@@ -100,16 +107,12 @@ void JsonAnswer::EndRows(std::string_view as_user, bool truncated) {
 
 void JsonAnswer::Changed(query::DmlKind kind, uint64_t rows, std::string_view as_user) {
   BeginResult(kMessageAnswerBytes);
-  std::string message(PastTense(kind));
-  message += ' ';
-  AppendInteger(&message, static_cast<int64_t>(rows));
-  message += " row(s)";
-  AppendMessageResult(&body(), rows, message, as_user);
+  AppendChangedResult(&body(), PastTense(kind), rows, as_user);
 }
 
 void JsonAnswer::Message(std::string_view text, std::string_view as_user) {
   BeginResult(kMessageAnswerBytes);
-  AppendMessageResult(&body(), 0, text, as_user);
+  AppendMessageResult(&body(), text, as_user);
 }
 
 void JsonAnswer::End(const engine::Ending& ending) {

@@ -26,6 +26,7 @@ class JsonAnswer final : public engine::Answer {
 
   void Start(engine::Pace pace, StopToken* stop) override;
   Status Begin(const std::vector<query::ResultColumn>& columns) override;
+  Status BeginCached(engine::EncodedColumns* cached) override;
   Status Row(std::span<const Datum> cells) override;
   void EndRows(std::string_view as_user, bool truncated) override;
   void Changed(query::DmlKind kind, uint64_t rows, std::string_view as_user) override;

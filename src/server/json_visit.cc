@@ -78,8 +78,12 @@ struct Handler {
     return true;
   }
   bool on_key(string_view s, size_t n, error_code& ec) {
-    if (!on_key_part(s, n, ec)) return false;
-    if (depth == 1) key.swap(text);
+    if (n > kMaxKey) return on_key_part(s, n, ec);
+    if (depth == 1) {
+      key.clear();
+      if (!text.empty()) key.swap(text);
+      key.append(s.data(), s.size());
+    }
     text.clear();
     return true;
   }

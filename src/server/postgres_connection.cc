@@ -171,8 +171,8 @@ std::string_view PostgresConnection::WhyNot() const {
     return "this node does not lead the cluster any more";
   }
   const postgres::Account& account = session_->account();
-  const Result<auth::UserPtr> user = deps.users->Find(account.user);
-  const bool same = user.ok() && *user != nullptr && (*user)->StillAdmits(account.role, access_);
+  const Result<auth::AccountState> state = deps.users->FindState(account.user);
+  const bool same = state.ok() && state->StillAdmits(account.role, access_);
   return same ? std::string_view() : "the account was changed: log in again";
 }
 
@@ -251,7 +251,7 @@ void PostgresConnection::CancelStatement() {
   if (channel_ != nullptr) channel_->ClientEnded();
 }
 
-void PostgresConnection::OnAnswer(Response response) {
+void PostgresConnection::OnAnswer(Response&& response) {
   if (closed() || channel_ == nullptr) return;
   channel_->Detach();
   channel_.reset();

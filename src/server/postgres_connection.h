@@ -28,7 +28,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void OnNotification(const std::string& channel, std::shared_ptr<const std::string> message);
 
   // --- AnsweredStream
-  void OnAnswer(Response response) override;
+  void OnAnswer(Response&& response) override;
   void OnStreamBegin(const Response& head) override;
   void OnStreamChunks(std::vector<std::string> chunks, bool end, bool broken) override;
 

@@ -16,13 +16,13 @@ constexpr size_t kMostQueuedAtOnce = 2 << 20;
 }  // namespace
 
 ReplyChannel::ReplyChannel(std::shared_ptr<IoLoop> loop, AnsweredStream* connection,
-                           AnswerContext answer, bool framed)
+                           AnswerContext&& answer, bool framed)
     : loop_(std::move(loop)),
       connection_(connection),
       answer_(std::move(answer)),
       framed_(framed) {}
 
-void ReplyChannel::Complete(Response response) {
+void ReplyChannel::Complete(Response&& response) {
   if (state_ != State::kOpen) return;
   if (loop_->InThread()) {
     // Another connection's pass may own the loop's buffer right now.

@@ -22,7 +22,7 @@ namespace kalamdb::server {
 // A connection that waits for answers; its loop's thread.
 class AnsweredStream : public Stream {
  public:
-  virtual void OnAnswer(Response response) = 0;
+  virtual void OnAnswer(Response&& response) = 0;
   // Instead, for an answer in parts.
   virtual void OnStreamBegin(const Response& head) = 0;
   // `broken`: nothing follows, and it is not complete.
@@ -37,11 +37,11 @@ class AnsweredStream : public Stream {
 class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
  public:
   // `framed`: parts of a stream are chunks of HTTP/1.1.
-  ReplyChannel(std::shared_ptr<IoLoop> loop, AnsweredStream* connection, AnswerContext answer,
+  ReplyChannel(std::shared_ptr<IoLoop> loop, AnsweredStream* connection, AnswerContext&& answer,
                bool framed);
 
   // --- the computing side
-  void Complete(Response response);
+  void Complete(Response&& response);
   // Before any answer: the loop's thread becomes the computing side and runs `rest`, also if the
   // connection is gone. Allocates nothing. Once the loop has stopped, `rest` runs here.
   void Resume(std::function<void()> rest);

@@ -34,6 +34,12 @@ void AppendSchema(std::string* out, const std::vector<query::ResultColumn>& colu
   out->append("],");
 }
 
+void EndResult(std::string* body, std::string_view as_user) {
+  body->append(",\"as_user\":");
+  AppendJsonString(body, as_user);
+  body->push_back('}');
+}
+
 }  // namespace
 
 void BeginRows(std::string* body, const std::vector<query::ResultColumn>& columns) {
@@ -55,20 +61,23 @@ void EndRows(std::string* body, uint64_t count, std::string_view as_user, bool t
   body->append("],\"row_count\":");
   AppendInteger(body, static_cast<int64_t>(count));
   if (truncated) body->append(",\"truncated\":true");
-  body->append(",\"as_user\":");
-  AppendJsonString(body, as_user);
-  body->push_back('}');
+  EndResult(body, as_user);
 }
 
-void AppendMessageResult(std::string* body, uint64_t row_count, std::string_view message,
+void AppendChangedResult(std::string* body, std::string_view verb, uint64_t rows,
                          std::string_view as_user) {
   body->append("{\"row_count\":");
-  AppendInteger(body, static_cast<int64_t>(row_count));
-  body->append(",\"message\":");
+  AppendInteger(body, static_cast<int64_t>(rows));
+  body->append(",\"message\":\"").append(verb).push_back(' ');
+  AppendInteger(body, static_cast<int64_t>(rows));
+  body->append(" row(s)\"");
+  EndResult(body, as_user);
+}
+
+void AppendMessageResult(std::string* body, std::string_view message, std::string_view as_user) {
+  body->append("{\"row_count\":0,\"message\":");
   AppendJsonString(body, message);
-  body->append(",\"as_user\":");
-  AppendJsonString(body, as_user);
-  body->push_back('}');
+  EndResult(body, as_user);
 }
 
 }  // namespace kalamdb::server

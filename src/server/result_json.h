@@ -18,7 +18,9 @@ void BeginRows(std::string* body, const std::vector<query::ResultColumn>& column
 void AppendRow(std::string* body, bool first, std::span<const Datum> cells);
 void EndRows(std::string* body, uint64_t count, std::string_view as_user, bool truncated);
 
-void AppendMessageResult(std::string* body, uint64_t row_count, std::string_view message,
+// `verb` needs no escapes: "Inserted".
+void AppendChangedResult(std::string* body, std::string_view verb, uint64_t rows,
                          std::string_view as_user);
+void AppendMessageResult(std::string* body, std::string_view message, std::string_view as_user);
 
 }  // namespace kalamdb::server

@@ -65,9 +65,7 @@ class SqlRoute final : public Route {
 
   void Handle(Exchange* x) const override {
     if (x->stream != nullptr) return x->stream->Finish(x->Defer());
-    Asked asked;
-    asked.context = x->context;
-    asked.started_micros = x->started_micros;
+    Asked asked(*x);
     if (net::HasFormBody(x->head)) {
       asked.form = x->head.value(net::Header::kContentType);
     } else if (!net::HasJsonBody(x->head)) {
@@ -82,7 +80,6 @@ class SqlRoute final : public Route {
       return x->Answer(RefuseBody(*x, BodyFault::kBadEncoding));
     }
     asked.limit = LimitBody(*x->context, x->head, body_limit(x->head));
-    asked.request = CallerOf(*x);
     const std::string_view body = x->body;
     asked.channel = x->Defer();
     const bool form = !asked.form.empty();
@@ -116,8 +113,11 @@ class SqlRoute final : public Route {
 
   // A request on its way to the engine.
   struct Asked {
-    ServerContext* context = nullptr;
-    int64_t started_micros = 0;
+    explicit Asked(const Exchange& x)
+        : context(x.context), started_micros(x.started_micros), request(CallerOf(x)) {}
+
+    ServerContext* context;
+    int64_t started_micros;
     std::string form;  // its Content-Type; empty: the body is JSON
     size_t limit = 0;  // of the plain body
     engine::SqlRequest request;
@@ -125,12 +125,10 @@ class SqlRoute final : public Route {
   };
 
   static engine::SqlRequest CallerOf(const Exchange& x) {
-    engine::SqlRequest request;
-    request.user = x.identity.user;
-    request.role = x.identity.role;
-    request.oldest_access = x.identity.oldest_access;
-    request.client_ip = x.client.ToString();
-    return request;
+    return {.user = x.identity.user,
+            .role = x.identity.role,
+            .oldest_access = x.identity.oldest_access,
+            .client_ip = x.client.ToString()};
   }
 
   static void Refuse(const Asked& asked, int status, std::string_view code, std::string message) {
@@ -145,7 +143,7 @@ class SqlRoute final : public Route {
     asked.channel->Complete(std::move(response));
   }
 
-  static void Unpack(Asked asked, std::string_view body) {
+  static void Unpack(Asked&& asked, std::string_view body) {
     std::string plain;
     const InflateOutcome outcome = InflateGzip(body, asked.limit, &plain);
     if (outcome == InflateOutcome::kTooLarge) {
@@ -163,21 +161,19 @@ class SqlRoute final : public Route {
   }
 
   // `memory`: of the body, until the answer is made.
-  static void Read(Asked asked, std::string_view text, MemoryShare memory = {}) {
+  static void Read(Asked&& asked, std::string_view text, MemoryShare memory = {}) {
     if (!asked.form.empty()) return ReadForm(std::move(asked), text);
-    SqlBody body;
-    const Status status = ParseSqlJson(text, &body);
+    const Status status = ParseSqlJson(text, &asked.request);
     if (!status.ok()) {
       return Refuse(asked, 400, BodyErrorCode(status.code()), std::string(status.message()));
     }
     auto answer = std::make_shared<JsonAnswer>(std::move(asked.channel), asked.request.role,
                                                &asked.context->temp_directory);
     answer->Hold(std::move(memory));
-    FillRequest(std::move(body), &asked.request);
     asked.context->deps.sql->Execute(std::move(asked.request), std::move(answer));
   }
 
-  static void ReadForm(Asked asked, std::string_view text) {
+  static void ReadForm(Asked&& asked, std::string_view text) {
     std::unique_ptr<BodyReader> reader = MakeSqlFormReader(
         asked.context, asked.form, std::move(asked.request), asked.started_micros, asked.limit);
     std::optional<Response> refusal = reader->Read(text);

@@ -59,7 +59,7 @@ class ParamsReader {
   size_t count_ = 0;
 };
 
-Status CheckBody(SqlBody* body, bool has_namespace) {
+Status CheckBody(engine::SqlRequest* body, bool has_namespace) {
   if (has_namespace) {
     if (const std::string_view why = BadIdReason(body->ns); !why.empty()) {
       return Status(ErrorCode::kInvalidInput, fmt::format("Invalid namespace_id: {}", why));
@@ -72,7 +72,7 @@ Status CheckBody(SqlBody* body, bool has_namespace) {
 
 class SqlJson final : public JsonVisitor {
  public:
-  explicit SqlJson(SqlBody* out) : out_(out) {}
+  explicit SqlJson(engine::SqlRequest* out) : out_(out) {}
 
   Status Field(std::string_view key, const JsonItem& item) override {
     if (key == "sql") {
@@ -126,7 +126,7 @@ class SqlJson final : public JsonVisitor {
     return Status(ErrorCode::kInvalidInput, fmt::format("field `{}` must be {}", key, wanted));
   }
 
-  SqlBody* const out_;
+  engine::SqlRequest* const out_;
   ParamsReader params_;
   bool has_sql_ = false, has_params_ = false, seen_namespace_ = false, has_namespace_ = false;
   bool seen_atomic_ = false, seen_read_only_ = false, seen_transaction_ = false;
@@ -134,7 +134,7 @@ class SqlJson final : public JsonVisitor {
 
 class ParamsJson final : public JsonVisitor {
  public:
-  explicit ParamsJson(SqlBody* out) : out_(out) {}
+  explicit ParamsJson(engine::SqlRequest* out) : out_(out) {}
   Status Field(std::string_view, const JsonItem&) override { return Status::Ok(); }
   Status Element(std::string_view, const JsonItem& item) override {
     return params_.Add(item, &out_->params);
@@ -142,13 +142,13 @@ class ParamsJson final : public JsonVisitor {
   [[nodiscard]] Status Finish() const { return params_.Finish(); }
 
  private:
-  SqlBody* const out_;
+  engine::SqlRequest* const out_;
   ParamsReader params_;
 };
 
 }  // namespace
 
-Status ParseSqlJson(std::string_view body, SqlBody* out) {
+Status ParseSqlJson(std::string_view body, engine::SqlRequest* out) {
   SqlJson reader(out);
   if (Status s = VisitJsonObject(body, &reader); !s.ok()) {
     if (s.code() != ErrorCode::kInvalidInput) return s;
@@ -157,7 +157,7 @@ Status ParseSqlJson(std::string_view body, SqlBody* out) {
   return reader.Finish();
 }
 
-Status ParseSqlFields(SqlFields fields, SqlBody* out) {
+Status ParseSqlFields(SqlFields fields, engine::SqlRequest* out) {
   out->sql = std::move(fields.sql);
   out->ns = fields.ns.value_or("");
   if (IsBlank(out->sql)) return Status(ErrorCode::kEmptySql, "SQL statement is required");
@@ -170,17 +170,6 @@ Status ParseSqlFields(SqlFields fields, SqlBody* out) {
     KDB_RETURN_IF_ERROR(reader.Finish());
   }
   return CheckBody(out, fields.ns.has_value());
-}
-
-void FillRequest(SqlBody body, engine::SqlRequest* request) {
-  request->sql = std::move(body.sql);
-  request->params = std::move(body.params);
-  request->has_params = body.has_params;
-  request->atomic = body.atomic;
-  request->read_only = body.read_only;
-  request->begins_transaction = body.begins_transaction;
-  request->transaction = std::move(body.transaction);
-  request->ns = std::move(body.ns);
 }
 
 std::string_view BodyErrorCode(ErrorCode code) {

@@ -159,10 +159,8 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
   // If the statement comes before its files, this checks the right to write before any file is kept.
   Status CheckAhead() {
     if (fields_.sql.empty()) return {};
-    SqlBody body;
-    KDB_RETURN_IF_ERROR(ParseFields({fields_.sql, std::nullopt, fields_.ns}, &body));
     engine::SqlRequest request = request_;
-    FillRequest(std::move(body), &request);
+    KDB_RETURN_IF_ERROR(ParseFields({fields_.sql, std::nullopt, fields_.ns}, &request));
     KDB_ASSIGN_OR_RETURN(const auto placeholders, sql::FindFilePlaceholders(request.sql));
     const Status status = context_->deps.files->CheckUpload(request, placeholders);
     // The table may be in a namespace that a later part names.
@@ -170,17 +168,15 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
   }
 
   // --- the end
-  Status ParseFields(SqlFields fields, SqlBody* body) {
-    const Status status = ParseSqlFields(std::move(fields), body);
+  Status ParseFields(SqlFields fields, engine::SqlRequest* request) {
+    const Status status = ParseSqlFields(std::move(fields), request);
     return status.ok() ? status : Fault(BodyErrorCode(status.code()), status.message());
   }
 
   // Completes `request_`.
   Result<cold::Uploads::Hold> Prepare() {
     KDB_RETURN_IF_ERROR(parts_.Finish());
-    SqlBody body;
-    KDB_RETURN_IF_ERROR(ParseFields(std::move(fields_), &body));
-    FillRequest(std::move(body), &request_);
+    KDB_RETURN_IF_ERROR(ParseFields(std::move(fields_), &request_));
     KDB_ASSIGN_OR_RETURN(const auto placeholders, sql::FindFilePlaceholders(request_.sql));
     for (const sql::FilePlaceholder& placeholder : placeholders) {
       if (files_.contains(placeholder.name)) continue;

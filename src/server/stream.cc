@@ -116,7 +116,7 @@ void Stream::Read() {
 bool Stream::Flush() {
   if (closed_) return false;
   size_t sent = 0;
-  const net::OutputQueue::Outcome outcome = queue_.Flush(&transport_, &sent);
+  const net::OutputQueue::Outcome outcome = queue_.Flush(&transport_, &sent, loop_->spare_queues());
   if (outcome == net::OutputQueue::Outcome::kFailed) {
     Close();
     return false;
@@ -166,7 +166,7 @@ void Stream::SendAnswers() {
     if (FlushAnswers()) ChooseWait();
     return;
   }
-  queue_.Append(out);
+  queue_.Append(out, loop_->spare_queues());
   out.clear();
   wants_read_ = false;  // what comes next may close the socket or hand it over
   if (!std::exchange(held_, true)) loop_->HoldAnswers(this);

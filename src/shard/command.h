@@ -124,6 +124,9 @@ struct CommandOutcome {
   // Per write, when wanted: the stored row (kDelete: the tombstone; kStreamDelete: the event that
   // is gone), empty when nothing was written for it.
   std::vector<std::string> rows;
+  // What is left of a command with few rows, only to be freed. That is cheap for the thread that has
+  // allocated it, and all writes would wait while the commit thread did it.
+  std::vector<RowCommand> spent;
 };
 
 // Writes of one command of work in the background: everybody else's commands wait so long.

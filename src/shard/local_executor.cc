@@ -24,6 +24,8 @@ using Done = std::function<void(CommandOutcome)>;
 constexpr size_t kKeptSlots = 64;
 // The writer keeps buffers up to this size between two batches.
 constexpr size_t kKeptBytes = 64 << 10;
+// The rows of a command up to this size go back to its sender (CommandOutcome::spent).
+constexpr size_t kReturnedBytes = 2048;
 // A clock that is put right in small steps goes back by less.
 constexpr int64_t kHarmlessMillis = 1000;
 constexpr int64_t kLeapMillis = 60'000;
@@ -153,7 +155,7 @@ struct LocalExecutor::Impl {
   [[nodiscard]] bool IsIdle() const {
     return queue.empty() && long_queue.empty() && refused.empty() && !stopping;
   }
-  void Submit(Command command);
+  void Submit(Command&& command);
   void Run();
   bool Take(std::vector<Pending>* taken, std::vector<Done>* turned_away);
   size_t CommitFrom(std::vector<Pending>* taken, size_t begin);
@@ -164,12 +166,12 @@ struct LocalExecutor::Impl {
   bool FollowRecord(const CommitRecord& record);
   void CollectRows(Pending* p);
   void Finish(Pending* p);
-  void Answer(const Done& done, CommandOutcome outcome);
+  void Answer(const Done& done, CommandOutcome&& outcome);
   void Release(const std::vector<Pending>& taken, size_t begin, size_t end);
   void WatchClock();
 };
 
-void LocalExecutor::Impl::Submit(Command command) {
+void LocalExecutor::Impl::Submit(Command&& command) {
   const size_t bytes = BytesOf(command);
   const bool oversized = bytes > options.max_queued_bytes;
   if (options.follows) {
@@ -291,7 +293,11 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
       p.first = p.end;
     }
   } else {
-    for (size_t i = begin; i < end; ++i) CollectRows(&(*taken)[i]);
+    for (size_t i = begin; i < end; ++i) {
+      Pending& p = (*taken)[i];
+      CollectRows(&p);
+      if (p.bytes > kReturnedBytes) p.command.rows.clear();  // before live queries copy the rows
+    }
     if (wrote) {
       commits_fail = false;
       batches.fetch_add(1, std::memory_order_relaxed);
@@ -373,10 +379,11 @@ bool LocalExecutor::Impl::FollowRecord(const CommitRecord& record) {
   return true;
 }
 
-// Takes the rows that its sender asked for out of the record, and gives back those that it brought.
+// Takes the rows that its sender asked for out of the record.
 void LocalExecutor::Impl::CollectRows(Pending* p) {
   if (!p->status.ok()) return;
   std::vector<RowCommand>& parts = p->command.rows;
+  if (std::ranges::none_of(parts, &RowCommand::want_rows)) return;
   try {
     std::vector<size_t> first_row;  // of each part in p->rows
     for (const RowCommand& part : parts) {
@@ -394,7 +401,6 @@ void LocalExecutor::Impl::CollectRows(Pending* p) {
     p->status = Status(ErrorCode::kOutcomeUnknown,
                        "the write is done; there is no memory to return its rows");
   }
-  parts = {};
 }
 
 void LocalExecutor::Impl::Finish(Pending* p) {
@@ -426,13 +432,14 @@ void LocalExecutor::Impl::Finish(Pending* p) {
   commands.fetch_add(1, std::memory_order_relaxed);
   outcome.status = std::move(p->status);
   outcome.rows = std::move(p->rows);
+  if (p->bytes <= kReturnedBytes) outcome.spent = std::move(p->command.rows);
   // What it holds goes before the next batch needs memory.
   const Done done = std::move(p->command.done);
   p->command = {};
   Answer(done, std::move(outcome));
 }
 
-void LocalExecutor::Impl::Answer(const Done& done, CommandOutcome outcome) {
+void LocalExecutor::Impl::Answer(const Done& done, CommandOutcome&& outcome) {
   if (!done) return;  // nobody asked for it
   try {
     done(std::move(outcome));

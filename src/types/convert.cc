@@ -354,6 +354,7 @@ uint8_t DecimalPlaces(std::string_view text) {
   if (text.size() > kMostRead) {
     return std::max(DecimalPlaces(text.substr(0, kMostRead)), kPlacesOfLongTexts);
   }
+  if (text.empty() || IsLetter(text.front())) return 0;  // as most texts
   text = Trim(text);
   const size_t end = std::min(text.find_first_not_of("+-.0123456789"), text.size());
   int64_t exponent = 0;

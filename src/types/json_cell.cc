@@ -18,7 +18,7 @@ void AppendQuotedInteger(std::string* out, int64_t v) {
   text[0] = '"';
   char* end = std::to_chars(text + 1, text + 21, v).ptr;
   *end++ = '"';
-  out->append(text, end);
+  out->append(text, static_cast<size_t>(end - text));
 }
 
 void AppendBytesCell(std::string* out, std::string_view bytes) {

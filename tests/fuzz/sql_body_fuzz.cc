@@ -9,7 +9,7 @@
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace kalamdb::server;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
-  SqlBody json, form;
+  kalamdb::engine::SqlRequest json, form;
   if (ParseSqlJson(bytes, &json).ok()) {
     if (json.sql.size() > kalamdb::sql::kMaxSqlBytes || json.params.size() > kMaxReadParams)
       std::abort();

@@ -30,7 +30,7 @@ TEST(ResultJson, WritesSchemaRowsAndCount) {
 
 TEST(ResultJson, WritesMessages) {
   std::string body;
-  AppendMessageResult(&body, 3, "Inserted 3 row(s)", "u");
+  AppendChangedResult(&body, "Inserted", 3, "u");
   EXPECT_EQ(body, R"x({"row_count":3,"message":"Inserted 3 row(s)","as_user":"u"})x");
 }
 

@@ -32,7 +32,7 @@ class FakeSql final : public engine::SqlService {
   ~FakeSql() override {
     for (std::thread& t : threads_) t.join();
   }
-  void Execute(engine::SqlRequest request, engine::AnswerPtr answer) override {
+  void Execute(engine::SqlRequest&& request, engine::AnswerPtr answer) override {
     // It writes bytes of its own, and keeps the answer alive as long as it does.
     const ReplyPtr reply(answer, &dynamic_cast<JsonAnswer&>(*answer).reply());
     answer.reset();
