@@ -90,6 +90,7 @@ if(KDB_ANALYTICS)
            run_watch scope vector_search)
   # The C API's header only: the library is opened at run time, never linked.
   target_include_directories(kdb_analytics SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
+  target_link_options(kdb_analytics INTERFACE -Wl,--export-dynamic-symbol=duckdb_je_malloc_conf_2_conf_harder)
   list(APPEND server_rooms analytics)
 endif()
 if(KDB_LIVE)
@@ -110,7 +111,7 @@ set_target_properties(raft PROPERTIES UNITY_BUILD OFF)
 target_include_directories(raft SYSTEM PUBLIC ${raft}/include)
 # An invariant that does not hold ends the node: the others have the data.
 target_compile_options(raft PRIVATE -w -Wno-error -UNDEBUG)
-kdb_room(cluster DEPS cold shard auth client LINK raft SELDOM file_entry formation store_copy)
+kdb_room(cluster DEPS cold shard auth client LINK raft SELDOM file_entry formation "reclaim.*" store_copy)
 list(APPEND server_rooms cluster)
 kdb_room(postgres DEPS engine auth sql config
          SELDOM catalog_words errors "session_(commands|copy|statements)" settings translation)

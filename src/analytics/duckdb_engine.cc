@@ -46,7 +46,12 @@ size_t DuckDbEngine::memory_bytes() const {
 int64_t DuckDbEngine::ReleaseIfIdle(int64_t monotonic_micros) {
   const int64_t patience = impl_->options.idle_seconds * 1'000'000;
   std::lock_guard lock(impl_->mutex);
-  if (impl_->database == nullptr) return 0;
+  if (impl_->database == nullptr) {
+    // A worker that outlives the database returns its cached memory only when it ends.
+    if (impl_->library && impl_->library->memory() != nullptr)
+      impl_->library->memory()->ReturnFree();
+    return 0;
+  }
   if (impl_->active > 0) return std::max<int64_t>(patience, 1);
   if (std::exchange(impl_->used, false)) impl_->idle_since_micros = monotonic_micros;
   const int64_t left = impl_->idle_since_micros + patience - monotonic_micros;
@@ -60,7 +65,11 @@ int64_t DuckDbEngine::ReleaseIfIdle(int64_t monotonic_micros) {
 
 Result<std::shared_ptr<DuckDbDatabase>> DuckDbEngine::Impl::Acquire() {
   std::lock_guard lock(mutex);
+  // The library and its first database allocate hundreds of small things that they never free.
+  std::optional<DenseAllocation> dense;
   if (library == nullptr) {
+    if (!std::exchange(load_tried, true)) dense.emplace();
+    DuckDbMemory::Configure(options.threads);
     KDB_ASSIGN_OR_RETURN(library, DuckDbLibrary::Load(options.library_path));
   }
   if (database == nullptr) {

@@ -8,6 +8,12 @@
 #include <algorithm>
 #include <string>
 
+// DuckDB's jemalloc reads its last options from this variable while it is loaded. The program exports
+// it (src/CMakeLists.txt).
+extern "C" {
+[[gnu::visibility("default")]] const char* duckdb_je_malloc_conf_2_conf_harder = nullptr;
+}
+
 namespace kalamdb::analytics {
 
 // The table that jemalloc calls, in its layout, and what belongs to ours behind it. `true` means
@@ -33,8 +39,6 @@ struct ExtentHooks {
 
 namespace {
 
-// From this size on allocations go to an arena of their own, which the first of them creates.
-constexpr size_t kHugeAllocation = 256 << 20;
 // What each thread may take past the limit, once. The first thing that it takes is the cache in
 // which it keeps small allocations, some 30 KiB, and jemalloc 5.3 crashes with the next one where
 // there was no memory for that.
@@ -105,13 +109,16 @@ bool ExtentHooks::Decommit(ExtentHooks* hooks, void* address, size_t, size_t off
   return false;
 }
 
+// Each arena keeps some 100 KiB for ever. DuckDB would make one for each core, and one for huge pieces.
+void DuckDbMemory::Configure(int threads) {
+  constexpr int kThreadsOfOneArena = 4;
+  duckdb_je_malloc_conf_2_conf_harder =
+      threads <= kThreadsOfOneArena ? "oversize_threshold:0,narenas:1" : "oversize_threshold:0";
+}
+
 DuckDbMemory* DuckDbMemory::Install(void* library) {
   const auto control = reinterpret_cast<Control>(dlsym(library, "duckdb_je_mallctl"));
-  const auto allocate = reinterpret_cast<void* (*)(size_t)>(dlsym(library, "duckdb_je_malloc"));
-  const auto release = reinterpret_cast<void (*)(void*)>(dlsym(library, "duckdb_je_free"));
-  if (control == nullptr || allocate == nullptr || release == nullptr) return nullptr;
-  // Address space only: nobody writes there.
-  release(allocate(kHugeAllocation));
+  if (control == nullptr) return nullptr;
   unsigned arenas = 0;
   size_t size = sizeof(arenas);
   if (control("arenas.narenas", &arenas, &size, nullptr, 0) != 0) return nullptr;
@@ -133,12 +140,13 @@ DuckDbMemory* DuckDbMemory::Install(void* library) {
     ExtentHooks* ours = &bounded->table;
     control(name.c_str(), nullptr, nullptr, &ours, sizeof(ours));
   }
-  // The first one's addresses count as committed until they come back through the hooks.
-  release(allocate(kHugeAllocation));
   memory->ReturnFree();
   return memory;
 }
 
-void DuckDbMemory::ReturnFree() const { control_(kPurgeAll, nullptr, nullptr, nullptr, 0); }
+void DuckDbMemory::ReturnFree() const {
+  control_("thread.tcache.flush", nullptr, nullptr, nullptr, 0);
+  control_(kPurgeAll, nullptr, nullptr, nullptr, 0);
+}
 
 }  // namespace kalamdb::analytics

@@ -13,6 +13,8 @@ namespace kalamdb::analytics {
 
 class DuckDbMemory {
  public:
+  // Call it before the library is loaded. `threads`: how many work on one query.
+  static void Configure(int threads);
   // `library`: what dlopen gave. Once a process, before DuckDB allocates much; the result is never
   // destroyed, as the library is never closed. Null when its allocator takes no hooks.
   static DuckDbMemory* Install(void* library);

@@ -65,6 +65,7 @@ struct DuckDbEngine::Impl {
   bool used = false;                         // since the last look of ReleaseIfIdle
   int64_t idle_since_micros = 0;
   uint64_t databases_opened = 0;
+  bool load_tried = false;  // of the library, which may be missing
 };
 
 class AnalyticalPlan final : public query::SelectPlan {

@@ -12,7 +12,9 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <mutex>
 #include <string_view>
+#include <utility>
 
 #include "base/small_heap.h"
 
@@ -28,6 +30,7 @@ constinit bool small_heap_open = false;
 struct ThreadHeap {
   enum class State : uint8_t { kNew, kRunning, kEnding };
   State state = State::kNew;
+  bool lasting = false;
   SmallHeap::Cache cache;
 };
 constinit thread_local ThreadHeap thread_heap;
@@ -63,16 +66,20 @@ int DropCodePages(dl_phdr_info* info, size_t, void*) {
   return 0;
 }
 
-[[gnu::noinline]] void ReleaseUnusedStack() {
+// The lowest address of this thread's stack; null: it is not known. Allocates.
+void* StackLimit() {
   pthread_attr_t attributes;
-  if (pthread_getattr_np(pthread_self(), &attributes) != 0) return;
+  if (pthread_getattr_np(pthread_self(), &attributes) != 0) return nullptr;
   void* lowest = nullptr;
   size_t size = 0;
   pthread_attr_getstack(&attributes, &lowest, &size);
   pthread_attr_destroy(&attributes);
   // Without a limit, what is called the first thread's stack reaches down to the heap.
   constexpr size_t kLargestStack = 64 << 20;
-  if (size > kLargestStack) return;
+  return size > kLargestStack ? nullptr : lowest;
+}
+
+[[gnu::noinline]] void ReleaseUnusedStack(void* lowest) {
   // The call below needs a little of it.
   const auto page = static_cast<uintptr_t>(sysconf(_SC_PAGESIZE));
   const uintptr_t begin = (reinterpret_cast<uintptr_t>(lowest) + page - 1) & ~(page - 1);
@@ -88,25 +95,36 @@ int DropCodePages(dl_phdr_info* info, size_t, void*) {
 [[gnu::noinline]] void EmptyCachesOfGlibc() {
   constexpr size_t kPieces = 7, kStep = 16, kSmallest = 24, kLargest = 1032;
   constexpr size_t kStackBytes = 41 << 20;
-  using Pieces = std::array<void*, kPieces*((kLargest - kSmallest) / kStep + 1)>;
-  Pieces kept{};
-  size_t n = 0;
-  for (size_t size = kSmallest; size <= kLargest; size += kStep) {
-    for (size_t i = 0; i < kPieces; ++i) kept[n++] = std::malloc(size);
-  }
-  const auto free_all = [](void* pieces) -> void* {
-    for (void* piece : *static_cast<Pieces*>(pieces)) std::free(piece);
+  struct HandOver {
+    std::mutex collecting;
+    std::array<void*, kPieces*((kLargest - kSmallest) / kStep + 1)> pieces{};
+  } kept;
+  const auto free_all = [](void* argument) -> void* {
+    auto* const taken = static_cast<HandOver*>(argument);
+    const std::lock_guard lock(taken->collecting);
+    for (void* piece : taken->pieces) std::free(piece);
     return nullptr;
   };
+  // The thread starts first, because that allocates too.
+  std::unique_lock collecting(kept.collecting);
   pthread_attr_t attributes;
   pthread_attr_init(&attributes);
   pthread_attr_setstacksize(&attributes, kStackBytes);
-  if (pthread_t thread; pthread_create(&thread, &attributes, free_all, &kept) == 0) {
-    pthread_join(thread, nullptr);
-  } else {
-    free_all(&kept);
-  }
+  pthread_t thread;
+  const bool started = pthread_create(&thread, &attributes, free_all, &kept) == 0;
   pthread_attr_destroy(&attributes);
+  if (!started) return;
+  size_t n = 0;
+  for (size_t size = kSmallest; size <= kLargest; size += kStep) {
+    // A malloc that finds the cache empty fills it again. So fill it first: then it has exactly
+    // kPieces to take.
+    std::array<void* volatile, kPieces> filling;
+    for (auto& piece : filling) piece = std::malloc(size);
+    for (void* piece : filling) std::free(piece);
+    for (size_t i = 0; i < kPieces; ++i) kept.pieces[n++] = std::malloc(size);
+  }
+  collecting.unlock();
+  pthread_join(thread, nullptr);
 }
 
 }  // namespace
@@ -117,7 +135,9 @@ void OpenSmallHeap() {
 }
 
 void* AllocateObject(size_t bytes) {
-  void* const p = MayCache() ? small_heap.Allocate(bytes, &thread_heap.cache) : nullptr;
+  void* const p = thread_heap.lasting ? small_heap.AllocateLasting(bytes)
+                  : MayCache()        ? small_heap.Allocate(bytes, &thread_heap.cache)
+                                      : nullptr;
   return p != nullptr ? p : std::malloc(bytes);
 }
 
@@ -126,6 +146,8 @@ void FreeObject(void* p) {
   small_heap.Free(p, &thread_heap.cache);
   if (!MayCache()) small_heap.Flush(&thread_heap.cache);
 }
+
+void ExpectLastingObjects(bool lasting) { thread_heap.lasting = lasting; }
 
 size_t SmallObjectBytes(const void* p) { return small_heap.Owns(p) ? small_heap.BytesOf(p) : 0; }
 
@@ -206,10 +228,32 @@ void ReturnFreeHeap() {
   malloc_trim(0);
 }
 
+// malloc uses the smallest gap that fits. Once it cuts a long row of pieces from one gap, no smaller
+// gap is left.
+DenseAllocation::DenseAllocation() {
+  constexpr size_t kPieceBytes = 32;  // with malloc's header
+  constexpr size_t kLongRow = (32 << 10) / kPieceBytes, kMostFillers = (1 << 20) / kPieceBytes;
+  EmptyCachesOfGlibc();
+  ReturnFreeHeap();  // so that a buffer that is never used takes no pages
+  for (size_t count = 0, row = 0; count < kMostFillers && row < kLongRow; ++count) {
+    auto* const filler = static_cast<Filler*>(std::malloc(sizeof(Filler)));
+    if (filler == nullptr) return;
+    const bool adjacent =
+        reinterpret_cast<uintptr_t>(filler) == reinterpret_cast<uintptr_t>(last_) + kPieceBytes;
+    row = adjacent ? row + 1 : 0;
+    filler->previous = std::exchange(last_, filler);
+  }
+}
+
+DenseAllocation::~DenseAllocation() {
+  while (last_ != nullptr) std::free(std::exchange(last_, last_->previous));
+}
+
 void ReleaseThreadMemory() {
+  void* const stack_limit = StackLimit();
   EmptyCachesOfGlibc();
   small_heap.Flush(&thread_heap.cache);
-  ReleaseUnusedStack();
+  if (stack_limit != nullptr) ReleaseUnusedStack(stack_limit);
 }
 
 void ReleaseIdleMemory() {

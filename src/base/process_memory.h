@@ -41,11 +41,29 @@ uint64_t ReadAnonymousBytes();
 void OpenSmallHeap();
 void* AllocateObject(size_t bytes);
 void FreeObject(void* p);
+// Says whether the objects that this thread allocates from now on will probably live long.
+void ExpectLastingObjects(bool lasting);
 // 0: `p` is not of the small heap.
 size_t SmallObjectBytes(const void* p);
 
 // Gives the kernel back what is free of the heap. Some milliseconds when that is much.
 void ReturnFreeHeap();
+
+// While it lives, it occupies the small gaps of malloc's heap, so that new pieces lie side by side. For
+// code that allocates what it never frees: in gaps, each piece would keep a page resident for ever.
+class DenseAllocation {
+ public:
+  DenseAllocation();
+  ~DenseAllocation();
+  DenseAllocation(const DenseAllocation&) = delete;
+  DenseAllocation& operator=(const DenseAllocation&) = delete;
+
+ private:
+  struct Filler {
+    Filler* previous;
+  };
+  Filler* last_ = nullptr;
+};
 
 // Gives back what the allocator keeps of freed pieces for the calling thread, and the pages of its
 // stack that it does not need now: for threads that become idle, before the heap is given back.

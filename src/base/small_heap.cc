@@ -32,32 +32,48 @@ void SmallHeap::AbortOnBadFree() {
   std::abort();
 }
 
-bool SmallHeap::Refill(size_t size, Cache* cache) {
+bool SmallHeap::Refill(size_t size_class, Cache* cache) {
   if (reserved_ == 0) return false;
-  const size_t bytes = (size + 1) * kStep, places = kPageBytes / bytes;
-  auto& offsets = cache->offsets_[size];
-  uint8_t& count = cache->counts_[size];
+  auto& offsets = cache->offsets_[size_class];
+  uint8_t& count = cache->counts_[size_class];
   const std::lock_guard lock(mutex_);
   do {
-    const size_t number = PageWithRoom(size);
+    const size_t number = PageWithRoom(size_class);
     if (number == kPages) break;
-    Page& page = pages_[number];
-    for (size_t word = 0; count < Cache::kPlaces / 2 && page.count < places; ++page.count) {
-      while (page.taken[word] == UINT64_MAX) ++word;
-      const int bit = std::countr_one(page.taken[word]);
-      page.taken[word] |= uint64_t{1} << bit;
-      offsets[count++] =
-          static_cast<uint32_t>(number * kPageBytes + (word * kWordBits + bit) * bytes);
-    }
-    if (page.count == places) Erase(size, number);
-  } while (count < Cache::kPlaces / 2 && Lowest(size) != kPages);
+    offsets[count++] = Take(number);
+  } while (count < Cache::kPlaces / 2 && Lowest(size_class) != kPages);
   std::reverse(offsets.begin(), offsets.begin() + count);
-  use_.allocated += count * bytes;
   return count != 0;
 }
 
-size_t SmallHeap::PageWithRoom(size_t size) {
-  size_t page = Lowest(size);
+void* SmallHeap::AllocateLasting(size_t bytes) {
+  if (reserved_ == 0 || bytes == 0 || bytes > kLargestLasting) return nullptr;
+  const std::lock_guard lock(mutex_);
+  const size_t number = PageWithRoom(kSizes + (bytes - 1) / kStep);
+  return number == kPages ? nullptr : begin_ + Take(number);
+}
+
+void SmallHeap::FreeLasting(void* p) {
+  const std::lock_guard lock(mutex_);
+  Release(static_cast<uint32_t>(OffsetOf(p)));
+  if (empty_resident_ > kMostEmptyPages) TrimLocked();
+}
+
+uint32_t SmallHeap::Take(size_t number) {
+  Page& page = pages_[number];
+  const size_t bytes = BytesOfClass(classes_[number]);
+  size_t word = 0;
+  while (page.taken[word] == UINT64_MAX) ++word;
+  const int bit = std::countr_one(page.taken[word]);
+  page.taken[word] |= uint64_t{1} << bit;
+  ++page.count;
+  if ((page.count + 1) * bytes > kPageBytes) Erase(classes_[number], number);
+  use_.allocated += bytes;
+  return static_cast<uint32_t>(number * kPageBytes + (word * kWordBits + bit) * bytes);
+}
+
+size_t SmallHeap::PageWithRoom(size_t size_class) {
+  size_t page = Lowest(size_class);
   if (page != kPages) return page;
   page = std::min(Lowest(kEmpty), used_pages_);
   if (page == kPages) return page;
@@ -67,37 +83,37 @@ size_t SmallHeap::PageWithRoom(size_t size) {
   } else {
     use_.resident += kPageBytes;
   }
-  sizes_[page] = static_cast<uint8_t>(size);
-  Insert(size, page);
+  classes_[page] = static_cast<uint8_t>(size_class);
+  Insert(size_class, page);
   return page;
 }
 
-void SmallHeap::Drain(size_t size, size_t kept, Cache* cache) {
+void SmallHeap::Drain(size_t size_class, size_t kept, Cache* cache) {
   const std::lock_guard lock(mutex_);
-  for (uint8_t& count = cache->counts_[size]; count > kept;)
-    Release(cache->offsets_[size][--count]);
+  for (uint8_t& count = cache->counts_[size_class]; count > kept;)
+    Release(cache->offsets_[size_class][--count]);
   if (empty_resident_ > kMostEmptyPages) TrimLocked();
 }
 
 void SmallHeap::Release(uint32_t offset) {
   const size_t number = offset / kPageBytes;
   Page& page = pages_[number];
-  const uint32_t bytes = (sizes_[number] + 1) * kStep, within = offset % kPageBytes;
+  const uint32_t bytes = BytesOfClass(classes_[number]), within = offset % kPageBytes;
   uint64_t& word = page.taken[within / bytes / kWordBits];
   const uint64_t bit = uint64_t{1} << within / bytes % kWordBits;
   if ((word & bit) == 0 || within % bytes != 0) AbortOnBadFree();
   word &= ~bit;
   use_.allocated -= bytes;
-  if (--page.count != 0) return Insert(sizes_[number], number);
-  Erase(sizes_[number], number);
+  if (--page.count != 0) return Insert(classes_[number], number);
+  Erase(classes_[number], number);
   Insert(kEmpty, number);
   Insert(kEmptyResident, number);
   ++empty_resident_;
 }
 
 void SmallHeap::Flush(Cache* cache) {
-  for (size_t size = 0; size < kSizes; ++size) {
-    if (cache->counts_[size] != 0) Drain(size, 0, cache);
+  for (size_t size_class = 0; size_class < kSizes; ++size_class) {
+    if (cache->counts_[size_class] != 0) Drain(size_class, 0, cache);
   }
 }
 

@@ -3,6 +3,8 @@
 //
 // A page holds objects of one size, a multiple of 16 bytes. The heap always gives out the free
 // place with the lowest address. It keeps its books in bitmaps, never in freed objects.
+//
+// Objects that will probably outlive a burst have pages of their own, so that they lie side by side.
 #pragma once
 
 #include <array>
@@ -15,7 +17,7 @@ namespace kalamdb {
 // Thread-safe. It never allocates and has no destructor, so operator new can use it at any time.
 class SmallHeap {
  public:
-  static constexpr size_t kStep = 16, kLargest = 256;
+  static constexpr size_t kStep = 16, kLargest = 256, kLargestLasting = 768;
   static constexpr size_t kPageBytes = 4096, kPages = 8192;
   static constexpr size_t kSizes = kLargest / kStep;
 
@@ -37,21 +39,25 @@ class SmallHeap {
 
   // Null: `bytes` is 0 or above kLargest, or the heap is full.
   void* Allocate(size_t bytes, Cache* cache) {
-    const size_t size = (bytes - 1) / kStep;
-    if (size >= kSizes || (cache->counts_[size] == 0 && !Refill(size, cache))) return nullptr;
-    return begin_ + cache->offsets_[size][--cache->counts_[size]];
+    const size_t size_class = (bytes - 1) / kStep;
+    if (size_class >= kSizes || (cache->counts_[size_class] == 0 && !Refill(size_class, cache)))
+      return nullptr;
+    return begin_ + cache->offsets_[size_class][--cache->counts_[size_class]];
   }
+  // Likewise up to kLargestLasting, for an object that may live long. It takes the lock each time.
+  void* AllocateLasting(size_t bytes);
   [[nodiscard]] bool Owns(const void* p) const { return OffsetOf(p) < reserved_; }
   // The next two take an object that it Owns.
   [[nodiscard]] size_t BytesOf(const void* p) const {
-    return (sizes_[OffsetOf(p) / kPageBytes] + 1) * kStep;
+    return BytesOfClass(classes_[OffsetOf(p) / kPageBytes]);
   }
   void Free(void* p, Cache* cache) {
-    const size_t size = sizes_[OffsetOf(p) / kPageBytes];
-    uint8_t& count = cache->counts_[size];
-    if (count != 0 && cache->offsets_[size][count - 1] == OffsetOf(p)) AbortOnBadFree();
-    if (count == Cache::kPlaces) Drain(size, Cache::kPlaces / 2, cache);
-    cache->offsets_[size][count++] = static_cast<uint32_t>(OffsetOf(p));
+    const size_t size_class = classes_[OffsetOf(p) / kPageBytes];
+    if (size_class >= kSizes) return FreeLasting(p);
+    uint8_t& count = cache->counts_[size_class];
+    if (count != 0 && cache->offsets_[size_class][count - 1] == OffsetOf(p)) AbortOnBadFree();
+    if (count == Cache::kPlaces) Drain(size_class, Cache::kPlaces / 2, cache);
+    cache->offsets_[size_class][count++] = static_cast<uint32_t>(OffsetOf(p));
   }
   // Takes back all that the cache holds. An object that comes back twice ends the process.
   void Flush(Cache* cache);
@@ -61,8 +67,13 @@ class SmallHeap {
 
  private:
   static constexpr size_t kWordBits = 64;
-  // Sets of pages: for each size those with a free place, and these two.
-  static constexpr size_t kEmpty = kSizes, kEmptyResident = kSizes + 1, kSets = kSizes + 2;
+  // Size classes: kStep bytes, twice that, and so on. Those of lasting objects follow the others.
+  static constexpr size_t kClasses = kSizes + kLargestLasting / kStep;
+  static constexpr size_t BytesOfClass(size_t size_class) {
+    return (size_class < kSizes ? size_class + 1 : size_class + 1 - kSizes) * kStep;
+  }
+  // Sets of pages: for each class those with a free place, and these two.
+  static constexpr size_t kEmpty = kClasses, kEmptyResident = kClasses + 1, kSets = kClasses + 2;
 
   struct Page {
     std::array<uint64_t, kPageBytes / kStep / kWordBits> taken{};
@@ -73,10 +84,12 @@ class SmallHeap {
     return reinterpret_cast<uintptr_t>(p) - reinterpret_cast<uintptr_t>(begin_);
   }
   [[noreturn]] static void AbortOnBadFree();
-  bool Refill(size_t size, Cache* cache);
-  void Drain(size_t size, size_t kept, Cache* cache);
+  bool Refill(size_t size_class, Cache* cache);
+  void Drain(size_t size_class, size_t kept, Cache* cache);
+  void FreeLasting(void* p);
   // The rest is called under mutex_. A page number of kPages means none.
-  size_t PageWithRoom(size_t size);
+  size_t PageWithRoom(size_t size_class);
+  uint32_t Take(size_t page);
   void Release(uint32_t offset);
   void TrimLocked();
   size_t Lowest(size_t set);
@@ -85,9 +98,9 @@ class SmallHeap {
 
   char* begin_ = nullptr;
   size_t reserved_ = 0;
-  // Of the objects of each page. 0: kStep bytes, 1: twice that, ... Every Free reads it, so it shares no
-  // cache line with the bitmaps, which other threads keep changing.
-  std::array<uint8_t, kPages> sizes_{};
+  // The class of each page. Every Free reads it, so it shares no cache line with the bitmaps, which
+  // other threads keep changing.
+  std::array<uint8_t, kPages> classes_{};
 
   alignas(64) std::mutex mutex_;
   size_t used_pages_ = 0;  // those behind were never touched

@@ -9,6 +9,7 @@
 #include <rocksdb/table.h>
 #include <rocksdb/table_properties.h>
 
+#include "base/process_memory.h"
 #include "base/thread_priority.h"
 #include "storage/block.h"
 #include "storage/memtable_order.h"
@@ -98,6 +99,29 @@ class NiceCompactions final : public rocksdb::EventListener {
   }
 };
 
+// The thread that writes a table file also opens it, and the reader's many small objects live as long
+// as the file. Among the objects of requests, each of them would keep a page resident.
+class LastingReaders final : public rocksdb::EventListener {
+ public:
+  // RocksDB calls these on that thread. A flush opens its file before OnTableFileCreated, and a
+  // compaction afterwards.
+  void OnTableFileCreationStarted(const rocksdb::TableFileCreationBriefInfo& file) override {
+    // A flush of postings allocates for each key, which would cost too much here.
+    ExpectLastingObjects(file.reason == rocksdb::TableFileCreationReason::kFlush &&
+                         file.cf_name != FamilyName(Family::kPostings));
+  }
+  void OnTableFileCreated(const rocksdb::TableFileCreationInfo& file) override {
+    ExpectLastingObjects(file.status.ok() &&
+                         file.reason != rocksdb::TableFileCreationReason::kRecovery);
+  }
+  void OnFlushCompleted(rocksdb::DB*, const rocksdb::FlushJobInfo&) override {
+    ExpectLastingObjects(false);
+  }
+  void OnCompactionCompleted(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
+    ExpectLastingObjects(false);
+  }
+};
+
 }  // namespace
 
 const std::string& FamilyName(Family family) {
@@ -115,6 +139,7 @@ rocksdb::DBOptions MakeDbOptions(const StoreOptions& options) {
       options.env != nullptr ? static_cast<rocksdb::Env*>(options.env) : rocksdb::Env::Default();
   db.max_background_jobs = options.max_background_jobs;
   db.listeners.push_back(std::make_shared<NiceCompactions>());
+  db.listeners.push_back(std::make_shared<LastingReaders>());
   db.max_subcompactions = 1;
   db.max_file_opening_threads = 1;
   db.max_open_files = options.max_open_files;

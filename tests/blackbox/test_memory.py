@@ -107,7 +107,7 @@ class TestMemory(MemoryTest):
         sockets = [socket.create_connection(("127.0.0.1", server.port)) for _ in range(900)]
         for s in sockets:
             s.close()
-        self.say("more at rest after inserts, analytics, flush and disconnects", settled(server, before + 3) - before, 3)
+        self.say("more at rest after inserts, analytics, flush and disconnects", settled(server, before + 2) - before, 2)
 
     def test_a_slow_client_reads_a_large_answer(self):
         server, root = self.start()

@@ -60,14 +60,29 @@ TEST_F(SmallHeapTest, WhatIsMadeAfterABurstLiesTogether) {
   EXPECT_LE(AtRest().resident, 30 * SmallHeap::kPageBytes);
 }
 
+TEST_F(SmallHeapTest, LastingObjectsThatAreMadeDuringABurstLieTogether) {
+  std::vector<void*> burst;
+  for (int i = 0; i < 64; ++i) {
+    for (int k = 0; k < 100; ++k) burst.push_back(heap_->Allocate(64, &cache_));
+    heap_->AllocateLasting(64);
+  }
+  for (void* p : burst) heap_->Free(p, &cache_);
+  EXPECT_EQ(AtRest().resident, SmallHeap::kPageBytes);
+  EXPECT_EQ(heap_->AllocateLasting(0), nullptr);
+  EXPECT_EQ(heap_->AllocateLasting(SmallHeap::kLargestLasting + 1), nullptr);
+}
+
 TEST_F(SmallHeapTest, ThreadsFreeEachOthersObjectsAndNoneOverlap) {
   std::vector<std::atomic<char*>> shared(2000);
   const auto work = [&](unsigned seed) {
     std::mt19937 random(seed);
     SmallHeap::Cache cache;
     for (int i = 0; i < 20'000; ++i) {
-      const size_t bytes = 1 + random() % SmallHeap::kLargest;
-      char* p = static_cast<char*>(heap_->Allocate(bytes, &cache));
+      const bool lasting = i % 4 == 0;
+      const size_t bytes =
+          1 + random() % (lasting ? SmallHeap::kLargestLasting : SmallHeap::kLargest);
+      char* p = static_cast<char*>(lasting ? heap_->AllocateLasting(bytes)
+                                           : heap_->Allocate(bytes, &cache));
       ASSERT_EQ(reinterpret_cast<uintptr_t>(p) % 16, 0u);
       ASSERT_LT(heap_->BytesOf(p) - bytes, SmallHeap::kStep);
       const size_t slot = random() % shared.size();
