@@ -46,13 +46,9 @@ elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
   # randomisation kept (docs/decisions/002-footprint.md).
   set(CMAKE_POSITION_INDEPENDENT_CODE ON)
   add_compile_options(-fPIE -ffunction-sections -fdata-sections -fstack-protector-strong -fno-plt)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # A request runs through much code once, so shorter code is faster. It compiles faster too
-    # (docs/decisions/046-a-shorter-way-for-each-request.md).
-    add_compile_options(--param=max-inline-insns-single=20)
-    if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
-      add_compile_options(-mstringop-strategy=libcall)  # `rep stos` is slow to start
-    endif()
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    # gcc would clear and copy structures with `rep` instructions, which are slow to start.
+    add_compile_options(-mstringop-strategy=libcall)
   endif()
   # libgcc_s stays shared: DuckDB's library brings it, and exceptions that cross from one to the
   # other need one unwinder.

@@ -63,8 +63,8 @@ AuthFailure Authenticator::Impl::Verify(std::string_view token, Claims* claims) 
     return AuthFailure::kInvalid;
   }
   if (!VerifyHs256(*jwt, secret)) return AuthFailure::kInvalid;
-  if (!jwt->claims) return AuthFailure::kInvalid;
-  *claims = std::move(*jwt->claims);
+  if (!jwt->unverified_claims) return AuthFailure::kInvalid;
+  *claims = std::move(*jwt->unverified_claims);
   const AuthFailure times =
       CheckTimes(now_seconds(), claims->expires, claims->not_before.value_or(INT64_MIN / 2),
                  claims->issued_at);
@@ -408,7 +408,6 @@ size_t Authenticator::memory_bytes() const { return impl_->tokens.bytes(); }
 
 void Authenticator::TrimCache() {
   impl_->tokens.Clear();
-  impl_->users->TrimCache();
   impl_->throttle.Trim();
 }
 

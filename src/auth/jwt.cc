@@ -130,7 +130,7 @@ std::optional<Jwt> ReadJwt(std::string_view token) {
   if (body.object() == nullptr) return std::nullopt;
   std::optional<std::string> issuer;
   if (OptionalText(*body.object(), "iss", &issuer) && issuer) jwt.issuer = std::move(*issuer);
-  jwt.claims = ReadClaims(*body.object());
+  jwt.unverified_claims = ReadClaims(*body.object());
   return jwt;
 }
 

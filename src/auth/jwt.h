@@ -41,8 +41,8 @@ struct Jwt {
   std::string signed_part;  // header and payload as they were sent
   std::string signature;
   std::string payload;  // JSON, an object
-  // Nothing when sub, exp, iat or iss is missing or a claim is of the wrong kind. Verify first.
-  std::optional<Claims> claims;
+  // Nothing when sub, exp, iat or iss is missing or a claim is of the wrong kind.
+  std::optional<Claims> unverified_claims;
 };
 
 // Nothing when the token is malformed: not three parts, no JSON objects, no algorithm.

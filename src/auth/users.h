@@ -71,7 +71,11 @@ struct User {
 
   [[nodiscard]] bool deleted() const { return deleted_millis != 0; }
   [[nodiscard]] AccountState state() const {
-    return {!deleted(), true, role, generation, oldest_access};
+    return {.active = !deleted(),
+            .exists = true,
+            .role = role,
+            .generation = generation,
+            .oldest_access = oldest_access};
   }
   // Ends every token that is out; its WebSockets are closed.
   void LogOutEverywhere() { oldest_access = ++generation; }
@@ -100,7 +104,7 @@ class Users final : public catalog::MetaListener {
 
   // Null: no such user. Soft-deleted users are returned, with deleted() set.
   Result<UserPtr> Find(std::string_view id);
-  // Many more of these than of whole accounts stay in memory.
+  // For the path of each request: its cache holds far more accounts than that of Find.
   Result<AccountState> FindState(std::string_view id);
   // Whom another issuer knows by that subject, dropped or not; null: nobody here.
   Result<UserPtr> FindLinked(const ExternalLink& link);

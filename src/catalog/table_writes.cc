@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "storage/keys.h"
 
@@ -41,9 +42,7 @@ void PutTableName(const TableInfo& table, storage::WriteBatch* batch) {
 }
 
 void PutTableId(TableId id, storage::WriteBatch* batch) {
-  std::string counter;
-  AppendFixed<uint64_t>(&counter, id);
-  batch->Put(Family::kMeta, CounterKey(kTableIdCounter), counter);
+  batch->Put(Family::kMeta, CounterKey(kTableIdCounter), EncodeCounter(id));
 }
 
 void DeleteTable(const TableInfo& table, storage::WriteBatch* batch) {

@@ -73,8 +73,8 @@ void Call::LeaveLasting() {
 void Call::Submit(shard::Command&& command) {
   command.done = [this](shard::CommandOutcome outcome) {
     committed = std::move(outcome);
-    // The call may be gone before Resume returns.
-    AnswerPtr(answer)->Resume(std::exchange(after_commit_, nullptr));
+    const AnswerPtr kept = answer;  // the call may be gone before Resume returns
+    kept->Resume(std::exchange(after_commit_, nullptr));
   };
   try {
     deps.executor->Submit(std::move(command));

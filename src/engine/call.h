@@ -59,7 +59,7 @@ struct Call {
 
   // --- what is known of its only statement before it moves to a worker
   // EXECUTE AS USER that was allowed, and recorded.
-  std::optional<Scope> impersonated;
+  std::unique_ptr<const Scope> impersonated;
   [[nodiscard]] const Scope& runs_as() const {
     return impersonated ? *impersonated : session.caller;
   }
@@ -121,6 +121,8 @@ struct Call {
   std::string open_transaction_;        // for Ending
   std::vector<std::pair<TableId, system::Cost>> table_costs_;
 };
+// glibc serves pieces of up to 1 032 bytes without its lock. make_shared adds its counters.
+static_assert(sizeof(Call) <= 1000);
 using CallPtr = std::shared_ptr<Call>;
 
 }  // namespace kalamdb::engine

@@ -182,7 +182,7 @@ bool Engine::TryInline(const CallPtr& call, const InlineLimits& limits) {
       call->Fail(impersonated.status(), false, 1, request.sql);
       return true;
     }
-    call->impersonated = std::move(*impersonated);
+    call->impersonated = std::make_unique<Scope>(std::move(*impersonated));
   }
   const Scope& scope = call->runs_as();
   return call->planned->select ? RunInlineSelect(call.get(), scope, limits.units)

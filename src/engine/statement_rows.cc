@@ -33,6 +33,7 @@ Status StatementRows::Begin(const std::vector<query::ResultColumn>& columns) {
     const query::ResultColumn& c = columns[i];
     if (c.masked || IsSecretColumn(c.name)) masked_.push_back(i);
   }
+  // A plan may learn its columns only when it runs, and then passes another list.
   const bool cached = encoded_columns_ != nullptr && &encoded_columns_->columns() == &columns;
   return cached ? answer_->BeginCached(encoded_columns_) : answer_->Begin(columns);
 }

@@ -62,8 +62,7 @@ Status CheckGroupName(std::string_view group) {
 
 Status CommitOffsets(const EngineDeps& deps, shard::Command command) {
   if (command.empty()) return {};
-  const WorkerPool::Pause pause(kPausedByCommits);
-  return deps.executor->Execute(std::move(command)).status;
+  return CommitPaused(deps.executor, std::move(command));
 }
 
 }  // namespace

@@ -74,10 +74,7 @@ Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session,
     if (outcome.ok()) outcome = session->transaction->ddl->tables.Commit(session->caller, stop);
   } else {
     KDB_ASSIGN_OR_RETURN(shard::Command command, BeginCommit(deps, session));
-    if (!command.empty()) {
-      const WorkerPool::Pause pause(kPausedByCommits);
-      outcome = deps.executor->Execute(std::move(command)).status;
-    }
+    if (!command.empty()) outcome = CommitPaused(deps.executor, std::move(command));
   }
   const std::string id = session->transaction->id;
   session->transaction.End();

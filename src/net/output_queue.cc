@@ -48,7 +48,7 @@ void OutputQueue::Recycle(Spares* spares) {
                         segments[0].own.capacity() <= kLargestSpare;
   if (!is_short || spares == nullptr || spares->count_ == spares->states_.size()) return Clear();
   segments[0].own.clear();
-  state_->head_sent = 0;
+  state_->first = state_->head_sent = 0;
   spares->states_[spares->count_++] = std::move(state_);
 }
 

@@ -72,13 +72,16 @@ struct Handler {
     --depth;
     return true;
   }
+  bool CheckKeyLength(size_t n, error_code& ec) {
+    return n <= kMaxKey || Fail(ec, Status(ErrorCode::kInvalidInput, "a field name is too long"));
+  }
   bool on_key_part(string_view s, size_t n, error_code& ec) {
-    if (n > kMaxKey) return Fail(ec, Status(ErrorCode::kInvalidInput, "a field name is too long"));
+    if (!CheckKeyLength(n, ec)) return false;
     text.append(s.data(), s.size());
     return true;
   }
   bool on_key(string_view s, size_t n, error_code& ec) {
-    if (n > kMaxKey) return on_key_part(s, n, ec);
+    if (!CheckKeyLength(n, ec)) return false;
     if (depth == 1) {
       key.clear();
       if (!text.empty()) key.swap(text);

@@ -14,7 +14,7 @@ namespace kalamdb::server {
 // engine to say.
 inline constexpr size_t kMaxReadParams = 1024;
 
-// Both add the body to a request that has only its caller so far.
+// The two parsers set the statement, its parameters and its options in `out`, and keep the caller.
 // kInvalidInput: malformed body. kInvalidParameter: array or object as a parameter.
 // kParameterBinding: too many of them. kInvalidSql: text too long. kEmptySql: a form without
 // statement.

@@ -140,6 +140,7 @@ struct Command {
   std::vector<TopicWrite> topics;
   std::optional<catalog::MetaChange> meta;
   // Runs on the commit thread after the sync (or on failure). Must be short and must not block.
+  // It runs exactly once, unless Submit throws: senders keep their state until then.
   std::function<void(CommandOutcome)> done;
   // kNeedsPool refuses it if the rows that it changes have more bytes than this. 0: no bound.
   size_t most_changed_bytes = 0;

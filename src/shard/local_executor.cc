@@ -296,7 +296,8 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
     for (size_t i = begin; i < end; ++i) {
       Pending& p = (*taken)[i];
       CollectRows(&p);
-      if (p.bytes > kReturnedBytes) p.command.rows.clear();  // before live queries copy the rows
+      // Long rows are freed before live queries copy them.
+      if (BytesOf(p.command) > kReturnedBytes) p.command.rows.clear();
     }
     if (wrote) {
       commits_fail = false;
@@ -432,7 +433,7 @@ void LocalExecutor::Impl::Finish(Pending* p) {
   commands.fetch_add(1, std::memory_order_relaxed);
   outcome.status = std::move(p->status);
   outcome.rows = std::move(p->rows);
-  if (p->bytes <= kReturnedBytes) outcome.spent = std::move(p->command.rows);
+  if (outcome.status.ok()) outcome.spent = std::move(p->command.rows);
   // What it holds goes before the next batch needs memory.
   const Done done = std::move(p->command.done);
   p->command = {};
@@ -444,7 +445,6 @@ void LocalExecutor::Impl::Answer(const Done& done, CommandOutcome&& outcome) {
   try {
     done(std::move(outcome));
   } catch (const std::exception& e) {
-    // The answer's owner ends with `done` and tells its client.
     log->Error("shard", "an answer could not be given: {}", e.what());
   }
 }

@@ -42,6 +42,18 @@ std::pair<ChunkedBody::Progress, std::string> Decode(std::string_view bytes, siz
   return {ChunkedBody::Progress::kNeedMore, body};
 }
 
+void RequireAsParsed(net::KnownHeads* known, std::string_view bytes) {
+  net::RequestHead parsed, told;
+  const net::HeadFault fault = net::ParseHead(bytes, &parsed);
+  Require(known->Parse(bytes, &told) == fault);
+  if (fault != net::HeadFault::kNone) return;
+  Require(told.values == parsed.values && told.present == parsed.present &&
+          told.target == parsed.target && told.content_length == parsed.content_length &&
+          told.chunked == parsed.chunked && told.keep_alive == parsed.keep_alive &&
+          told.proxied == parsed.proxied &&
+          told.earlier_forwarded_for == parsed.earlier_forwarded_for);
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -53,11 +65,16 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     net::RequestHead head;
     const net::HeadFault fault = net::ParseHead(head_bytes, &head);
     net::KnownHeads known;
-    for (int i = 0; i < 2; ++i) {  // the second time it is known
-      net::RequestHead again;
-      Require(known.Parse(head_bytes, &again) == fault);
-      Require(fault != net::HeadFault::kNone ||
-              (again.values == head.values && again.content_length == head.content_length));
+    RequireAsParsed(&known, head_bytes);
+    RequireAsParsed(&known, head_bytes);  // now it is known
+    // The same head with the bytes that follow it as the value of one field.
+    for (const std::string_view value : head.values) {
+      if (fault != net::HeadFault::kNone || value.empty()) continue;
+      std::string changed(head_bytes);
+      changed.replace(value.data() - head_bytes.data(), value.size(), bytes.substr(end, data[0]));
+      changed.resize(net::FindHeadEnd(changed, 0));
+      RequireAsParsed(&known, head_bytes);
+      RequireAsParsed(&known, changed);
     }
     if (fault == net::HeadFault::kNone) {
       Require(Inside(head.target, head_bytes));

@@ -14,7 +14,7 @@ static void Check(std::string_view token) {
   const std::optional<Jwt> jwt = kalamdb::auth::ReadJwt(token);
   if (!jwt) return;
   if (kalamdb::auth::VerifyHs256(*jwt, "0123456789abcdef0123456789abcdef")) std::abort();
-  const auto claims = jwt->claims;
+  const auto claims = jwt->unverified_claims;
   if (!claims) return;
   // What can be read can be written and read again as the same.
   const std::string again = kalamdb::auth::SignHs256(*claims, "k");

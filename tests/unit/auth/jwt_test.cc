@@ -54,7 +54,7 @@ TEST(Jwt, ReadsTheExampleThatEverybodyKnows) {  // of jwt.io
   ASSERT_TRUE(jwt.has_value());
   EXPECT_TRUE(VerifyHs256(*jwt, "your-256-bit-secret"));
   EXPECT_FALSE(VerifyHs256(*jwt, "your-256-bit-secreT"));
-  EXPECT_FALSE(jwt->claims.has_value()) << "it has neither exp nor iss";
+  EXPECT_FALSE(jwt->unverified_claims.has_value()) << "it has neither exp nor iss";
 }
 
 TEST(KeySet, VerifiesThePublishedSignature) {  // RFC 7515, A.3
@@ -83,7 +83,7 @@ TEST(Jwt, ReadsBackWhatItSigned) {
   EXPECT_EQ(jwt->algorithm, "HS256");
   EXPECT_EQ(jwt->issuer, "kalamdb");
   EXPECT_TRUE(VerifyHs256(*jwt, kSecret));
-  const auto claims = jwt->claims;
+  const auto claims = jwt->unverified_claims;
   ASSERT_TRUE(claims.has_value());
   EXPECT_EQ(claims->subject, "o'brien \"x\"\n");
   EXPECT_EQ(claims->expires, 2000000000);
@@ -95,7 +95,7 @@ TEST(Jwt, ReadsBackWhatItSigned) {
   refresh.generation = 3;
   refresh.turn = 4294967295;
   refresh.login = "l";
-  const auto back = ReadJwt(SignHs256(refresh, kSecret))->claims;
+  const auto back = ReadJwt(SignHs256(refresh, kSecret))->unverified_claims;
   ASSERT_TRUE(back.has_value());
   EXPECT_EQ(back->generation, 3);
   EXPECT_EQ(back->turn, 4294967295);
@@ -143,7 +143,7 @@ TEST(Jwt, MalformedTokensAreNone) {
 TEST(Jwt, ClaimsOfTheWrongKindAreNone) {
   const auto claims = [](const std::string& payload) {
     const auto jwt = ReadJwt(Token(R"({"alg":"HS256"})", payload, kSecret));
-    return jwt ? jwt->claims : std::nullopt;
+    return jwt ? jwt->unverified_claims : std::nullopt;
   };
   EXPECT_TRUE(
       claims(R"({"iss":"i","sub":"s","exp":2,"iat":1,"extra":[{}],"email":null,"role":null})"));

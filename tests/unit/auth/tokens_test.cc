@@ -95,6 +95,19 @@ TEST_F(Accounts, TheTokenCacheStaysWithinItsBound) {
   EXPECT_EQ(auth_->memory_bytes(), 0U);
 }
 
+TEST_F(Accounts, TheStateOfAnAccountFollowsEachChangeAndIsForgottenAtRest) {
+  EXPECT_FALSE(users_->FindState("alice")->exists);
+  Add("alice", Role::kUser);
+  EXPECT_TRUE(users_->FindState("alice")->StillAdmits(Role::kUser, 0));
+  Set("alice", [](User* u) { u->LogOutEverywhere(); });
+  EXPECT_FALSE(users_->FindState("alice")->StillAdmits(Role::kUser, 0));
+  Set("alice", [](User* u) { u->deleted_millis = 1; });
+  EXPECT_TRUE(users_->FindState("alice")->exists);
+  EXPECT_FALSE(users_->FindState("alice")->active);
+  users_->TrimCache();
+  EXPECT_EQ(users_->memory_bytes(), 0U);
+}
+
 TEST_F(Accounts, ManyThreadsCheckTokensWhileAccountsChange) {
   Add("alice", Role::kUser);
   Add("bob", Role::kUser);

@@ -263,7 +263,9 @@ TEST(KnownHeads, TellWhatParsingTells) {
   net::KnownHeads known;
   // Each is like one before but for its length, its token, its path, or a length that is none.
   for (int round = 0; round < 3; ++round) {
-    for (const char* token : {"anna", "bert", "carl", "dora", "emil"}) {
+    for (const char* token :
+         {"anna", "bert", "a-longer-token", "", "x ", "x\ty", "x\x7f", "\xc3\xa4", "x\r\nOrigin: o",
+          "x\r\n y", "x\ny", "x\r\nContent-Length: 1"}) {
       for (const char* length : {"120", "121", "99999", "007", "1 2", "-12", "+12", "12a"}) {
         for (const char* path : {"/v1/api/sql", "/v1/api/sqm"}) {
           const std::string text = HeadWith(path, token, length);
