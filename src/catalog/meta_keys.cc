@@ -136,4 +136,10 @@ bool IsDependencyKey(std::string_view key) {
   return key.starts_with('N') || key.starts_with('Y') || key.starts_with('Q');
 }
 
+std::string ReclaimOrderKey(uint64_t position) {
+  std::string key(kReclaimOrderPrefix);
+  AppendBigEndian64(&key, position);
+  return key;
+}
+
 }  // namespace kalamdb::catalog

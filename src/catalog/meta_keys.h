@@ -31,6 +31,8 @@
 //                                             to it; 0 stands for its upload
 //   'g' table id | column id, 4 bytes big-endian each
 //                                          -> nothing: a dropped FILE column still holds files
+//   'W' position in a cluster's log, 8 bytes big-endian
+//                                          -> an order to reclaim space (cluster/reclaim_order.h)
 //   'C' counter name                       -> 8 bytes little-endian
 //   'R' table id, 4 bytes big-endian       -> saved row count (shard/row_counts.h)
 //
@@ -107,5 +109,7 @@ inline constexpr std::string_view kTableIdCounter = "table_id";
 // The least number that a new file of a part without segments may have.
 inline constexpr std::string_view kSegmentNumberCounter = "segment_number";
 std::string RowCountKey(TableId id);
+inline constexpr std::string_view kReclaimOrderPrefix = "W";
+std::string ReclaimOrderKey(uint64_t position);
 
 }  // namespace kalamdb::catalog

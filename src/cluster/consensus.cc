@@ -433,6 +433,8 @@ bool Consensus::KnowsMembers(uint64_t member) const {
   return match(member) >= raft_->configuration_committed_index;
 }
 
+uint64_t Consensus::members_index() const { return raft_->configuration_committed_index; }
+
 Result<LogBase> Consensus::BaseAt(uint64_t index) const {
   LogBase base;
   if (index > told_ || index < raft_->configuration_committed_index) {

@@ -82,6 +82,8 @@ class Consensus {
   [[nodiscard]] std::vector<Member> members() const;
   // As of the last change that was committed, for LogBase.
   [[nodiscard]] Result<LogBase> BaseAt(uint64_t index) const;
+  // The entry of that change: the log cannot be cut before it.
+  [[nodiscard]] uint64_t members_index() const;
   // How far the log of a member is known to agree; 0 on followers.
   [[nodiscard]] uint64_t match(uint64_t member) const;
   // Of a leader: whether that log has the last committed change of members.

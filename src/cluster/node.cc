@@ -16,21 +16,12 @@
 namespace kalamdb::cluster {
 namespace {
 
-// Entries that stay for nodes that were away; who was away for longer takes a copy of the data.
-constexpr uint64_t kKeptEntries = 50'000;
-constexpr uint64_t kEntriesPerCut = 5'000;
-constexpr uint64_t kKeptBytes = 1ULL << 30;
-// A node that catches up holds the log back until it is so long.
-constexpr uint64_t kMostBytes = 8 * kKeptBytes;
-constexpr int64_t kHoldMillis = 60'000;
 // Without a word of the leader a node is no longer current.
 constexpr int64_t kSilentMillis = 3'000;
 // Entries that a node may have to apply still while it serves live queries.
 constexpr uint64_t kMostBehind = 10'000;
 // What a node understands: 1 commit records, 2 also files (file_entry.h) and tickets.
 constexpr unsigned kLogVersion = 2;
-// Of entries that the store has not synced.
-constexpr uint64_t kUnsyncedBytes = 64 << 20;
 // Followers learn of a commit with the next entry. If none comes so soon, a heartbeat tells them.
 constexpr int64_t kAnnounceMillis = 3;
 
@@ -202,44 +193,6 @@ void Node::TendReaders() {
     SetDuty(Duty::kFollow);
   }
   serves_readers_ = current;
-}
-
-void Node::Compact(int64_t now) {
-  const uint64_t old = log_->Behind(kUnsyncedBytes);
-  wants_sync_ = old > durable_ && (duty_ == Duty::kLead || old <= applied_);
-  if (now < holds_log_until_) return;
-  const uint64_t last = replica_->last();
-  const uint64_t begins = log_->state().base.index;
-  const uint64_t too_long = log_->Behind(kKeptBytes);
-  uint64_t cut = std::max(too_long, last > kKeptEntries ? last - kKeptEntries : 0);
-  if (cut <= begins || (cut < begins + kEntriesPerCut && cut != too_long)) return;
-  (void)CutLog(cut, now);  // the next turn tries again
-}
-
-Result<uint64_t> Node::Purge(uint64_t upto) {
-  std::unique_lock lock(mutex_);
-  KDB_RETURN_IF_ERROR(CutLog(upto, Now()));
-  Publish();
-  const uint64_t base = log_->state().base.index;
-  lock.unlock();
-  KDB_RETURN_IF_ERROR(log_->Reclaim(base));
-  return base;
-}
-
-Status Node::CutLog(uint64_t cut, int64_t now) {
-  {
-    const std::lock_guard lock(inbox_mutex_);
-    for (const Member& member : contacts_.members()) {
-      if (!contacts_.IsAtWork(member.id, now)) continue;
-      if (const uint64_t match = replica_->match(member.id); match != 0) cut = std::min(cut, match);
-    }
-  }
-  cut = std::min(std::max(cut, log_->Behind(kMostBytes)), durable_);
-  if (cut <= log_->state().base.index) return {};
-  KDB_ASSIGN_OR_RETURN(const LogBase base, replica_->BaseAt(cut));
-  const Status done = replica_->OnBase(base, now);
-  (void)Survives(done);
-  return done;
 }
 
 void Node::Publish() {
@@ -427,8 +380,6 @@ std::string Node::LeaderAddress() const {
   if (leader_ == options_.id && !may_lead_) return {};
   return contacts_.AddressOf(leader_);
 }
-
-void Node::HoldLog() { holds_log_until_ = Now() + kHoldMillis; }
 
 Duty Node::duty() const {
   const std::lock_guard lock(mutex_);

@@ -100,14 +100,22 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Status Join(const Peer& peer);
   // The log stays as long as it is for a while: somebody copies the data.
   void HoldLog();
+  [[nodiscard]] bool HoldsLog() const { return Now() < holds_log_until_; }
   // The leader: `to` leads from here on, or whoever can when it is 0. New requests wait, and
   // those at work may end first, but for `own_requests`, which wait for this call.
   Status HandOver(uint64_t to, size_t own_requests);
   // The leader: a standby votes in the place of that node. Waits for it.
   Status Drain(uint64_t id);
+  // Writes the store to its disk, and returns the entry that it has reached there.
+  Result<uint64_t> Snapshot(storage::HotStore* store);
   // Cuts the log up to `upto`, but for entries that the store (OnDurable) or a running node lacks.
   // Returns the last entry that is gone, also from the disk.
   Result<uint64_t> Purge(uint64_t upto);
+  // Where the log has to be cut so that this entry is gone: there, or at a later change of members.
+  [[nodiscard]] uint64_t CutFor(uint64_t entry) const;
+  // As Purge, but it spares a node that copies the data too. False: entries up to `upto` are still needed.
+  // `stopped` ends it early with kUnavailable.
+  Result<bool> WipeLog(uint64_t upto, std::atomic<bool>* stopped);
   // The leader: as Agree, for an entry of file_entry.h.
   Status AgreeOnFiles(std::string entry);
   // The leader: a node that is gone does not belong to the cluster any more. Waits until that is

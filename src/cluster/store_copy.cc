@@ -178,7 +178,7 @@ Result<std::string> FindLeader(const NodeOptions& options, int interrupt_fd) {
 
 Result<std::string> CopySource::Begin() {
   const std::lock_guard lock(mutex_);
-  const fs::path all = data_path_ + "/tmp/cluster-copy";
+  const fs::path all = copies_path_;
   const fs::path directory = all / fmt::to_string(++number_);
   std::error_code error;
   fs::remove_all(all / fmt::to_string(number_ - kKeptCopies), error);
@@ -216,13 +216,22 @@ Result<std::string> CopySource::Begin() {
 void CopySource::End(uint64_t number) {
   const std::lock_guard lock(mutex_);
   std::error_code error;
-  fs::remove_all(fmt::format("{}/tmp/cluster-copy/{}", data_path_, number), error);
+  fs::remove_all(fmt::format("{}/{}", copies_path_, number), error);
+}
+
+Result<bool> CopySource::RemoveAbandoned() {
+  const std::lock_guard lock(mutex_);
+  if (node_->HoldsLog()) return false;
+  std::error_code error;
+  fs::remove_all(copies_path_, error);
+  if (error) return FileError("remove", copies_path_, error);
+  return true;
 }
 
 Result<std::string> CopySource::Read(std::string_view name, uint64_t from) const {
   if (!IsInside(name)) return NotFound("no such file");
   node_->HoldLog();
-  const std::string path = fmt::format("{}/tmp/cluster-copy/{}", data_path_, name);
+  const std::string path = fmt::format("{}/{}", copies_path_, name);
   const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return NotFound("no such file");
   std::string piece(kMaxCopiedPiece, '\0');

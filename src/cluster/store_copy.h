@@ -32,6 +32,8 @@ class CopySource {
   Result<std::string> Begin();
   // The copy is not needed any more.
   void End(uint64_t number);
+  // Removes the copies of nodes that never came to End. False: a node may still read one.
+  Result<bool> RemoveAbandoned();
   // At most kMaxCopiedPiece bytes of a file. kNotFound: it is no file of the copy.
   Result<std::string> Read(std::string_view name, uint64_t from) const;
 
@@ -39,6 +41,7 @@ class CopySource {
   Node* const node_;
   storage::HotStore* const store_;
   const std::string data_path_;
+  const std::string copies_path_ = data_path_ + "/tmp/cluster-copy";
   std::mutex mutex_;
   uint64_t number_ = 0;  // of the last copy
 };

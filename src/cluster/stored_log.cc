@@ -121,11 +121,12 @@ uint64_t StoredLog::Behind(uint64_t bytes) const {
   return index;
 }
 
-Status StoredLog::Reclaim(uint64_t base) {
+Status StoredLog::Reclaim(uint64_t base, std::atomic<bool>* stopped) {
   storage::ReclaimRequest request;
   request.ranges = {{Family::kMeta, EntryKey(0), EntryKey(base + 1)}};
   request.deleted_by = store_->LastWrite();
   request.thorough = true;
+  request.stopped = stopped;
   return store_->Reclaim(request).status();
 }
 

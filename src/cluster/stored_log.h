@@ -28,7 +28,8 @@ class StoredLog final : public ReplicaLog {
   Status Checkpoint(const std::string& directory) { return store_->Checkpoint(directory); }
 
   // Removes the bytes of the entries up to `base`, which were cut, from the disk. Thread-safe.
-  Status Reclaim(uint64_t base);
+  // `stopped`: see storage::ReclaimRequest.
+  Status Reclaim(uint64_t base, std::atomic<bool>* stopped);
 
   // Before the log is applied to a server's store for the first time: writes `position` under `key`
   // there. A store without it is another one, and has lost what came before the log.

@@ -118,8 +118,7 @@ Result<std::string> FlushJobs::Compact(const catalog::TablePtr& table, const Sto
 Status FlushJobs::AfterFlush(const catalog::TablePtr& table, const Flushed& flushed,
                              jobs::JobContext* context) {
   if (flushed.files == 0) return {};
-  KDB_RETURN_IF_ERROR(
-      jobs::GiveBack(store_, {{table->id, flushed.moved_bytes}}, &context->stopped));
+  KDB_RETURN_IF_ERROR(jobs::GiveBack(store_, {{table->id, flushed.moved_bytes}}, *context));
   if (max_segments_ == 0) return {};
   KDB_ASSIGN_OR_RETURN(const Compacted done,
                        compactor_.Compact(table, max_segments_, context->stop));

@@ -11,6 +11,7 @@
 #include "base/snowflake.h"
 #include "base/work_meter.h"
 #include "catalog/meta_keys.h"
+#include "cold/segment_paths.h"
 #include "shard/command.h"
 #include "storage/keys.h"
 #include "storage/row_walk.h"
@@ -245,11 +246,14 @@ Status Flusher::Move(const catalog::TablePtr& table, const std::vector<NewSegmen
       move.key = it.value();
       move.expected_seq = so_far.until =
           static_cast<int64_t>(LoadBigEndian64(it.key().data() + file.scope.size()));
+      // The first row of each file and command tells how large the others are.
+      if (moves == 0 || !row_key.starts_with(file.scope)) {
+        row_key.assign(file.scope).append(it.value());
+        KDB_RETURN_IF_ERROR(
+            deps_.store->Get(Family::kRows, row_key, snapshot.get(), &row).status());
+      }
+      flushed->moved_bytes += row.size();
       if (++moves < shard::kBackgroundWrites) continue;
-      // One row tells how large the others are.
-      row_key.assign(file.scope).append(it.value());
-      KDB_RETURN_IF_ERROR(deps_.store->Get(Family::kRows, row_key, snapshot.get(), &row).status());
-      flushed->moved_bytes += moves * row.size();
       reach(file, so_far);
       KDB_RETURN_IF_ERROR(commit());
     }
@@ -262,6 +266,20 @@ Status Flusher::Move(const catalog::TablePtr& table, const std::vector<NewSegmen
     ++flushed->files;
   }
   return commit();
+}
+
+Status Flusher::RemoveUnnamedFiles(std::string_view scope) const {
+  KDB_ASSIGN_OR_RETURN(const Pending pending, FindPending(nullptr, scope, 0, 1));
+  KDB_ASSIGN_OR_RETURN(const std::optional<Segment> last,
+                       LastSegment(*deps_.store, nullptr, scope));
+  storage::OwnedKey part;
+  if (pending.rows == 0 || last || !part.Read(scope)) return {};
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps_.catalog->FindTableById(part.table));
+  KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage,
+                       deps_.storages->For(*table, part.owner, deps_.storage_of_user));
+  return deps_.storages->RemoveAll(
+      storage.id,
+      SegmentDirectory(storage, *table, part.owner, deps_.shards.Of(*table, part.owner)));
 }
 
 }  // namespace kalamdb::cold

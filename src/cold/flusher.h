@@ -47,6 +47,9 @@ class Flusher {
                         const StopToken& stop);
   // Whether any row of the table is in no segment.
   [[nodiscard]] Result<bool> HasRowsToFlush(const catalog::TableInfo& table) const;
+  // Deletes what an interrupted first flush of this part (storage::OwnerPrefix) has left: no record names
+  // such files. For an owner who is about to be erased, because it deletes the whole directory.
+  Status RemoveUnnamedFiles(std::string_view scope) const;
 
  private:
   // A file whose rows are still to be moved.

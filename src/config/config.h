@@ -50,9 +50,9 @@ struct MemorySection {
   // --- without keys of their own: less with a budget
   // By storage::Family: the catalog, rows, their orders, full-text indexes.
   uint64_t write_buffer_bytes[4] = {1 << 20, 4 << 20, 4 << 20, 4 << 20};
-  uint64_t write_queue_bytes = 64 << 20;    // of rows that wait for the writer
-  uint64_t account_cache_bytes = 16 << 20;  // for the checks of tokens; 100 000 accounts take 6 MiB
-  unsigned most_workers = 64;               // for statements that are not short
+  uint64_t write_queue_bytes = 64 << 20;       // of rows that wait for the writer
+  uint64_t account_cache_bytes = 24 << 20;     // enough for 100 000 accounts with UUIDs as ids
+  unsigned most_workers = 64;                  // for statements that are not short
   uint64_t beside_analytics_bytes = 16 << 20;  // what datafusion.memory_limit does not count
 };
 
@@ -239,6 +239,7 @@ struct ClusterSection {
   std::vector<Peer> peers;
   uint32_t heartbeat_interval_ms = 100;
   uint32_t voters = 3;
+  uint32_t erasure_delay_secs = 600;
   std::string zone;
   bool shared_directories = false;
 };

@@ -45,6 +45,7 @@ std::vector<Option> OptionsOf(ServerConfig* config) {
       {"cluster.api_addr", &c.cluster.api_addr, "URL at which other nodes reach this one"},
       {"cluster.allow_http", &c.cluster.allow_http,
        "Whether nodes on other machines may have http:// addresses"},
+      {"cluster.erasure_delay_secs", &c.cluster.erasure_delay_secs, "How long the log keeps the entries of an erased account"},
       {"cluster.voters", &c.cluster.voters, "Nodes that vote", {.least = 3, .most = 7}},
       {"cluster.zone", &c.cluster.zone, "Nodes that can fail together have the same one"},
       {"cluster.shared_directories", &c.cluster.shared_directories,

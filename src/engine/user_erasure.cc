@@ -22,6 +22,20 @@ constexpr std::string_view kErasure = "user_cleanup";
 // With pauses of up to ten minutes: a week and more. Nobody would look whether it was given up.
 constexpr int kRetries = 2000;
 
+// Only the rows tell where such files can be, so this comes first. A storage that is away must not keep the rows.
+Status EraseUnnamedFiles(const EngineDeps& deps, const shard::OwnerEraser& eraser,
+                         const jobs::JobContext& context) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<std::string> scopes, eraser.Scopes());
+  for (const std::string& scope : scopes) {
+    KDB_RETURN_IF_ERROR(context.stop.Check());
+    const Status removed = deps.flush_jobs->flusher().RemoveUnnamedFiles(scope);
+    if (!removed.ok())
+      deps.log->Warn("jobs", "job {} cannot look for files of an interrupted flush: {}", context.id,
+                     removed.message());
+  }
+  return {};
+}
+
 // A query that still reads them fails: nobody asks for that account any more.
 Status EraseFiles(const EngineDeps& deps, const shard::OwnerEraser& eraser,
                   std::unique_lock<cold::TurnMutex>* working, const StopToken& stop) {
@@ -43,7 +57,10 @@ Result<jobs::JobOutcome> EraseUser(const EngineDeps& deps, const std::string& us
   if (context->progress.empty()) {
     // No flush writes those rows meanwhile, and no backup looks for their files.
     std::unique_lock<cold::TurnMutex> working;
-    if (deps.flush_jobs != nullptr) working = std::unique_lock(*deps.flush_jobs->working());
+    if (deps.flush_jobs != nullptr) {
+      working = std::unique_lock(*deps.flush_jobs->working());
+      KDB_RETURN_IF_ERROR(EraseUnnamedFiles(deps, eraser, *context));
+    }
     KDB_ASSIGN_OR_RETURN(const size_t rows, eraser.Erase(context->stop));
     KDB_RETURN_IF_ERROR(cold::RemoveExport(deps.config->storage.data_path,
                                            deps.sources.storages->replicas(), user));

@@ -10,13 +10,24 @@ namespace kalamdb::jobs {
 
 using storage::Family;
 
+Result<storage::Reclaimed> Reclaim(storage::HotStore* store, storage::ReclaimRequest request,
+                                   const JobContext& context) {
+  request.stopped = &context.stopped;
+  KDB_ASSIGN_OR_RETURN(const storage::Reclaimed reclaimed, store->Reclaim(request));
+  // What happens once is always passed on: an earlier attempt may have freed the space here.
+  const bool worthwhile = reclaimed.bytes != 0 || request.closed || request.thorough;
+  if (context.reclaim_on_replicas && !reclaimed.waits && worthwhile) {
+    KDB_RETURN_IF_ERROR(context.reclaim_on_replicas(context.id, request));
+  }
+  return reclaimed;
+}
+
 Status GiveBack(storage::HotStore* store, const std::map<TableId, uint64_t>& removed,
-                std::atomic<bool>* stopped) {
+                const JobContext& context) {
   // At least this part of a table's files has to be gone.
   constexpr uint64_t kWorthwhilePart = 4;
   storage::ReclaimRequest request;
   request.deleted_by = store->LastWrite();
-  request.stopped = stopped;
   for (const auto& [table, bytes] : removed) {
     const std::string begin = storage::TablePrefix(table);
     const std::string end = storage::TablePrefix(table + 1);
@@ -24,7 +35,7 @@ Status GiveBack(storage::HotStore* store, const std::map<TableId, uint64_t>& rem
     for (const Family family : storage::kFamiliesOfTables)
       request.ranges.push_back({family, begin, end});
     request.at_most_bytes = bytes * kWorthwhilePart;
-    KDB_RETURN_IF_ERROR(store->Reclaim(request).status());
+    KDB_RETURN_IF_ERROR(Reclaim(store, request, context).status());
   }
   return {};
 }
@@ -34,9 +45,15 @@ Result<std::optional<uint64_t>> GiveBackUnread(storage::HotStore* store,
                                                JobContext* context) {
   std::string& progress = context->progress;
   if (progress.empty()) progress = std::to_string(store->LastWrite());
-  std::from_chars(progress.data(), progress.data() + progress.size(), request.deleted_by);
-  request.stopped = &context->stopped;
-  KDB_ASSIGN_OR_RETURN(const storage::Reclaimed reclaimed, store->Reclaim(request));
+  const char* const end =
+      std::from_chars(progress.data(), progress.data() + progress.size(), request.deleted_by).ptr;
+  // Each store of a cluster numbers its own writes, and another leader may have begun this job.
+  if (const uint64_t last = store->LastWrite(); request.deleted_by > last) {
+    request.deleted_by = last;
+    progress = std::to_string(last) + end;
+  }
+  KDB_ASSIGN_OR_RETURN(const storage::Reclaimed reclaimed,
+                       Reclaim(store, std::move(request), *context));
   return reclaimed.waits ? std::nullopt : std::optional(reclaimed.bytes);
 }
 

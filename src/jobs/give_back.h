@@ -1,7 +1,6 @@
 // Disk space of what jobs removed.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -13,11 +12,14 @@
 
 namespace kalamdb::jobs {
 
+// HotStore::Reclaim for a job: it ends with the job, and the other nodes of a cluster repeat it.
+Result<storage::Reclaimed> Reclaim(storage::HotStore* store, storage::ReclaimRequest request,
+                                   const JobContext& context);
+
 // Of tables that go on. `removed`: bytes of keys and rows, by table. Rewrites the files of tables
-// of which much went, and leaves the others to the store. `stopped` ends it early with
-// kUnavailable.
+// of which much went, and leaves the others to the store.
 Status GiveBack(storage::HotStore* store, const std::map<TableId, uint64_t>& removed,
-                std::atomic<bool>* stopped);
+                const JobContext& context);
 
 // Of what nobody may find again, as soon as no reader's snapshot needs it. `context->progress`
 // begins with the write after which it was gone, the newest one when it is empty. Nothing: there

@@ -11,7 +11,15 @@
 #include "base/status.h"
 #include "base/stop_token.h"
 
+namespace kalamdb::storage {
+struct ReclaimRequest;
+}
+
 namespace kalamdb::jobs {
+
+// Orders the other nodes of a cluster to do the same with their stores. Empty: there are none.
+using ReclaimOnReplicas =
+    std::function<Status(std::string_view job, const storage::ReclaimRequest&)>;
 
 // What a run of a handler may look at.
 struct JobContext {
@@ -22,6 +30,7 @@ struct JobContext {
   // Ends with KILL JOB and with the server. The flag is the same, for libraries that take one.
   const StopToken& stop;
   std::atomic<bool>& stopped;
+  ReclaimOnReplicas reclaim_on_replicas = nullptr;  // for give_back.h
 };
 
 // A job that ends with such an error is tried again, with growing pauses.

@@ -33,6 +33,7 @@ struct JobsDeps {
   // Asks for one call of Jobs::OnTimer after so many microseconds, in the place of the call that
   // was asked for before; negative: for none. Must not call back at once.
   std::function<void(int64_t micros)> set_timer;
+  ReclaimOnReplicas reclaim_on_replicas;
   uint32_t max_concurrent = 10;
   uint32_t max_retries = 3;
   uint64_t retry_backoff_ms = 100;  // doubles with each retry, up to 10 minutes

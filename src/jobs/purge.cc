@@ -13,13 +13,12 @@ namespace {
 
 // Gives back what the run left in files, and the queue's own part that it worked off.
 Status GiveBackPurged(storage::HotStore* store, const shard::Purged& purged,
-                      std::atomic<bool>* stopped) {
-  KDB_RETURN_IF_ERROR(GiveBack(store, purged.bytes, stopped));
+                      const JobContext& context) {
+  KDB_RETURN_IF_ERROR(GiveBack(store, purged.bytes, context));
   storage::ReclaimRequest request;
   request.ranges = {{storage::Family::kSeqs, shard::PurgeQueueBegin(), purged.worked_off}};
   request.deleted_by = store->LastWrite();
-  request.stopped = stopped;
-  return store->Reclaim(request).status();
+  return Reclaim(store, std::move(request), context).status();
 }
 
 }  // namespace
@@ -42,7 +41,7 @@ RecurringType PurgeType(storage::HotStore* store, catalog::Catalog* catalog,
     RecurringOutcome outcome;
     if (purged.rows != 0) {
       outcome.message = fmt::format("Removed {} deleted rows for good", purged.rows);
-      KDB_RETURN_IF_ERROR(GiveBackPurged(store, purged, &context.stopped));
+      KDB_RETURN_IF_ERROR(GiveBackPurged(store, purged, context));
     }
     KDB_ASSIGN_OR_RETURN(const auto next, purger->NextDue());
     if (next) outcome.next_due_millis = *next;

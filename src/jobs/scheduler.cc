@@ -150,7 +150,8 @@ JobRecord Jobs::Impl::Work(Entry* entry, int64_t* pause_millis) {
   }
   StopToken stop;
   stop.WatchServer(&entry->stopped);
-  JobContext context{job.id, job.parameters, job.progress, stop, entry->stopped};
+  JobContext context{job.id, job.parameters, job.progress,
+                     stop,   entry->stopped, deps.reclaim_on_replicas};
   const Result<JobOutcome> outcome = CallHandler(entry->type->run, &context);
   job.progress = std::move(context.progress);
   if (outcome.ok()) {
@@ -223,7 +224,7 @@ void Jobs::Impl::RunRecurring(const EntryPtr& entry) {
   JobRecord job = entry->record;  // nobody else changes it
   StopToken stop;
   stop.WatchServer(&entry->stopped);
-  JobContext context{job.id, job.parameters, {}, stop, entry->stopped};
+  JobContext context{job.id, job.parameters, {}, stop, entry->stopped, deps.reclaim_on_replicas};
   const Result<RecurringOutcome> outcome = CallHandler(work.type.run, &context);
 
   const std::lock_guard change(changing);

@@ -65,7 +65,6 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
   };
   deps.max_sockets = files.sockets;
   if (node != nullptr) {
-    copy = std::make_unique<cluster::CopySource>(node, store.get(), config.storage.data_path);
     deps.cluster = node;
     deps.copy = copy.get();
     deps.forwards = &workers->forwards;
@@ -86,6 +85,7 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
   KDB_ASSIGN_OR_RETURN(http, HttpServer::Start(deps, sockets));
   serving = http.get();
   serving.notify_all();
+  if (reclaimer != nullptr) reclaimer->Start();
   if (!follows) jobs->Start(restored);
   return {};
 }
@@ -113,6 +113,7 @@ Assembly::~Assembly() = default;
 void Assembly::Impl::Stop() {
   stopping = true;  // statements that run look at it and answer while connections still wait
   const bool keeps_store = next != nullptr;
+  if (reclaimer != nullptr) reclaimer->Stop();
   if (broker != nullptr) broker->Stop();
   if (forwarder != nullptr) forwarder->Stop(keeps_store);
   if (http != nullptr) http->Stop(keeps_store ? &next->sockets : nullptr);
@@ -191,10 +192,12 @@ void Assembly::Impl::ShedCaches() {
   engine->cache().Trim(0, true);
   catalog->TrimCache();
   authenticator->TrimCache();
+  users->TrimCache();
   broker->ReleaseMemory();
   store->ClearKeyCache();
   if (HttpServer* const server = serving.load(); server != nullptr) server->ReleaseMemory();
   if (store->MemtableBytes() > kFlushWorthBytes) {
+    ReturnFreeHeap();  // the buffer of the next log then has no pages until it is used
     if (const Status flushed = store->FlushMemtables(); !flushed.ok()) {
       log->Warn("storage", "cannot flush: {}", flushed.message());
     }

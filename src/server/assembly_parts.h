@@ -11,6 +11,7 @@
 #include "base/id_source.h"
 #include "base/memory_guard.h"
 #include "base/stop_token.h"
+#include "cluster/reclaimer.h"
 #include "cold/flush_job.h"
 #include "engine/engine.h"
 #include "engine/file_service.h"
@@ -61,6 +62,7 @@ struct Assembly::Impl {
   std::unique_ptr<vectors::IndexFiles> vector_files;
   std::unique_ptr<shard::LocalExecutor> executor;
   std::unique_ptr<shard::Counters> counters;
+  std::unique_ptr<cluster::Reclaimer> reclaimer;  // null: this server is alone
   std::unique_ptr<jobs::Jobs> jobs;
   // Set before the first request.
   std::unique_ptr<cold::Uploads> uploads;
@@ -125,6 +127,8 @@ struct Assembly::Impl {
 
   // assembly_rooms.cc
   Status OpenRooms();
+  void CallAfter(int64_t millis, std::function<void()> call);  // on an I/O thread
+  void OpenReclaimer();
   Status OpenJobs();
   void OpenTopics();
   void OpenLive();       // does nothing in a build without live queries

@@ -36,6 +36,22 @@ cold::Storages::StorageOfUser Assembly::Impl::StorageOfUser() {
   };
 }
 
+void Assembly::Impl::CallAfter(int64_t millis, std::function<void()> call) {
+  serving.wait(nullptr);  // a request may come before Open has ended
+  serving.load()->loop(0)->CallAfter(millis, std::move(call));
+}
+
+void Assembly::Impl::OpenReclaimer() {
+  cluster::ReclaimerDeps d{node, copy.get(), store.get(), executor.get(), &clock, log};
+  d.erasure_delay_millis = int64_t{config.cluster.erasure_delay_secs} * 1000;
+  d.run_on_worker = [this](std::function<void()> run) {
+    activity->Touch();  // so that a quiet step follows
+    return workers->jobs.TryRun("system", std::move(run));
+  };
+  d.call_after = std::bind_front(&Impl::CallAfter, this);
+  reclaimer = std::make_unique<cluster::Reclaimer>(std::move(d));
+}
+
 Status Assembly::Impl::OpenJobs() {
   KDB_ASSIGN_OR_RETURN(job_alarm, Alarm::Create());
   jobs::JobsDeps d;
@@ -51,6 +67,8 @@ Status Assembly::Impl::OpenJobs() {
     return workers->jobs.Submit(std::move(job)) == engine::WorkerPool::Admission::kTaken;
   };
   d.set_timer = [this](int64_t micros) { job_alarm->Set(micros); };
+  if (reclaimer != nullptr)
+    d.reclaim_on_replicas = std::bind_front(&cluster::Reclaimer::Order, reclaimer.get());
   d.max_concurrent = config.jobs.max_concurrent;
   d.max_retries = config.jobs.max_retries;
   d.retry_backoff_ms = config.jobs.retry_backoff_ms;
@@ -90,10 +108,7 @@ void Assembly::Impl::OpenTopics() {
   d.run_on_worker = [this](std::function<void()> run) {
     return workers->topics.TryRun("", std::move(run));
   };
-  d.call_after = [this](int64_t millis, std::function<void()> call) {
-    serving.wait(nullptr);  // a request may come before Open has ended
-    serving.load()->loop(0)->CallAfter(millis, std::move(call));
-  };
+  d.call_after = std::bind_front(&Impl::CallAfter, this);
   broker = std::make_unique<topics::Broker>(std::move(d));
   executor->AddMetaListener(broker.get());
   jobs->Register(topics::TopicCleanupType(store.get()));
@@ -223,6 +238,10 @@ Status Assembly::Impl::OpenRooms() {
   users = std::make_unique<auth::Users>(store.get(), executor.get(), &clock,
                                         config.memory.account_cache_bytes);
   audit = std::make_unique<auth::AuditLog>(store.get(), executor.get(), &clock);
+  if (node != nullptr) {
+    copy = std::make_unique<cluster::CopySource>(node, store.get(), config.storage.data_path);
+    OpenReclaimer();
+  }
   KDB_RETURN_IF_ERROR(OpenJobs());
   OpenTopics();
   if (config.auth.jwt_secret.empty()) {

@@ -44,10 +44,7 @@ Result<uint64_t> ChangeCluster(cluster::Node* node, storage::HotStore* store,
                                                       : node->HandOver(change.node, 1));
     return uint64_t{0};
   }
-  // The store is the snapshot, once it is on the disk.
-  KDB_ASSIGN_OR_RETURN(const uint64_t position, shard::ReadLogPosition(*store));
-  KDB_RETURN_IF_ERROR(store->FlushMemtables());
-  node->OnDurable(position);
+  KDB_ASSIGN_OR_RETURN(const uint64_t position, node->Snapshot(store));
   if (change.kind == Kind::kSnapshot) return position;
   return node->Purge(change.upto);
 }

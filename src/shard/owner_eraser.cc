@@ -1,5 +1,7 @@
 #include "shard/owner_eraser.h"
 
+#include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/work_meter.h"
@@ -49,10 +51,31 @@ Result<std::vector<storage::KeyRange>> OwnerEraser::Ranges() const {
     KDB_ASSIGN_OR_RETURN(const std::vector<storage::KeyRange> indexes, IndexRanges(id));
     ranges.insert(ranges.end(), indexes.begin(), indexes.end());
   }
+  KDB_RETURN_IF_ERROR(AddDroppedTables(&ranges));
   ranges.push_back({Family::kSeqs, PurgeQueueBegin(), PurgeQueueEnd(INT64_MAX)});
   // The account and its horizons: all of a small family.
   ranges.push_back({Family::kMeta, std::string(1, '\0'), std::string(1, '\xff')});
   return ranges;
+}
+
+// All ids that are not in use. The clean-up of a dropped table leaves its rows in the files when they are few.
+Status OwnerEraser::AddDroppedTables(std::vector<storage::KeyRange>* ranges) const {
+  std::vector<TableId> used = {0, std::numeric_limits<TableId>::max()};
+  KDB_RETURN_IF_ERROR(catalog_->ForEachTable("", [&](const catalog::TableInfo& table) {
+    used.push_back(table.id);
+    return true;
+  }));
+  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> topics, catalog_->ListTopics());
+  for (const catalog::TopicInfo& topic : topics) used.push_back(topic.id);
+  std::ranges::sort(used);
+  for (size_t i = 1; i < used.size(); ++i) {
+    if (used[i] - used[i - 1] <= 1) continue;
+    for (const Family family : storage::kFamiliesOfTables) {
+      ranges->push_back(
+          {family, storage::TablePrefix(used[i - 1] + 1), storage::TablePrefix(used[i])});
+    }
+  }
+  return {};
 }
 
 Result<std::vector<TableId>> OwnerEraser::OwnedTables() const {

@@ -30,6 +30,7 @@ class OwnerEraser {
 
  private:
   [[nodiscard]] Result<std::vector<TableId>> OwnedTables() const;
+  Status AddDroppedTables(std::vector<storage::KeyRange>* ranges) const;
   [[nodiscard]] Result<std::vector<storage::KeyRange>> IndexRanges(TableId id) const;
   Result<size_t> EraseRows(TableId id, const StopToken& stop);
   Status EraseTraces(const std::vector<TableId>& tables, const StopToken& stop);

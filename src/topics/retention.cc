@@ -110,7 +110,7 @@ jobs::RecurringType RetentionType(storage::HotStore* store, catalog::Catalog* ca
     }
     if (messages == 0) return outcome;
     outcome.message = fmt::format("Removed {} old messages", messages);
-    KDB_RETURN_IF_ERROR(jobs::GiveBack(store, bytes, &context.stopped));
+    KDB_RETURN_IF_ERROR(jobs::GiveBack(store, bytes, context));
     return outcome;
   };
   return type;

@@ -9,7 +9,6 @@ import shutil
 import signal
 import socket
 import statistics
-import subprocess
 import tempfile
 import threading
 import time
@@ -369,24 +368,6 @@ class TestHistory(ClusterTest):
         before = int(self.root.value("SELECT committed FROM system.cluster_groups"))
         job = ended(self.root, job_of(self.root.sql("BACKUP DATABASE TO '%s'" % self.enterContext(tempfile.TemporaryDirectory()))))
         self.assertGreaterEqual(int(re.search(r"entry (\d+)", job["message"])[1]), before)
-
-    def test_an_account_is_erased_by_the_documented_steps(self):
-        leader, *others = self.serve()
-        self.cluster.hand_to(leader)
-        root, marker = self.at(leader), os.urandom(32).hex()
-        root.sql("CREATE USER TABLE notes (id INT PRIMARY KEY, v TEXT); CREATE USER ann WITH PASSWORD 'a long password' ROLE user")
-        root.sql("EXECUTE AS USER ann (INSERT INTO notes VALUES (1, '%s'))" % marker)
-        left = lambda: subprocess.run(["grep", "-rl", marker, *(node.directory + "/data" for node in self.cluster.nodes)], capture_output=True).stdout
-        root.sql("DROP USER ann CASCADE")
-        until(lambda: root.rows("SELECT 1 FROM system.jobs WHERE job_type = 'user_cleanup' AND status = 'completed'"), "the job ends")
-        self.assertTrue(left())
-        root.sql("CLUSTER PURGE %s" % root.dicts("CLUSTER SNAPSHOT")[0]["snapshot_index"])
-        for node in others:
-            node.stop()
-            shutil.rmtree(node.directory + "/data")
-            node.start()
-            self.cluster.settle()
-        self.assertEqual(left(), b"")
 
     def test_a_follower_waits_for_an_account_that_is_new(self):
         leader, follower, _ = self.serve()

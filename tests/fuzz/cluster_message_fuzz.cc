@@ -6,6 +6,7 @@
 
 #include "cluster/file_entry.h"
 #include "cluster/message.h"
+#include "cluster/reclaim_order.h"
 #include "cluster/ticket.h"
 
 using namespace kalamdb;
@@ -13,6 +14,7 @@ using namespace kalamdb::cluster;
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
+  (void)DecodeReclaimOrder(bytes);
   (void)ParseTicket(bytes, "k");
   if (const auto changes = ParseFileEntry(bytes); changes.ok()) {
     for (const FileChange& change : *changes) {
