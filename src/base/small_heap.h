@@ -24,7 +24,7 @@ class SmallHeap {
   // Freed objects that one thread keeps, so that it seldom takes the lock.
   class Cache {
     friend class SmallHeap;
-    static constexpr size_t kPlaces = 32;
+    static constexpr size_t kPlaces = 16;
     std::array<uint8_t, kSizes> counts_{};
     std::array<std::array<uint32_t, kPlaces>, kSizes> offsets_{};
   };
