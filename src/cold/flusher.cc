@@ -277,6 +277,7 @@ Status Flusher::RemoveUnnamedFiles(std::string_view scope) const {
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps_.catalog->FindTableById(part.table));
   KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage,
                        deps_.storages->For(*table, part.owner, deps_.storage_of_user));
+  if (!InDirectory(storage)) return {};
   return deps_.storages->RemoveAll(
       storage.id,
       SegmentDirectory(storage, *table, part.owner, deps_.shards.Of(*table, part.owner)));

@@ -49,6 +49,7 @@ class Flusher {
   [[nodiscard]] Result<bool> HasRowsToFlush(const catalog::TableInfo& table) const;
   // Deletes what an interrupted first flush of this part (storage::OwnerPrefix) has left: no record names
   // such files. For an owner who is about to be erased, because it deletes the whole directory.
+  // It asks no object store: one that is away would hold up the erasure of the rows.
   Status RemoveUnnamedFiles(std::string_view scope) const;
 
  private:

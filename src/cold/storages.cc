@@ -26,8 +26,6 @@ constexpr const char* kReturned = "RETURNED";
 constexpr const char* kOwnerMark = ".kalamdb-owner";
 constexpr uint64_t kOwnerBytes = 80;
 
-bool InDirectory(const catalog::StorageInfo& storage) { return storage.type == kFilesystem; }
-
 // Whether there are files that are still needed.
 bool KeepRestored(const fs::path& restored) {
   std::error_code error;
@@ -42,6 +40,8 @@ std::string CacheName(const std::string& storage_id, const std::string& path) {
 }
 
 }  // namespace
+
+bool InDirectory(const catalog::StorageInfo& storage) { return storage.type == kFilesystem; }
 
 Storages::Storages(catalog::Catalog* catalog, StorageOptions options)
     : catalog_(catalog),

@@ -26,6 +26,9 @@ struct CurlLibrary;
 
 namespace kalamdb::cold {
 
+// False: it is an object store.
+bool InDirectory(const catalog::StorageInfo& storage);
+
 struct StorageOptions {
   std::string data_path;
   uint64_t cache_bytes = 1 << 30;

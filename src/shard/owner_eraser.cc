@@ -19,6 +19,8 @@ namespace {
 using storage::Family;
 
 constexpr size_t kTraceBytesOfStep = 64 << 10;
+// Ranges with less than this between them are joined, or each would rewrite the file that they share.
+constexpr uint64_t kJoinedBytes = 2 << 20;
 
 }  // namespace
 
@@ -68,11 +70,18 @@ Status OwnerEraser::AddDroppedTables(std::vector<storage::KeyRange>* ranges) con
   KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> topics, catalog_->ListTopics());
   for (const catalog::TopicInfo& topic : topics) used.push_back(topic.id);
   std::ranges::sort(used);
-  for (size_t i = 1; i < used.size(); ++i) {
-    if (used[i] - used[i - 1] <= 1) continue;
-    for (const Family family : storage::kFamiliesOfTables) {
-      ranges->push_back(
-          {family, storage::TablePrefix(used[i - 1] + 1), storage::TablePrefix(used[i])});
+  for (const Family family : storage::kFamiliesOfTables) {
+    const size_t first = ranges->size();
+    for (size_t i = 1; i < used.size(); ++i) {
+      if (used[i] - used[i - 1] <= 1) continue;
+      storage::KeyRange gap{family, storage::TablePrefix(used[i - 1] + 1),
+                            storage::TablePrefix(used[i])};
+      if (ranges->size() > first &&
+          store_->ApproximateBytes(family, ranges->back().end, gap.begin).files < kJoinedBytes) {
+        ranges->back().end = std::move(gap.end);
+      } else {
+        ranges->push_back(std::move(gap));
+      }
     }
   }
   return {};
