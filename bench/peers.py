@@ -217,6 +217,8 @@ def measure(rounds, scale):
                 for peer in peers[r % len(peers):] + peers[:r % len(peers)]:
                     # One after the other, SQLite gains nothing from more in flight.
                     few = n // scale // (10 if isinstance(peer, SQLite) and kind == "insert" else 1)
+                    if kind == "read" and isinstance(peer, KalamDB):
+                        peer.read(in_flight, few)  # it empties its caches if the others take more than a few seconds
                     rates[kind, in_flight][peer.name].append(getattr(peer, kind)(in_flight, few))
             print("round %d of %d" % (r + 1, rounds), flush=True)
         busy = {}
@@ -246,6 +248,9 @@ def text(rounds, memory, rates):
 The same work on the same machine, each server with its own protocol and load generator: `bench/peers.py`. Writes wait for the disk
 everywhere. What is compared is the price of a request as an application sends it, and not what the servers can do beside it: Redis
 keeps all data in memory and knows no SQL, PostgreSQL is asked over its own wire, SQLite is a library.
+
+Reads are measured with warm caches. KalamDB alone empties its caches after four to eight idle seconds, so it reads the keys once before
+each measurement. That first pass runs at about half the speed.
 
 %s, commit %s, %d cores. Medians of %d alternating rounds; multiples are medians of the rounds' ratios.
 
