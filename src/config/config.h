@@ -45,12 +45,16 @@ struct DatafusionSection {
   unsigned query_parallelism = 2;
 };
 
+// How much larger than its text an INSERT of many short rows is while it is parsed and bound.
+inline constexpr uint64_t kParsedSizeFactor = 20;
+
 struct MemorySection {
   uint64_t budget = 0;  // bytes of anonymous memory that the process may take; 0: no such bound
   // --- without keys of their own: less with a budget
   // By storage::Family: the catalog, rows, their orders, full-text indexes.
   uint64_t write_buffer_bytes[4] = {1 << 20, 4 << 20, 4 << 20, 4 << 20};
   uint64_t write_queue_bytes = 64 << 20;       // of rows that wait for the writer
+  uint64_t live_inbox_bytes = 16 << 20;        // of changes that wait for one I/O thread
   uint64_t account_cache_bytes = 24 << 20;     // enough for 100 000 accounts with UUIDs as ids
   unsigned most_workers = 64;                  // for statements that are not short
   uint64_t beside_analytics_bytes = 16 << 20;  // what datafusion.memory_limit does not count
@@ -89,7 +93,8 @@ struct WebSocketSection {
   uint64_t max_queued_bytes =
       262144;  // per connection; beyond it subscriptions lag and catch up from storage
   uint64_t max_snapshot_buffer_bytes =
-      262144;  // changes held per subscription while its snapshot is read
+      262144;                            // changes held per subscription while its snapshot is read
+  uint64_t max_unsent_bytes = 64 << 20;  // of all clients together (base/send_memory.h)
 };
 
 struct RateLimitSection {

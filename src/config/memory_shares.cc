@@ -13,8 +13,6 @@ constexpr uint64_t kMiB = 1 << 20;
 constexpr uint64_t kLeastBudget = 32 * kMiB;
 // What the server has at rest, and its threads at work.
 constexpr uint64_t kAtRest = 4 * kMiB;
-// How much larger than its text an INSERT of many short rows is while it is parsed.
-constexpr uint64_t kParsedSizeFactor = 20;
 
 }  // namespace
 
@@ -54,6 +52,7 @@ Status ShareOutMemory(RawConfig* raw) {
   share("performance.max_request_memory_bytes", rest / 4 / kParsedSizeFactor,
         &c.performance.max_request_memory_bytes);
   share("postgres.max_session_memory_bytes", rest / 8, &c.postgres.max_session_memory_bytes);
+  share("websocket.max_unsent_bytes", rest / 8, &c.websocket.max_unsent_bytes);
   // One body has to fit while its buffer grows.
   const uint64_t body = c.performance.max_request_memory_bytes / 2;
   share("security.max_request_body_size", body, &c.security.max_request_body_size);
@@ -62,6 +61,7 @@ Status ShareOutMemory(RawConfig* raw) {
   // Each may take what it is allowed at the same time.
   c.memory.most_workers = static_cast<unsigned>(std::clamp<uint64_t>(rest / (24 * kMiB), 1, 64));
   c.memory.write_queue_bytes = std::min(c.memory.write_queue_bytes, rest / 8);
+  c.memory.live_inbox_bytes = std::min(c.memory.live_inbox_bytes, rest / 16);
   c.memory.account_cache_bytes = std::min(c.memory.account_cache_bytes, rest / 32);
   c.memory.beside_analytics_bytes = std::min(c.memory.beside_analytics_bytes, rest / 8);
   return {};

@@ -200,6 +200,10 @@ std::vector<Option> OptionsOf(ServerConfig* config) {
        "Bytes that may wait for a client before it lags"},
       {"websocket.max_snapshot_buffer_bytes", &c.websocket.max_snapshot_buffer_bytes,
        "Bytes of changes that a subscription holds during its snapshot"},
+      {"websocket.max_unsent_bytes",
+       &c.websocket.max_unsent_bytes,
+       "Bytes that may wait for all clients of live queries together",
+       {.least = 64 << 10}},
 
       {"rate_limit.max_queries_per_sec", &c.rate_limit.max_queries_per_sec,
        "SQL requests per user"},

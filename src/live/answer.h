@@ -62,7 +62,6 @@ class AnswerBuilder final : public query::ResultSink {
 void BeginAnswer(int64_t snapshot_seq, int64_t last_seq, Answer* next);
 // The same for a successor with the same columns. Returns the bodies of the messages that turn
 // `previous` into `next`: none if they are equal.
-std::vector<std::shared_ptr<const std::string>> ContinueAnswer(const Answer& previous,
-                                                               int64_t snapshot_seq, Answer* next);
+std::vector<std::string> ContinueAnswer(const Answer& previous, int64_t snapshot_seq, Answer* next);
 
 }  // namespace kalamdb::live

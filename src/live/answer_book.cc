@@ -463,7 +463,9 @@ void AnswerBook::Finish(SharedAnswer& shared, AnswerRunner::Outcome outcome) {
     AnswerNews news;
     news.kind = outcome.anew ? AnswerNews::Kind::kAnew : AnswerNews::Kind::kDifferences;
     news.number = outcome.answer->number;
-    news.bodies = std::move(outcome.differences);
+    for (std::string& body : outcome.differences) {
+      news.bodies.push_back(deps_.send_memory->Share(std::move(body)));
+    }
     Tell(shared, std::move(news));
   }
   if (outcome.expires_millis) DueAt(shared, *outcome.expires_millis);

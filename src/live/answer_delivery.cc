@@ -7,6 +7,10 @@ namespace kalamdb::live {
 namespace {
 // Pages are put together on the loop, from rows that are encoded already.
 constexpr size_t kAnswerPageBytes = 128 << 10;
+
+bool IsLargeRow(const Answer& answer, size_t row) {
+  return row < answer.rows.size() && answer.rows[row].cells.size() > SendMemory::kSmallBytes;
+}
 }  // namespace
 
 AnswerDelivery::AnswerDelivery(LiveSession* session)
@@ -79,10 +83,20 @@ void AnswerDelivery::GoOn(Subscription& s) {
     if (answer == nullptr) return;
     BeginWhole(s, std::move(answer));
   }
+  if (PageLacksMemory(place)) {
+    // The differences that it holds could be what fills the memory.
+    if (!s.held.empty()) NeedWhole(s);
+    return loop_->AwaitMemory(session_);
+  }
   if (place.paged != nullptr && place.page_is_due) SendPage(s);
   if (place.paged != nullptr) return;
   if (place.number == 0) return outbox_->NotifyWhenDrained();
   SendHeld(s);
+}
+
+bool AnswerDelivery::PageLacksMemory(const AnswerPlace& place) const {
+  return place.paged != nullptr && place.page_is_due && IsLargeRow(*place.paged, place.next_row) &&
+         loop_->memory().full();
 }
 
 void AnswerDelivery::BeginWhole(Subscription& s, AnswerPtr answer) {
@@ -109,7 +123,8 @@ void AnswerDelivery::SendPage(Subscription& s) {
       std::max<uint64_t>(1, (s.options ? *s.options : SnapshotOptions()).page_rows());
   Page page;
   for (size_t bytes = 0; place.next_row < answer.rows.size() && page.rows.size() < most &&
-                         bytes < kAnswerPageBytes;) {
+                         bytes < loop_->memory().Allowance(kAnswerPageBytes);) {
+    if (bytes != 0 && IsLargeRow(answer, place.next_row) && loop_->memory().full()) break;
     const AnswerRow& row = answer.rows[place.next_row++];
     bytes += (page.rows.emplace_back().encoded = answer.Encode(row, row.seq)).size();
   }

@@ -57,6 +57,8 @@ class AnswerDelivery {
   void NeedWhole(Subscription& s);
   void TellToReload(const Subscription& s);
   [[nodiscard]] bool QueueFull() const;
+  // Whether a page is due that begins with a large row, while the SendMemory is full.
+  [[nodiscard]] bool PageLacksMemory(const AnswerPlace& place) const;
 
   LiveSession* const session_;
   LoopHub* const loop_;

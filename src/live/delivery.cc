@@ -74,7 +74,8 @@ bool Delivery::Attached(const Subscription& s) const {
 }
 
 bool Delivery::QueueFull() const {
-  return outbox()->queued_bytes() > deps().config->websocket.max_queued_bytes;
+  return outbox()->queued_bytes() >
+         deps().send_memory->Allowance(deps().config->websocket.max_queued_bytes);
 }
 
 Result<int64_t> Delivery::Boundary(const Subscription& s, const storage::Snapshot& snapshot) const {
@@ -188,13 +189,12 @@ void Delivery::StartPage(const SubscriptionPtr& s, PageRequest request,
   request.deletes = s->deletes_reported;
   request.first_row = s->first_row;
   request.told_horizon = s->told_horizon;
+  request.memory = deps().send_memory;
   if (!s->costly) {
     WorkMeter work(nullptr, kInlinePageUnits, ErrorCode::kNeedsPool);
     auto page = ReadPage(deps().sources, request, snapshot, deps().clock->WallMicros(), &work);
-    if (page.code() == ErrorCode::kRetry) return StartLater(s, std::move(request), {}, purpose);
     if (page.code() != ErrorCode::kNeedsPool) {
-      FinishPage(s, std::move(page), purpose);
-      return;
+      return OnPage(s, std::move(request), std::move(page), purpose);
     }
   }
   if (WorkersFull()) return Wait({s, std::move(request), purpose});
@@ -217,10 +217,7 @@ void Delivery::ReadOnWorker(const SubscriptionPtr& s, PageRequest request,
           if (!*alive) return;
           std::lock_guard lock(loop->mutex);
           EndRead(*s);
-          if (result->code() == ErrorCode::kRetry && Attached(*s)) {
-            return StartLater(s, request, {}, purpose);
-          }
-          FinishPage(s, std::move(*result), purpose);
+          if (Attached(*s)) OnPage(s, request, std::move(*result), purpose);
         });
       });
   if (queued) return;
@@ -228,6 +225,13 @@ void Delivery::ReadOnWorker(const SubscriptionPtr& s, PageRequest request,
   // Nobody waits for the answer to a catch-up: it begins anew once a worker is free.
   if (CatchesUp(purpose) && hub()->AwaitWorker()) return;
   FailPage(s, Status(ErrorCode::kUnavailable, "too many reads are waiting; retry"), purpose);
+}
+
+void Delivery::OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page,
+                      Purpose purpose) {
+  if (page.code() == ErrorCode::kRetry) return StartLater(s, std::move(request), {}, purpose);
+  if (page.ok() && page->lacks_memory) return AwaitMemory({s, std::move(request), purpose});
+  FinishPage(s, std::move(page), purpose);
 }
 
 // The DDL statement waits in the loop's inbox, and what it does to this subscription comes first.
@@ -258,10 +262,35 @@ void Delivery::EndRead(Subscription& s) {
   ReleaseIdleReads();
 }
 
-void Delivery::Wait(WaitingPage page) {
+void Delivery::Park(WaitingPage page, std::list<WaitingPage>* list) {
   page.s->reading = true;
-  std::erase_if(reads().waiting, [this](const WaitingPage& w) { return !Attached(*w.s); });
-  reads_->waiting.push_back(std::move(page));
+  std::erase_if(*list, [this](const WaitingPage& w) { return !Attached(*w.s); });
+  list->push_back(std::move(page));
+}
+
+void Delivery::Wait(WaitingPage page) { Park(std::move(page), &reads().waiting); }
+
+void Delivery::AwaitMemory(WaitingPage page) {
+  // The changes that it holds could be what fills the memory, and then nobody would ever go on.
+  FallBehind(*page.s, page.s->boundary);
+  Park(std::move(page), &reads().awaiting_memory);
+  hub()->AwaitMemory(session_);
+}
+
+void Delivery::StartFirstOf(std::list<WaitingPage>* list) {
+  WaitingPage page = std::move(list->front());
+  list->pop_front();
+  ReleaseIdleReads();
+  page.s->reading = false;
+  if (!Attached(*page.s)) return;
+  CatchesUp(page.purpose) ? CatchUp(page.s)
+                          : StartAnew(page.s, std::move(page.request), page.purpose);
+}
+
+void Delivery::OnMemory() {
+  if (!reads_ || reads_->awaiting_memory.empty()) return;
+  if (reads_->awaiting_memory.size() > 1) hub()->AwaitMemory(session_);
+  StartFirstOf(&reads_->awaiting_memory);
 }
 
 bool Delivery::WorkersFull() const { return reads_ && reads_->on_workers >= kMaxReadsOnWorkers; }
@@ -272,19 +301,15 @@ Delivery::Reads& Delivery::reads() {
 }
 
 void Delivery::ReleaseIdleReads() {
-  if (reads_->on_workers == 0 && reads_->waiting.empty()) reads_.reset();
+  if (reads_->on_workers == 0 && reads_->waiting.empty() && reads_->awaiting_memory.empty()) {
+    reads_.reset();
+  }
 }
 
 void Delivery::ReadWaitingPages() {
   while (reads_ && !reads_->waiting.empty() && !WorkersFull()) {
     if (QueueFull()) return outbox()->NotifyWhenDrained();
-    WaitingPage page = std::move(reads_->waiting.front());
-    reads_->waiting.pop_front();
-    ReleaseIdleReads();
-    page.s->reading = false;
-    if (!Attached(*page.s)) continue;
-    CatchesUp(page.purpose) ? CatchUp(page.s)
-                            : StartAnew(page.s, std::move(page.request), page.purpose);
+    StartFirstOf(&reads_->waiting);
   }
 }
 
@@ -356,8 +381,9 @@ void Delivery::SendPage(Subscription& s, const Page& page, bool last, Purpose pu
   for (const PageRow& row : page.rows) {
     if (!row.is_delete) continue;
     ++s.deletes_reported;
-    frames()->Change(s.id, std::make_shared<std::string>(
-                               ChangeBody(s.serialization, ChangeType::kDelete, row.encoded)));
+    SendMemory& memory = *deps().send_memory;
+    frames()->Change(
+        s.id, memory.Share(ChangeBody(s.serialization, ChangeType::kDelete, row.encoded)), memory);
   }
   frames()->Message(BatchMessage(s.serialization, s.id, page, control));
   // Before the snapshot is ready a client would take it for the end of the subscription.
@@ -384,8 +410,8 @@ void Delivery::SendRow(Subscription& s, const PageRow& row) {
   const ChangeType type = row.is_delete          ? ChangeType::kDelete
                           : row.replaced.empty() ? ChangeType::kInsert
                                                  : ChangeType::kUpdate;
-  SendChange(s, std::make_shared<std::string>(
-                    ChangeBody(s.serialization, type, row.encoded, row.replaced)));
+  SendChange(
+      s, deps().send_memory->Share(ChangeBody(s.serialization, type, row.encoded, row.replaced)));
 }
 
 void Delivery::Repeat(const SubscriptionPtr& s, int64_t after) {
@@ -454,7 +480,8 @@ void Delivery::Deliver(Subscription& s, int64_t seq, const SharedBytes& body) {
     case Subscription::State::kSnapshot:
       if (s.overflowed) return;
       s.held.Add(seq, body);
-      if (s.held.bytes() > deps().config->websocket.max_snapshot_buffer_bytes) {
+      if (s.held.bytes() >
+          deps().send_memory->Allowance(deps().config->websocket.max_snapshot_buffer_bytes)) {
         FallBehind(s, seq - 1);
       }
       return;
@@ -475,7 +502,7 @@ void Delivery::Deliver(Subscription& s, int64_t seq, const SharedBytes& body) {
 void Delivery::SendChange(Subscription& s, const SharedBytes& body) {
   ++s.changes;
   s.last_update_millis = deps().clock->WallMillis();
-  frames()->Change(s.id, body);
+  frames()->Change(s.id, body, *deps().send_memory);
 }
 
 // ---- catching up

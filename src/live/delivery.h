@@ -54,6 +54,8 @@ class Delivery {
   void TellOfSight(Subscription& s);
   // Starts the pages that wait, as far as the queue and the workers have room.
   void ReadWaitingPages();
+  // Starts the first of the pages that wait for SendMemory.
+  void OnMemory();
   // Whatever the state of the subscription is.
   void SendChange(Subscription& s, const SharedBytes& body);
   [[nodiscard]] bool QueueFull() const;
@@ -76,6 +78,7 @@ class Delivery {
     size_t on_workers = 0;
     // For room in the queue or for one of the reads on workers to end; one a subscription.
     std::list<WaitingPage> waiting;
+    std::list<WaitingPage> awaiting_memory;  // likewise one a subscription
   };
 
   // The page behind `last_seq`; none: from the beginning.
@@ -88,6 +91,12 @@ class Delivery {
   void EndRead(Subscription& s);
   // ReadWaitingPages starts the page anew.
   void Wait(WaitingPage page);
+  // Likewise for OnMemory.
+  void AwaitMemory(WaitingPage page);
+  void Park(WaitingPage page, std::list<WaitingPage>* list);
+  void StartFirstOf(std::list<WaitingPage>* list);
+  // Goes on with what was read for `request`.
+  void OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page, Purpose purpose);
   [[nodiscard]] bool WorkersFull() const;
   Reads& reads();
   void ReleaseIdleReads();

@@ -14,7 +14,6 @@ namespace {
 // What an I/O thread encodes of one large change. Subscriptions that need it in yet another
 // projection read it from storage. Small bodies do not count.
 constexpr size_t kEncodedBytesOfChange = 16 << 20;
-constexpr size_t kSmallBodyBytes = 4 << 10;
 
 enum class Event : uint8_t { kNone, kInsert, kUpdate, kLeft, kDelete, kCount };
 
@@ -47,10 +46,10 @@ Result<Event> EventOf(const SubscriptionQuery& query, const ChangedRow& row, Are
   return matched ? Event::kLeft : Event::kNone;
 }
 
-SharedBytes Encode(const SubscriptionQuery& query, const ChangedRow& row, Event event,
+std::string Encode(const SubscriptionQuery& query, const ChangedRow& row, Event event,
                    Serialization serialization) {
-  auto body = std::make_shared<std::string>();
-  std::string* const out = body.get();
+  std::string body;
+  std::string* const out = &body;
   switch (event) {
     case Event::kInsert:
       BeginChangeBody(out, serialization, ChangeType::kInsert);
@@ -220,6 +219,7 @@ void Feed::Rebind(const catalog::TablePtr& table) {
 Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSink& sink,
                         std::vector<FilterFailure>* failures) {
   Status unreadable;
+  SendMemory& memory = sink.memory();
   // By shape: the last change on which its filter failed, and why.
   std::unordered_map<const Shape*, std::pair<int64_t, Status>> failing;
   Arena arena;
@@ -240,6 +240,8 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
     const ChangedRow row{change, has_old ? &old_row : nullptr, has_new ? &new_row : nullptr};
     std::fill(encodings.begin(), encodings.end(), Encodings());
     size_t encoded = 0;  // bytes
+    const bool large =
+        std::max(change.old_row.size(), change.new_row.size()) > SendMemory::kSmallBytes;
     const auto offer = [&](const std::vector<Shape*>& shapes) {
       for (Shape* shape : shapes) {
         // Bound to columns that these rows may not have. Its snapshots hold these changes.
@@ -260,12 +262,14 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
         auto& bodies = encodings[shape->projection].bodies[static_cast<size_t>(*event)];
         for (Subscription* s : shape->subscribers) {
           SharedBytes& body = bodies[static_cast<size_t>(s->serialization)];
-          if (body == nullptr && encoded < kEncodedBytesOfChange) {
-            body = Encode(*shape->query, row, *event, s->serialization);
-            if (body->size() > kSmallBodyBytes) encoded += body->size();
+          if (body == nullptr && encoded < kEncodedBytesOfChange && !(large && memory.full())) {
+            body = memory.Share(Encode(*shape->query, row, *event, s->serialization));
+            if (body->size() > SendMemory::kSmallBytes) encoded += body->size();
           }
           if (body != nullptr) {
             sink.Deliver(*s, change.seq, body);
+          } else if (encoded < kEncodedBytesOfChange) {
+            sink.LeaveForLater(*s, change.seq - 1);
           } else {
             sink.LeaveToWorker(*s, change.seq - 1);
           }

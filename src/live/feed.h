@@ -12,6 +12,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "base/send_memory.h"
 #include "live/subscription.h"
 #include "shard/change_set.h"
 
@@ -26,8 +27,12 @@ class ChangeSink {
   // The subscription has not got the changes behind `offered`: it reads them from storage, on a
   // worker.
   virtual void LeaveToWorker(Subscription& subscription, int64_t offered) = 0;
+  // Likewise, but on whatever thread suits the rows.
+  virtual void LeaveForLater(Subscription& subscription, int64_t offered) = 0;
   // Asked between two changes: the rest waits for another call.
   [[nodiscard]] virtual bool SliceOver() const = 0;
+  // Counts the bodies. While it is full, large changes are left for later.
+  [[nodiscard]] virtual SendMemory& memory() const = 0;
 };
 
 struct FilterFailure {

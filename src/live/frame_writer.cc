@@ -20,11 +20,12 @@ void FrameWriter::Message(std::string message) {
   outbox_->Send(serialization_ == Serialization::kMsgpack, std::move(message));
 }
 
-void FrameWriter::Change(std::string_view subscription_id, const SharedBytes& body) {
+void FrameWriter::Change(std::string_view subscription_id, const SharedBytes& body,
+                         const SendMemory& memory) {
   std::string head = ChangeHead(serialization_, subscription_id);
   std::string tail = ChangeTail(serialization_, subscription_id);
   const size_t size = head.size() + body->size() + tail.size();
-  if (gzip_ && size >= kGzipThreshold && size <= kMaxCompressed) {
+  if (gzip_ && size >= kGzipThreshold && size <= memory.Allowance(kMaxCompressed)) {
     Message(head + *body + tail);
   } else if (serialization_ == Serialization::kMsgpack) {
     outbox_->SendSharedBinary(std::move(head), body, std::move(tail));

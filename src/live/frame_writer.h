@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/send_memory.h"
 #include "live/server_messages.h"
 #include "live/session.h"
 
@@ -26,8 +27,9 @@ class FrameWriter {
 
   // A message of this connection's serialization.
   void Message(std::string message);
-  // `body` as ChangeSink gets it.
-  void Change(std::string_view subscription_id, const SharedBytes& body);
+  // `body` as ChangeSink gets it. Compression copies it for this connection, so it is left out when
+  // `memory` has no room for that.
+  void Change(std::string_view subscription_id, const SharedBytes& body, const SendMemory& memory);
   // Plain JSON text, whatever was negotiated: answers to authentication, and errors.
   void Text(std::string json) { outbox_->Send(false, std::move(json)); }
   void Error(std::string_view subscription_id, std::string_view code, std::string_view message);

@@ -23,6 +23,19 @@ LoopHub* Hub::OfLoop(Loop* loop) {
   return slot.get();
 }
 
+std::vector<LoopHub*> Hub::Loops() const {
+  std::vector<LoopHub*> loops;
+  std::lock_guard lock(loops_mutex_);
+  for (const auto& loop : loops_) {
+    if (loop != nullptr) loops.push_back(loop.get());
+  }
+  return loops;
+}
+
+void Hub::DropSlowReaders() {
+  for (LoopHub* hub : Loops()) hub->loop()->Post([loop = hub->loop()] { loop->DropSlowReaders(); });
+}
+
 bool Hub::Wants(TableId table, std::string_view owner) {
   return interest_.Loops(table, owner) != 0;
 }
@@ -75,15 +88,8 @@ std::unique_ptr<Session> Hub::NewSession(Loop* loop, Outbox* outbox, SessionRequ
 }
 
 std::vector<LiveInfo> Hub::List() const {
-  std::vector<LoopHub*> loops;
-  {
-    std::lock_guard lock(loops_mutex_);
-    for (const auto& loop : loops_) {
-      if (loop != nullptr) loops.push_back(loop.get());
-    }
-  }
   std::vector<LiveInfo> out;
-  for (LoopHub* loop : loops) {
+  for (LoopHub* loop : Loops()) {
     std::lock_guard lock(loop->mutex);
     for (const LiveSession* session : loop->sessions()) {
       for (const auto& s : session->subscriptions()) out.push_back(session->Info(*s));
@@ -104,14 +110,7 @@ Status Hub::Kill(std::string_view live_id) {
                     "{{user_id}}-{{connection_id}}-{{subscription_id}}",
                     live_id));
   }
-  std::vector<LoopHub*> loops;
-  {
-    std::lock_guard lock(loops_mutex_);
-    for (const auto& loop : loops_) {
-      if (loop != nullptr) loops.push_back(loop.get());
-    }
-  }
-  for (LoopHub* loop : loops) {
+  for (LoopHub* loop : Loops()) {
     std::lock_guard lock(loop->mutex);
     for (LiveSession* session : loop->sessions()) {
       // User ids may hold dashes: compare whole prefixes instead of splitting.

@@ -15,6 +15,7 @@
 
 #include "base/clock.h"
 #include "base/logging.h"
+#include "base/send_memory.h"
 #include "config/config.h"
 #include "live/interest.h"
 #include "live/session.h"
@@ -40,6 +41,7 @@ struct HubDeps {
   const Clock* clock = nullptr;
   Logger* log = nullptr;
   query::Sources sources;
+  SendMemory* send_memory = nullptr;
   // When a backup took the place of the data, Unix ms; 0: never. Rows that clients hold from before
   // may have gone with what was there.
   int64_t restored_millis = 0;
@@ -110,6 +112,10 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
   friend class LiveSession;
 
   LoopHub* OfLoop(Loop* loop);
+  // The pointers stay valid. Callers may lock the loops, which loops_mutex_ would not allow.
+  std::vector<LoopHub*> Loops() const;
+  // Of all loops, soon.
+  void DropSlowReaders();
   // Counts subscriptions of a user over all loops; false at the limit.
   bool CountIn(const std::string& user);
   void CountOut(const std::string& user);

@@ -4,9 +4,6 @@ namespace kalamdb::live {
 
 namespace {
 
-// Change sets that wait for a loop. One alone may be larger.
-constexpr size_t kMaxBytes = 16 << 20;
-
 size_t BytesOfNews(const AnswerNews& news) {
   size_t bytes = 0;
   for (const auto& body : news.bodies) bytes += body->size();
@@ -27,7 +24,7 @@ bool Inbox::Push(Item item) {
   std::lock_guard lock(mutex_);
   if (const auto* set = std::get_if<shard::ChangeSetPtr>(&item)) {
     const size_t bytes = BytesOf(**set);
-    if (bytes_ + bytes > kMaxBytes && bytes_ > 0) {
+    if (bytes_ + bytes > max_bytes_ && bytes_ > 0) {
       FeedKey feed{(*set)->table->id, (*set)->owner};
       // A mark that still waits covers this set too: what is read then is newer.
       if (!lost_.insert(feed).second) return false;
@@ -37,7 +34,7 @@ bool Inbox::Push(Item item) {
     }
   } else if (auto* news = std::get_if<AnswerNewsPtr>(&item)) {
     const size_t bytes = BytesOfNews(**news);
-    if (bytes > 0 && bytes_ + bytes > kMaxBytes && bytes_ > 0) {
+    if (bytes > 0 && bytes_ + bytes > max_bytes_ && bytes_ > 0) {
       *news = std::make_shared<const AnswerNews>(
           AnswerNews{(*news)->answer, AnswerNews::Kind::kAnew, (*news)->number, {}, {}, {}});
     } else {

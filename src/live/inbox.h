@@ -66,6 +66,9 @@ class Inbox {
   using Item =
       std::variant<shard::ChangeSetPtr, TableChange, RightsChange, Lost, ViewChange, AnswerNewsPtr>;
 
+  // `max_bytes`: of the changes that wait. One change set alone may be larger.
+  explicit Inbox(size_t max_bytes) : max_bytes_(max_bytes) {}
+
   // Any thread. Change sets beyond the bound are dropped and leave a mark of their feed, and the
   // differences of an answer become kAnew. True: the
   // reader has said that it found nothing, and must be told.
@@ -78,6 +81,7 @@ class Inbox {
   void Release(const shard::ChangeSet& set);
 
  private:
+  const size_t max_bytes_;
   std::mutex mutex_;
   std::deque<Item> items_;
   size_t bytes_ = 0;  // of what is in items_, and of the change sets that are being worked off

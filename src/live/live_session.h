@@ -44,6 +44,8 @@ class LiveSession final : public Session {
   void CatchUp();
   // Once nothing is queued.
   void CatchUpSoon();
+  // See LoopHub::AwaitMemory.
+  void OnMemory();
   [[nodiscard]] bool closing() const { return closing_; }
   void EndForRights();
   [[nodiscard]] const std::string& user() const override { return identity_.user; }
@@ -117,6 +119,7 @@ class LiveSession final : public Session {
   bool compress_ = true;  // false: ?compress=false
   bool gzip_ = false;     // negotiated, whatever compress_ says
   bool closing_ = false;
+  bool awaits_memory_ = false;  // in the loop's list
   uint16_t refusals_ = 0;
   uint32_t place_ = 0;  // among the loop's sessions
   float tokens_;

@@ -266,6 +266,12 @@ void LiveSession::OnDrained() {
   }
 }
 
+void LiveSession::OnMemory() {
+  if (closing_) return;
+  delivery_.OnMemory();
+  outbox()->NotifyWhenDrained();  // answers go on from there
+}
+
 void LiveSession::CatchUp() {
   if (closing_) return;
   std::vector<SubscriptionPtr> lagging;

@@ -13,11 +13,18 @@ namespace {
 constexpr int64_t kSliceMicros = 200;
 // And no more than so many bytes before what was queued is offered to the sockets: enough for
 // several changes to leave in one write, and a bound on the memory of a burst.
-constexpr size_t kBytesBeforeFlush = 8 << 20;
+constexpr uint64_t kBytesBeforeFlush = 8 << 20;
+// A burst for clients that read well takes no more than this part of the SendMemory.
+constexpr uint64_t kBurstShare = 4;
 // What a message costs beside its body.
 constexpr size_t kBytesPerMessage = 64;
 // A filter that fails may do so with every change.
 constexpr int64_t kWarningPauseMicros = 10'000'000;
+// While sessions wait for memory. Only a few go on at a time, because the first of them may fill it
+// again, and the others then read their rows in vain.
+constexpr int64_t kMemoryPollMillis = 10;
+constexpr size_t kSessionsPerPoll = 16;
+constexpr int64_t kDropPauseMicros = 250'000;
 
 // Whether two versions of a table have the same columns, so that bound filters and projections
 // still mean the same.
@@ -52,6 +59,12 @@ bool SameProjection(const SubscriptionQuery& a, const SubscriptionQuery& b) {
 
 }  // namespace
 
+LoopHub::LoopHub(Hub* hub, Loop* loop)
+    : hub_(hub),
+      loop_(loop),
+      inbox_(deps().config->memory.live_inbox_bytes),
+      flush_at_bytes_(std::min(kBytesBeforeFlush, memory().limit() / kBurstShare)) {}
+
 void LoopHub::Enqueue(Inbox::Item item) {
   if (inbox_.Push(std::move(item))) loop_->PostLater([this] { Drain(); });
 }
@@ -61,7 +74,7 @@ void LoopHub::Drain() {
   std::lock_guard lock(mutex);
   drain_posted_ = false;
   slice_end_micros_ = deps().clock->MonotonicMicros() + kSliceMicros;
-  while (unflushed_bytes_ < kBytesBeforeFlush) {
+  while (unflushed_bytes_ < flush_at_bytes_) {
     if (!rebinds_.empty()) {
       RebindSome();
     } else if (current_ == nullptr && !TakeItem()) {
@@ -109,7 +122,7 @@ bool LoopHub::TakeItem() {
 }
 
 bool LoopHub::SliceOver() const {
-  return unflushed_bytes_ >= kBytesBeforeFlush ||
+  return unflushed_bytes_ >= flush_at_bytes_ ||
          deps().clock->MonotonicMicros() >= slice_end_micros_;
 }
 
@@ -183,6 +196,36 @@ bool LoopHub::AwaitWorker() {
   return awaits_worker_;
 }
 
+void LoopHub::AwaitMemory(LiveSession* session) {
+  if (!session->awaits_memory_) awaiting_memory_.push_back(session);
+  session->awaits_memory_ = true;
+  PollMemorySoon();
+}
+
+void LoopHub::PollMemorySoon() {
+  if (polls_memory_) return;
+  loop_->PostAfter(kMemoryPollMillis, [this] { PollMemory(); });
+  polls_memory_ = true;
+}
+
+void LoopHub::PollMemory() {
+  std::lock_guard lock(mutex);
+  polls_memory_ = false;
+  if (awaiting_memory_.empty()) return std::vector<LiveSession*>().swap(awaiting_memory_);
+  PollMemorySoon();
+  const int64_t now = deps().clock->MonotonicMicros();
+  if (memory().full() && now >= next_drop_micros_) {
+    next_drop_micros_ = now + kDropPauseMicros;
+    hub_->DropSlowReaders();
+  }
+  for (size_t i = 0; i < kSessionsPerPoll && !awaiting_memory_.empty() && !memory().full(); ++i) {
+    LiveSession* const session = awaiting_memory_.front();
+    awaiting_memory_.erase(awaiting_memory_.begin());
+    session->awaits_memory_ = false;
+    session->OnMemory();
+  }
+}
+
 void LoopHub::Add(LiveSession* session) {
   session->place_ = sessions_.size();
   sessions_.push_back(session);
@@ -190,6 +233,7 @@ void LoopHub::Add(LiveSession* session) {
 }
 
 void LoopHub::Remove(LiveSession* session) {
+  if (session->awaits_memory_) std::erase(awaiting_memory_, session);
   LiveSession* const last = sessions_.back();
   sessions_[session->place_] = last;
   last->place_ = session->place_;
@@ -285,6 +329,10 @@ void LoopHub::Deliver(Subscription& subscription, int64_t seq, const SharedBytes
 
 void LoopHub::LeaveToWorker(Subscription& subscription, int64_t offered) {
   subscription.costly = true;
+  LeaveForLater(subscription, offered);
+}
+
+void LoopHub::LeaveForLater(Subscription& subscription, int64_t offered) {
   subscription.session->delivery().FallBehind(subscription, offered);
 }
 

@@ -22,7 +22,7 @@ class LiveSession;
 
 class LoopHub final : public ChangeSink {
  public:
-  LoopHub(Hub* hub, Loop* loop) : hub_(hub), loop_(loop) {}
+  LoopHub(Hub* hub, Loop* loop);
 
   // Any thread. Items are worked off on the loop, in order. Change sets beyond the bound are
   // dropped while the loop is behind; their subscriptions catch up from storage.
@@ -39,7 +39,9 @@ class LoopHub final : public ChangeSink {
   void RemoveAsker(Subscription* subscription);
   void Deliver(Subscription& subscription, int64_t seq, const SharedBytes& body) override;
   void LeaveToWorker(Subscription& subscription, int64_t offered) override;
+  void LeaveForLater(Subscription& subscription, int64_t offered) override;
   [[nodiscard]] bool SliceOver() const override;
+  [[nodiscard]] SendMemory& memory() const override { return *deps().send_memory; }
 
   // Somebody waits for a worker: whoever else needs one is told together with them.
   [[nodiscard]] bool awaits_worker() const { return awaits_worker_; }
@@ -50,6 +52,8 @@ class LoopHub final : public ChangeSink {
   void CountFallBehind() { ++hub_->fell_behind_; }
   // Lagging subscriptions go on once a worker takes jobs again. False when nobody would tell.
   bool AwaitWorker();
+  // Calls LiveSession::OnMemory once, when memory() has room and earlier sessions have had their turn.
+  void AwaitMemory(LiveSession* session);
 
   Hub* hub() const { return hub_; }
   [[nodiscard]] const HubDeps& deps() const;
@@ -70,6 +74,9 @@ class LoopHub final : public ChangeSink {
   void DrainNextTurn();
   // Goes on with Drain once what was handed to connections was offered to their sockets.
   void AwaitFlush();
+  // Looks at memory() again after a pause, for the sessions that wait.
+  void PollMemorySoon();
+  void PollMemory();
   void Warn(const std::string& table, const Status& failed);
   // Their policies let them see other rows than before.
   void TellOfSight(const std::vector<Subscription*>& subscriptions);
@@ -103,6 +110,7 @@ class LoopHub final : public ChangeSink {
   SightIndex sight_;
 
   Inbox inbox_;
+  const size_t flush_at_bytes_;  // of unflushed_bytes_
   // Taken from the inbox and worked off up to `next_change_`.
   shard::ChangeSetPtr current_;
   size_t next_change_ = 0;
@@ -116,6 +124,9 @@ class LoopHub final : public ChangeSink {
   bool drain_posted_ = false;  // by DrainNextTurn
 
   bool awaits_worker_ = false;
+  std::vector<LiveSession*> awaiting_memory_;  // the first has waited longest
+  bool polls_memory_ = false;
+  int64_t next_drop_micros_ = 0;  // of slow readers
   int64_t next_warning_micros_ = 0;
 };
 

@@ -21,6 +21,16 @@ constexpr size_t kMaxPageBytes = 512 << 10;
 // A page of the newest rows has no successor: beyond this it is refused.
 constexpr size_t kMaxLastRowsBytes = 4 << 20;
 
+bool MustWait(const Page& page, size_t bytes) {
+  return bytes > SendMemory::kSmallBytes && page.charge.OthersFillMemory();
+}
+
+Page LacksMemory() {
+  Page page;
+  page.lacks_memory = true;
+  return page;
+}
+
 // Calls `visit` for the rows with a _seq in (after, boundary], in that order or in reverse. Every
 // row of a page comes from here, and here the policies are applied: a page tells nothing of a hidden
 // row, not even that it was deleted.
@@ -103,6 +113,11 @@ Result<Page> ReadEmptied(const query::Sources& sources, PageRequest request,
   page.too_many_deletes |= scanned.code() == ErrorCode::kRetry;
   if (scanned.code() != ErrorCode::kRetry) KDB_RETURN_IF_ERROR(scanned);
   std::reverse(page.rows.begin(), page.rows.end());
+  size_t bytes = 0;
+  for (const PageRow& row : page.rows) bytes += row.encoded.size();
+  page.charge = SendMemory::Charge(request.memory);
+  if (MustWait(page, bytes)) return LacksMemory();
+  page.charge.Set(bytes);
   return page;
 }
 
@@ -112,6 +127,7 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
                       const storage::SnapshotPtr& snapshot, int64_t now_micros, WorkMeter* work) {
   if (request.emptied) return ReadEmptied(sources, request, snapshot, now_micros, work);
   Page page;
+  page.charge = SendMemory::Charge(request.memory);
   const SubscriptionQuery& q = *request.query;
   const bool reports_deletes =
       request.known_until.has_value() && !request.known_only && q.table->kind != TableKind::kStream;
@@ -149,7 +165,8 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
             fmt::format("the newest {} rows are larger than {} MiB; ask for fewer", limit,
                         kMaxLastRowsBytes >> 20));
       }
-    } else if (page.rows.size() >= limit || bytes >= kMaxPageBytes) {
+    } else if (page.rows.size() >= limit || bytes >= kMaxPageBytes ||
+               (bytes >= SendMemory::kSmallBytes && page.charge.MemoryFull())) {
       page.has_more = true;
       return false;
     }
@@ -181,13 +198,22 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
         AppendRow(&out.encoded, request.serialization, q, row, seq, false);
       }
     }
+    // Neither a row nor a page of the newest rows can be split.
+    const size_t row_bytes = out.encoded.size() + out.replaced.size();
+    if (MustWait(page, request.last_rows ? bytes + row_bytes : row_bytes)) {
+      page.has_more = true;
+      page.lacks_memory = request.last_rows || page.rows.empty();
+      return false;
+    }
     page.last_seq = std::max(seq, page.last_seq.value_or(0));
-    bytes += out.encoded.size() + out.replaced.size();
+    bytes += row_bytes;
+    page.charge.Set(bytes);
     page.rows.push_back(std::move(out));
     return true;
   };
   KDB_RETURN_IF_ERROR(ScanPart(sources, request, request.last_rows.has_value(), reports_deletes,
                                snapshot, now_micros, work, visit));
+  if (page.lacks_memory) return LacksMemory();
   if (request.last_rows) std::reverse(page.rows.begin(), page.rows.end());
   return page;
 }

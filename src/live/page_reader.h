@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "base/send_memory.h"
 #include "live/subscription_query.h"
 #include "live/wire_writer.h"
 
@@ -38,6 +39,7 @@ struct PageRequest {
   // Of the pages before: how many deletes they reported, and the _seq of their first row, 0: none.
   uint32_t deletes = 0;
   int64_t first_row = 0;
+  SendMemory* memory = nullptr;  // counts the page; null: nothing does
 };
 
 struct PageRow {
@@ -58,9 +60,13 @@ struct Page {
   // before it knows.
   int64_t horizon = 0;
   bool holds_known = false;  // a row that the client may hold in an older version
+  // The page would be large, and others fill the request's memory. Nothing else here is valid; read
+  // it again later.
+  bool lacks_memory = false;
+  SendMemory::Charge charge;
 };
 
-// A page ends at its limit or at some MiB of rows. `work` pays for the rows that are looked at; its
+// A page ends at its limit, at 512 KiB of rows, or earlier when the request's memory is full. `work` pays for the rows that are looked at; its
 // status ends the reading.
 Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
                       const storage::SnapshotPtr& snapshot, int64_t now_micros, WorkMeter* work);

@@ -31,7 +31,10 @@ class Loop {
   // The loop's thread. Runs `f` after so many milliseconds, or a little later. Dropped unrun once
   // the loop has stopped.
   virtual void PostAfter(int64_t millis, std::function<void()> f) = 0;
-  // The same from any thread.
+  // The loop's thread, outside of any session's call. Closes the connections that hold SendMemory and
+  // read too slowly, because others wait for that memory.
+  virtual void DropSlowReaders() {}
+  // PostAfter from any thread.
   void CallAfter(int64_t millis, std::function<void()> f) {
     Post([this, millis, f = std::move(f)]() mutable { PostAfter(millis, std::move(f)); });
   }

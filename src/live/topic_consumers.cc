@@ -10,6 +10,9 @@
 namespace kalamdb::live {
 namespace {
 
+// A batch takes no more than this part of the SendMemory, unless it is a single message.
+constexpr uint64_t kBatchShare = 64;
+
 // Without its closing brace.
 std::string ConsumerMessage(std::string_view type, std::string_view id) {
   std::string message = fmt::format(R"({{"type":"{}","subscription_id":)", type);
@@ -76,6 +79,10 @@ void TopicConsumers::FetchNext(const ConsumerPtr& consumer) {
   topics::Fetch fetch = consumer->fetch;
   // The first fetch tells at once whether there is such a topic, and fixes where the group begins.
   fetch.wait_millis = consumer->started ? topics::kNoTime : 0;
+  // The batches of all consumers can arrive at one time, and then they are made already.
+  const SendMemory& memory = *deps_->send_memory;
+  fetch.max_bytes =
+      memory.Allowance(std::min<uint64_t>(fetch.max_bytes, memory.limit() / kBatchShare));
   auto done = [this, consumer, loop = loop_,
                broker = deps_->topics](const Result<topics::Batch>& batch) {
     loop->Post([this, consumer, broker,

@@ -1,6 +1,7 @@
 // Segments and writev.
 #include "net/output_queue.h"
 
+#include <utility>
 #include <vector>
 
 namespace kalamdb::net {
@@ -24,6 +25,8 @@ struct OutputQueue::State {
   size_t first = 0;      // those before it are sent and empty
   size_t head_sent = 0;  // of the first segment
   size_t bytes = 0;
+  size_t own_bytes = 0;  // of the segments that are not shared, sent in part or not
+  SendMemory::Charge charge;
 };
 
 OutputQueue::Spares::Spares() = default;
@@ -40,6 +43,14 @@ OutputQueue& OutputQueue::operator=(OutputQueue&& other) noexcept = default;
 
 size_t OutputQueue::bytes() const { return state_ ? state_->bytes : 0; }
 
+void OutputQueue::ChargeTo(SendMemory* memory) {
+  if (!state_) return;
+  if (!state_->charge.counts()) state_->charge = SendMemory::Charge(memory);
+  state_->charge.Set(state_->own_bytes);
+}
+
+bool OutputQueue::charged() const { return state_ && state_->charge.counts(); }
+
 void OutputQueue::Clear() { state_.reset(); }
 
 void OutputQueue::Recycle(Spares* spares) {
@@ -48,7 +59,8 @@ void OutputQueue::Recycle(Spares* spares) {
                         segments[0].own.capacity() <= kLargestSpare;
   if (!is_short || spares == nullptr || spares->count_ == spares->states_.size()) return Clear();
   segments[0].own.clear();
-  state_->first = state_->head_sent = 0;
+  state_->first = state_->head_sent = state_->own_bytes = 0;
+  state_->charge = {};
   spares->states_[spares->count_++] = std::move(state_);
 }
 
@@ -64,6 +76,7 @@ void OutputQueue::Append(std::string_view bytes, Spares* spares) {
     segments.emplace_back();
   }
   segments.back().own.append(bytes);
+  state_->own_bytes += bytes.size();
   state_->bytes += bytes.size();
 }
 
@@ -71,6 +84,7 @@ void OutputQueue::AppendOwned(std::string bytes) {
   if (bytes.size() < kJoinBelow) return Append(bytes);
   if (!state_) state_ = std::make_unique<State>();
   state_->bytes += bytes.size();
+  state_->own_bytes += bytes.size();
   state_->segments.push_back({std::move(bytes), nullptr});
 }
 
@@ -106,8 +120,11 @@ OutputQueue::Outcome OutputQueue::Flush(Transport* transport, size_t* sent, Spar
     taken += s.head_sent;
     while (s.first < s.segments.size() && taken >= s.segments[s.first].view().size()) {
       taken -= s.segments[s.first].view().size();
-      s.segments[s.first++] = {};
+      s.own_bytes -= s.segments[s.first].own.size();
+      // Assigning an empty string would keep the buffer.
+      std::exchange(s.segments[s.first++], {});
     }
+    s.charge.Set(s.own_bytes);
     s.head_sent = taken;
     if (s.first >= kMaxVectors) {
       s.segments.erase(s.segments.begin(), s.segments.begin() + static_cast<ptrdiff_t>(s.first));

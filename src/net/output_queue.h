@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/send_memory.h"
 #include "net/transport.h"
 
 namespace kalamdb::net {
@@ -40,6 +41,10 @@ class OutputQueue {
   void AppendShared(std::shared_ptr<const std::string> bytes);
   [[nodiscard]] bool empty() const { return state_ == nullptr; }
   [[nodiscard]] size_t bytes() const;
+  // Counts what the queue holds now in `memory`, until it is sent. Call it after appending. Shared
+  // pieces are left to their makers. `memory` may be null.
+  void ChargeTo(SendMemory* memory);
+  [[nodiscard]] bool charged() const;
 
   enum class Outcome : uint8_t { kDrained, kBlocked, kFailed };
   // Writes until all is taken or the transport is full. `sent`: bytes taken by this call.

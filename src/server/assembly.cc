@@ -55,6 +55,8 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
     (void)workers->admin.TryRun("", [this] { store->TryToRecover(); });
   };
   deps.request_memory = request_memory;
+  deps.send_memory = send_memory.get();
+  deps.memory_guard = memory_guard.get();
   deps.memory_report = [this] {
     return system::MemoryJson(system::ReadMemoryReport(system_tables->sources()));
   };

@@ -98,6 +98,7 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
     const live::HubCounters live = hub->counters();
     add("live", "subscriptions", live.memory_bytes);
     add("live", "answers", live.answer_bytes);
+    add("live", "unsent", send_memory->used());
 #endif
     if (analytics != nullptr) add("analytics", "duckdb", analytics->memory_bytes());
   };

@@ -10,6 +10,7 @@
 #include "base/alarm.h"
 #include "base/id_source.h"
 #include "base/memory_guard.h"
+#include "base/send_memory.h"
 #include "base/stop_token.h"
 #include "cluster/reclaimer.h"
 #include "cold/flush_job.h"
@@ -80,6 +81,7 @@ struct Assembly::Impl {
   std::unique_ptr<MemoryGuard> memory_guard;  // null: the process has no budget
   std::unique_ptr<MemoryBudget> statement_memory;
   std::shared_ptr<MemoryBudget> request_memory;
+  std::unique_ptr<SendMemory> send_memory;
   query::Sources sources;
   std::unique_ptr<query::AnalyticalEngine> analytics;
 #if KDB_ANALYTICS

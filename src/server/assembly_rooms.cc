@@ -23,8 +23,6 @@ namespace kalamdb::server {
 namespace {
 
 constexpr int kSegmentBitsOfTerm = 24;
-// How much larger than its text an INSERT of many short rows is while it is parsed and bound.
-constexpr uint64_t kParsedSizeFactor = 16;
 
 }  // namespace
 #endif
@@ -159,6 +157,7 @@ void Assembly::Impl::OpenLive() {
   hub_deps.clock = &clock;
   hub_deps.log = log;
   hub_deps.sources = sources;
+  hub_deps.send_memory = send_memory.get();
   hub_deps.shards = executor->shards();
   hub_deps.restored_millis = restored_millis;
   hub_deps.authenticator = authenticator.get();
@@ -268,6 +267,7 @@ Status Assembly::Impl::OpenRooms() {
   }
   statement_memory = std::make_unique<MemoryBudget>(config.execution.memory_limit);
   sources.memory = statement_memory.get();
+  send_memory = std::make_unique<SendMemory>(config.websocket.max_unsent_bytes);
   request_memory = std::make_shared<MemoryBudget>(config.performance.max_request_memory_bytes);
 
   engine::TransactionDeps transaction_deps;

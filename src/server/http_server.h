@@ -13,7 +13,9 @@
 #include "base/clock.h"
 #include "base/latency_histogram.h"
 #include "base/logging.h"
+#include "base/memory_guard.h"
 #include "base/prometheus_text.h"
+#include "base/send_memory.h"
 #include "base/status.h"
 #include "catalog/catalog.h"
 #include "cluster/store_copy.h"
@@ -69,6 +71,8 @@ struct ServerDeps {
   storage::HotStore* store = nullptr;            // may be null; what /health looks at
   std::function<void()> recover_store;           // has a worker try it; may be empty
   std::shared_ptr<MemoryBudget> request_memory;  // of all bodies; null: one by the configuration
+  SendMemory* send_memory = nullptr;             // counts the queues of live queries; may be null
+  MemoryGuard* memory_guard = nullptr;           // null: the process has no budget
   size_t max_sockets = 0;  // connections of all kinds; 0: by the configuration alone
   // Reports for operators as JSON, made on `chores`; may be empty.
   std::function<std::string()> memory_report;
@@ -84,7 +88,7 @@ struct ServerStats {
   size_t websockets = 0;
   size_t websockets_peak = 0;
   uint64_t requests = 0;
-  uint64_t slow_clients_closed = 0;         // WebSockets, 1013
+  uint64_t slow_clients_closed = 0;         // of live queries
   int64_t certificate_expires_seconds = 0;  // Unix time; 0: there is none
   LatencyHistogram::Counts live_delays;     // see IoLoop::live_delays
   size_t connection_bytes = 0;  // of connections themselves, without what they are about to send

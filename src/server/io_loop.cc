@@ -331,6 +331,25 @@ bool IoLoop::CloseOldestIdle() {
   return false;
 }
 
+void IoLoop::DropSlowReaders() {
+  const int64_t now = NowMillis();
+  std::vector<Stream*> slow;  // closing takes a stream out of the list
+  for (Stream* s = first_stream_; s; s = s->next_) {
+    if (s->IsSlowReader(now)) slow.push_back(s);
+  }
+  if (slow.empty()) return;
+  // A close frame would wait behind the bytes that have to go.
+  for (Stream* s : slow) s->Guard([s] { s->Close(); });
+  context_->slow_clients_closed += slow.size();
+  (void)context_->deps.chores->TryRun(
+      "", [log = context_->deps.log, n = slow.size(), peer = slow.front()->peer_.ToString()] {
+        log->Repeated(LogLevel::kWarn, "live",
+                      "closed {} slow readers, the first at {}: other clients wait for the memory "
+                      "that they hold (websocket.max_unsent_bytes)",
+                      n, peer);
+      });
+}
+
 void IoLoop::Add(Stream* stream) {
   stream->next_ = first_stream_;
   if (first_stream_) first_stream_->prev_ = stream;

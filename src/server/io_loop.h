@@ -74,6 +74,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   [[nodiscard]] ServerContext* context() const { return context_; }
   [[nodiscard]] net::Poller& poller() { return poller_; }
   void CountRequest();
+  void DropSlowReaders() override;
   // From commits to the return of the write() that took their changes; recorded by the loop's
   // thread.
   LatencyHistogram& live_delays() { return live_delays_; }

@@ -53,6 +53,7 @@ void LiveConnection::SendSharedBinary(std::string head, std::shared_ptr<const st
 void LiveConnection::SendMessage(Message message) {
   if (closed() || phase_ != Phase::kOpen) return;
   Queue(std::move(message));
+  queue_.ChargeTo(loop_->context()->deps.send_memory);
   if (queue_.bytes() > kMaxQueuedBytes) {
     GiveUp();
   }

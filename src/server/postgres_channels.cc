@@ -123,6 +123,7 @@ void PostgresChannels::SendShared(std::string head, std::shared_ptr<const std::s
   queue_.AppendOwned(std::move(head));
   if (body) queue_.AppendShared(std::move(body));
   queue_.Append(tail);
+  queue_.ChargeTo(loop_->context()->deps.send_memory);
 }
 
 void PostgresChannels::Close(int /*code*/, std::string_view reason) {

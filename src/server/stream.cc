@@ -1,7 +1,9 @@
 // Waiting, reading, writing and ending of one socket.
 #include "server/stream.h"
 
+#include <linux/sockios.h>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 
 #include "server/server_context.h"
 
@@ -12,6 +14,8 @@ namespace {
 constexpr size_t kKeepAnswersCapacity = 131072;
 // Longer answers are not worth the copy that holding them takes.
 constexpr size_t kMostHeldBytes = 4096;
+// How long a client may read nothing while other clients wait for the memory of its queue.
+constexpr int64_t kStalledMillis = 2000;
 }  // namespace
 
 struct Stream::SendDeadline final : Deadline {
@@ -21,6 +25,9 @@ struct Stream::SendDeadline final : Deadline {
     s->Guard([s] { s->OnSendStalled(); });
   }
   Stream* const stream;
+  const int64_t blocked_millis = IoLoop::NowMillis();  // since when the socket is full
+  int64_t progress_millis = blocked_millis;            // when the client was last seen to read
+  int unconfirmed = 0;                                 // bytes in the kernel's buffer then
 };
 
 Stream::Stream(IoLoop* loop, net::Transport transport, const IpAddress& peer)
@@ -123,6 +130,7 @@ bool Stream::Flush() {
   }
   if (outcome == net::OutputQueue::Outcome::kBlocked) {
     if (!send_deadline_) send_deadline_ = std::make_unique<SendDeadline>(this);
+    if (sent > 0) send_deadline_->progress_millis = IoLoop::NowMillis();
     if (!blocked_ || sent > 0) loop_->Arm(send_deadline_.get(), send_class_);
     blocked_ = true;  // an edge tells when the socket takes more
   } else if (blocked_) {
@@ -175,6 +183,19 @@ void Stream::SendAnswers() {
 void Stream::SendHeld() {
   held_ = false;
   if (Flush()) ChooseWait();
+}
+
+bool Stream::IsSlowReader(int64_t now_millis) {
+  if (!send_deadline_ || !queue_.charged()) return false;
+  // The socket takes more only when a third of its buffer is free, which may be some MiB.
+  int unconfirmed = 0;
+  if (ioctl(fd(), SIOCOUTQ, &unconfirmed) == 0 &&
+      std::exchange(send_deadline_->unconfirmed, unconfirmed) != unconfirmed) {
+    send_deadline_->progress_millis = now_millis;
+  }
+  const auto seconds = static_cast<uint64_t>(now_millis - send_deadline_->blocked_millis) / 1000;
+  return now_millis - send_deadline_->progress_millis >= kStalledMillis ||
+         seconds >= loop_->context()->config.websocket.slow_client_secs;
 }
 
 void Stream::Expired(DeadlineClass which) {

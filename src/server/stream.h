@@ -131,6 +131,8 @@ class Stream : private Deadline, private net::Pollable {
   void ReadOn();
   void Read();
   void SendHeld();
+  // Whether it holds memory that live queries wait for, and gives it back too slowly.
+  bool IsSlowReader(int64_t now_millis);
 
   net::Transport transport_;
   Stream* prev_ = nullptr;  // of the loop's list

@@ -50,6 +50,11 @@ std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHea
   if (node != nullptr && !node->IsCurrent()) {
     return refuse(Response::Text(503, "This node does not know the newest data; ask another one"));
   }
+  if (MemoryGuard* const memory = context->deps.memory_guard;
+      memory != nullptr &&
+      memory->Look(context->deps.clock->MonotonicMicros()) != MemoryGuard::Room::kPlenty) {
+    return refuse(Response::Text(503, std::string(MemoryGuard::Refusal().message())));
+  }
   if (!context->cors.any_origin()) {
     if (!head.has(net::Header::kOrigin)) {
       if (config.security.strict_ws_origin_check) {

@@ -95,7 +95,10 @@ void WsConnection::WaitForInput() {
   if (phase_ == Phase::kEnded) return;  // FlushTurn or OnDrained goes on
   // A client that sends and does not read is not read from either: its pongs and errors would pile
   // up.
-  if (blocked() && queue_.bytes() > loop_->context()->config.websocket.max_queued_bytes) return;
+  const ServerContext& context = *loop_->context();
+  uint64_t most = context.config.websocket.max_queued_bytes;
+  if (context.deps.send_memory != nullptr) most = context.deps.send_memory->Allowance(most);
+  if (blocked() && queue_.bytes() > most) return;
   WaitReadable();
 }
 
@@ -146,6 +149,7 @@ void WsConnection::QueueFrame(ws::Opcode opcode, std::string_view payload) {
   ws::AppendFrameHeader(&frame, opcode, payload.size());
   frame.append(payload);
   queue_.Append(frame);
+  queue_.ChargeTo(loop_->context()->deps.send_memory);
   loop_->FlushSoon(this);
 }
 

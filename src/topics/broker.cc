@@ -344,7 +344,7 @@ Result<std::vector<std::string>> Broker::ReadClaim(const catalog::TopicInfo& inf
                                                    const Selection& selection) {
   const Claims::Claim& claim = *selection.claim;
   Result<std::vector<std::string>> read =
-      log_.Read({info.id, selection.partition}, claim.begin, claim.end, kMaxBatchBytes);
+      log_.Read({info.id, selection.partition}, claim.begin, claim.end, fetch.max_bytes);
   const int64_t end = claim.begin + (read.ok() ? std::ssize(*read) : 0);
   if (end == claim.end) return read;
   const std::lock_guard lock(mutex_);

@@ -36,6 +36,7 @@ struct Fetch {
   std::optional<uint32_t> partition = 0;  // nothing: any that has messages for the group
   Start start;
   int64_t limit = 100;
+  size_t max_bytes = kMaxBatchBytes;
   // Only from a partition in which the group has no unexpired claim.
   bool ordered = false;
   // Only while this consumer holds no claim in any partition.

@@ -18,11 +18,17 @@ class Keeper final : public shard::ChangeListener {
 };
 
 class Collector final : public ChangeSink {
+  mutable SendMemory memory_{UINT64_MAX};
+
  public:
+  [[nodiscard]] SendMemory& memory() const override { return memory_; }
   void Deliver(Subscription& subscription, int64_t, const SharedBytes& body) override {
     bodies.push_back(body);
     const size_t from = body->find("\"change_type\":\"") + 15;
     told.push_back(subscription.id + " " + body->substr(from, body->find('"', from) - from));
+  }
+  void LeaveForLater(Subscription&, int64_t) override {
+    ADD_FAILURE() << "the memory has no limit";
   }
   void LeaveToWorker(Subscription& subscription, int64_t) override {
     subscription.state = Subscription::State::kLagging;

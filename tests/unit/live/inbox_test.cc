@@ -29,7 +29,7 @@ class InboxTest : public testing::Test {
     }
     return out;
   }
-  Inbox inbox_;
+  Inbox inbox_{16 << 20};
 };
 
 constexpr size_t kMiB = 1 << 20;

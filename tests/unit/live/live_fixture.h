@@ -23,6 +23,8 @@ class ManualLoop final : public Loop {
   void PostLater(std::function<void()> f) override { Post(std::move(f)); }
   void PostFlushed(std::function<void()> f) override { Post(std::move(f)); }
   void PostAfter(int64_t, std::function<void()> f) override { delayed_.push_back(std::move(f)); }
+  void DropSlowReaders() override { ++drops; }
+  int drops = 0;
   // The time of everything that waits has come.
   void PassTime() {
     for (const auto& f : std::exchange(delayed_, {})) f();
@@ -108,6 +110,7 @@ class LiveTest : public query::QueryTest {
     deps.clock = &clock_;
     deps.log = log_.get();
     deps.sources = sources_;
+    deps.send_memory = &send_memory_;
     deps.authenticator = authenticator_.get();
     deps.run_blocking = [this](const std::string&, std::function<void()> job) {
       if (workers_full_) {
@@ -220,6 +223,7 @@ class LiveTest : public query::QueryTest {
   }
 
   ServerConfig config_;
+  SendMemory send_memory_{config_.websocket.max_unsent_bytes};
   std::unique_ptr<auth::Users> users_;
   std::unique_ptr<auth::Authenticator> authenticator_;
   std::deque<std::function<void()>> jobs_;
