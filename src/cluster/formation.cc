@@ -33,7 +33,7 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, const std::strin
                         std::filesystem::exists(data_path + "/rocksdb", error);
   if (!has_data && !first) {
     std::filesystem::create_directories(data_path, error);
-    KDB_RETURN_IF_ERROR(FetchCopy(options, data_path, 0, 0, interrupt_fd, log));
+    KDB_RETURN_IF_ERROR(FetchCopy(options, data_path, {}, interrupt_fd, log));
     KDB_RETURN_IF_ERROR(AdoptCopy(data_path));
   } else if (!std::filesystem::exists(data_path + "/log", error)) {
     const Result<std::string> leader = FindLeader(options, interrupt_fd);
@@ -64,7 +64,7 @@ Result<std::unique_ptr<Node>> EnterAgain(const NodeOptions& options, const std::
     KDB_ASSIGN_OR_RETURN(const auto stored, StoredLog::Open(data_path + "/log", log));
     before = stored->state();
   }
-  KDB_RETURN_IF_ERROR(FetchCopy(options, data_path, before.term, before.vote, interrupt_fd, log));
+  KDB_RETURN_IF_ERROR(FetchCopy(options, data_path, before, interrupt_fd, log));
   KDB_RETURN_IF_ERROR(AdoptCopy(data_path));
   return Open(options, data_path, clock, log);
 }

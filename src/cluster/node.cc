@@ -25,6 +25,12 @@ constexpr unsigned kLogVersion = 2;
 // Followers learn of a commit with the next entry. If none comes so soon, a heartbeat tells them.
 constexpr int64_t kAnnounceMillis = 3;
 
+// A store that applies the record has then reached this entry of the log.
+void PutPosition(uint64_t index, shard::CommitRecord* record) {
+  record->writes().Put(storage::Family::kMeta, catalog::CounterKey(shard::kLogPosition),
+                       catalog::EncodeCounter(static_cast<int64_t>(index)));
+}
+
 }  // namespace
 
 std::string ClusterKey(std::string_view secret, std::string_view cluster_id) {
@@ -444,8 +450,7 @@ Status Node::Open(storage::HotStore* store) {
 
 Status Node::Agree(shard::CommitRecord* record) {
   std::unique_lock lock(mutex_);
-  const std::string position = catalog::EncodeCounter(static_cast<int64_t>(replica_->last() + 1));
-  record->writes().Put(storage::Family::kMeta, catalog::CounterKey(shard::kLogPosition), position);
+  PutPosition(replica_->last() + 1, record);
   {
     const std::lock_guard inbox(inbox_mutex_);
     marks_.AddTo(record);
@@ -514,6 +519,12 @@ Result<std::string> Node::Next(uint64_t* position) {
     }
     ++*position;
     if (entry->kind == EntryKind::kRecord) return std::move(entry->data);
+    if (entry->kind == EntryKind::kMembers) {
+      // The log can be cut only where the store has been, and the next record may never come.
+      shard::CommitRecord nothing;
+      PutPosition(*position, &nothing);
+      return nothing.Serialize();
+    }
   }
 }
 

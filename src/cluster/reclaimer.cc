@@ -108,6 +108,8 @@ Result<int64_t> Reclaimer::Attempt(const std::string& key, Progress* progress) {
   if (!progress->store_done) {
     KDB_ASSIGN_OR_RETURN(progress->store_done, ReclaimStore(order, progress->deleted_by));
     if (!progress->store_done) return kShortPauseMillis;
+    // The order does not name the erased files. Nobody reads them any more, so they are among these.
+    if (order.request.thorough) deps_.storages->DropUnreadCopies();
     // Only here, so that a wrong clock cannot make it wait more than once.
     const int64_t age = std::max<int64_t>(0, deps_.clock->WallMillis() - order.given_millis);
     if (order.request.thorough && age < deps_.erasure_delay_millis)
@@ -145,7 +147,7 @@ Result<bool> Reclaimer::WipeLog(uint64_t position) {
   if (position >= applied) return true;  // the order came with a backup, and speaks of another log
   const uint64_t cut = node.CutFor(position);
   if (applied < cut) {
-    // Only a record moves the stores past a change of members, so the leader commits an empty one.
+    // Only a record moves the leader's store past a change of members, so it commits an empty one.
     catalog::MetaChange nothing;
     nothing.batch.Delete(Family::kMeta, "");
     if (node.MayRead()) KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::move(nothing)));

@@ -13,6 +13,7 @@
 #include "cluster/node.h"
 #include "cluster/reclaim_order.h"
 #include "cluster/store_copy.h"
+#include "cold/storages.h"
 #include "shard/executor.h"
 
 namespace kalamdb::cluster {
@@ -24,6 +25,7 @@ struct ReclaimerDeps {
   shard::CommandExecutor* executor = nullptr;
   const Clock* clock = nullptr;
   Logger* log = nullptr;
+  cold::Storages* storages = nullptr;
   // How long the log keeps an erased account's entries, for nodes that are away.
   int64_t erasure_delay_millis = 0;
   std::function<bool(std::function<void()>)> run_on_worker;  // false: refused

@@ -95,13 +95,13 @@ std::string NameParameter(const std::string& name) {
   return out;
 }
 
-// One attempt to get everything from the node that leads.
+// One attempt to get everything from one node.
 class Fetch {
  public:
   Fetch(const NodeOptions& options, std::string directory, int interrupt_fd)
       : options_(options), directory_(std::move(directory)), interrupt_fd_(interrupt_fd) {}
 
-  Status Run() {
+  Status FromLeader() {
     KDB_ASSIGN_OR_RETURN(const std::string address, FindLeader(options_, interrupt_fd_));
     KDB_ASSIGN_OR_RETURN(const client::Endpoint leader, client::ParseServerUrl(address));
     client::HttpClient http(leader, CopyTimeouts());
@@ -109,7 +109,24 @@ class Fetch {
     KDB_RETURN_IF_ERROR(
         Ask(&http, "POST", kJoinPath, fmt::format("{} {}", options_.id, options_.address))
             .status());
-    KDB_ASSIGN_OR_RETURN(const std::string files, Ask(&http, "POST", kCopyPath, {}));
+    return FetchAll(&http, kCopyPath);
+  }
+
+  // `last`: the last entry of this node's log.
+  Status FromPeer(const Peer& peer, uint64_t last) {
+    KDB_ASSIGN_OR_RETURN(const client::Endpoint endpoint, client::ParseServerUrl(peer.address));
+    client::HttpClient http(endpoint, CopyTimeouts());
+    http.SetInterrupt(interrupt_fd_);
+    return FetchAll(&http, fmt::format("{}?behind={}", kCopyPath, last));
+  }
+
+ private:
+  Status FetchAll(client::HttpClient* http, std::string begin_path) {
+    std::error_code made;
+    fs::remove_all(directory_, made);
+    fs::create_directories(directory_, made);
+    if (made) return FileError("make", directory_, made);
+    KDB_ASSIGN_OR_RETURN(const std::string files, Ask(http, "POST", std::move(begin_path), {}));
     std::string copy;
     for (std::string_view rest = files; !rest.empty();) {
       const size_t end = rest.find('\n');
@@ -122,15 +139,14 @@ class Fetch {
         return {ErrorCode::kUnavailable, "the leader's list of files is damaged"};
       }
       const std::string name(line.substr(blank + 1));
-      KDB_RETURN_IF_ERROR(FetchFile(&http, name, size));
+      KDB_RETURN_IF_ERROR(FetchFile(http, name, size));
       copy = name.substr(0, name.find('/'));
     }
     // It holds files of the leader back; if this is lost, later copies end it.
-    (void)Ask(&http, "POST", kCopyPath, copy).ok();
+    (void)Ask(http, "POST", kCopyPath, copy).ok();
     return {};
   }
 
- private:
   Result<std::string> Ask(client::HttpClient* http, const char* method, std::string path,
                           std::string body) {
     return AskNode(options_, http, method, std::move(path), std::move(body));
@@ -176,7 +192,11 @@ Result<std::string> FindLeader(const NodeOptions& options, int interrupt_fd) {
   return last;
 }
 
-Result<std::string> CopySource::Begin() {
+Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
+  // The base only rises, so the copy's will be beyond `behind` too.
+  const bool ahead = behind && node_->status().base > *behind;
+  const Status refusal(ErrorCode::kUnavailable, "this node does not lead the cluster");
+  if (!ahead && !node_->MayRead()) return refusal;
   const std::lock_guard lock(mutex_);
   const fs::path all = copies_path_;
   const fs::path directory = all / fmt::to_string(++number_);
@@ -207,9 +227,7 @@ Result<std::string> CopySource::Begin() {
                    fs::relative(entry->path(), all, error).string());
   }
   if (error) return FileError("read", directory, error);
-  if (!node_->MayRead()) {
-    return Status(ErrorCode::kUnavailable, "this node does not lead the cluster");
-  }
+  if (!ahead && !node_->MayRead()) return refusal;
   return files;
 }
 
@@ -242,16 +260,20 @@ Result<std::string> CopySource::Read(std::string_view name, uint64_t from) const
   return piece;
 }
 
-Status FetchCopy(const NodeOptions& options, const std::string& data_path, uint64_t term,
-                 uint64_t vote, int interrupt_fd, Logger* log) {
+Status FetchCopy(const NodeOptions& options, const std::string& data_path,
+                 const ReplicaState& before, int interrupt_fd, Logger* log) {
   const std::string directory = data_path + "/copy";
   std::string said;
   for (;;) {
-    std::error_code error;
-    fs::remove_all(directory, error);
-    fs::create_directories(directory, error);
-    if (error) return FileError("make", directory, error);
-    const Status fetched = Fetch(options, directory, interrupt_fd).Run();
+    Fetch fetch(options, directory, interrupt_fd);
+    Status fetched = fetch.FromLeader();
+    // Without this member there may be no majority, and so no leader. A node without a log does not
+    // know which entries it has acknowledged.
+    for (const Peer& peer : options.peers) {
+      if (fetched.ok() || fetched.code() == ErrorCode::kStorage || before.term == 0) break;
+      const Status copied = fetch.FromPeer(peer, before.last);
+      if (copied.ok() || copied.code() == ErrorCode::kStorage) fetched = copied;
+    }
     if (fetched.ok()) break;
     if (fetched.code() == ErrorCode::kStorage) return fetched;
     if (const std::string now(fetched.message()); now != said) {
@@ -266,9 +288,9 @@ Status FetchCopy(const NodeOptions& options, const std::string& data_path, uint6
   {
     KDB_ASSIGN_OR_RETURN(const auto copied, StoredLog::Open(directory + "/log", log));
     const ReplicaState& state = copied->state();
-    // What it has promised in this term stays promised. The leader had its own vote.
-    if (term > state.term || (term == state.term && vote != 0)) {
-      KDB_RETURN_IF_ERROR(copied->SetVote(term, vote));
+    // What it has promised in this term stays promised. The other node had its own vote.
+    if (before.term > state.term || (before.term == state.term && before.vote != 0)) {
+      KDB_RETURN_IF_ERROR(copied->SetVote(before.term, before.vote));
     }
   }
   // They take the place of this node's files also when the leader has none.
@@ -276,7 +298,7 @@ Status FetchCopy(const NodeOptions& options, const std::string& data_path, uint6
     KDB_RETURN_IF_ERROR(cold::MakeDirectory(directory + part));
   const File complete(directory + "/COMPLETE");
   if (complete.fd < 0 || fsync(complete.fd) != 0) return StorageError("cannot finish the copy");
-  log->Info("cluster", "has copied the leader's data");
+  log->Info("cluster", "has copied the data of another node");
   return SyncPath(directory);
 }
 
@@ -284,6 +306,8 @@ Status AdoptCopy(const std::string& data_path) {
   const fs::path copy = data_path + "/copy";
   std::error_code error;
   if (fs::exists(copy / "COMPLETE", error)) {
+    // It may have files of accounts that were erased meanwhile.
+    fs::remove_all(fs::path(data_path) / "cache", error);
     for (const char* part : kParts) {
       if (!fs::exists(copy / part, error)) continue;  // an earlier start has moved it
       fs::remove_all(fs::path(data_path) / part, error);

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,14 +23,16 @@ namespace kalamdb::cluster {
 
 inline constexpr size_t kMaxCopiedPiece = 4 << 20;
 
-// The leader's side. Thread-safe; all calls block.
+// The side of the node that gives the copy. Thread-safe; all calls block.
 class CopySource {
  public:
   // `data_path`: of this server; the copy is made below its tmp/.
   CopySource(Node* node, storage::HotStore* store, std::string data_path)
       : node_(node), store_(store), data_path_(std::move(data_path)) {}
   // Makes a copy. A line for each file: size, blank, name, which begins with the copy's number.
-  Result<std::string> Begin();
+  // Only the leader does, unless `behind` is the last entry of the asking member's log, and this node
+  // has cut its own log beyond that (docs/decisions/049-a-copy-without-a-leader.md).
+  Result<std::string> Begin(std::optional<uint64_t> behind);
   // The copy is not needed any more.
   void End(uint64_t number);
   // Removes the copies of nodes that never came to End. False: a node may still read one.
@@ -50,10 +53,10 @@ class CopySource {
 Result<std::string> FindLeader(const NodeOptions& options, int interrupt_fd);
 
 // Asks the other nodes until one leads, joins it, and fetches a copy into `data_path`. Waits for
-// that; kInvalidOperation when `interrupt_fd` becomes readable. `term` and `vote`: what this node
-// has promised before.
-Status FetchCopy(const NodeOptions& options, const std::string& data_path, uint64_t term,
-                 uint64_t vote, int interrupt_fd, Logger* log);
+// that; kInvalidOperation when `interrupt_fd` becomes readable. `before`: of this node's log, which may
+// be unused. When no leader gives a copy, a node that has a log also copies from any node that is far enough ahead.
+Status FetchCopy(const NodeOptions& options, const std::string& data_path,
+                 const ReplicaState& before, int interrupt_fd, Logger* log);
 // Before the store is opened: puts a copy that is complete into the place of the data.
 Status AdoptCopy(const std::string& data_path);
 

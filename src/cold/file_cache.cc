@@ -50,8 +50,8 @@ void FileCache::Erase(Entries::iterator entry) {
   entries_.erase(entry);
 }
 
-bool FileCache::MakeRoom(uint64_t bytes) {
-  for (auto use = uses_.end(); bytes_ + bytes > most_bytes_ && use != uses_.begin();) {
+void FileCache::EvictTo(uint64_t bytes) {
+  for (auto use = uses_.end(); bytes_ > bytes && use != uses_.begin();) {
     const auto entry = entries_.find(*--use);
     if (!entry->second.there || entry->second.readers != 0) continue;
     std::error_code error;
@@ -60,6 +60,10 @@ bool FileCache::MakeRoom(uint64_t bytes) {
     Erase(entry);
     use = next;
   }
+}
+
+bool FileCache::MakeRoom(uint64_t bytes) {
+  EvictTo(most_bytes_ - std::min(bytes, most_bytes_));
   return bytes_ + bytes <= most_bytes_;
 }
 
@@ -144,9 +148,16 @@ void FileCache::Add(const std::string& name, uint64_t bytes) {
 
 void FileCache::Remove(const std::string& name) {
   std::lock_guard lock(mutex_);
+  Open();  // later it would take a file that is being written in this place for a finished one
   std::error_code error;
   fs::remove(PathOf(name), error);
   if (const auto known = entries_.find(name); known != entries_.end()) Erase(known);
+}
+
+void FileCache::RemoveUnread() {
+  std::lock_guard lock(mutex_);
+  Open();
+  EvictTo(0);
 }
 
 void FileCache::RemoveAll(const std::string& prefix) {

@@ -40,6 +40,8 @@ class FileCache {
   void Remove(const std::string& name);
   // All files whose names begin so.
   void RemoveAll(const std::string& prefix);
+  // All files that nobody reads or fetches.
+  void RemoveUnread();
 
  private:
   struct Entry {
@@ -56,6 +58,8 @@ class FileCache {
   void Erase(Entries::iterator entry);
   // False: files in use leave no room.
   bool MakeRoom(uint64_t bytes);
+  // Removes unread files, the longest unused first, until at most so many bytes are left.
+  void EvictTo(uint64_t bytes);
   LocalFile Hold(Entries::iterator entry);
   void Release(const std::string& name, uint64_t copy);
   Status FetchInto(const std::string& name, uint64_t bytes, const Fetch& fetch) const;

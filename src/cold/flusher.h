@@ -47,10 +47,13 @@ class Flusher {
                         const StopToken& stop);
   // Whether any row of the table is in no segment.
   [[nodiscard]] Result<bool> HasRowsToFlush(const catalog::TableInfo& table) const;
-  // Deletes what an interrupted first flush of this part (storage::OwnerPrefix) has left: no record names
-  // such files. For an owner who is about to be erased, because it deletes the whole directory.
-  // It asks no object store: one that is away would hold up the erasure of the rows.
-  Status RemoveUnnamedFiles(std::string_view scope) const;
+  struct Directory {
+    std::string storage_id, path;
+    bool has_uploads = false;  // the table has a FILE column, whose files lie there too
+  };
+  // Where an interrupted first flush of this part (storage::OwnerPrefix) may have left files that no record
+  // names. None for an object store: one that is away would hold up an erasure.
+  Result<std::optional<Directory>> FindUnnamedFiles(std::string_view scope) const;
 
  private:
   // A file whose rows are still to be moved.

@@ -89,6 +89,8 @@ class Storages {
   Status Remove(const std::string& storage_id, const std::string& path);
   // All in the directory, likewise.
   Status RemoveAll(const std::string& storage_id, const std::string& directory);
+  // Empties this node's cache of object stores, but for the files that are being read.
+  void DropUnreadCopies() { cache_.RemoveUnread(); }
   // kInvalidOperation: what is there belongs to another server. Otherwise it is this one's from now
   // on.
   Status Claim(const catalog::StorageInfo& storage);

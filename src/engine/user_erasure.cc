@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,18 +23,36 @@ constexpr std::string_view kErasure = "user_cleanup";
 // With pauses of up to ten minutes: a week and more. Nobody would look whether it was given up.
 constexpr int kRetries = 2000;
 
-// Only the rows tell where such files can be, so this comes first. A storage that is away must not keep the rows.
-Status EraseUnnamedFiles(const EngineDeps& deps, const shard::OwnerEraser& eraser,
+// A storage that is away must not keep the rows, so this is no error of the job.
+void WarnOfUnnamedFiles(const EngineDeps& deps, const jobs::JobContext& context,
+                        const Status& why) {
+  deps.log->Warn("jobs", "job {} cannot look for files of an interrupted flush: {}", context.id,
+                 why.message());
+}
+
+// Erases the rows, and the files of an interrupted first flush. Only the rows tell where such files can be,
+// so the files go first. A directory with uploads has to stay for as long as rows refer to them.
+Result<size_t> EraseRows(const EngineDeps& deps, shard::OwnerEraser* eraser,
                          const jobs::JobContext& context) {
-  KDB_ASSIGN_OR_RETURN(const std::vector<std::string> scopes, eraser.Scopes());
+  if (deps.flush_jobs == nullptr) return eraser->Erase(context.stop);
+  const auto remove = [&](const cold::Flusher::Directory& directory) {
+    const Status removed = deps.sources.storages->RemoveAll(directory.storage_id, directory.path);
+    if (!removed.ok()) WarnOfUnnamedFiles(deps, context, removed);
+  };
+  KDB_ASSIGN_OR_RETURN(const std::vector<std::string> scopes, eraser->Scopes());
+  std::vector<cold::Flusher::Directory> with_uploads;
   for (const std::string& scope : scopes) {
     KDB_RETURN_IF_ERROR(context.stop.Check());
-    const Status removed = deps.flush_jobs->flusher().RemoveUnnamedFiles(scope);
-    if (!removed.ok())
-      deps.log->Warn("jobs", "job {} cannot look for files of an interrupted flush: {}", context.id,
-                     removed.message());
+    const auto found = deps.flush_jobs->flusher().FindUnnamedFiles(scope);
+    if (!found.ok()) {
+      WarnOfUnnamedFiles(deps, context, found.status());
+    } else if (const std::optional<cold::Flusher::Directory>& directory = *found) {
+      directory->has_uploads ? with_uploads.push_back(*directory) : remove(*directory);
+    }
   }
-  return {};
+  KDB_ASSIGN_OR_RETURN(const size_t rows, eraser->Erase(context.stop));
+  std::ranges::for_each(with_uploads, remove);
+  return rows;
 }
 
 // A query that still reads them fails: nobody asks for that account any more.
@@ -57,11 +76,8 @@ Result<jobs::JobOutcome> EraseUser(const EngineDeps& deps, const std::string& us
   if (context->progress.empty()) {
     // No flush writes those rows meanwhile, and no backup looks for their files.
     std::unique_lock<cold::TurnMutex> working;
-    if (deps.flush_jobs != nullptr) {
-      working = std::unique_lock(*deps.flush_jobs->working());
-      KDB_RETURN_IF_ERROR(EraseUnnamedFiles(deps, eraser, *context));
-    }
-    KDB_ASSIGN_OR_RETURN(const size_t rows, eraser.Erase(context->stop));
+    if (deps.flush_jobs != nullptr) working = std::unique_lock(*deps.flush_jobs->working());
+    KDB_ASSIGN_OR_RETURN(const size_t rows, EraseRows(deps, &eraser, *context));
     KDB_RETURN_IF_ERROR(cold::RemoveExport(deps.config->storage.data_path,
                                            deps.sources.storages->replicas(), user));
     KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));

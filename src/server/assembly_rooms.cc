@@ -41,6 +41,7 @@ void Assembly::Impl::CallAfter(int64_t millis, std::function<void()> call) {
 
 void Assembly::Impl::OpenReclaimer() {
   cluster::ReclaimerDeps d{node, copy.get(), store.get(), executor.get(), &clock, log};
+  d.storages = storages.get();
   d.erasure_delay_millis = int64_t{config.cluster.erasure_delay_secs} * 1000;
   d.run_on_worker = [this](std::function<void()> run) {
     activity->Touch();  // so that a quiet step follows

@@ -7,6 +7,7 @@
 #include "server/reply_channel.h"
 #include "server/router.h"
 #include "server/server_context.h"
+#include "types/convert.h"
 
 namespace kalamdb::server {
 
@@ -84,14 +85,20 @@ class JoinRoute final : public NodeRoute {
   }
 };
 
-// Without a body: makes a copy. With the number of one: that copy is not needed any more.
+// Without a body: makes a copy, perhaps ?behind=<entry> (CopySource::Begin). With the number of one: that copy is not needed any more.
 class CopyRoute final : public NodeRoute {
  public:
   void Handle(Exchange* x) const override {
     uint64_t done = 0;
     (void)std::from_chars(x->body.data(), x->body.data() + x->body.size(), done);
-    AnswerFromWorker(x, [source = x->context->deps.copy, done]() -> Result<std::string> {
-      if (done == 0) return source->Begin();
+    std::optional<uint64_t> behind;
+    if (const std::optional<std::string> text = QueryParameter(x->head.query(), "behind")) {
+      int64_t entry = 0;
+      if (!ParseInt64(*text, &entry) || entry < 0) return x->Answer(Response::Empty(400));
+      behind = static_cast<uint64_t>(entry);
+    }
+    AnswerFromWorker(x, [source = x->context->deps.copy, done, behind]() -> Result<std::string> {
+      if (done == 0) return source->Begin(behind);
       source->End(done);
       return std::string();
     });

@@ -7,9 +7,12 @@ import subprocess
 import unittest
 
 from clusters import Cluster, until
+from s3server import S3Server
+from test_history import flush
 
 MEASURES = True  # a busy machine causes elections that nobody has planned
 DELAY = "erasure_delay_secs = %d\n"
+WIPED = "SELECT message FROM system.server_logs WHERE message LIKE '%is wiped from%'"
 
 
 def holds(node, marker, part=""):
@@ -63,6 +66,63 @@ class TestReclaim(unittest.TestCase):
         until(lambda: not holds(away, marker), "the node that was away has wiped it")
         self.assert_all_keep_the_other_row()
         self.assertFalse(holds(away, marker))
+
+    def test_a_node_that_the_logs_have_left_behind_makes_a_majority_with_one_other(self):
+        away, *others = self.serve(delay=0)
+        marker = self.write_secret()
+        away.stop()
+        self.sql("DROP USER ann CASCADE")
+        until(lambda: not any(holds(node, marker) for node in others), "the running nodes have wiped it")
+        self.sql("INSERT INTO notes VALUES (2, 'later')")
+        self.cluster.leader().kill()
+        away.start()
+        root = self.cluster.leader().login()
+        root.sql("INSERT INTO notes VALUES (3, 'with two nodes')")
+        self.cluster.hand_to(away)
+        self.assertEqual(away.login().rows("SELECT id FROM notes ORDER BY id"), [[1], [2], [3]])
+
+    def test_a_follower_wipes_its_log_when_only_the_members_have_changed_since(self):
+        self.cluster = self.enterContext(Cluster(4, settings=[DELAY % delay for delay in (0, 0, 3600, 0)]))
+        self.cluster.settle()
+        _, leader, late, _ = self.cluster.nodes
+        self.cluster.hand_to(leader)  # the first node holds its log for a minute after the others have copied it
+        marker = self.write_secret()
+        root = leader.login()
+        root.sql("DROP USER ann CASCADE")
+        until(lambda: not holds(late, marker, "rocksdb") and root.rows(WIPED), "the leader has finished")
+        self.cluster.nodes.pop().__exit__()
+        until(lambda: root.dicts("CLUSTER REMOVE 4")[0]["success"], "the last node is removed")
+        late.stop()
+        self.assertTrue(holds(late, marker, "log"))
+        late.extra = late.extra.replace(DELAY % 3600, DELAY % 0)
+        late.start()
+        until(lambda: not holds(late, marker), "its log is wiped")
+
+    def serve_with_a_cached_file(self, delay):
+        """The first node has ann's file in its cache, and leads no more. Returns what lists the cache."""
+        s3 = self.enterContext(S3Server())
+        first, second, _ = self.serve(delay)
+        self.sql("CREATE STORAGE bucket TYPE s3 BUCKET 'history' CONFIG '%s'" % s3.config())
+        self.sql("CREATE TABLE notes (id INT PRIMARY KEY) WITH (TYPE = 'USER', STORAGE_ID = 'bucket');"
+                 "CREATE USER ann WITH PASSWORD 'a long password' ROLE user; EXECUTE AS USER ann (INSERT INTO notes VALUES (1))")
+        flush(first.login(), "default.notes")
+        cached = lambda: glob.glob(first.directory + "/data/cache/**/*.parquet", recursive=True)  # noqa: E731
+        self.cluster.hand_to(second)
+        self.assertTrue(cached())
+        return cached
+
+    def test_a_former_leader_wipes_its_cache_of_an_object_store(self):
+        cached = self.serve_with_a_cached_file(delay=3600)
+        self.sql("DROP USER ann CASCADE")
+        until(lambda: not cached(), "the cache is wiped")
+
+    def test_a_node_that_comes_back_by_a_copy_wipes_its_cache(self):
+        cached = self.serve_with_a_cached_file(delay=0)
+        self.cluster.nodes[0].stop()
+        self.sql("DROP USER ann CASCADE")
+        until(lambda: self.sql(WIPED)[0]["rows"], "the leader has cut its log")
+        self.cluster.nodes[0].start()
+        until(lambda: not cached(), "the cache is wiped")
 
     def test_logs_wait_for_the_delay_across_a_change_of_members_and_a_crash(self):
         nodes = self.serve(delay=3600, count=4)
