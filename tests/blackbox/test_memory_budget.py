@@ -97,7 +97,7 @@ class TestBudget(MemoryTest):
                 most[0] = max(most[0], anonymous(server))
                 time.sleep(0.01)
 
-        many = ", ".join("(%%d%04d, 'r', 'one of many rows in a statement')" % i for i in range(5000))
+        many = ", ".join("(%%d%04d, 'r', 'one of many rows in a statement')" % i for i in range(2500))  # the budget bounds a body to 179 KiB
         loads = {"read": lambda n: ("SELECT body FROM m.rows WHERE id = $1", [n * 37 % 50000]),
                  "insert": lambda n: ("INSERT INTO m.rows (id, room, body) VALUES ($1, 'x', 'new')", [10**12 + n]),
                  "insert many": lambda n: ("INSERT INTO m.rows (id, room, body) VALUES " + many.replace("%d", str(10**6 + n)),),
@@ -115,6 +115,7 @@ class TestBudget(MemoryTest):
         print("       asked %s, refused %s" % (asked, refused))
         self.assertIsNone(server.process.poll())
         self.assertEqual(wrong[:3], [])
+        self.assertLess(refused.get("insert many", 0), asked["insert many"], "this load never ran")
         for kind in ("read", "insert"):
             self.assertLess(refused.get(kind, 0), asked[kind] / 100, kind)
         self.say("peak with a budget", most[0], BUDGET)
