@@ -1,0 +1,52 @@
+// Tells a subscriber which of its rows went with a TRUNCATE.
+#include "live/delivery.h"
+
+namespace kalamdb::live {
+
+void Delivery::Empty(Subscription& s, SubscriptionQueryPtr before, storage::SnapshotPtr rows,
+                     int64_t offered) {
+  // Of two in a row the client has seen nothing in between.
+  if (s.emptied == nullptr) {
+    s.emptied = std::make_unique<Subscription::Emptied>(
+        Subscription::Emptied{std::move(before), std::move(rows)});
+  }
+  FallBehind(s, offered);
+}
+
+void Delivery::ReadEmptied(const SubscriptionPtr& s) {
+  PageRequest page;
+  page.emptied = true;
+  page.known_until = s->delivered;
+  StartPage(s, std::move(page), s->emptied->rows, Purpose::kEmptied);
+}
+
+// No page of the table as it is now goes out before the client has heard that the former rows are
+// gone: what was delivered tells which of these it may hold.
+void Delivery::PageBehindEmptied(const SubscriptionPtr& s, Purpose purpose) {
+  if (purpose == Purpose::kCatchUp) {
+    ReadEmptied(s);
+    return;
+  }
+  Page page;
+  if (purpose != Purpose::kRepeat) {
+    // The pages end here, and the rest is caught up.
+    page.last_seq = s->delivered;
+    page.has_more = page.rest_one_by_one = true;
+  }
+  FinishPage(s, std::move(page), purpose);
+}
+
+void Delivery::FinishEmptied(Subscription& s, const Result<Page>& page) {
+  if (page.ok()) {
+    for (const PageRow& row : page->rows) SendRow(s, row);
+  }
+  if (!page.ok() || page->too_many_deletes || page->horizon != 0) {
+    frames()->Error(s.id, "RESUME_TOO_OLD",
+                    "The table was emptied, and more is gone than is reported row by row; reload");
+  }
+  // What the table has got since is caught up next.
+  s.emptied.reset();
+  outbox()->NotifyWhenDrained();
+}
+
+}  // namespace kalamdb::live
