@@ -54,6 +54,11 @@ endif()
 if(KDB_SANITIZE MATCHES "fuzzer")
   target_compile_options(kdb_storage PRIVATE -fsanitize-coverage-allowlist=${CMAKE_SOURCE_DIR}/cmake/storage-coverage.txt)
 endif()
+# rocksdb::TableCache::Get goes through src/storage/last_level_filter.cc.
+string(CONCAT table_cache_get _ZN7rocksdb10TableCache3GetERKNS_11ReadOptionsERKNS_21InternalKeyComparatorE
+       RKNS_12FileMetaDataERKNS_5SliceEPNS_10GetContextERKSt10shared_ptrIKNS_14SliceTransformEEPNS_13HistogramImplEbim)
+target_compile_definitions(kdb_storage PRIVATE KDB_TABLE_CACHE_GET="${table_cache_get}")
+target_link_options(kdb_storage INTERFACE -Wl,--wrap=${table_cache_get})
 kdb_room(vectors DEPS storage SELDOM index_files)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # At -O2 gcc otherwise vectorises only loops whose length it knows.

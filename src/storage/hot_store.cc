@@ -20,6 +20,7 @@
 #include "storage/flusher.h"
 #include "storage/kept_directory.h"
 #include "storage/key_cache.h"
+#include "storage/last_level_filter.h"
 #include "storage/log_ledger.h"
 #include "storage/log_scan.h"
 #include "storage/rocksdb_options.h"
@@ -351,6 +352,7 @@ Result<bool> HotStore::Get(Family family, std::string_view key, const Snapshot* 
   rocksdb::ReadOptions read;
   if (snapshot != nullptr) read.snapshot = snapshot->impl_->snapshot;
   const rocksdb::Status s = impl_->db->Get(read, from, ToSlice(key), value);
+  if (family == Family::kRows) NoteLookUp(s.ok());
   if (s.IsNotFound()) return false;
   if (!s.ok()) return ToStatus(s, "read");
   if (keep == Keep::kYes) impl_->keys.Add(family, key, moment, *value);

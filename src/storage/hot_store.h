@@ -107,7 +107,7 @@ struct Reclaimed {
   uint64_t bytes = 0;  // of files, estimated
 };
 
-// Whether a value that was read stays in memory (key_cache.h). Who reads many keys once says no.
+// Whether a value that was read stays in memory (key_cache.h). Pass kNo when many keys are read once.
 enum class Keep : bool { kNo, kYes };
 
 class HotStore {

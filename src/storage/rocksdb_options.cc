@@ -173,6 +173,7 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
   cf.target_file_size_base = kTargetFileBytes;
   cf.target_file_size_multiplier = 2;
   cf.max_bytes_for_level_base = kLevelBaseBytes;
+  cf.num_levels = kLevels;
   cf.level_compaction_dynamic_level_bytes = true;
   cf.compression = family == Family::kMeta ? rocksdb::kNoCompression : rocksdb::kLZ4Compression;
 

@@ -11,6 +11,9 @@
 
 namespace kalamdb::storage {
 
+// Of each family. They fill from the last one upwards, so that one has most rows.
+inline constexpr int kLevels = 7;
+
 // The name of a family inside RocksDB; its column family id is its number.
 const std::string& FamilyName(Family family);
 
