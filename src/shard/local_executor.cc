@@ -156,6 +156,9 @@ struct LocalExecutor::Impl {
     return queue.empty() && long_queue.empty() && refused.empty() && !stopping;
   }
   void Submit(Command&& command);
+  void Start() {
+    thread = std::thread([this] { Run(); });
+  }
   void Run();
   bool Take(std::vector<Pending>* taken, std::vector<Done>* turned_away);
   size_t CommitFrom(std::vector<Pending>* taken, size_t begin);
@@ -264,8 +267,8 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
   size_t end = begin;
   while (end < taken->size()) {
     Pending& p = (*taken)[end];
-    // What it changes in memory has to be there before a later command is looked at, and before
-    // anybody is told of its own rows; but not when those of an earlier command are told of.
+    // Listeners must see its change of the catalog after the rows of earlier commands, and before its
+    // own rows and those of later commands. So it gets a batch of its own.
     const bool alone = p.command.meta && applier->ChangesKept(p.command.meta->batch);
     if ((alone || p.is_long) && end > begin) break;
     ++end;
@@ -487,11 +490,13 @@ Result<std::unique_ptr<LocalExecutor>> LocalExecutor::Open(storage::HotStore* st
   impl->applier = std::make_unique<RecordApplier>(store, options.catalog, clock, log);
   impl->store = store;
   KDB_ASSIGN_OR_RETURN(impl->position, ReadLogPosition(*store));
-  impl->thread = std::thread([raw = impl.get()] { raw->Run(); });
+  if (!options.follows) impl->Start();
   return std::unique_ptr<LocalExecutor>(new LocalExecutor(std::move(impl)));
 }
 
 LocalExecutor::~LocalExecutor() { Stop(); }
+
+void LocalExecutor::StartFollowing() { impl_->Start(); }
 
 void LocalExecutor::Stop() {
   {

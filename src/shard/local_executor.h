@@ -65,6 +65,8 @@ class LocalExecutor final : public CommandExecutor {
   static Result<std::unique_ptr<LocalExecutor>> Open(storage::HotStore* store, const Clock* clock,
                                                      Logger* log, const PipelineOptions& options);
   ~LocalExecutor() override;
+  // With PipelineOptions::follows: begins to apply the log. Call it once, when all listeners are set.
+  void StartFollowing();
   // Finishes what was submitted and ends the commit thread; what comes later is refused. Nobody is
   // called back any more once it returns, so that those who are may end then. Safe to call again.
   void Stop();

@@ -51,7 +51,7 @@ Result<std::unique_ptr<RowCounts>> RowCounts::Open(storage::HotStore* store,
   std::string newest;
   KDB_ASSIGN_OR_RETURN(
       const bool has_tables,
-      store->Get(Family::kMeta, catalog::CounterKey("table_id"), nullptr, &newest));
+      store->Get(Family::kMeta, catalog::CounterKey(catalog::kTableIdCounter), nullptr, &newest));
   if (has_tables && newest.size() != kNumberBytes)
     return Corruption("the table counter is damaged");
   if (has_tables) {
