@@ -22,6 +22,20 @@ constexpr size_t kTraceBytesOfStep = 64 << 10;
 // Ranges with less than this between them are joined, or each would rewrite the file that they share.
 constexpr uint64_t kJoinedBytes = 2 << 20;
 
+// The index numbers that the table no longer uses. DROP INDEX leaves their entries in the files.
+void AddDroppedIndexes(const catalog::TableInfo& table, std::vector<storage::KeyRange>* ranges) {
+  std::vector<uint32_t> used = {kFileReferenceIndex, table.last_index + 1};
+  for (const catalog::IndexInfo& index : table.indexes) used.push_back(index.number);
+  std::ranges::sort(used);
+  for (size_t i = 1; i < used.size(); ++i) {
+    if (used[i] - used[i - 1] <= 1) continue;
+    for (const Family family : {Family::kSeqs, Family::kPostings}) {
+      ranges->push_back({family, storage::IndexPrefix(table.id, used[i - 1] + 1),
+                         storage::IndexPrefix(table.id, used[i])});
+    }
+  }
+}
+
 }  // namespace
 
 Result<size_t> OwnerEraser::Erase(const StopToken& stop) {
@@ -53,6 +67,10 @@ Result<std::vector<storage::KeyRange>> OwnerEraser::Ranges() const {
     KDB_ASSIGN_OR_RETURN(const std::vector<storage::KeyRange> indexes, IndexRanges(id));
     ranges.insert(ranges.end(), indexes.begin(), indexes.end());
   }
+  KDB_RETURN_IF_ERROR(catalog_->ForEachTable("", [&](const catalog::TableInfo& table) {
+    if (table.owned()) AddDroppedIndexes(table, &ranges);
+    return true;
+  }));
   KDB_RETURN_IF_ERROR(AddDroppedTables(&ranges));
   ranges.push_back({Family::kSeqs, PurgeQueueBegin(), PurgeQueueEnd(INT64_MAX)});
   // The account and its horizons: all of a small family.

@@ -78,6 +78,26 @@ class TestErasure(unittest.TestCase):
             self.assertEqual(ended(root, job_of(root.sql("DROP USER ann CASCADE")))["status"], "completed")
             wait_for(lambda: is_gone(server, marker))
 
+    def test_a_dropped_index_keeps_nothing_of_a_dropped_account(self):
+        with Server() as server:
+            root, marker = server.login(), random_text()
+            root.sql("CREATE TABLE default.notes (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER');"
+                     "CREATE USER ann WITH PASSWORD 'pw-of-the-account' ROLE user;"
+                     "CREATE USER bob WITH PASSWORD 'pw-of-the-account' ROLE user")
+            server.login("ann", "pw-of-the-account").sql("INSERT INTO notes VALUES (1, $1)", ["x%sx" % marker])
+            server.login("bob", "pw-of-the-account").sql("INSERT INTO notes VALUES (1, 'kept')")
+            # The first erasure moves all keys to the last level. So the index gets a file of its own.
+            self.assertEqual(ended(root, job_of(root.sql("DROP USER bob CASCADE")))["status"], "completed")
+            root.sql("CREATE INDEX by_text ON default.notes (v)")
+            server.stop()
+            server.start()
+            server.login().sql("DROP INDEX by_text")
+            server.stop()
+            server.start()
+            root = server.login()
+            self.assertEqual(ended(root, job_of(root.sql("DROP USER ann CASCADE")))["status"], "completed")
+            wait_for(lambda: is_gone(server, marker))
+
     def test_the_words_of_a_dropped_index_leave_the_files(self):
         with Server() as server:
             root, marker = server.login(), random_text()
