@@ -216,20 +216,22 @@ void CopyMessages::Begin(std::string* out, const std::vector<query::ResultColumn
   if (!format_.header) return;
   std::vector<Datum> names;
   for (const query::ResultColumn& column : columns) names.push_back(Datum::Text(column.name));
-  Row(out, names);
+  (void)Row(out, names);  // texts cannot fail
 }
 
 void CopyMessages::AppendBinaryHeading(MessageWriter* message) {
   if (!std::exchange(headed_, true)) message->Raw(kSignature).Int32(0).Int32(0);
 }
 
-void CopyMessages::Row(std::string* out, std::span<const Datum> cells) {
+Status CopyMessages::Row(std::string* out, std::span<const Datum> cells) {
   MessageWriter message(out, 'd');
   if (format_.binary) {
     AppendBinaryHeading(&message);
     message.Int16(static_cast<int>(cells.size()));
-    for (size_t i = 0; i < cells.size(); ++i) AppendCell(out, cells[i], types_[i], true);
-    return;
+    for (size_t i = 0; i < cells.size(); ++i) {
+      KDB_RETURN_IF_ERROR(AppendCell(out, cells[i], types_[i], true));
+    }
+    return {};
   }
   for (size_t i = 0; i < cells.size(); ++i) {
     if (i != 0) message.Byte(format_.delimiter);
@@ -242,6 +244,7 @@ void CopyMessages::Row(std::string* out, std::span<const Datum> cells) {
     AppendField(out, cell_);
   }
   message.Byte('\n');
+  return {};
 }
 
 void CopyMessages::End(std::string* out) {

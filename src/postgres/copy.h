@@ -65,7 +65,7 @@ class CopyMessages final : public RowFormat {
  public:
   explicit CopyMessages(CopyFormat format) : format_(std::move(format)) {}
   void Begin(std::string* out, const std::vector<query::ResultColumn>& columns) override;
-  void Row(std::string* out, std::span<const Datum> cells) override;
+  Status Row(std::string* out, std::span<const Datum> cells) override;
   void End(std::string* out) override;
 
  private:

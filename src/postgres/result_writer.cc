@@ -47,12 +47,13 @@ void RowMessages::Begin(std::string* out, const std::vector<query::ResultColumn>
   if (describes_) AppendRowDescription(out, columns, formats_);
 }
 
-void RowMessages::Row(std::string* out, std::span<const Datum> cells) {
+Status RowMessages::Row(std::string* out, std::span<const Datum> cells) {
   MessageWriter message(out, 'D');
   message.Int16(static_cast<int>(cells.size()));
   for (size_t i = 0; i < cells.size(); ++i) {
-    AppendCell(out, cells[i], types_[i], IsBinary(formats_, i));
+    KDB_RETURN_IF_ERROR(AppendCell(out, cells[i], types_[i], IsBinary(formats_, i)));
   }
+  return {};
 }
 
 std::vector<int32_t> OidsOf(const std::vector<query::ResultColumn>& columns) {
@@ -105,7 +106,7 @@ Status ResultWriter::Keep() {
 
 Status ResultWriter::Row(std::span<const Datum> cells) {
   ++outcome_.rows;
-  wish_.format->Row(&body_, cells);
+  KDB_RETURN_IF_ERROR(wish_.format->Row(&body_, cells));
   if (pace_ == Pace::kAtOnce && body_.size() > engine::kAtOnceBytes)
     return {ErrorCode::kNeedsPool, ""};
   if (outcome_.kept != nullptr) return Keep();

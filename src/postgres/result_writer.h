@@ -35,7 +35,8 @@ class RowFormat {
  public:
   virtual ~RowFormat() = default;
   virtual void Begin(std::string* out, const std::vector<query::ResultColumn>& columns) = 0;
-  virtual void Row(std::string* out, std::span<const Datum> cells) = 0;
+  // After an error, `out` must not be sent.
+  virtual Status Row(std::string* out, std::span<const Datum> cells) = 0;
   virtual void End(std::string* /*out*/) {}
 };
 
@@ -45,7 +46,7 @@ class RowMessages final : public RowFormat {
   explicit RowMessages(std::vector<int16_t> formats, bool describes)
       : formats_(std::move(formats)), describes_(describes) {}
   void Begin(std::string* out, const std::vector<query::ResultColumn>& columns) override;
-  void Row(std::string* out, std::span<const Datum> cells) override;
+  Status Row(std::string* out, std::span<const Datum> cells) override;
 
  private:
   const std::vector<int16_t> formats_;

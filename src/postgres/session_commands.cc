@@ -47,7 +47,7 @@ void Session::ShowRows(const Portal& portal, const std::vector<std::vector<std::
   for (const std::vector<std::string>& row : rows) {
     std::vector<Datum> cells;
     for (const std::string& cell : row) cells.push_back(Datum::Text(cell));
-    format.Row(&out, cells);
+    (void)format.Row(&out, cells);  // texts cannot fail
   }
   AppendComplete(&out, tag);
 }

@@ -117,35 +117,52 @@ void AppendQuotedElement(std::string* out, std::string_view text) {
   out->push_back('"');
 }
 
-void AppendList(std::string* out, const Datum& list, const DataType& type, bool binary) {
-  DataType element = type.element();
-  if (element.kind == TypeKind::kNull) element = DataType::Of(TypeKind::kText);
-  boost::json::error_code error;
-  const std::string_view json = list.text();
-  const boost::json::value parsed =
-      boost::json::parse(boost::json::string_view(json.data(), json.size()), error);
-  const boost::json::array* members = error ? nullptr : parsed.if_array();
-  const size_t count = members == nullptr ? 0 : members->size();
-  std::string text;
-  Arena arena;
-  if (binary) {
-    AppendInt32(out, count == 0 ? 0 : 1);
-    AppendInt32(out, 1);  // there may be NULLs
-    AppendInt32(out, WireTypeOf(element).oid);
-    if (count == 0) return;
-    AppendInt32(out, static_cast<int64_t>(count));
-    AppendInt32(out, 1);
-    for (const boost::json::value& v : *members) {
-      AppendCell(out, ListElement(v, element, &text, &arena), element, true);
-    }
-    return;
+// A list cell, taken apart.
+class ListMembers {
+ public:
+  ListMembers(const Datum& list, const DataType& type) : element_(type.element()) {
+    if (element_.kind == TypeKind::kNull) element_ = DataType::Of(TypeKind::kText);
+    boost::json::error_code error;
+    const std::string_view json = list.text();
+    boost::json::value parsed =
+        boost::json::parse(boost::json::string_view(json.data(), json.size()), error);
+    if (!error && parsed.is_array()) members_ = std::move(parsed.get_array());
   }
+  [[nodiscard]] const DataType& element() const { return element_; }
+  [[nodiscard]] size_t size() const { return members_.size(); }
+  [[nodiscard]] bool IsList(size_t i) const { return members_[i].is_array(); }
+  // Valid until the next call.
+  Datum At(size_t i) { return ListElement(members_[i], element_, &text_, &arena_); }
+
+ private:
+  DataType element_;
+  boost::json::array members_;
+  std::string text_;
+  Arena arena_;
+};
+
+Status AppendBinaryList(std::string* out, const Datum& list, const DataType& type) {
+  ListMembers members(list, type);
+  AppendInt32(out, members.size() == 0 ? 0 : 1);
+  AppendInt32(out, 1);  // there may be NULLs
+  AppendInt32(out, WireTypeOf(members.element()).oid);
+  if (members.size() == 0) return {};
+  AppendInt32(out, static_cast<int64_t>(members.size()));
+  AppendInt32(out, 1);
+  for (size_t i = 0; i < members.size(); ++i) {
+    KDB_RETURN_IF_ERROR(AppendCell(out, members.At(i), members.element(), true));
+  }
+  return {};
+}
+
+void AppendListText(std::string* out, const Datum& list, const DataType& type) {
+  ListMembers members(list, type);
   out->push_back('{');
-  for (size_t i = 0; i < count; ++i) {
+  for (size_t i = 0; i < members.size(); ++i) {
     if (i != 0) out->push_back(',');
-    const Datum d = ListElement((*members)[i], element, &text, &arena);
-    if (type.element().kind == TypeKind::kNull && (*members)[i].is_array()) {
-      AppendList(out, d, type, false);
+    const Datum d = members.At(i);
+    if (type.element().kind == TypeKind::kNull && members.IsList(i)) {
+      AppendListText(out, d, type);
       continue;
     }
     if (d.null) {
@@ -153,7 +170,7 @@ void AppendList(std::string* out, const Datum& list, const DataType& type, bool 
       continue;
     }
     std::string cell;
-    AppendCellText(&cell, d, element);
+    AppendCellText(&cell, d, members.element());
     const bool plain = !cell.empty() && !sql::IsWord(cell, "NULL") &&
                        cell.find_first_of(" \t\n\r{},\"\\") == std::string::npos;
     plain ? void(out->append(cell)) : AppendQuotedElement(out, cell);
@@ -161,7 +178,7 @@ void AppendList(std::string* out, const Datum& list, const DataType& type, bool 
   out->push_back('}');
 }
 
-void AppendBinary(std::string* out, const Datum& d, const DataType& type) {
+void AppendBinaryScalar(std::string* out, const Datum& d, const DataType& type) {
   switch (d.kind) {
     case TypeKind::kBoolean:
       out->push_back(d.b ? '\1' : '\0');
@@ -189,12 +206,16 @@ void AppendBinary(std::string* out, const Datum& d, const DataType& type) {
     case TypeKind::kBytes:
       out->append(d.text());
       return;
-    case TypeKind::kList:
-      return AppendList(out, d, type, true);
     default:
       if (WireTypeOf(type).oid == kJsonbOid) out->push_back('\1');  // the version of its format
       AppendText(out, d);
   }
+}
+
+Status AppendBinary(std::string* out, const Datum& d, const DataType& type) {
+  if (d.kind == TypeKind::kList) return AppendBinaryList(out, d, type);
+  AppendBinaryScalar(out, d, type);
+  return {};
 }
 
 Status BadParameter(std::string_view why) {
@@ -317,7 +338,7 @@ void AppendCellText(std::string* out, const Datum& cell, const DataType& type) {
   if (cell.kind == TypeKind::kBoolean) {
     out->push_back(cell.b ? 't' : 'f');
   } else if (cell.kind == TypeKind::kList) {
-    AppendList(out, cell, type, false);
+    AppendListText(out, cell, type);
   } else if (cell.kind == TypeKind::kDateTime || MarkOf(type) == TypeMark::kZoned) {
     AppendText(out, cell);
     const bool before_christ = out->ends_with(" BC");
@@ -327,23 +348,23 @@ void AppendCellText(std::string* out, const Datum& cell, const DataType& type) {
   }
 }
 
-void AppendCell(std::string* out, const Datum& cell, const DataType& type, bool binary) {
+Status AppendCell(std::string* out, const Datum& cell, const DataType& type, bool binary) {
   const size_t begin = out->size();
   AppendInt32(out, -1);
-  if (cell.null) return;
+  if (cell.null) return {};
   if (!binary) {
     AppendCellText(out, cell, type);
   } else if (cell.kind == type.kind) {
-    AppendBinary(out, cell, type);
+    KDB_RETURN_IF_ERROR(AppendBinary(out, cell, type));
   } else {
     // The column was announced with another type, which is what the client reads.
     Arena arena;
-    const Result<Datum> cast = CastDatum(cell, type, &arena);
-    if (!cast.ok()) return;
-    AppendBinary(out, *cast, type);
+    KDB_ASSIGN_OR_RETURN(const Datum cast, CastDatum(cell, type, &arena));
+    KDB_RETURN_IF_ERROR(AppendBinary(out, cast, type));
   }
   StoreFixed(out->data() + begin,
              __builtin_bswap32(static_cast<uint32_t>(out->size() - begin - sizeof(int32_t))));
+  return {};
 }
 
 Result<std::string> TextOfBinary(std::string_view bytes, int32_t oid) {

@@ -13,8 +13,9 @@
 
 namespace kalamdb::postgres {
 
-// Appends the length and the bytes of a cell; -1 for NULL.
-void AppendCell(std::string* out, const Datum& cell, const DataType& type, bool binary);
+// Appends the length and the bytes of a cell; -1 for NULL. Fails, and leaves a part of the cell in `out`, when
+// the value has no binary form of `type`.
+Status AppendCell(std::string* out, const Datum& cell, const DataType& type, bool binary);
 // Only the text.
 void AppendCellText(std::string* out, const Datum& cell, const DataType& type);
 
