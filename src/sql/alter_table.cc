@@ -259,7 +259,8 @@ class AlterTableParser {
     bool plain = name.ok() && *name == alter_.column.name;
     if (plain && cursor_.AcceptCast()) {
       KDB_ASSIGN_OR_RETURN(const ParsedType type, ParseColumnType(&cursor_));
-      plain = type.type == alter_.column.type;
+      plain = type.type == alter_.column.type &&
+              (type.max_length == 0 || type.max_length == alter_.column.max_length);
     }
     if (plain && (cursor_.AtEnd() || cursor_.IsSymbol(','))) return {};
     return NotImplemented(

@@ -4,6 +4,7 @@
 
 #include <charconv>
 
+#include "base/characters.h"
 #include "sql/own_statements.h"
 #include "sql/type_name.h"
 #include "types/convert.h"
@@ -104,6 +105,9 @@ Status ApplyCasts(TokenCursor* cursor, size_t* open, Value* literal) {
     if (literal->null() || !type.name.table.empty()) continue;
     Arena arena;
     KDB_ASSIGN_OR_RETURN(const Datum cast, CastDatum(literal->datum(), type.type, &arena));
+    if (type.max_length != 0 && CountCharacters(cast.text()) > type.max_length) {
+      return NotImplemented("a cast in a DEFAULT cannot cut a text: write the shorter text");
+    }
     *literal = Value(cast);
   }
   return {};

@@ -210,7 +210,9 @@ class TestTransactionalDdl(PgTest):
                     "INSERT INTO t VALUES (1) ON CONFLICT (id) DO UPDATE SET v = 'four'", "ALTER TABLE t ALTER v TYPE varchar(2)",
                     "ALTER TABLE t ADD w varchar(1) DEFAULT 'two'"):
             self.assertEqual(self.state(sql), "22001", sql)
-        self.db.execute("ALTER TABLE t ALTER v TYPE varchar(4)")
+        for cuts in ("ALTER TABLE t ADD w text DEFAULT 'two'::varchar(1)", "ALTER TABLE t ALTER v TYPE text USING v::varchar(1)"):
+            self.assertEqual(self.state(cuts), "0A000", cuts)
+        self.db.execute("ALTER TABLE t ALTER v TYPE varchar(4) USING v::varchar(4)")
         self.begin("ALTER TABLE t ALTER v TYPE varchar(3)")
         self.other.execute("UPDATE t SET v = 'four'")
         self.assertEqual(self.state("COMMIT"), "22001")
