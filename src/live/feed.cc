@@ -46,6 +46,20 @@ Result<Event> EventOf(const SubscriptionQuery& query, const ChangedRow& row, Are
   return matched ? Event::kLeft : Event::kNone;
 }
 
+// Whether the columns that the query shows of a change take more than a small message.
+bool ShowsMuch(const SubscriptionQuery& query, const ChangedRow& row) {
+  const auto is_large = [&query](const query::StoredRow* version) {
+    if (version == nullptr) return false;
+    size_t bytes = 0;
+    for (const uint16_t column : query.columns) {
+      const Datum cell = version->Column(column);
+      bytes += cell.has_bytes() ? cell.text().size() : sizeof(int64_t);
+    }
+    return bytes > SendMemory::kSmallBytes;
+  };
+  return is_large(row.old_row) || is_large(row.new_row);
+}
+
 std::string Encode(const SubscriptionQuery& query, const ChangedRow& row, Event event,
                    Serialization serialization) {
   std::string body;
@@ -240,8 +254,6 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
     const ChangedRow row{change, has_old ? &old_row : nullptr, has_new ? &new_row : nullptr};
     std::fill(encodings.begin(), encodings.end(), Encodings());
     size_t encoded = 0;  // bytes
-    const bool large =
-        std::max(change.old_row.size(), change.new_row.size()) > SendMemory::kSmallBytes;
     const auto offer = [&](const std::vector<Shape*>& shapes) {
       for (Shape* shape : shapes) {
         // Bound to columns that these rows may not have. Its snapshots hold these changes.
@@ -260,9 +272,10 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
         }
         if (*event == Event::kNone) continue;
         auto& bodies = encodings[shape->projection].bodies[static_cast<size_t>(*event)];
+        const bool waits = memory.full() && ShowsMuch(*shape->query, row);
         for (Subscription* s : shape->subscribers) {
           SharedBytes& body = bodies[static_cast<size_t>(s->serialization)];
-          if (body == nullptr && encoded < kEncodedBytesOfChange && !(large && memory.full())) {
+          if (body == nullptr && encoded < kEncodedBytesOfChange && !waits) {
             body = memory.Share(Encode(*shape->query, row, *event, s->serialization));
             if (body->size() > SendMemory::kSmallBytes) encoded += body->size();
           }

@@ -22,7 +22,7 @@ class Client:
     def __init__(self, loop, server, token, sql, reads=True, options=None, gzip=False):
         self.sql, self.reads, self.options = sql, reads, options or {}
         self.subscribed = self.acknowledged = self.closed = False
-        self.ids, self.errors = set(), []
+        self.ids, self.errors, self.changes = set(), [], []
         self.socket = Socket(loop, server.port, token, self, receive_buffer=None if reads else 4096, header=not gzip, compress=gzip)
 
     def on_open(self):
@@ -34,6 +34,8 @@ class Client:
     def on_message(self, message):
         self.ids.update(int(row["id"]) for row in message.get("rows") or [])
         self.acknowledged |= message["type"] == "subscription_ack"
+        if message["type"] == "change":
+            self.changes.append(message["change_type"])
         if message["type"] == "error":
             self.errors.append(message)
 
@@ -91,12 +93,17 @@ class TestLiveMemory(MemoryTest):
         self.loop.until(lambda: all(len(c.ids) == rows or c.closed or c.errors for c in clients), 120, "all rows")
         self.assertEqual([(len(c.ids), c.closed, c.errors) for c in clients], [(rows, False, [])] * len(clients))
 
-    def stall(self, rows, size):
-        """Clients that do not read fill the memory, and one that reads gets every row."""
-        self.insert(rows, size)
+    def fill_memory(self):
+        """With clients that do not read."""
         stalled = self.connect(CLIENTS, reads=False)
         limit = int(self.root.value("SELECT value FROM system.settings WHERE name = 'websocket.max_unsent_bytes'"))
         self.loop.until(lambda: self.unsent() >= limit, 60, "a full memory")
+        return stalled
+
+    def stall(self, rows, size):
+        """Clients that do not read fill the memory, and one that reads gets every row."""
+        self.insert(rows, size)
+        stalled = self.fill_memory()
         self.expect_all(self.connect(1), rows)
         self.say("peak beside %d stalled readers of rows of %d bytes" % (CLIENTS, size), self.peak, BUDGET)
         return stalled
@@ -127,6 +134,18 @@ class TestLiveMemory(MemoryTest):
         clients = self.connect(*args, **how)
         self.loop.until(lambda: all(c.acknowledged for c in clients), 60, "the acknowledgements")
         return clients
+
+    def test_a_small_message_of_a_large_row_does_not_wait(self):
+        # A catch-up would not report this delete.
+        self.root.sql("CREATE TABLE m.events (id BIGINT PRIMARY KEY, body TEXT) WITH (TYPE = 'STREAM', TTL_SECONDS = 3600);"
+                      "INSERT INTO m.events VALUES (1, repeat('x', 5000))")
+        reader, = self.follow(1, "SELECT id FROM m.events")
+        self.loop.until(lambda: reader.ids, 60, "the snapshot")
+        self.insert(TABLE_BYTES // 1000, 1000)
+        self.fill_memory()
+        self.root.sql("DELETE FROM m.events WHERE id = 1; INSERT INTO m.events VALUES (2, '')")
+        self.loop.until(lambda: 2 in reader.ids, 60, "the insert")
+        self.assertEqual(reader.changes, ["delete", "insert"])
 
     def test_a_large_change_of_an_answer_counts_once_for_all_its_subscribers(self):
         clients = self.follow(CLIENTS, "SELECT id, body FROM m.rows ORDER BY id LIMIT 5")
