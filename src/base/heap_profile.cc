@@ -3,6 +3,7 @@
 #include <dlfcn.h>
 #include <fmt/format.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -15,13 +16,24 @@ namespace kalamdb {
 namespace {
 
 constexpr const char* kLibrary = "libjemalloc.so.2";  // of Debian's package libjemalloc2
-// A sample for each 8 KiB: the server is small.
-constexpr const char* kSettings = "prof:true,prof_active:false,lg_prof_sample:13";
+// A sample for each 8 KiB: the server is small. One heap without caches of threads, so that all free
+// memory can be given back.
+constexpr const char* kSettings =
+    "prof:true,prof_active:false,lg_prof_sample:13,narenas:1,tcache:false";
 
 using Control = int (*)(const char* name, void* old_value, size_t* old_size, void* new_value,
                         size_t new_size);
 
-Control FindControl() { return reinterpret_cast<Control>(dlsym(RTLD_DEFAULT, "mallctl")); }
+Control FindControl() {
+  static const auto control = reinterpret_cast<Control>(dlsym(RTLD_DEFAULT, "mallctl"));
+  return control;
+}
+
+// 0 if the allocator has no such figure.
+size_t ReadSize(const char* name) {
+  size_t value = 0, size = sizeof value;
+  return FindControl()(name, &value, &size, nullptr, 0) == 0 ? value : 0;
+}
 
 Status Set(Control control, const char* name, void* value, size_t size) {
   const int error = control(name, nullptr, nullptr, value, size);
@@ -39,7 +51,10 @@ Result<Control> RequireControl() {
 bool HasHeapProfiles() { return FindControl() != nullptr; }
 
 Status StartWithHeapProfiles(char** argv) {
-  if (HasHeapProfiles()) return {};
+  if (HasHeapProfiles()) {
+    prctl(PR_SET_NAME, program_invocation_short_name);  // execv below has named the process "exe"
+    return {};
+  }
   // Of the two variables below the loader takes the first one away from privileged programs.
   if (const char* set = getenv("MALLOC_CONF"); set && std::string_view(set) == kSettings) {
     return InvalidOperation(
@@ -52,6 +67,14 @@ Status StartWithHeapProfiles(char** argv) {
   execv("/proc/self/exe", argv);
   return InvalidOperation(fmt::format("cannot start anew: {}", std::strerror(errno)));
 }
+
+ProfiledHeapUse ReadProfiledHeapUse() {
+  uint64_t epoch = 1;
+  (void)Set(FindControl(), "epoch", &epoch, sizeof epoch);  // refreshes the figures
+  return {ReadSize("stats.allocated"), ReadSize("stats.resident")};
+}
+
+void PurgeProfiledHeap() { (void)Set(FindControl(), "arena.0.purge", nullptr, 0); }
 
 Status RecordHeapProfile(bool on) {
   KDB_ASSIGN_OR_RETURN(const Control control, RequireControl());

@@ -2,6 +2,7 @@
 // tell. The process has to be started with it, and pays nothing for it otherwise.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "base/status.h"
@@ -13,6 +14,14 @@ namespace kalamdb {
 Status StartWithHeapProfiles(char** argv);
 // Whether this process was started so.
 bool HasHeapProfiles();
+
+// --- only in a process that was started so; any thread
+struct ProfiledHeapUse {
+  uint64_t allocated = 0, resident = 0;  // bytes
+};
+ProfiledHeapUse ReadProfiledHeapUse();
+// Gives the free pages of that allocator back to the system.
+void PurgeProfiledHeap();
 
 // --- kInvalidOperation in a process that was not started so
 // Begins anew with what is allocated from now on, or stops. Any thread.

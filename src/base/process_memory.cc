@@ -16,6 +16,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/heap_profile.h"
 #include "base/small_heap.h"
 
 namespace kalamdb {
@@ -203,6 +204,10 @@ MemoryMap ReadMemoryMap() {
 }
 
 HeapUse ReadHeapUse() {
+  if (HasHeapProfiles()) {
+    const ProfiledHeapUse use = ReadProfiledHeapUse();
+    return {use.allocated, 0, use.resident - std::min(use.allocated, use.resident)};
+  }
   const struct mallinfo2 info = mallinfo2();
   const SmallHeap::Use small = small_heap.use();
   return {info.uordblks + small.allocated, info.hblkhd,
@@ -224,6 +229,7 @@ uint64_t ReadAnonymousBytes() {
 }
 
 void ReturnFreeHeap() {
+  if (HasHeapProfiles()) return PurgeProfiledHeap();
   small_heap.Trim();
   malloc_trim(0);
 }

@@ -4,6 +4,7 @@
 
 #include <iterator>
 
+#include "base/heap_profile.h"
 #include "system/table_families.h"
 
 namespace kalamdb::system {
@@ -51,7 +52,9 @@ MemoryReport ReadMemoryReport(const SystemSources& sources) {
   add("program", "data", map.program);
   add("program", "stacks", map.stacks);
   // Resident pages that are free for the next who asks.
-  add("allocator", "free", map.heap > report.heap.allocated ? map.heap - report.heap.allocated : 0);
+  // The allocator of heap profiles maps its pages outside of the process's heap.
+  const uint64_t unused = map.heap - std::min(map.heap, report.heap.allocated);
+  add("allocator", "free", HasHeapProfiles() ? report.heap.free : unused);
   if (sources.store != nullptr) {
     const auto stats = sources.store->Stats();
     add("storage", "memtables", Figure(stats, "rocksdb_memtable_bytes"));

@@ -1,4 +1,5 @@
 """/metrics, read by Prometheus' own client library: what it counts, and who may ask."""
+import json
 import unittest
 
 from kalamdb import GENEROUS, PASSWORD, Server, SqlError
@@ -73,6 +74,9 @@ class TestMetrics(unittest.TestCase):
         root.sql("INSERT INTO n.t SELECT i, REPEAT('x', 1000) FROM generate_series(1, 5000) g(i)")
         self.assertGreater(recorded(), 500_000)
         self.assertEqual(server.request("POST", path + "/stop", b"")[0], 204)
+        self.assertGreater(json.loads(server.request("GET", "/metrics/memory")[2])["allocator"]["allocated"], 500_000)
+        with open("/proc/%d/comm" % server.process.pid) as f:
+            self.assertEqual(f.read(), "kalamdb-server\n")
 
 
 if __name__ == "__main__":
