@@ -10,6 +10,8 @@ namespace kalamdb::error_words {
 inline constexpr std::string_view kUnknownTable = "Table not found";
 // Is in the refusal of a statement that writes too many rows at once.
 inline constexpr std::string_view kTooManyWrites = "execution.max_user_writes";
+// Begins the refusal of a request whose body is too large.
+inline constexpr std::string_view kBodyTooLarge = "Request body exceeds maximum allowed size";
 // Is in the refusal of `last_rows` for a live query that the server runs again after each change.
 inline constexpr std::string_view kLastRowsOfAnswer = "last_rows is for the rows of one table";
 

@@ -268,15 +268,17 @@ class Batch {
     return Status::Ok();
   }
 
-  // Halves the requests, from then on, while the account may not write so much at once.
+  // Halves the requests, from then on, while the server refuses so much at once.
   Status Send() {
     while (!rows_.empty()) {
       const size_t count = std::min(rows_.size(), most_rows_);
       const bool may_repeat = count > 1 && context_->transaction.empty();
-      KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, Execute(context_, InsertOf(count)));
-      const Status status = reply.ToStatus();
-      if (may_repeat &&
-          status.message().find(error_words::kTooManyWrites) != std::string_view::npos) {
+      const Result<client::SqlReply> reply = Execute(context_, InsertOf(count));
+      const Status status = reply.ok() ? reply->ToStatus() : reply.status();
+      const auto says = [&status](std::string_view words) {
+        return status.message().find(words) != std::string_view::npos;
+      };
+      if (may_repeat && (says(error_words::kTooManyWrites) || says(error_words::kBodyTooLarge))) {
         most_rows_ = count / 2;
         continue;
       }

@@ -1,6 +1,7 @@
 // Bodies and headers of the protection layer (they are not the SQL envelope).
 #include "server/protection.h"
 
+#include "base/error_words.h"
 #include "base/sha256.h"
 #include "server/bearer.h"
 
@@ -78,9 +79,9 @@ std::optional<Response> Protect(ServerContext* context, const net::RequestHead& 
   if (!limits.enable_connection_protection || IsFromNode(*context, head)) return std::nullopt;
   if (head.content_length > limits.request_body_limit_bytes && !MayUpload(head)) {
     return Response::Json(
-        413, fmt::format(R"({{"error":"BODY_TOO_LARGE","message":"Request body exceeds maximum )"
-                         R"(allowed size","size_bytes":{},"max_bytes":{}}})",
-                         head.content_length, limits.request_body_limit_bytes));
+        413, fmt::format(
+                 R"({{"error":"BODY_TOO_LARGE","message":"{}","size_bytes":{},"max_bytes":{}}})",
+                 error_words::kBodyTooLarge, head.content_length, limits.request_body_limit_bytes));
   }
   // A node has counted the requests that it forwards.
   if (client.loopback() || TicketOf(*context, head)) return std::nullopt;

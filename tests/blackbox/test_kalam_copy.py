@@ -3,6 +3,7 @@ import json
 import os
 
 from kalamcli import ServedCase
+from kalamdb import GENEROUS, Server
 
 TYPES = """(id BIGINT PRIMARY KEY, b TEXT, d DATE, t TIMESTAMP, tt TIME, dt DATETIME, f FLOAT, g DOUBLE, x DECIMAL(10,2), j JSON,
             y BYTES, u UUID, e EMBEDDING(2), o BOOLEAN, s SMALLINT) WITH (TYPE = 'SHARED')"""
@@ -40,6 +41,12 @@ class TestCopy(ServedCase):
         path = self.write("notes.csv", "id,body\n" + "".join("%d,%s\n" % (i, " ".join("w%d" % n for n in range(60))) for i in range(201)))
         self.assertEqual(self.ok("--user", "writer", "--password", "a-long-Password-1", "-c", "\\copy default.notes FROM %s" % path, login=False), "201 rows copied\n")
         self.assertEqual(len(self.server.login("writer", "a-long-Password-1").rows("SELECT id FROM default.notes")), 201)
+
+    def test_batches_shrink_to_the_requests_that_the_server_takes(self):
+        with Server(GENEROUS + '[memory]\nbudget = "32MiB"\n') as small:
+            small.login().sql("CREATE TABLE default.notes (id INT PRIMARY KEY, body TEXT)")
+            path = self.write("long.csv", "id,body\n" + "".join("%d,%s\n" % (i, "x" * 1000) for i in range(600)))
+            self.assertEqual(self.ok("-c", "\\copy default.notes FROM %s" % path, url="http://127.0.0.1:%d" % small.port), "600 rows copied\n")
 
     def test_many_rows_and_the_place_of_an_error(self):
         self.table("copy")
