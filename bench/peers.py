@@ -35,7 +35,7 @@ DOCUMENT = os.path.join(ROOT, "docs", "benchmarks-peers.md")
 PLOT = os.path.join(ROOT, "docs", "benchmarks-peers.svg")
 BODY = "a message of ordinary length"
 ROWS = 100_000
-QUIET_SECONDS = 15  # before memory is measured
+QUIET_SECONDS = 25  # before memory is measured
 
 
 def resident(pid):

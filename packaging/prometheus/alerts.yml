@@ -26,6 +26,11 @@ groups:
         for: 5m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} refuses statements: more come than it can do", page: "docs/operations.md#alert-overload"}
+      - alert: KalamDBMemoryShort
+        expr: kalamdb_memory_physical_footprint_bytes / (kalamdb_memory_budget_bytes > 0) > 0.8
+        for: 5m
+        labels: {severity: ticket}
+        annotations: {summary: "{{ $labels.instance }} is close to its memory budget", page: "docs/operations.md#alert-memory"}
       - alert: KalamDBSlowWrites
         expr: histogram_quantile(0.99, sum by (instance, le) (rate(kalamdb_sql_request_duration_seconds_bucket{kind="insert"}[5m]))) > 0.25
         for: 10m

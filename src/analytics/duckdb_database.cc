@@ -113,9 +113,8 @@ Status DuckDbDatabase::SetUp(const std::vector<std::string>& directories) {
     KDB_RETURN_IF_ERROR(Execute(connection.get(), sql.c_str()));
   }
   // Only a database that is open already counts its temporary directory among what stays reachable.
-  KDB_RETURN_IF_ERROR(Execute(connection.get(), "SET GLOBAL enable_external_access = false"));
-  // Last: from here on no statement changes a setting.
-  return Execute(connection.get(), "SET GLOBAL lock_configuration = true");
+  // From here on DuckDB refuses to change this setting and those of directories.
+  return Execute(connection.get(), "SET GLOBAL enable_external_access = false");
 }
 
 Status DuckDbDatabase::Execute(duckdb_connection connection, const char* sql) {
@@ -158,6 +157,11 @@ DuckDbDatabase::Connection::~Connection() {
   database_->api_.disconnect(&connection_);
   std::lock_guard lock(database_->mutex_);
   database_->runs_.erase(id_);
+}
+
+Status DuckDbDatabase::Connection::LimitReadAhead() {
+  // DuckDB counts 16 bytes for a text of any length, so its default of 1 MB holds 60 000 of them.
+  return database_->Execute(connection_, "SET streaming_buffer_size = '64KB'");
 }
 
 Status DuckDbDatabase::Connection::status() const {

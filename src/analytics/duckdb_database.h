@@ -2,7 +2,7 @@
 // the analytical engine.
 //
 // Nothing of the machine is open to it but the directories of segments: no other files, no network,
-// no extensions, and its settings are locked once it is set up. The statements of one run find
+// no extensions, and no statement can give it access to more files. The statements of one run find
 // their tables by the id of their connection.
 #pragma once
 
@@ -113,6 +113,8 @@ class DuckDbDatabase {
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
     [[nodiscard]] Status status() const;
+    // A streamed result then computes only a few chunks ahead of its reader.
+    Status LimitReadAhead();
     [[nodiscard]] duckdb_connection get() const { return connection_; }
 
    private:

@@ -47,6 +47,20 @@ DataType WireType(const std::optional<DataType>& known, const DataType& read) {
   return same_text || same_instant ? *known : read;
 }
 
+// DuckDB's planner copies a parameter for each use, more than once, and counts none of the copies.
+Status CheckParameterCopies(const std::vector<BoundValue>& values, std::span<const Value> params,
+                            size_t memory_limit) {
+  size_t bytes = 0;
+  for (const BoundValue& value : values) {
+    if (value.kind != BoundValue::Kind::kParam || value.param >= params.size()) continue;
+    const Datum& param = params[value.param].datum();
+    if (param.has_bytes()) bytes += param.text().size() * (value.uses - 1);
+  }
+  if (bytes <= memory_limit / 4) return {};
+  return LimitExceeded(
+      fmt::format("{}: the query repeats {} bytes of parameters", kQueryMemoryExceeded, bytes));
+}
+
 }  // namespace
 
 AnalyticalPlan::AnalyticalPlan(DuckDbEngine::Impl* engine, AnalyticalStatement statement,
@@ -98,6 +112,8 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
   }
   // A budget means a thread that must not be kept long.
   if (context.must_be_short()) return Status(ErrorCode::kNeedsPool, "analytical query");
+  KDB_RETURN_IF_ERROR(
+      CheckParameterCopies(statement_.values, context.params, engine_->options.memory_limit_bytes));
   KDB_ASSIGN_OR_RETURN(
       const ExpandedStatement expanded,
       ExpandColdScans(statement_.sql, statement_.scans, engine_->sources, context));
@@ -136,6 +152,7 @@ Status DuckDbEngine::Impl::Execute(DuckDbDatabase& of, const std::string& sql,
   run.only_explains = sql.starts_with("EXPLAIN ") && !sql.starts_with("EXPLAIN ANALYZE ");
   DuckDbDatabase::Connection connection(&of, &run);
   KDB_RETURN_IF_ERROR(connection.status());
+  if (bind != nullptr) KDB_RETURN_IF_ERROR(connection.LimitReadAhead());
   const StopToken* stop = query::StopOf(sources, context);
   const RunWatch::Run watched(&watch, api, connection.get(), stop);
   KDB_RETURN_IF_ERROR(watched.status());

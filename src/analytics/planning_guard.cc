@@ -17,6 +17,8 @@ namespace {
 constexpr size_t kAllocationsAfterInterrupt = 50'000;
 // A large allocation counts as one for so many bytes, up to a hundredth of the above.
 constexpr size_t kBytesOfAllocation = 1024, kHeaviestAllocation = kAllocationsAfterInterrupt / 100;
+// DuckDB drops errors while it folds constants. So after one refusal, nothing this large is granted.
+constexpr size_t kLargeBytes = 16 << 10;
 
 constexpr std::string_view kOperatorNew = "_Znwm";
 
@@ -78,10 +80,11 @@ void* PlanningGuard::Allocate(size_t bytes) {
   PlanningGuard* const guard = innermost_guard;
   if (guard != nullptr && guard->interrupted_->load(std::memory_order_relaxed)) [[unlikely]] {
     guard->allocations_ += std::min(1 + bytes / kBytesOfAllocation, kHeaviestAllocation);
-    if (guard->allocations_ > kAllocationsAfterInterrupt &&
+    const bool refused_again = *guard->fired_ && bytes >= kLargeBytes;
+    if ((refused_again || guard->allocations_ > kAllocationsAfterInterrupt) &&
         library_runtime.uncaught_exceptions() == 0) {
       // DuckDB may catch it and go on. Then the next one follows.
-      guard->allocations_ = 0;
+      if (!refused_again) guard->allocations_ = 0;
       *guard->fired_ = true;
       library_runtime.throw_bad_alloc();
     }

@@ -152,7 +152,7 @@ class SqlWriter {
                     std::vector<ScopeColumn>* columns);
   Status WriteGroupBy(const sql::Select& select, Scope& scope, const std::vector<Fragment>& items,
                       const std::vector<ScopeColumn>& columns, std::string* sql);
-  // Who groups by a table's primary key may name its other columns. DuckDB wants them in GROUP BY:
+  // A query grouped by a table's primary key may name its other columns. DuckDB wants them in GROUP BY:
   // this gives them, each behind a comma, once the whole SELECT is written.
   std::string DependentGroups(const sql::Select& select, const Scope& scope,
                               const std::vector<Fragment>& items) const;
@@ -316,6 +316,8 @@ bool MayFail(const sql::Expr& e);
 bool HasSubquery(const sql::Expr& e);
 // DECIMAL with just the digits of "-1.50".
 DataType SpelledDecimal(std::string_view spelling);
+// The number itself, of that type.
+Fragment SpelledFragment(const std::string& spelling);
 // "DECIMAL(10,2)", "VARCHAR", "FLOAT[3]": what DuckDB calls a type of ours.
 std::string DuckDbTypeName(const DataType& type);
 // CAST('2024-02-29' AS DATE): a value that is not null, as a text that DuckDB reads.

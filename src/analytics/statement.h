@@ -35,6 +35,7 @@ struct BoundValue {
   enum class Kind : uint8_t { kParam, kUser, kRole, kNow, kLiteral } kind = Kind::kParam;
   size_t param = 0;  // kParam: index into the parameters of the request
   Value literal;     // kLiteral: text that cannot stand in SQL
+  size_t uses = 1;   // how often the statement names it
 };
 
 struct StatementColumn {

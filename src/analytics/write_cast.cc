@@ -20,6 +20,10 @@ DataType SpelledDecimal(std::string_view spelling) {
                            static_cast<uint8_t>(std::min(fraction, precision)));
 }
 
+Fragment SpelledFragment(const std::string& spelling) {
+  return Fragment::Of("(" + spelling + ")", SpelledDecimal(spelling));
+}
+
 std::string DuckDbTypeName(const DataType& type) {
   switch (type.kind) {
     case TypeKind::kBoolean:
@@ -78,7 +82,7 @@ void SqlWriter::SpellDecimals(const std::vector<const sql::Expr*>& asts, Args* a
   for (size_t i = 0; i < args->size(); ++i) {
     Fragment& arg = (*args)[i];
     if (std::string spelling = query::FractionSpelling(*asts[i]); !spelling.empty()) {
-      arg = Fragment::Of("(" + spelling + ")", SpelledDecimal(spelling));
+      arg = SpelledFragment(spelling);
     } else if (asts[i]->kind == sql::ExprKind::kParam && arg.Is(TypeKind::kDouble)) {
       arg = Cast(arg, DataType::Decimal(kMaxDecimalPrecision, std::max<uint8_t>(scale, 10)), false);
     }
@@ -127,7 +131,7 @@ Status SqlWriter::AlignPair(std::string_view op, const std::vector<const sql::Ex
     if (written && wanted.type().kind == TypeKind::kDecimal) {
       std::string spelling;
       AppendText(&spelling, wanted.constant().datum());
-      arg = Fragment::Of("(" + spelling + ")", SpelledDecimal(spelling));
+      arg = SpelledFragment(spelling);
     } else if (written) {
       sql::Expr literal;
       literal.value = wanted.constant();

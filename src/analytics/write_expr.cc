@@ -217,9 +217,10 @@ Result<Fragment> SqlWriter::WriteArray(const sql::Expr& e, const Scope& scope) {
 std::string SqlWriter::Bind(BoundValue value) {
   // The same value is the same parameter: GROUP BY recognises expressions by their text.
   for (size_t i = 0; i < statement_.values.size(); ++i) {
-    const BoundValue& there = statement_.values[i];
+    BoundValue& there = statement_.values[i];
     if (there.kind == value.kind && there.param == value.param &&
         value.kind != BoundValue::Kind::kLiteral) {
+      ++there.uses;
       return fmt::format("${}", i + 1);
     }
   }
@@ -230,6 +231,7 @@ std::string SqlWriter::Bind(BoundValue value) {
 Result<Fragment> SqlWriter::WriteLiteral(const sql::Expr& e) {
   const Datum& d = e.value.datum();
   if (d.null) return Fragment::Of("NULL", DataType::Of(TypeKind::kNull));
+  if (options_.WritesDecimals() && query::IsLongFraction(e)) return SpelledFragment(e.text);
   const DataType type = DataType::Of(d.kind);
   switch (d.kind) {
     case TypeKind::kBoolean:

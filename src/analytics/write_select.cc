@@ -74,6 +74,17 @@ Result<size_t> Ordinal(const sql::Expr& e, size_t outputs, std::string_view clau
   return static_cast<size_t>(n);
 }
 
+// Whether a CAST gives what an assignment to such a column would. A fraction for an integer is an
+// exception: the CAST rounds it, as PostgreSQL does, where a common type could round whole numbers.
+bool CastsAsAssigned(const Fragment& value, TypeKind column) {
+  if (!value.type || value.Is(TypeKind::kList)) return false;
+  const TypeKind kind = value.type->kind;
+  const auto is_instant = [](TypeKind k) { return IsDateTimeKind(k) || k == TypeKind::kDate; };
+  return kind == column || kind == TypeKind::kNull || kind == TypeKind::kText ||
+         column == TypeKind::kText || (IsNumeric(kind) && IsNumeric(column)) ||
+         (is_instant(column) && (is_instant(kind) || IsInteger(kind)));
+}
+
 }  // namespace
 
 Result<AnalyticalStatement> SqlWriter::Write(const sql::Select& select) {
@@ -297,12 +308,11 @@ Result<SqlWriter::Query> SqlWriter::WriteValues(const sql::Select& select, const
       query.columns[i].text_value = values[0].text_value && values.size() == 1;
       continue;
     }
-    const bool numbers = std::all_of(values.begin(), values.end(), [](const Fragment& value) {
-      return value.text_value ||
-             (value.type && (IsNumeric(value.type->kind) || value.type->kind == TypeKind::kNull));
-    });
-    if (rows == Rows::kResult && i < options_.written_into.size() && numbers &&
-        IsNumeric(options_.written_into[i].kind)) {
+    const auto converts = [&](const Fragment& value) {
+      return CastsAsAssigned(value, options_.written_into[i].kind);
+    };
+    if (rows == Rows::kResult && i < options_.written_into.size() &&
+        std::ranges::all_of(values, converts)) {
       query.columns[i].type = options_.written_into[i];
       for (Fragment& value : values) value = Cast(value, options_.written_into[i], false);
       continue;

@@ -65,16 +65,27 @@ class MemoryClaim {
   // Whether the holder may have `bytes` in all. When not, it keeps what it has.
   [[nodiscard]] bool Hold(uint64_t bytes) {
     if (bytes <= held_ || bytes <= kFreeBytes || budget_ == nullptr) return true;
-    const uint64_t more = (bytes - held_ + kFreeBytes - 1) / kFreeBytes * kFreeBytes;
+    const uint64_t more = RoundUp(bytes) - held_;
     if (!budget_->Take(more)) return false;
     held_ += more;
     return true;
   }
+  // The error after Hold(bytes) has failed. It asks for a retry only if one can succeed.
+  [[nodiscard]] Status Refusal(uint64_t bytes) const {
+    if (budget_ == nullptr || RoundUp(bytes) <= budget_->limit()) return OutOfMemory();
+    return LimitExceeded("needs more memory than execution.memory_limit");
+  }
+  // Hold, with that error.
+  Status Require(uint64_t bytes) { return Hold(bytes) ? Status() : Refusal(bytes); }
   void Release() {
     if (held_ != 0) budget_->Give(std::exchange(held_, 0));
   }
 
  private:
+  static uint64_t RoundUp(uint64_t bytes) {
+    return (bytes + kFreeBytes - 1) / kFreeBytes * kFreeBytes;
+  }
+
   MemoryBudget* budget_;
   uint64_t held_ = 0;
 };

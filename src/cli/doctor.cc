@@ -288,6 +288,11 @@ void LookAtStats(Server* server, Report* report) {
                   NumberOf(stats, "server_uptime_seconds") / 3600,
                   Size(static_cast<uint64_t>(NumberOf(stats, "memory_rss_bytes"))),
                   NumberOf(stats, "active_connections"), NumberOf(stats, "active_subscriptions")));
+  if (const auto budget = static_cast<uint64_t>(NumberOf(stats, "memory_budget_bytes"))) {
+    const auto used = static_cast<uint64_t>(NumberOf(stats, "memory_physical_footprint_bytes"));
+    report->Good(fmt::format("{} of a memory budget of {} are in use; pages of files do not count",
+                             Size(used), Size(budget)));
+  }
   for (const Sign& sign : kSigns) {
     const double count = NumberOf(stats, sign.stat);
     if (count == 0) continue;

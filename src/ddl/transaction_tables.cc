@@ -123,7 +123,7 @@ Status TransactionTables::Hold(uint64_t more) {
         "the rows for new indexes and FOREIGN KEYs do not fit the transaction's memory: make each "
         "in a statement of its own, outside of transactions");
   }
-  if (bytes <= most) return OutOfMemory();
+  if (bytes <= most) return memory_.Refusal(bytes);
   return InvalidOperation(
       fmt::format("the changes of tables exceed the transaction's buffer limit of {} bytes", most));
 }

@@ -46,8 +46,9 @@ const Result<std::vector<std::string_view>>& Call::Texts() {
   return *texts_;
 }
 
-Result<sql::Statement> Call::Parse(std::string_view text, bool must_be_short) {
-  Result<sql::Statement> statement = sql::ParseStatement(text, request.role, request.dialect);
+Result<sql::Statement> Call::Parse(std::string_view text, bool must_be_short, MemoryClaim* memory) {
+  Result<sql::Statement> statement =
+      sql::ParseStatement(text, request.role, request.dialect, memory);
   if (!statement.ok() || request.translator == nullptr) return statement;
   KDB_ASSIGN_OR_RETURN(const Translator::Use use,
                        request.translator->Translate(

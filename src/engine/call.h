@@ -49,8 +49,10 @@ struct Call {
 
   // The statements of the request, as sql::SplitBatch cuts it; cut at the first call.
   const Result<std::vector<std::string_view>>& Texts();
-  // One of them, parsed and translated. `must_be_short`: see Translator.
-  Result<sql::Statement> Parse(std::string_view text, bool must_be_short);
+  // One of them, parsed and translated. `must_be_short`: see Translator. `memory`: see
+  // sql::ParseStatement.
+  Result<sql::Statement> Parse(std::string_view text, bool must_be_short,
+                               MemoryClaim* memory = nullptr);
   // Takes the transaction over several requests that the request names, or begins one if it asks
   // for that.
   Status EnterLasting();

@@ -1,11 +1,15 @@
 #include "engine/engine.h"
 
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/ascii.h"
+#include "base/sql_scanner.h"
 #include "engine/request_run.h"
 #include "engine/statement_runner.h"
 #include "engine/transaction_statements.h"
+#include "sql/lexer.h"
 #include "sql/parser.h"
 
 namespace kalamdb::engine {
@@ -40,6 +44,18 @@ bool FailInline(Call* call, const Status& status) {
 bool IsOnly(std::string_view sql, std::string_view upper_word) {
   if (sql.ends_with(';')) sql.remove_suffix(1);
   return sql.size() == upper_word.size() && AsciiUpper(sql) == upper_word;
+}
+
+// Whether the text is one short statement that ends a transaction, or rolls a part of it back.
+bool OnlyEndsTransaction(std::string_view text) {
+  constexpr size_t kLongest = 256;
+  if (text.size() > kLongest) return false;
+  const auto statements = sql::SplitBatch(text);
+  if (!statements.ok() || statements->size() != 1) return false;
+  const std::string_view statement = statements->front();
+  const std::string_view word = SqlScanner(statement).Next().In(statement);
+  return std::ranges::any_of(std::array{"COMMIT", "END", "ROLLBACK", "ABORT"},
+                             [word](std::string_view end) { return sql::IsWord(word, end); });
 }
 
 bool IsLong(const std::vector<shard::RowCommand>& rows) {
@@ -101,9 +117,9 @@ void Engine::Execute(SqlRequest&& request, AnswerPtr answer) {
 }
 
 bool Engine::HasRoom(const CallPtr& call, int64_t now_micros, MemoryGuard::Room least) {
+  if (deps_.memory_guard == nullptr || deps_.memory_guard->Look(now_micros) <= least) return true;
   // The end of a transaction gives memory back.
-  if (deps_.memory_guard == nullptr || !call->request.transaction.empty()) return true;
-  if (deps_.memory_guard->Look(now_micros) <= least) return true;
+  if (!call->request.transaction.empty() && OnlyEndsTransaction(call->request.sql)) return true;
   call->Fail(MemoryGuard::Refusal(), false, 1, "");
   return false;
 }

@@ -43,7 +43,9 @@ Result<FileService::Target> FileService::FindTarget(
   if (texts.size() != 1) return BadFileRequest("File uploads require a single SQL statement");
   std::unique_lock long_text(deps_.workers->long_texts, std::defer_lock);
   if (text.size() > Workers::kLongText) long_text.lock();
-  KDB_ASSIGN_OR_RETURN(const sql::Statement statement, sql::ParseStatement(texts[0], request.role));
+  MemoryClaim memory(deps_.sources.syntax_memory);
+  KDB_ASSIGN_OR_RETURN(const sql::Statement statement,
+                       sql::ParseStatement(texts[0], request.role, sql::Dialect::kKalam, &memory));
   sql::TableName name;
   if (const auto* insert = std::get_if<sql::Insert>(&statement.body)) {
     name = {insert->schema, insert->table};

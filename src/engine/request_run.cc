@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 #include "base/process_memory.h"
 #include "engine/describe.h"
@@ -18,8 +19,8 @@ namespace {
 
 // Of a transaction on an I/O thread: each costs some microseconds, however little it does.
 constexpr size_t kMostAtOnce = 16;
-
-bool TakesParameters(const sql::Statement& s) { return TraitsOf(s).takes_parameters; }
+// Of the text of a batch whose trees are kept. A tree takes up to 350 times the bytes of its text.
+constexpr size_t kKeptBatchBytes = 2 << 10;
 
 }  // namespace
 
@@ -39,24 +40,14 @@ void RequestRun::Run() {
   if (system::RunningStatements* running = call_.deps.running; running != nullptr) {
     call_.listed = running->Begin(call_.request.user, call_.session.caller.ns, call_.request.sql);
   }
-  if (Status bad = Parse(); !bad.ok()) {
-    call_.Fail(bad, false, 1, call_.request.sql);
-    return;
-  }
-  // What is not supported yet is refused before anything of its batch runs.
-  for (size_t i = 0; i < statements_.size(); ++i) {
-    if (const auto* unsupported = std::get_if<sql::Unsupported>(&statements_[i].body)) {
-      return Fail(NotImplemented(fmt::format("{} is not supported yet", unsupported->what)), true,
-                  i);
-    }
-  }
-  if (statements_.size() == 1) call_.kind = TraitsOf(statements_[0]).kind;
+  if (!ParseAll()) return;
+  if (count_ == 1) call_.kind = TraitsOf(statements_[0]).kind;
   if (Status bad = EnterTransaction(); !bad.ok()) return Fail(bad, false, 0);
-  if (statements_.size() > 1) call_.answer->Start(Pace::kTogether, nullptr);
-  for (size_t i = 0; i < statements_.size(); ++i) {
+  if (count_ > 1) call_.answer->Start(Pace::kTogether, nullptr);
+  for (size_t i = 0; i < count_; ++i) {
     if (!RunStatement(i)) return;
   }
-  if (Status bad = LeaveTransaction(); !bad.ok()) return Fail(bad, false, statements_.size() - 1);
+  if (Status bad = LeaveTransaction(); !bad.ok()) return Fail(bad, false, count_ - 1);
   Finish();
 }
 
@@ -66,13 +57,15 @@ bool RequestRun::ParseShortTransaction() {
   const SqlRequest& request = call_.request;
   const Result<std::vector<std::string_view>>& texts = call_.Texts();
   if (!texts.ok() || texts->size() < 2 || texts->size() > kMostAtOnce) return false;
+  count_ = texts->size();
   for (const std::string_view text : *texts) {
-    if (!ParseOne(text, /*must_be_short=*/true).ok()) return false;
-    const sql::Statement& s = statements_.back();
+    Result<sql::Statement> parsed = ParseOne(text, /*must_be_short=*/true);
+    if (!parsed.ok()) return false;
+    const sql::Statement& s = statements_.emplace_back(parsed.Take());
     bool fits = false;
     if (!request.atomic && statements_.size() == 1) {
       fits = std::holds_alternative<sql::Begin>(s.body);
-    } else if (!request.atomic && statements_.size() == texts->size()) {
+    } else if (!request.atomic && statements_.size() == count_) {
       fits = std::holds_alternative<sql::Commit>(s.body);
     } else {
       fits = !s.execute_as && TraitsOf(s).kind != StatementKind::kOther;
@@ -141,7 +134,7 @@ bool RequestRun::RunToCommit(WorkMeter* budget, std::vector<shard::RowCommand>* 
   call_.ForgetTables();
   call_.answer->Start(Pace::kAtOnce, nullptr);
   budget_ = budget;
-  const size_t end = statements_.size() - (call_.request.atomic ? 0 : 1);
+  const size_t end = count_ - (call_.request.atomic ? 0 : 1);
   size_t i = 0;
   while (i < end && RunStatement(i)) ++i;
   budget_ = nullptr;
@@ -183,7 +176,7 @@ void RequestRun::EndAtOnce(const Status& outcome) {
     return run_elsewhere_();
   }
   const Result<std::string> committed = EndCommit(&call_.session, committing_, outcome);
-  const size_t last = statements_.size() - 1;
+  const size_t last = count_ - 1;
   if (!committed.ok()) return Fail(committed.status(), !call_.request.atomic, last);
   if (!call_.request.atomic) call_.answer->Message(*committed, call_.session.caller.user);
   TakeOver();
@@ -198,38 +191,55 @@ void RequestRun::Finish() {
   call_.End();
 }
 
-Status RequestRun::Parse() {
-  if (call_.request.sql.size() <= Workers::kLongText) return ParseAll();
-  const std::lock_guard lock(call_.deps.workers->long_texts);
-  Status status = ParseAll();
-  ReturnFreeHeap();
-  return status;
-}
-
-Status RequestRun::ParseAll() {
+bool RequestRun::ParseAll() {
   const SqlRequest& request = call_.request;
+  const auto refuse = [this](const Status& status) {
+    call_.Fail(status, false, 1, call_.request.sql);
+    return false;
+  };
   const Result<std::vector<std::string_view>>& texts = call_.Texts();
-  if (!texts.ok()) return texts.status();
-  if (texts->size() > 1 && request.has_params) {
-    return {ErrorCode::kParamsWithBatch, "Parameters not supported with multi-statement batches"};
+  if (!texts.ok()) return refuse(texts.status());
+  count_ = texts->size();
+  if (count_ > 1 && request.has_params) {
+    return refuse(
+        {ErrorCode::kParamsWithBatch, "Parameters not supported with multi-statement batches"});
   }
-  for (const std::string_view text : *texts)
-    KDB_RETURN_IF_ERROR(ParseOne(text, /*must_be_short=*/false));
-  if (request.has_params && request.dialect != sql::Dialect::kPostgres &&
-      !std::all_of(statements_.begin(), statements_.end(), TakesParameters)) {
-    return {ErrorCode::kParameterBinding, "Parameters not supported for DDL and admin statements"};
+  std::optional<std::pair<size_t, Status>>
+      unsupported;  // the first one; syntax errors go before it
+  for (size_t i = 0; i < count_; ++i) {
+    const std::string_view text = TextOf(i);
+    Result<sql::Statement> statement = ParseOne(text, /*must_be_short=*/false);
+    if (!statement.ok()) return refuse(statement.status());
+    if (request.has_params && request.dialect != sql::Dialect::kPostgres &&
+        !TraitsOf(*statement).takes_parameters) {
+      return refuse(
+          {ErrorCode::kParameterBinding, "Parameters not supported for DDL and admin statements"});
+    }
+    if (const auto* s = std::get_if<sql::Unsupported>(&statement->body); s && !unsupported) {
+      unsupported.emplace(i, NotImplemented(fmt::format("{} is not supported yet", s->what)));
+    }
+    if (i == 0 || statement->offset + text.size() <= kKeptBatchBytes) {
+      statements_.push_back(statement.Take());
+    }
   }
-  return {};
+  if (unsupported) Fail(unsupported->second, true, unsupported->first);
+  return !unsupported;
 }
 
-Status RequestRun::ParseOne(std::string_view text, bool must_be_short) {
+Result<sql::Statement> RequestRun::ParseOne(std::string_view text, bool must_be_short) {
   const auto offset = static_cast<size_t>(text.data() - call_.request.sql.data());
-  Result<sql::Statement> statement = call_.Parse(text, must_be_short);
+  std::unique_lock long_text(call_.deps.workers->long_texts, std::defer_lock);
+  if (text.size() > Workers::kLongText) long_text.lock();
+  Result<sql::Statement> statement = call_.Parse(text, must_be_short, &syntax_memory_);
+  if (long_text.owns_lock()) ReturnFreeHeap();
   if (!statement.ok()) return Status(statement.status()).Shifted(offset);
   statement->offset = offset;
-  reads_ = reads_ && std::holds_alternative<sql::SelectPtr>(statement->body);
-  statements_.push_back(std::move(*statement));
-  return {};
+  const sql::StatementVariant& body = statement->body;
+  reads_ = reads_ && std::holds_alternative<sql::SelectPtr>(body);
+  controls_transaction_ = controls_transaction_ || std::holds_alternative<sql::Begin>(body) ||
+                          std::holds_alternative<sql::Commit>(body) ||
+                          std::holds_alternative<sql::Rollback>(body);
+  return statement;
 }
 
 Status RequestRun::EnterTransaction() {
@@ -239,13 +249,9 @@ Status RequestRun::EnterTransaction() {
   }
   KDB_RETURN_IF_ERROR(call_.EnterLasting());
   // One statement is atomic by itself.
-  const bool atomic = request.atomic && statements_.size() > 1;
-  for (const sql::Statement& s : statements_) {
-    if (atomic && (std::holds_alternative<sql::Begin>(s.body) ||
-                   std::holds_alternative<sql::Commit>(s.body) ||
-                   std::holds_alternative<sql::Rollback>(s.body))) {
-      return InvalidOperation("an atomic request has no BEGIN, COMMIT or ROLLBACK of its own");
-    }
+  const bool atomic = request.atomic && count_ > 1;
+  if (atomic && controls_transaction_) {
+    return InvalidOperation("an atomic request has no BEGIN, COMMIT or ROLLBACK of its own");
   }
   return atomic ? BeginTransaction(call_.deps, &call_.session, false).status() : Status();
 }
@@ -278,8 +284,14 @@ Status CheckAccount(auth::Users* users, const SqlRequest& request,
 }
 
 bool RequestRun::RunStatement(size_t i) {
-  const sql::Statement& statement = statements_[i];
-  const bool single = statements_.size() == 1;
+  if (i < statements_.size()) return RunParsed(i, statements_[i]);
+  const Result<sql::Statement> statement = ParseOne(TextOf(i), /*must_be_short=*/false);
+  if (!statement.ok()) Fail(statement.status(), true, i);
+  return statement.ok() && RunParsed(i, *statement);
+}
+
+bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
+  const bool single = count_ == 1;
   if (i > 0) WorkerPool::AwaitShare();
   if (Status bad = CheckAccount(call_.deps.users, call_.request, &oldest_access_); !bad.ok()) {
     Fail(bad, true, i);
@@ -390,7 +402,7 @@ void RequestRun::Fail(const Status& status, bool running, size_t i) {
   } else {
     transaction.End();
   }
-  call_.Fail(status, running, i + 1, statements_[i].text);
+  call_.Fail(status, running, i + 1, i < statements_.size() ? statements_[i].text : TextOf(i));
 }
 
 }  // namespace kalamdb::engine

@@ -32,10 +32,12 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   // Rows that were inserted, updated and deleted, by query::DmlKind.
   using Counts = std::array<uint64_t, 3>;
 
-  Status Parse();
-  Status ParseAll();
+  // Parses all statements, so that none runs when one is wrong. False: the request has failed and is
+  // answered.
+  bool ParseAll();
   // `text` is part of the request's.
-  Status ParseOne(std::string_view text, bool must_be_short);
+  Result<sql::Statement> ParseOne(std::string_view text, bool must_be_short);
+  [[nodiscard]] std::string_view TextOf(size_t i) const { return (*call_.Texts())[i]; }
   // False: it is something else, or has an error.
   bool ParseShortTransaction();
   // What the statements of that transaction write; false: they take more than `budget`, or fail.
@@ -55,6 +57,7 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   void TakeOver();
   // False: the request has failed and is answered.
   bool RunStatement(size_t i);
+  bool RunParsed(size_t i, const sql::Statement& statement);
   bool Describe(const sql::Statement& statement, const Scope& scope);
   void Fail(const Status& status, bool running, size_t i);
   void Count(const sql::Statement& statement, const StatementResult& result);
@@ -67,7 +70,11 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   WorkMeter* budget_ = nullptr;          // in TryAtOnce
   std::string committing_;               // the id of its transaction, from there to EndAtOnce
   std::function<void()> run_elsewhere_;  // null: the writer's refusal is the answer
+  MemoryClaim syntax_memory_{call_.deps.sources.syntax_memory};  // of the largest statement
+  size_t count_ = 0;                                             // of statements
+  // The first ones. The others are parsed again at their turn.
   std::vector<sql::Statement> statements_;
+  bool controls_transaction_ = false;  // one of them is BEGIN, COMMIT or ROLLBACK
   std::optional<uint32_t> oldest_access_ = call_.request.oldest_access;  // for CheckAccount
   bool reads_ = true;  // its only effect is its answer
 

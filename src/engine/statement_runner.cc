@@ -151,6 +151,15 @@ Result<StatementResult> StatementRunner::RunSelect(const sql::Select& select, co
       select_ = nullptr;
       continue;
     }
+    // DuckDB sorts segments to give their rows in the order of keys, which needs more memory than a
+    // small limit has. The row engine is slower, and needs none for that.
+    if (status.code() == ErrorCode::kLimit && !rows.begun() && select_->analytical()) {
+      options.engine = query::EngineChoice::kRowOnly;
+      context.walks_segments = true;
+      const auto plan = query::PlanSelect(select, deps().sources, deps_.analytics, options);
+      Status walked = plan.ok() ? (*plan)->Run(context, rows, truncated) : plan.status();
+      if (rows.begun()) status = std::move(walked);
+    }
     return Rows(std::move(status), rows);
   }
 }

@@ -136,8 +136,8 @@ bool MayMake(EvalFrame& frame, size_t bytes) {
                                          kMaxArenaBytes >> 20)));
     return false;
   }
-  if (!frame.arena->MayGrow(bytes)) {
-    frame.Fail(OutOfMemory());
+  if (Status lack = frame.arena->Reserve(bytes); !lack.ok()) {
+    frame.Fail(std::move(lack));
     return false;
   }
   return frame.Spend(bytes);

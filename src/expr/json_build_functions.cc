@@ -71,7 +71,9 @@ Datum JoinObjects(const ScalarCall& call, std::string_view left, std::string_vie
   constexpr size_t kUnitsPerKey = 256;  // to sort it, or to look for it
   const auto count = static_cast<size_t>(JsonCount(right));
   MemoryClaim memory(call.frame.arena->budget());
-  if (!memory.Hold(count * sizeof(std::string) + right.size())) call.frame.Fail(OutOfMemory());
+  if (Status lack = memory.Require(count * sizeof(std::string) + right.size()); !lack.ok()) {
+    call.frame.Fail(std::move(lack));
+  }
   if (!call.frame.error.ok() || !call.frame.Spend(count * kUnitsPerKey)) return call.Null();
   const auto unescaped = [](std::string_view key) {
     std::string plain;

@@ -95,7 +95,7 @@ class Attempt {
   bool IsMatch(int rc) {
     if (rc == PCRE2_ERROR_NOMATCH || !frame_.error.ok()) return false;
     if (rc == PCRE2_ERROR_NOMEMORY) {
-      frame_.Fail(OutOfMemory());
+      frame_.Fail(memory_.Refusal(allocated_));
     } else if (rc < 0) {
       frame_.Fail(
           ExecutionError(fmt::format("regular expression failed on this text: {}", MessageOf(rc))));

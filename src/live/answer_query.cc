@@ -149,7 +149,8 @@ Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::Analytic
   }
   auto bound = std::make_shared<AnswerQuery>();
   const uint64_t views_version = sources.catalog->views_version();
-  KDB_ASSIGN_OR_RETURN(bound->select, sql::ParseSubscription(question.sql));
+  MemoryClaim memory(sources.syntax_memory);
+  KDB_ASSIGN_OR_RETURN(bound->select, sql::ParseSubscription(question.sql, &memory));
   DependencyWalk walk(sources, question.role);
   walk.Visit(&bound->select, question.default_ns);
   KDB_RETURN_IF_ERROR(walk.status);

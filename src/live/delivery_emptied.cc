@@ -5,7 +5,7 @@ namespace kalamdb::live {
 
 void Delivery::Empty(Subscription& s, SubscriptionQueryPtr before, storage::SnapshotPtr rows,
                      int64_t offered) {
-  // Of two in a row the client has seen nothing in between.
+  // If an earlier TRUNCATE is still being reported, the client has seen no rows since that one.
   if (s.emptied == nullptr) {
     s.emptied = std::make_unique<Subscription::Emptied>(
         Subscription::Emptied{std::move(before), std::move(rows)});

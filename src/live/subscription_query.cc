@@ -257,7 +257,8 @@ namespace {
 // Null: refused. What it says of a view is said of the view's own table.
 sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sql,
                               std::string_view default_ns, bool* of_view, Refusal* refusal) {
-  auto parsed = sql::ParseSubscription(sql);
+  MemoryClaim memory(sources.syntax_memory);
+  auto parsed = sql::ParseSubscription(sql, &memory);
   if (!parsed.ok()) {
     *refusal = {"INVALID_SQL", fmt::format("Invalid SQL: {}", parsed.status().message())};
     return nullptr;

@@ -1,4 +1,7 @@
 // Expressions: syntax tree -> bound tree of src/expr.
+#include <algorithm>
+#include <cfloat>
+
 #include "expr/functions.h"
 #include "query/expr_binder.h"
 #include "query/select.h"
@@ -106,6 +109,15 @@ std::string FractionSpelling(const sql::Expr& ast) {
   return ast.text.find_first_not_of("+-.0123456789") == std::string::npos ? ast.text : "";
 }
 
+bool IsLongFraction(const sql::Expr& ast) {
+  if (ast.kind != sql::ExprKind::kLiteral || ast.text.size() <= DBL_DIG) return false;
+  std::string digits = FractionSpelling(ast);
+  std::erase_if(digits, [](char c) { return c < '0' || c > '9'; });
+  const size_t first = digits.find_first_not_of('0');
+  return first != std::string::npos && digits.size() <= kMaxDecimalPrecision &&
+         digits.find_last_not_of('0') - first >= DBL_DIG;
+}
+
 std::string RoundedSpelling(const sql::Expr& ast) {
   return ast.name == "round" && !ast.args.empty() && ast.args[0] != nullptr
              ? FractionSpelling(*ast.args[0])
@@ -119,6 +131,30 @@ Result<std::string> AnyOperator(const sql::Expr& ast) {
     if (one == ast.text) return fmt::format("{} any", ast.name == "any" ? one : other);
   }
   return InvalidSql(fmt::format("Invalid operator '{}' before {}", ast.text, ast.name));
+}
+
+Result<std::vector<size_t>> BindStar(const sql::Expr& star, const BindScope& scope,
+                                     bool with_system_columns) {
+  if (scope.schema == nullptr) return InvalidSql("SELECT * with no tables specified is not valid");
+  if (!star.path.empty()) {
+    // The qualifier is checked by binding a column with it.
+    sql::Expr probe;
+    probe.kind = sql::ExprKind::kColumn;
+    probe.path = star.path;
+    probe.path.push_back(scope.schema->column(0).name);
+    probe.location = star.location;
+    KDB_RETURN_IF_ERROR(ExprBinder(scope).Bind(probe).status());
+  }
+  for (const std::string& name : star.except) {
+    if (!scope.schema->Find(name)) return UnknownColumn(name, scope).At(star.location);
+  }
+  std::vector<size_t> ordinals;
+  for (size_t i = 0; i < scope.schema->size(); ++i) {
+    const Column& column = scope.schema->column(i);
+    if (column.is_system() && !with_system_columns) continue;
+    if (std::ranges::find(star.except, column.name) == star.except.end()) ordinals.push_back(i);
+  }
+  return ordinals;
 }
 
 Status UnknownColumn(std::string_view written, const BindScope& scope) {
@@ -146,6 +182,7 @@ BindScope BindScope::Of(const PlanOptions& options) {
   scope.params = options.params;
   scope.default_ns = options.default_ns;
   scope.work = options.work;
+  scope.writes_decimals = options.WritesDecimals();
   return scope;
 }
 
@@ -171,6 +208,7 @@ Result<ExprPtr> ExprBinder::Bind(const sql::Expr& ast) {
 Result<ExprPtr> ExprBinder::BindNode(const sql::Expr& ast) {
   switch (ast.kind) {
     case sql::ExprKind::kLiteral:
+      if (scope_.writes_decimals && IsLongFraction(ast)) return DecimalConstant(ast.text);
       return expr::MakeConstant(ast.value, DataType::Of(ast.value.datum().kind));
     case sql::ExprKind::kParam:
       return BindParam(ast);
@@ -476,7 +514,9 @@ Result<ExprPtr> ExprBinder::BindForColumn(const sql::Expr& ast, const Column& co
   } else if (column.type.kind == TypeKind::kEmbedding && ast.kind == sql::ExprKind::kArray) {
     KDB_ASSIGN_OR_RETURN(value, BindArrayText(ast));
   } else {
-    KDB_ASSIGN_OR_RETURN(value, Bind(ast));
+    BindScope scope = scope_;
+    scope.writes_decimals = column.type.kind == TypeKind::kDecimal;
+    KDB_ASSIGN_OR_RETURN(value, ExprBinder(scope).Bind(ast));
   }
   return expr::MakeColumnCoercion(std::move(value), column.type, column.name);
 }

@@ -3,6 +3,7 @@
 
 #include <span>
 #include <string>
+#include <vector>
 
 #include "expr/expr.h"
 #include "query/context.h"
@@ -36,6 +37,7 @@ struct BindScope {
   // Set when an expression names _deleted: tombstones are then not hidden.
   bool* mentions_deleted = nullptr;
   OuterBinder* outer = nullptr;  // null: no subqueries, and no names of others
+  bool writes_decimals = false;  // as PlanOptions::WritesDecimals
 
   // For the expressions of a statement, without columns. `options` outlives the scope.
   static BindScope Of(const PlanOptions& options);
@@ -55,6 +57,10 @@ inline constexpr uint64_t kUnitsToBindTable = 16 << 20;
 // kParameterBinding; kNeedsAnalytics for what only the analytical engine has (subqueries, windows,
 // aggregates here, some functions).
 Result<expr::ExprPtr> BindExpr(const sql::Expr& ast, const BindScope& scope);
+// The ordinals of the columns that `*`, `t.*` or `* EXCEPT (...)` stands for. Errors as BindExpr's,
+// for a qualifier or an excepted name that the scope does not have.
+Result<std::vector<size_t>> BindStar(const sql::Expr& star, const BindScope& scope,
+                                     bool with_system_columns);
 // The name of an output column without alias: the column's name, else the expression's text
 // ("count(*)").
 std::string DefaultColumnName(const sql::Expr& ast);

@@ -43,6 +43,8 @@ struct Sources {
   const StopToken* stop = nullptr;
   shard::Counters* counters = nullptr;     // of sequences; null in some tests
   vectors::IndexFiles* vectors = nullptr;  // null: no search uses a vector index
+  // Of syntax trees: `memory` if the server has a memory budget, else null.
+  MemoryBudget* syntax_memory = nullptr;
 };
 
 // Of a WorkMeter: to look at one row, beside its bytes.
@@ -52,7 +54,7 @@ inline constexpr uint64_t kMaxWriteBytes = 64 << 20;
 
 // What is done to a row, as policies tell it apart.
 enum class RowAction : uint8_t { kSelect, kInsert, kUpdate, kDelete };
-inline constexpr size_t kDeeds = 4;
+inline constexpr size_t kRowActions = 4;
 
 // Bound when a statement runs, never part of a cached plan.
 struct RunContext {
@@ -76,6 +78,8 @@ struct RunContext {
   // The writer has sent this statement back before. It may have made keys that rows have already,
   // so this time each is looked up in `view`.
   bool sent_back = false;
+  // The row engine reads segments itself, however many rows they have.
+  bool walks_segments = false;
   const expr::SequenceSource* sequences = nullptr;  // as in expr::EvalFrame
   // What virtual tables tell of, where a transaction has DDL; null: that of Sources.
   catalog::Catalog* catalog = nullptr;

@@ -15,9 +15,11 @@ namespace kalamdb::query {
 
 using expr::ExprPtr;
 
-Result<catalog::TablePtr> FindTarget(const Sources& sources, std::string_view verb,
-                                     std::string_view schema, std::string_view table,
-                                     const PlanOptions& options) {
+Result<catalog::TablePtr> FindTarget(const Sources& sources, DmlKind kind, std::string_view schema,
+                                     std::string_view table, const PlanOptions& options) {
+  const std::string_view verb = kind == DmlKind::kInsert   ? "insert"
+                                : kind == DmlKind::kUpdate ? "update"
+                                                           : "delete";
   std::string_view ns = schema.empty() ? std::string_view(options.default_ns) : schema;
   if (sql::IsSystemNamespace(ns)) {
     return InvalidOperation(fmt::format("Cannot {} system table '{}.{}'", verb, ns, table));
@@ -34,9 +36,9 @@ Result<catalog::TablePtr> FindTarget(const Sources& sources, std::string_view ve
   if (found.table == nullptr || found.table->kind == TableKind::kSystem) {
     return InvalidOperation(fmt::format("Cannot {} system table '{}.{}'", verb, ns, table));
   }
-  // Who may not even read it is told of no column.
+  // An account that may not read the table must not learn its columns.
   if (Status closed = CheckRead(found, options.reader); !closed.ok()) {
-    return verb == "insert" ? CheckWrite(*found.table, options.reader) : closed;
+    return kind == DmlKind::kInsert ? CheckWrite(*found.table, options.reader) : closed;
   }
   return std::move(found.table);
 }
@@ -326,7 +328,7 @@ size_t WriteMemory::KeyBytes(const catalog::TableInfo& table, const StoredRow& r
 Status WriteMemory::Check() {
   if (several_rows_ && writes_ > max_writes_) return TooManyWrites(max_writes_);
   if (bytes_ > limit_) return shard::WritesTooMuch(limit_);
-  return claim_.Hold(bytes_) ? Status::Ok() : OutOfMemory();
+  return claim_.Require(bytes_);
 }
 
 std::shared_ptr<const MemoryClaim> WriteMemory::Keep() {
@@ -438,11 +440,10 @@ Result<std::shared_ptr<const ReturningList>> ReturningList::Bind(
   };
   for (const sql::SelectItem& item : items) {
     if (item.expr->kind == sql::ExprKind::kStar) {
-      for (size_t i = 0; i < table->schema->size(); ++i) {
+      KDB_ASSIGN_OR_RETURN(const std::vector<size_t> ordinals,
+                           BindStar(*item.expr, scope, dialect != sql::Dialect::kPostgres));
+      for (const size_t i : ordinals) {
         const Column& column = table->schema->column(i);
-        if (column.is_system() && dialect == sql::Dialect::kPostgres) continue;
-        const auto& except = item.expr->except;
-        if (std::find(except.begin(), except.end(), column.name) != except.end()) continue;
         add(expr::MakeColumn(i, column.type), column.name);
       }
       continue;

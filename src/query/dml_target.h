@@ -13,11 +13,10 @@
 
 namespace kalamdb::query {
 
-// The table of a DML statement. `verb`: "insert", "update", "delete". Virtual tables and the system
+// The table of a DML statement. Virtual tables and the system
 // namespaces are refused as `Cannot insert system table 'system.x'`.
-Result<catalog::TablePtr> FindTarget(const Sources& sources, std::string_view verb,
-                                     std::string_view schema, std::string_view table,
-                                     const PlanOptions& options);
+Result<catalog::TablePtr> FindTarget(const Sources& sources, DmlKind kind, std::string_view schema,
+                                     std::string_view table, const PlanOptions& options);
 
 // Ordinal of a column that a statement may write. "Column 'x' does not exist", system columns
 // included for INSERT.

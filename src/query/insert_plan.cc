@@ -357,8 +357,8 @@ class InsertPlanner {
   }
 
   Result<DmlPlanPtr> Plan() {
-    KDB_ASSIGN_OR_RETURN(plan_->table_, FindTarget(plan_->sources_, "insert", insert_.schema,
-                                                   insert_.table, options_)
+    KDB_ASSIGN_OR_RETURN(plan_->table_, FindTarget(plan_->sources_, DmlKind::kInsert,
+                                                   insert_.schema, insert_.table, options_)
                                             .At(insert_.location));
     KDB_RETURN_IF_ERROR(BindColumns());
     KDB_RETURN_IF_ERROR(BindSource());

@@ -253,7 +253,7 @@ bool PostingWalk::Open() {
 
 bool PostingWalk::Hold(size_t bytes) {
   fits_ = fits_ && memory_.Hold(bytes_ += bytes);
-  if (!fits_ && open_) frame_.Fail(OutOfMemory());
+  if (!fits_ && open_) frame_.Fail(memory_.Refusal(bytes_));
   return fits_;
 }
 

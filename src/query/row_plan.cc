@@ -154,7 +154,7 @@ Status RowPlan::Run(const RunContext& context, ResultSink& sink, bool* truncated
 
 Result<bool> RowPlan::IsForAnalytics(const RunContext& context, const RowLimit& limit) const {
   constexpr uint64_t kFewRows = 1000;
-  if (scan_.table == nullptr || scan_.FetchesByKey()) return false;
+  if (scan_.table == nullptr || scan_.FetchesByKey() || context.walks_segments) return false;
   const bool few = !aggregated_ && sort_exprs_.empty() && limit.wanted() <= kFewRows &&
                    (scan_.predicate == nullptr || scan_.path.kind != AccessPath::Kind::kOwner);
   if (few) return false;

@@ -103,7 +103,7 @@ Result<std::shared_ptr<const RowRules>> RowRules::Compile(const Sources& sources
     for (Policies* role : {policy.for_users ? &rules->users_ : nullptr,
                            policy.for_services ? &rules->services_ : nullptr}) {
       if (role == nullptr) continue;
-      for (size_t i = 0; i < kDeeds; ++i) {
+      for (size_t i = 0; i < kRowActions; ++i) {
         if (!Covers(policy.command, static_cast<RowAction>(i))) continue;
         if (old_row != nullptr) KDB_RETURN_IF_ERROR(Allow(old_row, &role->old_row[i]));
         if (new_row != nullptr) KDB_RETURN_IF_ERROR(Allow(new_row, &role->new_row[i]));

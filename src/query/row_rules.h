@@ -50,7 +50,7 @@ class RowRules final : public catalog::TableExtension {
   };
   // Of one role: an OR of its policies; null: there is none.
   struct Policies {
-    std::array<expr::ExprPtr, kDeeds> old_row, new_row;
+    std::array<expr::ExprPtr, kRowActions> old_row, new_row;
   };
 
   [[nodiscard]] const Policies& Of(Role role) const {

@@ -82,27 +82,11 @@ class RowPlanner {
   }
 
   Status ExpandStar(const sql::Expr& star) {
-    if (scope_.schema == nullptr) {
-      return InvalidSql("SELECT * with no tables specified is not valid");
-    }
-    if (!star.path.empty()) {
-      // The qualifier is checked by binding a column with it.
-      sql::Expr probe;
-      probe.kind = sql::ExprKind::kColumn;
-      probe.path = star.path;
-      probe.path.push_back(scope_.schema->column(0).name);
-      probe.location = star.location;
-      KDB_RETURN_IF_ERROR(ExprBinder(scope_).Bind(probe).status());
-    }
-    for (const std::string& left_out : star.except) {
-      if (!scope_.schema->Find(left_out)) return UnknownColumn(left_out, scope_).At(star.location);
-    }
-    for (size_t i = 0; i < scope_.schema->size(); ++i) {
+    const bool declared_only = options_.declared_columns && plan_->from_.table != nullptr;
+    KDB_ASSIGN_OR_RETURN(const std::vector<size_t> ordinals,
+                         BindStar(star, scope_, !declared_only));
+    for (const size_t i : ordinals) {
       const Column& column = scope_.schema->column(i);
-      if (std::find(star.except.begin(), star.except.end(), column.name) != star.except.end() ||
-          (options_.declared_columns && plan_->from_.table != nullptr && column.is_system())) {
-        continue;
-      }
       AddOutput(expr::MakeColumn(i, column.type), column.name);
     }
     if (plan_->outputs_.empty()) return InvalidSql("The select list is empty");

@@ -1,6 +1,7 @@
 // SELECT: planning picks the row engine where it can, the analytical engine for everything else.
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <string>
@@ -27,9 +28,14 @@ struct PlanOptions {
   sql::Dialect dialect = sql::Dialect::kKalam;
   // Whether * stands for the columns that were declared, without _seq and _deleted.
   bool declared_columns = false;
-  // Types of the columns that the rows of VALUES are written into: numbers go to these directly,
-  // not by way of the type that the rows have in common. Empty: they are the answer.
+  // Types of the columns that the outputs are written into; empty: they are the answer. The rows of
+  // VALUES go to these directly, not by way of the type that the rows have in common.
   std::vector<DataType> written_into;
+  // Then a literal with more digits than a DOUBLE holds is a DECIMAL (IsLongFraction).
+  [[nodiscard]] bool WritesDecimals() const {
+    return std::ranges::find(written_into, TypeKind::kDecimal, &DataType::kind) !=
+           written_into.end();
+  }
   // What planning may spend; null: no bound. As RunContext::work.
   WorkMeter* work = nullptr;
   // Of who reads the errors of planning: those name columns, so a table that this role may not read

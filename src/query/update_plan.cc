@@ -366,9 +366,9 @@ class SelectionPlanner {
   Result<DmlPlanPtr> Plan(const Selection& s) {
     const bool postgres = options_.dialect == sql::Dialect::kPostgres;
     const bool update = kind_ == DmlKind::kUpdate;
-    KDB_ASSIGN_OR_RETURN(plan_->table_, FindTarget(plan_->sources_, update ? "update" : "delete",
-                                                   s.schema, s.table, options_)
-                                            .At(s.location));
+    KDB_ASSIGN_OR_RETURN(
+        plan_->table_,
+        FindTarget(plan_->sources_, kind_, s.schema, s.table, options_).At(s.location));
     const catalog::TableInfo& info = *plan_->table_;
     if (update && info.kind == TableKind::kStream) {
       return InvalidOperation("UPDATE not supported for STREAM tables");
@@ -503,7 +503,11 @@ class SelectionPlanner {
                                                 ? columns.column(*columns.primary_key()).name
                                                 : std::string(kSeqColumn)));
     select.items.push_back(ColumnItem(name, std::string(kSeqColumn)));
+    PlanOptions options = options_;
+    options.default_limit = options.max_limit = 0;
+    options.written_into.resize(select.items.size());
     for (size_t i : plan_->selected_) {
+      options.written_into.push_back(columns.column(plan_->set_[i].ordinal).type);
       sql::SelectItem item;
       item.expr = CloneExpr(*(*s.set)[i].value);
       item.alias = fmt::format("set_{}", i);
@@ -516,8 +520,6 @@ class SelectionPlanner {
     select.from.push_back(std::move(from));
     for (const sql::TableRefPtr& other : s.from) select.from.push_back(CloneTable(*other));
     select.where = CloneExpr(*s.where);
-    PlanOptions options = options_;
-    options.default_limit = options.max_limit = 0;
     KDB_ASSIGN_OR_RETURN(plan_->selection_,
                          PlanSelect(select, plan_->sources_, analytics_, options));
     return Status::Ok();

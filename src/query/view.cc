@@ -129,7 +129,7 @@ class Merger {
     for (sql::SelectItem& item : query_.items) {
       if (item.expr->kind == sql::ExprKind::kStar) {
         if (!IsQualifier(item.expr->path, item.expr->path.size())) return false;
-        AddStar(std::move(item), &items);
+        if (!AddStar(std::move(item), &items)) return false;
         continue;
       }
       const std::string name = DefaultColumnName(*item.expr);
@@ -141,18 +141,23 @@ class Merger {
     return true;
   }
 
-  void AddStar(sql::SelectItem star, std::vector<sql::SelectItem>* items) const {
+  // False: it excepts a column that the view does not have.
+  bool AddStar(sql::SelectItem star, std::vector<sql::SelectItem>* items) const {
     if (all_) {
       star.expr->path.clear();
       items->push_back(std::move(star));
-      return;
+      return true;
     }
     const std::vector<std::string>& except = star.expr->except;
+    if (!std::ranges::all_of(except, [&](const std::string& name) { return Find(name); })) {
+      return false;
+    }
     for (const Column& column : columns_) {
       if (std::find(except.begin(), except.end(), column.name) != except.end()) continue;
       items->push_back(
           {ColumnOf(PathOf(column.table)), column.name == column.table ? "" : column.name});
     }
+    return true;
   }
 
   // ORDER BY takes the name of an output before that of a column.

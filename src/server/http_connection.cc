@@ -27,7 +27,7 @@ auth::TokenCheck Exchange::CheckToken(std::string_view token) {
   if (issuer_answer == nullptr) {
     foreign_token = token;
   } else {
-    // Good, and forgotten already.
+    // Without a failure, the issuer accepted the token, and the cache has dropped it since.
     const AuthFailure failure = issuer_answer->failure;
     check.failure = failure == AuthFailure::kNone ? AuthFailure::kIssuerGone : failure;
   }

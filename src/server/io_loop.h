@@ -60,7 +60,6 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   [[nodiscard]] int index() const override { return index_; }
   void Post(std::function<void()> f) override;
   void PostLater(std::function<void()> f) override;
-  void PostFlushed(std::function<void()> f) override { after_dirty_.push_back(std::move(f)); }
   void PostAfter(int64_t millis, std::function<void()> f) override;
   // The channel has something to deliver on this loop.
   bool PostReply(std::shared_ptr<ReplyChannel> channel);  // false: the loop has stopped
@@ -75,6 +74,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   [[nodiscard]] net::Poller& poller() { return poller_; }
   void CountRequest();
   void DropSlowReaders() override;
+  void PostFlushed(std::function<void()> f) override { after_dirty_.push_back(std::move(f)); }
   // From commits to the return of the write() that took their changes; recorded by the loop's
   // thread.
   LatencyHistogram& live_delays() { return live_delays_; }

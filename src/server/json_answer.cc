@@ -116,6 +116,7 @@ void JsonAnswer::Message(std::string_view text, std::string_view as_user) {
 }
 
 void JsonAnswer::End(const engine::Ending& ending) {
+  memory_ = {};  // the client's next request may come before this object is destroyed
   std::string& body = this->body();
   body.append("],\"status\":\"success\"");
   AppendEnding(&body, ending);
@@ -130,6 +131,7 @@ void JsonAnswer::End(const engine::Ending& ending) {
 }
 
 void JsonAnswer::Fail(const engine::Failure& failure, const engine::Ending& ending) {
+  memory_ = {};
   const ErrorReply error = MakeErrorReply(failure, reader_);
   std::string body;
   if (streaming_) {

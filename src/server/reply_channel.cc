@@ -170,6 +170,7 @@ void ReplyChannel::DeliverOnLoop() {
     return;
   }
   if (response_) {
+    memory_ = {};  // the client's next request may come before a worker has dropped this channel
     if (connection_) connection_->OnAnswer(std::move(*response_));
     response_.reset();
     return;
@@ -198,6 +199,7 @@ void ReplyChannel::DeliverStream() {
     end = s.ended;
     broken = s.broken;
   }
+  if (end) memory_ = {};
   if (begin) connection_->OnStreamBegin(s.head);
   // May end the connection and with it connection_.
   connection_->OnStreamChunks(std::move(chunks), end, broken);

@@ -1,4 +1,4 @@
-// What a commit changed, in commit order: the seam to live queries and topics.
+// What a commit changed, in commit order: the input of live queries.
 #pragma once
 
 #include <memory>
@@ -24,7 +24,7 @@ struct RowChange {
   int64_t seq = 0;      // of the new version
 };
 
-// Changes of one owner's part of one table by one command.
+// Changes of one owner's part of one table, by one command or by neighbouring ones.
 struct ChangeSet {
   catalog::TablePtr table;
   std::string owner;

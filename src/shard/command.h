@@ -28,8 +28,9 @@ enum class WriteOp : uint8_t {
   // Likewise. The tombstone keeps the last values: those in `row`, without which a cold row cannot
   // be deleted.
   kDelete,
-  kErase,   // removes the version `expected_seq`, if it still is the newest, for good: who
-            // was away does not hear of it
+  // Removes the version `expected_seq` if it still is the newest. It leaves no tombstone, so a
+  // subscriber that resumes gets no delete.
+  kErase,
   kMutate,  // `mutation` decides on the newest version
   // `expected_seq` is in a segment from now on: the store keeps the header of the row if that is
   // its newest version. Nobody hears of it, for nothing changes. Tombstones stay as they are.

@@ -173,7 +173,7 @@ Status Transaction::Keep(const storage::StagedRowPtr& row) {
   if (bytes > max_bytes_) {
     return Status(ErrorCode::kLimit, fmt::format("exceeded buffer limit of {} bytes", max_bytes_));
   }
-  if (!memory_.Hold(bytes)) return OutOfMemory();
+  KDB_RETURN_IF_ERROR(memory_.Require(bytes));
   staged_.Put(row);
   return {};
 }

@@ -7,6 +7,7 @@
 #include "sql/execute_as.h"
 #include "sql/lexer.h"
 #include "sql/names.h"
+#include "sql/plain_insert.h"
 #include "sql/query_parser.h"
 #include "sql/token_cursor.h"
 
@@ -14,7 +15,13 @@ namespace kalamdb::sql {
 
 namespace {
 
-Status OutOfMemory() { return {ErrorCode::kUnavailable, "out of memory while parsing"}; }
+Status ParserOutOfMemory() { return {ErrorCode::kUnavailable, "out of memory while parsing"}; }
+
+Status RequireMemory(Tokens tokens, MemoryClaim* memory) {
+  // Long lists of values took 340 to 420 bytes for each token while they were parsed and planned.
+  constexpr uint64_t kBytesPerToken = 512;
+  return memory == nullptr ? Status() : memory->Require(tokens.size() * kBytesPerToken);
+}
 
 // The tokens of one statement, its closing semicolons taken off.
 Status LexStatement(std::string_view text, std::vector<Token>* tokens) {
@@ -24,7 +31,7 @@ Status LexStatement(std::string_view text, std::vector<Token>* tokens) {
   return Status::Ok();
 }
 
-Result<Statement> Parse(std::string_view text, Role role, Dialect dialect) {
+Result<Statement> Parse(std::string_view text, Role role, Dialect dialect, MemoryClaim* memory) {
   std::vector<Token> tokens;
   if (Status bad = LexStatement(text, &tokens); !bad.ok()) {
     if (bad.code() == ErrorCode::kBatchParse && IsOpenExecuteAs(text, tokens)) {
@@ -40,36 +47,43 @@ Result<Statement> Parse(std::string_view text, Role role, Dialect dialect) {
     inner = (*wrapper)->inner;
     statement.execute_as = std::move((*wrapper)->user);
   }
-  const Role runs_as = statement.execute_as ? std::min(role, Role::kUser) : role;
-  Result<ClassifiedStatement> parsed = ClassifyAndParse(text, inner, role, runs_as, dialect);
-  if (!parsed.ok()) return parsed.status();
-  statement.body = std::move(parsed->body);
-  statement.max_param = parsed->max_param;
+  if (std::optional<Insert> insert = ParsePlainInsert(text, inner)) {
+    statement.body = std::move(*insert);
+  } else {
+    KDB_RETURN_IF_ERROR(RequireMemory(inner, memory));
+    const Role runs_as = statement.execute_as ? std::min(role, Role::kUser) : role;
+    KDB_ASSIGN_OR_RETURN(ClassifiedStatement parsed,
+                         ClassifyAndParse(text, inner, role, runs_as, dialect));
+    statement.body = std::move(parsed.body);
+    statement.max_param = parsed.max_param;
+  }
   statement.text = text.substr(tokens.front().offset, tokens.back().end() - tokens.front().offset);
   return statement;
 }
 
 }  // namespace
 
-Result<Statement> ParseStatement(std::string_view text, Role role, Dialect dialect) {
+Result<Statement> ParseStatement(std::string_view text, Role role, Dialect dialect,
+                                 MemoryClaim* memory) {
   try {
-    return Parse(text, role, dialect);
+    return Parse(text, role, dialect, memory);
   } catch (const std::exception&) {
-    return OutOfMemory();
+    return ParserOutOfMemory();
   }
 }
 
-Result<SelectPtr> ParseSubscription(std::string_view text) {
+Result<SelectPtr> ParseSubscription(std::string_view text, MemoryClaim* memory) {
   try {
     std::vector<Token> tokens;
     if (Status bad = LexStatement(text, &tokens); !bad.ok()) {
       if (bad.code() == ErrorCode::kBatchParse) return InvalidSql("Unterminated quote or comment");
       return bad;
     }
+    KDB_RETURN_IF_ERROR(RequireMemory(tokens, memory));
     TableName name;
     return ParseSubscriptionQuery(text, tokens, &name);
   } catch (const std::exception&) {
-    return OutOfMemory();
+    return ParserOutOfMemory();
   }
 }
 
@@ -80,7 +94,7 @@ Result<ExprPtr> ParseExpression(std::string_view text) {
     if (Status bad = Lex(text, &tokens); !bad.ok()) return InvalidSql(std::string(bad.message()));
     return ParseExpressionTokens(text, tokens);
   } catch (const std::exception&) {
-    return OutOfMemory();
+    return ParserOutOfMemory();
   }
 }
 

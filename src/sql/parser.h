@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/memory_budget.h"
 #include "base/status.h"
 #include "sql/statement.h"
 
@@ -27,11 +28,14 @@ Result<std::vector<std::string_view>> SplitBatch(std::string_view text);
 // Errors: kInvalidSql, kPermissionDenied ("Admin privileges (DBA or System role) required for
 // ..."), kInvalidInput (EXECUTE AS USER wrapper). Syntax errors have a position; those of planning
 // get theirs from the locations in the tree.
+//
+// `memory`, unless it is null, first has to hold what the tree and its plan will take. A plain INSERT
+// is exempt: it takes little more than its request, which has a bound of its own.
 Result<Statement> ParseStatement(std::string_view text, Role role,
-                                 Dialect dialect = Dialect::kKalam);
+                                 Dialect dialect = Dialect::kKalam, MemoryClaim* memory = nullptr);
 
 // What a live subscription may be: one query that locks no rows. kInvalidSql otherwise.
-Result<SelectPtr> ParseSubscription(std::string_view text);
+Result<SelectPtr> ParseSubscription(std::string_view text, MemoryClaim* memory = nullptr);
 // Whether the query is SELECT * | columns FROM table [WHERE ...] without subqueries: each row of the
 // table then decides alone whether it is in the answer, and how it looks there.
 bool ChoosesRows(const Select& select);

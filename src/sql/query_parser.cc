@@ -5,7 +5,6 @@
 #include "base/characters.h"
 #include "sql/bridge.h"
 #include "sql/pg_parse.h"
-#include "sql/plain_insert.h"
 #include "sql/rewrite.h"
 #include "sql/token_cursor.h"
 
@@ -28,13 +27,6 @@ Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens, Dialect dia
   if (tokens.size() > kMaxTokens && !TokenCursor(text, tokens).Is("INSERT")) {
     return InvalidSql(fmt::format("A statement may have {} words and signs", kMaxTokens));
   }
-  if (std::optional<Insert> insert = ParsePlainInsert(text, tokens)) {
-    return ParsedQuery{std::move(*insert), 0};
-  }
-  return ParseByGrammar(text, tokens, dialect);
-}
-
-Result<ParsedQuery> ParseByGrammar(std::string_view text, Tokens tokens, Dialect dialect) {
   PgText prepared(dialect);
   if (Status bad = prepared.Prepare(text, tokens); !bad.ok()) return bad;
   Result<StatementVariant> body = Status(ErrorCode::kInternal, "not parsed");

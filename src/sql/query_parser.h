@@ -20,9 +20,6 @@ struct ParsedQuery {
 // UnsupportedStatement.
 Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens,
                                Dialect dialect = Dialect::kKalam);
-// The same without the short way of plain INSERTs (plain_insert.h).
-Result<ParsedQuery> ParseByGrammar(std::string_view text, Tokens tokens,
-                                   Dialect dialect = Dialect::kKalam);
 Result<ExprPtr> ParseExpressionTokens(std::string_view text, Tokens tokens);
 
 // subscribe.cc: the query of a subscription. `name` gets the first table of FROM, if there is one.

@@ -8,6 +8,7 @@
 #include <map>
 #include <string>
 
+#include "base/heap_profile.h"
 #include "base/process_memory.h"
 #include "system/table_families.h"
 #include "vectors/index_files.h"
@@ -57,10 +58,11 @@ void AddProcess(const SystemSources& sources, const Machine& machine, Metrics* m
   m->Add("system_used_memory_mb", machine.used_memory_bytes / kMiB);
   if (const std::optional<int64_t> threads = ThreadCount()) m->Add("thread_count", *threads);
   m->Add("pid", getpid());
-  m->Add("allocator_name", "glibc");
+  m->Add("allocator_name", HasHeapProfiles() ? "jemalloc" : "glibc");
 }
 
 void AddLimits(const ServerConfig& config, const Machine& machine, Metrics* m) {
+  m->Add("memory_budget_bytes", config.memory.budget);
   m->Add("cpu_logical_cores", machine.logical_cores);
   m->Add("cpu_physical_cores", machine.physical_cores);
   m->Add("server_workers_configured", config.server.workers);

@@ -107,7 +107,7 @@ static_assert(sizeof(Datum) == 24);  // kind, null and scale share the first wor
 // Memory for the text that expressions compute; freed all at once. Not thread-safe.
 class Arena {
  public:
-  // `budget`: what all arenas together may hold, for MayGrow; null: no bound.
+  // `budget`: what all arenas together may hold, for Reserve; null: no bound.
   explicit Arena(MemoryBudget* budget = nullptr) : budget_(budget), claim_(budget) {}
   Arena(const Arena&) = delete;
   Arena& operator=(const Arena&) = delete;
@@ -116,8 +116,8 @@ class Arena {
   // Forgets everything, keeps one small block.
   void Reset();
   [[nodiscard]] size_t bytes() const { return total_; }
-  // Whether there is memory for `n` bytes more. To be asked before much is allocated.
-  [[nodiscard]] bool MayGrow(size_t n) { return claim_.Hold(total_ + n); }
+  // Fails when there is no memory for `n` bytes more. Call it before much is allocated.
+  Status Reserve(size_t n) { return claim_.Require(total_ + n); }
   void set_budget(MemoryBudget* budget) { claim_ = MemoryClaim(budget_ = budget); }
   [[nodiscard]] MemoryBudget* budget() const { return budget_; }
 

@@ -120,11 +120,11 @@ class Server(Address):
     """A server process with a directory of its own. Use as a context manager.
 
     `under`: a command that starts it, such as ("prlimit", "--nofile=1000"). `options`: of its command line. `tls`: files of its
-    certificate and key, and of who issued it. `host`: the address that it listens on.
+    certificate and key, and of who issued it. `host`: the address that it listens on. `top`: keys outside of sections.
     """
 
     def __init__(self, extra=GENEROUS, env=None, directory=None, limits="", bcrypt_cost=4, under=(), options=(), tls=TLS,
-                 host="127.0.0.1", performance=""):
+                 host="127.0.0.1", performance="", top=""):
         self.directory = directory or tempfile.mkdtemp(prefix="kalamdb-test-")
         self.own_directory = directory is None
         super().__init__(free_port(), host=host)
@@ -133,6 +133,7 @@ class Server(Address):
             self.env.update(KALAMDB_SERVER_TLS_CERT=tls[0], KALAMDB_SERVER_TLS_KEY=tls[1])
             self.tls = ssl.create_default_context(cafile=tls[2])
         self.process = None
+        self.top = top
         self.extra = extra
         self.limits = limits
         self.performance = performance
@@ -143,8 +144,8 @@ class Server(Address):
 
     def write_config(self):
         with open(self.config, "w") as f:
-            f.write(CONFIG.format(host=self.host, port=self.port, data=self.directory + "/data", logs=self.directory + "/logs",
-                                  limits=self.limits, performance=self.performance, bcrypt_cost=self.bcrypt_cost) + self.extra)
+            f.write(self.top + CONFIG.format(host=self.host, port=self.port, data=self.directory + "/data", logs=self.directory + "/logs",
+                                             limits=self.limits, performance=self.performance, bcrypt_cost=self.bcrypt_cost) + self.extra)
 
     def start(self):
         self.write_config()

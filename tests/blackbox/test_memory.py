@@ -56,8 +56,8 @@ class Subscriber:
 
 
 class MemoryTest(unittest.TestCase):
-    def start(self, extra=""):
-        server = Server(GENEROUS + extra)
+    def start(self, extra="", top=""):
+        server = Server(GENEROUS + extra, top=top)
         self.addCleanup(server.__exit__)
         server.start()
         root = server.login()

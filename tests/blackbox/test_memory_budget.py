@@ -41,7 +41,7 @@ class TestBudget(MemoryTest):
         root = server.login()
         root.sql(search, ["w1"])
         before = anonymous(server)
-        self.assertEqual(root.error(search, [WORDS]).status, 503)
+        self.assertIn("execution.memory_limit", root.error(search, [WORDS]).message)
         peak, of_files = status(server, "VmHWM", "RssFile")
         self.say("more for a search that is refused", peak - of_files - before, 8)
 
@@ -53,6 +53,70 @@ class TestBudget(MemoryTest):
         self.assertEqual(root.value(select("body", 1)), "\1" * 500000)
         for sql in (select("room", 60), select("body", 6)):
             self.assertIn("execution.memory_limit", root.error(sql).message)
+
+    def peak_of(self, server, action):
+        """Of anonymous memory, in MiB, while `action` runs."""
+        over, most = threading.Event(), [anonymous(server)]
+
+        def watch():
+            while not over.wait(0.001):
+                most[0] = max(most[0], anonymous(server))
+
+        watcher = threading.Thread(target=watch)
+        watcher.start()
+        try:
+            action()
+        finally:
+            over.set()
+            watcher.join()
+        return most[0]
+
+    def test_syntax_trees_stay_within_the_budget(self):
+        server, root = self.start(WITH_BUDGET)
+
+        def send():
+            self.assertEqual(len(root.sql(("SELECT %s;" % ",".join(["1"] * 1500)) * 58)), 58)
+            self.assertEqual(len(root.sql("SELECT 1;" * 19000)), 19000)
+            self.assertIn("execution.memory_limit", root.error("SELECT ARRAY[%s]" % ",".join(["1"] * 49000)).message)
+
+        self.say("peak of long texts with a budget", self.peak_of(server, send), BUDGET / 2)
+
+    def test_copies_of_parameters_and_constants_are_bounded(self):
+        server, root = self.start()
+
+        def send():
+            for element, params in (("$1", ["x" * 500000]), ("$1 || '{}'", ["x" * 15000]), ("repeat('x', 500000 + {})", None)):
+                sql = "SELECT length(string_agg(v, '')) FROM unnest(ARRAY[%s]) t(v)" % ",".join(map(element.format, range(2000)))
+                try:
+                    root.sql(sql, params)
+                except SqlError as e:
+                    self.assertRegex(e.message, "memory|MiB")
+
+        self.say("peak of repeated values", self.peak_of(server, send), 320)
+
+    def test_only_a_statement_that_can_fit_is_told_to_retry(self):
+        _, root = self.start(WITH_BUDGET)
+        refusal = root.error("SELECT length(repeat('x', 4000000))")
+        self.assertEqual(refusal.status, 400)
+        self.assertIn("execution.memory_limit", refusal.message)
+
+    def test_a_transaction_obeys_the_budget_and_can_still_end(self):
+        # These limits are the operator's own, so only the budget itself stops the transaction.
+        _, root = self.start(WITH_BUDGET + "[execution]\nmemory_limit = 268435456\nmax_write_bytes = 268435456\n",
+                             top="max_transaction_buffer_bytes = 268435456\n")
+        transaction = root.post({"sql": "BEGIN", "transaction": "begin"})[1]["transaction"]
+        for key in range(2 * BUDGET * 10):
+            code, body = root.post({"sql": "INSERT INTO m.rows (id, body) VALUES ($1, repeat('x', 100000))", "params": [key], "transaction": transaction})
+            if code != 200:
+                break
+        self.assertEqual(code, 503, body)
+        self.assertIn("memory.budget", body["error"]["message"])
+        self.assertEqual(root.post({"sql": "/* of a driver */ rollback work;", "transaction": transaction})[0], 200)
+
+    def test_one_client_may_send_large_requests_without_a_pause(self):
+        _, root = self.start(WITH_BUDGET)
+        for _ in range(200):
+            self.assertEqual(root.value("SELECT length($1) FROM generate_series(1, 1)", ["x" * 160000]), 160000)
 
     def test_reading_ahead_makes_no_search_lack_memory(self):
         _, root = self.start_with_texts("TEXT", ["'row %d'" % i for i in range(3200)])
@@ -66,6 +130,13 @@ class TestBudget(MemoryTest):
         last = root.value("SELECT v FROM notes WHERE id = 5999")
         self.assertIn("(6000 rows, 1 files)", flush(root, "default.notes"))
         self.assertEqual(root.value("SELECT v FROM notes WHERE id = 5999"), last)
+
+    def test_a_flushed_table_that_is_larger_than_the_memory_can_be_read_whole(self):
+        _, root = self.start(WITH_BUDGET)
+        for first in range(0, 100000, 4000):
+            root.sql("INSERT INTO m.rows SELECT i, 'r', repeat(md5(i::text), 3) FROM generate_series($1::int, $2::int) g(i)", [first, first + 3999])
+        flush(root, "m.rows")
+        self.assertEqual(len(root.rows("SELECT * FROM m.rows")), 100000)
 
     def test_functions_of_wide_rows_are_streamed(self):
         _, root = self.start(WITH_BUDGET)

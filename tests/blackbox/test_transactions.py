@@ -55,6 +55,16 @@ class Transactions(unittest.TestCase):
                           "Inserted 2 row(s)", "Updated 1 row(s)"])
         self.assertEqual(self.ids(), [1, 2])
 
+    def test_a_long_batch_is_checked_whole_before_it_runs(self):
+        inserts = ["INSERT INTO t.a (id) VALUES (%d)" % i for i in range(300)]
+        for last, error in (("SELEC 1", "SELEC"), ("CALL p()", "not supported")):
+            self.assertIn(error, self.root.error(batch(*inserts, last)).message)
+        status, body = self.root.post({"sql": batch(*inserts, "COMMIT"), "atomic": True})
+        self.assertIn("no BEGIN, COMMIT or ROLLBACK", body["error"]["message"])
+        self.assertEqual(self.ids(), [])
+        self.assertIn("Statement 301 failed", self.root.error(batch(*inserts, inserts[0])).message)
+        self.assertEqual(self.ids(), list(range(300)))
+
     def test_every_form_of_reading_sees_own_writes(self):
         self.root.sql("INSERT INTO t.a (id, v, n) VALUES (1, 'old', 1), (2, 'old', 2), (3, 'old', 3)")
         forms = ["SELECT id, v FROM t.a WHERE id = 2", "SELECT id, v FROM t.a WHERE id IN (2, 4)", "SELECT id, v FROM t.a WHERE id > 1",
@@ -428,14 +438,7 @@ class Tables(unittest.TestCase):
 
 class Limits(unittest.TestCase):
     def test_one_that_is_left_alone_or_grows_too_large_is_rolled_back(self):
-        options = 'transaction_timeout_secs = 1\nmax_transaction_buffer_bytes = 100000\n'
-        with Server() as server:
-            server.stop()
-            server.write_config()
-            with open(server.config) as f:
-                text = f.read()
-            server.write_config = lambda: open(server.config, "w").write(options + text)
-            server.start()
+        with Server(top='transaction_timeout_secs = 1\nmax_transaction_buffer_bytes = 100000\n') as server:
             root = server.login()
             root.sql("CREATE TABLE default.t (id INT PRIMARY KEY, v TEXT)")
             _, body = root.post({"sql": "INSERT INTO default.t (id) VALUES (1)", "transaction": "begin"})

@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (!CheckSqlText(text).ok() || !Lex(text, &tokens).ok()) return 0;
   const std::optional<Insert> plain = ParsePlainInsert(text, tokens);
   if (!plain) return 0;
-  const kalamdb::Result<ParsedQuery> parsed = ParseByGrammar(text, tokens);
+  const kalamdb::Result<ParsedQuery> parsed = ParseQuery(text, tokens);
   if (!parsed.ok()) __builtin_trap();
   if (TreeTextWithPlaces(*plain) != TreeTextWithPlaces(std::get<Insert>(parsed->body))) {
     __builtin_trap();

@@ -31,7 +31,7 @@ TEST(PlainInsert, IsWhatTheGrammarMakesOfIt) {
     const std::vector<Token> tokens = TokensOf(sql);
     const std::optional<Insert> plain = ParsePlainInsert(sql, tokens);
     ASSERT_TRUE(plain) << sql;
-    Result<ParsedQuery> parsed = ParseByGrammar(sql, tokens);
+    Result<ParsedQuery> parsed = ParseQuery(sql, tokens);
     ASSERT_TRUE(parsed.ok()) << sql << parsed.status().message();
     EXPECT_EQ(TreeTextWithPlaces(*plain), TreeTextWithPlaces(std::get<Insert>(parsed->body)));
   }
