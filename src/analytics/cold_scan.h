@@ -22,8 +22,8 @@ struct ExpandedStatement {
 // Whether some rows of the table are in segments, whoever owns them.
 Result<bool> HasSegments(const storage::HotStore& store, const catalog::TableInfo& table);
 
-// Puts what reads both tiers in the place of kdb_scan(n) where this run sees rows in segments.
-// kRetry: the statement was written when there were none.
+// Replaces kdb_scan(n) with SQL that reads both tiers, where this run sees rows in segments.
+// kRetry: the statement was written when there were no segments.
 Result<ExpandedStatement> ExpandColdScans(const std::string& sql,
                                           const std::vector<ScanSource>& scans,
                                           const query::Sources& sources,

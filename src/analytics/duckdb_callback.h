@@ -1,4 +1,4 @@
-// What DuckDB calls of ours answers by values: an exception must not run through its frames.
+// Our callbacks report errors to DuckDB as values: an exception must not unwind through its frames.
 // Internal to the analytical engine.
 #pragma once
 
@@ -24,7 +24,7 @@ void AnswerDuckDb(const Body& body, const Tell& tell) noexcept {
     try {
       tell(text);
     } catch (...) {
-      // Not even room for the message: DuckDB meets the same want at its next step.
+      // No memory even for the message. DuckDB will run out of memory at its next step.
     }
   };
   try {

@@ -1,4 +1,4 @@
-// Opening DuckDB with everything but computing shut.
+// Opens DuckDB with every feature except computing turned off.
 #include "analytics/duckdb_database.h"
 
 #include <unistd.h>
@@ -14,7 +14,7 @@
 namespace kalamdb::analytics {
 namespace {
 
-// Of 19: DuckDB's threads compute when nobody else wants to, for the most part.
+// Out of 19: DuckDB's threads mostly run when no other thread wants the processor.
 constexpr int kNiceness = 10;
 
 // Threads inherit the priority of the one that makes them, which cannot raise its own again.

@@ -1,9 +1,9 @@
 // One in-memory DuckDB and what it can call of ours: kdb_scan and the scalar functions. Internal to
 // the analytical engine.
 //
-// Nothing of the machine is open to it but the directories of segments: no other files, no network,
-// no extensions, and no statement can give it access to more files. The statements of one run find
-// their tables by the id of their connection.
+// It can access only the directories of segments: no other files, no network, no extensions, and no
+// statement can give it access to more files. The statements of one run find their tables by the id
+// of their connection.
 #pragma once
 
 #include <atomic>
@@ -32,16 +32,16 @@ class AnalyticalRun {
   const size_t buffer_limit;   // bytes that the rows of one virtual table may take
   bool only_explains = false;  // DuckDB writes out the plan and does not execute it
 
-  // Aggregates that keep every value do so in memory that DuckDB does not count: so many more.
-  // False when they are too many.
+  // Counts `n` more values of aggregates that keep every value, in memory that DuckDB does not
+  // count. False: there are too many.
   bool KeepValues(uint64_t n) {
     return values_kept_.fetch_add(n, std::memory_order_relaxed) + n <=
            buffer_limit / kLimitBytesPerKeptValue;
   }
 
-  // What functions return for one row alone may be a constant of the plan, which stays until the run
-  // ends in memory that DuckDB does not count. False when such texts are too long together:
-  // the planner then leaves the call in the plan.
+  // A function result for a single row may become a constant of the plan. It then stays until the
+  // run ends, in memory that DuckDB does not count. False: such texts are too long in total, and
+  // the planner leaves the call in the plan.
   bool KeepText(size_t bytes) {
     if (bytes < kShortText) return true;
     if (only_explains) bytes *= kCopiesInExplanation;
@@ -57,8 +57,8 @@ class AnalyticalRun {
     std::lock_guard lock(mutex_);
     return error_;
   }
-  // The last failure of a function. DuckDB may try a function and do without its result, so that
-  // only what it reports tells whether the run failed by it.
+  // Records the last failure of a function. DuckDB may try a function and ignore its failure, so
+  // only DuckDB's own error tells whether this failure ended the run.
   void Explain(const Status& status) {
     std::lock_guard lock(mutex_);
     explanation_ = status;
@@ -89,7 +89,7 @@ struct DuckDbSettings {
   size_t memory_limit_bytes = 0;
   std::string temp_directory;  // empty: no spilling
   int threads = 1;
-  std::vector<std::string> directories;  // that stay open to it, with all in them
+  std::vector<std::string> directories;  // DuckDB may access these and everything in them
 };
 
 class DuckDbDatabase {
@@ -97,7 +97,7 @@ class DuckDbDatabase {
   static Result<std::unique_ptr<DuckDbDatabase>> Open(const DuckDbApi& api,
                                                       const DuckDbSettings& settings,
                                                       IdSource* ids);
-  // Every connection is closed before.
+  // All connections must be closed first.
   ~DuckDbDatabase();
   DuckDbDatabase(const DuckDbDatabase&) = delete;
   DuckDbDatabase& operator=(const DuckDbDatabase&) = delete;

@@ -1,4 +1,4 @@
-// The analytical engine: DuckDB, loaded at first need and let go after idling.
+// The analytical engine: DuckDB, loaded on first use and released when idle.
 //
 // SQL for it is written from our syntax tree after every table, function and operator in it was
 // looked up in our own tables; nothing of the client's text is passed through. Tables appear to it
@@ -22,8 +22,8 @@ struct AnalyticsOptions {
   std::string spill_prefix;  // each database spills to the directory <prefix>-<number>; empty: none
   int threads = 2;
   int64_t idle_seconds = 20;  // unload after this long without a query
-  // Bytes that the rest of the process holds for work that passes; thread-safe, may be empty. What
-  // the process takes beside them while queries run is taken to be theirs.
+  // Returns the bytes that the rest of the process holds for temporary work; thread-safe, may be
+  // empty. Any other growth of the process while queries run is attributed to the queries.
   std::function<uint64_t()> memory_elsewhere;
   std::vector<std::string> directories;  // where DuckDB may read and write files
 };

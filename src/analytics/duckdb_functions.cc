@@ -153,8 +153,8 @@ class EvaluatedCalls {
     rest.remove_prefix(std::min(end + 1, rest.size()));
     json_ = Positions(rest.substr(0, rest.find(':')));
     rest.remove_prefix(std::min(rest.find(':'), rest.size()));
-    // What is constant there is constant here: patterns are looked at once, and the digits that are
-    // asked for decide about a type.
+    // Constants of the SQL stay constants here: a pattern is then compiled once, and a requested
+    // number of digits can decide the result type.
     for (idx_t i : Positions(rest.substr(rest.empty() ? 0 : 1))) {
       Value constant;
       if (ReadConstant(api, info, i, &constant)) constants_.emplace(i, std::move(constant));
@@ -247,7 +247,7 @@ AnalyticalRun* RunOf(const DuckDbApi& api, duckdb_bind_info info, const DuckDbDa
   return database.FindRun(api.client_context_get_connection_id(context.get()));
 }
 
-// A run as bind data: it belongs to nobody in DuckDB.
+// For a run as bind data: DuckDB does not own it.
 void KeepNothing(void*) {}
 void* SameRun(void* run) { return run; }
 
@@ -504,7 +504,7 @@ std::string EvaluatedCall(std::string_view name, const std::vector<std::string>&
   if (function == nullptr) function = as_text;
   std::string sql = fmt::format("{}('{}", function->function, name);
   if (name == "nextval" || name == "setval") {
-    // DuckDB would call them once for all rows, and while it plans.
+    // Otherwise DuckDB would call them once for all rows, and during planning.
     sql += fmt::format("', {}(CAST({} AS VARCHAR))", kLateFunction, args[0]);
     for (size_t i = 1; i < args.size(); ++i) sql += ", " + ForAnything(args[i]);
     return sql + ")";

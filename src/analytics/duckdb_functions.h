@@ -21,8 +21,9 @@ inline constexpr std::string_view kAddFunction = "kdb_add";
 inline constexpr std::string_view kSubtractFunction = "kdb_subtract";
 inline constexpr std::string_view kMultiplyFunction = "kdb_multiply";
 inline constexpr std::string_view kDivideFunction = "kdb_divide";
-// INTERVAL * DOUBLE, INTERVAL / DOUBLE, TIMESTAMP + INTERVAL, TIMESTAMP - INTERVAL, and the latter
-// two of a DATE, which is no moment that could be out of range when the interval is NULL.
+// INTERVAL * DOUBLE, INTERVAL / DOUBLE, TIMESTAMP + INTERVAL, TIMESTAMP - INTERVAL, and the last
+// two for a DATE. A DATE is not cast to a timestamp first, which could be out of range even when
+// the interval is NULL.
 inline constexpr std::string_view kMultiplyIntervalFunction = "kdb_multiply_interval";
 inline constexpr std::string_view kDivideIntervalFunction = "kdb_divide_interval";
 inline constexpr std::string_view kLaterFunction = "kdb_later";
@@ -34,26 +35,27 @@ inline constexpr std::string_view kEarlierThanDateFunction = "kdb_earlier_than_d
 inline constexpr std::string_view kAverageFunction = "kdb_average";
 inline constexpr int kAverageDigits = 4;
 
-// kdb_bounded(text): the text, or an error where the texts of a vector are together more than
-// DuckDB's own functions look through in half a second.
+// kdb_bounded(text): the text, or an error if the texts of one vector are longer in total than
+// DuckDB's own functions can process in half a second.
 inline constexpr std::string_view kBoundedFunction = "kdb_bounded";
 inline constexpr std::string_view kBoundedBytesFunction = "kdb_bounded_bytes";  // of BLOBs
-// kdb_late(text): the same, and never before a statement runs. DuckDB computes what is constant
-// when it plans, where an array takes a hundred bytes for an element and nothing limits them.
+// kdb_late(text): the same, but never evaluated before the statement runs. DuckDB folds constants
+// during planning, where an array takes a hundred bytes per element and no limit applies.
 inline constexpr std::string_view kLateFunction = "kdb_late";
 // kdb_few(array, weight): true, or an error where the arrays of a vector have too many elements for
 // a function that needs `weight` times 4 nanoseconds for each.
 inline constexpr std::string_view kFewFunction = "kdb_few";
 
-// kdb_keep(weight): true for each row whose value an aggregate keeps, in so many places; an error
-// when they are too many for one run.
+// kdb_keep(weight): true for each row whose value an aggregate keeps `weight` times; an error when
+// one run keeps too many values.
 inline constexpr std::string_view kKeepFunction = "kdb_keep";
 
-// An argument of a function of ours that takes anything: DuckDB gives a bare parameter ($1) there
-// no type at all, and ends its database when it has to keep such a value. It is a text.
+// Prepares an argument for one of our functions that accept any type. DuckDB gives a bare parameter
+// ($1) no type there, and invalidates its database when it must keep such a value. So the parameter
+// is passed as text.
 std::string ForAnything(std::string_view sql);
 
-// Behind this in the name of an evaluated call stands a digit for each argument: its TypeMark.
+// In the name of an evaluated call, this is followed by one digit per argument: its TypeMark.
 inline constexpr char kMarksFollow = ';';
 
 // SQL that does what expr::MakeCall(name, args) does; `name` is one that the table of functions or

@@ -82,9 +82,8 @@ ExceptionGlobals* (*&CallbackExceptions())() {
   return function;
 }
 
-// The server may have a C++ runtime of its own. An exception that is thrown in one and caught in
-// the other is counted as being under way in the first for ever, and DuckDB's destructors do not do
-// their work then.
+// The server may have its own C++ runtime. An exception that is thrown in one runtime and caught in
+// the other stays counted as uncaught in the first, and DuckDB's destructors then skip their work.
 void CountCaught() {
   if (CallbackExceptions() == nullptr) return;
   ExceptionGlobals* theirs = CallbackExceptions()();

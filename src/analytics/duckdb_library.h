@@ -53,8 +53,8 @@ namespace kalamdb::analytics {
   X(vector_get_column_type) X(vector_get_data) X(vector_get_validity) X(vector_reference_vector) X(vector_size)
 // clang-format on
 
-// What a function of DuckDB's throws, as an exception of ours. Its C API promises to throw nothing,
-// and does: when memory ends, and when an expression cannot be copied.
+// Wraps an exception that a DuckDB function threw. The C API promises not to throw, but it does
+// when memory runs out and when an expression cannot be copied.
 class DuckDbFailure : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
@@ -99,14 +99,14 @@ const DuckDbApi& CallbackApi();
 class DuckDbLibrary {
  public:
   // `path` empty: libduckdb.so beside the executable, then wherever the system finds it.
-  // kNotImplemented when there is none or it is not of the line 1.4, whose behaviour the SQL that
-  // we write depends on.
+  // kNotImplemented if the library is missing or is not version 1.4.x. The SQL that we write
+  // depends on the behaviour of that version.
   static Result<std::unique_ptr<DuckDbLibrary>> Load(const std::string& path);
 
   [[nodiscard]] const DuckDbApi& api() const { return api_; }
   // Null where the library's allocator cannot be bounded.
   [[nodiscard]] DuckDbMemory* memory() const { return memory_; }
-  // Unmaps the pages of the library that nobody writes. Nothing of it may run meanwhile.
+  // Unmaps the library's read-only pages. No code of the library may run meanwhile.
   void ReleasePages() const;
 
  private:

@@ -8,8 +8,8 @@
 #include <algorithm>
 #include <string>
 
-// DuckDB's jemalloc reads its last options from this variable while it is loaded. The program exports
-// it (src/CMakeLists.txt).
+// DuckDB's jemalloc reads its last options from this variable while it is loaded. The program
+// exports it (src/CMakeLists.txt).
 extern "C" {
 [[gnu::visibility("default")]] const char* duckdb_je_malloc_conf_2_conf_harder = nullptr;
 }
@@ -39,9 +39,8 @@ struct ExtentHooks {
 
 namespace {
 
-// What each thread may take past the limit, once. The first thing that it takes is the cache in
-// which it keeps small allocations, some 30 KiB, and jemalloc 5.3 crashes with the next one where
-// there was no memory for that.
+// What each thread may take beyond the limit, once. Its first allocation is its cache for small
+// allocations, about 30 KiB. If that fails, jemalloc 5.3 crashes on the next allocation.
 constexpr size_t kThreadReserve = 256 << 10;
 // MALLCTL_ARENAS_ALL.
 constexpr const char* kPurgeAll = "arena.4096.purge";
@@ -77,7 +76,8 @@ bool DuckDbMemory::Take(size_t bytes) {
   return true;
 }
 
-// What was allocated before the hooks were there comes back without having been counted.
+// Memory that was allocated before the hooks were installed is returned without having been
+// counted.
 void DuckDbMemory::Return(size_t bytes) {
   size_t held = held_.load(std::memory_order_relaxed);
   while (
@@ -109,7 +109,8 @@ bool ExtentHooks::Decommit(ExtentHooks* hooks, void* address, size_t, size_t off
   return false;
 }
 
-// Each arena keeps some 100 KiB for ever. DuckDB would make one for each core, and one for huge pieces.
+// Each arena keeps some 100 KiB for ever. DuckDB would make one for each core, and one for huge
+// pieces.
 void DuckDbMemory::Configure(int threads) {
   constexpr int kThreadsOfOneArena = 4;
   duckdb_je_malloc_conf_2_conf_harder =

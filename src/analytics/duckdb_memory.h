@@ -1,9 +1,9 @@
-// The bound on DuckDB's memory that holds whatever it does.
+// A hard limit on DuckDB's memory.
 //
 // DuckDB's own limit counts the blocks of its buffers, not the texts and lists in its vectors. Its
-// allocator (jemalloc) takes both from the system in extents, and asks hooks of ours for each: past
-// the limit there is none, and the statement that asked fails with DuckDB's error of too little
-// memory. Internal to the analytical engine.
+// allocator (jemalloc) takes both from the system in extents, and calls our hooks for each. Beyond
+// the limit the hooks refuse, and the statement fails with DuckDB's out-of-memory error. Internal
+// to the analytical engine.
 #pragma once
 
 #include <atomic>
@@ -15,8 +15,9 @@ class DuckDbMemory {
  public:
   // Call it before the library is loaded. `threads`: how many work on one query.
   static void Configure(int threads);
-  // `library`: what dlopen gave. Once a process, before DuckDB allocates much; the result is never
-  // destroyed, as the library is never closed. Null when its allocator takes no hooks.
+  // `library`: the handle from dlopen. Call it once per process, before DuckDB allocates much. The
+  // result is never destroyed, as the library is never closed. Null if the allocator takes no
+  // hooks.
   static DuckDbMemory* Install(void* library);
 
   // Holds for all databases of the process.
@@ -26,7 +27,7 @@ class DuckDbMemory {
   [[nodiscard]] size_t held() const { return held_.load(std::memory_order_relaxed); }
   // Whether an allocation was refused since the last call.
   [[nodiscard]] bool TakeRefusal() { return refused_.exchange(false, std::memory_order_relaxed); }
-  // Gives the free ones back to the system. Thread-safe.
+  // Returns the allocator's free memory to the system. Thread-safe.
   void ReturnFree() const;
 
  private:

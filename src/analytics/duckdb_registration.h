@@ -13,7 +13,7 @@ void AnswerFunction(duckdb_function_info info, const Body& body) noexcept {
                [&](const char* text) { CallbackApi().scalar_function_set_error(info, text); });
 }
 
-// The same of a function that was made OfRun: `body(AnalyticalRun&)`.
+// The same for a function that was registered with OfRun: `body(AnalyticalRun&)`.
 template <typename Body>
 void AnswerForRun(duckdb_function_info info, const Body& body) noexcept {
   AnswerFunction(info, [&]() -> Status {
@@ -46,7 +46,7 @@ class Registration {
     api_.scalar_function_add_parameter(function_.get(), type.get());
     return *this;
   }
-  // Any number of arguments of any type; NULL is the function's own affair.
+  // Any number of arguments of any type; the function handles NULL itself.
   Registration& Anything() {
     DuckDbType type(api_.destroy_logical_type, api_.create_logical_type(DUCKDB_TYPE_ANY));
     api_.scalar_function_set_varargs(function_.get(), type.get());
@@ -75,7 +75,7 @@ class Registration {
 
 // duckdb_bounds.cc: kdb_bounded, kdb_few.
 Status RegisterBounds(DuckDbDatabase* database, duckdb_connection connection);
-// kdb_add and its kin, kdb_nonzero.
+// kdb_add and the other arithmetic functions, kdb_nonzero.
 Status RegisterArithmetic(const DuckDbApi& api, duckdb_connection connection);
 
 }  // namespace kalamdb::analytics

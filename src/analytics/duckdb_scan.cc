@@ -16,7 +16,8 @@ namespace kalamdb::analytics {
 namespace {
 
 constexpr const char* kScanName = "kdb_scan";
-// A chunk of wide rows ends behind this much text: whatever is computed of it lives at once.
+// A chunk of wide rows ends after this much text: all values computed from it are in memory at
+// once.
 constexpr size_t kMaxChunkBytes = 1 << 20;
 // For a file it ends behind this part of the memory of queries, if that is less: a row group holds
 // whole chunks. Not for queries, where the text of a chunk of one row counts as kept (KeepText).

@@ -1,8 +1,11 @@
 // Our types and values as DuckDB's, and back. Internal to the analytical engine.
 //
-//   BOOLEAN, SMALLINT, INT, BIGINT, FLOAT, DOUBLE, DATE, TIME, DECIMAL(p, s), UUID    the type of
-//   the same name TEXT, JSON, FILE     VARCHAR            TIMESTAMP, DATETIME   TIMESTAMP
-//   (microseconds, no zone) BYTES                BLOB               EMBEDDING(n)          FLOAT[n]
+//   BOOLEAN, SMALLINT, INT, BIGINT, FLOAT, DOUBLE,
+//   DATE, TIME, DECIMAL(p, s), UUID                  the type of the same name
+//   TEXT, JSON, FILE                                 VARCHAR
+//   TIMESTAMP, DATETIME                              TIMESTAMP (microseconds, no zone)
+//   BYTES                                            BLOB
+//   EMBEDDING(n)                                     FLOAT[n]
 //
 // What only DuckDB has comes back as the wire shows it: HUGEINT as BIGINT (or an error), small and
 // unsigned integers as numbers, UBIGINT as text, lists as JSON text (kList), intervals, structs,
@@ -18,7 +21,7 @@
 
 namespace kalamdb::analytics {
 
-// Of a type without parameters. What DuckDB does not have is a text.
+// For a type without parameters. Types that DuckDB lacks become text.
 duckdb_type PlainDuckDbType(TypeKind kind);
 // The caller destroys it.
 duckdb_logical_type MakeDuckDbType(const DuckDbApi& api, const DataType& type);

@@ -8,8 +8,8 @@
 
 namespace kalamdb::analytics {
 
-// Each returns null when `out` is set, else what is wrong. Timestamps are microseconds since 1970,
-// dates days.
+// Each sets `out` and returns null, or returns an error message. Timestamps are microseconds since
+// 1970; dates are days since 1970.
 const char* MultiplyInterval(duckdb_interval span, double factor, duckdb_interval* out);
 const char* DivideInterval(duckdb_interval span, double divisor, duckdb_interval* out);
 const char* MoveLater(int64_t timestamp, duckdb_interval span, int64_t* out);

@@ -54,8 +54,7 @@ std::string CopyStatement(const Schema& schema, const std::string& path, int row
     const Column& column = schema.column(ordinal);
     floating = floating || IsFloating(column.type.kind);
     const std::string name = QuoteIdentifier(column.name);
-    // Of arrays of a fixed size, DuckDB writes those that are null in a way that other readers
-    // refuse.
+    // DuckDB writes NULL values of fixed-size arrays in a way that other readers refuse.
     columns += column.type.kind == TypeKind::kEmbedding
                    ? fmt::format("CAST({} AS FLOAT[]) AS {}, ", name, name)
                    : name + ", ";

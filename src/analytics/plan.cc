@@ -110,7 +110,7 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
   for (const ScanSource& scan : statement_.scans) {
     KDB_RETURN_IF_ERROR(query::CheckRead(scan.lookup, context.role));
   }
-  // A budget means a thread that must not be kept long.
+  // A budget means that this thread must not be blocked for long.
   if (context.must_be_short()) return Status(ErrorCode::kNeedsPool, "analytical query");
   KDB_RETURN_IF_ERROR(
       CheckParameterCopies(statement_.values, context.params, engine_->options.memory_limit_bytes));

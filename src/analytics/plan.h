@@ -20,14 +20,15 @@ struct DuckDbEngine::Impl {
   Impl(const query::Sources& sources, AnalyticsOptions options)
       : sources(sources), options(std::move(options)) {}
 
-  // DuckDB for one run, opened when it is not; Release it afterwards. Thread-safe.
+  // Returns the database for one run, and opens it if necessary. Call Release afterwards.
+  // Thread-safe.
   Result<std::shared_ptr<DuckDbDatabase>> Acquire();
   // `broken`: DuckDB refuses to go on with this database; the next run opens a new one.
   void Release(std::shared_ptr<DuckDbDatabase> database, bool broken);
 
-  // Runs `sql`, in which kdb_scan(n) is the n-th of `scans`. `bind` gives it its values, `take` the
-  // answer, which is computed meanwhile. Without `bind` it has no values, and the whole answer
-  // is in DuckDB's memory at once.
+  // Runs `sql`, in which kdb_scan(n) is the n-th of `scans`. `bind` supplies the parameters, and
+  // `take` reads the result while it is computed. Without `bind` there are no parameters, and the
+  // whole result is in DuckDB's memory at once.
   using Bind = std::function<Status(const DuckDbApi& api, duckdb_prepared_statement statement)>;
   using Take = std::function<Status(const DuckDbApi& api, duckdb_result* result)>;
   Status Run(const std::string& sql, const std::vector<ScanSource>& scans,
@@ -60,9 +61,9 @@ struct DuckDbEngine::Impl {
 
   mutable std::mutex mutex;
   std::unique_ptr<DuckDbLibrary> library;    // stays once it is loaded
-  std::shared_ptr<DuckDbDatabase> database;  // null while it rests
+  std::shared_ptr<DuckDbDatabase> database;  // null while DuckDB is closed
   int active = 0;                            // runs under way
-  bool used = false;                         // since the last look of ReleaseIfIdle
+  bool used = false;                         // since ReleaseIfIdle last checked
   int64_t idle_since_micros = 0;
   uint64_t databases_opened = 0;
   bool load_tried = false;  // of the library, which may be missing
@@ -98,7 +99,8 @@ class AnalyticalPlan final : public query::SelectPlan {
   std::vector<query::ResultColumn> no_columns_;  // types are known only to DuckDB
 };
 
-// What DuckDB reports of `sql`, in the words and with the class that clients see. `broken` as for Release.
+// Translates DuckDB's error for `sql` into the message and code that clients see. `broken` is as
+// for Release.
 Status TranslateError(std::string_view text, std::string_view sql, bool* broken);
 
 }  // namespace kalamdb::analytics

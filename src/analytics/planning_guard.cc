@@ -17,7 +17,8 @@ namespace {
 constexpr size_t kAllocationsAfterInterrupt = 50'000;
 // A large allocation counts as one for so many bytes, up to a hundredth of the above.
 constexpr size_t kBytesOfAllocation = 1024, kHeaviestAllocation = kAllocationsAfterInterrupt / 100;
-// DuckDB drops errors while it folds constants. So after one refusal, nothing this large is granted.
+// DuckDB drops errors while it folds constants. So after one refusal, nothing this large is
+// granted.
 constexpr size_t kLargeBytes = 16 << 10;
 
 constexpr std::string_view kOperatorNew = "_Znwm";
@@ -83,7 +84,7 @@ void* PlanningGuard::Allocate(size_t bytes) {
     const bool refused_again = *guard->fired_ && bytes >= kLargeBytes;
     if ((refused_again || guard->allocations_ > kAllocationsAfterInterrupt) &&
         library_runtime.uncaught_exceptions() == 0) {
-      // DuckDB may catch it and go on. Then the next one follows.
+      // DuckDB may catch the exception and continue, so counting starts again.
       if (!refused_again) guard->allocations_ = 0;
       *guard->fired_ = true;
       library_runtime.throw_bad_alloc();

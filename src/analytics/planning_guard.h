@@ -1,4 +1,4 @@
-// Ends a call of DuckDB that does not look whether it was interrupted, as its planner never does
+// Ends a DuckDB call that does not check for interrupts; the planner never checks
 // (docs/decisions/039-planning-can-be-ended.md). Internal to the analytical engine.
 //
 // The library's calls of operator new go through a function of ours. A thread that goes on
@@ -11,11 +11,11 @@
 
 namespace kalamdb::analytics {
 
-// Guards what its thread asks of DuckDB, for as long as it lives.
+// Guards the DuckDB calls of its thread for as long as it lives.
 class PlanningGuard {
  public:
-  // `library`: what dlopen gave. Once a process, before any thread uses the library. False: it is
-  // linked in another way than we know, and guards do nothing.
+  // `library`: the handle from dlopen. Call it once per process, before any thread uses the
+  // library. False: the library is linked in an unknown way, and guards do nothing.
   static bool Install(void* library);
 
   // Any thread may set `interrupted`. `*fired` becomes true when an allocation was refused: the

@@ -56,10 +56,10 @@ void RunWatch::LookAtMemory() {
   if (memory_ != nullptr && memory_->held() > memory_->limit() / kReturnAt) memory_->ReturnFree();
   const auto too_much = [this] { return ReadMemory() > before_runs_ + memory_limit_; };
   if (!too_much()) return;
-  // What others have freed may still be the heap's.
+  // The heap may still hold memory that others have freed.
   ReturnFreeHeap();
   if (!too_much()) return;
-  // One at a time: the memory of the first may be all that was too much.
+  // Stop one run at a time: freeing its memory may be enough.
   for (Run* run : runs_) {
     if (run->took_too_much_.exchange(true, std::memory_order_relaxed)) continue;
     return;

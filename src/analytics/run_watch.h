@@ -1,6 +1,6 @@
-// Ends DuckDB's runs when their token says so, or when the process takes more memory for them than
-// it may: while DuckDB computes it asks nothing of ours, so that somebody else has to look and to
-// interrupt it. Internal to the analytical engine.
+// Interrupts a DuckDB run when its token says so, or when the runs take too much of the process's
+// memory. DuckDB calls none of our code while it computes, so another thread must check. Internal
+// to the analytical engine.
 #pragma once
 
 #include <atomic>
@@ -15,7 +15,7 @@
 
 namespace kalamdb::analytics {
 
-// One thread for all runs; it exists while there are some, and a moment longer.
+// One thread watches all runs. It ends shortly after the last run.
 class RunWatch {
  public:
   RunWatch() = default;
@@ -24,9 +24,9 @@ class RunWatch {
   RunWatch(const RunWatch&) = delete;
   RunWatch& operator=(const RunWatch&) = delete;
 
-  // Before the first run. `memory`, which may be null, is the bounded part of what the runs take;
-  // `limit` holds for all of it. `elsewhere`, which may be empty, tells the bytes
-  // of the process that come and go and are not theirs.
+  // Call it before the first run. `memory`, which may be null, is the bounded part of the runs'
+  // memory; `limit` applies to all of it. `elsewhere`, which may be empty, returns the bytes that
+  // other temporary work of the process holds.
   void LimitMemory(const DuckDbMemory* memory, size_t limit, std::function<uint64_t()> elsewhere);
 
   // One watched run, for as long as this lives; the connection and the token, which may be null,
@@ -59,12 +59,12 @@ class RunWatch {
   };
 
  private:
-  // With mutex_ held. False: no thread to be had.
+  // The caller holds mutex_. False: the thread could not be started.
   bool EnsureThread();
   void Loop();
   // Marks the oldest run when all take too much together.
   void LookAtMemory();
-  // The process's memory without what is known to be of others.
+  // The memory of the process, minus what other work is known to hold.
   [[nodiscard]] size_t ReadMemory() const;
 
   std::mutex mutex_;

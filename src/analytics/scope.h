@@ -16,15 +16,14 @@
 
 namespace kalamdb::analytics {
 
-// The default order of a result goes by the key of a stored table, or by `_seq` of one that has no
-// key.
+// The default order of a result uses the key of a stored table, or `_seq` if the table has no key.
 enum class OrderRole : uint8_t { kNone, kKey, kSeqWithoutKey };
 
-// How much a value of rows and arrays is made of. DuckDB writes such a type out while it plans,
-// which nothing can interrupt.
+// The size of the type of a nested value (rows and arrays). DuckDB expands such a type during
+// planning, which nothing can interrupt.
 struct ValueShape {
-  size_t parts = 1;  // together
-  int levels = 0;    // in each other
+  size_t parts = 1;  // in total
+  int levels = 0;    // of nesting
 };
 
 inline ValueShape Larger(const ValueShape& a, const ValueShape& b) {
@@ -57,11 +56,11 @@ struct Relation {
   std::vector<ScopeColumn> columns;
 };
 
-// How many tables a query reads. DuckDB may write a WITH query out wherever it is named, and orders
-// all joins that stand beside each other at once.
+// How many tables a query reads. DuckDB may inline a WITH query wherever it is named, and orders
+// all joins of one level at once.
 struct TableCount {
   size_t all = 0;     // subqueries included
-  size_t joined = 0;  // beside each other
+  size_t joined = 0;  // joined on one level
 
   void Add(const TableCount& more) {
     all += more.all;
@@ -81,7 +80,7 @@ struct LevelState {
   bool in_select_list = false;    // set-returning functions are allowed
   bool aggregates = false;        // one was seen outside a window
   bool declared_columns = false;  // * leaves out what the server adds to each row
-  size_t window_uses = 0;         // of those that have a name
+  size_t window_uses = 0;         // uses of named windows
   // ORDER BY and HAVING may name an output: expression texts by output name.
   const std::vector<ScopeColumn>* outputs = nullptr;
 };

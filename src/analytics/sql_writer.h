@@ -37,24 +37,24 @@ inline constexpr size_t kMaxRepeatedBytes = 256;
 // Of one expression.
 inline constexpr size_t kMaxExpressionBytes = 8 << 20;
 
-// Bounds of what DuckDB is given to plan. Measured, each for itself: within them it plans for a
-// second at most and takes less than 100 MB. PlanningGuard ends what they let through.
+// Limits on what DuckDB is given to plan. Each was measured separately: within it, planning takes
+// at most a second and less than 100 MB. PlanningGuard ends the cases that they miss.
 inline constexpr size_t kMaxFromColumns = 10000;  // of all tables of one FROM
-// Beside each other in one FROM: the time to order joins grows with the fourth power.
+// Tables joined in one FROM: the time to order joins grows with the fourth power.
 inline constexpr size_t kMaxJoinedTables = 48;
 inline constexpr size_t kMaxTables = 200;  // all together; a WITH query counts wherever it is named
-// Of one expression: DuckDB's time grows with the third power.
+// Depth of one expression: DuckDB's time grows with the third power.
 inline constexpr int kMaxExpressionDepth = 160;
-// Of subqueries in expressions: beside an aggregate DuckDB binds each of them twice.
+// Depth of subqueries in expressions: next to an aggregate, DuckDB binds each of them twice.
 inline constexpr int kMaxSubqueryDepth = 12;
 inline constexpr size_t kMaxOperations = 5000;     // operators, calls and queries
 inline constexpr size_t kMaxExpressions = 50'000;  // and columns and values
-// DuckDB copies a statement once for each of its WITH queries, used or not. Of all copies, in
-// expressions; an operation weighs as kExpressionsPerOperation of them.
+// DuckDB copies a statement once for each of its WITH queries, used or not. This limits the
+// expressions in all copies; an operation counts as kExpressionsPerOperation expressions.
 inline constexpr size_t kMaxCopiedExpressions = 400'000, kExpressionsPerOperation = 8;
-// A text that is copied counts as one expression for so many bytes.
+// A copied text counts as one expression per this many bytes.
 inline constexpr size_t kBytesPerExpression = 16;
-// Of one value; the answer shows no more levels either.
+// Limits for one nested value; the answer shows no more levels either.
 inline constexpr size_t kMaxValueParts = 4096;
 inline constexpr int kMaxValueLevels = 64;
 
@@ -87,17 +87,17 @@ struct Fragment {
 
 // Whether it is the same for all rows, as far as its form shows it.
 bool IsConstant(const sql::Expr& e);
-// Refuses a text where an array belongs: DuckDB would take its characters for the elements. A column
-// that was declared as an array is such a text.
+// Refuses a text where an array belongs: DuckDB would take its characters for the elements. A
+// column that was declared as an array is such a text.
 Status CheckIsNoText(const Fragment& array);
 
-// Gives names once each: who wants one that is taken gets it with a number.
+// Hands out unique names: a name that is already taken gets a number appended.
 class DistinctNames {
  public:
   std::string Take(const std::string& wanted);
 
  private:
-  // As DuckDB compares names, by the case of ASCII not at all; and how often each was wanted.
+  // How often each name was requested. Like DuckDB, it ignores ASCII case.
   std::map<std::string, int> taken_;
 };
 
@@ -144,7 +144,7 @@ class SqlWriter {
   Status MatchSides(std::string_view word, Query* left, Query* right);
   Result<Query> WriteValues(const sql::Select& select, const Scope& outer, Rows rows);
   Result<Query> WriteSelect(const sql::Select& select, const Scope& outer, Rows rows);
-  // Where the row engine could run the whole SELECT by a ranking, its table is scanned so.
+  // If the row engine could run the whole SELECT with a ranking, makes the table's scan use it.
   void RankScan(const sql::Select& select, const Scope& scope);
   Status WriteItems(const sql::Select& select, Rows rows, Scope& scope,
                     std::vector<Fragment>* items, std::vector<ScopeColumn>* columns);
@@ -152,8 +152,8 @@ class SqlWriter {
                     std::vector<ScopeColumn>* columns);
   Status WriteGroupBy(const sql::Select& select, Scope& scope, const std::vector<Fragment>& items,
                       const std::vector<ScopeColumn>& columns, std::string* sql);
-  // A query grouped by a table's primary key may name its other columns. DuckDB wants them in GROUP BY:
-  // this gives them, each behind a comma, once the whole SELECT is written.
+  // A query grouped by a table's primary key may name its other columns. DuckDB wants them in GROUP
+  // BY: this gives them, each behind a comma, once the whole SELECT is written.
   std::string DependentGroups(const sql::Select& select, const Scope& scope,
                               const std::vector<Fragment>& items) const;
   Status WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* scope,
@@ -173,7 +173,7 @@ class SqlWriter {
   Result<FromItem> WriteView(query::View view, const sql::TableRef& table, const Scope& visible);
   Result<FromItem> WriteTableFunction(const sql::TableRef& table, const Scope& visible);
   Result<FromItem> WriteJoin(const sql::TableRef& table, const Scope& visible);
-  // What was counted stays within the bounds of planning.
+  // Checks the counters against the limits of planning.
   Status CheckSize() const;
   static Status CheckFrom(const TableCount& tables, size_t columns);
   Result<std::string> WriteUsing(const std::vector<std::string>& names, sql::JoinKind kind,
@@ -195,16 +195,17 @@ class SqlWriter {
   // The scan whose columns are all that `expr` names; false when there are several, none, or
   // subqueries.
   bool SingleScan(const sql::Expr& expr, const Scope& scope, int* scan);
-  // For a relation in DuckDB's statement. It has a # in it, which no column has: DuckDB would take
-  // "a"."b" for a part of the column a before it looked for a relation around the query.
+  // A name for a relation in DuckDB's statement. It contains a #, which no column name does:
+  // otherwise DuckDB would read "a"."b" as a field of column a before it looked for an outer
+  // relation.
   std::string UniqueName(std::string_view wanted);
 
   // --- expressions
   Result<Fragment> WriteExpr(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteNode(const sql::Expr& e, const Scope& scope);
-  // Of what `e` was written as, from its own and those of its operands.
+  // The shape of `written`, the SQL for `e`, computed from its own shape and those of its operands.
   [[nodiscard]] ValueShape ShapeOf(const sql::Expr& e, const Fragment& written) const;
-  // By which rows are grouped, ordered or told apart: nothing beside it gives it a type.
+  // Writes a key for grouping, ordering or DISTINCT, where no other operand gives it a type.
   Result<std::string> WriteKey(const sql::Expr& e, const Scope& scope);
   Result<Args> WriteArgs(const std::vector<sql::ExprPtr>& args, const Scope& scope);
   Result<Fragment> WriteArray(const sql::Expr& e, const Scope& scope);
@@ -219,7 +220,7 @@ class SqlWriter {
   Result<Fragment> WriteArithmetic(std::string_view op, const sql::Expr& e, Args args);
   Result<Fragment> WriteIntervalCast(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteIntervals(std::string_view op, const Args& args);
-  // + - * / of floating point numbers: what leaves the range is an error.
+  // + - * / of floating point numbers: a result out of range is an error.
   static Fragment WriteFloating(std::string_view op, const Args& args, const DataType& type);
   // Whether one array holds all or any elements of the other.
   static Fragment WriteOverlap(bool all, const Args& args, bool may_name);
@@ -232,7 +233,7 @@ class SqlWriter {
   Fragment Cast(const Fragment& arg, const DataType& to, bool try_cast);
   // Brings texts, whole numbers and written decimals to the type of what they meet.
   void Unify(const std::vector<const sql::Expr*>& asts, Args* args);
-  // Fractions beside a DECIMAL as the digits that were written.
+  // Writes fractional literals next to a DECIMAL with their exact digits.
   void SpellDecimals(const std::vector<const sql::Expr*>& asts, Args* args);
   // Brings the first operand and each of the others into the forms in which the row engine compares
   // them by `op`. kInvalidSql when it does not.
@@ -240,8 +241,8 @@ class SqlWriter {
   Status AlignPair(std::string_view op, const std::vector<const sql::Expr*>& asts, Args* args);
   // The operand `i` as the row engine would see it; its type is known.
   static expr::ExprPtr Probe(const sql::Expr& ast, const Fragment& arg, size_t i);
-  // Brings the results of CASE, COALESCE and the like to the type that they meet in, if all are
-  // known; nothing otherwise. Error: there is none.
+  // Casts the results of CASE, COALESCE and the like to their common type. Returns nothing unless
+  // all types are known. Fails if there is no common type.
   Result<std::optional<DataType>> Meet(const std::vector<const sql::Expr*>& asts, Args* args);
   // $k of a value that is known when the statement runs.
   std::string Bind(BoundValue value);
@@ -275,7 +276,7 @@ class SqlWriter {
   // The name of an evaluated call, with what DuckDB does not know of the types of its arguments.
   std::string WithMarks(std::string_view name, const std::vector<const sql::Expr*>& asts,
                         const Args& args);
-  // EXTRACT and DATE_PART: of instants ours, of intervals DuckDB's.
+  // EXTRACT and DATE_PART: our function for instants, DuckDB's for intervals.
   Result<Fragment> WriteDatePart(const std::vector<const sql::Expr*>& asts, const Args& args);
   // Key and value of the JSON aggregates as JSON texts, by our own TO_JSON.
   void WriteJsonArguments(Args* args);
@@ -311,7 +312,7 @@ class SqlWriter {
 
 // What an expression is made of: arguments, operand, ELSE. Not what a subquery or window holds.
 std::vector<const sql::Expr*> Parts(const sql::Expr& e);
-// Whether evaluating it can be an error: only what certainly cannot is not said to.
+// Whether evaluating `e` can fail. False only if it certainly cannot.
 bool MayFail(const sql::Expr& e);
 bool HasSubquery(const sql::Expr& e);
 // DECIMAL with just the digits of "-1.50".
@@ -322,11 +323,11 @@ Fragment SpelledFragment(const std::string& spelling);
 std::string DuckDbTypeName(const DataType& type);
 // CAST('2024-02-29' AS DATE): a value that is not null, as a text that DuckDB reads.
 std::string DuckDbConstant(const Datum& value, const DataType& type);
-// Whether parts of `e` may get names. Only functions of lists can give one, and what they evaluate
-// sees no columns of an outer query and holds no subquery.
+// Whether parts of `e` may get names. Only list functions can introduce a name, and their body can
+// neither see columns of an outer query nor hold a subquery.
 bool MayName(const sql::Expr& e, const Scope& scope);
-// A name for a value that is used more than once and too long to be written so often; the value
-// itself where there may be none.
+// A name for a value that is used more than once and is too long to repeat. Where names are not
+// allowed, the value itself is repeated.
 class Naming {
  public:
   Naming(const std::string& value, bool may_name);
@@ -342,9 +343,9 @@ class Naming {
 bool ReturnsArgument(std::string_view function);
 // The type of an array that is made of these arrays and elements.
 DataType ListType(const std::vector<Fragment>& args);
-// The type of what functions give that only DuckDB has; nothing when it depends on the arguments.
+// The result type of a function that only DuckDB has; nothing if it depends on the arguments.
 std::optional<DataType> KnownResult(std::string_view function);
-// Besides texts that become one and NULL.
+// Whether there is an interval, and every other argument is an interval, a text value or NULL.
 bool AllIntervals(const std::vector<Fragment>& args);
 // Fills in the arguments of a spelling of FunctionInfo::duckdb. kInvalidSql when it names one that
 // is not there.

@@ -8,7 +8,7 @@
 namespace kalamdb::analytics {
 namespace {
 
-// In arrays or tables of its own, not in those that DuckDB counts.
+// Whether the aggregate keeps values in its own arrays or tables, which DuckDB does not count.
 bool KeepsValues(std::string_view aggregate) {
   return aggregate == "median" || aggregate == "mode" || aggregate == "percentile_cont" ||
          aggregate == "percentile_disc";
@@ -95,9 +95,8 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     args[0].sql =
         fmt::format("(CASE WHEN {}({}) THEN {} END)", kKeepFunction, kWindowWeight, args[0].sql);
   }
-  // How many different texts there are, their hashes tell as well, and take a part of the memory,
-  // of which DuckDB needs as much as all different values have. Two hashes: nobody makes texts that
-  // are equal in both.
+  // To count distinct texts, DuckDB keeps all of them in memory. Their hashes give the same count
+  // with less memory. Two hashes are combined, so that nobody can construct a collision.
   if (e.distinct && e.over == nullptr && e.name == "count" && args.size() == 1 &&
       (args[0].Is(TypeKind::kText) || args[0].Is(TypeKind::kBytes)) &&
       args[0].sql.size() <= kMaxRepeatedBytes) {
@@ -107,7 +106,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (e.filter != nullptr) {
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*e.filter, scope));
     filter = std::move(written.sql);
-    // DuckDB computes arguments for the rows, too, that the filter keeps out.
+    // DuckDB also computes the arguments for rows that the filter excludes.
     for (size_t i = 0; i < args.size(); ++i) {
       if (!args[i].column && !IsConstant(*e.args[i])) {
         args[i].sql = fmt::format("(CASE WHEN {} THEN {} END)", filter, args[i].sql);
@@ -149,7 +148,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (!type) type = KnownResult(e.name);
   if (type && type->kind == TypeKind::kList) type = ListType(args);
   if (e.name == "count") {
-    tainted_ = false;  // how many there are tells nothing of what they hold
+    tainted_ = false;  // a count reveals nothing about the values
     if (e.star) inside = "*";
     return Fragment::Of("count(" + inside + ")" + behind, DataType::Of(TypeKind::kBigInt));
   }
@@ -182,7 +181,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   }
   const bool spread = e.name.starts_with("stddev") || e.name.starts_with("var");
   if (spread && args[0].type && IsFloating(args[0].type->kind)) {
-    // One NaN or infinity is an error there, or nothing.
+    // For a NaN or infinity DuckDB gives an error or no value; the result must be NaN.
     const std::string_view distinct = e.distinct ? "DISTINCT " : "";
     // A sample of one value has no spread, whatever the value is.
     const std::string several =

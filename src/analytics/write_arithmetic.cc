@@ -37,6 +37,8 @@ std::string OnSomeDay(const Fragment& time) {
 
 }  // namespace
 
+// If no operand has more than 18 digits, DuckDB computes within 18 digits, whatever the result
+// needs. So one operand is cast to a wider type.
 void SqlWriter::WidenDecimals(std::string_view op, Args* args) {
   constexpr int kNarrow = 18;
   const DataType &a = *(*args)[0].type, &b = *(*args)[1].type;
@@ -152,7 +154,7 @@ Result<Fragment> SqlWriter::WriteIntervals(std::string_view op, const Args& args
   const bool moment =
       other.type && (IsDateTimeKind(other.type->kind) || other.type->kind == TypeKind::kDate);
   if (moment && (op == "+" || (op == "-" && args[1].interval))) {
-    // A moment that is moved stays what it is; a date becomes a moment.
+    // A shifted timestamp keeps its type; a date becomes a timestamp.
     if (other.Is(TypeKind::kDate)) {
       return Fragment::Of(
           fmt::format("{}({}, {})", op == "+" ? kLaterThanDateFunction : kEarlierThanDateFunction,

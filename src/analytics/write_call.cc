@@ -369,8 +369,8 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
   return Fragment::Of(std::move(sql), type);
 }
 
-// DuckDB's GREATEST compares months, days and time of an interval one after the other; its operators
-// do as PostgreSQL does.
+// DuckDB's GREATEST compares months, days and time of an interval one after the other; its
+// operators do as PostgreSQL does.
 Result<Fragment> SqlWriter::WriteExtremeInterval(bool greatest, const Args& args) {
   std::string best = args[0].sql;
   for (size_t i = 1; i < args.size(); ++i) {

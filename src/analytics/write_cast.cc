@@ -182,7 +182,7 @@ Result<std::optional<DataType>> SqlWriter::Meet(const std::vector<const sql::Exp
   if (!known->ok()) return known->status();
   const DataType& type = **known;
   for (Fragment& arg : *args) {
-    // DuckDB gives up digits behind the point where the sum of digits exceeds what a number has.
+    // DuckDB drops fractional digits when the total number of digits exceeds its maximum.
     const bool number = arg.type && IsNumeric(arg.type->kind) && type.kind == TypeKind::kDecimal;
     if (number && *arg.type != type) arg = Cast(arg, type, false);
   }

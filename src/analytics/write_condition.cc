@@ -79,7 +79,7 @@ bool MayName(const sql::Expr& e, const Scope& scope) {
 Naming::Naming(const std::string& value, bool may_name) : name_(value) {
   if (!may_name || value.size() <= kMaxRepeatedBytes) return;
   value_ = value;
-  // A longer value has another name: what stands within one never means itself.
+  // The name contains the length, so a value nested in another never has the same name.
   name_ = fmt::format("kdb_{}", value.size());
 }
 
@@ -112,9 +112,10 @@ Fragment SqlWriter::WriteJunction(bool conjunction, const sql::Expr& e, const Ar
   return Fragment::Of("(" + sql + ")", DataType::Of(TypeKind::kBoolean));
 }
 
-// DuckDB takes conjuncts in any order. Those that may fail see only rows for which the others hold;
-// of one table the others of that table, which is read by itself. Conditions between two tables are
-// left alone: DuckDB joins by them.
+// DuckDB evaluates conjuncts in any order. So a conjunct that may fail is guarded, and sees only
+// rows for which the others hold. If it names one table, only that table's conjuncts guard it,
+// because the table is read separately. Conditions between two tables stay unguarded: DuckDB joins
+// by them.
 Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const Scope& scope,
                                               const std::vector<Relation*>& candidates) {
   struct Conjunct {

@@ -495,8 +495,6 @@ Fragment SqlWriter::WriteAny(std::string_view comparison, const Args& args, bool
       Bool());
 }
 
-// DuckDB computes numbers of up to 18 digits within 18, whatever the result needs: unless one
-// operand may have more.
 Result<Fragment> SqlWriter::WriteCase(const sql::Expr& e, const Scope& scope) {
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
   std::string operand;

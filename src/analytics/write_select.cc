@@ -228,7 +228,8 @@ Result<SqlWriter::Query> SqlWriter::WriteSetOperation(const sql::Select& select,
   return left;
 }
 
-// Brings columns that meet to one type where DuckDB has another idea of it, or none of an error.
+// Casts the columns of both sides to one type, where DuckDB would choose another type or miss an
+// error.
 Status SqlWriter::MatchSides(std::string_view word, Query* left, Query* right) {
   sql::Expr column;
   column.kind = sql::ExprKind::kColumn;

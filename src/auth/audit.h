@@ -27,8 +27,8 @@ class AuditLog {
   void RecordAsync(AuditEntry entry, std::function<void(const Status&)> done);
   // In the order of time.
   Status ForEach(const std::function<bool(const AuditEntry&)>& visit);
-  // Removes entries of before that time (Unix ms), in commits of at most 1000. Returns how many
-  // went.
+  // Removes entries older than `millis` (Unix ms), in commits of at most 1000. Returns how many it
+  // removed.
   Result<size_t> RemoveBefore(int64_t millis, const StopToken& stop);
 
  private:

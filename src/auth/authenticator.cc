@@ -16,7 +16,7 @@ constexpr std::string_view kOfTheFuture =
     "it is of the future: look at the clock here, and at its issuer's";
 // The refresh token outlives the access token by this factor.
 constexpr int64_t kRefreshFactor = 7;
-// Wrong passwords of one address in a minute, for each login that it may send in a second.
+// The wrong passwords per minute that an address may send, for each allowed login per second.
 constexpr double kWrongPerAllowed = 3;
 
 std::optional<Role> RoleOf(std::string_view name) {
@@ -95,7 +95,7 @@ Result<UserPtr> Authenticator::Impl::AccountOf(const std::string& issuer,
   if (user != nullptr || !role_of_new || !claims.audience_checked) return user;
   if (patience == Patience::kNone) return Status(ErrorCode::kRetry, "");
   const std::string& name = link.subject;
-  // OpenID's subjects are ASCII; anything else might look like somebody else's name.
+  // OpenID subjects are ASCII. Other characters could imitate another user's name.
   const bool plain = std::ranges::all_of(name, [](char c) { return c > ' ' && c < '\x7f'; });
   if (!plain || !BadIdReason(name).empty() || IsOperatorsName(name)) {
     return Unauthorized(fmt::format("no account may be called '{}'", name));
@@ -120,7 +120,7 @@ Result<UserPtr> Authenticator::Impl::AccountOf(const std::string& issuer,
     entry.action = "SIGN_UP";
     entry.target = "user:" + user->id;
     entry.details = link.ToJson();
-    // The log has the line above, should this fail.
+    // If this fails, the server log still has the line above.
     audit->RecordAsync(std::move(entry), [](const Status&) {});
   }
   return user;
@@ -284,10 +284,10 @@ TokenCheck Authenticator::Impl::CheckForeign(std::string_view token, Patience pa
     Complain(*jwt, why);
     return Refuse(failure);
   };
-  // What the error of a step comes to.
+  // Turns the error of a step into the result.
   const auto stop = [&](const Status& status, AuthFailure unavailable) {
     if (status.code() == ErrorCode::kRetry) return Refuse(AuthFailure::kForeign);
-    // What cannot be had was logged where that was found.
+    // Errors other than kUnauthorized were already logged where they arose.
     if (status.code() != ErrorCode::kUnauthorized) return Refuse(unavailable);
     return refuse(AuthFailure::kInvalid, status.message());
   };

@@ -26,16 +26,16 @@ enum class AuthFailure : uint8_t {
   kMalformed,  // no token, or a name that no account can have
   kExpired,
   kInvalid,
-  kTooMany,  // wrong passwords: this one was not looked at
+  kTooMany,  // too many wrong passwords: this one was not checked
   kSetupRequired,
   kRemoteDenied,
   kNotRefresh,
   kUserGone,
   kRoleChanged,
   kEmptySubject,
-  // The token's issuer has to be asked, or the leader of the cluster: CheckForeignToken does
+  // The token's issuer or the cluster's leader has to be asked: call CheckForeignToken.
   kForeign,
-  kIssuerGone,  // ... which cannot be asked
+  kIssuerGone,  // the token's issuer cannot be reached
   kStolen,      // a refresh token that somebody else has used before
   kBackend
 };
@@ -68,17 +68,17 @@ struct Ticket {
 
 struct LoginAttempt {
   std::string user, password;
-  std::string network;  // the client's: whoever shares it is one client
-  bool local = false;   // it is this machine
-  // The client has a token of the account and confirms who it is: this is no login.
+  std::string network;  // the client's network; all its addresses count as one client
+  bool local = false;   // the client runs on this machine
+  // The client already has a token of the account and only confirms its identity. This is no login.
   bool confirms = false;
-  // In the place of the password: what it is proved by. Outlives the attempt.
+  // A SCRAM proof that replaces the password. It outlives the attempt.
   const ScramExchange* proof = nullptr;
-  // The connection itself is what is logged in: no tokens are given out.
+  // The login authenticates the connection itself, so no tokens are issued.
   bool connects = false;
 };
 
-// Where a login belongs that has not been looked at.
+// What is known about a login attempt before its password is checked.
 struct LoginOutlook {
   int wait_seconds = 0;  // not 0: it would be refused as kTooMany
   bool known = false;    // the account logged in from there before, or it is this machine
@@ -86,24 +86,26 @@ struct LoginOutlook {
 
 struct LoginResult {
   AuthFailure failure = AuthFailure::kNone;
-  // kTooMany: seconds until the next attempt. kInvalid: likewise, if this one was the last for now.
+  // Seconds until the next attempt is allowed. Set for kTooMany, and for kInvalid if this attempt
+  // used up the allowance.
   int wait_seconds = 0;
-  UserPtr user;  // whose account it is, also when the password was wrong; null: nobody's
+  UserPtr user;  // the account, even if the password was wrong; null: no such account
   Tokens tokens;
 };
 
 // Thread-safe.
 class Authenticator {
  public:
-  // `run_later`: see LoginBook. `logins_per_second`: that an address may send; wrong passwords for
-  // accounts that are new there may be three times as many in a minute.
-  // `log`: why tokens of other issuers are refused; null: nobody is told.
+  // `run_later`: see LoginBook. `logins_per_second`: the limit for one address. Per minute, an
+  // address may send three times that many wrong passwords for accounts that are new to it. `log`
+  // records why tokens of other issuers are refused; it may be null.
   Authenticator(const AuthConfig& config, Users* users, const Clock* clock,
                 RunLater run_later = nullptr, uint32_t logins_per_second = 20,
                 Logger* log = nullptr);
   ~Authenticator();
 
-  // Both before the first request. The log gets the accounts that tokens of other issuers bring.
+  // Call both setters before the first request. The audit log records the accounts that are created
+  // for tokens of other issuers.
   void set_audit(AuditLog* audit);
   // For a follower of a cluster, whose accounts may lag behind and which cannot make any. The
   // function shows a token to the leader, and may block.
@@ -113,39 +115,40 @@ class Authenticator {
   // bounded cache keyed by the token's digest; the user's current record decides each time). I/O
   // threads. `last`: the thread's own; may be null.
   TokenCheck CheckAccessToken(std::string_view token, LastDigest* last = nullptr);
-  // After kForeign: asks the issuer for its keys when they are not here, and gives whoever it speaks
-  // of an account if the configuration says so. CheckAccessToken knows the token for some minutes
-  // then. A follower also waits here for an account that the leader has. Blocks: worker threads only.
+  // Call it after kForeign. Fetches the issuer's keys if they are missing, and creates an account
+  // for the token's subject if the configuration allows it. CheckAccessToken then knows the token
+  // for some minutes. A follower also waits here for an account that the leader has. Blocks: worker
+  // threads only.
   TokenCheck CheckForeignToken(std::string_view token);
-  // Tokens of our own for one of another issuer. Blocks likewise.
+  // Exchanges a token of another issuer for our own tokens. Blocks: worker threads only.
   LoginResult LoginWithForeignToken(std::string_view token);
   [[nodiscard]] Issuers& issuers();
   // Trades a refresh token for new ones. I/O threads.
   LoginResult Refresh(std::string_view token);
-  // Ends what follows from the login of a refresh token; nothing when it is none.
+  // Revokes all refresh tokens of this token's login. Does nothing if the token is invalid.
   void EndLogin(std::string_view refresh_token);
-  // Tokens of a login of its own.
+  // Issues the tokens of a new login.
   Tokens Issue(const User& user);
-  // A token of one use, for somebody who has no password yet or has lost it. It says nothing by
-  // itself: for kSignup the name must be free when it is used, for kReset the password must be the
-  // one of `generation`. It ends with the access tokens of `asker`.
+  // Issues a single-use token for a user who has no password yet or has lost it. The token alone is
+  // not enough: for kSignup the name must still be free, and for kReset the password must still be
+  // that of `generation`. The ticket is revoked together with the access tokens of `asker`.
   std::string IssueTicket(TicketPurpose purpose, const Ticket& ticket, const Identity& asker,
                           int64_t expires_seconds);
-  // Nothing: no such ticket, or too late.
+  // Returns nothing if the ticket is invalid or has expired.
   std::optional<Ticket> ReadTicket(TicketPurpose purpose, std::string_view token);
   // Ends every token of the account, and its WebSockets. Waits for the commit: worker threads only.
   Status LogOutEverywhere(std::string_view user);
 
   // I/O threads.
   LoginOutlook LookAhead(const LoginAttempt& attempt);
-  // bcrypt: some 200 ms. Worker threads only. Does not wait for the disk. Takes the same time and
-  // gives the same answer for wrong passwords and for names that there are not. Without tokens when
-  // the attempt only confirms.
+  // Runs bcrypt, about 200 ms. Worker threads only. Does not wait for the disk. A wrong password
+  // and an unknown name take the same time and get the same answer. Returns no tokens when the
+  // attempt only confirms.
   LoginResult Login(const LoginAttempt& attempt);
   Result<std::string> HashPassword(std::string_view password, int cost);
-  // For a client that wants to prove its password; it looks the same for names that there are not.
-  // Nothing: the account has no SCRAM secret, and a client that cannot be overheard is to say its
-  // password instead.
+  // Starts a SCRAM exchange; an unknown name looks the same to the client. Returns nothing if the
+  // account has no SCRAM secret and `may_say_password` is set (nobody can eavesdrop): the client
+  // then has to send its password.
   std::optional<ScramExchange> BeginScram(const std::string& user, bool may_say_password);
 
   // Creates root on first start (docs/http.md).

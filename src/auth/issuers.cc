@@ -26,9 +26,9 @@ constexpr int64_t kLongPauseSeconds = 30;
 // Timeout of each of the two requests for keys. The short one applies while older keys are at hand.
 constexpr int kAnswerSeconds = 10;
 constexpr int kShortAnswerSeconds = 2;
-// For so long a key that an issuer has withdrawn may still be taken as good.
+// A key that its issuer has withdrawn may still be accepted for this long.
 constexpr int64_t kKeysLastSeconds = 600;
-// Keys go on being good for so long while their issuer cannot be reached.
+// Keys stay valid for this long while their issuer cannot be reached.
 constexpr int64_t kOldKeysLastSeconds = 24 * 3600;
 constexpr size_t kShownBytes = 200;
 

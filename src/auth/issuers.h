@@ -1,4 +1,4 @@
-// Who signs tokens that are trusted beside our own (OpenID Connect), with the keys and addresses
+// The trusted issuers of tokens besides this server (OpenID Connect), with the keys and addresses
 // that each publishes.
 #pragma once
 
@@ -24,11 +24,11 @@ struct LoginCode {
 // A token that a trusted issuer has signed.
 struct VerifiedClaims : ForeignClaims {
   bool audience_checked = false;  // false: it may be meant for any application of its issuer
-  int64_t key_good_seconds = 0;   // how much longer its key counts without asking the issuer
+  int64_t key_good_seconds = 0;   // how much longer its key is trusted without asking the issuer
 };
 
-// Whether a caller may be kept while an issuer is asked, for some 20 seconds at worst: not on an I/O
-// thread.
+// Whether the caller may block while an issuer is asked, for about 20 seconds at worst. An I/O
+// thread must not.
 enum class Patience : uint8_t { kNone, kSome };
 
 // Thread-safe.
@@ -37,17 +37,17 @@ class Issuers {
   // `clock` and `log` outlive it; `log` may be null.
   Issuers(const std::vector<TrustedIssuer>& trusted, const Clock* clock, Logger* log);
   ~Issuers();
-  // Questions to issuers end once it is set. Before the first of them.
+  // Requests to issuers end once `*stopping` is set. Call this before the first request.
   void set_stopping(const std::atomic<bool>* stopping) { stopping_ = stopping; }
 
   [[nodiscard]] bool Trusts(std::string_view issuer) const;
-  // What the token says, when its issuer signed it for us; its times are for the caller to check.
-  // Otherwise kUnauthorized with the reason; kUnavailable: the keys could not be had; kRetry: the
-  // issuer must be asked, so call again with Patience::kSome.
+  // Returns the token's claims if its issuer signed it for us; the caller has to check the times.
+  // kUnauthorized: refused, with the reason. kUnavailable: the keys could not be fetched. kRetry:
+  // the issuer must be asked, so call again with Patience::kSome.
   Result<VerifiedClaims> Verify(const Jwt& jwt, Patience patience);
   // Where people log in. Waits for the issuer.
   Result<std::string> AuthorizationEndpoint(std::string_view issuer);
-  // The ID token of the login that `code` stands for; kUnauthorized: it stands for none. Waits for
+  // Exchanges `code` for the ID token of its login. kUnauthorized: the code is invalid. Waits for
   // the issuer.
   Result<std::string> TradeCode(std::string_view issuer, const std::string& client_secret,
                                 const LoginCode& code);

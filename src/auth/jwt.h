@@ -1,7 +1,7 @@
 // JSON Web Tokens in compact form: header.payload.signature, each base64url (RFC 7515, RFC 7519).
 //
-// Reading does not verify: a Jwt says what a token claims until VerifyHs256 says that we wrote it,
-// or KeySet::Verify that its issuer did. "none" never verifies.
+// Reading does not verify. Trust a Jwt only after VerifyHs256 (our tokens) or KeySet::Verify (those
+// of other issuers) has accepted it. The algorithm "none" never verifies.
 #pragma once
 
 #include <cstdint>
@@ -26,8 +26,8 @@ struct Claims {
   std::optional<std::string> email;  // written as null when missing
   std::optional<std::string> role;
   std::optional<std::string> token_type;  // "access" or "refresh"
-  // Of the account when the token was made ("gen"), and which refresh token of which login it is
-  // ("turn", "sid"). Left out of a token when 0 or empty.
+  // The account's generation when the token was issued ("gen"), the number of the refresh token
+  // ("turn") and its login ("sid"). Each is left out of a token when 0 or empty.
   int64_t generation = 0;
   int64_t turn = 0;
   std::string login;
@@ -49,7 +49,7 @@ struct Jwt {
 std::optional<Jwt> ReadJwt(std::string_view token);
 bool VerifyHs256(const Jwt& jwt, std::string_view secret);
 
-// Of a token of another issuer.
+// The claims in a token of another issuer.
 struct ForeignClaims {
   std::string subject;
   int64_t expires = 0;  // Unix seconds, as all times here
@@ -58,8 +58,8 @@ struct ForeignClaims {
   std::vector<std::string> audiences;  // for whom the token is
   std::optional<std::string> email;    // only one that the issuer has verified
 };
-// Nothing when it is for no login: sub, exp or iat is missing, or a claim is of the wrong kind.
-// Verify first.
+// Returns nothing if sub, exp or iat is missing, or a claim has the wrong type. Verify the token
+// first.
 std::optional<ForeignClaims> ReadForeignClaims(const Jwt& jwt);
 
 std::string SignHs256(const Claims& claims, std::string_view secret);

@@ -63,7 +63,7 @@ const unsigned char* Bytes(const std::string& text) {
   return reinterpret_cast<const unsigned char*>(text.data());
 }
 
-// Null: they make no key.
+// Null: the parameters are not a valid key.
 PublicKey FromParams(const char* type, OSSL_PARAM_BLD* builder) {
   const Params params(OSSL_PARAM_BLD_to_param(builder));
   const KeyContext context(EVP_PKEY_CTX_new_from_name(nullptr, type, nullptr));
@@ -132,7 +132,7 @@ Key ReadKey(const json::object& object) {
   return key;
 }
 
-// Tokens have the two numbers one behind the other, OpenSSL wants them as DER. Empty: it is none.
+// Converts a token's signature (two concatenated numbers) to DER for OpenSSL. Empty: it is invalid.
 std::string EcSignatureAsDer(std::string_view raw, Kind kind) {
   const size_t size = CoordinateBytes(kind);
   if (raw.size() != 2 * size) return {};

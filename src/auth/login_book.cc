@@ -7,7 +7,7 @@ namespace kalamdb::auth {
 
 namespace {
 
-// Accounts whose logins could not be written. Some 4 MiB when all have much to tell.
+// The limit of accounts with unwritten login records. About 4 MiB at worst.
 constexpr size_t kMaxEntries = 4096;
 // Of one account.
 constexpr size_t kMaxNetworks = 32;
@@ -22,8 +22,8 @@ auto FindFamily(std::vector<TokenFamily>* families, std::string_view id) {
                       [&](const TokenFamily& family) { return family.id == id; });
 }
 
-// Room for one more. What is forgotten counts as never traded, so logins that were ended stay as
-// long as there is anything else to forget.
+// Makes room for one more family. A forgotten family counts as never traded, so ended logins are
+// evicted last.
 void MakeRoom(std::vector<TokenFamily>* families, int64_t now_seconds) {
   std::erase_if(*families, [&](const TokenFamily& family) {
     return family.expires_seconds + kForgetAfterSeconds < now_seconds;
@@ -40,7 +40,8 @@ void MakeRoom(std::vector<TokenFamily>* families, int64_t now_seconds) {
 LoginBook::Entry LoginBook::Current(const User& user) const {
   const auto found = entries_.find(user.id);
   if (found != entries_.end() && found->second.generation == user.generation) return found->second;
-  // An entry leaves after its account was written: the account of now has what `user` may lack.
+  // An entry is removed once its account is written, so the stored account may be newer than
+  // `user`.
   const Result<UserPtr> newest = users_->Find(user.id);
   const User& account = newest.ok() && *newest != nullptr ? **newest : user;
   Entry entry;
@@ -157,7 +158,7 @@ void LoginBook::SaveSoon() {
   try {
     taken = run_later_([this] { SaveAll(); });
   } catch (const std::exception&) {
-    // No memory for a job is like no place for it.
+    // Out of memory is treated like a full queue.
   }
   if (taken) return;
   const std::lock_guard lock(mutex_);

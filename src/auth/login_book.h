@@ -1,8 +1,8 @@
-// What logins leave behind: failures in a row, the time and the networks of successes, and what the
-// refresh tokens of each login came to.
+// The records of logins: consecutive failures, the time and the networks of successes, and the
+// state of each login's refresh tokens.
 //
-// It is kept in memory and written to the accounts afterwards. So no login waits for the disk, and
-// a full disk keeps nobody out. What could not be written by the end of the process is forgotten.
+// They are kept in memory and written to the accounts later. So no login waits for the disk, and a
+// full disk locks nobody out. Records that are unwritten when the process ends are lost.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@
 
 namespace kalamdb::auth {
 
-// Runs a job that may wait, on a thread that may; false: there is none now.
+// Runs a job on a thread that may block. False: no such thread is available now.
 using RunLater = std::function<bool(std::function<void()>)>;
 
 // Thread-safe.
@@ -32,7 +32,7 @@ class LoginBook {
   [[nodiscard]] bool Knows(const User& user, std::string_view network);
   // `locked_until`: Unix ms until which logins from new networks are refused; 0: they are not.
   void NoteFailure(const User& user, int64_t locked_until);
-  // Forgives the failures.
+  // Resets the count of failures.
   void NoteSuccess(const User& user, std::string_view network);
 
   enum class Trade : uint8_t {
@@ -40,16 +40,17 @@ class LoginBook {
     kEnded,  // the login was ended
     kStolen  // the token was traded before, by somebody else: that ends the login
   };
-  // Trades the refresh token `token->turn` of the login `token->id` for the next one, whose turn is
-  // written there; that one expires at `token->expires_seconds`. A token that was traded is good
-  // for another minute, and gives the same next one: the tabs of a browser share it.
+  // Trades the refresh token `token->turn` of the login `token->id` for the next one, and writes
+  // the new turn to `token`. The new token expires at `token->expires_seconds`. A traded token
+  // stays valid for one minute and gives the same successor, because the tabs of a browser share
+  // it.
   [[nodiscard]] Trade TradeToken(const User& user, TokenFamily* token);
-  // No refresh token of that login is good any more.
+  // Revokes all refresh tokens of that login.
   void EndFamily(const User& user, TokenFamily token);
 
  private:
   struct Entry {
-    uint32_t generation = 0;  // a new one of the account makes the entry void
+    uint32_t generation = 0;  // the entry is void once the account has a newer one
     int32_t failures = 0;
     int64_t locked_until = 0, last_login = 0;
     std::vector<std::string> networks;
@@ -64,7 +65,7 @@ class LoginBook {
 
   void SaveSoon();
   void SaveAll();
-  void SaveUnsaved(std::unique_lock<std::mutex>* lock);  // holds it at both ends
+  void SaveUnsaved(std::unique_lock<std::mutex>* lock);  // the lock is held on entry and return
   Status Save(const std::string& id, const Entry& entry);
 
   Users* const users_;

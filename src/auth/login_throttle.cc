@@ -16,7 +16,7 @@ constexpr double kMostOfNewAddress = 6;
 constexpr double kNewAddressPerMinute = 0.5;
 
 constexpr int64_t kMinuteMicros = 60'000'000;
-// No allowance takes longer to be full again, and is then like none.
+// Every allowance refills within this time, and a full one can be dropped.
 constexpr int64_t kFullAgainMicros = 15 * kMinuteMicros;
 constexpr size_t kMaxAllowances = 65536;
 
@@ -57,7 +57,7 @@ int LoginThrottle::Refill(const Limit& limit, Allowance** allowance) {
   a.tokens = a.TokensAt(now);
   a.at_micros = now;
   *allowance = &a;
-  // What was refilled in tiny steps may lack a trace of the whole.
+  // Many tiny refills can leave a rounding error just below a whole token.
   const double seconds = (1 - a.tokens) * 60 / limit.per_minute - 1e-3;
   return seconds <= 0 ? 0 : static_cast<int>(std::ceil(seconds));
 }
@@ -128,8 +128,8 @@ void LoginThrottle::Sweep() {
   sweep_at_ = std::min(kMaxAllowances, std::max<size_t>(256, allowances_.size() * 2));
 }
 
-// A forgotten allowance is full again. So those go that gain least by it: a flood of invented names
-// must not give new guesses at an account. A quarter goes, which makes room for many attempts.
+// An evicted allowance starts full again, so the fullest are evicted: a flood of invented names
+// must not buy new guesses at an account. Evicting a quarter makes room for many attempts.
 void LoginThrottle::ForgetFullest(int64_t now_micros) {
   std::vector<std::pair<double, decltype(allowances_)::iterator>> by_fill;
   by_fill.reserve(allowances_.size());

@@ -1,10 +1,9 @@
-// How often somebody may have a password compared.
+// Limits how often a client may have a password checked.
 //
-// Wrong passwords use up allowances that refill slowly: of an account at an address from which it
-// logged in before, of an account at all other addresses together, and of an address that tries
-// account after account. So nobody who guesses from elsewhere keeps the owner out, and no account
-// can be guessed at from many addresses at once. A name that no account has is treated like any
-// other.
+// Wrong passwords use up allowances that refill slowly. An account has one for each address, and
+// one for all addresses together from which it has not logged in before. An address has one for all
+// accounts that are new to it. So an attacker elsewhere cannot lock the owner out, and gains little
+// from using many addresses. An unknown name is treated like any other.
 #pragma once
 
 #include <algorithm>
@@ -27,11 +26,11 @@ class LoginThrottle {
  public:
   struct Attempt {
     std::string account;
-    std::string_view network;  // whoever shares it is one client
+    std::string_view network;  // all its addresses count as one client
     bool known = false;        // the account logged in from there before, or it is this machine
   };
 
-  // One comparison that may be made. Unless it ends as right, it is used up.
+  // Permission for one password check. It uses up allowance unless WasRight is called.
   class Turn {
    public:
     Turn(Turn&& other) noexcept
@@ -58,8 +57,8 @@ class LoginThrottle {
 
   // Seconds until the attempt may be made; 0: now, or as soon as others have ended.
   [[nodiscard]] int SecondsToWait(const Attempt& attempt);
-  // Nothing: not now. Waits while those that are being compared may still turn out to be right, so
-  // that many correct logins of one account at once are all let in. Worker threads.
+  // Returns nothing if the allowance is used up. Waits while running checks may still succeed and
+  // give allowance back, so that many concurrent correct logins all pass. Worker threads only.
   [[nodiscard]] std::optional<Turn> Begin(const Attempt& attempt);
   void Trim();
 

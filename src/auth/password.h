@@ -17,7 +17,7 @@ inline constexpr size_t kBcryptBytes = 72;
 Result<std::string> HashBcrypt(std::string_view password, int cost);
 // False for an empty or damaged hash.
 bool MatchesBcrypt(std::string_view password, const std::string& hash);
-// A hash of nothing in particular: checking against it costs what a real check costs.
+// A dummy hash: checking against it costs as much as a real check.
 std::string DecoyHash(int cost);
 // The cost of a bcrypt hash; 0 when it is none.
 int BcryptCost(std::string_view hash);

@@ -10,10 +10,10 @@ namespace kalamdb::auth {
 namespace {
 
 constexpr int kBootstrapCost = 12;
-// A password that is set anew while it is compared is compared again, this often at most.
+// If the password changes during a check, the check is repeated, at most this many times.
 constexpr int kMaxComparisons = 3;
 
-// Null: nobody can log in there with a password.
+// Null: the account does not allow a login with a password.
 UserPtr WithPassword(const UserPtr& user) {
   const bool none = user == nullptr || user->deleted() || user->auth_type == AuthType::kOauth;
   return none ? nullptr : user;
@@ -78,7 +78,7 @@ LoginResult Authenticator::Login(const LoginAttempt& attempt) {
   const Result<UserPtr> found = impl_->users->Find(id);
   if (!found.ok()) return fail(AuthFailure::kBackend);
   UserPtr user = WithPassword(*found);
-  // That there is a root is no secret.
+  // It is no secret that root exists.
   if (user != nullptr && user->id == kRootUser && user->password_hash.empty()) {
     if (attempt.password.empty()) return fail(AuthFailure::kSetupRequired);
     if (!attempt.local) return fail(AuthFailure::kRemoteDenied);
@@ -91,9 +91,9 @@ LoginResult Authenticator::Login(const LoginAttempt& attempt) {
       result.wait_seconds = std::max(1, impl_->throttle.SecondsToWait(asked));
       return fail(AuthFailure::kTooMany);
     }
-    // The password may be set anew while bcrypt runs, also to the same one: the newest hash
-    // decides, and should there always be a newer one, the last that was compared. Tokens of that
-    // record end with its generation.
+    // The password may be set again while bcrypt runs, even to the same value. The newest hash
+    // decides; if it keeps changing, the last one that was checked does. Tokens of that record end
+    // with its generation.
     for (int i = 1;; ++i) {
       right = attempt.proof != nullptr
                   ? impl_->Compare(*attempt.proof, ScramPart(HashOf(user)))

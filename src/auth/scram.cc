@@ -99,7 +99,8 @@ ScramExchange::ScramExchange(std::string_view secret, std::string_view name,
   }
   if (genuine_) return;
   iterations_ = kScramIterations;
-  // Anybody chooses the name and reads the salt, so it must be no signature under the pepper itself.
+  // Any client can choose the name and read the salt, so the salt must not be signed with the
+  // pepper itself.
   const Digest key = HmacSha256(pepper, "salts of unknown names");
   salt_ = AsBytes(HmacSha256(AsBytes(key), name)).substr(0, kSaltBytes);
 }

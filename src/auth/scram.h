@@ -1,5 +1,5 @@
-// SCRAM-SHA-256 (RFC 5802, RFC 7677): a client proves that it knows the password, and neither says
-// it nor leaves something that would be good for a second login.
+// SCRAM-SHA-256 (RFC 5802, RFC 7677): a client proves that it knows the password. It sends neither
+// the password nor anything that could be replayed for a second login.
 //
 // A secret is what the server keeps for that, in PostgreSQL's spelling:
 //   SCRAM-SHA-256$<iterations>:<salt>$<stored key>:<server key>     (the latter three in base64)
@@ -27,16 +27,16 @@ std::string_view ScramPart(std::string_view password_hash);
 // One login: challenge, then answer.
 class ScramExchange {
  public:
-  // `secret` empty: there is none, and every answer is wrong. The challenge looks the same, and is
-  // the same each time for a `name` and a `pepper` that nobody else knows.
+  // With an empty `secret` every answer is wrong. The challenge still looks real, and is always the
+  // same for one `name` and `pepper`. The pepper must be secret.
   ScramExchange(std::string_view secret, std::string_view name, std::string_view pepper);
   ScramExchange() = default;
 
-  // The server's first message for the client's. kInvalidInput when that is none.
+  // The server's reply to the client's first message. kInvalidInput if that message is malformed.
   Result<std::string> Challenge(std::string_view client_first);
-  // What the client's last message proves it by; kInvalidInput when it does not fit.
+  // Reads the proof from the client's last message. kInvalidInput if the message does not fit.
   Status ReadAnswer(std::string_view client_final);
-  // Whether it knows the password of `secret`, which may have changed since the challenge.
+  // Whether the client knows the password of `secret`, which may have changed since the challenge.
   [[nodiscard]] bool Proves(std::string_view secret) const;
   // Whether the secret was made of the empty password. As much work as MakeScramSecret.
   [[nodiscard]] bool IsOfEmptyPassword() const;

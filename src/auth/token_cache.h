@@ -1,6 +1,6 @@
-// Access tokens whose signature and claims were found good, by their digest: a digest tells nothing
-// about the token, and nobody can steer it. What may change (time, the account) is checked at each
-// use by the caller. Thread-safe, bounded in entries and bytes.
+// Access tokens whose signature and claims were verified, keyed by their digest: a digest reveals
+// nothing about the token, and an attacker cannot choose it. The caller checks the time and the
+// account at each use. Thread-safe, bounded in entries and bytes.
 #pragma once
 
 #include <cstring>
@@ -21,8 +21,8 @@ struct VerifiedToken {
   int64_t issued_at = 0;
   int64_t generation = 0;    // of the account when the token was made
   std::optional<Role> role;  // the role claim, when there is one
-  // Unix seconds; of a token of another issuer, whose key may be withdrawn. Then it is looked at
-  // anew.
+  // Unix seconds. A token of another issuer is verified again after this time, because its key may
+  // have been withdrawn.
   int64_t good_until = INT64_MAX;
 };
 

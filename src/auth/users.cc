@@ -46,7 +46,7 @@ bool IsEdited(const User& a, const User& b) {
          a.deleted_millis != b.deleted_millis;
 }
 
-// Whether what was open to the account may no longer be. `after` null: it is gone.
+// Whether the account may have lost rights. `after` null: it was removed.
 bool RightsChanged(const User& before, const User* after) {
   return after == nullptr || !after->state().StillAdmits(before.role, before.oldest_access);
 }
@@ -162,7 +162,7 @@ Result<UserPtr> Users::Find(std::string_view id) {
     if (user == nullptr) return user;
   }
   const std::unique_lock lock(impl_->mutex);
-  // A change that was committed since the record was read must not be covered by it.
+  // Do not cache the record if a change was committed since it was read.
   if (impl_->version.load(std::memory_order_acquire) == seen) {
     impl_->cache.Add(user->id, user, BytesOf(*user));
   }

@@ -64,8 +64,8 @@ struct User {
   // one, access tokens from `oldest_access` on.
   uint32_t generation = 0;
   uint32_t oldest_access = 0;
-  // Networks from which the account logged in, the latest last, and what its refresh tokens came
-  // to. Bounded; see LoginBook.
+  // Networks from which the account logged in, the latest last, and the state of its refresh
+  // tokens. Bounded; see LoginBook.
   std::vector<std::string> networks;
   std::vector<TokenFamily> families;
 
@@ -77,7 +77,7 @@ struct User {
             .generation = generation,
             .oldest_access = oldest_access};
   }
-  // Ends every token that is out; its WebSockets are closed.
+  // Revokes every token of the account; its WebSockets are closed.
   void LogOutEverywhere() { oldest_access = ++generation; }
 };
 using UserPtr = std::shared_ptr<const User>;
@@ -87,7 +87,7 @@ inline constexpr size_t kMaxEmailBytes = 512;
 // kInvalidOperation: no account may have this address.
 Status CheckEmail(const std::optional<std::string>& email);
 
-// Whether people take whoever has this name for somebody who runs the server.
+// Whether people could mistake an account with this name for an operator of the server.
 bool IsOperatorsName(std::string_view id);
 
 // Thread-safe. Reads see what is committed at once, on every thread.
@@ -106,16 +106,16 @@ class Users final : public catalog::MetaListener {
   Result<UserPtr> Find(std::string_view id);
   // For the path of each request: its cache holds far more accounts than that of Find.
   Result<AccountState> FindState(std::string_view id);
-  // Whom another issuer knows by that subject, dropped or not; null: nobody here.
+  // The account, dropped or not, that is linked to this subject of another issuer; null: none.
   Result<UserPtr> FindLinked(const ExternalLink& link);
-  // Makes the records that FindLinked goes by for accounts of before there were any. Once, at the
-  // start.
+  // Creates the records that FindLinked needs for accounts that lack them. Call it once, at
+  // start-up.
   Status LinkOldAccounts();
   Status ForEach(const std::function<bool(const User&)>& visit);
   Result<size_t> Count();
   // Rises with every committed change of any user.
   [[nodiscard]] uint64_t version() const;
-  // Blocks until the version is another than `seen`. False: the deadline came first.
+  // Blocks until the version differs from `seen`. False: the deadline came first.
   bool WaitForChange(uint64_t seen, std::chrono::steady_clock::time_point deadline);
 
   // Create fails with kAlreadyExists when the id exists, also soft-deleted. They wait for the
@@ -127,7 +127,8 @@ class Users final : public catalog::MetaListener {
   // `with`: what is to be part of the same commit; taken when it is made. Null: nothing.
   Status Change(std::string_view id, const std::function<Status(User*)>& change,
                 catalog::MetaChange* with = nullptr);
-  // Leaves of a dropped account nothing but its id, which stays taken, and when it was dropped.
+  // Erases all details of a dropped account except its id, which stays taken, and the time of the
+  // drop.
   Status EraseDetails(std::string_view id);
   // Called on the commit thread after a user was dropped, changed role or logged out everywhere:
   // sessions end.

@@ -21,7 +21,7 @@ Alarm::~Alarm() { close(fd_); }
 void Alarm::Set(int64_t micros) {
   itimerspec when{};
   if (micros >= 0) {
-    // A time of zero would clear it.
+    // A time of zero would turn the timer off.
     const int64_t wait = std::max<int64_t>(1, micros);
     when.it_value = {wait / 1'000'000, wait % 1'000'000 * 1000};
   }

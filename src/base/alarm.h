@@ -8,8 +8,8 @@
 
 namespace kalamdb {
 
-// Set from any thread; the one that waits sees `fd` become readable once the time has come, and
-// calls Clear. Costs nothing while it is not set.
+// Any thread may call Set. When the time has come, `fd` becomes readable, and the waiting thread
+// calls Clear. An alarm that is not set costs nothing.
 class Alarm {
  public:
   static Result<std::unique_ptr<Alarm>> Create();
@@ -17,7 +17,7 @@ class Alarm {
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
-  // From now on, in the place of what was set before. Negative: not at all.
+  // Rings after `micros` and replaces the earlier setting. A negative value turns the alarm off.
   void Set(int64_t micros);
   [[nodiscard]] int fd() const { return fd_; }
   void Clear();

@@ -41,7 +41,7 @@ inline std::string Quoted(std::string_view text, char quote) {
 // A quoted SQL identifier.
 inline std::string QuoteName(std::string_view name) { return Quoted(name, '"'); }
 
-// What a hexadecimal digit of either case stands for; -1 when it is none.
+// The value of a hexadecimal digit of either case; -1 for any other character.
 constexpr int HexDigit(char c) {
   if (IsDigit(c)) return c - '0';
   const char lower = AsciiLower(c);

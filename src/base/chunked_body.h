@@ -2,8 +2,8 @@
 //
 //   *( size [ ;extension ] CRLF  data CRLF )  0 [ ;extension ] CRLF  *( trailer CRLF )  CRLF
 //
-// Server and clients decode them here. Beast 1.81 asserts on a last chunk that arrives in pieces of less than five bytes, which
-// any peer can send.
+// Server and clients decode them here. Beast 1.81 asserts on a last chunk that arrives in pieces of
+// less than five bytes, which any peer can send.
 #pragma once
 
 #include <cstddef>
@@ -19,8 +19,8 @@ class ChunkedBody {
   // `limit`: bytes of decoded body.
   explicit ChunkedBody(size_t limit) : limit_(limit) {}
   enum class Progress : uint8_t { kNeedMore, kDone, kMalformed, kTooLarge };
-  // Appends what `bytes` hold of the body to `body`. `used`: all of them, or at kDone those up to
-  // the body's end.
+  // Decodes `bytes` and appends the data to `body`. `used` is the number of bytes consumed: all of
+  // them, or with kDone those up to the end of the body.
   Progress Feed(std::string_view bytes, size_t* used, std::string* body);
 
  private:
@@ -42,7 +42,7 @@ class ChunkedBody {
   static constexpr uint32_t kMaxTrailerBytes = 16384;  // of all trailers
 
   const size_t limit_;
-  uint64_t size_ = 0;  // of the chunk; then what is missing of it
+  uint64_t size_ = 0;  // the size of the chunk, then its bytes that are still missing
   uint32_t digits_ = 0;
   uint32_t overhead_ = 0;  // bytes of the line or of the trailers so far
   State state_ = State::kSize;

@@ -32,7 +32,7 @@ class ManualClock final : public Clock {
     wall_ += micros;
     monotonic_ += micros;
   }
-  // A wall clock that is set, as an operator or NTP would; the monotonic one does not care.
+  // Sets the wall clock, as an operator or NTP would. The monotonic clock does not change.
   void SetWall(int64_t wall_micros) { wall_ = wall_micros; }
 
  private:

@@ -1,5 +1,5 @@
-// libcurl, opened with dlopen by those who send requests: linked, it would bring thirty libraries
-// and a megabyte to every server.
+// libcurl, opened with dlopen by the code that sends requests. Linking it would add thirty
+// libraries and a megabyte to every server.
 #pragma once
 
 #define CURL_DISABLE_TYPECHECK
@@ -23,7 +23,7 @@ struct CurlLibrary {
   KDB_CURL_FUNCTIONS(KDB_DECLARE)
 #undef KDB_DECLARE
 
-  // It stays open until the process ends. kNotImplemented: there is none.
+  // The library stays open until the process ends. kNotImplemented: it is not installed.
   static Result<std::shared_ptr<const CurlLibrary>> Load();
 };
 

@@ -1,5 +1,6 @@
-// The functions of fmt, compiled once for all rooms. Debian has them as a shared library only, and the header-only form
-// compiles them again in each file: that was a third of all code that the compiler made.
+// The functions of fmt, compiled once for all rooms. Debian has them as a shared library only, and
+// the header-only form compiles them again in each file, which would be a third of all generated
+// code.
 #include <fmt/format-inl.h>
 
 FMT_BEGIN_NAMESPACE

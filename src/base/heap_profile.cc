@@ -16,8 +16,8 @@ namespace kalamdb {
 namespace {
 
 constexpr const char* kLibrary = "libjemalloc.so.2";  // of Debian's package libjemalloc2
-// A sample for each 8 KiB: the server is small. One heap without caches of threads, so that all free
-// memory can be given back.
+// A sample for each 8 KiB: the server is small. One heap without caches of threads, so that all
+// free memory can be given back.
 constexpr const char* kSettings =
     "prof:true,prof_active:false,lg_prof_sample:13,narenas:1,tcache:false";
 
@@ -55,7 +55,7 @@ Status StartWithHeapProfiles(char** argv) {
     prctl(PR_SET_NAME, program_invocation_short_name);  // execv below has named the process "exe"
     return {};
   }
-  // Of the two variables below the loader takes the first one away from privileged programs.
+  // The loader removes the first of the two variables below for privileged programs.
   if (const char* set = getenv("MALLOC_CONF"); set && std::string_view(set) == kSettings) {
     return InvalidOperation(
         fmt::format("--heap-profiles needs {}: install the package libjemalloc2; "
@@ -84,7 +84,7 @@ Status RecordHeapProfile(bool on) {
 
 Result<std::string> ReadHeapProfile() {
   KDB_ASSIGN_OR_RETURN(const Control control, RequireControl());
-  // It writes to files only, and this one is none of a disk.
+  // jemalloc writes profiles only to files, so it gets a file in memory.
   const int fd = memfd_create("heap-profile", MFD_CLOEXEC);
   if (fd < 0) return InternalError(std::strerror(errno));
   const std::string path = fmt::format("/proc/self/fd/{}", fd);

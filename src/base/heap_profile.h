@@ -9,13 +9,13 @@
 
 namespace kalamdb {
 
-// Replaces the program by itself with that allocator. For main, before there are threads. Returns
-// at once when it is there already, else only with the reason why it cannot be.
+// Restarts the program (exec) with jemalloc. Call it in main, before any thread starts. Returns OK
+// at once if jemalloc is already loaded; otherwise it returns only on failure.
 Status StartWithHeapProfiles(char** argv);
-// Whether this process was started so.
+// Whether this process was started with jemalloc.
 bool HasHeapProfiles();
 
-// --- only in a process that was started so; any thread
+// --- only in a process that was started with jemalloc; any thread
 struct ProfiledHeapUse {
   uint64_t allocated = 0, resident = 0;  // bytes
 };
@@ -23,10 +23,10 @@ ProfiledHeapUse ReadProfiledHeapUse();
 // Gives the free pages of that allocator back to the system.
 void PurgeProfiledHeap();
 
-// --- kInvalidOperation in a process that was not started so
-// Begins anew with what is allocated from now on, or stops. Any thread.
+// --- kInvalidOperation in a process that was started without jemalloc
+// Starts a new profile of the allocations from now on, or stops recording. Any thread.
 Status RecordHeapProfile(bool on);
-// What was allocated since and is in use, as `jeprof` reads it. Any thread.
+// The recorded allocations that are still in use, in the format that `jeprof` reads. Any thread.
 Result<std::string> ReadHeapProfile();
 
 }  // namespace kalamdb

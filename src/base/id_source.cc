@@ -11,10 +11,10 @@
 namespace kalamdb {
 
 namespace {
-// A mark lies so far ahead of the clock, so that it is written about once a minute of use. After a
-// crash ids go on from it, and are as much ahead.
+// A mark lies this far ahead of the clock, so it is written about once per minute of use. After a
+// crash, ids continue from the mark and are ahead of the clock by as much.
 constexpr int64_t kReserveMillis = 60'000;
-// A mark that lies further ahead, because the clock was set back, moves by so much.
+// A mark that lies further ahead, because the clock was set back, moves by this much.
 constexpr int64_t kLeastReserveMillis = 100;
 }  // namespace
 

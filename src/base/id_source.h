@@ -19,16 +19,16 @@ class IdSource {
  public:
   // Ids are ahead of the clock by less than this, however often the process was killed.
   static constexpr int64_t kMostAheadMillis = 180'000;
-  // `reserve(mark)` has `mark` committed before whatever is submitted later, and does not wait for
-  // it. Called with the source locked; a failure is told to ReserveFailed. `last_mark`: what the
-  // last run committed last, and where this one starts.
+  // `reserve(mark)` submits `mark`, so that it is committed before any later command, and does not
+  // wait. It is called with the source locked and reports a failure through ReserveFailed.
+  // `last_mark` is the last mark that the previous run committed; this run starts there.
   using Reserve = std::function<void(int64_t mark)>;
   IdSource(const Clock* clock, int worker, int64_t last_mark, Reserve reserve);
 
   int64_t Snowflake();
-  // The next id asks again. Thread-safe, also from within `reserve`.
+  // The next id then calls `reserve` again. Thread-safe, also from within `reserve`.
   void ReserveFailed() { reserve_failed_.store(true, std::memory_order_relaxed); }
-  // Before the end: the next run then begins where this one ended, not at the mark.
+  // Call it at shutdown, so that the next run begins after the last id and not at the mark.
   void ReturnReserve();
   // 16 bytes, RFC 9562 version 7; ids of one process rise.
   std::array<unsigned char, 16> UuidV7();

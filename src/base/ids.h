@@ -14,7 +14,7 @@ enum class TableKind : uint8_t { kUser = 1, kShared = 2, kStream = 3, kSystem = 
 
 enum class AccessLevel : uint8_t { kPublic = 1, kPrivate = 2, kRestricted = 3, kDba = 4 };
 
-// Rising power, so that roles compare.
+// Ordered by increasing privilege, so that roles can be compared.
 enum class Role : uint8_t { kAnonymous = 0, kUser = 1, kService = 2, kDba = 3, kSystem = 4 };
 inline bool IsAdmin(Role role) { return role >= Role::kDba; }
 

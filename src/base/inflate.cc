@@ -16,7 +16,7 @@ InflateOutcome InflateGzip(std::string_view compressed, size_t limit, std::strin
   InflateOutcome outcome = InflateOutcome::kMalformed;
   for (;;) {
     const size_t have = plain->size();
-    // One byte more than the limit tells what just fits from one that does not.
+    // Asking for one byte more than the limit shows whether the output exceeds the limit.
     const size_t step = std::min(limit + 1 - have, std::max<size_t>(16384, have));
     plain->resize(have + step);
     z.next_out = reinterpret_cast<Bytef*>(plain->data() + have);

@@ -13,8 +13,7 @@ inline constexpr std::string_view kGzipMagic = "\x1f\x8b";
 
 enum class InflateOutcome : uint8_t { kOk, kMalformed, kTooLarge };
 
-// Replaces `plain`. At most `limit` bytes come out; what holds more is kTooLarge, however small
-// it arrived.
+// Overwrites `plain`. Returns kTooLarge if the output would exceed `limit` bytes.
 InflateOutcome InflateGzip(std::string_view compressed, size_t limit, std::string* plain);
 
 }  // namespace kalamdb

@@ -21,8 +21,8 @@ struct IpAddress {
   [[nodiscard]] bool known() const { return family != 0; }
   [[nodiscard]] bool loopback() const;
   [[nodiscard]] std::string ToString() const;  // empty when unknown
-  // Whoever shares it counts as one client, wherever addresses are counted, limited or banned: an
-  // IPv6 client owns a whole /64.
+  // Addresses of the same network count as one client for limits and bans, because an IPv6 client
+  // owns a whole /64.
   [[nodiscard]] IpAddress Network() const;
   friend bool operator==(const IpAddress& a, const IpAddress& b) = default;
 };

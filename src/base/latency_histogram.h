@@ -1,7 +1,7 @@
 // How long something took lately, as percentiles, in a fixed two kilobytes a window.
 //
 // Buckets are an eighth of a power of two wide: a percentile is exact to 12.5 %. Two windows follow
-// each other, so that what is asked covers the last one to two minutes.
+// each other, so that a reading covers the last one to two minutes.
 #pragma once
 
 #include <array>

@@ -51,8 +51,8 @@ uint64_t BytesOf(int fd) {
   return fstat(fd, &file) == 0 ? static_cast<uint64_t>(file.st_size) : 0;
 }
 
-// Whoever reads the console may have stopped: then nothing is shown, for the log waits for nobody.
-// What can take anything takes a page at once.
+// Drops the text if the console's reader has stopped, because logging must not block. A descriptor
+// that is writable takes a whole page at once.
 void Show(int fd, std::string_view text) {
   constexpr size_t kPage = 4096;
   for (size_t at = 0; at < text.size(); at += kPage) {
@@ -215,7 +215,8 @@ void Logger::AppendToFile(std::string_view line) {
   bytes_ += line.size();
 }
 
-// Where that fails the old file goes on, and the next try comes after as many bytes again.
+// If the rotation fails, the old file stays in use, and the next try comes after as many bytes
+// again.
 int Logger::BeginNewFile() {
   bytes_ = 0;
   if (kept_files_ == 0) return ftruncate(fd_, 0) == 0 ? 0 : errno;

@@ -25,17 +25,16 @@ struct LogOptions {
   std::string directory;  // empty: no file
   bool console = true;    // standard error
   bool json = false;      // server.jsonl instead of server.log
-  // A longer file becomes <name>.1, that one <name>.2 and so on, as far as they are kept. 0: it
-  // grows.
+  // A file that exceeds this size is rotated to <name>.1, <name>.2 and so on, up to `kept_files`.
+  // 0: no rotation.
   uint64_t most_bytes = 0;
   unsigned kept_files = 0;
   const Clock* clock = nullptr;  // measures the minutes of Logger::Repeated; null: the system's
 };
 
-// Of the file that is written.
+// The path of the current log file.
 std::string LogPath(std::string_view directory, bool json);
-// Its last lines, some thousands; empty when there is no file. Older ones are for tools that read
-// files.
+// The last few thousand lines of a log file; empty if the file does not exist.
 std::string ReadLogEnd(const std::string& path);
 
 class Logger {
@@ -45,14 +44,14 @@ class Logger {
   static std::unique_ptr<Logger> Null();
   ~Logger();
 
-  // Hears of every line that is written, while nobody else can write one. Null: nobody does.
+  // The listener is called for every line that is written, under the logger's lock. It may be null.
   using Listener =
       std::function<void(LogLevel level, std::string_view target, std::string_view message)>;
   void set_listener(Listener listener);
 
   [[nodiscard]] bool enabled(LogLevel level) const { return level <= level_; }
-  // `target` names the room. The message must be free of secrets. One for which there is no memory
-  // is dropped: whoever logs has something better to do than to handle that.
+  // `target` names the room. The message must be free of secrets. If memory runs out, the message
+  // is dropped, so that callers need not handle that failure.
   template <typename... Args>
   void Log(LogLevel level, std::string_view target, fmt::format_string<Args...> f, Args&&... args) {
     if (enabled(level)) Write(level, target, f, fmt::make_format_args(args...));
@@ -95,7 +94,7 @@ class Logger {
   void WriteLine(LogLevel level, std::string_view target, std::string_view message);
   [[nodiscard]] std::string FormatLine(LogLevel level, std::string_view target,
                                        std::string_view message) const;
-  // The caller holds mutex_, as for what follows.
+  // The caller of the next two functions holds mutex_.
   void AppendToFile(std::string_view line);
   int BeginNewFile();  // 0, or an errno
 

@@ -12,11 +12,10 @@ namespace kalamdb {
 // Thread-safe.
 class MemoryBudget {
  public:
-  // With `all` it is a part of that, and leaves `reserved` of it to others.
+  // If `all` is given, this budget is a part of `all` and leaves `reserved` bytes of it to others.
   explicit MemoryBudget(uint64_t limit, MemoryBudget* all = nullptr, uint64_t reserved = 0)
       : limit_(limit), all_(all), reserved_(reserved) {}
-  // False, and nothing taken, when there is not so much left beside `reserved`, which is for
-  // others.
+  // Takes nothing and returns false if fewer than `reserved` bytes would remain for others.
   [[nodiscard]] bool Take(uint64_t bytes, uint64_t reserved = 0) {
     const bool fits =
         taken_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= limit_ - reserved;
@@ -38,13 +37,13 @@ class MemoryBudget {
   std::atomic<uint64_t> taken_{0};
 };
 
-// What a statement says that finds the budget used up by others.
+// The error of a statement that finds the budget used up by others.
 inline Status OutOfMemory() {
   return {ErrorCode::kUnavailable, "the statements at work hold too much memory; retry"};
 }
 
-// The part of one holder, given back with it. What holds little takes nothing, so that ordinary
-// statements neither touch the budget nor suffer when others have used it up.
+// One holder's part of a budget; the destructor gives it back. Up to kFreeBytes are not counted, so
+// that ordinary statements neither touch the budget nor fail when others have used it up.
 class MemoryClaim {
  public:
   static constexpr uint64_t kFreeBytes = 1 << 20;
@@ -75,7 +74,7 @@ class MemoryClaim {
     if (budget_ == nullptr || RoundUp(bytes) <= budget_->limit()) return OutOfMemory();
     return LimitExceeded("needs more memory than execution.memory_limit");
   }
-  // Hold, with that error.
+  // Like Hold, but returns the error of Refusal.
   Status Require(uint64_t bytes) { return Hold(bytes) ? Status() : Refusal(bytes); }
   void Release() {
     if (held_ != 0) budget_->Give(std::exchange(held_, 0));

@@ -1,5 +1,5 @@
-// Keeps the process's anonymous memory within a budget: tells those who admit work how much is
-// left, and has caches given back before it gets short.
+// Keeps the process's anonymous memory within a budget: tells the code that admits work how much is
+// left, and asks for caches to be released before memory runs out.
 #pragma once
 
 #include <atomic>
@@ -17,11 +17,12 @@ class MemoryGuard {
   enum class Room : uint8_t {
     kPlenty,
     kLittle,  // statements that may take much are refused
-    kNone     // all are
+    kNone     // all statements are refused
   };
 
-  // `shed` is called when memory begins to get short, on whatever thread asks: it has to leave the
-  // work to another one. `caches`: not only what is free of the heap; at most once a second.
+  // `shed` is called when memory begins to get short, on the thread that calls Look, and must pass
+  // the work to another thread. `caches` asks it to release caches as well as the free heap, and is
+  // true at most once a second.
   MemoryGuard(uint64_t budget, std::function<void(bool caches)> shed)
       : budget_(budget), shed_(std::move(shed)) {}
 

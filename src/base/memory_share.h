@@ -1,4 +1,4 @@
-// What one request or session holds of the memory that those of all connections may hold.
+// The share that one request or session holds of the memory budget of all connections.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +9,7 @@
 
 namespace kalamdb {
 
-// Given back at the end. One thread at a time.
+// The destructor gives the share back. One thread at a time.
 class MemoryShare {
  public:
   MemoryShare() = default;

@@ -26,8 +26,8 @@ void AppendText(std::string* out, std::string_view text);
 void AppendArrayHead(std::string* out, uint32_t members);
 void AppendMapHead(std::string* out, uint32_t members);
 
-// A map whose size is known only behind it: its head has the width that `at_most` members need.
-// Returns what EndMap wants to know.
+// Begins a map whose size is not known yet, with a head that is wide enough for `at_most` members.
+// Pass the result to EndMap as `head`.
 [[nodiscard]] size_t BeginMap(std::string* out, size_t at_most);
 void EndMap(std::string* out, size_t head, size_t members);
 
@@ -58,8 +58,8 @@ class Reader {
  public:
   explicit Reader(std::string_view bytes) : rest_(bytes) {}
   [[nodiscard]] bool AtEnd() const { return rest_.empty(); }
-  // kInvalidInput for what is no MessagePack or ends too early. A container that has more members
-  // than bytes are left is such.
+  // kInvalidInput if the input is not MessagePack or is truncated. This includes a container that
+  // claims more members than there are bytes left.
   Result<Token> Next();
   // Passes over one value with all that is in it.
   Status Skip();

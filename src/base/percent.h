@@ -9,7 +9,7 @@ namespace kalamdb {
 
 // Letters, digits, - _ . and ~ stand for themselves, and slashes if `keep_slashes`.
 void AppendPercentEncoded(std::string_view text, bool keep_slashes, std::string* out);
-// Nothing: a % without two hex digits behind it.
+// Returns nothing if a % is not followed by two hex digits.
 std::optional<std::string> PercentDecoded(std::string_view text);
 
 // The last value of a parameter of a URL's query string, decoded, + as a blank. Nothing: it is not

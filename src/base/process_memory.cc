@@ -36,7 +36,7 @@ struct ThreadHeap {
 };
 constinit thread_local ThreadHeap thread_heap;
 
-// Whether the thread may keep objects in its cache: somebody flushes it when the thread ends.
+// Whether the thread may keep objects in its cache: the cache must be flushed when the thread ends.
 bool MayCache() {
   if (thread_heap.state == ThreadHeap::State::kRunning) [[likely]]
     return true;
@@ -86,7 +86,8 @@ void* StackLimit() {
   const uintptr_t begin = (reinterpret_cast<uintptr_t>(lowest) + page - 1) & ~(page - 1);
   const uintptr_t end =
       (reinterpret_cast<uintptr_t>(__builtin_frame_address(0)) - page) & ~(page - 1);
-  // The first thread's stack is mapped only as far as it has grown; the kernel passes over the rest.
+  // The first thread's stack is mapped only as far as it has grown; the kernel passes over the
+  // rest.
   if (begin < end) madvise(reinterpret_cast<void*>(begin), end - begin, MADV_DONTNEED);
 }
 
@@ -234,8 +235,8 @@ void ReturnFreeHeap() {
   malloc_trim(0);
 }
 
-// malloc uses the smallest gap that fits. Once it cuts a long row of pieces from one gap, no smaller
-// gap is left.
+// malloc uses the smallest gap that fits. Once it cuts a long row of pieces from one gap, no
+// smaller gap is left.
 DenseAllocation::DenseAllocation() {
   constexpr size_t kPieceBytes = 32;  // with malloc's header
   constexpr size_t kLongRow = (32 << 10) / kPieceBytes, kMostFillers = (1 << 20) / kPieceBytes;

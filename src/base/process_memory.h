@@ -32,8 +32,8 @@ struct HeapUse {
   uint64_t free = 0;       // addresses of the heap that nobody has; few of them need be resident
 };
 HeapUse ReadHeapUse();
-// anonymous_bytes without what is in swap: a few microseconds, for whoever looks often. 0 when the
-// system does not tell.
+// anonymous_bytes without what is in swap: a few microseconds, so it suits frequent checks. 0 when
+// the system does not tell.
 uint64_t ReadAnonymousBytes();
 
 // For a program's operator new. Once it is open, small objects come from the one SmallHeap of the
@@ -43,14 +43,15 @@ void* AllocateObject(size_t bytes);
 void FreeObject(void* p);
 // Says whether the objects that this thread allocates from now on will probably live long.
 void ExpectLastingObjects(bool lasting);
-// 0: `p` is not of the small heap.
+// Returns 0 if `p` does not belong to the small heap.
 size_t SmallObjectBytes(const void* p);
 
-// Gives the kernel back what is free of the heap. Some milliseconds when that is much.
+// Returns the free pages of the heap to the kernel. This can take some milliseconds.
 void ReturnFreeHeap();
 
-// While it lives, it occupies the small gaps of malloc's heap, so that new pieces lie side by side. For
-// code that allocates what it never frees: in gaps, each piece would keep a page resident for ever.
+// While this object lives, it fills the small gaps of malloc's heap, so that new allocations lie
+// side by side. Use it around code that never frees what it allocates: in a gap, each allocation
+// would keep a page resident for ever.
 class DenseAllocation {
  public:
   DenseAllocation();
@@ -74,7 +75,7 @@ void ReleaseThreadMemory();
 // come back by a minor fault when used. Pages that hold relocations or data are left alone.
 void ReleaseIdleMemory();
 
-// Soft limit of open files up to the hard one. Returns the limit that holds.
+// Raises the soft limit of open files to the hard limit. Returns the limit in effect.
 uint64_t RaiseOpenFileLimit();
 
 }  // namespace kalamdb

@@ -7,8 +7,8 @@
 
 namespace kalamdb {
 
-// 64 hex digits. The first call writes them, durably and for this account's eyes only. kStorage:
-// the file cannot be read or written, or holds something else.
+// 64 hex digits. The first call writes them, durably, to a file that only its owner can read.
+// kStorage: the file cannot be read or written, or holds something else.
 Result<std::string> ReadOrCreateSecret(const std::string& path);
 
 }  // namespace kalamdb

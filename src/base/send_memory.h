@@ -1,8 +1,10 @@
 // Counts the bytes that live queries have made for their clients and that no socket has taken yet:
-// pages, encoded changes and the queues of connections (docs/decisions/048-one-bound-for-unsent-bytes.md).
+// pages, encoded changes and the queues of connections
+// (docs/decisions/048-one-bound-for-unsent-bytes.md).
 //
-// It refuses nothing, because the size of a message is known only when the message exists. Whoever
-// makes messages asks full() first, so the limit is passed by at most one message for each thread.
+// This class refuses nothing, because the size of a message is known only when the message exists.
+// Code that makes messages checks full() first, so each thread exceeds the limit by at most one
+// message.
 #pragma once
 
 #include <atomic>
@@ -21,7 +23,7 @@ class SendMemory {
   // ordinary changes of others.
   static constexpr size_t kSmallBytes = 4 << 10;
 
-  // The bytes of one holder, given back with it. One thread at a time.
+  // The bytes of one holder; the destructor gives them back. One thread at a time.
   class Charge {
    public:
     Charge() = default;  // counts nowhere

@@ -15,7 +15,7 @@ namespace kalamdb {
 
 using Digest = std::array<unsigned char, 32>;
 
-// Of bytes that come in pieces.
+// Hashes bytes that come in pieces.
 class Sha256Stream {
  public:
   Sha256Stream();

@@ -4,7 +4,8 @@
 // A page holds objects of one size, a multiple of 16 bytes. The heap always gives out the free
 // place with the lowest address. It keeps its books in bitmaps, never in freed objects.
 //
-// Objects that will probably outlive a burst have pages of their own, so that they lie side by side.
+// Objects that will probably outlive a burst have pages of their own, so that they lie side by
+// side.
 #pragma once
 
 #include <array>
@@ -34,7 +35,8 @@ class SmallHeap {
     uint64_t resident = 0;
   };
 
-  // Reserves addresses; before any other thread uses the heap. Without them it gives out nothing.
+  // Reserves addresses; before any other thread uses the heap. If that fails, every allocation
+  // returns null.
   void Open();
 
   // Null: `bytes` is 0 or above kLargest, or the heap is full.
@@ -47,7 +49,7 @@ class SmallHeap {
   // Likewise up to kLargestLasting, for an object that may live long. It takes the lock each time.
   void* AllocateLasting(size_t bytes);
   [[nodiscard]] bool Owns(const void* p) const { return OffsetOf(p) < reserved_; }
-  // The next two take an object that it Owns.
+  // The next two functions require Owns(p).
   [[nodiscard]] size_t BytesOf(const void* p) const {
     return BytesOfClass(classes_[OffsetOf(p) / kPageBytes]);
   }
@@ -59,7 +61,7 @@ class SmallHeap {
     if (count == Cache::kPlaces) Drain(size_class, Cache::kPlaces / 2, cache);
     cache->offsets_[size_class][count++] = static_cast<uint32_t>(OffsetOf(p));
   }
-  // Takes back all that the cache holds. An object that comes back twice ends the process.
+  // Takes back all that the cache holds. A double free ends the process.
   void Flush(Cache* cache);
   // Gives empty pages back to the kernel. The heap does it by itself when they are many.
   void Trim();

@@ -50,7 +50,7 @@ class SqlScanner {
   [[nodiscard]] bool AtEnd() const { return p_ >= end_; }
   // Whether the last token is a quote or a block comment that is not closed.
   [[nodiscard]] bool open() const { return open_; }
-  // Not at the end.
+  // Requires !AtEnd().
   SqlToken Next();
   // Appends all tokens that are left, without blanks and closed comments.
   void AppendRest(std::vector<SqlToken>* out);
@@ -58,7 +58,7 @@ class SqlScanner {
  private:
   [[nodiscard]] char Peek(std::ptrdiff_t i) const { return i < end_ - p_ ? p_[i] : '\0'; }
   [[nodiscard]] bool AtComment() const;
-  // These move behind one token.
+  // Each of these functions consumes one token.
   SqlTokenKind Advance();
   SqlTokenKind Comment();
   SqlTokenKind Word();

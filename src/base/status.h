@@ -1,7 +1,8 @@
 // Errors are values. A Status is either OK or a class of error with a message for the client.
 //
 // The class decides the wire code, the HTTP status (src/server/error_reply.h) and whether ordinary
-// users may see the message (src/base/withheld_errors.h); the message is the text without its class prefix.
+// users may see the message (src/base/withheld_errors.h); the message is the text without its class
+// prefix.
 #pragma once
 
 #include <memory>
@@ -53,7 +54,7 @@ enum class ErrorCode : unsigned char {
   kNeedsPool,       // the statement may block: it has to move to a worker thread
 };
 
-// Whether the server is to blame, and its operator wants to know.
+// Whether the error is the server's fault, so that the operator needs to know.
 constexpr bool IsOurFault(ErrorCode code) {
   return code >= ErrorCode::kStorage && code <= ErrorCode::kInternal;
 }
@@ -61,8 +62,8 @@ constexpr bool IsOurFault(ErrorCode code) {
 class [[nodiscard]] Status {
  public:
   Status() = default;
-  // What makes, copies and frees an error is not inline: nearly every function has such a path, and it
-  // is seldom taken.
+  // The code that makes, copies and frees an error is not inline: nearly every function has an
+  // error path, and seldom takes it.
   [[gnu::cold]] Status(ErrorCode code, std::string_view message);
   Status(const Status& other) : rep_(other.rep_ ? Copy(*other.rep_) : nullptr) {}
   Status& operator=(const Status& other) { return *this = Status(other); }
@@ -84,14 +85,14 @@ class [[nodiscard]] Status {
     return rep_ ? std::string_view(rep_->message) : std::string_view();
   }
 
-  // Where in the text that was given the error lies: a byte offset, -1 when that is not known.
+  // The byte offset of the error in the input text; -1 if it is unknown.
   [[nodiscard]] int64_t position() const { return rep_ ? rep_->position : -1; }
-  // The error with a position; the first one that it was given stays. -1 says nothing.
+  // Sets the position of the error, unless it already has one. A negative `position` is ignored.
   [[nodiscard]] Status At(int64_t position) && {
     if (rep_ && rep_->position < 0 && position >= 0) rep_->position = position;
     return std::move(*this);
   }
-  // The same position in a text that `offset` bytes stand in front of.
+  // Adds `offset` to the position, for a text that has this many more bytes in front.
   [[nodiscard]] Status Shifted(size_t offset) && {
     if (rep_ && rep_->position >= 0) rep_->position += static_cast<int64_t>(offset);
     return std::move(*this);

@@ -1,5 +1,5 @@
-// Why work for a request has to end before it is done: its time is over, the server stops, or
-// nobody waits for the answer any more. Whoever computes looks; nothing is torn down under it.
+// Tells the work for a request to end early: its time is over, the server stops, or nobody waits
+// for the answer any more. Cancellation is cooperative: the working code checks the token.
 #pragma once
 
 #include <atomic>
@@ -10,13 +10,13 @@
 
 namespace kalamdb {
 
-// Set up by one thread, then read by any. What it is given has to outlive it.
+// Set up by one thread, then read by any. All pointers that the token is given must outlive it.
 class StopToken {
  public:
-  // Nothing stops the work but what is named below.
+  // A new token stops nothing until one of the functions below is called.
   StopToken() = default;
 
-  // `seconds` from now on; 0: as long as it takes.
+  // Sets the deadline to `seconds` from now; 0 means no limit.
   void LimitTime(const Clock* clock, uint64_t seconds);
   // The client allows less time than the server.
   void LimitForClient(const Clock* clock, uint32_t millis);
@@ -24,11 +24,11 @@ class StopToken {
   void WatchClient(const std::atomic<bool>* gone) { gone_ = gone; }
   // Null: nobody can end it by hand.
   void WatchKill(const std::atomic<bool>* killed) { killed_ = killed; }
-  // What ends `other`, which may be null, ends this as well.
+  // This token also stops when `other` stops. `other` may be null.
   void Join(const StopToken* other) { other_ = other; }
 
-  // The work waited for something that is not its own doing: so much more time for it. By the
-  // thread that works.
+  // Moves the deadline by the time that the work had to wait for others. Only the working thread
+  // calls it.
   void Extend(int64_t micros) { deadline_micros_.fetch_add(micros, std::memory_order_relaxed); }
 
   // OK while the work may go on. kTimeout, or kUnavailable when the server stops or the client has
@@ -51,8 +51,8 @@ class StopProbe {
   // `token` may be null: then nothing ends the loop.
   explicit StopProbe(const StopToken* token) : token_(token) {}
 
-  // Once per row. The look is rare enough to cost a row next to nothing, and frequent enough for
-  // rows of which each takes a millisecond.
+  // Call it once per row. The check is rare enough to cost almost nothing, and frequent enough for
+  // rows that take a millisecond each.
   Status Step() {
     if (token_ == nullptr || ++steps_ % kStepsPerLook != 0) return Status::Ok();
     return token_->Check();

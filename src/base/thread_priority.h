@@ -7,7 +7,7 @@
 namespace kalamdb {
 
 // Makes the calling thread nicer than the main thread by `niceness`, however often it is called.
-// Threads that it starts inherit that, and none can undo it.
+// Threads that it starts inherit that, and no thread can undo it.
 inline void LowerThreadPriority(int niceness) {
   const int of_process = getpriority(PRIO_PROCESS, static_cast<id_t>(getpid()));
   setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), of_process + niceness);

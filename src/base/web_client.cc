@@ -26,7 +26,7 @@ struct Body {
   }
 };
 
-// Likewise: any other value than 0 does.
+// libcurl's progress callback: any result other than 0 ends the transfer.
 int Look(void* stopping, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   return static_cast<const std::atomic<bool>*>(stopping)->load() ? 1 : 0;
 }

@@ -69,7 +69,8 @@ std::string WithoutQuotedParts(std::string_view message) {
 
 std::string_view WithheldAs(const Status& status, Role reader) {
   if (IsAdmin(reader)) return {};
-  // The same for tables that there are not and for those that are none of the reader's business.
+  // The message is the same for a table that does not exist and for one that the reader may not
+  // see.
   static constexpr std::string_view kNoSuchTable = "Table not found, or not yours to read";
   static_assert(kNoSuchTable.starts_with(error_words::kUnknownTable));
   if (IsUnknownTable(status)) return kNoSuchTable;

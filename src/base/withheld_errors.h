@@ -10,15 +10,15 @@
 
 namespace kalamdb {
 
-// The beginning of a message without the names and values that it quotes, for code that tells the kind
-// of an error by its words. A value that has quotes of its own may leave a part behind, so this must not
-// decide whether a message is shown.
+// The beginning of a message without the names and values that it quotes, for code that tells the
+// kind of an error by its words. A value that has quotes of its own may leave a part behind, so
+// this must not decide whether a message is shown.
 std::string WithoutQuotedParts(std::string_view message);
 
-// What `reader` is told instead of the message, the place of the error and the statement; empty: it
-// may read them.
+// The text that `reader` gets instead of the message, the error position and the statement. Empty
+// if `reader` may see them.
 std::string_view WithheldAs(const Status& status, Role reader);
-// That, or else the message.
+// The result of WithheldAs, or the real message if `reader` may see it.
 inline std::string_view MessageFor(const Status& status, Role reader) {
   const std::string_view instead = WithheldAs(status, reader);
   return instead.empty() ? status.message() : instead;

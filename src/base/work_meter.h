@@ -1,8 +1,8 @@
 // What evaluating expressions may cost, and what it has cost so far.
 //
 // The unit is one byte that a function reads or makes, or one row or node that is visited: about a
-// nanosecond. A function asks before it begins; where its work grows faster than its input it asks
-// again while it goes on. So one rule bounds what a thread that others wait for can be made to do.
+// nanosecond. A function calls Spend before it begins, and again while it runs if its work grows
+// faster than its input. So one rule bounds the work of every thread that others wait for.
 #pragma once
 
 #include <cstdint>
@@ -16,8 +16,8 @@ namespace kalamdb {
 // For one thread; made for each run of a statement, or each row where others wait between rows.
 class WorkMeter {
  public:
-  // Work past `budget` fails with `beyond` and `message`, which has to outlive this. Both ends of a
-  // statement count: `stop`, which may be null, is looked at about every millisecond of work.
+  // Work past `budget` fails with `beyond` and `message`, which must outlive the meter. `stop` may
+  // be null; the meter checks it after about every millisecond of work.
   WorkMeter(const StopToken* stop, uint64_t budget, ErrorCode beyond, std::string_view message = {})
       : stop_(stop), budget_(budget), message_(message), beyond_(beyond) {
     SetNextLook();
@@ -30,8 +30,8 @@ class WorkMeter {
     spent_ = spent_ + units < spent_ ? UINT64_MAX : spent_ + units;
     return spent_ < next_look_ || Look();
   }
-  // False when what was compiled for the statement, and stays as long as its plan, takes more
-  // memory than kMaxCompiled.
+  // Counts memory that was compiled for the statement and lives as long as its plan. Returns false
+  // if the total exceeds kMaxCompiled.
   [[nodiscard]] bool Keep(uint64_t bytes) {
     compiled_ += bytes;
     if (compiled_ <= kMaxCompiled) return true;

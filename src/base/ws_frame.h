@@ -42,11 +42,12 @@ std::string ClosePayload(int code, std::string_view reason);
 // Appends an unmasked Close frame.
 void AppendCloseFrame(std::string* out, int code, std::string_view reason);
 
-// What a MessageReader finds. The views end with the call. Returning false stops the reader.
+// Receives what a MessageReader finds. The views are valid only during the call. Returning false
+// stops the reader.
 class MessageSink {
  public:
   virtual bool OnMessage(bool binary, std::string_view message) = 0;
-  // More than the limit; its bytes were skipped.
+  // A message exceeded the limit; its bytes were skipped.
   virtual bool OnOversized() = 0;
   virtual bool OnPing(std::string_view payload) = 0;
   virtual bool OnPong() = 0;
@@ -65,12 +66,12 @@ class MessageReader {
   MessageReader(const MessageReader&) = delete;
   MessageReader& operator=(const MessageReader&) = delete;
 
-  // Unmasks in place. 0, or the code to close with after a violation; nothing may be fed after
-  // that.
+  // Unmasks in place. Returns 0, or the close code after a protocol violation; do not call it again
+  // after a violation.
   [[nodiscard]] int Feed(char* bytes, size_t size, MessageSink* sink);
   // From the next message on; 4 GiB at most.
   void set_max_message(uint64_t bytes) { max_message_ = std::min<uint64_t>(bytes, UINT32_MAX); }
-  // Of a message that is not complete.
+  // The bytes that the reader holds of an incomplete message.
   [[nodiscard]] size_t held() const;
   // Whether it is in the middle of a message that is over the limit.
   [[nodiscard]] bool skipping() const;

@@ -67,12 +67,12 @@ struct Catalog::Impl {
   std::function<void()> on_view_changed;
   TermBinder bind_terms;
   std::atomic<uint64_t> views_version{0};
-  // Commit thread: the table that the one told of last took the place of; 0: none.
+  // Commit thread only: the table that the last reported table replaced; 0: none.
   TableId emptied = 0;
 
   PreparedTables prepared{kMaxTableRecordBytes};
 
-  // IndexInfo::ready_moment of those that became ready since the process began.
+  // IndexInfo::ready_moment of the indexes that became ready since the process began.
   mutable std::mutex ready_mutex;
   std::map<std::pair<TableId, uint32_t>, uint64_t> ready_moments;
 
@@ -99,7 +99,7 @@ struct Catalog::Impl {
     return table->CheckBound().ok() ? status : Status();
   }
 
-  // `bounded`: the record has grown. What takes nothing more is never refused.
+  // `bounded`: the record has grown. A change that does not enlarge it is never refused.
   Status PutTable(const std::shared_ptr<TableInfo>& table, storage::WriteBatch* batch,
                   bool bounded = false) {
     KDB_RETURN_IF_ERROR(Complete(table.get()));
@@ -322,7 +322,7 @@ Result<TableId> Catalog::TakeTableId() { return impl_->NextTableId(); }
 
 Status Catalog::ChangeReferrers(const std::vector<const TableInfo*>& tables, TableId id,
                                 storage::WriteBatch* batch) {
-  // One that is referred to twice has one record.
+  // A table that is referred to twice still gets only one record.
   std::map<TableId, std::shared_ptr<TableInfo>> changed;
   std::vector<std::pair<const TableInfo*, const ReferenceInfo*>> references;
   for (const TableInfo* const table : tables) {
@@ -465,7 +465,7 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
   }
   if (options.access_level != old->options.access_level) ++table->policy_version;
   if (schema != old->schema && !SameVersionAndColumns(*schema, *old->schema)) {
-    // Nobody knows which columns an expression reads that is not bound.
+    // The columns that an unbound expression reads are unknown.
     KDB_RETURN_IF_ERROR(old->CheckBound());
     KDB_RETURN_IF_ERROR(CheckRowWidth("A table", schema->stored().size()));
     if (schema->version() != old->schema->version() + 1) {

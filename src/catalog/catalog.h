@@ -38,7 +38,7 @@ struct StorageInfo {
   int64_t created_millis = 0, updated_millis = 0;
 };
 
-// A query under a name of a namespace, which no table has.
+// A named query in a namespace. No table may have the same name.
 struct ViewInfo {
   std::string ns, name;              // lower case
   std::string text;                  // of the SELECT
@@ -48,7 +48,7 @@ struct ViewInfo {
   int64_t created_millis = 0;
 };
 
-// A type with a name of its own, of which columns may be: tables keep what it makes of them.
+// A named type that columns can have. Each table stores what the type means for its columns.
 struct TypeInfo {
   std::string ns, name;    // lower case
   std::string definition;  // sql/named_type.h
@@ -59,7 +59,7 @@ struct TypeInfo {
 // Writes for kMeta, and range deletes of row families, that one statement makes.
 struct MetaChange {
   storage::WriteBatch batch;
-  // False: it may be lost with the power, whole, and is then made anew.
+  // If false, a power loss may drop the whole change, which is then made again.
   bool durable = true;
 };
 
@@ -79,8 +79,8 @@ class Catalog : public MetaListener {
   virtual Result<TablePtr> FindTableById(TableId id);
   // Whether a transaction has made, changed or dropped the table, and nobody else sees that yet.
   [[nodiscard]] virtual bool IsStaged(TableId) const { return false; }
-  // From now on every snapshot has all entries of the index (IndexInfo::ready_moment). Called before
-  // it is committed as built.
+  // From now on every snapshot has all entries of the index (IndexInfo::ready_moment). Called
+  // before it is committed as built.
   void NoteIndexReady(TableId id, uint32_t index);
   Result<std::optional<NamespaceInfo>> FindNamespace(std::string_view name);
   Result<std::vector<NamespaceInfo>> ListNamespaces();
@@ -89,7 +89,7 @@ class Catalog : public MetaListener {
   virtual Status ForEachTable(std::string_view ns,
                               const std::function<bool(const TableInfo&)>& visit);
   Result<size_t> CountTables(std::string_view ns);
-  // Views are not cached: what is planned with one is (views_version).
+  // Views are not cached, but the plans that use them are (see views_version).
   Result<std::optional<ViewInfo>> FindView(std::string_view ns, std::string_view name);
   Result<std::vector<ViewInfo>> ListViews();
   Result<std::optional<TypeInfo>> FindType(std::string_view ns, std::string_view name) const;
@@ -118,8 +118,8 @@ class Catalog : public MetaListener {
   [[nodiscard]] bool Keeps(std::string_view key) const override;
   void OnRecordChanged(const MetaRecordChange& change) override;
 
-  // What an empty store begins with: the namespaces `default` and `dba` and the storage `local`.
-  // When it has them, only where that storage is now.
+  // What an empty store begins with: the namespaces `default` and `dba` and the storage `local`. If
+  // these exist, the change only updates the location of that storage.
   Result<MetaChange> PrepareFirstRecords(const LocalStorage& local, int64_t now_millis);
 
   virtual std::mutex& ddl_lock();
@@ -128,7 +128,7 @@ class Catalog : public MetaListener {
   // the table given is stale.
   Result<MetaChange> PrepareCreateNamespace(const NamespaceInfo& ns);
   Result<MetaChange> PrepareAlterNamespace(const NamespaceInfo& ns);
-  // And its tables, whose ids are added to `dropped`.
+  // Also drops the namespace's tables, whose ids are added to `dropped`.
   Result<MetaChange> PrepareDropNamespace(std::string_view ns, std::vector<TableId>* dropped);
   // `table.id` and `schema` are set here from `columns` (ids 1..n, then those of the system).
   Result<MetaChange> PrepareCreateTable(TableInfo table_without_schema, std::vector<Column> columns,
@@ -150,8 +150,7 @@ class Catalog : public MetaListener {
   // PrepareDeleteRows, so that live queries can tell which are gone.
   Result<MetaChange> PrepareEmptyTable(const TablePtr& old, int64_t emptied_millis,
                                        TablePtr* emptied);
-  // Makes the view, or takes the place of the one that has its name. kAlreadyExists: a table has
-  // it.
+  // Creates the view, or replaces the view of the same name. kAlreadyExists: a table has that name.
   Result<MetaChange> PrepareView(const ViewInfo& view);
   static MetaChange PrepareDropView(const ViewInfo& view);
   // Makes the type, or changes it.
@@ -162,14 +161,14 @@ class Catalog : public MetaListener {
   static MetaChange PrepareDropSequence(const SequenceInfo& sequence);
   // Makes the topic, or changes it. A new one takes its id from PrepareTableId.
   static MetaChange PrepareTopic(const TopicInfo& topic);
-  // And the routes that feed it. Its messages are the caller's to delete.
+  // Also drops the routes that feed the topic. The caller deletes its messages.
   Result<MetaChange> PrepareDropTopic(const TopicInfo& topic);
   // An id that no other table will get, whether or not one is made with it.
   Result<MetaChange> PrepareTableId(TableId* id);
   // Makes the storage, or changes it.
   static MetaChange PrepareStorage(const StorageInfo& storage);
   static MetaChange PrepareDropStorage(std::string_view id);
-  // Of a table that is in no catalog any more.
+  // Deletes the rows of a table that is in no catalog any more.
   static MetaChange PrepareDeleteRows(const TablePtr& table);
 
   // Called with every table whose version was replaced (`current` is the new one) or that was
@@ -179,12 +178,12 @@ class Catalog : public MetaListener {
   // Likewise, after views_version has risen.
   void set_on_view_changed(std::function<void()> f);
 
-  // Compiles the expressions of a table's indexes and routes for its current columns. Called with every table
-  // that is read or prepared; an error refuses one that is prepared. Set once, before the server runs; without it no
-  // table has any.
+  // Compiles the expressions of a table's indexes and routes for its current columns. It is called
+  // for every table that is read or prepared; an error refuses a prepared table. Set it once,
+  // before the server runs. Without a binder no table has such expressions.
   using TermBinder = std::function<Status(TableInfo*)>;
   void set_term_binder(TermBinder binder);
-  // Sets what a table's record does not hold, these among it.
+  // Sets the fields that a table's record does not hold, including the compiled expressions.
   Status Complete(TableInfo* table) const;
   // The same, but an expression that cannot be bound is no error (IndexTerm::failure).
   Status CompleteStored(TableInfo* table) const;
@@ -196,10 +195,11 @@ class Catalog : public MetaListener {
   [[nodiscard]] size_t memory_bytes() const;
 
  private:
-  // Where a StagedCatalog knows more than the store.
+  // Virtual, because a StagedCatalog knows more than the store.
   virtual Result<TableId> TakeTableId();
   Result<bool> Exists(std::string_view key) const;
-  // Tells the tables that `tables` refer to; `id`: the one that they have from now on, 0: none.
+  // Updates the referrers of the tables that `tables` refer to. `id` is the new id of the referring
+  // table; 0 removes the referrer.
   Status ChangeReferrers(const std::vector<const TableInfo*>& tables, TableId id,
                          storage::WriteBatch* batch);
   // Whether `current` has a complete index that `old` lacks; earlier snapshots may not read it.

@@ -1,4 +1,5 @@
-// The part of Catalog that caches nothing: namespaces, views, types, sequences, topics and storages.
+// The part of Catalog that caches nothing: namespaces, views, types, sequences, topics and
+// storages.
 #include <fmt/format.h>
 
 #include "catalog/catalog.h"

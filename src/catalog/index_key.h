@@ -16,7 +16,8 @@
 namespace kalamdb::catalog {
 
 inline constexpr char kIndexedValue = 1, kIndexedNull = 2;
-// So many of TableInfo::ComputedBytes count as one write, and one of them as so many units of work.
+// This many computed bytes (TableInfo::ComputedBytes) count as one write, and each computed byte
+// counts as kUnitsPerComputedByte units of work.
 inline constexpr size_t kComputedBytesOfWrite = 2048;
 inline constexpr uint64_t kUnitsPerComputedByte = 8;
 // Refuses a row whose computed bytes alone count as more than `most_writes`; 0 sets no limit.
@@ -24,19 +25,20 @@ Status CheckComputedBytes(const TableInfo& table, size_t row_bytes, size_t compu
                           uint64_t most_writes);
 
 std::vector<std::string_view> ColumnNames(const TableInfo& table, const std::vector<uint32_t>& ids);
-// What it goes by, as CREATE INDEX has it: names of columns, and expressions in parentheses.
+// The parts of the index, as CREATE INDEX writes them: names of columns, and expressions in
+// parentheses.
 std::vector<std::string> IndexParts(const TableInfo& table, const IndexInfo& index);
 // Whether one of its columns or expressions reads the column, or its condition does.
 bool IndexReads(const TableInfo& table, const IndexInfo& index, const Column& column);
 // Whether an index may order columns of this type.
 bool IsIndexable(const DataType& type);
-// Error, which leaves `out` as it was: the value is too long.
+// Fails if the value is too long, and then leaves `out` unchanged.
 Status AppendIndexValue(const Datum& d, std::string* out);
-// The values by which an index orders a row. Errors are those of its expressions; what the writer
-// cannot afford to compute is one.
+// The values by which an index orders a row. Fails if an expression fails, or takes more work than
+// the writer can afford.
 Result<std::vector<Value>> IndexedValues(const TableInfo& table, const IndexInfo& index,
                                          const StoredRow& row);
-// What the entries of a row take, about, without its key.
+// The approximate size of a row's index entries, without the row's key.
 Result<size_t> EntryBytes(const TableInfo& table, const StoredRow& row);
 struct IndexEntry {
   std::string key;
@@ -44,8 +46,8 @@ struct IndexEntry {
 };
 // The EMBEDDING that a vector index has of a row; it may be NULL.
 Datum IndexedVector(const TableInfo& table, const IndexInfo& index, const StoredRow& row);
-// Of a row in an ordered index; nothing when the index leaves it out. `prefix` is storage::IndexPrefix, `key` the
-// primary key part of its key.
+// The entry of a row in an ordered index; nothing when the index leaves it out. `prefix` is
+// storage::IndexPrefix, `key` the primary key part of its key.
 Result<std::optional<IndexEntry>> IndexEntryOf(const TableInfo& table, const IndexInfo& index,
                                                std::string_view prefix, const StoredRow& row,
                                                std::string_view key);
@@ -54,10 +56,10 @@ Result<std::optional<IndexEntry>> IndexEntryOf(const TableInfo& table, const Ind
 // computed lives as long as this.
 class RowTerms {
  public:
-  // `too_long`: the message of the error when that is used up; static.
+  // `too_long` is the error message for exceeding the work limit; it must be a static string.
   RowTerms(const StoredRow& row, const char* too_long);
   Result<Datum> Eval(const IndexTerm& term);
-  // One without text holds for every row.
+  // A condition without text holds for every row.
   Result<bool> Holds(const IndexTerm& condition);
 
  private:

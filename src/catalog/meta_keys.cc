@@ -15,7 +15,7 @@ std::string Key(char kind, std::string_view rest) {
   return key;
 }
 
-// Of something that has its name within `outer`.
+// The key of something that has its name within `outer`.
 std::string Key(char kind, std::string_view outer, std::string_view name) {
   std::string key(1, kind);
   AppendEscaped(outer, &key);

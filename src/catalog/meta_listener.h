@@ -1,4 +1,4 @@
-// Who keeps records of Family::kMeta in memory, and how they hear of changes.
+// The interface through which code that caches records of Family::kMeta learns of changes.
 #pragma once
 
 #include <optional>

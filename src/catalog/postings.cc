@@ -89,7 +89,7 @@ class ChangedWords {
     for (size_t side = 0; side < 2; ++side) {
       if (rows_[side] != nullptr) inputs_[side] = InputOf(index, *rows_[side]);
     }
-    // What is being built may lack the postings of a row that keeps its values.
+    // An index that is being built may lack the postings of a row that keeps its values.
     if (rows_[0] != nullptr && rows_[1] != nullptr && inputs_[0] == inputs_[1]) {
       rows_[0] = nullptr;
       if (!index.building) rows_[1] = nullptr;
@@ -105,7 +105,7 @@ class ChangedWords {
     for (size_t side = 0; side < 2; ++side) {
       if (!Lacks(side)) continue;
       Result<std::string> made = StemRow(index_, *rows_[side], work);
-      // A row that has no postings stops the building, and may be mended meanwhile.
+      // A row whose postings cannot be made stops the index build, and may be repaired meanwhile.
       if (made.code() == ErrorCode::kExecution && side == 0 && index_.building)
         made = std::string();
       KDB_ASSIGN_OR_RETURN(made_[side], std::move(made));

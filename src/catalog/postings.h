@@ -51,7 +51,7 @@ inline std::string PrefixOfLongValues(std::string_view prefix) {
   return std::string(prefix) + kLexemeEnd;
 }
 
-// Of a numbered index.
+// The keys of a numbered index.
 inline std::string LastNumberKey(std::string_view prefix) {
   return std::string(prefix).append("\0\0\1", 3);
 }
@@ -90,7 +90,7 @@ struct IndexChoice {
 // Errors are those of the indexes' expressions, and of `work`.
 //
 // This is the only function that stems, and that can take any time. So the writer never calls it,
-// nor does anybody who holds the catalog's lock.
+// nor does code that holds the catalog's lock.
 Status PrepareWords(const TableInfo& table, const RowChangeSides& change, WorkMeter* work,
                     std::string* words, IndexChoice indexes = {});
 // Takes out of `words` what the change does not need.

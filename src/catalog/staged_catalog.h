@@ -27,14 +27,14 @@ class StagedCatalog final : public Catalog {
   Status WalkRecords(const std::string& prefix, const RecordVisitor& visit) const override;
   std::mutex& ddl_lock() override { return below_->ddl_lock(); }
 
-  // Takes in what one of the Prepare functions has made, in the place of committing it. With
-  // ddl_lock() held.
+  // Stages the result of a Prepare function instead of committing it. The caller holds ddl_lock().
   Status Stage(const MetaChange& change);
   // Combine fails if somebody else changes this record from now on.
   Status RelyOn(const std::string& key);
   // All records that were staged. The transaction's indexes count as built in them, and its emptied
   // tables have `emptied_millis`. kConflict: somebody else has changed one of the records, or has
-  // made something that does not fit them. With ddl_lock() held, until it is committed.
+  // made something that does not fit them. The caller holds ddl_lock() until the result is
+  // committed.
   Result<MetaChange> Combine(int64_t emptied_millis);
   // Deletes the rows and index entries that nobody reads once Combine's records are committed.
   [[nodiscard]] MetaChange Leftovers() const;

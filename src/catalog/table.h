@@ -1,4 +1,4 @@
-// A table as the rest of the house sees it: immutable, shared, flagged when a newer version
+// A table as the rest of the server sees it: immutable, shared, flagged when a newer version
 // replaces it.
 #pragma once
 
@@ -34,10 +34,10 @@ struct TableOptions {
   uint64_t ttl_seconds = 0;                          // STREAM only
   std::string eviction_strategy = "time_based";      // STREAM only
   uint64_t max_stream_size_bytes = 0;                // STREAM only
-  // How long deleted rows leave a mark; none: as the server is configured.
+  // How long tombstones are kept; none: the server's setting applies.
   std::optional<uint32_t> deleted_retention_hours;
 
-  // How long events are seen; none: for ever, as are those of a time that no clock can express.
+  // How long events stay visible. None means for ever, also when the time is too large for a clock.
   [[nodiscard]] std::optional<int64_t> ttl_millis() const {
     constexpr uint64_t kForever = 1'000'000'000'000;
     if (ttl_seconds == 0 || ttl_seconds >= kForever) return std::nullopt;
@@ -50,7 +50,7 @@ struct TableOptions {
 struct IndexTerm {
   std::string text;
   expr::ExprPtr expr;
-  // Why there is no `expr`, of a stored text that this program no longer accepts. Empty: there is one.
+  // Why `expr` is null: this program no longer accepts the stored text. Empty if `expr` is set.
   std::string failure = {};
 
   // kInvalidOperation after a failure: nothing can be written that needs the expression.
@@ -66,7 +66,8 @@ struct IndexInfo {
   std::vector<IndexTerm> terms;
   IndexTerm condition;  // it has only the rows for which this is true; no text: all
   bool unique = false;  // no two rows of an owner have the same values, unless one is NULL
-  // Rows that were there before the index are still being entered: it is kept, and not yet read.
+  // Older rows are still being added to the index. Writes maintain it, but queries do not read it
+  // yet.
   bool building = false;
   // When that ended (storage::Moment::sequence): a snapshot from before may lack entries. 0: before
   // this process began, or with the table. Not stored: no snapshot outlives the process.
@@ -81,15 +82,15 @@ struct IndexInfo {
   bool in_blocks = false;
   // kText, in blocks: postings name their rows by numbers, not by primary keys.
   bool numbered = false;
-  // Of its entries. kText: kPostings, unless it was made before format 5.
+  // The family of the entries. kText: kPostings, unless it was made before format 5.
   storage::Family family = storage::Family::kSeqs;
 
   // Whether a scan can follow it.
   [[nodiscard]] bool orders_rows() const { return method == IndexMethod::kOrdered && readable(); }
   [[nodiscard]] bool readable() const { return !building && CheckBound().ok(); }
-  // Of all its terms, and of its condition.
+  // Checks all terms and the condition.
   [[nodiscard]] Status CheckBound() const;
-  // Whether it has all rows, by columns alone: what a constraint can rely on.
+  // Whether the index has no expressions and no condition, so that a constraint can rely on it.
   [[nodiscard]] bool plain() const { return terms.empty() && condition.text.empty(); }
   // The expression in place `i` of `columns`; null: that is a column.
   [[nodiscard]] const IndexTerm* TermAt(size_t i) const {
@@ -99,7 +100,7 @@ struct IndexInfo {
   }
 };
 
-// A condition that every row has to fulfil, or at least not to fail.
+// A condition that must not be false for any row; NULL passes.
 struct CheckInfo {
   std::string name;  // lower case
   std::string text;  // SQL
@@ -163,7 +164,8 @@ struct RouteInfo {
   IndexTerm filter;  // no text: all rows
 };
 
-// What a room above makes of a table and keeps with it. Starts empty in each version of the table.
+// Data that a higher room derives from a table and keeps with it. Each version of the table starts
+// without it.
 class TableExtension {
  public:
   virtual ~TableExtension() = default;
@@ -229,8 +231,8 @@ struct TableInfo {
   std::vector<RouteInfo> routes;
   std::string comment;
   std::vector<PolicyInfo> policies;
-  // Since its first policy a table shows nothing to users and services that none allows. For good:
-  // dropping the last policy hides all.
+  // Set for good by the table's first policy. Users and services then see only the rows that a
+  // policy allows, so dropping the last policy hides all rows.
   bool row_security = false;
   int64_t policies_millis = 0;           // when the policies were changed last
   std::vector<uint32_t> policy_columns;  // ids of those that they go by
@@ -245,13 +247,13 @@ struct TableInfo {
   [[nodiscard]] const Schema* version(uint32_t v) const {
     return v >= 1 && v <= versions.size() ? versions[v - 1].get() : nullptr;
   }
-  // Whoever saw a row before has seen one that is not in this table.
+  // A row that was seen before this time does not belong to this table.
   [[nodiscard]] int64_t rows_since_millis() const {
     return std::max(created_millis, emptied_millis);
   }
   // What the definition takes, with all versions of its columns.
   [[nodiscard]] size_t memory_bytes() const;
-  // Of all its indexes and routes.
+  // Checks the expressions of all indexes and routes.
   [[nodiscard]] Status CheckBound() const;
   // Null: there is none of that name.
   [[nodiscard]] const IndexInfo* FindIndex(std::string_view lower_name) const;
@@ -266,10 +268,10 @@ struct TableInfo {
   [[nodiscard]] std::vector<uint32_t> KeyColumns(uint32_t index_number) const;
   // Null: the PRIMARY KEY is the column that the storage goes by, or there is none.
   [[nodiscard]] const IndexInfo* PrimaryIndex() const;
-  // Whether whoever made the table called the column its PRIMARY KEY, or a part of that.
+  // Whether the column was declared as the PRIMARY KEY, or as a part of it.
   [[nodiscard]] bool IsInPrimaryKey(const Column& column) const;
-  // Whether what is written over a row depends on the values that it had: on those of its indexes,
-  // of the columns that policies go by, of those that others refer to, and of those with files.
+  // Whether a write needs the old values of the row: those of indexed columns, of columns that
+  // policies use, of columns that other tables refer to, or of FILE columns.
   [[nodiscard]] bool compares_rows() const {
     return !indexes.empty() || row_security || !referrers.empty() || schema->has_files();
   }

@@ -21,7 +21,8 @@ namespace kalamdb::catalog {
 // refuses what was read in an earlier one.
 class TableCache {
  public:
-  // Tables and their bytes, versions included; the last one that was used is kept anyway.
+  // Limits the number of tables and their bytes, versions included. The table that was used last is
+  // always kept.
   TableCache(size_t max_cached, size_t max_bytes)
       : max_cached_(max_cached), max_bytes_(max_bytes) {}
 
@@ -63,7 +64,7 @@ class TableCache {
   Entry* Register(const TablePtr& table);
   void Cache(Entry* entry, const TablePtr& table);
   void Uncache(Entry* entry);
-  // The next one that was not used since the clock hand passed.
+  // The next entry that was not used since the clock hand passed.
   Entry* Victim();
   void Erase(Entry* entry);
   void Forget(Entry* entry);  // one that is not cached

@@ -43,8 +43,8 @@
 //
 //   varint    number of columns, then for each:
 //   varint    column id
-//   byte      flags: 1 nullable, 2 primary key, 4 has a comment, 8 _seq, 16 _deleted, 32 has a length,
-//             64 a TIMESTAMP WITH TIME ZONE (earlier servers ignore it)
+//   byte      flags: 1 nullable, 2 primary key, 4 has a comment, 8 _seq, 16 _deleted,
+//             32 has a length, 64 a TIMESTAMP WITH TIME ZONE (earlier servers ignore it)
 //   the rest is left out for _seq and _deleted, which are alike everywhere:
 //   text      name
 //   byte      type (TypeKind); DECIMAL: bytes precision and scale; EMBEDDING: varint dimension

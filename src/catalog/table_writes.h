@@ -12,7 +12,7 @@ namespace kalamdb::catalog {
 void PutTableName(const TableInfo& table, storage::WriteBatch* batch);
 // The highest id that was given out.
 void PutTableId(TableId id, storage::WriteBatch* batch);
-// Its record, its name and its count of rows.
+// Deletes the table's record, name and row count.
 void DeleteTable(const TableInfo& table, storage::WriteBatch* batch);
 // Range deletes of whole tables, neighbours together: each costs later reads a little until it is
 // compacted away.

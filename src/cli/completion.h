@@ -1,4 +1,4 @@
-// What may stand at the cursor.
+// Completion of the word at the cursor.
 #pragma once
 
 #include <cstddef>

@@ -182,7 +182,7 @@ Status Authenticate(Context* context, Credentials which) {
 
 Status Probe(Context* context) {
   KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, Execute(context, kProbe));
-  // Whoever is told that they may not read this has been recognised.
+  // A 403 means that the server has accepted the credentials.
   if (reply.ok() || reply.http_status == 403) return Status::Ok();
   if (reply.http_status == 400) return Status::Ok();
   const bool stored =

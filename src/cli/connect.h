@@ -21,8 +21,8 @@ enum class Credentials {
 // then fail with the server's own words.
 Status Authenticate(Context* context, Credentials which = Credentials::kAny);
 
-// Asks the server who we are for it: an error when it cannot be reached or refuses the credentials.
-// A lack of rights is none.
+// Checks the connection with a query. Fails when the server cannot be reached or refuses the
+// credentials. A lack of rights is not an error.
 Status Probe(Context* context);
 
 // The first account of a server without a root password, asked at the terminal. Ends logged in as

@@ -24,7 +24,7 @@ using std::chrono::seconds;
 
 constexpr uint32_t kBatchMessages = 100;
 constexpr seconds kPollWait{30};
-// A server delivers again what stays unacknowledged for long.
+// The server redelivers messages that stay unacknowledged for long.
 constexpr seconds kAcknowledgeAfter{1};
 constexpr int64_t kMaxPartitions = 4096;  // whatever a server says
 // Between any two polls, so that they stay below what a server allows one address.

@@ -70,8 +70,9 @@ void AddExcerpt(std::string_view sent, Result<client::SqlReply>* reply) {
   }
 }
 
-// Keeps the id of a transaction until it has surely ended. What is sent under the id of one that the
-// server has given up is refused; without an id it would be committed by itself.
+// Keeps the id of a transaction until it has surely ended. The server refuses a statement with the
+// id of a transaction that it has given up; without an id the statement would be committed on its
+// own.
 void NoteTransaction(Context* context, std::string_view sql,
                      const Result<client::SqlReply>& reply) {
   std::string& open = context->transaction;

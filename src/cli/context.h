@@ -47,8 +47,8 @@ struct Context {
 // Files that it names by file('path') go along.
 Status RunSql(Context* context, std::string_view sql);
 Result<client::SqlReply> Execute(Context* context, std::string_view sql);
-// Rolls back what is open; an error that says so when there was something. For the end of the
-// program.
+// Call it when the program ends. If a transaction is open, tries to roll it back and returns an
+// error that tells the outcome.
 Status EndTransaction(Context* context);
 // Prints an answer, or follows the live query that it asks for.
 Status PrintReply(Context* context, const client::SqlReply& reply);

@@ -9,9 +9,8 @@
 namespace kalamdb::cli {
 
 // TABLE FROM FILE [csv|json|jsonl], or TABLE TO FILE and (SELECT ...) TO FILE. Without a format the
-// file's name tells it. The first line of CSV names the columns.
-// Rows go in by the hundred: what is in front of an error stays in the table, and the error says
-// how many rows that are.
+// file's name tells it. The first line of CSV names the columns. Rows are inserted in batches. The
+// rows inserted before an error stay in the table, and the error gives their number.
 Status CopyRows(Context* context, std::string_view arguments);
 
 }  // namespace kalamdb::cli

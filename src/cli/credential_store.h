@@ -23,8 +23,8 @@ struct Credential {
   std::string refresh_token;
   std::string refresh_expires_at;
 
-  // A time that cannot be read counts as not yet over for the token, and as over for the refresh
-  // token.
+  // An expiry time that cannot be parsed counts as not expired for the token, and as expired for
+  // the refresh token.
   [[nodiscard]] bool IsExpired() const;
   [[nodiscard]] bool CanRefresh() const;
 };

@@ -164,7 +164,7 @@ void LookAtDisk(std::string_view what, const std::string& directory, Report* rep
   ReportDisk(fmt::format("{} ({})", what, directory), space.available, space.capacity, report);
 }
 
-// Of the log's lines of one level the last few that say something new.
+// The last few distinct log lines of one level.
 std::vector<std::string> LastOf(const std::vector<std::string>& lines, std::string_view level) {
   std::vector<std::string> found;
   std::set<std::string> known;

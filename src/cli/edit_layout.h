@@ -43,7 +43,7 @@ std::vector<std::string> ListRows(const std::vector<std::string>& names, size_t 
                                   size_t height);
 
 // Rows on a terminal that are drawn again and again in the same place. What is above is never
-// touched. Everything is escape sequences that xterm and its kin share.
+// touched. Everything is escape sequences that xterm and compatible terminals share.
 class ScreenBlock {
  public:
   // The bytes that replace what was drawn.

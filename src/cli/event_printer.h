@@ -1,4 +1,4 @@
-// What a live query tells, on standard output.
+// Prints the events of a live query on standard output.
 #pragma once
 
 #include <map>
@@ -28,7 +28,7 @@ class EventPrinter {
 
   // Acknowledgements, batches and changes; nothing for other events.
   void Print(const client::LiveEvent& event);
-  // What was told before may not hold any more; everything comes once more.
+  // Announces that the earlier rows may be out of date, and that all rows will be sent again.
   void PrintReload() const;
 
  private:
@@ -46,7 +46,7 @@ class EventPrinter {
   client::TimestampFormat timestamps_;
   std::vector<client::ReplyColumn> columns_;  // of the last acknowledgement
   std::map<int64_t, std::string> ordered_;    // the lines of an ordered answer, by _order
-  std::vector<std::pair<int64_t, std::string>> coming_;  // those of the run at hand
+  std::vector<std::pair<int64_t, std::string>> coming_;  // those of the current run
 };
 
 // [hh:mm:ss.mmm]

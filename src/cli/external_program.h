@@ -1,4 +1,4 @@
-// Programs of the person at the terminal that take it over for a while: an editor, a pager.
+// Runs the user's editor or pager, which takes over the terminal for a while.
 #pragma once
 
 #include <string>

@@ -13,7 +13,8 @@ struct ServerVersion {
   std::string api_version;
   std::string build_date;
 };
-// What the health check tells; empty members when it may not tell (403) or does not answer.
+// The version from the health check. The members are empty when the server refuses (403) or does
+// not answer.
 ServerVersion AskVersion(Context* context);
 
 }  // namespace kalamdb::cli

@@ -20,7 +20,8 @@ enum class TextStyle : uint8_t {
   kBad
 };
 
-// The style of every byte of `text`. Shell commands are plain but for SQL behind them.
+// The style of every byte of `text`. Shell commands are plain, except for the SQL that follows
+// them.
 std::vector<TextStyle> Highlight(std::string_view text);
 
 // The escape sequence that begins a style, from plain; "" for plain itself.

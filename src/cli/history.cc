@@ -1,5 +1,5 @@
 // Everything that changes the file happens under a lock on it; rewriting puts a new file in its
-// place, so whoever waited for the lock looks whether the file is still the one at the path.
+// place, so a shell that waited for the lock checks whether the file is still the one at the path.
 #include "cli/history.h"
 
 #include <fcntl.h>
@@ -25,7 +25,7 @@ namespace {
 
 constexpr std::string_view kSeparator = "---ENTRY---";
 constexpr size_t kMaxEntryBytes = 64u << 10;
-// Of a file that is longer the end is read.
+// When the file is longer than this, only its end is read.
 constexpr size_t kMaxFileBytes = 64u << 20;
 // The file is rewritten when it holds this many records more than are kept.
 constexpr size_t kSlack = 200;
@@ -54,7 +54,7 @@ class LockedFile {
       struct stat mine {};
       struct stat there {};
       fstat(fd_, &mine);
-      // File systems without locks (rc != 0) are used without.
+      // On a file system without locks (rc != 0) the file is used unlocked.
       if (rc != 0 || (stat(path.c_str(), &there) == 0 && there.st_ino == mine.st_ino &&
                       there.st_dev == mine.st_dev)) {
         if ((mine.st_mode & 077) != 0) fchmod(fd_, 0600);

@@ -1,4 +1,4 @@
-// Statements of earlier, kept for the person who typed them.
+// The history of the statements that the user has typed.
 //
 // The file (mode 0600) holds one entry after the other, oldest first:
 //   <base64 of the statement, RFC 4648>\n
@@ -17,8 +17,7 @@ namespace kalamdb::cli {
 // False for what may hold a secret, for \history and \quit, and for what is too long to keep.
 bool MayBeRemembered(std::string_view text);
 
-// The entries of a file's text, oldest first, at most the newest `limit`. Whatever is no entry is
-// left out.
+// The entries of a file's text, oldest first, at most the newest `limit`. Skips malformed records.
 std::vector<std::string> ReadHistory(std::string_view file, size_t limit);
 // One entry as the file holds it.
 std::string HistoryRecord(std::string_view text);
@@ -35,7 +34,7 @@ class History {
 
   // Appends a statement, unless it is the newest already or may not be remembered.
   Status Add(std::string_view text);
-  // Makes an entry the newest; its older copies go.
+  // Makes an entry the newest; its older copies are removed.
   Status MoveToEnd(size_t index);
 
  private:

@@ -504,7 +504,7 @@ void LineEditor::Editing::RunMenu() {
   const std::string chosen = entries[menu.chosen()];
   rl_replace_line(chosen.c_str(), 0);
   MoveTo(Text().size());
-  // The order is lost with a disk that is full, the prompt is not.
+  // Ignore a failure, such as a full disk: it loses only the order of the history.
   [[maybe_unused]] const Status moved = editor_->history_->MoveToEnd(menu.chosen());
 }
 

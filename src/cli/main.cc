@@ -62,7 +62,7 @@ Status Run(Context* context) {
   if (options.consume) return RunConsume(context, options.consumer);
   std::optional<client::ScriptReader> script;
   if (options.file && !options.subscribe) {
-    // What cannot be read needs no server.
+    // Open the script first, so that an unreadable file fails without contacting the server.
     KDB_ASSIGN_OR_RETURN(script, client::ScriptReader::Open(*options.file));
   }
   KDB_RETURN_IF_ERROR(Authenticate(context));

@@ -34,7 +34,7 @@ class Output {
 
   // Prints a reply. A refusal (HTTP 4xx) becomes the returned error and nothing is printed; an
   // error inside another reply is printed where the rows would be and returned as Reported().
-  // `user` is logged in: answers name others only.
+  // `user` is the user who is logged in; "As:" is printed only for other users.
   Status Print(const client::SqlReply& reply, const std::string& user = {}) const;
   // "Error: ..." on standard error, with the multi-line text as it is. Nothing for what has been
   // reported already.

@@ -11,7 +11,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-// What is over sooner shows nothing.
+// Work that ends sooner than this shows no progress line.
 constexpr std::chrono::milliseconds kDelay{300};
 constexpr std::chrono::milliseconds kInterval{100};
 

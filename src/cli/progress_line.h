@@ -14,11 +14,11 @@ class ProgressLine {
   ProgressLine(const ProgressLine&) = delete;
   ProgressLine& operator=(const ProgressLine&) = delete;
 
-  // Whether it is time to say something new: a caller spares itself the text.
+  // Whether the line is due for an update. If not, the caller need not format the text.
   [[nodiscard]] bool Due() const;
   // Shows the text when it is due.
   void Show(std::string_view text);
-  // Before anything else is written to the terminal.
+  // Call it before anything else is written to the terminal.
   void Clear();
 
  private:

@@ -26,7 +26,7 @@ Spinner::Spinner(bool enabled, std::chrono::milliseconds threshold, std::string_
   try {
     thread_ = std::thread([this] { Run(); });
   } catch (const std::system_error&) {
-    // Without a thread there is nothing to see, and nothing else is lost.
+    // If the thread cannot start, only the spinner is lost.
   }
 }
 

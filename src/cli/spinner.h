@@ -11,7 +11,7 @@
 namespace kalamdb::cli {
 
 // Appears on standard error `threshold` after it was made and is gone when it has been destroyed.
-// A thread of its own draws, so that nothing it waits with needs to know.
+// It draws on its own thread, so the code that waits need not know about it.
 class Spinner {
  public:
   // Not `enabled`: does nothing.

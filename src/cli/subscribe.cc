@@ -268,7 +268,7 @@ class Follower {
     return Status::Ok();
   }
 
-  // Rows may have gone that nobody was told of, or others may be seen: everything comes once more.
+  // Rows may have disappeared or become visible without a notification, so reload everything.
   Status LoadAnew() {
     printer_.PrintReload();
     last_seq_.reset();

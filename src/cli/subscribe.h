@@ -1,4 +1,4 @@
-// Following a live query on the terminal.
+// Follows a live query on the terminal.
 #pragma once
 
 #include <chrono>

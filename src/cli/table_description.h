@@ -1,4 +1,4 @@
-// What people want to know of tables, out of answers that tell programs everything.
+// Short descriptions of tables for people, made from the detailed answers meant for programs.
 #pragma once
 
 #include <string_view>
@@ -12,8 +12,8 @@ namespace kalamdb::cli {
 // they are.
 void ShortenTableList(std::string_view sql, client::SqlReply* reply);
 
-// Prints that list in any format. `pattern`: of the name, or of namespace.name; * and ? stand for
-// what is between; empty: all.
+// Prints that list in any format. `pattern` matches the name or namespace.name, with the wildcards
+// * and ?; an empty one matches all tables.
 Status ListTables(Context* context, std::string_view pattern);
 
 enum class Detail { kColumns, kEverything };

@@ -83,7 +83,7 @@ std::optional<std::string> AskLine(std::string_view prompt) {
   std::string line;
   char byte = 0;
   ssize_t n = 0;
-  // Byte by byte: nothing of what follows may be taken from those who read next.
+  // Read byte by byte, so that the input after this line stays for the next reader.
   while ((n = read(STDIN_FILENO, &byte, 1)) == 1 && byte != '\n') line += byte;
   if (n <= 0 && line.empty()) return std::nullopt;
   if (!line.empty() && line.back() == '\r') line.pop_back();

@@ -1,4 +1,4 @@
-// The terminal: what it is, and asking people.
+// Properties of the terminal, and prompts for the user.
 #pragma once
 
 #include <csignal>
@@ -14,7 +14,7 @@ namespace kalamdb::cli {
 bool InputIsTerminal();
 bool OutputIsTerminal();
 bool ErrorIsTerminal();
-// Files and pipes have no edge: nothing is cut for them.
+// Output to files and pipes is never cut to a width.
 constexpr size_t kUnlimitedWidth = 1u << 30;
 // Columns of the terminal, or COLUMNS, or 80 for a terminal that does not tell; no bound for files
 // and pipes.
@@ -27,7 +27,7 @@ bool TerminalHasCursor();
 // From now on a signal that ends the program first puts the terminal's settings back as they are
 // now. Does nothing when standard input is no terminal.
 void RestoreTerminalOnSignals();
-// While lines are edited such a signal also ends what the editor has switched on.
+// While `editing` is set, such a signal also resets the terminal modes that the editor switched on.
 void SetEditing(bool editing);
 
 // One line from the terminal, without its line end; nullopt at the end of input.
@@ -35,8 +35,8 @@ std::optional<std::string> AskLine(std::string_view prompt);
 // The same without showing what is typed.
 std::optional<std::string> AskPassword(std::string_view prompt);
 
-// Turns signals into a readable descriptor while it lives. Where two wait for the same signal, the
-// one that asks first gets it.
+// Turns signals into a readable descriptor while it lives. When two queues wait for the same
+// signal, the first to call Take gets it.
 class SignalQueue {
  public:
   explicit SignalQueue(std::initializer_list<int> signals);

@@ -14,7 +14,7 @@ namespace kalamdb::client {
 namespace {
 
 constexpr size_t kLeastRoom = 16;
-// Of a line of a megabyte nobody wants more, however wide the terminal.
+// The most that is shown of a very long line, however wide the terminal is.
 constexpr size_t kMostRoom = 200;
 // Characters on each side of the place that are looked at; more than the room holds.
 constexpr size_t kNearby = 2 * kMostRoom;

@@ -18,10 +18,10 @@ struct HttpRequest {
   std::string headers;  // further lines, each with its CRLF
   std::string content_type = "application/json";  // of a body; empty: not said
   std::string body;
-  // Told how much of the body has been sent, again and again; may be empty.
+  // Called repeatedly with the number of body bytes sent so far. May be empty.
   std::function<void(size_t sent)> progress;
-  // Takes the body out of a long answer whenever a piece of it has come; Send returns the rest. False
-  // gives the answer up. May be empty.
+  // Called whenever a piece of a long answer has arrived, and may take the body received so far;
+  // Send returns the rest. Returning false abandons the answer. May be empty.
   std::function<bool(HttpResponse* partial)> take_piece;
   // How much longer than usual the server may take, and keep silent.
   std::chrono::milliseconds extra_wait{0};
@@ -36,9 +36,9 @@ class HttpClient {
   HttpClient(Endpoint endpoint, Timeouts timeouts)
       : endpoint_(std::move(endpoint)), timeouts_(timeouts) {}
 
-  // Any complete answer is a value, whatever its status. kUnavailable and kTimeout are the
-  // network's errors.
-  // An answer that is given up (SetInterrupt) is kInvalidOperation; its connection is closed.
+  // Returns any complete answer, even one with an error status. kUnavailable and kTimeout are the
+  // network's errors. An answer that is given up (SetInterrupt) is kInvalidOperation; its
+  // connection is closed.
   Result<HttpResponse> Send(const HttpRequest& request);
   // An answer is no longer waited for once `fd` is readable; -1: nothing interrupts.
   void SetInterrupt(int fd) { interrupt_fd_ = fd; }

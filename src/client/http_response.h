@@ -1,4 +1,4 @@
-// HTTP/1.1 answers, parsed as their bytes arrive. Beast's parser reads all but chunks.
+// HTTP/1.1 answers, parsed as their bytes arrive. Beast parses everything except chunked bodies.
 #pragma once
 
 #include <cstdint>

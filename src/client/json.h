@@ -9,13 +9,13 @@
 
 namespace kalamdb::client {
 
-// Parses a whole document; kInvalidInput when it is none, or nested too deeply.
+// Parses a whole document; kInvalidInput when the text is not JSON, or nested too deeply.
 Result<boost::json::value> ParseJson(std::string_view text);
 
 // A text as JSON, quotes included.
 std::string JsonText(std::string_view text);
 
-// Members of objects; a missing or foreign member is empty, zero or false.
+// Members of objects; a member that is missing or has another type reads as empty, zero or false.
 std::string_view StringMember(const boost::json::object& object, std::string_view name);
 int64_t IntMember(const boost::json::object& object, std::string_view name);
 double NumberMember(const boost::json::object& object, std::string_view name);

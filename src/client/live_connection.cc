@@ -219,7 +219,7 @@ Result<Socket::Arrival> LiveConnection::Receive(Deadline deadline, int interrupt
   using Kind = Socket::Arrival::Kind;
   char buffer[16384];
   for (;;) {
-    // The connection proves itself: a ping after a silence, the end after a longer one.
+    // Keep-alive: send a ping after a silence, and end the connection after a longer one.
     const Deadline check =
         ping_pending_ ? last_ping_ + timeouts_.pong : last_heard_ + timeouts_.keepalive;
     KDB_ASSIGN_OR_RETURN(

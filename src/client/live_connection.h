@@ -76,11 +76,11 @@ class LiveConnection {
   Status Subscribe(std::string_view id, std::string_view sql, const SubscribeOptions& options);
   // Waits at most kGoodbye for room in the socket.
   Status Unsubscribe(std::string_view id);
-  // Asks for a kPong, which comes behind everything that the server has sent so far.
+  // Asks for a kPong, which arrives after everything that the server has sent so far.
   Status Ping();
   // The next thing that happens. An error only when the server speaks another protocol.
   Result<LiveEvent> Next(Deadline deadline, int interrupt_fd = -1);
-  // Says goodbye, as far as that goes within kGoodbye. The server's answer is not waited for.
+  // Tries for up to kGoodbye to send a Close frame. Does not wait for the server's answer.
   void Close();
 
   [[nodiscard]] const std::string& user() const { return user_; }

@@ -1,4 +1,5 @@
-// USE in the SQL of a client: the server forgets it with the request, a session must not.
+// Finds USE in a client's SQL. The server forgets it after the request, so the client has to
+// remember it.
 #pragma once
 
 #include <optional>

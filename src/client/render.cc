@@ -16,7 +16,7 @@ namespace {
 
 // Columns are not narrowed further than this: nobody could read them.
 constexpr size_t kReadableWidth = 8;
-// A word of this length may be a name or an identifier, which is worth nothing when it is cut.
+// A word of this length may be a name or an identifier, which is useless when it is cut.
 constexpr size_t kLongestWord = 40;
 
 using Cells = std::vector<std::vector<std::string>>;

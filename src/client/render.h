@@ -19,7 +19,7 @@ struct RenderOptions {
   TimestampFormat timestamps = TimestampFormat::kIso8601;
   size_t width = 80;   // of the terminal, for tables
   bool timing = true;  // a table ends with "Took:"
-  std::string user;    // "As:" names others only
+  std::string user;    // "As:" is printed only for other users
 };
 
 // One result as a box and its row count, or its message; no trailing line of timing. Columns of

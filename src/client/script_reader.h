@@ -1,4 +1,4 @@
-// SQL scripts of any length, one statement at a time: only the statement at hand is in memory.
+// SQL scripts of any length, one statement at a time: only the current statement is in memory.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ struct ScriptStatement {
 // Not for two threads at once. Owns its descriptor.
 class ScriptReader {
  public:
-  // Twice what a server takes; comments between statements do not count.
+  // Twice the size that a server accepts; comments between statements do not count.
   static constexpr size_t kMaxStatementBytes = 2u << 20;
 
   // `File error: Failed to read <path>: ...`

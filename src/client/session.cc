@@ -212,7 +212,7 @@ Result<SqlReply> Session::ExecuteForm(Form form, std::function<void(size_t)> pro
   if (leader.empty()) leader = LeaderUrl(reply->error->details);
   if (leader.empty()) return reply;
   Result<Endpoint> endpoint = ParseServerUrl(leader);
-  // A token that travels under TLS goes nowhere without it.
+  // Never send a token from a TLS connection on to a server without TLS.
   if (!endpoint.ok() || (http_.endpoint().tls && !endpoint->tls)) return reply;
   HttpClient elsewhere(endpoint.Take(), http_.timeouts());
   request.method = "POST";

@@ -1,4 +1,4 @@
-// One user's way to a server over HTTP: tokens and SQL.
+// One user's session with a server over HTTP: tokens and SQL.
 #pragma once
 
 #include <boost/json/array.hpp>
@@ -29,10 +29,10 @@ class Session {
 
   // kUnauthorized "Login failed: ..." when the server refuses; setup_required() tells 428 apart.
   Status Login(std::string_view user, std::string_view password);
-  // Trades the refresh token for new tokens. It is good once: whoever keeps tokens keeps the new
-  // ones.
+  // Trades the refresh token for new tokens. A refresh token works only once, so a caller that
+  // stores tokens must store the new ones.
   Status Refresh();
-  // The first account of a fresh server; log in afterwards.
+  // Creates the first account of a fresh server; log in afterwards.
   Status SetUp(std::string_view user, std::string_view password, std::string_view root_password,
                std::string_view email);
   Result<bool> NeedsSetup();
@@ -55,11 +55,11 @@ class Session {
   // Runs one statement whose FILE("...") placeholders are the parts of `form`. An answer that names
   // another server as the leader is followed once. `progress` as in HttpRequest.
   Result<SqlReply> ExecuteForm(Form form, std::function<void(size_t)> progress = {});
-  // Execute, with a refusal of the server as an error too.
+  // Like Execute, but a refusal of the server is an error too.
   Result<SqlReply> Query(std::string_view sql, const boost::json::array& params = {});
 
   // POST with the token to another route; the token is renewed once. The server may take `wait`
-  // longer than a request otherwise. Any complete answer is a value.
+  // longer than a request otherwise. Returns any complete answer, even one with an error status.
   Result<HttpResponse> Post(std::string_view path, std::string body,
                             std::chrono::milliseconds wait = {});
   // GET without credentials: the health probes.

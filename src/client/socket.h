@@ -29,11 +29,11 @@ class Socket {
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
 
-  // Tries every address of the host until one answers; a TLS handshake counts for the timeout. The
-  // errors' texts are for people: kUnavailable and kTimeout, of the network; kExecution for what
-  // trying again does not change, as a certificate that does not hold; kInvalidOperation when
-  // `interrupt_fd` became readable, also in Write. `inspect` gets the server's certificate, also
-  // one that is refused.
+  // Tries every address of the host until one answers; a TLS handshake counts for the timeout.
+  // Error messages are meant for people. kUnavailable and kTimeout are network errors. kExecution
+  // is an error that a retry does not fix, such as an invalid certificate. kInvalidOperation means
+  // that `interrupt_fd` became readable, as it does in Write. `inspect` gets the server's
+  // certificate, even a refused one.
   static Result<Socket> Connect(const Endpoint& endpoint, std::chrono::milliseconds timeout,
                                 int interrupt_fd = -1,
                                 const std::function<void(x509_st*)>& inspect = {});

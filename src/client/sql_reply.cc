@@ -43,8 +43,8 @@ SqlResult ReadResult(json::object fields) {
   return result;
 }
 
-// The message without what a machine has put in front of it: the class of the error, which `code`
-// tells too, and the number of a statement that was the only one or the first.
+// The message without its generated prefixes: the class of the error, which `code` also gives, and
+// the statement number when the statement was the only or the first one.
 std::string PlainMessage(std::string_view message) {
   constexpr std::string_view kStatement = "Statement ";
   constexpr std::string_view kFailed = " failed: ";
@@ -131,7 +131,7 @@ Status SqlReply::ToStatus() const {
   if (ok()) return Status::Ok();
   std::string text = PlainMessage(error->message);
   if (!error->excerpt.empty()) {
-    // It shows the place, which need not be told as well.
+    // The excerpt shows the place, so the text need not repeat it.
     text.erase(std::min(text.size(), text.rfind(" at Line: ")));
     text += "\n" + error->excerpt;
   }

@@ -9,7 +9,8 @@ namespace kalamdb::client {
 
 bool IsSystemColumn(std::string_view name);
 
-// Takes them out of the rows, unless `sql` names one of them or there is nothing else.
+// Removes the system columns from the rows, unless `sql` names one of them or there are no other
+// columns.
 void HideSystemColumns(std::string_view sql, SqlReply* reply);
 
 }  // namespace kalamdb::client

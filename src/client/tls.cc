@@ -94,7 +94,8 @@ struct SslDeleter {
   void operator()(SSL* ssl) const { SSL_free(ssl); }
 };
 
-// An address has to stand in the certificate as one; a name is also sent, for servers of several.
+// An IP address must appear in the certificate as an address. A host name is also sent (SNI), for
+// servers that have several names.
 bool ExpectHost(SSL* ssl, const std::string& host) {
   if (IsAddress(host)) {
     return X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) == 1;
@@ -156,7 +157,7 @@ Transfer TlsChannel::Outcome(int result, std::string_view what) {
   const unsigned long error = ERR_peek_last_error();
   std::string reason;
   if (kind == SSL_ERROR_SSL && ERR_GET_REASON(error) == SSL_R_UNEXPECTED_EOF_WHILE_READING) {
-    // Without the goodbye of TLS anybody on the way may have cut the stream.
+    // Without the TLS close notification, anybody on the path may have truncated the stream.
     reason = "the connection was cut";
   } else if (kind == SSL_ERROR_SSL) {
     reason = ReasonOf(error);
@@ -237,7 +238,7 @@ bool TlsChannel::IsQuiet() {
   ERR_clear_error();
   errno = 0;
   char byte;
-  // Takes session tickets and the like off the connection, which are no data.
+  // Consumes session tickets and similar messages, which are not data.
   const Transfer t = Outcome(SSL_peek(ssl_, &byte, 1), "cannot receive");
   return t.kind == Transfer::Kind::kWait;
 }

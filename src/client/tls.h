@@ -15,7 +15,7 @@ struct x509_st;
 
 namespace kalamdb::client {
 
-// What one attempt to move bytes came to.
+// The outcome of one attempt to read or write.
 struct Transfer {
   enum class Kind {
     kDone,  // `bytes` were moved
@@ -39,16 +39,17 @@ class TlsChannel {
   // Errors: kInternal when the library or the store of certificates cannot be set up.
   static Result<std::unique_ptr<TlsChannel>> Make(int fd, const Endpoint& endpoint);
 
-  // Until kDone. kExecution for what another attempt would not change (a certificate that does not
-  // hold, a server without TLS), kUnavailable for a connection that broke.
+  // Call it until it returns kDone. kExecution for what a retry would not fix (an invalid
+  // certificate, a server without TLS), kUnavailable for a connection that broke.
   Transfer Handshake();
-  // The certificate that the server has sent, trusted or not; null before that. The channel owns it.
+  // The certificate that the server has sent, trusted or not; null before that. The channel owns
+  // it.
   [[nodiscard]] x509_st* PeerCertificate() const;
   Transfer Read(char* buffer, size_t size);
   Transfer Write(std::string_view bytes);
-  // No bytes, no end, no error is waiting to be read.
+  // Whether nothing is waiting to be read: no data, no end of stream and no error.
   [[nodiscard]] bool IsQuiet();
-  // Tells the peer, as far as that goes without waiting.
+  // Sends the TLS close notification, if that is possible without waiting.
   void Goodbye();
 
  private:

@@ -45,8 +45,8 @@ Result<TopicBatch> ParseTopicBatch(std::string_view body);
 // Not for two threads at once. The session outlives it.
 class TopicConsumer {
  public:
-  // `peeks`: the server is asked to claim nothing for the group, so that nothing comes again. Then
-  // each Poll begins where `start` says.
+  // `peeks`: the server is asked to claim nothing for the group, so that no claim expires and
+  // causes a redelivery. Then each Poll begins where `start` says.
   TopicConsumer(Session* session, std::string topic, std::string group, bool peeks = false)
       : session_(session), topic_(std::move(topic)), group_(std::move(group)), peeks_(peeks) {}
 

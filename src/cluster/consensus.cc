@@ -68,7 +68,7 @@ bool VotesAlone(const std::vector<Member>& members, uint64_t id) {
   return std::ranges::all_of(members, [id](const Member& m) { return m.votes == (m.id == id); });
 }
 
-// They go once they are stored: whoever brought them has allocated them for the library.
+// Frees entries once they are stored. Their source allocated them for the library.
 void FreeEntries(const raft_entry* entries, unsigned n) {
   const void* freed = nullptr;
   for (unsigned i = 0; i < n; ++i) {
@@ -156,8 +156,8 @@ Result<std::unique_ptr<Consensus>> Consensus::Start(const ConsensusOptions& opti
       e.buf = {members.back().data(), members.back().size()};
     }
   }
-  // Alone, it leads at once, in the term that it finds: the one before may have sent others entries
-  // that it has not stored, and this one would give their numbers to new entries.
+  // A sole voter leads at once, in the term that it finds. Its previous run may have sent entries
+  // to others without storing them, and this run would reuse their indexes for new entries.
   KDB_ASSIGN_OR_RETURN(const std::vector<Member> latest,
                        DecodeMembers(members.empty() ? state.base.members : members.back()));
   if (VotesAlone(latest, options.id)) {
@@ -188,8 +188,8 @@ Status Consensus::Step(raft_event* event, int64_t now) {
 Status Consensus::CarryOut(const raft_update& update, int64_t now) {
   const Status done = StoreAndSend(update, now);
   if (done.ok() || done.code() == ErrorCode::kStorage) return done;
-  // The library takes it for done, and others may have got it: whatever the cause, this is no
-  // refusal that could be tried again.
+  // The library considers the update done, and other nodes may have received it. So the error must
+  // not look like a refusal that can be retried.
   return StorageError(std::string(done.message()));
 }
 
@@ -261,7 +261,7 @@ void Consensus::Remember(uint64_t first, std::vector<LogEntry> entries) {
     recent_bytes_ += entry.data.size();
     recent_.push_back(std::move(entry));
   }
-  // Those that are being stored are not in the log yet.
+  // Entries that are being stored are not in the log yet.
   while (recent_bytes_ > kMaxRecentBytes && recent_.size() > entries.size()) {
     recent_bytes_ -= recent_.front().data.size();
     recent_.pop_front();
@@ -304,8 +304,8 @@ Status Consensus::Receive(uint64_t from, std::string_view message, int64_t now) 
     }
     return {};
   }
-  // It may have promised a leader to vote for nobody else so soon, and does not remember. That
-  // promise never covers a candidate to whom the leader hands over.
+  // This node may have promised a leader not to vote for anybody else so soon, and does not
+  // remember. That promise never covers a candidate to whom the leader hands over.
   if (received->message.type == RAFT_REQUEST_VOTE && now < votes_from_ &&
       !received->message.request_vote.disrupt_leader) {
     return {};
@@ -345,7 +345,8 @@ Status Consensus::StepAsVoter(raft_event* event, int64_t now) {
 
 Status Consensus::OnTime(int64_t now) {
   // A voter becomes a candidate now. A standby would keep the silent leader, and refuse every vote.
-  // The library reads the address that stays only while entries are being stored, never across calls.
+  // The library reads the address that stays only while entries are being stored, never across
+  // calls.
   if (role() == Role::kFollower && now >= due()) raft_->follower_state.current_leader.id = 0;
   raft_event event{};
   event.type = RAFT_TIMEOUT;

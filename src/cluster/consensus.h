@@ -1,7 +1,7 @@
 // One replica of a Raft group: the consensus library between a log and messages.
 //
-// It has no thread, no clock and no socket: who owns it brings events with their time, and does what
-// its host is told. So the same code runs in the server and in a simulator.
+// It has no thread, no clock and no socket. Its owner passes in events with their time, and
+// implements ConsensusHost. So the same code runs in the server and in a simulator.
 #pragma once
 
 #include <cstdint>
@@ -30,11 +30,12 @@ struct Member {
 Result<std::string> EncodeMembers(const std::vector<Member>& members);
 Result<std::vector<Member>> DecodeMembers(std::string_view encoded);
 
-// Who does what a replica decides. Called from within its functions; must not call back.
+// Carries out the decisions of a replica. The replica calls the host from within its own functions,
+// so the host must not call back.
 class ConsensusHost {
  public:
   virtual ~ConsensusHost() = default;
-  // May be lost, late, or come twice.
+  // The message may be lost, delayed or delivered twice.
   virtual void Send(uint64_t to, std::string message) = 0;
   // Entries up to `index` stay for ever, on every replica.
   virtual void OnCommitted(uint64_t index) = 0;
@@ -64,14 +65,14 @@ class Consensus {
   Status Receive(uint64_t from, std::string_view message, int64_t now);
   // The time of due() has come.
   Status OnTime(int64_t now);
-  // A leader sends them now, before they are due.
+  // Makes a leader send its heartbeats now, before they are due.
   Status SendHeartbeats(int64_t now);
   [[nodiscard]] int64_t due() const;
   // The index of the new entry, which may still be lost; kUnavailable when this is not the leader.
   Result<uint64_t> Propose(EntryKind kind, std::string data, int64_t now);
   // One change at a time: kRetry while another is under way.
   Status ChangeMembers(const std::vector<Member>& members, int64_t now);
-  // Makes another one the leader, if it can be; the best one when `to` is 0.
+  // Tries to make `to` the leader, or the best candidate if `to` is 0.
   Status Transfer(uint64_t to, int64_t now);
 
   [[nodiscard]] Role role() const;
@@ -86,7 +87,7 @@ class Consensus {
   [[nodiscard]] uint64_t members_index() const;
   // How far the log of a member is known to agree; 0 on followers.
   [[nodiscard]] uint64_t match(uint64_t member) const;
-  // Of a leader: whether that log has the last committed change of members.
+  // On a leader: whether the member's log has the last committed change of members.
   [[nodiscard]] bool KnowsMembers(uint64_t member) const;
   // The log was cut to a new base.
   Status OnBase(const LogBase& base, int64_t now);
@@ -99,7 +100,7 @@ class Consensus {
   // What the library wants done. Any error ends the replica: kStorage.
   Status CarryOut(const raft_update& update, int64_t now);
   Status StoreAndSend(const raft_update& update, int64_t now);
-  // Into the cache, from which messages take them.
+  // Puts entries into the cache from which messages are built.
   void Remember(uint64_t first, std::vector<LogEntry> entries);
   Result<std::vector<LogEntry>> EntriesFrom(uint64_t first, unsigned count) const;
   Status ApplyMembers(uint64_t from, uint64_t to, int64_t now);

@@ -19,7 +19,7 @@ struct Peer {
 // Not thread-safe. Times are milliseconds.
 class Contacts {
  public:
-  // Who was not heard of for so long is gone: another one may have its number.
+  // A node that was silent for this long counts as gone, and another node may take its id.
   static constexpr int64_t kGoneMillis = 10'000;
 
   struct Contact {
@@ -27,7 +27,7 @@ class Contacts {
     int64_t heard = -1;      // when, by this node's clock; -1: never
     uint64_t committed = 0;  // entries, as far as it said
     int64_t stamp = 0;       // of the newest request that was worked on, by its clock
-    int64_t confirms = 0;    // when this node, as leader, sent what it has answered to
+    int64_t confirms = 0;    // when this leader sent the newest request that it answered
     unsigned version = 0;    // of the entries that it understands; 0: it has not answered yet
     std::string zone;
   };
@@ -45,7 +45,7 @@ class Contacts {
   [[nodiscard]] const Contact* Find(uint64_t id) const;
   void Forget(uint64_t id) { contacts_.erase(id); }
   [[nodiscard]] bool IsAtWork(uint64_t id, int64_t now) const;
-  // Whether somebody else in the cluster has this number, or this address.
+  // Fails if another node of the cluster has this id or this address.
   [[nodiscard]] Status CheckIdentity(const Peer& peer, int64_t now) const;
   // The latest time at which a majority is known to have taken this node for the leader.
   [[nodiscard]] int64_t QuorumContact(int64_t now) const;

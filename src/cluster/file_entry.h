@@ -1,7 +1,8 @@
 // Entries of the log that carry files to every node: those of the storage `local`, and exports.
 //
 //   1 byte   0xF1, with which no commit record begins
-//   changes  1 byte kind, the path behind its length, a varint offset, the bytes behind their length
+//   changes  1 byte kind, the path behind its length, a varint offset,
+//            the bytes behind their length
 //
 // A node applies them again after a restart, with the same result.
 #pragma once

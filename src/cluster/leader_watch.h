@@ -1,4 +1,4 @@
-// Who leads, for the threads that wait for a leader or for its answer.
+// Tracks the current leader, for the threads that wait for a leader or for its answer.
 #pragma once
 
 #include <chrono>

@@ -23,7 +23,7 @@ extern "C" {
 namespace kalamdb::cluster {
 
 inline constexpr uint8_t kMessageFormat = 1;
-// The entries that a message takes: what has no room comes with a later one.
+// The limit for the entries of one message. Entries that do not fit go into a later message.
 inline constexpr size_t kMaxMessageBytes = 8 << 20;
 
 // `entries`: of an AppendEntries message, which itself only counts them.
@@ -34,8 +34,8 @@ struct ReceivedMessage {
   raft_message message{};
   std::vector<raft_entry> entries;
 };
-// `from`: who says that it sent it, and has shown the cluster's key. Error when `bytes` is not what
-// EncodeMessage gave; never reads outside of it.
+// `from` is the id that the sender claims; the sender has shown the cluster's key. Error when
+// `bytes` is not what EncodeMessage gave; never reads outside of it.
 Result<std::unique_ptr<ReceivedMessage>> DecodeMessage(uint64_t from, const char* address,
                                                        std::string_view bytes);
 

@@ -16,7 +16,7 @@
 namespace kalamdb::cluster {
 namespace {
 
-// Without a word of the leader a node is no longer current.
+// A node that hears nothing from the leader for this long is no longer current.
 constexpr int64_t kSilentMillis = 3'000;
 // Entries that a node may have to apply still while it serves live queries.
 constexpr uint64_t kMostBehind = 10'000;
@@ -235,7 +235,7 @@ PeerLink* Node::LinkTo(uint64_t id) {
   for (const Peer& peer : options_.peers) {
     if (peer.id == id) address = peer.address;
   }
-  // It may have moved since the configuration was written.
+  // The node may have moved since the configuration was written.
   for (const Member& member : replica_->members()) {
     if (member.id == id) address = member.address;
   }
@@ -306,7 +306,7 @@ Status Node::Receive(std::string_view body, Reply reply) {
   const std::string address(in.LengthPrefixed());
   Arrival arrival{from, stamp, {}, std::move(reply)};
   while (in.ok() && !in.empty()) {
-    // An empty one only says where the sender is.
+    // An empty message only says where the sender is.
     if (const std::string_view message = in.LengthPrefixed(); !message.empty()) {
       arrival.messages.emplace_back(message);
     }
@@ -338,8 +338,8 @@ bool Node::MayRead() const {
 }
 
 bool Node::HasLease() const {
-  // Nobody who took this node for the leader then votes for another one so soon; a tenth is for
-  // clocks that run at different speeds.
+  // No node that accepted this leader at that time votes for another one so soon. The margin of a
+  // tenth is for clocks that run at different speeds.
   return may_lead_ && Now() < contacts_.QuorumContact(Now()) + options_.election_millis * 9 / 10;
 }
 

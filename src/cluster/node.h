@@ -71,7 +71,7 @@ struct NodeStatus {
 // Thread-safe.
 class Node final : public shard::RecordLog, private ConsensusHost {
  public:
-  // `log`: was begun. All outlive it.
+  // StoredLog::Begin was called for `log`. `clock` and `logger` must outlive the node.
   static Result<std::unique_ptr<Node>> Start(const NodeOptions& options,
                                              std::unique_ptr<StoredLog> log, const Clock* clock,
                                              Logger* logger);
@@ -79,11 +79,12 @@ class Node final : public shard::RecordLog, private ConsensusHost {
 
   // Readable when the server has to be put together anew, for another duty or for another term.
   [[nodiscard]] int alarm() const { return alarm_; }
-  // What the next server is to do. The one before it decides and applies nothing from here on.
+  // Returns the duty of the next server. From now on the previous server decides and applies
+  // nothing.
   Duty Begin();
   [[nodiscard]] Duty duty() const;
-  // Before a server uses the store. One that leads gets what was agreed on before: nothing can be
-  // decided without it.
+  // Call it before a server uses the store. On a leader it first applies all committed entries,
+  // because new decisions depend on them.
   Status Open(storage::HotStore* store);
   // The latest term that this node has led.
   [[nodiscard]] uint64_t leads_in() const;
@@ -93,18 +94,18 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   [[nodiscard]] std::string LeaderAddress() const;
   // Whether no other node can have led meanwhile, so that what is read here is the newest.
   [[nodiscard]] bool MayRead() const;
-  // Whether this node hears of changes, and has those of before: what its live queries show is at
-  // most some heartbeats old.
+  // Whether this node receives changes and has all earlier ones, so that its live queries are at
+  // most a few heartbeats old.
   [[nodiscard]] bool IsCurrent() const;
-  // The leader: takes a node in. Its vote counts once it has the log.
+  // On the leader: adds a node. Its vote counts once it has the log.
   Status Join(const Peer& peer);
-  // The log stays as long as it is for a while: somebody copies the data.
+  // Keeps the log from being cut for a while, because another node is copying the data.
   void HoldLog();
   [[nodiscard]] bool HoldsLog() const { return Now() < holds_log_until_; }
-  // The leader: `to` leads from here on, or whoever can when it is 0. New requests wait, and
-  // those at work may end first, but for `own_requests`, which wait for this call.
+  // On the leader: hands the lead to `to`, or to any suitable node if `to` is 0. New requests wait.
+  // Running requests may finish first, except `own_requests`, which are waiting for this call.
   Status HandOver(uint64_t to, size_t own_requests);
-  // The leader: a standby votes in the place of that node. Waits for it.
+  // On the leader: moves the vote of node `id` to a standby, and waits until that is done.
   Status Drain(uint64_t id);
   // Writes the store to its disk, and returns the entry that it has reached there.
   Result<uint64_t> Snapshot(storage::HotStore* store);
@@ -113,13 +114,13 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Result<uint64_t> Purge(uint64_t upto);
   // Where the log has to be cut so that this entry is gone: there, or at a later change of members.
   [[nodiscard]] uint64_t CutFor(uint64_t entry) const;
-  // As Purge, but it spares a node that copies the data too. False: entries up to `upto` are still needed.
-  // `stopped` ends it early with kUnavailable.
+  // As Purge, but it spares a node that copies the data too. False: entries up to `upto` are still
+  // needed. `stopped` ends it early with kUnavailable.
   Result<bool> WipeLog(uint64_t upto, std::atomic<bool>* stopped);
-  // The leader: as Agree, for an entry of file_entry.h.
+  // On the leader: as Agree, for an entry of file_entry.h.
   Status AgreeOnFiles(std::string entry);
-  // The leader: a node that is gone does not belong to the cluster any more. Waits until that is
-  // agreed on. A removed node that is started again joins again.
+  // On the leader: removes a node that is gone from the cluster. Waits until that is agreed on. A
+  // removed node that is started again joins again.
   Status Remove(uint64_t id);
   Status CheckpointLog(const std::string& directory) { return log_->Checkpoint(directory); }
 
@@ -163,7 +164,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
 
   void Run();
   void Work(int64_t now);
-  // What a node sees to besides the log.
+  // Does the node's periodic work apart from the log.
   void Tend(int64_t now);
   std::vector<Replica> Replicas(int64_t now);
   // On the leader: adds nodes that asked to join, and chooses the voters (placement.h).
@@ -178,7 +179,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   std::string Envelope(uint64_t to);
   PeerLink* LinkTo(uint64_t id);
   Status CheckPosition(uint64_t position);
-  // Who should lead in this node's place; 0: there is nobody.
+  // The node that should lead after this one; 0 if there is none.
   [[nodiscard]] uint64_t Successor() const;
   // Tells the threads that do not take mutex_ what has changed.
   void Publish();

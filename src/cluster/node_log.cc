@@ -6,15 +6,16 @@
 namespace kalamdb::cluster {
 namespace {
 
-// Entries that stay for nodes that were away; who was away for longer takes a copy of the data.
+// Entries that stay for nodes that were away; a node that was away for longer takes a copy of the
+// data.
 constexpr uint64_t kKeptEntries = 50'000;
 constexpr uint64_t kEntriesPerCut = 5'000;
 constexpr uint64_t kKeptBytes = 1ULL << 30;
-// A node that catches up holds the log back until it is so long.
+// A node that catches up holds the log back until the log has this size.
 constexpr uint64_t kMostBytes = 8 * kKeptBytes;
 constexpr int64_t kHoldMillis = 60'000;
 constexpr int64_t kNewLeaderMillis = 3'000;
-// Of entries that the store has not synced.
+// The limit for entries that the store has not synced.
 constexpr uint64_t kUnsyncedBytes = 64 << 20;
 
 }  // namespace

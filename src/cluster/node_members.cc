@@ -7,11 +7,11 @@ namespace kalamdb::cluster {
 namespace {
 
 constexpr int64_t kAskMillis = 1'000;
-// A node may vote once it is so few entries behind the leader.
+// A node may vote once it is at most this many entries behind the leader.
 constexpr uint64_t kCaughtUp = 100;
 // A node that is silent for longer is shown as offline.
 constexpr int64_t kAwayMillis = 2'000;
-// Requests that are at work get so long to end before the lead is handed over.
+// Running requests get this long to end before the lead is handed over.
 constexpr std::chrono::milliseconds kDrainTime{1'000};
 
 Status NotLeader() { return {ErrorCode::kUnavailable, "this node does not lead the cluster"}; }
@@ -35,7 +35,7 @@ std::vector<Replica> Node::Replicas(int64_t now) {
     }
     const Contacts::Contact& contact = contacts_[member.id];
     const bool gone = now >= std::max(contact.heard, leads_since_) + Contacts::kGoneMillis;
-    // The place of a lost voter comes before a wish.
+    // Replacing a lost voter takes priority over a request to drain a node.
     if (gone && member.votes) drained_.clear();
     if (gone) drained_.erase(member.id);
     const bool ready = contact.version != 0 && now < contact.confirms + options_.election_millis &&
@@ -95,7 +95,7 @@ void Node::AskToJoin(int64_t now) {
 }
 
 Status Node::Join(const Peer& peer) {
-  // One that was overtaken would give away a log that lacks what others have agreed on.
+  // A leader that was replaced would give away a log that lacks what others have agreed on.
   if (!MayRead()) return NotLeader();
   {
     const std::lock_guard lock(inbox_mutex_);

@@ -15,7 +15,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr size_t kMaxWaitingBytes = 64 << 20;
-// After a failure nothing is tried for so long.
+// After a failure nothing is tried for this long.
 constexpr milliseconds kPause{100};
 
 client::Timeouts LinkTimeouts() {

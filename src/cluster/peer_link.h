@@ -26,8 +26,8 @@ class PeerLink {
  public:
   using OnAnswer = std::function<void(std::string_view traits, std::string_view body)>;
 
-  // `envelope`: what goes before the messages of one request, made when it is sent. `on_answer` gets
-  // what the node answers, on a thread of this object.
+  // `envelope`: what goes before the messages of one request, made when it is sent. `on_answer`
+  // gets what the node answers, on a thread of this object.
   PeerLink(client::Endpoint endpoint, std::string key, std::function<std::string()> envelope,
            OnAnswer on_answer, Logger* log);
   ~PeerLink();

@@ -20,7 +20,8 @@ struct Replica {
 };
 
 // The node that gets or loses its vote next; 0: none. The steps lead to `wanted` voters in as many
-// zones as possible. A successor votes before its predecessor stops to, and the leader keeps its vote.
+// zones as possible. A successor votes before its predecessor stops voting, and the leader keeps
+// its vote.
 uint64_t NextVoteChange(std::span<const Replica> replicas, uint64_t leader, size_t wanted);
 
 }  // namespace kalamdb::cluster

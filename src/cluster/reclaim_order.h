@@ -2,7 +2,8 @@
 //
 //   kMeta, catalog::ReclaimOrderKey(position) -> 1 byte   version: 1
 //                                                1 byte   flags: 1 closed, 2 thorough
-//                                                varints  position, node, Unix milliseconds, at_most_bytes
+//                                                varints  position, node, Unix milliseconds,
+//                                                         at_most_bytes
 //                                                the job's id behind its length
 //                                                for each range: 1 byte of family, then its begin
 //                                                and its end, each behind its length

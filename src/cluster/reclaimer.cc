@@ -10,7 +10,7 @@ namespace {
 
 using storage::Family;
 
-// Before a new order is looked at, and while readers or other nodes hold one up.
+// The pause before a new order is looked at, and while readers or other nodes hold one up.
 constexpr int64_t kShortPauseMillis = 1000;
 constexpr int64_t kPauseAfterErrorMillis = 30'000;
 
@@ -108,7 +108,8 @@ Result<int64_t> Reclaimer::Attempt(const std::string& key, Progress* progress) {
   if (!progress->store_done) {
     KDB_ASSIGN_OR_RETURN(progress->store_done, ReclaimStore(order, progress->deleted_by));
     if (!progress->store_done) return kShortPauseMillis;
-    // The order does not name the erased files. Nobody reads them any more, so they are among these.
+    // The order does not name the erased files. Nobody reads them any more, so they are among the
+    // unread copies.
     if (order.request.thorough) deps_.storages->DropUnreadCopies();
     // Only here, so that a wrong clock cannot make it wait more than once.
     const int64_t age = std::max<int64_t>(0, deps_.clock->WallMillis() - order.given_millis);
@@ -158,7 +159,8 @@ Result<bool> Reclaimer::WipeLog(uint64_t position) {
   }
   KDB_ASSIGN_OR_RETURN(const bool wiped, node.WipeLog(cut, &stopped_));
   if (!wiped) return false;
-  // A copy that has begun meanwhile may have the old files. The order then stays, so that it is copied too.
+  // A copy that has begun meanwhile may have the old files. The order then stays, so that it is
+  // copied too.
   return deps_.copies->RemoveAbandoned();
 }
 

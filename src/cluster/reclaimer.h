@@ -1,5 +1,5 @@
-// Repeats on every node what the leader's jobs do to the leader's own files: frees the space of deleted
-// keys, and wipes the bytes of erased accounts from the store and the log
+// Repeats on every node what the leader's jobs do to the leader's own files: frees the space of
+// deleted keys, and wipes the bytes of erased accounts from the store and the log
 // (docs/decisions/047-every-node-reclaims.md).
 #pragma once
 
@@ -39,7 +39,7 @@ class Reclaimer final : public catalog::MetaListener {
 
   // Takes up the orders that the store has, and those to come.
   void Start();
-  // Ends the work at hand. The next server of this node continues it.
+  // Ends the current work. The next server of this node continues it.
   void Stop() { stopped_ = true; }
   // On the leader: orders all nodes to do this. Waits for the commit.
   Status Order(std::string_view job, const storage::ReclaimRequest& request);

@@ -41,7 +41,8 @@ class ReplicaLog {
   virtual ~ReplicaLog() = default;
   [[nodiscard]] virtual const ReplicaState& state() const = 0;
   virtual Status SetVote(uint64_t term, uint64_t vote) = 0;
-  // Entries from `first` on. Those that were there from `first` on are gone.
+  // Stores `entries` from index `first` on, and drops all earlier stored entries from that index
+  // on.
   virtual Status Append(uint64_t first, std::span<const LogEntry> entries) = 0;
   // kNotFound: it is not, or no longer, in the log.
   virtual Result<LogEntry> Read(uint64_t index) const = 0;

@@ -24,7 +24,7 @@ namespace fs = std::filesystem;
 using std::chrono::milliseconds;
 
 constexpr int kRetryMillis = 300;
-// Of nodes that join at the same time, and of one that has given up.
+// Enough copies for nodes that join at the same time, and for one that has given up.
 constexpr uint64_t kKeptCopies = 4;
 constexpr const char* kParts[] = {"log",    "rocksdb",       "storage", "restored",
                                   "FORMAT", "FIRST_SEGMENT", "OWNER",   "exports"};
@@ -142,7 +142,7 @@ class Fetch {
       KDB_RETURN_IF_ERROR(FetchFile(http, name, size));
       copy = name.substr(0, name.find('/'));
     }
-    // It holds files of the leader back; if this is lost, later copies end it.
+    // The copy keeps files of the leader alive. If this request is lost, later copies remove it.
     (void)Ask(http, "POST", kCopyPath, copy).ok();
     return {};
   }
@@ -288,7 +288,7 @@ Status FetchCopy(const NodeOptions& options, const std::string& data_path,
   {
     KDB_ASSIGN_OR_RETURN(const auto copied, StoredLog::Open(directory + "/log", log));
     const ReplicaState& state = copied->state();
-    // What it has promised in this term stays promised. The other node had its own vote.
+    // This node's vote in this term must stay valid. The other node had its own vote.
     if (before.term > state.term || (before.term == state.term && before.vote != 0)) {
       KDB_RETURN_IF_ERROR(copied->SetVote(before.term, before.vote));
     }

@@ -29,9 +29,10 @@ class CopySource {
   // `data_path`: of this server; the copy is made below its tmp/.
   CopySource(Node* node, storage::HotStore* store, std::string data_path)
       : node_(node), store_(store), data_path_(std::move(data_path)) {}
-  // Makes a copy. A line for each file: size, blank, name, which begins with the copy's number.
-  // Only the leader does, unless `behind` is the last entry of the asking member's log, and this node
-  // has cut its own log beyond that (docs/decisions/049-a-copy-without-a-leader.md).
+  // Makes a copy and returns a line for each file: size, blank, name. The name begins with the
+  // copy's number. Only the leader makes copies, unless this node has cut its own log beyond
+  // `behind`, the last entry of the asking member's log
+  // (docs/decisions/049-a-copy-without-a-leader.md).
   Result<std::string> Begin(std::optional<uint64_t> behind);
   // The copy is not needed any more.
   void End(uint64_t number);
@@ -49,12 +50,14 @@ class CopySource {
   uint64_t number_ = 0;  // of the last copy
 };
 
-// URL of the leader, as another node knows it. kInvalidOperation when `interrupt_fd` becomes readable.
+// URL of the leader, as another node knows it. kInvalidOperation when `interrupt_fd` becomes
+// readable.
 Result<std::string> FindLeader(const NodeOptions& options, int interrupt_fd);
 
 // Asks the other nodes until one leads, joins it, and fetches a copy into `data_path`. Waits for
-// that; kInvalidOperation when `interrupt_fd` becomes readable. `before`: of this node's log, which may
-// be unused. When no leader gives a copy, a node that has a log also copies from any node that is far enough ahead.
+// that; kInvalidOperation when `interrupt_fd` becomes readable. `before` is the state of this
+// node's log, which may be unused. When no leader gives a copy, a node that has a log also copies
+// from any node that is far enough ahead.
 Status FetchCopy(const NodeOptions& options, const std::string& data_path,
                  const ReplicaState& before, int interrupt_fd, Logger* log);
 // Before the store is opened: puts a copy that is complete into the place of the data.

@@ -1,8 +1,8 @@
 // A replica's log in a store of its own.
 //
 //   kMeta, "b"                        -> nothing: see Bind
-//   kMeta, "s"                        -> the state: varints term, vote, base index, term and index of
-//                                        its members, and the members behind their length
+//   kMeta, "s"                        -> the state: varints term, vote, base index, term and index
+//                                        of its members, and the members behind their length
 //   kMeta, "e" index, 8 bytes, big-endian -> an entry: varint term, 1 byte kind, data
 #pragma once
 
@@ -34,7 +34,7 @@ class StoredLog final : public ReplicaLog {
   // Before the log is applied to a server's store for the first time: writes `position` under `key`
   // there. A store without it is another one, and has lost what came before the log.
   Status Bind(storage::HotStore* store, std::string_view key, std::string_view position);
-  // The last entry behind which at least so many bytes were written since the log was opened; 0: none.
+  // The last entry after which at least `bytes` were written since the log was opened; 0: none.
   [[nodiscard]] uint64_t Behind(uint64_t bytes) const;
 
   [[nodiscard]] const ReplicaState& state() const override { return state_; }

@@ -1,8 +1,8 @@
 // The name of a request that one node forwards to the leader, and its trace in the log.
 //
-// The leader takes a ticket only in the ticket's term. Each record of that term names, for each node,
-// the highest ticket that the leader had taken by then. So once a later term has begun, the log proves
-// whether a request without an answer can have changed anything (docs/decisions/031).
+// The leader takes a ticket only in the ticket's term. Each record of that term names, for each
+// node, the highest ticket that the leader had taken by then. So once a later term has begun, the
+// log proves whether a request without an answer can have changed anything (docs/decisions/031).
 //
 //   header  the cluster's key, node, term and number, with blanks between them
 //   marks   varints: node and number, for each node

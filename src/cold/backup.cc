@@ -23,13 +23,12 @@ constexpr std::string_view kTitle = "kalamdb-backup 1";
 constexpr const char* kMark = "BACKUP";
 constexpr const char* kComplete = "COMPLETE";
 constexpr std::string_view kCopyPrefix = "copy-";
-// The least number of new segments: those before it may have been given to files that the backup
-// does not know.
+// The lowest number for new segments: lower ones may belong to files that the backup does not know.
 constexpr const char* kNumberFile = "FIRST_SEGMENT";
 // What a data directory consists of; tmp/ and the like are made anew.
 constexpr const char* kParts[] = {"FORMAT", "rocksdb", "storage", "restored", kNumberFile};
 
-// Files that never change take no space of their own where one file system holds both.
+// Immutable files take no extra space when source and copy are on the same file system.
 bool NeverChanges(const fs::path& file) {
   return file.extension() == ".sst" || file.extension() == ".parquet" ||
          IsFileFolderName(file.parent_path().filename().string());
@@ -178,7 +177,7 @@ class Backup {
       Status copied = from.ok() ? CheckUploadFile(upload, *from) : from.status();
       if (copied.ok() && *from != to.string()) copied = CopyFile(*from, to);
       if (copied.ok()) return {};
-      // It may be on its way in or out.
+      // The file may not be stored yet, or may be deleted already.
       fs::remove(to, missing);
       KDB_ASSIGN_OR_RETURN(const bool in_use,
                            IsInUse(*source_.store, now.get(), source_.catalog, upload));
@@ -248,7 +247,7 @@ Status StageBackup(const std::string& directory, const std::string& data_path, i
   const fs::path from = fs::path(directory) / copy;
   const fs::path staged = fs::path(data_path) / "restore";
   std::error_code error;
-  // First what says that it is complete: half of it must not be taken for a whole one.
+  // Delete the completion marker first, so that a partly deleted copy does not look complete.
   fs::remove(staged / kComplete, error);
   if (!error && fs::exists(staged)) KDB_RETURN_IF_ERROR(SyncFileSystem(staged));
   if (!error) fs::remove_all(staged, error);
@@ -311,7 +310,7 @@ Result<bool> AdoptRestored(const std::string& data_path) {
 
 Result<std::string> KeepData(const std::string& data_path, const std::string& name) {
   const fs::path data = data_path;
-  // Under its name only what is complete.
+  // The copy gets its final name only when it is complete.
   const fs::path fresh = data / (name + ".new");
   std::error_code error;
   fs::remove_all(fresh, error);
@@ -328,7 +327,7 @@ Result<std::string> KeepData(const std::string& data_path, const std::string& na
     fs::remove_all(fresh, error);  // the disk may be full of it
     return copied;
   }
-  // An earlier one may be all that is left of its time.
+  // Never overwrite an earlier copy: it may be the only one left of that state.
   std::string kept = name;
   for (int i = 2; fs::exists(data / kept, error); ++i) kept = fmt::format("{}-{}", name, i);
   fs::rename(fresh, data / kept, error);

@@ -30,26 +30,28 @@ struct BackupSource {
   std::string data_path;
 };
 
-// How many bytes the backup has. Nobody flushes, compacts or collects files meanwhile.
+// Returns the size of the backup in bytes. No flush, compaction or file collection may run
+// meanwhile.
 Result<uint64_t> WriteBackup(const BackupSource& source, const std::string& directory,
                              const StopToken& stop);
 
 // kNotFound, or kInvalidOperation when there is no complete backup in `directory`.
 Status CheckBackup(const std::string& directory);
-// Copies it to where AdoptRestored looks. `now_seconds`: Unix time.
+// Copies the backup to the place where AdoptRestored looks for it. `now_seconds`: Unix time.
 Status StageBackup(const std::string& directory, const std::string& data_path, int64_t now_seconds,
                    const StopToken& stop);
 
 [[nodiscard]] bool IsRestoreStaged(const std::string& data_path);
 // Before the store is opened: puts a staged backup in the place of the data, which goes to
-// before-restore/. Returns whether there was one. What cuts it off is finished by the next call.
+// before-restore/. Returns whether there was one. If the call is interrupted, the next call
+// finishes the work.
 Result<bool> AdoptRestored(const std::string& data_path);
 // Before the store is opened: keeps the data as it is, for somebody who goes back to an earlier
 // version. Returns the directory's name below `data_path`: `name`, with a number where that is
 // taken.
 Result<std::string> KeepData(const std::string& data_path, const std::string& name);
-// The least that new segments may have: files that were written after the backup keep their names.
-// 0: nothing was restored.
+// The lowest file number that new segments may use, so that they do not reuse the names of files
+// written after the backup. 0: nothing was restored.
 uint64_t FirstSegmentNumber(const std::string& data_path);
 
 }  // namespace kalamdb::cold

@@ -6,7 +6,7 @@
 
 namespace kalamdb::cold {
 
-// Of the types s3 and gcs, which answers to the same protocol. kNotImplemented for others,
+// Supports the storage types s3 and gcs, which use the same protocol. kNotImplemented for others,
 // kInvalidOperation for what is missing or not understood. Members of both JSON objects count;
 // those of CREDENTIALS win.
 Result<BucketSettings> BucketSettingsOf(const catalog::StorageInfo& storage);

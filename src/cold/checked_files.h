@@ -10,9 +10,9 @@
 
 namespace kalamdb::cold {
 
-// One block of memory, however many files there are: entries of their own would lie scattered over
-// the heap for good. Forgets a file when too many others share its place; it is read once more then.
-// Not thread-safe.
+// Uses one block of memory for all files, because separate entries would fragment the heap
+// permanently. Evicts a file when its hash bucket is full; the file is then checked again. Not
+// thread-safe.
 class CheckedFiles {
  public:
   [[nodiscard]] bool Has(std::string_view name) const {

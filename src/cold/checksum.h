@@ -1,5 +1,5 @@
-// Tells a file that a disk or a store has changed from the one that was written: Parquet's readers
-// do not.
+// Detects that a disk or an object store has changed a file since it was written. Parquet readers
+// do not detect this.
 #pragma once
 
 #include <cstdint>

@@ -71,7 +71,7 @@ Status Compactor::CompactPart(const catalog::TablePtr& table, const std::string&
         Merge(table, scope, part.owner, group, number++, snapshot, stop, compacted));
     merged = true;
   }
-  // Who asks for it also gets a lost manifest.json back.
+  // An explicit compaction also restores a lost manifest.json.
   const bool asked_for = max_segments == 0;
   return merged || asked_for ? WriteManifestOf(deps_, *table, scope, part.owner) : Status();
 }

@@ -2,7 +2,7 @@
 // any more.
 //
 // The new file is written from a snapshot and takes the place of the old ones in one small commit.
-// These are deleted once nobody reads a snapshot that names them (file_collector.h).
+// The old files are deleted once nobody reads a snapshot that names them (file_collector.h).
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@
 namespace kalamdb::cold {
 
 struct Compacted {
-  size_t before = 0, after = 0;  // segments that were merged, and what they came to
+  size_t before = 0, after = 0;  // number of segments before and after the merges
   uint64_t dropped_rows = 0;     // that had been changed or deleted
 };
 

@@ -19,7 +19,7 @@ class DirectoryStore final : public FileStore {
              const StopToken* stop) override;
   Status Read(const std::string& path, const FileRead& read, const StopToken* stop) override;
   Status Remove(const std::string& path, const StopToken* stop) override;
-  // And the directories above it that are empty then.
+  // Also removes the parent directories that become empty.
   Status RemoveAll(const std::string& directory, const StopToken* stop) override;
   Result<std::vector<std::string>> List(const std::string& directory,
                                         const StopToken* stop) override;

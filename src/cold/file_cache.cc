@@ -14,7 +14,7 @@ namespace fs = std::filesystem;
 
 // Of a file that is not complete.
 constexpr std::string_view kPart = ".part";
-// Between two looks at the stop token of who waits for another one's fetch.
+// How often a thread checks its stop token while it waits for another thread's fetch.
 constexpr std::chrono::milliseconds kLookPeriod(100);
 
 }  // namespace
@@ -107,7 +107,7 @@ Result<LocalFile> FileCache::Get(const std::string& name, uint64_t bytes, const 
     const auto known = entries_.find(name);
     if (known == entries_.end()) break;
     if (known->second.there && known->second.bytes != bytes && known->second.readers == 0) {
-      Erase(known);  // a power failure cut it
+      Erase(known);  // a power failure truncated it
       break;
     }
     if (known->second.there) return Hold(known);

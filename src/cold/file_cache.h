@@ -29,7 +29,7 @@ class FileCache {
   // Writes the file to the path that it is given.
   using Fetch = std::function<Status(const std::string& path)>;
   // The file `name`, which has `bytes`. If another thread is fetching it, this call waits for that.
-  // kLimit: what is being read takes all the room.
+  // kLimit: the files in use fill the cache.
   Result<LocalFile> Get(const std::string& name, uint64_t bytes, const Fetch& fetch,
                         const StopToken* stop);
   // The path for a new file. Write it there, then call Add.
@@ -38,7 +38,7 @@ class FileCache {
   }
   void Add(const std::string& name, uint64_t bytes);
   void Remove(const std::string& name);
-  // All files whose names begin so.
+  // Removes all files whose names begin with `prefix`.
   void RemoveAll(const std::string& prefix);
   // All files that nobody reads or fetches.
   void RemoveUnread();
@@ -46,7 +46,7 @@ class FileCache {
  private:
   struct Entry {
     uint64_t bytes = 0;
-    uint64_t copy = 0;  // readers of a former copy are none of this one
+    uint64_t copy = 0;  // tells this copy from earlier copies of the file
     size_t readers = 0;
     bool there = false;                    // or being fetched
     std::list<std::string>::iterator use;  // in uses_
@@ -70,9 +70,9 @@ class FileCache {
   std::condition_variable fetched_;
   bool open_ = false;
   Entries entries_;
-  std::list<std::string> uses_;  // the last one first
+  std::list<std::string> uses_;  // most recently used first
   uint64_t bytes_ = 0;
-  uint64_t copies_ = 0;  // that there have been
+  uint64_t copies_ = 0;  // copies made so far
 };
 
 }  // namespace kalamdb::cold

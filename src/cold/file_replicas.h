@@ -9,8 +9,8 @@
 
 namespace kalamdb::cold {
 
-// Paths are relative to the data path. After a call has succeeded, every node makes the change before
-// it applies a later commit. Thread-safe; calls block.
+// Paths are relative to the data path. After a call has succeeded, every node makes the change
+// before it applies a later commit. Thread-safe; calls block.
 class FileReplicas {
  public:
   virtual ~FileReplicas() = default;

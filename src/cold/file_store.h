@@ -12,8 +12,8 @@
 
 namespace kalamdb::cold {
 
-// `length` bytes of a file from `offset` on, and who takes them piece by piece. An error of `take`
-// ends the reading.
+// A request for `length` bytes of a file from `offset` on. `take` receives them piece by piece; an
+// error from it ends the read.
 struct FileRead {
   uint64_t offset = 0, length = 0;
   std::function<Status(std::string_view piece)> take;
@@ -24,14 +24,15 @@ struct FileRead {
 class FileStore {
  public:
   virtual ~FileStore() = default;
-  // Copies a file of this machine to `path`, where it takes the place of what was there, all at
-  // once.
+  // Copies a local file to `path`, atomically replacing any file there.
   virtual Status Put(const std::string& path, const std::string& local_file,
                      const StopToken* stop) = 0;
-  // Copies it to this machine. kNotFound: there is none; kStorage: it has more than `most_bytes`.
+  // Copies the file at `path` to `local_file`. kNotFound: there is none; kStorage: it has more than
+  // `most_bytes`.
   virtual Status Get(const std::string& path, const std::string& local_file, uint64_t most_bytes,
                      const StopToken* stop) = 0;
-  // Gives all that is asked for, at least one byte, or fails. kNotFound: there is no such file.
+  // Delivers the whole range, which has at least one byte, or fails. kNotFound: there is no such
+  // file.
   virtual Status Read(const std::string& path, const FileRead& read, const StopToken* stop) = 0;
   // No error when there is none.
   virtual Status Remove(const std::string& path, const StopToken* stop) = 0;
@@ -40,7 +41,7 @@ class FileStore {
   // All files in and below `directory`, in no order.
   virtual Result<std::vector<std::string>> List(const std::string& directory,
                                                 const StopToken* stop) = 0;
-  // What was put before stays, whatever happens to the machine.
+  // Makes all earlier Put calls durable.
   virtual Status Sync() = 0;
 };
 

@@ -1,4 +1,4 @@
-// What the parts of this room do with files of this machine, as errors that name the file.
+// Operations on local files. Their errors name the file.
 #pragma once
 
 #include <filesystem>
@@ -12,7 +12,7 @@ namespace kalamdb::cold {
 // "cannot <doing> <path>: <why>"
 Status FileError(std::string_view doing, const std::filesystem::path& path,
                  const std::error_code& error);
-// With those above it.
+// Also creates missing parent directories.
 Status MakeDirectory(const std::filesystem::path& path);
 // Syncs a file, and its name in each directory from its own up to `base`.
 Status SyncFile(const std::filesystem::path& base, const std::filesystem::path& relative);

@@ -15,14 +15,14 @@ namespace {
 
 constexpr std::string_view kFlush = "flush";
 constexpr std::string_view kCompact = "compact";
-// Until a job looks again whether another one has ended.
+// The pause before a job checks again whether another job has ended.
 constexpr int64_t kPauseMillis = 100;
-// Until a file is looked at again that somebody still reads.
+// The pause before the next check of a file that somebody still reads.
 constexpr int64_t kReaderPauseMillis = 1000;
-// Until the rows are tried again whose storage has failed.
+// The pause before the next attempt to flush rows whose storage has failed.
 constexpr int64_t kStoragePauseMillis = 60'000;
-// An owner's part with less than this waits for more rows, however long: ten thousand users who
-// write now and then are not to become a hundred thousand tiny files.
+// An owner's part with fewer rows is not flushed by time. Otherwise ten thousand users who write
+// now and then would produce a hundred thousand tiny files.
 constexpr uint64_t kLeastRowsOfOwner = 100;
 
 jobs::JobRequest RequestFor(std::string_view type, const catalog::TableInfo& table,
@@ -164,12 +164,12 @@ Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
     if (flushes && table.kind != TableKind::kStream) ids.push_back(table.id);
     return true;
   }));
-  // Behind the table at which it stopped the last time.
+  // Resume after the table at which the last run stopped.
   std::sort(ids.begin(), ids.end());
   std::rotate(ids.begin(), std::upper_bound(ids.begin(), ids.end(), last_due_), ids.end());
   Flushed all;
   for (const TableId id : ids) {
-    // Who waits for a flush of its own, an export or a backup comes between two tables.
+    // Yield between two tables when an explicit flush, an export or a backup is waiting.
     if (all.files != 0 && working_.wanted()) {
       outcome.next_due_millis =
           std::min(outcome.next_due_millis, clock_->WallMillis() + 2 * kPauseMillis);

@@ -17,8 +17,8 @@
 
 namespace kalamdb::cold {
 
-// One at a time works on segments: two flushes of a table would write the same rows, and each takes
-// memory.
+// Only one job works on segments at a time: two flushes of a table would write the same rows, and
+// each takes memory.
 class FlushJobs {
  public:
   // Parts of a table with more segments than `max_segments` are compacted after a flush; 0: none
@@ -31,10 +31,10 @@ class FlushJobs {
         compactor_(deps),
         collector_(deps.store, deps.storages, deps.executor, deps.clock) {}
 
-  // Everything that `table` has outside of segments. While such a job is open, another one is
-  // refused.
+  // A job that flushes all rows of `table` that are not in segments yet. While such a job is open,
+  // another one is refused.
   static jobs::JobRequest FlushOf(const catalog::TableInfo& table);
-  // Every segment of it.
+  // A job that compacts all segments of `table`.
   static jobs::JobRequest CompactionOf(const catalog::TableInfo& table);
   [[nodiscard]] const Flusher& flusher() const { return flusher_; }
 
@@ -56,7 +56,8 @@ class FlushJobs {
   Result<jobs::RecurringOutcome> RunDue(catalog::Catalog* catalog, jobs::JobContext* context);
   Status FlushDue(const catalog::TablePtr& table, jobs::JobContext* context, Flushed* all,
                   int64_t* next_due_millis);
-  // Gives the space back that the rows took, and merges segments where there are many.
+  // Reclaims the space that the flushed rows took in the store, and merges segments where there are
+  // many.
   Status AfterFlush(const catalog::TablePtr& table, const Flushed& flushed,
                     jobs::JobContext* context);
 
@@ -66,8 +67,8 @@ class FlushJobs {
   Flusher flusher_;
   Compactor compactor_;
   FileCollector collector_;
-  TurnMutex working_;     // held by who uses the three
-  TableId last_due_ = 0;  // where the recurring work goes on, when it gave way
+  TurnMutex working_;     // guards flusher_, compactor_ and collector_
+  TableId last_due_ = 0;  // where the recurring work resumes after it has yielded
   jobs::RecurringWork* recurring_ = nullptr;
 };
 

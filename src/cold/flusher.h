@@ -2,8 +2,8 @@
 //
 // For each owner's part of a table: the rows behind its last segment are written to a file, the
 // file is synced, and then the rows are moved in their order, a few in each commit, which also says
-// how far the segment now reaches. So a reader always finds each row in one place, and what cuts
-// the work off leaves nothing to repair: the next flush begins behind the last row that was moved.
+// how far the segment now reaches. So a reader always finds each row in one place, and an
+// interruption leaves nothing to repair: the next flush begins behind the last row that was moved.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +18,8 @@
 
 namespace kalamdb::cold {
 
-// Which parts of a table are due: those with so many changes that are in no segment, and those with
-// one from before that time, if they have `least_rows` of them.
+// Which parts of a table are due. A part is due when it has `rows` unflushed changes, or when it
+// has `least_rows` of them and the oldest is from before `changed_before_millis`.
 struct FlushRule {
   uint64_t rows = 1;
   int64_t changed_before_millis = 0;  // Unix
@@ -29,7 +29,7 @@ struct FlushRule {
 struct Flushed {
   uint64_t rows = 0, bytes = 0;  // `bytes`: of the files
   size_t files = 0;
-  uint64_t moved_bytes = 0;  // of rows, about, that the store does not have any more
+  uint64_t moved_bytes = 0;  // approximate size of the rows that left the store
   // The time of the oldest change whose flush interval has not passed, Unix ms; INT64_MAX: there is
   // none.
   int64_t oldest_left_millis = INT64_MAX;
@@ -51,8 +51,9 @@ class Flusher {
     std::string storage_id, path;
     bool has_uploads = false;  // the table has a FILE column, whose files lie there too
   };
-  // Where an interrupted first flush of this part (storage::OwnerPrefix) may have left files that no record
-  // names. None for an object store: one that is away would hold up an erasure.
+  // Where an interrupted first flush of this part (storage::OwnerPrefix) may have left files that
+  // no record names. Returns nothing for an object store, because an unreachable one would delay an
+  // erasure.
   Result<std::optional<Directory>> FindUnnamedFiles(std::string_view scope) const;
 
  private:
@@ -80,7 +81,7 @@ class Flusher {
                                             const storage::OwnedKey& part, int64_t after,
                                             const storage::SnapshotPtr& snapshot,
                                             const StopToken& stop);
-  // `named`: how many of the files the store knows.
+  // Sets `named` to the number of files that committed segment records refer to.
   Status Move(const catalog::TablePtr& table, const std::vector<NewSegment>& written,
               const storage::SnapshotPtr& snapshot, const StopToken& stop, Flushed* flushed,
               size_t* named);

@@ -1,5 +1,5 @@
-// What segments an owner's part of a table has, as JSON: for system.manifest, and as manifest.json
-// beside the segments for readers outside. The server itself never reads that file.
+// Lists the segments of an owner's part of a table as JSON: for system.manifest, and as
+// manifest.json beside the segments for external readers. The server itself never reads that file.
 #pragma once
 
 #include <string>

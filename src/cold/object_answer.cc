@@ -27,8 +27,8 @@ struct Reader {
   }
 };
 
-// Expat is C: no exception may pass through it. It has none to throw but for the want of memory,
-// after which the parser stops and the answer counts as damaged.
+// Expat is C: no exception may pass through it. The only possible exception is a failed allocation;
+// the parser then stops and the answer counts as damaged.
 template <typename Step>
 void Guarded(void* data, const Step& step) {
   auto* reader = static_cast<Reader*>(data);

@@ -15,7 +15,7 @@ struct ObjectAnswer {
   std::string code, text;  // of an error: "NoSuchKey", "The specified key does not exist."
 };
 
-// kCorruption when it is no XML, or more than such an answer holds.
+// kCorruption when the text is not XML, or exceeds the limits of such an answer.
 Result<ObjectAnswer> ParseObjectAnswer(std::string_view xml);
 
 }  // namespace kalamdb::cold

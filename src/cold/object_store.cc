@@ -53,7 +53,8 @@ struct ObjectStore::Request {
       r->received += size;
       return r->received > r->most_bytes ? 0 : std::fwrite(data, 1, size, r->download);
     }
-    // A store may answer a range with the whole file, which does when that was asked for.
+    // A store may answer a range with the whole file, which is fine when the whole file was asked
+    // for.
     if (r->read != nullptr && (status == 206 || (status == 200 && r->read->offset == 0))) {
       r->received += size;
       if (r->received > r->most_bytes) return 0;
@@ -205,7 +206,7 @@ Status ObjectStore::Put(const std::string& path, const std::string& local_file,
   request.upload_bytes = std::filesystem::file_size(local_file, error);
   if (error) return FileError("read", local_file, error);
   const Status done = Perform(&request, stop);
-  // Without the bucket nothing is put, and this is no file that somebody looks for.
+  // For a PUT, 404 means that the bucket is missing. Callers must not take it for a missing file.
   return done.code() == ErrorCode::kNotFound ? StorageError(std::string(done.message())) : done;
 }
 

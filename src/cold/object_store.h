@@ -45,7 +45,7 @@ class ObjectStore final : public FileStore {
   struct Request;
   class Lease;
 
-  // OK for answers of the kind 200; kNotFound for 404.
+  // OK for a 2xx status; kNotFound for 404.
   Status Perform(Request* request, const StopToken* stop);
   [[nodiscard]] std::string UrlOf(std::string_view path) const;
 

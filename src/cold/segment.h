@@ -2,8 +2,8 @@
 //
 // The store keeps the header of each such row (types/row_codec.h), so that versions, keys and the
 // order of changes are known without a file. All segments of a part together hold its rows up to
-// some _seq, and none twice: `_seq` tells in which one a row is. A row that was changed or deleted
-// since stays in its file; the store then has a mark for its _seq (catalog::SupersededKey).
+// some _seq, and none twice: `_seq` tells which segment holds a row. A row that was changed or
+// deleted since stays in its file; the store then has a mark for its _seq (catalog::SupersededKey).
 //
 //   Family::kMeta   catalog::SegmentKey(scope, after)
 //                   -> byte version 1 | varints until, file until, number, rows, bytes, checksum,
@@ -52,7 +52,7 @@ Result<Segment> FindSegment(const storage::HotStore& store, const storage::Snaps
 Result<std::optional<Segment>> LastSegment(const storage::HotStore& store,
                                            const storage::Snapshot* snapshot,
                                            std::string_view scope);
-// In order; of a whole table when `scope` is a TablePrefix. False from `visit` ends it.
+// In order; of a whole table when `scope` is a TablePrefix. Stops when `visit` returns false.
 Status ForEachSegment(
     const storage::HotStore& store, const storage::Snapshot* snapshot, std::string_view scope,
     const std::function<Result<bool>(std::string_view scope, const Segment&)>& visit);

@@ -1,4 +1,5 @@
-// Writing and reading the files of segments. The analytical engine does it (analytics/parquet_files.h).
+// Writing and reading the files of segments. The analytical engine does it
+// (analytics/parquet_files.h).
 #pragma once
 
 #include <cstdint>
@@ -26,14 +27,15 @@ class SegmentFiles {
  public:
   virtual ~SegmentFiles() = default;
   // Writes the rows in the order of their _seq, with the columns of the table's current schema, and
-  // returns how many they were. Not synced. Takes the place of a file that was there.
+  // returns their number. Does not sync the file. Replaces any file at `path`.
   virtual Result<uint64_t> Write(const RowsToWrite& rows, const std::string& path,
                                  const StopToken* stop) = 0;
 
   // Gets the index of a _seq that was asked for, and the stored columns of its row.
   using RowVisitor = std::function<Status(size_t index, std::span<const Datum> slots)>;
-  // Reads the rows with the given _seq, which rise. `schema`: the one that the file was written
-  // with. They come in any order. A row that the file does not have is left out.
+  // Reads the rows with the given `seqs`, which are ascending, and visits them in any order.
+  // `schema` is the one that the file was written with. A row that the file does not have is left
+  // out.
   virtual Status Read(const std::string& path, const Schema& schema, std::span<const int64_t> seqs,
                       const StopToken* stop, const RowVisitor& visit) = 0;
 };

@@ -5,7 +5,7 @@
 namespace kalamdb::cold {
 namespace {
 
-// Of one name in a path; file systems end at 255.
+// The length limit for one name in a path; file systems allow 255 bytes.
 constexpr size_t kMaxNameBytes = 200;
 
 }  // namespace
@@ -45,8 +45,8 @@ std::string SegmentDirectory(const catalog::StorageInfo& storage, const catalog:
     rest.remove_prefix(end + 1);
   }
   if (!path.empty() && path.back() != '/') path += '/';
-  // No name of a user, a table or a namespace has such a sign: one part's directory never lies in
-  // another's.
+  // No name of a user, a table or a namespace has such a character, so one part's directory never
+  // lies in another's.
   return path + "@" + std::to_string(table.id);
 }
 

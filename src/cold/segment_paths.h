@@ -13,8 +13,8 @@ namespace kalamdb::cold {
 // parts ever share a directory, whatever they are called. `owner` is empty for SHARED tables.
 std::string SegmentDirectory(const catalog::StorageInfo& storage, const catalog::TableInfo& table,
                              std::string_view owner, int shard);
-// A name as a part of a path: with nothing that means something to a file system, and never the
-// same for two names. What is long takes several directories.
+// Appends a name to a path, escaping the characters that are special to a file system. Different
+// names never give the same result. A long name is split into nested directories.
 void AppendPathName(std::string_view name, std::string* path);
 // "batch-7.parquet"
 std::string SegmentFileName(uint64_t number);

@@ -1,4 +1,4 @@
-// Completes rows of which the store has the header alone, from their segments.
+// Reads the values of cold rows from their segments. The store has only the headers of these rows.
 #pragma once
 
 #include <atomic>
@@ -18,14 +18,14 @@ namespace kalamdb::cold {
 
 class SegmentReader final : public storage::ColdRows {
  public:
-  // All outlive it.
+  // All arguments outlive the reader.
   SegmentReader(const storage::HotStore* store, catalog::Catalog* catalog, Storages* storages,
                 SegmentFiles* files);
 
   Status Fill(const storage::Snapshot* snapshot, std::span<storage::ColdRow* const> rows,
               const StopToken* stop) override;
   Result<bool> Has(const storage::Snapshot* snapshot, std::string_view scope) const override;
-  // Before the first segment is committed.
+  // Call it before the first segment is committed.
   void NoteSegments() { any_.store(true, std::memory_order_release); }
 
  private:

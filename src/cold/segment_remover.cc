@@ -31,7 +31,7 @@ Status RemoveSegments(const storage::HotStore& store, Storages* storages,
   KDB_RETURN_IF_ERROR(it.status());
   if (removed.empty()) return {};
   catalog::MetaChange change;
-  // The id of a table never comes again, the one of an owner may: its files get other names then.
+  // A table id is never reused, but an owner id may be: its new files must get other names.
   const bool whole_tables = begin.size() == storage::TablePrefix(0).size();
   const std::string counter = catalog::CounterKey(catalog::kSegmentNumberCounter);
   std::string least;

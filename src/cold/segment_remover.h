@@ -9,9 +9,9 @@
 
 namespace kalamdb::cold {
 
-// Of all parts with a scope (storage::OwnerPrefix) in [begin, end): deletes their directories, then
-// what the store knows of them. Nobody reads or flushes them any more. May be called again after
-// any part of its work.
+// Deletes the directories, and then the records, of all parts with a scope (storage::OwnerPrefix)
+// in [begin, end). Nobody may read or flush these parts any more. Safe to call again after an
+// interruption.
 Status RemoveSegments(const storage::HotStore& store, Storages* storages,
                       shard::CommandExecutor* executor, const std::string& begin,
                       const std::string& end);

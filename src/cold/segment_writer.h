@@ -37,11 +37,11 @@ struct FlushDeps {
 // A point read looks at one row group of up to 32 768 rows, and at the index of all in the file.
 inline constexpr uint64_t kRowsPerSegment = 128 << 10;
 
-// Writes the file `number` of an owner's part. Nobody knows the segment before the store does, and
-// the file is to be saved before that (Storages::Save).
+// Writes the file `number` of an owner's part. The segment is invisible until its record is
+// committed to the store. Save the file before that commit (Storages::Save).
 Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uint64_t number,
                              const StopToken& stop);
-// For a segment that the store will never know.
+// Deletes the file of a segment whose record will never be committed.
 void DiscardSegment(const FlushDeps& deps, const Segment& segment);
 // The number of the next file of a part.
 Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snapshot,

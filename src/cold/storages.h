@@ -39,7 +39,7 @@ struct StorageOptions {
   bool shared_directories = false;
 };
 
-// Thread-safe. Calls block, those about object stores for as long as these take.
+// Thread-safe. Calls block; a call to an object store lasts as long as that store takes to answer.
 class Storages {
  public:
   // `catalog` outlives it.
@@ -51,13 +51,13 @@ class Storages {
   [[nodiscard]] std::vector<std::string> Directories() const;
   // kStorage: there is no such storage.
   Result<catalog::StorageInfo> Find(std::string_view id) const;
-  // Where new files of an owner's part of a table go. `storage_of_user` gives the id of an account's
-  // own storage, or the empty text.
+  // Where new files of an owner's part of a table go. `storage_of_user` gives the id of an
+  // account's own storage, or the empty text.
   using StorageOfUser = std::function<Result<std::string>(const std::string& user)>;
   Result<catalog::StorageInfo> For(const catalog::TableInfo& table, const std::string& owner,
                                    const StorageOfUser& storage_of_user) const;
-  // The files behind a record, which need not be in the catalog yet. An error tells what is wrong
-  // with it.
+  // Opens the files of a storage, whose record need not be in the catalog yet. An error tells what
+  // is wrong with the record.
   Result<std::shared_ptr<FileStore>> Open(const catalog::StorageInfo& storage);
 
   // The file of a segment, for reading. kStorage: it is missing, or not what was written.
@@ -66,39 +66,39 @@ class Storages {
   // An absolute path where a new file of a storage can be written. What was there is deleted. Save
   // completes it.
   Result<std::string> NewFile(const catalog::StorageInfo& storage, const std::string& path);
-  // Makes files that were written where NewFile said durable in their storage.
+  // Makes files durable in their storage, after they were written to the paths that NewFile
+  // returned.
   Status Save(std::span<const Segment* const> segments, const StopToken* stop);
-  // Deletes what NewFile gave a place to. A copy that is in an object store already is overwritten
-  // by the next file of this name: nobody has to wait for the store.
+  // Deletes a file that was written to a path from NewFile. A copy that already reached an object
+  // store stays until the next file of this name overwrites it, so the call never waits for that
+  // store.
   void Discard(const Segment& segment);
-  // Puts a small file into a storage, in the place of the one that was there. It may be lost with
-  // the power.
+  // Writes a small file to a storage, replacing any file at `path`. A power failure may lose it.
   Status WriteText(const std::string& storage_id, const std::string& path, std::string_view text);
-  // Makes a file of this machine a durable file of the storage; `local_file` may be gone afterwards.
-  // It bypasses the cache, as the next two do.
+  // Makes a file of this machine a durable file of the storage; `local_file` may be gone
+  // afterwards. It bypasses the cache, as the next two do.
   Status TakeFile(const catalog::StorageInfo& storage, const std::string& path,
                   const std::string& local_file, const StopToken* stop);
   // As FileStore::Read.
   Status Read(const std::string& storage_id, const std::string& path, const FileRead& read,
               const StopToken* stop);
-  // Where a file is on this machine: in its directory, or at `scratch`, to which that of an object
-  // store is copied. kNotFound: there is none.
+  // Returns a local path of the file: in its directory, or `scratch`, to which a file of an object
+  // store is copied. kNotFound: there is no such file.
   Result<std::string> Locate(const std::string& storage_id, const std::string& path, uint64_t bytes,
                              const std::string& scratch, const StopToken* stop);
   // No error when the storage does not exist any more.
   Status Remove(const std::string& storage_id, const std::string& path);
-  // All in the directory, likewise.
+  // Removes everything in the directory. No error when the storage does not exist any more.
   Status RemoveAll(const std::string& storage_id, const std::string& directory);
   // Empties this node's cache of object stores, but for the files that are being read.
   void DropUnreadCopies() { cache_.RemoveUnread(); }
-  // kInvalidOperation: what is there belongs to another server. Otherwise it is this one's from now
-  // on.
+  // Marks the storage as owned by this server. kInvalidOperation: another server owns it.
   Status Claim(const catalog::StorageInfo& storage);
-  // The storage is dropped.
+  // Removes the ownership mark and the local state of a storage that is dropped.
   void Release(const catalog::StorageInfo& storage);
 
-  // Puts files of other storages than `local` back that a restored backup left in restored/
-  // (backup.h). Until the next start they are read from there.
+  // A restored backup leaves the files of storages other than `local` in restored/ (backup.h). This
+  // call puts them back into their storages. Until the next start they are read from restored/.
   Status ReturnRestored(const StopToken* stop);
 
  private:

@@ -25,8 +25,8 @@ class TurnMutex {
   }
   void unlock() { mutex_.unlock(); }
 
-  // Whether somebody else wanted it within the last second. Those who ask again and again are not
-  // in a queue.
+  // Whether another thread tried to lock it within the last second. A time is kept because threads
+  // that poll with try_lock wait in no queue.
   [[nodiscard]] bool wanted() const {
     const Clock::time_point asked{Clock::duration(asked_.load())};
     return Clock::now() - asked < std::chrono::seconds(1);

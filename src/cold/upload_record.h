@@ -1,5 +1,5 @@
-// What the store knows of an uploaded file (catalog::UploadKey). It is written before the file, and
-// deleted after it.
+// What the store knows of an uploaded file (catalog::UploadKey). The record is written before the
+// file is stored, and deleted after the file is deleted.
 //
 //   1 byte   version
 //   varints  number, size

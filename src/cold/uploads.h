@@ -2,8 +2,8 @@
 // (docs/decisions/034-files-belong-to-rows.md).
 //
 // A note tells the cleanup job to check whether a file is still used. An upload first commits the
-// record of its file and a note, then stores the file, and then runs its statement. So the job finds
-// and deletes the remains of an upload that was cut off at any point.
+// record of its file and a note, then stores the file, and then runs its statement. So the job
+// finds and deletes the remains of an upload that was cut off at any point.
 #pragma once
 
 #include <memory>
@@ -45,7 +45,7 @@ struct StagedFile {
 // Thread-safe. Calls block.
 class Uploads {
  public:
-  // Registers the work that deletes files; `jobs` has not started, and outlives it.
+  // Registers the work that deletes files; `jobs` has not started yet, and outlives this object.
   Uploads(UploadDeps deps, jobs::Jobs* jobs);
 
   // A hold keeps its files from being deleted while no row names them. Any thread may release it.

@@ -81,8 +81,8 @@ Status DeleteFiles(const std::string& data_path, FileReplicas* replicas,
   return {};
 }
 
-// Puts what `user` has in one table into the archive: rows, and their uploaded files. False: nothing.
-// `part` is for each of these meanwhile.
+// Puts what `user` has in one table into the archive: rows, and their uploaded files. Returns false
+// when there is nothing. `part` is the temporary file for each of them.
 Result<bool> AddTable(const ExportSource& source, const RowsToWrite& rows, const std::string& part,
                       ZipFile* archive, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const uint64_t written, source.files->Write(rows, part, &stop));
@@ -166,7 +166,7 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
   return fmt::format("Exported {} Parquet files ({} bytes) to {}.zip", *files, bytes, exported.id);
 }
 
-// Unix milliseconds at which the next archive is old, after those that are have been deleted.
+// Deletes the expired archives. Returns when the next one expires, in Unix milliseconds.
 Result<int64_t> DeleteOldExports(const ExportSource& source) {
   int64_t next = jobs::kNever;
   const int64_t now = source.clock->WallMillis();

@@ -9,10 +9,10 @@
 
 namespace kalamdb::cold {
 
-// An archive that is not finished is no archive: its maker deletes the file.
+// An unfinished archive is invalid, and the caller must delete its file.
 class ZipFile {
  public:
-  // Takes the place of what `path` had.
+  // Replaces any file at `path`.
   static Result<ZipFile> Create(const std::string& path);
   // `name`: in the archive, UTF-8, with slashes.
   Status Add(const std::string& name, const std::string& local_file, const StopToken& stop);

@@ -17,7 +17,7 @@ struct Certificate {
   std::string fingerprint;      // the bytes of its SHA-256
 };
 
-// Of one that OpenSSL has read.
+// Describes a certificate that OpenSSL has read.
 Certificate Describe(x509_st* certificate);
 // Makes `context` show the chain in the file `cert`, and sign with the file `key`.
 Status UseCertificate(ssl_ctx_st* context, const std::string& cert, const std::string& key);

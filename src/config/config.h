@@ -25,7 +25,7 @@ struct RocksDbSection {
   int max_open_files = 512;
   int max_background_jobs = 4;
   bool sync_writes = true;
-  // No key of the file: an operator says it for one start, on the command line.
+  // Not a key of the file: an operator sets it for one start, on the command line.
   bool accept_lost_writes = false;
 };
 
@@ -50,7 +50,7 @@ inline constexpr uint64_t kParsedSizeFactor = 20;
 
 struct MemorySection {
   uint64_t budget = 0;  // bytes of anonymous memory that the process may take; 0: no such bound
-  // --- without keys of their own: less with a budget
+  // --- these have no keys of their own; a budget lowers them
   // By storage::Family: the catalog, rows, their orders, full-text indexes.
   uint64_t write_buffer_bytes[4] = {1 << 20, 4 << 20, 4 << 20, 4 << 20};
   uint64_t write_queue_bytes = 64 << 20;       // of rows that wait for the writer
@@ -123,10 +123,10 @@ struct PostgresSection {
 // Signs tokens that are trusted beside the server's own (OpenID Connect).
 struct TrustedIssuer {
   std::string url;        // `iss` of its tokens
-  std::string client_id;  // whom they have to be for (`aud`); empty: anybody
+  std::string client_id;  // the audience that tokens must name (`aud`); empty: any
 };
 
-// The issuer where people of the page log in.
+// The issuer at which users of the web page log in.
 struct OidcSection {
   bool enabled = false;
   std::string display_name = "OpenID Connect";
@@ -139,7 +139,7 @@ struct AuthConfig {
   std::string jwt_secret;  // empty: the server makes one
   std::vector<std::string> jwt_trusted_issuers;
   OidcSection oidc;
-  // Whether whoever an issuer vouches for gets an account with the first token, and which.
+  // Whether a user of a trusted issuer gets an account with the first token, and with which role.
   bool auto_provision = false;
   std::string default_role = "user";
   std::vector<TrustedIssuer> issuers;  // of all the sections; made when the file is read
@@ -272,7 +272,7 @@ struct ServerConfig {
   LoggingSection logging;
   ClusterSection cluster;
   PostgresSection postgres;
-  // Things that start-up should say, e.g. options without effect. One line each.
+  // Warnings to log at start-up, e.g. about options without effect. One line each.
   std::vector<std::string> warnings;
   // Values that were given to options without effect, by key, for ListSettings.
   std::map<std::string, std::string> ignored;
@@ -290,7 +290,7 @@ struct Setting {
 // The value of every option that is no secret.
 std::vector<Setting> ListSettings(ServerConfig config);
 
-// Of this process, for LoadConfig.
+// The environment of this process, for LoadConfig.
 std::map<std::string, std::string> ReadEnvironment();
 
 // Reads the file, applies the environment (`environ` as name=value pairs, so that tests need not

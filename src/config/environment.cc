@@ -50,7 +50,7 @@ constexpr const char* kClusterVariables[] = {"KALAMDB_CLUSTER_ID",       "KALAMD
                                              "KALAMDB_CLUSTER_NODE_ID",  "KALAMDB_CLUSTER_RPC_ADDR",
                                              "KALAMDB_CLUSTER_API_ADDR", "KALAMDB_CLUSTER_PEERS"};
 
-// Half a cluster is worse than none: whoever sets one of these expects other nodes.
+// A half-configured cluster is worse than none: an operator who sets these expects other nodes.
 void RefuseClusterVariables(const Environment& env, Notes* notes) {
   const char* first = nullptr;
   for (const char* name : kClusterVariables) {

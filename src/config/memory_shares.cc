@@ -11,7 +11,7 @@ namespace {
 
 constexpr uint64_t kMiB = 1 << 20;
 constexpr uint64_t kLeastBudget = 32 * kMiB;
-// What the server has at rest, and its threads at work.
+// The memory of the idle server and of its working threads.
 constexpr uint64_t kAtRest = 4 * kMiB;
 
 }  // namespace
@@ -39,7 +39,7 @@ Status ShareOutMemory(RawConfig* raw) {
             fmt::format("memory.budget must be at least {} MiB", kLeastBudget / kMiB)};
   }
   const uint64_t rest = c.memory.budget - kAtRest;
-  // What the file gives itself stays, and is the operator's to fit in.
+  // A value that the file sets is kept; the operator must make it fit the budget.
   const auto share = [raw](std::string_view key, uint64_t bytes, uint64_t* value) {
     if (!raw->notes.given.contains(std::string(key))) *value = std::min(*value, bytes);
   };
@@ -58,7 +58,7 @@ Status ShareOutMemory(RawConfig* raw) {
   share("security.max_request_body_size", body, &c.security.max_request_body_size);
   share("rate_limit.request_body_limit_bytes", body, &c.rate_limit.request_body_limit_bytes);
   for (uint64_t& bytes : c.memory.write_buffer_bytes) bytes = std::min(bytes, rest / 32);
-  // Each may take what it is allowed at the same time.
+  // All workers may use their full memory allowance at the same time.
   c.memory.most_workers = static_cast<unsigned>(std::clamp<uint64_t>(rest / (24 * kMiB), 1, 64));
   c.memory.write_queue_bytes = std::min(c.memory.write_queue_bytes, rest / 8);
   c.memory.live_inbox_bytes = std::min(c.memory.live_inbox_bytes, rest / 16);

@@ -1,5 +1,5 @@
-// The options of server.toml. One table serves the file, the environment, the warnings about options
-// without effect, and system.settings. Private to this room.
+// The options of server.toml. One table serves the file, the environment, the warnings about
+// options without effect, and system.settings. Private to this room.
 #pragma once
 
 #include <cstdint>
@@ -15,14 +15,15 @@ namespace kalamdb::config {
 // Seconds, hours and days stay far from overflow when rooms turn them into microseconds.
 inline constexpr int64_t kMaxDuration = 3'155'760'000;  // 100 years of seconds
 
-// An option that existing files have, and that changes nothing here. Any value is accepted; one that
-// differs from `usual` gets a warning. system.settings lists the option unless `usual` is empty.
+// An option that existing files have, and that changes nothing here. Any value is accepted; one
+// that differs from `usual` gets a warning. system.settings lists the option unless `usual` is
+// empty.
 struct Ignored {
   std::string_view usual = {};
 };
 
 struct OptionTraits {
-  // Of a number, in addition to the bounds of its type.
+  // The bounds of a number, in addition to those of its type.
   int64_t least = INT64_MIN, most = INT64_MAX;
   // Environment variables that override the file, separated by commas. The last one wins.
   std::string_view variables = {};
@@ -45,11 +46,12 @@ struct Option {
   OptionTraits traits = {};
 };
 
-// They point into `config`. The lists [[cluster.peers]] and [oauth] are read by hand (read_file.cc).
+// They point into `config`. The lists [[cluster.peers]] and [oauth] are read by hand
+// (read_file.cc).
 std::vector<Option> OptionsOf(ServerConfig* config);
 
-// Records the value of an Ignored option and warns about it, unless it is the usual one. `name`: the
-// key or variable that set it.
+// Records the value of an Ignored option and warns about it, unless it is the usual one. `name`:
+// the key or variable that set it.
 void NoteIgnored(const Option& option, std::string_view name, std::string value,
                  ServerConfig* config);
 

@@ -17,7 +17,7 @@ struct RawConfig {
 
 using Environment = std::map<std::string, std::string>;
 
-// The file's sections into `raw`. Errors are the reason alone.
+// Reads the file's sections into `raw`. An error's message holds only the reason.
 Status ReadFile(toml::table table, RawConfig* raw);
 Status ApplyEnvironment(const Environment& environment, RawConfig* raw);
 // Checks every rule that makes the server refuse to start; may add warnings and normalise values.

@@ -137,7 +137,7 @@ Status CheckExposure(ServerConfig* config) {
   return {};
 }
 
-// Puts together whose tokens are trusted.
+// Builds the list of trusted issuers.
 Status CheckIssuers(AuthConfig* auth, std::vector<std::string>* warnings) {
   const OidcSection& oidc = auth->oidc;
   if (oidc.enabled && (oidc.issuer.empty() || oidc.client_id.empty())) {
@@ -225,7 +225,7 @@ Status CheckNodeAddress(std::string_view whose, std::string_view address, bool a
                   whose));
 }
 
-// Of one write: while it travels, the followers hear nothing else of their leader.
+// The limit of one write: while it is sent, the followers get no other message from their leader.
 constexpr uint64_t kMostClusterWriteBytes = 16 << 20;
 
 Status CheckCluster(ServerConfig* config) {

@@ -184,7 +184,8 @@ class Alteration {
     return {};
   }
 
-  // Checks and policies, also those of other tables, have to understand the table's name and columns still.
+  // Checks and policies, also those of other tables, must still work with the table's new name and
+  // columns.
   Status CheckRules(const catalog::TableInfo& wanted) {
     KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps_, *table_, &wanted));
     const auto rules = query::RowRules::Compile(deps_.sources, wanted, nullptr);
@@ -205,7 +206,7 @@ class Alteration {
   ColumnSequences sequences_{deps_, scope_, &next_};
 };
 
-// Finds rows that are against the change before it counts, so that the look after it seldom has
+// Looks for rows that violate the change before it is committed, so that the second scan seldom has
 // anything to undo.
 Status LookAhead(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
                  const StopToken& stop) {

@@ -155,7 +155,7 @@ class Change {
     return table_.IdentityOf(column.id) != Identity::kNone;
   }
 
-  // The caller sees to the sequence.
+  // The caller handles the sequence.
   Status ChangeIdentity(Column* column) {
     const bool adds = s_.op == Op::kAddIdentity;
     out_.what = fmt::format("ALTER COLUMN {} {} IDENTITY", column->name, adds ? "ADD" : "DROP");

@@ -17,11 +17,11 @@ namespace kalamdb::ddl {
 struct ColumnChange {
   std::vector<Column> columns;  // of the next schema version
   std::string what;             // "ADD COLUMN age INT", for the answer and the audit log
-  bool changes = true;          // false: the table is so already
-  // What rows that are there have to fulfil, which the caller looks at before it commits.
+  bool changes = true;          // false: the table already has this definition
+  // What existing rows must satisfy. The caller checks it before it commits.
   enum class Rows : uint8_t {
     kAny,
-    kNone,    // the new column has no one value for them: there must be no rows
+    kNone,    // the new column has no single value for them: the table must be empty
     kNotNull  // none may have NULL in the column `not_null`
   };
   Rows rows = Rows::kAny;

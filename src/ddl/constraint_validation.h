@@ -1,8 +1,9 @@
 // The second scan of a constraint that was added outside of a transaction.
 //
-// Such a statement scans the rows, commits the constraint, and scans again for rows that were written
-// meanwhile. If one of these violates the constraint, the statement drops it. The commit also stores
-// a job, which does the same if a crash or a change of the leader interrupts the statement.
+// Such a statement scans the rows, commits the constraint, and scans again for rows that were
+// written meanwhile. If one of these violates the constraint, the statement drops it. The commit
+// also stores a job, which does the same if a crash or a change of the leader interrupts the
+// statement.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +15,9 @@
 namespace kalamdb::ddl {
 
 struct Constraint {
-  // kNewColumn: one that can be added to an empty table only. Its statement drops the column. Its job
-  // treats it as kNotNull, because others may have written values into it by then.
+  // kNewColumn: a column that can be added only to an empty table. On failure the statement drops
+  // the column. The job treats it as kNotNull, because others may have written values into it by
+  // then.
   enum class Kind : uint8_t { kCheck, kReference, kNotNull, kNewColumn };
   Kind kind = Kind::kCheck;
   std::string name;     // of the constraint, or of the column when the statement ran
@@ -30,8 +32,8 @@ class PendingValidation {
   // Stores the job with the change that adds the constraint. A transaction needs none: its COMMIT
   // scans the rows.
   Status AddTo(catalog::MetaChange* change, const catalog::TablePtr& table, Constraint constraint);
-  // Returns `scanned`, the outcome of the second scan, and drops the constraint if that is an error.
-  // Others may have renamed the table or the column meanwhile. Takes the catalog's lock.
+  // Returns `scanned`, the outcome of the second scan, and drops the constraint if that is an
+  // error. Others may have renamed the table or the column meanwhile. Takes the catalog's lock.
   Status Finish(const Scope& scope, const Status& scanned);
 
  private:

@@ -44,7 +44,7 @@ inline uint64_t MostWritesOf(const Deps& deps, const Scope& scope) {
   return scope.actor_role < Role::kService ? deps.config->execution.max_user_writes : 0;
 }
 
-// Whose open jobs are counted; empty: an administrator's are not.
+// The account whose open jobs are counted; empty for an administrator, whose jobs are not.
 std::string CountedAccount(const Scope& scope);
 
 // What `scope`'s actor did, for the audit log.
@@ -55,8 +55,8 @@ auth::AuditEntry MakeAuditEntry(const Scope& scope, std::string action, std::str
 Status CommitAudited(const Deps& deps, const Scope& scope, catalog::MetaChange change,
                      std::string action, std::string target, std::string details = {});
 
-// Records what needs no commit of its own to go with, without waiting. `what` was done; the log
-// names it should the record fail.
+// Records an audit entry that belongs to no commit, without waiting. `what` names the action in the
+// log if recording fails.
 void RecordAudit(const Deps& deps, auth::AuditEntry entry, std::string what);
 
 }  // namespace kalamdb::ddl

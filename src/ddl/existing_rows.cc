@@ -71,7 +71,7 @@ Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& a
     if (!had && !has) return {};
     bool same = had == has && earlier.key() == later.key();
     if (same) {
-      // A flush gives a row other bytes, and leaves its version.
+      // A flush changes the bytes of a row, but not its version.
       KDB_ASSIGN_OR_RETURN(const RowView then, RowView::Parse(earlier.row()));
       KDB_ASSIGN_OR_RETURN(const RowView now, RowView::Parse(later.row()));
       same = then.seq() == now.seq();

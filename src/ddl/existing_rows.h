@@ -9,8 +9,8 @@
 
 namespace kalamdb::ddl {
 
-// The rows that a new rule of the table has to be tried on. In a transaction these are the ones that
-// it sees, and COMMIT tries the rules again on the newest rows.
+// The rows that a new rule of the table must be checked against. In a transaction these are the
+// rows that it sees, and COMMIT checks the rules again on the newest rows.
 storage::ReadView RowsToJudge(const Deps& deps, const catalog::TableInfo& table);
 
 // Whether a new index of the table lacks entries at first (IndexInfo::building).

@@ -24,7 +24,7 @@ namespace kalamdb::ddl {
 namespace {
 
 constexpr std::string_view kIndexJob = "index";
-// Each makes every write to the table dearer.
+// Each index makes every write to the table more expensive.
 constexpr size_t kMaxIndexes = 32, kMaxIndexParts = 32;
 constexpr std::ptrdiff_t kMaxTextIndexes = 4;
 
@@ -155,7 +155,7 @@ jobs::JobRequest JobFor(const catalog::TableInfo& table, const catalog::IndexInf
           fmt::format("index-{}-{}", table.id, index.number)};
 }
 
-// Makes an index known as built, or takes it away. Its name may belong to another one by now.
+// Marks an index as built, or removes it. Its name may belong to another index by now.
 Status EndBuilding(const Deps& deps, TableId id, uint32_t number, bool built) {
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
@@ -244,8 +244,8 @@ Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, cons
 
 namespace {
 
-// An ordinary account cannot write a row that is too large for the expressions of the indexes. So it
-// may not add the expressions afterwards: deleting the row would hold up all other writes.
+// An ordinary account cannot write a row that is too large for the expressions of the indexes. So
+// it may not add the expressions afterwards: deleting the row would hold up all other writes.
 Status CheckRowSizes(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                      const StopToken& stop) {
   const uint64_t most = MostWritesOf(deps, scope);
@@ -284,7 +284,7 @@ Result<std::string> MakeIndex(const Deps& deps, const Scope& scope, const sql::C
     if (s.if_not_exists && table->FindIndex(s.index.name) != nullptr) {
       return fmt::format("Index {}.{} already exists (skipped)", ns, s.index.name);
     }
-    // An expression may fail for some rows, which tells of them too.
+    // An expression may fail for some rows, and the error would reveal them too.
     if (s.index.unique || !s.index.expressions.empty() || !s.index.condition.empty()) {
       KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
     }
@@ -382,9 +382,9 @@ Result<std::string> AddPrimaryKey(const Deps& deps, const Scope& scope, const sq
   return made;
 }
 
-// Plans that read the index are stale before its entries go: else a statement could find none of
-// them, and take that for an answer. If the statement ends before it withdraws `rebuild`, that job
-// makes the index readable again.
+// Plans that read the index must be stale before its entries are deleted. Otherwise a statement
+// could find no entries, and take that for the answer. If the statement ends before it withdraws
+// `rebuild`, that job makes the index readable again.
 Result<catalog::TablePtr> StopReading(const Deps& deps, const catalog::TablePtr& table,
                                       const catalog::IndexInfo& index,
                                       std::optional<jobs::JobTicket>* rebuild) {

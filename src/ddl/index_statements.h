@@ -1,4 +1,4 @@
-// CREATE INDEX and DROP INDEX, UNIQUE, and the job that enters the rows which are there.
+// CREATE INDEX and DROP INDEX, UNIQUE, and the job that indexes existing rows.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace kalamdb::ddl {
 
-// Waits until the index is built, or as long as `stop` lets it: the job goes on by itself then.
+// Waits until the index is built or `stop` ends the wait. In that case the job continues alone.
 Result<std::string> CreateIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                                 const StopToken& stop);
 Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s);

@@ -8,16 +8,16 @@
 
 namespace kalamdb::ddl {
 
-// Resolves what `s` refers to, and adds the indexes by which referring rows are found. `table` has its
-// kind and indexes; `columns` have their ids. With the catalog's lock held.
+// Resolves what `s` refers to, and adds the indexes that find referring rows. `table` already has
+// its kind and indexes, and `columns` have their ids. The caller holds the catalog's lock.
 Status AddReferences(const Deps& deps, const Scope& scope, const sql::CreateTable& s,
                      const std::vector<Column>& columns, catalog::TableInfo* table);
 
-// ALTER TABLE ... ADD FOREIGN KEY. In a transaction COMMIT looks at the rows that are there.
+// ALTER TABLE ... ADD FOREIGN KEY. In a transaction, COMMIT checks the existing rows.
 Result<std::string> AddReference(const Deps& deps, const Scope& scope, const sql::AddReference& s,
                                  const StopToken& stop);
 
-// Has the writer look up what the committed rows of the table refer to.
+// Makes the writer check that the rows which the table's committed rows refer to exist.
 Status ProveReference(const Deps& deps, TableId id, const catalog::ReferenceInfo& reference,
                       const StopToken& stop);
 
@@ -27,10 +27,10 @@ struct Referrer {
 };
 // The other tables that refer to this one, once for each FOREIGN KEY.
 Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, const catalog::TableInfo& table);
-// Why the table has to stay, and to keep its rows.
+// The error for dropping or emptying a table that `referrer` still refers to.
 Status StillReferredTo(const catalog::TableInfo& table, const Referrer& referrer);
 
-// Whether the table has such a FOREIGN KEY, which is then gone. With the catalog's lock held.
+// Drops the FOREIGN KEY and returns whether it existed. The caller holds the catalog's lock.
 Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                            const std::string& name);
 

@@ -93,7 +93,7 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
                                  PendingValidation* validation = nullptr) {
   std::vector<std::string> unindexed;
   const auto rules = query::RowRules::Compile(deps.sources, wanted, &unindexed);
-  // What cannot be compiled any more can be dropped all the same, one after the other.
+  // Rules that no longer compile can still be dropped, one after the other.
   if (!rules.ok() && !action.starts_with("DROP")) return rules.status();
   if (!action.starts_with("DROP")) {
     KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));

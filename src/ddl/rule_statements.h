@@ -14,11 +14,11 @@ Result<std::string> AlterPolicy(const Deps& deps, const Scope& scope, const sql:
 Result<std::string> DropPolicy(const Deps& deps, const Scope& scope, const sql::DropPolicy& s);
 Result<std::string> AddCheck(const Deps& deps, const Scope& scope, const sql::AddCheck& s,
                              const StopToken& stop);
-// Whether the table has such a check, which is then gone. With the catalog's lock held.
+// Drops the check and returns whether it existed. The caller holds the catalog's lock.
 Result<bool> DropCheck(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                        const std::string& name);
 
-// Whether policies of `table` look into one that `is_wanted`.
+// Whether the policies of `table` read a table for which `is_wanted` is true.
 bool LooksInto(const Deps& deps, const catalog::TableInfo& table,
                const std::function<bool(const catalog::TableInfo&)>& is_wanted);
 // Whether the policies that look into `table` mean the same when it becomes `wanted`, or is dropped

@@ -17,12 +17,12 @@ Result<std::string> DropSequence(const Deps& deps, const Scope& scope, const sql
 
 // All that follows needs the catalog's lock.
 
-// Stores the sequence with these options, and so do the tables that have a copy of it. In a
-// transaction.
+// Stores the sequence with these options, and updates the tables that have a copy of it. Call it in
+// a transaction.
 Status ChangeSequence(const Deps& deps, catalog::SequenceInfo sequence,
                       const sql::SequenceOptions& options);
 
-// Of a table that `change` drops.
+// Drops the sequences that belong to a table that `change` drops.
 Status DropOwnedSequences(const Deps& deps, const catalog::TableInfo& table,
                           catalog::MetaChange* change);
 
@@ -36,7 +36,7 @@ class ColumnSequences {
   // The column is new, or has another default: makes the sequence that `spec` asks for, or finds
   // the one that the default names.
   Status Define(const sql::ColumnSpec& spec, Column* column);
-  // The column goes, or is no identity any more.
+  // The column is dropped, or is no longer an identity.
   Status Drop(uint32_t column);
   // Adds the sequences that were made and dropped to the change of the table.
   void AddTo(catalog::MetaChange* change) const { change->batch.Append(writes_); }

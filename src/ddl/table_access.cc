@@ -24,7 +24,8 @@ Status CheckNotAnonymous(const Scope& scope) {
       "operations.");
 }
 
-// Other accounts have rows in the table too, and a bad default or column can make their writes fail.
+// Other accounts have rows in the table too, and a bad default or column can make their writes
+// fail.
 Status CheckMayAlter(const Scope& scope, const catalog::TableInfo& table) {
   bool allowed = scope.role >= Role::kService;
   if (table.kind == TableKind::kShared) {

@@ -14,12 +14,12 @@ std::string_view NamespaceOf(const sql::TableName& name, const Scope& scope);
 Status CheckNotSystem(std::string_view ns, std::string_view table, std::string_view verb);
 Status CheckNotAnonymous(const Scope& scope);
 
-// Whether the scope's role, or its user as the one who made the table, may change what it is.
+// Whether the scope may alter the table, by its role or as the table's creator.
 Status CheckMayAlter(const Scope& scope, const catalog::TableInfo& table);
-// Whether the scope may learn if rows of the table fulfil a rule: whoever made a USER table does not
-// know what others keep in it.
+// Whether the scope may learn if the table's rows satisfy a rule. The creator of a USER table must
+// not learn what other users keep in it.
 Status CheckMayJudgeRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
-// The table of a statement that changes what it is.
+// Finds the table that a statement alters, and checks the right to alter it.
 Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
                                       const sql::TableName& name);
 

@@ -40,8 +40,8 @@ Status CheckTableCount(const Deps& deps, const Scope& scope, const std::string& 
   return CheckTableLimit(deps, ns, tables);
 }
 
-// An option of the namespace, for applications whose users write SQL of their own. Where strangers
-// can become users, it has to be given.
+// An option of the namespace, for applications whose users write their own SQL. It is on by
+// default, except where sign-up is open to everybody.
 bool MayHoldTablesOfUsers(const ServerConfig& config, const catalog::NamespaceInfo& ns) {
   const bool unsaid = config.auth.signup != "open";
   boost::system::error_code error;
@@ -94,7 +94,7 @@ Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
         fmt::format("Only service, dba and system accounts create tables in '{}'", ns));
   }
   if (auto existing = catalog.FindTable(ns, name); existing.ok()) {
-    // Of a table that the caller may not read, not even its kind is told.
+    // The answer must not reveal the kind of a table that the caller may not read.
     const bool readable = query::CheckRead({*existing, nullptr}, scope.role).ok();
     if (s.if_not_exists) return CreatedMessage(readable ? (*existing)->kind : kind, ns, name);
     return AlreadyExists(fmt::format("Table {}.{} already exists", ns, name));

@@ -1,6 +1,6 @@
-// CREATE, ALTER, DROP and TRUNCATE of namespaces and tables: checks, and one commit together with its
-// audit entry. sql/classify.h refuses the statements about namespaces to all but administrators.
-// Worker threads only. Each returns the message of its result.
+// CREATE, ALTER, DROP and TRUNCATE of namespaces and tables: checks, and one commit together with
+// its audit entry. sql/classify.h refuses the statements about namespaces to all but
+// administrators. Worker threads only. Each returns the message of its result.
 #pragma once
 
 #include <string>
@@ -29,7 +29,7 @@ Result<std::string> AlterSteps(const Deps& deps, const Scope& scope, const sql::
 Result<std::string> ChangeOwner(const Deps& deps, const Scope& scope, const sql::ChangeOwner& s,
                                 const StopToken& stop);
 
-// The operation alone: AlterTable also sees to what depends on the column.
+// Applies only the operation itself. AlterTable also handles what depends on the column.
 Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
                                     const StopToken& stop);
 
@@ -37,9 +37,9 @@ Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope, const 
 Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                    const sql::AlterTable& s);
 
-// TableInfo::emptied_millis has to lie behind the commit that empties a table, or a client that saw
-// the last rows could resume without noticing. The first guesses such a time. The second sets a
-// later one if the commit took longer; it needs the catalog's lock.
+// TableInfo::emptied_millis must be later than the commit that empties a table, or a client that
+// saw the last rows could resume without noticing. TimeBehindCommit guesses such a time.
+// CorrectEmptiedTime sets a later one if the commit took longer; it needs the catalog's lock.
 Result<int64_t> TimeBehindCommit(const Deps& deps);
 Status CorrectEmptiedTime(const Deps& deps, TableId table, int64_t guessed_millis);
 

@@ -20,7 +20,7 @@ namespace {
 
 using StagedTable = catalog::StagedCatalog::StagedTable;
 
-// How often a statement with a transaction of its own begins, while it meets conflicts.
+// How often a statement with its own transaction is tried when it meets conflicts.
 constexpr int kMaxDdlAttempts = 8;
 
 bool HasNewReferences(const StagedTable& table) {
@@ -64,7 +64,7 @@ TransactionTables::~TransactionTables() {
   try {
     deps_.sources.counters->Discard(counters_);
   } catch (const std::bad_alloc&) {
-    // A few bytes stay in the store, which nobody reads.
+    // A few unused bytes stay in the store.
   }
 }
 
@@ -136,19 +136,19 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
   const bool presents =
       stays && (HasNewReferences(table) || std::ranges::any_of(table.now->indexes, is_new));
   const bool judges = stays && judged_.contains(id);
-  // The rows that it writes may be a copy of what it drops, which lacks the writes of others.
+  // The written rows may be a copy of the dropped data, and would miss the writes of others.
   const bool relies = relied_on_.contains(id) || (work_.rows() > 0 && DropsValues(table));
   if (!presents && !judges && !relies) return {};
   shard::RowCommand& unwritten = rows->emplace_back();
   unwritten.table = table.committed;
   unwritten.watched = table.committed->watch.Look();
-  // What the writer took before that look is in the store once it answers.
+  // Once the writer answers, everything that it accepted before Look() is in the store.
   KDB_RETURN_IF_ERROR(deps_.executor->Execute(shard::Command()).status);
   const storage::ReadView newest = work_.NewestView();
   if (relies)
     KDB_RETURN_IF_ERROR(CheckSameRows(
         work_.FirstView(), storage::ReadView(deps_.sources.store).Fixed(), *table.committed, stop));
-  // Others may have put rows there since the statement was allowed, and errors tell of rows.
+  // Others may have added rows since the statement was allowed, and errors would reveal them.
   if (judges || (presents && MayRefuseRows(table)))
     KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps_, caller, *table.committed));
   if (judges) KDB_RETURN_IF_ERROR(CheckExistingRows(staged_.sources, newest, *table.now, stop));
@@ -246,7 +246,7 @@ Status TransactionTables::Finish(int64_t emptied_millis) {
     if (table.now == nullptr || table.empties == 0) continue;
     KDB_RETURN_IF_ERROR(CorrectEmptiedTime(deps_, id, emptied_millis));
   }
-  // Only now are the plans stale that would read them.
+  // Only now are the plans that would read these leftovers stale.
   catalog::MetaChange leftovers = catalog_.Leftovers();
   return leftovers.batch.empty() ? Status() : deps_.executor->Execute(std::move(leftovers));
 }

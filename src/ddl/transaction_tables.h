@@ -20,10 +20,10 @@ class TransactionTables final : public shard::CommandExecutor {
   TransactionTables(const Deps& deps, shard::Transaction* work, MemoryBudget* memory);
   ~TransactionTables() override;
 
-  // What the transaction's statements run with: its tables are theirs, and what they commit is kept
+  // The Deps for the transaction's statements: they see its tables, and their commits are staged
   // here.
   [[nodiscard]] const Deps& deps() const { return staged_; }
-  // Of a change that was submitted: it begins once that is committed.
+  // Keeps the job of a submitted change. The job begins when the transaction has committed.
   void Keep(jobs::JobTicket job) { jobs_.push_back(std::move(job)); }
 
   // The counter of a sequence is deleted unless the transaction commits.
@@ -38,8 +38,9 @@ class TransactionTables final : public shard::CommandExecutor {
   [[nodiscard]] bool HasMade(TableId table) const;
   [[nodiscard]] bool HasMade(TableId table, const catalog::IndexInfo& index) const;
 
-  // The two steps of Submit. The first needs the catalog's lock. The second enters the transaction's
-  // own rows into new indexes, which takes long with expressions, and needs none. `stop` may be null.
+  // The two steps of Submit. The first needs the catalog's lock. The second enters the
+  // transaction's own rows into new indexes, which takes long with expressions, and needs none.
+  // `stop` may be null.
   Status Stage(const catalog::MetaChange& change);
   Status Follow(const catalog::MetaChange& change, const StopToken* stop);
   // For changes of tables alone.
@@ -49,7 +50,7 @@ class TransactionTables final : public shard::CommandExecutor {
   }
 
   // Commits the changes together with the transaction's rows, within the limits of the caller's
-  // role. kConflict: somebody else has changed what they rest on.
+  // role. kConflict: somebody else has changed what the changes depend on.
   Status Commit(const Scope& caller, const StopToken& stop);
 
  private:
@@ -79,16 +80,17 @@ class TransactionTables final : public shard::CommandExecutor {
   uint64_t presented_bytes_ = 0;
 };
 
-// Runs DDL of several steps in the open transaction, or else in one of its own. `steps` may be
-// called again after a conflict.
+// Runs multi-step DDL in the open transaction, or else in a new one. `steps` may be called again
+// after a conflict.
 using DdlSteps = std::function<Result<std::string>(const Deps& staged)>;
 Result<std::string> Atomically(const Deps& deps, const Scope& scope, const StopToken& stop,
                                const DdlSteps& steps);
 
-// Lets a job begin whose change was submitted: now, or when the transaction has committed.
+// Starts the job of a submitted change: now, or when the transaction has committed.
 void ReleaseJob(const Deps& deps, jobs::JobTicket job);
 
-// Of a namespace with so many tables. kInvalidOperation: only an administrator may make more.
+// Checks a namespace that has `tables` tables. kInvalidOperation: only an administrator may create
+// more.
 Status CheckTableLimit(const Deps& deps, const std::string& ns, size_t tables);
 
 }  // namespace kalamdb::ddl

@@ -14,9 +14,9 @@ Result<std::string> CreateType(const Deps& deps, const Scope& scope, const sql::
 Result<std::string> AlterType(const Deps& deps, const Scope& scope, const sql::AlterType& s);
 Result<std::string> DropType(const Deps& deps, const Scope& scope, const sql::DropType& s);
 
-// Replaces the named type of a column of `table`, if it has one, by what it stands for, and adds
-// its condition to `checks`. The caller brings a default of the column's own to the type
-// (FitDefault), and holds the catalog's lock if it commits what comes of it.
+// If a column of `table` has a named type, replaces that type with its definition and adds its
+// condition to `checks`. The caller converts the column's own default to the type (FitDefault), and
+// holds the catalog's lock if it commits the result.
 Status ResolveType(const Deps& deps, const Scope& scope, const std::string& table,
                    sql::ColumnSpec* column, std::vector<sql::CheckSpec>* checks);
 

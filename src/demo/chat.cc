@@ -21,7 +21,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr milliseconds kPatience = seconds(10);
-// How long nothing may arrive before it counts as "nothing arrives".
+// How long to wait before concluding that nothing arrives.
 constexpr milliseconds kSilence{300};
 constexpr const char* kLiveQuery = "SELECT * FROM demo.messages";
 

@@ -36,8 +36,8 @@ struct PackageDatabase {
 // Asks dpkg-query. An error where there is no dpkg.
 Result<PackageDatabase> ReadPackages();
 
-// The edges of one field such as "libc6 (>= 2.34), default-mta | mail-transport-agent"; *group
-// counts on.
+// The edges of one field such as "libc6 (>= 2.34), default-mta | mail-transport-agent"; *group is
+// incremented for each dependency.
 void ParseDependencies(std::string_view package, std::string_view kind, std::string_view field,
                        int64_t* group, std::vector<Dependency>* out);
 

@@ -1,5 +1,5 @@
-// The way out of the engine: the results of a request as rows, counts, messages and errors with
-// codes. Whoever implements it decides what a client sees of them.
+// The output of the engine: the results of a request as rows, counts, messages and errors with
+// codes. Each implementation decides what its client sees of them.
 #pragma once
 
 #include <atomic>
@@ -21,45 +21,45 @@ namespace kalamdb::engine {
 // Why a request ends without its results.
 struct Failure {
   Status status;          // its position counts from the beginning of `request`
-  bool running = false;   // statement `number` ran, otherwise nothing has run yet
+  bool running = false;   // true: statement `number` has run; false: nothing has run yet
   size_t number = 1;      // from 1
   std::string_view text;  // of that statement
   std::string_view request;
 };
 
-// Of the request as a whole.
+// Facts about the request as a whole.
 struct Ending {
   double took_millis = 0;
-  std::string_view transaction;  // the id of one that goes on; empty: there is none
+  std::string_view transaction;  // the id of the transaction that stays open; empty: none
 };
 
 enum class Pace : uint8_t {
   kAtOnce,    // on a thread that must not wait: rows are refused with kNeedsPool once they are many
-  kStreamed,  // rows leave while others are made, and Row waits for the client
-  kTogether   // nothing leaves before End, however much it is
+  kStreamed,  // rows are sent as they are produced, and Row waits for the client
+  kTogether   // nothing is sent before End, however large the answer is
 };
 
-// What may be answered at once: some 500 rows.
+// The largest answer with Pace::kAtOnce: about 500 rows.
 inline constexpr size_t kAtOnceBytes = 128 << 10;
 
-// For one thread at a time. If it goes without End or Fail, the client is told that its request was
-// dropped.
+// For one thread at a time. If it is destroyed without End or Fail, the client is told that its
+// request was dropped.
 //
 // Results come one after the other, each as Begin, Row ..., EndRows, or as Changed or Message.
 class Answer : public query::ResultSink {
  public:
-  // Begins, or begins anew: what was written so far is forgotten. Not once rows have left. `stop`,
-  // which may be null, ends the waiting of kStreamed.
+  // Starts or restarts the answer, and discards what was written so far. Not allowed once rows have
+  // been sent. `stop`, which may be null, ends the waiting of kStreamed.
   virtual void Start(Pace pace, StopToken* stop) = 0;
   // As Begin, for a plan that will run again.
   virtual Status BeginCached(EncodedColumns* cached) { return Begin(cached->columns()); }
   virtual void EndRows(std::string_view as_user, bool truncated) = 0;
   virtual void Changed(query::DmlKind kind, uint64_t rows, std::string_view as_user) = 0;
   virtual void Message(std::string_view text, std::string_view as_user) = 0;
-  // Of a request that describes: one type for each parameter.
+  // For a request with SqlRequest::describes: one type for each parameter.
   virtual void Takes(std::vector<DataType> /*parameters*/) {}
 
-  // How many bytes the wire makes of one at most: in a binary value, and of a control character.
+  // The most bytes that the wire makes of one byte of a binary value, and of one control character.
   struct Growth {
     size_t binary = 1, control = 1;
   };
@@ -69,12 +69,12 @@ class Answer : public query::ResultSink {
   // thread calls it, so that no write waits while the answer to another is made.
   virtual void Resume(std::function<void()> rest) { rest(); }
 
-  // One of the two, once.
+  // Call exactly one of these two, once.
   virtual void End(const Ending& ending) = 0;
   virtual void Fail(const Failure& failure, const Ending& ending) = 0;
 
-  // Set when nobody waits for the answer any more; null when that is never known. Lives as long as
-  // this.
+  // Set when nobody waits for the answer any more; null if that cannot be known. The flag lives as
+  // long as this object.
   [[nodiscard]] virtual const std::atomic<bool>* gone() const { return nullptr; }
 };
 using AnswerPtr = std::shared_ptr<Answer>;

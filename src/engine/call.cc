@@ -155,7 +155,8 @@ void Call::Fail(const Status& status, bool running, size_t number, std::string_v
 
 void Call::BreakOff(Status status) {
   TransactionLease& transaction = session.transaction;
-  if (transaction && request.begins_transaction) transaction.End();  // nobody knows of it
+  // The client never learned its id.
+  if (transaction && request.begins_transaction) transaction.End();
   if (transaction) transaction->failed = true;
   if (session.took_effect) {
     status = Status(ErrorCode::kOutcomeUnknown,
@@ -194,7 +195,7 @@ void Call::ReportIfSlow(double took_millis) const {
   for (const Value& param : request.params) {
     bytes += param.datum().has_bytes() ? param.datum().text().size() : 0;
   }
-  // A plan is worth little more work when everything is slow.
+  // When everything is slow, planning for the record is not worth the extra work.
   if (bytes > kPlannedBytes || !deps.costs->BeginPlan()) return;
   const bool taken =
       deps.workers->statements.TryRun(request.user, [&d = deps, asked = request, number] {
@@ -202,7 +203,7 @@ void Call::ReportIfSlow(double took_millis) const {
         try {
           plan = sql::RedactSecrets(PlanOf(d, asked));
         } catch (const std::exception&) {
-          // No memory: there is none.
+          // Out of memory: the record gets no plan.
         }
         d.costs->EndPlan(number, std::move(plan));
       });
@@ -210,7 +211,7 @@ void Call::ReportIfSlow(double took_millis) const {
 }
 
 // A statement may end on an I/O thread, which must not wait for the disk, so a worker writes the
-// line. Dropped when there is none, or no memory.
+// line. The line is dropped if there is no worker or no memory.
 void Call::LogSoon(std::function<void(Logger*)> write) const {
   try {
     (void)deps.workers->admin.TryRun("",

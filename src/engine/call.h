@@ -22,10 +22,10 @@
 namespace kalamdb::engine {
 
 Scope CallerOf(const SqlRequest& request);
-// `request` outlives it.
+// `request` must outlive the session.
 Session SessionOf(const SqlRequest& request);
 
-// Shared by whoever works on it, one at a time.
+// Several threads share a call, but only one works on it at a time.
 struct Call {
   Call(const EngineDeps& d, LongRows* l, SqlRequest&& r, AnswerPtr a);
 
@@ -42,36 +42,36 @@ struct Call {
   }
   StatementKind kind = StatementKind::kOther;  // of its only statement, once that is known
   Session session;
-  // While a worker has it; null: it is not listed.
+  // The call's entry among the running statements while a worker runs it; null: not listed.
   std::unique_ptr<system::RunningStatements::Listed> listed;
-  // Of the statement at work; the answer may wait by it until the end.
+  // The token of the current statement. The answer may use it for its waits until the call ends.
   std::optional<StopToken> stop;
 
-  // The statements of the request, as sql::SplitBatch cuts it; cut at the first call.
+  // The statements of the request. The first call splits the text with sql::SplitBatch.
   const Result<std::vector<std::string_view>>& Texts();
   // One of them, parsed and translated. `must_be_short`: see Translator. `memory`: see
   // sql::ParseStatement.
   Result<sql::Statement> Parse(std::string_view text, bool must_be_short,
                                MemoryClaim* memory = nullptr);
-  // Takes the transaction over several requests that the request names, or begins one if it asks
-  // for that.
+  // Takes the multi-request transaction that the request names, or begins one if the request asks
+  // for it.
   Status EnterLasting();
-  // Undoes that, when no statement has run.
+  // Undoes EnterLasting, if no statement has run.
   void LeaveLasting();
 
   // --- what is known of its only statement before it moves to a worker
-  // EXECUTE AS USER that was allowed, and recorded.
+  // The scope of an EXECUTE AS USER that was already allowed and audited.
   std::unique_ptr<const Scope> impersonated;
   [[nodiscard]] const Scope& runs_as() const {
     return impersonated ? *impersonated : session.caller;
   }
   CachedStatementPtr planned;    // null: not planned yet
-  std::string cache_key;         // where its plan belongs; empty: nowhere
+  std::string cache_key;         // the key for caching its plan; empty: do not cache
   bool needs_analytics = false;  // the row engine has declined it
   bool decide_outside = false;   // the writer has refused to evaluate its expressions
 
-  // On an I/O thread: submits the command without waiting. `then` runs on this thread afterwards, as
-  // a step of the call, and finds the outcome in `committed`. It must keep the call alive.
+  // On an I/O thread: submits the command without waiting. `then` runs on this thread afterwards,
+  // as a step of the call, and finds the outcome in `committed`. It must keep the call alive.
   template <typename Step>
   void Commit(shard::Command&& command, Step then) {
     if (command.empty()) return then();
@@ -82,21 +82,21 @@ struct Call {
 
   // The answer is complete.
   void End();
-  // `text`: of the statement, if one is at fault.
+  // `text`: the statement that failed, if there is one.
   void Fail(const Status& status, bool running, size_t number, std::string_view text);
-  // Makes `stop` anew, for a statement whose time runs since `since` (monotonic), when it began to
-  // wait for its turn. `for_client`: pointless once the client has gone.
+  // Replaces `stop` for a statement whose time limit counts from `since` (monotonic), when it began
+  // to wait for its turn. `for_client`: also stop when the client has gone.
   void Limit(int64_t since, bool for_client);
 
-  // A statement has cost so much, of each of its tables once. Charged with the end of the call.
+  // Records the cost of a statement once for each of its tables. It is charged when the call ends.
   void NoteTables(const CachedStatement& statement, int64_t micros, bool failed);
-  // Keeps the plan of its only statement, under `cache_key`, when the text may well come again.
+  // Caches the plan of the only statement under `cache_key`, if the text is likely to come again.
   void KeepPlan(StatementCache* cache, CachedStatementPtr plan);
-  // It begins anew elsewhere.
+  // For a statement that starts again on another thread.
   void ForgetTables() { table_costs_.clear(); }
 
-  // Runs one step of the call. What throws in it (memory that is not to be had, a library) ends
-  // this call with an error and nothing else.
+  // Runs one step of the call. An exception (out of memory, or from a library) fails this call and
+  // affects nothing else.
   template <typename Step>
   void Guard(const Step& step) {
     try {
@@ -110,10 +110,10 @@ struct Call {
 
  private:
   void Submit(shard::Command&& command);
-  // Fails in the middle of a statement. An answer that was given already ignores this one; a stream
-  // that began is cut off when the call goes.
+  // Fails in the middle of a statement. An answer that is already complete ignores the failure; a
+  // stream that has begun is cut off when the call is destroyed.
   void BreakOff(Status status);
-  // Lets go of the transaction, so that the client's next request finds it free.
+  // Releases the transaction, so that the client's next request finds it free.
   Ending MakeEnding(ErrorCode outcome);
   void LogSoon(std::function<void(Logger*)> write) const;
   void ReportIfSlow(double took_millis) const;
@@ -123,7 +123,7 @@ struct Call {
   std::string open_transaction_;        // for Ending
   std::vector<std::pair<TableId, system::Cost>> table_costs_;
 };
-// glibc serves pieces of up to 1 032 bytes without its lock. make_shared adds its counters.
+// glibc allocates blocks of up to 1 032 bytes without its lock. make_shared adds its counters.
 static_assert(sizeof(Call) <= 1000);
 using CallPtr = std::shared_ptr<Call>;
 

@@ -7,7 +7,7 @@
 
 namespace kalamdb::engine {
 
-// One row, which says whether it was done.
+// Writes one row that says whether the change was made.
 Status ChangeCluster(const EngineDeps& deps, const Scope& scope, const sql::ClusterChange& change,
                      StatementRows& rows);
 

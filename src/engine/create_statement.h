@@ -8,9 +8,9 @@
 
 namespace kalamdb::engine {
 
-// CREATE TABLE with every column, constraint and option that is not the default; then its indexes and
-// policies as statements of their own.
-// `find` gives the tables that it refers to; null: they are gone.
+// CREATE TABLE with every column, constraint and option that is not the default; then its indexes
+// and policies as statements of their own.
+// `find` returns a table that it refers to, or null if that table is gone.
 using FindTable = std::function<catalog::TablePtr(TableId)>;
 std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
                             const FindTable& find);

@@ -55,7 +55,7 @@ struct EngineDeps : ddl::Deps {
   system::CostBook* costs = nullptr;             // likewise
   MemoryGuard* memory_guard = nullptr;           // null: the process has no budget
   ActivityMonitor* activity = nullptr;           // touched by every request; may be null
-  // Set once the server ends: statements that run do so too. May be null.
+  // Set when the server shuts down, which stops running statements. May be null.
   const std::atomic<bool>* stopping = nullptr;
   // Ends a live query by its id; errors as KILL LIVE QUERY reports them. Null without live queries.
   std::function<Status(std::string_view live_id)> kill_live_query;

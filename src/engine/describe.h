@@ -1,4 +1,4 @@
-// What a statement takes and gives, for clients that prepare it before they run it.
+// The parameter and column types of a statement, for clients that prepare it before they run it.
 #pragma once
 
 #include <vector>
@@ -15,7 +15,7 @@ struct Description {
   std::vector<query::ResultColumn> columns;  // empty: it gives no rows
 };
 
-// A NULL of the kind in which values of such a parameter come.
+// A NULL of the kind that the values of such a parameter have.
 Value NullParameter(const DataType& type);
 
 // Nothing is changed, and no more is read than DuckDB needs to know its types.

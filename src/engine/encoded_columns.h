@@ -1,5 +1,5 @@
-// The columns of a cached plan as a wire has encoded them. For a point read, this text is longer than
-// the row, and it is the same in every answer.
+// The columns of a cached plan as a wire has encoded them. For a point read, this text is longer
+// than the row, and it is the same in every answer.
 #pragma once
 
 #include <atomic>

@@ -19,7 +19,7 @@ namespace {
 // Rows of RETURNING that an I/O thread may write into an answer, and their bytes.
 constexpr size_t kInlineReturningRows = 64;
 constexpr size_t kInlineReturningBytes = 128 << 10;
-// Rows of a transaction whose end an I/O thread sees to.
+// The most rows of a transaction that an I/O thread commits.
 constexpr size_t kInlineCommitRows = 64;
 // Longer texts are planned each time, on a worker.
 constexpr size_t kLongestKept = 16 << 10;
@@ -33,7 +33,7 @@ bool BelongsOnWorker(ErrorCode code) {
          code == ErrorCode::kNeedsAnalytics;
 }
 
-// False: a worker finds the same error again, and sees to what it means for the transaction.
+// False: a worker will find the same error again, and handles its effect on the transaction.
 bool FailInline(Call* call, const Status& status) {
   if (call->session.transaction) return false;
   call->Fail(status, true, 1, call->request.sql);
@@ -172,7 +172,7 @@ bool Engine::TryInline(const CallPtr& call, const InlineLimits& limits) {
                         static_cast<char>(type.scale)};
   }
   StatementCache::AppendKey(&call->cache_key, request.sql, request.ns, request.params);
-  // What was planned with a view that has changed since is not found again.
+  // Keeps plans that use an older version of a view from being found.
   AppendVarint(&call->cache_key, deps_.sources.catalog->views_version());
   call->planned = cache_.Find(call->cache_key, call->started_micros);
   if (call->planned == nullptr) {
@@ -270,7 +270,8 @@ bool Engine::RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t unit
   Result<query::PreparedDml> prepared = plan.Prepare(context);
   if (BelongsOnWorker(prepared.code())) return false;
   if (!prepared.ok()) return FailInline(call.get(), prepared.status());
-  // This thread writes the answer after the commit, when it is too late to move. So it must be short.
+  // This thread writes the answer after the commit, when it is too late to move. So it must be
+  // short.
   if (prepared->returning_computes()) return false;
   if (prepared->returning() && (IsLong(prepared->rows) || MayShowLongDefaults(prepared->rows)))
     return false;

@@ -1,4 +1,4 @@
-// The SqlService of the server: where a request runs, and its short way through.
+// The server's SqlService: chooses the thread of a request, and runs short requests inline.
 #pragma once
 
 #include "engine/call.h"
@@ -17,7 +17,7 @@ class Engine final : public SqlService {
   [[nodiscard]] StatementCache& cache() { return cache_; }
 
  private:
-  // Whether the process has so much memory left; when not, the call is answered.
+  // Whether the process has at least `least` memory left. If not, fails the call.
   bool HasRoom(const CallPtr& call, int64_t now_micros, MemoryGuard::Room least);
   // Returns false when the request has to move to a worker thread. I/O threads.
   bool TryInline(const CallPtr& call, const InlineLimits& limits);

@@ -11,14 +11,14 @@
 
 namespace kalamdb::engine {
 
-// Rows of a kind of plan and its text. Nothing is run, but for ANALYZE of a SELECT; ANALYZE of what
-// writes is refused. Locations in errors count from the explained statement.
+// Writes rows with the kind of a plan and its text. Only ANALYZE of a SELECT runs the statement;
+// ANALYZE of a write is refused. Locations in errors count from the explained statement.
 Status Explain(const EngineDeps& deps, const StatementRunner& runner, const Scope& scope,
                const sql::Explain& s, std::span<const Value> params, const StopToken& stop,
                StatementRows& rows);
 
-// The same as text, for the record of a request that was slow; empty when there is no plan to tell.
-// Worker threads only.
+// The plan as text, for the record of a slow request; empty if there is no plan. Worker threads
+// only.
 std::string PlanOf(const EngineDeps& deps, const SqlRequest& request);
 
 }  // namespace kalamdb::engine

@@ -1,4 +1,5 @@
-// Uploaded files as requests see them: which table a statement's files are for, and who may read one.
+// Uploaded files as requests see them: which table a statement's files are for, and who may read
+// one.
 #pragma once
 
 #include <map>
@@ -18,8 +19,8 @@ using StagedFiles = std::map<std::string, cold::StagedFile>;
 struct FileAddress {
   std::string ns, table;  // lower case
   std::string folder;
-  std::string name;                 // the stored one, or the id alone
-  std::optional<std::string> user;  // whose part of a USER table; none: the reader's
+  std::string name;                 // the stored name, or only the id
+  std::optional<std::string> user;  // the owner, in a USER table; none: the reader
 };
 
 // Thread-safe. Calls block.
@@ -33,8 +34,9 @@ class FileService {
                      std::span<const sql::FilePlaceholder> placeholders) const {
     return FindTarget(request, placeholders).status();
   }
-  // Checks the same, stores the files, and replaces each placeholder with the reference to its file.
-  // Every placeholder must have a file. The caller keeps the hold until the statement is over.
+  // Checks the same, stores the files, and replaces each placeholder with the reference to its
+  // file. Every placeholder must have a file. The caller keeps the hold until the statement is
+  // over.
   Result<cold::Uploads::Hold> Store(SqlRequest* request,
                                     std::span<const sql::FilePlaceholder> placeholders,
                                     StagedFiles* files) const;

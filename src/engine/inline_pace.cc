@@ -12,9 +12,9 @@ constexpr InlineLimits kShort = {
 
 // Microseconds. Shorter statements cost nothing: they are what I/O threads are for.
 constexpr int64_t kFree = 100;
-// Long statements may take one part in so many of the time,
+// Long statements may take 1/kParts of the time,
 constexpr int64_t kParts = 5;
-// and so much at once.
+// and this many microseconds in one burst.
 constexpr int64_t kAtOnce = 5'000;
 
 }  // namespace

@@ -1,8 +1,9 @@
-// How much a statement may do on an I/O thread, where all other connections of the thread wait.
+// Limits the work of a statement on an I/O thread, where the thread's other connections wait for
+// it.
 //
-// One statement of a millisecond holds up nobody; sixty that arrive together do. So statements that
-// take long there draw on an allowance that all of them share. While it is used up, an I/O thread
-// does only what is short, and workers, who share their time by account, do the rest.
+// One statement of a millisecond delays nobody, but sixty that arrive together do. So slow
+// statements draw on one shared allowance. While the allowance is used up, I/O threads run only
+// short statements. Workers, which share their time fairly between accounts, run the rest.
 #pragma once
 
 #include <atomic>
@@ -11,7 +12,7 @@
 
 namespace kalamdb::engine {
 
-// Beyond these a statement starts again on a worker thread.
+// A statement that exceeds these limits starts again on a worker thread.
 struct InlineLimits {
   uint64_t units;            // of planning and of running, each (base/work_meter.h)
   size_t planned_bytes;      // of a text that is not planned yet
@@ -23,11 +24,11 @@ class InlinePace {
  public:
   // Times in microseconds of the monotonic clock.
   [[nodiscard]] const InlineLimits& LimitsAt(int64_t now) const;
-  // A statement has had an I/O thread to itself.
+  // Records that a statement occupied an I/O thread for this time.
   void Note(int64_t began, int64_t ended);
 
  private:
-  // When what was taken so far will be paid off.
+  // When the time used so far will have been paid back to the allowance.
   std::atomic<int64_t> paid_off_{0};
 };
 

@@ -20,7 +20,7 @@ Status LongRows::Send(const std::string& account, uint64_t bytes,
   if (!Take(account, counted, {})) {
     constexpr std::chrono::milliseconds kPatience{1000}, kPatienceInTurn{20};
     const WorkerPool::Pause pause(kPausedByClients);
-    // A statement that could not pause keeps a worker from others while it waits.
+    // A statement that could not pause blocks a worker while it waits, so it waits only briefly.
     if (!Take(account, counted, pause.paused() ? kPatience : kPatienceInTurn)) {
       return {ErrorCode::kUnavailable, "too many long rows are on their way to clients"};
     }

@@ -24,8 +24,9 @@ class LongRows {
   // `limit`: bytes of all accounts together. One account may have two thirds of it.
   explicit LongRows(uint64_t limit) : limit_(limit) {}
 
-  // Runs `send` while a row of `bytes` counts for the account. A row above an account's share takes
-  // all of that. kLimit: the row has more than twice the limit. kUnavailable: no room came in time.
+  // Runs `send` while `bytes` are charged to the account. A row that exceeds an account's share
+  // takes the whole share. kLimit: the row exceeds twice the limit. kUnavailable: no memory became
+  // free in time.
   Status Send(const std::string& account, uint64_t bytes, const std::function<Status()>& send);
 
  private:

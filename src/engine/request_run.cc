@@ -17,9 +17,10 @@ namespace kalamdb::engine {
 
 namespace {
 
-// Of a transaction on an I/O thread: each costs some microseconds, however little it does.
+// Statements of a transaction on an I/O thread. Each costs some microseconds, however little it
+// does.
 constexpr size_t kMostAtOnce = 16;
-// Of the text of a batch whose trees are kept. A tree takes up to 350 times the bytes of its text.
+// Longest batch text whose trees are kept. A tree takes up to 350 times the bytes of its text.
 constexpr size_t kKeptBatchBytes = 2 << 10;
 
 }  // namespace
@@ -51,8 +52,8 @@ void RequestRun::Run() {
   Finish();
 }
 
-// Whether they are BEGIN and COMMIT (unless the request is atomic without them) and, between these,
-// few that read and write rows.
+// Whether the statements are BEGIN, a few that read and write rows, and COMMIT. An atomic request
+// needs no BEGIN and COMMIT.
 bool RequestRun::ParseShortTransaction() {
   const SqlRequest& request = call_.request;
   const Result<std::vector<std::string_view>>& texts = call_.Texts();
@@ -106,8 +107,8 @@ bool RequestRun::PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand
     const Result<query::DmlPlanPtr> plan = runner.PlanDml(statement, options);
     if (!plan.ok() || !CheckWriteTarget(scope, *(*plan)->table(), /*in_transaction=*/true).ok())
       return false;
-    // A policy may look for rows that the block has written itself. Nothing else here reads any: the
-    // row engine takes no subquery among values, and keys and references are the writer's.
+    // A policy may look for rows that the block has written itself. Nothing else here reads any:
+    // the row engine takes no subquery among values, and keys and references are the writer's.
     if (query::PoliciesApply(*(*plan)->table(), scope.role)) return false;
     Result<query::PreparedDml> prepared = (*plan)->Prepare(runner.ContextFor(scope, {}, budget));
     if (!prepared.ok()) return false;
@@ -116,7 +117,7 @@ bool RequestRun::PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand
       for (const shard::RowWrite& w : part.writes) bytes += w.key.size() + w.row.size();
       writes->push_back(std::move(part));
     }
-    // A transaction counts a little more, and has a bound.
+    // A transaction counts slightly more bytes than this, so stay well below its limit.
     if (bytes > std::min(config.max_transaction_buffer_bytes, config.execution.max_write_bytes) / 2)
       return false;
     CachedStatement planned;
@@ -128,7 +129,7 @@ bool RequestRun::PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand
 
 bool RequestRun::RunToCommit(WorkMeter* budget, std::vector<shard::RowCommand>* writes) {
   if (!EnterTransaction().ok()) return false;
-  // Whatever PrepareInserts has left.
+  // Discard what PrepareInserts has left.
   writes->clear();
   staged_ = {};
   call_.ForgetTables();
@@ -145,7 +146,7 @@ bool RequestRun::RunToCommit(WorkMeter* budget, std::vector<shard::RowCommand>* 
     ran = command.ok();
     if (ran) *writes = std::move(command->rows);
   }
-  // What it holds is given back here, and not on the writer's thread.
+  // Free the transaction's memory here, not on the writer's thread.
   call_.session.transaction.End();
   return ran;
 }
@@ -160,7 +161,7 @@ bool RequestRun::TryAtOnce(uint64_t units, std::function<void()> run_elsewhere) 
     call_.ForgetTables();
     return false;
   }
-  // Which statement is at fault, and how it is said, is found out by running them one by one.
+  // After a refusal, running the statements one by one finds the faulty one and its message.
   if (inserts) run_elsewhere_ = std::move(run_elsewhere);
   call_.Commit(std::move(command),
                [self = shared_from_this()] { self->EndAtOnce(self->call_.committed.status); });
@@ -168,7 +169,7 @@ bool RequestRun::TryAtOnce(uint64_t units, std::function<void()> run_elsewhere) 
 }
 
 void RequestRun::EndAtOnce(const Status& outcome) {
-  // What is wrong with the server is wrong elsewhere too.
+  // A failure of the server itself would happen on a worker too, so it is not retried.
   const bool refused =
       !outcome.ok() && !IsOurFault(outcome.code()) && outcome.code() != ErrorCode::kUnavailable;
   if (refused && run_elsewhere_) {
@@ -392,10 +393,10 @@ void RequestRun::Count(const sql::Statement& statement, const StatementResult& r
   }
 }
 
-// A transaction over several requests stays open behind an error, for ROLLBACK TO; but nobody knows
-// of one that this request began.
+// A multi-request transaction stays open after an error, for ROLLBACK TO. One that this request
+// began is ended, because the client does not know its id.
 void RequestRun::Fail(const Status& status, bool running, size_t i) {
-  if (budget_ != nullptr) return;  // a worker finds the same error again, and tells
+  if (budget_ != nullptr) return;  // a worker finds the same error again, and reports it
   TransactionLease& transaction = call_.session.transaction;
   if (transaction && transaction->lasting && !call_.request.begins_transaction) {
     transaction->failed = true;

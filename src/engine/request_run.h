@@ -18,42 +18,42 @@ namespace kalamdb::engine {
 
 class RequestRun : public std::enable_shared_from_this<RequestRun> {
  public:
-  // `cache` outlives it.
+  // `cache` must outlive this object.
   RequestRun(CallPtr call, StatementCache* cache) : holder_(std::move(call)), cache_(cache) {}
   // Answers the call. Worker threads.
   void Run();
-  // For I/O threads: answers a request that is one whole transaction, if that takes no more than
-  // `units` of work (base/work_meter.h) before its COMMIT, for which nobody waits. False: nothing
-  // has happened, and another RequestRun has to Run. `run_elsewhere` has one do that later, when the
-  // writer has refused what was prepared here.
+  // For I/O threads: answers a request that is one whole transaction, if it needs at most `units`
+  // of work (base/work_meter.h) before its COMMIT. The commit is asynchronous. False: nothing has
+  // happened, and another RequestRun must Run the request. `run_elsewhere` arranges that later, if
+  // the writer refuses what was prepared here.
   bool TryAtOnce(uint64_t units, std::function<void()> run_elsewhere);
 
  private:
   // Rows that were inserted, updated and deleted, by query::DmlKind.
   using Counts = std::array<uint64_t, 3>;
 
-  // Parses all statements, so that none runs when one is wrong. False: the request has failed and is
-  // answered.
+  // Parses all statements, so that none runs when one is wrong. False: the request has failed and
+  // is answered.
   bool ParseAll();
-  // `text` is part of the request's.
+  // `text` points into the text of the request.
   Result<sql::Statement> ParseOne(std::string_view text, bool must_be_short);
   [[nodiscard]] std::string_view TextOf(size_t i) const { return (*call_.Texts())[i]; }
-  // False: it is something else, or has an error.
+  // False: the request is not a short transaction, or has an error.
   bool ParseShortTransaction();
-  // What the statements of that transaction write; false: they take more than `budget`, or fail.
+  // Runs the short transaction and collects its writes. False: it exceeds `budget`, or fails.
   bool RunToCommit(WorkMeter* budget, std::vector<shard::RowCommand>* writes);
-  // The same for plain INSERTs that see nothing of each other: the writer commits all or none, so
-  // that they need neither a snapshot nor a transaction. False: these need one, or fail.
+  // The same for plain INSERTs that are independent of each other. The writer commits all or none,
+  // so they need neither a snapshot nor a transaction. False: they need one, or fail.
   [[nodiscard]] bool OnlyInserts() const;
   bool PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand>* writes);
-  // Of that transaction, without BEGIN and COMMIT.
+  // The statements of the short transaction, without BEGIN and COMMIT.
   [[nodiscard]] std::span<const sql::Statement> Inner() const;
-  // The writer has answered.
+  // Called when the writer has answered.
   void EndAtOnce(const Status& outcome);
-  // What the request says of transactions, before its first statement and behind its last.
+  // Apply the request's transaction options, before its first statement and after its last.
   Status EnterTransaction();
   Status LeaveTransaction();
-  // What the transaction did has taken effect.
+  // Called when the changes of the transaction have taken effect.
   void TakeOver();
   // False: the request has failed and is answered.
   bool RunStatement(size_t i);
@@ -61,7 +61,7 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   bool Describe(const sql::Statement& statement, const Scope& scope);
   void Fail(const Status& status, bool running, size_t i);
   void Count(const sql::Statement& statement, const StatementResult& result);
-  // Tells what the batch has changed, and ends the answer.
+  // Reports what the batch has changed, and ends the answer.
   void Finish();
 
   const CallPtr holder_;
@@ -72,14 +72,14 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   std::function<void()> run_elsewhere_;  // null: the writer's refusal is the answer
   MemoryClaim syntax_memory_{call_.deps.sources.syntax_memory};  // of the largest statement
   size_t count_ = 0;                                             // of statements
-  // The first ones. The others are parsed again at their turn.
+  // The first statements of the batch. The others are parsed again when their turn comes.
   std::vector<sql::Statement> statements_;
   bool controls_transaction_ = false;  // one of them is BEGIN, COMMIT or ROLLBACK
   std::optional<uint32_t> oldest_access_ = call_.request.oldest_access;  // for CheckAccount
   bool reads_ = true;  // its only effect is its answer
 
-  // Of a batch, told at its end: what took effect, and what the open transaction did in this
-  // request.
+  // Row counts that a batch reports at its end: what took effect, and what the open transaction did
+  // in this request.
   Counts changed_{}, staged_{};
   std::vector<std::pair<std::string, Counts>> savepoints_;
 };

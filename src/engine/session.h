@@ -1,4 +1,4 @@
-// Who asks, in which namespace, with which transaction: what one statement leaves for the next.
+// The state that one statement leaves for the next: caller, namespace and transaction.
 #pragma once
 
 #include "engine/deps.h"
@@ -10,9 +10,9 @@ namespace kalamdb::engine {
 struct Session {
   Scope caller;                  // `ns` changes with USE
   TransactionLease transaction;  // none: each statement commits by itself
-  // Something was committed, or may have been: who asked must not simply ask again.
+  // Something was committed, or may have been, so the client must not simply retry.
   bool took_effect = false;
-  // Of the request (SqlRequest), for the statement within an EXPLAIN.
+  // Copied from SqlRequest, for the statement within an EXPLAIN.
   const Translator* translator = nullptr;
   std::span<const DataType> declared;
 };

@@ -65,7 +65,7 @@ size_t OrdinalOf(const EngineDeps& deps, std::string_view ns, std::string_view t
   return t == nullptr ? 0 : t->schema()->Find(column).value_or(0);
 }
 
-// A table that the caller may read; of others it is told as little as of those that there are not.
+// Finds a table that the caller may read. Other tables are reported as not found.
 Result<query::TableLookup> FindShown(const EngineDeps& deps, const Scope& scope,
                                      const sql::TableName& name) {
   auto found = query::FindReadable(deps.sources, name.schema, name.table, scope.ns, scope.role);
@@ -103,7 +103,7 @@ Status ShowStorages(const EngineDeps& deps, const Scope& scope, StatementRows& r
   KDB_RETURN_IF_ERROR(
       table->Scan(deps.sources.catalog, "system", Role::kSystem, [&](std::span<const Datum> cells) {
         std::vector<Datum> shown(cells.begin(), cells.end());
-        // A configuration may hold secrets under any name: others than admins do not see it.
+        // A configuration may hold secrets under any name, so only admins see it.
         if (!IsAdmin(scope.role) && !shown[config].null) shown[config] = Datum::Text("***");
         stopped = rows.Row(shown);
         return stopped.ok();
@@ -184,7 +184,7 @@ Status ShowStats(const EngineDeps& deps, const Scope& scope, const sql::ShowStat
           ? shard::StatsOfOwner(*deps.sources.store, table->id, scope.user, &stop)
           : shard::StatsOfTable(*deps.sources.store, deps.row_counts, table->id, &any_size, &stop));
   const std::string version = std::to_string(table->schema->version());
-  // How many rows a policy hides is nobody's business either.
+  // The row count would reveal how many rows a policy hides.
   const bool hidden = query::PoliciesApply(*table, scope.role);
   const bool counted = stats.count && !hidden;
   const std::string live = counted ? std::to_string(stats.count->rows) : "";

@@ -12,11 +12,11 @@ Status ShowNamespaces(const EngineDeps& deps, StatementRows& rows);
 Status ShowTables(const EngineDeps& deps, const Scope& scope, const sql::ShowTables& s,
                   StatementRows& rows);
 Status ShowStorages(const EngineDeps& deps, const Scope& scope, StatementRows& rows);
-// Others than dba and system see scopes of their own only.
+// Roles other than dba and system see only their own scopes.
 Status ShowManifest(const EngineDeps& deps, const Scope& scope, StatementRows& rows);
 // The caller's own exports.
 Status ShowExport(const EngineDeps& deps, const Scope& scope, StatementRows& rows);
-// Of all rows of the table, or of the caller's own where others than admins see no more of it.
+// Covers all rows of the table. In a table with owners, a non-admin gets only their own rows.
 Status ShowStats(const EngineDeps& deps, const Scope& scope, const sql::ShowStats& s,
                  const StopToken& stop, StatementRows& rows);
 Status ShowAll(const EngineDeps& deps, StatementRows& rows);
@@ -24,7 +24,7 @@ Status ShowColumns(const EngineDeps& deps, const Scope& scope, const sql::ShowCo
                    StatementRows& rows);
 Status DescribeTable(const EngineDeps& deps, const Scope& scope, const sql::DescribeTable& s,
                      StatementRows& rows);
-// The statement that makes the table anew, without its rows.
+// The statement that recreates the table, without its rows.
 Status ShowCreateTable(const EngineDeps& deps, const Scope& scope, const sql::ShowCreateTable& s,
                        StatementRows& rows);
 Status DescribeQueryEngine(const EngineDeps& deps, const Scope& scope,

@@ -36,30 +36,30 @@ struct SqlRequest {
   sql::Dialect dialect = sql::Dialect::kKalam;
   std::shared_ptr<const Translator> translator;  // may be null
   bool read_only = false;                        // statements that change anything are refused
-  uint32_t timeout_millis = 0;  // of a statement, if the server allows more; 0: none
-  // Monotonic, of a request that has already waited for a worker to read it: its time limit runs from
-  // then. 0: it has not.
+  uint32_t timeout_millis = 0;  // per statement; only lowers the server's limit; 0: none
+  // Monotonic arrival time of a request that has already waited for a worker to read it. Its time
+  // limit counts from then. 0: it has not waited.
   int64_t arrived_micros = 0;
 
   // The table under whose id the files of its form are kept. 0: it has no files.
   TableId upload_table = 0;
 
-  // All of its statements take effect, or none. Each alone does by itself.
+  // All statements take effect, or none. A single statement is always atomic.
   bool atomic = false;
-  // It belongs to a transaction over several requests: begins one, or goes on with the one of this
-  // id.
+  // The request is part of a multi-request transaction: it begins one, or continues the one with
+  // this id.
   bool begins_transaction = false;
   std::string transaction;
 
-  // Its statement is not run, but described: Answer::Takes, and Begin if it gives rows.
+  // Describe the statement instead of running it: Answer::Takes, and Begin if it returns rows.
   bool describes = false;
-  // Types that the client has declared for the first parameters; kNull: not said.
+  // Types that the client has declared for the first parameters; kNull: not declared.
   std::vector<DataType> declared;
 };
 
 // Fails if the account was dropped, got another role or was logged out everywhere since the request
-// was admitted. A batch or an upload may take long, so they ask repeatedly. `oldest_access` starts as
-// that of the request; if it is empty, this call sets it.
+// was admitted. A batch or an upload may take long, so they ask repeatedly. `oldest_access` starts
+// as that of the request; if it is empty, this call sets it.
 Status CheckAccount(auth::Users* users, const SqlRequest& request,
                     std::optional<uint32_t>* oldest_access);
 

@@ -1,9 +1,9 @@
 // Prepared statements by text: parsed, bound and compiled once, run many times.
 //
-// The key is the request's text, its default namespace and the kinds and places of its parameters; identity,
-// rights and values are bound when a plan runs, so one entry serves every user. Plans notice that a
-// table changed (stale()) and are then dropped. Bounded in entries and bytes; entries idle for
-// longer than the time to live go when the cache is trimmed. Thread-safe.
+// The key is the request's text, its default namespace and the kinds and places of its parameters;
+// identity, rights and values are bound when a plan runs, so one entry serves every user. Plans
+// notice that a table changed (stale()) and are then dropped. Bounded in entries and bytes; entries
+// idle for longer than the time to live go when the cache is trimmed. Thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@
 namespace kalamdb::engine {
 
 struct CachedStatement {
-  // One of the two.
+  // Exactly one of the two is set.
   query::SelectPlanPtr select;
   query::DmlPlanPtr dml;
   std::optional<std::string> execute_as;
@@ -46,7 +46,7 @@ class StatementCache {
   // The bytes that identify a statement. Appends to `key`.
   static void AppendKey(std::string* key, std::string_view text, std::string_view ns,
                         std::span<const Value> params);
-  // Null: not there, or stale (and then removed).
+  // Null: the key is not cached, or its plan was stale and has been removed.
   CachedStatementPtr Find(std::string_view key, int64_t now_micros);
   void Insert(std::string key, CachedStatementPtr statement, int64_t now_micros);
   // Drops what was not used within the time to live; everything when `all`.

@@ -1,4 +1,4 @@
-// How many requests in SQL there were, of which kind, how long they took and what was refused.
+// Counts SQL requests by kind, duration and error.
 #pragma once
 
 #include <array>

@@ -12,7 +12,7 @@
 
 namespace kalamdb::engine {
 
-// Counts them, bounds their width, and hides credentials from those who may not read them.
+// Counts the rows, limits their size, and hides credentials from roles that may not read them.
 class StatementRows final : public query::ResultSink {
  public:
   // For a statement that runs as `reader`. `at_once`: see Pace::kAtOnce.
@@ -24,12 +24,12 @@ class StatementRows final : public query::ResultSink {
     long_rows_ = long_rows;
     account_ = account;
   }
-  // Those of the plan that runs; may be null.
+  // The encoded columns of the running plan; may be null.
   void set_encoded_columns(EncodedColumns* columns) { encoded_columns_ = columns; }
 
   Status Begin(const std::vector<query::ResultColumn>& columns) override;
   Status Row(std::span<const Datum> cells) override;
-  // Once, if Begin was called, however the statement ended.
+  // If Begin was called, call this once, however the statement ended.
   void End(std::string_view as_user, bool truncated);
   [[nodiscard]] uint64_t rows() const { return rows_; }
   [[nodiscard]] bool begun() const { return begun_; }
@@ -49,10 +49,10 @@ class StatementRows final : public query::ResultSink {
   std::vector<Datum> shown_;    // a row with masked columns
 };
 
-// What a client hears if RETURNING fails after the commit: every other error means "not written".
+// The error for a RETURNING that fails after the commit. Every other error means "not written".
 Status WrittenWithoutAnswer(const Status& why);
 
-// Columns of results that are rows made by hand: SHOW, DESCRIBE and the like.
+// A column of a result that is built by hand: SHOW, DESCRIBE and the like.
 struct HandmadeColumn {
   std::string_view name;
   TypeKind type;

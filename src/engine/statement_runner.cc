@@ -200,7 +200,7 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
   context.sequences = &sequences;
   const storage::ReadView newest = context.view;
   const bool in_transaction = static_cast<bool>(session_.transaction);
-  // Nothing is left for the writer: the next statement sees what this one came to.
+  // A transaction decides mutations here, so that its next statement sees their result.
   context.decide_outside = decide_outside_ || in_transaction;
   query::PlanOptions options = OptionsFor(scope, params, work);
   options.engine = engine_;

@@ -1,5 +1,5 @@
-// Runs one parsed statement to its end. On a worker it waits where it must; an I/O thread gives it a
-// budget.
+// Runs one parsed statement to its end. On a worker it waits where it must; an I/O thread gives it
+// a budget.
 #pragma once
 
 #include <cstdint>
@@ -24,20 +24,20 @@ struct StatementResult {
 
 class StatementRunner {
  public:
-  // `session` outlives it, and so does `budget`: what may be spent on everything, because others
-  // wait for this thread. What needs more than the budget and the row engine fails (WorkMeter,
-  // EngineChoice::kRowOnly); and without a transaction what writes waits in any case.
+  // `session` and `budget` must outlive the runner. `budget` limits all work, because others wait
+  // for this thread. A statement fails if it needs more than the budget or the row engine
+  // (WorkMeter, EngineChoice::kRowOnly). Outside a transaction, a write waits even with a budget.
   StatementRunner(const EngineDeps& deps, Session* session, WorkMeter* budget = nullptr)
       : deps_(deps), session_(*session), budget_(budget) {
     if (budget != nullptr) engine_ = query::EngineChoice::kRowOnly;
   }
 
-  // The statement is the only one of `call`, which knows something of it.
+  // For the only statement of `call`: reuses what the call already knows about it.
   void BeginWith(const Call& call);
-  // A SELECT may not move a sequence.
+  // Forbids a SELECT to change a sequence.
   void SetReadOnly() { read_only_ = true; }
-  // Rows go through `rows` (Begin and Row, not End). `scope.ns` changes with USE. `stop` ends what
-  // reads; a command that was submitted is waited for.
+  // Writes rows to `rows` (Begin and Row, not End). USE changes `scope.ns`. `stop` ends reading,
+  // but the runner always waits for a command that it has submitted.
   Result<StatementResult> Run(const sql::Statement& statement, Scope* scope,
                               std::span<const Value> params, StatementRows& rows, bool* truncated,
                               const StopToken& stop);
@@ -46,7 +46,7 @@ class StatementRunner {
     return {select_, dml_, statement.execute_as};
   }
 
-  // `work` outlives what it is given to.
+  // `work` must outlive the result.
   [[nodiscard]] query::PlanOptions OptionsFor(const Scope& scope, std::span<const Value> params,
                                               WorkMeter* work) const;
   [[nodiscard]] query::RunContext ContextFor(const Scope& scope, std::span<const Value> params,
@@ -65,7 +65,7 @@ class StatementRunner {
   Result<StatementResult> RunDml(const sql::Statement& statement, const Scope& scope,
                                  std::span<const Value> params, StatementRows& rows,
                                  const StopToken& stop);
-  // Into the open transaction, or to the writer.
+  // Stages the rows in the open transaction, or else sends them to the writer.
   shard::CommandOutcome Write(std::vector<shard::RowCommand> rows);
 
   const EngineDeps& deps_;
@@ -82,11 +82,12 @@ class StatementRunner {
 // audited.
 Result<Scope> ImpersonatedScope(const EngineDeps& deps, const Scope& actor,
                                 const std::string& target);
-// The same for a look ahead of the statement: only a refusal is audited.
+// The same, as a check before the statement runs: only a refusal is audited.
 Result<Scope> ImpersonatedScopeAhead(const EngineDeps& deps, const Scope& actor,
                                      const std::string& target);
-// Every path that writes rows calls it. Writes to SHARED tables are on nobody's behalf, STREAM tables
-// take no part in transactions, and uploaded files go to the table that has them.
+// Every path that writes rows calls this. SHARED tables cannot be written on behalf of another
+// user, STREAM tables take no part in transactions, and uploaded files must go to the table that
+// they were stored for.
 Status CheckWriteTarget(const Scope& scope, const catalog::TableInfo& table, bool in_transaction);
 // Number and size of parameters (execution.max_parameters and max_parameter_size_bytes).
 Status CheckParams(const ServerConfig& config, std::span<const Value> params, sql::Dialect dialect);

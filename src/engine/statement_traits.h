@@ -9,13 +9,13 @@ namespace kalamdb::engine {
 struct StatementTraits {
   StatementKind kind = StatementKind::kOther;
   bool takes_parameters = false;
-  // It answers with rows that nobody has stored, and does nothing else.
+  // The statement returns rows that are not stored anywhere, and does nothing else.
   bool only_shows = false;
   // A read-only transaction may run it.
   bool changes_nothing = false;
-  // Every transaction may have it, and a rollback takes back what it did to rows.
+  // Allowed in every transaction; a rollback undoes its changes to rows.
   bool fits_transactions = false;
-  // It is DDL that a transaction over several requests may have.
+  // DDL that is allowed in a multi-request transaction.
   bool changes_tables = false;
 };
 

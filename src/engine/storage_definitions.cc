@@ -19,7 +19,7 @@ namespace {
 namespace fs = std::filesystem;
 using catalog::StorageInfo;
 
-// How often a statement that waits looks whether it has to end.
+// How often a waiting statement checks whether it must stop.
 constexpr std::chrono::milliseconds kStopLook(100);
 constexpr std::string_view kFilesystem = "filesystem";
 
@@ -63,8 +63,8 @@ Status TakeSettings(const EngineDeps& deps, const sql::StorageSettings& s, Stora
   return TakeJson(s.config_json, "CONFIG", &storage->config_json);
 }
 
-// Made absolute. A directory of the server's own would mix files that are deleted with others that
-// are not to be.
+// Makes the directory absolute. The server's own directories are refused: they would mix files that
+// get deleted with files that must stay.
 Status TakeDirectory(const EngineDeps& deps, StorageInfo* storage) {
   if (storage->type != kFilesystem) return {};
   const std::string& given = storage->base_directory;
@@ -111,7 +111,7 @@ Status TryOut(const EngineDeps& deps, const StorageInfo& storage, const StopToke
                   health.deletable, health.latency_millis, health.error));
 }
 
-// Why it cannot go; empty: nothing is in it, and nothing will be.
+// Why the storage cannot be dropped; empty: it holds nothing, and nothing will be written to it.
 Result<std::string> UseOf(const EngineDeps& deps, const std::string& id) {
   size_t tables = 0;
   KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
@@ -196,7 +196,7 @@ Result<std::string> AlterStorage(const EngineDeps& deps, const Scope& scope,
 Result<std::string> DropStorage(const EngineDeps& deps, const Scope& scope,
                                 const sql::DropStorage& s, const StopToken& stop) {
   if (s.id == catalog::kLocalStorage) return InvalidOperation("Storage 'local' cannot be dropped");
-  // What is being written may be on its way there.
+  // A running flush may be writing to this storage.
   std::unique_lock<cold::TurnMutex> working;
   if (deps.flush_jobs != nullptr) {
     working = std::unique_lock(*deps.flush_jobs->working(), std::defer_lock);

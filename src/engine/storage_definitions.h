@@ -1,5 +1,5 @@
-// CREATE, ALTER and DROP STORAGE, STORAGE CHECK: where segments can be. Worker threads only; a
-// storage that is made or changed is tried out first.
+// CREATE, ALTER and DROP STORAGE, STORAGE CHECK: the places for segments. Worker threads only. A
+// new or changed storage is tested first.
 #pragma once
 
 #include <string>

@@ -25,7 +25,7 @@ Result<std::string> DropGroup(const EngineDeps& deps, const Scope& scope, const 
 
 Status Consume(const EngineDeps& deps, const Scope& scope, const sql::Consume& s,
                StatementRows& rows);
-// Within a transaction it is committed with that.
+// Within a transaction, the acknowledgement is committed together with the transaction.
 Status Ack(const EngineDeps& deps, const Scope& scope, Session* session, const sql::Ack& s,
            StatementRows& rows);
 std::vector<query::ResultColumn> ConsumeColumns();

@@ -10,15 +10,15 @@
 
 namespace kalamdb::engine {
 
-// `lasting`: for more than this request.
+// `lasting`: the transaction stays open after this request.
 Result<std::string> BeginTransaction(const EngineDeps& deps, Session* session, bool lasting);
 // The transaction is over, whatever it returns. kConflict: somebody else committed first. Worker
 // threads only.
 Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session,
                                       const StopToken& stop);
-// The same for who must not wait: what the writer has to commit; and, when the transaction `id` has
-// been ended by its owner, what came of it. Nothing to commit is kOk. An error of the first ends
-// the transaction.
+// CommitTransaction in two steps, for threads that must not wait. BeginCommit returns the command
+// for the writer; its error ends the transaction. EndCommit reports the outcome, after the owner
+// has ended the transaction `id`. An empty commit is kOk.
 Result<shard::Command> BeginCommit(const EngineDeps& deps, Session* session);
 // What BEGIN answers.
 std::string TransactionStarted(std::string_view id);
@@ -32,8 +32,8 @@ Result<std::string> KillTransaction(const EngineDeps& deps, const Scope& scope,
 Result<std::string> KillStatement(const EngineDeps& deps, const Scope& scope,
                                   const sql::KillStatement& s);
 
-// Whether the open transaction, if there is one, takes the statement. What ends or repairs a
-// transaction it always takes.
+// Whether the open transaction, if there is one, accepts the statement. Statements that end or
+// repair a transaction are always accepted.
 Status CheckTransaction(const Session& session, const sql::Statement& statement);
 
 }  // namespace kalamdb::engine

@@ -49,7 +49,7 @@ Result<TransactionPtr> TransactionBook::Begin(const std::string& owner, Role rol
   return t;
 }
 
-// What waits between requests must not take the memory that statements at work need.
+// Idle transactions must not take the memory that running statements need.
 Status TransactionBook::TakePlace(OpenTransaction* t) {
   size_t theirs = 0;
   for (const auto& [id, other] : open_) {
@@ -84,7 +84,7 @@ Result<TransactionPtr> TransactionBook::Take(const std::string& id, const std::s
                   fmt::format("another request is at work in transaction '{}'", id));
   }
   if (LeftMicros(t, now) < 0) Abort(&t, OpenTransaction::End::kTimedOut);
-  // It has done what the account may not do any more, or might have.
+  // The transaction may have done something that the account's new role does not allow.
   if (t.role != role) Abort(&t, OpenTransaction::End::kKilled);
   t.taken = true;
   return found->second;
@@ -144,7 +144,7 @@ TransactionBook::Expired TransactionBook::ExpireIdle() {
       ++it;
       continue;
     }
-    // An ended one is kept as long again, to tell its owner.
+    // An aborted transaction is kept for one more timeout, so that its owner learns why.
     const int64_t left = ended ? t.used_micros + 2 * timeout_micros() - now : LeftMicros(t, now);
     if (left <= 0 && ended) {
       it = open_.erase(it);

@@ -1,8 +1,8 @@
-// The transactions that are open: whose they are, who has them at the moment, and for how long
-// nobody did.
+// The open transactions: who owns each, whether a request is using it, and how long it has been
+// idle.
 //
-// One that BEGIN opens in a request ends with that request. One over several requests lies here
-// between them, and is rolled back when it was left alone for transaction_timeout_secs.
+// A transaction that BEGIN opens in a request ends with that request. A multi-request transaction
+// is kept here between requests, and is rolled back after transaction_timeout_secs of idleness.
 #pragma once
 
 #include <atomic>
@@ -39,18 +39,17 @@ struct OpenTransaction {
 
   std::string id;
   std::string owner;                 // the account that began it
-  Role role = Role::kAnonymous;      // that it had then
+  Role role = Role::kAnonymous;      // the account's role at that time
   bool lasting = false;              // over several requests
   int64_t begun_micros = 0;          // monotonic
-  std::atomic<End> end{End::kNone};  // why it came to nothing, although nobody rolled it back
+  std::atomic<End> end{End::kNone};  // why it was aborted without a ROLLBACK
 
-  std::shared_ptr<MemoryBudget>
-      memory;  // of all that the account has open; null: there is no bound
+  std::shared_ptr<MemoryBudget> memory;  // shared by the account's transactions; null: no bound
 
-  // --- of the request that has it; of the book while none does
+  // --- owned by the request that holds the transaction, otherwise by the book
   std::unique_ptr<shard::Transaction> work;  // null once it has ended
   std::unique_ptr<TransactionDdl> ddl;       // null: it has no DDL
-  bool failed = false;                       // a statement did: only ROLLBACK is left
+  bool failed = false;                       // a statement failed: only ROLLBACK is allowed
 
   void GiveUpWork() {
     work = nullptr;
@@ -72,40 +71,40 @@ struct TransactionDeps {
   shard::ShardMap shards;
   IdSource* ids = nullptr;
   MemoryBudget* memory = nullptr;
-  // Has ExpireIdle called by that time, Unix ms; may be called with any later one.
+  // Schedules ExpireIdle for that time (Unix ms) at the latest. May be called with any later time.
   std::function<void(int64_t unix_millis)> expire_by;
 };
 
 // Thread-safe.
 class TransactionBook {
  public:
-  // Over several requests, of one account and of all.
+  // Limits on multi-request transactions: per account, and in total.
   static constexpr size_t kMaxOfAccount = 32;
-  static constexpr size_t kMaxOfService =
-      256;  // and of roles above: they have pools of connections
+  static constexpr size_t kMaxOfService = 256;  // service and higher roles use connection pools
   static constexpr size_t kMaxLasting = 1024;
-  // How often transaction_timeout_secs one may take in all: its snapshot keeps old rows on the
-  // disk.
+  // The longest life of a transaction, in multiples of transaction_timeout_secs. Its snapshot keeps
+  // old rows on the disk.
   static constexpr int64_t kMaxTimeouts = 12;
 
   explicit TransactionBook(TransactionDeps deps) : deps_(std::move(deps)) {}
 
   [[nodiscard]] std::string NewId() const { return FormatUuid(deps_.ids->UuidV7().data()); }
-  // The caller has it until Leave or Forget. kTooMany: the account has kMaxOfAccount already.
+  // The caller holds the transaction until Leave or Forget. kTooMany: one of the limits above is
+  // reached.
   Result<TransactionPtr> Begin(const std::string& owner, Role role, bool lasting);
-  // Of the account's own only. kConflict: another request has it. One that has ended is given out
-  // too, so that its next statement is told why; see `end`. With another role than at its beginning
-  // it has ended.
+  // Finds only the account's own transactions. kConflict: another request holds it. An aborted
+  // transaction is returned too, so that its next statement can report why; see `end`. A
+  // transaction is aborted if the account's role has changed since it began.
   Result<TransactionPtr> Take(const std::string& id, const std::string& owner, Role role);
   // The request is over, the transaction goes on.
   void Leave(const TransactionPtr& transaction);
-  // It was committed or rolled back, or goes with its request.
+  // The transaction was committed or rolled back, or ends with its request.
   void Forget(const TransactionPtr& transaction);
-  // By its owner, or by `anybody`. kNotFound.
+  // Only the owner may kill a transaction, unless `anybody` is set. Otherwise kNotFound.
   Status Kill(const std::string& id, const std::string& owner, bool anybody);
 
-  // Rolls back what was left alone for too long. How many, and when to look again (Unix ms;
-  // INT64_MAX: not before expire_by).
+  // Rolls back transactions that were idle for too long. Returns their number, and when to check
+  // again (Unix ms; INT64_MAX: not before expire_by).
   struct Expired {
     size_t transactions = 0;
     int64_t next_millis = INT64_MAX;
@@ -126,11 +125,12 @@ class TransactionBook {
   [[nodiscard]] int64_t timeout_micros() const {
     return static_cast<int64_t>(deps_.config->transaction_timeout_secs) * 1'000'000;
   }
-  // With the lock held: whether it may be open between requests, and from which memory.
+  // Checks the limits on multi-request transactions and gives `t` its memory budget. The caller
+  // holds the lock.
   Status TakePlace(OpenTransaction* t);
-  // Until it has been left alone, or open, for too long.
+  // The time until `t` has been idle, or open, for too long.
   [[nodiscard]] int64_t LeftMicros(const OpenTransaction& t, int64_t now) const;
-  // `t` is given up; its memory too, unless a request has it.
+  // Marks `t` as aborted, and frees its memory unless a request holds it.
   static void Abort(OpenTransaction* t, OpenTransaction::End why);
 
   const TransactionDeps deps_;
@@ -142,7 +142,7 @@ class TransactionBook {
 // ExpireIdle as background work.
 jobs::RecurringType TransactionTimeouts(TransactionBook* book);
 
-// While it lives, a request has the transaction.
+// A request holds the transaction for as long as this object lives.
 class TransactionLease {
  public:
   TransactionLease() = default;
@@ -162,7 +162,7 @@ class TransactionLease {
   explicit operator bool() const { return transaction_ != nullptr; }
   OpenTransaction* operator->() const { return transaction_.get(); }
   OpenTransaction& operator*() const { return *transaction_; }
-  // It is over, whatever became of it.
+  // Removes the transaction from the book, whatever its outcome.
   void End() {
     if (transaction_ != nullptr) book_->Forget(std::exchange(transaction_, nullptr));
   }

@@ -1,4 +1,4 @@
-// A wire may have words that the engine does not know. It then translates each parsed statement.
+// A wire may have SQL that the engine does not know. Its translator rewrites each parsed statement.
 #pragma once
 
 #include <span>

@@ -20,18 +20,19 @@ namespace kalamdb::engine {
 namespace {
 
 constexpr std::string_view kErasure = "user_cleanup";
-// With pauses of up to ten minutes: a week and more. Nobody would look whether it was given up.
+// With pauses of up to ten minutes, this lasts over a week. Nobody would notice if the job gave up.
 constexpr int kRetries = 2000;
 
-// A storage that is away must not keep the rows, so this is no error of the job.
+// An unreachable storage must not prevent erasing the rows, so this does not fail the job.
 void WarnOfUnnamedFiles(const EngineDeps& deps, const jobs::JobContext& context,
                         const Status& why) {
   deps.log->Warn("jobs", "job {} cannot look for files of an interrupted flush: {}", context.id,
                  why.message());
 }
 
-// Erases the rows, and the files of an interrupted first flush. Only the rows tell where such files can be,
-// so the files go first. A directory with uploads has to stay for as long as rows refer to them.
+// Erases the rows, and the files of an interrupted first flush. Only the rows tell where such files
+// can be, so the files go first. A directory with uploads has to stay for as long as rows refer to
+// them.
 Result<size_t> EraseRows(const EngineDeps& deps, shard::OwnerEraser* eraser,
                          const jobs::JobContext& context) {
   if (deps.flush_jobs == nullptr) return eraser->Erase(context.stop);
@@ -55,7 +56,7 @@ Result<size_t> EraseRows(const EngineDeps& deps, shard::OwnerEraser* eraser,
   return rows;
 }
 
-// A query that still reads them fails: nobody asks for that account any more.
+// A query that still reads the files fails. That is acceptable, because the account is gone.
 Status EraseFiles(const EngineDeps& deps, const shard::OwnerEraser& eraser,
                   std::unique_lock<cold::TurnMutex>* working, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const std::vector<std::string> scopes, eraser.Scopes());
@@ -72,7 +73,7 @@ Result<jobs::JobOutcome> EraseUser(const EngineDeps& deps, const std::string& us
                                    jobs::JobContext* context) {
   storage::HotStore& store = *deps.sources.store;
   shard::OwnerEraser eraser(&store, deps.sources.catalog, deps.executor, user);
-  // Its progress is the write after which all was gone, and how many rows that were.
+  // The progress holds the store's last write after the erasure, and the number of rows.
   if (context->progress.empty()) {
     // No flush writes those rows meanwhile, and no backup looks for their files.
     std::unique_lock<cold::TurnMutex> working;
@@ -81,7 +82,7 @@ Result<jobs::JobOutcome> EraseUser(const EngineDeps& deps, const std::string& us
     KDB_RETURN_IF_ERROR(cold::RemoveExport(deps.config->storage.data_path,
                                            deps.sources.storages->replicas(), user));
     KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
-    // This comes last, because a storage may be away.
+    // This comes last, because a storage may be unreachable.
     KDB_RETURN_IF_ERROR(EraseFiles(deps, eraser, &working, context->stop));
     context->progress = fmt::format("{} {}", store.LastWrite(), rows);
   }

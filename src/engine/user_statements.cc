@@ -63,7 +63,7 @@ Status CheckMayChange(const Scope& scope, const auth::User& target) {
   return {};
 }
 
-// A token that somebody has got hold of must not be enough to keep the account.
+// A stolen token must not be enough to take over the account.
 Status CheckFormerPassword(const EngineDeps& deps, const sql::AlterUser& s) {
   if (!s.former) {
     return Unauthorized(

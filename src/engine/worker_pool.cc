@@ -91,7 +91,7 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
     return nullptr;
   }
 
-  // Sees to a thread for the account whose turn it is. False when there is none at all.
+  // Provides a thread for the account whose turn it is. False when there is no thread at all.
   bool Wake() {
     if (first_turn == nullptr) return true;
     if (idle > 0) {
@@ -106,7 +106,8 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
       std::thread([self = shared_from_this()] { self->Loop(); }).detach();
       return true;
     } catch (const std::exception&) {
-      // No thread to be had. Those that run take the job; without any it would wait for ever.
+      // No new thread is available. Existing threads will take the job; without any it would wait
+      // forever.
       return --threads > 0;
     }
   }

@@ -1,7 +1,7 @@
 // Threads on which jobs may block, shared fairly between the accounts that the jobs belong to.
 //
 // Jobs of one account run in the order they came, at most `share` at a time; accounts take turns.
-// So an account can delay itself only, however much it sends.
+// So an account can delay only itself, however much it sends.
 #pragma once
 
 #include <cstddef>
@@ -22,12 +22,12 @@ struct PoolOptions {
   int share = 1 << 20;          // jobs of one account that run at a time
   size_t max_queued = 4096;
   size_t max_queued_of_account = 4096;
-  // Of the memory that waiting jobs hold. A job that finds nothing waiting is taken in any case.
+  // Limits on the memory that waiting jobs hold. A job is always accepted if no other is waiting.
   size_t max_queued_bytes = 64 << 20;
   size_t max_queued_bytes_of_account = 16 << 20;
-  // Of its threads, on top of the process's own. A thread cannot take it back, so a pool has one.
+  // Added to the niceness of the process. A thread cannot lower it again, so it is fixed per pool.
   int niceness = 0;
-  Logger* log = nullptr;  // told of exceptions that a job let out; may be null
+  Logger* log = nullptr;  // logs exceptions that escape from a job; may be null
 };
 
 struct Job {
@@ -50,8 +50,8 @@ class WorkerPool {
   WorkerPool(const WorkerPool&) = delete;
   WorkerPool& operator=(const WorkerPool&) = delete;
 
-  // Finishes the jobs that run, drops those that wait (whoever waits for their answer is gone when
-  // the server ends), and joins. Safe to call again; the object may still be asked.
+  // Finishes running jobs, drops waiting ones (their clients are gone when the server ends), and
+  // joins the threads. Safe to call again; the other methods may still be called.
   void Stop();
 
   enum class Admission : uint8_t {
@@ -62,15 +62,15 @@ class WorkerPool {
   Admission Submit(Job job);
   // Submits `run` for `account`; whether it was taken.
   [[nodiscard]] bool TryRun(std::string account, std::function<void()> run);
-  // After Submit said kFull: calls `f` once when the queue has room, from a worker's thread or
-  // right here. False when no worker is left that would call. Whoever asks does so once at a time,
-  // and `f` neither blocks nor throws.
+  // For use after Submit returned kFull: calls `f` once when the queue has room, on a worker or on
+  // this thread. False: no worker is left to call it. Each caller may have one `f` pending, and `f`
+  // must neither block nor throw.
   [[nodiscard]] bool WhenRoom(std::function<void()> f);
 
-  // While it lives, the job of this thread waits for something outside the machine's processors,
-  // and the next job of its account may begin. Afterwards the job goes on at once, beyond the share
-  // if need be: it may hold what others wait for. No effect outside a job, and when already
-  // `allowance` jobs of the account are paused.
+  // While a Pause lives, the job of this thread waits without using a processor, and the next job
+  // of its account may begin. Afterwards the job continues at once, even beyond the share, because
+  // it may hold something that others wait for. No effect outside a job, or when `allowance` jobs
+  // of the account are already paused.
   class Pause {
    public:
     explicit Pause(int allowance);
@@ -82,8 +82,8 @@ class WorkerPool {
    private:
     bool paused_ = false;
   };
-  // Between two parts of a job that hold nothing: waits while its account is beyond its share. It
-  // comes before jobs that have not begun.
+  // Waits while the job's account exceeds its share. Call it only where the job holds nothing. The
+  // job then continues before jobs that have not begun.
   static void AwaitShare();
 
   [[nodiscard]] int threads() const;

@@ -23,16 +23,16 @@ constexpr int kAdminThreads = 8;
 constexpr int kPageThreads = 4;
 constexpr int kAnswerThreads = 4;
 constexpr int kIdentityThreads = 4;
-// A slow reader keeps its thread, so it must take many accounts to occupy all of them. Downloads that
-// are paused (kPausedByClients) have threads in addition to these.
+// A slow reader keeps its thread, so it must take many accounts to occupy all of them. Downloads
+// that are paused (kPausedByClients) have threads in addition to these.
 constexpr int kDownloads = 64;
 constexpr int kDownloadsOfAccount = 2;
 constexpr int kUploads = 16;
 constexpr int kUploadsOfAccount = 2;
 constexpr int kForwards = 64;
-// Statements that one account may have waiting; its clients are refused beyond.
+// Statements that one account may have waiting; further ones are refused.
 constexpr size_t kQueuedOfAccount = 256;
-// Passwords that wait to be checked. At some 200 ms each, who comes later would have given up.
+// Passwords that wait to be checked. At about 200 ms each, a later client would have given up.
 constexpr size_t kQueuedPasswords = 64;
 constexpr size_t kQueuedPasswordsOfAddress = 32;
 constexpr size_t kLoggedTextBytes = 300;
@@ -60,7 +60,7 @@ PoolOptions AdminPool(const ServerConfig& config, Logger* log) {
   PoolOptions o = Pool("sql-admin", kStatementNiceness, log);
   o.max_threads =
       std::min(std::max(kAdminThreads, Cores()), static_cast<int>(config.memory.most_workers) + 1);
-  // One administrator's reports leave room for another who has come to end them.
+  // One administrator's long reports must leave threads for another who wants to kill them.
   o.share = o.max_threads - std::max(1, o.max_threads / 4);
   o.max_queued_of_account = kQueuedOfAccount;
   return o;

@@ -22,7 +22,7 @@ struct Workers {
   // Of all pools, idle ones included.
   [[nodiscard]] int threads();
 
-  // Held while a long text is parsed: its tree takes a hundred times its length and more.
+  // Held while a long text is parsed: its tree takes over a hundred times as much memory.
   std::mutex long_texts;
   static constexpr size_t kLongText = 64 << 10;  // bytes; a longer text is long
 
@@ -45,10 +45,10 @@ struct Workers {
   std::array<WorkerPool*, 12> All();
 };
 
-// Jobs of one account that may be paused because its clients do not read, and because of commits.
+// How many jobs of one account may be paused for clients that do not read, and for commits.
 inline constexpr int kPausedByClients = 4;
 inline constexpr int kPausedByCommits = 14;
-// Likewise because a storage takes their uploads.
+// The same for jobs that wait for a storage to take their uploads.
 inline constexpr int kPausedByStorages = 4;
 
 // Executes the command while the job of this thread is paused.

@@ -8,7 +8,8 @@
 namespace kalamdb::expr {
 namespace {
 
-// What a conversion made is a few times as long as what it read, at most: it is checked afterwards.
+// The result of a conversion is at most a few times as long as its input, so its size is checked
+// afterwards.
 Datum Made(const Datum& d, EvalFrame& frame) {
   return d.has_bytes() && !MayMake(frame, d.s.size) ? Datum::Null(d.kind) : d;
 }
@@ -55,7 +56,7 @@ class ColumnCoercionNode final : public Operation {
 };
 
 // A DOUBLE parameter beside a DECIMAL: 19.99 means the decimal that was written, not the binary
-// fraction next to it. What no decimal can hold stays a double; comparison takes either.
+// fraction next to it. A value that no decimal can hold stays a double; a comparison accepts both.
 class ShortestDecimalNode final : public Operation {
  public:
   explicit ShortestDecimalNode(std::vector<ExprPtr> args)
@@ -89,8 +90,8 @@ int NumericRank(TypeKind k) {
   }
 }
 
-// What CASE and its like give for numbers of two types. A FLOAT stays one beside
-// whole numbers and decimals, unlike in arithmetic.
+// The result type of CASE and similar constructs for two numeric types. Unlike in arithmetic, a
+// FLOAT stays a FLOAT beside integers and decimals.
 DataType CommonNumeric(const DataType& a, const DataType& b) {
   if (a.kind == TypeKind::kDouble || b.kind == TypeKind::kDouble) {
     return DataType::Of(TypeKind::kDouble);
@@ -128,7 +129,8 @@ Status CastOperand(ExprPtr* arg, const DataType& to) {
   return Status::Ok();
 }
 
-// A text keeps so many places even if the result then overflows. Further ones go where there is no room.
+// A text keeps this many decimal places even if the result then overflows. Further places are
+// dropped when they do not fit.
 constexpr int kSurePlaces = 10;
 
 // The scale that an untyped text needs as a DECIMAL.
@@ -136,7 +138,8 @@ uint8_t PlacesOf(const Expr& text) {
   return IsConstant(text) ? PlacesOfValue(text.constant().datum()) : text.places();
 }
 
-// A text that is compared with a value of `type` has all of its digits, whatever scale that has.
+// A text that is compared with a value of `type` keeps all its digits, whatever the scale of `type`
+// is.
 Status ReadText(ExprPtr* text, DataType type) {
   if (type.kind == TypeKind::kDecimal) {
     type = DataType::Decimal(kMaxDecimalPrecision, std::max(type.scale, PlacesOf(**text)));
@@ -175,7 +178,7 @@ ExprPtr MakeColumnCoercion(ExprPtr arg, DataType to, std::string column) {
     if (d.null) return NullOf(to);
     Arena arena;
     Result<Datum> coerced = CoerceForColumn(d, to, column, &arena);
-    // What fails is reported when it is evaluated: this has no other way.
+    // This function cannot return an error, so a failed conversion is reported at evaluation.
     if (coerced.ok()) return MakeConstant(Value(*coerced), to);
   }
   arg = AsWritten(std::move(arg), to);

@@ -1,4 +1,4 @@
-// CASE, COALESCE, NULLIF, GREATEST, LEAST: what chooses among operands instead of computing.
+// CASE, COALESCE, NULLIF, GREATEST, LEAST: constructs that choose one of their operands.
 #include "expr/node.h"
 
 namespace kalamdb::expr {

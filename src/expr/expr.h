@@ -28,7 +28,7 @@ class ColumnSource {
   [[nodiscard]] virtual Datum Column(size_t ordinal) const = 0;
 };
 
-// Values at hand, by their ordinals; NULL behind the last.
+// A row given as values by ordinal. Ordinals past the last value read as NULL.
 class DatumRow final : public ColumnSource {
  public:
   explicit DatumRow(std::span<const Datum> cells = {}) : cells_(cells) {}
@@ -41,7 +41,7 @@ class DatumRow final : public ColumnSource {
   std::span<const Datum> cells_;
 };
 
-// What expressions of a room above evaluate with, which know its type.
+// Evaluation state for expressions that a higher room defines. Only they know its concrete type.
 class EvalContext {
  public:
   virtual ~EvalContext() = default;
@@ -66,7 +66,8 @@ struct EvalFrame {
   void Fail(Status status) {
     if (error.ok()) error = std::move(status);
   }
-  // Whether there may be `units` of work more (base/work_meter.h); a failure when not.
+  // Charges `units` of work (base/work_meter.h). Returns false and sets `error` when the meter
+  // refuses.
   [[nodiscard]] bool Spend(uint64_t units) {
     if (work == nullptr || work->Spend(units)) return true;
     Fail(work->status());
@@ -117,9 +118,9 @@ class Expr {
   [[nodiscard]] int depth() const { return depth_; }
   // Nodes that one evaluation may visit: an operand that is used twice counts twice.
   [[nodiscard]] uint64_t size() const { return size_; }
-  // What it takes of memory, about: counted like size().
+  // Approximate memory use, counted like size().
   [[nodiscard]] uint64_t bytes() const { return bytes_; }
-  // What this node alone may keep of regular expressions: it is in bytes().
+  // Memory that this node alone may hold for compiled regular expressions. Included in bytes().
   [[nodiscard]] uint64_t compiled_bytes() const { return compiled_bytes_; }
 
  protected:
@@ -171,16 +172,16 @@ Result<ExprPtr> Fold(const ExprPtr& expr, EvalFrame& frame, bool keep_volatile);
 // an expression is that of an index.
 void AppendFingerprint(const Expr& expr, std::string* out);
 std::string FingerprintOf(const Expr& expr);
-// Whether the expression, or one below it, `is_wanted`.
+// Whether `is_wanted` is true for the expression or for any node below it.
 bool HasNode(const Expr& expr, const std::function<bool(const Expr&)>& is_wanted);
 // The conjuncts of a chain of "and", left to right.
 void SplitConjuncts(const ExprPtr& expr, std::vector<ExprPtr>* out);
 // TRUE as a WHERE sees it: not NULL, not FALSE. Check frame.error afterwards.
 bool EvalPredicate(const Expr& expr, EvalFrame& frame);
-// Of a WorkMeter: each node of an expression, each time that it is evaluated.
+// The WorkMeter units that one evaluation of one node costs.
 inline constexpr uint64_t kUnitsPerNode = 8;
-// Evaluates an expression whose nodes nobody has paid for. Scans, which evaluate one on many rows,
-// reckon them into the price of a row.
+// Charges `frame` for the nodes of the expression, then evaluates it. Scans do not need this: they
+// include the nodes in the cost of each row.
 inline Datum EvalPaid(const Expr& expr, EvalFrame& frame) {
   return frame.Spend(expr.size() * kUnitsPerNode) ? expr.Eval(frame)
                                                   : Datum::Null(expr.type().kind);
@@ -193,8 +194,8 @@ inline constexpr int kMaxDepth = 512;
 // Largest Expr::size() that Make* accepts. Constructs that read an operand twice would otherwise
 // grow a short text into an expression without end.
 inline constexpr uint64_t kMaxSize = 1 << 18;
-// One computed text, and all texts that are computed while an arena is not reset (one row's). More
-// is kExecution.
+// Limits on one computed text, and on all texts computed between two resets of an arena (one row).
+// Exceeding them is a kExecution error.
 inline constexpr size_t kMaxTextBytes = 16 << 20;
 inline constexpr size_t kMaxArenaBytes = 32 << 20;
 

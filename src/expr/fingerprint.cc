@@ -1,5 +1,5 @@
-// The canonical bytes of an expression: a preorder walk in which everything of variable length says
-// its length, so that no two expressions share them.
+// The canonical bytes of an expression: a preorder walk in which everything of variable length
+// carries its length, so that no two expressions have the same bytes.
 #include "base/bytes.h"
 #include "expr/node.h"
 

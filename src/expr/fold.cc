@@ -22,8 +22,8 @@ class Folding {
       const ExprPtr& arg = e->args()[i];
       Result<ExprPtr> folded = Fold(arg);
       if (!folded.ok()) {
-        // A branch that no row may take is no reason to fail: CASE WHEN n = 0 THEN 0 ELSE 1 / 0
-        // END.
+        // An error in a branch that perhaps no row takes must not fail the statement: CASE WHEN n =
+        // 0 THEN 0 ELSE 1 / 0 END.
         if (i == 0 || !operation.lazy()) return folded.status();
         folded = arg;
       }

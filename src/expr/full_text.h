@@ -13,8 +13,9 @@
 
 namespace kalamdb::expr {
 
-// Where a word stands: its number in the document in the low 14 bits, from 1; above them its
-// weight, from D (0) to A (3). A string, because most words have so few that it needs no memory.
+// The positions of a word. The low 14 bits hold its number in the document, from 1; the bits above
+// hold its weight, from D (0) to A (3). A string, because it stores a few positions without
+// allocating, and most words have only a few.
 using TsPositions = std::u16string;
 inline constexpr int kLastTsPosition = (1 << 14) - 1;
 constexpr int PlaceOf(char16_t position) { return position & kLastTsPosition; }
@@ -70,8 +71,9 @@ struct TsRanking {
                               std::span<const Datum> args);
 };
 
-// Holds one query against one document after the other. `frame` pays; what it cannot pay for fails
-// it, and the result says nothing then. Both outlive this.
+// Matches one query against a series of documents. The work is charged to `frame`; when its budget
+// runs out, `frame` fails and the result is meaningless. The query and the frame outlive the
+// matcher.
 class TsMatcher {
  public:
   TsMatcher(const TsQuery& query, EvalFrame& frame);

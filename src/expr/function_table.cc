@@ -2,12 +2,12 @@
 //
 // DuckDB's spelling is given where its function means what PostgreSQL's means, if need be with a
 // cast or a case around it. It is empty where the function differs (other errors, another
-// notation), and where it takes much more time or memory than its texts are long, for nothing
-// interrupts one call: the row engine's code then runs there too. Functions of ours guard the
-// others: kdb_bounded before what reads texts, kdb_few before what reads arrays
+// notation), and where it takes much more time or memory than its texts are long, because a single
+// call cannot be interrupted: the row engine's code then runs there too. Functions of ours guard
+// the others: kdb_bounded before what reads texts, kdb_few before what reads arrays
 // (src/analytics/duckdb_bounds.cc), kdb_late before what makes arrays of texts.
 //
-// How many there are is asked with count: of that alone DuckDB knows that it is 0 where a subquery
+// Counts are computed with count, the only aggregate that DuckDB knows to be 0 when a subquery
 // finds nothing.
 //
 // Statement time and identity are empty as well: they are values of the statement, to be bound as

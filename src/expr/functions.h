@@ -34,8 +34,8 @@ struct FunctionInfo {
 // expression can take its place.
 std::string_view DuckdbSpelling(const FunctionInfo& function, int args);
 
-// What a function or operator of the row engine gives whatever its arguments are; nothing when they
-// decide.
+// The result type of a function or operator of the row engine; nothing when the type depends on the
+// arguments.
 std::optional<DataType> FixedResult(std::string_view name);
 
 // Whether `name` is a REGEXP_ function that takes a number as `argument` (from 0) of `count`.

@@ -1,5 +1,5 @@
-// -> ->> #> #>> ? ?| ?& @> and the json_* functions that read. Text that is no JSON reads as NULL, as
-// does a missing path and a value of the wrong kind.
+// -> ->> #> #>> ? ?| ?& @> and the json_* functions that read. Text that is no JSON reads as NULL,
+// as does a missing path and a value of the wrong kind.
 #include <boost/json.hpp>
 #include <string>
 #include <utility>

@@ -16,9 +16,9 @@ namespace kalamdb::expr {
 // and computed or stored arrays have that form too. False: as for ParseArrayText.
 bool ParseArrayOfEitherForm(std::string_view text, ArrayElements* elements);
 
-// What follows takes values that ParseJson has accepted.
+// The functions below require values that ParseJson has accepted.
 
-// The value of a member of an object; of equal keys the last. False when there is none.
+// The value of a member of an object; the last of duplicate keys wins. False when there is none.
 bool JsonMember(std::string_view object, std::string_view key, std::string_view* value);
 // The element of an array, from its end when negative.
 bool JsonElement(std::string_view array, int64_t index, std::string_view* value);

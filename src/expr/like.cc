@@ -26,7 +26,8 @@ Result<LikePattern> LikePattern::Compile(std::string_view pattern, std::string_v
     if (escaped) {
       pattern.remove_prefix(n);
       if (pattern.empty()) {
-        // It is missed only where a text goes on behind what matches all the others.
+        // A trailing escape character is an error only for a text that continues after matching the
+        // rest of the pattern.
         out.ends_in_escape_ = true;
         escape = {};
         pattern = "_%";

@@ -20,7 +20,7 @@ class LikePattern {
   // character at the end of the pattern.
   bool Matches(std::string_view text, EvalFrame& frame) const;
 
-  // A wildcard takes a hundred times its byte in memory.
+  // A compiled wildcard takes about a hundred bytes of memory.
   static constexpr size_t kMaxWildcards = 16384;
 
  private:
@@ -36,7 +36,8 @@ class LikePattern {
     [[nodiscard]] bool plain() const { return items.size() == 1 && items[0].skip == 0; }
   };
   [[nodiscard]] bool MatchesPieces(std::string_view text, EvalFrame& frame) const;
-  // The end of the match that begins at `at`, npos when there is none. Adds what it cost.
+  // The end of the match that begins at `at`, npos when there is none. Adds the work done to
+  // `units`.
   static size_t MatchAt(const Piece& piece, std::string_view text, size_t at, uint64_t* units);
 
   std::vector<Piece> pieces_;

@@ -32,7 +32,7 @@ class Junction final : public Operation {
     kept.reserve(args.size());
     for (ExprPtr& arg : args) {
       if (IsConstant(*arg) && !arg->constant().null()) {
-        // What stands before a deciding constant may still fail when evaluated; it is not needed.
+        // Operands before a deciding constant are not needed, although evaluating them could fail.
         if (arg->constant().datum().b == decides_) return arg;
         continue;
       }

@@ -21,8 +21,8 @@ class InNode final : public Operation {
     for (size_t i = 1; i < args_.size(); ++i) {
       if (!IsConstant(*args_[i])) return;
     }
-    // Numbers beside a floating one are compared as doubles: only as such have all of them one
-    // order.
+    // When one number is floating-point, all are compared as doubles: only then do they have one
+    // consistent order.
     const bool doubles = std::any_of(args_.begin(), args_.end(), [](const ExprPtr& arg) {
       return IsFloating(arg->type().kind);
     });
@@ -35,7 +35,7 @@ class InNode final : public Operation {
         sorted_.push_back(doubles ? Datum::Real(TypeKind::kDouble, ToDouble(d)) : d);
       }
     }
-    // Not hashed: whoever writes the list could choose values that meet in one bucket.
+    // Not hashed: the author of the list could choose values that collide in one bucket.
     std::sort(sorted_.begin(), sorted_.end(), Before);
     searchable_ = true;
   }
@@ -183,7 +183,7 @@ Result<ExprPtr> MakeIn(std::vector<ExprPtr> args) {
     if (one_needle) KDB_RETURN_IF_ERROR(CheckComparable("=", needle, unified[i]));
   }
   if (one_needle) return ExprPtr(std::make_shared<InNode>(std::move(unified)));
-  // The items ask for different forms of what is looked for: a comparison for each says the same.
+  // The items need different casts of the needle, so use one comparison for each item instead.
   std::vector<ExprPtr> equal;
   for (size_t i = 1; i < args.size(); ++i) {
     KDB_ASSIGN_OR_RETURN(ExprPtr one, MakeComparison("=", {args[0], args[i]}));
@@ -199,7 +199,7 @@ Result<ExprPtr> MakeBetween(std::vector<ExprPtr> args) {
   ExprPtr again = args[0];
   KDB_RETURN_IF_ERROR(UnifyForComparison("<=", false, &again, &args[2]));
   if (needle != args[0] || again != args[0]) {
-    // The bounds ask for different forms of what is tested: two comparisons say the same.
+    // The bounds need different casts of the tested value, so use two comparisons instead.
     KDB_ASSIGN_OR_RETURN(ExprPtr low, MakeComparison(">=", {args[0], args[1]}));
     KDB_ASSIGN_OR_RETURN(ExprPtr high, MakeComparison("<=", {args[0], args[2]}));
     return MakeLogic("and", {std::move(low), std::move(high)});

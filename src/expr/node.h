@@ -19,8 +19,8 @@ class Operation : public Expr {
  public:
   // The same operation over other operands of the same types; picks the fast form anew.
   [[nodiscard]] virtual ExprPtr WithArgs(std::vector<ExprPtr> args) const = 0;
-  // Whether operands after the first may never be evaluated: what fails among them must not fail
-  // early.
+  // Whether evaluation may skip the operands after the first. An error in such an operand must not
+  // be raised before the operand is needed.
   [[nodiscard]] virtual bool lazy() const { return false; }
 
  protected:
@@ -41,7 +41,7 @@ class Operation : public Expr {
     depth_ = deepest + 1;
   }
   [[nodiscard]] const Expr& arg(size_t i) const { return *args_[i]; }
-  // The value of an operand whose bytes are going to be read, paid for. NULL when that failed.
+  // Evaluates an operand and charges `frame` for reading its bytes. Returns NULL on failure.
   Datum Read(size_t i, EvalFrame& frame) const {
     const Datum d = args_[i]->Eval(frame);
     if (d.has_bytes() && !frame.Spend(d.s.size)) return Datum::Null(d.kind);
@@ -55,8 +55,8 @@ class Operation : public Expr {
 };
 
 inline Status TextTooLong() { return LimitExceeded("requested length too large"); }
-// Whether `bytes` of text more may be made: they are paid for and within the limits of expr.h. A
-// failure when not.
+// Charges `frame` for `bytes` more of computed text and checks the limits of expr.h. Returns false
+// and fails `frame` when the text is not allowed.
 bool MayMake(EvalFrame& frame, size_t bytes);
 // Pays for comparing two values that are not NULL. A comparison reads no further than the shorter.
 inline bool MayCompare(EvalFrame& frame, const Datum& a, const Datum& b) {
@@ -112,7 +112,7 @@ Result<DataType> UnifyResults(std::string_view what, std::span<ExprPtr*> operand
 DataType TypeOfText(const Expr& text, DataType beside);
 // The same in a product. Scales add up there, so the text gets only the places that it needs.
 DataType TypeOfFactor(const Expr& text, const DataType& beside);
-// The type that numbers of two types meet in.
+// The common type of two numeric types.
 DataType PromoteNumeric(const DataType& a, const DataType& b);
 
 }  // namespace kalamdb::expr

@@ -17,7 +17,7 @@ Datum Pad(const ScalarCall& call, Args a, bool left) {
   const int64_t length = CountChars(s);
   if (length >= width || fill.empty()) return call.View(s.substr(0, CharOffset(s, width)));
   if (width > static_cast<int64_t>(kMaxTextBytes)) return call.TooLong();
-  // As often as it fits as a whole, then the beginning of it.
+  // Repeats the padding as often as it fits, then adds a prefix of it.
   const int64_t missing = width - length, chars = CountChars(fill);
   const size_t times = static_cast<size_t>(missing / chars);
   const std::string_view rest = fill.substr(0, CharOffset(fill, missing % chars));

@@ -158,8 +158,8 @@ class RegexFunctionNode final : public Operation {
       }
     }
 
-    // A group of match number `nth`. Group 0 is the whole match, and so is group 1 of a pattern that
-    // has none.
+    // A group of match number `nth`. Group 0 is the whole match, and so is group 1 of a pattern
+    // that has none.
     [[nodiscard]] Span Part(int64_t nth, int64_t group) const {
       if (group == 1 && pattern.groups() == 0) group = 0;
       const auto wanted = static_cast<size_t>(group);

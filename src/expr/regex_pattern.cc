@@ -1,12 +1,12 @@
 // Compiling and matching.
 //
 // A backtracking matcher can take any time for a short pattern and a long text. PCRE2 calls back
-// before each part of the pattern that it tries: there the work is paid for, and can end. Memory is
-// bounded for each match, patterns in length and in repetition.
+// before each part of the pattern that it tries: the callback charges the work and can end the
+// match. Memory is bounded for each match, patterns in length and in repetition.
 //
-// PostgreSQL takes the longest of the matches that begin first, a backtracking matcher the first
-// that it comes upon. PCRE2's other matcher, which follows all ways at once, finds the longest; it
-// knows no groups, so that the first one is asked for them within the bounds that the other found.
+// PostgreSQL takes the longest of the leftmost matches; a backtracking matcher takes the first that
+// it finds. PCRE2's DFA matcher finds the longest, but does not capture groups. So the backtracking
+// matcher then finds the groups within the bounds of that match.
 #define PCRE2_CODE_UNIT_WIDTH 8
 #include "expr/regex_pattern.h"
 
@@ -29,7 +29,7 @@ constexpr uint64_t kUnitsPerCompiledByte = 8;
 constexpr uint64_t kUnitsPerCaptured = 8;
 // A character may be looked for in all of a long class: so many bytes of pattern cost a unit.
 constexpr size_t kPatternBytesPerUnit = 16;
-// Numbers that following all ways at once may need.
+// The size of the DFA matcher's workspace, in integers.
 constexpr size_t kFirstWorkspace = 1 << 10;
 constexpr size_t kMaxWorkspace = 1 << 18;
 
@@ -91,7 +91,7 @@ class Attempt {
     if (offsets[2 * i] == PCRE2_UNSET) return {};
     return {offsets[2 * i], std::max(offsets[2 * i], offsets[2 * i + 1])};
   }
-  // Whether the outcome is a match; a failure of the frame when it is none that tells anything.
+  // Whether `rc` means a match. Fails the frame when `rc` is an error of PCRE2.
   bool IsMatch(int rc) {
     if (rc == PCRE2_ERROR_NOMATCH || !frame_.error.ok()) return false;
     if (rc == PCRE2_ERROR_NOMEMORY) {
@@ -172,7 +172,7 @@ Result<std::shared_ptr<const RegexPattern>> RegexPattern::Compile(std::string_vi
   uint32_t options = PCRE2_UTF | PCRE2_UCP | PCRE2_DOTALL | PCRE2_DOLLAR_ENDONLY |
                      PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT;
   if (syntax.ignore_case) options |= PCRE2_CASELESS;
-  // Following all ways at once needs text that was checked.
+  // The DFA matcher needs text that was validated.
   if (!searches) options |= PCRE2_MATCH_INVALID_UTF;
   int error = 0;
   size_t offset = 0;
@@ -216,7 +216,7 @@ bool RegexPattern::Find(std::string_view text, size_t start, EvalFrame& frame,
   const auto take = [&] {
     for (size_t i = 0; i < wanted; ++i) (*groups)[i] = attempt.span(i);
   };
-  if (c.refers_back) {  // only the matcher that takes one way after the other knows these
+  if (c.refers_back) {  // only the backtracking matcher supports back references
     if (!attempt.IsMatch(match(start, text.size(), 0))) return false;
     take();
     return true;

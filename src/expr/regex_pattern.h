@@ -12,8 +12,8 @@
 
 namespace kalamdb::expr {
 
-// Immutable: any number of threads match with it at once. A match that costs too much fails
-// `frame`, and is then none.
+// Immutable: any number of threads match with it at once. A match that costs too much fails `frame`
+// and counts as no match.
 class RegexPattern {
  public:
   struct Span {
@@ -26,8 +26,8 @@ class RegexPattern {
   RegexPattern& operator=(const RegexPattern&) = delete;
 
   // The pattern of an operator (~ and its kin, similar to) or of a function that searches (any
-  // other name). `frame` pays for what takes long although the pattern is short; without one the
-  // result is then null.
+  // other name). Some short patterns take long to compile, and `frame` is charged for that work.
+  // For such a pattern the result is null when `frame` is null or cannot pay.
   static Result<std::shared_ptr<const RegexPattern>> Compile(std::string_view name,
                                                              std::string_view pattern,
                                                              std::string_view escape,
@@ -48,8 +48,8 @@ class RegexPattern {
   std::unique_ptr<Compiled> compiled_;
 };
 
-// The pattern of a node that gets it with each row. Rows beside each other often bring the same:
-// the last one stays compiled, unless it is large. Thread-safe.
+// Caches the last compiled pattern, unless it is large, for a node whose pattern comes from the
+// row. Consecutive rows often have the same pattern. Thread-safe.
 class LastPattern {
  public:
   static constexpr size_t kMaxBytes = 16 << 10;

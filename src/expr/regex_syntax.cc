@@ -1,6 +1,6 @@
 // Translating patterns. PostgreSQL's notation and PCRE2's look alike and differ in what some of it
-// means (\b, \m, \Z, possessive quantifiers, a brace that begins no count). So nothing is copied
-// that was not understood: what is left is refused, here or by PCRE2.
+// means (\b, \m, \Z, possessive quantifiers, a brace that begins no count). So only constructs that
+// the translator understands are copied; the rest is refused, here or by PCRE2.
 #include "expr/regex_syntax.h"
 
 #include <algorithm>
@@ -136,13 +136,13 @@ class Translator {
     return Status::Ok();
   }
 
-  // One after another is an error here; to PCRE2 a second + or ? has a meaning.
+  // Two quantifiers in a row are an error here, although PCRE2 gives a second + or ? a meaning.
   Status Quantifier(size_t bytes) {
     if (!repeatable_) return BadRegex("quantifier operand invalid");
     const bool counted = p_[0] == '{' && p_.substr(0, bytes).find(',') == std::string_view::npos;
     Take(p_.substr(0, bytes), bytes, false);
     const bool lazy = !p_.empty() && p_[0] == '?';
-    // The first that leaves a choice decides for the whole pattern.
+    // The first quantifier without a fixed count decides whether the whole pattern is lazy.
     if (!counted && !std::exchange(quantified_, true)) lazy_ = lazy;
     if (lazy) Take("?", 1, false);
     return Status::Ok();

@@ -14,7 +14,7 @@ struct RegexSyntax {
   std::string translated;
   bool ignore_case = false;
   size_t ranged = 0;      // at least as many as the characters in all ranges of brackets
-  bool shortest = false;  // of the matches that begin at one place the shortest is meant
+  bool shortest = false;  // prefer the shortest of the matches that begin at one place
 };
 // PostgreSQL's own notation. `ignore_case` is changed when the pattern asks for it.
 Status TranslateAdvanced(std::string_view pattern, RegexSyntax* out);

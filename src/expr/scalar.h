@@ -27,7 +27,7 @@ struct ScalarCall {
     frame.Fail(TextTooLong());
     return Null();
   }
-  // Memory for `bytes` of the result; null, with the failure set, when there may not be so many.
+  // Allocates `bytes` for the result. Returns null and fails `frame` when a limit is exceeded.
   [[nodiscard]] char* Allocate(size_t bytes) const {
     return MayMake(frame, bytes) ? frame.arena->Allocate(bytes) : nullptr;
   }
@@ -55,7 +55,7 @@ inline void AppendPrinted(std::string* out, const Datum& d) {
 
 using ScalarFn = Datum (*)(const ScalarCall& call, std::span<const Datum> args);
 
-// What an overload asks of the machinery.
+// Flags that tell the evaluator how to call an overload.
 enum ScalarTraits : unsigned char {
   kPlain = 0,
   kTakesNull = 1,  // sees NULL arguments; otherwise a NULL argument gives NULL
@@ -70,8 +70,8 @@ enum ScalarTraits : unsigned char {
 //   j JSON or other text (comes as it is)   p integer or text, a step of a JSON path
 //   e EMBEDDING or text                     a anything      x text that is no literal
 //   v TSVECTOR                              q TSQUERY
-// `result`: t b o D T u v q as above; j JSON; i INT, l BIGINT, d DOUBLE, f FLOAT, s TIMESTAMP, z one
-// WITH TIME ZONE; a digit: the type of that argument; '?': result_type tells.
+// `result`: t b o D T u v q as above; j JSON; i INT, l BIGINT, d DOUBLE, f FLOAT, s TIMESTAMP, z
+// one WITH TIME ZONE; a digit: the type of that argument; '?': result_type tells.
 struct Overload {
   std::string_view name;
   std::string_view params;

@@ -1,4 +1,4 @@
-// What NEXTVAL and its kin ask of the room that knows sequences.
+// The interface through which NEXTVAL and related functions reach the room that owns sequences.
 #pragma once
 
 #include <string>

@@ -67,7 +67,7 @@ struct Token {
   std::string_view text;  // upper case
   Field field;
 };
-// The longer of two that begin alike comes first.
+// When one keyword is a prefix of another, the longer comes first.
 constexpr Token kTokens[] = {
     {"Y,YYY", Field::kYearGrouped},
     {"YYYY", Field::kYear4},
@@ -531,7 +531,7 @@ void AppendToChar(std::string* out, std::string_view p, int64_t micros) {
       p = close == std::string_view::npos ? std::string_view() : p.substr(close + 1);
       continue;
     }
-    // TM asks for names in the language of the server, and fills none up either.
+    // TM asks for names in the language of the server, and also turns off their padding.
     const bool bare = StartsWithWord(p, "FM") || StartsWithWord(p, "TM");
     const std::string_view at = bare ? p.substr(2) : p;
     const Token* const token = TokenAt(at);

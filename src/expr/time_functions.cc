@@ -328,8 +328,8 @@ Datum TimeByPattern(const ScalarCall& call, Args a) {
                   MicrosOf(t->hour, t->minute - t->offset_minutes, static_cast<double>(t->second)));
 }
 
-// Whether two stretches of time have a moment in common, each from the earlier of its two moments
-// on; one whose end is not known is known to hold its start.
+// Whether two periods overlap. Each begins at the earlier of its two instants; a period with an
+// unknown end is known to contain its start.
 Datum Overlaps(const ScalarCall& call, Args a) {
   struct Stretch {
     Datum start, end;

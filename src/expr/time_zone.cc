@@ -40,8 +40,8 @@ std::optional<absl::TimeZone> ZoneOfOffset(std::string_view name) {
   return absl::FixedTimeZone(static_cast<int>((hours * 60 + minutes) * (east ? 60 : -60)));
 }
 
-// Names are found in any case. Abseil remembers every name that it was asked for, so it is asked
-// for files alone that a directory lists.
+// Names are matched without regard to case. Abseil caches every name that it is asked for, so we
+// ask only for files that a directory lists.
 std::optional<absl::TimeZone> ZoneOfFile(std::string_view name) {
   std::string path = "/usr/share/zoneinfo";
   if (name.find('.') != name.npos || name == "localtime") return std::nullopt;
@@ -94,7 +94,8 @@ class TimeZoneNode final : public Operation {
     const int64_t seconds = time.i / kMicrosPerSecond - (time.i % kMicrosPerSecond < 0 ? 1 : 0);
     int64_t shift = 0;
     if (MarkOf(type_) == TypeMark::kZoned) {
-      // What clocks skip has the offset of before, what they show twice that of afterwards.
+      // A skipped local time gets the offset from before the transition, a repeated one the offset
+      // from after it.
       const absl::TimeZone::TimeInfo found = zone->At(absl::CivilSecond(1970) + seconds);
       shift = absl::ToUnixSeconds(found.kind == found.SKIPPED ? found.pre : found.post) - seconds;
     } else {
@@ -111,8 +112,8 @@ class TimeZoneNode final : public Operation {
   }
 
  private:
-  // Rows beside each other often bring the same name. Each pays as if it did not, so that an index
-  // accepts a row whatever came before it.
+  // Consecutive rows often have the same zone name. Each row is still charged in full, so that
+  // whether an index accepts a row does not depend on the rows before it.
   Result<absl::TimeZone> Zone(std::string_view name, EvalFrame& frame) const {
     constexpr uint64_t kUnitsPerConstant = 200, kUnitsPerName = 10'000;
     if (!frame.Spend(arg(0).uses_columns() ? kUnitsPerName : kUnitsPerConstant)) return frame.error;

@@ -17,15 +17,15 @@ namespace {
 
 #include <stop_words.inc>  // scripts/fetch-stop-words.sh
 
-// Opened when the first word is stemmed, and never closed: linked, its tables would have to be
-// relocated in every server.
+// Opened when the first word is stemmed, and never closed: if it were linked, every server would
+// have to relocate its tables.
 struct Snowball {
   decltype(&sb_stemmer_new) make = nullptr;
   decltype(&sb_stemmer_delete) destroy = nullptr;
   decltype(&sb_stemmer_stem) stem = nullptr;
   decltype(&sb_stemmer_length) length = nullptr;
 
-  // Null: it cannot be opened. The next call tries again, for descriptors may be free by then.
+  // Null: it cannot be opened. The next call tries again, because descriptors may be free by then.
   static const Snowball* Open() {
     static std::atomic<const Snowball*> opened{nullptr};
     if (const Snowball* known = opened) return known;

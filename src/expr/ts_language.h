@@ -17,7 +17,7 @@ inline constexpr size_t kMaxDocumentBytes = 1 << 20;
 void ForEachLexeme(std::string_view language, std::string_view text, EvalFrame& frame,
                    const std::function<void(std::string_view lexeme, int place)>& visit);
 
-// These fail `frame`, and return what says nothing then.
+// On an error these functions fail `frame`, and their result is meaningless.
 TsVector ToTsVector(std::string_view language, std::string_view text, EvalFrame& frame);
 enum class QuerySyntax : uint8_t { kOperators, kPlain, kPhrase, kWeb };
 TsQuery ToTsQuery(std::string_view language, std::string_view text, QuerySyntax syntax,
@@ -30,7 +30,8 @@ Result<TsQuery> JoinTsQueries(TsQuery::Op op, const TsQuery& a, const TsQuery& b
 
 // A lexeme in quotes, as both notations write it.
 void AppendQuotedLexeme(std::string* out, std::string_view lexeme);
-// Takes a lexeme off `text`: one in quotes, or up to a blank or one of `ends`. False: there is none.
+// Takes a lexeme off `text`: one in quotes, or up to a blank or one of `ends`. False: there is
+// none.
 bool TakeLexeme(std::string_view* text, std::string_view ends, std::string* lexeme);
 // 0 for D to 3 for A, of either case; -1 for other letters.
 int WeightOfLetter(char letter);

@@ -32,7 +32,7 @@ float Nearness(int distance) {
   return static_cast<float>(1 / (1.005 + 0.05 * std::exp(distance / 1.5 - 2)));
 }
 
-// What both ranks do alike with the normalization.
+// The normalization steps that both ranks share.
 template <typename Real>
 Real Normalized(Real rank, const TsVector& vector, int64_t how, double cover_distance) {
   if ((how & kByLength) != 0) rank /= static_cast<Real>(vector.length);
@@ -188,7 +188,7 @@ float TsMatcher::Rank(const TsVector& vector, const TsRanking& ranking) {
   return Normalized(rank, vector, ranking.normalization, 1);
 }
 
-// Each two occurrences of different words add to the rank, the nearer the more.
+// Each pair of occurrences of different words adds to the rank; closer pairs add more.
 float TsMatcher::RankByPairs(const TsVector& vector, const TsRanking& ranking) {
   float rank = -1;
   const auto add_pairs = [&](const TsVector::Lexeme& one, const TsVector::Lexeme& other) {
@@ -239,8 +239,8 @@ float TsMatcher::RankByCounts(const TsVector& vector, const TsRanking& ranking) 
   return rank / static_cast<float>(words_.size());
 }
 
-// A cover is a shortest stretch of the document that matches. Each adds to the rank, the fewer
-// other words it has the more.
+// A cover is a shortest stretch of the document that matches. Each cover adds to the rank; a cover
+// with fewer other words adds more.
 float TsMatcher::RankByCovers(const TsVector& vector, const TsRanking& ranking) {
   constexpr size_t kMaxOccurrences = 1 << 16;
   struct Occurrence {

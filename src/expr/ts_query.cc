@@ -180,7 +180,7 @@ class QueryReader {
         std::min(rest_.find_first_of(quoted ? "\"" : " \t\n\r\v\f\":!&|()<", 1), rest_.size());
     Operand operand = Words(rest_.substr(quoted, end - quoted), {});
     rest_.remove_prefix(std::min(end + quoted, rest_.size()));
-    // Two of them cancel each other. A few stay all the same, as in PostgreSQL.
+    // Two negations cancel each other. A few are kept anyway, as in PostgreSQL.
     constexpr size_t kMostNegations = 32;
     if (negations > kMostNegations) negations = kMostNegations - negations % 2;
     for (; negations > 0; --negations) operand = Not(operand);

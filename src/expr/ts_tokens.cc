@@ -13,8 +13,8 @@ constexpr bool IsAmong(char c, std::string_view set) { return set.find(c) != set
 constexpr bool IsInUrl(char c) { return c > ' ' && c < 0x7f && !IsAmong(c, "\"<>\\^`{|}"); }
 constexpr std::string_view kWhiteSpace = " \t\n\r\v\f";
 
-// Functions whose names end in End take where something may begin. They return where it ends, or 0
-// when it is not there.
+// Functions whose names end in End take the offset where a token may begin. They return where it
+// ends, or 0 when it is not there.
 class Tokenizer {
  public:
   using Visit = std::function<void(std::string_view, TokenKind)>;
@@ -22,7 +22,8 @@ class Tokenizer {
 
   void Run(EvalFrame& frame) {
     constexpr uint64_t kUnitsPerLook = 4;
-    // A token is tried in several forms, each of which may look far ahead: all looks are paid for.
+    // A token is tried in several forms, each of which may look far ahead: every look-ahead is
+    // charged to the frame.
     for (size_t at = 0; at < text_.size() && frame.error.ok(); looks_ = 0) {
       at = Next(at);
       if (!frame.Spend(looks_ * kUnitsPerLook)) return;
@@ -126,7 +127,7 @@ class Tokenizer {
       const Letters part = LettersAndDigits(at);
       at = Emit(at, part.end, part.kind()) + 1;
     }
-    // A hyphen behind it is no sign of a number.
+    // A hyphen that follows is not a minus sign.
     return At(whole.end) == '-' && BeginsWord(at) ? at : whole.end;
   }
 
@@ -255,7 +256,7 @@ class Tokenizer {
     }
     return At(i) == '>' || IsAmong(At(i), kWhiteSpace);
   }
-  // What stands within <script> and <style> is no text.
+  // The content of <script> and <style> is not text.
   size_t BehindScript(size_t tag, size_t i) {
     if (!IsTag(tag, "<script") && !IsTag(tag, "<style")) return i;
     while (i < text_.size() && !IsTag(i, "</script") && !IsTag(i, "</style")) ++i;
@@ -265,7 +266,8 @@ class Tokenizer {
   const std::string_view text_;
   const Visit& visit_;
   uint64_t looks_ = 0;
-  // Where labels end that are no address. No rest of them is one, so a_b_c_... is read only once.
+  // The end of a run of labels that is not an address. No suffix of the run is an address either,
+  // so a_b_c_... is read only once.
   size_t no_address_before_ = 0;
 };
 

@@ -15,7 +15,8 @@ enum class TokenKind : uint8_t {
   kOther,  // has no stem: a number, an address, a word with digits
 };
 
-// A hyphenated word and a URL come whole, and then in parts. Ends when `frame`, which pays, fails.
+// Visits a hyphenated word or a URL first as a whole and then in parts. Charges the work to
+// `frame`, and stops when `frame` fails.
 void ForEachToken(std::string_view text, EvalFrame& frame,
                   const std::function<void(std::string_view, TokenKind)>& visit);
 

@@ -15,7 +15,7 @@ Status TooManyLexemes() {
       fmt::format("string is too long for tsvector (more than {} different words)", kMaxLexemes));
 }
 
-// Ascending; of two at one place the heavier stays.
+// Sorts the positions. When two have the same place, keeps the one with the higher weight.
 void OrderPositions(TsPositions* positions) {
   if (positions->size() < 2) return;
   std::sort(positions->begin(), positions->end(), [](char16_t a, char16_t b) {

@@ -16,7 +16,7 @@ namespace {
 using storage::Family;
 
 constexpr std::string_view kCleanup = "cleanup";
-// Some hours: a full disk is when the space is needed.
+// The retries last some hours, because the space is needed most when the disk is full.
 constexpr int kMaxRetries = 50;
 
 struct TableRange {

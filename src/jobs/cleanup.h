@@ -1,5 +1,5 @@
-// The job behind DROP TABLE, DROP NAMESPACE and TRUNCATE: those take the rows out of sight at once,
-// and this one gives their disk space back, as soon as no query reads them any more.
+// The job behind DROP TABLE, DROP NAMESPACE and TRUNCATE: these statements hide the rows at once,
+// and the job frees their disk space as soon as no query reads them any more.
 #pragma once
 
 #include <functional>

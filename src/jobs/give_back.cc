@@ -14,7 +14,8 @@ Result<storage::Reclaimed> Reclaim(storage::HotStore* store, storage::ReclaimReq
                                    const JobContext& context) {
   request.stopped = &context.stopped;
   KDB_ASSIGN_OR_RETURN(const storage::Reclaimed reclaimed, store->Reclaim(request));
-  // What happens once is always passed on: an earlier attempt may have freed the space here.
+  // A closed or thorough request is always passed on: an earlier attempt may have freed the space
+  // here.
   const bool worthwhile = reclaimed.bytes != 0 || request.closed || request.thorough;
   if (context.reclaim_on_replicas && !reclaimed.waits && worthwhile) {
     KDB_RETURN_IF_ERROR(context.reclaim_on_replicas(context.id, request));

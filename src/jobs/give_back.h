@@ -1,4 +1,4 @@
-// Disk space of what jobs removed.
+// Frees the disk space of the data that jobs removed.
 #pragma once
 
 #include <cstdint>
@@ -16,14 +16,15 @@ namespace kalamdb::jobs {
 Result<storage::Reclaimed> Reclaim(storage::HotStore* store, storage::ReclaimRequest request,
                                    const JobContext& context);
 
-// Of tables that go on. `removed`: bytes of keys and rows, by table. Rewrites the files of tables
-// of which much went, and leaves the others to the store.
+// For tables that still exist. `removed` has the bytes of removed keys and rows, by table. Rewrites
+// the files of tables that lost a large part, and leaves the others to normal compaction.
 Status GiveBack(storage::HotStore* store, const std::map<TableId, uint64_t>& removed,
                 const JobContext& context);
 
-// Of what nobody may find again, as soon as no reader's snapshot needs it. `context->progress`
-// begins with the write after which it was gone, the newest one when it is empty. Nothing: there
-// are still readers, and the job returns AwaitReaders().
+// Frees data that must not be found again, as soon as no snapshot needs it. `context->progress`
+// begins with the number of the write after which the data was gone; if it is empty, the newest
+// write is used. Returns nothing while there are still readers; the job then returns
+// AwaitReaders().
 Result<std::optional<uint64_t>> GiveBackUnread(storage::HotStore* store,
                                                storage::ReclaimRequest request,
                                                JobContext* context);

@@ -25,9 +25,10 @@ using ReclaimOnReplicas =
 struct JobContext {
   std::string id;
   std::string parameters;  // JSON object, as it was asked for
-  // Empty in the first run. What a run leaves here the next one finds, also after a restart.
+  // Empty in the first run. The next run finds what a run leaves here, also after a restart.
   std::string progress;
-  // Ends with KILL JOB and with the server. The flag is the same, for libraries that take one.
+  // KILL JOB and the end of the server set the token. The flag says the same, for libraries that
+  // take a flag.
   const StopToken& stop;
   std::atomic<bool>& stopped;
   ReclaimOnReplicas reclaim_on_replicas = nullptr;  // for give_back.h
@@ -39,7 +40,7 @@ inline bool IsTransient(ErrorCode code) {
          code == ErrorCode::kStorage || code == ErrorCode::kOutcomeUnknown;
 }
 
-// What a run came to. An error instead fails the job, unless it is transient.
+// The result of a run. An error instead fails the job, unless it is transient.
 struct JobOutcome {
   enum class Kind : uint8_t { kCompleted, kSkipped, kAgain } kind = Kind::kCompleted;
   std::string message;

@@ -152,7 +152,7 @@ Result<JobBook::Removed> JobBook::RemoveFinished(int64_t before_millis, size_t m
       if (removed.oldest_millis == 0 || job.finished_millis < removed.oldest_millis) {
         removed.oldest_millis = job.finished_millis;
       }
-      // Those that were created since cannot have finished before.
+      // Jobs that were created after that time cannot have finished before it.
       return job.created_millis < before_millis;
     }));
     if (found == 0) return removed;

@@ -14,12 +14,12 @@
 
 namespace kalamdb::jobs {
 
-// Rows of system.jobs by what became of them.
+// The number of rows in system.jobs, by status.
 struct JobCounts {
   size_t total = 0, running = 0, queued = 0, failed = 0;
 };
 
-// Thread-safe. What changes records waits for the commit.
+// Thread-safe. Functions that change records wait for the commit.
 class JobBook {
  public:
   JobBook(storage::HotStore* store, shard::CommandExecutor* executor)
@@ -38,7 +38,7 @@ class JobBook {
   Status Finish(const JobRecord& job, std::string_view replaces);
 
   [[nodiscard]] Result<bool> IsOpen(std::string_view id) const;
-  // Damaged records are told to `damaged` and left out.
+  // Damaged records are reported to `damaged` and left out.
   Result<std::vector<JobRecord>> ReadOpen(const std::function<void(const Status&)>& damaged) const;
   // kNotFound without a message: no such job has finished.
   [[nodiscard]] Result<JobRecord> FindFinished(std::string_view id) const;

@@ -42,7 +42,7 @@ struct JobRecord {
   int64_t created_millis = 0, updated_millis = 0, started_millis = 0, finished_millis = 0;
 };
 
-// What it came to, as clients read it: results are JSON, errors plain text.
+// The outcome of the job, as clients read it: results are JSON, errors plain text.
 std::string ResultText(const JobRecord& job);
 
 std::string EncodeJob(const JobRecord& job);

@@ -91,7 +91,7 @@ Result<JobTicket> Jobs::AddTo(catalog::MetaChange* change, JobRequest request) {
       if (job.idempotency_key.empty() || other->record.idempotency_key != job.idempotency_key) {
         continue;
       }
-      // Only writing down its end is left.
+      // That job has finished; only its record is not written yet.
       if (IsFinished(other->record.status)) continue;
       return Status(ErrorCode::kIdempotentConflict,
                     fmt::format("Job with idempotency key '{}' is already running or queued",
@@ -163,7 +163,7 @@ Status Jobs::Kill(std::string_view id) {
   const std::lock_guard lock(s.mutex);
   entry->killed = true;
   entry->stopped = true;
-  // The key of one that runs stays taken until it has ended.
+  // The key of a running job stays taken until the job has ended.
   if (entry->state == Impl::Entry::State::kWaiting) s.open.erase(order);
   return {};
 }
@@ -176,7 +176,7 @@ Status Jobs::ForEach(const std::function<bool(const JobRecord&)>& visit) const {
       if (entry->state != Impl::Entry::State::kReserved) open.emplace(order, entry->record);
     }
   }
-  // One that ended since, or was killed and still runs, is among the finished ones.
+  // A job that ended since, or was killed and still runs, is among the finished ones.
   bool more = true;
   KDB_RETURN_IF_ERROR(impl_->book.ForEachFinished([&](const JobRecord& job) {
     open.erase(JobBook::OrderOf(job.id));

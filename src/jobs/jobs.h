@@ -1,7 +1,7 @@
 // Work in the background that survives restarts and can be seen and stopped: the scheduler.
 //
-// It has no thread and sleeps until the next job is due: one timer, set to the earliest time. What
-// may run does so on worker threads that it is given, `max_concurrent` at a time.
+// It has no thread and sleeps until the next job is due: one timer, set to the earliest time. Jobs
+// run on worker threads that the caller provides, `max_concurrent` at a time.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,7 @@
 
 namespace kalamdb::jobs {
 
-// Open jobs that there may be; more are refused.
+// The limits for open jobs; more are refused.
 inline constexpr size_t kMaxOpenJobs = 10'000;
 inline constexpr size_t kMaxOpenJobsOfAccount = 100;
 
@@ -28,10 +28,11 @@ struct JobsDeps {
   shard::CommandExecutor* executor = nullptr;
   const Clock* clock = nullptr;
   Logger* log = nullptr;
-  // Runs `f` on a thread that may block; false when it will not. `what` names it and lives on.
+  // Runs `f` on a thread that may block; false when it will not. `what` names the work and stays
+  // valid.
   std::function<bool(std::string_view what, std::function<void()> f)> run_on_worker;
-  // Asks for one call of Jobs::OnTimer after so many microseconds, in the place of the call that
-  // was asked for before; negative: for none. Must not call back at once.
+  // Requests one call of Jobs::OnTimer after `micros`, and replaces the earlier request. A negative
+  // value cancels it. Must not call back at once.
   std::function<void(int64_t micros)> set_timer;
   ReclaimOnReplicas reclaim_on_replicas;
   uint32_t max_concurrent = 10;
@@ -45,7 +46,7 @@ struct JobRequest {
   std::string parameters = "{}";  // JSON object
   // While a job with this key is open, another one is refused. Empty: none.
   std::string idempotency_key;
-  // Who may have only so many open jobs at a time; empty: nobody in particular.
+  // The account whose limit of open jobs applies; empty: none.
   std::string account;
 };
 
@@ -72,12 +73,12 @@ class JobTicket {
   std::string id_;
 };
 
-// Recurring work in the hands of whoever gives it something to do. Thread-safe.
+// A handle to recurring work, for the code that gives it something to do. Thread-safe.
 class RecurringWork {
  public:
   virtual ~RecurringWork() = default;
-  // Something will be due at that time (Unix ms), or is already; later than what is known has no
-  // effect and costs one load. Any thread, the commit thread too.
+  // Reports that work is due at this time (Unix ms), which may be past. A time after the known due
+  // time has no effect and costs one load. Any thread, the commit thread too.
   virtual void DueBy(int64_t unix_millis) = 0;
 };
 
@@ -90,17 +91,18 @@ class Jobs {
   // Before Start. The recurring work lives as long as this.
   void Register(JobType type);
   RecurringWork* Register(RecurringType type);
-  // From now on jobs run. Those that were cut off go on, or fail if their type cannot. `restored`: the
-  // database is a copy since this start, so that whatever made it has ended well.
+  // Starts running jobs. Interrupted jobs continue, or fail if their type cannot resume. `restored`
+  // means that this start restored the database from a copy, so the job that made the copy counts
+  // as completed.
   void Start(bool restored = false);
-  // Begins nothing more and asks what runs to end. The worker threads end after this and before the
-  // object; what they do not finish goes on at the next start.
+  // Starts no more jobs and asks running jobs to end. End the worker threads after this call and
+  // before this object is destroyed. Unfinished jobs continue at the next start.
   void Stop();
 
   // Adds the job to `change`, so that it is part of the same commit as what asks for it.
   // kIdempotentConflict: a job with this key is open.
   Result<JobTicket> AddTo(catalog::MetaChange* change, JobRequest request);
-  // The id of a job with a commit of its own. Waits for it.
+  // Adds a job in a commit of its own, waits for the commit, and returns the job's id.
   Result<std::string> Submit(JobRequest request);
   // The finished record of a job; nothing when `stop` comes first. Blocks.
   Result<std::optional<JobRecord>> Wait(std::string_view id, const StopToken& stop);

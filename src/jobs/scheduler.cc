@@ -11,7 +11,7 @@ constexpr int64_t kMaxBackoffMillis = 10 * 60'000;
 constexpr int64_t kRecurringPauseMillis = 3'600'000;
 // Recurring work whose failure may pass, as a full disk does. It may be what frees the disk.
 constexpr int64_t kRecurringRetryMillis = 60'000;
-// No worker thread was to be had, or a record could not be written.
+// The pause when no worker thread was available, or a record could not be written.
 constexpr int64_t kBlockedPauseMillis = 10'000;
 constexpr int64_t kDayMillis = 86'400'000;
 constexpr int64_t kMaxWaitMillis = 30 * kDayMillis;
@@ -48,8 +48,8 @@ void Jobs::Impl::Pause(Entry* entry, int64_t millis) const {
   entry->due_micros = deps.clock->MonotonicMicros() + millis * 1000;
 }
 
-// Begins what is due while there is room, and sets the timer to what is due next. Whoever ends
-// calls it again.
+// Begins what is due while there is room, and sets the timer to what is due next. Every run that
+// ends calls it again.
 void Jobs::Impl::Dispatch() {
   if (!started || stopping) return;
   const int64_t now = deps.clock->MonotonicMicros();
@@ -126,7 +126,7 @@ JobRecord Jobs::Impl::Work(Entry* entry, int64_t* pause_millis) {
   JobRecord job;
   {
     const std::lock_guard lock(mutex);
-    // Its end could not be written down the last time.
+    // The job has finished, but the last attempt to record that failed.
     if (IsFinished(entry->record.status)) return entry->record;
     entry->record.status = JobStatus::kRunning;
     if (entry->record.started_millis == 0) entry->record.started_millis = deps.clock->WallMillis();
@@ -180,7 +180,7 @@ JobRecord Jobs::Impl::Work(Entry* entry, int64_t* pause_millis) {
   return job;
 }
 
-// Writes down what a run came to, unless the job was killed meanwhile or the server ended the run.
+// Records the outcome of a run, unless the job was killed meanwhile or the server ended the run.
 void Jobs::Impl::RecordOutcome(const EntryPtr& entry, JobRecord record, int64_t pause_millis) {
   const std::lock_guard change(changing);
   bool cut_off = false;

@@ -57,8 +57,8 @@ std::vector<size_t> RowsThatStay(const std::vector<const AnswerRow*>& former) {
   return staying;
 }
 
-// As many rows as possible keep their numbers, and the others get numbers between those. False: there
-// is no room.
+// As many rows as possible keep their numbers, and the others get numbers between those. False:
+// there is no room.
 bool FitInOrder(const std::vector<const AnswerRow*>& former, std::vector<AnswerRow>* rows) {
   std::vector<size_t> staying = RowsThatStay(former);
   if (staying.empty()) return false;

@@ -1,5 +1,5 @@
-// The answer of a live query at one moment, encoded as its subscribers get it, and the messages that
-// lead from one answer to the next (docs/websocket.md, "Joins, groups and order").
+// The answer of a live query at one moment, encoded as its subscribers get it, and the messages
+// that lead from one answer to the next (docs/websocket.md, "Joins, groups and order").
 #pragma once
 
 #include <memory>
@@ -42,8 +42,8 @@ class AnswerBuilder final : public query::ResultSink {
   AnswerBuilder(AnswerQueryPtr query, const Question& question);
   Status Begin(const std::vector<query::ResultColumn>& columns) override;
   Status Row(std::span<const Datum> cells) override;
-  // `previous` may be null. If the keys of the query have failed to tell its rows apart, they are not
-  // tried again.
+  // `previous` may be null. If the query's keys have once failed to tell its rows apart, they are
+  // not tried again.
   std::shared_ptr<Answer> Finish(const Answer* previous);
 
  private:

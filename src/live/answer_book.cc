@@ -331,8 +331,8 @@ void AnswerBook::MakeDue(SharedAnswer& shared) {
 
 // ---- runs
 
-// The run waits in this account's queue. So one subscriber's slow queries do not delay the answer for
-// the other subscribers.
+// The run waits in this account's queue. So one subscriber's slow queries do not delay the answer
+// for the other subscribers.
 const std::string& AnswerBook::LeastBusyAccount(const SharedAnswer& shared) const {
   const std::string* best = &shared.accounts.begin()->first;
   size_t fewest = SIZE_MAX;
@@ -436,7 +436,8 @@ void AnswerBook::Work(const SharedAnswerPtr& shared, const std::string& account)
 void AnswerBook::AfterRun(SharedAnswer& shared, int64_t began_micros,
                           Result<std::optional<AnswerRunner::Outcome>> outcome) {
   const int64_t now = deps_.clock->MonotonicMicros();
-  // The first run earns no pause: it loads the groups or the analytical engine, and later ones do not.
+  // The first run earns no pause: it loads the groups or the analytical engine, and later ones do
+  // not.
   const int64_t pause = shared.current == nullptr ? 0 : (now - began_micros) * kPausePerRun;
   shared.pause_end_micros = std::max(began_micros + kRunIntervalMicros, now + pause);
   if (outcome.ok()) {
@@ -474,9 +475,9 @@ void AnswerBook::Finish(SharedAnswer& shared, AnswerRunner::Outcome outcome) {
 
 // ---- memory
 
-// The payer changes when it has left, or has no room for the growth. If no subscriber has room for an
-// answer that has not grown, the account that has left stays the payer. Otherwise two accounts could
-// fill the pool by handing answers to each other.
+// The payer changes when it has left, or has no room for the growth. If no subscriber has room for
+// an answer that has not grown, the account that has left stays the payer. Otherwise two accounts
+// could fill the pool by handing answers to each other.
 bool AnswerBook::Recharge(SharedAnswer& shared, size_t bytes) {
   constexpr auto kUse = AnswerMemory::kAnswers;
   const bool small = bytes <= kSmallAnswerBytes;

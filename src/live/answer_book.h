@@ -1,12 +1,12 @@
-// The live queries of the whole server that join, group or order: each question is answered once for
-// all who ask it (docs/decisions/037-live-answers.md).
+// The live queries of the whole server that join, group or order: each question is answered once
+// for all who ask it (docs/decisions/037-live-answers.md).
 //
 //   commit --> inbox of the home loop --> the answer is due --> a worker runs it --> inboxes of the
 //   loops with subscribers
 //
 // The home of an answer is the loop of its first subscriber. It hears of commits as it does for any
-// subscription, so the commit thread knows nothing of answers. Thread-safe. A caller may hold a loop's
-// lock; the book never takes one.
+// subscription, so the commit thread knows nothing of answers. Thread-safe. A caller may hold a
+// loop's lock; the book never takes one.
 #pragma once
 
 #include <atomic>
@@ -40,10 +40,10 @@ class AnswerBook {
   SharedAnswerPtr Join(Question question, LoopHub* loop, const std::string& account);
   void Leave(const SharedAnswerPtr& shared, LoopHub* loop, const std::string& account);
   static uint64_t IdOf(const SharedAnswer& shared);
-  // Null: there is none that may be shown now, and news will come.
+  // Null: no answer may be shown now; the subscriber will get news later.
   AnswerPtr Current(const SharedAnswer& shared) const;
 
-  // --- What `home` has taken from its inbox.
+  // --- Items that `home` has taken from its inbox.
   void OnCommit(const LoopHub* home, const shard::ChangeSetPtr& set);
   void OnLost(const LoopHub* home, const FeedKey& feed);
   // A table or a view was changed.
@@ -83,7 +83,8 @@ class AnswerBook {
 
   // --- With the lock.
   void MakeDue(SharedAnswer& shared);
-  // Submits a run that is due, as soon as its pause is over. After an exception it is not busy.
+  // Submits a run that is due, as soon as its pause is over. After an exception the answer is not
+  // busy.
   void Schedule(SharedAnswer& shared);
   [[nodiscard]] const std::string& LeastBusyAccount(const SharedAnswer& shared) const;
   void AfterRun(SharedAnswer& shared, int64_t began_micros,
@@ -108,7 +109,8 @@ class AnswerBook {
   // Frees the changes that no reader needs.
   void TrimChanges(Watched& watched);
 
-  // Charges `bytes` in place of the answer's last charge. False: it has grown, and there is no room.
+  // Charges `bytes` in place of the answer's last charge. False: it has grown, and there is no
+  // room.
   bool Recharge(SharedAnswer& shared, size_t bytes);
 
   const HubDeps& deps_;
@@ -117,7 +119,7 @@ class AnswerBook {
   mutable std::mutex mutex_;
   std::map<Question, SharedAnswerPtr> answers_;
   std::map<const LoopHub*, std::unordered_map<FeedKey, Watched, FeedKeyHash>> watched_;  // by home
-  std::map<std::string, size_t> runs_of_;  // that wait for a worker or run, by account
+  std::map<std::string, size_t> runs_of_;  // queued and running runs, by account
   AnswerMemory memory_;
   uint64_t last_id_ = 0;
   uint64_t runs_ = 0;

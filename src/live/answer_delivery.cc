@@ -69,7 +69,8 @@ void AnswerDelivery::Take(Subscription& s, const AnswerNews& news) {
 void AnswerDelivery::NeedWhole(Subscription& s) {
   s.answer->number = 0;
   s.held.Clear();
-  // The answer is sent in a later turn of the loop, because all its subscribers may need it at once.
+  // The answer is sent in a later turn of the loop, because all its subscribers may need it at
+  // once.
   outbox_->NotifyWhenDrained();
 }
 

@@ -2,8 +2,8 @@
 // differences of each run.
 //
 // Differences are held while pages are sent and while the connection's queue is full. When they are
-// too many, or the answer gets other columns, the whole answer comes again. A client that has not said
-// `replaces` is told to load anew instead.
+// too many, or the answer gets other columns, the whole answer comes again. A client that has not
+// said `replaces` is told to load anew instead.
 //
 // Everything runs on the connection's loop with the loop's lock held.
 #pragma once
@@ -17,7 +17,7 @@
 
 namespace kalamdb::live {
 
-// How far one subscription has come.
+// The progress of one subscription.
 struct AnswerPlace {
   std::weak_ptr<Subscription> subscription;  // the owner of this place
   std::string default_ns;

@@ -1,5 +1,5 @@
-// What tells the rows of an answer apart, so that a client can put a changed row in the place of the
-// former one: the columns of the group, or the keys of all tables.
+// The keys that identify the rows of an answer, so that a client can replace a changed row: the
+// columns of the group, or the keys of all tables.
 #pragma once
 
 #include <string_view>

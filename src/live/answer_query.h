@@ -1,5 +1,5 @@
-// A live query that does more than choose rows of one table, bound for one role. It does not depend on
-// a user: each run names its own.
+// A live query that does more than choose rows of one table, bound for one role. It does not depend
+// on a user: each run names its own.
 #pragma once
 
 #include <memory>
@@ -36,7 +36,7 @@ struct AnswerQuery {
   // One of the two is set.
   std::shared_ptr<const query::GroupingPlan> grouping;
   query::SelectPlanPtr plan;
-  // Those that it reads, then those that their policies look into. Not empty.
+  // The tables that the query reads, then those that their policies read. Not empty.
   std::vector<catalog::TablePtr> tables;
   // Another account of the same role may get another answer: the query reads rows that have owners
   // or policies, or it asks who the user is.
@@ -49,8 +49,8 @@ struct AnswerQuery {
 };
 using AnswerQueryPtr = std::shared_ptr<const AnswerQuery>;
 
-// On a worker. `analytics` may be null. Errors are those of PlanSelect, kInvalidSql for what changes
-// without a commit, and kInvalidOperation for system tables.
+// On a worker. `analytics` may be null. Errors are those of PlanSelect, kInvalidSql for what
+// changes without a commit, and kInvalidOperation for system tables.
 Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::AnalyticalEngine* analytics,
                                   const Question& question, WorkMeter* work);
 

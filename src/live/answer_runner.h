@@ -1,6 +1,6 @@
-// Computes the answers to one question, one after the other: from the changes since the last one where
-// its groups are kept (query/kept_groups.h), and otherwise by running the query again. For one worker
-// at a time.
+// Computes the answers to one question, one after the other: from the changes since the last one
+// where its groups are kept (query/kept_groups.h), and otherwise by running the query again. For
+// one worker at a time.
 #pragma once
 
 #include <memory>
@@ -33,7 +33,7 @@ class AnswerRunner {
   // Binds the query if it is not bound, or stale. True: it did.
   Result<bool> Bind(const StopToken& stop);
   [[nodiscard]] const AnswerQueryPtr& query() const { return query_; }
-  // Whether Run looks into what was committed. It then needs all that came after Bind.
+  // Whether Run uses the committed changes. It then needs all changes since Bind.
   [[nodiscard]] bool reads_changes() const { return query_ != nullptr && plan_ == nullptr; }
 
   struct Outcome {

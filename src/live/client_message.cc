@@ -19,7 +19,7 @@ namespace json = boost::json;
 
 // Messages nest three deep; the rest is room for fields that are ignored.
 constexpr int kMaxDepth = 16;
-// A message may have a million in its bytes.
+// Without this limit, one message could hold a million values.
 constexpr size_t kMaxValues = 1000;
 
 Status Malformed(std::string text) { return {ErrorCode::kInvalidInput, std::move(text)}; }

@@ -46,8 +46,8 @@ struct ClientMessage {
   std::optional<topics::Acknowledgement> ack;  // kTopicAck: partition and offset
 };
 
-// Any bytes. What is wrong with them is the error's message: for JSON the reason of the Close frame
-// behind "Invalid message: ".
+// Accepts any bytes. For JSON, the reason of the Close frame is "Invalid message: " and the error's
+// message, which says what is wrong.
 Result<ClientMessage> ParseClientMessage(Serialization serialization, std::string_view bytes);
 
 // {"batch_size":5,"from":3}: keys sorted, unset members omitted; as system.live shows options.

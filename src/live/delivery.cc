@@ -16,12 +16,12 @@ namespace {
 constexpr uint64_t kInlinePageUnits = 1 << 20;
 // Rows of one step of catching up: the queue is looked at between two of them.
 constexpr uint64_t kCatchUpRows = 500;
-// Of one connection. Their pages enter its queue however full that is by then.
+// For one connection. The pages of these reads enter its queue even if that is full by then.
 constexpr size_t kMaxReadsOnWorkers = 4;
 constexpr std::string_view kMuchWasDeleted =
     "More was deleted since then than is remembered or reported row by row; reload";
 
-// On a worker thread, where nobody else catches what a library throws.
+// For worker threads, where no caller catches the exceptions of libraries.
 Result<Page> ReadPageAnyway(const query::Sources& sources, const PageRequest& request,
                             const storage::SnapshotPtr& snapshot, int64_t now_micros,
                             const Clock* clock, uint64_t seconds) {
@@ -44,9 +44,9 @@ int64_t ResumableSince(const Subscription& s, int64_t restored_millis) {
   return s.query->guard == nullptr ? since : std::max(since, table.policies_millis);
 }
 
-// A _seq below all changes that follow the boundary. The boundary itself is too old for a resume when
-// its shard has had no write since ResumableSince. But TRUNCATE and policies set that time ahead of
-// their commit, so rows may get a lower _seq until it has passed.
+// A _seq below all changes that follow the boundary. The boundary itself is too old for a resume
+// when its shard has had no write since ResumableSince. But TRUNCATE and policies set that time
+// ahead of their commit, so rows may get a lower _seq until it has passed.
 int64_t PositionAtBoundary(const Subscription& s, int64_t restored_millis, int64_t now_millis) {
   const int64_t since = ResumableSince(s, restored_millis);
   const bool passed =
@@ -86,8 +86,8 @@ Result<int64_t> Delivery::Boundary(const Subscription& s, const storage::Snapsho
 // ---- pages
 
 void Delivery::Begin(const SubscriptionPtr& s) {
-  // The interest is registered, now comes the snapshot: what commits in between is in both, and
-  // told apart by its _seq.
+  // The snapshot is taken after the interest is registered. A commit in between appears in both,
+  // and its _seq identifies the duplicate.
   const storage::SnapshotPtr snapshot = deps().sources.store->GetSnapshot();
   const auto boundary = Boundary(*s, *snapshot);
   if (!boundary.ok()) {
@@ -108,8 +108,8 @@ void Delivery::Begin(const SubscriptionPtr& s) {
   if (s->options->from) {
     page.after = *s->options->from;
     page.known_until = s->options->from;
-    // What was seen last belonged to an earlier table of this name, or went with a TRUNCATE:
-    // nothing is left of it here.
+    // The client's position belongs to an earlier table of this name, or lies before a TRUNCATE:
+    // none of those rows exist any more.
     bool too_old =
         page.after > 0 && SnowflakeMillis(page.after) < ResumableSince(*s, deps().restored_millis);
     if (!too_old && page.after > 0 && s->query->guard != nullptr) {
@@ -121,8 +121,9 @@ void Delivery::Begin(const SubscriptionPtr& s) {
       page.known_until.reset();
       s->resume_too_old = true;
     } else {
-      // Another node has shown the client more than this one knows yet. What it has seen may not
-      // come again: it would take an old version for the newest. No node is further than its clock.
+      // Another node has shown the client more than this one knows yet. Those changes must not be
+      // sent again, or the client would take an old version for the newest. No node is ahead of its
+      // clock.
       const int64_t now = deps().clock->WallMillis() + IdSource::kMostAheadMillis;
       s->boundary = std::max(s->boundary, std::min(page.after, SnowflakeFloor(now)));
       page.boundary = s->boundary;
@@ -173,14 +174,14 @@ void Delivery::StartPage(const SubscriptionPtr& s, PageRequest request,
     PageBehindEmptied(s, purpose);
     return;
   }
-  // Who asks for pages and does not read them gets no further ones.
+  // A client that asks for pages and does not read them gets no further ones.
   if (!CatchesUp(purpose) && QueueFull()) {
     Wait({s, std::move(request), purpose});
     outbox()->NotifyWhenDrained();
     return;
   }
-  // Asked after the snapshot was taken: a row that a newer version of the table wrote can only be
-  // in it when the flag is up.
+  // Checked after the snapshot was taken: the snapshot can hold a row of a newer table version only
+  // if the flag is set.
   if (s->query->table->stale.load(std::memory_order_acquire)) {
     return StartLater(s, std::move(request), std::move(snapshot), purpose);
   }
@@ -222,7 +223,7 @@ void Delivery::ReadOnWorker(const SubscriptionPtr& s, PageRequest request,
       });
   if (queued) return;
   EndRead(*s);
-  // Nobody waits for the answer to a catch-up: it begins anew once a worker is free.
+  // No client waits for the reply to a catch-up, so it restarts once a worker is free.
   if (CatchesUp(purpose) && hub()->AwaitWorker()) return;
   FailPage(s, Status(ErrorCode::kUnavailable, "too many reads are waiting; retry"), purpose);
 }
@@ -271,7 +272,7 @@ void Delivery::Park(WaitingPage page, std::list<WaitingPage>* list) {
 void Delivery::Wait(WaitingPage page) { Park(std::move(page), &reads().waiting); }
 
 void Delivery::AwaitMemory(WaitingPage page) {
-  // The changes that it holds could be what fills the memory, and then nobody would ever go on.
+  // Its held changes could be what fills the memory, and then no subscription could ever continue.
   FallBehind(*page.s, page.s->boundary);
   Park(std::move(page), &reads().awaiting_memory);
   hub()->AwaitMemory(session_);
@@ -386,7 +387,7 @@ void Delivery::SendPage(Subscription& s, const Page& page, bool last, Purpose pu
         s.id, memory.Share(ChangeBody(s.serialization, ChangeType::kDelete, row.encoded)), memory);
   }
   frames()->Message(BatchMessage(s.serialization, s.id, page, control));
-  // Before the snapshot is ready a client would take it for the end of the subscription.
+  // Before the snapshot is ready, a client would take this error for the end of the subscription.
   if (s.resume_too_old && last) {
     s.resume_too_old = false;
     TellToReload(s, kMuchWasDeleted);
@@ -398,7 +399,7 @@ void Delivery::TellToReload(const Subscription& s, std::string_view why) {
 }
 
 void Delivery::TellOfSight(Subscription& s) {
-  // Before the snapshot is ready a client would take it for the end of the subscription.
+  // Before the snapshot is ready, a client would take this error for the end of the subscription.
   if (!s.ready) {
     s.resume_too_old = true;
   } else {
@@ -467,7 +468,7 @@ void Delivery::FallBehind(Subscription& s, int64_t offered) {
       return;
     case Subscription::State::kLive:
       s.state = Subscription::State::kLagging;
-      // What was worked off and did not concern it is not looked at again.
+      // Changes that were processed and did not concern the subscription are not read again.
       s.delivered = std::max(s.delivered, offered);
       hub()->CountFallBehind();
       outbox()->NotifyWhenDrained();
@@ -512,13 +513,13 @@ void Delivery::CatchUp(const SubscriptionPtr& s) {
     outbox()->NotifyWhenDrained();
     return;
   }
-  // Reading up to the point where a worker is needed would be in vain.
+  // Without a free worker, reading up to the point where one is needed would be wasted.
   if (hub()->awaits_worker()) return;
   if (s->emptied != nullptr) {
     ReadEmptied(s);
     return;
   }
-  // One snapshot for both, or a change that no event tells of could fall between them.
+  // Use one snapshot for both, or a change without an event could fall between them.
   const storage::SnapshotPtr snapshot = deps().sources.store->GetSnapshot();
   const auto boundary = Boundary(*s, *snapshot);
   if (!boundary.ok()) {

@@ -3,8 +3,8 @@
 //
 //   kSnapshot --last page sent--> kLive --queue full--> kLagging --caught up--> kLive
 //
-// Applications may put the rows of a resume beside the older versions that they hold. So those that
-// were there before are sent once more behind the last page, as updates.
+// An application may add the rows of a resume next to the older versions that it holds. So rows
+// that existed before are sent again after the last page, as updates.
 //
 // Everything runs on the connection's loop with the loop's lock held.
 #pragma once
@@ -29,38 +29,37 @@ class Delivery {
   explicit Delivery(LiveSession* session) : session_(session) {}
   ~Delivery();
 
-  // Of a subscription that is registered already: acknowledges it, with the first page if it has a
-  // snapshot. LiveSession::Accept is called before the acknowledgement; if there is none,
-  // RemoveWithError.
+  // Acknowledges a subscription that is already registered, with the first page if it has a
+  // snapshot. Calls LiveSession::Accept before the acknowledgement, or RemoveWithError on failure.
   void Begin(const SubscriptionPtr& s);
   // The client asks for the page behind `last_seq`; none: for the first page again. A request for
-  // any page but the next is ignored: that page was sent without a request, or the request was meant
-  // for an earlier subscription with the same id.
+  // any page but the next is ignored: that page was sent without a request, or the request was
+  // meant for an earlier subscription with the same id.
   void OnRequest(const SubscriptionPtr& s, std::optional<int64_t> last_seq);
   void Deliver(Subscription& s, int64_t seq, const SharedBytes& body);
-  // Changes of the subscription were lost on the way here: it catches up from storage. Those up to
-  // `offered` were not, whether they concerned it or not.
+  // Changes for the subscription were dropped, so it catches up from storage. Changes up to
+  // `offered` were processed, whether they concerned it or not.
   void FallBehind(Subscription& s, int64_t offered);
-  // Of a lagging subscription.
+  // `s` must be lagging.
   void CatchUp(const SubscriptionPtr& s);
-  // The table was emptied, and the subscription follows it already: the client hears that the rows
-  // are gone which it may hold. They are in `rows`, where `before` reads them; changes up to
-  // `offered` were worked off.
+  // Tells the client that the rows it may hold are gone. The table was truncated, and the
+  // subscription already follows the new one. `before` reads the old rows from `rows`; changes up
+  // to `offered` were processed.
   void Empty(Subscription& s, SubscriptionQueryPtr before, storage::SnapshotPtr rows,
              int64_t offered);
-  // The table got other columns, and with them the subscription.
+  // Tells the client the new columns after the table was altered.
   void SendColumns(const Subscription& s);
-  // What the subscriber may see has changed, with none of the rows.
+  // Tells the client to reload: no row has changed, but the policies may now show it other rows.
   void TellOfSight(Subscription& s);
   // Starts the pages that wait, as far as the queue and the workers have room.
   void ReadWaitingPages();
   // Starts the first of the pages that wait for SendMemory.
   void OnMemory();
-  // Whatever the state of the subscription is.
+  // Sends the change in any state of the subscription.
   void SendChange(Subscription& s, const SharedBytes& body);
   [[nodiscard]] bool QueueFull() const;
 
-  // Whether the session is still there, for what is posted or runs on a worker.
+  // A flag that tells posted calls and worker jobs whether the session still exists.
   std::shared_ptr<bool> Alive();
 
  private:
@@ -76,7 +75,7 @@ class Delivery {
 
   struct Reads {
     size_t on_workers = 0;
-    // For room in the queue or for one of the reads on workers to end; one a subscription.
+    // Pages that wait for room in the queue or for a worker's read to end; one per subscription.
     std::list<WaitingPage> waiting;
     std::list<WaitingPage> awaiting_memory;  // likewise one a subscription
   };
@@ -100,14 +99,13 @@ class Delivery {
   [[nodiscard]] bool WorkersFull() const;
   Reads& reads();
   void ReleaseIdleReads();
-  // Like StartPage, once this turn of the loop is over; without a snapshot with a new one.
+  // Like StartPage, but after this turn of the loop. Takes a new snapshot if `snapshot` is null.
   void StartLater(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
                   Purpose purpose);
   void StartAnew(const SubscriptionPtr& s, PageRequest request, Purpose purpose);
   void FinishPage(const SubscriptionPtr& s, Result<Page> page, Purpose purpose);
   void FailPage(const SubscriptionPtr& s, const Status& status, Purpose purpose);
-  // A client that does not ask for the next page gets it after a pause, and those behind it
-  // without.
+  // A client that does not ask for the next page gets it after a pause, and later pages at once.
   void ExpectRequest(const SubscriptionPtr& s);
   // The rows up to the boundary that the client may hold in an older version, from `after` on.
   void Repeat(const SubscriptionPtr& s, int64_t after);
@@ -119,12 +117,12 @@ class Delivery {
   void SendAck(const Subscription& s, const BatchControl& control);
   void SendPage(Subscription& s, const Page& page, bool last, Purpose purpose);
   void SendRow(Subscription& s, const PageRow& row);
-  // The client holds rows that may be gone, and will not hear of it.
+  // Tells the client to reload, because it may hold deleted rows for which no event will come.
   void TellToReload(const Subscription& s, std::string_view why);
   void GoLive(Subscription& s);
   [[nodiscard]] Result<int64_t> Boundary(const Subscription& s,
                                          const storage::Snapshot& snapshot) const;
-  // Whether the subscription is still one of an open connection.
+  // Whether the subscription still belongs to an open connection.
   [[nodiscard]] bool Attached(const Subscription& s) const;
   [[nodiscard]] const HubDeps& deps() const { return hub()->deps(); }
   // The session's.

@@ -20,8 +20,8 @@ void Delivery::ReadEmptied(const SubscriptionPtr& s) {
   StartPage(s, std::move(page), s->emptied->rows, Purpose::kEmptied);
 }
 
-// No page of the table as it is now goes out before the client has heard that the former rows are
-// gone: what was delivered tells which of these it may hold.
+// No page of the new table is sent before the client is told that the old rows are gone, because
+// `delivered` determines which old rows it may hold.
 void Delivery::PageBehindEmptied(const SubscriptionPtr& s, Purpose purpose) {
   if (purpose == Purpose::kCatchUp) {
     ReadEmptied(s);

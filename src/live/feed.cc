@@ -23,7 +23,7 @@ struct ChangedRow {
   const query::StoredRow* new_row;  // null for a delete
 };
 
-// A version on which the filter fails was never shown: its end concerns nobody.
+// A version on which the filter fails was never shown, so its removal is not reported.
 Result<bool> Matched(const SubscriptionQuery& query, const query::StoredRow& old_row,
                      Arena* arena) {
   const Result<bool> matched = PassesFilterInline(query, old_row, arena);
@@ -39,7 +39,7 @@ Result<Event> EventOf(const SubscriptionQuery& query, const ChangedRow& row, Are
   }
   KDB_ASSIGN_OR_RETURN(const bool matches, PassesFilterInline(query, *row.new_row, arena));
   if (row.old_row == nullptr) return matches ? Event::kInsert : Event::kNone;
-  // To whom the old row was hidden, this one is new.
+  // For a subscriber who could not see the old row, this one is an insert.
   if (matches && query.guard == nullptr) return Event::kUpdate;
   KDB_ASSIGN_OR_RETURN(const bool matched, Matched(query, *row.old_row, arena));
   if (matches) return matched ? Event::kUpdate : Event::kInsert;
@@ -108,7 +108,8 @@ void Feed::Shape::Add(Subscription* s) {
   subscribers.push_back(s);
 }
 
-// Thousands may leave at once: each takes the last one's place out, whatever their number.
+// Constant time, because thousands may leave at once: the last subscriber moves into the free
+// place.
 void Feed::Shape::Remove(Subscription* s) {
   Subscription* const last = subscribers.back();
   subscribers[s->place] = last;
@@ -214,7 +215,7 @@ void Feed::Rebind(const catalog::TablePtr& table) {
     };
     auto moved = with_table(*shape->query);
     for (Subscription* s : shape->subscribers) {
-      // Who subscribed after a still later statement stays with the table of that.
+      // A subscription that began after a later DDL statement keeps that newer table.
       const catalog::TableInfo& bound = *s->query->table;
       if (bound.stale.load(std::memory_order_acquire) &&
           bound.schema->version() <= table->schema->version()) {
@@ -309,7 +310,7 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
   }
   for (const auto& [shape, failure] : failing) {
     for (Subscription* s : shape->subscribers) {
-      // What the snapshot holds is no change to them.
+      // A change that is in the subscriber's snapshot does not count as a failure.
       if (failure.first > s->boundary) failures->push_back({s, failure.second});
     }
   }

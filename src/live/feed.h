@@ -24,7 +24,7 @@ class ChangeSink {
   // `body` is the change without what names its receiver (server_messages.h), shared by all
   // receivers of one shape and serialization.
   virtual void Deliver(Subscription& subscription, int64_t seq, const SharedBytes& body) = 0;
-  // The subscription has not got the changes behind `offered`: it reads them from storage, on a
+  // The subscription has missed the changes after `offered`: it reads them from storage, on a
   // worker.
   virtual void LeaveToWorker(Subscription& subscription, int64_t offered) = 0;
   // Likewise, but on whatever thread suits the rows.
@@ -47,14 +47,14 @@ class Feed {
   [[nodiscard]] bool empty() const { return shapes_.empty(); }
   // `table` replaced the version that the queries were bound to, with equal columns.
   void Rebind(const catalog::TablePtr& table);
-  // Evaluates and encodes each change from `*next` on for the shapes it may concern, at least one,
-  // until the sink's slice is over; `*next` is then the first that is left. Whose filter fails on a
-  // new row is added to `failures`, each once: that change is lost to them. kCorruption for a row
-  // that cannot be read; nobody heard of it and of those behind it.
+  // Evaluates and encodes the changes from `*next` on for the shapes that they may concern. Handles
+  // at least one, and stops when the sink's slice is over; `*next` is then the first one left. A
+  // subscription whose filter fails on a new row misses that change and is added to `failures`
+  // once. kCorruption: a row cannot be read; neither it nor the later ones were delivered.
   Status Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSink& sink,
                     std::vector<FilterFailure>* failures);
   [[nodiscard]] std::vector<Subscription*> Subscribers() const;
-  // The _seq up to which every change was offered to whoever subscribed before it.
+  // Every change up to this _seq was offered to the subscribers that existed at the time.
   [[nodiscard]] int64_t offered() const { return offered_; }
 
  private:

@@ -42,8 +42,8 @@ struct HubDeps {
   Logger* log = nullptr;
   query::Sources sources;
   SendMemory* send_memory = nullptr;
-  // When a backup took the place of the data, Unix ms; 0: never. Rows that clients hold from before
-  // may have gone with what was there.
+  // When the data was restored from a backup, Unix ms; 0: never. Rows that clients received before
+  // that may no longer exist.
   int64_t restored_millis = 0;
   shard::ShardMap shards;
   auth::Authenticator* authenticator = nullptr;
@@ -56,11 +56,11 @@ struct HubDeps {
   std::function<bool(const std::string& queue, std::function<void()>)> run_answer;
   // Asked by workers. Empty, or null: the server has no such engine.
   std::function<query::AnalyticalEngine*()> analytics;
-  // After a refusal of run_blocking: calls `f` once, on any thread, when the queue has room again. False when
-  // that would never come. `f` only posts to a loop. May be empty.
+  // After a refusal of run_blocking: calls `f` once, on any thread, when the queue has room again.
+  // False when that would never come. `f` only posts to a loop. May be empty.
   std::function<bool(std::function<void()> f)> when_worker_free;
-  // Told of every message but heartbeats, and of every change, so that the server knows that it
-  // works; may be empty.
+  // Called for every change and every message except heartbeats, so that the server knows that it
+  // is not idle. May be empty.
   std::function<void()> on_activity;
 };
 
@@ -100,7 +100,7 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
 
   std::unique_ptr<Session> NewSession(Loop* loop, Outbox* outbox, SessionRequest request) override;
 
-  // Any thread but I/O threads in a session's call.
+  // Any thread, except an I/O thread that is inside a call of a session.
   std::vector<LiveInfo> List() const;
   // KILL LIVE QUERY: kNotFound for an unknown connection, kInvalidSql for an id that is none. A
   // known connection without that subscription is fine.
@@ -114,7 +114,7 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
   LoopHub* OfLoop(Loop* loop);
   // The pointers stay valid. Callers may lock the loops, which loops_mutex_ would not allow.
   std::vector<LoopHub*> Loops() const;
-  // Of all loops, soon.
+  // Asks all loops to drop their slow readers soon.
   void DropSlowReaders();
   // Counts subscriptions of a user over all loops; false at the limit.
   bool CountIn(const std::string& user);

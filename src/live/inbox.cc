@@ -26,7 +26,7 @@ bool Inbox::Push(Item item) {
     const size_t bytes = BytesOf(**set);
     if (bytes_ + bytes > max_bytes_ && bytes_ > 0) {
       FeedKey feed{(*set)->table->id, (*set)->owner};
-      // A mark that still waits covers this set too: what is read then is newer.
+      // A pending mark also covers this set, because the subscribers will read storage later.
       if (!lost_.insert(feed).second) return false;
       item = Lost{std::move(feed)};
     } else {

@@ -1,5 +1,5 @@
-// What the loop of an I/O thread has yet to work off for its live queries: committed changes, DDL,
-// changed rights and new answers, in order, within a bound of bytes.
+// The queue of live-query work for one I/O thread: committed changes, DDL, changed rights and new
+// answers. It keeps their order and is bounded in bytes.
 #pragma once
 
 #include <deque>
@@ -28,14 +28,14 @@ struct FeedKeyHash {
   }
 };
 
-// What a change set takes of memory.
+// The memory that a change set takes.
 size_t BytesOf(const shard::ChangeSet& set);
 
 // What a run has to say to the subscribers of an answer (answer_book.h).
 struct AnswerNews {
   enum class Kind : uint8_t {
     kDifferences,  // `bodies` lead to the answer `number` from the one before
-    kAnew,         // nothing does
+    kAnew,         // there are no differences: send the whole answer
     kPersonal,     // each account has to ask for itself
     kFailed,       // with `code` and `message`
   };
@@ -69,15 +69,15 @@ class Inbox {
   // `max_bytes`: of the changes that wait. One change set alone may be larger.
   explicit Inbox(size_t max_bytes) : max_bytes_(max_bytes) {}
 
-  // Any thread. Change sets beyond the bound are dropped and leave a mark of their feed, and the
-  // differences of an answer become kAnew. True: the
-  // reader has said that it found nothing, and must be told.
+  // Any thread. Beyond the bound, a change set is dropped and leaves a Lost mark for its feed, and
+  // the differences of an answer become kAnew. True: the reader found the inbox empty and must be
+  // woken.
   [[nodiscard]] bool Push(Item item);
 
   // --- The loop's thread.
-  // None: Push says when there is something.
+  // Returns nothing if the inbox is empty; the next Push then returns true.
   std::optional<Item> Pop();
-  // A set that Pop gave out was worked off: its bytes count no more.
+  // Call it when a set from Pop has been processed: its bytes no longer count.
   void Release(const shard::ChangeSet& set);
 
  private:

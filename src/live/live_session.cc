@@ -14,9 +14,9 @@ namespace kalamdb::live {
 
 namespace {
 
-// A client that goes on after so many more refused messages than taken ones does not listen.
+// A client is disconnected when its refused messages exceed its accepted ones by this many.
 constexpr uint16_t kMostRefusals = 1000;
-// As many bytes count as one message.
+// This many bytes count as one message.
 constexpr size_t kBytesPerToken = 16 << 10;
 // Of a message that came compressed.
 constexpr size_t kMaxInflatedBytes = 256 << 10;
@@ -68,7 +68,7 @@ void LiveSession::OnOpen() {
 void LiveSession::OnActivity() {
   const int64_t now = deps().clock->WallMillis();
   last_activity_millis_ = now;
-  // A client that is there is heard of every few seconds: no timer is needed.
+  // A connected client sends something every few seconds, so no timer is needed.
   if (now / 1000 <= ends_seconds_) return;
   std::lock_guard lock(loop_->mutex);
   EndForRights();
@@ -159,7 +159,7 @@ void LiveSession::OnBinary(std::string_view bytes) {
     const size_t most =
         std::min<size_t>(kMaxInflatedBytes, deps().config->security.max_ws_message_size);
     const InflateOutcome outcome = InflateGzip(bytes, most, &plain);
-    // The work is done, so it is paid whatever came of it, with a debt if need be.
+    // The work is done, so it is charged whatever the outcome; the balance may become negative.
     tokens_ -= static_cast<double>((outcome == InflateOutcome::kOk ? plain.size() : most) /
                                    kBytesPerToken);
     switch (outcome) {
@@ -294,7 +294,7 @@ void LiveSession::OnIssuerAnswer(const auth::TokenCheck& check) {
 
 void LiveSession::HandleWaiting(Waiting* waited) {
   for (ClientMessage& message : waited->messages) {
-    // One of them may have begun to wait itself.
+    // One of these messages may have started a new wait.
     if (!closing_) Handle(std::move(message));
   }
 }

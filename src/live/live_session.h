@@ -40,9 +40,9 @@ class LiveSession final : public Session {
   // Ends a subscription, and tells the client unless a successor under its id is on its way.
   void RemoveWithError(Subscription& s, std::string_view code, std::string_view message);
   bool Remove(std::string_view id);
-  // Those that lag.
+  // Lets the lagging subscriptions catch up.
   void CatchUp();
-  // Once nothing is queued.
+  // The same, as soon as the connection's queue is empty.
   void CatchUpSoon();
   // See LoopHub::AwaitMemory.
   void OnMemory();
@@ -61,26 +61,26 @@ class LiveSession final : public Session {
   using Subscriptions = std::vector<SubscriptionPtr>;  // a hundred at most: found one by one
   using Place = Subscriptions::iterator;
 
-  // For a message of so many bytes: long ones count as several.
+  // Charges a message to the rate limit. A long message counts as several.
   bool TakeMessageTokens(size_t bytes);
   void RefuseLargeMessage();
   void CloseImpatient();
   void Authenticate(std::string_view token, Serialization serialization, bool gzip);
-  // The issuer of the client's token is asked; what the client sends meanwhile waits.
+  // Asks the issuer of the client's token. Messages that arrive meanwhile are queued.
   void AskIssuer(std::string_view token, Serialization serialization, bool gzip);
   void OnIssuerAnswer(const auth::TokenCheck& check);
   void FinishAuthentication(const auth::TokenCheck& check, Serialization serialization, bool gzip);
   void Handle(ClientMessage message);
   void Subscribe(ClientMessage message);
   [[nodiscard]] SubscriptionQueryPtr Bind(const ClientMessage& message, Refusal* refusal) const;
-  // Has a worker read a long text. What the client sends meanwhile waits.
+  // Binds a long query on a worker. Messages that arrive meanwhile are queued.
   void BindElsewhere(ClientMessage message);
   // `query` null: refused for `why`, or a subscription to an answer (kNeedsAnswer).
   void FinishSubscribe(ClientMessage message, SubscriptionQueryPtr query, const Refusal& why);
   void NextBatch(const ClientMessage& message);
   void HandleConsumer(ClientMessage message);
 
-  // Of all subscriptions but those of this id.
+  // The text bytes of all subscriptions except those with this id.
   [[nodiscard]] size_t TextBytesBeside(std::string_view id) const;
   Place PlaceOf(std::string_view id);
   [[nodiscard]] SubscriptionPtr SuccessorOf(std::string_view id) const;  // null: none
@@ -89,12 +89,12 @@ class LiveSession final : public Session {
   [[nodiscard]] const HubDeps& deps() const;
   [[nodiscard]] Outbox* outbox() const { return frames_.outbox(); }
 
-  // What the client sends while somebody else works on an earlier message.
+  // Messages that arrive while another thread works on an earlier message.
   struct Waiting {
     std::vector<ClientMessage> messages;
     size_t bytes = 0;  // of their texts
     size_t most = 16, most_bytes = 16 << 10;
-    // Of the authentication, if that is what is waited for.
+    // The options of the authentication, if the session waits for one.
     Serialization serialization = Serialization::kJson;
     bool gzip = false;
   };
@@ -111,7 +111,7 @@ class LiveSession final : public Session {
   auth::Identity identity_;
   std::array<char, 16> connection_id_;
   std::unique_ptr<SessionRequest> request_;  // until authenticated
-  // For the issuer of the token, or for a worker that reads a long subscription; null: for nobody.
+  // Set while the session waits for the token's issuer, or for a worker that binds a long query.
   std::unique_ptr<Waiting> waiting_;
   std::unique_ptr<TopicConsumers> consumers_;  // null until the first
   bool authenticated_ = false;
@@ -127,7 +127,8 @@ class LiveSession final : public Session {
   std::atomic<int64_t> last_activity_millis_{0};  // read by threads that list
   int64_t ends_seconds_ = INT64_MAX;              // with the token, Unix time
   Subscriptions subscriptions_;
-  // Read their first page while the subscription whose id they carry still stands; one an id.
+  // Subscriptions that read their first page while the old one with the same id is still active. At
+  // most one per id.
   std::forward_list<SubscriptionPtr> successors_;
 };
 

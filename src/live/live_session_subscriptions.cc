@@ -137,7 +137,7 @@ void LiveSession::FinishSubscribe(ClientMessage message, SubscriptionQueryPtr qu
   s->session = this;
   s->serialization = frames_.serialization();
   s->created_millis = s->last_update_millis = deps().clock->WallMillis();
-  // Of several that follow each other under one id the last one counts.
+  // If several subscriptions arrive under one id, the last one counts.
   DropSuccessor(id);
   if (replaces) {
     successors_.push_front(s);
@@ -188,7 +188,7 @@ void LiveSession::DropSuccessor(std::string_view id) {
 void LiveSession::Accept(const SubscriptionPtr& s) {
   s->predecessor_failed = false;
   if (successors_.remove(s) == 0) return;
-  // The place in the user's count passes on.
+  // The successor inherits the place in the user's count.
   SubscriptionPtr& place = *PlaceOf(s->id);
   Detach(place.get());
   place = s;
@@ -245,7 +245,7 @@ void LiveSession::RemoveWithError(Subscription& s, std::string_view code,
     return;
   }
   frames_.Error(id, code, message);
-  // Without this the client would take it that the former subscription stays.
+  // Without this, the client would assume that the former subscription is still active.
   if (both_failed) {
     frames_.Error(id, "SUBSCRIPTION_FAILED", "The former subscription with this id has ended too");
   }

@@ -382,7 +382,8 @@ void LoopHub::Apply(const Inbox::TableChange& change) {
           *s, "NOT_FOUND", fmt::format("Not found: Table not found: {}.{}", old.ns, old.name));
       continue;
     }
-    // Who subscribed behind the statement knows what it did, and perhaps more.
+    // A subscription that began after the statement is already bound to this version or a newer
+    // one.
     if (!old.stale.load(std::memory_order_acquire) ||
         old.schema->version() > change.current->schema->version()) {
       continue;
@@ -407,8 +408,8 @@ void LoopHub::RebindSome() {
 
 void LoopHub::EndRebinding() {
   const catalog::TablePtr table = std::exchange(rebound_to_, nullptr);
-  // The rest goes on as it is. Nobody leaves the interest index for it, or a commit in between
-  // would find nobody who wants it.
+  // The other subscriptions continue unchanged. They stay in the interest index, or a commit in
+  // between would find no subscriber.
   for (auto& [key, feed] : feeds_) {
     if (key.table == table->id) feed.Rebind(table);
   }

@@ -34,7 +34,7 @@ class LoopHub final : public ChangeSink {
   [[nodiscard]] const std::vector<LiveSession*>& sessions() const { return sessions_; }
   void Register(Subscription* subscription);
   void Unregister(Subscription* subscription);
-  // Of subscriptions that have joined an answer: they get its news.
+  // For subscriptions that have joined an answer: the loop passes the answer's news to them.
   void AddAsker(Subscription* subscription);
   void RemoveAsker(Subscription* subscription);
   void Deliver(Subscription& subscription, int64_t seq, const SharedBytes& body) override;
@@ -43,16 +43,17 @@ class LoopHub final : public ChangeSink {
   [[nodiscard]] bool SliceOver() const override;
   [[nodiscard]] SendMemory& memory() const override { return *deps().send_memory; }
 
-  // Somebody waits for a worker: whoever else needs one is told together with them.
+  // A subscription waits for a worker. Others that need one are woken together with it.
   [[nodiscard]] bool awaits_worker() const { return awaits_worker_; }
-  // When what is being delivered was committed (monotonic clock); 0: nothing is.
+  // The commit time of the changes that are being delivered (monotonic clock); 0: there are none.
   [[nodiscard]] int64_t current_commit_micros() const {
     return current_ == nullptr ? 0 : current_->committed_micros;
   }
   void CountFallBehind() { ++hub_->fell_behind_; }
-  // Lagging subscriptions go on once a worker takes jobs again. False when nobody would tell.
+  // Resumes lagging subscriptions once a worker takes jobs again. False: no such signal will come.
   bool AwaitWorker();
-  // Calls LiveSession::OnMemory once, when memory() has room and earlier sessions have had their turn.
+  // Calls LiveSession::OnMemory once, when memory() has room and earlier sessions have had their
+  // turn.
   void AwaitMemory(LiveSession* session);
 
   Hub* hub() const { return hub_; }
@@ -66,9 +67,10 @@ class LoopHub final : public ChangeSink {
 
  private:
   void Drain();
-  // The next of the inbox: a change set into the hand, others are applied. False: there is none.
+  // Takes the next item: a change set becomes current_, others are applied. False: the inbox is
+  // empty.
   bool TakeItem();
-  // The set in hand, until it or the slice is over.
+  // Distributes current_ until it is done or the slice is over.
   void Distribute();
   // Goes on with Drain in the next turn.
   void DrainNextTurn();
@@ -78,7 +80,7 @@ class LoopHub final : public ChangeSink {
   void PollMemorySoon();
   void PollMemory();
   void Warn(const std::string& table, const Status& failed);
-  // Their policies let them see other rows than before.
+  // Tells subscribers to reload, because their policies may now show them other rows.
   void TellOfSight(const std::vector<Subscription*>& subscriptions);
   void Watch(Subscription* s);
   // Goes on with the new id of a table that policies look into.
@@ -87,14 +89,15 @@ class LoopHub final : public ChangeSink {
   // A feed's changes were not delivered.
   void FallBehind(const FeedKey& key);
   void Apply(const Inbox::TableChange& change);
-  // Works off what Apply left in rebinds_, until that or the slice is over.
+  // Processes what Apply left in rebinds_, until the list is done or the slice is over.
   void RebindSome();
   void EndRebinding();
   // The subscriptions of a table that was emptied follow it to its new id.
   void Follow(const Inbox::TableChange& change);
   // False: the subscriber may not read this version of the table, and the subscription has ended.
   bool KeepsRight(Subscription* s, const catalog::TableInfo& table);
-  // Its query for this version of the table. Null: there is none, and the subscription has ended.
+  // Binds the query to this version of the table. Null: that failed, and the subscription has
+  // ended.
   SubscriptionQueryPtr BindAnew(Subscription* s, const catalog::TablePtr& table);
   // Goes on with the columns that `table` has now, or ends with an error.
   void Rebind(Subscription* s, const catalog::TablePtr& table);

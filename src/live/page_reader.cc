@@ -32,8 +32,8 @@ Page LacksMemory() {
 }
 
 // Calls `visit` for the rows with a _seq in (after, boundary], in that order or in reverse. Every
-// row of a page comes from here, and here the policies are applied: a page tells nothing of a hidden
-// row, not even that it was deleted.
+// row of a page comes from here, and here the policies are applied: a page tells nothing of a
+// hidden row, not even that it was deleted.
 Status ScanPart(const query::Sources& sources, const PageRequest& request, bool reverse,
                 bool include_deleted, const storage::SnapshotPtr& snapshot, int64_t now_micros,
                 WorkMeter* work, const query::RowVisitor& visit) {
@@ -92,7 +92,7 @@ Result<Page> ReadEmptied(const query::Sources& sources, PageRequest request,
     if ((stream ? seq : row.view().insert_seq()) > known_until) return true;  // never seen
     page.too_many_deletes = page.rows.size() == kMaxResumeDeletes || ++looked_at > kMaxEmptiedRows;
     if (page.too_many_deletes) return false;
-    // Of a row that changed since the client may hold an older version, which matched.
+    // The client may hold an older, matching version of a row that has changed since.
     if (seq <= known_until) {
       if (row.view().deleted()) return true;
       KDB_ASSIGN_OR_RETURN(const bool matches, PassesOwnFilter(q, row, &arena, work));
@@ -149,7 +149,7 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
   uint32_t deletes = request.deletes;
   const auto visit = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
     const int64_t seq = row.view().seq();
-    // Events never change, so that whoever holds one holds it as it is.
+    // Events never change, so a client never holds an outdated version.
     const bool known = request.known_until && q.table->kind != TableKind::kStream &&
                        row.view().insert_seq() <= *request.known_until;
     if (request.known_only && !known) return true;

@@ -1,10 +1,10 @@
 // Reads what a subscription missed or never saw: pages of a snapshot, and what a resume or a
 // lagging subscription catches up. Rows come in _seq order, each key once with its newest version.
 //
-// A client that loses its connection goes on from the highest _seq that it has seen, at any moment,
-// and some do not count the rows of a page before the last one was there. So the deletes of a
-// resume, which go out before the rows of their page, are numbered from `known_until` on, below all
-// rows. Where there is no room for that, the pages end, and the rest goes out one by one.
+// A client that loses its connection, at any moment, resumes from the highest _seq that it has
+// seen; some clients do not count the rows of pages until the last page has arrived. So the deletes
+// of a resume, which are sent before the rows of their page, are numbered from `known_until` on,
+// below all rows. When those numbers run out, paging ends and the rest is sent one by one.
 #pragma once
 
 #include <optional>
@@ -27,16 +27,16 @@ struct PageRequest {
   // The client may hold rows that were first inserted at or before this _seq: those that are gone
   // or no longer match are reported. None: a plain snapshot.
   std::optional<int64_t> known_until;
-  // Everything goes out one by one, in order, under its own _seq, and rows that the client may hold
-  // as updates; otherwise the deletes come first.
+  // True: every row is sent on its own, in order and under its own _seq, as an update if the client
+  // may hold it. False: the deletes come first.
   bool one_by_one = false;
-  bool known_only = false;  // and nothing else comes
+  bool known_only = false;  // only rows that the client may hold
   // The client was told to load anew because deletes up to this _seq may be forgotten.
   int64_t told_horizon = 0;
-  // The table was emptied after the snapshot. One page reports the rows as deleted that the client
-  // may hold, the newest if they are too many; only `known_until` counts.
+  // The table was truncated after the snapshot. One page reports the rows that the client may hold
+  // as deleted; only the newest if there are too many. Only `known_until` applies.
   bool emptied = false;
-  // Of the pages before: how many deletes they reported, and the _seq of their first row, 0: none.
+  // How many deletes the earlier pages reported, and the _seq of their first row (0: none).
   uint32_t deletes = 0;
   int64_t first_row = 0;
   SendMemory* memory = nullptr;  // counts the page; null: nothing does
@@ -54,10 +54,10 @@ struct Page {
   bool has_more = false;
   int64_t first_row = 0;          // of this page and those before
   bool rest_one_by_one = false;   // no page may follow
-  bool too_many_deletes = false;  // that is why
-  // Not 0: the client may hold rows whose deletes, up to this _seq, are forgotten. Unless
-  // everything goes out one by one, the page holds nothing, for no row may move the client's place
-  // before it knows.
+  bool too_many_deletes = false;  // the reason for rest_one_by_one
+  // Not 0: the client may hold rows whose deletes, up to this _seq, were purged. The page is then
+  // empty unless rows are sent one by one, because no row may advance the client's position before
+  // the client is told.
   int64_t horizon = 0;
   bool holds_known = false;  // a row that the client may hold in an older version
   // The page would be large, and others fill the request's memory. Nothing else here is valid; read
@@ -66,8 +66,8 @@ struct Page {
   SendMemory::Charge charge;
 };
 
-// A page ends at its limit, at 512 KiB of rows, or earlier when the request's memory is full. `work` pays for the rows that are looked at; its
-// status ends the reading.
+// A page ends at its limit, at 512 KiB of rows, or earlier when the request's memory is full.
+// `work` pays for the rows that are looked at; its status ends the reading.
 Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
                       const storage::SnapshotPtr& snapshot, int64_t now_micros, WorkMeter* work);
 

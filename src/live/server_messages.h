@@ -49,18 +49,18 @@ std::string BatchMessage(Serialization serialization, std::string_view subscript
 
 // ---- changes
 //
-// The body is what the receivers of one change share; around it stands what names the subscription.
+// All receivers of one change share the body. The head or the tail names the subscription.
 //
 //   JSON         {"type":"change","subscription_id":"x"  ,"change_type":"insert","rows":[{...}]}
 //                |-- head -----------------------------| |-- body -----------------------------|
 //   MessagePack  {"type":"change","change_type":"insert","rows":[{...}],"subscription_id":  "x"}
 //                |-- body ------------------------------------------------------------------| tail
 //
-// MessagePack says in front how many members a map has, which the body knows.
+// A MessagePack map begins with its number of members. Only the body knows that, so it comes first.
 
 enum class ChangeType : uint8_t { kInsert, kUpdate, kDelete };
 
-// Up to where the one row of the message belongs; for an update the new one.
+// Writes the body up to the place of its single row; for an update, of the new row.
 void BeginChangeBody(std::string* out, Serialization serialization, ChangeType type);
 // Between the new and the old row of an update.
 void ContinueChangeBody(std::string* out, Serialization serialization);

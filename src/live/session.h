@@ -31,8 +31,8 @@ class Loop {
   // The loop's thread. Runs `f` after so many milliseconds, or a little later. Dropped unrun once
   // the loop has stopped.
   virtual void PostAfter(int64_t millis, std::function<void()> f) = 0;
-  // The loop's thread, outside of any session's call. Closes the connections that hold SendMemory and
-  // read too slowly, because others wait for that memory.
+  // The loop's thread, outside of any session's call. Closes the connections that hold SendMemory
+  // and read too slowly, because others wait for that memory.
   virtual void DropSlowReaders() {}
   // PostAfter from any thread.
   void CallAfter(int64_t millis, std::function<void()> f) {
@@ -60,8 +60,8 @@ class Outbox {
   // The same as a binary message (msgpack connections).
   virtual void SendSharedBinary(std::string head, std::shared_ptr<const std::string> body,
                                 std::string tail) = 0;
-  // What is sent next was committed then (monotonic clock): the time until the socket has it is
-  // measured.
+  // Gives the commit time (monotonic clock) of what is sent next, to measure the delay until the
+  // socket takes it.
   virtual void NoteCommit(int64_t /*committed_micros*/) {}
   // Close frame with code and reason (cut at 123 bytes), then the end. What was sent before goes
   // out first.
@@ -71,7 +71,7 @@ class Outbox {
   virtual bool AllowAuthAttempt() { return true; }
   // Bytes queued and not yet taken by the kernel.
   [[nodiscard]] virtual size_t queued_bytes() const = 0;
-  // Session::OnDrained is to be called, in a later turn, once nothing is queued any more.
+  // Requests a call of Session::OnDrained, in a later turn, once the queue is empty.
   virtual void NotifyWhenDrained() = 0;
 };
 
@@ -100,7 +100,7 @@ class Session {
   // be read, and lagging subscriptions catch up.
   virtual void OnDrained() = 0;
   virtual void OnClosed() = 0;
-  // Who follows; empty before the client has said so.
+  // The client's user; empty before authentication.
   [[nodiscard]] virtual const std::string& user() const = 0;
 };
 
@@ -112,7 +112,7 @@ struct SessionRequest {
   auth::Identity identity;   // of a connection that has checked it by itself; no user: it has not
 };
 
-// Of a message of the type "error": after RESUME_TOO_OLD the subscription goes on.
+// Whether this message of the type "error" ends its subscription. RESUME_TOO_OLD does not.
 inline bool EndsSubscription(std::string_view error) {
   return error.find(R"("RESUME_TOO_OLD")") == std::string_view::npos;
 }

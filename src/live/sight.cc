@@ -15,7 +15,7 @@ namespace {
 // Changes of one table that are looked at for a client that was away; with more it loads anew.
 constexpr int kMaxChanges = 1000;
 
-// Whom a row is about; none: perhaps everybody.
+// The user that a row concerns; none: it may concern everybody.
 std::optional<std::string> UserOf(const catalog::TableInfo& table, uint32_t column,
                                   std::string_view row) {
   const std::optional<size_t> ordinal = table.schema->FindById(column);
@@ -60,7 +60,7 @@ Result<bool> ChangedSince(const query::LookedUpTable& of, const Guard& guard, in
   const storage::HotStore& store = *guard.sources.store;
   if (SnowflakeMillis(seq) < table.rows_since_millis()) return true;  // it was emptied since
   const std::string scope = storage::OwnerPrefix(table.id, "");
-  // Marks of deleted rows that went for good tell nothing any more.
+  // Purged tombstones no longer show what was deleted.
   KDB_ASSIGN_OR_RETURN(const int64_t horizon, shard::Horizon(store, &snapshot, scope));
   if (horizon > seq) return true;
   std::string begin = scope;

@@ -1,6 +1,6 @@
-// What a subscriber may see of a table changes with the tables that its policies look into: who joins a
-// room sees what was said there before. Such a change is none of the table's own rows, so the
-// subscriber is told to load anew.
+// The rows that a subscriber may see depend on the tables that the policies read: a user who joins
+// a chat room sees its earlier messages. Such a change touches no row of the subscribed table, so
+// the subscriber is told to reload.
 #pragma once
 
 #include <optional>
@@ -23,7 +23,7 @@ class SightIndex {
  public:
   void Add(Subscription* s);
   void Remove(Subscription* s);
-  // Whose sight these changes may concern, each once.
+  // The subscriptions whose visible rows these changes may affect, each once.
   [[nodiscard]] std::vector<Subscription*> ConcernedBy(const shard::ChangeSet& changes) const;
   [[nodiscard]] std::vector<Subscription*> All(TableId table) const;
 

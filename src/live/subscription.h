@@ -44,8 +44,8 @@ struct Subscription {
   bool ready : 1 = false;               // the last page was sent
   bool costly : 1 = false;              // its pages are for a worker from the beginning
   bool unasked : 1 = false;             // a page was sent that the client had not asked for
-  // A resume sent rows that the client may hold in an older version: they come once more as
-  // updates, which take every older version out.
+  // A resume sent rows that the client may hold in an older version. They are sent again as
+  // updates, which remove the older versions.
   bool replaces : 1 = false;
   uint32_t batch_num = 0;
   uint32_t deletes_reported = 0;
@@ -59,7 +59,7 @@ struct Subscription {
 
   HeldChanges held;  // while state is kSnapshot
 
-  // Its table was emptied: the rows that the client may hold, until it was told that they are gone.
+  // After a TRUNCATE: the rows that the client may hold. Kept until it is told that they are gone.
   struct Emptied {
     SubscriptionQueryPtr query;  // as it was bound to the table of before
     storage::SnapshotPtr rows;

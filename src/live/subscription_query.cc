@@ -15,7 +15,8 @@ namespace kalamdb::live {
 
 namespace {
 
-// What it may cost to bind a filter and to compute its constant parts: on a worker, on an I/O thread.
+// What it may cost to bind a filter and to compute its constant parts: on a worker, on an I/O
+// thread.
 constexpr uint64_t kBindUnits = 4 << 20, kLoopBindUnits = 128 << 10;
 // A worker binds a new subscription whose SQL is longer.
 constexpr size_t kLoopSqlBytes = 1 << 10;
@@ -27,8 +28,8 @@ SubscriptionQueryPtr Refuse(Refusal* refusal, std::string_view code, std::string
   return nullptr;
 }
 
-// Errors of binding: what a row cannot decide needs an answer; what names or types are wrong
-// failed to execute.
+// Maps an error of binding to a refusal. A query that single rows cannot decide needs an answer;
+// wrong names or types count as failed execution.
 Refusal OfBinding(const Status& status) {
   switch (status.code()) {
     case ErrorCode::kNeedsAnalytics:

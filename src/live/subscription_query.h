@@ -15,8 +15,8 @@
 
 namespace kalamdb::live {
 
-// A subscriber who sees only what the table's policies allow. They are asked at each row anew, so
-// that whoever loses a right hears nothing more.
+// A subscriber who sees only what the table's policies allow. The policies are evaluated for each
+// row, so a subscriber who loses a right gets no further rows.
 struct Guard {
   query::Sources sources;
   std::string user;
@@ -39,8 +39,8 @@ struct SubscriptionQuery {
   // none.
   int equality_column = -1;
   Value equality_value;
-  // Whether former values are kept from the subscriber: nobody can tell any more whether the
-  // policies showed them at the time, when they look into other tables.
+  // Whether old values are hidden from the subscriber. If the policies read other tables, it is no
+  // longer known whether they allowed those values at the time.
   [[nodiscard]] bool hides_old_values() const {
     return guard != nullptr && !guard->looked_up.empty();
   }
@@ -61,9 +61,9 @@ inline constexpr uint64_t kFilterUnits = 2 << 20;
 inline constexpr uint64_t kInlineFilterUnits = 32 << 10;
 // Whether the policies let the subscriber see a row.
 Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row, WorkMeter* work);
-// Whether a row that the subscriber may see passes its filter. kExecution when the filter takes more
-// than kFilterUnits, which ends the subscription, or evaluation fails. `run`, which may be null, pays
-// as well.
+// Whether a row that the subscriber may see passes its filter. kExecution when the filter takes
+// more than kFilterUnits, which ends the subscription, or evaluation fails. `run`, which may be
+// null, pays as well.
 Result<bool> PassesOwnFilter(const SubscriptionQuery& query, const query::StoredRow& row,
                              Arena* arena, WorkMeter* run);
 // Both, within kInlineFilterUnits; kNeedsPool beyond.
@@ -78,14 +78,15 @@ struct Subscriber {
 };
 // The code of a refusal that no client sees: the query takes more work than `on_loop` allows.
 inline constexpr std::string_view kTooLongForLoop = "TOO_LONG_FOR_LOOP";
-// Likewise: one row does not decide what the query makes of it. It is for the AnswerBook.
+// Also internal: the result does not follow from single rows, so the AnswerBook handles the query.
 inline constexpr std::string_view kNeedsAnswer = "NEEDS_ANSWER";
 
 // Null, with `refusal` filled in, when the text is no subscription that this subscriber may have.
 SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string_view sql,
                                       const Subscriber& who, int64_t now_micros, Refusal* refusal);
-// The same subscription after its table got other columns: `table` is the version that did it. `of_view`:
-// as it was. Refused with RESUME_TOO_OLD when the statement means something else by now.
+// Binds the subscription again after its table got other columns. `table` is the new version, and
+// `of_view` is the value of the old query. Refused with RESUME_TOO_OLD if the statement now means
+// something else.
 SubscriptionQueryPtr RebindSubscription(const query::Sources& sources,
                                         const catalog::TablePtr& table, std::string_view sql,
                                         bool of_view, const Subscriber& who, int64_t now_micros,

@@ -13,7 +13,7 @@
 
 namespace kalamdb::live {
 
-// Belongs to the connection's loop. Its end gives the claims of its consumers to others.
+// Belongs to the connection's loop. The destructor releases the claims of its consumers.
 class TopicConsumers {
  public:
   static constexpr size_t kMaxConsumers = 100;
@@ -36,7 +36,7 @@ class TopicConsumers {
     topics::Fetch fetch;
     std::atomic<bool> ended{false};
     bool started = false;       // the client was told so
-    bool awaits_drain = false;  // its next fetch does
+    bool awaits_drain = false;  // its next fetch waits for an empty queue
   };
   using ConsumerPtr = std::shared_ptr<Consumer>;
 

@@ -69,7 +69,7 @@ class JsonWriter {
   }
 
  private:
-  // Texts end in a quotation mark: the last byte tells where the writer stands.
+  // Strings end in a quotation mark, so the last byte tells whether a comma is needed.
   void Separate() {
     if (out_->empty()) return;
     const char last = out_->back();

@@ -79,7 +79,7 @@ Result<std::unique_ptr<client::LiveConnection>> Account::OpenLive() {
 
 Result<std::string> Account::MemoryTable(int stop) {
   if (!settings().memory_table.empty()) return settings().memory_table;
-  // Only the server knows whose a token is.
+  // Only the server knows which user a token belongs to.
   KDB_ASSIGN_OR_RETURN(const Answer answer, Run({"SELECT CURRENT_USER()"}, stop));
   if (answer.reply.results.empty()) return ExecutionError("The database named no user.");
   const std::string name = answer.reply.results[0].Text(0, 0);

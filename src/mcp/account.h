@@ -1,5 +1,5 @@
-// The database as one user sees it. Everything that a client asks goes through here with that user's
-// token, and the server decides what is allowed.
+// The database as one user sees it. Everything that a client asks goes through here with that
+// user's token, and the server decides what is allowed.
 #pragma once
 
 #include <boost/json/array.hpp>
@@ -19,7 +19,7 @@ struct Statement {
   boost::json::array params = {};
   bool writes = false;  // false: the server refuses whatever would change something
   bool atomic = false;
-  size_t most_bytes = 4u << 20;  // about so much of the answer is read
+  size_t most_bytes = 4u << 20;  // approximate limit on the answer that is read
 };
 
 struct Answer {
@@ -27,8 +27,8 @@ struct Answer {
   bool cut = false;        // it was longer than `most_bytes`, and these are its first rows
 };
 
-// Makes a whole document of the beginning of a SQL answer, with the rows that are complete in it.
-// Empty when there is no such row.
+// Turns the beginning of a SQL answer into a valid JSON document with the rows that are complete.
+// Returns an empty text when no row is complete.
 std::string CloseAfterLastRow(std::string_view beginning);
 
 // Thread-safe.
@@ -52,11 +52,11 @@ class Account {
   // Further header lines for its statements, each with its CRLF.
   void SetHeaders(std::string headers);
 
-  // A refusal of the server is an error with its words: kTableNotFound, kUnauthorized or kExecution.
-  // kUnavailable: no answer came.
+  // A refusal of the server is an error with its words: kTableNotFound, kUnauthorized or
+  // kExecution. kUnavailable: no answer came.
   Result<Answer> Run(const Statement& statement, int stop);
   Result<std::unique_ptr<client::LiveConnection>> OpenLive();
-  // That of the settings, or else one with the name of the account.
+  // The table from the settings, or else a table named after the account.
   Result<std::string> MemoryTable(int stop);
 
  private:

@@ -11,8 +11,8 @@
 
 namespace kalamdb::mcp {
 
-// The caller behind a peer. Only a proxy on this machine is believed: it puts the caller at the end
-// of X-Forwarded-For.
+// The caller's address. Only a proxy on this machine is trusted: it puts that address at the end of
+// X-Forwarded-For.
 IpAddress CallerBehind(const IpAddress& peer, std::string_view forwarded_for);
 
 // A network may send kBurst tokens that the database refuses, and then one a second. Thread-safe.

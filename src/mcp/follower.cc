@@ -1,4 +1,5 @@
-// A WebSocket of its own, and a resume from the last position after every break (docs/websocket.md).
+// A follower has its own WebSocket, and resumes from the last position after every break
+// (docs/websocket.md).
 #include "mcp/follower.h"
 
 #include <algorithm>

@@ -29,11 +29,12 @@ class Follower {
 
   // Returns when the server has accepted the query, or says why it has not.
   Status Start();
-  // Nothing: the deadline has passed. It reconnects for as long as the server is away. An error is
-  // a refusal of the query or of the token, or the stop; another call tries again.
+  // Returns nothing when the deadline has passed. Keeps reconnecting while the server is
+  // unreachable. Fails when the server refuses the query or the token, or when `stop` is readable;
+  // another call tries again.
   Result<std::optional<Step>> Next(client::Deadline deadline);
 
-  // Behind the last step that Next() has returned. Known after Start().
+  // The position after the last step that Next() has returned. Known after Start().
   [[nodiscard]] int64_t position() const { return position_.value_or(0); }
   // Why there is no connection at the moment; ok when there is one.
   [[nodiscard]] const Status& outage() const { return outage_; }

@@ -1,4 +1,4 @@
-// HTTP requests, read as their bytes arrive. Beast's parser reads all but chunks.
+// HTTP requests, read as their bytes arrive. Beast parses everything except chunked bodies.
 #pragma once
 
 #include <map>

@@ -26,8 +26,8 @@ class HttpSessions {
   static constexpr size_t kOfAll = 256;
   static constexpr std::chrono::minutes kIdle{30};
 
-  // Returns the id. Many clients never end their sessions, so a user's session that was used longest
-  // ago makes room for a new one of that user. kLimit when other users have all there are.
+  // Returns the id. Many clients never end their sessions, so a new session evicts the least
+  // recently used one of the same user. kLimit when other users hold all sessions.
   Result<std::string> Add(std::shared_ptr<HttpSession> session);
   // Null when there is none, or it is another user's.
   std::shared_ptr<HttpSession> Find(const std::string& id, const std::string& user);

@@ -89,8 +89,8 @@ Result<json::array> VectorOf(const ToolCall& call) {
   return Embed(call.account.settings(), text, call.stop);
 }
 
-// False: the user sees no such table. A table of another type is an error, because other users could
-// read its memories. Every call asks, since a table can be dropped and created again.
+// False: the user sees no such table. A table of another type is an error, because other users
+// could read its memories. Every call asks, since a table can be dropped and created again.
 Result<bool> HasMemoryTable(const ToolCall& call, const std::string& name) {
   const size_t dot = name.find('.');
   const std::string space = QuotedTable(dot == std::string::npos ? "default" : name.substr(0, dot));
@@ -141,7 +141,8 @@ Status CreateMemoryTable(const ToolCall& call, const std::string& name, size_t d
   return {};
 }
 
-// The server tells ordinary users little about why a statement failed, so look for the usual reason.
+// The server tells ordinary users little about why a statement failed, so look for the usual
+// reason.
 Status ExplainFailure(const ToolCall& call, const std::string& name, size_t dimensions,
                       const Status& failure) {
   if (failure.code() != ErrorCode::kExecution) return failure;

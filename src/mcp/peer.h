@@ -1,8 +1,8 @@
 // One client of the Model Context Protocol, whatever carries its messages.
 //
-// The protocol has two forms. Up to revision 2025-11-25 a client opens a session with `initialize` and
-// subscribes with `resources/subscribe`. From 2026-07-28 on every request names its revision and stands
-// alone, and `subscriptions/listen` is a request that lasts.
+// The protocol has two forms. Up to revision 2025-11-25 a client opens a session with `initialize`
+// and subscribes with `resources/subscribe`. From 2026-07-28 on every request names its revision
+// and stands alone, and `subscriptions/listen` is a request that lasts.
 #pragma once
 
 #include <map>
@@ -25,7 +25,7 @@ class Peer {
   // A request that is being worked on. It can be cancelled for as long as it exists.
   using Running = std::shared_ptr<const Signal>;
 
-  // `silence`: after so long a stream of notifications gets a sign of life.
+  // A stream of notifications gets a keep-alive after it has been idle for `silence`.
   static Result<std::unique_ptr<Peer>> Make(std::unique_ptr<Account> account,
                                             std::chrono::seconds silence);
 
@@ -33,8 +33,8 @@ class Peer {
 
   // Call it in the order in which messages arrive, so that a cancellation finds its request.
   Result<Running> Admit(const Message& request);
-  // Works on the request until it is done or `running` is raised. `send` takes the notifications that
-  // belong to it.
+  // Works on the request until it is done or `running` is raised. `send` takes the notifications
+  // that belong to it.
   Reply Respond(const Message& request, const Running& running, const Sender& send);
   void OnNotification(const Message& notification);
   // Sends the notifications of resources/subscribe until `stop` is readable or the client is gone.

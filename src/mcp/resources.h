@@ -25,11 +25,11 @@ Result<boost::json::object> ListResources(Account* account, int stop);
 boost::json::object ListResourceTemplates();
 Result<boost::json::object> ReadResource(Account* account, std::string_view uri, int stop);
 
-// Sends one JSON-RPC message, or a sign of life when it is empty. False: the client is gone.
+// Sends one JSON-RPC message, or a keep-alive when `message` is empty. False: the client is gone.
 using Sender = std::function<bool(std::string_view message)>;
 
-// The resources that one client has subscribed to. What waits to be told is a set of URIs, so a
-// client that does not read costs no more than one that does. Thread-safe.
+// The resources that one client has subscribed to. Pending notifications are kept as a set of URIs,
+// so a client that does not read costs no more than one that does. Thread-safe.
 class Subscriptions {
  public:
   // `account` outlives it. `listen_id`: the id of the subscriptions/listen request that they belong
@@ -38,12 +38,13 @@ class Subscriptions {
                                                      boost::json::value listen_id);
   ~Subscriptions();
 
-  // Every change after the return is told.
+  // The client is notified of every change that happens after this call returns.
   Status Add(const std::string& uri);
   void Remove(const std::string& uri);
 
   // Sends notifications until `stop` is readable, the client is gone or, for subscriptions/listen,
-  // one of the resources cannot be followed any more. Sends a sign of life after a `silence`.
+  // one of the resources cannot be followed any more. Sends a keep-alive after being idle for
+  // `silence`.
   void Deliver(const Sender& send, int stop, std::chrono::seconds silence);
 
  private:

@@ -1,4 +1,5 @@
-// A connection carries no identity, because every request has its own token. So all users share them.
+// A connection carries no identity, because every request has its own token. So all users share
+// them.
 #include "mcp/service.h"
 
 #include <fmt/format.h>

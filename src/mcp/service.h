@@ -39,7 +39,7 @@ class Service {
 
   [[nodiscard]] const Settings& settings() const { return settings_; }
   Quota* watches() { return &watches_; }
-  // To the database. It is given up once `stop` is readable.
+  // Sends a request to the database. Gives up once `stop` is readable.
   Result<client::HttpResponse> Send(const client::HttpRequest& request, int stop);
 
  private:

@@ -1,5 +1,5 @@
-// How one thread tells others to wake up or to stop. Everything that waits here waits in poll(), so a
-// signal is a descriptor that becomes readable.
+// How one thread tells others to wake up or to stop. Everything that waits here waits in poll(), so
+// a signal is a descriptor that becomes readable.
 #pragma once
 
 #include <memory>

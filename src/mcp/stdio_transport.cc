@@ -14,9 +14,9 @@ namespace kalamdb::mcp {
 namespace {
 
 constexpr size_t kStdioRequests = 32;
-// What still runs when the input ends has so long to answer.
+// Requests that still run when the input ends get this much time to answer.
 constexpr std::chrono::seconds kLastAnswers{1};
-// A pipe needs no signs of life.
+// A pipe needs no keep-alives.
 constexpr std::chrono::hours kPipeSilence{24};
 
 class StdioTransport {

@@ -18,7 +18,7 @@ class Threads {
   // Waits for all of them.
   ~Threads();
 
-  // False when as many run as may, or the system has no thread left.
+  // Returns false when `most` threads are running already, or the system cannot start another.
   bool Start(std::function<void()> work);
   // Returns when none runs, at the latest at the deadline.
   void AwaitAll(client::Deadline deadline);

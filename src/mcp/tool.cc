@@ -1,4 +1,5 @@
-// The table of tools. The schema that a client is shown is also what its arguments are checked against.
+// The table of tools. The schema that a client is shown is also what its arguments are checked
+// against.
 #include "mcp/tool.h"
 
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
-// What a tool is given, and the tools that there are. An error of a tool is shown to the model, so its
-// message says what to do.
+// What a tool is given, and the tools that there are. An error of a tool is shown to the model, so
+// its message says what to do.
 #pragma once
 
 #include <boost/json/object.hpp>
@@ -35,10 +35,11 @@ ToolResult Remember(const ToolCall& call);
 ToolResult Recall(const ToolCall& call);
 ToolResult Forget(const ToolCall& call);
 
-// `namespace.table` or `table` with each part in quotes, and in lower case as the server keeps names.
+// `namespace.table` or `table` with each part in quotes, and in lower case as the server keeps
+// names.
 std::string QuotedTable(std::string_view name);
 
-// The room that is left in a result.
+// Counts the bytes that still fit into a result.
 class ResultRoom {
  public:
   explicit ResultRoom(const Settings& settings) : left_(settings.max_result_bytes - kFrameBytes) {}

@@ -20,8 +20,8 @@ struct HttpOptions {
   std::function<void()> on_listening;
 };
 
-// Serves Streamable HTTP under /mcp, each caller with the token that it sends. Returns once `stop` is
-// readable.
+// Serves Streamable HTTP under /mcp, each caller with the token that it sends. Returns once `stop`
+// is readable.
 Status ServeHttp(Service* service, const HttpOptions& options, int stop);
 
 }  // namespace kalamdb::mcp

@@ -8,7 +8,7 @@
 namespace kalamdb::net {
 namespace {
 
-// A number that is too large lies behind every file.
+// A number that is too large counts as beyond the end of every file.
 std::optional<uint64_t> RangeNumber(std::string_view digits) {
   uint64_t number = UINT64_MAX;
   const char* const end = digits.data() + digits.size();

@@ -27,8 +27,8 @@ bool ProxyRules::Trusted(const IpAddress& peer) const {
                      [&](const config::IpRange& range) { return range.Contains(text); });
 }
 
-// Each proxy adds whom it saw at the end, or on a line of its own. The last one that is no proxy of
-// ours is the client; what stands before is the client's own word.
+// Each proxy appends the address of its peer, to the list or on a new line. The last address that
+// is not one of our proxies is the client. Earlier ones come from the client and may be forged.
 std::optional<IpAddress> ProxyRules::ForwardedFor(const RequestHead& head) const {
   std::optional<IpAddress> client;
   std::string_view list = head.value(Header::kForwardedFor);

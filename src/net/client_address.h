@@ -22,9 +22,9 @@ struct ClientAddress {
 class ProxyRules {
  public:
   static Result<ProxyRules> Parse(const std::vector<std::string>& ranges);
-  // The client behind `peer`, going by X-Forwarded-For and X-Real-IP when the peer is loopback or
-  // trusted. No header makes anybody local, and each of a proxy makes everybody remote.
-  // `from_node`: the peer has shown the key of the cluster, which makes it trusted.
+  // The client behind `peer`. Uses X-Forwarded-For and X-Real-IP when the peer is loopback or
+  // trusted. A request with any proxy header is never local. `from_node`: the peer has shown the
+  // key of the cluster, which makes it trusted.
   [[nodiscard]] ClientAddress Resolve(const IpAddress& peer, const RequestHead& head,
                                       bool from_node = false) const;
   // A proxy of the configured ranges, which speaks for many clients.

@@ -1,5 +1,5 @@
-// Heads of requests that were parsed lately. Those of one application differ only in the token and in
-// the length of the body, so they need no second parse.
+// Heads of requests that were parsed lately. Those of one application differ only in the token and
+// in the length of the body, so they need no second parse.
 #pragma once
 
 #include <array>

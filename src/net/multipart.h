@@ -53,7 +53,8 @@ class MultipartReader {
   State state_ = State::kPreamble;
   // A delimiter begins with a line end, also in the first line of the body.
   std::string held_ = "\r\n";
-  // Bytes at the front that ended the headers. The delimiter behind an empty part may begin with them.
+  // Bytes at the front that ended the headers. The delimiter behind an empty part may begin with
+  // them.
   size_t not_content_ = 0;
 };
 

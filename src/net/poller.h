@@ -1,7 +1,7 @@
 // What one I/O thread sleeps on: epoll, edge-triggered, and a way to be woken.
 //
-// A descriptor is registered once, for everything, and costs no further call. Edges come only when
-// something changes, so whoever gets one remembers it until recv or send say EAGAIN.
+// A descriptor is registered once, for all events, and needs no further system call. An edge comes
+// only when something changes, so the receiver must remember it until recv or send return EAGAIN.
 #pragma once
 
 #include <atomic>
@@ -13,9 +13,9 @@ namespace kalamdb::net {
 
 class Pollable {
  public:
-  // `events`: EPOLLIN, EPOLLOUT, EPOLLRDHUP, EPOLLHUP, EPOLLERR as they are now. It must outlive
-  // the Wait that was running when its descriptor was closed: events of one Wait are handed out in
-  // one go.
+  // `events`: the current EPOLLIN, EPOLLOUT, EPOLLRDHUP, EPOLLHUP and EPOLLERR. The object must
+  // outlive the Wait during which its descriptor was closed, because a Wait hands out all of its
+  // events.
   virtual void OnEvents(uint32_t events) = 0;
 
  protected:
@@ -29,13 +29,12 @@ class Poller {
 
   // False: out of memory or of watches; nothing is registered. Closing `fd` ends the registration.
   [[nodiscard]] bool Add(int fd, Pollable* pollable);
-  // Events go to `pollable` from now on; what holds at the moment is told again.
+  // Sends events to `pollable` from now on. The current state is reported again.
   [[nodiscard]] bool Hand(int fd, Pollable* pollable);
   // For a descriptor that stays open.
   void Remove(int fd);
 
-  // Before the last look for work that came from other threads: a Wake after it ends the Wait that
-  // follows.
+  // Call it before the last check for work from other threads: any later Wake ends the next Wait.
   void AnnounceWait() { asleep_.store(true); }
   // Sleeps until an event, a Wake or `millis` (-1: for ever), and hands the events out.
   void Wait(int millis);

@@ -12,8 +12,8 @@ namespace kalamdb::net {
 enum class Method : uint8_t { kGet, kPost, kOptions, kHead, kOther };
 std::string_view MethodName(Method method);
 
-// The header fields that the server reads. Of a field that comes twice the first counts; of those
-// that proxies write the last, which is the one of the proxy next to us.
+// The header fields that the server reads. If a field is repeated, the first counts. For fields
+// that proxies write the last counts, because it comes from the nearest proxy.
 enum class Header : uint8_t {
   kHost,
   kAuthorization,
@@ -55,7 +55,7 @@ struct RequestHead {
   std::string_view target;
   std::array<std::string_view, static_cast<size_t>(Header::kCount)> values{};
   uint32_t present = 0;  // bit per Header: an empty value is not a missing one
-  // Something that only proxies write is there: whoever is connected speaks for somebody else.
+  // The request has a header that only proxies write, so the peer acts for another client.
   bool proxied = false;
   // X-Forwarded-For on several lines: those before the last one, in their order.
   std::vector<std::string_view> earlier_forwarded_for;

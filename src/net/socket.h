@@ -1,4 +1,4 @@
-// An open socket, closed by its owner's end.
+// An open socket. The destructor closes it.
 #pragma once
 
 #include <unistd.h>

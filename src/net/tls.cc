@@ -19,15 +19,16 @@ namespace kalamdb::net {
 namespace {
 
 constexpr size_t kRecordBytes = 16384;
-// Of one call to Receive: they may be of a byte each.
+// The limit for one call of Receive, because a record may hold a single byte.
 constexpr int kMostRecords = 64;
-// Browsers send half a kilobyte. OpenSSL would allocate up to 128 KiB as soon as a header asks for it.
+// Browsers send half a kilobyte. OpenSSL would allocate up to 128 KiB as soon as a header asks for
+// it.
 constexpr size_t kLongestGreeting = 16384;
-// Of a connection. Honest ones need one for some hundred gigabytes.
+// The limit for one connection. An honest client needs one per several hundred gigabytes.
 constexpr int kMostKeyUpdates = 100;
 constexpr int64_t kBetweenLooksMicros = 1'000'000;
 constexpr unsigned char kHttp11[] = "\x08http/1.1";
-// To a client that forgot the s of https.
+// The answer to a client that used http instead of https.
 constexpr std::string_view kPlainRefusal =
     "HTTP/1.1 400 Bad Request\r\ncontent-type: text/plain\r\ncontent-length: 40\r\n"
     "connection: close\r\n\r\nThis port speaks TLS only: use https://\n";
@@ -44,7 +45,7 @@ std::string LastError() {
   return text;
 }
 
-// Clients that name protocols, and HTTP/1.1 is not among them, go on without one.
+// If a client offers protocols but not HTTP/1.1, the handshake goes on without a protocol.
 int ChooseProtocol(SSL*, const unsigned char** out, unsigned char* out_size,
                    const unsigned char* in, unsigned in_size, void*) {
   return SSL_select_next_proto(const_cast<unsigned char**>(out), out_size, kHttp11,
@@ -98,7 +99,7 @@ int TlsSession::Outcome(int returned) {
   broken_ = true;
   if (ERR_GET_REASON(ERR_peek_error()) == SSL_R_HTTP_REQUEST) {
     ::send(fd_, kPlainRefusal.data(), kPlainRefusal.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-    // What lies unread when a socket closes makes the peer lose the answer.
+    // Closing a socket with unread input makes the peer lose the answer.
     char rest[4096];
     constexpr int kMostReads = 16;
     for (int i = 0; i < kMostReads; ++i) {
@@ -129,7 +130,7 @@ ssize_t TlsSession::Receive(char* buffer, size_t size, bool* more) {
     }
     const int outcome = Outcome(n);
     if (outcome == 0) *more = false;
-    // An end behind bytes is told by the next call.
+    // If the stream ends after these bytes, the next call reports that.
     return got > 0 ? static_cast<ssize_t>(got) : outcome;
   }
   return static_cast<ssize_t>(got);
@@ -205,7 +206,7 @@ TlsEndpoint::Stamp TlsEndpoint::ReadStamp() const {
     struct stat s {};
     if (::stat(path.c_str(), &s) != 0) s = {};
     *part++ = static_cast<int64_t>(s.st_ino);
-    // Of the rights too: a key may become readable after it was tried.
+    // ctime also changes with permissions: a key may become readable after it was tried.
     *part++ = s.st_ctim.tv_sec * 1'000'000'000 + s.st_ctim.tv_nsec;
   }
   return stamp;
@@ -223,8 +224,8 @@ Result<SSL_CTX*> TlsEndpoint::Load() const {
   // Clients keep their sessions themselves.
   SSL_CTX_set_session_cache_mode(c, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(c, 1);
-  // As clients prefer; a connection keeps the keys of its handshake: 4 KiB more with P-384 than with
-  // X25519.
+  // As clients prefer; a connection keeps the keys of its handshake: 4 KiB more with P-384 than
+  // with X25519.
   SSL_CTX_set1_groups_list(c, "X25519:P-256:P-384");
   SSL_CTX_set_alpn_select_cb(c, ChooseProtocol, nullptr);
   KDB_RETURN_IF_ERROR(UseCertificate(c, cert_, key_));

@@ -14,7 +14,7 @@
 #include "base/logging.h"
 #include "base/status.h"
 
-// Of OpenSSL, whose headers stay in tls.cc.
+// OpenSSL's types. Only tls.cc includes its headers.
 struct ssl_st;
 struct ssl_ctx_st;
 
@@ -33,13 +33,13 @@ class TlsSession {
   // As Transport's.
   ssize_t Receive(char* buffer, size_t size, bool* more);
   ssize_t Send(const iovec* pieces, size_t count);
-  // Says that nothing more comes.
+  // Tells the peer that nothing more will be sent.
   void EndSending();
 
  private:
   // 0: it waits for the socket; -1: the end; -2: broken.
   int Outcome(int returned);
-  // Whether the greeting may be read: 1, or as Outcome.
+  // 1 if the client's greeting may be read; otherwise as Outcome.
   int CheckGreeting();
   // Called by OpenSSL with each message of the protocol itself.
   static void OnMessage(int sent, int version, int type, const void* bytes, size_t size,
@@ -52,9 +52,9 @@ class TlsSession {
   bool broken_ = false;
 };
 
-// Certificate and key come from files that may be replaced while the server runs: who connects
-// afterwards gets the new ones. Files that do not fit together are reported, and those before them
-// stay. Thread-safe.
+// The certificate and key files may be replaced while the server runs; later connections use the
+// new ones. If the new files do not match, that is logged and the old ones stay in use.
+// Thread-safe.
 class TlsEndpoint {
  public:
   // `clock` and `log` outlive it.
@@ -70,7 +70,7 @@ class TlsEndpoint {
   [[nodiscard]] int64_t expires_seconds();
 
  private:
-  // Which files they are, and of when.
+  // The identity and the change time of the two files.
   struct Stamp {
     int64_t parts[4] = {};
     bool operator==(const Stamp&) const = default;
@@ -80,7 +80,7 @@ class TlsEndpoint {
       : cert_(std::move(cert)), key_(std::move(key)), clock_(clock), log_(log) {}
   [[nodiscard]] Stamp ReadStamp() const;
   [[nodiscard]] Result<ssl_ctx_st*> Load() const;
-  // The caller holds mutex_ for these, once others know the object.
+  // The caller holds mutex_ for these once the object is shared.
   void Use(ssl_ctx_st* context);  // takes ownership
   void ReloadIfChanged();
 

@@ -1,4 +1,4 @@
-// How the bytes of a connection travel: over its socket as they are, or encrypted.
+// Carries the bytes of a connection over its socket, plain or encrypted.
 #pragma once
 
 #include <sys/types.h>
@@ -14,7 +14,7 @@ namespace kalamdb::net {
 
 class Transport {
  public:
-  // `tls` null: as they are.
+  // `tls` null: no encryption.
   explicit Transport(Socket socket, std::unique_ptr<TlsSession> tls = nullptr)
       : socket_(std::move(socket)), tls_(std::move(tls)) {}
 

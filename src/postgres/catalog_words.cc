@@ -23,7 +23,8 @@ std::string_view Defined(std::span<const Definition> all, std::string_view name)
   return {};
 }
 
-// The value of the pair whose key is `key`. The names of the pairs hide no column that `key` may name.
+// The value of the pair whose key is `key`. The names of the pairs hide no column that `key` may
+// name.
 std::string LookUp(std::string_view pairs, std::string_view key = "$1") {
   return fmt::format(
       "(SELECT MIN(kdb_value) FROM (SELECT {}) kdb_pairs(kdb_key, kdb_value) WHERE kdb_key = {})",

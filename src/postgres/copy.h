@@ -18,7 +18,7 @@ namespace kalamdb::postgres {
 // 'G' or 'H', with which rows begin.
 void AppendCopyResponse(std::string* out, char type, const CopyFormat& format, size_t columns);
 
-// Makes INSERTs of what a client sends. The pieces in which that comes mean nothing.
+// Turns the COPY data of a client into INSERTs. The data may be split at any byte.
 class CopyReader {
  public:
   // `table`: as SQL names it.
@@ -30,7 +30,8 @@ class CopyReader {
   [[nodiscard]] bool ended() const { return ended_; }
   // Whether NextInsert has enough to do.
   [[nodiscard]] bool ready() const;
-  // Of some hundred rows; empty: none is complete. kInvalidParameter, kLimit. Not for I/O threads.
+  // An INSERT of a few hundred rows; empty: no row is complete. Errors: kInvalidParameter, kLimit.
+  // Not for I/O threads.
   Result<std::string> NextInsert();
   [[nodiscard]] size_t memory_bytes() const {
     return head_.size() + format_.null_text.size() + bytes_.capacity();
@@ -52,8 +53,8 @@ class CopyReader {
   std::vector<int32_t> types_;  // of the columns
   std::string line_end_;        // of the first line; all have the same
   std::string bytes_;
-  size_t read_ = 0;        // of them
-  size_t incomplete_ = 0;  // of those behind, that are known to be no whole row
+  size_t read_ = 0;        // bytes of bytes_ that are consumed
+  size_t incomplete_ = 0;  // bytes after read_ that are known to hold no whole row
   uint64_t rows_ = 0;
   bool heading_;         // comes next
   bool closed_ = false;  // by a mark within the data

@@ -1,4 +1,4 @@
-// Errors as PostgreSQL's clients know them: five characters that programs go by, and a message.
+// Errors as PostgreSQL's clients know them: a five-character SQLSTATE and a message.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace kalamdb::postgres {
 
-// Those that do not come from a Status.
+// The states that do not come from a Status.
 inline constexpr std::string_view kSuccess = "00000";
 inline constexpr std::string_view kWarning = "01000";
 inline constexpr std::string_view kTransactionOpen = "25001";
@@ -49,7 +49,7 @@ struct ErrorFields {
 // 'E', or 'N' for severities below.
 void AppendError(std::string* out, const ErrorFields& fields);
 
-// An error of a statement, whose text `sql` is. `before`: characters of the query in front of it.
+// Appends the error of the statement `sql`. `before`: the characters that precede it in the query.
 void AppendError(std::string* out, const Status& status, Role reader, std::string_view sql,
                  size_t before = 0);
 

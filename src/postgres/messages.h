@@ -15,7 +15,7 @@
 
 namespace kalamdb::postgres {
 
-// Reads a body. Past the end it fails for good: ask ok() after the last read.
+// Reads a body. A read past the end fails, and so do all later ones: check ok() after the last.
 class MessageReader {
  public:
   explicit MessageReader(std::string_view body) : rest_(body) {}
@@ -76,7 +76,7 @@ class MessageWriter {
   const size_t begin_;
 };
 
-// What a client says first, before it has a type.
+// The first message of a client. It has no type byte.
 struct StartUp {
   enum class Kind : uint8_t { kSession, kEncrypt, kEncryptGss, kCancel } kind = Kind::kSession;
   int32_t version = 0;  // kSession: major << 16 | minor

@@ -18,7 +18,7 @@ using engine::Pace;
 constexpr size_t kStreamChunkBytes = 64 << 10;
 constexpr size_t kUsualBytes = 256;
 
-// asyncpg asks the catalog about array types, and insists on two types in the answer that we have not.
+// asyncpg asks the catalog about array types, and requires two types in the answer that we lack.
 WireType AnnouncedType(const query::ResultColumn& column) {
   if (column.type.kind == TypeKind::kList && column.name == "attrtypoids") return {kOidArrayOid};
   if (column.type.kind == TypeKind::kText && column.name == "elemdelim") return {kCharOid, 1};

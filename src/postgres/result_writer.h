@@ -15,13 +15,13 @@
 
 namespace kalamdb::postgres {
 
-// The way of a statement's results to the connection that waits for them. One thread at a time.
+// Carries a statement's results to the connection that waits for them. One thread at a time.
 class Outlet {
  public:
   virtual ~Outlet() = default;
-  // All of them at once.
+  // Sends the whole result at once.
   virtual void Complete(std::string bytes) = 0;
-  // Or in parts: waits while the client does not read. False: nobody does any more.
+  // Sends a part instead, and blocks while the client does not read. False: the client is gone.
   virtual bool Write(std::string bytes, StopToken* stop) = 0;
   virtual void End(std::string bytes) = 0;
   // As engine::Answer::Resume.
@@ -63,7 +63,7 @@ void AppendComplete(std::string* out, std::string_view tag);
 std::vector<int32_t> OidsOf(const std::vector<query::ResultColumn>& columns);
 size_t BytesOf(const std::vector<query::ResultColumn>& columns);
 
-// Of a client that takes some at a time.
+// The result of a client that fetches a few rows at a time.
 struct KeptRows {
   std::vector<query::ResultColumn> columns;
   std::string messages;  // 'D'
@@ -101,7 +101,7 @@ class ResultWriter final : public engine::Answer {
   // Before it is given to the engine.
   void set_outlet(std::unique_ptr<Outlet> outlet) { outlet_ = std::move(outlet); }
 
-  // Once the outlet has told the connection that this is all.
+  // Valid once the outlet has told the connection that the result is complete.
   [[nodiscard]] Outcome& outcome() { return outcome_; }
 
   void Start(engine::Pace pace, StopToken* stop) override;

@@ -147,7 +147,7 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
   };
   if (portal->rows != nullptr) return send_some();
   if (block_ != nullptr && block_->implicit && !statement.joins_blocks()) {
-    // The engine reads it first: a slip of the pen must not commit half a script.
+    // The engine checks it first, so that a typing error cannot commit half a script.
     return Describe(portal->prepared,
                     [=, this] { Commit([=, this] { RunPortal(portal, alone, most); }); });
   }

@@ -1,4 +1,4 @@
-// What a client of PostgreSQL's protocol says after its login, and what it hears.
+// Handles the messages that a client of PostgreSQL's protocol sends after its login.
 //
 //   message -> OnMessage -> Host::out()            the answer, where it is known at once
 //                        -> Host::Run -> engine    a statement; its results go by themselves
@@ -26,8 +26,8 @@
 
 namespace kalamdb::postgres {
 
-// The connection of a session; all calls are on its thread. Run, Compute and Listen end with a call of
-// Session::OnFinished, perhaps before they return.
+// The connection of a session; all calls are on its thread. Run, Compute and Listen end with a call
+// of Session::OnFinished, perhaps before they return.
 class Host {
  public:
   virtual ~Host() = default;
@@ -59,8 +59,8 @@ class Session {
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
-  // The login is done: tells the settings, the key for cancelling, and that it waits for queries.
-  // `asked`: the settings of the start-up message.
+  // Call it after the login. Sends the settings, the key for cancelling and ReadyForQuery. `asked`:
+  // the settings of the start-up message.
   void Open(uint32_t secret, const Settings::Entries& asked);
   // Whether it waits for OnFinished.
   [[nodiscard]] bool busy() const { return busy_; }
@@ -68,9 +68,11 @@ class Session {
   void OnFinished(Status status);
   // A cancel request: the script or the COPY that is under way ends at its next step.
   void Cancel() { cancelled_ = script_ != nullptr || copying_ != nullptr; }
-  // Does one piece of work; not while it is busy. False: there is none, and it takes the next message.
+  // Does one piece of work; do not call it while busy. False: no work is left, and the session can
+  // take the next message.
   bool Step();
-  // `body` is needed for the call only. False: other work comes first; offer the message again after it.
+  // `body` is needed for the call only. False: other work comes first; offer the message again
+  // after it.
   bool OnMessage(char type, std::string_view body);
   [[nodiscard]] const Account& account() const { return account_; }
 
@@ -117,7 +119,7 @@ class Session {
       uint64_t last_portal = 0;
       MemoryShare memory;
     };
-    bool implicit = false;  // of a script, a pipeline or a COPY; it ends with that
+    bool implicit = false;  // opened by a script, a pipeline or a COPY, and ends with it
     bool failed = false;
     uint64_t last_portal = 0;     // of those from before it
     SettingsPtr before, lasting;  // the settings after ROLLBACK, and after COMMIT
@@ -146,20 +148,21 @@ class Session {
   // Sends up to `count` kept rows, a piece at each Step, and then tells how many they were.
   void SendRows(const PortalPtr& portal, uint64_t count, bool skips,
                 std::function<void(uint64_t)> then, uint64_t sent = 0);
-  // Has `read` make a T of the message: here if that is short, else on a worker.
+  // Calls `read` to make a T of the message: on this thread if the message is short, else on a
+  // worker.
   template <typename T, typename Reader, typename Next>
   void Read(std::string_view body, Reader read, Next then);
   void Await(std::function<void()> then);
-  // False: the account's sessions hold too much, and the statement has failed.
+  // False: the account's sessions hold too much memory, and the statement has failed.
   bool Hold(MemoryShare* share, size_t bytes);
   void Complete(const Portal& portal, std::string_view tag);
   void Fail(const ErrorFields& fields);
   void Fail(const Status& status);
-  // What an error does to the block, and to the messages and statements behind it.
+  // Applies an error to the block, and to the messages and statements that follow.
   void Abort();
   bool FailIfCancelled();
   void Warn(std::string_view state, std::string_view message);
-  // Ends an implicit block, and tells that it waits for the client.
+  // Ends an implicit block, and sends ReadyForQuery.
   void Ready();
 
   // --- session_prepared.cc
@@ -168,21 +171,22 @@ class Session {
   void OnDescribe(char kind, std::string_view name);
   void OnExecute(std::string_view name, int32_t most);
   void OnClose(char kind, std::string_view name);
-  // Does what was put off until the next message showed how. False: there was nothing.
+  // Runs the work that was deferred until the next message was known. False: there was none.
   bool RunPending(char type, std::string_view body);
   // These fail the statement where they return null or false.
   PreparedPtr FindPrepared(std::string_view name);
   PortalPtr FindPortal(std::string_view name);
   bool Keep(const std::string& name, const PreparedPtr& prepared);
   bool Keep(const std::string& name, const PortalPtr& portal);
-  // Reads the values again whose types were not known before Describe.
+  // Parses again the values whose types were unknown before Describe.
   static Status Retype(Portal* portal);
   void ClosePortals();  // that end with their transaction
-  // Their rows may be rolled back.
+  // Closes the newer portals, because their rows may be rolled back.
   void ClosePortalsAfter(uint64_t number);
   static Result<PortalPtr> BindValues(const PreparedPtr& prepared, const Bind& bind);
   void Describe(const PreparedPtr& prepared, std::function<void()> then);
-  // Keeps the types of the columns that the client is told, and counts them with `other_bytes`. False: there is no memory for them.
+  // Keeps the types of the columns that the client is told, and counts them with `other_bytes`.
+  // False: there is no memory for them.
   bool Remember(Prepared* prepared, std::vector<int32_t> told, size_t other_bytes);
   void TellColumns(const Columns& columns, const std::vector<int16_t>& formats);
 

@@ -63,7 +63,7 @@ void Session::StoreCopied() {
     const auto tell = [this, stored = std::exchange(copying_, nullptr)->stored] {
       AppendComplete(&host_->out(), TagOfRows("COPY", stored));
     };
-    // Clients take the tag for success, and keys are compared at the commit.
+    // Clients take the tag as success, but keys are checked only at the commit.
     const bool last = script_ != nullptr && script_->next == script_->statements.size();
     if (last && block_ != nullptr && block_->implicit) return Commit(tell);
     tell();

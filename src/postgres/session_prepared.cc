@@ -181,8 +181,8 @@ void Session::OnExecute(std::string_view name, int32_t most) {
   pending_rows_ = static_cast<uint32_t>(std::max(most, 0));
 }
 
-// A portal that runs right after it was described is planned once: its rows tell its columns. One that
-// Sync follows needs no transaction around it.
+// A portal that runs right after it was described is planned once: its rows tell its columns. One
+// that Sync follows needs no transaction around it.
 bool Session::RunPending(char type, std::string_view body) {
   if (pending_ == nullptr) return false;
   const PortalPtr portal = std::exchange(pending_, nullptr);

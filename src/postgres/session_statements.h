@@ -1,5 +1,5 @@
-// Statements that are about the session of a PostgreSQL client, and not about data: nobody behind the
-// session sees them.
+// Statements that concern the session of a PostgreSQL client, not its data. The session handles
+// them itself.
 #pragma once
 
 #include <memory>
@@ -29,7 +29,7 @@ struct Argument {
   std::optional<std::string> text;  // nothing: NULL
   size_t parameter = 0;
 };
-// A SELECT of nothing but set_config, pg_notify and current_setting, the last not alone.
+// A SELECT of only set_config, pg_notify and current_setting, but not of current_setting alone.
 struct SessionCalls {
   struct Call {
     std::string function, label;

@@ -1,5 +1,5 @@
-// The settings of a session. A change makes a new object, so statements on other threads keep theirs,
-// and a transaction goes back to an older one.
+// The settings of a session. A change makes a new object, so statements on other threads keep
+// theirs, and a transaction goes back to an older one.
 #pragma once
 
 #include <memory>
@@ -28,7 +28,8 @@ class Settings final : public engine::Translator {
   [[nodiscard]] Entries All() const;
   // Whether such a value is accepted, because drivers set it unasked, and has no effect.
   static bool Ignores(std::string_view name, std::string_view value);
-  // Appends 'S' messages for what clients are told and `before` has otherwise; null: for all of that.
+  // Appends an 'S' message for each reported setting that differs from `before`; for all if it is
+  // null.
   void Report(const Settings* before, std::string* out) const;
 
   [[nodiscard]] uint32_t process() const { return process_; }

@@ -1,4 +1,5 @@
-// The statements of a message, read as far as a session needs it. The engine parses its own itself.
+// The statements of a message, parsed as far as a session needs. The engine parses its statements
+// itself.
 #pragma once
 
 #include <memory>
@@ -18,7 +19,7 @@ struct Statement {
 
   // Whether it can be part of a transaction. It has to agree with engine::StatementTraits.
   [[nodiscard]] bool joins_blocks() const;
-  // Whether it may follow an error in one.
+  // Whether it may run in a transaction that has failed.
   [[nodiscard]] bool repairs_block() const;
   [[nodiscard]] size_t memory_bytes() const;
 };
@@ -27,10 +28,11 @@ struct Statement {
 Result<std::vector<Statement>> ReadStatements(std::string_view text);
 
 std::string TagOfStatement(std::string_view sql);
-// What 'C' says of so many rows of a statement with this tag.
+// The tag of the 'C' message for a statement with this tag and so many rows.
 std::string TagOfRows(std::string_view tag, uint64_t rows);
 
-// Gives each $n of `sql` a place in `types`: 0, or the type of $n::oid, for which the engine has no word.
+// Gives each $n of `sql` a place in `types`: 0, or the type of $n::oid, for which the engine has no
+// word.
 void CompleteParameterTypes(std::string_view sql, std::vector<int32_t>* types);
 // The n of a token $n; 0: the protocol has no such parameter.
 uint16_t ParameterNumber(std::string_view token);

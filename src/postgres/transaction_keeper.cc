@@ -6,7 +6,7 @@ namespace kalamdb::postgres {
 
 namespace {
 
-// Whoever wanted to know has gone.
+// Discards the answer, because no client waits for it.
 class NobodysAnswer final : public engine::Answer {
  public:
   void Start(engine::Pace, StopToken*) override {}

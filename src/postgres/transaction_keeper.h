@@ -1,5 +1,5 @@
-// The engine's transaction behind a block. The session and its running statement share it, and the
-// last of them to let go rolls it back.
+// The engine's transaction behind a block. The session and its running statement share it; the last
+// owner rolls it back.
 #pragma once
 
 #include <string>

@@ -313,7 +313,8 @@ class Translation final : public sql::TreeWalk {
     return &input_.params[i].datum();
   }
 
-  // A constant like '{1,2}' becomes an array. `element` kNull: of texts that take the type they meet.
+  // A constant like '{1,2}' becomes an array. `element` kNull: of texts that take the type they
+  // meet.
   void MakeArray(ExprPtr* e, DataType element) {
     const Datum* constant = ConstantOf(**e);
     if (constant == nullptr) return;
@@ -382,7 +383,8 @@ class Translation final : public sql::TreeWalk {
       if (!IsAmong(call.text, "x n")) error_ = NotImplemented("composite values are not supported");
       Expand(e, call.text == "x" ? "($1)[1]" : "($1)[2]", call.args);
     } else if (IsCall(call, sql::kReferenceCastCall)) {
-      // What is cast further becomes that. Else a constant asks for a number, and a column for a name.
+      // What is cast further becomes that. Else a constant asks for a number, and a column for a
+      // name.
       const ExprKind operand = call.args[0]->kind;
       const bool as_name = call.type.kind != TypeKind::kNull ? IsTextual(call.type.kind)
                                                              : operand == ExprKind::kColumn;

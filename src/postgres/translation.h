@@ -1,4 +1,4 @@
-// What PostgreSQL's clients write and the engine does not know, put into its words on the syntax tree:
+// Rewrites PostgreSQL syntax that the engine does not know, on the syntax tree:
 //
 //   SELECT count(*), 1                     the names that PostgreSQL gives to columns
 //   $1 that the client declared a date     CAST($1 AS DATE)

@@ -13,8 +13,8 @@
 
 namespace kalamdb::postgres {
 
-// Appends the length and the bytes of a cell; -1 for NULL. Fails, and leaves a part of the cell in `out`, when
-// the value has no binary form of `type`.
+// Appends the length and the bytes of a cell; -1 for NULL. Fails, and leaves a part of the cell in
+// `out`, when the value has no binary form of `type`.
 Status AppendCell(std::string* out, const Datum& cell, const DataType& type, bool binary);
 // Only the text.
 void AppendCellText(std::string* out, const Datum& cell, const DataType& type);
@@ -23,21 +23,22 @@ void AppendCellText(std::string* out, const Datum& cell, const DataType& type);
 Result<std::string> TextOfBinary(std::string_view bytes, int32_t oid);
 
 struct Parameter {
-  // Of a kind that clients of the other wire send too: BOOLEAN, BIGINT, DOUBLE, BYTES, or else TEXT.
+  // Of a kind that clients of the other wire send too: BOOLEAN, BIGINT, DOUBLE, BYTES, or else
+  // TEXT.
   Value value;
   DataType type;  // what it stands for; kNull: whatever it meets
 };
 // No `bytes`: NULL. `oid` 0: its type was not said.
 Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool binary, int32_t oid);
 
-// Whether the text is a date or a time with an offset that matters. Drivers append their own zone to
-// all of them, and rely on columns without a zone to drop it.
+// Whether the text is a date or a time with an offset that matters. Drivers append their own zone
+// to all of them, and rely on columns without a zone to drop it.
 bool HasOffset(std::string_view text);
-// What a value of this kind takes of the text.
+// Strips the offset from the text of a DATE, TIME or TIMESTAMP. Other kinds keep their text.
 std::string_view WithoutOffset(std::string_view text, TypeKind kind);
 
-// The elements of a text like {1,"two",NULL}, as values of parameters. A DECIMAL `element` that has no
-// digits yet gets those that all of them need.
+// The elements of a text like {1,"two",NULL}, as values of parameters. A DECIMAL `element` that has
+// no digits yet gets those that all of them need.
 Result<std::vector<Value>> ReadArray(std::string_view text, DataType* element);
 
 }  // namespace kalamdb::postgres

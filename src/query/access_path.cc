@@ -58,8 +58,8 @@ std::string_view Mirrored(std::string_view op) {
   return op;
 }
 
-// What the conjuncts say of one column, or of an expression that an index goes by: these are
-// counted behind the columns.
+// What the conjuncts say about one column or one index expression. Index expressions are numbered
+// after the columns.
 struct Bounds {
   size_t ordinal;
   ExprPtr equal;  // its only value; null: there may be others
@@ -229,7 +229,7 @@ class PathChooser {
     std::vector<ExprPtr> wanted;
     expr::SplitConjuncts(index.condition.expr, &wanted);
     return std::all_of(wanted.begin(), wanted.end(), [this](const ExprPtr& condition) {
-      // Nothing that is compared with a value is NULL.
+      // A comparison with a value is never true for NULL.
       if (condition->node() == Node::kCall && condition->name() == "is not null") {
         const std::optional<size_t> subject = Subject(*condition->args()[0]);
         const Bounds* const bounds = subject ? Find(*subject) : nullptr;
@@ -298,7 +298,7 @@ class PathChooser {
     return false;
   }
 
-  // Several indexes may go by the same expression: the first one stands for all.
+  // Several indexes may use the same expression: the first one stands for all.
   [[nodiscard]] std::optional<size_t> Same(size_t subject) const {
     const std::string& fingerprint = terms_[subject - schema_.size()].fingerprint;
     const auto first = std::find_if(terms_.begin(), terms_.end(),

@@ -54,12 +54,12 @@ bool IsRetractable(const Aggregate& aggregate);
 // The running state of all aggregates of one run, and then their row of results.
 class AggregateRun final : public expr::ColumnSource {
  public:
-  // `budget`: of the values that DISTINCT, MIN and MAX keep; null: no bound but its own.
+  // `budget` limits the values that DISTINCT, MIN and MAX keep; null: only the run's own limit.
   explicit AggregateRun(const std::vector<Aggregate>& aggregates, MemoryBudget* budget = nullptr);
   // `frame.row` is the row.
   Status Step(expr::EvalFrame& frame);
-  // Takes a row out that Step has counted. False: it was the last one with a minimum or maximum,
-  // and the next one is not known. The run is then of no further use.
+  // Removes a row that Step has counted. False: it was the last row with the minimum or maximum,
+  // and the new one is unknown. The run is then unusable.
   Result<bool> Retract(expr::EvalFrame& frame);
   // Without what DISTINCT keeps.
   [[nodiscard]] size_t memory_bytes() const;
@@ -72,13 +72,13 @@ class AggregateRun final : public expr::ColumnSource {
     int64_t count = 0;
     Int128 exact = 0;  // sum of integers, or of decimals in units of their scale
     double real = 0;
-    Value best;                            // min, max
-    size_t longest = 0;                    // of the texts that `best` has had: it keeps their room
-    int64_t ties = 0;                      // rows that have the value `best`
+    Value best;          // min, max
+    size_t longest = 0;  // the longest text that `best` has held: it keeps that capacity
+    int64_t ties = 0;    // rows that have the value `best`
     std::unordered_set<std::string> seen;  // DISTINCT
   };
   Status Accumulate(const Aggregate& aggregate, const Datum& d, State* state);
-  // kNeedsAnalytics: there is no room for so many more bytes of values.
+  // Accounts for `bytes` more of kept values. kNeedsAnalytics: they do not fit.
   Status Keep(size_t bytes);
   static Result<Datum> Total(const Aggregate& aggregate, const State& state);
 

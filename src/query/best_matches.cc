@@ -6,7 +6,7 @@
 namespace kalamdb::query {
 namespace {
 
-// One pass keeps at least so many matches: fewer where their ranks spare it look-ups of keys.
+// The fewest matches that one pass keeps. The smaller number applies where ranks save key look-ups.
 constexpr uint64_t kFewest = 512, kFewestLookedUp = 16;
 constexpr size_t kMostBytes = 16 << 20;
 constexpr size_t kNumberedAtOnce = 8192;

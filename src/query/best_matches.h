@@ -12,7 +12,7 @@
 
 namespace kalamdb::query {
 
-// Its arguments outlive it. After each call, look for an error in the frame of the walk.
+// Its arguments must outlive it. After each call, check the frame of the walk for an error.
 class BestMatches {
  public:
   struct Match {
@@ -45,7 +45,7 @@ class BestMatches {
   BestMatches(PostingWalk* walk, Order order, OwnRows own, uint64_t wanted, MemoryBudget* memory)
       : walk_(*walk), before_(order), own_(own), wanted_(wanted), memory_(memory) {}
 
-  // The best of those that were not taken; null: there is none.
+  // The best match that was not taken yet; null: there is none.
   const Match* Peek();
   // Takes what Peek has given.
   const Match& Take();
@@ -59,7 +59,7 @@ class BestMatches {
   };
 
   void FindNextBest();
-  // Looks up the keys of those of `numbered_` that can be among the best, and offers them.
+  // Looks up the keys of the matches in `numbered_` that can be among the best, and offers them.
   void OfferNumbered();
   void Offer(float rank, std::string_view key);
 
@@ -74,7 +74,7 @@ class BestMatches {
   std::vector<Match> best_;
   bool has_all_ = false;  // no match lies behind `best_`
 
-  // Of the pass at hand.
+  // State of the current pass.
   uint64_t room_ = 0;               // in `best_`
   size_t bytes_ = 0;                // of all that went into `best_`
   bool is_full_ = false;            // a match has found no room

@@ -201,7 +201,7 @@ Result<ExprPtr> ExprBinder::Bind(const sql::Expr& ast) {
       !scope_.work->Keep((*bound)->compiled_bytes())) {
     return scope_.work->status();
   }
-  // The innermost expression that is wrong says where.
+  // The innermost wrong expression sets the location.
   return std::move(bound).At(ast.location);
 }
 

@@ -18,9 +18,9 @@ struct PlanOptions;
 class OuterBinder {
  public:
   virtual ~OuterBinder() = default;
-  // EXISTS (SELECT ...) and x IN (SELECT ...) in the expression that `scope` is of.
+  // Binds EXISTS (SELECT ...) or x IN (SELECT ...) within the expression of `scope`.
   virtual Result<expr::ExprPtr> BindSubquery(const sql::Expr& ast, const BindScope& scope) = 0;
-  // A name that `scope` does not have; null: nobody has it.
+  // Binds a name that `scope` does not have; null: the name is unknown here too.
   virtual Result<expr::ExprPtr> BindOuterColumn(const sql::Expr& ast) = 0;
 };
 
@@ -36,7 +36,7 @@ struct BindScope {
   WorkMeter* work = nullptr;      // what binding may cost; null: no bound
   // Set when an expression names _deleted: tombstones are then not hidden.
   bool* mentions_deleted = nullptr;
-  OuterBinder* outer = nullptr;  // null: no subqueries, and no names of others
+  OuterBinder* outer = nullptr;  // null: no subqueries, and no outer names
   bool writes_decimals = false;  // as PlanOptions::WritesDecimals
 
   // For the expressions of a statement, without columns. `options` outlives the scope.
@@ -49,8 +49,7 @@ struct BindScope {
   }
 };
 
-// Of a WorkMeter: to bind what a table keeps, its checks and policies, or the expressions of its
-// indexes.
+// The WorkMeter budget for binding a table's checks and policies, or its index expressions.
 inline constexpr uint64_t kUnitsToBindTable = 16 << 20;
 
 // Errors: kColumnNotFound `No field named x. Valid fields are t.a, t.b.`, kInvalidSql,
@@ -64,7 +63,7 @@ Result<std::vector<size_t>> BindStar(const sql::Expr& star, const BindScope& sco
 // The name of an output column without alias: the column's name, else the expression's text
 // ("count(*)").
 std::string DefaultColumnName(const sql::Expr& ast);
-// What answers call the type of an output. JSON that was taken out of JSON goes by the name of
+// The type that answers report for an output. JSON that was extracted from JSON is reported as
 // TEXT.
 DataType OutputType(const sql::Expr& ast, const DataType& type);
 
@@ -77,15 +76,15 @@ struct TableLookup {
 Result<TableLookup> FindSource(const Sources& sources, std::string_view schema,
                                std::string_view table, std::string_view default_ns);
 bool MayRead(const catalog::TableInfo& table, Role role);
-// FindSource and CheckRead in one, for whoever is told of the table's columns.
+// FindSource followed by CheckRead, for callers that reveal the table's columns.
 Result<TableLookup> FindReadable(const Sources& sources, std::string_view schema,
                                  std::string_view table, std::string_view default_ns, Role reader);
 // Read access of a role. kPermissionDenied: "Access denied: Role 'User' cannot access table 'ns.t'.
 // ...".
 Status CheckRead(const TableLookup& table, Role role);
 Status CheckWrite(const catalog::TableInfo& table, Role role);
-// Whether an expression reads a credentials or password_hash column: results of it are masked for
-// others than dba and system.
+// Whether an expression reads a credentials or password_hash column. Its results are then masked
+// for roles other than dba and system.
 bool ReadsSecret(const expr::Expr& e, const Schema& schema);
 
 }  // namespace kalamdb::query

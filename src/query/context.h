@@ -37,17 +37,17 @@ struct Sources {
   cold::Storages* storages = nullptr;       // null where nothing is in segments
   VirtualTables* virtual_tables = nullptr;  // system.*, information_schema.*; null in some tests
   IdSource* ids = nullptr;
-  // Of all that statements compute and are about to write; null: no bound.
+  // The budget for everything that statements compute and are about to write; null: no bound.
   MemoryBudget* memory = nullptr;
-  // Ends runs that have no token of their own; null: nothing does.
+  // Stops runs that have no token of their own; may be null.
   const StopToken* stop = nullptr;
   shard::Counters* counters = nullptr;     // of sequences; null in some tests
   vectors::IndexFiles* vectors = nullptr;  // null: no search uses a vector index
-  // Of syntax trees: `memory` if the server has a memory budget, else null.
+  // The budget for syntax trees: `memory` if the server has a memory budget, else null.
   MemoryBudget* syntax_memory = nullptr;
 };
 
-// Of a WorkMeter: to look at one row, beside its bytes.
+// WorkMeter units for reading one row, in addition to the cost of its bytes.
 inline constexpr uint64_t kUnitsPerRow = 2048;
 // Bytes of rows that one statement may write, unless the server is told otherwise.
 inline constexpr uint64_t kMaxWriteBytes = 64 << 20;
@@ -63,11 +63,11 @@ struct RunContext {
   std::span<const Value> params;
   int64_t now_micros = 0;
   storage::ReadView view;  // of all rows that the run reads
-  // What may be spent on rows and expressions, by the one thread that runs the plan. With a budget
-  // others wait for that thread: what may take long fails with the meter's status, or kNeedsPool.
-  // Null: only `stop` ends the run.
+  // Meters the work on rows and expressions; only the thread that runs the plan uses it. A budget
+  // means that others wait for that thread: long work then fails with the meter's status, or with
+  // kNeedsPool. Null: only `stop` ends the run.
   WorkMeter* work = nullptr;
-  // Looked at while rows are found and computed; null: that of Sources.
+  // Checked while rows are found and computed; null: use Sources::stop.
   const StopToken* stop = nullptr;
   uint64_t max_write_bytes = kMaxWriteBytes;
   // Rows and index entries that the statement may change; 0: any number.
@@ -75,13 +75,13 @@ struct RunContext {
   // The writer refused to evaluate this statement's expressions (kNeedsPool): decide here, on
   // `view`, what it would have decided.
   bool decide_outside = false;
-  // The writer has sent this statement back before. It may have made keys that rows have already,
-  // so this time each is looked up in `view`.
+  // The writer has sent this statement back before. Its generated keys may already be in use, so
+  // this time each key is looked up in `view`.
   bool sent_back = false;
   // The row engine reads segments itself, however many rows they have.
   bool walks_segments = false;
   const expr::SequenceSource* sequences = nullptr;  // as in expr::EvalFrame
-  // What virtual tables tell of, where a transaction has DDL; null: that of Sources.
+  // The catalog that virtual tables show in a transaction with DDL; null: use Sources::catalog.
   catalog::Catalog* catalog = nullptr;
 
   [[nodiscard]] bool must_be_short() const { return work != nullptr && work->bounded(); }
@@ -95,7 +95,7 @@ inline catalog::Catalog* CatalogOf(const Sources& sources, const RunContext& con
   return context.catalog != nullptr ? context.catalog : sources.catalog;
 }
 
-// Gives a run without a meter one that knows its token.
+// Gives a run that has no meter an unlimited one, which checks the run's stop token.
 class MeteredContext {
  public:
   MeteredContext(const Sources& sources, const RunContext& context)

@@ -4,12 +4,12 @@
 //   PlanInsert / PlanUpdate / PlanDelete   names, types, defaults: once per text
 //   DmlPlan::Prepare                       rights, values, rows that match: per run, on a snapshot
 //   shard::CommandExecutor                 commits PreparedDml::rows, all or nothing
-//   PreparedDml::ChangedRows, EmitRows     what the client hears of it
+//   PreparedDml::ChangedRows, EmitRows     what the client is told
 //
 // On kRetry from Prepare (the table changed) plan again; on kRetry from the executor (a row
-// changed) prepare again on a new snapshot. UPDATE and DELETE of fixed keys and ON CONFLICT are
-// decided in the writer, for which every other write waits: it evaluates what is soon done, and
-// answers kNeedsPool to the rest. Such a statement is prepared again with context.decide_outside.
+// changed) prepare again on a new snapshot. The writer decides UPDATE and DELETE of fixed keys, and
+// ON CONFLICT. Every other write waits for it, so it evaluates only cheap expressions and returns
+// kNeedsPool for the rest. Such a statement is prepared again with context.decide_outside.
 #pragma once
 
 #include <memory>
@@ -38,7 +38,7 @@ class PreparedDml {
   // The statement's row_count once the command was committed.
   [[nodiscard]] size_t ChangedRows(const shard::CommandOutcome& outcome) const;
   [[nodiscard]] bool returning() const { return returning_ != nullptr; }
-  // Whether RETURNING may cost more than the rows are long: it has expressions, or repeats a column.
+  // Whether RETURNING may cost more than copying the rows: it has expressions, or repeats a column.
   [[nodiscard]] bool returning_computes() const;
   // RETURNING: writes the result for CommandOutcome::rows (none when nothing was submitted). Needs
   // nothing of `rows`, which may have been moved into the command.
@@ -49,7 +49,7 @@ class PreparedDml {
   friend class InsertPlan;
   friend class RowSelectionPlan;
   std::shared_ptr<const ReturningList> returning_;
-  std::shared_ptr<const MemoryClaim> memory_;  // of `rows`, wherever they are
+  std::shared_ptr<const MemoryClaim> memory_;  // accounts for `rows`, even after a move
   // STREAM deletes count keys, not events, and others only their own rows. 0: count what the writer
   // did.
   size_t distinct_keys_ = 0;
@@ -69,7 +69,7 @@ class DmlPlan {
   [[nodiscard]] virtual const catalog::TablePtr& table() const = 0;
   // Columns of RETURNING; empty: none.
   [[nodiscard]] virtual const std::vector<ResultColumn>& columns() const = 0;
-  // Whether Prepare reads rows: context.view then has to be of one moment.
+  // Whether Prepare reads rows: context.view must then be a snapshot.
   [[nodiscard]] virtual bool needs_snapshot() const = 0;
   // Whether Prepare runs DuckDB and belongs on a worker thread.
   [[nodiscard]] virtual bool analytical() const = 0;
@@ -80,7 +80,7 @@ class DmlPlan {
 };
 using DmlPlanPtr = std::shared_ptr<const DmlPlan>;
 
-// Of PlanOptions default_ns, params and engine count. `analytics` may be null, as for PlanSelect.
+// These ignore the limits in PlanOptions. `analytics` may be null, as for PlanSelect.
 Result<DmlPlanPtr> PlanInsert(const sql::Insert& insert, const Sources& sources,
                               AnalyticalEngine* analytics, const PlanOptions& options);
 Result<DmlPlanPtr> PlanUpdate(const sql::Update& update, const Sources& sources,

@@ -238,7 +238,7 @@ Status TooManyWrites(uint64_t most) {
 
 namespace {
 
-// What was decided about a row outside the writer: it holds while the row is the same.
+// A decision about a row that was made outside the writer. It holds while the row is unchanged.
 class DecidedMutation final : public shard::Mutation {
  public:
   DecidedMutation(Action action, int64_t seq) : action_(action), seq_(seq) {}
@@ -364,7 +364,7 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
       if (bytes > kBytesTogether) end = i + 1;
     }
     KDB_RETURN_IF_ERROR(context.view.Complete(newest, context.work));
-    // Of cold rows nobody knows the size before they are read: few at first.
+    // The size of cold rows is unknown until they are read, so start with a few.
     bytes = 0;
     for (const storage::ColdRow& row : newest) bytes += row.row.size();
     together = bytes > kBytesTogether / 4 ? 1 : std::min(4 * together, kMostTogether);
@@ -387,7 +387,7 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
               kind == DmlKind::kDelete ? RowAction::kDelete : RowAction::kUpdate;
           KDB_ASSIGN_OR_RETURN(seen, gate->Sees(action, old));
           if (!seen && !insert) continue;  // to this run there is no such row
-          // Nothing that the statement computes looks at it.
+          // The statement's expressions must not read a row that the policies hide.
           if (!seen && write.mutation->reads_row()) return RowGate::Violation(table);
         }
         KDB_ASSIGN_OR_RETURN(const shard::Mutation::Action action,

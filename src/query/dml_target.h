@@ -28,9 +28,9 @@ Result<Datum> EvalDefault(const catalog::TableInfo& table, const Column& column,
                           shard::Counters* counters, expr::EvalFrame& frame);
 // Refuses a value of the statement for a column that is GENERATED ALWAYS.
 Status CheckTakesValues(const catalog::TableInfo& table, size_t ordinal);
-// Whether the default is another id each time.
+// Whether the default generates a new id each time.
 bool IsGeneratedId(const ColumnDefault& value);
-// Whether the default of a key is one that no row has, unless somebody gave it to one.
+// Whether the key's default generates values that no row has, unless a client supplied the same.
 bool GeneratesNewKeys(const Column& key);
 
 Status NotNullViolation(const Column& column, size_t row);
@@ -49,18 +49,18 @@ struct BoundAssignment {
 Status ApplyAssignments(const catalog::TableInfo& table, const StoredRow& old,
                         const std::vector<BoundAssignment>& assignments, const RowRules* rules,
                         expr::EvalFrame& frame, bool always, std::string* row);
-// Likewise with the values at hand, one per assignment, of the columns' types.
+// The same with computed values: one per assignment, already of the column's type.
 Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,
                    const std::vector<BoundAssignment>& assignments, std::span<const Datum> values,
                    const RowRules* rules, expr::EvalFrame& frame, bool always, std::string* row);
 
-// What the writer may spend on the expressions of one statement, all its rows together: some tenth
-// of a millisecond, in which no other write goes on.
+// What the writer may spend on the expressions of one statement, for all rows together: about a
+// tenth of a millisecond, during which no other write proceeds.
 inline constexpr uint64_t kWriterUnits = 128 << 10;
-// Of which each row takes, beside its bytes.
+// What each row costs of that budget, in addition to its bytes.
 inline constexpr uint64_t kWriterUnitsPerRow = 64;
-// A statement that writes rows which it found on a snapshot may spend this more for each of them:
-// little beside the writing.
+// Extra budget for each row that the statement found on a snapshot. It is small compared with the
+// cost of writing the row.
 inline constexpr uint64_t kWriterUnitsPerFoundRow = 128;
 
 // The part of a run that the writer needs after the statement's own frame is gone: owns its
@@ -96,12 +96,12 @@ Status TooManyWrites(uint64_t most);
 // Refuses a commit of more than `most` rows and index entries; 0: there is no limit.
 Status CheckWriteCount(uint64_t most, const std::vector<shard::RowCommand>& rows);
 
-// Gives a write what the writer needs of a row that it changes or deletes and cannot read, because
-// the row is in a segment.
+// Adds to `write` what the writer needs to know of a row that it changes or deletes. The writer
+// cannot read the row itself, because the row is in a segment.
 void BringColdRow(const catalog::TableInfo& table, const RowView& row, bool deletes,
                   shard::RowWrite* write);
 
-// What the writes that a statement prepares take of memory, and of the writer's time.
+// Accounts for the memory and the writer's time that a statement's prepared writes take.
 class WriteMemory {
  public:
   WriteMemory(const Sources& sources, const RunContext& context)
@@ -114,8 +114,8 @@ class WriteMemory {
   // `old`: the row that it replaces or deletes, where that is known.
   Status Add(const catalog::TableInfo& table, const shard::RowWrite& write,
              const StoredRow* old = nullptr);
-  // Stems for the table's full-text indexes, lest the writer has to, and counts that as Add does.
-  // The row afterwards is that of `write`, unless it `deletes`.
+  // Stems the row for the table's full-text indexes, so that the writer need not, and counts the
+  // result as Add does. The new row is that of `write`, unless `deletes` is set.
   Status AddWords(const catalog::TableInfo& table, const StoredRow* old, bool deletes,
                   shard::RowWrite* write);
   // Kept until the statement is answered; null when that is not worth it.
@@ -123,9 +123,9 @@ class WriteMemory {
 
  private:
   Status Check();
-  // Counts what the expressions of indexes may cost, before anybody computes them.
+  // Counts the possible cost of index expressions before they are computed.
   Status AddComputed(const catalog::TableInfo& table, size_t row_bytes, const StoredRow* old);
-  // Of the owner and the primary key, which each posting and each reference to a file repeats.
+  // Bytes of the owner and the primary key, which each posting and each file reference repeats.
   [[nodiscard]] size_t KeyBytes(const catalog::TableInfo& table, const StoredRow& row) const;
 
   uint64_t limit_, max_writes_;
@@ -139,10 +139,9 @@ class WriteMemory {
   WorkMeter* work_;
 };
 
-// Asks the mutations of `command` here, on context.view, and replaces each by what it decided:
-// the writer then only compares the version that it was decided on, and answers kRetry when there
-// is a newer one.
-// Policies are applied to the rows that are there, and to those that come of it: nobody else does.
+// Evaluates the mutations of `command` here, on context.view, and replaces each with its decision.
+// The writer then only compares row versions, and returns kRetry if there is a newer one. Also
+// applies the policies to the old and the new rows; no other code does that for mutations.
 Status DecideMutations(const Sources& sources, const RunContext& context, DmlKind kind,
                        shard::RowCommand* command, WriteMemory* memory);
 

@@ -11,7 +11,7 @@ namespace {
 
 // Of a WorkMeter.
 constexpr uint64_t kUnitsPerEntry = 300, kUnitsPerSeek = 4000, kUnitsPerIterator = 12000;
-// So many steps cost what a seek costs.
+// This many steps cost as much as one seek.
 constexpr size_t kStepsPerSeek = 24;
 constexpr size_t kHeadBytes = 2 * sizeof(uint32_t);
 

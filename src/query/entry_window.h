@@ -1,8 +1,8 @@
 // Walks forward over a range of the store, and holds copies of the next few entries.
 //
-// An iterator of the store keeps one data block of each file that it merges, whoever's entries lie
-// in it. Nobody can count that memory, and a search has a walk for each of its words. A window can
-// let go of its iterator between reads, and knows what it holds.
+// An iterator of the store keeps one data block of each file that it merges, whoever owns the
+// entries in it. That memory cannot be counted, and a search has one walk for each of its words. A
+// window can release its iterator between reads, and knows how much memory it holds.
 #pragma once
 
 #include <functional>
@@ -16,32 +16,33 @@
 
 namespace kalamdb::query {
 
-// What the windows of one search share. It outlives them.
+// State that the windows of one search share. It must outlive them.
 struct WindowSource {
   const storage::HotStore* store;
   storage::Family family;
   const storage::Snapshot* snapshot;
-  expr::EvalFrame* frame;  // pays, and has the errors
-  // Whether the windows may hold so many bytes more. A window that may not is at its end.
+  expr::EvalFrame* frame;  // is charged for the work, and receives errors
+  // Asks whether the windows may hold this many more bytes. A window that is refused ends.
   std::function<bool(size_t)> hold;
-  size_t window_bytes = 0;       // a read ends with the entry that reaches them
+  size_t window_bytes = 0;       // a read stops at the entry that reaches this size
   bool keeps_iterators = false;  // makes reads cheaper; for few windows only
 };
 
 class EntryWindow {
  public:
-  // Of the keys that begin with `prefix`. Keys below are what follows it.
+  // Walks the keys that begin with `prefix`. The methods take and return keys without it.
   EntryWindow(const WindowSource* source, std::string prefix)
       : source_(source), seek_(std::move(prefix)), shared_(seek_.size()) {}
 
-  // To the first entry at or behind `key`, never backwards. False: there is none, or it has failed.
+  // Moves to the first entry at or after `key`, never backwards. False: there is none, or an error
+  // occurred.
   bool MoveTo(std::string_view key);
   // From an entry to the next one.
   bool Next();
   // Back to before the first entry.
   void Rewind();
   [[nodiscard]] bool on_entry() const { return on_entry_; }
-  // Of the entry at hand; valid until the next move.
+  // The current entry; valid until the next move.
   [[nodiscard]] std::string_view key() const { return key_; }
   [[nodiscard]] std::string_view value() const { return value_; }
 

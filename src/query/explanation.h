@@ -13,8 +13,8 @@
 
 namespace kalamdb::query {
 
-// A plan writes into it what it would do. Nothing is changed for it, and rows are read only to
-// count some.
+// A plan describes here what it would do. Explaining changes nothing, and reads rows only to count
+// them.
 class Explanation {
  public:
   struct Part {
@@ -22,12 +22,14 @@ class Explanation {
     std::string text;
   };
 
-  // `counts` may be null; all of it outlives the explanation. `context` as for a run on a worker.
+  // `counts` may be null. All arguments must outlive the explanation. `context` is as for a run on
+  // a worker.
   Explanation(const Sources& sources, const RunContext& context, shard::RowCounts* counts,
               bool analyze)
       : analyze(analyze), sources_(sources), context_(context), counts_(counts) {}
 
-  // Adds a line to "physical_plan"; what follows is an input of it, one step further in.
+  // Adds a line to "physical_plan". The following lines are its input, and are indented one more
+  // level.
   void Step(std::string text);
   // A table, how its rows are found, and what is evaluated on each. A leaf.
   Status Table(const TableLookup& from, const ScanSpec& scan);
@@ -49,8 +51,8 @@ class Explanation {
   Status IndexRows(const catalog::TableInfo& table, const ScanSpec& scan);
   Status Estimate(const catalog::TableInfo& table, storage::Family family, std::string_view from,
                   std::string_view to);
-  // The bound of a range as a storage key, or the first key `behind` it; `open` where nothing
-  // bounds it.
+  // The bound of a range as a storage key, or with `behind` the first key after it. Returns `open`
+  // if there is no bound.
   Result<std::string> BoundKey(const expr::ExprPtr& bound, bool seq, bool behind,
                                const std::string& prefix, const std::string& open) const;
 

@@ -42,14 +42,15 @@ class ExprBinder {
   int depth_ = 0;
 };
 
-// The spelling of a number with a fraction ("-1.50"), empty when `ast` is none or has an exponent.
+// The spelling of a number with a fraction ("-1.50"); empty if `ast` is no such number or has an
+// exponent.
 std::string FractionSpelling(const sql::Expr& ast);
 // Whether `ast` is a literal with a fraction whose digits a DECIMAL holds, and a DOUBLE does not.
 bool IsLongFraction(const sql::Expr& ast);
 // The spelling of the number that a call of ROUND is given, which is then a DECIMAL; empty as
 // above.
 std::string RoundedSpelling(const sql::Expr& ast);
-// Of `x op ANY (array)`: "op any". Of ALL: the same with the opposite comparison, to be negated.
+// For `x op ANY (array)`: "op any". For ALL: the same with the opposite comparison, to be negated.
 Result<std::string> AnyOperator(const sql::Expr& ast);
 // "No field named x. Valid fields are t.a, t.b."
 Status UnknownColumn(std::string_view written, const BindScope& scope);

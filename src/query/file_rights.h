@@ -1,4 +1,4 @@
-// Who may read an uploaded file: whoever may read a row that names it.
+// Who may read an uploaded file: anybody who may read a row that names it.
 #pragma once
 
 #include "cold/upload_record.h"
@@ -6,9 +6,9 @@
 
 namespace kalamdb::query {
 
-// Looks at the rows that are committed now, and ignores the view of `context`. The caller has checked
-// that the run may read `table`, and that it is the owner of `upload`. Returns kRetry if `table` is
-// out of date.
+// Looks at the rows that are committed now, and ignores the view of `context`. The caller has
+// checked that the run may read `table`, and that it is the owner of `upload`. Returns kRetry if
+// `table` is out of date.
 Result<bool> MayReadFile(const Sources& sources, const catalog::TableInfo& table,
                          const RunContext& context, const cold::Upload& upload);
 

@@ -75,7 +75,8 @@ class GroupingPlanner final : public AggregateCollector {
     if (!IsPlainTable(*select_.from[0])) return NotKept();
     KDB_ASSIGN_OR_RETURN(const TableLookup from,
                          BindFromTable(*select_.from[0], sources_, options_, &scope_));
-    // Events expire without a change, and what policies say of a former row is not known.
+    // Events expire without a change, and it is unknown whether policies allowed a row's former
+    // version.
     if (from.table == nullptr || from.table->kind == TableKind::kStream ||
         PoliciesApply(*from.table, options_.reader)) {
       return NotKept();

@@ -20,7 +20,7 @@ bool ReadsSystemColumn(const expr::Expr& e, const Schema& schema) {
   });
 }
 
-// Whether who asks, or when, decides about the value too.
+// Whether the value also depends on the caller or on the time.
 bool DependsOnCaller(const expr::Expr& e) {
   return !e.deterministic() || expr::HasNode(e, [](const expr::Expr& node) {
     return node.node() == expr::Node::kCall &&

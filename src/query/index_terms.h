@@ -1,4 +1,4 @@
-// The expressions that indexes go by, the conditions of partial ones, and the filters of routes.
+// The expressions of indexes, the conditions of partial indexes, and the filters of routes.
 #pragma once
 
 #include "base/status.h"
@@ -6,9 +6,9 @@
 
 namespace kalamdb::query {
 
-// Compiles them for the table's current columns (Catalog::set_term_binder). kInvalidSql: one is
-// nothing for an index, because more than the row decides about its value. Each one that fails gets
-// its IndexTerm::failure, and is left alone from then on.
+// Compiles them for the table's current columns (Catalog::set_term_binder). kInvalidSql: a term
+// cannot be indexed, because its value depends on more than the row. Each term that fails gets its
+// IndexTerm::failure, and is skipped from then on.
 Status BindIndexTerms(catalog::TableInfo* table);
 
 }  // namespace kalamdb::query

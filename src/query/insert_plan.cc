@@ -228,7 +228,7 @@ class InsertPlan::Builder final : public ResultSink {
     KDB_RETURN_IF_ERROR(rules_->Check(*plan_.table_, frame_, row));
     if (!gate_) return {};
     KDB_RETURN_IF_ERROR(gate_->CheckNew(RowAction::kInsert, row));
-    // What tells of rows shows only those that the run may see.
+    // RETURNING and ON CONFLICT reveal rows, so the run must be allowed to see this one.
     if (plan_.returning_ == nullptr && plan_.conflict_ == nullptr) return {};
     KDB_ASSIGN_OR_RETURN(const bool seen, gate_->Sees(RowAction::kSelect, row));
     return seen ? Status() : RowGate::Violation(*plan_.table_);
@@ -272,7 +272,7 @@ class InsertPlan::Builder final : public ResultSink {
     return false;
   }
 
-  // Makes other keys until there is one that no row has.
+  // Generates keys until it finds one that no row has.
   Status FindFreeKey(size_t ordinal) {
     Datum& value = slots_[static_cast<size_t>(schema_.slot(ordinal))];
     std::string key, row;
@@ -318,7 +318,7 @@ Result<PreparedDml> InsertPlan::Prepare(const RunContext& context) const {
                        RowRules::Of(sources_, *table_));
   if (PoliciesApply(*table_, context.role)) {
     if (rules == nullptr) return RowGate::Violation(*table_);
-    // Policies look into other tables, which the writer cannot.
+    // Policies read other tables, which the writer cannot do.
     if (conflict_ != nullptr && !context.decide_outside) {
       RunContext outside = context;
       outside.decide_outside = true;
@@ -406,7 +406,7 @@ class InsertPlanner {
     return Status::Ok();
   }
 
-  // Without a column list fewer values are the first columns', as in PostgreSQL.
+  // Without a column list, fewer values go to the first columns, as in PostgreSQL.
   Status FitWidth(size_t width) {
     if (insert_.columns.empty() && width < plan_->targets_.size()) plan_->targets_.resize(width);
     return InsertPlan::Builder::CheckWidth(width, plan_->targets_.size());

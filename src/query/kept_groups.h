@@ -22,7 +22,7 @@ namespace kalamdb::query {
 
 // Immutable.
 struct GroupingPlan {
-  // The ordinal of a group's first key. Those of its aggregates are below.
+  // The ordinal of a group's first key. Its aggregates have lower ordinals.
   static constexpr size_t kFirstKey = size_t{1} << 30;
 
   ScanSpec scan;
@@ -37,12 +37,12 @@ struct GroupingPlan {
 };
 using GroupingPlanPtr = std::shared_ptr<const GroupingPlan>;
 
-// `select` has aggregates or groups, and groups by its outputs `key_outputs`. Null: its groups cannot
-// be kept, or it is wrong; PlanSelect says which.
+// `select` has aggregates or groups, and groups by its outputs `key_outputs`. Null: the groups
+// cannot be kept, or the query is invalid; PlanSelect tells which.
 GroupingPlanPtr PlanGrouping(const sql::Select& select, std::span<const size_t> key_outputs,
                              const Sources& sources, const PlanOptions& options);
 
-// For one thread at a time. After an error or a `false` it is of no further use.
+// For one thread at a time. Unusable after an error or a `false`.
 class KeptGroups {
  public:
   // `sources` outlives it.
@@ -68,7 +68,7 @@ class KeptGroups {
   };
   using Groups = std::unordered_map<std::string, Group>;
 
-  // Of `frame.row`; made if it is not there.
+  // The group of `frame.row`; created if it does not exist.
   Result<Groups::iterator> GroupOf(expr::EvalFrame& frame);
   Status Add(expr::EvalFrame& frame);
   Result<bool> Remove(expr::EvalFrame& frame);
@@ -77,7 +77,7 @@ class KeptGroups {
   const GroupingPlanPtr plan_;
   Groups groups_;
   size_t bytes_ = 0;
-  // Of the row at hand.
+  // State of the current row.
   std::string key_;
   std::vector<Datum> values_;
 };

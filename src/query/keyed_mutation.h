@@ -1,5 +1,5 @@
-// WHERE and SET of an UPDATE or DELETE as a function of one row, which the writer calls on the row's
-// newest version.
+// WHERE and SET of an UPDATE or DELETE as a function of one row, which the writer calls on the
+// row's newest version.
 #pragma once
 
 #include <memory>

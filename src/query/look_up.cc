@@ -17,8 +17,8 @@ using expr::ExprPtr;
 
 class LookUpExpr final : public expr::Expr {
  public:
-  // `outer`: over the row that asks; the scan's predicate has them as $1, $2, ... `unknown`: rows that
-  // make the answer NULL when `scan` finds none.
+  // `outer`: over the row that asks; the scan's predicate has them as $1, $2, ... `unknown`: rows
+  // that make the answer NULL when `scan` finds none.
   LookUpExpr(Sources sources, ScanSpec scan, std::optional<ScanSpec> unknown,
              std::vector<ExprPtr> outer)
       : sources_(std::move(sources)),
@@ -150,7 +150,7 @@ Status CheckShape(const sql::Select& s, bool in) {
   return {};
 }
 
-// Names of the inner query that only the outer row has become parameters.
+// Turns names in the inner query that belong only to the outer row into parameters.
 class OuterNames final : public OuterBinder {
  public:
   // `inner`: what the inner query calls its table.
@@ -193,7 +193,7 @@ Result<ExprPtr> Both(ExprPtr a, ExprPtr b) {
   return expr::MakeCall("and", std::move(both));
 }
 
-// Rows of which nobody knows whether one of them has the value: it is NULL, or theirs is.
+// Matches the rows for which the comparison is unknown: the value or the column is NULL.
 Result<ExprPtr> Unknown(ExprPtr column, ExprPtr value) {
   KDB_ASSIGN_OR_RETURN(ExprPtr missing, expr::MakeCall("is null", {std::move(column)}));
   KDB_ASSIGN_OR_RETURN(ExprPtr unasked, expr::MakeCall("is null", {std::move(value)}));

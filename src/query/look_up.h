@@ -1,9 +1,9 @@
 // Whether another table has a row that fits: the subqueries of policies, EXISTS (SELECT ... FROM t
-// WHERE ...) and x IN (SELECT c FROM t WHERE ...) over one stored table, as an expression of the row
-// engine.
+// WHERE ...) and x IN (SELECT c FROM t WHERE ...) over one stored table, as an expression of the
+// row engine.
 //
-// Such a look-up sees all rows of the other table, whatever the policies of that one say: who writes
-// a policy decides what it goes by.
+// A look-up sees all rows of the other table and ignores that table's policies: the author of a
+// policy decides what it depends on.
 #pragma once
 
 #include <optional>
@@ -15,14 +15,14 @@
 
 namespace kalamdb::query {
 
-// Ordinals of the columns that a condition with look-ups goes by, of the row itself.
+// Appends the ordinals of the row's own columns that a condition with look-ups reads.
 void AppendColumns(const expr::Expr& e, std::vector<size_t>* ordinals);
 
-// What look-ups of one run evaluate with. Remembers the last answer of each: rows that follow each
-// other often ask the same.
+// The context for the look-ups of one run. It caches the last result of each, because consecutive
+// rows often look up the same values.
 class LookUpContext final : public expr::EvalContext {
  public:
-  // `context` outlives it; its view is what they see.
+  // `context` must outlive this object. The look-ups read its view.
   explicit LookUpContext(const RunContext& context) : context_(context) {}
 
  private:
@@ -39,26 +39,26 @@ class LookUpContext final : public expr::EvalContext {
 // A table that a look-up reads.
 struct LookedUpTable {
   catalog::TablePtr table;
-  // Id of the column that has to be CURRENT_USER(): a row is about that user alone. None: rows are about
-  // everybody.
+  // Id of the column that must equal CURRENT_USER(), so that a row concerns only that user. None: a
+  // row may concern everybody.
   std::optional<uint32_t> user_column;
 };
 
-// What the names within one look-up mean. Another version of its table must leave them that meaning.
+// What the names within one look-up refer to. A new version of its table must not change that.
 struct LookUpNames {
   TableId table = 0;
   std::vector<Column> inner;       // the columns of that table which it reads
-  std::vector<std::string> outer;  // mean the row that asks, because that table has no such column
+  std::vector<std::string> outer;  // refer to the outer row: that table has no such column
 };
 
-// Binds look-ups. Names of the outer row are values to them.
+// Binds look-ups. Columns of the outer row become their parameters.
 class LookUpBinder final : public OuterBinder {
  public:
   // `sources` outlives what is bound; `ns`: of unqualified tables.
   LookUpBinder(const Sources& sources, std::string_view ns) : sources_(sources), ns_(ns) {}
 
-  // Before a condition is bound that counts NULL as false: look-ups that alone decide it then need not
-  // tell the two apart.
+  // Call it before binding a condition that treats NULL as false. Look-ups that directly decide the
+  // condition then need not tell the two apart.
   void CountNullAsFalse(const sql::Expr& condition);
 
   Result<expr::ExprPtr> BindSubquery(const sql::Expr& ast, const BindScope& scope) override;
@@ -67,7 +67,7 @@ class LookUpBinder final : public OuterBinder {
   // Every table that something was bound to.
   [[nodiscard]] const std::vector<LookedUpTable>& tables() const { return tables_; }
   [[nodiscard]] const std::vector<LookUpNames>& names() const { return names_; }
-  // The tables that a look-up has to read through, for want of an index.
+  // The tables that a look-up must scan, because they have no suitable index.
   [[nodiscard]] const std::vector<std::string>& unindexed() const { return unindexed_; }
 
  private:

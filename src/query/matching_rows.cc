@@ -38,7 +38,7 @@ class MatchingRows final : public RankedKeys {
     AppendVisibleEntries(table, index, context_, &entries_);
     context_.view.ForEachOwnKey(scope_, [this](const std::string& key) { own_.push_back(key); });
     if (!frame_.Spend(kUnitsPerRow * own_.size())) return frame_.error;
-    // Ranking can fail, and no error may tell of a row that a policy hides.
+    // Ranking can fail, and an error must not reveal a row that a policy hides.
     ranked_ =
         scan.ranking != nullptr && (scan.ranking->by_key() || !PoliciesApply(table, context_.role));
     if (ranked_) {

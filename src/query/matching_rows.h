@@ -13,7 +13,7 @@ expr::ExprPtr QueryToMatch(const catalog::IndexInfo& index, const expr::Expr& co
 // Whether `order` is a rank of the documents and the query of a kWords path, highest first.
 bool IsRankOf(const ScanSpec& scan, const expr::Expr& order, const SortKey& key);
 
-// Of a kWords path, as StartRanking; ranked if the scan is. It never gives up.
+// As StartRanking, for a kWords path. The keys are ranked if the scan is. Never gives kGaveUp.
 Result<std::unique_ptr<RankedKeys>> StartMatchingRows(const Sources& sources, const ScanSpec& scan,
                                                       const RunContext& context);
 

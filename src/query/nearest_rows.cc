@@ -13,13 +13,14 @@
 namespace kalamdb::query {
 namespace {
 
-// The first search asks for so many candidates, or so many for each wanted row; each further one for
-// kWidening times as many as the one before.
+// The first search asks for kFirstCandidates, or kCandidatesPerRow for each wanted row if that is
+// more. Each further search asks for kWidening times as many as the one before.
 constexpr size_t kFirstCandidates = 256, kCandidatesPerRow = 8, kWidening = 8;
 constexpr size_t kMostCandidates = 32 << 10;
-// Rows that are read together: cold ones cost much less so.
+// Rows that are read together, which makes cold ones much cheaper.
 constexpr size_t kMostTogether = 256;
-// Files are made anew when a search finds so many deleted or replaced rows, and more of them than live ones.
+// Index files are rebuilt when a search finds this many deleted or replaced rows, and more of them
+// than live ones.
 constexpr size_t kManyGone = 128;
 
 class NearestRows final : public RankedKeys {
@@ -156,7 +157,7 @@ Result<std::unique_ptr<RankedKeys>> StartNearestRows(const Sources& sources, con
   Arena arena;
   expr::EvalFrame frame = MakeFrame(sources, context, &arena);
   KDB_ASSIGN_OR_RETURN(expr::ExprPtr distance, expr::Fold(scan.ranking->order, frame, false));
-  // What is wrong with the vector, the first row will tell.
+  // If the vector is invalid, the first row reports the error.
   const expr::ExprPtr* const vector = FixedOperand(*distance);
   if (sources.vectors == nullptr || vector == nullptr || (*vector)->type() != type ||
       (*vector)->constant().null()) {

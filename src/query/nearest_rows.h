@@ -1,9 +1,9 @@
 // The rows whose vectors are nearest to a given one, by a vector index.
 //
-// The index names candidates with a lower bound of their distance. They are read in that order until
-// the next bound lies behind the last row that is wanted. So every distance of an answer is exact, and
-// WHERE and policies see the rows as in any scan. When candidates run out, the index is asked for
-// more.
+// The index names candidates with a lower bound of their distance. They are read in that order
+// until the next bound lies behind the last row that is wanted. So every distance of an answer is
+// exact, and WHERE and policies see the rows as in any scan. When candidates run out, the index is
+// asked for more.
 #pragma once
 
 #include <memory>

@@ -260,7 +260,8 @@ class Inference {
       Visit(e.args[0]);
       return Visit(e.args[1], DataType::ListOf(text));
     }
-    // One operand says what the others are; where none does, the outside.
+    // The first operand with a known type sets the type of the others. Otherwise arithmetic uses
+    // `expected`.
     DataType common;
     for (const sql::ExprPtr& arg : e.args) {
       if (arg != nullptr && common.kind == TypeKind::kNull) common = TypeOf(*arg);

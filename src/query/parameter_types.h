@@ -1,5 +1,6 @@
-// Types of the parameters of a statement to which nobody has given values yet: those of what they
-// meet. Clients that prepare a statement ask for them, and write their values accordingly.
+// Infers the types of a statement's parameters from the places where they are used, before they
+// have values. Clients that prepare a statement ask for the types, and encode their values
+// accordingly.
 #pragma once
 
 #include <string>
@@ -10,8 +11,8 @@
 
 namespace kalamdb::query {
 
-// `known`: of the first parameters, as the client has declared them; kNull: it has not. One type for
-// each of `count` parameters; what meets nothing is TEXT.
+// `known`: the types that the client declared for the first parameters; kNull: not declared.
+// Returns one type for each of `count` parameters; TEXT where none can be inferred.
 std::vector<DataType> ParameterTypes(const sql::Statement& statement, const Sources& sources,
                                      const std::string& default_ns, std::vector<DataType> known,
                                      size_t count);

@@ -15,7 +15,8 @@ namespace {
 constexpr uint64_t kUnitsPerKept = 200, kUnitsPerDocument = 200;
 // The windows of a query with so few words keep their iterators (entry_window.h).
 constexpr size_t kFewWords = 4;
-// How far one window reads ahead, and all of a query: that must never make it lack memory.
+// How far one window reads ahead, and all windows of a query together. Reading ahead must never
+// make the query run out of memory.
 constexpr size_t kWindowBytes = 32 << 10, kBytesOfAllWindows = MemoryClaim::kFreeBytes / 2;
 // Of the postings of all prefixes of a query.
 constexpr size_t kPrefixBytes = 16 << 20;
@@ -42,8 +43,8 @@ bool MatchesWithoutWords(const expr::TsQuery& query) {
   return !query.parts.empty() && WordlessParts(query).back();
 }
 
-// The postings of one word of the query, by key. Those of a lexeme lie so in the store; those of a
-// prefix are of many lexemes, and are sorted in memory.
+// The postings of one word of the query, by key. The store has those of a lexeme in this order.
+// Those of a prefix belong to many lexemes, and are sorted in memory.
 class PostingWalk::List {
  public:
   // `scope`: what the keys begin with before their lexeme.

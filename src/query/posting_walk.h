@@ -16,7 +16,7 @@ namespace kalamdb::query {
 // Whether a document may match that has none of the query's words. Postings cannot find those.
 bool MatchesWithoutWords(const expr::TsQuery& query);
 
-// Its arguments outlive it. `frame` pays, and has the errors.
+// Its arguments must outlive it. `frame` is charged for the work, and receives errors.
 class PostingWalk {
  public:
   // `entries`: storage::IndexPrefix of `index`. `query` is not empty, and not MatchesWithoutWords.
@@ -24,19 +24,19 @@ class PostingWalk {
               const catalog::IndexInfo& index, const expr::TsQuery& query, expr::EvalFrame& frame);
   ~PostingWalk();
 
-  // Before anything else. False: the postings of the query's prefixes, or the first blocks of its
-  // words, do not fit into memory.
+  // Call it first. False: the postings of the query's prefixes, or the first blocks of its words,
+  // do not fit into memory.
   bool Open();
   // Back to before the first document.
   void Rewind();
   // False at the end, and when `frame` has failed.
   bool Next();
   [[nodiscard]] bool numbered() const { return index_.numbered; }
-  // The primary key part of the document at hand; otherwise as KeyOf.
+  // The primary key part of the current document; see KeyOf.
   std::optional<std::string_view> Key() {
     return numbered() ? KeyOf(number()) : std::string_view(key_);
   }
-  // Of the document at hand, in a numbered index.
+  // The number of the current document, in a numbered index.
   [[nodiscard]] uint64_t number() const { return LoadBigEndian64(key_.data()); }
   // The primary key part of a number, valid until the next call. Cheapest in ascending order.
   // Nothing: `frame` has failed, or the row is gone. A row leaves postings behind when the version
@@ -47,12 +47,12 @@ class PostingWalk {
  private:
   class List;
 
-  // Moves the lists of a part to `key_`. Returns a key before which the part matches nothing from
-  // there on; nothing: it matches no more at all.
+  // Moves the lists of a query part to `key_`. Returns the lowest key from there on that the part
+  // may match; nothing: the part has no more matches.
   std::optional<std::string_view> Earliest(size_t part);
   void ReadDocument();
-  // Whether the lists may hold so many bytes more. If not, Open returns false, or later `frame_`
-  // fails.
+  // Asks whether the lists may hold this many more bytes. If not, Open returns false; after Open,
+  // `frame_` fails.
   bool Hold(size_t bytes);
   [[nodiscard]] bool goes_on() const { return fits_ && frame_.error.ok(); }
 

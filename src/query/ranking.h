@@ -1,5 +1,5 @@
-// ORDER BY with LIMIT that an index answers: a scan then gives some rows among which the first of that
-// order are, and whoever asked for them sorts them as ever.
+// ORDER BY with LIMIT, answered by an index: the scan returns a set of rows that includes the first
+// rows of that order, and the caller sorts them as usual.
 #pragma once
 
 #include <memory>
@@ -18,7 +18,7 @@ struct Ranking {
   bool ties_by_key = false;     // rows that tie in `order` may come in the order of their keys
   bool keys_descend = false;    // `order` is the primary key, descending
 
-  // Of a full-text index: whether `order` is the primary key, and no rank.
+  // For a full-text index: whether `order` is the primary key instead of a rank.
   [[nodiscard]] bool by_key() const { return order->node() == expr::Node::kColumn; }
 };
 
@@ -41,14 +41,14 @@ class RankedKeys {
   };
   // Appends keys of kRows. None comes twice.
   virtual Result<Step> Next(std::vector<std::string>* keys) = 0;
-  // The scan gives out the row of one of the keys.
+  // Called when the scan returns the row of one of the keys.
   virtual Status Accept(const StoredRow& row) = 0;
   // Whether Next has given the row with this key and _seq.
   [[nodiscard]] virtual bool Gave(const std::string& key, int64_t seq) const = 0;
 };
 
-// Null: this run is better off without the index. `sources`, `scan` and `context` outlive the result; the context has
-// a meter and a snapshot. `range`: what the scan's path takes.
+// Null: this run is faster without the index. `sources`, `scan` and `context` must outlive the
+// result; the context has a meter and a snapshot. `range`: the range of the scan's path.
 Result<std::unique_ptr<RankedKeys>> StartRanking(const Sources& sources, const ScanSpec& scan,
                                                  const storage::RowRange& range,
                                                  const RunContext& context);

@@ -1,7 +1,8 @@
 // ON DELETE CASCADE and SET NULL: what a DELETE does to the rows that refer to those it deletes.
 //
-// The statement finds them on its own view and sends their changes along with the deletes. The
-// writer looks whether any was missed (shard/references.h), and then sends the statement back.
+// The statement finds these rows in its own view and sends their changes along with the deletes.
+// The writer checks whether any row was missed (shard/references.h), and if so sends the statement
+// back.
 #pragma once
 
 #include <vector>

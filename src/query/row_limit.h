@@ -15,7 +15,7 @@ struct RowLimit {
   uint64_t limit = kNoLimit;       // the statement's
   uint64_t configured = kNoLimit;  // the server's; cutting by it is reported
 
-  // Rows that have to be found in order, the one that proves a cut included.
+  // How many rows must be found in order, including one extra row that shows truncation.
   [[nodiscard]] uint64_t wanted() const {
     uint64_t most = limit;
     if (configured < limit) most = configured + 1;

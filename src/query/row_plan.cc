@@ -43,8 +43,8 @@ Status EvalCells(const std::vector<OutputExpr>& exprs, const expr::ColumnSource*
   return frame.error.ok() ? Status::Ok() : std::move(frame.error);
 }
 
-// Reads the query vector of a distance once, instead of for each row. What fails is left for a row to
-// report. Returns `exprs` when it folds nothing, else `*copy`, which the caller passes empty.
+// Reads the query vector of a distance once, instead of for each row. What fails is left for a row
+// to report. Returns `exprs` when it folds nothing, else `*copy`, which the caller passes empty.
 const std::vector<OutputExpr>& Folded(const std::vector<OutputExpr>& exprs, expr::EvalFrame& frame,
                                       std::vector<OutputExpr>* copy) {
   const auto is_distance = [](const expr::Expr& e) {

@@ -49,8 +49,8 @@ class RowPlan final : public SelectPlan {
  private:
   friend class RowPlanner;
 
-  // Whether so many rows are to be looked at that the other engine had better read them, some being
-  // in segments.
+  // Whether the run reads so many rows, some of them in segments, that the analytical engine is the
+  // better choice.
   Result<bool> IsForAnalytics(const RunContext& context, const RowLimit& limit) const;
   Result<RowLimit> EvalLimit(const RunContext& context) const;
   // Each row of FROM that WHERE lets through; false from `visit` stops.

@@ -55,7 +55,7 @@ bool Covers(PolicyInfo::Command command, RowAction action) {
   return false;
 }
 
-// What one policy allows is allowed.
+// Policies are joined by OR: it is enough that one allows the row.
 Status Allow(const ExprPtr& condition, ExprPtr* all) {
   if (*all == nullptr) {
     *all = condition;
@@ -170,7 +170,7 @@ Result<std::shared_ptr<const RowRules>> RowRules::Of(const Sources& sources,
     return std::shared_ptr<const RowRules>();
   }
   auto kept = std::static_pointer_cast<const RowRules>(table.row_rules.load());
-  // What looks into a table that a transaction has changed is for that transaction alone.
+  // Rules that read a table which a transaction has changed are valid only for that transaction.
   const auto is_for_all = [&sources](const RowRules& rules) {
     return std::ranges::none_of(rules.looked_up_, [&](const LookedUpTable& other) {
       return sources.catalog->IsStaged(other.table->id);
@@ -239,7 +239,7 @@ Status RowGate::CheckNew(RowAction action, const expr::ColumnSource& row,
   bool allowed = false;
   if (policies_ != nullptr) {
     KDB_ASSIGN_OR_RETURN(allowed, Passes(policies_->new_row[static_cast<size_t>(action)], row));
-    // An update reads, so that it may not lose sight of the row.
+    // An update also reads, so the new row must still pass the policies for SELECT.
     if (allowed && action == RowAction::kUpdate) {
       KDB_ASSIGN_OR_RETURN(
           allowed, Passes(policies_->old_row[static_cast<size_t>(RowAction::kSelect)], row));

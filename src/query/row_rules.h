@@ -1,5 +1,5 @@
-// What the rows of a table have to fulfil: its checks, and the policies for those who are subject to
-// them. Compiled from the texts of the catalog at first use and kept with the table's version.
+// The rules for the rows of a table: its checks, and its policies for the roles that are subject to
+// them. Compiled from the catalog's texts at first use, and kept with the table's version.
 #pragma once
 
 #include <array>
@@ -19,22 +19,22 @@ inline bool PoliciesApply(const catalog::TableInfo& table, Role role) {
 
 class RowRules final : public catalog::TableExtension {
  public:
-  // Null: the table has no checks, lengths or policies. Errors are those of a text that does not fit
-  // the table any more, or of a table that is gone which a policy looks into.
+  // Null: the table has no checks, lengths or policies. Fails if a rule no longer fits the table,
+  // or if a policy reads a table that is gone.
   static Result<std::shared_ptr<const RowRules>> Of(const Sources& sources,
                                                     const catalog::TableInfo& table);
-  // Compiles anew; `unindexed`, which may be null, gets the tables that look-ups have to read
-  // through.
+  // Compiles without the cache. `unindexed`, which may be null, receives the tables that look-ups
+  // must scan.
   static Result<std::shared_ptr<const RowRules>> Compile(const Sources& sources,
                                                          const catalog::TableInfo& table,
                                                          std::vector<std::string>* unindexed);
 
   // Tables that policies look into.
   [[nodiscard]] const std::vector<LookedUpTable>& looked_up() const { return looked_up_; }
-  // The name of a column by which look-ups into table `id` would fail or mean something else, if
+  // The name of a column that would break the look-ups into table `id`, or change their meaning, if
   // that table had the columns `wanted`. Empty: there is none.
   [[nodiscard]] std::string ColumnInTheWay(TableId id, const Schema& wanted) const;
-  // Ids of the columns that policies go by.
+  // Ids of the columns that policies read.
   [[nodiscard]] std::vector<uint32_t> PolicyColumns(const Schema& schema) const;
   // Names of the checks that read a column.
   [[nodiscard]] std::vector<std::string> ChecksThatRead(size_t ordinal) const;
@@ -48,7 +48,7 @@ class RowRules final : public catalog::TableExtension {
     std::string name;
     expr::ExprPtr expr;
   };
-  // Of one role: an OR of its policies; null: there is none.
+  // The policies of one role, joined by OR; null: there is none.
   struct Policies {
     std::array<expr::ExprPtr, kRowActions> old_row, new_row;
   };
@@ -68,13 +68,13 @@ class RowRules final : public catalog::TableExtension {
 // The policies of one table for one run: the one place that applies them.
 class RowGate {
  public:
-  // `table` and `context` outlive it. `sources` as well.
+  // All three arguments must outlive the gate.
   RowGate(const Sources& sources, const catalog::TableInfo& table, const RunContext& context);
 
-  // Whether the run sees a row that it wants to read, update or delete. Who changes rows also reads
-  // them.
+  // Whether the run sees a row that it wants to read, update or delete. An update or delete must
+  // also pass the policies for SELECT.
   Result<bool> Sees(RowAction action, const expr::ColumnSource& row);
-  // The run may not write what it wants to.
+  // The error for a write that the policies forbid.
   static Status Violation(const catalog::TableInfo& table);
   // Returns Violation if the run may not write this row, or else the result of CheckNamedFiles.
   // `old` is the row that it replaces, if the run sees one.

@@ -30,7 +30,8 @@ struct AccessPath {
   } kind = Kind::kOwner;
   // kPoint: one, kKeys: several; kIndex: the values of its first columns; kWords: the query.
   std::vector<expr::ExprPtr> keys;
-  // kKeyRange, kSeqRange, and kIndex of the column behind those of `keys`; null: open.
+  // The bounds of kKeyRange and kSeqRange; for kIndex, of the column after those of `keys`. Null:
+  // open.
   expr::ExprPtr lower, upper;
   bool lower_inclusive = true, upper_inclusive = true;
   bool exact = false;  // kPoint, kKeys, kIndex: the predicate says nothing more than the path
@@ -40,7 +41,7 @@ struct AccessPath {
 AccessPath ChooseAccessPath(const catalog::TableInfo& table, const expr::ExprPtr& predicate,
                             bool with_deleted);
 
-// Whether every row that the predicate takes is in the index; null: it takes all.
+// Whether the index has every row that the predicate accepts. A null predicate accepts all rows.
 bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,
                    const expr::ExprPtr& predicate);
 
@@ -55,7 +56,7 @@ struct ScanSpec {
   bool by_seq = false;   // in _seq order instead of key order (kOwner; kSeqRange always is)
   bool reverse = false;  // not for kPoint, kKeys and kWords
   RowAction action = RowAction::kSelect;  // what is to be done to the rows
-  // Not null: only the first rows of an order are needed, and they may come in any (ranking.h).
+  // Not null: only the first rows of an order are needed, and they may come unsorted (ranking.h).
   std::shared_ptr<const Ranking> ranking;
 
   // Whether the scan fetches its rows by their keys. It then gains nothing from DuckDB, even if the
@@ -66,24 +67,24 @@ struct ScanSpec {
   }
 };
 
-// The columns in whose order an index gives rows to a path: those behind the ones that have one
-// value, then the primary key. An expression ends them.
+// The columns that order the rows of an index path: those after the columns with a fixed value,
+// then the primary key. The list ends at the first expression.
 std::vector<size_t> IndexOrder(const catalog::TableInfo& table, const AccessPath& path);
 
 // `visit` gets each matching row; false stops. The order is that of the scan's path.
 // `key`: the primary key part of the storage key (STREAM: its 8 bytes of _seq).
-// Errors: evaluation errors, those of context.work: each row that is looked at costs something.
+// Errors: those of evaluation, and those of context.work, which is charged for each row read.
 using RowVisitor = std::function<Result<bool>(std::string_view key, const StoredRow& row)>;
 Status Scan(const Sources& sources, const ScanSpec& spec, const RunContext& context,
             const RowVisitor& visit);
 
-// After a run has deleted so many rows: when they are many it looks for the first that is left,
-// lest the next reader has to walk over all of them (storage/dead_ranges.h).
+// Call it after a run has deleted rows. If they are many, it seeks the first remaining row, so that
+// the next reader need not walk over all of them (storage/dead_ranges.h).
 void PassDeleted(const Sources& sources, const catalog::TablePtr& table, const RunContext& context,
                  size_t deleted);
 
-// The newest version of every live row of a table, whoever owns it: for a change of the table
-// itself, never for an answer. Only rows that versions of the table up to `table` wrote.
+// Visits the newest version of every live row of a table, of all owners. Use it for DDL, never for
+// an answer. Skips rows that were written by a table version newer than `table`.
 Status ScanAllOwners(const storage::ReadView& rows, const catalog::TableInfo& table,
                      const StopToken& stop, const RowVisitor& visit);
 

@@ -1,5 +1,5 @@
-// A scan that is pulled, row by row: what Scan pushes to its visitor, for callers that cannot be
-// called back (the analytical engine asks for a chunk at a time). Owner, tombstones and expiry are
+// A pull-based scan: the rows that Scan pushes to its visitor, for callers that cannot take
+// callbacks (the analytical engine asks for a chunk at a time). Owner, tombstones and expiry are
 // handled here for both.
 #pragma once
 
@@ -40,7 +40,7 @@ class ScanCursor {
   Status StartIndex();
   Status StartRange(storage::Family family, const expr::ExprPtr& lower, const expr::ExprPtr& upper,
                     bool seq_bounds);
-  // The bound as key bytes behind the owner's prefix; nothing matches when it is NULL.
+  // Encodes the bound as the key bytes after the owner's prefix. A NULL bound matches nothing.
   Status Bound(const expr::Expr& bound, bool seq, std::string* out, bool* empty);
   Result<Datum> Evaluate(const expr::Expr& key);
   // Begins to read the range, or the ranked rows in it.
@@ -55,16 +55,15 @@ class ScanCursor {
 
   const Sources* sources_;
   const ScanSpec* spec_;
-  WorkMeter own_work_;  // of a context without a meter
+  WorkMeter own_work_;  // used if the context has no meter
   RunContext context_;
   StoredRow row_;
   Arena arena_;
   expr::EvalFrame frame_;
   Visibility visibility_;
   std::unique_ptr<RowGate> gate_;  // null: no policies apply to the run
-  expr::ExprPtr
-      predicate_;  // the spec's with all that does not depend on the row computed; null: all rows
-  std::string prefix_;  // table and owner
+  expr::ExprPtr predicate_;  // the spec's, with row-independent parts computed; null: all rows
+  std::string prefix_;       // table and owner
   bool started_ = false;
   bool nothing_ = false;  // a key or bound was NULL
   uint64_t units_per_row_ = kUnitsPerRow;

@@ -8,7 +8,7 @@
 namespace kalamdb::query {
 namespace {
 
-// Of a view that chooses rows and columns of a table the row engine reads the table.
+// If a view only selects rows and columns of one table, the row engine reads that table.
 Result<SelectPlanPtr> PlanForRows(const sql::Select& select, const Sources& sources,
                                   const PlanOptions& options) {
   Result<SelectPlanPtr> plan = PlanRowSelect(select, sources, options);
@@ -17,7 +17,7 @@ Result<SelectPlanPtr> PlanForRows(const sql::Select& select, const Sources& sour
                        ReadThroughViews(sources, select, options.default_ns));
   if (!through.is_view) return plan;
   if (through.select != nullptr) plan = PlanRowSelect(*through.select, sources, options);
-  // The other planner speaks of the columns of the view.
+  // The analytical planner's error names the columns of the view, not of its table.
   const bool unknown = plan.code() == ErrorCode::kColumnNotFound;
   return through.select == nullptr || unknown ? NeedsAnalytics("a view") : std::move(plan);
 }

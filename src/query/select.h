@@ -38,8 +38,8 @@ struct PlanOptions {
   }
   // What planning may spend; null: no bound. As RunContext::work.
   WorkMeter* work = nullptr;
-  // Of who reads the errors of planning: those name columns, so a table that this role may not read
-  // is refused first. Running checks the rights of whoever it runs as, each time.
+  // The role that will see planning errors. These errors name columns, so a table that this role
+  // may not read is refused first. Each run checks the rights of its own role again.
   Role reader = Role::kSystem;
 };
 
@@ -55,24 +55,24 @@ class SelectPlan {
   virtual Status Run(const RunContext& context, ResultSink& sink, bool* truncated) const = 0;
   [[nodiscard]] virtual const std::vector<ResultColumn>& columns()
       const = 0;  // empty when known only by running
-  // The same as far as planning tells; a type that it does not is kNull.
+  // The columns as far as planning knows them; an unknown type is kNull.
   [[nodiscard]] virtual std::vector<ResultColumn> ExpectedColumns() const { return columns(); }
   [[nodiscard]] virtual bool analytical() const = 0;
   [[nodiscard]] virtual bool stale() const = 0;  // a table it read was changed
-  // Those that are stored.
+  // Visits only stored tables.
   using TableVisitor = std::function<void(const catalog::TableInfo&)>;
   virtual void ForEachTable(const TableVisitor& visit) const = 0;
-  // False: one look-up, or no table at all; context.view may then be of no
-  // fixed moment.
+  // False: the plan reads one key, or no table at all; context.view then need not be a snapshot.
   [[nodiscard]] virtual bool needs_snapshot() const { return true; }
   [[nodiscard]] virtual size_t memory_bytes() const = 0;
-  // How out->context() would run it (query/explanation.h). Worker threads only.
+  // Describes how the plan would run with out->context() (query/explanation.h). Worker threads
+  // only.
   virtual Status Explain(Explanation* out) const = 0;
 };
 using SelectPlanPtr = std::shared_ptr<const SelectPlan>;
 
-// Call it with the outcome of a run. True: the run outgrew the row engine, and `options` now ask for
-// the analytical one. The caller then plans and runs the statement again.
+// Call it with the outcome of a run. True: the run outgrew the row engine, and `options` now ask
+// for the analytical one. The caller then plans and runs the statement again.
 bool FallBackToAnalytics(ErrorCode outcome, PlanOptions* options);
 
 // `analytics` may be null (minimal build): what needs it is then refused with kNotImplemented.

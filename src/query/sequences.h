@@ -10,7 +10,7 @@
 
 namespace kalamdb::query {
 
-// Whoever made a sequence and administrators may change it; services may take values too.
+// The creator of a sequence and administrators may change it; services may also take values.
 enum class SequenceUse : uint8_t { kTake, kChange };
 bool MayUse(const catalog::SequenceInfo& sequence, std::string_view user, Role role,
             SequenceUse use);

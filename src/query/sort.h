@@ -31,7 +31,7 @@ class RowSorter {
   RowSorter(std::vector<SortKey> keys, uint64_t keep, MemoryBudget* budget = nullptr)
       : keys_(std::move(keys)), keep_(keep), claim_(budget) {}
 
-  // Whether a row with these key values would be among the first `keep` of those so far.
+  // Whether a row with these key values would be among the first `keep` of the rows added so far.
   [[nodiscard]] bool Wants(std::span<const Datum> key) const;
   // Copies key and cells. kNeedsAnalytics when the memory is used up.
   Status Add(std::span<const Datum> key, std::span<const Datum> cells);

@@ -8,7 +8,7 @@
 
 namespace kalamdb::query {
 
-// `actor` asked; `user` with `role` is who it runs as (EXECUTE AS USER).
+// `actor` sent the statement. It runs as `user` with `role` (EXECUTE AS USER).
 struct StatementScope {
   std::string user;
   Role role = Role::kAnonymous;

@@ -12,7 +12,7 @@
 
 namespace kalamdb::query {
 
-// Whether it names a table and leaves the names of its columns alone.
+// Whether `ref` names a table without renaming its columns.
 inline bool IsPlainTable(const sql::TableRef& ref) {
   return ref.kind == sql::TableRef::Kind::kTable && ref.column_aliases.empty();
 }

@@ -60,7 +60,7 @@ class RowSelectionPlan final : public DmlPlan {
   [[nodiscard]] RowAction action() const {
     return kind_ == DmlKind::kDelete ? RowAction::kDelete : RowAction::kUpdate;
   }
-  // Predicate and SET for the writer. Null: they are nothing for it.
+  // Predicate and SET for the writer. Null: the writer cannot evaluate them.
   Result<std::shared_ptr<shard::Mutation>> PrepareMutation(
       const RunContext& context, const std::shared_ptr<const RowRules>& rules, size_t found_rows,
       expr::EvalFrame& frame) const;
@@ -247,7 +247,7 @@ Result<std::shared_ptr<shard::Mutation>> RowSelectionPlan::PrepareMutation(
                            frame);
 }
 
-// False: the keys or expressions turn out to be nothing for the writer, scan instead.
+// False: the writer cannot handle these keys or expressions; scan instead.
 Result<bool> RowSelectionPlan::PrepareKeyed(const RunContext& context,
                                             const std::shared_ptr<const RowRules>& rules,
                                             shard::RowCommand* command) const {
@@ -281,7 +281,7 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
   KDB_RETURN_IF_ERROR(CheckWrite(*table_, context.role));
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<const RowRules> rules,
                        RowRules::Of(sources_, *table_));
-  // Policies and ON DELETE look into other tables, which the writer cannot.
+  // Policies and ON DELETE read other tables, which the writer cannot do.
   const bool acts = kind_ == DmlKind::kDelete && HasReferentialActions(*table_);
   if ((PoliciesApply(*table_, context.role) || acts) && !context.decide_outside) {
     RunContext outside = context;
@@ -467,7 +467,7 @@ class SelectionPlanner {
     return Status::Ok();
   }
 
-  // A constant is computed whether there are rows or not, so what is wrong with it is always said.
+  // A constant is computed even if there are no rows, so its errors are always reported.
   [[nodiscard]] Status CheckConstant(const expr::Expr& value) const {
     if (value.node() == expr::Node::kConstant || !IsWritten(value)) return Status::Ok();
     Arena arena;

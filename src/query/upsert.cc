@@ -110,7 +110,7 @@ Status BindConflictTarget(const sql::OnConflict& conflict, const catalog::TableI
       "ON CONFLICT target must be the columns of the primary key or of a unique index");
 }
 
-// What runs in the writer sees its own row alone.
+// An expression that runs in the writer can see only its own row.
 Result<ExprPtr> OverOwnRow(Result<ExprPtr> bound) {
   if (bound.code() == ErrorCode::kNeedsAnalytics) {
     return NotImplemented("ON CONFLICT DO UPDATE takes expressions over the row alone");

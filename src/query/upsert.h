@@ -11,7 +11,7 @@ namespace kalamdb::query {
 struct BoundConflict {
   bool do_nothing = false;
   bool on_key = true;           // the primary key is among the targets
-  std::vector<size_t> indexes;  // unique ones that are: of TableInfo::indexes
+  std::vector<size_t> indexes;  // unique indexes among the targets: of TableInfo::indexes
   std::vector<BoundAssignment> set;
   expr::ExprPtr where;
 };
@@ -22,12 +22,12 @@ using BoundConflictPtr = std::shared_ptr<const BoundConflict>;
 Result<BoundConflictPtr> BindOnConflict(const sql::OnConflict& conflict,
                                         const catalog::TableInfo& table, BindScope scope);
 
-// Inserts the proposed row, which the write carries, or lets ON CONFLICT decide about the one that
-// has its key.
+// Inserts the proposed row, which the write carries. If a row with that key exists, ON CONFLICT
+// decides.
 std::shared_ptr<shard::Mutation> MakeUpsert(std::shared_ptr<const WriterContext> context,
                                             BoundConflictPtr conflict);
-// The same for a row that was found by its values in the unique index `index`: it has them still, or
-// the statement starts again.
+// The same for a row that was found by its values in the unique index `index`. If the row no longer
+// has these values, the statement starts again.
 std::shared_ptr<shard::Mutation> MakeIndexedUpsert(std::shared_ptr<const WriterContext> context,
                                                    BoundConflictPtr conflict, size_t index);
 

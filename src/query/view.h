@@ -1,5 +1,4 @@
-// Views: queries that stand under a name. Whoever reads one reads the tables in it, with rights of
-// their own.
+// Views: named queries. The tables of a view are read with the rights of the view's reader.
 #pragma once
 
 #include <optional>
@@ -13,7 +12,7 @@
 
 namespace kalamdb::query {
 
-// Views that read views, in each other.
+// How deeply views may be nested.
 inline constexpr int kMaxViewDepth = 16;
 
 struct View {
@@ -25,7 +24,7 @@ struct View {
 Result<std::optional<View>> FindView(const Sources& sources, std::string_view schema,
                                      std::string_view name, std::string_view default_ns);
 
-// What a query of one table comes to when that is a view.
+// The rewritten form of a query whose only table is a view.
 struct ThroughViews {
   bool is_view = false;
   // The same query over the view's own table; null: the view, or the query, does more than choose

@@ -21,7 +21,7 @@ void AppendVisibleEntries(const catalog::TableInfo& table, const catalog::IndexI
 
 Visibility::Visibility(const catalog::TableInfo& table, const RunContext& context,
                        bool include_deleted)
-    // What was deleted is still there for its owner, and for administrators where nobody owns it.
+    // Deleted rows are visible to their owner, and to administrators in tables without owners.
     : include_deleted_(include_deleted && (table.owned() || IsAdmin(context.role))) {
   const std::optional<int64_t> ttl_millis = table.options.ttl_millis();
   if (table.kind != TableKind::kStream || !ttl_millis) return;

@@ -12,7 +12,7 @@ namespace kalamdb::query {
 void AppendVisiblePrefix(const catalog::TableInfo& table, const RunContext& context,
                          std::string* key);
 
-// Of the keys of `index` that lead to such rows.
+// The same for the keys of `index` that lead to such rows.
 void AppendVisibleEntries(const catalog::TableInfo& table, const catalog::IndexInfo& index,
                           const RunContext& context, std::string* key);
 
@@ -23,14 +23,14 @@ class Visibility {
     if (oldest_seq_ == 0) return include_deleted_ || !row.deleted();
     return row.insert_seq() >= oldest_seq_ && row.insert_seq() <= newest_;
   }
-  // Rows below it have expired; 0 when rows of the table do not.
+  // Rows with a lower _seq have expired; 0 if the table's rows do not expire.
   [[nodiscard]] int64_t oldest_seq() const { return oldest_seq_; }
 
  private:
   bool include_deleted_;
   int64_t oldest_seq_ = 0;
-  // Events that seem to come from later than this were written under a clock that was ahead. Their
-  // age is not known: none lives longer than twice the time that it should.
+  // Events with a later _seq were written while the clock was ahead, so their age is unknown.
+  // Hiding them keeps any event from living longer than twice its time to live.
   int64_t newest_ = 0;
 };
 

@@ -52,7 +52,7 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
   deps.activity = activity.get();
   deps.store = store.get();
   deps.recover_store = [this] {
-    // Refused by a full queue: the next one who asks does it.
+    // If the queue is full, the next request tries again.
     (void)workers->admin.TryRun("", [this] { store->TryToRecover(); });
   };
   deps.request_memory = request_memory;
@@ -167,7 +167,7 @@ void Assembly::BeginDueJobs() {
 uint16_t Assembly::port() const { return impl_->http->port(); }
 
 void Assembly::Impl::RecordStatsIfDue(int64_t now) {
-  // What the server does by itself is no reason to write more.
+  // The server's own background work does not justify another record.
   if (follows || now < next_stats_micros || !activity->touched()) return;
   const bool first = next_stats_micros == 0;
   next_stats_micros = now + kStatsPeriodMicros;
@@ -176,7 +176,7 @@ void Assembly::Impl::RecordStatsIfDue(int64_t now) {
     const Status status = system::RecordStatsSnapshot(system_tables->sources(), executor.get());
     if (!status.ok()) log->Warn("stats", "dba.stats: {}", status.message());
   };
-  // Refused by a full queue is no loss: the next period brings another.
+  // A full queue does no harm: the next period writes another record.
   (void)workers->admin.TryRun("", std::move(record));
 }
 

@@ -15,7 +15,7 @@
 
 namespace kalamdb::server {
 
-// What a server of a cluster's node leaves to the next one. Empty before the first.
+// What a cluster node's server hands over to its successor. Empty before the first server.
 struct Succession {
   std::unique_ptr<storage::HotStore> store;
   OpenSockets sockets;
@@ -46,8 +46,8 @@ class Assembly {
   // Nothing happened for a while: gives back caches, memtables, free heap and the pages of code
   // that only start-up needed. Blocks for some milliseconds.
   void BecomeQuiet();
-  // The chores of a server at work, for once in a while. Whether nothing is left of that work, so
-  // that the server may become quiet.
+  // Periodic housekeeping of a busy server. Returns true if no work is left, so that the server may
+  // become quiet.
   bool Tick();
 
  private:

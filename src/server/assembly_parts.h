@@ -102,7 +102,7 @@ struct Assembly::Impl {
   std::unique_ptr<cluster::CopySource> copy;
   std::unique_ptr<Forwarder> forwarder;
   std::unique_ptr<HttpServer> http;
-  // `http` once it serves: its threads ask for it while Open still has not returned.
+  // Equals `http` once it serves. Its threads need the pointer before Open has returned.
   std::atomic<HttpServer*> serving{nullptr};
   std::unique_ptr<engine::Workers> workers;
   // dba.stats is written while the server works, not while it is idle: snapshots of idleness would
@@ -117,7 +117,7 @@ struct Assembly::Impl {
   Status Open(OpenSockets* sockets);
   void Stop();
   void RecordStatsIfDue(int64_t now);
-  // Gives back what only saves time.
+  // Frees the caches.
   void ShedCaches();
 
   // assembly_store.cc

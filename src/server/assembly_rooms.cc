@@ -217,7 +217,7 @@ void Assembly::Impl::OpenAnalytics() {
   flush_deps.storage_of_user = StorageOfUser();
   flush_deps.first_number = cold::FirstSegmentNumber(config.storage.data_path);
   if (node != nullptr) {
-    // One that led before may still write files: each term has names of its own.
+    // A former leader may still write files, so each term has its own file names.
     flush_deps.first_number =
         std::max(flush_deps.first_number, node->leads_in() << kSegmentBitsOfTerm);
   }

@@ -170,7 +170,7 @@ Status Assembly::Impl::OpenStore() {
                        catalog::ReadCounter(*store, catalog::CounterKey(kRestoredCounter)));
   KDB_ASSIGN_OR_RETURN(int64_t mark,
                        catalog::ReadCounter(*store, catalog::CounterKey(kSnowflakeCounter)));
-  // What was there before the restore has given ids that the backup does not know of.
+  // Before the restore, the server may have issued ids that the backup does not know.
   if (restored)
     mark = std::max(mark, SnowflakeFloor(clock.WallMillis() + IdSource::kMostAheadMillis));
   ids = std::make_unique<IdSource>(&clock, pipeline.worker_id, mark,

@@ -16,7 +16,7 @@ struct Asset {
 };
 
 std::optional<Asset> FindAsset(std::string_view path);
-// Of the style sheet within the page, as a Content-Security-Policy names it.
+// The digest of the page's style sheet, in the form that a Content-Security-Policy uses.
 std::string_view StyleDigest();
 
 }  // namespace kalamdb::server

@@ -33,9 +33,9 @@ class AuthRoute : public Route {
     return exchange.context->auth_limiter.Allow(exchange.network(), IoLoop::NowMillis());
   }
   static Response RateLimited(std::string_view what) { return TooManyAttempts(what, 1); }
-  // `work` makes the answer on a thread of `pool`, because it takes long or waits for the disk.
-  // `what` names it should too many wait. Null: the pool where passwords of unknown clients are
-  // checked.
+  // Runs `work` on a thread of `pool`, because it takes long or waits for the disk. `what` names it
+  // in the refusal when too many wait. Null `pool`: the one that checks passwords of unknown
+  // clients.
   static void AnswerFromWorker(Exchange* exchange, std::string_view what,
                                std::function<Response()> work, engine::WorkerPool* pool = nullptr) {
     using Admission = engine::WorkerPool::Admission;

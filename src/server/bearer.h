@@ -12,7 +12,7 @@ namespace kalamdb::server {
 
 // Fills exchange->identity, or says why not (the SQL envelope).
 std::optional<Response> RequireBearer(Exchange* exchange);
-// The answer to a token that is worth nothing.
+// The answer to a refused token.
 Response RefuseToken(const Exchange& exchange, auth::AuthFailure failure);
 // The token of `Bearer <token>`, the scheme in any case; nothing when the header is of another
 // kind.

@@ -48,7 +48,7 @@ Status BodyBuffer::SpillIfFull() {
         fmt::format("the results of one batch exceed {} MiB; send its statements one by one",
                     file_bound_ >> 20));
   }
-  // The rest of the disk is for what is written for good.
+  // The rest of the disk is reserved for permanent data.
   struct statvfs disk {};
   if (fstatvfs(fd_, &disk) == 0 && disk.f_bavail < disk.f_blocks / kSpareShare) {
     return Status(ErrorCode::kUnavailable,

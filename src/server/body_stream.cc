@@ -85,8 +85,8 @@ bool BodyStream::Schedule() {
   return working_ = false;
 }
 
-// After each step the job queues again, so that the account's other uploads get a turn. If the queue
-// is full, it goes on.
+// After each step the job queues again, so that the account's other uploads get a turn. If the
+// queue is full, it goes on.
 void BodyStream::Work() {
   while (Step() && !Submit()) {
   }

@@ -1,5 +1,5 @@
-// The body of a request on its way from the I/O thread to workers, while it arrives. No worker waits
-// for the client: one comes when there are bytes, and goes when it has read them.
+// The body of a request on its way from the I/O thread to workers, while it arrives. No worker
+// waits for the client: one comes when there are bytes, and goes when it has read them.
 #pragma once
 
 #include <functional>
@@ -22,7 +22,7 @@ class BodyReader {
   virtual ~BodyReader() = default;
   // An answer refuses the request; nothing more is read then.
   virtual std::optional<Response> Read(std::string_view bytes) = 0;
-  // The body has ended. Sees to it that `channel` is answered.
+  // The body has ended. The reader must make sure that `channel` gets an answer.
   virtual void Finish(const std::shared_ptr<ReplyChannel>& channel) = 0;
 };
 

@@ -1,4 +1,4 @@
-// What configuration, statements and system tables have to do with this server's node of a cluster.
+// Connects the configuration, statements and system tables to this server's cluster node.
 #pragma once
 
 #include "cluster/node.h"

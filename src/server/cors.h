@@ -16,7 +16,7 @@ class Cors {
  public:
   explicit Cors(const CorsSection& config);
 
-  // Lines of every answer, whatever its request.
+  // Header lines that every answer has.
   [[nodiscard]] const std::string& common_headers() const { return common_; }
   [[nodiscard]] bool any_origin() const { return any_origin_; }
   [[nodiscard]] bool OriginAllowed(std::string_view origin) const;

@@ -57,7 +57,7 @@ void Ending::Run() {
 }
 
 void Ending::EndNow() {
-  // Unhandled, it ends the process even when a disk holds all of its threads.
+  // SIGALRM has no handler, so it ends the process even if all threads are blocked on a disk.
   alarm(kLogSeconds);
   try {
     const std::lock_guard lock(mutex_);

@@ -1,5 +1,4 @@
-// The end of the process: the thread that sees to it that a signal ends the server in time,
-// whatever its other threads do.
+// A thread that makes sure that a signal ends the process in time, whatever the other threads do.
 #pragma once
 
 #include <functional>
@@ -11,22 +10,24 @@
 
 namespace kalamdb::server {
 
-// Every answered write is on disk, so an end without order loses nothing but unanswered requests.
+// Every acknowledged write is on disk, so a forced exit loses only unanswered requests.
 class Ending {
  public:
-  // From the signal on, for everything to end in order.
+  // The time for an orderly shutdown, counted from the signal.
   static constexpr int kOrderlyMillis = 4000;
-  // For the log line that names what did not; a log that hangs must not hold up the end.
+  // The time for logging what still runs; a log that hangs must not delay the exit.
   static constexpr unsigned kLogSeconds = 1;
 
-  // `signals`: a signalfd that nobody reads. Without a thread to be had there is no limit.
+  // `signals`: a signalfd that nobody reads. If the thread cannot be started, there is no time
+  // limit.
   Ending(int signals, Logger* log, int orderly_millis = kOrderlyMillis);
-  // The process ends in order.
+  // Marks the shutdown as orderly.
   ~Ending();
   Ending(const Ending&) = delete;
   Ending& operator=(const Ending&) = delete;
 
-  // How to tell what still runs. Called on the thread of this object, never after the next call.
+  // Sets the function that describes what still runs. It is called on this object's thread, and
+  // never after the next call of Watch.
   void Watch(std::function<std::string()> what_runs);
 
  private:

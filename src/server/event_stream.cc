@@ -52,7 +52,7 @@ std::string SubscribeMessage(const net::RequestHead& head) {
     AppendJsonString(&message, *ns);
   }
   if (QueryParameter(head.query(), "replaces") == "true") message += R"(,"replaces":true)";
-  // A client that comes back by itself names where it was.
+  // A client that reconnects automatically sends its last position.
   std::string from(head.value(net::Header::kLastEventId));
   if (from.empty()) from = QueryParameter(head.query(), "from").value_or("");
   if (QueryParameter(head.query(), "snapshot") != "false" || !from.empty()) {

@@ -16,7 +16,7 @@ struct EventRequest {
   std::string subscribe;  // message to the session
 };
 
-// The refusal; nothing: granted and counted, as by RefuseUpgrade.
+// Returns the refusal, or nothing if the request is granted and counted, as RefuseUpgrade does.
 std::optional<Response> RefuseEvents(Exchange* exchange, EventRequest* request);
 
 class EventStream final : public LiveConnection {

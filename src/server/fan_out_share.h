@@ -1,9 +1,8 @@
 // Divides the time of an I/O thread between requests and a burst of changes for WebSockets.
 //
-// A burst that has gone on for a millisecond lets requests go first for as long as they are
-// frequent; then four milliseconds belong to them, one to the WebSockets, and so on. Otherwise the
-// WebSockets have it all, and a request waits for one slice at most. Times are monotonic
-// microseconds.
+// After a burst has lasted one millisecond, requests go first for as long as they are frequent:
+// they get four milliseconds, the WebSockets one, and so on. Otherwise the WebSockets get all the
+// time, and a request waits for one slice at most. Times are monotonic microseconds.
 #pragma once
 
 #include <array>
@@ -14,13 +13,13 @@ namespace kalamdb::server {
 
 class FanOutShare {
  public:
-  // Nothing waits for WebSockets.
+  // Call it when no WebSocket output is waiting.
   void Idle() { burst_since_ = yields_until_ = 0; }
-  // Whether somebody waits, and a request is worth noting.
+  // Whether WebSocket output is waiting; only then do requests need to be noted.
   [[nodiscard]] bool bursting() const { return burst_since_ != 0; }
   // A request came, or was answered.
   void NoteRequest(int64_t now);
-  // Something waits for WebSockets: whether it goes on waiting.
+  // Call it when WebSocket output is waiting. True: it has to wait longer.
   [[nodiscard]] bool Yields(int64_t now);
   // What Yields said last.
   [[nodiscard]] bool yielding() const { return yields_until_ != 0; }

@@ -1,8 +1,8 @@
-// Requests that a browser sends for a page from elsewhere.
+// Detects requests that a browser sends for a page of another site.
 //
-// Such a page can ask a server that only its visitor's machine reaches: across origins, or with a
-// name of its own that it points at that machine after it was loaded (DNS rebinding). Routes that
-// trust whoever can reach them have to refuse it.
+// Such a page can call a server that only its visitor's machine reaches: across origins, or through
+// its own host name, which it points at that machine after loading (DNS rebinding). Routes that
+// trust every client that can reach them have to refuse such requests.
 #pragma once
 
 #include "server/route.h"
@@ -13,10 +13,10 @@ namespace kalamdb::server {
 // behind whatever proxy.
 bool IsSameOrigin(const net::RequestHead& head);
 
-// Goes by Origin, which browsers send with every POST, and by the name in Host: an address,
-// localhost, `server.host`, `server.public_origin` and what `security.cors.allowed_origins` lists
-// one by one are no foreign names. `any_host`: programs, which send no Origin, may call this server
-// what they like.
+// Decides by Origin, which browsers send with every POST, and by the name in Host. These names are
+// not foreign: an IP address, localhost, `server.host`, `server.public_origin` and the explicit
+// entries of `security.cors.allowed_origins`. `any_host`: requests without Origin, which come from
+// programs, may use any host name.
 bool IsFromForeignPage(const Exchange& exchange, bool any_host);
 
 }  // namespace kalamdb::server

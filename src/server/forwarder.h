@@ -21,27 +21,28 @@ struct ForwardedRequest {
   bool chunked = false;
   std::optional<cluster::Ticket> ticket;  // another node has forwarded it; it goes no further
   std::chrono::steady_clock::time_point arrived = std::chrono::steady_clock::now();
-  // Whether the client is not to get this answer, because the request will be sent again. May be empty.
+  // Whether the client is not to get this answer, because the request will be sent again. May be
+  // empty.
   std::function<bool(const client::HttpResponse&)> is_repeated;
 };
 
 // Keeps connections to the leader. Thread-safe; Ask blocks for as long as the statement runs.
 class Forwarder {
  public:
-  // `node` outlives it. `patience`: for an answer of the leader. `follows` false: the server was made to
-  // lead, and leaves the forwarding to the next one.
+  // `node` outlives it. `patience`: for an answer of the leader. `follows` false: the server was
+  // made to lead, and leaves the forwarding to the next one.
   Forwarder(cluster::Node* node, bool follows, std::chrono::milliseconds patience)
       : node_(node), follows_(follows), patience_(patience) {}
 
-  // Replies with the leader's answer, or the request itself (Response::requeued) when this node or its
-  // next server is to look at it again. 503 FORWARD_FAILED: no leader took it. 500 OUTCOME_UNKNOWN:
-  // a leader may have done it, and did not answer.
+  // Replies with the leader's answer, or the request itself (Response::requeued) when this node or
+  // its next server is to look at it again. 503 FORWARD_FAILED: no leader took it. 500
+  // OUTCOME_UNKNOWN: a leader may have done it, and did not answer.
   void Ask(ForwardedRequest request, ReplyChannel* reply);
   static Response Failed();
   // Shows the token to the leader, which makes the account of an OpenID token if it may. False also
   // when no leader answers. Blocks.
   bool LeaderRefuses(std::string_view token);
-  // The server ends: nobody waits for a leader any more, and for its answer only a moment.
+  // The server stops: requests no longer wait for a leader, and wait only briefly for its answer.
   void Stop(bool has_successor);
 
  private:
@@ -51,9 +52,9 @@ class Forwarder {
   // False: the request has had no effect, and may be sent again.
   bool Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyChannel* reply);
   [[nodiscard]] std::string TicketLine(const Attempt& attempt) const;
-  // Waits until the log tells.
+  // Blocks until the log shows the outcome.
   bool HadNoEffect(const Attempt& attempt);
-  // Null: the address is none.
+  // Null: `leader` is not a valid address.
   std::unique_ptr<client::HttpClient> Connection(const std::string& leader);
 
   cluster::Node* const node_;

@@ -83,8 +83,8 @@ void HttpConnection::OnReadable() {
   char* scratch = loop_->scratch();
   const ssize_t n = Receive(scratch, IoLoop::kScratchBytes);
   if (n == -1 && (!answered_ || blocked())) {
-    // Nothing more comes, and most likely nobody is there. Who ended only the sending side still
-    // gets what is on its way.
+    // The input has ended, and the client is probably gone. A client that closed only its sending
+    // side still gets the pending answer.
     if (channel_) channel_->ClientEnded();
     return;
   }
@@ -195,7 +195,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   }
   exchange.issuer_answer = std::move(issuer_answer_);
   const bool anew = exchange.issuer_answer != nullptr;
-  // What nodes of a cluster say ten times a second is no request of anybody.
+  // Messages between cluster nodes, ten a second, do not count as client requests.
   const bool from_node = IsFromNode(context, head);
   if (!anew && !from_node) loop_->CountRequest();
   exchange.started_micros = context.deps.clock->MonotonicMicros();
@@ -215,7 +215,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
       AskIssuer(exchange);
       return size_t{0};
     }
-    // Whatever comes of a body that is not here yet would be taken for the next request.
+    // The rest of an incomplete body would be mistaken for the next request.
     if (!whole) {
       answer_.keep_alive = false;
       unread_ = true;
@@ -329,7 +329,7 @@ void HttpConnection::OnAnswer(Response&& response) {
     pending_->bytes = std::move(response.body.append(pending_->bytes));
     pending_->scanned = 0;
   }
-  // Another answer while the request still lies unread: it must not be answered again.
+  // The request is still unread but got another answer: it must not be answered twice.
   if (std::exchange(asks_issuer_, false) && !anew) answer_.keep_alive = false;
   if (!anew) Write(std::move(response));
   EndRequest();

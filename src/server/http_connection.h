@@ -27,7 +27,7 @@ class HttpConnection final : public AnsweredStream {
  public:
   static void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer);
   static void Resume(IoLoop* loop, ParkedConnection parked);
-  // Answers whatever is asked with `refusal`, and ends. Who speaks TLS is only hung up on.
+  // Answers any request with `refusal` and closes. A TLS client is disconnected without an answer.
   static void TurnAway(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                        Response refusal);
 
@@ -88,11 +88,11 @@ class HttpConnection final : public AnsweredStream {
   // Null: 404. The leader of a cluster counts the request until EndRequest.
   const Route* FindRoute(const net::RequestHead& head);
   void EndRequest();
-  // The request at hand waits for the issuer of its token, and is begun anew.
+  // Suspends the current request until the issuer of its token has answered, then restarts it.
   void AskIssuer(const Exchange& exchange);
   void KeepForBody(Exchange exchange, const Route* route, std::string_view head_bytes,
                    size_t body_limit);
-  // Of a decoded body, however it comes.
+  // The limit for the decoded body, whatever its encoding.
   [[nodiscard]] size_t BodyLimit(const Route& route, const net::RequestHead& head) const;
   size_t ContinueBody(std::string_view in);
   void HandleWithBody(Exchange* exchange, const Route* route, std::string_view body);
@@ -105,9 +105,9 @@ class HttpConnection final : public AnsweredStream {
   void Park();
   void Fail(int status) { Fail(Response::Empty(status)); }
   void Fail(Response response);
-  // The request that arrives is given up and answered.
+  // Abandons the request that is being received, and answers it with `response`.
   void GiveUp(Response response);
-  // Nothing, or why the request that arrives may not go on.
+  // The refusal of the request that is being received, or nothing if it may go on.
   std::optional<Response> CheckArrival();
   void WriteHead(std::string* out, int status, std::string_view content_type,
                  std::string_view headers, size_t content_length, bool streaming);
@@ -115,7 +115,7 @@ class HttpConnection final : public AnsweredStream {
   void ChooseWait() override;
 
   std::unique_ptr<Pending> pending_;
-  // Of the next request's token; null: nobody was asked.
+  // The issuer's answer for the next request's token; null: no issuer was asked.
   std::shared_ptr<const IssuerAnswer> issuer_answer_;
   std::shared_ptr<ReplyChannel> channel_;  // of the request being computed
   AnswerContext answer_;                   // of the request at hand, while it is not deferred

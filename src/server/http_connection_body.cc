@@ -1,4 +1,5 @@
-// The part of an HTTP connection that takes the body of a request, within its bounds of size and time.
+// The part of an HTTP connection that takes the body of a request, within its bounds of size and
+// time.
 #include "base/inflate.h"
 #include "server/http_connection.h"
 #include "server/protection.h"

@@ -66,8 +66,8 @@ Result<net::Socket> Listen(const std::string& host, uint16_t port, int backlog) 
   return listening;
 }
 
-// Connections of applications are idle for hours: whether the client is still there is asked by the
-// kernel. Accepted sockets inherit it.
+// Connections of applications are idle for hours, so the kernel probes whether the client is still
+// there. Accepted sockets inherit the option.
 void KeepAlive(int fd) {
   const int on = 1, idle_seconds = 60, seconds_between = 10, probes = 3;
   setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
@@ -116,7 +116,7 @@ class Acceptor final : private net::Pollable, private Deadline {
     try {
       AcceptAll();
     } catch (const std::exception& e) {
-      // Most likely no memory for a connection: those that there are go first.
+      // Probably out of memory for a new connection. Existing connections have priority.
       own_loop()->ReportFailure(e.what());
       own_loop()->Arm(this, DeadlineClass::kAcceptPause);
     }
@@ -161,7 +161,7 @@ class Acceptor final : private net::Pollable, private Deadline {
     for (const auto& loop : *loops_) open += loop->connections();
     return open;
   }
-  // A flood of connections is no flood of the log.
+  // Rate-limited, so that a flood of connections does not flood the log.
   void Warn(std::string_view why) {
     const int64_t now = IoLoop::NowMillis();
     if (now < next_warning_) return;

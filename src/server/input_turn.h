@@ -1,5 +1,5 @@
-// One read can bring thousands of requests. A connection works on them for a turn, keeps the rest, and
-// yields (Stream::Yield). Whatever a request costs, others then wait for few of them.
+// One read can bring thousands of requests. A connection works on them for a turn, keeps the rest,
+// and yields (Stream::Yield). Whatever a request costs, others then wait for few of them.
 #pragma once
 
 #include <cstdint>
@@ -12,8 +12,8 @@ class InputTurn {
  public:
   explicit InputTurn(const Clock* clock) : clock_(*clock) {}
 
-  // Asked between two pieces of input. The time runs from the first question, so a connection that
-  // has one request never looks at the clock.
+  // Call it between two pieces of input. The time starts at the first call, so a connection with a
+  // single request never reads the clock.
   bool Over() {
     const int64_t now = clock_.MonotonicMicros();
     if (end_ == 0) end_ = now + kMicros;

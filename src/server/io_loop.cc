@@ -25,7 +25,7 @@ namespace {
 constexpr int64_t kBacklogSliceMicros = 1000;
 // Deadlines are met late by up to this, so that one wake-up serves many.
 constexpr int64_t kTimerGridMillis = 32;
-// Lists go back for the next turn unless a burst has blown them up.
+// Lists are reused in the next turn unless a burst has grown them beyond this size.
 constexpr size_t kKeptEntries = 256;
 // WebSockets are written for so long before the loop looks at its other work.
 constexpr int64_t kFlushSliceMicros = 200;
@@ -99,7 +99,7 @@ void IoLoop::StopAndJoin() {
     later.swap(later_);
     replies = TakeReplies();
   }
-  // Their connections are gone. Whoever waits for room in one has to hear it.
+  // Their connections are gone. Workers that wait for room in one must be woken.
   DeliverAll(std::move(replies));
 }
 
@@ -193,7 +193,7 @@ void IoLoop::SendHeld() {
 
 int IoLoop::MillisToWait() const {
   if (woken_.load() || !unread_.empty() || !handshakes_.empty()) return 0;
-  // While requests go first the core is theirs too: who computes the answers may need it.
+  // While requests have priority, the loop sleeps: the workers that answer them may need the core.
   if (FanOutWaits()) return share_.yielding() ? 1 : 0;
   const int64_t next = NextTime();
   if (next == INT64_MAX) return -1;

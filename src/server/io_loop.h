@@ -40,7 +40,7 @@ struct ServerContext;
 class ReplyChannel;
 class Stream;
 
-// What is spoken at a port.
+// The protocol of a port.
 enum class Door : uint8_t { kHttp, kPostgres };
 
 class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLoop> {
@@ -75,11 +75,11 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   void CountRequest();
   void DropSlowReaders() override;
   void PostFlushed(std::function<void()> f) override { after_dirty_.push_back(std::move(f)); }
-  // From commits to the return of the write() that took their changes; recorded by the loop's
-  // thread.
+  // The delays from a commit to the return of the write() that sent its changes. The loop's thread
+  // records them.
   LatencyHistogram& live_delays() { return live_delays_; }
-  // A connection that came in by `door`. `crowded`: the server has as many as it may have, so another
-  // one has to go for this.
+  // Takes over a connection that was accepted at `door`. `crowded`: the server is at its limit of
+  // connections, so another one has to be closed for this one.
   void Adopt(int fd, const IpAddress& peer, Door door, bool crowded);
   void Park(ParkedConnection connection);
   void Add(Stream* stream);
@@ -92,10 +92,11 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   Deadlines& deadlines() { return deadlines_; }
   // Calls stream->FlushTurn() at the end of the turn, or of one of the next when many wait.
   void FlushSoon(Stream* stream);
-  // Lets the stream take the next step of its TLS handshake after those that asked before it. A step
-  // can take a millisecond, so a turn has one, and the requests of others come between two steps.
+  // Lets the stream take the next step of its TLS handshake after those that asked before it. A
+  // step can take a millisecond, so a turn has one, and the requests of others come between two
+  // steps.
   void ShakeHandsSoon(Stream* stream);
-  // Goes on with reading in one of the next turns. The stream puts itself here once at a time.
+  // Resumes reading in one of the next turns. A stream must not be in this list twice.
   void ReadSoon(Stream* stream);
   [[nodiscard]] static int64_t NowMillis();
   // The read buffer that all connections of the loop share. Only its pages that were used take
@@ -109,8 +110,9 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   // uses it.
   std::string& answers() { return answers_; }
   Stream* driver = nullptr;
-  // While the loop hands out events or replies, streams leave short answers in their queues, and the loop sends
-  // those of several in a row. A client that sleeps is then woken once for all of its connections.
+  // While the loop hands out events or replies, streams leave short answers in their queues, and
+  // the loop sends those of several in a row. A client that sleeps is then woken once for all of
+  // its connections.
   [[nodiscard]] bool holds_answers() const { return holding_ && held_count_ < held_.size(); }
   void HoldAnswers(Stream* stream);
   // Between two events or replies.
@@ -123,12 +125,12 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   void ReleaseMemory();
 
  private:
-  // One that has never asked anything goes first, and then the one that has been idle longest.
+  // Closes a connection that has never sent a request, or else the one that has been idle longest.
   // False when there is none.
   bool CloseOldestIdle();
   void Run();
   void Turn();
-  // Runs what somebody posted. What throws in it ends there.
+  // Runs a posted call and catches its exceptions.
   template <typename Step>
   void Guard(const Step& step);
   // Likewise, and sends the answers that streams have held meanwhile.
@@ -143,7 +145,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   void Drain();
   void RunLater();
   void RunDelayed(int64_t now);
-  // Whether something of WebSockets waits for its time.
+  // Whether WebSocket work is waiting for its time slice.
   [[nodiscard]] bool FanOutWaits() const;
   void NoteRequest();
   void SendHeld();

@@ -135,7 +135,7 @@ void JsonAnswer::Fail(const engine::Failure& failure, const engine::Ending& endi
   const ErrorReply error = MakeErrorReply(failure, reader_);
   std::string body;
   if (streaming_) {
-    // The status line is long gone: the error stands behind the rows that were sent.
+    // The status line was already sent, so the error follows the rows in the body.
     body = std::exchange(body_, {}) + "],\"status\":\"error\"";
   } else {
     body = "{\"status\":\"error\",\"results\":[]";

@@ -19,8 +19,8 @@ namespace kalamdb::server {
 
 class JsonAnswer final : public engine::Answer {
  public:
-  // `reader`: whose errors these are. `directory`: for what is too long for the memory; outlives
-  // it.
+  // `reader`: the role of the client that sees the errors. `directory`: for answers that are too
+  // long for memory; it outlives this object.
   JsonAnswer(std::shared_ptr<ReplyChannel> channel, Role reader, const std::string* directory)
       : reply_(std::move(channel)), reader_(reader), directory_(directory) {}
 
@@ -43,7 +43,7 @@ class JsonAnswer final : public engine::Answer {
     memory_ = std::move(memory);
     files_ = std::move(files);
   }
-  // Past all this, for who sends bytes of its own.
+  // Direct access, for callers that send their own bytes.
   [[nodiscard]] Reply& reply() { return reply_; }
 
  private:

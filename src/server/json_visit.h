@@ -29,9 +29,9 @@ class JsonVisitor {
   ~JsonVisitor() = default;
 };
 
-// kInvalidInput for what is no such document: wrong syntax or root, UTF-8 errors, nesting beyond
-// 32, text behind the end. Otherwise the visitor's first error. Repeated keys are the visitor's
-// business.
+// kInvalidInput for a malformed document: wrong syntax or root, invalid UTF-8, nesting beyond 32,
+// trailing text. Otherwise returns the visitor's first error. The visitor must handle repeated
+// keys.
 Status VisitJsonObject(std::string_view document, JsonVisitor* visitor);
 Status VisitJsonArray(std::string_view document, JsonVisitor* visitor);
 

@@ -47,7 +47,7 @@ class LiveConnection : public Stream, public live::Outbox {
              const std::function<void()>& go_on);
 
   virtual void Queue(Message message) = 0;
-  // Tells the client that this is the end; the phase that follows.
+  // Tells the client that the connection ends. Returns the next phase.
   virtual Phase QueueEnd(int code, std::string_view reason) = 0;
   virtual void WaitForInput() = 0;
 

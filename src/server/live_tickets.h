@@ -15,7 +15,7 @@ class LiveTickets {
  public:
   static constexpr int64_t kLifeMillis = 30'000;
 
-  // Of one account; the oldest goes for one more.
+  // The limit for one account; a further ticket replaces the oldest.
   static constexpr size_t kMostOfAccount = 100;
 
   // `now`: monotonic. Empty: too many tickets wait for their use.

@@ -21,7 +21,7 @@ void AuditLogin(const ServerDeps& deps, std::string action, std::string_view act
 void ReportWrongPassword(const ServerDeps& deps, const auth::LoginResult& login,
                          const std::string& ip) {
   if (login.user == nullptr) {
-    // Not which: people type passwords into the field for the name.
+    // The name is not logged, because people type passwords into the field for the name.
     return deps.log->Warn("auth", "login from {} refused: there is no such account", ip);
   }
   const auth::User& user = *login.user;

@@ -9,10 +9,10 @@
 
 namespace kalamdb::server {
 
-// Into system.audit_log, without waiting. Who asked is known only once the password was right.
+// Writes to system.audit_log without waiting. The actor is known only if the password was right.
 void AuditLogin(const ServerDeps& deps, std::string action, std::string_view actor,
                 const auth::User& user, std::string ip, std::string details = {});
-// One for each password that was compared, so no more than there is time to compare.
+// Reports once per checked password, so the cost of a check limits the rate of reports.
 void ReportWrongPassword(const ServerDeps& deps, const auth::LoginResult& login,
                          const std::string& ip);
 

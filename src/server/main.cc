@@ -65,8 +65,8 @@ bool IsReadable(int fd) {
 
 // Waits for SIGTERM or SIGINT, which stay unread, and for the time of the next job. While the
 // server works, looks every few seconds whether it still does; when it does not, makes it quiet and
-// sleeps without a timer of its own. `duties`: readable when the server has to be put together anew,
-// or -1. Returns whether that is so.
+// sleeps without a timer of its own. `duties`: readable when the server has to be put together
+// anew, or -1. Returns whether that is so.
 bool WaitForSignal(Assembly& server, int signals, int duties, Logger* log) {
   bool asleep = false;
   while (true) {
@@ -118,7 +118,8 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
       if (!std::exchange(ready, true)) {
         log->Info("server", "KalamDB {} answers on port {}", kVersion, (*server)->port());
         TellReady(options.ready_file);
-        // A server that is asked at once may never become quiet, and would keep the code of its start.
+        // A server that is asked at once may never become quiet, and would keep the code of its
+        // start.
         ReleaseIdleMemory();
       }
       const int duties = node == nullptr ? -1 : node->alarm();

@@ -1,4 +1,4 @@
-// The media types of uploaded files: what a file is taken for, and what it is served as.
+// The media types of uploaded files: how a type is detected, and which type is served.
 #pragma once
 
 #include <span>
@@ -7,7 +7,7 @@
 
 namespace kalamdb::server {
 
-// So many of a file's first bytes are enough for GuessMediaType.
+// GuessMediaType needs only this many of a file's first bytes.
 inline constexpr size_t kMagicBytes = 12;
 
 // By its first bytes, else by the extension of its name, else application/octet-stream.

@@ -11,7 +11,8 @@ namespace {
 
 constexpr size_t kMostChannels = 1024;
 constexpr size_t kChannelBesideName = 128;  // bytes
-// Notifications cannot be read from storage later, as changes can: who is so far behind is given up.
+// Unlike changes, notifications cannot be read from storage later, so a client this far behind is
+// disconnected.
 constexpr size_t kMostUnreadBytes = 2 << 20;
 
 // Quotes within values are escaped, and ids are numbers.

@@ -1,5 +1,5 @@
-// What one session of PostgreSQL's wire listens to: channels of NOTIFY, and live queries. The messages of
-// those (docs/websocket.md) become notifications whose channel is the query.
+// What one session of PostgreSQL's wire listens to: channels of NOTIFY, and live queries. The
+// messages of those (docs/websocket.md) become notifications whose channel is the query.
 #pragma once
 
 #include <map>
@@ -16,7 +16,8 @@ namespace kalamdb::server {
 
 class PostgresChannels final : private live::Outbox {
  public:
-  // All outlive it. It writes to `queue`, and asks the loop for a FlushTurn of `stream` when there is news.
+  // All outlive it. It writes to `queue`, and asks the loop for a FlushTurn of `stream` when there
+  // is news.
   PostgresChannels(IoLoop* loop, Stream* stream, net::OutputQueue* queue,
                    const postgres::Account* account, std::string client_ip)
       : loop_(loop),
@@ -26,7 +27,7 @@ class PostgresChannels final : private live::Outbox {
         client_ip_(std::move(client_ip)) {}
   ~PostgresChannels() override;
 
-  // TakeOutcome tells what came of it, in a later FlushTurn.
+  // TakeOutcome returns the result, in a later FlushTurn.
   void Listen(const std::string& channel);
   std::optional<Status> TakeOutcome() { return std::exchange(outcome_, std::nullopt); }
   void Unlisten(const std::string& channel);

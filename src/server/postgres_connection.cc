@@ -12,7 +12,7 @@ namespace {
 
 constexpr size_t kLengthBytes = 4;
 constexpr size_t kHeadBytes = 1 + kLengthBytes;
-// Of a client that has not said who it is.
+// The limit for a client that is not authenticated yet.
 constexpr size_t kMaxLoginMessage = postgres::kMaxStartUp;
 // Bytes that may wait without being counted.
 constexpr size_t kSmallPgMessage = 4096;
@@ -143,7 +143,8 @@ std::optional<size_t> PostgresConnection::ReadMessage(std::string_view in) {
   if (in.size() < size) return std::nullopt;
   const std::string_view body = in.substr(head, size - head);
   if (greeting) {
-    // A client waits for the answer. What it sent ahead in the clear could be taken for encrypted.
+    // A client must wait for the answer. Plain bytes that it sent ahead could be mistaken for
+    // encrypted ones.
     if (in.size() > size) {
       Refuse(postgres::kProtocolViolation, "unexpected data behind the start-up message");
     } else {
@@ -197,7 +198,7 @@ void PostgresConnection::Run(engine::SqlRequest request,
   if (const std::string_view why = WhyNot(); !why.empty())
     return Refuse(postgres::kAdminShutdown, why);
   ServerContext& context = *loop_->context();
-  // Drivers retry nothing when they hear of a rate, so their statements wait for it.
+  // Drivers do not retry after a rate-limit error, so their statements wait instead.
   if (!context.sql_limiter.Allow(request.user, IoLoop::NowMillis())) {
     throttled_ = std::make_unique<Throttled>(Throttled{std::move(request), std::move(writer)});
     return context.postgres_sessions.ResumeLater(process_);

@@ -1,5 +1,5 @@
-// A connection that speaks PostgreSQL's protocol: encryption, login, messages, and the statement whose
-// results are on their way. What the messages mean is for postgres::Session.
+// A connection that speaks PostgreSQL's protocol: encryption, login, messages, and the statement
+// whose results are on their way. What the messages mean is for postgres::Session.
 #pragma once
 
 #include <memory>
@@ -91,14 +91,15 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void OnGreeting(std::string_view body);
   void BeginLogin(postgres::StartUp start);
   void OnLoginMessage(std::string_view body);
-  // Has a worker compare what the client has shown.
+  // Has a worker check the client's password or proof.
   void Compare();
   void FinishLogin();
   void OpenSession(Login* login);
 
-  // Why the account may not go on; empty: it may.
+  // The reason why the account may not continue; empty: it may.
   [[nodiscard]] std::string_view WhyNot() const;
-  // Takes so many statements from the account's rate. Ends the connection if the account has changed.
+  // Takes so many statements from the account's rate. Ends the connection if the account has
+  // changed.
   Status Admit(size_t statements);
   void Refuse(std::string_view state, std::string_view message, std::string_view hint = {});
   std::shared_ptr<ReplyChannel> Defer();

@@ -15,7 +15,7 @@ constexpr std::string_view kMechanism = "SCRAM-SHA-256";
 // 'R', with what the client is asked for.
 constexpr int kAskPassword = 3, kAskMechanism = 10, kContinue = 11, kFinal = 12;
 
-// What clients say that were told no database.
+// Whether the database name is the default that clients send when the user gave none.
 bool NamesNoDatabase(const postgres::StartUp& start) {
   const std::string& name = start.database;
   return name.empty() || name == "kalam" || name == "postgres" || name == start.user;

@@ -8,7 +8,7 @@ namespace kalamdb::server {
 
 std::optional<CancelKey> PostgresSessions::Add(IoLoop* loop, PostgresConnection* connection,
                                                size_t most, postgres::Account* account) {
-  // An ordinary account gets one part in so many, of sessions and of their memory.
+  // An ordinary account gets 1/parts of the sessions and of their memory.
   const size_t parts = account->role < Role::kService ? 4 : 1;
   CancelKey key;
   RandomBytes(&key.secret, sizeof key.secret);
@@ -18,11 +18,11 @@ std::optional<CancelKey> PostgresSessions::Add(IoLoop* loop, PostgresConnection*
   Shared& shared = at->second;
   if (!first && shared.sessions >= most / parts) return std::nullopt;
   if (shared.memory == nullptr) {
-    // Statements hold it, and may outlive the server: the part keeps the whole.
+    // Statements hold this budget and may outlive the server, so it keeps its parent alive.
     shared.memory.reset(new MemoryBudget(memory_->limit() / parts, memory_.get()),
                         [all = memory_](MemoryBudget* part) { delete part; });
   }
-  // Clients take it for a signed number, and for one that is not 0.
+  // Clients read the number as signed and expect it not to be 0.
   do {
     last_ = last_ % INT32_MAX + 1;
   } while (places_.contains(last_));

@@ -1,5 +1,5 @@
-// The sessions of PostgreSQL's wire on all I/O threads: how they find each other, to cancel a statement
-// or to notify, and what those of one account share.
+// The sessions of PostgreSQL's wire on all I/O threads: how they find each other, to cancel a
+// statement or to notify, and what those of one account share.
 #pragma once
 
 #include <atomic>

@@ -20,12 +20,12 @@ const std::shared_ptr<MemoryBudget>& MemoryFor(const ServerContext& context,
                                                const net::RequestHead& head);
 // The ticket of a request that another node has forwarded.
 std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const net::RequestHead& head);
-// What a body may have that the route takes up to `limit`, also once it is unpacked.
+// The size limit of a body, also after unpacking, for a route whose own limit is `limit`.
 size_t LimitBody(const ServerContext& context, const net::RequestHead& head, size_t limit);
 // Whether it is a form with SQL that may carry files: the limits of [files] bound it then, and not
 // those of bodies.
 bool MayUpload(const net::RequestHead& head);
-// The refusal of a request; nothing: go on.
+// Returns the refusal of the request, or nothing if it may go on.
 std::optional<Response> Protect(ServerContext* context, const net::RequestHead& head,
                                 const IpAddress& client);
 Response TooManyRequests();

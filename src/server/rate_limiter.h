@@ -1,8 +1,8 @@
 // Token buckets of the application (per user, per address) and the protection of the whole server
 // against one address.
 //
-// Both refill continuously and hold a bounded number of entries: what is forgotten first is what
-// equals a fresh entry. Addresses are counted by IpAddress::Network.
+// Both refill continuously and hold a bounded number of entries. Entries that equal a fresh one are
+// evicted first. Addresses are counted by IpAddress::Network.
 #pragma once
 
 #include <cstdint>

@@ -83,8 +83,8 @@ bool ReplyChannel::Queue(std::string chunk, StopToken* stop) {
     if (!may_go_on()) pause.emplace(engine::kPausedByClients);
     if (stop == nullptr) s.room.wait(lock, may_go_on);
     if (stop != nullptr && !may_go_on()) {
-      // Who takes so many bytes a second uses up none of the statement's time; who takes less uses
-      // up what he is slower.
+      // A client that reads at this rate uses none of the statement's time. For a slower client,
+      // only the extra time counts.
       const int64_t fair = static_cast<int64_t>(chunk.size()) * 1'000'000 / kFairBytesPerSecond;
       const auto begin = std::chrono::steady_clock::now();
       stop->Extend(fair);
@@ -123,7 +123,7 @@ void ReplyChannel::Abandon() noexcept {
           "{\"status\":\"error\",\"results\":[],\"took\":0,\"error\":{\"code\":\"INTERNAL_ERROR\","
           "\"message\":\"SQL request failed\"}}"));
     } catch (const std::exception&) {
-      // There is no memory for words.
+      // There is no memory for an error message.
     }
   }
   BreakOff();

@@ -48,12 +48,14 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
   // The body comes with Write; `head` has none.
   bool Begin(Response head);
   // Blocks while more than kStreamBound bytes are unsent, no longer than `stop` allows. Not on an
-  // I/O thread. A chunk of several MiB is waited for in spite of `stop`, until the client has most of it.
+  // I/O thread. A chunk of several MiB is waited for in spite of `stop`, until the client has most
+  // of it.
   bool Write(std::string chunk, StopToken* stop = nullptr);
   void End();
-  // Dropped without an answer, or in the middle of one.
+  // Call it when the request is dropped without an answer, or in the middle of one.
   void Abandon() noexcept;
-  // The same for clients that have no word for it: the connection ends. Nothing after the end.
+  // The same, but closes the connection instead of sending an error. Does nothing after a complete
+  // answer.
   void BreakOff() noexcept;
   [[nodiscard]] IoLoop* loop() const { return loop_.get(); }
   // Nobody waits for the answer any more, as far as can be told.

@@ -28,7 +28,7 @@ struct Response {
   std::string_view content_type;  // static text; empty: no such header
   std::string body;
   std::string headers;  // further lines, each with its CRLF
-  // Instead of an answer: the request is begun anew with this.
+  // Not an answer: the request is restarted with this result of its issuer.
   std::shared_ptr<const IssuerAnswer> issuer_answer = {};
   // Instead of an answer: `body` is the whole request, which is read again.
   bool requeued = false;

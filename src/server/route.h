@@ -1,4 +1,4 @@
-// One route: what it says to a request's head, and how it answers the whole request.
+// One route: it admits or refuses a request by its head, and answers the whole request.
 #pragma once
 
 #include <memory>
@@ -32,18 +32,18 @@ struct Exchange {
   MemoryShare memory;          // what the request holds; moves on with Defer
   // Instead of `body`: it went here while it arrived (Route::OpenStream).
   std::shared_ptr<BodyStream> stream;
-  // Of a token whose issuer has to be asked first, which takes a worker. The request is begun anew
-  // when that is done, with what came of it.
+  // A token whose issuer has to be asked first, on a worker. The request is then restarted with the
+  // issuer's answer.
   std::string_view foreign_token;
   std::shared_ptr<const IssuerAnswer> issuer_answer;
 
-  // Whoever shares it counts as one client.
+  // All addresses of one network count as one client.
   [[nodiscard]] std::string network() const { return client.Network().ToString(); }
   [[nodiscard]] bool encrypted() const;
   [[nodiscard]] double took_millis() const;
-  // Whose access token it is. While the request is admitted only: see foreign_token.
+  // Checks an access token. Call it only while the request is being admitted: see foreign_token.
   auth::TokenCheck CheckToken(std::string_view token);
-  // Exactly one of the three, once.
+  // Call exactly one of these three, once.
   void Answer(Response response);
   [[nodiscard]] std::shared_ptr<ReplyChannel> Defer();
   // For an answer that may take hours: a hand-over of the cluster's lead does not

@@ -14,7 +14,7 @@ namespace kalamdb::server {
 namespace {
 
 constexpr std::string_view kBytesType = "application/octet-stream";
-// A transaction may be as large, and some of its overhead.
+// Room for the largest transaction and some overhead.
 constexpr size_t kMostMessages = 512 << 20;
 
 class NodeRoute : public Route {
@@ -85,7 +85,8 @@ class JoinRoute final : public NodeRoute {
   }
 };
 
-// Without a body: makes a copy, perhaps ?behind=<entry> (CopySource::Begin). With the number of one: that copy is not needed any more.
+// Without a body: makes a copy, perhaps ?behind=<entry> (CopySource::Begin). With the number of
+// one: that copy is not needed any more.
 class CopyRoute final : public NodeRoute {
  public:
   void Handle(Exchange* x) const override {

@@ -28,8 +28,8 @@ std::string ShareOf(const Exchange& x) {
   return x.network();
 }
 
-// The leader does not hold a forwarded fetch of a topic, for that would hold a thread here. This node
-// asks again so often instead, until there are messages or the client's time is over.
+// The leader does not hold a forwarded fetch of a topic, for that would hold a thread here. This
+// node asks again so often instead, until there are messages or the client's time is over.
 constexpr int64_t kFetchAgainMillis = 200;
 
 // How long the request waits for messages; 0: it is no such request.
@@ -43,7 +43,7 @@ int64_t WaitOfFetch(const Exchange& x) {
   return moves ? 0 : fetch->wait_millis;
 }
 
-// One request from its arrival to its answer. Its end answers should nothing else have.
+// One request from its arrival to its answer. The destructor answers if nothing else has.
 struct Forwarding : std::enable_shared_from_this<Forwarding> {
   Forwarding(Exchange* x, ForwardedRequest r)
       : deps(x->context->deps),

@@ -19,8 +19,8 @@ class LocalRoute : public Route {
   }
 
  protected:
-  // Why the server cannot write; empty while it can. Whoever asks a server that cannot also has it
-  // look whether it can again: nobody else may be sending writes to it.
+  // Why the server cannot write; empty while it can. The question also triggers an attempt to
+  // recover, because no client may be sending writes.
   static std::string WriteProblem(const Exchange& x) {
     const ServerDeps& deps = x.context->deps;
     std::string problem = deps.store == nullptr ? std::string() : deps.store->WriteProblem();

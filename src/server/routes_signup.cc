@@ -22,8 +22,8 @@ constexpr int64_t kResetSeconds = 3600;
 constexpr size_t kMaxPasswordBytes = 256;
 constexpr size_t kMaxTicketBytes = 4096;
 
-// Why nobody may choose this name without an invitation, for others see it and go by it; empty: anybody
-// may.
+// Why this name cannot be chosen without an invitation, given that other users see and trust it.
+// Empty: anybody may choose it.
 std::string_view BadChoiceReason(std::string_view user) {
   const auto plain = [](char c) {
     return IsDigit(c) || (c >= 'a' && c <= 'z') ||
@@ -137,7 +137,7 @@ class SignupRoute final : public AuthRoute {
   }
 };
 
-// For a back end, which delivers the ticket to whom it is for.
+// For an application's back end, which delivers the ticket to its user.
 class TicketRoute final : public AuthRoute {
  public:
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }

@@ -52,8 +52,8 @@ struct ServerContext {
   const int64_t started_micros = deps.clock->MonotonicMicros();
 
   std::atomic<bool> shutting_down{false};
-  // Set before it: the next server takes the HTTP connections, and all requests wait for that one.
-  // So nobody waits for a client to end its side of a connection.
+  // Set before shutting_down. The next server takes over the HTTP connections, and all requests
+  // wait for that server. So this one does not wait for clients to close their connections.
   std::atomic<bool> has_successor{false};
   [[nodiscard]] bool ends() const { return shutting_down && !has_successor; }
   std::atomic<size_t> connections_peak{0};  // written by the acceptor

@@ -156,7 +156,8 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
         fmt::format("File '{}' has the type '{}', which is not allowed", ref.name, ref.mime));
   }
 
-  // If the statement comes before its files, this checks the right to write before any file is kept.
+  // If the statement comes before its files, this checks the right to write before any file is
+  // kept.
   Status CheckAhead() {
     if (fields_.sql.empty()) return {};
     engine::SqlRequest request = request_;

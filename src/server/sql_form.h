@@ -1,5 +1,5 @@
-// A form that is posted to /v1/api/sql: keeps its fields, writes its files to the temporary directory,
-// and at its end has the files stored and the statement run (docs/files.md).
+// A form that is posted to /v1/api/sql: keeps its fields, writes its files to the temporary
+// directory, and at its end has the files stored and the statement run (docs/files.md).
 #pragma once
 
 #include <memory>

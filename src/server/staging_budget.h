@@ -12,8 +12,8 @@ namespace kalamdb::server {
 // Thread-safe.
 class StagingBudget {
  public:
-  // An account has room for 20 of the largest files or for 512 MiB, whichever is less, but always for
-  // one file. The server has room for eight such accounts.
+  // An account has room for 20 of the largest files or for 512 MiB, whichever is less, but always
+  // for one file. The server has room for eight such accounts.
   explicit StagingBudget(uint64_t largest_file)
       : account_limit_(std::max(
             largest_file, std::min(kUsualBytes, kFiles * std::min(largest_file, kUsualBytes)))) {}
@@ -21,7 +21,8 @@ class StagingBudget {
   [[nodiscard]] uint64_t account_limit() const { return account_limit_; }
 
   // Adds `bytes` to `*held`, which counts the bytes of one upload. False: there is no room, and the
-  // upload must end. Its bytes are given back in the same step, so that the other uploads can go on.
+  // upload must end. Its bytes are given back in the same step, so that the other uploads can go
+  // on.
   [[nodiscard]] bool Take(const std::string& account, uint64_t bytes, uint64_t* held) {
     const std::lock_guard lock(mutex_);
     uint64_t& of_account = accounts_[account];

@@ -137,8 +137,8 @@ bool Stream::Flush() {
     blocked_ = false;
     if (send_deadline_) loop_->Disarm(send_deadline_.get());
     send_deadline_.reset();
-    // The caller may be in the middle of other work, and no further EPOLLOUT will resume this stream.
-    // So the loop calls OnDrained and OnResume later.
+    // The caller may be in the middle of other work, and no further EPOLLOUT will resume this
+    // stream. So the loop calls OnDrained and OnResume later.
     drain_untold_ = true;
     Yield();
   }

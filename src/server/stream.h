@@ -32,9 +32,8 @@ class Stream : private Deadline, private net::Pollable {
   [[nodiscard]] IoLoop* loop() const { return loop_; }
   [[nodiscard]] bool closed() const { return closed_; }
   [[nodiscard]] bool encrypted() const { return transport_.encrypted(); }
-  // Runs a step of this stream. What throws in it (memory that is not to be had) ends this
-  // connection and nothing else. A stream that ends meanwhile is there until the loop's turn is
-  // over.
+  // Runs a step of this stream. An exception (out of memory) closes only this connection. A stream
+  // that is closed meanwhile stays alive until the end of the loop's turn.
   template <typename Step>
   void Guard(const Step& step) {
     try {

@@ -116,7 +116,7 @@ Telemetry::Span::~Span() {
     out += fmt::format("],\"status\":{{\"code\":{}}}}}", status == 0 || status >= 500 ? kError : 0);
     to_->Add(kSpans, out);
   } catch (const std::exception&) {
-    // No memory: a span less.
+    // Out of memory: the span is dropped.
   }
 }
 

@@ -1,6 +1,6 @@
-// Requests as spans, and the lines of the log, on their way to a collector: OTLP over HTTP, as JSON.
-// They are sent in batches by a thread that exists only when this is configured. What a collector
-// does not take is dropped.
+// Requests as spans, and the lines of the log, on their way to a collector: OTLP over HTTP, as
+// JSON. They are sent in batches by a thread that exists only when this is configured. What a
+// collector does not take is dropped.
 #pragma once
 
 #include <array>

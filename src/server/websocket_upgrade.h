@@ -12,14 +12,14 @@
 
 namespace kalamdb::server {
 
-// What holds for every live connection, whatever it speaks. The refusal; nothing: it is granted,
-// and counted for the address and the server until CancelUpgrade.
+// The admission checks for every live connection, whatever its protocol. Returns the refusal, or
+// nothing if it is granted. It then counts for the address and the server until CancelUpgrade.
 std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHead& head,
                                    const IpAddress& client);
 // The same for a WebSocket.
 std::optional<Response> RefuseUpgrade(ServerContext* context, const net::RequestHead& head,
                                       const IpAddress& client);
-// What a granted upgrade holds is free again.
+// Releases what a granted upgrade holds.
 void CancelUpgrade(ServerContext* context, const IpAddress& client);
 // Sec-WebSocket-Accept of RFC 6455 4.2.2.
 std::string WebSocketAccept(std::string_view key);

@@ -7,7 +7,7 @@
 namespace kalamdb::server {
 namespace {
 
-// Of a message of a client that has not said who it is.
+// The message limit for a client that is not authenticated yet.
 constexpr uint64_t kMaxFirstMessage = 16 << 10;
 // Beyond it a message that arrives in parts counts among the requests that take memory.
 constexpr size_t kSmallMessage = 16 << 10;
@@ -175,7 +175,7 @@ void WsConnection::OnReadDeadline(DeadlineClass which) {
       QueueFrame(ws::Opcode::kPing, {});
       return ArmRead(DeadlineClass::kSocketPong);
     case DeadlineClass::kSocketPong:
-      // Its answer cannot come before it has read what is in the way.
+      // The client cannot answer the ping before it has read the data in front of it.
       if (blocked()) return ArmRead(DeadlineClass::kSocketIdle);
       return Close(1000, "Heartbeat timeout");
     default:

@@ -41,8 +41,8 @@ class ChangeListener {
   virtual bool Wants(TableId table, std::string_view owner) = 0;
   // On the commit thread, in commit order. Must not block.
   virtual void OnCommit(const ChangeSetPtr& changes) = 0;
-  // In the place of OnCommit when there was no memory for it: something changed in this owner's
-  // part of the table, and only storage knows what.
+  // Called instead of OnCommit when there was no memory for the ChangeSet: something changed in
+  // this owner's part of the table, and only storage knows what.
   virtual void OnLost(TableId table, std::string_view owner) = 0;
 };
 

@@ -19,11 +19,11 @@ namespace kalamdb::shard {
 
 enum class WriteOp : uint8_t {
   kInsert,  // fails with a primary key violation when the newest version of the key is live
-  // The key was made for this row: no look-up, unless somebody may have given the same one. If so,
-  // the command is sent back, and another key is made.
+  // The key was generated for this row. The writer looks it up only if a client may have supplied
+  // the same key. If the key exists, the command is sent back and gets a new key.
   kInsertGenerated,
-  // Needs `expected_seq` to be the newest version. Where it is not, `mutation` decides on that one;
-  // without a mutation the command is sent back.
+  // Needs `expected_seq` to be the newest version. Otherwise `mutation` decides on the newest
+  // version; without a mutation the command is sent back.
   kUpdate,
   // Likewise. The tombstone keeps the last values: those in `row`, without which a cold row cannot
   // be deleted.
@@ -33,14 +33,15 @@ enum class WriteOp : uint8_t {
   kErase,
   kMutate,  // `mutation` decides on the newest version
   // `expected_seq` is in a segment from now on: the store keeps the header of the row if that is
-  // its newest version. Nobody hears of it, for nothing changes. Tombstones stay as they are.
+  // its newest version. Listeners are not told, because no value changes. Tombstones stay as they
+  // are.
   kMoveToSegment,
   // Enters the row into the indexes that are being built, if `expected_seq` is its newest version;
   // `row` has the values.
   kEnterIndexes,
   kStreamInsert,  // an event of its own: `key` is empty, its _seq becomes the key
   kStreamDelete,  // removes the event whose _seq is `expected_seq`
-  kStreamEvict,   // likewise, because its time is over: nobody hears of it
+  kStreamEvict,   // likewise, because its time is over; listeners are not told
 };
 
 // Decides what happens to one key, looking at its newest version: INSERT ... ON CONFLICT, and
@@ -54,10 +55,10 @@ class Mutation {
   // write carries; for kInsert and kUpdate it is the encoded row afterwards. Asked once. An error
   // refuses the whole command: kRetry, kNeedsPool when deciding is too much work for the writer.
   virtual Result<Action> Decide(const RowView* current, std::string* row) = 0;
-  // Whether it looks at more of a row than its versions. Of a cold row the writer has no more: it
-  // answers kNeedsPool then.
+  // Whether Decide reads the values of the row, and not only its version. The writer has no values
+  // of a cold row, and then answers kNeedsPool.
   [[nodiscard]] virtual bool reads_row() const { return true; }
-  // Memory of its own that waits with the command.
+  // The memory that the mutation holds while its command is queued.
   [[nodiscard]] virtual size_t bytes() const { return 0; }
 };
 
@@ -86,15 +87,15 @@ struct RowCommand {
   // The table has a new FOREIGN KEY: the writer looks up what each row refers to, also where the
   // row keeps its values or is only entered into indexes.
   bool proves_references = false;
-  // The command rests on all rows of the table: it is a conflict unless WriteWatch::Look still
-  // gives this number. 0: it does not.
+  // The command depends on all rows of the table: it conflicts unless WriteWatch::Look still
+  // returns this number. 0: no such dependency.
   uint64_t watched = 0;
   // The number of the one index that kEnterIndexes is for. 0: all that are being built.
   uint32_t entered_index = 0;
 };
 
-// What a command does to a topic, beside the messages that its rows become. kNotFound refuses it when
-// the topic is gone.
+// What a command does to a topic, beside the messages that its rows become. The command fails with
+// kNotFound when the topic is gone.
 struct TopicWrite {
   enum class Op : uint8_t {
     kAcknowledge,      // the group's offset rises to `next`, unless it is there already
@@ -125,12 +126,12 @@ struct CommandOutcome {
   // Per write, when wanted: the stored row (kDelete: the tombstone; kStreamDelete: the event that
   // is gone), empty when nothing was written for it.
   std::vector<std::string> rows;
-  // What is left of a command with few rows, only to be freed. That is cheap for the thread that has
-  // allocated it, and all writes would wait while the commit thread did it.
+  // The remains of a command with few rows, returned only to be freed. Freeing is cheap on the
+  // thread that allocated them; on the commit thread it would delay all writes.
   std::vector<RowCommand> spent;
 };
 
-// Writes of one command of work in the background: everybody else's commands wait so long.
+// The most writes in one command of background work. All other commands wait while it runs.
 inline constexpr size_t kBackgroundWrites = 64;
 // The bytes of the stored rows that such a command changes; the row that passes this is its last.
 inline constexpr size_t kBackgroundBytes = 1 << 20;
@@ -143,7 +144,8 @@ struct Command {
   // Runs on the commit thread after the sync (or on failure). Must be short and must not block.
   // It runs exactly once, unless Submit throws: senders keep their state until then.
   std::function<void(CommandOutcome)> done;
-  // kNeedsPool refuses it if the rows that it changes have more bytes than this. 0: no bound.
+  // The command fails with kNeedsPool if the rows that it changes have more bytes than this. 0: no
+  // bound.
   size_t most_changed_bytes = 0;
 
   [[nodiscard]] bool empty() const { return rows.empty() && topics.empty() && !meta; }

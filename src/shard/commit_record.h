@@ -1,9 +1,9 @@
-// What one batch of commands came to, as plain bytes: the keys and values to write, and the rows
+// The outcome of one batch of commands, as plain bytes: the keys and values to write, and the rows
 // that changed.
 //
-// Deciding (ShardWriter) makes a record: there versions are compared, _seq is given out,
-// expressions are evaluated. Applying it (RecordApplier) needs nothing else: no command, no clock,
-// no chance. So a record does the same to every store that it is applied to in its turn.
+// ShardWriter makes a record: it compares versions, assigns _seq and evaluates expressions.
+// RecordApplier needs only the record: no command, no clock, no random numbers. So records that are
+// applied in order have the same effect on every store.
 #pragma once
 
 #include <cstdint>
@@ -24,8 +24,8 @@ struct ChangedRow {
   int64_t seq;             // of the change
   std::string_view scope;  // storage::OwnerPrefix of its table and owner
   std::string_view key;    // primary key part of the storage key
-  // The version before, if there was one: of a kInsert a tombstone; of a kPurge the tombstone,
-  // nothing when it was an event.
+  // The previous version, if there was one. For kInsert and kPurge it is a tombstone; it is empty
+  // for a purged event.
   std::string_view old_row;
   std::string_view new_row;  // as stored: the tombstone of a kDelete; empty: nothing is left
 };
@@ -43,11 +43,11 @@ class CommitRecord {
   [[nodiscard]] size_t changes() const { return changes_.size(); }
   [[nodiscard]] ChangedRow change(size_t i) const;
 
-  // Whoever waits for this commit waits for the disk.
+  // The commit is acknowledged only after a sync to the disk.
   void RequireSync() { flags_ |= kNeedsSync; }
   [[nodiscard]] bool needs_sync() const { return (flags_ & kNeedsSync) != 0; }
-  // There are writes to Family::kMeta besides the shards' counters: somebody may keep what they
-  // change in memory.
+  // There are writes to Family::kMeta besides the shards' counters: a MetaListener may have the
+  // changed records in memory.
   void NoteMetaChange() { flags_ |= kChangesMeta; }
   [[nodiscard]] bool changes_meta() const { return (flags_ & kChangesMeta) != 0; }
 

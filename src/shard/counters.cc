@@ -14,7 +14,7 @@ namespace {
 constexpr char kCounterVersion = 1;
 // A counter reserves as many values as it has given, within these bounds. A crash loses them.
 constexpr int64_t kLeastReserve = 32, kMostReserve = 4096;
-// One more displaces the counter that was used least, whose reserve becomes a gap.
+// A further counter displaces the counter that was used least, whose reserve becomes a gap.
 constexpr size_t kMaxCountersInMemory = 4096;
 
 void PutCounter(int64_t id, int64_t value, bool given, catalog::MetaChange* change) {

@@ -23,11 +23,11 @@ class Counters {
 
   // kNeedsPool: a mark has to be committed first, and the caller may not wait for that.
   Result<int64_t> Next(const catalog::SequenceInfo& sequence, bool may_wait);
-  // The next value is `value`, or the one behind it if that counts as `given`. Waits.
+  // Makes `value` the next value, or the one after it if `given` is true. Waits for the commit.
   Status Set(const catalog::SequenceInfo& sequence, int64_t value, bool given);
   // Deletes the counters of sequences that were never committed. Does not wait.
   void Discard(std::span<const int64_t> counters);
-  // Before the server ends: its next run then leaves no gaps. Waits.
+  // Call it at shutdown, so that the next run leaves no gaps. Waits for the commit.
   Status ReturnReserves();
 
  private:

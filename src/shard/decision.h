@@ -11,15 +11,15 @@
 
 namespace kalamdb::shard {
 
-// `newest`: null when there is no version, otherwise perhaps a tombstone. For the operations on
-// rows that statements ask for; of a cold row the header. kInsert may follow on a tombstone,
-// kUpdate and kDelete never do. `w->row` has then the values of the next version, of a tombstone
-// too. Errors are those of CommandOutcome, and kNeedsPool where more of a cold row is needed;
-// `w->row` is then of no use.
+// Handles the row operations that statements ask for. `newest` is null if there is no version; it
+// may be a tombstone, or the header of a cold row. The result after a tombstone can be kInsert, but
+// never kUpdate or kDelete. On success `w->row` has the values of the next version, also for a
+// delete. Errors are those of CommandOutcome, and kNeedsPool if the values of a cold row are
+// needed; `w->row` is then unusable.
 Result<Mutation::Action> DecideWrite(const catalog::TableInfo& table, RowWrite* w,
                                      const RowView* newest);
 
-// Beyond execution.max_write_bytes.
+// The error for exceeding execution.max_write_bytes.
 Status WritesTooMuch(uint64_t most);
 
 // A transaction wrote `row`, and somebody else committed another version of it first.

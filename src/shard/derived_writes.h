@@ -11,8 +11,8 @@
 
 namespace kalamdb::shard {
 
-// `row` of `table` changed; not of a STREAM table. `row` does not point into `writes`. Returns when
-// something of it has to be purged, in Unix ms, or kNeverDue.
+// Adds the keys for a changed `row` of `table`, which is not a STREAM table. `row` must not point
+// into `writes`. Returns the time at which a purge is due, in Unix ms, or kNeverDue.
 int64_t AddDerivedWrites(const RetentionRules& rules, const catalog::TableInfo& table,
                          const ChangedRow& row, storage::WriteBatch* writes);
 

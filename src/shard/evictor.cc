@@ -18,7 +18,7 @@ using storage::Family;
 
 // How much smaller rows may be in files than by themselves.
 constexpr uint64_t kMostCompressed = 16;
-// In how many spans of time its events are weighed.
+// The number of time spans in which the sizes of a table's events are added up.
 constexpr int64_t kSpans = 4096;
 
 // `key`: of a row of a STREAM table, as `event` has it then.
@@ -37,7 +37,7 @@ Result<int64_t> Evictor::SizeLimit(const catalog::TableInfo& stream, int64_t now
   if (limit == 0) return int64_t{0};
   const std::string begin = storage::TablePrefix(stream.id);
   const std::string end = storage::TablePrefix(stream.id + 1);
-  // Only what may be too much is weighed.
+  // Measure the events only if the table may exceed its limit.
   const storage::HotStore::RangeBytes stored = store_->ApproximateBytes(Family::kRows, begin, end);
   if ((stored.files + stored.memtables) * kMostCompressed <= limit) return int64_t{0};
 

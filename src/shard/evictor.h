@@ -16,7 +16,7 @@ namespace kalamdb::shard {
 struct Evicted {
   size_t events = 0;
   uint64_t bytes = 0;                    // of their keys and rows
-  std::optional<int64_t> oldest_millis;  // Unix, of what stays; none: nothing does
+  std::optional<int64_t> oldest_millis;  // Unix ms of the oldest event left, if any
 };
 
 class Evictor {
@@ -30,7 +30,7 @@ class Evictor {
                         const std::atomic<bool>& stopped);
 
  private:
-  // The _seq below which events go so that the rest takes as much as the table may.
+  // Removing the events below the returned _seq brings the table within its size limit.
   [[nodiscard]] Result<int64_t> SizeLimit(const catalog::TableInfo& stream, int64_t now_millis,
                                           const std::atomic<bool>& stopped) const;
 

@@ -19,7 +19,7 @@ class CommandExecutor {
   virtual void AddMetaListener(catalog::MetaListener* listener) = 0;
   // Submits and waits. Not on an I/O thread, not on the commit thread.
   CommandOutcome Execute(Command command);
-  // Likewise, a command that changes no rows.
+  // The same for a command that changes no rows.
   Status Execute(catalog::MetaChange change);
 };
 

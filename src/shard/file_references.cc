@@ -17,7 +17,8 @@ std::string FileReferencePrefix(TableId table, std::string_view owner, const Fil
   return prefix + file.sha256;
 }
 
-// A column that is in no version of the schema is not dropped: it was added after `table` was looked up.
+// A column that is in no version of the schema is not dropped: it was added after `table` was
+// looked up.
 bool IsDroppedColumn(const catalog::TableInfo& table, uint32_t column) {
   const auto has_it = [&](const SchemaPtr& schema) { return schema->FindById(column).has_value(); };
   return !has_it(table.schema) && std::ranges::any_of(table.versions, has_it);

@@ -1,8 +1,8 @@
-// An index from uploaded files to the rows that name them. Its entries are written in the commits of
-// the rows. They use the key layout of an index (storage/keys.h), with the reserved number 0:
+// An index from uploaded files to the rows that name them. Its entries are written in the commits
+// of the rows. They use the key layout of an index (storage/keys.h), with the reserved number 0:
 //
-//   kSeqs   table id | FF | 0 | owner | file id, 8 bytes | SHA-256 | column id, 4 bytes | primary key
-//           -> nothing
+//   kSeqs   table id | FF | 0 | owner | file id, 8 bytes | SHA-256 | column id, 4 bytes
+//           | primary key -> nothing
 //
 // A deleted row has no entries. Code that removes an entry also writes a note
 // (catalog::ReleasedFileKey), which tells the cleanup job to check whether the file is still used.
@@ -35,8 +35,8 @@ struct FileReference {
 };
 Result<FileReference> ReadFileReference(std::string_view entry);
 
-// Whether a row of `owner` names the file in a column that the table still has, and `counts` accepts
-// that entry. An empty `counts` accepts all. A null `snapshot` reads the newest state.
+// Whether a row of `owner` names the file in a column that the table still has, and `counts`
+// accepts that entry. An empty `counts` accepts all. A null `snapshot` reads the newest state.
 Result<bool> HasFileReference(const storage::HotStore& store, const storage::Snapshot* snapshot,
                               const catalog::TableInfo& table, std::string_view owner,
                               const FileKey& file,

@@ -1,10 +1,9 @@
 // Where integer keys may be that were not made by SNOWFLAKE_ID().
 //
-// Generated ids differ from each other, so that only a key that somebody gave can be in their way:
-// one that was copied from another server, or made up. Those that lie where the generator goes are
-// few, and all others say so here: the 63 bits of a key are cut into 2048 ranges, 12 days of ids
-// each, and a range in which a key was ever given is marked. A generated key in an unmarked range
-// is new without a look-up.
+// Generated ids are unique, so they can collide only with a key that a client gave, for example one
+// copied from another server. Few given keys lie near the generated ones. The 63 bits of a key are
+// cut into 2048 ranges, 12 days of ids each, and a range is marked once a key in it was given. A
+// generated key in an unmarked range is new without a look-up.
 //
 // The marks are one record of Family::kMeta, written in the batch of the first key of a range. In a
 // store that has rows and no such record every range is marked.

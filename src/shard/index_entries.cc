@@ -54,14 +54,14 @@ Status IndexEntries::Change(const catalog::TableInfo& table, const IndexedRow& r
     std::optional<catalog::IndexEntry> old_entry, new_entry;
     if (!row.before.empty()) {
       auto entry = IndexEntryOf(table, index, prefix, before, row.key);
-      // A row that has none stops the building, and may be mended meanwhile.
+      // A row whose entry cannot be computed stops the index build, and may be repaired meanwhile.
       if (!entry.ok() && !index.building) return entry.status();
       if (entry.ok()) old_entry = entry.Take();
     }
     if (!row.after.empty()) {
       KDB_ASSIGN_OR_RETURN(new_entry, IndexEntryOf(table, index, prefix, after, row.key));
     }
-    // What is being built may lack the entry of a row that keeps its values.
+    // An index that is being built may lack the entry of a row that keeps its values.
     if (old_entry && new_entry && old_entry->key == new_entry->key && !index.building) continue;
     if (old_entry) {
       KDB_RETURN_IF_ERROR(Remove(table, index, row, old_entry->key, old_entry->unique, writes));
@@ -75,7 +75,7 @@ Status IndexEntries::Change(const catalog::TableInfo& table, const IndexedRow& r
   return {};
 }
 
-// Whoever has the entry has to let go of it before the command ends.
+// The row that holds the entry has to release it before the command ends.
 Status IndexEntries::Claim(const catalog::TableInfo& table, const catalog::IndexInfo& index,
                            const IndexedRow& row, const catalog::StoredRow& values,
                            const std::string& entry) {
@@ -108,7 +108,7 @@ Status IndexEntries::Remove(const catalog::TableInfo& table, const catalog::Inde
       return {};
     }
   }
-  // Of a row that was not entered yet somebody else may have taken the place.
+  // If this row was not entered yet, another row may hold the entry.
   if (unique && index.building) {
     KDB_ASSIGN_OR_RETURN(const std::string holder, Holder(entry));
     if (holder != row.key) return {};

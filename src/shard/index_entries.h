@@ -1,9 +1,9 @@
 // Keeps the entries of a table's indexes while its rows change, and the values of unique ones
 // unique.
 //
-// Whether two rows have the same values counts when a command is done, not while it goes on: rows
-// may exchange theirs. So a row that takes an entry from another one opens a dispute, which ends
-// when the other row lets go of it.
+// Uniqueness is checked at the end of a command, because rows may swap their values. A row that
+// takes an entry from another row opens a dispute, which ends when the other row releases the
+// entry.
 #pragma once
 
 #include <deque>
@@ -24,15 +24,15 @@
 
 namespace kalamdb::shard {
 
-// A row whose entries follow it.
+// A changed row whose index entries have to be updated.
 struct IndexedRow {
   std::string_view owner;
   std::string_view key;  // primary key part; has to stay until the overlay is cleared
   // Whole rows, not headers of cold ones; empty: there is none, or it is deleted.
   std::string_view before, after;
   int64_t before_seq = 0;  // `before` may come from a statement, and then has another
-  // For full-text indexes: RowWrite::words. Where that lacks something the command is sent back;
-  // the statement decides outside then, and brings the words.
+  // For full-text indexes: RowWrite::words. If words are missing, the command is sent back; the
+  // statement then decides outside the writer and supplies them.
   std::string_view words = {};
   bool owner_is_erased = false;  // the postings then go with all of their owner's
 };
@@ -54,10 +54,10 @@ class IndexEntries {
   Result<bool> HasEntry(const std::string& prefix) const;
   // The key of the row that an entry leads to; empty: there is none.
   Result<std::string> Holder(const std::string& entry) const;
-  // What a command did to entries is taken back by returning to the mark of before.
+  // Take a mark before a command; Rollback to that mark undoes the command's changes of entries.
   [[nodiscard]] size_t mark() const { return changed_.size(); }
   void Rollback(size_t mark);
-  // With the overlay.
+  // Call it when the overlay is cleared.
   void Clear();
 
  private:
@@ -72,7 +72,7 @@ class IndexEntries {
   Status Remove(const catalog::TableInfo& table, const catalog::IndexInfo& index,
                 const IndexedRow& row, const std::string& entry, bool unique,
                 storage::WriteBatch* writes);
-  // Of a batch that is not written yet, for HasEntry.
+  // Remembers an entry of the batch that is not written yet, for HasEntry.
   void Note(const catalog::TableInfo& table, const catalog::IndexInfo& index,
             const std::string& entry, bool is_there);
 

@@ -1,8 +1,8 @@
 // A key above which one owner's part of a table has no rows in the store.
 //
 // Sequences, times and most bulk loads give ascending keys. Above the ceiling, an insert needs no
-// look-up to know that its key is new. There is one ceiling, for the scope that was last found to grow
-// at its end.
+// look-up to know that its key is new. There is one ceiling, for the scope that was last found to
+// grow at its end.
 #pragma once
 
 #include <string>
@@ -13,7 +13,8 @@
 
 namespace kalamdb::shard {
 
-// Belongs to the commit thread, which is the only writer of rows. All keys are those of Family::kRows.
+// Belongs to the commit thread, which is the only writer of rows. All keys are those of
+// Family::kRows.
 class KeyCeiling {
  public:
   // After this many look-ups that found nothing, one seek checks whether a higher key exists.

@@ -26,7 +26,7 @@ constexpr size_t kKeptSlots = 64;
 constexpr size_t kKeptBytes = 64 << 10;
 // The rows of a command up to this size go back to its sender (CommandOutcome::spent).
 constexpr size_t kReturnedBytes = 2048;
-// A clock that is put right in small steps goes back by less.
+// A clock that is corrected in small steps goes back by less than this.
 constexpr int64_t kHarmlessMillis = 1000;
 constexpr int64_t kLeapMillis = 60'000;
 size_t BytesOf(const RowWrite& write) {
@@ -34,8 +34,8 @@ size_t BytesOf(const RowWrite& write) {
          (write.mutation == nullptr ? 0 : write.mutation->bytes());
 }
 
-// Commands with more rows and index entries, or more bytes in them, go one at a time, with everybody
-// else's between two of them.
+// Commands that exceed one of these limits (rows and index entries, or their bytes) run one at a
+// time, and all other commands run between two of them.
 constexpr size_t kManyWrites = 500;
 constexpr size_t kManyBytes = 128 << 10;
 
@@ -267,8 +267,8 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
   size_t end = begin;
   while (end < taken->size()) {
     Pending& p = (*taken)[end];
-    // Listeners must see its change of the catalog after the rows of earlier commands, and before its
-    // own rows and those of later commands. So it gets a batch of its own.
+    // Listeners must see this command's change of the catalog after the rows of earlier commands,
+    // and before its own rows and those of later commands. So it gets a batch of its own.
     const bool alone = p.command.meta && applier->ChangesKept(p.command.meta->batch);
     if ((alone || p.is_long) && end > begin) break;
     ++end;
@@ -323,7 +323,7 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
     }
   }
   WatchClock();
-  Release(*taken, begin, end);  // whoever gets an answer may submit as much again
+  Release(*taken, begin, end);  // first, so that an answered sender may submit again
   for (size_t i = begin; i < end; ++i) Finish(&(*taken)[i]);
   writer->Clear(committed.ok());
   return end;
@@ -437,7 +437,7 @@ void LocalExecutor::Impl::Finish(Pending* p) {
   outcome.status = std::move(p->status);
   outcome.rows = std::move(p->rows);
   if (outcome.status.ok()) outcome.spent = std::move(p->command.rows);
-  // What it holds goes before the next batch needs memory.
+  // Free the command's memory before the next batch needs memory.
   const Done done = std::move(p->command.done);
   p->command = {};
   Answer(done, std::move(outcome));
@@ -485,7 +485,7 @@ Result<std::unique_ptr<LocalExecutor>> LocalExecutor::Open(storage::HotStore* st
   impl->clock = clock;
   impl->options = options;
   KDB_ASSIGN_OR_RETURN(impl->writer, ShardWriter::Open(store, clock, options));
-  // It may have gone back while the server was down.
+  // The clock may have gone back while the server was down.
   impl->clock_millis = SnowflakeMillis(impl->writer->last_seq());
   impl->applier = std::make_unique<RecordApplier>(store, options.catalog, clock, log);
   impl->store = store;

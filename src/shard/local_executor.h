@@ -23,17 +23,19 @@ namespace kalamdb::shard {
 struct PipelineOptions {
   ShardMap shards;
   RetentionRules retention;
-  // Hears of tables that change, and knows those of changed rows. Not owned; null: there are none.
+  // Is told of table changes, and finds the tables of changed rows. Not owned; null if there are no
+  // tables.
   catalog::Catalog* catalog = nullptr;
-  // Hears on the commit thread when there will be something for a Purger, in Unix ms; may be empty.
+  // Called on the commit thread with the time, in Unix ms, at which a Purger will have work. May be
+  // empty.
   std::function<void(int64_t due_millis)> on_purge_due;
   // Likewise for an Evictor.
   std::function<void(int64_t due_millis)> on_eviction_due;
   // Likewise for rows of tables with a flush policy.
   std::function<void(int64_t due_millis)> on_flush_due;
-  // Hears on the commit thread that rows have let go of uploaded files; may be empty.
+  // Called on the commit thread when rows have released uploaded files; may be empty.
   std::function<void()> on_files_released;
-  // Hears on the commit thread of the node that decides, before the commands are answered; may be
+  // Called on the commit thread of the node that decides, before the commands are answered; may be
   // empty.
   std::function<void(std::span<const TopicEvent>)> on_topics;
   // Gets every record that was applied, on the commit thread, in order; may be empty.
@@ -44,20 +46,20 @@ struct PipelineOptions {
   // Another node decides: records come from the log, and commands are refused.
   bool follows = false;
   size_t max_queued_commands = 16384;
-  // Keys and rows of all commands that are not finished. One more command may weigh more than this
-  // alone.
+  // The limit for the keys and rows of all unfinished commands. One additional command may exceed
+  // it on its own.
   size_t max_queued_bytes = 64 << 20;
-  // Of what the writer adds to one command, which its sender cannot weigh: the values of rows that are
-  // deleted by key, and messages of topics.
+  // The limit for the bytes that the writer adds to one command and that its sender cannot measure:
+  // the values of rows that are deleted by key, and messages of topics.
   uint64_t max_added_bytes = 64 << 20;
   size_t max_batch_bytes = 4 << 20;
 };
 
 // One commit thread for all shards: takes the commands that wait, decides each against the newest
 // versions (those before it in the batch included), applies the record that they came to with one
-// sync, calls `done`. A command that changes records which somebody keeps in memory is the last of
-// its batch; one with many rows has a batch of its own, and waits for those without. Sleeps without
-// a timer when nothing waits.
+// sync, calls `done`. A command that changes records which a listener keeps in memory has a batch
+// of its own. So has a command with many rows, which also lets smaller commands go first. Sleeps
+// without a timer when nothing waits.
 //
 // A command for which there is no memory is answered with kUnavailable, and the others go on.
 class LocalExecutor final : public CommandExecutor {
@@ -65,10 +67,11 @@ class LocalExecutor final : public CommandExecutor {
   static Result<std::unique_ptr<LocalExecutor>> Open(storage::HotStore* store, const Clock* clock,
                                                      Logger* log, const PipelineOptions& options);
   ~LocalExecutor() override;
-  // With PipelineOptions::follows: begins to apply the log. Call it once, when all listeners are set.
+  // With PipelineOptions::follows: begins to apply the log. Call it once, when all listeners are
+  // set.
   void StartFollowing();
-  // Finishes what was submitted and ends the commit thread; what comes later is refused. Nobody is
-  // called back any more once it returns, so that those who are may end then. Safe to call again.
+  // Finishes the submitted commands and ends the commit thread; later commands are refused. No
+  // callback runs after it returns, so listeners may then be destroyed. Safe to call again.
   void Stop();
   // The commit thread gives its buffers back, unless it is at work; for the quiet step. Blocks.
   void ReleaseMemory();

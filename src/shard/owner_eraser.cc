@@ -19,7 +19,8 @@ namespace {
 using storage::Family;
 
 constexpr size_t kTraceBytesOfStep = 64 << 10;
-// Ranges with less than this between them are joined, or each would rewrite the file that they share.
+// Ranges with less than this between them are joined, or each would rewrite the file that they
+// share.
 constexpr uint64_t kJoinedBytes = 2 << 20;
 
 // The index numbers that the table no longer uses. DROP INDEX leaves their entries in the files.
@@ -78,7 +79,8 @@ Result<std::vector<storage::KeyRange>> OwnerEraser::Ranges() const {
   return ranges;
 }
 
-// All ids that are not in use. The clean-up of a dropped table leaves its rows in the files when they are few.
+// Adds the ranges of all table ids that are not in use. The clean-up of a dropped table leaves its
+// rows in the files when they are few.
 Status OwnerEraser::AddDroppedTables(std::vector<storage::KeyRange>* ranges) const {
   std::vector<TableId> used = {0, std::numeric_limits<TableId>::max()};
   KDB_RETURN_IF_ERROR(catalog_->ForEachTable("", [&](const catalog::TableInfo& table) {

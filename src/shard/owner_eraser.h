@@ -13,19 +13,19 @@
 
 namespace kalamdb::shard {
 
-// Nobody writes as that owner any more.
+// The caller ensures that nobody writes as that owner any more.
 class OwnerEraser {
  public:
   OwnerEraser(storage::HotStore* store, catalog::Catalog* catalog, CommandExecutor* executor,
               std::string owner)
       : store_(store), catalog_(catalog), executor_(executor), owner_(std::move(owner)) {}
 
-  // In small commands among those of others. How many rows went, deleted ones too. Ends with the
-  // error of `stop`; the next call erases what is left.
+  // Erases in small commands, so that other writes continue. Returns the number of erased rows,
+  // including tombstones. If `stop` ends it with an error, the next call erases the rest.
   Result<size_t> Erase(const StopToken& stop);
   // storage::OwnerPrefix of the owner's part of each table that has owners.
   [[nodiscard]] Result<std::vector<std::string>> Scopes() const;
-  // Where files may hold some of it.
+  // The key ranges in which files may still hold data of the owner.
   [[nodiscard]] Result<std::vector<storage::KeyRange>> Ranges() const;
 
  private:

@@ -16,7 +16,7 @@
 
 namespace kalamdb::shard {
 
-// What steps came to.
+// The total result of several steps.
 struct Purged {
   size_t rows = 0;
   std::map<TableId, uint64_t> bytes;  // of keys and rows, by table

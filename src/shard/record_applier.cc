@@ -103,7 +103,7 @@ void RecordApplier::Publish(const CommitRecord& record, size_t begin, size_t end
     const ChangedRow row = record.change(i);
     if (row.kind == RowChange::Kind::kPurge) continue;
     if (IsColdHeader(row.old_row)) {
-      // Whether a live query had that row, only its segment tells.
+      // Only the row's segment could tell whether a live query had the row.
       changes_->OnLost(scope_.table, scope_.owner);
       return;
     }

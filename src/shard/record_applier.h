@@ -1,4 +1,4 @@
-// Applies commit records to a store, and tells those who keep something of it in memory.
+// Applies commit records to a store, and notifies the listeners that keep parts of it in memory.
 #pragma once
 
 #include <mutex>
@@ -16,8 +16,8 @@
 
 namespace kalamdb::shard {
 
-// Belongs to the commit thread, but for its listeners. `catalog` may be null: nobody hears of rows
-// then.
+// Belongs to the commit thread, except for AddMetaListener. If `catalog` is null, changes of rows
+// are not published.
 class RecordApplier {
  public:
   RecordApplier(storage::HotStore* store, catalog::Catalog* catalog, const Clock* clock,
@@ -28,14 +28,14 @@ class RecordApplier {
   // Set before the first record; null: none.
   void set_change_listener(ChangeListener* listener) { changes_ = listener; }
 
-  // Whether somebody keeps records in memory that `writes` change.
+  // Whether `writes` change a record that a listener keeps in memory.
   [[nodiscard]] bool ChangesKept(const storage::WriteBatch& writes);
 
   // Writes the record; `sync`: it is on the disk when this returns. Errors are those of
   // HotStore::Write.
   Status Write(const CommitRecord& record, bool sync);
-  // Tells of the record that was written last. Listeners must not miss a change: an exception here
-  // ends the process, and the next start reads the store.
+  // Notifies the listeners of the record that was written last. Listeners must not miss a change:
+  // an exception here ends the process, and the next start reads the store.
   void Tell(const CommitRecord& record);
 
  private:

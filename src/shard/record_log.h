@@ -1,4 +1,5 @@
-// The log of a cluster: a record has to be on a majority of the nodes before any of them applies it.
+// The log of a cluster: a record has to be on a majority of the nodes before any of them applies
+// it.
 #pragma once
 
 #include <cstdint>
@@ -10,8 +11,8 @@
 
 namespace kalamdb::shard {
 
-// Where the store says how far it has applied the log (catalog::CounterKey). Every record of a
-// cluster brings it along.
+// The counter (catalog::CounterKey) that says how far the store has applied the log. Every record
+// of a cluster writes it.
 inline constexpr std::string_view kLogPosition = "log_position";
 
 // 0: it has applied nothing of a log.
@@ -29,19 +30,18 @@ class RecordLog {
 
   // --- a node that follows
   // The first record behind *position, as CommitRecord::Serialize gave it, and its position. Waits
-  // for it. kUnavailable: there will be none, for somebody interrupts or the node is to do something
-  // else.
+  // for it. kUnavailable: the wait was interrupted, or the node has a new duty.
   virtual Result<std::string> Next(uint64_t* position) = 0;
   // Ends the wait of Next, until the log is opened for another store.
   virtual void Interrupt() = 0;
 
   // --- both
-  // The store has everything up to there on its disk.
+  // The store has everything up to `position` on its disk.
   virtual void OnDurable(uint64_t position) = 0;
-  // Much of the log waits for that.
+  // Whether much of the log is waiting for OnDurable.
   [[nodiscard]] virtual bool WantsSync() const = 0;
-  // A record that was agreed on cannot be applied: this store is behind. It must not decide, and one
-  // that follows is replaced by a copy.
+  // A record that was agreed on cannot be applied: this store is behind. The node must not lead
+  // with it, and a follower replaces it with a copy.
   virtual void OnBehind() = 0;
 };
 

@@ -131,7 +131,7 @@ Status References::CheckAtEnd(ReadAllowance* reads) {
       KDB_ASSIGN_OR_RETURN(const bool referred, entries_->HasEntry(demand.referrers));
       if (!referred) continue;
     }
-    // What no retry mends comes first.
+    // Report first the violations that no retry can fix.
     if (demand.code != ErrorCode::kRetry) return {demand.code, demand.violation};
     retry = {demand.code, demand.violation};
   }

@@ -19,13 +19,13 @@ class References {
              const IndexEntries* entries)
       : store_(store), overlay_(overlay), entries_(entries) {}
 
-  // Notes what has to be true after a change: that a key is there which the new row names, that no
-  // row names a key which is gone.
+  // Notes what must hold after a change: the keys that the new row names exist, and no row names a
+  // key that is gone.
   Status Change(const catalog::TableInfo& table, const IndexedRow& row);
   // At the end of each command, failed or not. kConstraintViolation; kRetry when a row has come
   // that ON DELETE would have changed.
   Status CheckAtEnd(ReadAllowance* reads);
-  // Of a command that was given up.
+  // Forgets the notes of a command that was abandoned.
   void Clear() { demands_.clear(); }
 
  private:

@@ -8,11 +8,11 @@
 namespace kalamdb::shard {
 
 struct RetentionRules {
-  // How long tombstones stay in tables that do not say it.
+  // How long tombstones stay in tables that set no retention time.
   int64_t default_retention_hours = 168;
-  // Between two looks for events that are too old or too many; 0: nobody looks.
+  // The time between two checks for events that are too old or too many; 0 turns them off.
   int64_t eviction_interval_millis = 60'000;
-  // Between a change and the look whether there are enough of them to flush.
+  // The time from a change to the check whether there are enough changes to flush.
   int64_t flush_check_millis = 60'000;
 };
 

@@ -2,16 +2,15 @@
 //
 // The commit thread adds up what changes, in memory: no commit writes a byte for it. When the
 // server ends, the counts are saved together with the last _seq of every shard (see
-// SnapshotBoundary). A start that finds the shards where they were believes what was saved. Any
-// other start, after a crash for one, believes none of it: such a table is counted when somebody
-// asks.
+// SnapshotBoundary). A start trusts the saved counts only if every shard is still at its saved
+// _seq. Otherwise, for example after a crash, each table is counted when its count is first needed.
 //
 //   kMeta, catalog::RowCountKey(table)       -> era, rows, tombstones
 //   kMeta, catalog::CounterKey("row_counts") -> era, last _seq of each shard
 //   each number in 8 bytes, little-endian
 //
-// An era ends with the start that does not believe; counts of an earlier one stay where they are
-// until they are replaced, and say nothing.
+// A start that does not trust the counts begins a new era. Counts of an earlier era are ignored,
+// and stay stored until they are replaced.
 #pragma once
 
 #include <memory>
@@ -48,7 +47,8 @@ Result<StoredRows> CountStoredRows(const storage::HotStore& store, std::string_v
 // Thread-safe.
 class RowCounts {
  public:
-  // Before anything is submitted to `executor`, which outlives it, as the store does.
+  // Call it before anything is submitted to `executor`. `store` and `executor` must outlive the
+  // result.
   static Result<std::unique_ptr<RowCounts>> Open(storage::HotStore* store,
                                                  CommandExecutor* executor, const ShardMap& shards);
 
@@ -62,7 +62,7 @@ class RowCounts {
   // Counts the rows of all owners, and knows them from then on. Worker threads only.
   Result<RowCount> Count(TableId table, const StopToken* stop);
 
-  // Once no rows change any more: for the next start.
+  // Saves the counts for the next start. Call it when no rows change any more.
   Status Save();
 
  private:

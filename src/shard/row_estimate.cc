@@ -8,7 +8,7 @@
 namespace kalamdb::shard {
 namespace {
 
-// So many are counted, which takes a fraction of a millisecond.
+// Up to this many rows are counted, which takes a fraction of a millisecond.
 constexpr int64_t kCounted = 1000;
 
 double Bytes(const storage::HotStore::RangeBytes& bytes) {

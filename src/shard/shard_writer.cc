@@ -19,16 +19,16 @@ Status NotEnoughMemory(const std::exception& e) {
   return {ErrorCode::kUnavailable, fmt::format("not enough memory for this write ({})", e.what())};
 }
 
-// The committed row that `w` replaces; empty: there is none. The store has only the header of a cold
-// row, so the write brings it along. `w.row` is the last choice, because a transaction may have changed
-// its values before it deleted the row.
+// The committed row that `w` replaces; empty: there is none. The store has only the header of a
+// cold row, so the write brings it along. `w.row` is the last choice, because a transaction may
+// have changed its values before it deleted the row.
 std::string_view RowBefore(const RowWrite& w, const RowView* newest) {
   if (newest == nullptr || newest->deleted()) return {};
   if (!IsColdHeader(newest->bytes())) return newest->bytes();
   return w.replaced.empty() ? w.row : w.replaced;
 }
 
-// Of the rows as RETURNING gets them.
+// The size of the rows as RETURNING gets them.
 size_t BytesOfChanges(const CommitRecord& record, size_t first) {
   size_t bytes = 0;
   for (size_t i = first; i < record.changes(); ++i) {
@@ -98,7 +98,7 @@ Status ShardWriter::Add(Command* command) {
   return status;
 }
 
-// What counts when a command is done, not while it goes on.
+// Checks the constraints that must hold at the end of a command, but not during it.
 Status ShardWriter::CheckAtEnd(const Command& command) {
   Status not_unique = index_entries_.CheckAtEnd();
   const Status without_key = references_.CheckAtEnd(&reads_);
@@ -303,7 +303,7 @@ Status ShardWriter::Erase(const Target& to, const RowWrite& w, uint32_t index,
         {to.owner, w.key, newest->bytes(), {}, newest->seq(), {}, /*owner_is_erased=*/true}, {},
         &record_.writes()));
   }
-  // Whoever saw the tombstone knows of the deletion; of a live row nobody does.
+  // A client that saw the tombstone knows of the deletion. No client knows that a live row is gone.
   const int64_t seq = to.shard->seq.Next();
   *purged = std::max(*purged, newest->deleted() ? newest->seq() : seq);
   AddChange(to, index, newest->deleted() ? RowChange::Kind::kPurge : RowChange::Kind::kDelete, seq,
@@ -362,7 +362,8 @@ Status ShardWriter::AddStreamWrite(const Target& to, RowWrite* w, uint32_t index
   }
   if (w->row.size() < kRowHeaderBytes) return InternalError("a write without a row");
   const int64_t seq = to.shard->seq.Next();
-  // Its age counts from the wall clock: _seq runs ahead of that once it was set back.
+  // An event's age counts from the wall clock, because _seq runs ahead after the clock was set
+  // back.
   const int64_t now_millis = clock_->WallMillis();
   PatchRowVersion(w->row.data(), seq, SnowflakeFloor(now_millis), false);
   eviction_due_millis_ = std::min(eviction_due_millis_, EvictionDue(rules_, *to.table, now_millis));

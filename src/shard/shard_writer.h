@@ -1,4 +1,4 @@
-// Decides what commands come to: the place where versions are compared and _seq is given out.
+// Decides the outcome of commands: compares versions and assigns _seq.
 #pragma once
 
 #include <memory>
@@ -32,12 +32,12 @@ class ShardWriter {
   static Result<std::unique_ptr<ShardWriter>> Open(storage::HotStore* store, const Clock* clock,
                                                    const PipelineOptions& options);
 
-  // Adds what `command` comes to, whole, or returns why not and leaves no trace of it in the
-  // record.
+  // Adds the whole outcome of `command` to the record, or returns an error and adds nothing.
   Status Add(Command* command);
   // Completes the record with the shards' counters. Does nothing when no command changed anything.
   Status Finish();
-  // After Finish: whether the record was applied. What was not is as if it had never been added.
+  // Call it after Finish. If the record was not `applied`, the writer forgets its commands
+  // entirely.
   void Clear(bool applied);
   // Returns buffers that grew large. After Clear.
   void Shrink(size_t max_bytes);
@@ -46,9 +46,9 @@ class ShardWriter {
   [[nodiscard]] const CommitRecord& record() const { return record_; }
   // The size of the record's writes, without some counters; 0: no command changed anything.
   [[nodiscard]] size_t bytes() const { return record_.writes().bytes() + topics_.bytes(); }
-  // After Finish, for who completes it.
+  // The record after Finish, for a caller that has to add to it.
   [[nodiscard]] CommitRecord* finished() { return &record_; }
-  // Which write of a command a change of the record is the outcome of.
+  // The write of a command that caused a change in the record.
   struct Origin {
     uint32_t row_command;  // index into Command::rows
     uint32_t write;        // index into its writes
@@ -112,11 +112,11 @@ class ShardWriter {
   // Stores w->row as the version after `newest` (null: the first).
   Status Put(const Target& to, RowWrite* w, uint32_t index, RowChange::Kind kind,
              const RowView* newest);
-  // Whether a write changes what policies go by, so that somebody may lose sight of the row or of
-  // its tombstone.
+  // Whether a write changes a column that policies depend on, so that a reader may no longer see
+  // the row or its tombstone.
   static Result<bool> MovesOutOfSight(const catalog::TableInfo& table, const RowWrite& w,
                                       const RowView& newest);
-  // Keeps the indexes of a row that becomes w->row, or is deleted.
+  // Updates the indexes of a row that becomes w->row, or is deleted.
   Status ChangeIndexes(const Target& to, const RowWrite& w, bool removed, const RowView* newest);
   Status MoveToSegment(const Target& to, RowWrite* w, const RowView* newest);
   // The cold row `replaced`, which its segment still holds, is not the newest version any more.
@@ -144,7 +144,7 @@ class ShardWriter {
   CommitRecord record_;
   std::vector<Origin> origins_;  // of the record's changes
   BatchOverlay overlay_;
-  // Those that the record raises, in order. The store does not have them yet.
+  // The horizons that the record raises, in order. The store does not have them yet.
   std::vector<RaisedHorizon> horizons_;
   IndexEntries index_entries_;
   References references_;

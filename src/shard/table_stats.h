@@ -18,13 +18,13 @@ struct TableStats {
   uint64_t memory_bytes = 0;      // of these, in memory
 };
 
-// Of all owners. `may_read`: a table whose rows are not known is counted if it is no larger than
-// these bytes, and its size is taken off them. Null: nothing is counted; otherwise for worker
-// threads only. `counts` may be null: then no rows are known.
+// The figures of all owners. If the row count is unknown and the table takes at most `*may_read`
+// bytes, the rows are counted and the size is subtracted from `*may_read`. Only worker threads may
+// pass `may_read`; with null nothing is counted. If `counts` is null, the row count stays unknown.
 Result<TableStats> StatsOfTable(const storage::HotStore& store, RowCounts* counts, TableId table,
                                 uint64_t* may_read, const StopToken* stop);
 
-// Of one owner's rows alone: they are read, so that nothing in it depends on other owners.
+// The figures of one owner. The rows are read, so that no figure depends on other owners.
 // `stored_bytes` is then before compression, `memory_bytes` 0.
 Result<TableStats> StatsOfOwner(const storage::HotStore& store, TableId table,
                                 std::string_view owner, const StopToken* stop);

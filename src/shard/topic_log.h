@@ -1,5 +1,5 @@
-// Where topics lie in the store. All keys are of Family::kSeqs and begin with the topic's id, 4 bytes
-// big-endian, so that one range holds a whole topic. Numbers in keys are big-endian.
+// Where topics lie in the store. All keys are of Family::kSeqs and begin with the topic's id, 4
+// bytes big-endian, so that one range holds a whole topic. Numbers in keys are big-endian.
 //
 //   id | 'M' | partition, 4 | offset, 8      -> message (topic_message.h)
 //   id | 'F' | partition, 4                  -> byte version 1 | varint offset, position: of the
@@ -46,8 +46,8 @@ struct GroupOffset {
   int64_t next = 0;
   int64_t updated_millis = 0;  // 0: the group only began there
 
-  // CLEAR TOPIC leaves offsets in place, so that their groups miss nothing that comes later. Clients
-  // see only those that were acknowledged since.
+  // CLEAR TOPIC leaves offsets in place, so that their groups miss nothing that comes later.
+  // Clients see only those that were acknowledged since.
   [[nodiscard]] bool IsListed(const catalog::TopicInfo& topic) const {
     return updated_millis > topic.cleared_millis;
   }
@@ -59,13 +59,13 @@ class TopicLog {
   explicit TopicLog(const storage::HotStore* store) : store_(store) {}
 
   Result<Extent> ExtentOf(PartitionId id) const;
-  // Stored messages from `begin` up to `end`; they end early behind `max_bytes`. None: the one at
-  // `begin` was deleted.
+  // Returns the stored messages from `begin` up to `end`, and stops early after `max_bytes`. The
+  // result is empty if the message at `begin` was deleted.
   Result<std::vector<std::string>> Read(PartitionId id, int64_t begin, int64_t end,
                                         size_t max_bytes) const;
   // Nothing: the group has acknowledged nothing there.
   Result<std::optional<int64_t>> OffsetOf(PartitionId id, std::string_view group) const;
-  // Whether it has an offset in any partition.
+  // Whether the group has an offset in any partition.
   Result<bool> HasGroup(TableId topic, std::string_view group) const;
   // `visit` returns false to stop.
   Status ForEachOffset(TableId topic, const std::function<bool(const GroupOffset&)>& visit) const;

@@ -1,5 +1,5 @@
-// A message of a topic as it is stored. It names its own fields and types, so that it stays the same
-// whatever becomes of its table. The commit thread only copies values; readers make the JSON.
+// A message of a topic as it is stored. It names its own fields and types, so that it stays the
+// same whatever becomes of its table. The commit thread only copies values; readers make the JSON.
 //
 //   byte      version: 1
 //   varint    when it was published, Unix ms; never before the message in front of it
@@ -40,8 +40,8 @@ struct TopicMessage {
 // Appends the text of the row's primary key. False: its table has none.
 bool AppendMessageKey(const catalog::TableInfo& table, const catalog::StoredRow& row,
                       std::string* key);
-// Values that would take the fields beyond this are left out, and `_omitted` names them. The JSON of a
-// message can be eight times as long, and is made in one piece.
+// Values that would take the fields beyond this are left out, and `_omitted` names them. The JSON
+// of a message can be eight times as long, and is made in one piece.
 inline constexpr size_t kMaxFieldBytes = 1 << 20;
 void AppendMessageFields(const catalog::TableInfo& table, const catalog::StoredRow& row,
                          catalog::Payload payload, int64_t commit_seq, std::string* fields);

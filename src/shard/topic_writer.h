@@ -40,18 +40,18 @@ class TopicWriter {
   };
   // `before`: the committed row that it replaces, whole; empty: there was none.
   Status Note(const Change& change, std::string_view before);
-  // Adds a message for each route that takes a noted change. An error of a filter refuses the command,
-  // and so do messages that bring the bytes `added` to it beyond `most`.
+  // Adds a message for each route that takes a noted change. The command fails if a filter fails,
+  // or if the messages raise the bytes `added` to it above `most`.
   Status EndCommand(uint64_t added, uint64_t most);
   Status Add(const TopicWrite& write);
 
   struct Mark {
     size_t appended, events;
   };
-  // Before each command; Rollback takes that back.
+  // Call it before each command. Rollback to the returned mark undoes the command.
   Mark BeginCommand();
   void Rollback(const Mark& mark);
-  // Of the messages that Finish will add to the record.
+  // The size of the messages that Finish will add to the record.
   [[nodiscard]] size_t bytes() const { return messages_.bytes(); }
   // Completes the record and events().
   void Finish();
@@ -78,7 +78,7 @@ class TopicWriter {
   Status PlaceOf(const Change& change, const catalog::StoredRow& row, std::string* place) const;
   Result<Tails::iterator> TailOf(PartitionId id);
   Status Append(PartitionId id, TopicMessage message);
-  // As this batch has left it.
+  // The group's offset, including the changes of this batch.
   Result<std::optional<int64_t>> OffsetOf(PartitionId id, const std::string& group) const;
   Status MoveOffset(const TopicWrite& write);
 

@@ -112,7 +112,7 @@ Result<int64_t*> Transaction::LastSeq(const catalog::TableInfo& table, std::stri
 Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWrite* w,
                                                         CommandOutcome* outcome) {
   key_.assign(to.scope).append(w->key);
-  // Whether a generated key is taken is known to the writer, which finds out when it commits.
+  // Only the writer checks whether a generated key is taken, when it commits.
   bool found = false;
   if (w->op != WriteOp::kInsertGenerated || staged_.Find(key_) != nullptr) {
     KDB_ASSIGN_OR_RETURN(found, view().GetHeader(key_, &newest_));
@@ -260,7 +260,7 @@ Result<bool> Transaction::IsTaken(const Target& to, const std::string& entry,
 }
 
 std::vector<Transaction::Savepoint>::iterator Transaction::Find(std::string_view name) {
-  // The last one of a name hides those before it.
+  // The newest savepoint of a name hides the older ones.
   const auto found = std::find_if(savepoints_.rbegin(), savepoints_.rend(),
                                   [&](const Savepoint& s) { return s.name == name; });
   return found == savepoints_.rend() ? savepoints_.end() : std::prev(found.base());

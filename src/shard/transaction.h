@@ -21,7 +21,7 @@
 
 namespace kalamdb::shard {
 
-// For one statement at a time; those that it runs may read on several threads.
+// For one statement at a time; that statement may read on several threads.
 class Transaction {
  public:
   // `store` and `memory` outlive it. `max_bytes`: of all rows that it writes. `memory` may be null.
@@ -30,16 +30,16 @@ class Transaction {
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
 
-  // The store as it was when the transaction began, and what it wrote since. For as long as this
-  // lives.
+  // The store as it was when the transaction began, plus the transaction's writes. Valid as long as
+  // the transaction lives.
   [[nodiscard]] storage::ReadView view() const {
     return storage::ReadView(store_, snapshot_, &staged_);
   }
 
-  // The same without what it wrote.
+  // Like view(), but without the transaction's writes.
   [[nodiscard]] storage::ReadView FirstView() const { return storage::ReadView(store_, snapshot_); }
 
-  // What it wrote, above the store as it is now.
+  // The transaction's writes on top of the store as it is now.
   [[nodiscard]] storage::ReadView NewestView() const {
     return storage::ReadView(store_, store_->GetSnapshot(), &staged_);
   }
@@ -54,13 +54,13 @@ class Transaction {
   // `max_bytes`.
   CommandOutcome Write(std::vector<RowCommand> rows);
 
-  // Committed with the rows. kInvalidOperation: it is one too many.
+  // Topic writes are committed with the rows. kInvalidOperation: there are too many.
   static constexpr size_t kMaxTopicWrites = 1000;
   Status Write(TopicWrite write);
 
   static constexpr size_t kMaxSavepoints = 1000;
   static constexpr size_t kMaxSavepointName = 128;  // bytes
-  // kInvalidOperation: it is one too many.
+  // kInvalidOperation: there are too many savepoints.
   Status SetSavepoint(std::string name);
   // Takes back what was written since, and keeps the savepoint. kNotFound: there is none of that
   // name.
@@ -68,11 +68,12 @@ class Transaction {
   // Forgets the savepoint and those that were set after it.
   Status ReleaseSavepoint(std::string_view name);
 
-  // Those that are set can only be released from now on.
+  // From now on the existing savepoints can be released, but not rolled back to.
   void SealSavepoints();
 
-  // What commits everything; empty when there is nothing to. The transaction is of no use
-  // afterwards. kRetry from the writer means that a table was changed since the first write to it.
+  // Returns the command that commits all writes; it is empty if there are none. The transaction is
+  // of no use afterwards. kRetry from the writer means that a table was changed since the first
+  // write to it.
   Command TakeWrites();
 
   [[nodiscard]] size_t rows() const { return staged_.size(); }
@@ -109,7 +110,8 @@ class Transaction {
   Status Keep(const storage::StagedRowPtr& row);
   // Stages the rows of a part again, with entries for the indexes behind `last_entered`.
   Status Reindex(const Target& to, uint32_t last_entered, const StopToken* stop);
-  // Adds the entries of a row for the indexes behind `last_entered`, and remembers those that no other may have.
+  // Adds the entries of a row for the indexes after `last_entered`, and remembers the entries that
+  // must be unique.
   Status EnterIndexes(const Target& to, storage::StagedRow* row, uint32_t last_entered = 0);
   // kAlreadyExists: another row has the same values in a unique index as one of those just written.
   Status CheckUnique(const Target& to) const;

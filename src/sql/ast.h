@@ -70,8 +70,8 @@ enum class ExprKind : uint8_t {
   kExtract,   // EXTRACT(field FROM args[0]): name is the field
   kIndex,     // args[0][args[1]] (array subscript)
 };
-// Calls that stand for syntax of Dialect::kPostgres, until the wire translates them: (args[0]).text,
-// and args[0]::text where that is one of regclass, regtype ...
+// Calls that stand for syntax of Dialect::kPostgres, until the wire translates them:
+// (args[0]).text, and args[0]::text where that is one of regclass, regtype ...
 inline constexpr std::string_view kFieldCall = ".", kReferenceCastCall = "::";
 enum class SubLink : uint8_t { kScalar, kExists, kAny, kAll, kArray };
 

@@ -33,7 +33,7 @@ class Bridge {
   // --- bridge.cc
   const PgNode* SingleStatement(const PgQuery__ParseResult& tree);
   bool failed() const { return !error_.ok(); }
-  // The first one counts. `location` in the original text.
+  // Only the first refusal is kept. `location` is an offset in the original text.
   void Refuse(std::string message, int location = -1);
   void CheckWidth(std::string_view what, size_t columns) {
     if (const Status wide = CheckRowWidth(what, columns); !wide.ok()) {
@@ -127,7 +127,7 @@ class Bridge {
   ExprPtr IntervalLiteral(const PgQuery__TypeName& type, const PgNode* arg, int location);
   bool ToType(const PgQuery__TypeName& m, DataType* type, int* array_depth);
 
-  // While operands are converted more than once. Refuses when they are nested too deeply in others.
+  // Lives while operands are converted more than once. Refuses too deep a nesting of such operands.
   class TwiceConverted {
    public:
     explicit TwiceConverted(Bridge* bridge) : depth_(bridge->twice_converted_) {
@@ -145,7 +145,7 @@ class Bridge {
     int& depth_;
   };
   static constexpr int kMaxTwiceConverted = 4;
-  // Counts a node or a name. What is converted again and again has to stay in proportion to the text.
+  // Counts a node or a name. Repeated conversions must stay in proportion to the text's length.
   void CountRepeated(size_t text_bytes) const {
     if (twice_converted_ > 0) repeated_bytes_ += sizeof(Expr) + text_bytes;
   }
@@ -153,15 +153,15 @@ class Bridge {
 
   const PgText& text_;
   const Dialect dialect_;
-  // Of the SELECT at hand: `FROM docs, to_tsquery('cat') AS q` is read as if the call stood wherever
-  // q does, so that an index can find the rows. Null: it has none.
+  // For the current SELECT: `FROM docs, to_tsquery('cat') AS q` is read as if the call stood
+  // wherever q does, so that an index can find the rows. Null: there is no such call.
   struct NamedQuery {
     std::string name;
     const PgQuery__FuncCall* call = nullptr;
   } named_query_;
   size_t spelled_out_ = 0;  // elements of arrays that were written as texts
   int twice_converted_ = 0;
-  mutable size_t repeated_bytes_ = 0;  // of the tree, made while that was not 0
+  mutable size_t repeated_bytes_ = 0;  // tree bytes made while twice_converted_ > 0
   Status error_;
 };
 

@@ -10,7 +10,7 @@ namespace kalamdb::sql {
 
 namespace {
 
-// Each makes the tree two levels deeper. An index has as many columns.
+// Each member makes the tree two levels deeper. An index has at most as many columns.
 constexpr size_t kMostOrderedMembers = 32;
 
 PgNodes Members(const PgNode* row) { return {row->row_expr->args, row->row_expr->n_args}; }

@@ -198,7 +198,7 @@ ExprPtr Bridge::ToCast(const PgQuery__TypeCast& m) {
   if (is_text && e->array_depth == 1 && dialect_ != Dialect::kPostgres && !failed()) {
     return SpellOutArray(std::move(e));
   }
-  // VARCHAR(n) and CHAR(n) cut. Blanks at the end of a CHAR(n) do not count: it is a TEXT without.
+  // VARCHAR(n) and CHAR(n) truncate. A CHAR(n) is a TEXT without its trailing blanks.
   const bool fixed = names.back() == "bpchar";
   if ((names.back() != "varchar" && !fixed) || e->array_depth > 0 || type.n_typmods == 0) return e;
   ExprPtr length = Make(ExprKind::kLiteral, location);

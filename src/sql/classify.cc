@@ -184,7 +184,7 @@ class Classifier {
       if (!IsAdmin(role_)) return AdminOnly("namespace operations");
       return ParseAlterNamespace(cursor_);
     }
-    // Who may alter which user is decided when it runs.
+    // The right to alter a user is checked when the statement runs.
     if (cursor_.Accept("USER")) return ParseAlterUser(cursor_);
     if (cursor_.Accept("STORAGE")) {
       if (!IsAdmin(role_)) return AdminOnly("storage operations");
@@ -300,7 +300,7 @@ class Classifier {
       if (!IsAdmin(role_)) return AdminOnly("topic management");
       return ParseEmptyTopic(cursor_, /*drops=*/false);
     }
-    // These two check the role when they run, for EXECUTE AS USER takes it away.
+    // These two check the role when they run, because EXECUTE AS USER lowers it.
     if (cursor_.Accept("CONSUME")) return ParseConsume(cursor_);
     if (cursor_.Accept("ACK")) return ParseAck(cursor_);
     if (cursor_.AcceptAll({"RESET", "CONSUMER", "GROUP"})) {

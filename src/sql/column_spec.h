@@ -19,8 +19,8 @@ Result<ParsedType> ParseColumnType(TokenCursor* cursor);
 // functions that make sense for it. Everything else is refused. Where the type is not known yet
 // (kNull) the literal keeps its own, numbers with a fraction as their text, and the caller coerces.
 Result<ColumnDefault> ParseDefault(TokenCursor* cursor, const ColumnSpec& column);
-// Generated ids have 63 bits: a smaller integer column that has them becomes BIGINT. Whether it
-// did.
+// Generated ids have 63 bits, so a smaller integer column that generates them becomes BIGINT.
+// Returns whether the column was widened.
 bool WidenForIds(ColumnSpec* column);
 // Whether a column of this type can have the function as its default.
 bool DefaultFunctionFits(ColumnDefault::Function function, TypeKind kind);
@@ -30,7 +30,8 @@ Result<std::string> ParseConstraintName(TokenCursor* cursor);
 // CHECK (condition): the text of the condition.
 Result<std::string> ParseCheck(TokenCursor* cursor);
 
-// Behind REFERENCES: t [(columns)] and what follows; the referring columns are the caller's.
+// Parses what follows REFERENCES: t [(columns)] and the rest. The caller sets the referring
+// columns.
 Result<ReferenceSpec> ParseReferences(TokenCursor* cursor);
 
 // FOREIGN KEY (columns) REFERENCES ...; the cursor stands on FOREIGN.

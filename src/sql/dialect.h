@@ -1,4 +1,5 @@
-// Clients of the two wires expect different things of a few statements; docs/postgres.md lists them.
+// Clients of the two wires expect different things of a few statements; docs/postgres.md lists
+// them.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
-// CREATE [UNIQUE] INDEX [CONCURRENTLY] [IF NOT EXISTS] [name] ON [ns.]t [USING btree | gin] (columns and
-// expressions) [WHERE condition], and DROP INDEX [CONCURRENTLY] [IF EXISTS] [ns.]name.
+// CREATE [UNIQUE] INDEX [CONCURRENTLY] [IF NOT EXISTS] [name] ON [ns.]t [USING btree | gin]
+// (columns and expressions) [WHERE condition], and DROP INDEX [CONCURRENTLY] [IF EXISTS] [ns.]name.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -35,8 +35,8 @@ Status CheckSqlText(std::string_view text);
 bool StringValue(std::string_view token, std::string* out);
 // The bytes of X'0aff'; false when it is no even number of hex digits, or B'...'.
 bool HexValue(std::string_view token, std::string* out);
-// The digits of a kNumber, a sign allowed before them: a BIGINT, or else a DOUBLE. Nothing: it is too
-// large for that.
+// The digits of a kNumber, a sign allowed before them: a BIGINT, or else a DOUBLE. Nothing: it is
+// too large for that.
 std::optional<Datum> NumberValue(const std::string& digits);
 // The name inside a kQuotedName or kWord token, its case kept.
 std::string NameValue(std::string_view token);

@@ -1,5 +1,5 @@
-// KalamDB's own statements: one function for each kind, the cursor standing behind the words that
-// told the kind. All errors are complete messages, kInvalidSql unless noted.
+// KalamDB's own statements: one function for each kind. The cursor starts after the words that
+// identify the kind. All errors are complete messages, kInvalidSql unless noted.
 #pragma once
 
 #include "base/status.h"
@@ -27,7 +27,7 @@ Result<SequenceOptions> ParseIdentityOptions(TokenCursor* cursor);
 // --- object_statements.cc
 // Behind COMMENT ON.
 Result<StatementVariant> ParseComment(TokenCursor cursor);
-// Behind ALTER. Nothing: the statement is no OWNER TO.
+// After ALTER. Nothing: the statement is not an OWNER TO.
 std::optional<Result<StatementVariant>> ParseChangeOwner(TokenCursor cursor);
 
 // --- index_statements.cc

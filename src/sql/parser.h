@@ -29,15 +29,15 @@ Result<std::vector<std::string_view>> SplitBatch(std::string_view text);
 // ..."), kInvalidInput (EXECUTE AS USER wrapper). Syntax errors have a position; those of planning
 // get theirs from the locations in the tree.
 //
-// `memory`, unless it is null, first has to hold what the tree and its plan will take. A plain INSERT
-// is exempt: it takes little more than its request, which has a bound of its own.
+// Unless `memory` is null, it first claims what the tree and its plan will take. A plain INSERT is
+// exempt: it takes little more than its request, which has its own limit.
 Result<Statement> ParseStatement(std::string_view text, Role role,
                                  Dialect dialect = Dialect::kKalam, MemoryClaim* memory = nullptr);
 
 // What a live subscription may be: one query that locks no rows. kInvalidSql otherwise.
 Result<SelectPtr> ParseSubscription(std::string_view text, MemoryClaim* memory = nullptr);
-// Whether the query is SELECT * | columns FROM table [WHERE ...] without subqueries: each row of the
-// table then decides alone whether it is in the answer, and how it looks there.
+// Whether the query is SELECT * | columns FROM table [WHERE ...] without subqueries. Whether and
+// how a row appears in the answer then depends on that row alone.
 bool ChoosesRows(const Select& select);
 
 // A scalar expression alone, for tests and stored filters.

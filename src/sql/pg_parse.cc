@@ -30,7 +30,7 @@ constexpr uint32_t kShallow = 128;
 // Address space only; pages are touched as deep as the statement goes.
 constexpr size_t kDeepStackBytes = size_t{64} << 20;
 
-// What libpg_query allocates before it can report an error: without it, it ends the process.
+// What libpg_query allocates before it can report an error. If that fails, it ends the process.
 constexpr size_t kParserStartBytes = size_t{64} << 10;
 
 bool ParserCanStart() {

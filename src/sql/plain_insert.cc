@@ -16,8 +16,8 @@ namespace kalamdb::sql {
 
 namespace {
 
-// With more columns the grammar reads it: whether one is named twice is found by comparing each with
-// all before it.
+// With more columns the grammar parses the statement: this parser finds duplicates by comparing
+// each column with all before it.
 constexpr size_t kMostColumns = 64;
 
 class PlainInsert {

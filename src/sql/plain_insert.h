@@ -10,8 +10,8 @@
 
 namespace kalamdb::sql {
 
-// The tree that ParseQuery makes of the same text by the grammar. Nothing: it is more than this, or
-// has an error, and the grammar has to read it.
+// Returns the tree that ParseQuery would build with the grammar. Nothing: the statement is more
+// complex, or has an error, and the grammar must parse it.
 std::optional<Insert> ParsePlainInsert(std::string_view text, Tokens tokens);
 
 }  // namespace kalamdb::sql

@@ -6,7 +6,8 @@
 
 namespace kalamdb::sql {
 
-// Quoted values after PASSWORD, IDENTIFIED BY, OAUTH, REPLACE, CREDENTIALS and CONFIG become '[REDACTED]'.
+// Quoted values after PASSWORD, IDENTIFIED BY, OAUTH, REPLACE, CREDENTIALS and CONFIG become
+// '[REDACTED]'.
 std::string RedactSecrets(std::string_view sql);
 
 }  // namespace kalamdb::sql

@@ -1,5 +1,5 @@
-// What the dialect has and libpg_query refuses is rewritten on tokens before it is parsed, and what
-// it says about positions is translated back:
+// Syntax that our dialect has and libpg_query refuses is rewritten on tokens before parsing. The
+// positions that libpg_query reports are translated back.
 //
 //   CURRENT_USER()  CURRENT_TIMESTAMP() ...   the parentheses go
 //   * EXCEPT (a, b)                           goes; the star is remembered with its columns
@@ -27,11 +27,12 @@ namespace kalamdb::sql {
 // First byte of a stand-in for a long name. A quoted name that contains it is refused.
 inline constexpr char kStandIn = '\x01';
 
-// Parentheses, brackets and CASE within each other.
+// The deepest nesting of parentheses, brackets and CASE.
 inline constexpr uint32_t kMaxNesting = 512;
-// Operators in one chain (a + a + ...), joins and set operations, together with what they stand in.
-// AND and OR do not count: their operands form flat lists. It is checked twice: an estimate from the
-// tokens protects libpg_query, and the height of the finished tree protects all who walk it.
+// Limits operators in one chain (a + a + ...), joins and set operations, plus the levels around
+// them. AND and OR do not count: their operands form flat lists. It is checked twice: an estimate
+// from the tokens protects libpg_query, and the height of the finished tree protects the code that
+// walks it.
 inline constexpr uint32_t kMaxTreeDepth = 2500;
 Status TooDeep();
 

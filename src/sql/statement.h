@@ -79,7 +79,7 @@ struct CheckSpec {
   std::string text;
   // Of a column's named type: that type, and the column, which `text` calls VALUE.
   std::string type = {}, column = {};
-  std::string subject = {};  // the column behind whose type it stands; empty: it is of the table
+  std::string subject = {};  // the column that it was declared on; empty: a table constraint
 };
 struct IndexSpec {
   std::string name;                  // empty: one is made from table and columns
@@ -182,7 +182,7 @@ struct CreateType {
 struct AlterType {  // ADD VALUE
   TableName name;
   std::string value;
-  std::string neighbour;  // beside which it stands; empty: at the end
+  std::string neighbour;  // the value that it is placed next to; empty: at the end
   bool before = false;
   bool if_not_exists = false;
 };
@@ -212,7 +212,7 @@ struct ChangeOwner {
   std::string user;  // empty: CURRENT_USER
 };
 
-// The tables of one DROP or TRUNCATE, and the operations of one ALTER TABLE.
+// The most tables in one DROP or TRUNCATE, and the most operations in one ALTER TABLE.
 inline constexpr size_t kMaxDdlParts = 1000;
 
 struct DropTable {
@@ -250,7 +250,7 @@ struct AlterTable {
   AccessLevel access_level = AccessLevel::kPrivate;
   std::string text;        // the comment
   bool cascade = false;    // kDropColumn
-  size_t constraints = 0;  // kAddColumn: so many of the next AlterSteps belong to the column
+  size_t constraints = 0;  // kAddColumn: how many of the next AlterSteps belong to the column
 };
 // An ALTER TABLE with IF EXISTS or with several operations. All take effect, or none.
 struct AlterSteps {
@@ -350,7 +350,7 @@ struct KillJob {
 struct ClusterChange {
   enum class Kind : uint8_t { kLead, kRemove, kDrain, kSnapshot, kPurge };
   Kind kind = Kind::kLead;
-  uint64_t node = 0;   // whom it concerns; 0: any other is to lead
+  uint64_t node = 0;   // the node concerned; 0: any other node is to lead
   uint64_t upto = 0;   // of kPurge: an index of the log
   std::string action;  // its name in the answer
 };
@@ -479,8 +479,8 @@ using StatementVariant = std::variant<
 struct Statement {
   StatementVariant body;
   std::string text;  // as the client wrote it, without the ';' and outer blanks
-  // Where what was parsed begins in the request; set by who cut it out. Locations in `body` and
-  // positions of errors count from there.
+  // Where the parsed text begins in the request; set by the caller that split the request.
+  // Locations in `body` and positions of errors count from there.
   size_t offset = 0;
   std::optional<std::string> execute_as;  // target user id
   int max_param = 0;                      // highest $n

@@ -54,8 +54,9 @@ class TokenCursor {
   bool AcceptCascade();
   // The operator `::`.
   bool AcceptCast();
-  // What ends DROP TYPE, VIEW and INDEX: [IF EXISTS] [namespace.]name [CASCADE | RESTRICT]. Gives
-  // whether IF EXISTS stands there. Both last words mean the same: what is still needed stays.
+  // The end of DROP TYPE, VIEW and INDEX: [IF EXISTS] [namespace.]name [CASCADE | RESTRICT].
+  // Returns whether IF EXISTS was given. CASCADE acts like RESTRICT: an object that is still needed
+  // stays.
   Result<bool> RestOfDrop(TableName* name);
   // A quoted string or name, or the run of characters up to the next blank or bracket, its case
   // kept: user ids, e-mail addresses, job ids. Nothing when there is none.

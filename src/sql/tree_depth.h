@@ -29,7 +29,7 @@ class TreeDepth {
     uint32_t within = 0;    // depth of the deepest closed level in the current chain
     uint32_t earlier = 0;   // depth of the deepest earlier chain
     uint32_t joins = 0;     // and set operations: they lie above all chains
-    uint32_t betweens = 0;  // that wait for their AND, which ends no chain
+    uint32_t betweens = 0;  // BETWEENs that wait for their AND, which ends no chain
   };
   void Push(bool is_case);
   void Pop();

@@ -1,4 +1,5 @@
-// CREATE [OR REPLACE] VIEW [ns.]name [(columns)] AS SELECT ..., and DROP VIEW [IF EXISTS] [ns.]name.
+// CREATE [OR REPLACE] VIEW [ns.]name [(columns)] AS SELECT ...,
+// and DROP VIEW [IF EXISTS] [ns.]name.
 #include <fmt/format.h>
 
 #include "sql/own_statements.h"

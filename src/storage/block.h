@@ -25,7 +25,7 @@ inline void AppendMember(std::string* block, uint16_t number, std::string_view v
   AppendLengthPrefixed(block, value);
 }
 
-// Before the first member at first. The block outlives it.
+// Starts before the first member. The block must outlive the reader.
 class BlockReader {
  public:
   explicit BlockReader(std::string_view block = {}) : rest_(block) {}
@@ -46,7 +46,7 @@ class BlockReader {
     if (in.ok()) rest_ = in.rest();
     return in.ok();
   }
-  // When Next has returned false.
+  // Meaningful only after Next has returned false.
   [[nodiscard]] bool damaged() const { return !rest_.empty(); }
   [[nodiscard]] uint16_t number() const { return number_; }
   [[nodiscard]] std::string_view value() const { return value_; }
@@ -56,7 +56,7 @@ class BlockReader {
   uint16_t number_ = 0;
 };
 
-// Joins blocks and amendments, the oldest first: of each member the newest value counts. `whole`:
+// Joins blocks and amendments, the oldest first: the newest value of each member wins. `whole`:
 // nothing older exists, so the result is a block; otherwise it is an amendment. False: one of them
 // is damaged.
 bool JoinBlocks(std::span<const std::string_view> parts, bool whole, std::string* joined);

@@ -2,9 +2,9 @@
 //
 //   head -> newest link -> older link -> ... -> null
 //
-// Newer versions of a key come first, so the order is: the links as they are chained, then the head.
-// That holds as long as no other entry of the key comes between them. Every write of a key therefore
-// either extends its chain or makes the hash table forget the head.
+// Newer versions of a key come first, so the order is: the links as they are chained, then the
+// head. That holds as long as no other entry of the key comes between them. Every write of a key
+// therefore either extends its chain or makes the hash table forget the head.
 #include "storage/chained_memtable.h"
 
 #include <rocksdb/version.h>
@@ -115,7 +115,8 @@ class ChainedMemtable final : public MemTableRep {
                   rocksdb::Allocator* allocator, size_t hash_bytes)
       : MemTableRep(allocator), list_(std::move(list)), order_(order), hash_bytes_(hash_bytes) {}
 
-  // RocksDB writes the entry and inserts it at once. Only then is it known where a small one belongs.
+  // RocksDB writes the entry and inserts it at once. The place of a small entry is known only at
+  // the insert.
   rocksdb::KeyHandle Allocate(size_t bytes, char** entry) override {
     rocksdb::KeyHandle node = nullptr;
     *entry = small_entry_;
@@ -181,7 +182,8 @@ class ChainedMemtable final : public MemTableRep {
   size_t ApproximateMemoryUsage() override { return 0; }  // beside the allocator's
 
  private:
-  // The newest head of one key; another key with the same place pushes it out. Only the writer reads it.
+  // The newest head of one key; another key that hashes to this slot replaces it. Only the writer
+  // reads it.
   struct Slot {
     const char* head = nullptr;
     // More bits of the hash: they tell most other keys apart without reading the head.

@@ -53,10 +53,10 @@ rocksdb::Status CopyStore(rocksdb::DB* db, LogLedger* ledger, const std::string&
   uint64_t manifest_bytes = 0;
   rocksdb::Status s = db->GetLiveFiles(names, &manifest_bytes, /*flush_memtable=*/false);
   if (!s.ok()) return s;
-  // Listed behind the tables, so they hold all that the tables lack.
+  // The logs are listed after the tables, so they hold all that the tables lack.
   for (const auto& [name, bytes] : ledger->Logs()) {
     s = CopyFront(env, from + name, to + name, bytes);
-    // A deletion that had begun before: no table needs that log.
+    // A missing log is no error: its deletion had begun earlier, so no table needs it.
     if (!s.ok() && !env->FileExists(from + name).IsNotFound()) return s;
   }
   std::string manifest;

@@ -11,7 +11,7 @@
 
 namespace kalamdb::storage {
 
-// Makes `directory`, and syncs what is in it; after an error it is gone. Writes go on.
+// Creates `directory` and syncs its contents; removes it after an error. Writes continue meanwhile.
 Status WriteCheckpoint(rocksdb::DB* db, LogLedger* ledger, const std::string& directory);
 
 }  // namespace kalamdb::storage

@@ -20,12 +20,12 @@ struct ColdRow {
 class ColdRows {
  public:
   virtual ~ColdRows() = default;
-  // Completes `rows`, which were read at `snapshot`; null: just now. Reads files, so that it may
-  // take long. Thread-safe. `stop` may be null.
+  // Completes `rows`, which were read at `snapshot`; null means the newest state. Reads files, so
+  // it may take long. Thread-safe. `stop` may be null.
   virtual Status Fill(const Snapshot* snapshot, std::span<ColdRow* const> rows,
                       const StopToken* stop) = 0;
-  // Whether some rows of `scope` (OwnerPrefix) are cold at that moment. Cheap while no row of any
-  // table is.
+  // Whether some rows of `scope` (OwnerPrefix) are cold at that moment. Cheap while no table has
+  // cold rows.
   virtual Result<bool> Has(const Snapshot* snapshot, std::string_view scope) const = 0;
 };
 

@@ -5,7 +5,7 @@
 namespace kalamdb::storage {
 namespace {
 
-// What is read ahead grows with the walk, up to so many rows and about so many bytes.
+// The read-ahead grows with the walk, up to this many rows and about this many bytes.
 constexpr size_t kMaxBatch = 8192;
 constexpr size_t kBatchBytes = 2 << 20;
 constexpr size_t kGrowth = 4;

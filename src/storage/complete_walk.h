@@ -1,5 +1,5 @@
-// Walks the rows of a range as RowWalk does, and gives those whole of which the store has the
-// header alone: it reads ahead, so that many of them are completed at once.
+// Walks the rows of a range as RowWalk does, but also returns cold rows whole; the store has only
+// their headers. The walk reads ahead, so that it can complete many cold rows at once.
 #pragma once
 
 #include <memory>
@@ -13,8 +13,8 @@
 
 namespace kalamdb::storage {
 
-// As RowWalk. With a budget in `work` the first cold row ends the walk: reading files is not for a
-// thread that others wait for.
+// Used like RowWalk. If `work` has a budget, the first cold row ends the walk, because a thread
+// that others wait for must not read files.
 class CompleteWalk {
  public:
   CompleteWalk(const HotStore& store, RowRange range, SnapshotPtr snapshot, WorkMeter* work)
@@ -52,7 +52,7 @@ class CompleteWalk {
   };
 
   Result<bool> NextAhead();
-  // From the cold row at hand on.
+  // Reads ahead, starting with the current row, which is cold.
   Result<bool> ReadAhead();
 
   const HotStore* store_;

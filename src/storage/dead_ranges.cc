@@ -70,7 +70,7 @@ void DeadRanges::Add(ScanKind kind, std::string_view begin, std::string_view end
   for (const auto& [first, range] : ranges) tables |= TableBit(first);
 }
 
-// Cuts a range in two that is not believed yet, so that one part of it can be.
+// Splits a range that is not believed yet, so that one part of it can be believed.
 void DeadRanges::SplitAt(Ranges& ranges, std::string_view key) {
   const auto it = FirstEndingBehind(ranges, key);
   if (it == ranges.end() || it->first >= key || it->second.since != kNotYet) return;
@@ -79,8 +79,8 @@ void DeadRanges::SplitAt(Ranges& ranges, std::string_view key) {
   it->second.end = key;
 }
 
-// Makes one of neighbours that were believed before. What is new stays by itself for a while: a
-// scan whose snapshot is a little older must not lose all that lies beside it.
+// Merges neighbouring ranges that were believed before. A new range stays separate for a while, so
+// that a scan with a slightly older snapshot can still use the ranges beside it.
 void DeadRanges::JoinOld(Ranges& ranges, std::string_view begin, std::string_view end) {
   auto it = FirstEndingBehind(ranges, begin);
   for (int i = 0; i < 2 && it != ranges.begin(); ++i) --it;
@@ -111,8 +111,8 @@ void DeadRanges::Put(Family family, std::string_view key, std::string_view value
   }
 }
 
-// Takes one key out. Nobody knows how the dead are spread: each side is taken to have half of them,
-// so that keys which come one behind the other soon leave no more ranges.
+// Takes one key out of its range. The distribution of dead entries is unknown, so each side is
+// assumed to have half. Consecutive keys then soon stop leaving new ranges.
 void DeadRanges::Cut(ScanKind kind, std::string_view key) noexcept {
   if ((tables_[static_cast<size_t>(kind)] & TableBit(key)) == 0) return;
   Ranges& ranges = of(kind);
@@ -144,8 +144,8 @@ void DeadRanges::Count() {
   size_.store(n, std::memory_order_relaxed);
 }
 
-// The range that spares the least goes first. Who is not used for long goes too: ranks count from
-// that of the last one that went.
+// Evicts the range that saves the least work first. Ranges that stay unused for long are evicted
+// too, because new ranks count from the rank of the last evicted range.
 void DeadRanges::Bound() {
   for (Count(); size() > kMaxRanges; Count()) {
     Ranges* lowest_of = nullptr;

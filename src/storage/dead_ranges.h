@@ -1,9 +1,10 @@
-// Where scans found nothing but dead entries: tombstones of ours, and what RocksDB has deleted but
-// not yet compacted away. Later scans go around it, so that a queue's front costs what died since
-// the last look and not what ever died. In memory only: after a restart the first scan walks.
+// The key ranges in which scans found only dead entries: our tombstones, and keys that RocksDB has
+// deleted but not yet compacted away. Later scans skip these ranges, so reading the front of a
+// queue costs only the entries that died since the last scan. The ranges are not stored: after a
+// restart the first scan walks over everything.
 //
-// A range is true of the snapshot that a scan walked it on. Rows come back, though: a scan on a
-// newer snapshot may use it only if none did in between. Three rules see to that.
+// A range is valid for the snapshot on which a scan found it. A scan on a newer snapshot may use it
+// only if no row was written into it in between. Three rules ensure this.
 //
 //   1. Before a batch is written, the keys that it puts are taken out of the ranges. So a range
 //      holds no row of a batch that began after it was added.
@@ -26,7 +27,7 @@
 
 namespace kalamdb::storage {
 
-// What a snapshot has in it.
+// Describes which writes a snapshot contains.
 struct Moment {
   uint64_t sequence = 0;  // RocksDB's: everything up to it, nothing behind it
   uint64_t batches = 0;   // that HotStore::Write had written before; perhaps some more
@@ -39,18 +40,18 @@ inline constexpr size_t kScanKinds = 4;
 // Thread-safe.
 class DeadRanges {
  public:
-  // Fewer dead entries than this are walked over sooner than looked up.
+  // With fewer dead entries than this, walking over them is faster than looking up a range.
   static constexpr uint64_t kWorthKnowing = 128;
   static constexpr size_t kMaxRanges = 256;
-  // Of both ends of a range together.
+  // The limit for the two keys of a range together.
   static constexpr size_t kMaxRangeBytes = 1024;
 
   struct Range {
     std::string begin, end;
   };
 
-  // Of the ranges that reach into [begin, end) and hold on a snapshot of that moment, the first
-  // one, or the last. None where `begin` is not before `end`.
+  // Finds the first range, or the `last`, that overlaps [begin, end) and is valid for a snapshot of
+  // `moment`. Finds none if `begin` is not before `end`.
   bool Find(ScanKind kind, std::string_view begin, std::string_view end, bool last,
             const Moment& moment, Range* found);
   // A scan on a snapshot of that moment has found `dead` dead entries and no other in [begin, end),
@@ -58,8 +59,9 @@ class DeadRanges {
   void Add(ScanKind kind, std::string_view begin, std::string_view end, uint64_t dead,
            const Moment& moment);
 
-  // Around each write of a batch, one at a time. `for_each_put(visit)` calls visit(family, key,
-  // value) for all that the batch puts. Returns the batch's number, as Moment::batches counts.
+  // Call BeginBatch and EndBatch around the write of each batch, one batch at a time.
+  // `for_each_put(visit)` calls visit(family, key, value) for all that the batch puts. Returns the
+  // batch's number, as Moment::batches counts.
   template <typename ForEachPut>
   uint64_t BeginBatch(const ForEachPut& for_each_put) {
     const std::lock_guard lock(mutex_);
@@ -89,7 +91,7 @@ class DeadRanges {
   };
   using Ranges = std::map<std::string, Entry, std::less<>>;  // by begin; none overlap
 
-  // Says of most tables at once that no range is in them.
+  // A bit for the key's table, to tell quickly that most tables have no range.
   static uint64_t TableBit(std::string_view key) {
     constexpr size_t kLastOfId = sizeof(TableId) - 1;
     return uint64_t{1} << (key.size() > kLastOfId ? key[kLastOfId] & 63 : 0);

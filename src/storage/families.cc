@@ -15,7 +15,7 @@ rocksdb::Status Families::Open(const rocksdb::DBOptions& db_options, const std::
   options_ = options;
   cache_ = std::move(cache);
   std::vector<std::string> names;
-  // A new store has no list. Of any other error, DB::Open tells as well.
+  // A new store has no list. DB::Open reports any other error.
   (void)rocksdb::DB::ListColumnFamilies(db_options, path, &names);
   const bool has_postings = std::ranges::count(names, FamilyName(Family::kPostings)) != 0;
   std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;

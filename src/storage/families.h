@@ -15,7 +15,7 @@
 
 namespace kalamdb::storage {
 
-// Thread-safe, but for Open, AddPostings and Close: one of them at a time.
+// Thread-safe, except that only one of Open, AddPostings and Close may run at a time.
 class Families {
  public:
   // Opens the store with the families that it has.

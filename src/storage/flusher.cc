@@ -9,7 +9,7 @@
 namespace kalamdb::storage {
 namespace {
 
-// Of one family. Writes wait when more are full and not yet in files.
+// Writes wait when a family has more full memtables than this that are not yet in files.
 constexpr uint64_t kMaxFullMemtables = 1;
 // A flush that ends without an event is noticed after this long.
 constexpr std::chrono::milliseconds kFlushLook{200};
@@ -70,7 +70,7 @@ Status Flusher::FlushAll() noexcept {
 bool Flusher::LeaveLogs() {
   const uint64_t failures = health_->events().failures;
   if (ledger_->NewestFailed()) {
-    // It fails, and RocksDB sees a log that is not empty, which it would keep.
+    // This write fails, and RocksDB sees a log that is not empty, which it would keep.
     rocksdb::WriteBatch empty;
     (void)db_->Write({}, &empty);
   }
@@ -112,13 +112,13 @@ Status Flusher::AwaitDeletions(std::chrono::milliseconds patience) {
     quiet = AwaitBackgroundWork();
   }
   if (quiet) {
-    // What nobody else has begun to delete is deleted here.
+    // This deletes the files that no other thread has begun to delete.
     (void)db_->DisableFileDeletions();
     (void)db_->EnableFileDeletions(false);
     return {};
   }
-  // The list of logs waits for everybody who deletes files. It is the second choice because RocksDB
-  // remembers every log that it has ever listed.
+  // Listing the logs waits for all threads that delete files. It is the second choice because
+  // RocksDB remembers every log that it has ever listed.
   rocksdb::VectorLogPtr logs;
   const rocksdb::Status s = db_->GetSortedWalFiles(logs);
   return s.ok() ? Status() : StorageError(fmt::format("delete old files: {}", s.ToString()));

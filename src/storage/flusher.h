@@ -14,38 +14,39 @@
 
 namespace kalamdb::storage {
 
-// Thread-safe, but for what is said below.
+// Thread-safe, except where noted below.
 class Flusher {
  public:
-  // All of them outlive it.
+  // All arguments must outlive the flusher.
   Flusher(rocksdb::DB* db, const Families& families, StoreHealth* health, LogLedger* ledger)
       : db_(db), families_(families), health_(health), ledger_(ledger) {}
 
   // Writes what is in memory to files. Refused while the store has stopped writing.
   Status Flush();
-  // Before each write: while too much waits to be written. RocksDB would wait for ever behind a
-  // flush that failed. One caller at a time.
+  // Call it before each write. It blocks while too much data waits to be flushed. RocksDB would
+  // wait for ever behind a flush that failed. One caller at a time.
   void WaitForRoom();
-  // Whether the store writes again. Then nothing of a write that failed is left. Nobody else writes
-  // meanwhile.
+  // Returns true if the store accepts writes again; no trace of a failed write is left then. No
+  // other thread may write during the call.
   bool Recover() noexcept;
-  // Returns when the background work at hand is done, unless there are compactions, which may take
-  // long. True: it was.
+  // Waits for the current background work and returns true. Returns false at once if a compaction
+  // is running, because it may take long.
   bool AwaitBackgroundWork();
-  // Returns when the files that went out of use are deleted. Waits for compactions up to `patience`.
+  // Returns when the files that went out of use are deleted. Waits for compactions up to
+  // `patience`.
   Status AwaitDeletions(std::chrono::milliseconds patience);
-  // Waits end, and nothing is flushed any more.
+  // Ends all waits and stops all further flushing.
   void Stop();
-  // The same until Resume.
+  // Ends all waits, like Stop, but only until Resume is called.
   void EndWaits() { stopping_ = true; }
   void Resume() { stopping_ = false; }
 
  private:
-  // Full ones that are not yet in files.
+  // The number of full memtables that are not yet in files.
   [[nodiscard]] uint64_t FullMemtables(rocksdb::ColumnFamilyHandle* family) const;
   Status FlushAll() noexcept;
-  // Writes everything to files that need no log of up to now, and lets the store write again. False:
-  // the disk failed again.
+  // Flushes everything, so that no existing log is needed any more, and lets the store write again.
+  // Returns false if the disk failed again.
   bool LeaveLogs();
 
   rocksdb::DB* const db_;

@@ -16,21 +16,21 @@
 
 namespace kalamdb::storage {
 
-// Data of earlier formats is opened, and is of this one from then
-// on, so that no earlier program touches it.
+// Data of an earlier format is opened and marked with this version, so that no earlier program
+// touches it.
 inline constexpr int kFormatVersion = 5;
 inline constexpr std::string_view kOwnerHashName = "fnv1a64";
 
-// Makes the file (and the directory) on first start; later compares it. `before_change` is called
-// with an earlier format before the data becomes of this one, which its error prevents.
-// kInvalidOperation, with what was found and what is needed, when this program must not touch the
-// directory; kStorage when it cannot be read or written.
+// Makes the file (and the directory) on first start; later compares it. Before data of an earlier
+// format is upgraded, `before_change` is called with that format; an error from it prevents the
+// upgrade. kInvalidOperation, with what was found and what is needed, when this program must not
+// touch the directory; kStorage when it cannot be read or written.
 Status CheckOrCreateFormat(const std::string& directory, int user_shards,
                            const std::function<Status(int earlier)>& before_change);
 
-// Creates the directory if it is missing and locks it until the process ends. kInvalidOperation when
-// another process has locked it. RocksDB's own lock comes too late: before a server opens the store,
-// it may move the store away for a restore, an upgrade or a copy from another node.
+// Creates the directory if it is missing and locks it until the process ends. kInvalidOperation
+// when another process has locked it. RocksDB's own lock comes too late: before a server opens the
+// store, it may move the store away for a restore, an upgrade or a copy from another node.
 Status LockDataDirectory(const std::string& directory);
 
 }  // namespace kalamdb::storage

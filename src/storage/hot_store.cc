@@ -31,7 +31,7 @@ namespace {
 
 // Space of deleted keys below this is left to RocksDB: to get it back, files are rewritten.
 constexpr uint64_t kReclaimWorthBytes = 64 << 10;
-// For compactions, after which nothing is left of what was deleted.
+// How long to wait for compactions, after which nothing is left of the deleted data.
 constexpr std::chrono::seconds kDeletionPatience{10};
 
 rocksdb::Slice ToSlice(std::string_view s) { return {s.data(), s.size()}; }
@@ -59,11 +59,12 @@ Status OpeningStatus(const rocksdb::Status& s, const std::string& path) {
   return ToStatus(s, fmt::format("open the store in '{}'", path));
 }
 
-// One write for each block, in the order of their keys: a memtable takes them fastest so.
+// One write for each block, in the order of their keys: a memtable takes them fastest in that
+// order.
 rocksdb::Status MoveAmendments(std::vector<BatchedWrite>* amendments, const Families& families,
                                rocksdb::WriteBatch* to) {
   std::vector<BatchedWrite> all = std::exchange(*amendments, {});
-  // Those of one key stay in the order of their places in the batch.
+  // The amendments of one key keep their order in the batch.
   std::sort(all.begin(), all.end(), [](const BatchedWrite& a, const BatchedWrite& b) {
     const int order = a.key.compare(b.key);
     return order != 0 ? order < 0 : a.key.data() < b.key.data();
@@ -82,7 +83,7 @@ rocksdb::Status MoveAmendments(std::vector<BatchedWrite>* amendments, const Fami
   return {};
 }
 
-// All threads of a pool at one time, so that each gets one of the jobs.
+// Makes all threads of a pool wait for each other, so that each thread gets one of the jobs.
 struct Meeting {
   std::mutex mutex;
   std::condition_variable changed;
@@ -91,7 +92,7 @@ struct Meeting {
 };
 constexpr std::chrono::milliseconds kMeetingTime{200};
 
-// A thread that is busy for longer than the others wait keeps what it has.
+// A thread that stays busy for longer than the others wait keeps its memory.
 void ReleaseMemoryOfThreads(rocksdb::Env* env, rocksdb::Env::Priority pool) {
   const int threads = env->GetBackgroundThreads(pool);
   const auto meeting = std::make_shared<Meeting>();
@@ -451,13 +452,13 @@ void HotStore::Resume() { impl_->flusher->Resume(); }
 
 Status HotStore::FlushMemtables() {
   KDB_RETURN_IF_ERROR(impl_->flusher->Flush());
-  // The memtables themselves are given back only behind that, by the thread that wrote them.
+  // The thread that flushed the memtables frees them only after the flush.
   impl_->flusher->AwaitBackgroundWork();
   return {};
 }
 
 Status HotStore::Checkpoint(const std::string& directory) {
-  // What is written behind the flush is in logs, which are copied.
+  // Writes after the flush are in logs, which are copied.
   KDB_RETURN_IF_ERROR(impl_->flusher->Flush());
   const size_t families = impl_->families.size();
   KDB_RETURN_IF_ERROR(WriteCheckpoint(impl_->db.get(), impl_->ledger.get(), directory));
@@ -554,7 +555,7 @@ std::vector<std::pair<std::string, uint64_t>> HotStore::Stats() const {
   stats.emplace_back("rocksdb_live_file_bytes", impl_->Sum(Properties::kLiveSstFilesSize));
   stats.emplace_back("rocksdb_pending_compaction_bytes",
                      impl_->Sum(Properties::kEstimatePendingCompactionBytes));
-  // These are of the whole store already, whatever family is asked.
+  // These properties cover the whole store, whichever family is asked.
   const auto one = [&](const char* name, const std::string& property) {
     uint64_t value = 0;
     if (impl_->db->GetIntProperty(property, &value)) stats.emplace_back(name, value);

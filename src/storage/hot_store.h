@@ -28,7 +28,7 @@ struct StoreOptions {
   // Opens a store whose write-ahead log is missing or damaged: what was written from there on is
   // lost, and said in the log.
   bool accept_lost_writes = false;
-  // Between two attempts to recover: one that fails costs files and syncs.
+  // The pause between two attempts to recover, because a failed attempt costs files and syncs.
   int64_t recovery_pause_millis = 500;
   Logger* log = nullptr;  // outlives the store; null: none
   // Tests put a fault-injecting file system here (a rocksdb::Env*, not owned).
@@ -68,7 +68,7 @@ class Iterator {
   [[nodiscard]] std::string_view value() const;
   // OK, or why the walk ended early. Check it when Valid() turns false.
   [[nodiscard]] Status status() const;
-  // It ended because one move came upon more deleted entries than it may pass.
+  // Whether the walk ended because one move met more deleted entries than `patience` allows.
   [[nodiscard]] bool gave_up() const;
 
  private:
@@ -95,19 +95,20 @@ struct ReclaimRequest {
   // logs. Files that a query still reads go when it ends. The store's MANIFEST keeps the first and
   // the last key of each former file until the store is opened again.
   bool thorough = false;
-  // More than this in files, deleted or not, is left alone: what went is a small part of it.
+  // Ranges that take more bytes than this in files are left alone, because the deleted keys are
+  // only a small part of them.
   uint64_t at_most_bytes = UINT64_MAX;
   std::atomic<bool>* stopped = nullptr;  // ends the work early with kUnavailable; may be null
 };
 
 struct Reclaimed {
-  // Somebody still reads a snapshot from before the deletion, so that nothing was done: try again
-  // later.
+  // Nothing was done, because a snapshot from before the deletion is still in use. Try again later.
   bool waits = false;
   uint64_t bytes = 0;  // of files, estimated
 };
 
-// Whether a value that was read stays in memory (key_cache.h). Pass kNo when many keys are read once.
+// Whether a value that was read stays in memory (key_cache.h). Pass kNo when many keys are read
+// once.
 enum class Keep : bool { kNo, kYes };
 
 class HotStore {
@@ -125,8 +126,8 @@ class HotStore {
   [[nodiscard]] Iterator NewIterator(Family family, std::string_view lower, std::string_view upper,
                                      const Snapshot* snapshot, uint64_t patience = 0) const;
   [[nodiscard]] SnapshotPtr GetSnapshot() const;
-  // Who completes rows that Get and iterators give as a header alone; for ReadView. Set before the
-  // first of them is written; null: nobody.
+  // Sets the object that completes cold rows for ReadView; Get and iterators return only their
+  // headers. Set it before the first cold row is written. May be null.
   void set_cold_rows(ColdRows* cold) { cold_ = cold; }
   // As ColdRows::Has.
   Result<bool> HasColdRows(const Snapshot* snapshot, std::string_view scope) const {
@@ -147,23 +148,23 @@ class HotStore {
   //   kUnavailable     nothing was written: the store has stopped writing, and does not yet again
   // Both end by themselves once the disk takes writes; reads go on.
   Status Write(const WriteBatch& batch, bool sync);
-  // Why the store does not write; empty while it does. Cheap while it does.
+  // Why the store refuses writes. While it accepts them, the result is empty and the call is cheap.
   [[nodiscard]] std::string WriteProblem() const;
   // Looks whether a store that has stopped writing can go on, as the next Write would. Blocks.
   void TryToRecover();
 
-  // Threads that wait for the disk return, however broken it is. Reads and writes go on; memtables
-  // stay in memory, and a store that has stopped writing does not recover any more.
+  // Releases the threads that wait for the disk, even if the disk is broken. Reads and writes go
+  // on; memtables stay in memory, and a store that has stopped writing does not recover any more.
   void PrepareToClose();
-  // The same for a store that goes on afterwards, behind Resume.
+  // Like PrepareToClose, but only until Resume is called.
   void EndWaits();
   void Resume();
 
   // Writes memtables to files and returns memory; for the quiet step. Blocks.
   Status FlushMemtables();
   void ClearKeyCache();
-  // Forgets the blocks that were read from files, but for those in use, and what the thread that
-  // writes files keeps of the heap; for the quiet step. Blocks.
+  // Drops the cached blocks that are not in use, and the heap memory that the thread that writes
+  // files keeps; for the quiet step. Blocks.
   void ReleaseMemory();
   // A copy of all that is written by now, in a directory that is made for it. Files are shared with
   // the store where the file system can do that. Blocks.
@@ -174,13 +175,13 @@ class HotStore {
   [[nodiscard]] bool IsReadBefore(uint64_t write) const;
   // Gives the disk space back that deleted keys take. Without it that happens as files are
   // rewritten for other reasons, which may be never. Reads and writes go on; blocks for as long as
-  // it takes to rewrite the files that the ranges share with others. Leaves alone what is not worth
-  // that, unless `thorough`.
+  // it takes to rewrite the files that the ranges share with others. Skips ranges that are not
+  // worth a rewrite, unless `thorough` is set.
   Result<Reclaimed> Reclaim(const ReclaimRequest& request);
   // Name and value pairs for system.stats and /metrics/memory.
   [[nodiscard]] std::vector<std::pair<std::string, uint64_t>> Stats() const;
   [[nodiscard]] size_t MemtableBytes() const;
-  // About what the keys in [lower, upper) of one family take. Reads indexes, not rows.
+  // Estimates the size of the keys in [lower, upper) of one family. Reads indexes, not rows.
   struct RangeBytes {
     uint64_t files = 0;  // compressed
     uint64_t memtables = 0;

@@ -93,7 +93,7 @@ class KeyCache::Entries {
     return std::max(written_[hash % kKeyStripes], range_deleted_[TableStripe(key)]);
   }
 
-  // Takes the place of any entry with this hash. Throws std::bad_alloc, and is then without it.
+  // Replaces any entry with this hash. May throw std::bad_alloc; the cache then has no such entry.
   void Add(uint32_t hash, Family family, std::string_view key, uint64_t since,
            std::string_view value) {
     if (const auto found = places_.find(hash); found != places_.end()) {

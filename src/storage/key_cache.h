@@ -28,10 +28,11 @@
 
 namespace kalamdb::storage {
 
-// Thread-safe. It holds no memory before the first Add and after Clear. Without memory it forgets, and never fails.
+// Thread-safe. The cache holds no memory before the first Add and after Clear. If memory runs out,
+// it drops entries and never fails.
 class KeyCache {
  public:
-  // Of a key and its value together. Copying a longer one costs more than finding it.
+  // The limit for a key and its value together. Copying a longer entry costs more than finding it.
   static constexpr size_t kMaxEntryBytes = 2048;
 
   // Too small a capacity, such as 0, turns the cache off.

@@ -38,8 +38,8 @@ inline constexpr int kFamilies = 4;
 // Those whose keys begin with the id of a table.
 inline constexpr Family kFamiliesOfTables[] = {Family::kRows, Family::kSeqs, Family::kPostings};
 
-// Whether values of the family can be blocks (block.h). In kSeqs they are of indexes that were made
-// before format 5.
+// Whether values of the family can be blocks (block.h). In kSeqs, blocks belong to indexes that
+// were made before format 5.
 constexpr bool TakesBlocks(Family family) {
   return family == Family::kPostings || family == Family::kSeqs;
 }
@@ -67,7 +67,7 @@ struct OwnedKey {
   std::string_view scope;  // OwnerPrefix of both; views into the key, as `rest` is
   std::string_view rest;
 
-  // False: `key` is none, and the fields say nothing.
+  // Returns false if `key` is not such a key; the fields are then meaningless.
   [[nodiscard]] bool Read(std::string_view key);
 };
 

@@ -36,7 +36,7 @@ Status ReadError(const std::string& path, const IOStatus& s) {
   return StorageError(fmt::format("read '{}': {}", path, s.ToString()));
 }
 
-// In the place of a log that could not be created.
+// Stands in for a log that could not be created.
 class NoFile final : public rocksdb::FSWritableFile {
  public:
   IOStatus Append(const rocksdb::Slice&, const IOOptions&, IODebugContext*) override { return {}; }
@@ -96,7 +96,7 @@ class LogLedger::LogFile final : public rocksdb::FSWritableFileOwnerWrapper {
   IOStatus SyncEnd(IODebugContext* dbg) {
     if (!log_->failed && log_->synced == log_->written) return {};
     IOStatus s = target()->Sync({}, dbg);
-    if (log_->failed) return {};  // that what was cut off stays away is all that can be hoped for
+    if (log_->failed) return {};  // the sync only tries to keep the truncation
     log_->failed = !s.ok();
     if (s.ok()) log_->synced = log_->written.load();
     return s;
@@ -161,10 +161,10 @@ IOStatus LogLedger::NewWritableFile(const std::string& path, const rocksdb::File
   std::lock_guard lock(mutex_);
   std::unique_ptr<rocksdb::FSWritableFile> file;
   const auto log = std::make_shared<Log>();
-  // None takes anything behind one that failed, until that is recovered from.
+  // After a log has failed, no new log accepts writes until the recovery.
   log->failed = newest_ != nullptr && newest_->log().failed && !recovering_;
   if (!log->failed) {
-    // Without the end of the one before, a restart would not read what is in this.
+    // If the end of the previous log were lost, a restart would not read this log.
     IOStatus s = newest_ == nullptr ? IOStatus() : newest_->SyncEnd(dbg);
     if (s.ok()) s = CreateLog(number, options, log, &file, dbg);
     if (!s.ok()) {
@@ -173,7 +173,8 @@ IOStatus LogLedger::NewWritableFile(const std::string& path, const rocksdb::File
       health_->Fail(s.ToString());
     }
   }
-  // RocksDB does not get over a log that cannot be created, so it gets one that takes nothing.
+  // RocksDB cannot recover from a log that cannot be created, so it gets a dummy that stores
+  // nothing.
   if (log->failed) file = std::make_unique<NoFile>();
   if (newest_ != nullptr) newest_->log().ended = true;
   auto created = std::make_unique<LogFile>(std::move(file), log, this, path);
@@ -188,7 +189,7 @@ IOStatus LogLedger::CreateLog(uint64_t number, const rocksdb::FileOptions& optio
   IOStatus s = target()->NewWritableFile(PathOf(number), options, file, dbg);
   if (!s.ok()) return s;
   logs_[number] = log;
-  // The log is there for good before anything says that it has to be.
+  // The log must be durable before the ledger requires it.
   s = SyncDirectory();
   if (s.ok()) s = WriteLedger();
   if (!s.ok()) logs_.erase(number);
@@ -241,7 +242,7 @@ void LogLedger::Forget(const LogFile* file) {
 void LogLedger::Close() {
   std::lock_guard lock(mutex_);
   if (logs_.empty()) return;
-  // Without it the ledger stays as it was, which is true as well.
+  // If this fails, the old ledger remains, and it is still correct.
   WriteLedger().PermitUncheckedError();
 }
 
@@ -351,7 +352,7 @@ Status LogLedger::CheckAndTrim(Logger* logger) {
   for (const std::string& name : names) {
     const uint64_t number = LogNumber(name, directory_);
     if (number == 0) continue;
-    // One that the ledger does not name is older than it, or was never used.
+    // A log that the ledger does not name is older than the ledger, or was never used.
     auto log = std::make_shared<Log>();
     log->synced = logs.emplace(number, 0).first->second;
     logs_[number] = std::move(log);
@@ -367,7 +368,8 @@ Status LogLedger::CheckAndTrim(Logger* logger) {
                    "crash; they are dropped",
                    PathOf(number), scan.used - scan.intact);
     }
-    // RocksDB has to see a torn end that another log follows: it goes on only if no write is missing.
+    // Keep a torn end if another log follows. RocksDB has to see it, and continues only if no write
+    // is missing.
     if (torn && number != logs.rbegin()->first) continue;
     if (scan.intact < scan.size) ends[PathOf(number)] = scan.intact;
   }

@@ -1,5 +1,5 @@
-// Knows which write-ahead logs there have to be, so that answered writes cannot go missing without
-// a word. Internal to this room.
+// Tracks which write-ahead logs must exist, so that acknowledged writes cannot go missing
+// unnoticed. Internal to this room.
 //
 // The file WAL_LEDGER beside the logs names every log that may hold writes, and how many of its
 // bytes are known to be on the disk:
@@ -34,23 +34,23 @@ class LogLedger final : public rocksdb::FileSystemWrapper {
       : FileSystemWrapper(std::move(target)), directory_(std::move(directory)), health_(health) {}
   const char* Name() const override { return "KalamdbLogLedger"; }
 
-  // Before the store opens: kCorruption, saying which log is missing, cut or damaged and how much
-  // lies behind the damage. A log that ends in the middle of its last record is whole: a power loss
-  // does that to writes that nobody was answered. If all logs are whole, it cuts off what lies behind
-  // their last records, so the caller holds the lock of the store.
+  // Call it before the store opens. kCorruption says which log is missing, truncated or damaged,
+  // and how much follows the damage. A log that ends in the middle of its last record counts as
+  // intact: a power loss does that to writes that were never acknowledged. If all logs are intact,
+  // the bytes after their last records are cut off, so the caller must hold the lock of the store.
   Status CheckAndTrim(Logger* logger);
   // Before each write to RocksDB; one at a time.
   void BeginWrite() { writes_.fetch_add(1, std::memory_order_relaxed); }
   // After a write that failed: no restart finds it, and nothing more goes to its log.
   void GiveUpWrite();
-  // Their names, each with a slash before it, and where their records end.
+  // The name of each log, with a leading slash, and the offset at which its records end.
   std::map<std::string, uint64_t> Logs();
-  // Whether the newest log takes nothing.
+  // Whether the newest log has failed and accepts no more writes.
   bool NewestFailed();
-  // Only then may a log follow one that failed: what is in memory goes to files, and nothing is
-  // written to the new log before that is done.
+  // A new log may follow a failed one only during recovery: what is in memory goes to files, and
+  // nothing is written to the new log before that is done.
   void set_recovering(bool recovering) { recovering_ = recovering; }
-  // After the store closed: what is on the disk now.
+  // Call it after the store has closed. Records what is on the disk now.
   void Close();
 
   rocksdb::IOStatus NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,

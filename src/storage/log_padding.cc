@@ -11,7 +11,7 @@ namespace {
 constexpr uint64_t kShortSyncBytes = 32 << 10;
 // Before the first padding of a log, and before each further one.
 constexpr uint64_t kFirstShortSyncs = 32, kFurtherShortSyncs = 4;
-// One sync waits for so many zeros.
+// One sync has to write this many zeros.
 constexpr uint64_t kPaddingBytes = 8 * kLogBlockBytes;
 constexpr char kZeroBlock[kLogBlockBytes] = {};
 

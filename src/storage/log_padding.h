@@ -17,7 +17,7 @@ class LogPadding {
   LogPadding(rocksdb::FileSystem* files, std::string path)
       : files_(files), path_(std::move(path)) {}
 
-  // A sync brought so many new bytes to the disk. Any thread.
+  // Reports that a sync brought `bytes` new bytes to the disk. Any thread.
   void NoteSync(uint64_t bytes);
   // The records of the log now end at `written`. Called by the thread that appends. A failure costs
   // speed only: the next record meets the same error and reports it.

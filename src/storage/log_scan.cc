@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 
 namespace rocksdb::crc32c {
-// Of the library's own checksums; it has no public header.
+// RocksDB's own checksum function, which has no public header.
 uint32_t Extend(uint32_t init_crc, const char* data, size_t n);
 }  // namespace rocksdb::crc32c
 
@@ -76,8 +76,8 @@ class Remains {
   static constexpr size_t kSectorBytes = 512;
 
   // The size of the first fragment of a record that came after `last`; 0: none begins here. Users'
-  // rows are in the log as they are, and may spell records too: those of another time count for
-  // nothing.
+  // rows are in the log as they are, and may look like records, so sequence numbers outside the
+  // expected range are ignored.
   [[nodiscard]] size_t RecordAt(std::string_view bytes) const {
     if (bytes.size() < kFragmentHead) return 0;
     const auto type = static_cast<uint8_t>(bytes[6]);

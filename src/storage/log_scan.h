@@ -10,9 +10,9 @@
 //             4 bytes   number of entries
 //             entries   first kUnsyncedMark, if nobody waited for the disk
 //
-// After a power loss any sector that was not synced may be missing and read as zeros, also when later
-// ones are there. What is readable behind it then was not synced either, but for the last record,
-// which the power loss may have kept from its sync.
+// After a power loss any sector that was not synced may be missing and read as zeros, also when
+// later ones are there. The readable records after such a sector were then not synced either. Only
+// the last record may lack kUnsyncedMark, because the power loss may have interrupted its sync.
 #pragma once
 
 #include <cstdint>
@@ -32,12 +32,13 @@ struct LogScan {
   uint64_t intact = 0;  // bytes up to the end of the last record before any damage
   uint64_t used = 0;    // bytes up to the last one that is not zero
   uint64_t size = 0;
-  // A later record shows that what is damaged had been on the disk: no power loss did that.
+  // A later record shows that the damaged part had reached the disk, so no power loss caused the
+  // damage.
   bool continues = false;
 };
 
-// `next_block` fills the text with the next bytes of the log, kLogBlockBytes except at the end;
-// with none behind it.
+// `next_block` fills the string with the next kLogBlockBytes of the log: fewer for the last block,
+// and none after it.
 Result<LogScan> ScanLog(const std::function<Status(std::string*)>& next_block);
 
 }  // namespace kalamdb::storage

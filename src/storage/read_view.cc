@@ -31,7 +31,7 @@ Result<bool> ReadView::FindByEntry(const std::string& entry, std::string_view sc
   }
   KDB_ASSIGN_OR_RETURN(const bool found,
                        store_->Get(Family::kSeqs, entry, snapshot_.get(), key, keep));
-  // What the transaction has written since is above.
+  // A row that the transaction has written hides the committed one.
   return found && (staged_ == nullptr || staged_->Find(std::string(scope).append(*key)) == nullptr);
 }
 
@@ -82,7 +82,7 @@ Result<bool> ViewWalk::NextOfBoth() {
   return true;
 }
 
-// To the next row that the transaction did not write.
+// Moves to the next row that the transaction did not write.
 Status ViewWalk::MoveStored() {
   Own& own = *own_;
   while (own.stored_is_left) {

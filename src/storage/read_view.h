@@ -1,6 +1,5 @@
 // What a statement sees of rows: the store at one moment, and above it what its own transaction has
-// written. Whoever gets or walks rows for a statement, a page of a live query or a job does it
-// here.
+// written. Statements, pages of live queries and jobs all read rows through this class.
 #pragma once
 
 #include <memory>
@@ -17,8 +16,8 @@
 
 namespace kalamdb::storage {
 
-// Cheap to copy. What it is made of outlives it, but for the snapshot, which it keeps. Thread-safe
-// as long as nobody writes to `staged`.
+// Cheap to copy. The store and the staged rows must outlive the view; the view keeps the snapshot
+// alive. Thread-safe as long as nobody writes to `staged`.
 class ReadView {
  public:
   ReadView() = default;  // of nothing: not to be read
@@ -28,8 +27,8 @@ class ReadView {
       : store_(store), snapshot_(std::move(snapshot)), staged_(staged) {}
 
   // The newest version of a row, deleted or not; false: there is none. `key` is one of kRows. A
-  // cold row is read from its segment, unless `work` has a budget: then it fails with the status of
-  // that.
+  // cold row is read from its segment, unless `work` has a budget: then the call fails with the
+  // status of `work`.
   Result<bool> Get(std::string_view key, std::string* row, WorkMeter* work,
                    Keep keep = Keep::kNo) const {
     KDB_ASSIGN_OR_RETURN(const bool found, GetHeader(key, row, keep));
@@ -39,7 +38,7 @@ class ReadView {
     *row = std::move(cold.row);
     return true;
   }
-  // The same, but of a cold row the header alone: which version it is, and that there is one.
+  // Like Get, but returns only the header of a cold row, which shows its version.
   Result<bool> GetHeader(std::string_view key, std::string* row, Keep keep = Keep::kNo) const {
     if (staged_ != nullptr) {
       if (const StagedRow* own = staged_->Find(key)) {
@@ -49,18 +48,18 @@ class ReadView {
     }
     return store_->Get(Family::kRows, key, snapshot_.get(), row, keep);
   }
-  // The row that has an entry of a unique index, if there is one: the part of its key behind
-  // `scope`, the OwnerPrefix of both.
+  // Finds the row that an entry of a unique index leads to. `key` gets the part of the row's key
+  // after `scope`, the OwnerPrefix of the row.
   Result<bool> FindByEntry(const std::string& entry, std::string_view scope, std::string* key,
                            Keep keep = Keep::kNo) const;
   // Whether the transaction has written a row that has an index entry in [lower, upper).
   [[nodiscard]] bool HasOwnEntry(std::string_view lower, std::string_view upper) const;
-  // Whether it has written the row of this key.
+  // Whether the transaction has written the row of this key.
   [[nodiscard]] bool Replaces(std::string_view key) const {
     return staged_ != nullptr && staged_->Find(key) != nullptr;
   }
-  // Completes those of `rows` of which GetHeader gave the header alone: many at once cost little
-  // more than one.
+  // Completes the `rows` for which GetHeader returned only a header. Many rows in one call cost
+  // little more than one.
   Status Complete(std::span<ColdRow> rows, WorkMeter* work) const;
   // The moment of its reads; null: each reads the newest state.
   [[nodiscard]] const Snapshot* snapshot() const { return snapshot_.get(); }
@@ -78,7 +77,7 @@ class ReadView {
   void ForEachOwnKey(std::string_view scope, const Visit& visit) const {
     ForEachOwn(scope, [&](const StagedRow& row) { visit(row.key); });
   }
-  // The same, but of one moment in all its reads: now, if it was none before.
+  // This view with a fixed snapshot. Takes a snapshot now if the view has none.
   [[nodiscard]] ReadView Fixed() const {
     return snapshot_ != nullptr ? *this : ReadView(store_, store_->GetSnapshot(), staged_);
   }

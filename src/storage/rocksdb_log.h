@@ -25,7 +25,7 @@ class RocksDbLog final : public rocksdb::Logger {
         level >= rocksdb::InfoLogLevel::HEADER_LEVEL) {
       return;
     }
-    // It warns of each copy of the store, for which two parts of it hold files back.
+    // RocksDB warns at each copy of the store, because two of its parts hold back file deletions.
     if (std::string_view(format).find("File Deletions") != std::string_view::npos) return;
     char text[kMaxText];
     if (std::vsnprintf(text, sizeof text, format, arguments) > 0) {

@@ -99,8 +99,8 @@ class NiceCompactions final : public rocksdb::EventListener {
   }
 };
 
-// The thread that writes a table file also opens it, and the reader's many small objects live as long
-// as the file. Among the objects of requests, each of them would keep a page resident.
+// The thread that writes a table file also opens it, and the reader's many small objects live as
+// long as the file. Among the objects of requests, each of them would keep a page resident.
 class LastingReaders final : public rocksdb::EventListener {
  public:
   // RocksDB calls these on that thread. A flush opens its file before OnTableFileCreated, and a

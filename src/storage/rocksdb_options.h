@@ -11,7 +11,7 @@
 
 namespace kalamdb::storage {
 
-// Of each family. They fill from the last one upwards, so that one has most rows.
+// The levels of each family. They fill from the last level upwards, so the last has most rows.
 inline constexpr int kLevels = 7;
 
 // The name of a family inside RocksDB; its column family id is its number.

@@ -6,8 +6,8 @@
 //   -Wl,--wrap=_ZN7rocksdb6DBImpl26StartPeriodicTaskSchedulerEv
 //
 // and the function that starts the timers is then the one below. Without the flag everything works,
-// one wake-up in 10 s richer. It stands beside DisablePeriodicWork so that the archive member is
-// always linked.
+// but the process wakes up every 10 s. The function stands beside DisablePeriodicWork so that the
+// archive member is always linked.
 #include <rocksdb/options.h>
 #include <rocksdb/status.h>
 

@@ -14,8 +14,8 @@ namespace kalamdb::storage {
 // Not thread-safe.
 class RowReader {
  public:
-  // Keys begin with `prefix`. All but the snapshot outlive it. `reverse`: keys are expected to
-  // fall.
+  // Keys begin with `prefix`. `store` and `prefix` must outlive the reader. `reverse`: keys are
+  // expected to fall.
   RowReader(const HotStore& store, const std::string& prefix, SnapshotPtr snapshot, bool reverse)
       : store_(&store), prefix_(&prefix), snapshot_(std::move(snapshot)), reverse_(reverse) {}
 
@@ -23,8 +23,8 @@ class RowReader {
   Result<bool> Get(std::string_view key, std::string_view* row);
 
  private:
-  // So many look-ups before the first step, and after steps that led elsewhere: walks over a few
-  // rows, and over rows in no order, make no iterator.
+  // The number of look-ups before the reader tries a step, at the start and after steps that
+  // missed. So walks over a few rows, or over rows in no order, make no iterator.
   static constexpr uint32_t kLookUps = 32;
   static constexpr uint32_t kMostMisses = 4;
 

@@ -8,10 +8,10 @@
 namespace kalamdb::storage {
 namespace {
 
-// Entries deleted in RocksDB that one move may pass, which takes a tenth of a millisecond. What
-// lies beyond is for a thread that nobody waits for, and worth knowing.
+// Entries deleted in RocksDB that one move may pass, which takes a tenth of a millisecond. A longer
+// gap is left to a thread that nobody waits for, and is worth remembering.
 constexpr uint64_t kPatience = 1000;
-// Of the WorkMeter: to step over a tombstone; to look up a row that turns out to be one.
+// WorkMeter units for stepping over a tombstone, and for looking up a row that turns out to be one.
 constexpr uint64_t kUnitsPerStep = 256;
 constexpr uint64_t kUnitsPerLookUp = 2048;
 

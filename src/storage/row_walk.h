@@ -1,6 +1,6 @@
-// Walks the stored rows of one owner in a table, in order of their keys, their _seq or an index, and
-// leaves out tombstones. What is known to be dead it goes around (dead_ranges.h), and what it finds
-// dead it makes known.
+// Walks the stored rows of one owner in a table, in order of their keys, their _seq or an index,
+// and leaves out tombstones. The walk skips the ranges that are known to be dead, and reports the
+// dead ranges that it finds (dead_ranges.h).
 #pragma once
 
 #include <string>
@@ -14,8 +14,8 @@ namespace kalamdb::storage {
 
 struct RowRange {
   std::string prefix;  // OwnerPrefix
-  // Both begin with it, but for `upper` at its end; with `by_index` with the IndexPrefix of the
-  // same owner.
+  // `lower` and `upper` begin with `prefix`, unless `upper` is the end of the prefix. With
+  // `by_index` they begin with the IndexPrefix of the same owner.
   std::string lower;
   std::string upper;      // the first key behind the range
   bool by_seq = false;    // keys of kSeqs
@@ -30,7 +30,8 @@ RowRange RowsWithPrefix(const std::string& prefix);
 // Not shared between threads; may move between them from call to call.
 class RowWalk {
  public:
-  // `store` and `work` outlive it. `work` pays for what is dead; rows are their reader's.
+  // `store` and `work` must outlive the walk. The walk charges `work` for dead entries only; the
+  // caller charges it for rows.
   RowWalk(const HotStore& store, RowRange range, SnapshotPtr snapshot, WorkMeter* work);
   RowWalk(const RowWalk&) = delete;
   RowWalk& operator=(const RowWalk&) = delete;
@@ -70,8 +71,8 @@ class RowWalk {
   RowReader rows_;  // by _seq
   bool started_ = false;
 
-  // Between where the walk came from and here everything was looked at. Forwards the next entry is
-  // the first at or behind the edge, backwards the last before it.
+  // The walk has seen everything between its start and this key. Forwards, the next entry is the
+  // first at or after the edge; backwards, it is the last before the edge.
   std::string edge_;
   bool knows_ = false;
   DeadRanges::Range known_;  // the next one in the direction of the walk

@@ -45,8 +45,8 @@ class StagedRows {
 
   // Null: the transaction did not write this key.
   [[nodiscard]] const StagedRow* Find(std::string_view key) const;
-  // In the place of what was staged under the same key. When it throws (there is no memory),
-  // Rollback to a mark from before is due.
+  // Replaces the row that is staged under the same key. If it throws (out of memory), the caller
+  // must call Rollback with an earlier mark.
   void Put(const StagedRowPtr& row);
 
   [[nodiscard]] const Order& by_key() const { return by_key_; }
@@ -54,13 +54,13 @@ class StagedRows {
   // By StagedRow::entries. Some of these rows may not be staged any more: Find tells.
   [[nodiscard]] const Order& by_entry() const { return by_entry_; }
   [[nodiscard]] size_t size() const { return by_key_.size(); }
-  // Of all rows that are kept, those included that Rollback may bring back.
+  // The size of all rows, including those that Rollback may bring back.
   [[nodiscard]] size_t bytes() const { return bytes_; }
 
   // What was staged at some moment; Rollback takes back what came later.
   [[nodiscard]] size_t mark() const { return changes_.size(); }
   void Rollback(size_t mark);
-  // Nobody will go back to before now: earlier marks are void, and the next one is 0.
+  // Gives up the ability to roll back: earlier marks become invalid, and the next mark is 0.
   void ForgetHistory();
 
  private:

@@ -27,7 +27,7 @@ class StoreHealth final : public rocksdb::EventListener {
   explicit StoreHealth(Logger* log) : log_(log) {}
 
   [[nodiscard]] bool stopped() const { return stopped_.load(std::memory_order_acquire); }
-  // It does not write again before the data is repaired.
+  // A corrupt store does not write again before the data is repaired.
   [[nodiscard]] bool corrupt() const { return corrupt_.load(std::memory_order_acquire); }
   // Why the store does not write; empty while it does.
   [[nodiscard]] std::string problem() const;
@@ -37,7 +37,8 @@ class StoreHealth final : public rocksdb::EventListener {
 
   // The store stops.
   void Fail(const std::string& problem);
-  // False: there were more than `failures` meanwhile, and it stays stopped.
+  // Lets the store write again. Returns false, and the store stays stopped, if the number of
+  // failures has risen above `failures`.
   bool Recovered(uint64_t failures);
 
   // How often the store failed, and how often a memtable was written to a file.
@@ -49,13 +50,13 @@ class StoreHealth final : public rocksdb::EventListener {
   [[nodiscard]] Events events() const;
   // The newest write of a family that went to a file with its memtable, by RocksDB's sequence.
   [[nodiscard]] uint64_t flushed_up_to(uint32_t family) const;
-  // Until there was another event than `seen`, or the time is over.
+  // Waits until events() differs from `seen`, or `longest` has passed.
   void WaitForEvent(const Events& seen, std::chrono::milliseconds longest);
-  // Whether a memtable became full since the answer was last "no longer".
+  // Whether a memtable became full since the last set_flushes_due(false).
   [[nodiscard]] bool flushes_due() const { return flushes_due_.load(std::memory_order_acquire); }
   void set_flushes_due(bool due) { flushes_due_.store(due, std::memory_order_release); }
-  // How often RocksDB has stopped deleting files since this was last called: it does after each
-  // failure to write its manifest, and each has to be taken back.
+  // How often RocksDB has stopped deleting files since this was last called: it stops after each
+  // failure to write its manifest, and each stop has to be undone.
   int TakeHeldDeletions() { return held_deletions_.exchange(0); }
   void HoldDeletions(int more) { held_deletions_ += more; }
 

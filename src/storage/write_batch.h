@@ -65,7 +65,7 @@ class WriteBatch {
             {key, key_size},
             {key + key_size, LoadFixed<uint32_t>(p + 5)}};
   }
-  // Where the write behind that at `offset` begins; bytes() behind the last.
+  // The offset of the write after the one at `offset`; bytes() after the last write.
   [[nodiscard]] size_t After(size_t offset) const {
     const BatchedWrite write = At(offset);
     return offset + kHeadBytes + write.key.size() + write.value.size();

@@ -171,8 +171,8 @@ constexpr ColumnSpec kTables[] = {{"namespace_id", T},
                                   {"deleted_rows", B, kNullable},
                                   {"stored_bytes", B, kNullable}};
 
-// A list of tables counts those whose rows are not known until it has read so much; the others have
-// NULL there. SHOW STATS counts any.
+// A list of tables reads up to this many bytes to count the rows of tables whose count is not
+// known; the remaining tables show NULL. SHOW STATS always counts.
 constexpr uint64_t kCountedBytes = 32 << 20;
 
 Status AppendStats(const SystemSources& sources, const TableInfo& table, uint64_t* may_read,

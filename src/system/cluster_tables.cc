@@ -1,5 +1,5 @@
-// system.cluster and system.cluster_groups. A stand-alone server shows itself as a cluster of one node
-// that leads its three groups; a cluster has one group, as the node that is asked sees it.
+// system.cluster and system.cluster_groups. A stand-alone server shows itself as a cluster of one
+// node that leads its three groups; a cluster has one group, as the node that is asked sees it.
 #include <fmt/format.h>
 
 #include "base/process_memory.h"

@@ -1,5 +1,5 @@
-// A table that is stated, not written: its columns as a constant list and one function that makes
-// its rows. Every table of this room is a TableSpec in the file of its family.
+// A table that is computed, not stored: a constant list of columns and one function that produces
+// the rows. Every table of this room is a TableSpec in the file of its family.
 #pragma once
 
 #include <deque>
@@ -44,7 +44,7 @@ class RowWriter {
       : columns_(columns), emit_(emit) {
     cells_.reserve(columns.size());
   }
-  // The bytes must live until Emit; of a text that does not, Owned takes hold.
+  // The bytes must live until Emit. Use Owned for a text that does not.
   RowWriter& Text(std::string_view text);
   RowWriter& TextOrNull(std::string_view text);  // empty: NULL
   RowWriter& Owned(std::string text);
@@ -54,7 +54,7 @@ class RowWriter {
   RowWriter& Millis(int64_t unix_millis);        // a TIMESTAMP
   RowWriter& MillisOrNull(int64_t unix_millis);  // 0: NULL
   RowWriter& Null();
-  // All columns that follow have nothing: NULL where they may, else 0, false or no text.
+  // Fills the remaining columns with NULL where allowed, else with 0, false or an empty text.
   RowWriter& Rest();
   // Ends the row. False: the reader wants no more.
   bool Emit();

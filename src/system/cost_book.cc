@@ -5,7 +5,7 @@
 namespace kalamdb::system {
 namespace {
 
-// Beyond, the half that cost least is put together.
+// At this limit, the cheaper half of the entries is merged into one.
 constexpr size_t kMostListed = 1000;
 constexpr size_t kMostSlow = 100;
 

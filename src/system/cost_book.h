@@ -1,5 +1,5 @@
-// What requests in SQL cost since the server began, by account and by table, and which of late were
-// slow: system.costs and system.slow_statements. In memory, bounded, gone with the process.
+// The cost of SQL requests since the server started, by account and by table, and the recent slow
+// ones: system.costs and system.slow_statements. In memory, bounded, gone with the process.
 #pragma once
 
 #include <atomic>
@@ -35,17 +35,17 @@ struct SlowStatement {
 // Thread-safe.
 class CostBook {
  public:
-  // What a request cost, and each table of it.
+  // Records the cost of a request for its account and for each of its tables.
   void Charge(std::string_view account, const Cost& cost,
               std::span<const std::pair<TableId, Cost>> tables);
-  // Its number.
+  // Returns the number of the statement, for EndPlan.
   uint64_t Add(SlowStatement statement);
-  // Plans are made one at a time: false while one is.
+  // Only one plan is made at a time. Returns false while another is being made.
   bool BeginPlan() { return !planning_.exchange(true); }
   void EndPlan(uint64_t number, std::string plan);
 
-  // Copies, so that nobody waits for whoever reads them. `others`: of accounts that are not listed
-  // any more, under an empty name.
+  // These return copies, so that a slow reader blocks nobody. The costs of accounts that are no
+  // longer listed are summed up under an empty name.
   [[nodiscard]] std::vector<std::pair<std::string, Cost>> Accounts() const;
   [[nodiscard]] std::vector<std::pair<TableId, Cost>> Tables() const;
   [[nodiscard]] std::vector<SlowStatement> SlowStatements() const;  // the newest first

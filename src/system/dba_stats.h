@@ -1,5 +1,5 @@
-// dba.stats: snapshots of system.stats over time. Nothing here owns a timer: whoever calls decides
-// when.
+// dba.stats: snapshots of system.stats over time. Nothing here owns a timer: the caller decides
+// when to sample.
 #pragma once
 
 #include <string_view>
@@ -15,7 +15,7 @@ namespace kalamdb::system {
 Status RecordStatsSnapshot(const SystemSources& sources, shard::CommandExecutor* executor);
 
 // Removes rows that were sampled before `before_millis` (Unix), in commits of at most 1000 rows,
-// without leaving tombstones. Returns how many went.
+// without leaving tombstones. Returns how many were removed.
 Result<size_t> PruneStats(const SystemSources& sources, shard::CommandExecutor* executor,
                           int64_t before_millis, const StopToken& stop);
 // When the oldest row was sampled (Unix ms); 0 without rows.

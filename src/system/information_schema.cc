@@ -32,7 +32,7 @@ Status ForEachVisible(const ScanContext& context, bool with_columns,
       return more = visit({table.ns, table.name, false, table.schema.get()});
     }));
   }
-  // Names and texts of views tell of tables that not everybody may know of.
+  // The names and texts of views reveal tables that not everybody may know about.
   if (more && !with_columns && context.catalog != nullptr && IsAdmin(context.role)) {
     KDB_ASSIGN_OR_RETURN(const auto views, context.catalog->ListViews());
     for (size_t i = 0; more && i < views.size(); ++i) {

@@ -51,8 +51,7 @@ MemoryReport ReadMemoryReport(const SystemSources& sources) {
   const MemoryMap map = ReadMemoryMap();
   add("program", "data", map.program);
   add("program", "stacks", map.stacks);
-  // Resident pages that are free for the next who asks.
-  // The allocator of heap profiles maps its pages outside of the process's heap.
+  // Resident pages that are free for the next allocation.
   const uint64_t unused = map.heap - std::min(map.heap, report.heap.allocated);
   add("allocator", "free", HasHeapProfiles() ? report.heap.free : unused);
   if (sources.store != nullptr) {

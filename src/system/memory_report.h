@@ -15,18 +15,18 @@ struct MemoryReport {
     std::string_view subsystem, name;
     uint64_t bytes;
   };
-  // Those of a subsystem together. Rows that wait to be written may be in two of them.
+  // Grouped by subsystem. Rows that wait to be written may be counted in two parts.
   std::vector<Part> parts;
   uint64_t sum = 0;
   ProcessMemory process;
   HeapUse heap;
 
-  // Anonymous memory of the process that no part explains; below zero when they say too much.
+  // Anonymous memory of the process that no part explains; negative when the parts overestimate.
   [[nodiscard]] int64_t unexplained() const {
     return static_cast<int64_t>(process.anonymous_bytes) - static_cast<int64_t>(sum);
   }
 };
-// Some milliseconds: for worker threads.
+// Takes some milliseconds, so call it on a worker thread.
 MemoryReport ReadMemoryReport(const SystemSources& sources);
 
 // {"process":{...},"allocator":{...},"sum":n,"unexplained":n,"parts":[{"name":s,"bytes":n,"parts":

@@ -1,9 +1,9 @@
-// pg_catalog: what drivers, shells and design tools of PostgreSQL ask a database about itself. Columns
-// that mean something come first; the others are there because somebody names them.
+// pg_catalog: what drivers, shells and design tools of PostgreSQL ask a database about itself.
+// Columns that mean something come first; the others exist only because clients select them.
 //
 // Lists are texts, "1 3" or "[1,3]". What PostgreSQL computes with functions of the catalog
-// (pg_get_indexdef and the like) stands in columns of its own: src/postgres/catalog_words.cc puts them into
-// the place of the calls.
+// (pg_get_indexdef and the like) is held in extra columns: src/postgres/catalog_words.cc replaces
+// the calls with these columns.
 #include <fmt/format.h>
 
 #include "catalog/index_key.h"
@@ -320,7 +320,7 @@ constexpr ColumnSpec kPgRoleColumns[] = {{"oid", B},
                                          {"rolvaliduntil", Ts, kNullable},
                                          {"rolconfig", T, kNullable}};
 
-// An account knows of itself, administrators of all.
+// A user sees only their own account; administrators see all.
 Status ForEachRole(const ScanContext& context,
                    const std::function<bool(std::string_view name, bool admin)>& visit) {
   if (!IsAdmin(context.role)) {

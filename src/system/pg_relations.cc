@@ -14,7 +14,7 @@ namespace kalamdb::system {
 
 namespace {
 
-// Where the numbers of each kind of thing begin. Clients keep them in 32 bits with a sign.
+// Where the numbers of each kind of thing begin. Clients store them as signed 32-bit integers.
 constexpr int64_t kComputedOids = 1 << 16, kTypeOids = 1 << 27, kNamespaceOids = 1 << 28,
                   kRoleOids = 2 << 28, kViewOids = 3 << 28, kTableOids = 4 << 28;
 // Indexes and constraints have the numbers behind that of their table.
@@ -77,7 +77,7 @@ Status ForEachPgRelation(const ScanContext& context,
       r.owner = s.created_by;
       more = visit(r);
     }
-    // Names and texts of views tell of tables that not everybody may know of.
+    // The names and texts of views reveal tables that not everybody may know about.
     if (more && IsAdmin(context.role)) {
       KDB_ASSIGN_OR_RETURN(const auto views, catalog->ListViews());
       for (size_t i = 0; more && i < views.size(); ++i) {

@@ -1,5 +1,5 @@
-// Tables, views and indexes as PostgreSQL's catalog counts them: each has a number of its own, which
-// stays as long as the thing does.
+// Tables, views and indexes as PostgreSQL's catalog counts them: each has its own number (OID),
+// which does not change while the object exists.
 #pragma once
 
 #include <functional>
@@ -39,7 +39,7 @@ struct PgRelation {
   std::string_view definition = {};  // of a view
   std::string_view owner = "root";
 };
-// What the reader may read; `visit` returns false to stop.
+// Visits the relations that the user may read; `visit` returns false to stop.
 Status ForEachPgRelation(const ScanContext& context,
                          const std::function<bool(const PgRelation&)>& visit);
 

@@ -8,11 +8,11 @@
 
 namespace kalamdb::system {
 
-// CPU time between two looks, as percent of one core.
+// CPU time between two samples, as percent of one core.
 class CpuMeter {
  public:
   CpuMeter();
-  // Since the last look that lies at least a quarter of a second back. Thread-safe.
+  // The usage since the last sample that is at least a quarter of a second old. Thread-safe.
   double UsagePercent();
 
  private:

@@ -14,7 +14,7 @@ namespace kalamdb::system {
 namespace {
 
 constexpr int64_t kDayMillis = 86'400'000;
-// Entries that expire one after the other go together: each run wakes an idle server.
+// Entries that expire close together are removed in one run, because each run wakes an idle server.
 constexpr int64_t kPauseMillis = 3'600'000;
 constexpr uint64_t kJobDays = 30;
 constexpr size_t kMaxFinishedJobs = 10'000;

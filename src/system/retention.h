@@ -8,7 +8,8 @@
 
 namespace kalamdb::system {
 
-// Before the jobs start. All sources are needed; `sources` and `executor` outlive the jobs' work.
+// Call it before the jobs start. All sources are needed; `sources` and `executor` outlive the jobs'
+// work.
 void RegisterRetention(const SystemSources& sources, shard::CommandExecutor* executor,
                        jobs::Jobs* jobs);
 

@@ -36,7 +36,7 @@ Status RunningStatements::Kill(std::string_view id, std::string_view asker, bool
   std::from_chars(id.data(), id.data() + id.size(), number);
   const std::lock_guard lock(mutex_);
   const auto at = all_.find(number);
-  // Whose others are is nobody's business.
+  // Another user's statement gets the same answer as a missing one, so that nothing is revealed.
   if (at == all_.end() || (!is_admin && at->second->about_.user != asker)) {
     return NotFound(fmt::format("No statement '{}' is running", id));
   }

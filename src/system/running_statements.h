@@ -26,14 +26,14 @@ class RunningStatements {
  public:
   explicit RunningStatements(const Clock* clock) : clock_(clock) {}
 
-  // Listed until Leave, at the latest as long as this lives.
+  // Keeps a statement in the list until Leave is called or this object is destroyed.
   class Listed {
    public:
     ~Listed() { Leave(); }
     void Leave();
     Listed(const Listed&) = delete;
     Listed& operator=(const Listed&) = delete;
-    // Set once somebody wants it to end.
+    // Set once somebody has asked to kill the statement.
     [[nodiscard]] const std::atomic<bool>& killed() const { return killed_; }
 
    private:
@@ -45,7 +45,7 @@ class RunningStatements {
   };
   std::unique_ptr<Listed> Begin(std::string_view user, std::string_view ns, std::string_view sql);
 
-  // Asks a statement to end: one's own, administrators any.
+  // Asks a statement to end. Users may kill their own statements, administrators any.
   Status Kill(std::string_view id, std::string_view asker, bool is_admin);
   [[nodiscard]] std::vector<RunningStatement> List() const;  // the oldest first
   [[nodiscard]] int64_t SecondsOf(const RunningStatement& s) const {

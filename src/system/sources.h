@@ -126,11 +126,11 @@ struct SystemSources {
   // query::PlanView; may be empty.
   std::function<Result<query::SelectPlanPtr>(const catalog::ViewInfo&, const query::PlanOptions&)>
       plan_view;
-  // Calls `add` for what rooms that this one does not know hold in memory.
+  // Calls `add` for the memory held by rooms that this room does not know.
   using AddMemory =
       std::function<void(std::string_view subsystem, std::string_view part, uint64_t bytes)>;
   std::function<void(const AddMemory& add)> memory_parts;
-  // Remembers the last look at the process's CPU time.
+  // Remembers the last sample of the process's CPU time.
   std::shared_ptr<CpuMeter> cpu = std::make_shared<CpuMeter>();
 
   [[nodiscard]] int64_t uptime_seconds() const {

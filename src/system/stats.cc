@@ -46,8 +46,8 @@ void AddProcess(const SystemSources& sources, const Machine& machine, Metrics* m
   if (memory.rss_bytes != 0) {
     m->AddSize("memory_rss", memory.rss_bytes);
     m->AddSize("memory_virtual", memory.virtual_bytes);
-    // The footprint is what would be lost without the process: its pages of no file. The gap to the
-    // resident size is page cache.
+    // The footprint is the anonymous memory of the process: the pages that no file backs. The gap
+    // to the resident size is page cache.
     m->AddSize("memory_rss_gap", memory.rss_bytes > memory.anonymous_bytes
                                      ? memory.rss_bytes - memory.anonymous_bytes
                                      : 0);
@@ -268,7 +268,8 @@ Status AppendStats(const SystemSources& sources, PrometheusText* text) {
     double number = 0;
     const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
     if (error != std::errc() || end != value.data() + value.size()) return;
-    // The same figure exists in bytes. Prometheus keeps _count and _total for other kinds of metric.
+    // The same figure exists in bytes. Prometheus keeps _count and _total for other kinds of
+    // metric.
     if (name.ends_with("_mb")) return;
     std::string metric = fmt::format("kalamdb_{}", name);
     if (metric.ends_with("_count")) metric.replace(metric.size() - 6, 6, "s");

@@ -17,7 +17,7 @@ constexpr int64_t kTimerStepMillis = 50;
 // asked for so long, and sooner when there is no room for a new one.
 constexpr int64_t kUnusedMillis = 24 * 3'600'000, kUnusedWhenFullMillis = 600'000;
 
-// Each waits for the disk. After so many, other fetches have their turn.
+// Each dead letter waits for the disk. After this many, other fetches have their turn.
 constexpr int kDeadLettersAtOnce = 8;
 
 Status Stopping() { return {ErrorCode::kUnavailable, "the server is shutting down"}; }
@@ -238,8 +238,8 @@ void Broker::Work() {
   }
 }
 
-// A group that reads any partition may never acknowledge anything in a quiet one. After a restart it would begin at
-// a later "latest" there.
+// A group that reads from any partition may never acknowledge anything in a quiet one. Without a
+// stored start, it would begin there at a later "latest" after a restart.
 Status Broker::StoreStart(const Fetch& fetch) {
   if (fetch.partition || fetch.group.empty() || fetch.start.kind != Start::Kind::kLatest) return {};
   shard::Command command;
@@ -312,7 +312,7 @@ Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
     }
     const catalog::TopicInfo info = topic->state.info;
     const Claims::Claim& claim = *selection.claim;
-    // Those who wait know nothing of this claim, which may expire before their time is over.
+    // Waiting fetches do not know of this claim, which may expire before their deadline.
     if (!fetch.group.empty()) WakeBy(topic, fetch.group, request.expires);
     lock.unlock();
 

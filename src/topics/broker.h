@@ -1,8 +1,8 @@
 // Gives the messages of topics to consumers, and takes their acknowledgements.
 //
-// A fetch claims offsets under one lock and reads the messages outside of it, on a worker. One that
-// finds nothing waits in a list of its topic, without a thread, until a commit, an acknowledgement or
-// the timer moves that list back to the workers.
+// A fetch claims offsets under one lock and reads the messages outside of it, on a worker. A fetch
+// that finds nothing waits in a list of its topic, without a thread, until a commit, an
+// acknowledgement or the timer moves that list back to the workers.
 #pragma once
 
 #include <functional>
@@ -29,7 +29,8 @@ struct BrokerDeps {
   shard::CommandExecutor* executor = nullptr;
   const Clock* clock = nullptr;
   int64_t visibility_millis = 60'000;
-  // Runs `f` on a thread that may block; false when it will not. Neither of the two calls `f` at once.
+  // Runs `f` on a thread that may block; false when it will not. Neither this function nor
+  // `call_after` calls `f` directly.
   std::function<bool(std::function<void()> f)> run_on_worker;
   std::function<void(int64_t millis, std::function<void()> f)> call_after;
 };
@@ -42,8 +43,8 @@ struct GroupProgress {
   int64_t pending = 0;  // messages that it was given and has not acknowledged
 };
 
-// Thread-safe. Errors: kNotFound (the topic), kInvalidInput (partition, offset), kTooMany, and those
-// of the store.
+// Thread-safe. Errors: kNotFound (the topic), kInvalidInput (partition, offset), kTooMany, and
+// those of the store.
 class Broker final : public catalog::MetaListener {
  public:
   static constexpr size_t kMaxWaiting = 10'000;
@@ -52,21 +53,21 @@ class Broker final : public catalog::MetaListener {
 
   explicit Broker(BrokerDeps deps) : deps_(std::move(deps)), log_(deps_.store) {}
 
-  // Does not block. `done` is called once, on a worker, or here when the broker has stopped. `wanted`
-  // is asked there after each wait; false ends the fetch with an empty batch.
+  // Does not block. `done` is called once, on a worker, or here when the broker has stopped.
+  // `wanted` is asked there after each wait; false ends the fetch with an empty batch.
   void Consume(Fetch fetch, std::function<bool()> wanted, std::function<void(Result<Batch>)> done);
   // Reads on this thread, and waits for no message.
   Result<Batch> ConsumeNow(const Fetch& fetch);
   // The consumer is gone: others get its claims at once.
   void Release(const Fetch& fetch);
 
-  // Fetches see it at once. `done` is called, here or on the commit thread, when the group's first open
-  // offset is on the disk.
+  // Fetches see the acknowledgement at once. `done` is called, here or on the commit thread, when
+  // the group's first open offset is on the disk.
   void Acknowledge(const Acknowledgement& ack, std::function<void(const Status&)> done);
   // The same in two steps: the caller commits the command, unless it is empty.
   Result<shard::Command> BeginAcknowledge(const Acknowledgement& ack);
-  // For a transaction that handles the messages from `first` up to `ack.upto`: nothing changes before
-  // it commits. kConflict: another consumer holds earlier messages.
+  // For a transaction that handles the messages from `first` up to `ack.upto`: nothing changes
+  // before it commits. kConflict: another consumer holds earlier messages.
   Result<shard::TopicWrite> PrepareAcknowledgeOnce(const Acknowledgement& ack, int64_t first);
   Result<shard::TopicWrite> PrepareReset(const std::string& topic, const std::string& group,
                                          uint32_t partition, int64_t next);
@@ -78,7 +79,7 @@ class Broker final : public catalog::MetaListener {
 
   // Answers everybody who waits; later fetches are refused with kUnavailable.
   void Stop();
-  // Forgets what the store knows as well; for the quiet step.
+  // Drops the state that can be read from the store again; for the quiet step.
   void ReleaseMemory();
   [[nodiscard]] std::vector<GroupProgress> GroupsOf(std::string_view topic) const;
   [[nodiscard]] size_t memory_bytes() const;
@@ -106,7 +107,8 @@ class Broker final : public catalog::MetaListener {
   void Work();
   // Nothing: `poll`, the list of this one fetch, has moved to another list.
   Result<std::optional<Batch>> Attempt(const Fetch& fetch, Polls* poll);
-  // Gives back what it does not read. No messages: they were deleted meanwhile.
+  // Gives back the part of the claim that it does not read. An empty result means that the messages
+  // were deleted meanwhile.
   Result<std::vector<std::string>> ReadClaim(const catalog::TopicInfo& info, const Fetch& fetch,
                                              const Claims::Request& request,
                                              const Selection& selection);

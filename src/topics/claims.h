@@ -1,5 +1,5 @@
-// What one consumer group has been given of one partition, and has not acknowledged. It lives in
-// memory alone: after a restart the group goes on at its stored offset.
+// The messages of one partition that a consumer group was given and has not acknowledged. This
+// state is only in memory: after a restart the group goes on at its stored offset.
 //
 //   acknowledged    held by A   expired    held by B     never given out
 //   ............... [=========) [-------)  [==========)  ...............
@@ -36,8 +36,8 @@ class Claims {
     // One message that has had all its deliveries. The caller moves it away, and calls Remove.
     bool dead = false;
   };
-  // Expired messages first, then new ones below `end`. The last delivery of a message is one of its
-  // own, so that its neighbours do not fail with it.
+  // Claims expired messages first, then new ones below `end`. For its last delivery a message is
+  // claimed alone, so that its neighbours do not fail with it.
   std::optional<Claim> Take(const Request& request, int64_t end);
   // The part of a claim from `from` on did not reach its consumer, and does not count as delivered.
   void GiveBack(const Request& request, int64_t from);
@@ -62,7 +62,7 @@ class Claims {
   // When the next claim that is held now expires, or kNoTime.
   [[nodiscard]] int64_t NextExpiry(int64_t now) const;
 
-  // A group that holds so many batches gets no more.
+  // A group that holds this many batches gets no more.
   static constexpr size_t kMaxRanges = 1024;
 
  private:

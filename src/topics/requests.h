@@ -13,7 +13,7 @@
 
 namespace kalamdb::topics {
 
-// A batch ends at either; it has at least one message, however long that is.
+// A batch ends at either limit, but always has room for one message of any length.
 inline constexpr int64_t kMaxBatchMessages = 10'000;
 inline constexpr size_t kMaxBatchBytes = 1 << 20;
 
@@ -23,7 +23,7 @@ Status CheckName(std::string_view what, std::string_view name);
 // Never 0.
 ConsumerId ConsumerNamed(std::string_view name);
 
-// Where a group begins that has neither acknowledged nor fetched anything.
+// The starting point of a group that has neither acknowledged nor fetched anything.
 struct Start {
   enum class Kind : uint8_t { kLatest, kEarliest, kOffset } kind = Kind::kLatest;
   int64_t offset = 0;

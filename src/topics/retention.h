@@ -9,14 +9,14 @@
 
 namespace kalamdb::topics {
 
-// It has to hear of new messages within `check_millis`, and of changed limits at once
-// (RecurringWork::DueBy). All pointers outlive it.
+// The caller must make the work due (RecurringWork::DueBy) within `check_millis` of new messages,
+// and at once when limits change. All pointers outlive it.
 jobs::RecurringType RetentionType(storage::HotStore* store, catalog::Catalog* catalog,
                                   shard::CommandExecutor* executor, const Clock* clock,
                                   int64_t check_millis);
 
-// Adds to `change` what deletes the topic's messages, and with `dropped` all that is stored of it. The
-// job gives the disk space back. With the catalog's lock held.
+// Adds writes to `change` that delete the topic's messages, or with `dropped` everything stored for
+// the topic. The returned job frees the disk space. The caller holds the catalog's lock.
 Result<jobs::JobRequest> PrepareCleanup(const storage::HotStore& store,
                                         const catalog::TopicInfo& topic, bool dropped,
                                         catalog::MetaChange* change);

@@ -23,7 +23,7 @@ struct Cursor {
   uint64_t turn = 0;              // when a fetch of any partition last took from it
 };
 
-// What a fetch comes to, before its messages are read.
+// What a fetch has selected, before its messages are read.
 struct Selection {
   uint32_t partition = 0;
   std::optional<Claims::Claim> claim;  // nothing: there are no messages for it now
@@ -57,11 +57,12 @@ class TopicState {
 
   // Whether a waiting consumer may get something now.
   bool Apply(const shard::TopicEvent& event);
-  // Its record has changed, perhaps with a CLEAR TOPIC.
+  // The topic's record has changed, perhaps with a CLEAR TOPIC.
   void Alter(catalog::TopicInfo now);
   void Release(const std::string& group, ConsumerId consumer);
   void NoteUse(const std::string& group, int64_t now);
-  // Forgets cursors that the store knows as well, and those that nobody used since `before`.
+  // Forgets cursors that can be read from the store again, and those that nobody used since
+  // `before`.
   void Trim(int64_t before);
 
   using Cursors = std::map<std::pair<std::string, uint32_t>, Cursor>;  // by group and partition

@@ -12,7 +12,7 @@ namespace kalamdb::topics {
 inline constexpr std::string_view kConsumePath = "/v1/api/topics/consume";
 inline constexpr std::string_view kAckPath = "/v1/api/topics/ack";
 inline constexpr size_t kMaxRequestBytes = 8192;
-// Below the time after which the existing clients give a request up.
+// Shorter than the request timeout of the existing clients.
 inline constexpr int64_t kMaxWaitSeconds = 25;
 
 // All errors are kInvalidInput. Unknown members are ignored. `consumer` stays 0 unless the request
@@ -26,7 +26,7 @@ Status ParseAcknowledgedOffset(const boost::json::object& request, Acknowledgeme
 // Appends the members of a batch's object, without its braces.
 Status AppendBatch(std::string_view topic, const Batch& batch, std::string* json);
 
-// Of an object that begins with what AppendBatch wrote.
+// `json` is an object that begins with what AppendBatch wrote.
 inline bool IsEmptyBatch(std::string_view json) { return json.starts_with(R"({"messages":[])"); }
 
 struct WireError {

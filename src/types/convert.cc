@@ -136,7 +136,7 @@ Result<Datum> ToFloating(const Conversion& c) {
     return c.NoSuchCast();
   }
   if (single && std::isfinite(v)) {
-    // A double beyond the range has no float to convert to: looked at before it is converted.
+    // Check the range first: a double outside it has no float to convert to.
     constexpr double kBound = 0x1.ffffffp127;  // halfway to what would be the next float
     const double narrow = std::fabs(v) < kBound ? static_cast<double>(static_cast<float>(v)) : 0;
     if (narrow == 0 && v != 0) return c.OutOfRange();
@@ -172,7 +172,8 @@ Result<Datum> ToDecimal(const Conversion& c) {
   return Datum::Decimal(v, c.to.scale);
 }
 
-// Anything turns to TEXT; JSON is made only of what is JSON in text, a file reference of nothing.
+// Any value converts to TEXT. JSON is made only from values whose text is valid JSON, and FILE only
+// from textual values.
 Result<Datum> ToTextual(const Conversion& c) {
   if (IsTextual(c.from.kind)) {
     std::string_view value;
@@ -348,7 +349,7 @@ Result<Datum> CoerceForColumn(const Datum& d, const DataType& to, std::string_vi
 }
 
 uint8_t DecimalPlaces(std::string_view text) {
-  // Of a longer text only the beginning is read, and its rest may have places too.
+  // Only the beginning of a longer text is read, so assume that the rest has decimal places too.
   constexpr size_t kMostRead = 400;
   constexpr uint8_t kPlacesOfLongTexts = 10;
   if (text.size() > kMostRead) {

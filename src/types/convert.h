@@ -22,14 +22,14 @@ Result<Datum> CoerceForColumn(const Datum& d, const DataType& to, std::string_vi
                               Arena* arena);
 
 // CAST(d AS to): rounds numbers half away from zero for DECIMAL -> integer, half to even for
-// floating -> integer as PostgreSQL; out of range is an error; TRY_CAST is the caller's.
+// floating -> integer as PostgreSQL; out of range is an error; the caller implements TRY_CAST.
 Result<Datum> CastDatum(const Datum& d, const DataType& to, Arena* arena);
 
 // Whether CastDatum brings every value of `from` to `to` without loss, so that a column's type may
 // change while its rows stay as they are.
 bool IsWidening(const DataType& from, const DataType& to);
 
-// Parsers of text, blanks around it aside; false when it is none.
+// These parsers ignore surrounding blanks, and return false when the text is not such a value.
 bool ParseInt64(std::string_view text, int64_t* out);
 bool ParseDouble(std::string_view text, double* out);
 bool ParseFloat(std::string_view text, float* out);  // rounds once, not by way of a double
@@ -40,7 +40,8 @@ bool ParseDateDays(std::string_view text, int32_t* out);
 bool ParseTimeMicros(std::string_view text, int64_t* out);
 // Rounds half away from zero to `scale`; false when it is no number or exceeds precision 38.
 bool ParseDecimal(std::string_view text, uint8_t scale, Int128* out);
-// The scale that a DECIMAL needs for this number, as far as its 38 digits go: 2 for 1.250 and 125e-2. 0 for other short texts.
+// The scale that a DECIMAL needs for this number, within its 38 digits: 2 for 1.250 and 125e-2.
+// Returns 0 for a short text that is not a number.
 uint8_t DecimalPlaces(std::string_view text);
 // PostgreSQL's two forms: \x6162 in hexadecimal digits, or text where \\ is a backslash and \001 an
 // octal byte. Appends.

@@ -103,16 +103,16 @@ void AppendWireType(std::string* out, const DataType& type);
 std::string_view WireTypeName(TypeKind kind);
 // "BIGINT", "DECIMAL(10, 2)", "EMBEDDING(3)".
 std::string SqlTypeName(const DataType& type);
-// The type that a SQL spelling names; `name` is lower-case with single blanks ("double precision",
-// "timestamp with time zone", "int8"), `args` the numbers in parentheses, `has_args` tells "()"
-// from none. Errors are the texts of the dialect ("Unsupported data type: ...", DECIMAL and
-// EMBEDDING bounds). Array types ("text[]") and enum spellings are the caller's to map to TEXT.
+// ResolveSqlType returns the type that a SQL spelling names. `name` is lower-case with single
+// blanks ("double precision", "timestamp with time zone", "int8"); `args` holds the numbers in
+// parentheses. Errors are the texts of the dialect ("Unsupported data type: ...", DECIMAL and
+// EMBEDDING bounds). The caller maps array types ("text[]") and enum spellings to TEXT.
 struct TypeArgs {
   int count = 0;
   int64_t value[2] = {0, 0};
 };
 Result<DataType> ResolveSqlType(std::string_view name, const TypeArgs& args);
-// Whether the dialect gives the name a meaning, be it that such a type is not supported.
+// Whether the dialect knows the name as a type, even as an unsupported one.
 bool IsSqlTypeName(std::string_view name);
 // SERIAL family: the column gets DEFAULT SNOWFLAKE_ID().
 bool IsSerialTypeName(std::string_view name);

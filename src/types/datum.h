@@ -107,7 +107,7 @@ static_assert(sizeof(Datum) == 24);  // kind, null and scale share the first wor
 // Memory for the text that expressions compute; freed all at once. Not thread-safe.
 class Arena {
  public:
-  // `budget`: what all arenas together may hold, for Reserve; null: no bound.
+  // `budget` limits the memory of all arenas together, and Reserve checks it. Null: no limit.
   explicit Arena(MemoryBudget* budget = nullptr) : budget_(budget), claim_(budget) {}
   Arena(const Arena&) = delete;
   Arena& operator=(const Arena&) = delete;
@@ -178,7 +178,7 @@ inline int CompareDatums(const Datum& a, const Datum& b) {
 }
 // kNull, the kind of a bare NULL, is comparable with everything: the answer is NULL.
 bool IsComparable(TypeKind a, TypeKind b);
-// Equal in value and NULL-ness; what UPDATE takes for "nothing changed".
+// Whether both are NULL or have the same value. UPDATE uses this to detect that nothing changed.
 bool SameValue(const Datum& a, const Datum& b);
 // The nearest double of a number of any kind.
 double ToDouble(const Datum& d);

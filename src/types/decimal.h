@@ -18,7 +18,7 @@ inline constexpr std::array<Int128, 39> kPowersOfTen = [] {
 // The greatest unscaled value, 38 nines.
 inline constexpr Int128 kMaxDecimal = kPowersOfTen[38] - 1;
 
-// Without the overflow of the most negative value.
+// The absolute value. Does not overflow for the most negative value.
 inline UInt128 MagnitudeOf(Int128 v) {
   return v < 0 ? UInt128{0} - static_cast<UInt128>(v) : static_cast<UInt128>(v);
 }

@@ -32,12 +32,12 @@ struct FileKey {
   std::string sha256;  // 32 bytes
   bool operator==(const FileKey&) const = default;
 };
-// Nothing: the text is no FileRef. A FILE column takes any text.
+// Returns nothing when the text is not a FileRef. A FILE column accepts any text.
 std::optional<FileKey> ParseFileKey(std::string_view text);
 // Nothing unless `text` is the digits of a positive number.
 std::optional<int64_t> ParseFileId(std::string_view text);
 
-// Lower case; "bin" when the name has none that is plain.
+// The extension in lower case; "bin" when the name has no plain extension.
 std::string FileExtension(std::string_view name);
 // "123-my-photo.png". Clients work this name out themselves, so the rule cannot change.
 std::string StoredFileName(int64_t id, std::string_view name);

@@ -27,11 +27,11 @@ FixedRange RangeOf(FloatStyle style, bool single) {
   return single ? FixedRange{-3, 6} : FixedRange{-3, 15};
 }
 
-// Whether `text` lies in the middle between `v` and its neighbour, so that only a rule for ties
-// reads it as `v`. PostgreSQL writes one more digit then.
+// Whether `text` lies exactly halfway between `v` and its neighbour, so that only the tie-breaking
+// rule reads it as `v`. PostgreSQL writes one more digit then.
 template <typename Float>
 bool IsTie(const char* text, Float v) {
-  // Smaller numbers have middles with more digits than any number is written with.
+  // The midpoints between smaller numbers have more digits than are ever written.
   if (std::fabs(v) < std::ldexp(Float{1}, std::numeric_limits<Float>::digits)) return false;
   const long double written = std::strtold(text, nullptr);
   if (written == v || !std::isfinite(v)) return false;

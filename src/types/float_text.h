@@ -1,4 +1,4 @@
-// Shortest decimal text of floating numbers, in the two manners that the house writes them.
+// Shortest decimal text of floating numbers, in the two styles that the server writes.
 #pragma once
 
 #include <string>
@@ -12,7 +12,8 @@ enum class FloatStyle : unsigned char {
 };
 void AppendFloat(std::string* out, double v, FloatStyle style);
 void AppendFloat(std::string* out, float v, FloatStyle style);
-// The digits that any decimal keeps through the type, 6 and 15: what a number is as a DECIMAL.
+// Rounds to the significant digits that the type always preserves: 15 for double, 6 for float. This
+// is the value of the number as a DECIMAL.
 std::string DecimalDigits(double v);
 std::string DecimalDigits(float v);
 // The double that reads like the float: 0.1 for 0.1f, which widens to 0.10000000149011612.

@@ -32,7 +32,7 @@ void AppendBytesCell(std::string* out, std::string_view bytes) {
   out->push_back(']');
 }
 
-// With the digits of a float: those of the double that it widens to are more than it has.
+// Print the digits of the float: the widened double would show more digits than the float has.
 void AppendJsonFloat(std::string* out, float v) {
   if (!std::isfinite(v)) {
     out->append("null");

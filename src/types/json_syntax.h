@@ -1,4 +1,4 @@
-// Whether text is JSON, and its tokens in place, without building a tree.
+// Validates JSON and scans its tokens in place, without building a tree.
 #pragma once
 
 #include <string_view>
@@ -9,7 +9,7 @@ namespace kalamdb {
 
 inline constexpr int kMaxJsonDepth = 512;
 
-// Walks over tokens from the front; every step says whether there was one.
+// Consumes tokens from the front of the text. Each step returns whether it found its token.
 class JsonScanner {
  public:
   explicit JsonScanner(std::string_view text) : p_(text.data()), end_(text.data() + text.size()) {}
@@ -27,7 +27,7 @@ class JsonScanner {
   }
   [[nodiscard]] const char* at() const { return p_; }
 
-  // `depth`: of the containers around it.
+  // `depth` is the number of containers around the value.
   bool Value(int depth);
   bool String();
 

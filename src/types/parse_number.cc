@@ -140,7 +140,7 @@ bool ParseInt64(std::string_view text, int64_t* out) { return ParseWhole(text, o
 bool ParseDouble(std::string_view text, double* out) { return ParseWhole(text, out); }
 bool ParseFloat(std::string_view text, float* out) { return ParseWhole(text, out); }
 
-// Any beginning of a word that no other begins with will do.
+// Any unambiguous prefix of a word is accepted.
 bool ParseBool(std::string_view text, bool* out) {
   text = Trim(text);
   if (text.empty() || text == "o" || text == "O") return false;

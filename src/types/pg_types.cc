@@ -10,7 +10,7 @@ namespace {
 
 using K = TypeKind;
 
-// The first of a kind is the one that columns have. Django reads JSON only as jsonb.
+// Columns use the first entry of their kind. Django reads JSON only as jsonb.
 constexpr PgType kTypes[] = {
     {kBoolOid, 1000, "bool", "boolean", 1, 'B', K::kBoolean},
     {kByteaOid, 1001, "bytea", "bytea", -1, 'U', K::kBytes},
@@ -40,7 +40,7 @@ const PgType* Find(int32_t oid) {
   return found == std::end(kTypes) ? nullptr : found;
 }
 
-// Of kinds that PostgreSQL does not have: text.
+// FILE maps to JSON; other kinds that PostgreSQL does not have map to text.
 const PgType& OfKind(TypeKind kind) {
   if (kind == K::kFile) kind = K::kJson;
   const auto* found = std::ranges::find(kTypes, kind, &PgType::kind);

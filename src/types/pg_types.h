@@ -1,4 +1,4 @@
-// The types as PostgreSQL's catalog has them: its clients go by the numbers.
+// The types of PostgreSQL's catalog. PostgreSQL clients identify types by these numbers (OIDs).
 #pragma once
 
 #include <cstdint>
@@ -55,7 +55,7 @@ struct WireType {
 WireType WireTypeOf(const DataType& type, uint32_t max_length = 0);
 // kNull: there is no such type here.
 DataType TypeOfOid(int32_t oid);
-// Of arrays: the type of their elements; 0: it is no array.
+// The element type of an array type; 0 when `oid` is not an array type.
 int32_t ElementOid(int32_t oid);
 
 }  // namespace kalamdb

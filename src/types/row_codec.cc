@@ -102,7 +102,7 @@ uint32_t LoadEnd(const char* p, uint8_t width) {
   }
 }
 
-// Whether `n` ends never fall and the last one is `size`.
+// Whether the `n` end offsets never decrease and the last one is `size`.
 template <typename T>
 bool EndsAreSound(const char* p, size_t n, size_t size) {
   T last = 0;

@@ -19,8 +19,7 @@
 // FLOAT 4, DOUBLE 8, DECIMAL 16 (unscaled), UUID 16, EMBEDDING 4 a number; TEXT, JSON, FILE, BYTES
 // as they are. Integers little-endian. One slot is found and read without touching the others.
 //
-// _seq is settled by the shard's writer, after the rest was encoded elsewhere: it patches
-// bytes 1..17.
+// The shard's writer assigns _seq after the row was encoded elsewhere, and patches bytes 1..17.
 #pragma once
 
 #include <span>
@@ -45,7 +44,7 @@ inline void PatchRowVersion(char* row, int64_t seq, int64_t insert_seq, bool del
   StoreFixed<int64_t>(row + 10, insert_seq);
 }
 
-// Of a stored row; looks at nothing else.
+// Reads only the deleted flag of a stored row.
 inline bool IsTombstone(std::string_view row) {
   return row.size() >= kRowHeaderBytes && (row[1] & 1) != 0;
 }
@@ -59,7 +58,7 @@ inline bool IsColdHeader(std::string_view row) {
 class RowView {
  public:
   RowView() = default;
-  // Error when the bytes are no row of this format (truncated, unknown version, offsets out of
+  // Fails when the bytes are not a row of this format (truncated, unknown version, offsets out of
   // range).
   static Result<RowView> Parse(std::string_view bytes);
 
@@ -72,7 +71,7 @@ class RowView {
   [[nodiscard]] size_t slots() const { return n_; }
   [[nodiscard]] std::string_view bytes() const { return bytes_; }
   // The slot as a value of `type` (the type that the writing schema gave it). NULL when the row has
-  // no such slot, or its bytes are none of that type.
+  // no such slot, or its bytes are not a value of that type.
   [[nodiscard]] Datum Slot(size_t slot, const DataType& type) const;
 
  private:

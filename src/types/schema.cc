@@ -18,7 +18,7 @@ Status CheckRowWidth(std::string_view what, size_t columns) {
 
 Status CheckTextLength(const Column& column, const Datum& value) {
   if (column.max_length == 0 || value.null || value.text().size() <= column.max_length) return {};
-  // A character has at most 4 bytes, so that what lies behind these decides nothing.
+  // A character has at most 4 bytes, so a prefix of this length is enough to decide.
   const std::string_view text = value.text().substr(0, 4 * size_t{column.max_length} + 1);
   if (CountCharacters(text) <= column.max_length) return {};
   return {ErrorCode::kConstraintViolation,

@@ -15,7 +15,7 @@ namespace kalamdb {
 
 inline constexpr std::string_view kSeqColumn = "_seq";
 inline constexpr std::string_view kDeletedColumn = "_deleted";
-// The key of the rows of a table that declares none, or one of several columns.
+// The storage key of a table that declares no primary key, or one of several columns.
 inline constexpr std::string_view kRowIdColumn = "_row_id";
 
 // Whether only administrators see the values of columns with this name; others get "***".
@@ -23,11 +23,11 @@ inline bool IsSecretColumn(std::string_view lower_name) {
   return lower_name == "credentials" || lower_name == "password_hash";
 }
 
-// What becomes of the rows that refer to one that is deleted. kNothing: it cannot be deleted.
+// What happens to the rows that refer to a deleted row. kNothing: the delete is refused.
 enum class OnDelete : uint8_t { kNothing = 0, kCascade = 1, kSetNull = 2 };
 
-// Columns that a table may have beside the system's, and expressions of a select list or a row of
-// VALUES; as PostgreSQL.
+// The limit on the columns of a table (without system columns), and on the expressions of a select
+// list or a row of VALUES. PostgreSQL has the same limit for tables.
 inline constexpr size_t kMaxRowWidth = 1600;
 // kInvalidSql when `what` ("A table", "A select list") has more.
 Status CheckRowWidth(std::string_view what, size_t columns);
@@ -65,7 +65,7 @@ struct Column {
   bool primary_key = false;  // the storage's; see catalog::TableInfo::IsInPrimaryKey
   ColumnDefault default_value;
   std::string comment;
-  // Not declared by whoever made the table.
+  // Whether the server added the column, rather than the author of the table.
   [[nodiscard]] bool is_system() const { return !name.empty() && name[0] == '_'; }
 };
 

@@ -1,5 +1,5 @@
-// Types of SQL that have the values of another type, and differ from it in what operators do with
-// them. They have that type's kind, and a mark in DataType::dimension.
+// SQL types that store the same values as another type, but behave differently in operators. Such a
+// type has the kind of the other type, and a mark in DataType::dimension.
 #pragma once
 
 #include "types/data_type.h"
@@ -29,7 +29,7 @@ inline bool IsFullTextType(const DataType& type) {
   return type.kind == TypeKind::kText && type.dimension != 0;
 }
 
-// The type as far as its values go.
+// The type without its mark.
 inline DataType Unmarked(const DataType& type) {
   return MarkOf(type) == TypeMark::kNone ? type : DataType::Of(type.kind);
 }

@@ -10,7 +10,7 @@ namespace kalamdb {
 // The numbers are stored.
 enum class VectorMetric : uint8_t {
   kCosine = 0,  // 1 - the cosine of the angle; 1 when a vector has no length
-  kL2 = 1,      // Euclid's distance
+  kL2 = 1,      // Euclidean distance
   kDot = 2      // 1 - the inner product
 };
 
@@ -30,7 +30,7 @@ constexpr const VectorMetricNames& NamesOf(VectorMetric metric) {
   return kVectorMetrics[static_cast<size_t>(metric)];
 }
 
-// Null: the function is no distance of vectors.
+// Returns null when `function` is not a vector distance.
 constexpr const VectorMetricNames* FindDistanceFunction(std::string_view function) {
   for (const VectorMetricNames& names : kVectorMetrics) {
     if (names.function == function) return &names;

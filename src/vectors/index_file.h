@@ -1,10 +1,10 @@
-// A file with the entries that one owner has in a vector index, within a range of _seq, laid out for
-// searching. It is mapped, never changed, and can be made again from the store at any time.
+// A file with the entries that one owner has in a vector index, within a range of _seq, laid out
+// for searching. It is mapped, never changed, and can be made again from the store at any time.
 //
 //   Header
 //   prefix      storage::IndexPrefix of the entries; zeros up to a multiple of 64 bytes
-//   records     in the order of _seq, each: int64 _seq, the code (types/vector_code.h); zeros up to a
-//               multiple of 64 bytes
+//   records     in the order of _seq, each: int64 _seq, the code (types/vector_code.h); zeros up to
+//               a multiple of 64 bytes
 //
 // A small file ends here, and a search looks at all records. In a large one each vector belongs to
 // the list of its nearest centroid:
@@ -12,8 +12,8 @@
 //   centroids   rotated (kernels.h), each of `width` floats
 //   squares     a float for each centroid: half the square of its length
 //   ends        a uint32 for each list: the number of sketches up to its end
-//   sketches    list after list, each: Sketch (kernels.h), then `width` bits: the signs of r, which is the
-//               rotated vector less its centroid
+//   sketches    list after list, each: Sketch (kernels.h), then `width` bits: the signs of r,
+//               which is the rotated vector less its centroid
 //
 // With the signs s and a query q, r · (q - centroid) is about factor × s · (q - centroid).
 #pragma once
@@ -55,13 +55,14 @@ struct FileLayout {
   size_t records, centroids, squares, ends, sketches, end;
 };
 
-// The length that a vector has in centroids and sketches: small enough for products of floats.
+// The length used for a vector in centroids and sketches, clamped so that products of floats do not
+// overflow.
 float ClampedLength(VectorMetric metric, double length);
 
 // Thread-safe.
 class IndexFile {
  public:
-  // Null: there is no such file, or it is no whole index file. Blocks.
+  // Returns null when the file is missing or is not a complete index file. Blocks.
   static Result<std::shared_ptr<const IndexFile>> Open(const std::string& path);
   ~IndexFile();
   IndexFile(const IndexFile&) = delete;
@@ -71,9 +72,9 @@ class IndexFile {
   [[nodiscard]] std::string_view prefix() const {
     return {data_ + sizeof(FileHeader), header_.prefix_bytes};
   }
-  // Offers `nearest` the _seq of vectors that may be among the nearest, by the lower bounds of their
-  // distances. `all_lists`: also those that lie far from the query. Returns whether it offered all
-  // vectors. Errors: those of `work`.
+  // Offers `nearest` the _seq of vectors that may be among the nearest, by the lower bounds of
+  // their distances. `all_lists`: also searches the lists that are far from the query. Returns
+  // whether it offered all vectors. Errors: those of `work`.
   Result<bool> Search(const QueryVector& query, bool all_lists, WorkMeter* work,
                       Shortlist* nearest) const;
 
@@ -81,7 +82,7 @@ class IndexFile {
   IndexFile(const char* data, const FileHeader& header)
       : data_(data), header_(header), layout_(header) {}
 
-  // Offers the numbers of records, by what their sketches tell.
+  // Offers record numbers to `records`, keyed by the estimates from their sketches.
   Status SearchLists(const QueryVector& query, bool all_lists, WorkMeter* work,
                      Shortlist* records) const;
   [[nodiscard]] const char* Record(size_t number) const {

@@ -77,7 +77,7 @@ class ListMaker {
   }
   [[nodiscard]] float* Centroid(size_t list) const { return centroids_ + list * layout_.width; }
   // Record i of n that are spread over the file. Its place within its part varies, because rows may
-  // have been written in a rhythm.
+  // have been written in a periodic pattern.
   [[nodiscard]] size_t Sample(size_t i, size_t n) const {
     return i * header_.count / n + (i * 2654435761U >> 8) % (header_.count / n);
   }
@@ -90,7 +90,7 @@ class ListMaker {
     for (size_t i = 0; i < header_.dimension; ++i) sum[i] += scale * code.numbers()[i];
   }
 
-  // Makes of a centroid what NearestList compares with.
+  // Converts a centroid to the form that NearestList compares with.
   void Prepare(size_t list) {
     const float* const centroid = Centroid(list);
     squares_[list] = Dot(centroid, centroid, layout_.width) / 2;
@@ -222,7 +222,8 @@ Status IndexFileWriter::Finish() {
   header_.mean_length = static_cast<float>(lengths_ / header_.count);
   header_.check = header_.ComputeCheck();
   const size_t bytes = FileLayout(header_).end;
-  // A full disk is an error here. While a mapping is written to it would be a signal.
+  // Allocate now, so that a full disk is an error. During a write to the mapping it would raise a
+  // signal.
   if (const int error = ::posix_fallocate(fd_, 0, static_cast<off_t>(bytes))) return Failure(error);
   if (header_.lists != 0) {
     void* const data = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd_, 0);

@@ -15,8 +15,8 @@ namespace kalamdb::vectors {
 // All calls block.
 class IndexFileWriter {
  public:
-  // Of `header` it takes after, moment, dimension and metric. The file has the name `path` once it
-  // is whole, and until then ".new" behind that. `work` outlives the writer.
+  // Uses after, moment, dimension and metric of `header`. Writes to `path` + ".new", and renames
+  // the file to `path` once it is complete. `work` outlives the writer.
   IndexFileWriter(std::string path, const FileHeader& header, std::string_view prefix,
                   WorkMeter* work);
   // Removes what was not finished.
@@ -27,7 +27,7 @@ class IndexFileWriter {
   // In the order of `seq`. `code` is of the header's dimension.
   Status Add(int64_t seq, std::string_view code);
   [[nodiscard]] size_t count() const { return header_.count; }
-  // Behind at least one Add. The file is then on the disk, in the place of any with its name.
+  // Requires at least one Add. Afterwards the file is on disk and has replaced any file at `path`.
   Status Finish();
 
  private:

@@ -14,9 +14,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// So many entries behind the last file are worth another one.
+// A new file is built once this many entries are newer than the last file.
 constexpr size_t kEntriesOfNewFile = 1024;
-// A new file takes in the one before it, unless that is more than so many times as large.
+// A new file absorbs the previous one, unless that one is more than this many times as large.
 constexpr size_t kGrowth = 4;
 constexpr size_t kMostChains = 256;
 constexpr size_t kMostBuilds = 64;
@@ -78,8 +78,9 @@ Result<Candidates> IndexFiles::Search(const IndexPart& part, const storage::Snap
   bool all = true, whole_chain = true;
   int64_t after = 0;
   for (const IndexFilePtr& file : chain) {
-    // A later file lacks what was deleted between the snapshot and its making. A moment that the store
-    // has not reached is one of before a loss of power, which took only background writes.
+    // A file newer than the snapshot lacks the entries deleted in between, so it cannot be used. A
+    // moment that the store has not reached dates from before a power failure, which lost only
+    // background writes.
     const uint64_t moment = file->header().moment;
     whole_chain = moment <= snapshot.moment().sequence || moment > deps_.store->LastWrite();
     if (!whole_chain) break;
@@ -187,7 +188,7 @@ Status IndexFiles::Run(const Build& build) {
       entries += chain[--kept]->header().count;
     }
   }
-  // No loss of power may take from the store what the file was made from.
+  // The entries that the file was made from must survive a power failure.
   if (!deps_.commits_are_synced) KDB_RETURN_IF_ERROR(deps_.store->FlushMemtables());
   std::error_code error;
   fs::create_directory(deps_.directory, error);        // the writer tells of a failure

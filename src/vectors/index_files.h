@@ -1,9 +1,10 @@
 // The index files of this machine: which there are, and when they are made and removed.
 //
-// The files of an owner's part of an index form a chain: each begins at the _seq where the one before
-// it ends, and is named after that. What was written behind the last is read from the store. A search
-// that finds much there asks for a new file, which takes in the smaller ones at the chain's end. So
-// writes never wait for a file, and an index that nobody searches has none.
+// The files of an owner's part of an index form a chain: each begins at the _seq where the previous
+// one ends, and is named after that _seq. Entries newer than the last file are read from the store.
+// A search that finds many such entries requests a new file, which also absorbs the smaller files
+// at the end of the chain. So writes never wait for a file, and an index that nobody searches has
+// none.
 #pragma once
 
 #include <atomic>
@@ -25,7 +26,7 @@ namespace kalamdb::vectors {
 // Not owned; all outlive the files.
 struct IndexFilesDeps {
   storage::HotStore* store = nullptr;
-  // Has to go when the store is replaced by another one. It is made when it is needed.
+  // Must be deleted when the store is replaced by another one. Created on demand.
   std::string directory;
   // Whether a row is on the disk before anybody can read it. If not, a build flushes the store.
   bool commits_are_synced = false;
@@ -37,32 +38,33 @@ struct IndexFilesDeps {
 };
 
 struct Candidates {
-  // The _seq of rows by the lower bounds of their distances, nearest first. Some may have been deleted or replaced.
+  // The _seq of rows, keyed by the lower bounds of their distances, nearest first. Some may have
+  // been deleted or replaced.
   std::vector<Shortlist::Item> nearest;
   bool all = false;  // no other row has a vector
 };
 
-// Thread-safe. The worker threads end before it does.
+// Thread-safe. The worker threads must end before this object is destroyed.
 class IndexFiles {
  public:
   // `lost_writes`: the store may have gone back in time, so that no file can be trusted.
   IndexFiles(IndexFilesDeps deps, bool lost_writes);
 
-  // At most `most` of the nearest at the moment of `snapshot`. `thorough`: slower, and misses fewer.
-  // Blocks. Errors: storage, and those of `work`.
+  // Returns up to `most` nearest rows as of `snapshot`. A `thorough` search is slower and misses
+  // fewer rows. Blocks. Errors: storage, and those of `work`.
   Result<Candidates> Search(const IndexPart& part, const storage::Snapshot& snapshot,
                             const QueryVector& query, size_t most, bool thorough, WorkMeter* work);
   // Makes the files anew, without the rows that were deleted or replaced. Does not block.
   void Rebuild(const IndexPart& part) { Request(part, /*whole=*/true); }
-  // `writes` were committed: removes the files of indexes and owners that went with them. Does not
-  // block.
+  // Call it after `writes` were committed. Removes the files of the indexes and owners that they
+  // deleted. Does not block.
   void OnCommit(const storage::WriteBatch& writes);
   // Unmaps the files that nobody reads.
   void ReleaseMemory();
 
   struct Stats {
-    uint64_t builds = 0;  // that have ended well
-    uint64_t open = 0;    // that run or wait
+    uint64_t builds = 0;  // finished successfully
+    uint64_t open = 0;    // running or queued
   };
   [[nodiscard]] Stats stats() const;
 
@@ -80,7 +82,7 @@ class IndexFiles {
   void RequestSweep();
   // Under `mutex_`.
   void Dispatch();
-  // These on the worker.
+  // These run on the worker thread.
   void Work();
   Status Run(const Build& build);
   Status Sweep();
@@ -93,7 +95,7 @@ class IndexFiles {
   std::deque<Build> builds_;                          // the first one may run
   bool sweep_ = false;
   bool working_ = false;
-  int64_t pause_until_micros_ = 0;  // behind a build that failed
+  int64_t pause_until_micros_ = 0;  // set after a failed build
   uint64_t built_ = 0;
 };
 

@@ -19,7 +19,7 @@ namespace kalamdb::vectors {
 namespace {
 
 constexpr size_t kBlock = 64;
-// Sums of floats are kept in so many parts, or the compiler may not add them at the same time.
+// Float sums are split into this many partial sums; otherwise the compiler may not vectorize them.
 constexpr size_t kLanes = 16;
 
 // The Walsh-Hadamard transform of one block, behind a change of the signs that `flips` names.
@@ -126,7 +126,8 @@ KDB_FOR_EACH_PROCESSOR float QuantizeToTwoBits(const float* vector, size_t n, ui
 KDB_FOR_EACH_PROCESSOR size_t EstimateSketches(const char* sketches, size_t count,
                                                const SketchQuery& query, float border,
                                                Estimate* estimates) {
-  // With a fixed number of words the query stays in registers. These are 256, 384 and 768 dimensions.
+  // With a fixed number of words the query stays in registers. These are 256, 384 and 768
+  // dimensions.
   switch (query.words) {
     case 4:
       return EstimateWords(sketches, count, query, 4, border, estimates);

@@ -7,17 +7,18 @@
 
 namespace kalamdb::vectors {
 
-// Numbers of `b` may be this large, so that the sum of 8192 products fits.
+// The largest magnitude allowed in `b`, so that the sum of 8192 products fits into 32 bits.
 inline constexpr int kMaxFineNumber = 2047;
 int32_t Dot(const int8_t* a, const int16_t* b, size_t n);
 // `n` is a multiple of 64.
 float Dot(const float* a, const float* b, size_t n);
 
-// Turns `n` floats, a multiple of 64, so that no few components hold most of the length. Lengths
-// and angles stay. Files depend on it. `scratch` has room for n floats.
+// Rotates a vector of `n` floats, a multiple of 64, to spread its length over all components.
+// Preserves lengths and angles. Index files depend on this exact rotation. `scratch` has room for n
+// floats.
 void Rotate(float* vector, float* scratch, size_t n);
 
-// A vector in two bits for each component, which then is scale × -3, -1, 1 or 3. Each of the two
+// Quantizes each component to two bits, which stand for scale × -3, -1, 1 or 3. Each of the two
 // planes has n / 64 words. Returns the scale.
 float QuantizeToTwoBits(const float* vector, size_t n, uint64_t* high, uint64_t* low);
 
@@ -39,7 +40,8 @@ struct Estimate {
   uint32_t record;
   float key;  // bias - factor × the inner product of signs and query
 };
-// Writes the estimates below `border` of `count` sketches, and returns how many they are.
+// Estimates `count` sketches, writes the estimates that are below `border`, and returns their
+// number.
 size_t EstimateSketches(const char* sketches, size_t count, const SketchQuery& query, float border,
                         Estimate* estimates);
 

@@ -21,10 +21,11 @@ class QueryVector {
   // Of length 1, or 0.
   [[nodiscard]] const std::vector<float>& direction() const { return direction_; }
 
-  // The cosine of the angle to the vector of `code`, about.
+  // The approximate cosine of the angle to the vector of `code`.
   [[nodiscard]] float Cosine(VectorCode code) const;
-  // The vector of `code` is at least so far away. `certain`: whatever the rounding of its components
-  // was. Otherwise the bound is five standard deviations of that rounding below the estimate.
+  // A lower bound on the distance to the vector of `code`. With `certain` it holds for any rounding
+  // of the components. Otherwise the bound is five standard deviations of that rounding below the
+  // estimate.
   [[nodiscard]] double LowerBound(VectorCode code, bool certain) const;
 
  private:
@@ -33,7 +34,7 @@ class QueryVector {
   std::vector<float> direction_;
   std::vector<int16_t> numbers_;  // the direction in steps
   float step_ = 0;
-  double magnitudes_ = 0;  // the sum of those of the direction
+  double magnitudes_ = 0;  // the sum of the absolute values of direction_
 };
 
 }  // namespace kalamdb::vectors

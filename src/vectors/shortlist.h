@@ -1,4 +1,4 @@
-// The few with the smallest keys of many that are offered.
+// Keeps the items with the smallest keys among all that are offered (top-k selection).
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@ class Shortlist {
     int64_t value;
   };
 
-  // `size` is at least 1. It takes memory for twice as many.
+  // `size` is at least 1. The list holds up to twice `size` items in memory.
   explicit Shortlist(size_t size) : size_(size) {}
 
   void Offer(double key, int64_t value) {
@@ -25,11 +25,11 @@ class Shortlist {
     if (items_.size() == 2 * size_) Cut();
   }
   [[nodiscard]] size_t size() const { return size_; }
-  // No key from here on will be among the smallest.
+  // Keys at or above this value cannot be among the smallest.
   [[nodiscard]] double border() const { return border_; }
   // Whether it has all that were offered.
   [[nodiscard]] bool has_all() const { return border_ == HUGE_VAL && items_.size() <= size_; }
-  // In no order. Once.
+  // Returns the items in no particular order. Call it only once.
   std::vector<Item> Take() {
     if (items_.size() > size_) Cut();
     return std::move(items_);
