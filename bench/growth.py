@@ -104,11 +104,17 @@ def starts(server, sizes):
     return found
 
 
-def start_after_kill(server):
+def fill_at_once(server, name, rows):
+    """Rows of a kilobyte in one statement. Only that makes a log longer than 32 MiB: the next write would begin a new one."""
+    server.sql("CREATE TABLE %s (id BIGINT PRIMARY KEY, body TEXT) WITH (TYPE = 'SHARED')" % name)
+    server.sql("INSERT INTO %s SELECT i, repeat(md5(i::text), 30) FROM generate_series(1, %d) g(i)" % (name, rows))
+
+
+def start_after_kill(server, write, rows):
     """The same with a log of writes that are in no file yet, and how long that was."""
     taken, logs = [], []
     for r in range(STARTS):
-        fill(server, "bench.killed_%d" % r, 50_000)
+        write(server, "bench.%s_%d" % (write.__name__, r), rows)
         server.disconnect()
         server.end(signal.SIGKILL)
         logs.append(sum(map(os.path.getsize, glob.glob(server.directory + "/data/rocksdb/*.log"))) / 2**20)
@@ -118,13 +124,14 @@ def start_after_kill(server):
 
 
 def measure(rounds, scale):
-    server = Server()
+    server = Server(extra="[execution]\nmax_write_bytes = %d\nmemory_limit = %d\n" % (256 << 20, 256 << 20))
     try:
         server.login()
         server.sql("CREATE NAMESPACE bench; CREATE NAMESPACE many")
         start = starts(server, [n // scale // 250 * 250 for n in TABLES])
-        killed, log = start_after_kill(server)
-        start["a kill, with %.0f MiB of log" % log] = killed
+        for write, rows in ((fill, 50_000), (fill_at_once, 100_000)):
+            killed, log = start_after_kill(server, write, rows // scale)
+            start["a kill, with %.0f MiB of log" % log] = killed
         print(start, flush=True)
         users, rows = ([n // scale for n in sizes] for sizes in (USERS, ROWS))
         fill_users(server, users[-1])

@@ -11,6 +11,7 @@ from wsloop import Loop, Socket, raise_file_limit
 MIB = 1 << 20
 ROWS = int(os.environ.get("MEMORY_ROWS", "200000"))
 SUBSCRIBERS = 2000
+DISCONNECTS = TABLES = 10_000
 
 
 def status(server, *names):
@@ -94,6 +95,14 @@ class TestMemory(MemoryTest):
         first = subscribe()
         self.say("more for 10 000 subscribers, from %d" % SUBSCRIBERS, (subscribe() - first) / SUBSCRIBERS * 10000, 7)
 
+    def test_empty_tables(self):
+        server, root = self.start()
+        settled(server, 6, "VmRSS")
+        before = status(server, "RssAnon")[0]
+        for first in range(0, TABLES, 250):
+            root.sql("; ".join("CREATE TABLE m.t%d (id BIGINT PRIMARY KEY, body TEXT) WITH (TYPE = 'USER')" % i for i in range(first, first + 250)))
+        self.say("more at rest with %d empty tables" % TABLES, settled(server, before + 1) - before, 1)
+
     def test_at_rest_after_work(self):
         server, root = self.start()
         self.say("resident at rest", settled(server, 6, "VmRSS"), 6)
@@ -104,7 +113,8 @@ class TestMemory(MemoryTest):
         self.say("peak of %d inserted rows" % ROWS, peak, 32)
         root.sql("SELECT room, COUNT(*) FROM m.rows GROUP BY room")
         root.sql("STORAGE FLUSH TABLE m.rows")
-        sockets = [socket.create_connection(("127.0.0.1", server.port)) for _ in range(900)]
+        raise_file_limit(DISCONNECTS + 500)
+        sockets = [socket.create_connection(("127.0.0.1", server.port)) for _ in range(DISCONNECTS)]
         for s in sockets:
             s.close()
         self.say("more at rest after inserts, analytics, flush and disconnects", settled(server, before + 2) - before, 2)
