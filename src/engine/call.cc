@@ -147,17 +147,24 @@ void Call::Fail(const Status& status, bool running, size_t number, std::string_v
       log->Error("sql", "statement of user {} failed: {}", user, why);
     });
   }
+  FailTransaction();
   const Ending ending = MakeEnding(status.code());
   // The slowest of all are killed, or run out of time.
   if (running) ReportIfSlow(ending.took_millis);
   answer->Fail({status, running, number, text, request.sql}, ending);
 }
 
-void Call::BreakOff(Status status) {
+void Call::FailTransaction() {
   TransactionLease& transaction = session.transaction;
-  // The client never learned its id.
-  if (transaction && request.begins_transaction) transaction.End();
-  if (transaction) transaction->failed = true;
+  if (!transaction && !request.transaction.empty()) (void)EnterLasting();  // refused before it ran
+  if (transaction && transaction->lasting && !request.begins_transaction) {
+    transaction->failed = true;
+  } else {
+    transaction.End();
+  }
+}
+
+void Call::BreakOff(Status status) {
   if (session.took_effect) {
     status = Status(ErrorCode::kOutcomeUnknown,
                     fmt::format("the request, or a part of it, may have taken effect; its answer "

@@ -113,6 +113,9 @@ struct Call {
   // Fails in the middle of a statement. An answer that is already complete ignores the failure; a
   // stream that has begun is cut off when the call is destroyed.
   void BreakOff(Status status);
+  // A multi-request transaction stays open after an error, for ROLLBACK TO. One that this request
+  // began is ended, because the client does not know its id.
+  void FailTransaction();
   // Releases the transaction, so that the client's next request finds it free.
   Ending MakeEnding(ErrorCode outcome);
   void LogSoon(std::function<void(Logger*)> write) const;

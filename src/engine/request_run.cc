@@ -20,7 +20,7 @@ namespace {
 // Statements of a transaction on an I/O thread. Each costs some microseconds, however little it
 // does.
 constexpr size_t kMostAtOnce = 16;
-// Longest batch text whose trees are kept. A tree takes up to 350 times the bytes of its text.
+// A batch keeps the trees of its first so many bytes. A tree takes up to 350 times its text.
 constexpr size_t kKeptBatchBytes = 2 << 10;
 
 }  // namespace
@@ -393,16 +393,8 @@ void RequestRun::Count(const sql::Statement& statement, const StatementResult& r
   }
 }
 
-// A multi-request transaction stays open after an error, for ROLLBACK TO. One that this request
-// began is ended, because the client does not know its id.
 void RequestRun::Fail(const Status& status, bool running, size_t i) {
   if (budget_ != nullptr) return;  // a worker finds the same error again, and reports it
-  TransactionLease& transaction = call_.session.transaction;
-  if (transaction && transaction->lasting && !call_.request.begins_transaction) {
-    transaction->failed = true;
-  } else {
-    transaction.End();
-  }
   call_.Fail(status, running, i + 1, i < statements_.size() ? statements_[i].text : TextOf(i));
 }
 

@@ -167,12 +167,14 @@ class Transactions(unittest.TestCase):
     def test_a_refused_statement_is_a_failed_one(self):
         self.root.sql("CREATE USER eve WITH PASSWORD 'a password of eve' ROLE user")
         eve = self.server.login("eve", "a password of eve")
-        t = eve.post({"sql": "BEGIN", "transaction": "begin"})[1]["transaction"]
-        status, _ = eve.post({"sql": "INSERT INTO t.mine (id) VALUES (1); EXECUTE AS USER 'root' (SELECT 1)", "transaction": t})
-        self.assertGreaterEqual(status, 400)
-        _, body = eve.post({"sql": "COMMIT", "transaction": t})
-        self.assertIn("one of its statements had failed", body["error"]["message"])
-        self.assertEqual(eve.value("SELECT COUNT(*) FROM t.mine"), "0")
+        for refused in ("SELECT 1; EXECUTE AS USER 'root' (SELECT 1)", "SELEC 1", "DROP NAMESPACE t"):
+            t = eve.post({"sql": "INSERT INTO t.mine (id) VALUES (1)", "transaction": "begin"})[1]["transaction"]
+            status, body = eve.post({"sql": refused, "transaction": t})
+            self.assertGreaterEqual(status, 400)
+            self.assertEqual(body["transaction"], t)
+            _, body = eve.post({"sql": "COMMIT", "transaction": t})
+            self.assertIn("one of its statements had failed", body["error"]["message"])
+            self.assertEqual(eve.value("SELECT COUNT(*) FROM t.mine"), "0")
 
     def test_another_role_ends_it(self):
         self.root.sql("CREATE USER sam WITH PASSWORD 'a password of sam' ROLE service")
