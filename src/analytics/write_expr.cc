@@ -231,7 +231,6 @@ std::string SqlWriter::Bind(BoundValue value) {
 Result<Fragment> SqlWriter::WriteLiteral(const sql::Expr& e) {
   const Datum& d = e.value.datum();
   if (d.null) return Fragment::Of("NULL", DataType::Of(TypeKind::kNull));
-  if (options_.WritesDecimals() && query::IsLongFraction(e)) return SpelledFragment(e.text);
   const DataType type = DataType::Of(d.kind);
   switch (d.kind) {
     case TypeKind::kBoolean:

@@ -75,7 +75,7 @@ Result<size_t> Ordinal(const sql::Expr& e, size_t outputs, std::string_view clau
 }
 
 // Whether a CAST gives what an assignment to such a column would. A fraction for an integer is an
-// exception: the CAST rounds it, as PostgreSQL does, where a common type could round whole numbers.
+// exception: the CAST rounds it. A common type could round the large integers beside it instead.
 bool CastsAsAssigned(const Fragment& value, TypeKind column) {
   if (!value.type || value.Is(TypeKind::kList)) return false;
   const TypeKind kind = value.type->kind;

@@ -1,8 +1,9 @@
 // Expressions: syntax tree -> bound tree of src/expr.
 #include <algorithm>
-#include <cfloat>
 
 #include "expr/functions.h"
+#include "query/assigned_literals.h"
+#include "query/clone_ast.h"
 #include "query/expr_binder.h"
 #include "query/select.h"
 #include "types/convert.h"
@@ -109,15 +110,6 @@ std::string FractionSpelling(const sql::Expr& ast) {
   return ast.text.find_first_not_of("+-.0123456789") == std::string::npos ? ast.text : "";
 }
 
-bool IsLongFraction(const sql::Expr& ast) {
-  if (ast.kind != sql::ExprKind::kLiteral || ast.text.size() <= DBL_DIG) return false;
-  std::string digits = FractionSpelling(ast);
-  std::erase_if(digits, [](char c) { return c < '0' || c > '9'; });
-  const size_t first = digits.find_first_not_of('0');
-  return first != std::string::npos && digits.size() <= kMaxDecimalPrecision &&
-         digits.find_last_not_of('0') - first >= DBL_DIG;
-}
-
 std::string RoundedSpelling(const sql::Expr& ast) {
   return ast.name == "round" && !ast.args.empty() && ast.args[0] != nullptr
              ? FractionSpelling(*ast.args[0])
@@ -182,7 +174,6 @@ BindScope BindScope::Of(const PlanOptions& options) {
   scope.params = options.params;
   scope.default_ns = options.default_ns;
   scope.work = options.work;
-  scope.writes_decimals = options.WritesDecimals();
   return scope;
 }
 
@@ -208,7 +199,6 @@ Result<ExprPtr> ExprBinder::Bind(const sql::Expr& ast) {
 Result<ExprPtr> ExprBinder::BindNode(const sql::Expr& ast) {
   switch (ast.kind) {
     case sql::ExprKind::kLiteral:
-      if (scope_.writes_decimals && IsLongFraction(ast)) return DecimalConstant(ast.text);
       return expr::MakeConstant(ast.value, DataType::Of(ast.value.datum().kind));
     case sql::ExprKind::kParam:
       return BindParam(ast);
@@ -513,10 +503,12 @@ Result<ExprPtr> ExprBinder::BindForColumn(const sql::Expr& ast, const Column& co
     value = expr::MakeConstant(Value::Text(std::move(spelling)), DataType::Of(TypeKind::kText));
   } else if (column.type.kind == TypeKind::kEmbedding && ast.kind == sql::ExprKind::kArray) {
     KDB_ASSIGN_OR_RETURN(value, BindArrayText(ast));
+  } else if (column.type.kind == TypeKind::kDecimal && !ast.args.empty()) {
+    const sql::ExprPtr exact = CloneExpr(ast);
+    CastAssignedLiterals(exact.get(), column.type);
+    KDB_ASSIGN_OR_RETURN(value, Bind(*exact));
   } else {
-    BindScope scope = scope_;
-    scope.writes_decimals = column.type.kind == TypeKind::kDecimal;
-    KDB_ASSIGN_OR_RETURN(value, ExprBinder(scope).Bind(ast));
+    KDB_ASSIGN_OR_RETURN(value, Bind(ast));
   }
   return expr::MakeColumnCoercion(std::move(value), column.type, column.name);
 }

@@ -37,7 +37,6 @@ struct BindScope {
   // Set when an expression names _deleted: tombstones are then not hidden.
   bool* mentions_deleted = nullptr;
   OuterBinder* outer = nullptr;  // null: no subqueries, and no outer names
-  bool writes_decimals = false;  // as PlanOptions::WritesDecimals
 
   // For the expressions of a statement, without columns. `options` outlives the scope.
   static BindScope Of(const PlanOptions& options);

@@ -45,8 +45,6 @@ class ExprBinder {
 // The spelling of a number with a fraction ("-1.50"); empty if `ast` is no such number or has an
 // exponent.
 std::string FractionSpelling(const sql::Expr& ast);
-// Whether `ast` is a literal with a fraction whose digits a DECIMAL holds, and a DOUBLE does not.
-bool IsLongFraction(const sql::Expr& ast);
 // The spelling of the number that a call of ROUND is given, which is then a DECIMAL; empty as
 // above.
 std::string RoundedSpelling(const sql::Expr& ast);

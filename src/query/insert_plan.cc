@@ -3,6 +3,8 @@
 #include <unordered_set>
 
 #include "catalog/index_key.h"
+#include "query/assigned_literals.h"
+#include "query/clone_ast.h"
 #include "query/dml_target.h"
 #include "query/explanation.h"
 #include "query/expr_binder.h"
@@ -449,10 +451,13 @@ class InsertPlanner {
     PlanOptions options = options_;
     options.default_limit = options.max_limit = 0;
     options.declared_columns = true;
+    const sql::SelectPtr exact = CloneSelect(source);
     for (const size_t target : plan_->targets_) {
-      options.written_into.push_back(plan_->table_->schema->column(target).type);
+      const DataType& type = plan_->table_->schema->column(target).type;
+      CastAssignedLiterals(exact.get(), options.written_into.size(), type);
+      options.written_into.push_back(type);
     }
-    KDB_ASSIGN_OR_RETURN(plan_->source_, PlanSelect(source, plan_->sources_, analytics_, options));
+    KDB_ASSIGN_OR_RETURN(plan_->source_, PlanSelect(*exact, plan_->sources_, analytics_, options));
     const size_t width = plan_->source_->columns().size();
     return width == 0 ? Status::Ok() : FitWidth(width);
   }

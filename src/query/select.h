@@ -1,7 +1,6 @@
 // SELECT: planning picks the row engine where it can, the analytical engine for everything else.
 #pragma once
 
-#include <algorithm>
 #include <functional>
 #include <memory>
 #include <string>
@@ -31,11 +30,6 @@ struct PlanOptions {
   // Types of the columns that the outputs are written into; empty: they are the answer. The rows of
   // VALUES go to these directly, not by way of the type that the rows have in common.
   std::vector<DataType> written_into;
-  // Then a literal with more digits than a DOUBLE holds is a DECIMAL (IsLongFraction).
-  [[nodiscard]] bool WritesDecimals() const {
-    return std::ranges::find(written_into, TypeKind::kDecimal, &DataType::kind) !=
-           written_into.end();
-  }
   // What planning may spend; null: no bound. As RunContext::work.
   WorkMeter* work = nullptr;
   // The role that will see planning errors. These errors name columns, so a table that this role

@@ -9,6 +9,7 @@
 // and SET are soon done: a statement over many rows gets through beside a stream of small ones.
 #include <unordered_set>
 
+#include "query/assigned_literals.h"
 #include "query/clone_ast.h"
 #include "query/dml_target.h"
 #include "query/explanation.h"
@@ -503,11 +504,8 @@ class SelectionPlanner {
                                                 ? columns.column(*columns.primary_key()).name
                                                 : std::string(kSeqColumn)));
     select.items.push_back(ColumnItem(name, std::string(kSeqColumn)));
-    PlanOptions options = options_;
-    options.default_limit = options.max_limit = 0;
-    options.written_into.resize(select.items.size());
+    const size_t first_value = select.items.size();
     for (size_t i : plan_->selected_) {
-      options.written_into.push_back(columns.column(plan_->set_[i].ordinal).type);
       sql::SelectItem item;
       item.expr = CloneExpr(*(*s.set)[i].value);
       item.alias = fmt::format("set_{}", i);
@@ -520,6 +518,12 @@ class SelectionPlanner {
     select.from.push_back(std::move(from));
     for (const sql::TableRefPtr& other : s.from) select.from.push_back(CloneTable(*other));
     select.where = CloneExpr(*s.where);
+    for (size_t i = 0; i < plan_->selected_.size(); ++i) {
+      const Column& column = columns.column(plan_->set_[plan_->selected_[i]].ordinal);
+      CastAssignedLiterals(&select, first_value + i, column.type);
+    }
+    PlanOptions options = options_;
+    options.default_limit = options.max_limit = 0;
     KDB_ASSIGN_OR_RETURN(plan_->selection_,
                          PlanSelect(select, plan_->sources_, analytics_, options));
     return Status::Ok();

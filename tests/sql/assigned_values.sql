@@ -25,6 +25,9 @@ UPDATE m SET n = v.n FROM (VALUES (6, 12345678901234.5678), (99, 0.5)) v(i, n) W
 statement count 1
 UPDATE m SET n = CASE WHEN id = 7 THEN 12345678901234.5678 ELSE 0.5 END WHERE id = 7
 
+statement count 2
+INSERT INTO m (id, n) SELECT 8, 12345678901234.5678 UNION ALL SELECT 9, 0.5
+
 query
 SELECT id, n FROM m ORDER BY id
 ----
@@ -35,6 +38,25 @@ SELECT id, n FROM m ORDER BY id
 5|12345678901234.5678
 6|12345678901234.5678
 7|12345678901234.5678
+8|12345678901234.5678
+9|0.5000
+
+# Literals of other columns, and operands, stay DOUBLEs.
+query
+UPDATE m SET n = v.n, d = v.d FROM (VALUES (9, 1.5, 0.09158478740507359), (99, 1.5, 1e-7)) v(i, n, d) WHERE id = i RETURNING m.d = 0.09158478740507359
+----
+true
+
+query
+UPDATE m SET n = 3.141592653589793 * 3.141592653589793 * 3.141592653589793 WHERE id = 9 RETURNING n
+----
+31.0063
+
+# One that is too large for the column is no error while it is not chosen.
+query
+UPDATE m SET n = CASE WHEN id = 0 THEN 123456789012345678.5 ELSE 2.5 END WHERE id = 9 RETURNING n
+----
+2.5000
 
 query
 SELECT d = 0.1 + 0.2 FROM m WHERE id = 3

@@ -1,0 +1,17 @@
+// A literal with a fraction is a DOUBLE, which holds 15 digits. If a longer one becomes the value of
+// a DECIMAL column, these functions put a cast to the column's type around it, and around the
+// literals that it shares a type with. Literals that are only operands stay as they are.
+#pragma once
+
+#include <cstddef>
+
+#include "sql/ast.h"
+
+namespace kalamdb::query {
+
+// `value` is assigned to a column of type `column`. Does nothing unless that is a DECIMAL.
+void CastAssignedLiterals(sql::Expr* value, const DataType& column);
+// The same for the output of `select` with the index `output`.
+void CastAssignedLiterals(sql::Select* select, size_t output, const DataType& column);
+
+}  // namespace kalamdb::query
