@@ -10,6 +10,8 @@ namespace kalamdb::error_words {
 inline constexpr std::string_view kUnknownTable = "Table not found";
 // Is in the refusal of a statement that writes too many rows at once.
 inline constexpr std::string_view kTooManyWrites = "execution.max_user_writes";
+// Is the refusal of a statement that is too large even for an idle server.
+inline constexpr std::string_view kNeverFits = "needs more memory than execution.memory_limit";
 // Begins the refusal of a request whose body is too large.
 inline constexpr std::string_view kBodyTooLarge = "Request body exceeds maximum allowed size";
 // Is in the refusal of `last_rows` for a live query that the server runs again after each change.

@@ -3,11 +3,17 @@
 
 #include <atomic>
 #include <cstdint>
+#include <string>
 #include <utility>
 
+#include "base/error_words.h"
 #include "base/status.h"
 
 namespace kalamdb {
+
+// How much larger than its text a usual INSERT of many rows is while it is parsed and bound. The
+// bound on request bodies leaves room for that.
+inline constexpr uint64_t kParsedSizeFactor = 20;
 
 // Thread-safe.
 class MemoryBudget {
@@ -48,14 +54,17 @@ class MemoryClaim {
  public:
   static constexpr uint64_t kFreeBytes = 1 << 20;
 
-  // Null: no bound.
-  explicit MemoryClaim(MemoryBudget* budget = nullptr) : budget_(budget) {}
+  // A null `budget` is no bound. The first `step` bytes are free, and the claim grows in such steps.
+  // Holders that are many and live long need a small one.
+  explicit MemoryClaim(MemoryBudget* budget = nullptr, uint64_t step = kFreeBytes)
+      : budget_(budget), step_(step) {}
   MemoryClaim(MemoryClaim&& other) noexcept
-      : budget_(other.budget_), held_(std::exchange(other.held_, 0)) {}
+      : budget_(other.budget_), step_(other.step_), held_(std::exchange(other.held_, 0)) {}
   MemoryClaim& operator=(MemoryClaim&& other) noexcept {
     if (this == &other) return *this;
     Release();
     budget_ = other.budget_;
+    step_ = other.step_;
     held_ = std::exchange(other.held_, 0);
     return *this;
   }
@@ -63,7 +72,7 @@ class MemoryClaim {
 
   // Whether the holder may have `bytes` in all. When not, it keeps what it has.
   [[nodiscard]] bool Hold(uint64_t bytes) {
-    if (bytes <= held_ || bytes <= kFreeBytes || budget_ == nullptr) return true;
+    if (bytes <= held_ || bytes <= step_ || budget_ == nullptr) return true;
     const uint64_t more = RoundUp(bytes) - held_;
     if (!budget_->Take(more)) return false;
     held_ += more;
@@ -72,7 +81,7 @@ class MemoryClaim {
   // The error after Hold(bytes) has failed. It asks for a retry only if one can succeed.
   [[nodiscard]] Status Refusal(uint64_t bytes) const {
     if (budget_ == nullptr || RoundUp(bytes) <= budget_->limit()) return OutOfMemory();
-    return LimitExceeded("needs more memory than execution.memory_limit");
+    return LimitExceeded(std::string(error_words::kNeverFits));
   }
   // Like Hold, but returns the error of Refusal.
   Status Require(uint64_t bytes) { return Hold(bytes) ? Status() : Refusal(bytes); }
@@ -81,11 +90,12 @@ class MemoryClaim {
   }
 
  private:
-  static uint64_t RoundUp(uint64_t bytes) {
-    return (bytes + kFreeBytes - 1) / kFreeBytes * kFreeBytes;
+  [[nodiscard]] uint64_t RoundUp(uint64_t bytes) const {
+    return (bytes + step_ - 1) / step_ * step_;
   }
 
   MemoryBudget* budget_;
+  uint64_t step_;
   uint64_t held_ = 0;
 };
 

@@ -57,7 +57,7 @@ bool SameVersionAndColumns(const Schema& a, const Schema& b) {
 }  // namespace
 
 struct Catalog::Impl {
-  explicit Impl(storage::HotStore* s) : store(s), cache(kMaxCachedTables, kMaxCachedBytes) {}
+  Impl(storage::HotStore* s, size_t cache_bytes) : store(s), cache(kMaxCachedTables, cache_bytes) {}
 
   storage::HotStore* store;
   SchemaInterner interner;
@@ -171,7 +171,8 @@ struct Catalog::Impl {
   }
 };
 
-Catalog::Catalog(storage::HotStore* store) : impl_(std::make_unique<Impl>(store)) {}
+Catalog::Catalog(storage::HotStore* store, size_t cache_bytes)
+    : impl_(std::make_unique<Impl>(store, cache_bytes)) {}
 Catalog::~Catalog() = default;
 
 Result<MetaChange> Catalog::PrepareFirstRecords(const LocalStorage& local, int64_t now_millis) {

@@ -70,7 +70,7 @@ struct LocalStorage {
 
 class Catalog : public MetaListener {
  public:
-  explicit Catalog(storage::HotStore* store);
+  explicit Catalog(storage::HotStore* store, size_t cache_bytes = kMaxCachedBytes);
   ~Catalog() override;
 
   // kTableNotFound: "Table not found: ns.t" is the engine's wording; here the message is

@@ -129,12 +129,21 @@ size_t TableInfo::memory_bytes() const {
     bytes += sizeof route + route.topic.size() + 4 * route.filter.text.size();
   }
   for (const SchemaPtr& version : versions) bytes += version->memory_bytes();
-  // The texts of rules and what was made of them.
   for (const CheckInfo& check : checks) bytes += sizeof check + 4 * check.text.size();
   for (const PolicyInfo& policy : policies) {
     bytes += sizeof policy + 4 * (policy.using_text.size() + policy.check_text.size());
   }
   return bytes;
+}
+
+size_t TableInfo::compiled_rule_bytes() const {
+  constexpr size_t kBytesPerCharacter = 64;  // a node of 200 bytes for every three characters
+  size_t characters = 0;
+  for (const CheckInfo& check : checks) characters += check.text.size();
+  for (const PolicyInfo& policy : policies) {
+    characters += policy.using_text.size() + policy.check_text.size();
+  }
+  return characters * kBytesPerCharacter;
 }
 
 const IndexInfo* TableInfo::FindIndex(std::string_view lower_name) const {

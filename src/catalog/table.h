@@ -253,6 +253,8 @@ struct TableInfo {
   }
   // What the definition takes, with all versions of its columns.
   [[nodiscard]] size_t memory_bytes() const;
+  // An estimate of what `row_rules` takes in addition, once it is compiled.
+  [[nodiscard]] size_t compiled_rule_bytes() const;
   // Checks the expressions of all indexes and routes.
   [[nodiscard]] Status CheckBound() const;
   // Null: there is none of that name.

@@ -278,7 +278,9 @@ class Batch {
       const auto says = [&status](std::string_view words) {
         return status.message().find(words) != std::string_view::npos;
       };
-      if (may_repeat && (says(error_words::kTooManyWrites) || says(error_words::kBodyTooLarge))) {
+      const bool too_much = says(error_words::kTooManyWrites) || says(error_words::kBodyTooLarge) ||
+                            says(error_words::kNeverFits);
+      if (may_repeat && too_much) {
         most_rows_ = count / 2;
         continue;
       }

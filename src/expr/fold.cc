@@ -63,6 +63,7 @@ class Folding {
       frame_.Fail(ExecutionError(
           fmt::format("Constant expressions make more than {} MiB of text", kMaxArenaBytes >> 20)));
     }
+    if (Status lack = memory_.Require(kept_); !lack.ok()) frame_.Fail(std::move(lack));
     Value value(frame_.error.ok() ? d : Datum());
     frame_.arena = callers;
     Status error = std::exchange(frame_.error, std::move(before));
@@ -78,7 +79,8 @@ class Folding {
   EvalFrame& frame_;
   bool keep_volatile_;
   size_t kept_ = 0;
-  uint64_t grown_ = 0;  // nodes
+  MemoryClaim memory_{frame_.arena != nullptr ? frame_.arena->budget() : nullptr};  // of kept_
+  uint64_t grown_ = 0;                                                              // nodes
 };
 
 }  // namespace

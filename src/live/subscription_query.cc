@@ -117,6 +117,17 @@ bool BindProjection(const sql::Select& select, const Schema& schema, Subscriptio
   return true;
 }
 
+// Small filters are free, so that other accounts' large ones cannot keep them out.
+bool ClaimFilterMemory(MemoryBudget* budget, SubscriptionQuery* query) {
+  constexpr size_t kFreeBytes = 8 << 10;
+  const size_t bytes = query->filter == nullptr ? 0 : query->filter->bytes();
+  if (bytes <= kFreeBytes) return true;
+  MemoryClaim claim(budget, kFreeBytes);
+  if (!claim.Hold(bytes)) return false;
+  query->memory = std::make_shared<const MemoryClaim>(std::move(claim));
+  return true;
+}
+
 // Finds a conjunct `column = constant` whose constant is of the column's own type, so that equal
 // values have equal bytes.
 void FindEquality(SubscriptionQuery* query) {
@@ -164,6 +175,11 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
   scope.default_ns = who.default_ns;
   if (!BindProjection(select, schema, query.get(), refusal)) return nullptr;
   if (!BindFilter(select, scope, who, now_micros, query.get(), refusal)) return nullptr;
+  if (!ClaimFilterMemory(sources.filter_memory, query.get())) {
+    return Refuse(
+        refusal, "SUBSCRIPTION_LIMIT_EXCEEDED",
+        "The filters of all live queries take too much memory (memory.budget); use a shorter one");
+  }
   FindEquality(query.get());
 
   if (!IsAdmin(who.role)) {

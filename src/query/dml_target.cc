@@ -446,6 +446,7 @@ Result<std::shared_ptr<const ReturningList>> ReturningList::Bind(
         const Column& column = table->schema->column(i);
         add(expr::MakeColumn(i, column.type), column.name);
       }
+      KDB_RETURN_IF_ERROR(CheckRowWidth("RETURNING", list->outputs_.size()));
       continue;
     }
     Result<ExprPtr> bound = BindExpr(*item.expr, scope);

@@ -89,6 +89,7 @@ class RowPlanner {
       const Column& column = scope_.schema->column(i);
       AddOutput(expr::MakeColumn(i, column.type), column.name);
     }
+    KDB_RETURN_IF_ERROR(CheckRowWidth("A select list", plan_->outputs_.size()));
     if (plan_->outputs_.empty()) return InvalidSql("The select list is empty");
     return Status::Ok();
   }

@@ -129,7 +129,7 @@ class Merger {
     for (sql::SelectItem& item : query_.items) {
       if (item.expr->kind == sql::ExprKind::kStar) {
         if (!IsQualifier(item.expr->path, item.expr->path.size())) return false;
-        if (!AddStar(std::move(item), &items)) return false;
+        if (!AddStar(std::move(item), &items) || items.size() > kMaxRowWidth) return false;
         continue;
       }
       const std::string name = DefaultColumnName(*item.expr);

@@ -98,7 +98,7 @@ Status Assembly::Impl::OpenStore() {
   const shard::ShardMap shards;
   CleanTemporary(data + "/tmp");
   if (node != nullptr) KDB_RETURN_IF_ERROR(node->Open(store.get()));
-  catalog = std::make_unique<catalog::Catalog>(store.get());
+  catalog = std::make_unique<catalog::Catalog>(store.get(), config.memory.table_cache_bytes);
   catalog->set_term_binder(query::BindIndexTerms);
   cold::StorageOptions storage_options;
   storage_options.data_path = data;

@@ -15,6 +15,14 @@
 namespace kalamdb::shard {
 namespace {
 
+// An account may keep dozens of transactions open. Their free bytes together stay near its budget.
+MemoryClaim ClaimOfTransaction(MemoryBudget* budget) {
+  constexpr uint64_t kParts = 32, kLeastStep = 32 << 10;
+  if (budget == nullptr) return MemoryClaim();
+  return MemoryClaim(budget,
+                     std::clamp(budget->limit() / kParts, kLeastStep, MemoryClaim::kFreeBytes));
+}
+
 using Action = Mutation::Action;
 
 // Asked by the writer when the version that a row replaces is no longer the newest, and for a row
@@ -47,7 +55,7 @@ Transaction::Transaction(const storage::HotStore* store, const ShardMap& shards,
       shards_(shards),
       max_bytes_(max_bytes),
       snapshot_(store->GetSnapshot()),
-      memory_(memory),
+      memory_(ClaimOfTransaction(memory)),
       last_seqs_(static_cast<size_t>(shards.Count())) {}
 
 CommandOutcome Transaction::Write(std::vector<RowCommand> rows) {

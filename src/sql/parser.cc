@@ -17,11 +17,12 @@ namespace {
 
 Status ParserOutOfMemory() { return {ErrorCode::kUnavailable, "out of memory while parsing"}; }
 
-Status RequireMemory(Tokens tokens, MemoryClaim* memory) {
-  // Long lists of values took 340 to 420 bytes for each token while they were parsed and planned.
-  constexpr uint64_t kBytesPerToken = 512;
-  return memory == nullptr ? Status() : memory->Require(tokens.size() * kBytesPerToken);
+// Claims what the tree and the plan will take, beyond `covered` bytes that count elsewhere.
+Status RequireMemory(uint64_t bytes, uint64_t covered, MemoryClaim* memory) {
+  return memory == nullptr || bytes <= covered ? Status() : memory->Require(bytes - covered);
 }
+// Measured with long lists of values: 340 to 420 by the grammar, up to 180 in a plain INSERT.
+constexpr uint64_t kBytesPerToken = 512, kBytesPerPlainToken = 180;
 
 // The tokens of one statement, its closing semicolons taken off.
 Status LexStatement(std::string_view text, std::vector<Token>* tokens) {
@@ -47,10 +48,12 @@ Result<Statement> Parse(std::string_view text, Role role, Dialect dialect, Memor
     inner = (*wrapper)->inner;
     statement.execute_as = std::move((*wrapper)->user);
   }
+  KDB_RETURN_IF_ERROR(
+      RequireMemory(inner.size() * kBytesPerPlainToken, text.size() * kParsedSizeFactor, memory));
   if (std::optional<Insert> insert = ParsePlainInsert(text, inner)) {
     statement.body = std::move(*insert);
   } else {
-    KDB_RETURN_IF_ERROR(RequireMemory(inner, memory));
+    KDB_RETURN_IF_ERROR(RequireMemory(inner.size() * kBytesPerToken, 0, memory));
     const Role runs_as = statement.execute_as ? std::min(role, Role::kUser) : role;
     KDB_ASSIGN_OR_RETURN(ClassifiedStatement parsed,
                          ClassifyAndParse(text, inner, role, runs_as, dialect));
@@ -79,7 +82,7 @@ Result<SelectPtr> ParseSubscription(std::string_view text, MemoryClaim* memory) 
       if (bad.code() == ErrorCode::kBatchParse) return InvalidSql("Unterminated quote or comment");
       return bad;
     }
-    KDB_RETURN_IF_ERROR(RequireMemory(tokens, memory));
+    KDB_RETURN_IF_ERROR(RequireMemory(tokens.size() * kBytesPerToken, 0, memory));
     TableName name;
     return ParseSubscriptionQuery(text, tokens, &name);
   } catch (const std::exception&) {

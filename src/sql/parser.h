@@ -29,8 +29,8 @@ Result<std::vector<std::string_view>> SplitBatch(std::string_view text);
 // ..."), kInvalidInput (EXECUTE AS USER wrapper). Syntax errors have a position; those of planning
 // get theirs from the locations in the tree.
 //
-// Unless `memory` is null, it first claims what the tree and its plan will take. A plain INSERT is
-// exempt: it takes little more than its request, which has its own limit.
+// Unless `memory` is null, it first claims what the tree and its plan will take. A plain INSERT
+// claims only what exceeds kParsedSizeFactor.
 Result<Statement> ParseStatement(std::string_view text, Role role,
                                  Dialect dialect = Dialect::kKalam, MemoryClaim* memory = nullptr);
 

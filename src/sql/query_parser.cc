@@ -13,6 +13,18 @@ namespace {
 
 constexpr size_t kMaxTokens = 100'000;
 
+// A plan copies a name for each of its uses.
+Status CheckNameLengths(Tokens tokens) {
+  constexpr size_t kMaxNameBytes = 512;
+  for (const Token& token : tokens) {
+    const bool name = token.kind == TokenKind::kWord || token.kind == TokenKind::kQuotedName;
+    if (name && token.length > kMaxNameBytes) {
+      return InvalidSql(fmt::format("A name may have {} bytes", kMaxNameBytes)).At(token.offset);
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Status UnsupportedStatement(std::string_view statement) {
@@ -27,6 +39,7 @@ Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens, Dialect dia
   if (tokens.size() > kMaxTokens && !TokenCursor(text, tokens).Is("INSERT")) {
     return InvalidSql(fmt::format("A statement may have {} words and signs", kMaxTokens));
   }
+  KDB_RETURN_IF_ERROR(CheckNameLengths(tokens));
   PgText prepared(dialect);
   if (Status bad = prepared.Prepare(text, tokens); !bad.ok()) return bad;
   Result<StatementVariant> body = Status(ErrorCode::kInternal, "not parsed");

@@ -4,7 +4,7 @@ import threading
 import time
 import unittest
 
-from kalamdb import SqlError
+from kalamdb import Live, SqlError
 from test_history import flush
 from test_memory import MemoryTest, anonymous, fill, status
 
@@ -78,8 +78,44 @@ class TestBudget(MemoryTest):
             self.assertEqual(len(root.sql(("SELECT %s;" % ",".join(["1"] * 1500)) * 58)), 58)
             self.assertEqual(len(root.sql("SELECT 1;" * 19000)), 19000)
             self.assertIn("execution.memory_limit", root.error("SELECT ARRAY[%s]" % ",".join(["1"] * 49000)).message)
+            self.assertIn("execution.memory_limit", root.error("INSERT INTO m.rows VALUES (%s)" % ",".join(["1"] * 89000)).message)
 
         self.say("peak of long texts with a budget", self.peak_of(server, send), BUDGET / 2)
+
+    def test_short_statements_do_not_multiply(self):
+        server, root = self.start(WITH_BUDGET)
+        root.sql("CREATE TABLE m.wide (id INT PRIMARY KEY, %s); CREATE VIEW m.listed AS SELECT %s FROM m.wide"
+                 % (", ".join("c%d INT" % i for i in range(400)), ", ".join("c%d" % i for i in range(400))))
+        stars = ",".join("*" * 1500)
+
+        def send():
+            for sql in ("SELECT %s FROM m.wide", "SELECT %s FROM m.listed", "DELETE FROM m.wide WHERE id = 1 RETURNING %s"):
+                self.assertIn("1600 columns", root.error(sql % stars).message)
+            self.assertIn("A name may have", root.error('SELECT %s FROM (SELECT 1 AS "%s") q' % (stars, "x" * 100000)).message)
+            root.sql("SELECT id FROM m.rows WHERE body IN (%s)" % ",".join(["$1"] * 2500), ["x" * 130000])
+
+        self.say("peak of stars, names and parameters that multiply", self.peak_of(server, send), BUDGET / 4 * 3)
+
+    def test_what_outlasts_its_statement_has_a_share(self):
+        server, root = self.start(WITH_BUDGET)
+        many = ",".join(["1"] * 2500)
+        live = Live(server, root.token)
+        self.addCleanup(live.close)
+
+        def keep():
+            for i in range(100):
+                root.sql("CREATE TABLE m.c%d (id INT PRIMARY KEY CHECK (id IN (%s)))" % (i, many))
+            root.sql(";".join("INSERT INTO m.c%d VALUES (1)" % i for i in range(100)))
+            for i in range(60):
+                live.send({"type": "subscribe", "subscription": {"id": str(i), "sql": "SELECT id FROM m.rows WHERE id IN (%s) OR id = %d" % (many, i)}})
+                answer = live.queue_of(str(i)).get(timeout=30)
+            self.assertEqual(answer.get("code"), "SUBSCRIPTION_LIMIT_EXCEEDED")
+            for i in range(30):
+                root.post({"sql": "INSERT INTO m.rows (id, body) VALUES (%d, repeat('x', 900000))" % i, "transaction": "begin"})
+
+        self.say("peak of rules, filters and open transactions", self.peak_of(server, keep), BUDGET / 4 * 3)
+        live.subscribe("SELECT id FROM m.rows WHERE room = 'small'")
+        root.sql("SHOW TABLES")
 
     def test_copies_of_parameters_and_constants_are_bounded(self):
         server, root = self.start()
@@ -111,6 +147,7 @@ class TestBudget(MemoryTest):
                 break
         self.assertEqual(code, 503, body)
         self.assertIn("memory.budget", body["error"]["message"])
+        self.assertEqual(body["transaction"], transaction)
         self.assertEqual(root.post({"sql": "/* of a driver */ rollback work;", "transaction": transaction})[0], 200)
 
     def test_one_client_may_send_large_requests_without_a_pause(self):
