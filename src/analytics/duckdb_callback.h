@@ -6,10 +6,11 @@
 #include <new>
 
 #include "base/status.h"
+#include "query/select.h"
 
 namespace kalamdb::analytics {
 
-inline constexpr const char* kQueryMemoryExceeded = "Query memory limit exceeded";
+using query::kQueryMemoryExceeded;
 
 // For data that DuckDB keeps for us and gives back to be destroyed.
 template <typename T>

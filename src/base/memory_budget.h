@@ -54,8 +54,8 @@ class MemoryClaim {
  public:
   static constexpr uint64_t kFreeBytes = 1 << 20;
 
-  // A null `budget` is no bound. The first `step` bytes are free, and the claim grows in such steps.
-  // Holders that are many and live long need a small one.
+  // A null `budget` is no bound. The first `step` bytes are free, and the claim grows in such
+  // steps. Holders that are many and live long need a small one.
   explicit MemoryClaim(MemoryBudget* budget = nullptr, uint64_t step = kFreeBytes)
       : budget_(budget), step_(step) {}
   MemoryClaim(MemoryClaim&& other) noexcept

@@ -4,9 +4,8 @@
 #include <algorithm>
 #include <charconv>
 
-#include "config/raw_config.h"
-
 #include "base/memory_budget.h"
+#include "config/raw_config.h"
 
 namespace kalamdb::config {
 namespace {

@@ -153,7 +153,7 @@ Result<StatementResult> StatementRunner::RunSelect(const sql::Select& select, co
     }
     // DuckDB sorts segments to give their rows in the order of keys, which needs more memory than a
     // small limit has. The row engine is slower, and needs none for that.
-    if (status.code() == ErrorCode::kLimit && !rows.begun() && select_->analytical()) {
+    if (!rows.begun() && status.message().starts_with(query::kQueryMemoryExceeded)) {
       options.engine = query::EngineChoice::kRowOnly;
       context.walks_segments = true;
       const auto plan = query::PlanSelect(select, deps().sources, deps_.analytics, options);

@@ -1,5 +1,5 @@
-// A literal with a fraction is a DOUBLE, which holds 15 digits. If a longer one becomes the value of
-// a DECIMAL column, these functions put a cast to the column's type around it, and around the
+// A literal with a fraction is a DOUBLE, which holds 15 digits. If a longer one becomes the value
+// of a DECIMAL column, these functions put a cast to the column's type around it, and around the
 // literals that it shares a type with. Literals that are only operands stay as they are.
 #pragma once
 

@@ -138,7 +138,8 @@ TEST_F(WorkTest, RowsHaveAWidth) {
             "A row of VALUES can have 1600 columns, not 1601");
   std::string stars = "SELECT *";
   for (int i = 0; i < 400; ++i) stars += ",*";
-  EXPECT_EQ(Error(stars + " FROM t"), "A select list can have 1600 columns, not 2005");
+  // The stars after the limit are not expanded.
+  EXPECT_EQ(Error(stars + " FROM t"), "A select list can have 1600 columns, not 1605");
   catalog::TableInfo info;
   info.ns = "app";
   info.name = "wide";
