@@ -120,7 +120,7 @@ def start_after_kill(server, write, rows):
         logs.append(sum(map(os.path.getsize, glob.glob(server.directory + "/data/rocksdb/*.log"))) / 2**20)
         server.start()
         taken.append(server.start_ms)
-    return statistics.median(taken), statistics.median(logs)
+    return {"a kill, with %.0f MiB of log" % statistics.median(logs): statistics.median(taken)}
 
 
 def measure(rounds, scale):
@@ -129,10 +129,7 @@ def measure(rounds, scale):
         server.login()
         server.sql("CREATE NAMESPACE bench; CREATE NAMESPACE many")
         start = starts(server, [n // scale // 250 * 250 for n in TABLES])
-        for write, rows in ((fill, 50_000), (fill_at_once, 100_000)):
-            killed, log = start_after_kill(server, write, rows // scale)
-            start["a kill, with %.0f MiB of log" % log] = killed
-        print(start, flush=True)
+        start.update(start_after_kill(server, fill, 50_000))
         users, rows = ([n // scale for n in sizes] for sizes in (USERS, ROWS))
         fill_users(server, users[-1])
         inserts = compare(server, insert, users, 20_000 // scale, rounds)
@@ -141,6 +138,8 @@ def measure(rounds, scale):
             fill(server, "bench.rows_%d" % n, n)
         reads = compare(server, read, rows, 50_000 // scale, rounds)
         print(reads, flush=True)
+        # Last, so that the compactions of these rows disturb no other figure.
+        start.update(start_after_kill(server, fill_at_once, 100_000 // scale))
         return start, inserts, reads
     finally:
         server.stop()
