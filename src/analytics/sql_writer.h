@@ -317,8 +317,6 @@ bool MayFail(const sql::Expr& e);
 bool HasSubquery(const sql::Expr& e);
 // DECIMAL with just the digits of "-1.50".
 DataType SpelledDecimal(std::string_view spelling);
-// The number itself, of that type.
-Fragment SpelledFragment(const std::string& spelling);
 // "DECIMAL(10,2)", "VARCHAR", "FLOAT[3]": what DuckDB calls a type of ours.
 std::string DuckDbTypeName(const DataType& type);
 // CAST('2024-02-29' AS DATE): a value that is not null, as a text that DuckDB reads.

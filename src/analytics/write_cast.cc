@@ -20,7 +20,8 @@ DataType SpelledDecimal(std::string_view spelling) {
                            static_cast<uint8_t>(std::min(fraction, precision)));
 }
 
-Fragment SpelledFragment(const std::string& spelling) {
+// The number that `spelling` writes, as a DECIMAL with just its digits.
+static Fragment SpelledFragment(const std::string& spelling) {
   return Fragment::Of("(" + spelling + ")", SpelledDecimal(spelling));
 }
 

@@ -46,11 +46,11 @@ bool IsOnly(std::string_view sql, std::string_view upper_word) {
   return sql.size() == upper_word.size() && AsciiUpper(sql) == upper_word;
 }
 
-// Whether the text is one short statement that ends a transaction, or rolls a part of it back.
-bool OnlyEndsTransaction(std::string_view text) {
+// Whether the request is one short statement that ends a transaction, or rolls a part of it back.
+bool OnlyEndsTransaction(Call* call) {
   constexpr size_t kLongest = 256;
-  if (text.size() > kLongest) return false;
-  const auto statements = sql::SplitBatch(text);
+  if (call->request.sql.size() > kLongest) return false;
+  const Result<std::vector<std::string_view>>& statements = call->Texts();
   if (!statements.ok() || statements->size() != 1) return false;
   const std::string_view statement = statements->front();
   const std::string_view word = SqlScanner(statement).Next().In(statement);
@@ -119,7 +119,7 @@ void Engine::Execute(SqlRequest&& request, AnswerPtr answer) {
 bool Engine::HasRoom(const CallPtr& call, int64_t now_micros, MemoryGuard::Room least) {
   if (deps_.memory_guard == nullptr || deps_.memory_guard->Look(now_micros) <= least) return true;
   // The end of a transaction gives memory back.
-  if (!call->request.transaction.empty() && OnlyEndsTransaction(call->request.sql)) return true;
+  if (!call->request.transaction.empty() && OnlyEndsTransaction(call.get())) return true;
   call->Fail(MemoryGuard::Refusal(), false, 1, "");
   return false;
 }

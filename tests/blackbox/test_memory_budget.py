@@ -186,7 +186,7 @@ class TestBudget(MemoryTest):
         server, root = self.start(WITH_BUDGET)
         fill(root, 50000)
         over = threading.Event()
-        asked, refused, wrong, most = {}, {}, [], [0.0]
+        asked, refused, wrong = {}, {}, []
 
         def work(kind, statement):
             client, turn = server.login(), 0
@@ -200,11 +200,6 @@ class TestBudget(MemoryTest):
                         wrong.append(str(e))
                     refused[kind] = refused.get(kind, 0) + 1
 
-        def watch():
-            while not over.is_set():
-                most[0] = max(most[0], anonymous(server))
-                time.sleep(0.01)
-
         many = ", ".join("(%%d%04d, 'r', 'one of many rows in a statement')" % i for i in range(2500))  # the budget bounds a body to 179 KiB
         loads = {"read": lambda n: ("SELECT body FROM m.rows WHERE id = $1", [n * 37 % 50000]),
                  "insert": lambda n: ("INSERT INTO m.rows (id, room, body) VALUES ($1, 'x', 'new')", [10**12 + n]),
@@ -213,20 +208,24 @@ class TestBudget(MemoryTest):
                  "sort": lambda n: ("SELECT body FROM m.rows ORDER BY body, id LIMIT 10",),
                  "texts": lambda n: ("SELECT COUNT(DISTINCT REPEAT(body, 10)) FROM m.rows",),
                  "update": lambda n: ("UPDATE m.rows SET body = body || '.' WHERE room = 'room-%d'" % (n % 31),)}
-        threads = [threading.Thread(target=work, args=load) for load in loads.items()] + [threading.Thread(target=watch)]
-        for t in threads:
-            t.start()
-        time.sleep(SECONDS)
-        over.set()
-        for t in threads:
-            t.join()
+
+        def run_loads():
+            threads = [threading.Thread(target=work, args=load) for load in loads.items()]
+            for t in threads:
+                t.start()
+            time.sleep(SECONDS)
+            over.set()
+            for t in threads:
+                t.join()
+
+        peak = self.peak_of(server, run_loads)
         print("       asked %s, refused %s" % (asked, refused))
         self.assertIsNone(server.process.poll())
         self.assertEqual(wrong[:3], [])
         self.assertLess(refused.get("insert many", 0), asked["insert many"], "this load never ran")
         for kind in ("read", "insert"):
             self.assertLess(refused.get(kind, 0), asked[kind] / 100, kind)
-        self.say("peak with a budget", most[0], BUDGET)
+        self.say("peak with a budget", peak, BUDGET)
 
 
 if __name__ == "__main__":
