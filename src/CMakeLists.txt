@@ -91,7 +91,7 @@ kdb_room(engine DEPS ddl system query auth topics jobs sql shard config
 kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
 set(server_rooms engine auth topics jobs net config)
 if(KDB_ANALYTICS)
-  kdb_room(analytics DEPS query SELDOM "write_.*" "duckdb_(database|engine|library)" cold_scan explain interval_arithmetic
+  kdb_room(analytics DEPS query SELDOM "write_.*" "duckdb_(database|engine|errors|library)" cold_scan explain interval_arithmetic
            run_watch scope vector_search)
   # The C API's header only: the library is opened at run time, never linked.
   target_include_directories(kdb_analytics SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)

@@ -5,12 +5,10 @@
 #include <exception>
 #include <new>
 
+#include "analytics/duckdb_errors.h"
 #include "base/status.h"
-#include "query/select.h"
 
 namespace kalamdb::analytics {
-
-using query::kQueryMemoryExceeded;
 
 // For data that DuckDB keeps for us and gives back to be destroyed.
 template <typename T>

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "analytics/duckdb_callback.h"
+#include "analytics/duckdb_errors.h"
 #include "analytics/plan.h"
 #include "analytics/sql_writer.h"
 #include "base/process_memory.h"
@@ -92,7 +93,7 @@ Result<std::shared_ptr<DuckDbDatabase>> DuckDbEngine::Impl::Acquire() {
         DuckDbDatabase::Open(library->api(), settings, sources.ids);
     if (!opened.ok() && library->memory() != nullptr && library->memory()->TakeRefusal()) {
       library->memory()->ReturnFree();
-      return LimitExceeded(kQueryMemoryExceeded);
+      return QueryMemoryExceeded();
     }
     KDB_ASSIGN_OR_RETURN(database, std::move(opened));
   }

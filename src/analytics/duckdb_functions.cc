@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_registration.h"
 #include "analytics/duckdb_vector.h"
 #include "expr/expr.h"
@@ -336,7 +337,7 @@ Status Evaluate(const DuckDbApi& api, duckdb_function_info info, const Evaluated
     KDB_RETURN_IF_ERROR(row.error());
     if (!frame.error.ok()) return frame.error;
     if (n == 1 && !value.null && IsTextual(value.kind) && !run.KeepText(value.text().size())) {
-      return LimitExceeded(kQueryMemoryExceeded);
+      return QueryMemoryExceeded();
     }
     writer.Write(i, value);
   }
@@ -347,7 +348,7 @@ void EvaluateCallback(duckdb_function_info info, duckdb_data_chunk input, duckdb
   AnswerFunction(info, [&]() -> Status {
     const DuckDbApi& api = CallbackApi();
     const auto* calls = static_cast<const EvaluatedCalls*>(api.scalar_function_get_bind_data(info));
-    if (calls == nullptr) return LimitExceeded(kQueryMemoryExceeded);  // it could not be copied
+    if (calls == nullptr) return QueryMemoryExceeded();  // it could not be copied
     Status status = Evaluate(api, info, *calls, input, output);
     if (!status.ok()) calls->run()->Explain(status);
     return status;
@@ -364,8 +365,7 @@ void Keep(duckdb_function_info info, duckdb_data_chunk input, duckdb_vector outp
     // The same for all rows.
     const auto* weight =
         static_cast<const int64_t*>(api.vector_get_data(api.data_chunk_get_vector(input, 0)));
-    if (!run.KeepValues(n * static_cast<uint64_t>(*weight)))
-      return LimitExceeded(kQueryMemoryExceeded);
+    if (!run.KeepValues(n * static_cast<uint64_t>(*weight))) return QueryMemoryExceeded();
     std::fill_n(static_cast<bool*>(api.vector_get_data(output)), n, true);
     return Status::Ok();
   });
@@ -428,7 +428,7 @@ Status Average(const DuckDbApi& api, duckdb_data_chunk input, duckdb_vector outp
     Int128 scaled = sum.decimal();
     for (int digit = 0; digit < kAverageDigits; ++digit) {
       if (__builtin_mul_overflow(scaled, Int128{10}, &scaled)) {
-        return ExecutionError("numeric field overflow");
+        return ExecutionError("numeric field overflow", Reason::kNumericOverflow);
       }
     }
     Int128 quotient = scaled / count.i;

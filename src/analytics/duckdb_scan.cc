@@ -9,6 +9,7 @@
 
 #include "analytics/duckdb_callback.h"
 #include "analytics/duckdb_database.h"
+#include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_vector.h"
 #include "query/scan_cursor.h"
 
@@ -58,7 +59,7 @@ class BufferedRows {
           for (idx_t column : columns) cells_.push_back(Keep(row.Column(column)));
           ++rows_;
           if (cells_.size() * sizeof(Datum) + bytes_.bytes() <= run.buffer_limit) return true;
-          error = LimitExceeded(kQueryMemoryExceeded);
+          error = QueryMemoryExceeded();
           return false;
         });
     KDB_RETURN_IF_ERROR(error);

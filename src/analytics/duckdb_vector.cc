@@ -252,7 +252,7 @@ Result<Datum> VectorReader::Read(uint64_t row, Arena* arena) const {
     case DUCKDB_TYPE_HUGEINT: {
       const Int128 v = ToInt128(At<duckdb_hugeint>(row));
       if (v > std::numeric_limits<int64_t>::max() || v < std::numeric_limits<int64_t>::min()) {
-        return ExecutionError("bigint out of range");
+        return ExecutionError("bigint out of range", Reason::kOutOfRange);
       }
       return Datum::BigInt(static_cast<int64_t>(v));
     }
@@ -260,7 +260,7 @@ Result<Datum> VectorReader::Read(uint64_t row, Arena* arena) const {
       return Datum::Text(arena->Copy(fmt::to_string(At<uint64_t>(row))));
     case DUCKDB_TYPE_UHUGEINT: {
       const auto h = At<duckdb_uhugeint>(row);
-      if (h.upper > 0) return ExecutionError("bigint out of range");
+      if (h.upper > 0) return ExecutionError("bigint out of range", Reason::kOutOfRange);
       return Datum::Text(arena->Copy(fmt::to_string(h.lower)));
     }
     case DUCKDB_TYPE_FLOAT:
@@ -309,7 +309,7 @@ Result<Datum> VectorReader::Read(uint64_t row, Arena* arena) const {
           unscaled = ToInt128(At<duckdb_hugeint>(row));
           // Sums of the widest numbers are not checked there.
           if (unscaled >= kDecimalBound || unscaled <= -kDecimalBound) {
-            return ExecutionError("numeric field overflow");
+            return ExecutionError("numeric field overflow", Reason::kNumericOverflow);
           }
           break;
       }

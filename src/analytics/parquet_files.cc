@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "analytics/duckdb_callback.h"
+#include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/plan.h"
 #include "analytics/scope.h"
@@ -28,7 +29,7 @@ Status ForEachChunk(const DuckDbApi& api, duckdb_result* result, const Visit& vi
   for (idx_t left = api.row_count(result); left > 0;) {
     DuckDbHandle<duckdb_data_chunk> chunk(api.destroy_data_chunk, api.fetch_chunk(*result));
     // DuckDB reports no error when it lacks the memory to hand out a chunk.
-    if (chunk.get() == nullptr) return LimitExceeded(kQueryMemoryExceeded);
+    if (chunk.get() == nullptr) return QueryMemoryExceeded();
     std::vector<VectorReader> readers;
     readers.reserve(types.size());
     for (size_t i = 0; i < types.size(); ++i) {

@@ -5,6 +5,7 @@
 
 #include "analytics/cold_scan.h"
 #include "analytics/duckdb_callback.h"
+#include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/planning_guard.h"
 #include "types/convert.h"
@@ -58,7 +59,8 @@ Status CheckParameterCopies(const std::vector<BoundValue>& values, std::span<con
   }
   if (bytes <= memory_limit / 4) return {};
   return LimitExceeded(
-      fmt::format("{}: the query repeats {} bytes of parameters", kQueryMemoryExceeded, bytes));
+      fmt::format("{}: the query repeats {} bytes of parameters", kQueryMemoryExceeded, bytes),
+      Reason::kQueryMemory);
 }
 
 }  // namespace
@@ -139,7 +141,7 @@ Status DuckDbEngine::Impl::Run(const std::string& sql, const std::vector<ScanSou
   } catch (const DuckDbFailure& e) {
     return TranslateError(e.what(), sql, &use.broken);
   } catch (const std::bad_alloc&) {
-    return LimitExceeded(kQueryMemoryExceeded);
+    return QueryMemoryExceeded();
   }
 }
 
@@ -160,7 +162,7 @@ Status DuckDbEngine::Impl::Execute(DuckDbDatabase& of, const std::string& sql,
   const auto failure = [&](const char* text) {
     // An interrupted run reports whatever it was interrupted in.
     if (stop != nullptr) KDB_RETURN_IF_ERROR(stop->Check());
-    if (watched.took_too_much()) return LimitExceeded(kQueryMemoryExceeded);
+    if (watched.took_too_much()) return QueryMemoryExceeded();
     if (Status cause = run.error(); !cause.ok()) return cause;
     if (text == nullptr) text = "";
     Status cause = run.Explanation(text);
@@ -300,46 +302,6 @@ Status AnalyticalPlan::Emit(const DuckDbApi& api, duckdb_result* result, query::
       ++rows;
     }
   }
-}
-
-// Whether a message quotes the path of a Parquet file that the SQL reads. It may quote any value.
-static bool NamesFileOf(std::string_view sql, std::string_view message) {
-  constexpr std::string_view kEnd = ".parquet'";
-  const size_t end = message.find(kEnd);
-  const size_t begin = end == std::string_view::npos ? end : message.rfind('\'', end);
-  if (begin == std::string_view::npos) return false;
-  const size_t reading = sql.find("read_parquet(");
-  return reading != std::string_view::npos &&
-         sql.find(message.substr(begin, end + kEnd.size() - begin), reading) !=
-             std::string_view::npos;
-}
-
-Status TranslateError(std::string_view text, std::string_view sql, bool* broken) {
-  std::string_view kind;
-  if (const size_t colon = text.find(" Error: "); colon != std::string_view::npos && colon < 40) {
-    kind = text.substr(0, colon);
-    text.remove_prefix(colon + std::string_view(" Error: ").size());
-  }
-  // Behind the first line: positions in SQL that the client never wrote, and candidates.
-  std::string message(text.substr(0, text.find('\n')));
-  // What DuckDB throws inside a callback of ours comes back as JSON, under another kind.
-  if (kind == "Out of Memory" || message == kQueryMemoryExceeded ||
-      message.starts_with(R"({"exception_type":"Out of Memory")")) {
-    return LimitExceeded(kQueryMemoryExceeded);
-  }
-  // It keeps what it read of a file, and would not notice that a damaged one was repaired.
-  if (kind == "IO" || NamesFileOf(sql, message)) *broken = true;
-  if (kind == "INTERNAL" || kind == "FATAL") {
-    *broken = true;
-    return InternalError("Analytical engine: " + message);
-  }
-  if (kind == "Binder") return InvalidSql(std::move(message));
-  if (kind == "Catalog" || kind == "Not implemented") return NotImplemented(std::move(message));
-  if (kind == "Parser" || kind == "Permission" || kind == "Syntax") {
-    return InternalError("Analytical engine: " + message);
-  }
-  if (kind == "IO") return StorageError(std::move(message));
-  return ExecutionError(std::move(message));
 }
 
 }  // namespace kalamdb::analytics

@@ -99,8 +99,4 @@ class AnalyticalPlan final : public query::SelectPlan {
   std::vector<query::ResultColumn> no_columns_;  // types are known only to DuckDB
 };
 
-// Translates DuckDB's error for `sql` into the message and code that clients see. `broken` is as
-// for Release.
-Status TranslateError(std::string_view text, std::string_view sql, bool* broken);
-
 }  // namespace kalamdb::analytics

@@ -42,7 +42,8 @@ Status UnknownField(const Scope& scope, const std::vector<std::string>& path) {
 }
 
 Status Ambiguous(const std::vector<std::string>& path) {
-  return InvalidSql(fmt::format("Ambiguous reference to field {}", fmt::join(path, ".")));
+  return InvalidSql(fmt::format("Ambiguous reference to field {}", fmt::join(path, ".")),
+                    Reason::kAmbiguousColumn);
 }
 
 }  // namespace

@@ -15,8 +15,8 @@ namespace {
 
 constexpr int64_t kDefaultNearest = 10;
 
-Status SearchError(std::string_view what) {
-  return ExecutionError(fmt::format("vector_search {}", what));
+Status SearchError(std::string_view what, Reason reason = Reason::kNone) {
+  return ExecutionError(fmt::format("vector_search {}", what), reason);
 }
 
 Result<std::string> NameArgument(const sql::Expr& e, std::string_view what) {
@@ -48,8 +48,9 @@ Status CheckSearchedVector(const sql::Expr& e, size_t dimension) {
   }
   if (given == 0) return SearchError("query_vector cannot be empty");
   if (given == dimension) return {};
-  return SearchError(fmt::format("query vector dimensions mismatch: query has {}, index has {}",
-                                 given, dimension));
+  return SearchError(
+      fmt::format("query vector dimensions mismatch: query has {}, index has {}", given, dimension),
+      Reason::kVectorDimensions);
 }
 
 template <typename... Args>
@@ -102,7 +103,8 @@ Result<sql::SelectPtr> ExpandVectorSearch(const sql::Expr& call, const query::So
   if (call.args.size() != 3 && call.args.size() != 4) {
     return ExecutionError(
         "vector_search(table_id, column_name, query_vector[, top_k]) expects 3 or 4 literal "
-        "arguments");
+        "arguments",
+        Reason::kVectorSearchArguments);
   }
   KDB_ASSIGN_OR_RETURN(const std::string name, NameArgument(*call.args[0], "table_id"));
   KDB_ASSIGN_OR_RETURN(const std::string column, NameArgument(*call.args[1], "column_name"));

@@ -66,7 +66,8 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     return InvalidSql(fmt::format("window function '{}' requires an OVER clause", e.name));
   }
   if (e.over == nullptr && scope.level != nullptr) {
-    if (scope.level->in_where) return InvalidSql("aggregate functions are not allowed in WHERE");
+    if (scope.level->in_where)
+      return InvalidSql("aggregate functions are not allowed in WHERE", Reason::kGrouping);
     scope.level->aggregates = true;
   }
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));

@@ -204,7 +204,8 @@ Status SqlWriter::CheckArguments(const sql::Expr& call, const expr::FunctionInfo
 
 Result<Fragment> SqlWriter::WriteCall(const sql::Expr& e, const Scope& scope) {
   const expr::FunctionInfo* function = expr::FindFunction(e.name);
-  if (function == nullptr) return InvalidSql(fmt::format("Invalid function '{}'.", e.name));
+  if (function == nullptr)
+    return InvalidSql(fmt::format("Invalid function '{}'.", e.name), Reason::kUndefinedFunction);
   KDB_RETURN_IF_ERROR(CheckArguments(e, *function));
   if (e.star && e.name != "count") return InvalidSql(fmt::format("'{}' does not take *", e.name));
   const bool aggregate = function->kind == expr::FunctionKind::kAggregate ||

@@ -228,7 +228,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteView(query::View view, const sql::Ta
   --view_depth_;
   if (item.ok()) return item;
   // Positions in its text say nothing about the statement.
-  return Status(item.code(), std::string(item.status().message()));
+  return Status(item.code(), item.status().message(), item.status().reason());
 }
 
 Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& table,
@@ -244,7 +244,8 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
   }
   const expr::FunctionInfo* function =
       call.kind == sql::ExprKind::kCall ? expr::FindFunction(call.name) : nullptr;
-  if (function == nullptr) return InvalidSql(fmt::format("Invalid function '{}'.", call.name));
+  if (function == nullptr)
+    return InvalidSql(fmt::format("Invalid function '{}'.", call.name), Reason::kUndefinedFunction);
   if (function->kind != expr::FunctionKind::kTable || function->duckdb.empty()) {
     if (call.name.ends_with("_tsquery")) {
       return NotImplemented(fmt::format(

@@ -68,7 +68,8 @@ Status CheckOneOutput(const sql::Expr& e, const std::vector<ScopeColumn>& output
 Result<size_t> Ordinal(const sql::Expr& e, size_t outputs, std::string_view clause) {
   const int64_t n = e.value.datum().i;
   if (n < 1 || static_cast<uint64_t>(n) > outputs) {
-    return InvalidSql(fmt::format("{} position {} is not in select list", clause, n))
+    return InvalidSql(fmt::format("{} position {} is not in select list", clause, n),
+                      Reason::kPositionNotInSelectList)
         .At(e.location);
   }
   return static_cast<size_t>(n);

@@ -2,20 +2,28 @@
 
 namespace kalamdb {
 
-Status::Status(ErrorCode code, std::string_view message) {
-  if (code != ErrorCode::kOk) rep_ = new Rep{code, std::string(message)};
+Status::Status(ErrorCode code, std::string_view message, Reason reason) {
+  if (code != ErrorCode::kOk) rep_ = new Rep{code, reason, std::string(message)};
+}
+
+Status Status::Prefixed(std::string_view prefix) const {
+  Status longer = *this;
+  if (!ok()) longer.rep_->message.insert(0, prefix);
+  return longer;
 }
 
 Status::Rep* Status::Copy(const Rep& rep) { return new Rep(rep); }
 
 void Status::Free(Rep* rep) noexcept { delete rep; }
 
-Status InvalidSql(std::string_view m) { return {ErrorCode::kInvalidSql, m}; }
-Status InvalidOperation(std::string_view m) { return {ErrorCode::kInvalidOperation, m}; }
-Status NotFound(std::string_view m) { return {ErrorCode::kNotFound, m}; }
-Status AlreadyExists(std::string_view m) { return {ErrorCode::kAlreadyExists, m}; }
-Status ExecutionError(std::string_view m) { return {ErrorCode::kExecution, m}; }
-Status LimitExceeded(std::string_view m) { return {ErrorCode::kLimit, m}; }
+Status InvalidSql(std::string_view m, Reason r) { return {ErrorCode::kInvalidSql, m, r}; }
+Status InvalidOperation(std::string_view m, Reason r) {
+  return {ErrorCode::kInvalidOperation, m, r};
+}
+Status NotFound(std::string_view m, Reason r) { return {ErrorCode::kNotFound, m, r}; }
+Status AlreadyExists(std::string_view m, Reason r) { return {ErrorCode::kAlreadyExists, m, r}; }
+Status ExecutionError(std::string_view m, Reason r) { return {ErrorCode::kExecution, m, r}; }
+Status LimitExceeded(std::string_view m, Reason r) { return {ErrorCode::kLimit, m, r}; }
 Status PermissionDenied(std::string_view m) { return {ErrorCode::kPermissionDenied, m}; }
 Status Unauthorized(std::string_view m) { return {ErrorCode::kUnauthorized, m}; }
 Status NotImplemented(std::string_view m) { return {ErrorCode::kNotImplemented, m}; }

@@ -11,6 +11,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/reason.h"
+
 namespace kalamdb {
 
 enum class ErrorCode : unsigned char {
@@ -64,7 +66,7 @@ class [[nodiscard]] Status {
   Status() = default;
   // The code that makes, copies and frees an error is not inline: nearly every function has an
   // error path, and seldom takes it.
-  [[gnu::cold]] Status(ErrorCode code, std::string_view message);
+  [[gnu::cold]] Status(ErrorCode code, std::string_view message, Reason reason = Reason::kNone);
   Status(const Status& other) : rep_(other.rep_ ? Copy(*other.rep_) : nullptr) {}
   Status& operator=(const Status& other) { return *this = Status(other); }
   Status(Status&& other) noexcept : rep_(other.rep_) { other.rep_ = nullptr; }
@@ -81,9 +83,13 @@ class [[nodiscard]] Status {
 
   [[nodiscard]] bool ok() const { return rep_ == nullptr; }
   [[nodiscard]] ErrorCode code() const { return rep_ ? rep_->code : ErrorCode::kOk; }
+  [[nodiscard]] Reason reason() const { return rep_ ? rep_->reason : Reason::kNone; }
   [[nodiscard]] std::string_view message() const {
     return rep_ ? std::string_view(rep_->message) : std::string_view();
   }
+
+  // The same error, with `prefix` before its message.
+  [[nodiscard, gnu::cold]] Status Prefixed(std::string_view prefix) const;
 
   // The byte offset of the error in the input text; -1 if it is unknown.
   [[nodiscard]] int64_t position() const { return rep_ ? rep_->position : -1; }
@@ -101,6 +107,7 @@ class [[nodiscard]] Status {
  private:
   struct Rep {
     ErrorCode code;
+    Reason reason;
     std::string message;
     int64_t position = -1;
   };
@@ -135,12 +142,12 @@ class [[nodiscard]] Result {
   Status status_;
 };
 
-[[gnu::cold]] Status InvalidSql(std::string_view message);
-[[gnu::cold]] Status InvalidOperation(std::string_view message);
-[[gnu::cold]] Status NotFound(std::string_view message);
-[[gnu::cold]] Status AlreadyExists(std::string_view message);
-[[gnu::cold]] Status ExecutionError(std::string_view message);
-[[gnu::cold]] Status LimitExceeded(std::string_view message);
+[[gnu::cold]] Status InvalidSql(std::string_view message, Reason reason = Reason::kNone);
+[[gnu::cold]] Status InvalidOperation(std::string_view message, Reason reason = Reason::kNone);
+[[gnu::cold]] Status NotFound(std::string_view message, Reason reason = Reason::kNone);
+[[gnu::cold]] Status AlreadyExists(std::string_view message, Reason reason = Reason::kNone);
+[[gnu::cold]] Status ExecutionError(std::string_view message, Reason reason = Reason::kNone);
+[[gnu::cold]] Status LimitExceeded(std::string_view message, Reason reason = Reason::kNone);
 [[gnu::cold]] Status PermissionDenied(std::string_view message);
 [[gnu::cold]] Status Unauthorized(std::string_view message);
 [[gnu::cold]] Status NotImplemented(std::string_view message);

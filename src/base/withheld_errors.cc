@@ -1,71 +1,51 @@
 #include "base/withheld_errors.h"
 
-#include <cctype>
-
 #include "base/error_words.h"
 
 namespace kalamdb {
 
 namespace {
 
-bool IsUnknownTable(const Status& status) {
-  return status.code() == ErrorCode::kTableNotFound ||
-         (status.code() == ErrorCode::kNotFound && status.message().starts_with("Table "));
-}
-
-// Whether the message names a column and no value. Only its first word decides, because any later
-// one may come from a row.
-bool IsAboutAColumn(std::string_view message) { return message.starts_with("Column "); }
-
-// The kind of a common mistake, without the values in its message: those may come from any row.
-std::string_view WithoutValues(std::string_view message) {
-  struct Mistake {
-    std::string_view sign, told;
-  };
-  static constexpr Mistake kMistakes[] = {
-      {"syntax error in tsquery",
-       "syntax error in tsquery: put &, | or <-> between words, or use websearch_to_tsquery"},
-      {"syntax error in tsvector", "syntax error in tsvector"},
-      {"string is too long for tsvector", "string is too long for tsvector"},
-      {"text search configuration ", "text search configuration does not exist"},
-      {"dimension mismatch", "dimension mismatch: the vectors have different lengths"},
-      {"dimensions mismatch", "dimension mismatch: the vectors have different lengths"},
-      {"failed to parse JSON query vector", "a vector is the text of a JSON array of numbers"},
-      {"vector_search(table_id", "vector_search takes 3 or 4 literal arguments"},
-      {"numeric field overflow", "numeric field overflow"},
-      {"field value out of range", "date/time field value out of range"},
-      {"invalid value  for ", "a text does not fit the format of the date or time"},
-      {"time zone  not recognized", "time zone not recognized"},
-      {"malformed array literal", "malformed array literal"},
-      {"invalid regular expression", "invalid regular expression"},
-      {"takes too much work", "the filter of the subscription takes too much work"},
-      {"field position must not be zero", "field position must not be zero"}};
-  const std::string words = WithoutQuotedParts(message);
-  for (const Mistake& mistake : kMistakes) {
-    if (words.find(mistake.sign) != std::string::npos) return mistake.told;
+// What an ordinary account is told of a failed evaluation. The real message may quote any row.
+std::string_view WithoutValues(Reason reason) {
+  switch (reason) {
+    case Reason::kIndexValueTooLong:
+      return {};  // its message quotes no value
+    case Reason::kTsQuerySyntax:
+      return "syntax error in tsquery: put &, | or <-> between words, or use websearch_to_tsquery";
+    case Reason::kTsVectorSyntax:
+      return "syntax error in tsvector";
+    case Reason::kTsVectorTooLong:
+      return "string is too long for tsvector";
+    case Reason::kUndefinedLanguage:
+      return "text search configuration does not exist";
+    case Reason::kVectorDimensions:
+      return "dimension mismatch: the vectors have different lengths";
+    case Reason::kVectorText:
+      return "a vector is the text of a JSON array of numbers";
+    case Reason::kVectorSearchArguments:
+      return "vector_search takes 3 or 4 literal arguments";
+    case Reason::kNumericOverflow:
+      return "numeric field overflow";
+    case Reason::kTimeFieldOutOfRange:
+      return "date/time field value out of range";
+    case Reason::kTimeFormat:
+      return "a text does not fit the format of the date or time";
+    case Reason::kUndefinedTimeZone:
+      return "time zone not recognized";
+    case Reason::kMalformedArray:
+      return "malformed array literal";
+    case Reason::kInvalidRegex:
+    case Reason::kRegexOption:
+      return "invalid regular expression";
+    case Reason::kFieldPosition:
+      return "field position must not be zero";
+    default:
+      return "SQL statement failed";
   }
-  return "SQL statement failed";
 }
 
 }  // namespace
-
-std::string WithoutQuotedParts(std::string_view message) {
-  constexpr size_t kMostBytes = 1024;
-  message = message.substr(0, kMostBytes);
-  std::string words;
-  for (size_t i = 0; i < message.size(); ++i) {
-    const char c = message[i];
-    // The apostrophe of "can't" opens nothing.
-    const bool in_word = i > 0 && std::isalnum(static_cast<unsigned char>(message[i - 1])) != 0;
-    if ((c != '\'' && c != '"') || in_word) {
-      words += c;
-      continue;
-    }
-    i = message.find(c, i + 1);
-    if (i == std::string_view::npos) break;
-  }
-  return words;
-}
 
 std::string_view WithheldAs(const Status& status, Role reader) {
   if (IsAdmin(reader)) return {};
@@ -73,11 +53,12 @@ std::string_view WithheldAs(const Status& status, Role reader) {
   // see.
   static constexpr std::string_view kNoSuchTable = "Table not found, or not yours to read";
   static_assert(kNoSuchTable.starts_with(error_words::kUnknownTable));
-  if (IsUnknownTable(status)) return kNoSuchTable;
+  if (status.code() == ErrorCode::kTableNotFound || status.reason() == Reason::kUndefinedTable) {
+    return kNoSuchTable;
+  }
   switch (status.code()) {
     case ErrorCode::kExecution:
-      return IsAboutAColumn(status.message()) ? std::string_view()
-                                              : WithoutValues(status.message());
+      return WithoutValues(status.reason());
     case ErrorCode::kStorage:
     case ErrorCode::kCorruption:
     case ErrorCode::kInternal:

@@ -2,18 +2,12 @@
 // inside of the server.
 #pragma once
 
-#include <string>
 #include <string_view>
 
 #include "base/ids.h"
 #include "base/status.h"
 
 namespace kalamdb {
-
-// The beginning of a message without the names and values that it quotes, for code that tells the
-// kind of an error by its words. A value that has quotes of its own may leave a part behind, so
-// this must not decide whether a message is shown.
-std::string WithoutQuotedParts(std::string_view message);
 
 // The text that `reader` gets instead of the message, the error position and the statement. Empty
 // if `reader` may see them.

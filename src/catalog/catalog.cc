@@ -39,7 +39,7 @@ TableInfo WithoutReferencesOf(TableInfo table, const TableInfo& other) {
 }
 
 Status NoSuchNamespace(std::string_view ns) {
-  return NotFound(fmt::format("Namespace '{}' not found", ns));
+  return NotFound(fmt::format("Namespace '{}' not found", ns), Reason::kUndefinedNamespace);
 }
 
 Status StaleTable(const TableInfo& table) {
@@ -377,7 +377,9 @@ Result<MetaChange> Catalog::PrepareTableId(TableId* id) {
 
 Result<MetaChange> Catalog::PrepareCreateNamespace(const NamespaceInfo& ns) {
   KDB_ASSIGN_OR_RETURN(const bool exists, Exists(NamespaceKey(ns.name)));
-  if (exists) return AlreadyExists(fmt::format("Namespace '{}' already exists", ns.name));
+  if (exists)
+    return AlreadyExists(fmt::format("Namespace '{}' already exists", ns.name),
+                         Reason::kDuplicateNamespace);
   MetaChange change;
   change.batch.Put(Family::kMeta, NamespaceKey(ns.name), EncodeNamespace(ns));
   return change;

@@ -185,7 +185,8 @@ Result<std::optional<IndexEntry>> IndexEntryOf(const TableInfo& table, const Ind
         if (!AppendIndexValue(value, &entry.key).ok()) {
           return ExecutionError(
               fmt::format("{} '{}' has an index, which takes values of {} bytes at most",
-                          index.terms.empty() ? "Column" : "Expression", what, kMaxKeyBytes));
+                          index.terms.empty() ? "Column" : "Expression", what, kMaxKeyBytes),
+              Reason::kIndexValueTooLong);
         }
         entry.unique = entry.unique && !value.null;
         return {};

@@ -57,7 +57,9 @@ Result<std::string> ChangeOwner(const Deps& deps, const Scope& scope, const sql:
   }
   if (s.of == Of::kNamespace) {
     KDB_ASSIGN_OR_RETURN(const auto ns, deps.sources.catalog->FindNamespace(s.name.table));
-    if (!ns) return NotFound(fmt::format("Namespace '{}' not found", s.name.table));
+    if (!ns)
+      return NotFound(fmt::format("Namespace '{}' not found", s.name.table),
+                      Reason::kUndefinedNamespace);
     if (IsAdmin(account->role)) return std::string("Namespaces belong to all administrators");
     return NotImplemented(
         fmt::format("Namespaces belong to the administrators, and '{}' is none", user));

@@ -26,7 +26,8 @@ uint32_t NextColumnId(const catalog::TableInfo& table) {
 }
 
 Status NoSuchColumn(std::string_view name) {
-  return {ErrorCode::kInvalidSchemaEvolution, fmt::format("Column '{}' does not exist", name)};
+  return {ErrorCode::kInvalidSchemaEvolution, fmt::format("Column '{}' does not exist", name),
+          Reason::kUndefinedColumn};
 }
 
 // Whether each row gets a value of its own, so that rows that are there cannot share one.

@@ -16,7 +16,8 @@ namespace {
 
 Status HasNullRows(const Column& column) {
   return {ErrorCode::kConstraintViolation,
-          fmt::format("column '{}' has rows that are NULL", column.name)};
+          fmt::format("column '{}' has rows that are NULL", column.name),
+          Reason::kNotNullViolation};
 }
 
 }  // namespace

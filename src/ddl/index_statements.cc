@@ -118,7 +118,9 @@ Result<std::vector<uint32_t>> VectorColumnId(const catalog::TableInfo& table,
     return InvalidOperation("Vector indexing is only supported for USER/SHARED tables");
   }
   const std::optional<size_t> ordinal = table.schema->Find(name);
-  if (!ordinal) return InvalidOperation(fmt::format("Column '{}' does not exist", name));
+  if (!ordinal)
+    return InvalidOperation(fmt::format("Column '{}' does not exist", name),
+                            Reason::kUndefinedColumn);
   const Column& column = table.schema->column(*ordinal);
   if (column.type.kind != TypeKind::kEmbedding) {
     return InvalidOperation(fmt::format("Column '{}' is not EMBEDDING", name));

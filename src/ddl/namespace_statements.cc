@@ -59,7 +59,8 @@ Result<std::string> CreateNamespace(const Deps& deps, const Scope& scope,
   KDB_ASSIGN_OR_RETURN(const auto found, deps.sources.catalog->FindNamespace(s.name));
   if (found) {
     if (s.if_not_exists) return fmt::format("Namespace '{}' already exists", s.name);
-    return AlreadyExists(fmt::format("Namespace '{}' already exists", s.name));
+    return AlreadyExists(fmt::format("Namespace '{}' already exists", s.name),
+                         Reason::kDuplicateNamespace);
   }
   if (std::string reason = sql::BadNamespaceNameReason(s.name); !reason.empty()) {
     return InvalidSql(std::move(reason));
@@ -78,7 +79,7 @@ Result<std::string> AlterNamespace(const Deps& deps, const Scope& scope,
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(auto found, deps.sources.catalog->FindNamespace(s.name));
   if (!found || sql::IsSystemNamespace(s.name))
-    return NotFound(fmt::format("Namespace '{}' not found", s.name));
+    return NotFound(fmt::format("Namespace '{}' not found", s.name), Reason::kUndefinedNamespace);
   boost::system::error_code error;
   boost::json::value options = boost::json::parse(found->options_json, error);
   if (error || !options.is_object()) options = boost::json::object();
@@ -105,7 +106,7 @@ Result<std::string> DropNamespace(const Deps& deps, const Scope& scope,
   KDB_ASSIGN_OR_RETURN(const auto found, deps.sources.catalog->FindNamespace(s.name));
   if (!found) {
     if (s.if_exists) return fmt::format("Namespace '{}' does not exist", s.name);
-    return NotFound(fmt::format("Namespace '{}' not found", s.name));
+    return NotFound(fmt::format("Namespace '{}' not found", s.name), Reason::kUndefinedNamespace);
   }
   if (!s.cascade) {
     KDB_ASSIGN_OR_RETURN(size_t tables, deps.sources.catalog->CountTables(s.name));

@@ -223,7 +223,9 @@ Result<std::string> CreateSequence(const Deps& deps, const Scope& scope,
     catalog::Catalog& catalog = *staged.sources.catalog;
     const std::lock_guard lock(catalog.ddl_lock());
     KDB_ASSIGN_OR_RETURN(const auto ns, catalog.FindNamespace(sequence.ns));
-    if (!ns) return NotFound(fmt::format("Namespace '{}' does not exist", sequence.ns));
+    if (!ns)
+      return NotFound(fmt::format("Namespace '{}' does not exist", sequence.ns),
+                      Reason::kUndefinedNamespace);
     const Status free = catalog.CheckFree(sequence.ns, sequence.name);
     if (free.code() == ErrorCode::kAlreadyExists && s.if_not_exists) {
       return fmt::format("{} (skipped)", free.message());

@@ -55,7 +55,8 @@ Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
   const std::string ns(NamespaceOf(name, scope));
   auto found = deps.sources.catalog->FindTable(ns, name.table);
   if (found.code() == ErrorCode::kTableNotFound) {
-    return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns));
+    return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns),
+                    Reason::kUndefinedTable);
   }
   KDB_RETURN_IF_ERROR(found.status());
   KDB_RETURN_IF_ERROR(CheckMayAlter(scope, **found));

@@ -86,8 +86,10 @@ Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
   std::lock_guard lock(catalog.ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto found_ns, catalog.FindNamespace(ns));
   if (!found_ns) {
-    return NotFound(fmt::format(
-        "Namespace '{}' does not exist. Create it first with CREATE NAMESPACE {}", ns, ns));
+    return NotFound(
+        fmt::format("Namespace '{}' does not exist. Create it first with CREATE NAMESPACE {}", ns,
+                    ns),
+        Reason::kUndefinedNamespace);
   }
   if (scope.role < Role::kService && !MayHoldTablesOfUsers(*deps.config, *found_ns)) {
     return PermissionDenied(
@@ -109,9 +111,7 @@ Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
   KDB_RETURN_IF_ERROR(CheckColumnNames(s, scope.dialect));
   for (sql::ColumnSpec& column : s.columns) {
     const Status known = ResolveType(deps, scope, name, &column, &s.checks);
-    if (known.ok()) continue;
-    return Status(known.code(), fmt::format("Invalid CREATE TABLE statement: {}", known.message()))
-        .At(known.position());
+    if (!known.ok()) return known.Prefixed("Invalid CREATE TABLE statement: ");
   }
   KDB_RETURN_IF_ERROR(CheckTableCount(deps, scope, ns));
 
@@ -188,7 +188,8 @@ Result<catalog::TablePtr> FindToDrop(const Deps& deps, const Scope& scope,
   }
   if (found.code() != ErrorCode::kTableNotFound) return found;
   if (if_exists) return catalog::TablePtr();
-  return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns));
+  return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns),
+                  Reason::kUndefinedTable);
 }
 
 Result<std::string> DropOneTable(const Deps& deps, const Scope& scope, const sql::TableName& name,

@@ -88,7 +88,9 @@ Result<std::string> CreateType(const Deps& deps, const Scope& scope, const sql::
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto ns, catalog.FindNamespace(type.ns));
-  if (!ns) return NotFound(fmt::format("Namespace '{}' does not exist", type.ns));
+  if (!ns)
+    return NotFound(fmt::format("Namespace '{}' does not exist", type.ns),
+                    Reason::kUndefinedNamespace);
   KDB_ASSIGN_OR_RETURN(const auto existing, catalog.FindType(type.ns, type.name));
   if (existing) {
     return AlreadyExists(fmt::format("type \"{}.{}\" already exists", type.ns, type.name));
@@ -169,7 +171,8 @@ Status ResolveType(const Deps& deps, const Scope& scope, const std::string& tabl
   const Result<catalog::TypeInfo> type = FindType(deps, ns, name.table);
   if (type.code() == ErrorCode::kNotFound) {
     return InvalidSql(fmt::format("Unsupported custom data type '{}{}{}'", name.schema,
-                                  name.schema.empty() ? "" : ".", name.table))
+                                  name.schema.empty() ? "" : ".", name.table),
+                      Reason::kUnsupportedSyntax)
         .At(column->type_offset);
   }
   KDB_RETURN_IF_ERROR(type.status());

@@ -6,6 +6,7 @@
 
 #include "base/ascii.h"
 #include "base/sql_scanner.h"
+#include "engine/dml_steps.h"
 #include "engine/request_run.h"
 #include "engine/statement_runner.h"
 #include "engine/transaction_statements.h"
@@ -258,16 +259,10 @@ bool Engine::RunInlineSelect(Call* call, const Scope& scope, uint64_t units) {
 bool Engine::RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t units) {
   const query::DmlPlan& plan = *call->planned->dml;
   const TransactionLease& transaction = call->session.transaction;
-  if (Status bad = CheckWriteTarget(scope, *plan.table(), static_cast<bool>(transaction));
-      !bad.ok()) {
-    return FailInline(call.get(), bad);
-  }
   const StatementRunner runner(deps_, &call->session);
   WorkMeter work(nullptr, units, ErrorCode::kNeedsPool);
-  query::RunContext context = runner.ContextFor(scope, call->request.params, &work);
-  if (plan.needs_snapshot()) context.view = context.view.Fixed();
-  context.decide_outside = static_cast<bool>(transaction);
-  Result<query::PreparedDml> prepared = plan.Prepare(context);
+  Result<query::PreparedDml> prepared =
+      PrepareDml(plan, scope, call->session, runner.ContextFor(scope, call->request.params, &work));
   if (BelongsOnWorker(prepared.code())) return false;
   if (!prepared.ok()) return FailInline(call.get(), prepared.status());
   // This thread writes the answer after the commit, when it is too late to move. So it must be
@@ -297,8 +292,7 @@ bool Engine::RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t unit
 
 void Engine::AnswerDml(const CallPtr& call, const query::PreparedDml& prepared,
                        const shard::CommandOutcome& outcome) {
-  const std::string& user = call->runs_as().user;
-  const Role role = call->runs_as().role;
+  const Scope& scope = call->runs_as();
   call->session.took_effect = outcome.status.ok() && !call->session.transaction;
   if (outcome.status.code() == ErrorCode::kRetry ||
       outcome.status.code() == ErrorCode::kNeedsPool) {
@@ -310,24 +304,17 @@ void Engine::AnswerDml(const CallPtr& call, const query::PreparedDml& prepared,
     call->Fail(outcome.status, true, 1, call->request.sql);
     return;
   }
+  call->answer->Start(prepared.returning() ? Pace::kTogether : Pace::kAtOnce, nullptr);
+  StatementRows rows(call->answer.get(), scope.role);
+  query::RunContext context;
   if (prepared.returning()) {
-    call->answer->Start(Pace::kTogether, nullptr);
-    StatementRows rows(call->answer.get(), role);
-    query::RunContext context;
-    context.user = user;
-    context.role = role;
-    context.params = call->request.params;
-    context.now_micros = deps_.clock->WallMicros();
-    if (Status bad = prepared.EmitRows(context, outcome.rows, rows); !bad.ok()) {
-      call->Fail(call->session.took_effect ? WrittenWithoutAnswer(bad) : bad, true, 1,
-                 call->request.sql);
-      return;
-    }
-    rows.End(user, false);
-  } else {
-    call->answer->Start(Pace::kAtOnce, nullptr);
-    call->answer->Changed(prepared.kind, prepared.ChangedRows(outcome), user);
+    context =
+        StatementRunner(deps_, &call->session).ContextFor(scope, call->request.params, nullptr);
   }
+  const Result<StatementResult> result = ReportDml(prepared, outcome, call->session, context, rows);
+  if (!result.ok()) return call->Fail(result.status(), true, 1, call->request.sql);
+  rows.End(scope.user, false);
+  if (!prepared.returning()) call->answer->Changed(result->changed, result->count, scope.user);
   call->End();
 }
 

@@ -70,23 +70,6 @@ Result<Scope> ImpersonatedScopeAhead(const EngineDeps& deps, const Scope& actor,
   return Impersonate(deps, actor, target, /*audits_success=*/false);
 }
 
-Status CheckWriteTarget(const Scope& scope, const catalog::TableInfo& table, bool in_transaction) {
-  if (in_transaction && table.kind == TableKind::kStream) {
-    return InvalidOperation("stream tables are not supported inside explicit transactions");
-  }
-  // Files are kept under the table's id, which TRUNCATE changes.
-  if (scope.upload_table != 0 && scope.upload_table != table.id) {
-    return {ErrorCode::kConflict,
-            fmt::format("{} was emptied or made anew during the upload; retry", table.qualified())};
-  }
-  if (!scope.impersonating() || table.kind != TableKind::kShared) return {};
-  return InvalidOperation(
-      fmt::format("EXECUTE AS USER is not allowed on SHARED tables (table '{}:{}'). AS USER "
-                  "impersonation is only "
-                  "supported for USER and STREAM tables.",
-                  table.ns, table.name));
-}
-
 Status CheckParams(const ServerConfig& config, std::span<const Value> params,
                    sql::Dialect dialect) {
   const uint32_t max_count = config.execution.max_parameters;

@@ -4,6 +4,7 @@
 
 #include "cold/checksum.h"
 #include "engine/call.h"
+#include "engine/dml_steps.h"
 #include "engine/statement_runner.h"
 #include "query/binder.h"
 #include "query/file_rights.h"

@@ -7,6 +7,7 @@
 
 #include "base/process_memory.h"
 #include "engine/describe.h"
+#include "engine/dml_steps.h"
 #include "engine/statement_traits.h"
 #include "engine/transaction_statements.h"
 #include "query/dml_target.h"
@@ -42,13 +43,13 @@ void RequestRun::Run() {
     call_.listed = running->Begin(call_.request.user, call_.session.caller.ns, call_.request.sql);
   }
   if (!ParseAll()) return;
-  if (count_ == 1) call_.kind = TraitsOf(statements_[0]).kind;
+  if (count() == 1) call_.kind = TraitsOf(statements_[0]).kind;
   if (Status bad = EnterTransaction(); !bad.ok()) return Fail(bad, false, 0);
-  if (count_ > 1) call_.answer->Start(Pace::kTogether, nullptr);
-  for (size_t i = 0; i < count_; ++i) {
+  if (count() > 1) call_.answer->Start(Pace::kTogether, nullptr);
+  for (size_t i = 0; i < count(); ++i) {
     if (!RunStatement(i)) return;
   }
-  if (Status bad = LeaveTransaction(); !bad.ok()) return Fail(bad, false, count_ - 1);
+  if (Status bad = LeaveTransaction(); !bad.ok()) return Fail(bad, false, count() - 1);
   Finish();
 }
 
@@ -58,7 +59,6 @@ bool RequestRun::ParseShortTransaction() {
   const SqlRequest& request = call_.request;
   const Result<std::vector<std::string_view>>& texts = call_.Texts();
   if (!texts.ok() || texts->size() < 2 || texts->size() > kMostAtOnce) return false;
-  count_ = texts->size();
   for (const std::string_view text : *texts) {
     Result<sql::Statement> parsed = ParseOne(text, /*must_be_short=*/true);
     if (!parsed.ok()) return false;
@@ -66,7 +66,7 @@ bool RequestRun::ParseShortTransaction() {
     bool fits = false;
     if (!request.atomic && statements_.size() == 1) {
       fits = std::holds_alternative<sql::Begin>(s.body);
-    } else if (!request.atomic && statements_.size() == count_) {
+    } else if (!request.atomic && statements_.size() == count()) {
       fits = std::holds_alternative<sql::Commit>(s.body);
     } else {
       fits = !s.execute_as && TraitsOf(s).kind != StatementKind::kOther;
@@ -110,7 +110,8 @@ bool RequestRun::PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand
     // A policy may look for rows that the block has written itself. Nothing else here reads any:
     // the row engine takes no subquery among values, and keys and references are the writer's.
     if (query::PoliciesApply(*(*plan)->table(), scope.role)) return false;
-    Result<query::PreparedDml> prepared = (*plan)->Prepare(runner.ContextFor(scope, {}, budget));
+    Result<query::PreparedDml> prepared =
+        PrepareDml(**plan, scope, call_.session, runner.ContextFor(scope, {}, budget));
     if (!prepared.ok()) return false;
     for (shard::RowCommand& part : prepared->rows) {
       staged_[static_cast<size_t>(query::DmlKind::kInsert)] += part.writes.size();
@@ -135,7 +136,7 @@ bool RequestRun::RunToCommit(WorkMeter* budget, std::vector<shard::RowCommand>* 
   call_.ForgetTables();
   call_.answer->Start(Pace::kAtOnce, nullptr);
   budget_ = budget;
-  const size_t end = count_ - (call_.request.atomic ? 0 : 1);
+  const size_t end = count() - (call_.request.atomic ? 0 : 1);
   size_t i = 0;
   while (i < end && RunStatement(i)) ++i;
   budget_ = nullptr;
@@ -177,7 +178,7 @@ void RequestRun::EndAtOnce(const Status& outcome) {
     return run_elsewhere_();
   }
   const Result<std::string> committed = EndCommit(&call_.session, committing_, outcome);
-  const size_t last = count_ - 1;
+  const size_t last = count() - 1;
   if (!committed.ok()) return Fail(committed.status(), !call_.request.atomic, last);
   if (!call_.request.atomic) call_.answer->Message(*committed, call_.session.caller.user);
   TakeOver();
@@ -200,14 +201,13 @@ bool RequestRun::ParseAll() {
   };
   const Result<std::vector<std::string_view>>& texts = call_.Texts();
   if (!texts.ok()) return refuse(texts.status());
-  count_ = texts->size();
-  if (count_ > 1 && request.has_params) {
+  if (count() > 1 && request.has_params) {
     return refuse(
         {ErrorCode::kParamsWithBatch, "Parameters not supported with multi-statement batches"});
   }
   std::optional<std::pair<size_t, Status>>
       unsupported;  // the first one; syntax errors go before it
-  for (size_t i = 0; i < count_; ++i) {
+  for (size_t i = 0; i < count(); ++i) {
     const std::string_view text = TextOf(i);
     Result<sql::Statement> statement = ParseOne(text, /*must_be_short=*/false);
     if (!statement.ok()) return refuse(statement.status());
@@ -250,7 +250,7 @@ Status RequestRun::EnterTransaction() {
   }
   KDB_RETURN_IF_ERROR(call_.EnterLasting());
   // One statement is atomic by itself.
-  const bool atomic = request.atomic && count_ > 1;
+  const bool atomic = request.atomic && count() > 1;
   if (atomic && controls_transaction_) {
     return InvalidOperation("an atomic request has no BEGIN, COMMIT or ROLLBACK of its own");
   }
@@ -292,7 +292,7 @@ bool RequestRun::RunStatement(size_t i) {
 }
 
 bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
-  const bool single = count_ == 1;
+  const bool single = count() == 1;
   if (i > 0) WorkerPool::AwaitShare();
   if (Status bad = CheckAccount(call_.deps.users, call_.request, &oldest_access_); !bad.ok()) {
     Fail(bad, true, i);
@@ -321,7 +321,9 @@ bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
   }
   if (call_.request.describes) return Describe(statement, scope);
   if (call_.request.read_only && !TraitsOf(statement).changes_nothing) {
-    Fail(InvalidOperation("a read-only transaction cannot change anything"), true, i);
+    Fail(InvalidOperation("a read-only transaction cannot change anything",
+                          Reason::kReadOnlyTransaction),
+         true, i);
     return false;
   }
   if (single) call_.answer->Start(Pace::kStreamed, reads_ ? &stop : nullptr);

@@ -37,6 +37,7 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   bool ParseAll();
   // `text` points into the text of the request.
   Result<sql::Statement> ParseOne(std::string_view text, bool must_be_short);
+  [[nodiscard]] size_t count() const { return call_.Texts()->size(); }  // of statements
   [[nodiscard]] std::string_view TextOf(size_t i) const { return (*call_.Texts())[i]; }
   // False: the request is not a short transaction, or has an error.
   bool ParseShortTransaction();
@@ -71,7 +72,6 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   std::string committing_;               // the id of its transaction, from there to EndAtOnce
   std::function<void()> run_elsewhere_;  // null: the writer's refusal is the answer
   MemoryClaim syntax_memory_{call_.deps.sources.syntax_memory};  // of the largest statement
-  size_t count_ = 0;                                             // of statements
   // The first statements of the batch. The others are parsed again when their turn comes.
   std::vector<sql::Statement> statements_;
   bool controls_transaction_ = false;  // one of them is BEGIN, COMMIT or ROLLBACK

@@ -71,7 +71,8 @@ Result<query::TableLookup> FindShown(const EngineDeps& deps, const Scope& scope,
   auto found = query::FindReadable(deps.sources, name.schema, name.table, scope.ns, scope.role);
   if (found.code() == ErrorCode::kTableNotFound || found.code() == ErrorCode::kPermissionDenied) {
     return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table,
-                                ddl::NamespaceOf(name, scope)));
+                                ddl::NamespaceOf(name, scope)),
+                    Reason::kUndefinedTable);
   }
   return found;
 }

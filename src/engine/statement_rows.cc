@@ -65,11 +65,6 @@ void StatementRows::End(std::string_view as_user, bool truncated) {
   if (begun_) answer_->EndRows(as_user, truncated);
 }
 
-Status WrittenWithoutAnswer(const Status& why) {
-  return {ErrorCode::kOutcomeUnknown,
-          fmt::format("the rows were written, but RETURNING failed: {}", why.message())};
-}
-
 std::vector<query::ResultColumn> HandmadeColumns(std::span<const HandmadeColumn> columns) {
   std::vector<query::ResultColumn> out;
   out.reserve(columns.size());

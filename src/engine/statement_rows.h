@@ -3,12 +3,14 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/ids.h"
 #include "engine/answer.h"
 #include "engine/long_rows.h"
+#include "query/dml.h"
 
 namespace kalamdb::engine {
 
@@ -49,8 +51,13 @@ class StatementRows final : public query::ResultSink {
   std::vector<Datum> shown_;    // a row with masked columns
 };
 
-// The error for a RETURNING that fails after the commit. Every other error means "not written".
-Status WrittenWithoutAnswer(const Status& why);
+// What a statement reports beside its rows.
+struct StatementResult {
+  enum class Kind : uint8_t { kRows, kMessage, kChanged } kind = Kind::kMessage;
+  query::DmlKind changed = query::DmlKind::kInsert;  // kChanged
+  uint64_t count = 0;                                // rows
+  std::string message;                               // kMessage
+};
 
 // A column of a result that is built by hand: SHOW, DESCRIBE and the like.
 struct HandmadeColumn {

@@ -10,6 +10,7 @@
 #include "ddl/type_statements.h"
 #include "ddl/view_statements.h"
 #include "engine/cluster_statements.h"
+#include "engine/dml_steps.h"
 #include "engine/explain.h"
 #include "engine/show_statements.h"
 #include "engine/statement_traits.h"
@@ -153,7 +154,7 @@ Result<StatementResult> StatementRunner::RunSelect(const sql::Select& select, co
     }
     // DuckDB sorts segments to give their rows in the order of keys, which needs more memory than a
     // small limit has. The row engine is slower, and needs none for that.
-    if (!rows.begun() && status.message().starts_with(query::kQueryMemoryExceeded)) {
+    if (!rows.begun() && status.reason() == Reason::kQueryMemory) {
       options.engine = query::EngineChoice::kRowOnly;
       context.walks_segments = true;
       const auto plan = query::PlanSelect(select, deps().sources, deps_.analytics, options);
@@ -198,10 +199,7 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
   context.stop = &stop;
   const query::Sequences sequences(sources(), scope.ns);
   context.sequences = &sequences;
-  const storage::ReadView newest = context.view;
-  const bool in_transaction = static_cast<bool>(session_.transaction);
-  // A transaction decides mutations here, so that its next statement sees their result.
-  context.decide_outside = decide_outside_ || in_transaction;
+  context.decide_outside = decide_outside_;
   query::PlanOptions options = OptionsFor(scope, params, work);
   options.engine = engine_;
   Status last;
@@ -209,10 +207,8 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
     if (dml_ == nullptr || dml_->stale()) {
       KDB_ASSIGN_OR_RETURN(dml_, PlanDml(statement, options));
     }
-    KDB_RETURN_IF_ERROR(CheckWriteTarget(scope, *dml_->table(), in_transaction));
-    context.view = newest.Fixed();
     context.sent_back = attempt > 0;
-    Result<query::PreparedDml> prepared = dml_->Prepare(context);
+    Result<query::PreparedDml> prepared = PrepareDml(*dml_, scope, session_, context);
     if (prepared.code() == ErrorCode::kRetry) {
       last = prepared.status();
       dml_ = nullptr;  // its SELECT may be the one that no longer fits
@@ -224,7 +220,6 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
       continue;
     }
     KDB_RETURN_IF_ERROR(prepared.status());
-    context.view = newest;  // no snapshot is held while the writer works
     shard::CommandOutcome outcome;
     if (!prepared->rows.empty()) {
       KDB_RETURN_IF_ERROR(stop.Check());  // the last chance: from here on it is done and answered
@@ -240,22 +235,11 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
         continue;
       }
       KDB_RETURN_IF_ERROR(outcome.status);
-      if (!in_transaction) {
+      if (!session_.transaction) {
         query::PassDeleted(deps_.sources, dml_->table(), context, outcome.deleted);
       }
     }
-    StatementResult r;
-    if (prepared->returning()) {
-      if (Status bad = prepared->EmitRows(context, outcome.rows, rows); !bad.ok())
-        return in_transaction || outcome.rows.empty() ? bad : WrittenWithoutAnswer(bad);
-      r.kind = StatementResult::Kind::kRows;
-      r.count = rows.rows();
-    } else {
-      r.kind = StatementResult::Kind::kChanged;
-      r.changed = prepared->kind;
-      r.count = prepared->ChangedRows(outcome);
-    }
-    return r;
+    return ReportDml(*prepared, outcome, session_, context, rows);
   }
   return Status(
       ErrorCode::kConflict,
@@ -302,7 +286,8 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
           [&](const sql::UseNamespace& s) -> Result<StatementResult> {
             KDB_ASSIGN_OR_RETURN(const auto found, d.sources.catalog->FindNamespace(s.name));
             if (!found && !sql::IsSystemNamespace(s.name)) {
-              return NotFound(fmt::format("Namespace '{}' does not exist", s.name));
+              return NotFound(fmt::format("Namespace '{}' does not exist", s.name),
+                              Reason::kUndefinedNamespace);
             }
             scope->ns = s.name;
             return Message(fmt::format("Namespace switched to '{}'", s.name));

@@ -15,13 +15,6 @@
 
 namespace kalamdb::engine {
 
-struct StatementResult {
-  enum class Kind : uint8_t { kRows, kMessage, kChanged } kind = Kind::kMessage;
-  query::DmlKind changed = query::DmlKind::kInsert;  // kChanged
-  uint64_t count = 0;                                // rows
-  std::string message;                               // kMessage
-};
-
 class StatementRunner {
  public:
   // `session` and `budget` must outlive the runner. `budget` limits all work, because others wait
@@ -85,10 +78,6 @@ Result<Scope> ImpersonatedScope(const EngineDeps& deps, const Scope& actor,
 // The same, as a check before the statement runs: only a refusal is audited.
 Result<Scope> ImpersonatedScopeAhead(const EngineDeps& deps, const Scope& actor,
                                      const std::string& target);
-// Every path that writes rows calls this. SHARED tables cannot be written on behalf of another
-// user, STREAM tables take no part in transactions, and uploaded files must go to the table that
-// they were stored for.
-Status CheckWriteTarget(const Scope& scope, const catalog::TableInfo& table, bool in_transaction);
 // Number and size of parameters (execution.max_parameters and max_parameter_size_bytes).
 Status CheckParams(const ServerConfig& config, std::span<const Value> params, sql::Dialect dialect);
 

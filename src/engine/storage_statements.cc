@@ -54,7 +54,7 @@ Result<std::string> WorkOnTable(const EngineDeps& deps, const sql::StorageTable&
   }
   const auto table = deps.sources.catalog->FindTable(s.name.schema, s.name.table);
   if (table.code() == ErrorCode::kTableNotFound) {
-    return NotFound(fmt::format("Table {} not found", name));
+    return NotFound(fmt::format("Table {} not found", name), Reason::kUndefinedTable);
   }
   KDB_RETURN_IF_ERROR(table.status());
   if ((*table)->kind == TableKind::kStream) return not_for("STREAM");

@@ -77,7 +77,8 @@ Result<std::string> CreateTopic(const EngineDeps& deps, const Scope& scope,
   const std::lock_guard lock(catalog.ddl_lock());
   const std::string ns = s.topic.substr(0, s.topic.find('.'));
   KDB_ASSIGN_OR_RETURN(const auto found, catalog.FindNamespace(AsciiLower(ns)));
-  if (!found) return NotFound(fmt::format("Namespace '{}' does not exist", ns));
+  if (!found)
+    return NotFound(fmt::format("Namespace '{}' does not exist", ns), Reason::kUndefinedNamespace);
   if (const Result<catalog::TopicInfo> existing = catalog.FindTopic(s.topic); existing.ok()) {
     if (s.if_not_exists) return fmt::format("Topic '{}' already exists (skipped)", s.topic);
     return AlreadyExists(fmt::format("Topic '{}' already exists", s.topic));

@@ -100,8 +100,9 @@ Result<std::string> EndCommit(Session* session, std::string_view id, const Statu
                   fmt::format("{} since the transaction began; retry", outcome.message()));
   }
   if (outcome.code() == ErrorCode::kAlreadyExists) {
-    return InvalidOperation(fmt::format("failed to commit transaction '{}': Already exists: {}", id,
-                                        outcome.message()));
+    return InvalidOperation(
+        fmt::format("failed to commit transaction '{}': Already exists: {}", id, outcome.message()),
+        outcome.reason());
   }
   KDB_RETURN_IF_ERROR(outcome);
   session->took_effect = true;
@@ -162,7 +163,8 @@ Status CheckTransaction(const Session& session, const sql::Statement& statement)
   }
   const StatementTraits traits = TraitsOf(statement);
   if (traits.fits_transactions || (t.lasting && traits.changes_tables)) return {};
-  return InvalidOperation(fmt::format("DDL is not allowed inside explicit transaction '{}'", t.id));
+  return InvalidOperation(fmt::format("DDL is not allowed inside explicit transaction '{}'", t.id),
+                          Reason::kActiveTransaction);
 }
 
 }  // namespace kalamdb::engine

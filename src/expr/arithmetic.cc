@@ -47,7 +47,7 @@ class IntegerNode final : public Operation {
     } else if constexpr (op == ArithmeticOp::kMul) {
       overflow = __builtin_mul_overflow(a.i, b.i, &r);
     } else if constexpr (op == ArithmeticOp::kDiv || op == ArithmeticOp::kMod) {
-      if (b.i == 0) return Fail(frame, std::string(kByZero));
+      if (b.i == 0) return Fail(frame, kByZero, Reason::kDivisionByZero);
       if (b.i == -1) {  // the one quotient that does not fit
         if constexpr (op == ArithmeticOp::kDiv)
           overflow = __builtin_sub_overflow(int64_t{0}, a.i, &r);
@@ -63,7 +63,8 @@ class IntegerNode final : public Operation {
     } else {
       r = Shift(a.i, b.i);
     }
-    if (overflow || r < lowest_ || r > ~lowest_) return Fail(frame, OutOfRange(type_.kind));
+    if (overflow || r < lowest_ || r > ~lowest_)
+      return Fail(frame, OutOfRange(type_.kind), Reason::kOutOfRange);
     return Datum::Int(type_.kind, r);
   }
   [[nodiscard]] ExprPtr WithArgs(std::vector<ExprPtr> args) const override {
@@ -107,30 +108,31 @@ class FloatingNode final : public Operation {
     } else if constexpr (op == ArithmeticOp::kMul) {
       r = a * b;
     } else if constexpr (op == ArithmeticOp::kDiv) {
-      if (b == 0 && !std::isnan(a)) return Fail(frame, std::string(kByZero));
+      if (b == 0 && !std::isnan(a)) return Fail(frame, kByZero, Reason::kDivisionByZero);
       r = a / b;
     } else if constexpr (op == ArithmeticOp::kMod) {
-      if (b == 0 && !std::isnan(a)) return Fail(frame, std::string(kByZero));
+      if (b == 0 && !std::isnan(a)) return Fail(frame, kByZero, Reason::kDivisionByZero);
       r = std::fmod(a, b);
     } else {
       if (a == 0 && b < 0) {
-        return Fail(frame, "zero raised to a negative power is undefined");
+        return Fail(frame, "zero raised to a negative power is undefined", Reason::kPowerArgument);
       }
       if (a < 0 && !std::isnan(b) && b != std::floor(b)) {
         return Fail(frame,
-                    "a negative number raised to a non-integer power yields a complex result");
+                    "a negative number raised to a non-integer power yields a complex result",
+                    Reason::kPowerArgument);
       }
       r = std::pow(a, b);
     }
     if (type_.kind == TypeKind::kFloat) r = static_cast<float>(r);
     if (std::isinf(r) && std::isfinite(a) && std::isfinite(b)) {
-      return Fail(frame, "value out of range: overflow");
+      return Fail(frame, "value out of range: overflow", Reason::kOutOfRange);
     }
     if constexpr (op == ArithmeticOp::kMul || op == ArithmeticOp::kDiv ||
                   op == ArithmeticOp::kPow) {
       if (r == 0 && a != 0 && std::isfinite(a) && std::isfinite(b) &&
           (op != ArithmeticOp::kMul || b != 0)) {
-        return Fail(frame, "value out of range: underflow");
+        return Fail(frame, "value out of range: underflow", Reason::kOutOfRange);
       }
     }
     return Datum::Real(type_.kind, r);
@@ -153,7 +155,8 @@ class DateShiftNode final : public Operation {
     int64_t r = 0;
     const bool overflow =
         name_ == "+" ? __builtin_add_overflow(a.i, b.i, &r) : __builtin_sub_overflow(a.i, b.i, &r);
-    if (overflow || r < kFirstDay || r > kLastDay) return Fail(frame, "date out of range");
+    if (overflow || r < kFirstDay || r > kLastDay)
+      return Fail(frame, "date out of range", Reason::kTimeOutOfRange);
     return Datum::Int(TypeKind::kDate, r);
   }
   [[nodiscard]] ExprPtr WithArgs(std::vector<ExprPtr> args) const override {
@@ -172,7 +175,7 @@ class UnaryNode final : public Operation {
     if (name_ == "~") return Datum::Int(type_.kind, ~d.i);
     if (IsFloating(type_.kind)) return Datum::Real(type_.kind, -d.d);
     if (type_.kind == TypeKind::kDecimal) return Datum::Decimal(-d.decimal(), d.scale);
-    if (d.i == Lowest(type_.kind)) return Fail(frame, OutOfRange(type_.kind));
+    if (d.i == Lowest(type_.kind)) return Fail(frame, OutOfRange(type_.kind), Reason::kOutOfRange);
     return Datum::Int(type_.kind, -d.i);
   }
   [[nodiscard]] ExprPtr WithArgs(std::vector<ExprPtr> args) const override {

@@ -148,10 +148,12 @@ Status NoOperator(std::string_view name, std::span<const ExprPtr> args) {
     return IsBareNull(e) ? std::string("NULL") : SqlTypeName(e.type());
   };
   if (args.size() == 1) {
-    return InvalidSql(fmt::format("operator does not exist: {} {}", name, type(*args[0])));
+    return InvalidSql(fmt::format("operator does not exist: {} {}", name, type(*args[0])),
+                      Reason::kUndefinedFunction);
   }
   return InvalidSql(
-      fmt::format("operator does not exist: {} {} {}", type(*args[0]), name, type(*args[1])));
+      fmt::format("operator does not exist: {} {} {}", type(*args[0]), name, type(*args[1])),
+      Reason::kUndefinedFunction);
 }
 
 Result<ExprPtr> MakeCall(std::string_view name, std::vector<ExprPtr> args) {

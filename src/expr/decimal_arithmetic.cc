@@ -54,12 +54,13 @@ class DecimalNode final : public Operation {
         } else if constexpr (op == Op::kSub) {
           fits = Add(a, -b, &r);
         } else {
-          if (b == 0) return Fail(frame, std::string(kByZero));
+          if (b == 0) return Fail(frame, kByZero, Reason::kDivisionByZero);
           r = a % b;
         }
       }
     }
-    if (!fits || !FitsDecimal(r)) return Fail(frame, "numeric value out of range");
+    if (!fits || !FitsDecimal(r))
+      return Fail(frame, "numeric value out of range", Reason::kOutOfRange);
     return Datum::Decimal(r, type_.scale);
   }
   [[nodiscard]] ExprPtr WithArgs(std::vector<ExprPtr> args) const override {

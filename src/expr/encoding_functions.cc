@@ -110,11 +110,11 @@ Datum Decode(const ScalarCall& call, Args a) {
       int v = 0;
       for (size_t k = 1; k <= 3; ++k) {
         if (i + k >= in.size() || in[i + k] < '0' || in[i + k] > '7') {
-          return call.Fail("invalid input syntax for type bytea");
+          return call.Fail("invalid input syntax for type bytea", Reason::kInvalidText);
         }
         v = v * 8 + (in[i + k] - '0');
       }
-      if (v > 255) return call.Fail("invalid input syntax for type bytea");
+      if (v > 255) return call.Fail("invalid input syntax for type bytea", Reason::kInvalidText);
       out.push_back(static_cast<char>(v));
       i += 3;
     }

@@ -269,13 +269,15 @@ std::optional<DataType> FixedResult(std::string_view name) {
 Result<ExprPtr> MakeFunction(std::string_view name, std::vector<ExprPtr> args) {
   if (!IsOperatorName(name)) {
     const FunctionInfo* info = FindFunction(name);
-    if (info == nullptr) return InvalidSql(fmt::format("Invalid function '{}'.", name));
+    if (info == nullptr)
+      return InvalidSql(fmt::format("Invalid function '{}'.", name), Reason::kUndefinedFunction);
     if (info->kind != FunctionKind::kScalar) {
       return NeedsAnalytics(fmt::format("{} is no function of one row", name));
     }
     const int n = static_cast<int>(args.size());
     if (n < info->min_args || (info->max_args >= 0 && n > info->max_args)) {
-      return InvalidSql(fmt::format("function {} does not exist", SignatureText(name, args)));
+      return InvalidSql(fmt::format("function {} does not exist", SignatureText(name, args)),
+                        Reason::kUndefinedFunction);
     }
     if (!info->row_engine) return NeedsAnalytics(fmt::format("function {}", name));
   }
@@ -294,7 +296,8 @@ Result<ExprPtr> MakeFunction(std::string_view name, std::vector<ExprPtr> args) {
   if (best == nullptr) {
     if (IsOperatorName(name) && (args.size() == 2 || name == "!!") && !args.empty())
       return NoOperator(name, args);
-    return InvalidSql(fmt::format("function {} does not exist", SignatureText(name, args)));
+    return InvalidSql(fmt::format("function {} does not exist", SignatureText(name, args)),
+                      Reason::kUndefinedFunction);
   }
   for (size_t i = 0; i < args.size(); ++i) {
     KDB_RETURN_IF_ERROR(Fit(Letter(best->params, i), &args[i]));

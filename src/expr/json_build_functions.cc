@@ -106,7 +106,7 @@ Datum JoinObjects(const ScalarCall& call, std::string_view left, std::string_vie
 Datum JoinDocuments(const ScalarCall& call, Args a) {
   std::string_view sides[2];
   if (!ParseJson(a[0].text(), &sides[0]) || !ParseJson(a[1].text(), &sides[1])) {
-    return call.Fail("invalid input syntax for type json");
+    return call.Fail("invalid input syntax for type json", Reason::kInvalidText);
   }
   if (sides[0][0] == '{' && sides[1][0] == '{') return JoinObjects(call, sides[0], sides[1]);
   std::string out = "[";

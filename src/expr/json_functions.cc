@@ -258,14 +258,16 @@ Datum PathJson(const ScalarCall& call, Args a) {
   std::string_view v;
   bool malformed = false;
   if (WalkArray(call, a, &v, &malformed)) return AsJson(call, v);
-  return malformed ? call.Fail(fmt::format("malformed array literal: \"{}\"", a[1].text()))
+  return malformed ? call.Fail(fmt::format("malformed array literal: \"{}\"", a[1].text()),
+                               Reason::kMalformedArray)
                    : call.Null();
 }
 Datum PathText(const ScalarCall& call, Args a) {
   std::string_view v;
   bool malformed = false;
   if (WalkArray(call, a, &v, &malformed)) return AsText(call, v);
-  return malformed ? call.Fail(fmt::format("malformed array literal: \"{}\"", a[1].text()))
+  return malformed ? call.Fail(fmt::format("malformed array literal: \"{}\"", a[1].text()),
+                               Reason::kMalformedArray)
                    : call.Null();
 }
 bool WalkSteps(const ScalarCall& call, Args a, std::string_view* v) {

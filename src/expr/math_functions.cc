@@ -14,7 +14,7 @@ using Args = std::span<const Datum>;
 
 Datum Checked(const ScalarCall& call, double r, double x, double y = 0) {
   if (std::isinf(r) && std::isfinite(x) && std::isfinite(y)) {
-    return call.Fail("value out of range: overflow");
+    return call.Fail("value out of range: overflow", Reason::kOutOfRange);
   }
   return call.Real(r);
 }
@@ -27,7 +27,8 @@ Datum AbsInt(const ScalarCall& call, Args a) {
   if (a[0].i == lowest) {
     return call.Fail(k == TypeKind::kSmallInt ? "smallint out of range"
                      : k == TypeKind::kInt    ? "integer out of range"
-                                              : "bigint out of range");
+                                              : "bigint out of range",
+                     Reason::kOutOfRange);
   }
   return call.Int(a[0].i < 0 ? -a[0].i : a[0].i);
 }
@@ -86,7 +87,8 @@ Datum DecimalTo(const ScalarCall& call, Args a) {
     const int64_t up = to - digits;
     if (v != 0 && up > 0) {
       const Int128 limit = PowerOfTen(38) / PowerOfTen(static_cast<int>(up));
-      if (v >= limit || v <= -limit) return call.Fail("numeric value out of range");
+      if (v >= limit || v <= -limit)
+        return call.Fail("numeric value out of range", Reason::kOutOfRange);
       v *= PowerOfTen(static_cast<int>(up));
     }
     return Datum::Decimal(v, call.type.scale);
@@ -151,19 +153,22 @@ Datum DoubleTo(const ScalarCall& call, Args a) {
 
 Datum Power(const ScalarCall& call, Args a) {
   const double x = ToDouble(a[0]), y = ToDouble(a[1]);
-  if (x == 0 && y < 0) return call.Fail("zero raised to a negative power is undefined");
+  if (x == 0 && y < 0)
+    return call.Fail("zero raised to a negative power is undefined", Reason::kPowerArgument);
   if (x < 0 && !std::isnan(y) && y != std::floor(y)) {
-    return call.Fail("a negative number raised to a non-integer power yields a complex result");
+    return call.Fail("a negative number raised to a non-integer power yields a complex result",
+                     Reason::kPowerArgument);
   }
   const double r = std::pow(x, y);
   if (r == 0 && x != 0 && std::isfinite(x) && std::isfinite(y)) {
-    return call.Fail("value out of range: underflow");
+    return call.Fail("value out of range: underflow", Reason::kOutOfRange);
   }
   return Checked(call, r, x, y);
 }
 Datum Sqrt(const ScalarCall& call, Args a) {
   const double x = ToDouble(a[0]);
-  if (x < 0) return call.Fail("cannot take square root of a negative number");
+  if (x < 0)
+    return call.Fail("cannot take square root of a negative number", Reason::kPowerArgument);
   return call.Real(std::sqrt(x));
 }
 Datum Cbrt(const ScalarCall& call, Args a) { return call.Real(std::cbrt(ToDouble(a[0]))); }
@@ -173,8 +178,9 @@ Datum Exp(const ScalarCall& call, Args a) {
 }
 bool CheckLogarithm(const ScalarCall& call, double x) {
   if (x > 0 || std::isnan(x)) return true;
-  (void)call.Fail(x == 0 ? "cannot take logarithm of zero"
-                         : "cannot take logarithm of a negative number");
+  (void)call.Fail(
+      x == 0 ? "cannot take logarithm of zero" : "cannot take logarithm of a negative number",
+      Reason::kLogarithmArgument);
   return false;
 }
 Datum Ln(const ScalarCall& call, Args a) {
@@ -192,7 +198,7 @@ Datum Log2(const ScalarCall& call, Args a) {
 Datum LogBase(const ScalarCall& call, Args a) {
   const double base = ToDouble(a[0]), x = ToDouble(a[1]);
   if (!CheckLogarithm(call, base) || !CheckLogarithm(call, x)) return call.Null();
-  if (base == 1) return call.Fail("division by zero");
+  if (base == 1) return call.Fail("division by zero", Reason::kDivisionByZero);
   // Powers of the common bases come out whole.
   if (base == 10) return call.Real(std::log10(x));
   if (base == 2) return call.Real(std::log2(x));
@@ -201,7 +207,7 @@ Datum LogBase(const ScalarCall& call, Args a) {
 
 Datum Div(const ScalarCall& call, Args a) {
   if (IsInteger(a[0].kind) && IsInteger(a[1].kind)) {
-    if (a[1].i == 0) return call.Fail("division by zero");
+    if (a[1].i == 0) return call.Fail("division by zero", Reason::kDivisionByZero);
     if (a[1].i == -1) {
       return a[0].i == INT64_MIN ? call.Real(-static_cast<double>(a[0].i))
                                  : call.Real(static_cast<double>(-a[0].i));
@@ -209,7 +215,7 @@ Datum Div(const ScalarCall& call, Args a) {
     return call.Real(static_cast<double>(a[0].i / a[1].i));
   }
   const double y = ToDouble(a[1]);
-  if (y == 0) return call.Fail("division by zero");
+  if (y == 0) return call.Fail("division by zero", Reason::kDivisionByZero);
   return call.Real(std::trunc(ToDouble(a[0]) / y));
 }
 // Of which one at least is a DECIMAL.
@@ -219,19 +225,19 @@ Datum DivDecimal(const ScalarCall& call, Args a) {
   for (size_t i = 0; i < 2; ++i) {
     const Int128 unscaled = IsInteger(a[i].kind) ? Int128{a[i].i} : a[i].decimal();
     if (!RescaleDecimal(unscaled, a[i].scale, scale, &values[i])) {
-      return call.Fail("numeric value out of range");
+      return call.Fail("numeric value out of range", Reason::kOutOfRange);
     }
   }
-  if (values[1] == 0) return call.Fail("division by zero");
+  if (values[1] == 0) return call.Fail("division by zero", Reason::kDivisionByZero);
   return Datum::Decimal(values[0] / values[1], 0);
 }
 DataType WholeDecimal(std::span<const ExprPtr>) {
   return DataType::Decimal(kMaxDecimalPrecision, 0);
 }
 Datum DivInt(const ScalarCall& call, Args a) {
-  if (a[1].i == 0) return call.Fail("division by zero");
+  if (a[1].i == 0) return call.Fail("division by zero", Reason::kDivisionByZero);
   if (a[1].i == -1) {
-    if (a[0].i == INT64_MIN) return call.Fail("bigint out of range");
+    if (a[0].i == INT64_MIN) return call.Fail("bigint out of range", Reason::kOutOfRange);
     return call.Int(-a[0].i);
   }
   return call.Int(a[0].i / a[1].i);
@@ -251,7 +257,7 @@ uint64_t GreatestCommon(uint64_t x, uint64_t y) {
 Datum WithinType(const ScalarCall& call, uint64_t v) {
   const bool wide = call.type.kind == TypeKind::kBigInt;
   if (v > static_cast<uint64_t>(wide ? INT64_MAX : INT32_MAX)) {
-    return call.Fail(wide ? "bigint out of range" : "integer out of range");
+    return call.Fail(wide ? "bigint out of range" : "integer out of range", Reason::kOutOfRange);
   }
   return call.Int(static_cast<int64_t>(v));
 }
@@ -274,7 +280,7 @@ Datum Lcm(const ScalarCall& call, Args a) {
 }
 Datum Factorial(const ScalarCall& call, Args a) {
   if (a[0].i < 0) return call.Fail("factorial of a negative number is undefined");
-  if (a[0].i > 20) return call.Fail("value overflows numeric format");
+  if (a[0].i > 20) return call.Fail("value overflows numeric format", Reason::kOutOfRange);
   int64_t r = 1;
   for (int64_t i = 2; i <= a[0].i; ++i) r *= i;
   return Datum::Decimal(r, 0);
@@ -290,7 +296,8 @@ Datum Degrees(const ScalarCall& call, Args a) {
 }
 Datum Radians(const ScalarCall& call, Args a) {
   const double x = ToDouble(a[0]), r = x * kRadiansPerDegree;
-  return r == 0 && x != 0 ? call.Fail("value out of range: underflow") : call.Real(r);
+  return r == 0 && x != 0 ? call.Fail("value out of range: underflow", Reason::kOutOfRange)
+                          : call.Real(r);
 }
 
 using Unary = double (*)(double);
@@ -307,13 +314,13 @@ Datum Unbounded(const ScalarCall& call, Args a) {
 template <Unary fn>
 Datum Periodic(const ScalarCall& call, Args a) {
   const double x = ToDouble(a[0]);
-  if (std::isinf(x)) return call.Fail("input is out of range");
+  if (std::isinf(x)) return call.Fail("input is out of range", Reason::kOutOfRange);
   return call.Real(fn(x));
 }
 template <Unary fn>
 Datum WithinOne(const ScalarCall& call, Args a) {
   const double x = ToDouble(a[0]);
-  if (x < -1 || x > 1) return call.Fail("input is out of range");
+  if (x < -1 || x > 1) return call.Fail("input is out of range", Reason::kOutOfRange);
   return call.Real(fn(x));
 }
 double CotangentOf(double x) { return 1 / std::tan(x); }
@@ -322,7 +329,7 @@ Datum Atan2(const ScalarCall& call, Args a) {
 }
 Datum Acosh(const ScalarCall& call, Args a) {
   const double x = ToDouble(a[0]);
-  if (x < 1) return call.Fail("input is out of range");
+  if (x < 1) return call.Fail("input is out of range", Reason::kOutOfRange);
   return call.Real(std::acosh(x));
 }
 

@@ -48,8 +48,8 @@ class Operation : public Expr {
     return d;
   }
   [[nodiscard]] Datum Null() const { return Datum::Null(type_.kind); }
-  Datum Fail(EvalFrame& frame, std::string message) const {
-    frame.Fail(ExecutionError(std::move(message)));
+  Datum Fail(EvalFrame& frame, std::string_view message, Reason reason = Reason::kNone) const {
+    frame.Fail(ExecutionError(message, reason));
     return Null();
   }
 };

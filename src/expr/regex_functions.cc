@@ -29,8 +29,9 @@ Result<Flags> ParseFlags(std::string_view text) {
     } else if (c == 'g') {
       flags.all = true;
     } else if (c != 's' && c != 't' && c != 'e') {  // what holds anyway
-      return ExecutionError(fmt::format("invalid regular expression option: \"{}\"",
-                                        text.substr(0, CharBytes(text))));
+      return ExecutionError(
+          fmt::format("invalid regular expression option: \"{}\"", text.substr(0, CharBytes(text))),
+          Reason::kRegexOption);
     }
   }
   return flags;

@@ -360,7 +360,7 @@ class Translator {
 }  // namespace
 
 Status BadRegex(std::string_view why) {
-  return ExecutionError(fmt::format("invalid regular expression: {}", why));
+  return ExecutionError(fmt::format("invalid regular expression: {}", why), Reason::kInvalidRegex);
 }
 
 Status TranslateAdvanced(std::string_view pattern, RegexSyntax* out) {

@@ -19,8 +19,8 @@ struct ScalarCall {
   const DataType& type;  // of the result
 
   [[nodiscard]] Datum Null() const { return Datum::Null(type.kind); }
-  Datum Fail(std::string message) const {
-    frame.Fail(ExecutionError(std::move(message)));
+  Datum Fail(std::string_view message, Reason reason = Reason::kNone) const {
+    frame.Fail(ExecutionError(message, reason));
     return Null();
   }
   Datum TooLong() const {

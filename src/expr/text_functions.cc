@@ -217,7 +217,7 @@ Datum OverlayFor(const ScalarCall& call, Args a) {
   if (start <= 0) return call.Fail("negative substring length not allowed");
   int64_t rest = 0;
   if (__builtin_add_overflow(start, count, &rest) || rest > INT32_MAX) {
-    return call.Fail("integer out of range");
+    return call.Fail("integer out of range", Reason::kOutOfRange);
   }
   std::string out(Slice(s, 1, start));
   out.append(placed).append(Slice(s, rest, INT64_MAX));
@@ -227,7 +227,7 @@ Datum OverlayFor(const ScalarCall& call, Args a) {
 Datum SplitPart(const ScalarCall& call, Args a) {
   const std::string_view s = a[0].text(), separator = a[1].text();
   int64_t field = a[2].i;
-  if (field == 0) return call.Fail("field position must not be zero");
+  if (field == 0) return call.Fail("field position must not be zero", Reason::kFieldPosition);
   if (separator.empty()) return call.View(field == 1 || field == -1 ? s : std::string_view());
   if (field < 0) {
     int64_t fields = 1;

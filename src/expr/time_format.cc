@@ -356,8 +356,8 @@ class TimeReader {
   static void SkipChars(std::string_view* s, int64_t n) { s->remove_prefix(CharOffset(*s, n)); }
   [[nodiscard]] Status Invalid(std::string_view field) const {
     return ExecutionError(fmt::format("invalid value \"{}\" for \"{}\"",
-                                      text_.substr(0, CharOffset(text_, std::ssize(field))),
-                                      field));
+                                      text_.substr(0, CharOffset(text_, std::ssize(field))), field),
+                          Reason::kTimeFormat);
   }
 
   Status Step() {
@@ -475,7 +475,8 @@ class TimeReader {
         if (hours && !Take(&text_, "+")) west_ = Take(&text_, "-");
         int64_t n = 0;
         KDB_RETURN_IF_ERROR(Number(name, 2, &n));
-        if (!hours && n > 59) return ExecutionError("time zone displacement out of range");
+        if (!hours && n > 59)
+          return ExecutionError("time zone displacement out of range", Reason::kTimeOutOfRange);
         time_.offset_minutes += hours ? 60 * n : n;
         return {};
       }

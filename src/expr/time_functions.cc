@@ -110,7 +110,8 @@ Datum UnknownUnit(const ScalarCall& call, std::string_view name) {
 // Of a count of `step` microseconds each, which the start of a period may carry below the range.
 Datum Instant(const ScalarCall& call, int64_t count, int64_t step) {
   int64_t micros = 0;
-  if (__builtin_mul_overflow(count, step, &micros)) return call.Fail("timestamp out of range");
+  if (__builtin_mul_overflow(count, step, &micros))
+    return call.Fail("timestamp out of range", Reason::kTimeOutOfRange);
   return call.Int(micros);
 }
 Datum Midnight(const ScalarCall& call, int64_t year, int month, int day) {
@@ -230,7 +231,8 @@ Datum TimePart(const ScalarCall& call, Args a) {
 
 Datum ToTimestamp(const ScalarCall& call, Args a) {
   const double seconds = ToDouble(a[0]);
-  if (!(std::fabs(seconds) < 9.2e12)) return call.Fail("timestamp out of range");
+  if (!(std::fabs(seconds) < 9.2e12))
+    return call.Fail("timestamp out of range", Reason::kTimeOutOfRange);
   if (IsInteger(a[0].kind)) return call.Int(a[0].i * kSecond);
   return call.Int(std::llround(seconds * 1e6));
 }
@@ -259,7 +261,8 @@ Datum MakeDate(const ScalarCall& call, Args a) {
   int64_t days = 0;
   if (!DayOf(a[0].i, a[1].i, a[2].i, kLastDay, &days)) {
     return call.Fail(
-        fmt::format("date field value out of range: {}-{:02}-{:02}", a[0].i, a[1].i, a[2].i));
+        fmt::format("date field value out of range: {}-{:02}-{:02}", a[0].i, a[1].i, a[2].i),
+        Reason::kTimeFieldOutOfRange);
   }
   return call.Int(days);
 }
@@ -267,7 +270,8 @@ Datum MakeTime(const ScalarCall& call, Args a) {
   const double second = ToDouble(a[2]);
   if (!ValidTime(a[0].i, a[1].i, second)) {
     return call.Fail(
-        fmt::format("time field value out of range: {}:{:02}:{}", a[0].i, a[1].i, second));
+        fmt::format("time field value out of range: {}:{:02}:{}", a[0].i, a[1].i, second),
+        Reason::kTimeFieldOutOfRange);
   }
   return call.Int(MicrosOf(a[0].i, a[1].i, second));
 }
@@ -278,7 +282,8 @@ Datum MakeTimestamp(const ScalarCall& call, Args a) {
   int64_t days = 0;
   if (!DayOf(a[0].i, a[1].i, a[2].i, kLastWhole, &days) || !ValidTime(a[3].i, a[4].i, second)) {
     return call.Fail(fmt::format("timestamp field value out of range: {}-{:02}-{:02} {}:{:02}:{}",
-                                 a[0].i, a[1].i, a[2].i, a[3].i, a[4].i, second));
+                                 a[0].i, a[1].i, a[2].i, a[3].i, a[4].i, second),
+                     Reason::kTimeFieldOutOfRange);
   }
   return call.Int(days * kDay + MicrosOf(a[3].i, a[4].i, second));
 }
@@ -322,7 +327,8 @@ Datum TimeByPattern(const ScalarCall& call, Args a) {
     valid = DayOf(t->year == -1 ? 1 : t->year + 1, 1, 1, kLastDay, &next_year) && days < next_year;
   }
   if (!valid)
-    return call.Fail(fmt::format("date/time field value out of range: \"{}\"", a[0].text()));
+    return call.Fail(fmt::format("date/time field value out of range: \"{}\"", a[0].text()),
+                     Reason::kTimeFieldOutOfRange);
   if (date) return call.Int(days);
   return call.Int(days * kDay + t->micros +
                   MicrosOf(t->hour, t->minute - t->offset_minutes, static_cast<double>(t->second)));

@@ -73,7 +73,8 @@ Result<absl::TimeZone> FindZone(std::string_view written) {
   if (const std::optional<absl::TimeZone> zone = ZoneOfOffset(name)) return *zone;
   if (const std::optional<absl::TimeZone> zone = ZoneOfFile(name)) return *zone;
   return ExecutionError(
-      fmt::format("time zone \"{}\" not recognized", written.substr(0, name.size())));
+      fmt::format("time zone \"{}\" not recognized", written.substr(0, name.size())),
+      Reason::kUndefinedTimeZone);
 }
 
 // Operands: the zone, the time.
@@ -103,7 +104,7 @@ class TimeZoneNode final : public Operation {
     }
     int64_t micros = 0;
     if (__builtin_add_overflow(time.i, shift * kMicrosPerSecond, &micros)) {
-      return Fail(frame, "timestamp out of range");
+      return Fail(frame, "timestamp out of range", Reason::kTimeOutOfRange);
     }
     return Datum::Int(TypeKind::kTimestamp, micros);
   }
@@ -139,7 +140,8 @@ Result<ExprPtr> MakeTimeZone(std::string_view, std::vector<ExprPtr> args) {
   if ((!loose && !IsDateTimeKind(time.type().kind)) ||
       (!IsTextual(args[0]->type().kind) && !IsBareNull(*args[0]))) {
     return InvalidSql(fmt::format("function timezone({}, {}) does not exist",
-                                  SqlTypeName(args[0]->type()), SqlTypeName(time.type())));
+                                  SqlTypeName(args[0]->type()), SqlTypeName(time.type())),
+                      Reason::kUndefinedFunction);
   }
   const DataType zoned = MarkedType(TypeMark::kZoned);
   if (loose) {

@@ -150,12 +150,14 @@ void ForEachLexeme(std::string_view language_name, std::string_view text, EvalFr
   if (language == nullptr) {
     return frame.Fail(
         ExecutionError(fmt::format("text search configuration \"{}\" does not exist",
-                                   language_name.substr(0, CharOffset(language_name, 64)))));
+                                   language_name.substr(0, CharOffset(language_name, 64))),
+                       Reason::kUndefinedLanguage));
   }
   if (text.size() > kMaxDocumentBytes) {
     return frame.Fail(
         ExecutionError(fmt::format("string is too long for tsvector ({} bytes, max {} bytes)",
-                                   text.size(), kMaxDocumentBytes)));
+                                   text.size(), kMaxDocumentBytes),
+                       Reason::kTsVectorTooLong));
   }
   Stemmer own(*language), english(kEnglish);
   std::string lower;

@@ -61,7 +61,7 @@ Result<TsRanking> TsRanking::Of(std::string_view function, bool weighted,
   for (size_t i = 0; i < ranking.weights.size(); ++i) {
     float weight = 0;
     if (!given[i] || !ParseFloat(*given[i], &weight) || weight > 1) {
-      return ExecutionError("weight out of range");
+      return ExecutionError("weight out of range", Reason::kOutOfRange);
     }
     if (weight >= 0) ranking.weights[i] = weight;
   }

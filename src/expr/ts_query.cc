@@ -49,7 +49,8 @@ class QueryReader {
   [[nodiscard]] bool failed() const { return !frame_.error.ok(); }
   Operand SyntaxError() {
     frame_.Fail(ExecutionError(
-        fmt::format("syntax error in tsquery: \"{}\"", whole_.substr(0, CharOffset(whole_, 200)))));
+        fmt::format("syntax error in tsquery: \"{}\"", whole_.substr(0, CharOffset(whole_, 200))),
+        Reason::kTsQuerySyntax));
     return {};
   }
   bool AtEnd() {

@@ -12,7 +12,8 @@ namespace {
 
 Status TooManyLexemes() {
   return ExecutionError(
-      fmt::format("string is too long for tsvector (more than {} different words)", kMaxLexemes));
+      fmt::format("string is too long for tsvector (more than {} different words)", kMaxLexemes),
+      Reason::kTsVectorTooLong);
 }
 
 // Sorts the positions. When two have the same place, keeps the one with the higher weight.
@@ -107,7 +108,7 @@ Result<TsVector> ParseTsVector(std::string_view text) {
     TsVector::Lexeme& lexeme = lexemes.emplace_back();
     if (!TakeLexeme(&text, ":", &lexeme.text) || lexeme.text.size() > kMaxLexemeBytes ||
         (text.starts_with(':') && !TakePositions(&text, &lexeme.positions))) {
-      return ExecutionError("syntax error in tsvector");
+      return ExecutionError("syntax error in tsvector", Reason::kTsVectorSyntax);
     }
   }
   return VectorOf(std::move(lexemes));

@@ -14,13 +14,14 @@ namespace {
 
 constexpr std::string_view kNullQuery = "query vector cannot be NULL";
 
-Status DistanceError(VectorMetric metric, std::string_view what) {
-  return ExecutionError(fmt::format("{}_DISTANCE() {}", NamesOf(metric).keyword, what));
+Status DistanceError(VectorMetric metric, std::string_view what, Reason reason = Reason::kNone) {
+  return ExecutionError(fmt::format("{}_DISTANCE() {}", NamesOf(metric).keyword, what), reason);
 }
 
 // The vector that a JSON text spells, as an EMBEDDING's bytes.
 Status ParseVector(VectorMetric metric, std::string_view text, std::string* out) {
-  if (!ParseEmbedding(text, out)) return DistanceError(metric, "failed to parse JSON query vector");
+  if (!ParseEmbedding(text, out))
+    return DistanceError(metric, "failed to parse JSON query vector", Reason::kVectorText);
   if (out->empty()) return DistanceError(metric, "query vector cannot be empty");
   return Status::Ok();
 }
@@ -66,8 +67,10 @@ class DistanceNode final : public Operation {
       vector[i] = parsed[i];
     }
     if (vector[0].size() != vector[1].size()) {
-      return Refuse(frame, fmt::format("dimension mismatch: row has {}, query has {}",
-                                       vector[0].size() / 4, vector[1].size() / 4));
+      return Refuse(frame,
+                    fmt::format("dimension mismatch: row has {}, query has {}",
+                                vector[0].size() / 4, vector[1].size() / 4),
+                    Reason::kVectorDimensions);
     }
     constexpr double kLargest = std::numeric_limits<float>::max();
     return Datum::Real(TypeKind::kFloat,
@@ -96,8 +99,8 @@ class DistanceNode final : public Operation {
   }
 
  private:
-  Datum Refuse(EvalFrame& frame, std::string_view what) const {
-    frame.Fail(DistanceError(metric_, what));
+  Datum Refuse(EvalFrame& frame, std::string_view what, Reason reason = Reason::kNone) const {
+    frame.Fail(DistanceError(metric_, what, reason));
     return Null();
   }
 

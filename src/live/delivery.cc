@@ -12,29 +12,10 @@ namespace kalamdb::live {
 
 namespace {
 
-// What a page may cost on the I/O thread, some 500 rows; longer ones are read by a worker.
-constexpr uint64_t kInlinePageUnits = 1 << 20;
 // Rows of one step of catching up: the queue is looked at between two of them.
 constexpr uint64_t kCatchUpRows = 500;
-// For one connection. The pages of these reads enter its queue even if that is full by then.
-constexpr size_t kMaxReadsOnWorkers = 4;
 constexpr std::string_view kMuchWasDeleted =
     "More was deleted since then than is remembered or reported row by row; reload";
-
-// For worker threads, where no caller catches the exceptions of libraries.
-Result<Page> ReadPageAnyway(const query::Sources& sources, const PageRequest& request,
-                            const storage::SnapshotPtr& snapshot, int64_t now_micros,
-                            const Clock* clock, uint64_t seconds) {
-  StopToken stop;
-  stop.LimitTime(clock, seconds);
-  stop.Join(sources.stop);
-  WorkMeter work(&stop);
-  try {
-    return ReadPage(sources, request, snapshot, now_micros, &work);
-  } catch (const std::exception& e) {
-    return InternalError(e.what());
-  }
-}
 
 // A resume from before this millisecond is too old.
 int64_t ResumableSince(const Subscription& s, int64_t restored_millis) {
@@ -91,7 +72,7 @@ void Delivery::Begin(const SubscriptionPtr& s) {
   const storage::SnapshotPtr snapshot = deps().sources.store->GetSnapshot();
   const auto boundary = Boundary(*s, *snapshot);
   if (!boundary.ok()) {
-    FailPage(s, boundary.status(), Purpose::kFirst);
+    FailPage(s, boundary.status(), PagePurpose::kFirst);
     return;
   }
   s->boundary = s->delivered = *boundary;
@@ -132,7 +113,7 @@ void Delivery::Begin(const SubscriptionPtr& s) {
     page.last_rows = s->options->last_rows;
   }
   s->delivered = page.after;
-  StartPage(s, std::move(page), snapshot, Purpose::kFirst);
+  pages_.Start(s, std::move(page), snapshot, PagePurpose::kFirst);
 }
 
 void Delivery::NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_seq) {
@@ -145,7 +126,7 @@ void Delivery::NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_se
     page.known_until = s->options->from;
   }
   ++s->batch_num;
-  StartPage(s, std::move(page), deps().sources.store->GetSnapshot(), Purpose::kNext);
+  pages_.Start(s, std::move(page), deps().sources.store->GetSnapshot(), PagePurpose::kNext);
 }
 
 void Delivery::OnRequest(const SubscriptionPtr& s, std::optional<int64_t> last_seq) {
@@ -168,155 +149,9 @@ void Delivery::ExpectRequest(const SubscriptionPtr& s) {
   }
 }
 
-void Delivery::StartPage(const SubscriptionPtr& s, PageRequest request,
-                         storage::SnapshotPtr snapshot, Purpose purpose) {
-  if (s->emptied != nullptr && purpose != Purpose::kEmptied) {
-    PageBehindEmptied(s, purpose);
-    return;
-  }
-  // A client that asks for pages and does not read them gets no further ones.
-  if (!CatchesUp(purpose) && QueueFull()) {
-    Wait({s, std::move(request), purpose});
-    outbox()->NotifyWhenDrained();
-    return;
-  }
-  // Checked after the snapshot was taken: the snapshot can hold a row of a newer table version only
-  // if the flag is set.
-  if (s->query->table->stale.load(std::memory_order_acquire)) {
-    return StartLater(s, std::move(request), std::move(snapshot), purpose);
-  }
-  request.query = purpose == Purpose::kEmptied ? s->emptied->query : s->query;
-  request.serialization = s->serialization;
-  request.deletes = s->deletes_reported;
-  request.first_row = s->first_row;
-  request.told_horizon = s->told_horizon;
-  request.memory = deps().send_memory;
-  if (!s->costly) {
-    WorkMeter work(nullptr, kInlinePageUnits, ErrorCode::kNeedsPool);
-    auto page = ReadPage(deps().sources, request, snapshot, deps().clock->WallMicros(), &work);
-    if (page.code() != ErrorCode::kNeedsPool) {
-      return OnPage(s, std::move(request), std::move(page), purpose);
-    }
-  }
-  if (WorkersFull()) return Wait({s, std::move(request), purpose});
-  ReadOnWorker(s, std::move(request), std::move(snapshot), purpose);
-}
-
-void Delivery::ReadOnWorker(const SubscriptionPtr& s, PageRequest request,
-                            storage::SnapshotPtr snapshot, Purpose purpose) {
-  s->reading = true;
-  ++reads().on_workers;
-  // The worker knows the sources only; the session may be gone before it ends.
-  const bool queued = deps().run_blocking(
-      session_->user(),
-      [this, s, request = std::move(request), purpose, snapshot, now = deps().clock->WallMicros(),
-       alive = Alive(), loop = hub(), sources = deps().sources, clock = deps().clock,
-       seconds = deps().config->execution.handler_timeout_seconds] {
-        auto result = std::make_shared<Result<Page>>(
-            ReadPageAnyway(sources, request, snapshot, now, clock, seconds));
-        loop->loop()->Post([this, s, request, purpose, alive, loop, result] {
-          if (!*alive) return;
-          std::lock_guard lock(loop->mutex);
-          EndRead(*s);
-          if (Attached(*s)) OnPage(s, request, std::move(*result), purpose);
-        });
-      });
-  if (queued) return;
-  EndRead(*s);
-  // No client waits for the reply to a catch-up, so it restarts once a worker is free.
-  if (CatchesUp(purpose) && hub()->AwaitWorker()) return;
-  FailPage(s, Status(ErrorCode::kUnavailable, "too many reads are waiting; retry"), purpose);
-}
-
-void Delivery::OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page,
-                      Purpose purpose) {
-  if (page.code() == ErrorCode::kRetry) return StartLater(s, std::move(request), {}, purpose);
-  if (page.ok() && page->lacks_memory) return AwaitMemory({s, std::move(request), purpose});
-  FinishPage(s, std::move(page), purpose);
-}
-
-// The DDL statement waits in the loop's inbox, and what it does to this subscription comes first.
-void Delivery::StartLater(const SubscriptionPtr& s, PageRequest request,
-                          storage::SnapshotPtr snapshot, Purpose purpose) {
-  s->reading = true;
-  hub()->loop()->Post([this, s, request = std::move(request), snapshot = std::move(snapshot),
-                       purpose, alive = Alive(), loop = hub()]() mutable {
-    if (!*alive) return;
-    std::lock_guard lock(loop->mutex);
-    s->reading = false;
-    if (!Attached(*s)) return;
-    snapshot == nullptr ? StartAnew(s, std::move(request), purpose)
-                        : StartPage(s, std::move(request), std::move(snapshot), purpose);
-  });
-}
-
-// Reads with a new snapshot. Rows may have left the filter since the former one; see FinishPage.
-void Delivery::StartAnew(const SubscriptionPtr& s, PageRequest request, Purpose purpose) {
-  if (purpose == Purpose::kFirst && s->options->from) FallBehind(*s, s->boundary);
-  StartPage(s, std::move(request), deps().sources.store->GetSnapshot(), purpose);
-}
-
-void Delivery::EndRead(Subscription& s) {
-  s.reading = false;
-  --reads_->on_workers;
-  if (!reads_->waiting.empty() && !session_->closing()) outbox()->NotifyWhenDrained();
-  ReleaseIdleReads();
-}
-
-void Delivery::Park(WaitingPage page, std::list<WaitingPage>* list) {
-  page.s->reading = true;
-  std::erase_if(*list, [this](const WaitingPage& w) { return !Attached(*w.s); });
-  list->push_back(std::move(page));
-}
-
-void Delivery::Wait(WaitingPage page) { Park(std::move(page), &reads().waiting); }
-
-void Delivery::AwaitMemory(WaitingPage page) {
-  // Its held changes could be what fills the memory, and then no subscription could ever continue.
-  FallBehind(*page.s, page.s->boundary);
-  Park(std::move(page), &reads().awaiting_memory);
-  hub()->AwaitMemory(session_);
-}
-
-void Delivery::StartFirstOf(std::list<WaitingPage>* list) {
-  WaitingPage page = std::move(list->front());
-  list->pop_front();
-  ReleaseIdleReads();
-  page.s->reading = false;
-  if (!Attached(*page.s)) return;
-  CatchesUp(page.purpose) ? CatchUp(page.s)
-                          : StartAnew(page.s, std::move(page.request), page.purpose);
-}
-
-void Delivery::OnMemory() {
-  if (!reads_ || reads_->awaiting_memory.empty()) return;
-  if (reads_->awaiting_memory.size() > 1) hub()->AwaitMemory(session_);
-  StartFirstOf(&reads_->awaiting_memory);
-}
-
-bool Delivery::WorkersFull() const { return reads_ && reads_->on_workers >= kMaxReadsOnWorkers; }
-
-Delivery::Reads& Delivery::reads() {
-  if (!reads_) reads_ = std::make_unique<Reads>();
-  return *reads_;
-}
-
-void Delivery::ReleaseIdleReads() {
-  if (reads_->on_workers == 0 && reads_->waiting.empty() && reads_->awaiting_memory.empty()) {
-    reads_.reset();
-  }
-}
-
-void Delivery::ReadWaitingPages() {
-  while (reads_ && !reads_->waiting.empty() && !WorkersFull()) {
-    if (QueueFull()) return outbox()->NotifyWhenDrained();
-    StartFirstOf(&reads_->waiting);
-  }
-}
-
-void Delivery::FailPage(const SubscriptionPtr& s, const Status& status, Purpose purpose) {
+void Delivery::FailPage(const SubscriptionPtr& s, const Status& status, PagePurpose purpose) {
   const std::string text = fmt::format("Execution error: {}", MessageFor(status, session_->role()));
-  if (purpose == Purpose::kNext && !s->unasked) {
+  if (purpose == PagePurpose::kNext && !s->unasked) {
     frames()->Error(s->id, "BATCH_FETCH_FAILED", text);
   } else {
     // After a temporary failure the client may subscribe again.
@@ -325,9 +160,9 @@ void Delivery::FailPage(const SubscriptionPtr& s, const Status& status, Purpose 
   }
 }
 
-void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, Purpose purpose) {
+void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, PagePurpose purpose) {
   if (!Attached(*s)) return;  // removed or replaced meanwhile
-  if (purpose == Purpose::kEmptied) {
+  if (purpose == PagePurpose::kEmptied) {
     FinishEmptied(*s, page);
     return;
   }
@@ -335,15 +170,15 @@ void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, Purpose p
     FailPage(s, page.status(), purpose);
     return;
   }
-  if (purpose == Purpose::kCatchUp) {
+  if (purpose == PagePurpose::kCatchUp) {
     FinishCatchUp(*s, *page);
     return;
   }
-  if (purpose == Purpose::kRepeat) {
+  if (purpose == PagePurpose::kRepeat) {
     FinishRepeat(s, *page);
     return;
   }
-  if (purpose == Purpose::kFirst) session_->Accept(s);
+  if (purpose == PagePurpose::kFirst) session_->Accept(s);
   // RESUME_TOO_OLD goes out before any row that would move the client's resume position.
   s->resume_too_old |= page->too_many_deletes || page->horizon != 0;
   s->told_horizon = std::max(s->told_horizon, page->horizon);
@@ -366,17 +201,17 @@ void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, Purpose p
   }
 }
 
-void Delivery::SendPage(Subscription& s, const Page& page, bool last, Purpose purpose) {
+void Delivery::SendPage(Subscription& s, const Page& page, bool last, PagePurpose purpose) {
   BatchControl control;
   control.batch_num = s.batch_num;
   control.has_more = !last;
-  control.status = last ? "ready" : purpose == Purpose::kFirst ? "loading" : "loading_batch";
+  control.status = last ? "ready" : purpose == PagePurpose::kFirst ? "loading" : "loading_batch";
   control.last_seq = page.last_seq;
   if (s.options->last_rows == 0u && !s.options->from) {
     // The client has no row whose _seq it could resume from.
     control.last_seq = PositionAtBoundary(s, deps().restored_millis, deps().clock->WallMillis());
   }
-  if (purpose == Purpose::kFirst) SendAck(s, control);
+  if (purpose == PagePurpose::kFirst) SendAck(s, control);
   // Deletes of a resume stand before the batch: clients drop what comes for older rows once a
   // snapshot is ready.
   for (const PageRow& row : page.rows) {
@@ -422,7 +257,7 @@ void Delivery::Repeat(const SubscriptionPtr& s, int64_t after) {
   page.limit = kCatchUpRows;
   page.known_until = s->options->from;
   page.one_by_one = page.known_only = true;
-  StartPage(s, std::move(page), deps().sources.store->GetSnapshot(), Purpose::kRepeat);
+  pages_.Start(s, std::move(page), deps().sources.store->GetSnapshot(), PagePurpose::kRepeat);
 }
 
 void Delivery::FinishRepeat(const SubscriptionPtr& s, const Page& page) {
@@ -523,7 +358,7 @@ void Delivery::CatchUp(const SubscriptionPtr& s) {
   const storage::SnapshotPtr snapshot = deps().sources.store->GetSnapshot();
   const auto boundary = Boundary(*s, *snapshot);
   if (!boundary.ok()) {
-    FailPage(s, boundary.status(), Purpose::kCatchUp);
+    FailPage(s, boundary.status(), PagePurpose::kCatchUp);
     return;
   }
   PageRequest page;
@@ -536,7 +371,7 @@ void Delivery::CatchUp(const SubscriptionPtr& s) {
   // up by another round.
   s->boundary = *boundary;
   s->missed = false;
-  StartPage(s, std::move(page), snapshot, Purpose::kCatchUp);
+  pages_.Start(s, std::move(page), snapshot, PagePurpose::kCatchUp);
 }
 
 void Delivery::FinishCatchUp(Subscription& s, const Page& page) {

@@ -9,13 +9,12 @@
 // Everything runs on the connection's loop with the loop's lock held.
 #pragma once
 
-#include <list>
 #include <memory>
 #include <optional>
 
 #include "live/frame_writer.h"
 #include "live/loop_hub.h"
-#include "live/page_reader.h"
+#include "live/page_scheduler.h"
 
 namespace kalamdb::live {
 
@@ -51,10 +50,7 @@ class Delivery {
   void SendColumns(const Subscription& s);
   // Tells the client to reload: no row has changed, but the policies may now show it other rows.
   void TellOfSight(Subscription& s);
-  // Starts the pages that wait, as far as the queue and the workers have room.
-  void ReadWaitingPages();
-  // Starts the first of the pages that wait for SendMemory.
-  void OnMemory();
+  [[nodiscard]] PageScheduler& pages() { return pages_; }
   // Sends the change in any state of the subscription.
   void SendChange(Subscription& s, const SharedBytes& body);
   [[nodiscard]] bool QueueFull() const;
@@ -63,59 +59,23 @@ class Delivery {
   std::shared_ptr<bool> Alive();
 
  private:
-  enum class Purpose : uint8_t { kFirst, kNext, kRepeat, kCatchUp, kEmptied };
-
-  static bool CatchesUp(Purpose p) { return p == Purpose::kCatchUp || p == Purpose::kEmptied; }
-
-  struct WaitingPage {
-    SubscriptionPtr s;  // its `reading` is set
-    PageRequest request;
-    Purpose purpose;
-  };
-
-  struct Reads {
-    size_t on_workers = 0;
-    // Pages that wait for room in the queue or for a worker's read to end; one per subscription.
-    std::list<WaitingPage> waiting;
-    std::list<WaitingPage> awaiting_memory;  // likewise one a subscription
-  };
+  friend class PageScheduler;
 
   // The page behind `last_seq`; none: from the beginning.
   void NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_seq);
-  // Reads a page here when it is short, on a worker otherwise, and goes on with FinishPage.
-  void StartPage(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
-                 Purpose purpose);
-  void ReadOnWorker(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
-                    Purpose purpose);
-  void EndRead(Subscription& s);
-  // ReadWaitingPages starts the page anew.
-  void Wait(WaitingPage page);
-  // Likewise for OnMemory.
-  void AwaitMemory(WaitingPage page);
-  void Park(WaitingPage page, std::list<WaitingPage>* list);
-  void StartFirstOf(std::list<WaitingPage>* list);
-  // Goes on with what was read for `request`.
-  void OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page, Purpose purpose);
-  [[nodiscard]] bool WorkersFull() const;
-  Reads& reads();
-  void ReleaseIdleReads();
-  // Like StartPage, but after this turn of the loop. Takes a new snapshot if `snapshot` is null.
-  void StartLater(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
-                  Purpose purpose);
-  void StartAnew(const SubscriptionPtr& s, PageRequest request, Purpose purpose);
-  void FinishPage(const SubscriptionPtr& s, Result<Page> page, Purpose purpose);
-  void FailPage(const SubscriptionPtr& s, const Status& status, Purpose purpose);
+  void FinishPage(const SubscriptionPtr& s, Result<Page> page, PagePurpose purpose);
+  void FailPage(const SubscriptionPtr& s, const Status& status, PagePurpose purpose);
   // A client that does not ask for the next page gets it after a pause, and later pages at once.
   void ExpectRequest(const SubscriptionPtr& s);
   // The rows up to the boundary that the client may hold in an older version, from `after` on.
   void Repeat(const SubscriptionPtr& s, int64_t after);
   void FinishRepeat(const SubscriptionPtr& s, const Page& page);
   void FinishCatchUp(Subscription& s, const Page& page);
-  void PageBehindEmptied(const SubscriptionPtr& s, Purpose purpose);
+  void PageBehindEmptied(const SubscriptionPtr& s, PagePurpose purpose);
   void ReadEmptied(const SubscriptionPtr& s);
   void FinishEmptied(Subscription& s, const Result<Page>& page);
   void SendAck(const Subscription& s, const BatchControl& control);
-  void SendPage(Subscription& s, const Page& page, bool last, Purpose purpose);
+  void SendPage(Subscription& s, const Page& page, bool last, PagePurpose purpose);
   void SendRow(Subscription& s, const PageRow& row);
   // Tells the client to reload, because it may hold deleted rows for which no event will come.
   void TellToReload(const Subscription& s, std::string_view why);
@@ -131,8 +91,8 @@ class Delivery {
   [[nodiscard]] FrameWriter* frames() const;
 
   LiveSession* const session_;
-  std::shared_ptr<bool> alive_;   // null until somebody asks
-  std::unique_ptr<Reads> reads_;  // null: no page waits or is on a worker
+  std::shared_ptr<bool> alive_;  // null until somebody asks
+  PageScheduler pages_{this};
 };
 
 }  // namespace kalamdb::live

@@ -17,18 +17,18 @@ void Delivery::ReadEmptied(const SubscriptionPtr& s) {
   PageRequest page;
   page.emptied = true;
   page.known_until = s->delivered;
-  StartPage(s, std::move(page), s->emptied->rows, Purpose::kEmptied);
+  pages_.Start(s, std::move(page), s->emptied->rows, PagePurpose::kEmptied);
 }
 
 // No page of the new table is sent before the client is told that the old rows are gone, because
 // `delivered` determines which old rows it may hold.
-void Delivery::PageBehindEmptied(const SubscriptionPtr& s, Purpose purpose) {
-  if (purpose == Purpose::kCatchUp) {
+void Delivery::PageBehindEmptied(const SubscriptionPtr& s, PagePurpose purpose) {
+  if (purpose == PagePurpose::kCatchUp) {
     ReadEmptied(s);
     return;
   }
   Page page;
-  if (purpose != Purpose::kRepeat) {
+  if (purpose != PagePurpose::kRepeat) {
     // The pages end here, and the rest is caught up.
     page.last_seq = s->delivered;
     page.has_more = page.rest_one_by_one = true;

@@ -102,6 +102,7 @@ class LiveSession final : public Session {
 
   friend class AnswerDelivery;
   friend class Delivery;
+  friend class PageScheduler;
   friend class LoopHub;
 
   // Every subscriber pays for these members: tests/blackbox/test_memory.py has the bound.

@@ -255,7 +255,7 @@ void LiveSession::OnDrained() {
   std::lock_guard lock(loop_->mutex);
   if (closing_) return;
   if (consumers_ != nullptr) consumers_->OnDrained();
-  delivery_.ReadWaitingPages();
+  delivery_.pages().StartWaiting();
   CatchUp();
   Subscriptions to_answers;  // a copy, because GoOn may remove some
   const auto has_answer = [](const SubscriptionPtr& s) { return s->answer != nullptr; };
@@ -268,7 +268,7 @@ void LiveSession::OnDrained() {
 
 void LiveSession::OnMemory() {
   if (closing_) return;
-  delivery_.OnMemory();
+  delivery_.pages().OnMemory();
   outbox()->NotifyWhenDrained();  // answers go on from there
 }
 

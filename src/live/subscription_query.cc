@@ -47,7 +47,7 @@ bool BindFilter(const sql::Select& select, const query::BindScope& scope, const 
                 int64_t now_micros, SubscriptionQuery* query, Refusal* refusal) {
   if (select.where == nullptr) return true;
   WorkMeter work(nullptr, who.on_loop ? kLoopBindUnits : kBindUnits,
-                 who.on_loop ? ErrorCode::kNeedsPool : ErrorCode::kExecution,
+                 who.on_loop ? ErrorCode::kNeedsPool : ErrorCode::kLimit,
                  "the filter of the subscription takes too much work");
   query::BindScope metered = scope;
   metered.work = &work;
@@ -240,7 +240,7 @@ Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row,
 Result<bool> PassesOwnFilter(const SubscriptionQuery& query, const query::StoredRow& row,
                              Arena* arena, WorkMeter* run) {
   if (query.filter == nullptr) return true;
-  WorkMeter work(nullptr, kFilterUnits, ErrorCode::kExecution,
+  WorkMeter work(nullptr, kFilterUnits, ErrorCode::kLimit,
                  "the filter of the subscription takes too much work on one row");
   Result<bool> passes = Passes(query, row, arena, &work);
   if (run != nullptr && !run->Spend(work.spent())) return run->status();

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <span>
-
 #include "base/characters.h"
 #include "base/withheld_errors.h"
 #include "postgres/messages.h"
@@ -14,60 +12,88 @@ namespace {
 
 constexpr size_t kLongestMessage = 4096;
 
-// Words of a message, and the state that they stand for.
-using Phrase = std::pair<std::string_view, std::string_view>;
-
-// Mistakes in the text of a statement that are no syntax errors.
-constexpr Phrase kPhrasesOfTexts[] = {{"Invalid function", "42883"},
-                                      {"No function matches", "42883"},
-                                      {") does not exist", "42883"},
-                                      {"must appear in the GROUP BY clause", "42803"},
-                                      {"aggregate functions are not allowed", "42803"},
-                                      {"aggregate function calls cannot be nested", "42803"},
-                                      {"is not in select list", "42P10"},
-                                      {"Ambiguous reference", "42702"}};
-
-constexpr Phrase kPhrasesOfValues[] = {
-    {"Primary key violation", "23505"},
-    {"Unique constraint violation", "23505"},
-    {"violates foreign key", "23503"},
-    {"CHECK constraint violation", "23514"},
-    {"NOT NULL constraint violation", "23502"},
-    {"has rows that are NULL", "23502"},
-    {"value too long for type", "22001"},
-    {"nextval: reached", "2200H"},
-    {"is GENERATED ALWAYS", "428C9"},
-    {"division by zero", "22012"},
-    {"out of range", "22003"},
-    {"field value out of range", "22008"},
-    {"invalid value  for ", "22007"},  // both quoted parts are gone
-    {"time zone  not recognized", "22023"},
-    {"invalid regular expression option", "22023"},
-    {"invalid regular expression", "2201B"},
-    {"cannot take square root", "2201F"},
-    {"cannot take logarithm", "2201E"},
-    {"More than one row returned by a subquery", "21000"},
-    {"syntax error in ts", "42601"},
-    {"text search configuration", "42704"},
-    {"malformed array literal", "22P02"},
-    {"invalid input", "22P02"},
-    {"Cannot cast", "22P02"},
-    {"cast value", "22P02"},
-    {"read-only transaction", "25006"},
-    {"inside explicit transaction", "25001"}};
-
-// The first phrase that stands in the message, outside of quotes, gives the state.
-std::string_view StateOfPhrase(const Status& status, std::string_view otherwise,
-                               std::span<const Phrase> phrases = kPhrasesOfValues) {
-  const std::string message = WithoutQuotedParts(status.message());
-  size_t first = std::string_view::npos;
-  for (const auto& [words, state] : phrases) {
-    const size_t at = message.find(words);
-    if (at >= first) continue;
-    first = at;
-    otherwise = state;
+// Empty: the class of the error decides.
+std::string_view StateOfReason(Reason reason) {
+  switch (reason) {
+    case Reason::kUnsupportedSyntax:
+      return kNotSupported;
+    case Reason::kUndefinedFunction:
+      return "42883";
+    case Reason::kGrouping:
+      return "42803";
+    case Reason::kPositionNotInSelectList:
+      return "42P10";
+    case Reason::kAmbiguousColumn:
+      return "42702";
+    case Reason::kUndefinedColumn:
+      return "42703";
+    case Reason::kUndefinedTable:
+      return "42P01";
+    case Reason::kUndefinedNamespace:
+      return "3F000";
+    case Reason::kUndefinedSavepoint:
+      return "3B001";
+    case Reason::kDuplicateNamespace:
+      return "42P06";
+    case Reason::kUniqueViolation:
+      return "23505";
+    case Reason::kForeignKeyViolation:
+      return "23503";
+    case Reason::kCheckViolation:
+      return "23514";
+    case Reason::kNotNullViolation:
+      return "23502";
+    case Reason::kValueTooLong:
+      return "22001";
+    case Reason::kGeneratedAlways:
+      return "428C9";
+    case Reason::kSequenceExhausted:
+      return "2200H";
+    case Reason::kDivisionByZero:
+      return "22012";
+    case Reason::kOutOfRange:
+    case Reason::kNumericOverflow:
+      return "22003";
+    case Reason::kPowerArgument:
+      return "2201F";
+    case Reason::kLogarithmArgument:
+      return "2201E";
+    case Reason::kTimeOutOfRange:
+    case Reason::kTimeFieldOutOfRange:
+      return "22008";
+    case Reason::kTimeFormat:
+      return "22007";
+    case Reason::kUndefinedTimeZone:
+    case Reason::kRegexOption:
+    case Reason::kFieldPosition:
+      return "22023";
+    case Reason::kInvalidText:
+    case Reason::kMalformedArray:
+    case Reason::kVectorText:
+      return "22P02";
+    case Reason::kInvalidRegex:
+      return "2201B";
+    case Reason::kTsQuerySyntax:
+    case Reason::kTsVectorSyntax:
+      return "42601";
+    case Reason::kIndexValueTooLong:
+    case Reason::kTsVectorTooLong:
+      return "54000";
+    case Reason::kUndefinedLanguage:
+      return "42704";
+    case Reason::kSubqueryRows:
+      return "21000";
+    case Reason::kReadOnlyTransaction:
+      return "25006";
+    case Reason::kActiveTransaction:
+      return "25001";
+    case Reason::kNone:
+    case Reason::kVectorDimensions:
+    case Reason::kVectorSearchArguments:
+    case Reason::kQueryMemory:
+      break;
   }
-  return otherwise;
+  return {};
 }
 
 }  // namespace
@@ -79,12 +105,12 @@ Status SessionsHoldTooMuch() {
 }
 
 std::string_view SqlStateOf(const Status& status) {
+  if (const std::string_view state = StateOfReason(status.reason()); !state.empty()) return state;
   switch (status.code()) {
     case ErrorCode::kInvalidSql:
     case ErrorCode::kBatchParse:
     case ErrorCode::kEmptySql:
-      if (status.message().starts_with("Unsupported")) return kNotSupported;
-      return StateOfPhrase(status, "42601", kPhrasesOfTexts);
+      return "42601";
     case ErrorCode::kInvalidInput:
       return kProtocolViolation;
     case ErrorCode::kInvalidParameter:
@@ -96,17 +122,14 @@ std::string_view SqlStateOf(const Status& status) {
     case ErrorCode::kUnauthorized:
       return "42501";
     case ErrorCode::kAlreadyExists:
-      return StateOfPhrase(status, status.message().starts_with("Namespace ") ? "42P06" : "42P07");
+      return "42P07";
     case ErrorCode::kConstraintViolation:
-      return StateOfPhrase(status, "23000");
+      return "23000";
     case ErrorCode::kConflict:
     case ErrorCode::kIdempotentConflict:
     case ErrorCode::kRetry:
       return "40001";
     case ErrorCode::kNotFound:
-      if (status.message().starts_with("Table ")) return "42P01";
-      if (status.message().starts_with("Namespace ")) return "3F000";
-      if (status.message().starts_with("Savepoint ")) return "3B001";
       return "42704";
     case ErrorCode::kTableNotFound:
       return "42P01";
@@ -116,11 +139,9 @@ std::string_view SqlStateOf(const Status& status) {
       return "42939";
     case ErrorCode::kInvalidOperation:
     case ErrorCode::kInvalidSchemaEvolution:
-      if (WithoutQuotedParts(status.message()) == "Column  does not exist") return "42703";
-      return status.code() == ErrorCode::kInvalidOperation ? StateOfPhrase(status, "55000")
-                                                           : "55000";
+      return "55000";
     case ErrorCode::kExecution:
-      return StateOfPhrase(status, "22000");
+      return "22000";
     case ErrorCode::kLimit:
       return "54000";
     case ErrorCode::kTimeout:

@@ -389,7 +389,8 @@ class Translation final : public sql::TreeWalk {
       const bool as_name = call.type.kind != TypeKind::kNull ? IsTextual(call.type.kind)
                                                              : operand == ExprKind::kColumn;
       const std::string cast = ReferenceCast(call.text, as_name);
-      if (cast.empty()) error_ = InvalidSql("Unsupported data type: " + call.text);
+      if (cast.empty())
+        error_ = InvalidSql("Unsupported data type: " + call.text, Reason::kUnsupportedSyntax);
       Expand(e, cast, call.args);
     } else {
       Expand(e, CatalogFunction(call.name, call.args.size()), call.args);
@@ -434,7 +435,8 @@ class Translation final : public sql::TreeWalk {
       (*part)->location = -1;
       if ((*part)->kind != ExprKind::kParam) return;
       const auto i = static_cast<size_t>((*part)->number - 1);
-      if (i >= arguments.size()) error_ = InvalidSql("Invalid function call: too few arguments");
+      if (i >= arguments.size())
+        error_ = InvalidSql("Invalid function call: too few arguments", Reason::kUndefinedFunction);
       *part = i < arguments.size() ? Copy(&arguments[i]) : Literal({});
     }).Walk(&tree);
     *e = std::move(tree);

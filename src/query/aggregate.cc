@@ -164,7 +164,7 @@ Result<bool> AggregateRun::Retract(expr::EvalFrame& frame) {
                __builtin_sub_overflow(state.exact,
                                       d.kind == TypeKind::kDecimal ? d.decimal() : Int128{d.i},
                                       &state.exact)) {
-      return ExecutionError("numeric field overflow");
+      return ExecutionError("numeric field overflow", Reason::kNumericOverflow);
     }
   }
   return true;
@@ -202,7 +202,7 @@ Status AggregateRun::Accumulate(const Aggregate& aggregate, const Datum& d, Stat
       } else if (__builtin_add_overflow(state->exact,
                                         d.kind == TypeKind::kDecimal ? d.decimal() : Int128{d.i},
                                         &state->exact)) {
-        return ExecutionError("numeric field overflow");
+        return ExecutionError("numeric field overflow", Reason::kNumericOverflow);
       }
       break;
     case AggregateKind::kMin:
@@ -245,14 +245,14 @@ Result<Datum> AggregateRun::Total(const Aggregate& aggregate, const State& state
     }
     if (state.exact > std::numeric_limits<int64_t>::max() ||
         state.exact < std::numeric_limits<int64_t>::min()) {
-      return ExecutionError("bigint out of range");
+      return ExecutionError("bigint out of range", Reason::kOutOfRange);
     }
     return Datum::BigInt(static_cast<int64_t>(state.exact));
   }
   Int128 total = state.exact;
   if (!sum) {
     if (__builtin_mul_overflow(total, PowerOfTen(aggregate.type.scale - in.scale), &total)) {
-      return ExecutionError("numeric field overflow");
+      return ExecutionError("numeric field overflow", Reason::kNumericOverflow);
     }
     const Int128 half = state.count / 2;
     const Int128 rest = total % state.count;
@@ -263,7 +263,8 @@ Result<Datum> AggregateRun::Total(const Aggregate& aggregate, const State& state
     if (-rest > half || (-rest == half && !odd)) --total;
   }
   const Int128 bound = PowerOfTen(aggregate.type.precision);
-  if (total >= bound || total <= -bound) return ExecutionError("numeric field overflow");
+  if (total >= bound || total <= -bound)
+    return ExecutionError("numeric field overflow", Reason::kNumericOverflow);
   return Datum::Decimal(total, aggregate.type.scale);
 }
 

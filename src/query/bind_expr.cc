@@ -46,7 +46,8 @@ Result<ExprPtr> DecimalConstant(const std::string& spelling) {
   Int128 unscaled = 0;
   if (digits > kMaxDecimalPrecision ||
       !ParseDecimal(spelling, static_cast<uint8_t>(fraction), &unscaled)) {
-    return Status(ErrorCode::kExecution, "number '" + spelling + "' is out of range");
+    return Status(ErrorCode::kExecution, "number '" + spelling + "' is out of range",
+                  Reason::kOutOfRange);
   }
   auto scale = static_cast<uint8_t>(fraction);
   auto precision = static_cast<uint8_t>(std::max<size_t>(digits, 1));
@@ -397,7 +398,8 @@ Result<ExprPtr> ExprBinder::BindOperator(const sql::Expr& ast) {
 
 Result<ExprPtr> ExprBinder::BindCall(const sql::Expr& ast) {
   const expr::FunctionInfo* function = expr::FindFunction(ast.name);
-  if (function == nullptr) return InvalidSql(fmt::format("Invalid function '{}'.", ast.name));
+  if (function == nullptr)
+    return InvalidSql(fmt::format("Invalid function '{}'.", ast.name), Reason::kUndefinedFunction);
   if (ast.over != nullptr || function->kind == expr::FunctionKind::kWindow) {
     return NeedsAnalytics("window functions");
   }

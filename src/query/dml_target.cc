@@ -46,7 +46,8 @@ Result<catalog::TablePtr> FindTarget(const Sources& sources, DmlKind kind, std::
 Result<size_t> FindTargetColumn(const catalog::TableInfo& table, const std::string& name) {
   const std::optional<size_t> ordinal = table.schema->Find(name);
   if (!ordinal || table.schema->column(*ordinal).is_system()) {
-    return InvalidOperation(fmt::format("Column '{}' does not exist", name));
+    return InvalidOperation(fmt::format("Column '{}' does not exist", name),
+                            Reason::kUndefinedColumn);
   }
   return *ordinal;
 }
@@ -71,7 +72,8 @@ Status CheckTakesValues(const catalog::TableInfo& table, size_t ordinal) {
   return InvalidOperation(
       fmt::format("column \"{}\" is GENERATED ALWAYS: it takes DEFAULT, or an INSERT with "
                   "OVERRIDING SYSTEM VALUE",
-                  column.name));
+                  column.name),
+      Reason::kGeneratedAlways);
 }
 
 Result<Datum> EvalDefault(const catalog::TableInfo& table, const Column& column,
@@ -135,7 +137,8 @@ Result<Datum> EvalDefault(const catalog::TableInfo& table, const Column& column,
 Status NotNullViolation(const Column& column, size_t row) {
   return {ErrorCode::kConstraintViolation,
           fmt::format("NOT NULL constraint violation: column '{}' cannot be NULL (row {})",
-                      column.name, row)};
+                      column.name, row),
+          Reason::kNotNullViolation};
 }
 
 Status CheckRowBytes(std::span<const Datum> values) {

@@ -37,7 +37,8 @@ Status Bind(const std::string& owner, const BindScope& scope, catalog::IndexTerm
   }
   if (!bound.ok()) {
     return InvalidSql(
-        fmt::format("{} is over ({}): {}", owner, term->text, bound.status().message()));
+        fmt::format("{} is over ({}): {}", owner, term->text, bound.status().message()),
+        bound.status().reason());
   }
   if (DependsOnCaller(**bound)) {
     return InvalidSql(

@@ -167,7 +167,8 @@ class InsertPlan::Builder final : public ResultSink {
               ErrorCode::kConstraintViolation,
               fmt::format("NOT NULL constraint violation: column '{}' is missing in row {} (row "
                           "index {})",
-                          column.name, row_number_, row_number_ - 1)};
+                          column.name, row_number_, row_number_ - 1),
+              Reason::kNotNullViolation};
         }
       } else if (slots_[slot].null && !column.nullable) {
         return NotNullViolation(column, row_number_);
@@ -197,10 +198,11 @@ class InsertPlan::Builder final : public ResultSink {
       if (plan_.conflict_ != nullptr && plan_.conflict_->on_key) return MeetOwnRow();
       std::string text;
       AppendText(&text, key_value);
-      return AlreadyExists(fmt::format(
-          "Primary key violation: value '{}' appears multiple times in the insert batch for column "
-          "'{}'",
-          text, key.name));
+      return AlreadyExists(fmt::format("Primary key violation: value '{}' appears multiple times "
+                                       "in the insert batch for column "
+                                       "'{}'",
+                                       text, key.name),
+                           Reason::kUniqueViolation);
     }
     if (plan_.conflict_ != nullptr && !plan_.conflict_->indexes.empty()) {
       KDB_ASSIGN_OR_RETURN(const bool done, MeetByIndex(&write));

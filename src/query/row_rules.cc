@@ -196,7 +196,8 @@ Status RowRules::Check(const catalog::TableInfo& table, expr::EvalFrame& frame,
     } else if (!d.null && !d.b) {
       failed = {ErrorCode::kConstraintViolation,
                 fmt::format("CHECK constraint violation: new row of {} violates '{}'",
-                            table.qualified(), check.name)};
+                            table.qualified(), check.name),
+                Reason::kCheckViolation};
     }
     if (!failed.ok()) break;
   }

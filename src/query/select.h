@@ -65,9 +65,6 @@ class SelectPlan {
 };
 using SelectPlanPtr = std::shared_ptr<const SelectPlan>;
 
-// Begins the message of kLimit when the analytical engine lacks memory.
-inline constexpr const char* kQueryMemoryExceeded = "Query memory limit exceeded";
-
 // Call it with the outcome of a run. True: the run outgrew the row engine, and `options` now ask
 // for the analytical one. The caller then plans and runs the statement again.
 bool FallBackToAnalytics(ErrorCode outcome, PlanOptions* options);

@@ -29,7 +29,9 @@ Result<catalog::SequenceInfo> FindSequence(const catalog::Catalog& catalog, std:
 
 Result<catalog::SequenceInfo> Sequences::Find(const expr::EvalFrame& frame, std::string_view text,
                                               SequenceUse use) const {
-  if (read_only_) return InvalidOperation("a read-only transaction cannot move a sequence");
+  if (read_only_)
+    return InvalidOperation("a read-only transaction cannot move a sequence",
+                            Reason::kReadOnlyTransaction);
   // A call may wait for the disk, so each call checks whether the statement must stop.
   if (frame.work != nullptr && !frame.work->Spend(WorkMeter::kUnitsPerLook)) {
     return frame.work->status();

@@ -58,7 +58,8 @@ Result<ExprPtr> FindOrderOutput(const sql::Expr& ast, const std::vector<ResultCo
       IsInteger(ast.value.datum().kind)) {
     const int64_t position = ast.value.datum().i;
     if (position < 1 || static_cast<uint64_t>(position) > columns.size()) {
-      return InvalidSql(fmt::format("ORDER BY position {} is not in select list", position))
+      return InvalidSql(fmt::format("ORDER BY position {} is not in select list", position),
+                        Reason::kPositionNotInSelectList)
           .At(ast.location);
     }
     return output(static_cast<size_t>(position) - 1);

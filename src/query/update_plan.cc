@@ -434,7 +434,8 @@ class SelectionPlanner {
                 fmt::format("UPDATE cannot modify system column '{}'", assignment.column)};
       }
       if (!ordinal) {
-        return InvalidOperation(fmt::format("Column '{}' does not exist", assignment.column))
+        return InvalidOperation(fmt::format("Column '{}' does not exist", assignment.column),
+                                Reason::kUndefinedColumn)
             .At(assignment.location);
       }
       const Column& column = schema.column(*ordinal);

@@ -42,7 +42,7 @@
 namespace kalamdb::server {
 
 // Members in order of dependency: destroyed from the last to the first.
-struct Assembly::Impl {
+struct Assembly::Impl final : shard::CommitObserver {
   ServerConfig config;
   Logger* log = nullptr;
   cluster::Node* node = nullptr;  // null: this server is alone
@@ -114,7 +114,7 @@ struct Assembly::Impl {
   int64_t restored_millis = 0;  // when one last did; 0: never
 
   // assembly.cc
-  ~Impl() { Stop(); }
+  ~Impl() override { Stop(); }
   Status Open(OpenSockets* sockets);
   void Stop();
   void RecordStatsIfDue(int64_t now);
@@ -124,6 +124,9 @@ struct Assembly::Impl {
   // assembly_store.cc
   Status OpenFiles();
   Status OpenStore();
+  void OnApplied(const shard::CommitRecord& record) override;
+  void OnDecided(const shard::DueWork& due,
+                 std::span<const shard::TopicEvent> topic_events) override;
   Status WriteCounter(std::string_view name, int64_t number);
   void ReserveIds(int64_t mark);
   [[nodiscard]] shard::RetentionRules RetentionRules() const;

@@ -132,27 +132,7 @@ Status Assembly::Impl::OpenStore() {
   pipeline.log = node;
   pipeline.follows = follows;
   if (node != nullptr) pipeline.worker_id = static_cast<int>(config.cluster.node_id);
-  pipeline.on_record = [this](const shard::CommitRecord& record) {
-    if (row_counts != nullptr) row_counts->Add(record);
-    if (record.changes_meta()) vector_files->OnCommit(record.writes());
-    if (follows) activity->Touch();  // otherwise requests do
-  };
-  pipeline.on_topics = [this](std::span<const shard::TopicEvent> events) {
-    broker->OnCommit(events);
-    topic_retention->DueBy(clock.WallMillis() + config.topics.retention_check_millis());
-  };
-  pipeline.on_eviction_due = [this](int64_t due_millis) {
-    if (eviction != nullptr) eviction->DueBy(due_millis);
-  };
-  pipeline.on_flush_due = [this](int64_t due_millis) {
-    if (flush_jobs != nullptr) flush_jobs->DueBy(due_millis);
-  };
-  pipeline.on_files_released = [this] {
-    if (uploads != nullptr) uploads->CollectSoon();
-  };
-  pipeline.on_purge_due = [this](int64_t due_millis) {
-    if (purge != nullptr) purge->DueBy(due_millis);
-  };
+  pipeline.observer = this;
   KDB_ASSIGN_OR_RETURN(executor, shard::LocalExecutor::Open(store.get(), &clock, log, pipeline));
   if (!follows) {
     KDB_ASSIGN_OR_RETURN(
@@ -176,6 +156,28 @@ Status Assembly::Impl::OpenStore() {
   ids = std::make_unique<IdSource>(&clock, pipeline.worker_id, mark,
                                    [this](int64_t next) { ReserveIds(next); });
   return {};
+}
+
+// The first commits of a start come before the rooms exist.
+void Assembly::Impl::OnApplied(const shard::CommitRecord& record) {
+  if (row_counts != nullptr) row_counts->Add(record);
+  if (record.changes_meta()) vector_files->OnCommit(record.writes());
+  if (follows) activity->Touch();  // otherwise requests do
+}
+
+void Assembly::Impl::OnDecided(const shard::DueWork& due,
+                               std::span<const shard::TopicEvent> topic_events) {
+  if (!topic_events.empty()) {
+    broker->OnCommit(topic_events);
+    topic_retention->DueBy(clock.WallMillis() + config.topics.retention_check_millis());
+  }
+  const auto schedule = [](auto* work, int64_t millis) {
+    if (work != nullptr && millis != shard::kNeverDue) work->DueBy(millis);
+  };
+  schedule(purge, due.purge_millis);
+  schedule(eviction, due.eviction_millis);
+  schedule(flush_jobs.get(), due.flush_millis);
+  if (due.releases_files && uploads != nullptr) uploads->CollectSoon();
 }
 
 Status Assembly::Impl::WriteCounter(std::string_view name, int64_t number) {

@@ -68,7 +68,8 @@ Result<int64_t> Counters::Next(const catalog::SequenceInfo& sequence, bool may_w
     const bool above = next > sequence.max;
     return ExecutionError(fmt::format("nextval: reached {} value of sequence \"{}\" ({})",
                                       above ? "maximum" : "minimum", sequence.name,
-                                      above ? sequence.max : sequence.min));
+                                      above ? sequence.max : sequence.min),
+                          Reason::kSequenceExhausted);
   }
   const Int128 reserve = std::clamp(before.uses, kLeastReserve, kMostReserve);
   const Int128 mark =

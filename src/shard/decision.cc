@@ -41,8 +41,10 @@ bool ReachesHiddenRows(const catalog::TableInfo& table, OnDelete action) {
 
 Status PrimaryKeyViolation(const catalog::TableInfo& table, std::string_view row) {
   const NamedKey key = KeyOf(table, row);
-  return AlreadyExists(fmt::format(
-      "Primary key violation: value '{}' already exists in column '{}'", key.value, key.column));
+  return AlreadyExists(
+      fmt::format("Primary key violation: value '{}' already exists in column '{}'", key.value,
+                  key.column),
+      Reason::kUniqueViolation);
 }
 
 Status Retry(const catalog::TableInfo& table, std::string_view why) {
@@ -119,9 +121,10 @@ Status UniqueViolation(const catalog::TableInfo& table, const catalog::IndexInfo
     AppendText(&values, value.datum());
   }
   if (ReachesHiddenRows(table, OnDelete::kSetNull)) values = "...";
-  return AlreadyExists(fmt::format("Unique constraint violation: ({}) = ({}) already exists ({})",
-                                   fmt::join(catalog::IndexParts(table, index), ", "), values,
-                                   index.name));
+  return AlreadyExists(
+      fmt::format("Unique constraint violation: ({}) = ({}) already exists ({})",
+                  fmt::join(catalog::IndexParts(table, index), ", "), values, index.name),
+      Reason::kUniqueViolation);
 }
 
 }  // namespace kalamdb::shard

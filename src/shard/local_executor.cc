@@ -306,19 +306,9 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
       commits_fail = false;
       batches.fetch_add(1, std::memory_order_relaxed);
       applier->Tell(writer->record());
-      if (options.on_record) options.on_record(writer->record());
-      if (options.on_topics && !writer->topic_events().empty()) {
-        options.on_topics(writer->topic_events());
-      }
-      if (options.on_purge_due && writer->purge_due_millis() != kNeverDue) {
-        options.on_purge_due(writer->purge_due_millis());
-      }
-      if (options.on_eviction_due && writer->eviction_due_millis() != kNeverDue) {
-        options.on_eviction_due(writer->eviction_due_millis());
-      }
-      if (options.on_files_released && writer->releases_files()) options.on_files_released();
-      if (options.on_flush_due && writer->flush_due_millis() != kNeverDue) {
-        options.on_flush_due(writer->flush_due_millis());
+      if (options.observer != nullptr) {
+        options.observer->OnApplied(writer->record());
+        options.observer->OnDecided(writer->due(), writer->topic_events());
       }
     }
   }
@@ -379,7 +369,7 @@ bool LocalExecutor::Impl::FollowRecord(const CommitRecord& record) {
   commits_fail = false;
   batches.fetch_add(1, std::memory_order_relaxed);
   applier->Tell(record);
-  if (options.on_record) options.on_record(record);
+  if (options.observer != nullptr) options.observer->OnApplied(record);
   return true;
 }
 

@@ -3,19 +3,17 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 
 #include "base/clock.h"
 #include "base/logging.h"
 #include "base/status.h"
 #include "shard/change_set.h"
-#include "shard/commit_record.h"
+#include "shard/commit_observer.h"
 #include "shard/executor.h"
 #include "shard/record_log.h"
 #include "shard/retention_rules.h"
 #include "shard/shard_map.h"
-#include "shard/topic_writer.h"
 #include "storage/hot_store.h"
 
 namespace kalamdb::shard {
@@ -26,21 +24,8 @@ struct PipelineOptions {
   // Is told of table changes, and finds the tables of changed rows. Not owned; null if there are no
   // tables.
   catalog::Catalog* catalog = nullptr;
-  // Called on the commit thread with the time, in Unix ms, at which a Purger will have work. May be
-  // empty.
-  std::function<void(int64_t due_millis)> on_purge_due;
-  // Likewise for an Evictor.
-  std::function<void(int64_t due_millis)> on_eviction_due;
-  // Likewise for rows of tables with a flush policy.
-  std::function<void(int64_t due_millis)> on_flush_due;
-  // Called on the commit thread when rows have released uploaded files; may be empty.
-  std::function<void()> on_files_released;
-  // Called on the commit thread of the node that decides, before the commands are answered; may be
-  // empty.
-  std::function<void(std::span<const TopicEvent>)> on_topics;
-  // Gets every record that was applied, on the commit thread, in order; may be empty.
-  std::function<void(const CommitRecord&)> on_record;
-  int worker_id = 1;  // node id, part of every _seq
+  CommitObserver* observer = nullptr;  // not owned; may be null
+  int worker_id = 1;                   // node id, part of every _seq
   // In a cluster; outlives the pipeline. Null: this server is alone.
   RecordLog* log = nullptr;
   // Another node decides: records come from the log, and commands are refused.

@@ -132,7 +132,8 @@ Status References::CheckAtEnd(ReadAllowance* reads) {
       if (!referred) continue;
     }
     // Report first the violations that no retry can fix.
-    if (demand.code != ErrorCode::kRetry) return {demand.code, demand.violation};
+    if (demand.code != ErrorCode::kRetry)
+      return {demand.code, demand.violation, Reason::kForeignKeyViolation};
     retry = {demand.code, demand.violation};
   }
   return retry;

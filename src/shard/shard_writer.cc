@@ -231,11 +231,11 @@ Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange
   writes.Put(Family::kRows, row_key_, w->row);
   writes.Put(Family::kSeqs, SeqKey(to, seq), w->key);
   const std::string_view old_row = newest == nullptr ? std::string_view() : newest->bytes();
-  purge_due_millis_ = std::min(
-      purge_due_millis_,
+  due_.purge_millis = std::min(
+      due_.purge_millis,
       AddDerivedWrites(rules_, *to.table, {kind, seq, to.scope, w->key, old_row, w->row}, &writes));
-  flush_due_millis_ =
-      std::min(flush_due_millis_, FlushDue(rules_, *to.table, SnowflakeMillis(seq)));
+  due_.flush_millis =
+      std::min(due_.flush_millis, FlushDue(rules_, *to.table, SnowflakeMillis(seq)));
   if (!to.table->indexes.empty() || !to.table->referrers.empty()) {
     KDB_RETURN_IF_ERROR(ChangeIndexes(to, *w, removed, newest));
   }
@@ -243,7 +243,7 @@ Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange
     const IndexedRow row{to.owner, w->key, RowBefore(*w, newest),
                          removed ? std::string_view() : std::string_view(w->row)};
     KDB_ASSIGN_OR_RETURN(const bool released, ChangeFileReferences(*to.table, row, seq, &writes));
-    releases_files_ |= released;
+    due_.releases_files |= released;
   }
   if (!to.table->routes.empty()) {
     KDB_RETURN_IF_ERROR(topics_.Note({to.table, to.owner, OperationOf(kind), w->key, w->row},
@@ -366,7 +366,7 @@ Status ShardWriter::AddStreamWrite(const Target& to, RowWrite* w, uint32_t index
   // back.
   const int64_t now_millis = clock_->WallMillis();
   PatchRowVersion(w->row.data(), seq, SnowflakeFloor(now_millis), false);
-  eviction_due_millis_ = std::min(eviction_due_millis_, EvictionDue(rules_, *to.table, now_millis));
+  due_.eviction_millis = std::min(due_.eviction_millis, EvictionDue(rules_, *to.table, now_millis));
   w->key.clear();
   storage::AppendSeqKey(&w->key, seq);
   BuildKey(to, w->key);
@@ -421,8 +421,7 @@ void ShardWriter::Clear(bool applied) {
   index_entries_.Clear();
   horizons_.clear();
   topics_.Clear(applied);
-  purge_due_millis_ = eviction_due_millis_ = flush_due_millis_ = kNeverDue;
-  releases_files_ = false;
+  due_ = {};
 }
 
 void ShardWriter::Shrink(size_t max_bytes) {

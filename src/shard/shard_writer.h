@@ -54,14 +54,8 @@ class ShardWriter {
     uint32_t write;        // index into its writes
   };
   [[nodiscard]] const Origin& origin(size_t change) const { return origins_[change]; }
-  // When something of the record has to be purged, Unix ms, or kNeverDue.
-  [[nodiscard]] int64_t purge_due_millis() const { return purge_due_millis_; }
-  // Likewise for events of STREAM tables.
-  [[nodiscard]] int64_t eviction_due_millis() const { return eviction_due_millis_; }
-  // Likewise for rows that may have to be flushed.
-  [[nodiscard]] int64_t flush_due_millis() const { return flush_due_millis_; }
-  // Whether a row of the record lets go of an uploaded file.
-  [[nodiscard]] bool releases_files() const { return releases_files_; }
+  // The background work that the record causes.
+  [[nodiscard]] const DueWork& due() const { return due_; }
   // After Finish.
   [[nodiscard]] std::span<const TopicEvent> topic_events() const { return topics_.events(); }
   // The newest version of all shards.
@@ -149,10 +143,7 @@ class ShardWriter {
   IndexEntries index_entries_;
   References references_;
   TopicWriter topics_;
-  int64_t purge_due_millis_ = kNeverDue;
-  int64_t eviction_due_millis_ = kNeverDue;
-  int64_t flush_due_millis_ = kNeverDue;
-  bool releases_files_ = false;
+  DueWork due_;
   std::string row_key_, seq_key_, read_buffer_;
 };
 

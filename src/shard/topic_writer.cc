@@ -92,9 +92,10 @@ Status TopicWriter::Publish(const Change& change) {
     if (route.operation != change.operation) continue;
     const Result<bool> passes = terms.Holds(route.filter);
     if (!passes.ok()) {
-      return InvalidOperation(fmt::format("The filter of topic '{}' fails on a row of {}: {}",
-                                          route.topic, table.qualified(),
-                                          passes.status().message()));
+      return InvalidOperation(
+          fmt::format("The filter of topic '{}' fails on a row of {}: {}", route.topic,
+                      table.qualified(), passes.status().message()),
+          passes.status().reason());
     }
     if (!*passes) continue;
     if (!std::exchange(has_commit_seq_, true)) {

@@ -286,7 +286,8 @@ Status Transaction::SetSavepoint(std::string name) {
 
 Status Transaction::RollbackTo(std::string_view name) {
   const auto found = Find(name);
-  if (found == savepoints_.end()) return NotFound(fmt::format("Savepoint '{}' not found", name));
+  if (found == savepoints_.end())
+    return NotFound(fmt::format("Savepoint '{}' not found", name), Reason::kUndefinedSavepoint);
   if (found->sealed)
     return NotImplemented("ROLLBACK TO cannot take back DDL: roll back the whole transaction");
   staged_.Rollback(found->mark);
@@ -297,7 +298,8 @@ Status Transaction::RollbackTo(std::string_view name) {
 
 Status Transaction::ReleaseSavepoint(std::string_view name) {
   const auto found = Find(name);
-  if (found == savepoints_.end()) return NotFound(fmt::format("Savepoint '{}' not found", name));
+  if (found == savepoints_.end())
+    return NotFound(fmt::format("Savepoint '{}' not found", name), Reason::kUndefinedSavepoint);
   savepoints_.erase(found, savepoints_.end());
   if (savepoints_.empty()) staged_.ForgetHistory();
   return {};

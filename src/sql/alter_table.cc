@@ -43,7 +43,9 @@ class AlterTableParser {
   static Status NoNamedType() {
     return InvalidSql("A column that is there takes no named type: ADD CHECK does the same");
   }
-  static Status UnsupportedOperation() { return InvalidSql("Unsupported ALTER TABLE operation"); }
+  static Status UnsupportedOperation() {
+    return InvalidSql("Unsupported ALTER TABLE operation", Reason::kUnsupportedSyntax);
+  }
 
   Status ParseOperation() {
     if (cursor_.Accept("ADD")) return ParseAdd();
@@ -248,7 +250,7 @@ class AlterTableParser {
       if (!value.ok()) return value.status();
       alter_.column.default_value = std::move(*value);
     } else {
-      return InvalidSql("Unsupported ALTER COLUMN operation");
+      return InvalidSql("Unsupported ALTER COLUMN operation", Reason::kUnsupportedSyntax);
     }
     return Status::Ok();
   }

@@ -21,7 +21,11 @@ Result<Tree> UnlessTooDeep(Tree tree) {
 }  // namespace
 
 void Bridge::Refuse(std::string message, int location) {
-  if (error_.ok()) error_ = InvalidSql(std::move(message)).At(location);
+  Refuse(std::move(message), Reason::kNone, location);
+}
+
+void Bridge::Refuse(std::string message, Reason reason, int location) {
+  if (error_.ok()) error_ = InvalidSql(message, reason).At(location);
 }
 
 std::string Bridge::Name(std::string_view name) const { return FoldCase(AliasName(name)); }

@@ -35,12 +35,15 @@ class Bridge {
   bool failed() const { return !error_.ok(); }
   // Only the first refusal is kept. `location` is an offset in the original text.
   void Refuse(std::string message, int location = -1);
+  void Refuse(std::string message, Reason reason, int location = -1);
   void CheckWidth(std::string_view what, size_t columns) {
     if (const Status wide = CheckRowWidth(what, columns); !wide.ok()) {
       Refuse(std::string(wide.message()));
     }
   }
-  void Unsupported(std::string_view what) { Refuse("Unsupported SQL: " + std::string(what)); }
+  void Unsupported(std::string_view what) {
+    Refuse("Unsupported SQL: " + std::string(what), Reason::kUnsupportedSyntax);
+  }
   // Folded; stand-ins of long names resolved.
   std::string Name(std::string_view name) const;
   // As PostgreSQL folded it: quoted names keep their case.

@@ -71,7 +71,8 @@ ExprPtr Bridge::ToCall(const PgQuery__FuncCall& m) {
   const bool internal =
       name.size() == 2 && (name[0] == "pg_catalog" || name[0] == "information_schema");
   if (name.size() > 1 && !internal) {
-    Refuse(fmt::format("Invalid function '{}'.", fmt::join(name, ".")), location);
+    Refuse(fmt::format("Invalid function '{}'.", fmt::join(name, ".")), Reason::kUndefinedFunction,
+           location);
     return nullptr;
   }
   // A form has put its files in the place of these (file_placeholders.h).

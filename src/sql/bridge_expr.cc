@@ -351,7 +351,7 @@ ExprPtr Bridge::ToCollate(const PgQuery__CollateClause& m) {
   }
   // Text orders by bytes: these are names of what happens anyway.
   if (name != "C" && name != "POSIX" && name != "ucs_basic" && name != "default") {
-    Refuse(fmt::format("Unsupported collation '{}'", name));
+    Refuse(fmt::format("Unsupported collation '{}'", name), Reason::kUnsupportedSyntax);
   }
   return ToExpr(m.arg);
 }

@@ -87,7 +87,8 @@ ExprPtr Bridge::ToOperator(const PgQuery__AExpr& m) {
 
 ExprPtr Bridge::Quantified(const PgQuery__AExpr& m, std::string_view quantifier, int location) {
   const std::string op = OperatorName({m.name, m.n_name});
-  if (!IsOneOf(kBinary, op)) Refuse(fmt::format("Unsupported operator '{}'", op));
+  if (!IsOneOf(kBinary, op))
+    Refuse(fmt::format("Unsupported operator '{}'", op), Reason::kUnsupportedSyntax);
   ExprPtr value = ToExpr(m.lexpr);
   ExprPtr array = ToExpr(m.rexpr);
   if (failed()) return nullptr;
@@ -120,7 +121,7 @@ ExprPtr Bridge::PlainOperator(const PgQuery__AExpr& m, int location) {
     // ORDER BY 1 names a column, ORDER BY +1 does not.
     if (op == "+" && !failed() && operand->kind != ExprKind::kLiteral) return operand;
     if (op != "+" && op != "-" && op != "~" && op != "!!") {
-      Refuse(fmt::format("Unsupported operator '{}'", op));
+      Refuse(fmt::format("Unsupported operator '{}'", op), Reason::kUnsupportedSyntax);
       return nullptr;
     }
     return MakeOperator(op, location, std::move(operand));
@@ -133,7 +134,8 @@ ExprPtr Bridge::PlainOperator(const PgQuery__AExpr& m, int location) {
     ExprPtr e = MakeOperator(p.name, location, std::move(value), ToExpr(right));
     return p.negated ? Negated(std::move(e)) : std::move(e);
   }
-  if (!IsOneOf(kBinary, op)) Refuse(fmt::format("Unsupported operator '{}'", op));
+  if (!IsOneOf(kBinary, op))
+    Refuse(fmt::format("Unsupported operator '{}'", op), Reason::kUnsupportedSyntax);
   return Comparison(op, left, right, location);
 }
 

@@ -160,8 +160,7 @@ class Classifier {
       if (!IsAdmin(role_)) return ViewsDenied("create");
       Result<StatementVariant> view = ParseCreateView(text_, tokens_, cursor_, replace);
       if (view.code() != ErrorCode::kInvalidSql) return view;
-      return InvalidSql(fmt::format("Invalid CREATE VIEW statement: {}", view.status().message()))
-          .At(view.status().position());
+      return view.status().Prefixed("Invalid CREATE VIEW statement: ");
     }
     if (cursor_.Is("INDEX") || (cursor_.Is("UNIQUE") && cursor_.Is("INDEX", 1))) {
       return ParseCreateIndex(cursor_);

@@ -125,7 +125,8 @@ Result<ColumnDefault> ParseFunctionDefault(TokenCursor* cursor, const ColumnSpec
         fmt::format("Unsupported DEFAULT expression '{}' for column '{}': use a literal, NOW(), "
                     "CURRENT_TIMESTAMP, CURRENT_DATE in a DATE column, SNOWFLAKE_ID(), UUID_V7(), "
                     "GEN_RANDOM_UUID(), ULID() or CURRENT_USER",
-                    word, column.name));
+                    word, column.name),
+        Reason::kUnsupportedSyntax);
   }
   cursor->Skip();
   const bool bare_allowed =
@@ -262,7 +263,8 @@ Result<ParsedType> ParseColumnType(TokenCursor* cursor) {
   if (!args.ok()) return args.status();
   if (name == "time" || name == "timestamp") name += TimeZoneSuffix(cursor);
   if (cursor->Is("UNSIGNED")) {
-    return InvalidSql(fmt::format("Unsupported data type: {} UNSIGNED", name));
+    return InvalidSql(fmt::format("Unsupported data type: {} UNSIGNED", name),
+                      Reason::kUnsupportedSyntax);
   }
   Result<DataType> type = ResolveTypeSpelling(name, *args, cursor->dialect());
   if (!type.ok() && args->empty() && !IsSqlTypeName(name)) {
@@ -330,7 +332,8 @@ Result<ColumnDefault> ParseDefault(TokenCursor* cursor, const ColumnSpec& column
     return InvalidSql(
         fmt::format("Unsupported DEFAULT expression for column '{}': use a literal or "
                     "a function without operators",
-                    column.name));
+                    column.name),
+        Reason::kUnsupportedSyntax);
   }
   return result;
 }

@@ -243,7 +243,8 @@ class CreateTableParser {
 Result<StatementVariant> ParseCreateTable(TokenCursor cursor, std::optional<TableKind> prefix) {
   Result<CreateTable> table = CreateTableParser(&cursor, prefix).Parse();
   if (!table.ok()) {
-    return InvalidSql(fmt::format("Invalid CREATE TABLE statement: {}", table.status().message()))
+    return InvalidSql(fmt::format("Invalid CREATE TABLE statement: {}", table.status().message()),
+                      table.status().reason())
         .At(table.status().position());
   }
   return StatementVariant(std::move(*table));

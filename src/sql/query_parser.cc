@@ -31,7 +31,8 @@ Status UnsupportedStatement(std::string_view statement) {
   constexpr size_t kMaxBytes = 256;
   const size_t end = CutAtCharacter(statement, kMaxBytes).size();
   return InvalidSql(fmt::format("Unsupported statement type: {}{}", statement.substr(0, end),
-                                end < statement.size() ? "..." : ""));
+                                end < statement.size() ? "..." : ""),
+                    Reason::kUnsupportedSyntax);
 }
 
 Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens, Dialect dialect) {

@@ -28,7 +28,8 @@ Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std:
   TypeArgs numbers;
   if (args.size() > 2) {
     return InvalidSql(
-        fmt::format("Unsupported data type: {} with {} parameters", name, args.size()));
+        fmt::format("Unsupported data type: {} with {} parameters", name, args.size()),
+        Reason::kUnsupportedSyntax);
   }
   for (const std::string& arg : args) {
     int64_t value = 0;
@@ -38,7 +39,8 @@ Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std:
         return InvalidSql(
             fmt::format("EMBEDDING dimension must be a positive integer, got '{}'", arg));
       }
-      return InvalidSql(fmt::format("Unsupported data type: {}({})", name, arg));
+      return InvalidSql(fmt::format("Unsupported data type: {}({})", name, arg),
+                        Reason::kUnsupportedSyntax);
     }
     numbers.value[numbers.count++] = value;
   }

@@ -36,7 +36,8 @@ Status MalformedArray(std::string_view text) {
   constexpr size_t kLongestShown = 200;
   return ExecutionError(text.size() > kLongestShown
                             ? std::string("malformed array literal")
-                            : fmt::format("malformed array literal: \"{}\"", text));
+                            : fmt::format("malformed array literal: \"{}\"", text),
+                        Reason::kMalformedArray);
 }
 
 }  // namespace kalamdb

@@ -24,9 +24,10 @@ struct Conversion {
   bool assignment;          // into `column`; otherwise a CAST
   std::string_view column;  // of an assignment
 
-  [[nodiscard]] Status Wrap(std::string message) const {
-    if (assignment) return InvalidOperation("Schema coercion failed: " + message);
-    return ExecutionError(std::move(message));
+  [[nodiscard]] Status Wrap(const std::string& message,
+                            Reason reason = Reason::kInvalidText) const {
+    if (assignment) return InvalidOperation("Schema coercion failed: " + message, reason);
+    return ExecutionError(message, reason);
   }
   [[nodiscard]] std::string ForColumn() const {
     return assignment ? fmt::format(" for column '{}'", column) : std::string();
@@ -46,9 +47,10 @@ struct Conversion {
     const size_t n = CutAtCharacter(text, kPreviewBytes).size();
     return std::string(text.substr(0, n)) + (n < text.size() ? "..." : "");
   }
-  [[nodiscard]] Status Refuse(std::string_view reason) const {
+  [[nodiscard]] Status Refuse(std::string_view why, Reason reason = Reason::kInvalidText) const {
     return Wrap(fmt::format("Unable to cast value {} to {}{}: {}", FromName(), SqlTypeName(to),
-                            ForColumn(), reason));
+                            ForColumn(), why),
+                reason);
   }
   [[nodiscard]] std::string FromName() const {
     // A value knows neither its precision nor, as text, its dimension.
@@ -61,7 +63,7 @@ struct Conversion {
     return Refuse(fmt::format("'{}' is not a valid {}", Preview(), SqlTypeName(to)));
   }
   [[nodiscard]] Status OutOfRange() const {
-    return Refuse(fmt::format("value {} is out of range", Preview()));
+    return Refuse(fmt::format("value {} is out of range", Preview()), Reason::kOutOfRange);
   }
   [[nodiscard]] Status NotWhole() const {
     return Wrap(fmt::format("value {} is not a whole number{}", Preview(), ForColumn()));
@@ -293,7 +295,8 @@ Result<Datum> ToEmbedding(const Conversion& c) {
   const size_t n = floats.size() / sizeof(float);
   if (c.to.dimension != 0 && n != c.to.dimension) {
     return c.Wrap(fmt::format("Embedding dimension mismatch{}: expected {}, got {}", c.ForColumn(),
-                              c.to.dimension, n));
+                              c.to.dimension, n),
+                  Reason::kVectorDimensions);
   }
   if (c.from.kind != TypeKind::kEmbedding) floats = c.arena->Copy(floats);
   return Datum::Bytes(c.to.kind, floats);

@@ -107,7 +107,7 @@ Status Unsupported(std::string_view name, const TypeArgs& args) {
   for (char& c : text) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   if (args.count == 1) text += fmt::format("({})", args.value[0]);
   if (args.count >= 2) text += fmt::format("({}, {})", args.value[0], args.value[1]);
-  return InvalidSql("Unsupported data type: " + text);
+  return InvalidSql("Unsupported data type: " + text, Reason::kUnsupportedSyntax);
 }
 
 Result<DataType> ResolveDecimal(std::string_view name, const TypeArgs& args) {
@@ -258,7 +258,8 @@ Result<DataType> ResolveSqlType(std::string_view name, const TypeArgs& args) {
   const Spelling* spelling = FindSpelling(name);
   if (spelling == nullptr) {
     if (IsTextSpelling(name)) return DataType::Of(TypeKind::kText);
-    return InvalidSql(fmt::format("Unsupported custom data type '{}'", name));
+    return InvalidSql(fmt::format("Unsupported custom data type '{}'", name),
+                      Reason::kUnsupportedSyntax);
   }
   switch (spelling->arguments) {
     case Arguments::kDecimal:

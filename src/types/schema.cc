@@ -23,7 +23,8 @@ Status CheckTextLength(const Column& column, const Datum& value) {
   if (CountCharacters(text) <= column.max_length) return {};
   return {ErrorCode::kConstraintViolation,
           fmt::format("value too long for type character varying({}) in column '{}'",
-                      column.max_length, column.name)};
+                      column.max_length, column.name),
+          Reason::kValueTooLong};
 }
 
 Schema::Schema(uint32_t version, std::vector<Column> columns)

@@ -57,7 +57,7 @@ struct Answer {
 
 using Rows = std::vector<std::string>;
 
-class QueryTest : public ::testing::Test {
+class QueryTest : public ::testing::Test, private shard::CommitObserver {
  protected:
   QueryTest() : clock_(1'750'000'000'000'000), log_(Logger::Null()) {
     std::string pattern = (std::filesystem::temp_directory_path() / "kdb-query-XXXXXX").string();
@@ -71,7 +71,7 @@ class QueryTest : public ::testing::Test {
     ids_ = std::make_unique<IdSource>(&clock_, 1, 0, nullptr);
     shard::PipelineOptions pipeline;
     pipeline.catalog = catalog_.get();
-    pipeline.on_record = [this](const shard::CommitRecord& record) { replica_.Apply(record); };
+    pipeline.observer = this;
     executor_ = shard::LocalExecutor::Open(store_.get(), &clock_, log_.get(), pipeline).Take();
     Meta(catalog_->PrepareFirstRecords({"/", "{namespace}", "{namespace}"}, 1).Take());
     sources_.store = store_.get();
@@ -81,6 +81,7 @@ class QueryTest : public ::testing::Test {
     ns.name = "app";
     Meta(catalog_->PrepareCreateNamespace(ns).Take());
   }
+  void OnApplied(const shard::CommitRecord& record) override { replica_.Apply(record); }
   ~QueryTest() override {
     executor_.reset();
     replica_.ExpectSameAs(*store_);

@@ -14,6 +14,7 @@ struct Case {
   const char* wire_code;
   const char* to_user;
   const char* to_admin;
+  Reason reason = Reason::kNone;
 };
 
 TEST(ErrorReply, HidesFromUsersWhatTellsOfOthers) {
@@ -28,12 +29,16 @@ TEST(ErrorReply, HidesFromUsersWhatTellsOfOthers) {
        "Table not found, or not yours to read", "Statement 2 failed: Table not found: a.b"},
       {ErrorCode::kNotFound, "Table 'b' not found in namespace 'a'", kRunning, 400,
        "SQL_EXECUTION_ERROR", "Table not found, or not yours to read",
-       "Statement 2 failed: Not found: Table 'b' not found in namespace 'a'"},
+       "Statement 2 failed: Not found: Table 'b' not found in namespace 'a'",
+       Reason::kUndefinedTable},
       {ErrorCode::kExecution, "it broke", kRunning, 400, "SQL_EXECUTION_ERROR",
        "SQL statement failed", "Statement 2 failed: Execution error: it broke"},
       {ErrorCode::kExecution, "Column x is bad", kRunning, 400, "SQL_EXECUTION_ERROR",
        "Statement 2 failed: Execution error: Column x is bad",
-       "Statement 2 failed: Execution error: Column x is bad"},
+       "Statement 2 failed: Execution error: Column x is bad", Reason::kIndexValueTooLong},
+      // The words of a message decide nothing: they may come from a row.
+      {ErrorCode::kExecution, "Column 42", kRunning, 400, "SQL_EXECUTION_ERROR",
+       "SQL statement failed", "Statement 2 failed: Execution error: Column 42"},
       {ErrorCode::kStorage, "/data/x: no space", kRunning, 503, "INTERNAL_ERROR",
        "SQL request failed", "Statement 2 failed: Storage error: /data/x: no space"},
       {ErrorCode::kInternal, "at 0x1", kRunning, 500, "INTERNAL_ERROR", "SQL request failed",
@@ -48,8 +53,8 @@ TEST(ErrorReply, HidesFromUsersWhatTellsOfOthers) {
   };
   for (const Case& c : cases) {
     for (const Role role : {Role::kUser, Role::kService, Role::kDba, Role::kSystem}) {
-      const ErrorReply reply =
-          MakeErrorReply({Status(c.code, c.message), c.running, 2, "SELECT 1", "SELECT 1"}, role);
+      const ErrorReply reply = MakeErrorReply(
+          {Status(c.code, c.message, c.reason), c.running, 2, "SELECT 1", "SELECT 1"}, role);
       EXPECT_EQ(reply.http_status, c.http_status) << c.message;
       EXPECT_EQ(reply.code, c.wire_code) << c.message;
       EXPECT_EQ(reply.message, IsAdmin(role) ? c.to_admin : c.to_user);

@@ -12,12 +12,15 @@ class Eviction : public ShardFixture {
  protected:
   void SetUp() override {
     clock_ = &manual_;
-    on_record_ = [this](const CommitRecord& record) {
-      if (counts_ != nullptr) counts_->Add(record);
-    };
-    options_.on_eviction_due = [this](int64_t due) { due_ = std::min(due_.load(), due); };
     Open();
     counts_ = RowCounts::Open(store_.get(), executor_.get(), options_.shards).Take();
+  }
+  void OnApplied(const CommitRecord& record) override {
+    ShardFixture::OnApplied(record);
+    if (counts_ != nullptr) counts_->Add(record);
+  }
+  void OnDecided(const DueWork& due, std::span<const TopicEvent>) override {
+    due_ = std::min(due_.load(), due.eviction_millis);
   }
   void TearDown() override {
     stream_.reset();

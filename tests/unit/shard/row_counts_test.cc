@@ -13,10 +13,11 @@ class Counts : public ShardFixture {
   void TearDown() override {
     if (executor_ != nullptr) Crash();
   }
+  void OnApplied(const CommitRecord& record) override {
+    ShardFixture::OnApplied(record);
+    if (counts_ != nullptr) counts_->Add(record);
+  }
   void Start() {
-    on_record_ = [this](const CommitRecord& record) {
-      if (counts_ != nullptr) counts_->Add(record);
-    };
     Open();
     counts_ = RowCounts::Open(store_.get(), executor_.get(), options_.shards).Take();
   }

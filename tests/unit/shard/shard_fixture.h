@@ -205,7 +205,7 @@ class RecordingListener final : public ChangeListener {
   std::atomic<TableId> unwanted_{0};
 };
 
-class ShardFixture : public ::testing::Test {
+class ShardFixture : public ::testing::Test, protected CommitObserver {
  protected:
   void SetUp() override { Open(); }
   void TearDown() override { Close(); }
@@ -223,10 +223,7 @@ class ShardFixture : public ::testing::Test {
     store_ = store.Take();
     catalog_ = std::make_unique<catalog::Catalog>(store_.get());
     options_.catalog = catalog_.get();
-    options_.on_record = [this](const CommitRecord& record) {
-      if (replica_) replica_->Apply(record);
-      if (on_record_) on_record_(record);
-    };
+    options_.observer = this;
     auto executor = LocalExecutor::Open(store_.get(), clock_, log_.get(), options_);
     ASSERT_TRUE(executor.ok()) << executor.status().message();
     executor_ = executor.Take();
@@ -286,7 +283,10 @@ class ShardFixture : public ::testing::Test {
     return seq.ok() ? *seq : -1;
   }
 
-  std::function<void(const CommitRecord&)> on_record_;
+  void OnApplied(const CommitRecord& record) override {
+    if (replica_) replica_->Apply(record);
+  }
+
   // Of every record; reset it where the store loses some.
   std::unique_ptr<Replica> replica_ = std::make_unique<Replica>();
   TempDir dir_;

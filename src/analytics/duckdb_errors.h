@@ -1,0 +1,19 @@
+// Turns DuckDB's error messages into our errors. Internal to the analytical engine.
+#pragma once
+
+#include <string_view>
+
+#include "base/status.h"
+
+namespace kalamdb::analytics {
+
+// Begins the message of QueryMemoryExceeded. A callback hands it to DuckDB when it cannot allocate.
+inline constexpr const char* kQueryMemoryExceeded = "Query memory limit exceeded";
+
+[[gnu::cold]] Status QueryMemoryExceeded();
+
+// Translates DuckDB's error for `sql` into the message and code that clients see. Sets `broken` if
+// the database must not be used again.
+Status TranslateError(std::string_view text, std::string_view sql, bool* broken);
+
+}  // namespace kalamdb::analytics

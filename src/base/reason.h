@@ -1,0 +1,65 @@
+// What exactly went wrong, for errors that code has to tell apart within one ErrorCode. The place
+// that makes an error names its reason, so nobody has to read its message.
+//
+// Most reasons are conditions of the SQL standard. src/postgres/errors.cc gives each its SQLSTATE,
+// and src/base/withheld_errors.cc says what an ordinary account is told.
+#pragma once
+
+namespace kalamdb {
+
+enum class Reason : unsigned char {
+  kNone = 0,
+  // --- the text of a statement
+  kUnsupportedSyntax,
+  kUndefinedFunction,  // also an operator, and arguments that fit no overload
+  kGrouping,           // an aggregate, or a column that is not grouped, in the wrong place
+  kPositionNotInSelectList,
+  kAmbiguousColumn,
+  // --- names
+  kUndefinedColumn,
+  kUndefinedTable,
+  kUndefinedNamespace,
+  kUndefinedSavepoint,
+  kDuplicateNamespace,
+  // --- constraints
+  kUniqueViolation,
+  kForeignKeyViolation,
+  kCheckViolation,
+  kNotNullViolation,
+  kValueTooLong,
+  kIndexValueTooLong,
+  kGeneratedAlways,
+  kSequenceExhausted,
+  // --- numbers
+  kDivisionByZero,
+  kOutOfRange,
+  kNumericOverflow,  // of a DECIMAL aggregate
+  kPowerArgument,
+  kLogarithmArgument,
+  // --- dates and times
+  kTimeOutOfRange,
+  kTimeFieldOutOfRange,
+  kTimeFormat,
+  kUndefinedTimeZone,
+  // --- texts
+  kInvalidText,  // it does not spell a value of the type
+  kMalformedArray,
+  kInvalidRegex,
+  kRegexOption,
+  kFieldPosition,
+  // --- search
+  kTsQuerySyntax,
+  kTsVectorSyntax,
+  kTsVectorTooLong,
+  kUndefinedLanguage,
+  kVectorDimensions,
+  kVectorText,
+  kVectorSearchArguments,
+  // --- running
+  kSubqueryRows,  // more than one where a value is expected
+  kReadOnlyTransaction,
+  kActiveTransaction,
+  kQueryMemory,  // the analytical engine has reached its limit
+};
+
+}  // namespace kalamdb

@@ -1,0 +1,186 @@
+#include "live/page_scheduler.h"
+
+#include "live/live_session.h"
+
+namespace kalamdb::live {
+
+namespace {
+
+// What a page may cost on the I/O thread, some 500 rows; longer ones are read by a worker.
+constexpr uint64_t kInlinePageUnits = 1 << 20;
+// For one connection. The pages of these reads enter its queue even if that is full by then.
+constexpr size_t kMaxReadsOnWorkers = 4;
+
+bool CatchesUp(PagePurpose p) { return p == PagePurpose::kCatchUp || p == PagePurpose::kEmptied; }
+
+// For worker threads, where no caller catches the exceptions of libraries.
+Result<Page> ReadPageAnyway(const query::Sources& sources, const PageRequest& request,
+                            const storage::SnapshotPtr& snapshot, int64_t now_micros,
+                            const Clock* clock, uint64_t seconds) {
+  StopToken stop;
+  stop.LimitTime(clock, seconds);
+  stop.Join(sources.stop);
+  WorkMeter work(&stop);
+  try {
+    return ReadPage(sources, request, snapshot, now_micros, &work);
+  } catch (const std::exception& e) {
+    return InternalError(e.what());
+  }
+}
+
+}  // namespace
+
+void PageScheduler::Start(const SubscriptionPtr& s, PageRequest request,
+                          storage::SnapshotPtr snapshot, PagePurpose purpose) {
+  if (s->emptied != nullptr && purpose != PagePurpose::kEmptied) {
+    delivery_.PageBehindEmptied(s, purpose);
+    return;
+  }
+  // A client that asks for pages and does not read them gets no further ones.
+  if (!CatchesUp(purpose) && delivery_.QueueFull()) {
+    Wait({s, std::move(request), purpose});
+    delivery_.outbox()->NotifyWhenDrained();
+    return;
+  }
+  // Checked after the snapshot was taken: the snapshot can hold a row of a newer table version only
+  // if the flag is set.
+  if (s->query->table->stale.load(std::memory_order_acquire)) {
+    return StartLater(s, std::move(request), std::move(snapshot), purpose);
+  }
+  request.query = purpose == PagePurpose::kEmptied ? s->emptied->query : s->query;
+  request.serialization = s->serialization;
+  request.deletes = s->deletes_reported;
+  request.first_row = s->first_row;
+  request.told_horizon = s->told_horizon;
+  request.memory = delivery_.deps().send_memory;
+  if (!s->costly) {
+    WorkMeter work(nullptr, kInlinePageUnits, ErrorCode::kNeedsPool);
+    auto page = ReadPage(delivery_.deps().sources, request, snapshot,
+                         delivery_.deps().clock->WallMicros(), &work);
+    if (page.code() != ErrorCode::kNeedsPool) {
+      return OnPage(s, std::move(request), std::move(page), purpose);
+    }
+  }
+  if (WorkersFull()) return Wait({s, std::move(request), purpose});
+  ReadOnWorker(s, std::move(request), std::move(snapshot), purpose);
+}
+
+void PageScheduler::ReadOnWorker(const SubscriptionPtr& s, PageRequest request,
+                                 storage::SnapshotPtr snapshot, PagePurpose purpose) {
+  s->reading = true;
+  ++reads().on_workers;
+  // The worker knows the sources only; the session may be gone before it ends.
+  const bool queued = delivery_.deps().run_blocking(
+      delivery_.session_->user(),
+      [this, s, request = std::move(request), purpose, snapshot,
+       now = delivery_.deps().clock->WallMicros(), alive = delivery_.Alive(),
+       loop = delivery_.hub(), sources = delivery_.deps().sources, clock = delivery_.deps().clock,
+       seconds = delivery_.deps().config->execution.handler_timeout_seconds] {
+        auto result = std::make_shared<Result<Page>>(
+            ReadPageAnyway(sources, request, snapshot, now, clock, seconds));
+        loop->loop()->Post([this, s, request, purpose, alive, loop, result] {
+          if (!*alive) return;
+          std::lock_guard lock(loop->mutex);
+          EndRead(*s);
+          if (delivery_.Attached(*s)) OnPage(s, request, std::move(*result), purpose);
+        });
+      });
+  if (queued) return;
+  EndRead(*s);
+  // No client waits for the reply to a catch-up, so it restarts once a worker is free.
+  if (CatchesUp(purpose) && delivery_.hub()->AwaitWorker()) return;
+  delivery_.FailPage(s, Status(ErrorCode::kUnavailable, "too many reads are waiting; retry"),
+                     purpose);
+}
+
+void PageScheduler::OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page,
+                           PagePurpose purpose) {
+  if (page.code() == ErrorCode::kRetry) return StartLater(s, std::move(request), {}, purpose);
+  if (page.ok() && page->lacks_memory) return AwaitMemory({s, std::move(request), purpose});
+  delivery_.FinishPage(s, std::move(page), purpose);
+}
+
+// The DDL statement waits in the loop's inbox, and what it does to this subscription comes first.
+void PageScheduler::StartLater(const SubscriptionPtr& s, PageRequest request,
+                               storage::SnapshotPtr snapshot, PagePurpose purpose) {
+  s->reading = true;
+  delivery_.hub()->loop()->Post([this, s, request = std::move(request),
+                                 snapshot = std::move(snapshot), purpose, alive = delivery_.Alive(),
+                                 loop = delivery_.hub()]() mutable {
+    if (!*alive) return;
+    std::lock_guard lock(loop->mutex);
+    s->reading = false;
+    if (!delivery_.Attached(*s)) return;
+    snapshot == nullptr ? StartAnew(s, std::move(request), purpose)
+                        : Start(s, std::move(request), std::move(snapshot), purpose);
+  });
+}
+
+// Reads with a new snapshot. Rows may have left the filter since the former one; see Delivery::FinishPage.
+void PageScheduler::StartAnew(const SubscriptionPtr& s, PageRequest request, PagePurpose purpose) {
+  if (purpose == PagePurpose::kFirst && s->options->from) delivery_.FallBehind(*s, s->boundary);
+  Start(s, std::move(request), delivery_.deps().sources.store->GetSnapshot(), purpose);
+}
+
+void PageScheduler::EndRead(Subscription& s) {
+  s.reading = false;
+  --reads_->on_workers;
+  if (!reads_->waiting.empty() && !delivery_.session_->closing())
+    delivery_.outbox()->NotifyWhenDrained();
+  ReleaseIdleReads();
+}
+
+void PageScheduler::Park(WaitingPage page, std::list<WaitingPage>* list) {
+  page.s->reading = true;
+  std::erase_if(*list, [this](const WaitingPage& w) { return !delivery_.Attached(*w.s); });
+  list->push_back(std::move(page));
+}
+
+void PageScheduler::Wait(WaitingPage page) { Park(std::move(page), &reads().waiting); }
+
+void PageScheduler::AwaitMemory(WaitingPage page) {
+  // Its held changes could be what fills the memory, and then no subscription could ever continue.
+  delivery_.FallBehind(*page.s, page.s->boundary);
+  Park(std::move(page), &reads().awaiting_memory);
+  delivery_.hub()->AwaitMemory(delivery_.session_);
+}
+
+void PageScheduler::StartFirstOf(std::list<WaitingPage>* list) {
+  WaitingPage page = std::move(list->front());
+  list->pop_front();
+  ReleaseIdleReads();
+  page.s->reading = false;
+  if (!delivery_.Attached(*page.s)) return;
+  CatchesUp(page.purpose) ? delivery_.CatchUp(page.s)
+                          : StartAnew(page.s, std::move(page.request), page.purpose);
+}
+
+void PageScheduler::OnMemory() {
+  if (!reads_ || reads_->awaiting_memory.empty()) return;
+  if (reads_->awaiting_memory.size() > 1) delivery_.hub()->AwaitMemory(delivery_.session_);
+  StartFirstOf(&reads_->awaiting_memory);
+}
+
+bool PageScheduler::WorkersFull() const {
+  return reads_ && reads_->on_workers >= kMaxReadsOnWorkers;
+}
+
+PageScheduler::Reads& PageScheduler::reads() {
+  if (!reads_) reads_ = std::make_unique<Reads>();
+  return *reads_;
+}
+
+void PageScheduler::ReleaseIdleReads() {
+  if (reads_->on_workers == 0 && reads_->waiting.empty() && reads_->awaiting_memory.empty()) {
+    reads_.reset();
+  }
+}
+
+void PageScheduler::StartWaiting() {
+  while (reads_ && !reads_->waiting.empty() && !WorkersFull()) {
+    if (delivery_.QueueFull()) return delivery_.outbox()->NotifyWhenDrained();
+    StartFirstOf(&reads_->waiting);
+  }
+}
+
+}  // namespace kalamdb::live

@@ -1,0 +1,73 @@
+// Decides where and when the pages of one connection are read: on the I/O thread if they are short,
+// else on a worker, and later if the connection's queue, the workers or the memory are full.
+// Delivery asks for the pages and sends them.
+//
+// Everything runs on the connection's loop with the loop's lock held.
+#pragma once
+
+#include <list>
+#include <memory>
+
+#include "live/page_reader.h"
+#include "live/subscription.h"
+
+namespace kalamdb::live {
+
+class Delivery;
+
+// Why a page is read.
+enum class PagePurpose : uint8_t { kFirst, kNext, kRepeat, kCatchUp, kEmptied };
+
+class PageScheduler {
+ public:
+  using SubscriptionPtr = std::shared_ptr<Subscription>;
+
+  explicit PageScheduler(Delivery* delivery) : delivery_(*delivery) {}
+
+  // Reads the page, now or later, and hands it to Delivery::FinishPage. A subscription has at most
+  // one page under way.
+  void Start(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
+             PagePurpose purpose);
+  // Starts the pages that wait, as far as the queue and the workers have room.
+  void StartWaiting();
+  // Starts the first of the pages that wait for SendMemory.
+  void OnMemory();
+
+ private:
+  struct WaitingPage {
+    SubscriptionPtr s;  // its `reading` is set
+    PageRequest request;
+    PagePurpose purpose;
+  };
+
+  struct Reads {
+    size_t on_workers = 0;
+    std::list<WaitingPage> waiting;  // for room in the queue, or for a worker's read to end
+    std::list<WaitingPage> awaiting_memory;
+  };
+
+  void ReadOnWorker(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
+                    PagePurpose purpose);
+  void EndRead(Subscription& s);
+  // Goes on with what was read for `request`.
+  void OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page,
+              PagePurpose purpose);
+  // Like Start, but after this turn of the loop. Takes a new snapshot if `snapshot` is null.
+  void StartLater(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
+                  PagePurpose purpose);
+  void StartAnew(const SubscriptionPtr& s, PageRequest request, PagePurpose purpose);
+  // StartWaiting starts the page anew.
+  void Wait(WaitingPage page);
+  // Likewise for OnMemory.
+  void AwaitMemory(WaitingPage page);
+  void Park(WaitingPage page, std::list<WaitingPage>* list);
+  void StartFirstOf(std::list<WaitingPage>* list);
+  [[nodiscard]] bool WorkersFull() const;
+  Reads& reads();
+  void ReleaseIdleReads();
+
+  Delivery& delivery_;
+  std::unique_ptr<Reads> reads_;  // null: no page waits or is on a worker
+};
+
+}  // namespace kalamdb::live
