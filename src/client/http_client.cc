@@ -11,6 +11,8 @@ namespace {
 // A shorter body leaves together with the head.
 constexpr size_t kSmallBodyBytes = 16u << 10;
 constexpr size_t kPieceBytes = 64u << 10;
+// Between two looks at HttpRequest::client_ended.
+constexpr std::chrono::milliseconds kLookAtClient{200};
 
 std::string Head(const Endpoint& endpoint, const HttpRequest& request) {
   std::string out =
@@ -87,10 +89,21 @@ Result<HttpResponse> HttpClient::Exchange(const HttpRequest& request, Deadline d
   }
   HttpResponseParser parser(/*in_pieces=*/request.take_piece != nullptr);
   char buffer[16384];
+  bool sends = true;
+  const auto read = [&](Deadline until) {
+    for (;;) {
+      const bool looks = sends && request.client_ended != nullptr && In(kLookAtClient) < until;
+      Result<Socket::Arrival> arrival =
+          socket_.Read(buffer, sizeof buffer, looks ? In(kLookAtClient) : until, interrupt_fd_);
+      if (!looks || !arrival.ok() || arrival->kind != Socket::Arrival::Kind::kTimeout)
+        return arrival;
+      sends = !request.client_ended->load(std::memory_order_relaxed);
+      if (!sends) socket_.EndSending();
+    }
+  };
   while (!parser.done()) {
     const Deadline silence = In(timeouts_.receive + request.extra_wait);
-    Result<Socket::Arrival> arrival =
-        socket_.Read(buffer, sizeof buffer, std::min(deadline, silence), interrupt_fd_);
+    const Result<Socket::Arrival> arrival = read(std::min(deadline, silence));
     if (!arrival.ok()) return sent.ok() ? arrival.status() : sent;
     if (arrival->kind == Socket::Arrival::Kind::kInterrupted) {
       *unanswered = false;
@@ -120,7 +133,7 @@ Result<HttpResponse> HttpClient::Exchange(const HttpRequest& request, Deadline d
     }
   }
   HttpResponse response = parser.Take();
-  if (!sent.ok()) response.keep_alive = false;
+  if (!sent.ok() || !sends) response.keep_alive = false;
   return response;
 }
 

@@ -1,6 +1,7 @@
 // HTTP/1.1 over one connection that is kept open between requests.
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -25,6 +26,9 @@ struct HttpRequest {
   std::function<bool(HttpResponse* partial)> take_piece;
   // How much longer than usual the server may take, and keep silent.
   std::chrono::milliseconds extra_wait{0};
+  // For a proxy: becomes true when its own client has stopped sending, or has gone. The server is
+  // then told the same, and decides whether it goes on. May be null.
+  const std::atomic<bool>* client_ended = nullptr;
   // The request may be sent twice: when a kept connection ends without one byte of an answer it is
   // sent again.
   bool idempotent = false;

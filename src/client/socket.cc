@@ -194,6 +194,8 @@ bool Socket::IsStale() {
   return !(n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK));
 }
 
+void Socket::EndSending() { shutdown(fd_, SHUT_WR); }
+
 void Socket::Close() {
   if (tls_ != nullptr) tls_->Goodbye();
   tls_.reset();

@@ -49,6 +49,8 @@ class Socket {
   // again.
   [[nodiscard]] bool IsStale();
   [[nodiscard]] bool IsOpen() const { return fd_ >= 0; }
+  // Tells the peer that nothing more is sent. Reading goes on.
+  void EndSending();
   void Close();
 
  private:

@@ -1,13 +1,46 @@
 #include "cluster/formation.h"
 
 #include <filesystem>
+#include <fstream>
+#include <random>
 
+#include "base/durable_file.h"
 #include "cluster/store_copy.h"
+#include "cold/files.h"
 
 namespace kalamdb::cluster {
 namespace {
 
 constexpr uint64_t kFirstTerm = 1;
+// Empty files that show a loss. The first says that the data directory is, or was, a member's. The
+// second is gone when the files of the storage `local` are.
+constexpr char kMemberMark[] = "/MEMBER";
+constexpr char kStorageMark[] = "/storage/.member";
+
+bool IsThere(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::exists(path, error);
+}
+
+// The directory alone may be a mount point, or the place of the server's log files.
+bool HasStoredLog(const std::string& data_path) { return IsThere(data_path + "/log/CURRENT"); }
+
+Status MarkAsMember(const std::string& data_path) {
+  KDB_RETURN_IF_ERROR(cold::MakeDirectory(data_path + "/storage"));
+  for (const char* const mark : {kStorageMark, kMemberMark}) {
+    const std::filesystem::path path = data_path + mark;
+    if (IsThere(path)) continue;
+    if (!std::ofstream(path))
+      return cold::FileError("write", path, {errno, std::generic_category()});
+    KDB_RETURN_IF_ERROR(SyncPath(path.parent_path()));
+  }
+  return {};
+}
+
+uint64_t DrawHistory() {
+  std::random_device random;
+  return std::uniform_int_distribution<uint64_t>(1, INT64_MAX)(random);
+}
 
 Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const std::string& data_path,
                                    const Clock* clock, Logger* log) {
@@ -17,9 +50,10 @@ Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const std::string
     base.index = base.members_index = kFirstIndex;
     base.term = kFirstTerm;
     KDB_ASSIGN_OR_RETURN(base.members, EncodeMembers({{options.id, options.address, true}}));
-    KDB_RETURN_IF_ERROR(stored->Begin(base, kFirstTerm, options.id));
+    KDB_RETURN_IF_ERROR(stored->Begin(base, kFirstTerm, options.id, DrawHistory()));
     log->Info("cluster", "node {} is the first of cluster '{}'", options.id, options.cluster_id);
   }
+  KDB_RETURN_IF_ERROR(MarkAsMember(data_path));
   return Node::Start(options, std::move(stored), clock, log);
 }
 
@@ -28,29 +62,39 @@ Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const std::string
 Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, const std::string& data_path,
                                     bool first, int interrupt_fd, const Clock* clock, Logger* log) {
   KDB_RETURN_IF_ERROR(AdoptCopy(data_path));
-  std::error_code error;
-  const bool has_data = std::filesystem::exists(data_path + "/log", error) ||
-                        std::filesystem::exists(data_path + "/rocksdb", error);
-  if (!has_data && !first) {
-    std::filesystem::create_directories(data_path, error);
+  const bool was_member = IsThere(data_path + kMemberMark);
+  if (HasStoredLog(data_path)) {
+    if (!was_member || IsThere(data_path + kStorageMark))
+      return Open(options, data_path, clock, log);
+    log->Error("cluster",
+               "the files of {0}/storage are lost: this node needs a copy. To go on without them, "
+               "delete {0}{1}",
+               data_path, kMemberMark);
+    return EnterAgain(options, data_path, interrupt_fd, clock, log);
+  }
+  if (!first && !IsThere(data_path + "/rocksdb")) {
+    KDB_RETURN_IF_ERROR(cold::MakeDirectory(data_path));
     KDB_RETURN_IF_ERROR(FetchCopy(options, data_path, {}, interrupt_fd, log));
     KDB_RETURN_IF_ERROR(AdoptCopy(data_path));
-  } else if (!std::filesystem::exists(data_path + "/log", error)) {
-    const Result<std::string> leader = FindLeader(options, interrupt_fd);
-    if (leader.ok()) {
-      return InvalidOperation(fmt::format(
-          "the cluster '{}' is at work at {}, and this server has data of its own: move "
-          "{} away to join it",
-          options.cluster_id, *leader, data_path));
-    }
+    return Open(options, data_path, clock, log);
+  }
+  if (const Result<std::string> leader = FindLeader(options, {}, interrupt_fd); leader.ok()) {
+    return InvalidOperation(
+        fmt::format("the cluster '{}' is at work at {}, and this server has data of its own: move "
+                    "{} away to join it",
+                    options.cluster_id, *leader, data_path));
+  }
+  if (was_member && !first) {
+    return InvalidOperation(fmt::format(
+        "{0} belonged to a member of a cluster, and its log is gone. To join that cluster again, "
+        "move {0} away. To begin a new cluster with this data, start once with --first-node",
+        data_path));
   }
   return Open(options, data_path, clock, log);
 }
 
 Status CheckNotMember(const std::string& data_path) {
-  std::error_code error;
-  // The directory alone may be the place of the server's log files.
-  if (!std::filesystem::exists(data_path + "/log/CURRENT", error)) return {};
+  if (!HasStoredLog(data_path)) return {};
   return InvalidOperation(fmt::format(
       "{0} belongs to a member of a cluster, and the configuration has no [cluster] section. Put "
       "the section back, or move {0}/log away to leave the cluster for good",

@@ -45,6 +45,7 @@ Node::Node(const NodeOptions& options, std::unique_ptr<StoredLog> log, const Clo
       logger_(logger),
       alarm_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
       started_(Now()),
+      history_(log->state().history),
       watch_(options.id, static_cast<uint64_t>(clock->WallMicros())),
       log_(std::move(log)),
       contacts_({options.id, options.address}) {}
@@ -162,7 +163,24 @@ void Node::SetDuty(Duty duty) {
   (void)eventfd_write(alarm_, 1);
 }
 
+void Node::OnForeignMember() {
+  met_foreign_member_ = true;
+  {
+    const std::lock_guard lock(inbox_mutex_);
+    work_waits_ = true;
+  }
+  wake_.notify_one();
+}
+
 void Node::Tend(int64_t now) {
+  if (met_foreign_member_.exchange(false) && replica_->members().size() == 1) {
+    logger_->Error("cluster",
+                   "this node has begun a cluster '{}' of its own, but other nodes have the data "
+                   "of an earlier one. To join them, move {} away and start without --first-node. "
+                   "To replace them, stop them and empty their data directories",
+                   options_.cluster_id, options_.data_path);
+    return SetDuty(Duty::kEnd);
+  }
   if (left_behind_ && duty_ != Duty::kCopy) return SetDuty(Duty::kCopy);
   if (replica_->role() != Consensus::Role::kLeader) {
     if (duty_ == Duty::kLead) SetDuty(Duty::kFollow);
@@ -245,7 +263,7 @@ PeerLink* Node::LinkTo(uint64_t id) {
   if (!endpoint.ok()) return nullptr;
   link.address = address;
   link.link = std::make_unique<PeerLink>(
-      *endpoint, options_.key, [this, id] { return Envelope(id); },
+      *endpoint, options_.key, history_, [this, id] { return Envelope(id); },
       [this, id](std::string_view traits, std::string_view answer) {
         OnTraits(id, traits);
         (void)Receive(answer, nullptr);

@@ -133,6 +133,11 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Whether this node may answer a request as the leader. If so, Release follows the answer.
   [[nodiscard]] bool Admit(const std::optional<Ticket>& ticket);
   void Release();
+  // Whether a node with this ReplicaState::history belongs to the same cluster.
+  [[nodiscard]] bool SharesHistory(uint64_t history) const { return history == history_; }
+  // A member of another cluster with the same name and key takes this node for one of its own. If
+  // this node is alone in its cluster, it was made the first by mistake, and ends.
+  void OnForeignMember();
   // The value of kTraitsHeader.
   [[nodiscard]] std::string traits() const;
   // The body of a request to kMessagesPath, or of its answer. `reply` gets the answer, later and on
@@ -198,6 +203,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Logger* const logger_;
   const int alarm_;
   const int64_t started_;
+  const uint64_t history_;
   LeaderWatch watch_;
 
   // Held while the log is written: not for I/O threads.
@@ -252,6 +258,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   bool work_waits_ = false;
 
   std::atomic<int64_t> holds_log_until_ = 0;
+  std::atomic<bool> met_foreign_member_ = false;
   std::atomic<bool> wants_sync_ = false;
   std::thread thread_;
 };

@@ -27,10 +27,16 @@ client::Timeouts LinkTimeouts() {
 
 }  // namespace
 
-PeerLink::PeerLink(client::Endpoint endpoint, std::string key,
+std::string WithHistory(std::string_view path, uint64_t history) {
+  const char separator = path.find('?') == path.npos ? '?' : '&';
+  return fmt::format("{}{}{}={}", path, separator, kHistoryParameter, history);
+}
+
+PeerLink::PeerLink(client::Endpoint endpoint, std::string key, uint64_t history,
                    std::function<std::string()> envelope, OnAnswer on_answer, Logger* log)
     : endpoint_(std::move(endpoint)),
       key_(std::move(key)),
+      path_(WithHistory(kMessagesPath, history)),
       envelope_(std::move(envelope)),
       on_answer_(std::move(on_answer)),
       log_(log),
@@ -75,7 +81,7 @@ void PeerLink::Run() {
     }
     client::HttpRequest request;
     request.method = "POST";
-    request.path = kMessagesPath;
+    request.path = path_;
     request.bearer = key_;
     request.content_type = "application/octet-stream";
     request.body = envelope_();
@@ -91,7 +97,7 @@ void PeerLink::Run() {
         log_->Info("cluster", "{} is reached again", endpoint_.Url());
       } else {
         log_->Warn("cluster", "{} is not reached: {}", endpoint_.Url(),
-                   response.ok() ? fmt::format("it answers {}", response->status)
+                   response.ok() ? fmt::format("it answers {} {}", response->status, response->body)
                                  : std::string(response.status().message()));
       }
     }

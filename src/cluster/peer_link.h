@@ -20,6 +20,11 @@ inline constexpr char kMessagesPath[] = "/v1/api/cluster/messages";
 inline constexpr char kLeaderPath[] = "/v1/api/cluster/leader";
 inline constexpr char kJoinPath[] = "/v1/api/cluster/join";
 inline constexpr char kCopyPath[] = "/v1/api/cluster/copy";
+// A node that has a log adds its ReplicaState::history to each of these paths, as this parameter. A
+// node with another history answers kForeignHistory, and does nothing.
+inline constexpr std::string_view kHistoryParameter = "history";
+inline constexpr int kForeignHistory = 409;
+std::string WithHistory(std::string_view path, uint64_t history);
 
 // Thread-safe. What cannot be sent is dropped: the consensus library repeats what matters.
 class PeerLink {
@@ -28,8 +33,8 @@ class PeerLink {
 
   // `envelope`: what goes before the messages of one request, made when it is sent. `on_answer`
   // gets what the node answers, on a thread of this object.
-  PeerLink(client::Endpoint endpoint, std::string key, std::function<std::string()> envelope,
-           OnAnswer on_answer, Logger* log);
+  PeerLink(client::Endpoint endpoint, std::string key, uint64_t history,
+           std::function<std::string()> envelope, OnAnswer on_answer, Logger* log);
   ~PeerLink();
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;
@@ -40,6 +45,7 @@ class PeerLink {
 
   const client::Endpoint endpoint_;
   const std::string key_;
+  const std::string path_;
   const std::function<std::string()> envelope_;
   const OnAnswer on_answer_;
   Logger* const log_;

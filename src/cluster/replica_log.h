@@ -29,6 +29,9 @@ struct LogBase {
 };
 
 struct ReplicaState {
+  // A random number that the first node draws, and that copies inherit. Logs with different numbers
+  // have nothing in common, whatever their terms and indexes say. 0 in older clusters.
+  uint64_t history = 0;
   uint64_t term = 0;  // the latest that was seen; 0: the log was never used
   uint64_t vote = 0;  // for whom, in that term; 0: for nobody
   LogBase base;

@@ -73,6 +73,17 @@ client::Timeouts CopyTimeouts() {
   return t;
 }
 
+// A node that hangs must not keep the others from being asked.
+client::Timeouts QuestionTimeouts() {
+  client::Timeouts t = CopyTimeouts();
+  t.request = t.receive = milliseconds(2000);
+  return t;
+}
+
+std::string PathFor(const ReplicaState& asker, std::string_view path) {
+  return asker.term == 0 ? std::string(path) : WithHistory(path, asker.history);
+}
+
 Result<std::string> AskNode(const NodeOptions& options, client::HttpClient* http,
                             const char* method, std::string path, std::string body) {
   client::HttpRequest request;
@@ -98,35 +109,39 @@ std::string NameParameter(const std::string& name) {
 // One attempt to get everything from one node.
 class Fetch {
  public:
-  Fetch(const NodeOptions& options, std::string directory, int interrupt_fd)
-      : options_(options), directory_(std::move(directory)), interrupt_fd_(interrupt_fd) {}
+  Fetch(const NodeOptions& options, const ReplicaState& before, std::string directory,
+        int interrupt_fd)
+      : options_(options),
+        before_(before),
+        directory_(std::move(directory)),
+        interrupt_fd_(interrupt_fd) {}
 
   Status FromLeader() {
-    KDB_ASSIGN_OR_RETURN(const std::string address, FindLeader(options_, interrupt_fd_));
+    KDB_ASSIGN_OR_RETURN(const std::string address, FindLeader(options_, before_, interrupt_fd_));
     KDB_ASSIGN_OR_RETURN(const client::Endpoint leader, client::ParseServerUrl(address));
     client::HttpClient http(leader, CopyTimeouts());
     http.SetInterrupt(interrupt_fd_);
-    KDB_RETURN_IF_ERROR(
-        Ask(&http, "POST", kJoinPath, fmt::format("{} {}", options_.id, options_.address))
-            .status());
+    KDB_RETURN_IF_ERROR(Ask(&http, "POST", PathFor(before_, kJoinPath),
+                            fmt::format("{} {}", options_.id, options_.address))
+                            .status());
     return FetchAll(&http, kCopyPath);
   }
 
-  // `last`: the last entry of this node's log.
-  Status FromPeer(const Peer& peer, uint64_t last) {
+  Status FromPeer(const Peer& peer) {
     KDB_ASSIGN_OR_RETURN(const client::Endpoint endpoint, client::ParseServerUrl(peer.address));
     client::HttpClient http(endpoint, CopyTimeouts());
     http.SetInterrupt(interrupt_fd_);
-    return FetchAll(&http, fmt::format("{}?behind={}", kCopyPath, last));
+    return FetchAll(&http, fmt::format("{}?behind={}", kCopyPath, before_.last));
   }
 
  private:
-  Status FetchAll(client::HttpClient* http, std::string begin_path) {
+  Status FetchAll(client::HttpClient* http, std::string_view begin_path) {
     std::error_code made;
     fs::remove_all(directory_, made);
     fs::create_directories(directory_, made);
     if (made) return FileError("make", directory_, made);
-    KDB_ASSIGN_OR_RETURN(const std::string files, Ask(http, "POST", std::move(begin_path), {}));
+    KDB_ASSIGN_OR_RETURN(const std::string files,
+                         Ask(http, "POST", PathFor(before_, begin_path), {}));
     std::string copy;
     for (std::string_view rest = files; !rest.empty();) {
       const size_t end = rest.find('\n');
@@ -172,19 +187,21 @@ class Fetch {
   }
 
   const NodeOptions& options_;
+  const ReplicaState& before_;
   const std::string directory_;
   const int interrupt_fd_;
 };
 
 }  // namespace
 
-Result<std::string> FindLeader(const NodeOptions& options, int interrupt_fd) {
+Result<std::string> FindLeader(const NodeOptions& options, const ReplicaState& before,
+                               int interrupt_fd) {
   Status last(ErrorCode::kUnavailable, "the configuration names no other node");
   for (const Peer& peer : options.peers) {
     KDB_ASSIGN_OR_RETURN(const client::Endpoint endpoint, client::ParseServerUrl(peer.address));
-    client::HttpClient http(endpoint, CopyTimeouts());
+    client::HttpClient http(endpoint, QuestionTimeouts());
     http.SetInterrupt(interrupt_fd);
-    Result<std::string> leader = AskNode(options, &http, "GET", kLeaderPath, {});
+    Result<std::string> leader = AskNode(options, &http, "GET", PathFor(before, kLeaderPath), {});
     if (leader.ok()) return leader;
     last = leader.status();
     if (last.code() == ErrorCode::kInvalidOperation) break;
@@ -265,13 +282,13 @@ Status FetchCopy(const NodeOptions& options, const std::string& data_path,
   const std::string directory = data_path + "/copy";
   std::string said;
   for (;;) {
-    Fetch fetch(options, directory, interrupt_fd);
+    Fetch fetch(options, before, directory, interrupt_fd);
     Status fetched = fetch.FromLeader();
     // Without this member there may be no majority, and so no leader. A node without a log does not
     // know which entries it has acknowledged.
     for (const Peer& peer : options.peers) {
       if (fetched.ok() || fetched.code() == ErrorCode::kStorage || before.term == 0) break;
-      const Status copied = fetch.FromPeer(peer, before.last);
+      const Status copied = fetch.FromPeer(peer);
       if (copied.ok() || copied.code() == ErrorCode::kStorage) fetched = copied;
     }
     if (fetched.ok()) break;

@@ -47,12 +47,15 @@ class CopySource {
   const std::string data_path_;
   const std::string copies_path_ = data_path_ + "/tmp/cluster-copy";
   std::mutex mutex_;
-  uint64_t number_ = 0;  // of the last copy
+  // Of the last copy. It starts from the clock, so that a node which still reads a copy of an
+  // earlier server never gets the files of a new one.
+  uint64_t number_ = static_cast<uint64_t>(SystemClock().WallMillis());
 };
 
 // URL of the leader, as another node knows it. kInvalidOperation when `interrupt_fd` becomes
-// readable.
-Result<std::string> FindLeader(const NodeOptions& options, int interrupt_fd);
+// readable. If this node's log was used (`before`), only nodes with the same history count.
+Result<std::string> FindLeader(const NodeOptions& options, const ReplicaState& before,
+                               int interrupt_fd);
 
 // Asks the other nodes until one leads, joins it, and fetches a copy into `data_path`. Waits for
 // that; kInvalidOperation when `interrupt_fd` becomes readable. `before` is the state of this

@@ -10,6 +10,7 @@ namespace {
 using storage::Family;
 
 constexpr std::string_view kBoundKey = "b";
+constexpr std::string_view kHistoryKey = "h";
 constexpr std::string_view kStateKey = "s";
 constexpr char kEntryPrefix = 'e';
 constexpr std::string_view kBehindEntries = "f";
@@ -50,6 +51,8 @@ Status StoredLog::ReadState() {
   state_.base.members_index = in.Varint();
   state_.base.members = in.LengthPrefixed();
   if (!in.ok() || !in.empty()) return Corruption("the state of the cluster's log is damaged");
+  KDB_ASSIGN_OR_RETURN(const bool named, store_->Get(Family::kMeta, kHistoryKey, nullptr, &value));
+  if (named) state_.history = ByteReader(value).Varint();
   state_.last = state_.base.index;
   storage::Iterator entries =
       store_->NewIterator(Family::kMeta, std::string(1, kEntryPrefix), kBehindEntries, nullptr);
@@ -73,13 +76,17 @@ Status StoredLog::WriteState(const ReplicaState& state, storage::WriteBatch* bat
   return {};
 }
 
-Status StoredLog::Begin(const LogBase& base, uint64_t term, uint64_t vote) {
+Status StoredLog::Begin(const LogBase& base, uint64_t term, uint64_t vote, uint64_t history) {
   ReplicaState state;
+  state.history = history;
   state.term = term;
   state.vote = vote;
   state.base = base;
   state.last = base.index;
+  std::string value;
+  AppendVarint(&value, history);
   storage::WriteBatch batch;
+  batch.Put(Family::kMeta, kHistoryKey, value);
   return WriteState(state, &batch);
 }
 

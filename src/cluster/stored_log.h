@@ -1,6 +1,7 @@
 // A replica's log in a store of its own.
 //
 //   kMeta, "b"                        -> nothing: see Bind
+//   kMeta, "h"                        -> a varint: ReplicaState::history
 //   kMeta, "s"                        -> the state: varints term, vote, base index, term and index
 //                                        of its members, and the members behind their length
 //   kMeta, "e" index, 8 bytes, big-endian -> an entry: varint term, 1 byte kind, data
@@ -23,7 +24,7 @@ class StoredLog final : public ReplicaLog {
                                                  void* env = nullptr);
 
   // The first use. `term` and `vote` as in SetVote.
-  Status Begin(const LogBase& base, uint64_t term, uint64_t vote);
+  Status Begin(const LogBase& base, uint64_t term, uint64_t vote, uint64_t history);
   // A copy in a directory that is made for it. Thread-safe.
   Status Checkpoint(const std::string& directory) { return store_->Checkpoint(directory); }
 

@@ -8,6 +8,7 @@ namespace {
 constexpr size_t kMostIdle = 64;
 // A request waits so long for a leader: enough for several elections.
 constexpr std::chrono::milliseconds kLeaderWait{5000};
+constexpr std::chrono::milliseconds kLongestBatch = std::chrono::hours(1);
 // Between two looks at what LeaderWatch does not announce: leases, commits, a leader's port.
 constexpr std::chrono::milliseconds kLookAgain{20};
 // What a node answers to a ticket of a term that it does not lead: Misdirected Request.
@@ -143,6 +144,9 @@ bool Forwarder::Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyCh
   http->SetInterrupt(attempt.give_up->fd());
   const size_t own_headers = request->headers.size();
   request->headers += TicketLine(attempt);
+  request->client_ended = &reply->client_gone();
+  request->extra_wait =
+      std::min(kLongestBatch, patience_ * static_cast<int64_t>(forwarded->statements - 1));
   bool streams = false;
   request->take_piece = [&](client::HttpResponse* partial) {
     if (!std::exchange(streams, true)) {

@@ -19,6 +19,7 @@ struct ForwardedRequest {
   client::HttpRequest http;  // for the leader
   std::string head;          // as the client sent it
   bool chunked = false;
+  size_t statements = 1;                  // at most; each has its own time limit
   std::optional<cluster::Ticket> ticket;  // another node has forwarded it; it goes no further
   std::chrono::steady_clock::time_point arrived = std::chrono::steady_clock::now();
   // Whether the client is not to get this answer, because the request will be sent again. May be
@@ -29,7 +30,7 @@ struct ForwardedRequest {
 // Keeps connections to the leader. Thread-safe; Ask blocks for as long as the statement runs.
 class Forwarder {
  public:
-  // `node` outlives it. `patience`: for an answer of the leader. `follows` false: the server was
+  // `node` outlives it. `patience`: for the leader's answer to one statement. `follows` false: the server was
   // made to lead, and leaves the forwarding to the next one.
   Forwarder(cluster::Node* node, bool follows, std::chrono::milliseconds patience)
       : node_(node), follows_(follows), patience_(patience) {}

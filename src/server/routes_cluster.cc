@@ -20,8 +20,18 @@ constexpr size_t kMostMessages = 512 << 20;
 class NodeRoute : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override {
-    if (IsFromNode(*x->context, x->head)) return std::nullopt;
-    return Response::Empty(401);
+    if (!IsFromNode(*x->context, x->head)) return Response::Empty(401);
+    cluster::Node* const node = x->context->deps.cluster;
+    const std::optional<std::string> text =
+        QueryParameter(x->head.query(), cluster::kHistoryParameter);
+    int64_t history = 0;
+    if (!text ||
+        (ParseInt64(*text, &history) && node->SharesHistory(static_cast<uint64_t>(history)))) {
+      return std::nullopt;
+    }
+    node->OnForeignMember();
+    return Response::Text(cluster::kForeignHistory,
+                          "its data is that of another cluster with the same name");
   }
   [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 4096; }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {

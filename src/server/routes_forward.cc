@@ -19,6 +19,11 @@ constexpr size_t kMostForwarded = 100 << 20;
 
 bool IsForAuth(const net::RequestHead& head) { return head.path().starts_with("/v1/api/auth/"); }
 
+// A download lasts as long as its client likes, so it must not take the threads of statements.
+bool IsDownload(const net::RequestHead& head) {
+  return head.method == net::Method::kGet && !head.path().starts_with("/v1/api/");
+}
+
 // Whose share of the threads a request takes. The leader judges the token again.
 std::string ShareOf(const Exchange& x) {
   if (const auto token = BearerToken(x.head.value(net::Header::kAuthorization))) {
@@ -47,6 +52,7 @@ int64_t WaitOfFetch(const Exchange& x) {
 struct Forwarding : std::enable_shared_from_this<Forwarding> {
   Forwarding(Exchange* x, ForwardedRequest r)
       : deps(x->context->deps),
+        pool(IsDownload(x->head) ? deps.downloads : deps.forwards),
         share(ShareOf(*x)),
         request(std::move(r)),
         wait_until(IoLoop::NowMillis() + WaitOfFetch(*x)),
@@ -55,7 +61,7 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
 
   // False: no thread takes it.
   bool Begin() {
-    return deps.forwards->TryRun(share, [self = shared_from_this()] { self->Ask(); });
+    return pool->TryRun(share, [self = shared_from_this()] { self->Ask(); });
   }
 
   void BeginAgainSoon() {
@@ -82,6 +88,7 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
   }
 
   const ServerDeps& deps;
+  engine::WorkerPool* const pool;
   const std::string share;
   ForwardedRequest request;
   const int64_t wait_until;
@@ -127,6 +134,10 @@ class ForwardRoute final : public Route {
     request.http.body = x->body;
     request.head = x->head_bytes;
     request.chunked = x->head.chunked;
+    // The semicolons of a packed body cannot be counted, so its length stands in for them.
+    request.statements += x->head.has(net::Header::kContentEncoding)
+                              ? x->body.size()
+                              : static_cast<size_t>(std::ranges::count(x->body, ';'));
     request.ticket = TicketOf(*x->context, x->head);
     constexpr std::pair<net::Header, const char*> kPassed[] = {
         {net::Header::kAuthorization, "Authorization"},

@@ -14,6 +14,7 @@ import threading
 import time
 import unittest
 
+import uploads
 from clusters import Cluster, until
 from kalamdb import GENEROUS, Client, Live, SqlError
 from s3server import S3Server
@@ -393,6 +394,39 @@ class TestHistory(ClusterTest):
                                    {"Authorization": "Bearer " + self.root.token, "Content-Type": "application/json"})
                 connection.sock.shutdown(socket.SHUT_WR)
                 self.assertEqual(connection.getresponse().status, 200)
+
+    def test_a_select_ends_when_its_client_leaves_a_follower(self):
+        leader, follower, _ = self.serve(extra=GENEROUS + "[execution]\nhandler_timeout_seconds = 120\n")
+        self.cluster.hand_to(leader)
+
+        def running():
+            return int(self.root.value("SELECT count(*) FROM system.running_statements WHERE sql LIKE 'SELECT sum%'"))
+        with contextlib.closing(follower.connect()) as connection:
+            connection.request("POST", "/v1/api/sql", json.dumps({"sql": "SELECT sum(i % 7) FROM generate_series(1, 300000000000) g(i)"}),
+                               {"Authorization": "Bearer " + self.root.token, "Content-Type": "application/json"})
+            until(running, "it runs")
+        until(lambda: not running(), "it ends")
+
+    def test_a_follower_gives_each_statement_of_a_batch_its_time(self):
+        leader, follower, _ = self.serve(extra=GENEROUS + "[execution]\nhandler_timeout_seconds = 2\n")
+        self.cluster.hand_to(leader)
+        query, begun = "SELECT sum(i % 7) FROM generate_series(1, 3000000) g(i);", time.monotonic()
+        self.root.sql(query * 10)
+        count = int(10 * 12 / (time.monotonic() - begun))  # a follower waits 7 s for one statement
+        self.assertEqual(len(self.at(follower).sql(query * count)), count)
+
+    def test_slow_downloads_at_a_follower_do_not_hold_up_statements(self):
+        leader, follower, _ = self.serve()
+        self.cluster.hand_to(leader)
+        self.root.sql("CREATE TABLE f (id BIGINT PRIMARY KEY, f FILE)")
+        path = uploads.address("default.f", uploads.insert(self.root, "default.f", 1, os.urandom(20 << 20)))
+        connections = [self.enterContext(contextlib.closing(follower.connect())) for _ in range(30)]
+        for connection in connections:
+            connection.request("GET", path, headers={"Authorization": "Bearer " + self.root.token})
+        self.assertEqual(connections[0].getresponse().status, 200)
+        begun = time.monotonic()
+        self.assertEqual(self.at(follower).value("SELECT 'served'"), "served")
+        self.assertLess(time.monotonic() - begun, 5)
 
     def test_a_follower_reads_no_large_body_of_a_stranger(self):
         leader, follower, _ = self.serve()

@@ -27,7 +27,7 @@ TEST_F(StoredLogTest, KeepsWhatItWasTold) {
   {
     const auto log = Open();
     EXPECT_EQ(log->state().term, 0U);
-    ASSERT_TRUE(log->Begin({10, 2, 5, "members"}, 3, 1).ok());
+    ASSERT_TRUE(log->Begin({10, 2, 5, "members"}, 3, 1, /*history=*/7).ok());
     const LogEntry entries[] = {{3, EntryKind::kRecord, "a"}, {3, EntryKind::kBarrier, ""}};
     ASSERT_TRUE(log->Append(11, entries).ok());
     ASSERT_TRUE(log->SetVote(4, 2).ok());
@@ -35,6 +35,7 @@ TEST_F(StoredLogTest, KeepsWhatItWasTold) {
   const auto log = Open();
   EXPECT_EQ(log->state().term, 4U);
   EXPECT_EQ(log->state().vote, 2U);
+  EXPECT_EQ(log->state().history, 7U);
   EXPECT_EQ(log->state().base.index, 10U);
   EXPECT_EQ(log->state().base.members, "members");
   EXPECT_EQ(log->state().last, 12U);
@@ -45,7 +46,7 @@ TEST_F(StoredLogTest, KeepsWhatItWasTold) {
 
 TEST_F(StoredLogTest, NewEntriesTakeThePlaceOfOldOnes) {
   const auto log = Open();
-  ASSERT_TRUE(log->Begin({1, 1, 1, "m"}, 1, 1).ok());
+  ASSERT_TRUE(log->Begin({1, 1, 1, "m"}, 1, 1, /*history=*/7).ok());
   const LogEntry old[] = {
       {1, EntryKind::kRecord, "a"}, {1, EntryKind::kRecord, "b"}, {1, EntryKind::kRecord, "c"}};
   const LogEntry fresh[] = {{2, EntryKind::kRecord, "B"}};

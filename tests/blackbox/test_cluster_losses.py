@@ -1,0 +1,92 @@
+"""A node that has lost a part of its data, or was started by mistake, harms no other node."""
+import glob
+import os
+import shutil
+import signal
+import time
+import unittest
+
+from clusters import Cluster, until
+from test_cluster_changes import ClusterTest, files
+from test_history import flush
+
+MEASURES = True  # a busy machine causes elections that nobody has planned
+
+
+def log_of(node):
+    return "".join(open(path).read() for path in glob.glob(node.directory + "/logs/*.log"))
+
+
+class TestLosses(ClusterTest):
+    def assert_all_have_the_rows(self):
+        self.cluster.settle()
+        for node in self.cluster.nodes:
+            self.cluster.hand_to(node)
+            self.assertEqual(int(self.at(node).value("SELECT count(*) FROM t")), 20)
+
+    def test_an_empty_first_node_ends_when_it_meets_the_members_of_the_former_cluster(self):
+        first, *others = self.serve()
+        for node in others + [first]:
+            node.kill()
+        shutil.rmtree(first.directory + "/data")
+        first.options = ["--first-node"]
+        first.start()
+        for node in others:
+            node.start()
+        self.assertEqual(first.process.wait(30), 1)
+        first.stop()
+        self.assertIn("start without --first-node", log_of(first))
+        shutil.rmtree(first.directory + "/data")
+        first.options = []
+        first.start()
+        self.assert_all_have_the_rows()
+
+    def test_a_member_of_the_former_cluster_takes_nothing_from_a_new_one(self):
+        first, second, former = self.serve()
+        for node in (former, second, first):
+            node.kill()
+        for node, options in ((first, ["--first-node"]), (second, [])):
+            shutil.rmtree(node.directory + "/data")
+            node.options = options
+            node.start()
+        former.start()
+        until(lambda: "another cluster with the same name" in log_of(former), "it is refused")
+        self.assertEqual(sorted(self.cluster.members()), [1, 2])
+
+    def test_a_member_without_its_log_begins_no_cluster(self):
+        nodes = self.serve()
+        for node in nodes:
+            node.kill()
+        log = nodes[2].directory + "/data/log"
+        shutil.rmtree(log)
+        self.assertRaisesRegex(RuntimeError, "its log is gone", nodes[2].start)
+        os.mkdir(log)  # a disk that is not mounted
+        self.assertRaisesRegex(RuntimeError, "its log is gone", nodes[2].start)
+
+    def test_a_member_without_its_files_copies_them(self):
+        first, second, _ = self.serve()
+        flush(self.root, "default.t")
+        until(lambda: files(first) == files(second) != {}, "the same files")
+        second.stop()
+        shutil.rmtree(second.directory + "/data/storage")
+        second.start()
+        self.assertEqual(files(second), files(first))
+        self.cluster.settle()
+        self.cluster.hand_to(second)
+        self.assertEqual(int(self.at(second).value("SELECT sum(id) FROM t")), 190)
+
+    def test_a_node_that_hangs_does_not_keep_another_from_joining(self):
+        cluster = Cluster(4)
+        newcomer = cluster.nodes.pop()
+        self.addCleanup(newcomer.__exit__)
+        with cluster:
+            cluster.settle()
+            cluster.hand_to(cluster.nodes[1])
+            cluster.nodes[0].process.send_signal(signal.SIGSTOP)
+            begun = time.monotonic()
+            newcomer.start()
+            self.assertLess(time.monotonic() - begun, 30)
+
+
+if __name__ == "__main__":
+    unittest.main()
