@@ -5,10 +5,13 @@
 #include <charconv>
 #include <filesystem>
 #include <fstream>
+#include <iomanip>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/secret_file.h"
 #include "cold/checksum.h"
 #include "cold/files.h"
 #include "cold/segment.h"
@@ -21,12 +24,16 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kTitle = "kalamdb-backup 1";
 constexpr const char* kMark = "BACKUP";
+constexpr const char* kFreshMark = "BACKUP.new";
 constexpr const char* kComplete = "COMPLETE";
 constexpr std::string_view kCopyPrefix = "copy-";
 // The lowest number for new segments: lower ones may belong to files that the backup does not know.
 constexpr const char* kNumberFile = "FIRST_SEGMENT";
 // What a data directory consists of; tmp/ and the like are made anew.
 constexpr const char* kParts[] = {"FORMAT", "rocksdb", "storage", "restored", kNumberFile};
+constexpr std::string_view kOwnDirectories[] = {"cache",   "copy",    "exports",  "log",
+                                                "mounts",  "restore", "restored", "rocksdb",
+                                                "storage", "tmp"};
 
 // Immutable files take no extra space when source and copy are on the same file system.
 bool NeverChanges(const fs::path& file) {
@@ -66,23 +73,62 @@ Status CopyTree(const fs::path& from, const fs::path& to, const StopToken& stop)
   return error ? FileError("read", from, error) : Status();
 }
 
-// The copy that is complete, below `directory`; kInvalidOperation: there is none.
-Result<std::string> CompleteCopy(const fs::path& directory) {
-  std::ifstream mark(directory / kMark);
-  std::string title, copy;
-  std::getline(mark, title);
-  std::getline(mark, copy);
-  if (title == kTitle && copy.starts_with(kCopyPrefix) && copy.find('/') == std::string::npos) {
-    return copy;
-  }
-  return InvalidOperation(fmt::format("'{}' holds no complete backup", directory.string()));
+// None: it is not the name of a copy.
+std::optional<uint64_t> NumberOfCopy(std::string_view name) {
+  if (!name.starts_with(kCopyPrefix)) return std::nullopt;
+  uint64_t number = 0;
+  const char* const end = name.data() + name.size();
+  const auto read = std::from_chars(name.data() + kCopyPrefix.size(), end, number);
+  return read.ec == std::errc() && read.ptr == end ? std::optional(number) : std::nullopt;
 }
 
-uint64_t NumberOf(std::string_view copy) {
-  uint64_t number = 0;
-  copy.remove_prefix(std::min(copy.size(), kCopyPrefix.size()));
-  std::from_chars(copy.data(), copy.data() + copy.size(), number);
-  return number;
+// The first lines of the file BACKUP.
+struct BackupMark {
+  std::string copy;
+  std::string server;  // empty in older backups, which list no files either
+};
+
+// Leaves `file` at the list of files. kInvalidOperation: no backup was completed there.
+Result<BackupMark> ReadMark(const fs::path& directory, std::ifstream* file) {
+  file->open(directory / kMark);
+  std::string title;
+  BackupMark mark;
+  std::getline(*file, title);
+  std::getline(*file, mark.copy);
+  std::getline(*file, mark.server);
+  if (title == kTitle && NumberOfCopy(mark.copy)) return mark;
+  return InvalidOperation(fmt::format("'{}' holds no complete backup", directory.string()));
+}
+Result<BackupMark> ReadMark(const fs::path& directory) {
+  std::ifstream file;
+  return ReadMark(directory, &file);
+}
+
+// The directory of the copy, once all its files are found.
+Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {
+  std::ifstream list;
+  KDB_ASSIGN_OR_RETURN(const BackupMark mark, ReadMark(directory, &list));
+  const fs::path copy = directory / mark.copy;
+  const auto damaged = [&](const fs::path& name) {
+    return InvalidOperation(fmt::format(
+        "the backup is damaged: '{}' is missing or has another size", (copy / name).string()));
+  };
+  std::error_code error;
+  if (!fs::exists(copy / "rocksdb/CURRENT", error)) return damaged("rocksdb/CURRENT");
+  uint64_t bytes = 0;
+  for (std::string name; list >> bytes >> std::quoted(name);) {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    if (fs::file_size(copy / name, error) != bytes) return damaged(name);
+  }
+  return copy;
+}
+
+// `name`, with a number where that is taken.
+std::string FreeName(const fs::path& directory, const std::string& name) {
+  std::string free = name;
+  std::error_code error;
+  for (int i = 2; fs::exists(directory / free, error); ++i) free = fmt::format("{}-{}", name, i);
+  return free;
 }
 
 class Backup {
@@ -91,41 +137,81 @@ class Backup {
       : source_(source), directory_(std::move(directory)), stop_(stop) {}
 
   Result<uint64_t> Write() {
+    KDB_RETURN_IF_ERROR(CheckPlace());
+    KDB_RETURN_IF_ERROR(MakeDirectory(directory_));
+    KDB_ASSIGN_OR_RETURN(const std::vector<uint64_t> copies, ListCopies());
+    KDB_ASSIGN_OR_RETURN(const std::string owner, ReadOrCreateSecret(source_.data_path + "/OWNER"));
+    const std::string server = HexEncode(AsBytes(Sha256(owner)));
+    const Result<BackupMark> former = ReadMark(directory_);
+    if (former.ok() && !former->server.empty() && former->server != server) {
+      return InvalidOperation(
+          fmt::format("'{}' holds the backup of another server; choose another directory, or "
+                      "delete that backup",
+                      directory_.string()));
+    }
+    if (former.ok()) former_ = directory_ / former->copy;
+    // Without a mark any of the copies may be the good one, so none is overwritten.
+    const uint64_t last = former.ok()      ? *NumberOfCopy(former->copy)
+                          : copies.empty() ? 0
+                                           : std::ranges::max(copies);
+    copy_ = CopyAt(last + 1);
     std::error_code error;
-    fs::create_directories(directory_, error);
-    if (error) return FileError("create", directory_, error);
-    KDB_RETURN_IF_ERROR(CheckDirectory());
-    const Result<std::string> former = CompleteCopy(directory_);
-    if (former.ok()) former_ = directory_ / *former;
-    const std::string name =
-        fmt::format("{}{}", kCopyPrefix, former.ok() ? NumberOf(*former) + 1 : 1);
-    copy_ = directory_ / name;
     fs::remove_all(copy_, error);  // of a try that was cut off
-    fs::create_directories(copy_ / "storage", error);
-    if (error) return FileError("create", copy_, error);
+    if (const Status copied = Copy(); !copied.ok()) {
+      fs::remove_all(copy_, error);
+      return copied;
+    }
+    KDB_ASSIGN_OR_RETURN(const uint64_t bytes, Mark(server));
+    for (const uint64_t number : copies) {
+      if (CopyAt(number) != copy_) fs::remove_all(CopyAt(number), error);
+    }
+    return bytes;
+  }
+
+ private:
+  [[nodiscard]] fs::path CopyAt(uint64_t number) const {
+    return directory_ / fmt::format("{}{}", kCopyPrefix, number);
+  }
+
+  // The server empties or replaces its own directories.
+  [[nodiscard]] Status CheckPlace() const {
+    std::error_code error;
+    const fs::path below =
+        fs::relative(fs::absolute(directory_), fs::absolute(source_.data_path), error);
+    if (below.empty() ||
+        std::ranges::find(kOwnDirectories, below.begin()->string()) == std::end(kOwnDirectories)) {
+      return {};
+    }
+    return InvalidOperation(
+        fmt::format("'{}' is in a directory that the server itself changes", directory_.string()));
+  }
+
+  // The numbers of the copies. An error if the directory holds anything else.
+  [[nodiscard]] Result<std::vector<uint64_t>> ListCopies() const {
+    std::vector<uint64_t> numbers;
+    std::error_code error;
+    for (const auto& entry : fs::directory_iterator(directory_, error)) {
+      const std::string name = entry.path().filename();
+      if (const std::optional<uint64_t> number = NumberOfCopy(name)) {
+        numbers.push_back(*number);
+      } else if (name != kMark && name != kFreshMark) {
+        return InvalidOperation(fmt::format(
+            "'{}' holds other files; a backup needs a directory of its own", directory_.string()));
+      }
+    }
+    if (error) return FileError("read", directory_, error);
+    return numbers;
+  }
+
+  Status Copy() const {
+    KDB_RETURN_IF_ERROR(MakeDirectory(copy_ / "storage"));
     // Files of tables that are dropped meanwhile stay for as long as somebody reads them.
     const storage::SnapshotPtr reader = source_.store->GetSnapshot();
     KDB_RETURN_IF_ERROR(source_.store->Checkpoint((copy_ / "rocksdb").string()));
     KDB_RETURN_IF_ERROR(CopySegments(reader.get()));
     KDB_RETURN_IF_ERROR(CopyUploads());
     KDB_RETURN_IF_ERROR(CopyFile(fs::path(source_.data_path) / "FORMAT", copy_ / "FORMAT"));
-    KDB_RETURN_IF_ERROR(SyncFileSystem(directory_));
-    KDB_RETURN_IF_ERROR(Mark(name));
-    return DropOthers(name);
-  }
-
- private:
-  // Nothing of others is in it.
-  [[nodiscard]] Status CheckDirectory() const {
-    std::error_code error;
-    for (const auto& entry : fs::directory_iterator(directory_, error)) {
-      const std::string name = entry.path().filename();
-      if (!name.starts_with(kCopyPrefix) && !name.starts_with(kMark)) {
-        return InvalidOperation(fmt::format(
-            "'{}' holds other files; a backup needs a directory of its own", directory_.string()));
-      }
-    }
-    return error ? FileError("read", directory_, error) : Status();
+    return SyncFileSystem(directory_);
   }
 
   // Path and size are not enough: the former copy may be of another data directory, or damaged.
@@ -185,33 +271,28 @@ class Backup {
     });
   }
 
-  // From here on this is the backup.
-  Status Mark(const std::string& copy) const {
-    const fs::path fresh = directory_ / "BACKUP.new";
+  // From here on this copy is the backup. Returns its size.
+  Result<uint64_t> Mark(std::string_view server) const {
+    const fs::path fresh = directory_ / kFreshMark;
     std::ofstream file(fresh, std::ios::trunc);
-    file << kTitle << '\n' << copy << '\n';
+    file << kTitle << '\n' << copy_.filename().string() << '\n' << server << '\n';
+    uint64_t bytes = 0;
+    std::error_code error;
+    for (fs::recursive_directory_iterator it(copy_, error), end; !error && it != end;
+         it.increment(error)) {
+      if (!it->is_regular_file(error)) continue;
+      const uint64_t size = it->file_size(error);
+      if (error) break;
+      bytes += size;
+      file << size << ' ' << std::quoted(it->path().lexically_relative(copy_).string()) << '\n';
+    }
+    if (error) return FileError("read", copy_, error);
     file.close();
     if (!file) return StorageError(fmt::format("cannot write {}", fresh.string()));
     KDB_RETURN_IF_ERROR(SyncFileSystem(directory_));
-    std::error_code error;
     fs::rename(fresh, directory_ / kMark, error);
     if (error) return FileError("rename", fresh, error);
-    return SyncFileSystem(directory_);
-  }
-
-  // The size of what is left.
-  Result<uint64_t> DropOthers(const std::string& copy) const {
-    std::error_code error;
-    std::vector<fs::path> others;
-    for (const auto& entry : fs::directory_iterator(directory_, error)) {
-      const std::string name = entry.path().filename();
-      if (name.starts_with(kCopyPrefix) && name != copy) others.push_back(entry.path());
-    }
-    for (const fs::path& other : others) fs::remove_all(other, error);
-    uint64_t bytes = 0;
-    for (const auto& entry : fs::recursive_directory_iterator(copy_, error)) {
-      if (entry.is_regular_file()) bytes += entry.file_size(error);
-    }
+    KDB_RETURN_IF_ERROR(SyncFileSystem(directory_));
     return bytes;
   }
 
@@ -238,13 +319,12 @@ Status CheckBackup(const std::string& directory) {
         "'{}' is not a directory. RESTORE DATABASE expects a backup directory, not a file.",
         directory));
   }
-  return CompleteCopy(directory).status();
+  return ReadMark(directory).status();
 }
 
 Status StageBackup(const std::string& directory, const std::string& data_path, int64_t now_seconds,
                    const StopToken& stop) {
-  KDB_ASSIGN_OR_RETURN(const std::string copy, CompleteCopy(directory));
-  const fs::path from = fs::path(directory) / copy;
+  KDB_ASSIGN_OR_RETURN(const fs::path from, CheckedCopy(directory, stop));
   const fs::path staged = fs::path(data_path) / "restore";
   std::error_code error;
   // Delete the completion marker first, so that a partly deleted copy does not look complete.
@@ -292,8 +372,9 @@ Result<bool> AdoptRestored(const std::string& data_path) {
   };
   // The first part to go tells whether an earlier call has begun.
   if (fs::exists(staged / kParts[0], error) && fs::exists(data / kParts[0], error)) {
-    fs::remove_all(before, error);
-    if (error) return FileError("delete", before, error);
+    // It may hold the only copy of what was written before an earlier restore.
+    fs::remove(before, error);  // only if it is empty
+    KDB_RETURN_IF_ERROR(move(before, data / FreeName(data, before.filename())));
   }
   fs::create_directories(before, error);
   if (error) return FileError("create", before, error);
@@ -302,6 +383,7 @@ Result<bool> AdoptRestored(const std::string& data_path) {
     KDB_RETURN_IF_ERROR(move(data / part, before / part));
     KDB_RETURN_IF_ERROR(move(staged / part, data / part));
   }
+  KDB_RETURN_IF_ERROR(move(data / "exports", before / "exports"));  // of accounts that may be gone
   fs::remove_all(data / "cache", error);  // of files that had these names elsewhere
   KDB_RETURN_IF_ERROR(SyncFileSystem(data));
   fs::remove_all(staged, error);
@@ -328,8 +410,7 @@ Result<std::string> KeepData(const std::string& data_path, const std::string& na
     return copied;
   }
   // Never overwrite an earlier copy: it may be the only one left of that state.
-  std::string kept = name;
-  for (int i = 2; fs::exists(data / kept, error); ++i) kept = fmt::format("{}-{}", name, i);
+  const std::string kept = FreeName(data, name);
   fs::rename(fresh, data / kept, error);
   if (error) return FileError("keep", data / kept, error);
   KDB_RETURN_IF_ERROR(SyncFileSystem(data));

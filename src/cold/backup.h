@@ -1,6 +1,7 @@
 // Copies of the whole database, taken from the running server at one moment, and putting them back.
 //
-//   BACKUP             written last: version, and which copy is the backup
+//   BACKUP             written last. Its lines: the version; which copy is the backup; the server
+//                      that made it; then size and quoted name of each file of that copy
 //   copy-<n>/FORMAT    as in the data directory
 //   copy-<n>/rocksdb/  a checkpoint of the store
 //   copy-<n>/storage/  the segments and uploaded files that it names, by the id of their storage
@@ -35,15 +36,16 @@ struct BackupSource {
 Result<uint64_t> WriteBackup(const BackupSource& source, const std::string& directory,
                              const StopToken& stop);
 
-// kNotFound, or kInvalidOperation when there is no complete backup in `directory`.
+// kNotFound, or kInvalidOperation when no backup was ever completed in `directory`.
 Status CheckBackup(const std::string& directory);
 // Copies the backup to the place where AdoptRestored looks for it. `now_seconds`: Unix time.
+// kInvalidOperation: a file of the backup is missing, or has another size.
 Status StageBackup(const std::string& directory, const std::string& data_path, int64_t now_seconds,
                    const StopToken& stop);
 
 [[nodiscard]] bool IsRestoreStaged(const std::string& data_path);
 // Before the store is opened: puts a staged backup in the place of the data, which goes to
-// before-restore/. Returns whether there was one. If the call is interrupted, the next call
+// before-restore/; an earlier directory of that name gets a number. Returns whether there was one. If the call is interrupted, the next call
 // finishes the work.
 Result<bool> AdoptRestored(const std::string& data_path);
 // Before the store is opened: keeps the data as it is, for somebody who goes back to an earlier

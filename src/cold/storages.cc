@@ -33,6 +33,13 @@ bool KeepRestored(const fs::path& restored) {
   return fs::exists(restored, error);
 }
 
+// Empty: the file cannot be read.
+std::string FirstLine(const std::string& path) {
+  std::string line;
+  std::getline(std::ifstream(path), line);
+  return line;
+}
+
 std::string ReplicaPath(const std::string& path) { return "storage/" + path; }
 
 std::string CacheName(const std::string& storage_id, const std::string& path) {
@@ -189,6 +196,7 @@ Result<std::string> Storages::NewFile(const catalog::StorageInfo& storage,
                       "all nodes mount it, set cluster.shared_directories",
                       storage.id));
     }
+    KDB_RETURN_IF_ERROR(OpenOwn(storage).status());
     KDB_ASSIGN_OR_RETURN(const std::string base, MountOf(storage));
     file = base + "/" + path;
   } else {
@@ -225,6 +233,7 @@ void Storages::Discard(const Segment& segment) {
   if (!storage.ok()) return;
   if (!InDirectory(*storage)) return cache_.Remove(CacheName(segment.storage_id, segment.path));
   // A copy that stays takes only space.
+  if (!OpenOwn(*storage).ok()) return;
   if (IsReplicated(storage->id)) (void)options_.replicas->Remove(ReplicaPath(segment.path));
   const auto base = MountOf(*storage);
   std::error_code ignored;
@@ -344,7 +353,7 @@ Status Storages::Claim(const catalog::StorageInfo& storage) {
   const std::string scratch = options_.data_path + "/OWNER." + storage.id;
   std::string theirs;
   const Status read = files->Get(kOwnerMark, scratch, kOwnerBytes, nullptr);
-  if (read.ok()) std::getline(std::ifstream(scratch), theirs);
+  if (read.ok()) theirs = FirstLine(scratch);
   std::error_code ignored;
   fs::remove(scratch, ignored);
   if (!read.ok() && read.code() != ErrorCode::kNotFound) return read;
@@ -364,7 +373,9 @@ Result<std::shared_ptr<FileStore>> Storages::OpenOwn(const catalog::StorageInfo&
     const auto known = claimed_.find(storage.id);
     const bool claimed = known != claimed_.end() && known->second == storage.updated_millis;
     lock.unlock();
-    if (!claimed) {
+    // Another server may have taken over since. A directory's mark is cheap to read each time.
+    if (!claimed || (InDirectory(storage) && FirstLine(storage.base_directory + "/" + kOwnerMark) !=
+                                                 FirstLine(OwnerPath()))) {
       KDB_RETURN_IF_ERROR(Claim(storage));
       lock.lock();
       claimed_[storage.id] = storage.updated_millis;

@@ -80,6 +80,13 @@ Status TakeDirectory(const EngineDeps& deps, StorageInfo* storage) {
     return InvalidOperation(
         fmt::format("'{}' and the server's data directory must not contain each other", given));
   }
+  std::error_code error;
+  for (fs::path above = directory; above.has_relative_path(); above = above.parent_path()) {
+    if (fs::exists(above / "FORMAT", error) && fs::exists(above / "rocksdb", error)) {
+      return InvalidOperation(
+          fmt::format("'{}' is in the data directory of another server", given));
+    }
+  }
   storage->base_directory = directory.native();
   while (storage->base_directory.size() > 1 && storage->base_directory.back() == '/') {
     storage->base_directory.pop_back();

@@ -59,6 +59,21 @@ Status OpeningStatus(const rocksdb::Status& s, const std::string& path) {
   return ToStatus(s, fmt::format("open the store in '{}'", path));
 }
 
+// Without CURRENT, RocksDB would make a new store, and then delete the files that it does not know.
+Status CheckHasCurrent(const std::filesystem::path& path) {
+  std::error_code error;
+  if (std::filesystem::exists(path / "CURRENT", error)) return {};
+  for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
+    const std::filesystem::path& file = entry.path();
+    const bool numbered = file.stem().string().find_first_not_of("0123456789") == std::string::npos;
+    if (!numbered || (file.extension() != ".sst" && file.extension() != ".log")) continue;
+    return InvalidOperation(fmt::format(
+        "'{}' holds data, but its file CURRENT is missing. Put that back, or restore a backup",
+        path.string()));
+  }
+  return {};
+}
+
 // One write for each block, in the order of their keys: a memtable takes them fastest in that
 // order.
 rocksdb::Status MoveAmendments(std::vector<BatchedWrite>* amendments, const Families& families,
@@ -215,6 +230,7 @@ Result<std::unique_ptr<HotStore>> HotStore::Open(const std::string& path,
   std::error_code ec;
   std::filesystem::create_directories(path, ec);
   if (ec) return StorageError(fmt::format("create '{}': {}", path, ec.message()));
+  KDB_RETURN_IF_ERROR(CheckHasCurrent(path));
   auto impl = std::make_unique<Impl>(options);
   KDB_RETURN_IF_ERROR(impl->Open(path, options));
   return std::unique_ptr<HotStore>(new HotStore(std::move(impl)));

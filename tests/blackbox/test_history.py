@@ -547,6 +547,8 @@ class Backups(unittest.TestCase):
                 self.assertEqual(root.rows("SELECT target FROM system.audit_log WHERE action = 'BACKUP_DATABASE'"), [[directory]])
                 self.restore(server, root, directory)
                 self.assertEqual(root.value("SELECT v FROM t"), text)
+            with open(directory + "/BACKUP", "w") as mark:
+                mark.write("kalamdb-backup 1\ncopy-1\n")  # an older backup does not name its server
 
     def test_backups_into_one_directory_after_a_restore(self):
         # DuckDB must not take the directory for a part of the rows.

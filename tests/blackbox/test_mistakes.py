@@ -1,0 +1,148 @@
+"""An operator's mistake, or the loss of some files, destroys nothing that was still there."""
+import glob
+import os
+import shutil
+import tempfile
+import unittest
+
+from kalamdb import PASSWORD, Server
+from test_history import flush
+from test_jobs import ended, job_of
+
+
+def files_of(directory):
+    return {path: os.path.getsize(path) for path in glob.glob(directory + "/**", recursive=True) if os.path.isfile(path)}
+
+
+def run_job(root, statement):
+    return ended(root, job_of(root.sql(statement)))
+
+
+class MistakeTest(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(Server())
+        self.data = self.server.directory + "/data"
+        self.elsewhere = self.enterContext(tempfile.TemporaryDirectory())
+        self.root = self.server.login()
+        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1)")
+        flush(self.root, "default.t")
+
+    def restart(self):
+        self.server.stop()
+        self.root = self.server.start().login()
+
+    def ids(self, table="t"):
+        return [row[0] for row in self.root.rows("SELECT id FROM %s ORDER BY id" % table)]
+
+
+class TestStore(MistakeTest):
+    def test_a_start_without_a_part_of_the_store_is_refused_and_changes_nothing(self):
+        self.restart()  # the store has table files now
+        self.server.stop()
+        for part, words in (("/rocksdb/CURRENT", "CURRENT is missing"), ("/rocksdb", "rocksdb is missing")):
+            shutil.move(self.data + part, self.elsewhere + "/part")
+            before = files_of(self.data)
+            for _ in range(2):
+                self.assertRaisesRegex(RuntimeError, words, self.server.start)
+            self.assertEqual(files_of(self.data), before)
+            shutil.move(self.elsewhere + "/part", self.data + part)
+        self.root = self.server.start().login()
+        self.assertEqual(self.ids(), [1])
+
+
+class TestStorages(MistakeTest):
+    def setUp(self):
+        super().setUp()
+        self.root.sql("CREATE STORAGE far TYPE filesystem PATH '%s'" % self.elsewhere)
+        self.root.sql("CREATE TABLE u (id INT PRIMARY KEY) WITH (STORAGE_ID = 'far'); INSERT INTO u VALUES (1)")
+        flush(self.root, "default.u")
+
+    def test_a_server_that_does_not_own_a_directory_changes_no_file_there(self):
+        self.server.stop()
+        other = Server()
+        self.addCleanup(other.__exit__)
+        shutil.copytree(self.data, other.directory + "/data", symlinks=True, ignore=shutil.ignore_patterns("OWNER"))
+        self.root = self.server.start().login()
+        self.root.sql("INSERT INTO u VALUES (2)")
+        flush(self.root, "default.u")
+        before, copy = files_of(self.elsewhere), other.start().login()
+        copy.sql("INSERT INTO u VALUES (3)")
+        self.assertIn("belongs to another server", run_job(copy, "STORAGE FLUSH TABLE default.u")["message"])
+        self.assertEqual(files_of(self.elsewhere), before)
+        self.assertEqual(self.ids("u"), [1, 2])
+
+    def test_a_running_server_notices_that_another_has_taken_its_directory(self):
+        with open(self.elsewhere + "/.kalamdb-owner", "w") as mark:
+            mark.write("0" * 64)
+        self.root.sql("INSERT INTO u VALUES (2)")
+        self.assertIn("belongs to another server", run_job(self.root, "STORAGE FLUSH TABLE default.u")["message"])
+
+    def test_the_local_storage_of_another_server_is_refused(self):
+        with Server() as other:
+            refused = other.login().error("CREATE STORAGE x TYPE filesystem PATH '%s/storage'" % self.data)
+        self.assertIn("data directory of another server", refused.message)
+
+
+class TestBackups(MistakeTest):
+    def backup(self, directory=None, root=None):
+        return run_job(root or self.root, "BACKUP DATABASE TO '%s'" % (directory or self.elsewhere))
+
+    def restore(self):
+        return run_job(self.root, "RESTORE DATABASE FROM '%s'" % self.elsewhere)
+
+    def test_a_backup_that_lacks_any_file_is_not_restored(self):
+        self.backup()
+        for path in files_of(self.elsewhere + "/copy-1"):
+            os.rename(path, self.server.directory + "/aside")
+            self.assertIn("the backup is damaged", self.restore()["message"], path)
+            os.rename(self.server.directory + "/aside", path)
+        self.assertEqual(self.restore()["status"], "completed")
+
+    def test_a_second_restore_keeps_what_the_first_has_replaced(self):
+        self.backup()
+        self.root.sql("INSERT INTO t VALUES (2)")
+        for _ in range(2):
+            self.restore()
+            self.restart()
+        self.server.stop()
+        for part in ("/rocksdb", "/storage"):
+            shutil.rmtree(self.data + part)
+            os.rename(self.data + "/before-restore-2" + part, self.data + part)
+        self.root = self.server.start().login()
+        self.assertEqual(self.ids(), [1, 2])
+
+    def test_an_export_does_not_outlive_its_account_by_a_restore(self):
+        self.backup()
+        self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user; CREATE USER TABLE notes (id INT PRIMARY KEY)" % PASSWORD)
+        ann = self.server.login("ann")
+        ann.sql("INSERT INTO notes VALUES (1)")
+        ended(self.root, job_of(ann.sql("EXPORT USER DATA")))
+        url = ann.dicts("SHOW EXPORT")[0]["download_url"]
+        self.restore()
+        self.restart()
+        self.assertEqual(self.root.get(url)[0], 404)
+
+    def test_a_backup_replaces_only_an_earlier_one_of_this_server(self):
+        self.backup()
+        before = files_of(self.elsewhere)
+        with Server() as other:
+            self.assertIn("backup of another server", self.backup(root=other.login())["message"])
+        os.mkdir(self.elsewhere + "/copy-of-mine")
+        self.assertIn("holds other files", self.backup()["message"])
+        self.assertEqual(files_of(self.elsewhere), before)
+
+    def test_a_backup_that_fails_keeps_a_copy_whose_mark_is_lost(self):
+        self.backup()
+        os.remove(self.elsewhere + "/BACKUP")
+        os.remove(glob.glob(self.data + "/storage/**/*.parquet", recursive=True)[0])
+        before = files_of(self.elsewhere)
+        self.assertEqual(self.backup()["status"], "failed")
+        self.assertEqual(files_of(self.elsewhere), before)
+
+    def test_a_backup_does_not_go_where_the_server_cleans_up(self):
+        self.assertIn("the server itself changes", self.backup(self.data + "/tmp/backup")["message"])
+        self.assertEqual(self.backup(self.data + "/backups")["status"], "completed")
+
+
+if __name__ == "__main__":
+    unittest.main()
