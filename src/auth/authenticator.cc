@@ -384,11 +384,18 @@ LoginResult Authenticator::Refresh(std::string_view token) {
   return result;
 }
 
-void Authenticator::EndLogin(std::string_view refresh_token) {
+UserPtr Authenticator::EndLogin(std::string_view refresh_token) {
   UserPtr user;
   TokenFamily family;
-  if (impl_->VerifyRefresh(refresh_token, &user, &family) != AuthFailure::kNone) return;
+  if (impl_->VerifyRefresh(refresh_token, &user, &family) != AuthFailure::kNone) return nullptr;
   if (!family.id.empty()) impl_->logins.EndFamily(*user, std::move(family));
+  return user;
+}
+
+Status Authenticator::SaveLogins(const User& user) { return impl_->logins.SaveNow(user.id); }
+
+void Authenticator::NoteNetwork(const User& user, std::string_view network) {
+  impl_->logins.NoteSuccess(user, network);
 }
 
 Tokens Authenticator::Issue(const User& user) {

@@ -125,8 +125,13 @@ class Authenticator {
   [[nodiscard]] Issuers& issuers();
   // Trades a refresh token for new ones. I/O threads.
   LoginResult Refresh(std::string_view token);
-  // Revokes all refresh tokens of this token's login. Does nothing if the token is invalid.
-  void EndLogin(std::string_view refresh_token);
+  // Revokes all refresh tokens of this token's login. Returns its account, or null if the token is invalid. I/O threads.
+  UserPtr EndLogin(std::string_view refresh_token);
+  // Waits until the state of the account's logins is on the disk.
+  Status SaveLogins(const User& user);
+  // For an account that has proved itself without a login, at sign-up or with a ticket: its network
+  // becomes a known one, which wrong passwords from elsewhere do not lock out.
+  void NoteNetwork(const User& user, std::string_view network);
   // Issues the tokens of a new login.
   Tokens Issue(const User& user);
   // Issues a single-use token for a user who has no password yet or has lost it. The token alone is

@@ -147,6 +147,22 @@ void LoginBook::EndFamily(const User& user, TokenFamily token) {
   SaveSoon();
 }
 
+Status LoginBook::SaveNow(const std::string& id) {
+  const std::lock_guard writing(writing_);
+  std::unique_lock lock(mutex_);
+  const auto found = entries_.find(id);
+  if (found == entries_.end()) return {};
+  const Entry entry = found->second;
+  lock.unlock();
+  KDB_RETURN_IF_ERROR(Save(id, entry));
+  lock.lock();
+  const auto now = entries_.find(id);
+  if (now == entries_.end() || now->second.version != entry.version) return {};
+  if (now->second.queued) std::erase(unsaved_, id);
+  entries_.erase(now);
+  return {};
+}
+
 void LoginBook::SaveSoon() {
   {
     const std::lock_guard lock(mutex_);
@@ -184,13 +200,10 @@ void LoginBook::SaveUnsaved(std::unique_lock<std::mutex>* lock) {
     const auto found = entries_.find(id);
     if (found == entries_.end()) continue;
     found->second.queued = false;
-    const Entry entry = found->second;
     lock->unlock();
-    const Status saved = Save(id, entry);
+    const Status saved = SaveNow(id);
     lock->lock();
     if (!saved.ok()) continue;  // kept, and tried again with the next login that can be written
-    const auto now = entries_.find(id);
-    if (now != entries_.end() && now->second.version == entry.version) entries_.erase(now);
     if (entries_.size() == unsaved_.size()) continue;
     for (auto& [other, left] : entries_) {
       if (!left.queued) unsaved_.push_back(other);

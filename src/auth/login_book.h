@@ -47,6 +47,8 @@ class LoginBook {
   [[nodiscard]] Trade TradeToken(const User& user, TokenFamily* token);
   // Revokes all refresh tokens of that login.
   void EndFamily(const User& user, TokenFamily token);
+  // Writes what the account does not hold yet, and waits for the disk.
+  Status SaveNow(const std::string& id);
 
  private:
   struct Entry {
@@ -71,7 +73,8 @@ class LoginBook {
   Users* const users_;
   const Clock* const clock_;
   const RunLater run_later_;
-  std::mutex mutex_;                                // guards all below
+  std::mutex writing_;  // taken before mutex_: no older entry is written after a newer one
+  std::mutex mutex_;    // guards all below
   std::unordered_map<std::string, Entry> entries_;  // what accounts do not hold yet
   std::vector<std::string> unsaved_;
   uint64_t versions_ = 0;

@@ -93,13 +93,23 @@ Result<cold::Uploads::Hold> FileService::Store(SqlRequest* request,
   return hold;
 }
 
+static Scope ScopeOfReader(const auth::Identity& reader) {
+  Scope scope;
+  scope.user = scope.actor = reader.user;
+  scope.role = scope.actor_role = reader.role;
+  return scope;
+}
+
+Status FileService::CheckMayActAs(const auth::Identity& reader, const std::string& user) const {
+  if (user == reader.user) return {};
+  return ImpersonatedScope(deps_, ScopeOfReader(reader), user).status();
+}
+
 Result<cold::Upload> FileService::Find(const auth::Identity& reader,
                                        const FileAddress& address) const {
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
                        FindTable(address.ns, address.table, "File storage is"));
-  Scope scope;
-  scope.user = scope.actor = reader.user;
-  scope.role = scope.actor_role = reader.role;
+  Scope scope = ScopeOfReader(reader);
   if (address.user && !table->owned()) {
     return BadFileRequest("user_id is only valid for user tables");
   }

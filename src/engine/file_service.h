@@ -43,6 +43,8 @@ class FileService {
 
   // Returns kNotFound if there is no such file, and also if the reader sees no row that names it.
   Result<cold::Upload> Find(const auth::Identity& reader, const FileAddress& address) const;
+  // Whether the reader may have the files of this account, by the rule of EXECUTE AS USER. Audited.
+  Status CheckMayActAs(const auth::Identity& reader, const std::string& user) const;
   // A read of the whole file fails before its last piece if the file is damaged.
   Status Read(const cold::Upload& upload, const cold::FileRead& read) const;
 

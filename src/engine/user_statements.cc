@@ -19,6 +19,8 @@ Status CheckUserId(std::string_view id) {
 }
 
 Result<std::string> HashNewPassword(const EngineDeps& deps, std::string_view password) {
+  if (password.empty())
+    return InvalidOperation("The password must not be empty");  // no login takes it
   if (deps.config->auth.enforce_password_complexity) {
     KDB_RETURN_IF_ERROR(auth::CheckPassword(password, /*complexity=*/true));
   }

@@ -85,8 +85,21 @@ class LogoutRoute final : public AuthRoute {
   void Handle(Exchange* x) const override {
     // Ends the refresh token as well, so that a copy of it is useless.
     std::optional<Response> ignored;
-    x->context->deps.authenticator->EndLogin(RefreshToken(*x, &ignored));
-    x->Answer(LogoutAnswer(SecureCookies(*x)));
+    const ServerDeps& deps = x->context->deps;
+    const auth::UserPtr user = deps.authenticator->EndLogin(RefreshToken(*x, &ignored));
+    const bool secure = SecureCookies(*x);
+    if (user == nullptr) return x->Answer(LogoutAnswer(secure));
+    // The answer waits for the disk, so that a crash does not bring the token back. A logout still
+    // succeeds when the disk is full or no thread is free; it is then written later.
+    const std::shared_ptr<ReplyChannel> channel = x->Defer();
+    engine::WorkerPool* const pool =
+        deps.known_passwords != nullptr ? deps.known_passwords : deps.passwords;
+    const bool taken = pool->TryRun(user->id, [&deps, channel, user, secure] {
+      const ChannelReply guard(channel);
+      (void)deps.authenticator->SaveLogins(*user);
+      channel->Complete(LogoutAnswer(secure));
+    });
+    if (!taken) channel->Complete(LogoutAnswer(secure));
   }
 };
 

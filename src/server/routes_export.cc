@@ -3,6 +3,7 @@
 
 #include "base/percent.h"
 #include "cold/user_export.h"
+#include "engine/file_service.h"
 #include "engine/workers.h"
 #include "server/bearer.h"
 #include "server/reply_channel.h"
@@ -47,17 +48,21 @@ class ExportRoute final : public Route {
       return x->Answer(
           EnvelopeError(*x, 400, "INVALID_INPUT", "Expected: /v1/exports/<user>/<export id>"));
     }
-    if (*user != x->identity.user && !IsAdmin(x->identity.role)) {
-      return x->Answer(
-          EnvelopeError(*x, 403, "PERMISSION_DENIED", "This export belongs to somebody else"));
-    }
+    const Response refusal =
+        EnvelopeError(*x, 403, "PERMISSION_DENIED", "This export belongs to somebody else");
+    if (*user != x->identity.user && !IsAdmin(x->identity.role))
+      return x->Answer(Response(refusal));
+    const engine::FileService* const files = x->context->deps.files;
     engine::WorkerPool* const downloads = x->context->deps.downloads;
     const auto channel = x->DeferLong();
     const auto reply = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
     const std::string path = cold::ExportPath(x->context->config.storage.data_path, {*user, *id});
     const bool taken =
-        downloads != nullptr &&
-        downloads->TryRun(x->identity.user, [channel, reply, path, name = *id] {
+        downloads != nullptr && files != nullptr &&
+        downloads->TryRun(x->identity.user, [channel, reply, path, name = *id, files,
+                                             reader = x->identity, owner = *user, refusal] {
+          if (!files->CheckMayActAs(reader, owner).ok())
+            return channel->Complete(Response(refusal));
           File file(path.empty() ? nullptr : std::fopen(path.c_str(), "rbe"), std::fclose);
           if (file == nullptr) return channel->Complete(NotThere());
           Send(channel.get(), std::move(file), FileName(name));

@@ -52,7 +52,7 @@ void Record(const ServerDeps& deps, std::string action, std::string_view actor,
 }
 
 struct NewAccount {
-  std::string user, password, ip;
+  std::string user, password, ip, network;
   std::optional<std::string> email;
   bool secure = false;  // of its cookies
 };
@@ -76,6 +76,7 @@ Response SignUp(const ServerDeps& deps, const NewAccount& account) {
   }
   if (!created.ok()) return Failed();
   Record(deps, "SIGN_UP", account.user, account.user, account.ip);
+  deps.authenticator->NoteNetwork(user, account.network);
   return TokensAnswer(user, deps.authenticator->Issue(user), account.secure);
 }
 
@@ -130,6 +131,7 @@ class SignupRoute final : public AuthRoute {
           "Too many new accounts from your address (rate_limit.max_signups_per_ip_per_hour)"));
     }
     account.ip = x->client.ToString();
+    account.network = x->network();
     account.secure = SecureCookies(*x);
     AnswerFromWorker(x, "sign-up", [deps = &x->context->deps, account = std::move(account)] {
       return SignUp(*deps, account);
@@ -168,8 +170,9 @@ class TicketRoute final : public AuthRoute {
       if ((*found)->role >= actor.role) {
         return x->Answer(AuthError(403, "forbidden", "Only for accounts of a lower role"));
       }
-      if ((*found)->auth_type == auth::AuthType::kOauth) {
-        return x->Answer(AuthError(403, "forbidden", "The account logs in at another issuer"));
+      if ((*found)->auth_type != auth::AuthType::kPassword) {
+        return x->Answer(
+            AuthError(403, "forbidden", "The account does not log in with a password"));
       }
       ticket.generation = (*found)->generation;
       ticket.role = RoleName((*found)->role);
@@ -203,7 +206,9 @@ class ResetRoute final : public AuthRoute {
     AnswerFromWorker(
         x, "reset",
         [&deps, ticket = *ticket, password = password.Take(), ip = x->client.ToString(),
-         secure = SecureCookies(*x)] { return Reset(deps, ticket, password, ip, secure); });
+         network = x->network(), secure = SecureCookies(*x)] {
+          return Reset(deps, ticket, password, ip, network, secure);
+        });
   }
 
  private:
@@ -211,7 +216,7 @@ class ResetRoute final : public AuthRoute {
     return AuthError(403, "forbidden", "The ticket is not valid, or not any more");
   }
   static Response Reset(const ServerDeps& deps, const Ticket& ticket, const std::string& password,
-                        const std::string& ip, bool secure) {
+                        const std::string& ip, std::string_view network, bool secure) {
     const auto hash =
         deps.authenticator->HashPassword(password, static_cast<int>(deps.config->auth.bcrypt_cost));
     if (!hash.ok()) return Failed();
@@ -231,6 +236,7 @@ class ResetRoute final : public AuthRoute {
     Record(deps, "PASSWORD_RESET", ticket.user, ticket.user, ip);
     const Result<auth::UserPtr> user = deps.users->Find(ticket.user);
     if (!user.ok() || *user == nullptr) return Failed();
+    deps.authenticator->NoteNetwork(**user, network);
     return TokensAnswer(**user, deps.authenticator->Issue(**user), secure);
   }
 };

@@ -125,6 +125,18 @@ class TestTokens(unittest.TestCase):
             self.assertEqual(root.post({"sql": "SELECT 1"})[0], 401)
             self.assertEqual(s.request("POST", "/v1/api/auth/refresh", headers={"Authorization": "Bearer " + token})[0], 401)
 
+    def test_an_answered_logout_survives_a_crash(self):
+        with Server() as s:
+            for _ in range(8):
+                body = s.request("POST", "/v1/api/auth/login", {"user": "root", "password": "root-password-of-tests"})[2]
+                headers = {"Authorization": "Bearer " + json.loads(body)["refresh_token"]}
+                self.assertEqual(s.request("POST", "/v1/api/auth/logout", headers=headers)[0], 200)
+                s.kill()
+                self.assertEqual(s.start().request("POST", "/v1/api/auth/refresh", headers=headers)[0], 401)
+
+    def test_no_account_gets_a_password_that_no_login_takes(self):
+        self.assertIn("must not be empty", self.root.error("ALTER USER %s SET PASSWORD ''" % self.account("blank")).message)
+
     def test_a_socket_ends_with_its_token(self):
         now = int(time.time())
         # A token is taken until a minute after its end.

@@ -61,6 +61,15 @@ class Export(unittest.TestCase):
         self.root.sql("DROP USER 'ann b&c' CASCADE")
         wait_for(lambda: self.root.get(url)[0] == 404)
 
+    def test_an_administrator_gets_only_the_archives_of_those_it_may_act_as(self):
+        boss, ann = self.person("boss", "dba"), self.person("ann")
+        self.root.sql("CREATE USER TABLE app.notes (id INT PRIMARY KEY)")
+        for owner, status in ((ann, 200), (self.root, 403)):
+            owner.sql("INSERT INTO app.notes VALUES (1)")
+            ended(self.root, job_of(owner.sql("EXPORT USER DATA")))
+            self.assertEqual(boss.get(owner.dicts("SHOW EXPORT")[0]["download_url"])[0], status)
+        wait_for(lambda: len(self.root.rows("SELECT 1 FROM system.audit_log WHERE action LIKE 'EXECUTE_AS_USER%'")) == 2)
+
     def test_who_has_no_rows_gets_no_archive(self):
         ben = self.person("ben")
         self.root.sql("CREATE TABLE app.notes (id INT PRIMARY KEY) WITH (TYPE = 'USER')")

@@ -156,6 +156,8 @@ class OpenId(unittest.TestCase):
             self.assertEqual(status, 200, answer)
             self.assertEqual(server.request("POST", "/v1/api/auth/oidc/exchange-code", body)[0], 401)  # a code is good once
             self.assertEqual(server.request("POST", "/v1/api/auth/oidc/exchange-token", {"token": provider.token("ann")})[0], 200)
+            self.assertEqual(server.request("POST", "/v1/api/auth/oidc/exchange-token", b'{"token": "%s"}' % provider.token("ann").encode(),
+                                            {"Content-Type": "text/plain"})[0], 400)  # any page may send that
             self.assertEqual(server.request("POST", "/v1/api/auth/oidc/exchange-token", {"token": provider.token("ann", "another")})[0], 401)
 
     def test_people_log_in_to_the_page(self):

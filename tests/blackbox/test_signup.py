@@ -91,6 +91,15 @@ class Signup(unittest.TestCase):
         root.sql("""CREATE USER far WITH OAUTH '{"provider": "https://issuer.example.org", "subject": "far"}' ROLE user""")
         self.assertEqual(self.post(server, "ticket", {"user": "far", "for": "reset"}, root.token)[0], 403)
 
+    def test_wrong_passwords_from_elsewhere_do_not_lock_a_new_account_out(self):
+        server = self.server("open")
+
+        def post(what, password, address):
+            return server.request("POST", "/v1/api/auth/" + what, {"user": "newcomer", "password": password}, {"X-Forwarded-For": address})[0]
+        self.assertEqual(post("signup", PASSWORD, "192.0.2.1"), 200)
+        self.assertIn(429, [post("login", OTHER, "192.0.2.%d" % (2 + i % 2)) for i in range(20)])
+        self.assertEqual(post("login", PASSWORD, "192.0.2.1"), 200)
+
     def test_a_lost_password_is_replaced_once(self):
         server = self.server("off")
         root = server.login()
@@ -98,7 +107,8 @@ class Signup(unittest.TestCase):
         root.sql("CREATE USER 'shop' WITH PASSWORD '%s' ROLE service" % PASSWORD)
         root.sql("CREATE USER 'boss' WITH PASSWORD '%s' ROLE dba" % PASSWORD)
         shop = server.login("shop")
-        for name in ("boss", "shop", "root"):
+        root.sql("CREATE USER bot WITH INTERNAL ROLE user")
+        for name in ("boss", "shop", "root", "bot"):
             self.assertEqual(self.post(server, "ticket", {"user": name, "for": "reset"}, shop.token)[0], 403, name)
         self.assertEqual(self.post(server, "ticket", {"user": "nobody", "for": "reset"}, shop.token)[0], 404)
         ticket = self.post(server, "ticket", {"user": "ann", "for": "reset"}, shop.token)[1]["ticket"]
