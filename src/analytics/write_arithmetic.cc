@@ -83,6 +83,11 @@ Result<Fragment> SqlWriter::WriteArithmetic(std::string_view op, const sql::Expr
   }
   if (args[0].interval || args[1].interval) return WriteIntervals(op, args);
   if (op == "^" || op == "<<" || op == ">>") return WriteEvaluated(op, asts, args);
+  if (op == "-" && (args[0].Is(TypeKind::kDate) || args[1].Is(TypeKind::kDate))) {
+    for (Fragment& arg : args) {
+      if (arg.text_value) arg = Cast(arg, DataType::Of(TypeKind::kDate), false);
+    }
+  }
   if (op == "-" && args[0].Is(TypeKind::kDate) && args[1].Is(TypeKind::kDate)) {
     return Fragment::Of(fmt::format("CAST(({} - {}) AS INTEGER)", args[0].sql, args[1].sql),
                         DataType::Of(TypeKind::kInt));

@@ -255,6 +255,15 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
   }
   KDB_RETURN_IF_ERROR(CheckArguments(call, *function));
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(call.args, visible));
+  // The step between two instants is an interval, also when it is written as a bare text.
+  if (call.name == "generate_series" && args.size() == 3 && args[2].Is(TypeKind::kText) &&
+      call.args[2]->kind == sql::ExprKind::kLiteral &&
+      !(args[0].type && IsNumeric(args[0].type->kind))) {
+    sql::Expr step;
+    step.kind = sql::ExprKind::kInterval;
+    step.text = call.args[2]->value.datum().text();
+    KDB_ASSIGN_OR_RETURN(args[2], WriteExpr(step, visible));
+  }
   std::vector<const sql::Expr*> asts;
   for (const sql::ExprPtr& arg : call.args) asts.push_back(arg.get());
   KDB_ASSIGN_OR_RETURN(const std::vector<std::string> texts, WriteTexts(*function, asts, args));

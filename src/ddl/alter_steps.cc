@@ -91,7 +91,6 @@ Result<std::string> LimitLength(const Deps& deps, const Scope& scope, const sql:
   if (!ordinal) return message;  // nothing has changed
   const uint32_t former = before->column(*ordinal).max_length;
   if (former != 0 && former <= s.column.max_length) return message;
-  KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
   KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, *table), *table, stop));
   return message;
 }
@@ -137,7 +136,7 @@ Result<std::string> AlterSteps(const Deps& deps, const Scope& scope, const sql::
                                const StopToken& stop) {
   const std::string_view ns = NamespaceOf(s.table, scope);
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
-  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, s.table.table, "alter"));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.table.table, "alter"));
   if (s.if_exists && FindToAlter(deps, scope, s.table).code() == ErrorCode::kNotFound) {
     return fmt::format("Table {}.{} does not exist (skipped)", ns, s.table.table);
   }

@@ -216,7 +216,6 @@ Status LookAhead(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
   KDB_ASSIGN_OR_RETURN(const ColumnChange change, ChangeColumns(*table, s, scope.dialect));
   if (!change.changes || change.rows == ColumnChange::Rows::kAny) return {};
-  KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
   return CheckRows(deps, *table, change, stop);
 }
 
@@ -227,7 +226,7 @@ Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope,
   sql::AlterTable s = given;
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   const std::string ns(NamespaceOf(s.name, scope));
-  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, s.name.table, "alter"));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.name.table, "alter"));
   std::vector<sql::CheckSpec> checks;
   KDB_RETURN_IF_ERROR(ResolveType(deps, scope, s.name.table, &s.column, &checks));
   KDB_RETURN_IF_ERROR(LookAhead(deps, scope, s, stop));

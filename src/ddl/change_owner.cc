@@ -65,7 +65,7 @@ Result<std::string> ChangeOwner(const Deps& deps, const Scope& scope, const sql:
         fmt::format("Namespaces belong to the administrators, and '{}' is none", user));
   }
   const sql::TableName name{std::string(NamespaceOf(s.name, scope)), s.name.table};
-  KDB_RETURN_IF_ERROR(CheckNotSystem(name.schema, name.table, "alter"));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, name.schema, name.table, "alter"));
   return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
     const std::lock_guard lock(staged.sources.catalog->ddl_lock());
     KDB_RETURN_IF_ERROR(s.of == Of::kType ? GiveType(staged, name, user)

@@ -7,6 +7,7 @@
 
 #include "catalog/index_key.h"
 #include "sql/column_spec.h"
+#include "sql/named_type.h"
 #include "sql/names.h"
 #include "types/convert.h"
 #include "types/type_marks.h"
@@ -219,6 +220,23 @@ class Change {
     return {};
   }
 
+  // Under another type a rule might judge the same rows differently.
+  [[nodiscard]] Status CheckNoRuleReads(const Column& column) const {
+    const auto refuse = [&](std::string_view kind, const std::string& name) {
+      return Refuse(fmt::format(
+          "Cannot modify column '{}': {} '{}' reads it; drop that, and add it afterwards",
+          column.name, kind, name));
+    };
+    for (const catalog::CheckInfo& check : table_.checks) {
+      if (sql::ReadsColumn(check.text, column.name)) return refuse("constraint", check.name);
+    }
+    for (const catalog::RouteInfo& route : table_.routes) {
+      if (sql::ReadsColumn(route.filter.text, column.name))
+        return refuse("the source of topic", route.topic);
+    }
+    return {};
+  }
+
   Status Modify(size_t ordinal, Column* column) {
     const DataType to = s_.column.type;
     out_.what = fmt::format("MODIFY COLUMN {} {}", column->name, SqlTypeName(to));
@@ -230,6 +248,7 @@ class Change {
         return Refuse(fmt::format("Cannot modify column '{}': an expression of index '{}' reads it",
                                   column->name, index.name));
       }
+      if (!ComputesAlike(column->type, to)) KDB_RETURN_IF_ERROR(CheckNoRuleReads(*column));
       // Keys are stored in the order-preserving form of their type.
       const bool allowed =
           column->primary_key || IndexOf(*column) != nullptr

@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "base/withheld_errors.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "ddl/existing_rows.h"
@@ -257,7 +258,6 @@ Status CheckRowSizes(const Deps& deps, const Scope& scope, const sql::CreateInde
   }
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
   if (table->kind == TableKind::kStream || table->FindIndex(s.index.name) != nullptr) return {};
-  KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
   const auto check = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
     const size_t bytes = row.view().bytes().size();
     KDB_RETURN_IF_ERROR(
@@ -271,6 +271,7 @@ Result<std::string> MakeIndex(const Deps& deps, const Scope& scope, const sql::C
                               const StopToken& stop) {
   const std::string ns(NamespaceOf(s.table, scope));
   std::string name, job, created;
+  const auto failure = std::make_shared<Status>();
   {
     catalog::Catalog& catalog = *deps.sources.catalog;
     std::unique_lock lock(catalog.ddl_lock());
@@ -285,10 +286,6 @@ Result<std::string> MakeIndex(const Deps& deps, const Scope& scope, const sql::C
     }
     if (s.if_not_exists && table->FindIndex(s.index.name) != nullptr) {
       return fmt::format("Index {}.{} already exists (skipped)", ns, s.index.name);
-    }
-    // An expression may fail for some rows, and the error would reveal them too.
-    if (s.index.unique || !s.index.expressions.empty() || !s.index.condition.empty()) {
-      KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
     }
     if (s.index.primary &&
         (table->PrimaryIndex() != nullptr || !table->schema->Find(kRowIdColumn))) {
@@ -337,6 +334,7 @@ Result<std::string> MakeIndex(const Deps& deps, const Scope& scope, const sql::C
     }
     jobs::JobRequest request = JobFor(*changed, made);
     request.account = CountedAccount(scope);
+    request.failure = failure;
     KDB_ASSIGN_OR_RETURN(const jobs::JobTicket ticket,
                          deps.jobs->AddTo(&change, std::move(request)));
     KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
@@ -349,7 +347,9 @@ Result<std::string> MakeIndex(const Deps& deps, const Scope& scope, const sql::C
     if (scope.dialect == sql::Dialect::kPostgres) return Status(ErrorCode::kTimeout, message);
     return message;
   }
-  if (done->status == jobs::JobStatus::kFailed) return InvalidOperation(done->message);
+  if (done->status == jobs::JobStatus::kFailed) {
+    return InvalidOperation(MessageFor(*failure, scope.role), failure->reason());
+  }
   if (done->status == jobs::JobStatus::kCancelled) {
     return InvalidOperation(fmt::format("Job {} was killed; DROP INDEX {}.{}", job, ns, name));
   }
@@ -410,7 +410,7 @@ Result<catalog::TablePtr> StopReading(const Deps& deps, const catalog::TablePtr&
 Result<std::string> CreateIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                                 const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
-  KDB_RETURN_IF_ERROR(CheckNotSystem(NamespaceOf(s.table, scope), s.table.table, "alter"));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, NamespaceOf(s.table, scope), s.table.table, "alter"));
   KDB_RETURN_IF_ERROR(CheckRowSizes(deps, scope, s, stop));
   return s.index.primary ? AddPrimaryKey(deps, scope, s, stop) : MakeIndex(deps, scope, s, stop);
 }
@@ -418,7 +418,7 @@ Result<std::string> CreateIndex(const Deps& deps, const Scope& scope, const sql:
 Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s) {
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   const std::string ns = s.schema.empty() ? scope.ns : s.schema;
-  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, s.name, "alter"));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.name, "alter"));
   if (s.naming != sql::DropIndex::Naming::kName) {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, {ns, s.table}));
     const std::optional<size_t> column = table->schema->Find(s.name);
@@ -448,7 +448,7 @@ Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::D
     if (s.if_exists) return fmt::format("Index {}.{} does not exist (skipped)", ns, s.name);
     return NotFound(fmt::format("Index '{}' not found in namespace '{}'", s.name, ns));
   }
-  KDB_RETURN_IF_ERROR(CheckMayAlter(scope, *table));
+  KDB_RETURN_IF_ERROR(CheckMayAlter(deps, scope, *table));
   if (s.table.empty() && table->FindIndex(s.name)->primary) {
     return InvalidOperation(
         fmt::format("Index {} is the PRIMARY KEY: ALTER TABLE {} DROP CONSTRAINT {}", s.name,

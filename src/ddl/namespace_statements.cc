@@ -98,7 +98,7 @@ Result<std::string> AlterNamespace(const Deps& deps, const Scope& scope,
 
 Result<std::string> DropNamespace(const Deps& deps, const Scope& scope,
                                   const sql::DropNamespace& s) {
-  if (s.name == "default" || s.name == "dba" || sql::IsSystemNamespace(s.name)) {
+  if (s.name == "default" || s.name == sql::kDbaNamespace || sql::IsSystemNamespace(s.name)) {
     return InvalidOperation(
         fmt::format("Namespace '{}' is reserved and cannot be dropped", s.name));
   }

@@ -247,9 +247,8 @@ Status ProveReference(const Deps& deps, TableId id, const catalog::ReferenceInfo
 Result<std::string> AddReference(const Deps& deps, const Scope& scope, const sql::AddReference& s,
                                  const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
-  KDB_RETURN_IF_ERROR(CheckNotSystem(NamespaceOf(s.table, scope), s.table.table, "alter"));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, NamespaceOf(s.table, scope), s.table.table, "alter"));
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
-  KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
   KDB_ASSIGN_OR_RETURN(
       const catalog::ReferenceInfo planned,
       ResolveReference(deps, scope, s.reference, table->schema->columns(), *table));

@@ -25,7 +25,7 @@ constexpr size_t kMaxConditionBytes = 16 << 10;
 Result<catalog::TablePtr> FindToRule(const Deps& deps, const Scope& scope,
                                      const sql::TableName& name) {
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
-  KDB_RETURN_IF_ERROR(CheckNotSystem(NamespaceOf(name, scope), name.table, "alter"));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, NamespaceOf(name, scope), name.table, "alter"));
   return FindToAlter(deps, scope, name);
 }
 
@@ -327,7 +327,6 @@ Result<std::string> AddCheck(const Deps& deps, const Scope& scope, const sql::Ad
   };
   {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToRule(deps, scope, s.table));
-    KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps, scope, *table));
     KDB_ASSIGN_OR_RETURN(const catalog::TableInfo wanted, with_check(*table));
     KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, wanted), wanted, stop));
   }

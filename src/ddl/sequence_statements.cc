@@ -215,7 +215,7 @@ Result<std::string> CreateSequence(const Deps& deps, const Scope& scope,
                                    const sql::CreateSequence& s, const StopToken& stop) {
   const SequenceInfo sequence{std::string(NamespaceOf(s.name, scope)), s.name.table, scope.user};
   KDB_RETURN_IF_ERROR(CheckMayDefineSequences(scope));
-  KDB_RETURN_IF_ERROR(CheckNotSystem(sequence.ns, sequence.name, "create"));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, sequence.ns, sequence.name, "create"));
   if (std::string reason = sql::BadTableNameReason(sequence.name, scope.dialect); !reason.empty()) {
     return InvalidOperation(std::move(reason));
   }

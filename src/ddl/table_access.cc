@@ -11,7 +11,12 @@ std::string_view NamespaceOf(const sql::TableName& name, const Scope& scope) {
   return name.schema.empty() ? std::string_view(scope.ns) : std::string_view(name.schema);
 }
 
-Status CheckNotSystem(std::string_view ns, std::string_view table, std::string_view verb) {
+Status CheckNamespace(const Scope& scope, std::string_view ns, std::string_view table,
+                      std::string_view verb) {
+  if (ns == sql::kDbaNamespace && !IsAdmin(scope.role)) {
+    return PermissionDenied(
+        fmt::format("Only dba and system accounts {} objects in '{}'", verb, ns));
+  }
   if (!sql::IsSystemNamespace(ns)) return {};
   return InvalidOperation(fmt::format(
       "Cannot {} system table '{}.{}'. System tables are managed internally.", verb, ns, table));
@@ -24,19 +29,19 @@ Status CheckNotAnonymous(const Scope& scope) {
       "operations.");
 }
 
-// Other accounts have rows in the table too, and a bad default or column can make their writes
-// fail.
-Status CheckMayAlter(const Scope& scope, const catalog::TableInfo& table) {
+Status CheckMayAlter(const Deps& deps, const Scope& scope, const catalog::TableInfo& table) {
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, table.ns, table.name, "alter"));
   bool allowed = scope.role >= Role::kService;
   if (table.kind == TableKind::kShared) {
     allowed = allowed && (IsAdmin(scope.role) || table.options.access_level != AccessLevel::kDba);
   } else {
     allowed = allowed || table.created_by == scope.user;
   }
-  return allowed ? Status() : Unauthorized("Insufficient privileges to alter table");
+  return allowed ? CheckOnlyOwnRows(deps, scope, table)
+                 : Unauthorized("Insufficient privileges to alter table");
 }
 
-Status CheckMayJudgeRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table) {
+Status CheckOnlyOwnRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table) {
   if (scope.role >= Role::kService || !table.owned()) return {};
   const std::string all = storage::TablePrefix(table.id);
   const std::string own = storage::OwnerPrefix(table.id, scope.user);
@@ -46,8 +51,8 @@ Status CheckMayJudgeRows(const Deps& deps, const Scope& scope, const catalog::Ta
   if (it.Valid() && it.key().starts_with(own)) it.Seek(storage::PrefixEnd(own));
   KDB_RETURN_IF_ERROR(it.status());
   if (!it.Valid()) return {};
-  return PermissionDenied(fmt::format(
-      "Others keep rows in {}: a rule for them takes a service account", table.qualified()));
+  return PermissionDenied(fmt::format("Others keep rows in {}: changing it takes a service account",
+                                      table.qualified()));
 }
 
 Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
@@ -59,7 +64,7 @@ Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
                     Reason::kUndefinedTable);
   }
   KDB_RETURN_IF_ERROR(found.status());
-  KDB_RETURN_IF_ERROR(CheckMayAlter(scope, **found));
+  KDB_RETURN_IF_ERROR(CheckMayAlter(deps, scope, **found));
   return found;
 }
 

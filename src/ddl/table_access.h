@@ -10,15 +10,17 @@ namespace kalamdb::ddl {
 
 // The namespace of `name`, the scope's when it names none.
 std::string_view NamespaceOf(const sql::TableName& name, const Scope& scope);
-// `verb`: create, alter, drop.
-Status CheckNotSystem(std::string_view ns, std::string_view table, std::string_view verb);
+// Nobody changes the system's namespaces, and only administrators change `dba`. `verb`: create,
+// alter, drop.
+Status CheckNamespace(const Scope& scope, std::string_view ns, std::string_view table,
+                      std::string_view verb);
 Status CheckNotAnonymous(const Scope& scope);
 
-// Whether the scope may alter the table, by its role or as the table's creator.
-Status CheckMayAlter(const Scope& scope, const catalog::TableInfo& table);
-// Whether the scope may learn if the table's rows satisfy a rule. The creator of a USER table must
-// not learn what other users keep in it.
-Status CheckMayJudgeRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
+// Whether the scope may alter the table: by its role, or as its creator while it passes
+// CheckOnlyOwnRows.
+Status CheckMayAlter(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
+// An account with the role `user` must neither change nor learn what others keep in its table.
+Status CheckOnlyOwnRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
 // Finds the table that a statement alters, and checks the right to alter it.
 Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
                                       const sql::TableName& name);

@@ -77,7 +77,7 @@ Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
   if (level == AccessLevel::kDba && !IsAdmin(scope.role)) {
     return Unauthorized("Insufficient privileges to create shared tables with ACCESS_LEVEL DBA");
   }
-  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, name, "create"));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, name, "create"));
   if (std::string reason = sql::BadTableNameReason(name, scope.dialect); !reason.empty()) {
     return InvalidOperation(std::move(reason));
   }
@@ -180,12 +180,13 @@ namespace {
 Result<catalog::TablePtr> FindToDrop(const Deps& deps, const Scope& scope,
                                      const sql::TableName& name, bool if_exists) {
   const std::string_view ns = NamespaceOf(name, scope);
-  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, name.table, "drop"));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, name.table, "drop"));
   auto found = deps.sources.catalog->FindTable(ns, name.table);
   if (!IsAdmin(scope.role) &&
       (!found.ok() || !(*found)->owned() || (*found)->created_by != scope.user)) {
     return Unauthorized("Insufficient privileges to drop this table");
   }
+  if (found.ok()) KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps, scope, **found));
   if (found.code() != ErrorCode::kTableNotFound) return found;
   if (if_exists) return catalog::TablePtr();
   return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns),

@@ -150,7 +150,7 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
         work_.FirstView(), storage::ReadView(deps_.sources.store).Fixed(), *table.committed, stop));
   // Others may have added rows since the statement was allowed, and errors would reveal them.
   if (judges || (presents && MayRefuseRows(table)))
-    KDB_RETURN_IF_ERROR(CheckMayJudgeRows(deps_, caller, *table.committed));
+    KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps_, caller, *table.committed));
   if (judges) KDB_RETURN_IF_ERROR(CheckExistingRows(staged_.sources, newest, *table.now, stop));
   if (!presents) return {};
   return PresentRows(newest, table.now, /*index=*/0, stop, rows, [this](const shard::RowWrite& w) {

@@ -30,7 +30,7 @@ Result<std::vector<TableId>> TablesToEmpty(const Deps& deps, const Scope& scope,
   std::vector<TableId> ids;
   std::set<TableId> known;
   for (const sql::TableName& name : s.names) {
-    KDB_RETURN_IF_ERROR(CheckNotSystem(NamespaceOf(name, scope), name.table, "truncate"));
+    KDB_RETURN_IF_ERROR(CheckNamespace(scope, NamespaceOf(name, scope), name.table, "truncate"));
     if (!IsAdmin(scope.role)) return Unauthorized("Insufficient privileges to truncate this table");
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, name));
     if (known.insert(table->id).second) ids.push_back(table->id);

@@ -25,7 +25,7 @@ Status CheckMayDefine(const Scope& scope, std::string_view ns, const std::string
   if (scope.role < Role::kService) {
     return PermissionDenied("Types are made by service, dba and system accounts");
   }
-  return CheckNotSystem(ns, name, verb);
+  return CheckNamespace(scope, ns, name, verb);
 }
 
 Status CheckLength(const std::string& definition) {
@@ -40,6 +40,11 @@ Result<catalog::TypeInfo> FindType(const Deps& deps, const std::string& ns,
                        deps.sources.catalog->FindType(ns, name));
   if (!type) return NotFound(fmt::format("type \"{}.{}\" does not exist", ns, name));
   return std::move(*type);
+}
+
+Status CheckOwnsType(const Scope& scope, const catalog::TypeInfo& type) {
+  if (IsAdmin(scope.role) || type.created_by == scope.user) return {};
+  return PermissionDenied(fmt::format("must be owner of type {}.{}", type.ns, type.name));
 }
 
 // Tables with columns of the type.
@@ -107,6 +112,7 @@ Result<std::string> AlterType(const Deps& deps, const Scope& scope, const sql::A
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
   KDB_ASSIGN_OR_RETURN(catalog::TypeInfo type, FindType(deps, ns, s.name.table));
+  KDB_RETURN_IF_ERROR(CheckOwnsType(scope, type));
   const std::string qualified = type.ns + "." + type.name;
   KDB_ASSIGN_OR_RETURN(sql::NamedType known, sql::ParseNamedType(type.definition));
   if (known.labels.empty()) return InvalidOperation(fmt::format("{} is not an enum", qualified));
@@ -123,12 +129,12 @@ Result<std::string> AlterType(const Deps& deps, const Scope& scope, const sql::A
   KDB_ASSIGN_OR_RETURN(const std::vector<TableId> tables, UsersOf(catalog, qualified));
   for (const TableId id : tables) {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
-    KDB_RETURN_IF_ERROR(CheckMayAlter(scope, *table));
+    KDB_RETURN_IF_ERROR(CheckMayAlter(deps, scope, *table));
     catalog::TableInfo wanted = *table;
     for (catalog::CheckInfo& check : wanted.checks) {
       if (check.type == qualified) check.text = known.condition;
     }
-    KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
+    KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted).Prefixed(table->qualified() + ": "));
     catalog::TablePtr changed;
     KDB_ASSIGN_OR_RETURN(const catalog::MetaChange of_table,
                          catalog.PrepareChangeRules(table, std::move(wanted), &changed));
@@ -149,6 +155,7 @@ Result<std::string> DropType(const Deps& deps, const Scope& scope, const sql::Dr
     return fmt::format("Type {}.{} does not exist (skipped)", ns, s.name.table);
   }
   KDB_RETURN_IF_ERROR(type.status());
+  KDB_RETURN_IF_ERROR(CheckOwnsType(scope, *type));
   const std::string qualified = type->ns + "." + type->name;
   KDB_ASSIGN_OR_RETURN(const std::vector<TableId> tables, UsersOf(catalog, qualified));
   if (!tables.empty()) {

@@ -39,7 +39,7 @@ Result<std::string> CreateView(const Deps& deps, const Scope& scope, const sql::
   view.columns = s.columns;
   view.created_by = scope.user;
   view.created_millis = deps.clock->WallMillis();
-  KDB_RETURN_IF_ERROR(CheckNotSystem(view.ns, view.name, "create"));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, view.ns, view.name, "create"));
   if (std::string reason = sql::BadTableNameReason(view.name, scope.dialect); !reason.empty()) {
     return InvalidOperation(std::move(reason));
   }
@@ -60,7 +60,7 @@ Result<std::string> CreateView(const Deps& deps, const Scope& scope, const sql::
 
 Result<std::string> DropView(const Deps& deps, const Scope& scope, const sql::DropView& s) {
   const std::string ns(NamespaceOf(s.name, scope));
-  KDB_RETURN_IF_ERROR(CheckNotSystem(ns, s.name.table, "drop"));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.name.table, "drop"));
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto view, deps.sources.catalog->FindView(ns, s.name.table));
   if (!view) {

@@ -295,7 +295,7 @@ Status ShowCreateTable(const EngineDeps& deps, const Scope& scope, const sql::Sh
     // Policies name tables that are not for everybody.
     text = CreateStatement(*found.table, scope.role >= Role::kService, [&](TableId id) {
       const auto other = deps.sources.catalog->FindTableById(id);
-      return other.ok() ? *other : nullptr;
+      return other.ok() && query::MayRead(**other, scope.role) ? *other : nullptr;
     });
   }
   static constexpr HandmadeColumn kColumns[] = {{"table_name", TypeKind::kText},

@@ -112,7 +112,7 @@ Result<std::string> AlterTopic(const EngineDeps& deps, const Scope& scope,
 Result<std::string> ChangeTopicSource(const EngineDeps& deps, const Scope& scope,
                                       const sql::ChangeTopicSource& s) {
   KDB_RETURN_IF_ERROR(
-      ddl::CheckNotSystem(ddl::NamespaceOf(s.table, scope), s.table.table, "publish"));
+      ddl::CheckNamespace(scope, ddl::NamespaceOf(s.table, scope), s.table.table, "publish"));
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(catalog::TopicInfo topic, deps.sources.catalog->FindTopic(s.topic));
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, ddl::FindToAlter(deps, scope, s.table));

@@ -314,7 +314,9 @@ Result<DataType> UnifyResults(std::string_view what, std::span<ExprPtr*> operand
     } else if (IsNumeric(type.kind) && IsNumeric(t.kind)) {
       type = CommonNumeric(type, t);
     } else if (IsInstant(type.kind) && IsInstant(t.kind)) {
-      if (type.kind == TypeKind::kDate || (type.kind == t.kind && t != Unmarked(t))) type = t;
+      if (type.kind == TypeKind::kDate ||
+          (MarkOf(t) == TypeMark::kZoned && MarkOf(type) != TypeMark::kZoned))
+        type = t;
     } else if (IsTextual(type.kind) && IsTextual(t.kind)) {
       if (type.kind != t.kind) type = DataType::Of(TypeKind::kText);
     } else if (type.kind != t.kind) {

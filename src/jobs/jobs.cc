@@ -102,6 +102,7 @@ Result<JobTicket> Jobs::AddTo(catalog::MetaChange* change, JobRequest request) {
                     fmt::format("{} jobs of this account are waiting; retry", of_account));
     }
     entry->account = std::move(request.account);
+    entry->failure = std::move(request.failure);
     job.id = s.NextId(type->prefix);
     s.open.emplace(JobBook::OrderOf(job.id), entry);
   }

@@ -21,6 +21,8 @@ namespace kalamdb::jobs {
 // The limits for open jobs; more are refused.
 inline constexpr size_t kMaxOpenJobs = 10'000;
 inline constexpr size_t kMaxOpenJobsOfAccount = 100;
+// An account's further jobs wait.
+inline constexpr size_t kMaxRunningJobsOfAccount = 2;
 
 // Not owned; all outlive the jobs.
 struct JobsDeps {
@@ -46,8 +48,10 @@ struct JobRequest {
   std::string parameters = "{}";  // JSON object
   // While a job with this key is open, another one is refused. Empty: none.
   std::string idempotency_key;
-  // The account whose limit of open jobs applies; empty: none.
+  // The account whose limits of open and running jobs apply; empty: none.
   std::string account;
+  // Gets the error if the job fails in this process. Read it after Jobs::Wait. May be null.
+  std::shared_ptr<Status> failure = nullptr;
 };
 
 class Jobs;

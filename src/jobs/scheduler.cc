@@ -1,5 +1,7 @@
 #include "jobs/scheduler.h"
 
+#include <set>
+
 #include <fmt/format.h>
 
 namespace kalamdb::jobs {
@@ -67,9 +69,23 @@ void Jobs::Impl::Dispatch() {
       Begin(&work);
     }
   }
+  // Ordinary accounts together get half of the workers, so that the server's own jobs go on.
+  std::multiset<std::string_view> accounts;
+  for (const auto& [order, entry] : open) {
+    if (entry->state == Entry::State::kRunning && !entry->account.empty())
+      accounts.insert(entry->account);
+  }
+  const auto has_share = [&](const std::string& account) {
+    return account.empty() || (accounts.count(account) < kMaxRunningJobsOfAccount &&
+                               accounts.size() < std::max(1U, deps.max_concurrent / 2));
+  };
   for (const auto& [order, entry] : open) {
     if (entry->state != Entry::State::kWaiting) continue;
-    if (entry->due_micros <= now && running < deps.max_concurrent) Launch(entry);
+    if (entry->due_micros <= now && running < deps.max_concurrent && has_share(entry->account)) {
+      Launch(entry);
+      if (entry->state == Entry::State::kRunning && !entry->account.empty())
+        accounts.insert(entry->account);
+    }
     if (entry->state == Entry::State::kWaiting && entry->due_micros > now) {
       wait_micros = std::min(wait_micros, entry->due_micros - now);
     }
@@ -174,6 +190,7 @@ JobRecord Jobs::Impl::Work(Entry* entry, int64_t* pause_millis) {
     deps.log->Warn("jobs", "[{}] tried again in {} ms: {}", job.id, *pause_millis,
                    outcome.status().message());
   } else {
+    if (entry->failure != nullptr) *entry->failure = outcome.status();
     finish(JobStatus::kFailed, std::string(outcome.status().message()));
     if (job.retries > 0) job.trace = fmt::format("after {} retries", job.retries);
   }

@@ -35,6 +35,7 @@ struct Jobs::Impl {
     Recurring* recurring = nullptr;  // null: a job
     State state = State::kReserved;
     std::string account;               // JobRequest::account; not known after a restart
+    std::shared_ptr<Status> failure;   // JobRequest::failure
     int64_t due_micros = 0;            // by the monotonic clock
     bool killed = false;               // under `changing`
     std::atomic<bool> stopped{false};  // asked to end

@@ -20,7 +20,10 @@ constexpr std::string_view kMuchWasDeleted =
 // A resume from before this millisecond is too old.
 int64_t ResumableSince(const Subscription& s, int64_t restored_millis) {
   const catalog::TableInfo& table = *s.query->table;
-  const int64_t since = std::max(table.rows_since_millis(), restored_millis);
+  int64_t since = std::max(table.rows_since_millis(), restored_millis);
+  if (const uint32_t version = s.query->meaning_version; version != 0) {
+    since = std::max(since, table.version_millis[version - 1]);
+  }
   // Under other policies the client saw other rows.
   return s.query->guard == nullptr ? since : std::max(since, table.policies_millis);
 }

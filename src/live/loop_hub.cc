@@ -436,7 +436,8 @@ void LoopHub::Rebind(Subscription* s, const catalog::TablePtr& table) {
   SubscriptionQueryPtr query = BindAnew(s, table);
   if (query == nullptr) return;
   const bool told = !SameProjection(*s->query, *query);
-  const bool sees_others = s->query->table->policies_millis != table->policies_millis;
+  const bool sees_others = s->query->table->policies_millis != table->policies_millis ||
+                           query->meaning_version > s->query->table->schema->version();
   // The feed stays, and with it the place in the interest index.
   Feed& feed = feeds_.at(FeedKey{table->id, query->owner});
   Unwatch(s);

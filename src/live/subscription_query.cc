@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <unordered_map>
+
 #include "base/bytes.h"
 #include "live/row_encoding.h"
 #include "query/binder.h"
@@ -10,6 +12,7 @@
 #include "sql/lexer.h"
 #include "sql/names.h"
 #include "sql/parser.h"
+#include "types/convert.h"
 
 namespace kalamdb::live {
 
@@ -41,6 +44,39 @@ Refusal OfBinding(const Status& status) {
     default:
       return {"SUBSCRIPTION_FAILED", fmt::format("Execution error: {}", status.message())};
   }
+}
+
+// A name changes its meaning when another column takes it. In a filter it also does so with another
+// kind of type: '10' < '5'.
+uint32_t MeaningVersion(const SubscriptionQuery& query) {
+  const catalog::TableInfo& table = *query.table;
+  if (table.versions.size() < 2) return 0;
+  struct Use {
+    const Column* column;
+    bool filters;
+  };
+  std::unordered_map<std::string_view, Use> uses;
+  const auto use = [&](size_t ordinal, bool filters) {
+    const Column& column = table.schema->column(ordinal);
+    uses.insert_or_assign(column.name, Use{&column, filters});
+  };
+  for (const uint16_t ordinal : query.columns) use(ordinal, false);
+  if (query.filter != nullptr) {
+    (void)expr::HasNode(*query.filter, [&](const expr::Expr& e) {
+      if (e.node() == expr::Node::kColumn) use(e.index(), true);
+      return false;
+    });
+  }
+  for (uint32_t version = table.schema->version(); version > 1; --version) {
+    for (const Column& former : table.version(version - 1)->columns()) {
+      const auto found = uses.find(former.name);
+      if (found == uses.end() || former.is_system()) continue;
+      const auto& [now, filters] = found->second;
+      if (now->id != former.id || (filters && !ComputesAlike(former.type, now->type)))
+        return version;
+    }
+  }
+  return 0;
 }
 
 bool BindFilter(const sql::Select& select, const query::BindScope& scope, const Subscriber& who,
@@ -181,6 +217,7 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
         "The filters of all live queries take too much memory (memory.budget); use a shorter one");
   }
   FindEquality(query.get());
+  query->meaning_version = MeaningVersion(*query);
 
   if (!IsAdmin(who.role)) {
     for (uint16_t c : query->columns) {

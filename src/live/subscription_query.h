@@ -36,6 +36,9 @@ struct SubscriptionQuery {
   bool masks_secrets = false;     // the subscriber may not read credentials: they show as "***"
   std::shared_ptr<const Guard> guard;  // null: no policy applies
   std::string fingerprint;  // equal if filter, projection, masking, guard and of_view are
+  // The first version of the table in which the names that the query reads mean what they mean now;
+  // 0: they always did. Rows that a client has from before may be others, or have other values.
+  uint32_t meaning_version = 0;
   // A conjunct `column = constant`, by which changes find this query without evaluating it; -1:
   // none.
   int equality_column = -1;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <functional>
+#include <set>
 
 #include "postgres/catalog_words.h"
 #include "postgres/values.h"
@@ -482,10 +483,32 @@ class Translation final : public sql::TreeWalk {
   const Expr* shown_vector_ = nullptr;  // an item of a select list, which stays a text
 };
 
+// A view's text is read as over HTTP, where `sum(n)` is the name of its column. So the view gets
+// PostgreSQL's names as a list of columns.
+void NameColumns(sql::CreateView* view) {
+  if (!view->columns.empty()) return;
+  const Result<sql::Statement> query = sql::ParseStatement(view->query, Role::kSystem);
+  const auto* const root = query.ok() ? std::get_if<sql::SelectPtr>(&query->body) : nullptr;
+  if (root == nullptr) return;
+  const sql::Select* first = root->get();
+  while (first->left != nullptr) first = first->left.get();
+  std::vector<std::string> names;
+  bool differs = false;
+  for (const sql::SelectItem& item : first->items) {
+    if (item.expr->kind == ExprKind::kStar) return;
+    differs = differs || (item.alias.empty() && item.expr->kind != ExprKind::kColumn);
+    names.push_back(item.alias.empty() ? LabelOf(*item.expr) : item.alias);
+  }
+  if (differs && std::set(names.begin(), names.end()).size() == names.size()) {
+    view->columns = std::move(names);
+  }
+}
+
 }  // namespace
 
 Result<Translator::Use> TranslateStatement(const Settings& settings, const Translator::Input& input,
                                            sql::Statement* statement) {
+  if (auto* view = std::get_if<sql::CreateView>(&statement->body)) NameColumns(view);
   ExprPtr* where = nullptr;
   if (auto* update = std::get_if<sql::Update>(&statement->body)) where = &update->where;
   if (auto* del = std::get_if<sql::Delete>(&statement->body)) where = &del->where;

@@ -1,7 +1,11 @@
 #include "query/assigned_literals.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cfloat>
+#include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,7 +16,33 @@
 namespace kalamdb::query {
 namespace {
 
-// Finds the literals that can become the value of a column, and casts them.
+// Bounds of the search for one column. Literals beyond them stay DOUBLEs.
+constexpr size_t kMostSearchSteps = 20'000;
+constexpr int kMostSearchDepth = 64;
+
+// An output of a query: an item of its select list, or a column of its VALUES or set operation.
+struct Output {
+  std::string name;  // lower case
+  sql::Select* select;
+  size_t index;
+};
+
+// Whether the result is one of the operands, or has as many places as they have.
+bool KeepsDigits(const sql::Expr& e) {
+  if (e.kind == sql::ExprKind::kCast)
+    return e.type.kind == TypeKind::kDecimal && e.array_depth == 0;
+  if (e.kind != sql::ExprKind::kCall && e.kind != sql::ExprKind::kOperator) return false;
+  constexpr std::string_view kNames[] = {"+", "-", "coalesce", "greatest", "least", "nullif"};
+  return std::ranges::find(kNames, e.name) != std::end(kNames);
+}
+
+// These clauses recognise an output by its expression, which therefore must not change.
+bool ComparesOutputs(const sql::Select& s) {
+  return !s.group_by.empty() || !s.distinct_on.empty() || (s.distinct && !s.order_by.empty());
+}
+
+// Finds the literals that can become the value of a column, and casts them. The casts keep the
+// values, so a name that is followed to the wrong query does no harm.
 class AssignedLiterals {
  public:
   explicit AssignedLiterals(const DataType& column) : column_(column) {}
@@ -20,42 +50,51 @@ class AssignedLiterals {
   // `select`: the query whose FROM the names in `e` refer to; may be null.
   void Find(sql::Expr* e, sql::Select* select) {
     if (e == nullptr) return;
-    if (const std::string spelling = FractionSpelling(*e); !spelling.empty()) {
-      Add(e, spelling);
+    if (!FractionSpelling(*e).empty()) {
+      if (select == nullptr || !ComparesOutputs(*select)) found_.push_back(e);
     } else if (e->kind == sql::ExprKind::kCase) {
       for (size_t i = 1; i < e->args.size(); i += 2) Find(e->args[i].get(), select);
       Find(e->else_.get(), select);
-    } else if (e->kind == sql::ExprKind::kCall && e->name == "coalesce") {
+    } else if (KeepsDigits(*e)) {
       for (const sql::ExprPtr& arg : e->args) Find(arg.get(), select);
     } else if (e->kind == sql::ExprKind::kSubquery && e->sublink == sql::SubLink::kScalar) {
       Find(e->subquery.get(), 0);
     } else if (e->kind == sql::ExprKind::kColumn && select != nullptr) {
-      for (const sql::TableRefPtr& from : select->from) FindInValues(*from, e->path);
+      const std::string_view table =
+          e->path.size() > 1 ? std::string_view(e->path[e->path.size() - 2]) : kAnyTable;
+      std::vector<Output> columns;
+      for (const sql::TableRefPtr& from : select->from) AddColumns(*from, table, &columns);
+      for (const Output& column : columns) {
+        if (column.name == e->path.back()) Follow(column);
+      }
     }
   }
 
   void Find(sql::Select* select, size_t output) {
-    if (select == nullptr) return;
-    Find(select->left.get(), output);
-    Find(select->right.get(), output);
-    for (const auto& row : select->values) {
-      if (output < row.size()) Find(row[output].get(), nullptr);
-    }
-    // These clauses recognise an output by its expression, which therefore must not change.
-    if (select->distinct || !select->distinct_on.empty() || !select->group_by.empty()) return;
-    for (size_t i = 0; i < select->items.size() && i <= output; ++i) {
-      sql::Expr* const item = select->items[i].expr.get();
-      if (item->kind == sql::ExprKind::kStar) return;  // the places of later outputs are unknown
-      if (i == output) Find(item, select);
-    }
+    std::vector<Output> outputs;
+    AddOutputs(select, &outputs);
+    if (output < outputs.size()) Follow(outputs[output]);
   }
 
+  // If a DOUBLE would change one of the literals, all get one DECIMAL type that holds them.
   void Cast() {
-    if (!any_long_) return;
+    Digits most;
+    for (const sql::Expr* const literal : found_) {
+      const Digits digits = DigitsOf(FractionSpelling(*literal));
+      most = {std::max(most.whole, digits.whole), std::max(most.places, digits.places),
+              std::max(most.significant, digits.significant)};
+    }
+    if (most.significant <= DBL_DIG) return;
+    // Where 38 digits do not hold all of them, the values that fit the column come first.
+    const size_t kept_whole = std::min<size_t>(most.whole, column_.precision - column_.scale);
+    const size_t scale = std::min(most.places, kMaxDecimalPrecision - kept_whole);
+    const size_t precision = std::min<size_t>(most.whole + scale + 1, kMaxDecimalPrecision);
     for (sql::Expr* const literal : found_) {
+      // It may never be chosen, and then is no error.
+      if (DigitsOf(FractionSpelling(*literal)).whole + scale > precision) continue;
       sql::Expr cast;
       cast.kind = sql::ExprKind::kCast;
-      cast.type = column_;
+      cast.type = DataType::Decimal(static_cast<uint8_t>(precision), static_cast<uint8_t>(scale));
       cast.location = literal->location;
       cast.args.push_back(std::make_unique<sql::Expr>(std::move(*literal)));
       *literal = std::move(cast);
@@ -63,42 +102,103 @@ class AssignedLiterals {
   }
 
  private:
-  // Follows a name into FROM (VALUES ...) v(a, b).
-  void FindInValues(const sql::TableRef& from, const std::vector<std::string>& path) {
-    const bool named = path.size() == 1 || (path.size() == 2 && path[0] == AsciiLower(from.alias));
-    if (from.kind != sql::TableRef::Kind::kValues || !named) return;
-    for (size_t i = 0; i < from.column_aliases.size(); ++i) {
-      if (AsciiLower(from.column_aliases[i]) != path.back()) continue;
-      if (std::ranges::count(followed_, std::pair(&from, i)) != 0) return;
-      followed_.emplace_back(&from, i);
-      // Other expressions can use that column too.
-      const bool could_round = std::exchange(may_round_, false);
-      Find(from.subquery.get(), i);
-      may_round_ = could_round;
-    }
-  }
+  static constexpr std::string_view kAnyTable{};
 
-  // Skips a literal that does not fit: it may never be chosen, and then is no error.
-  void Add(sql::Expr* literal, std::string_view spelling) {
+  struct Digits {
+    size_t whole = 0, places = 0, significant = 0;
+  };
+  static Digits DigitsOf(std::string_view spelling) {
     const size_t point = std::min(spelling.find('.'), spelling.size());
     const size_t first = spelling.find_first_of("123456789");
     const size_t last = spelling.find_last_of("123456789");
-    if (first != spelling.npos) {
-      const size_t whole = first < point ? point - first : 0;
-      const size_t places = last > point ? last - point : 0;
-      if (whole + column_.scale > column_.precision) return;
-      if (places > column_.scale && !may_round_) return;
-      const size_t digits = last - first + (first < point && last > point ? 0 : 1);
-      any_long_ = any_long_ || digits > DBL_DIG;
+    if (first == spelling.npos) return {};
+    return {first < point ? point - first : 0, last > point ? last - point : 0,
+            last - first + (first < point && last > point ? 0 : 1)};
+  }
+
+  void Follow(const Output& output) {
+    sql::Select* const select = output.select;
+    if (depth_ == kMostSearchDepth || !followed_.emplace(select, output.index).second) return;
+    ++depth_;
+    if (select->set_op != sql::SetOp::kNone) {
+      Find(select->left.get(), output.index);
+      Find(select->right.get(), output.index);
+    } else if (select->values.empty()) {
+      Find(select->items[output.index].expr.get(), select);
     }
-    found_.push_back(literal);
+    for (const auto& row : select->values) {
+      if (output.index < row.size()) Find(row[output.index].get(), nullptr);
+    }
+    --depth_;
+  }
+
+  // False: the outputs from here on are unknown, because a star stands for a table's columns.
+  bool AddOutputs(sql::Select* select, std::vector<Output>* out) {
+    if (depth_ == kMostSearchDepth || ++steps_ > kMostSearchSteps) return false;
+    ++depth_;
+    for (sql::CommonTable& table : select->with) common_tables_[table.name] = &table;
+    const size_t first = out->size();
+    bool known = true;
+    if (select->set_op != sql::SetOp::kNone) {
+      known = AddOutputs(select->left.get(), out);
+      for (size_t i = first; i < out->size(); ++i) (*out)[i] = {(*out)[i].name, select, i - first};
+    }
+    for (size_t i = 0; !select->values.empty() && i < select->values[0].size(); ++i) {
+      out->push_back({fmt::format("column{}", i + 1), select, i});
+    }
+    for (size_t i = 0; known && i < select->items.size(); ++i) {
+      const sql::SelectItem& item = select->items[i];
+      const sql::Expr& e = *item.expr;
+      if (e.kind != sql::ExprKind::kStar) {
+        const bool named = item.alias.empty() && e.kind == sql::ExprKind::kColumn;
+        out->push_back({named ? e.path.back() : AsciiLower(item.alias), select, i});
+        continue;
+      }
+      known = e.except.empty();
+      for (const sql::TableRefPtr& from : select->from) {
+        known =
+            known &&
+            AddColumns(*from, e.path.empty() ? kAnyTable : std::string_view(e.path.back()), out);
+      }
+    }
+    steps_ += out->size() - first;
+    --depth_;
+    return known;
+  }
+
+  // Adds the columns that the parts of `from` with the name `table` get from a query. False: there
+  // are further columns, or they stand in another order.
+  bool AddColumns(const sql::TableRef& from, std::string_view table, std::vector<Output>* out) {
+    if (from.kind == sql::TableRef::Kind::kJoin) {
+      const bool left = AddColumns(*from.left, table, out);
+      const bool right = AddColumns(*from.right, table, out);
+      return left && right && (table != kAnyTable || (!from.natural && from.using_columns.empty()));
+    }
+    if (table != kAnyTable && table != AsciiLower(from.alias.empty() ? from.table : from.alias)) {
+      return true;
+    }
+    const auto common = common_tables_.find(from.table);
+    const bool is_common = from.schema.empty() && common != common_tables_.end();
+    if (from.subquery == nullptr && !is_common) return false;
+    const sql::CommonTable* const defined = is_common ? common->second : nullptr;
+    const size_t first = out->size();
+    const bool known = AddOutputs(is_common ? defined->query.get() : from.subquery.get(), out);
+    const auto rename = [&](const std::vector<std::string>& names) {
+      for (size_t i = 0; i < names.size() && first + i < out->size(); ++i) {
+        (*out)[first + i].name = AsciiLower(names[i]);
+      }
+    };
+    if (is_common) rename(defined->column_aliases);
+    rename(from.column_aliases);
+    return known;
   }
 
   const DataType column_;
   std::vector<sql::Expr*> found_;
-  std::vector<std::pair<const sql::TableRef*, size_t>> followed_;  // each column only once
-  bool any_long_ = false;
-  bool may_round_ = true;
+  std::set<std::pair<const sql::Select*, size_t>> followed_;
+  std::map<std::string, const sql::CommonTable*> common_tables_;
+  size_t steps_ = 0;
+  int depth_ = 0;
 };
 
 }  // namespace

@@ -1,6 +1,6 @@
 // A literal with a fraction is a DOUBLE, which holds 15 digits. If a longer one becomes the value
-// of a DECIMAL column, these functions put a cast to the column's type around it, and around the
-// literals that it shares a type with. Literals that are only operands stay as they are.
+// of a DECIMAL column, these functions put an exact cast around it, and around the literals that it
+// shares a type with. Operands of multiplications, divisions and most functions stay as they are.
 #pragma once
 
 #include <cstddef>

@@ -192,27 +192,35 @@ class InsertPlan::Builder final : public ResultSink {
     const Datum& key_value = slots_[static_cast<size_t>(schema_.slot(*pk))];
     KDB_RETURN_IF_ERROR(AppendKey(key_value, &write.key));
     // Generated ids differ from each other by construction.
+    const bool may_repeat = !generated && !single_;
+    const bool repeats = may_repeat && keys_.contains(write.key);
+    const bool on_key = plan_.conflict_ != nullptr && plan_.conflict_->on_key;
+    if (repeats && on_key) return MeetOwnRow();
     taken_.clear();
-    if (!generated && !single_) taken_.push_back(write.key);
-    if (!taken_.empty() && keys_.contains(write.key)) {
-      if (plan_.conflict_ != nullptr && plan_.conflict_->on_key) return MeetOwnRow();
-      std::string text;
-      AppendText(&text, key_value);
-      return AlreadyExists(fmt::format("Primary key violation: value '{}' appears multiple times "
-                                       "in the insert batch for column "
-                                       "'{}'",
-                                       text, key.name),
-                           Reason::kUniqueViolation);
-    }
     if (plan_.conflict_ != nullptr && !plan_.conflict_->indexes.empty()) {
       KDB_ASSIGN_OR_RETURN(const bool done, MeetByIndex(&write));
       if (done) return {};
     }
+    if (repeats) {
+      std::string text;
+      AppendText(&text, key_value);
+      return AlreadyExists(fmt::format("Primary key violation: value '{}' appears multiple times "
+                                       "in the insert batch for column '{}'",
+                                       text, key.name),
+                           Reason::kUniqueViolation);
+    }
+    // Later rows give way to this row's unique values, so the writer must not skip it.
+    const bool must_be_new = on_key && may_repeat && !taken_.empty();
+    if (must_be_new) {
+      KDB_ASSIGN_OR_RETURN(const bool exists, HasLiveRow(write.key));
+      if (exists) return {};  // only DO NOTHING has both the key and indexes as targets
+    }
+    if (may_repeat) taken_.push_back(write.key);
     if (generated) {
       write.op = shard::WriteOp::kInsertGenerated;
-    } else if (plan_.conflict_ != nullptr && plan_.conflict_->on_key) {
+    } else if (on_key) {
       write.op = shard::WriteOp::kMutate;
-      write.mutation = upsert_;
+      write.mutation = must_be_new ? MakeInsertOrRetry() : upsert_;
     } else {
       write.op = shard::WriteOp::kInsert;
     }
@@ -274,6 +282,14 @@ class InsertPlan::Builder final : public ResultSink {
       return true;
     }
     return false;
+  }
+
+  Result<bool> HasLiveRow(std::string_view key) {
+    if (!frame_.Spend(kUnitsPerRow)) return std::move(frame_.error);
+    std::string stored_key, row;
+    AppendVisiblePrefix(*plan_.table_, context_, &stored_key);
+    KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(stored_key.append(key), &row));
+    return found && !IsTombstone(row);
   }
 
   // Generates keys until it finds one that no row has.

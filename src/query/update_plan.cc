@@ -9,6 +9,7 @@
 // and SET are soon done: a statement over many rows gets through beside a stream of small ones.
 #include <unordered_set>
 
+#include "expr/functions.h"
 #include "query/assigned_literals.h"
 #include "query/clone_ast.h"
 #include "query/dml_target.h"
@@ -452,6 +453,7 @@ class SelectionPlanner {
       item.ordinal = *ordinal;
       if (assignment.value != nullptr) {
         KDB_RETURN_IF_ERROR(CheckTakesValues(*plan_->table_, *ordinal));
+        KDB_RETURN_IF_ERROR(CheckOneValue(*assignment.value));
         Result<ExprPtr> value = plan_->joined_
                                     ? NeedsAnalytics("other tables")
                                     : ExprBinder(scope_).BindForColumn(*assignment.value, column);
@@ -467,6 +469,22 @@ class SelectionPlanner {
       plan_->set_.push_back(std::move(item));
     }
     return Status::Ok();
+  }
+
+  // The value becomes an item of a select list, which would also take these calls.
+  static Status CheckOneValue(const sql::Expr& e) {
+    const auto* const function =
+        e.kind == sql::ExprKind::kCall ? expr::FindFunction(e.name) : nullptr;
+    if (function != nullptr && function->kind != expr::FunctionKind::kScalar) {
+      return InvalidSql("aggregate, window and set-returning functions are not allowed in UPDATE",
+                        Reason::kGrouping)
+          .At(e.location);
+    }
+    for (const sql::ExprPtr& arg : e.args) {
+      if (arg != nullptr) KDB_RETURN_IF_ERROR(CheckOneValue(*arg));
+    }
+    if (e.operand != nullptr) KDB_RETURN_IF_ERROR(CheckOneValue(*e.operand));
+    return e.else_ == nullptr ? Status() : CheckOneValue(*e.else_);
   }
 
   // A constant is computed even if there are no rows, so its errors are always reported.

@@ -84,6 +84,16 @@ class IndexedUpsert final : public UpsertMutation {
   const size_t index_;
 };
 
+class InsertOrRetry final : public shard::Mutation {
+ public:
+  Result<Action> Decide(const RowView* current, std::string*) override {
+    if (current == nullptr) return Action::kInsert;
+    return Status(ErrorCode::kRetry, "a row came with this key");
+  }
+  [[nodiscard]] bool reads_row() const override { return false; }
+  [[nodiscard]] size_t bytes() const override { return sizeof *this; }
+};
+
 // The key, a unique index with just these columns, or all of them.
 Status BindConflictTarget(const sql::OnConflict& conflict, const catalog::TableInfo& table,
                           const std::string& key, BoundConflict* bound) {
@@ -170,5 +180,7 @@ std::shared_ptr<shard::Mutation> MakeIndexedUpsert(std::shared_ptr<const WriterC
                                                    BoundConflictPtr conflict, size_t index) {
   return std::make_shared<IndexedUpsert>(std::move(context), std::move(conflict), index);
 }
+
+std::shared_ptr<shard::Mutation> MakeInsertOrRetry() { return std::make_shared<InsertOrRetry>(); }
 
 }  // namespace kalamdb::query

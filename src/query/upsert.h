@@ -30,5 +30,7 @@ std::shared_ptr<shard::Mutation> MakeUpsert(std::shared_ptr<const WriterContext>
 // has these values, the statement starts again.
 std::shared_ptr<shard::Mutation> MakeIndexedUpsert(std::shared_ptr<const WriterContext> context,
                                                    BoundConflictPtr conflict, size_t index);
+// Inserts the proposed row. If a row with that key exists, the statement starts again.
+std::shared_ptr<shard::Mutation> MakeInsertOrRetry();
 
 }  // namespace kalamdb::query

@@ -120,7 +120,10 @@ Status UniqueViolation(const catalog::TableInfo& table, const catalog::IndexInfo
     if (!values.empty()) values += ", ";
     AppendText(&values, value.datum());
   }
-  if (ReachesHiddenRows(table, OnDelete::kSetNull)) values = "...";
+  // The account that builds an index is not the owner of the rows.
+  if (ReachesHiddenRows(table, OnDelete::kSetNull) || (index.building && table.owned())) {
+    values = "...";
+  }
   return AlreadyExists(
       fmt::format("Unique constraint violation: ({}) = ({}) already exists ({})",
                   fmt::join(catalog::IndexParts(table, index), ", "), values, index.name),

@@ -11,14 +11,14 @@ namespace kalamdb::sql {
 namespace {
 
 // The text of an expression in its own parentheses, or of a call; empty: a name stands there.
-Result<std::string> ParseExpression(TokenCursor* cursor) {
+Result<std::string> ParseIndexedExpression(TokenCursor* cursor) {
   const bool call = !cursor->IsSymbol('(') && cursor->IsSymbol('(', 1);
   if (!cursor->IsSymbol('(') && !call) return std::string();
   const size_t begin = cursor->position();
   if (call) cursor->Skip();
   if (!cursor->SkipParentheses()) return cursor->Expected(")");
-  std::string text(call ? cursor->Between(begin, cursor->position())
-                        : cursor->Between(begin + 1, cursor->position() - 1));
+  std::string text(call ? cursor->StoredBetween(begin, cursor->position())
+                        : cursor->StoredBetween(begin + 1, cursor->position() - 1));
   if (text.empty()) return cursor->Expected("an expression");
   return text;
 }
@@ -43,7 +43,7 @@ Status ParseParts(TokenCursor* cursor, IndexSpec* index) {
   // The order of an index changes no answer, and migrations that were made for PostgreSQL name any.
   const bool any_order = cursor->dialect() == Dialect::kPostgres;
   do {
-    Result<std::string> expression = ParseExpression(cursor);
+    Result<std::string> expression = ParseIndexedExpression(cursor);
     if (!expression.ok()) return expression.status();
     if (!expression->empty()) {
       columns.emplace_back();
@@ -112,7 +112,7 @@ Result<StatementVariant> ParseCreateIndex(TokenCursor cursor) {
     return NotImplemented("A GIN index is not unique, and has one expression: to_tsvector(...)");
   }
   if (cursor.Accept("WHERE")) {
-    create.index.condition = cursor.Rest();
+    create.index.condition = cursor.StoredRest();
     if (create.index.condition.empty()) return cursor.Expected("a condition");
     return StatementVariant(std::move(create));
   }

@@ -3,8 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "sql/column_spec.h"
+#include "sql/parser.h"
+#include "sql/tree_walk.h"
 #include "types/convert.h"
 
 namespace kalamdb::sql {
@@ -12,6 +15,39 @@ namespace {
 
 constexpr size_t kMaxLabels = 1000;
 constexpr size_t kMaxLabelBytes = 63;
+
+// Collects the references to a column: where each begins, and how many names it has.
+class ColumnReferences final : public TreeWalk {
+ public:
+  explicit ColumnReferences(std::string_view column) : column_(column) {}
+  std::map<int64_t, size_t> found;
+
+ private:
+  void EnterExpr(ExprPtr* e) override {
+    const Expr& node = **e;
+    if (node.kind == ExprKind::kColumn && node.path.back() == column_) {
+      found[node.location] = node.path.size();
+    }
+  }
+  const std::string_view column_;
+};
+
+// The tokens that name the column, in order. Only the grammar can tell them from a keyword, a
+// function or a type of the same name.
+std::vector<Token> MentionsOf(std::string_view condition, std::string_view column) {
+  std::vector<Token> tokens, mentions;
+  Result<ExprPtr> tree = ParseExpression(condition);
+  if (!tree.ok() || !Lex(condition, &tokens).ok()) return {};
+  ColumnReferences references(column);
+  references.Walk(&*tree);
+  for (size_t i = 0; i < tokens.size(); ++i) {
+    const auto reference = references.found.find(tokens[i].offset);
+    if (reference == references.found.end()) continue;
+    const size_t last = i + 2 * (reference->second - 1);  // behind names and points
+    if (last < tokens.size()) mentions.push_back(tokens[last]);
+  }
+  return mentions;
+}
 
 std::string QuotedLabels(const std::vector<std::string>& labels) {
   std::string text;
@@ -86,23 +122,18 @@ std::string ConditionOn(std::string_view condition, std::string_view column) {
 
 std::string WithColumnRenamed(std::string_view condition, std::string_view from,
                               std::string_view to) {
-  std::vector<Token> tokens;
   std::string text;
   size_t copied = 0;
-  if (!Lex(condition, &tokens).ok()) return std::string(condition);
-  for (size_t i = 0; i < tokens.size(); ++i) {
-    const Token& token = tokens[i];
-    if (token.kind != TokenKind::kWord && token.kind != TokenKind::kQuotedName) continue;
-    if (FoldCase(NameValue(token.In(condition))) != from) continue;
-    // A function, a table or a type may have the same name.
-    const Token next = i + 1 < tokens.size() ? tokens[i + 1] : Token();
-    if (next.symbol == '(' || next.symbol == '.' || next.kind == TokenKind::kString) continue;
-    if (i > 0 && tokens[i - 1].In(condition) == "::") continue;
+  for (const Token& token : MentionsOf(condition, from)) {
     text += condition.substr(copied, token.offset - copied);
     text += fmt::format("\"{}\"", to);
     copied = token.end();
   }
   return text.append(condition.substr(copied));
+}
+
+bool ReadsColumn(std::string_view condition, std::string_view column) {
+  return !MentionsOf(condition, column).empty();
 }
 
 }  // namespace kalamdb::sql

@@ -27,5 +27,6 @@ std::string ConditionOn(std::string_view condition, std::string_view column);
 // The condition with another name for a column.
 std::string WithColumnRenamed(std::string_view condition, std::string_view from,
                               std::string_view to);
+bool ReadsColumn(std::string_view condition, std::string_view column);
 
 }  // namespace kalamdb::sql

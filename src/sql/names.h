@@ -8,6 +8,9 @@
 
 namespace kalamdb::sql {
 
+// Holds the ordinary tables that the server makes for itself.
+inline constexpr std::string_view kDbaNamespace = "dba";
+
 inline constexpr size_t kMaxNameLength = 64;
 
 // Each returns the reason why the name cannot be given to something new, empty when it can. Any

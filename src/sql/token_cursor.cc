@@ -187,6 +187,20 @@ bool TokenCursor::SkipParentheses() {
 
 std::string_view TokenCursor::Rest() const { return Between(at_, tokens_.size()); }
 
+std::string TokenCursor::StoredBetween(size_t from, size_t to) const {
+  std::string text(Between(from, to));
+  if (dialect_ != Dialect::kPostgres) return text;
+  size_t added = 0;
+  for (size_t i = from + 1; i < to; ++i) {
+    if (tokens_[i].kind != TokenKind::kWord || !IsWord(Text(tokens_[i]), "FLOAT")) continue;
+    const std::string_view before = Text(tokens_[i - 1]);
+    const char after = i + 1 < to ? tokens_[i + 1].symbol : '\0';
+    const bool is_type = before == "::" ? after != '(' : IsWord(before, "AS") && after == ')';
+    if (is_type) text.insert(tokens_[i].end() - tokens_[from].offset + added++, 1, '8');
+  }
+  return text;
+}
+
 std::string_view TokenCursor::Between(size_t from, size_t to) const {
   if (from >= to || from >= tokens_.size()) return {};
   const uint32_t begin = tokens_[from].offset;

@@ -34,7 +34,7 @@ Result<StatementVariant> ParseCreateView(std::string_view text, Tokens tokens, T
       return InvalidSql("A view with names for its columns selects them one by one, not by *");
     }
   }
-  create.query = cursor.Rest();
+  create.query = cursor.StoredRest();
   return StatementVariant(std::move(create));
 }
 

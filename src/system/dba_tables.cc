@@ -60,6 +60,8 @@ Status Ensure(catalog::Catalog* catalog, shard::CommandExecutor* executor, int64
     return executor->Execute(std::move(change));
   }
   if (found.code() != ErrorCode::kTableNotFound) return found.status();
+  // An administrator has given the name to something else. That must not keep the server down.
+  if (catalog->CheckFree(kDbaNamespace, name).code() == ErrorCode::kAlreadyExists) return {};
   catalog::TableInfo table;
   table.ns = std::string(kDbaNamespace);
   table.name = std::string(name);

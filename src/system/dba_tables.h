@@ -4,10 +4,11 @@
 
 #include "catalog/catalog.h"
 #include "shard/executor.h"
+#include "sql/names.h"
 
 namespace kalamdb::system {
 
-inline constexpr std::string_view kDbaNamespace = "dba";
+using sql::kDbaNamespace;
 inline constexpr std::string_view kNotificationsTable = "notifications";
 inline constexpr std::string_view kStatsTable = "stats";
 

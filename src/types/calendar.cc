@@ -135,8 +135,10 @@ bool ToInt64(Int128 v, int64_t* out) {
   return *out == v;
 }
 
-// An instant in microseconds, which may lie outside of what a timestamp holds.
-bool ParseInstant(std::string_view text, Int128* micros) {
+// The date and time as they are written, in microseconds, which may lie outside of what a timestamp
+// holds. `offset`: as of TakeOffset.
+bool ParseLocalTime(std::string_view text, Int128* micros, int64_t* offset) {
+  *offset = 0;
   text = Trim(text);
   const bool before_christ = RemoveEra(&text);
   Scanner in(text);
@@ -145,10 +147,9 @@ bool ParseInstant(std::string_view text, Int128* micros) {
   *micros = static_cast<Int128>(days) * kMicrosPerDay;
   if (in.done()) return true;
   int64_t time = 0;
-  int64_t offset = 0;
   if (!in.TakeChar('T') && !in.TakeChar('t') && !in.TakeChar(' ')) return false;
-  if (!TakeTime(&in, &time) || !TakeOffset(&in, &offset) || !in.done()) return false;
-  *micros += time - offset;
+  if (!TakeTime(&in, &time) || !TakeOffset(&in, offset) || !in.done()) return false;
+  *micros += time;
   return true;
 }
 
@@ -193,12 +194,14 @@ void CivilDateFromDays(int64_t days, CivilTime* t) {
 
 bool ParseTimestampMicros(std::string_view text, int64_t* out) {
   Int128 micros = 0;
-  return ParseInstant(text, &micros) && ToInt64(micros, out);
+  int64_t offset = 0;
+  return ParseLocalTime(text, &micros, &offset) && ToInt64(micros - offset, out);
 }
 
 bool ParseDateDays(std::string_view text, int32_t* out) {
   Int128 micros = 0;
-  if (!ParseInstant(text, &micros)) return false;
+  int64_t offset = 0;  // the day is the one that is written
+  if (!ParseLocalTime(text, &micros, &offset)) return false;
   Int128 days = micros / kMicrosPerDay;
   if (micros % kMicrosPerDay < 0) --days;
   *out = static_cast<int32_t>(days);

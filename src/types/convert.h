@@ -66,4 +66,10 @@ CivilTime CivilFromMicros(int64_t micros);
 // A text as a literal of SQL.
 std::string QuoteText(std::string_view text);
 
+// Whether expressions give the same results when a column's type is widened like this. From INT to
+// DECIMAL they do not: 3 / 2 is 1 only for integers.
+inline bool ComputesAlike(const DataType& from, const DataType& to) {
+  return from.kind == to.kind || (IsInteger(from.kind) && IsInteger(to.kind));
+}
+
 }  // namespace kalamdb

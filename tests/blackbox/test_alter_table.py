@@ -147,6 +147,22 @@ class AlterTable(unittest.TestCase):
         self.assertEqual(some.changes(1)[0][1]["v"], "b")
         live.close()
 
+    def test_a_live_query_is_told_to_reload_when_its_names_mean_something_else(self):
+        live = Live(self.server, self.root.token)
+        self.addCleanup(live.close)
+        for i, (query, change) in enumerate((("SELECT id FROM %s WHERE a = 'x'", "DROP a, RENAME b TO a"),
+                                             ("SELECT id, a FROM %s", "DROP a, ADD a TEXT"),
+                                             ("SELECT id FROM %s WHERE n > '5'", "ALTER n TYPE TEXT"))):
+            name = "default.meaning_%d" % i
+            self.root.sql("CREATE TABLE %s (id INT PRIMARY KEY, a TEXT, b TEXT, n INT); INSERT INTO %s VALUES (1, 'x', 'y', 10)" % (name, name))
+            seq = int(self.root.value("SELECT _seq FROM " + name))
+            subscription, unconcerned = live.subscribe(query % name), live.subscribe("SELECT id FROM " + name)
+            self.root.sql("ALTER TABLE %s %s" % (name, change))
+            self.assertEqual(subscription.next()["code"], "RESUME_TOO_OLD")
+            self.assertEqual(live.subscribe(query % name, {"from": seq}).next()["code"], "RESUME_TOO_OLD")
+            self.root.sql("INSERT INTO %s (id) VALUES (2)" % name)
+            self.assertEqual(unconcerned.next()["type"], "change")
+
     def test_what_was_altered_survives_a_crash(self):
         table(self.root, "kept")
         self.root.sql("INSERT INTO n.kept (id, v, n) VALUES (1, 'a', 7)")

@@ -226,6 +226,38 @@ class TestTransactionalDdl(PgTest):
         self.assertEqual(self.rows("INSERT INTO a DEFAULT VALUES RETURNING id, n"), [(1, 7)])
 
 
+class TestMeanings(PgTest):
+    """Views, constraints and types keep the meaning that they have in PostgreSQL."""
+
+    def test_a_rename_changes_only_the_references_to_the_column(self):
+        self.db.execute("""CREATE TABLE renamed (id int PRIMARY KEY, date date, month int,
+                           CHECK (extract(month FROM date) <= 6 AND renamed.month > 0 AND CAST(date AS date) > '2000-01-01'))""")
+        self.db.execute("ALTER TABLE renamed RENAME month TO day; ALTER TABLE renamed RENAME date TO born")
+        self.db.execute("INSERT INTO renamed VALUES (1, '2020-01-20', 1)")
+        self.assertEqual(self.state("INSERT INTO renamed VALUES (2, '2020-12-01', 1)"), "23514")
+        self.assertEqual(self.state("INSERT INTO renamed VALUES (2, '2020-01-01', 0)"), "23514")
+
+    def test_float_has_64_bits(self):
+        self.db.execute("""CREATE TABLE prices (p numeric(10, 2), x float8 CHECK (x::float <= 0.1));
+                           INSERT INTO prices VALUES (1234567.89, 0.1);
+                           CREATE VIEW floats AS SELECT p::float AS a, CAST(p AS float) AS b FROM prices""")
+        self.assertEqual(self.rows("SELECT * FROM floats"), [(1234567.89, 1234567.89)])
+
+    def test_the_columns_of_a_view_have_postgresql_s_names(self):
+        self.db.execute("CREATE TABLE amounts (n int); INSERT INTO amounts VALUES (3); CREATE VIEW totals AS SELECT n, count(*), sum(n) FROM amounts GROUP BY n")
+        self.assertEqual(self.rows("SELECT n, count, sum FROM totals"), [(3, 1, 3)])
+
+    def test_a_timestamp_beside_one_with_a_zone_gets_that_zone(self):
+        self.db.execute("CREATE TABLE instants (plain timestamp, zoned timestamptz); INSERT INTO instants VALUES (NULL, '2024-01-01 12:00+00')")
+        for query in ("SELECT coalesce(plain, zoned) AS at FROM instants", "SELECT plain AS at FROM instants UNION ALL SELECT zoned FROM instants"):
+            self.assertEqual(self.value("SELECT to_char(at AT TIME ZONE 'Asia/Tokyo', 'HH24') FROM (%s) q WHERE at IS NOT NULL" % query), "21")
+
+    def test_an_index_that_cannot_be_built_names_the_reason(self):
+        self.db.execute("CREATE TABLE twice (n int); INSERT INTO twice VALUES (1), (1)")
+        self.assertEqual(self.state("CREATE UNIQUE INDEX ON twice (n)"), "23505")
+        self.assertEqual(self.state("CREATE INDEX ON twice ((1 / (n - 1)))"), "22012")
+
+
 class TestCounters(unittest.TestCase):
     def test_no_value_comes_twice_after_a_crash_and_none_is_left_out_after_a_stop(self):
         server = self.enterContext(PgServer())

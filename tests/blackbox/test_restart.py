@@ -34,6 +34,12 @@ class TestRestart(unittest.TestCase):
             self.assertEqual(root.sql("DELETE FROM r.shared_t WHERE v = 'a'")[0]["row_count"], 1)
             server.login("u", "pw")
 
+    def test_the_server_starts_when_the_name_of_one_of_its_tables_is_taken(self):
+        with Server() as server:
+            server.login().sql("ALTER TABLE dba.notifications RENAME TO other; CREATE SEQUENCE dba.notifications")
+            server.stop()
+            self.assertEqual(server.start().login().rows("SELECT id FROM dba.other"), [])
+
     def test_a_stop_by_signal_is_clean_and_quick(self):
         for sig in (signal.SIGTERM, signal.SIGINT):
             with Server() as server:

@@ -57,6 +57,11 @@ SELECT regexp_replace(room, 'a', '', 'z') FROM e.t
 SELECT sqrt(-n) FROM e.t
 SELECT ln(n - 1) FROM e.t
 SELECT (SELECT id FROM e.t)
+SELECT 'it''s division by zero'::int
+SELECT 'x'::uuid
+SELECT room + true FROM e.t
+SELECT power(0, -n) FROM e.t
+SELECT split_part(room, 'a', 0) FROM e.t
 """.strip().splitlines()
 OF_ADMINS = ["ALTER TABLE e.t DROP COLUMN nope", "ALTER TABLE e.t RENAME COLUMN nope TO other"]
 

@@ -224,3 +224,24 @@ ALTER TABLE avatars ADD COLUMN f FILE DEFAULT '{}'
 
 statement ok
 ALTER TABLE avatars ADD COLUMN f FILE
+
+# A CHECK may judge the rows differently under another kind of type.
+user root
+
+statement ok
+CREATE TABLE halves (id INT PRIMARY KEY, a INT CHECK (a / 2 = 1), b INT)
+
+statement error constraint 'halves_a_check' reads it
+ALTER TABLE halves ALTER a TYPE DECIMAL(20, 2)
+
+statement ok
+ALTER TABLE halves ALTER a TYPE BIGINT, ALTER b TYPE DECIMAL(20, 2)
+
+statement ok
+CREATE TOPIC {ns}.of_halves
+
+statement ok
+ALTER TOPIC {ns}.of_halves ADD SOURCE {ns}.halves ON UPDATE WHERE b > '5'
+
+statement error the source of topic
+ALTER TABLE halves ALTER b TYPE TEXT

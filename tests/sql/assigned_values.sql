@@ -83,3 +83,60 @@ SELECT id, COALESCE(s, CAST(ts AS TEXT)) FROM m WHERE id >= 10 ORDER BY id
 14|1.5
 15|yes
 16|true
+
+# The bulk writes of ORMs, and other ways from a literal to a column.
+statement ok
+CREATE TABLE bulk (id INT PRIMARY KEY, q DECIMAL(20,8))
+
+statement count 4
+INSERT INTO bulk VALUES (1, 0), (2, 0), (3, 0), (4, NULL)
+
+statement ok
+UPDATE bulk SET q = (CASE WHEN id = 1 THEN 123456789.12345678 WHEN id = 0 THEN 1.50 ELSE NULL END)::numeric(20,8) WHERE id = 1
+
+statement ok
+UPDATE bulk SET q = greatest(123456789.12345678, 0.5) WHERE id = 2
+
+statement ok
+UPDATE bulk SET q = nullif(123456789.12345678, 0.5) WHERE id = 3
+
+statement ok
+UPDATE bulk SET q = coalesce(q, 0) + v.x FROM (VALUES (4, 123456789.12345678), (0, 0.5)) v(i, x) WHERE id = v.i
+
+statement ok
+INSERT INTO bulk SELECT p0::int, p1::numeric(20,8) FROM (VALUES (5, 123456789.12345678, 0), (0, 1.5, 1)) AS s(p0, p1, c) WHERE p0 > 0 ORDER BY c
+
+statement ok
+INSERT INTO bulk SELECT * FROM (VALUES (6, 123456789.12345678)) v(a, b)
+
+statement ok
+INSERT INTO bulk SELECT DISTINCT 7, 123456789.12345678
+
+statement ok
+INSERT INTO bulk WITH c(i, x) AS (SELECT 8, 123456789.12345678) SELECT c.* FROM c
+
+statement ok
+INSERT INTO bulk SELECT i, x FROM (SELECT 9 AS i, 123456789.12345678 AS x) s GROUP BY i, x
+
+statement ok
+INSERT INTO bulk SELECT 10, v.column2 FROM bulk b JOIN (VALUES (1, 123456789.12345678)) v ON b.id = v.column1
+
+statement ok
+INSERT INTO bulk VALUES (11, 123456789.12345677 + 0.00000001)
+
+query
+SELECT q, count(*) FROM bulk GROUP BY q
+----
+123456789.12345678|11
+
+# A date is the day that is written, whatever the offset.
+query
+SELECT '2024-03-01T00:00:00+02:00'::date = '2024-03-01'::date, '2024-03-01 23:00:00-05'::date = '2024-03-01'::date
+----
+true|true
+
+statement error not allowed in UPDATE
+UPDATE bulk SET q = row_number() OVER (ORDER BY id) WHERE id > 0
+
+statement error not allowed in UPDATE
+UPDATE bulk SET q = 1 + generate_series(1, 2) WHERE id > 0

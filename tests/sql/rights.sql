@@ -129,3 +129,70 @@ user alice
 
 statement error PERMISSION_DENIED
 SELECT v FROM pub
+
+# The creator of a table changes it only while nobody else keeps rows there.
+statement ok
+CREATE USER TABLE orders (id INT PRIMARY KEY, card TEXT)
+
+statement count 1
+INSERT INTO orders VALUES (1, 'of alice')
+
+statement ok
+ALTER TABLE orders ADD note TEXT
+
+user root
+
+statement count 2
+INSERT INTO orders VALUES (1, 'secret', 'a'), (2, 'secret', 'b')
+
+statement ok
+CREATE TYPE of_root AS ENUM ('a')
+
+statement ok
+CREATE TABLE shown (id INT PRIMARY KEY, other INT REFERENCES summit) WITH (ACCESS_LEVEL = 'PUBLIC')
+
+user alice
+
+statement error Others keep rows
+ALTER TABLE orders DROP card CASCADE
+
+statement error Others keep rows
+ALTER TABLE orders ADD forged TEXT DEFAULT 'x'
+
+statement error Others keep rows
+ALTER TABLE orders RENAME card TO other
+
+statement error Others keep rows
+CREATE INDEX ON orders (card)
+
+statement error Others keep rows
+DROP TABLE orders
+
+statement error PERMISSION_DENIED
+CREATE USER TABLE dba.hers (id INT PRIMARY KEY)
+
+query
+SHOW CREATE TABLE shown
+----
+shown|CREATE TABLE {ns}.shown (↵  id INT PRIMARY KEY,↵  other INT↵) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC')
+
+user service
+
+# The errors of an index quote no row of another account.
+statement error SQL statement failed
+CREATE INDEX ON orders ((CAST(card AS INT)))
+
+statement error (card) = (...)
+CREATE UNIQUE INDEX ON orders (card)
+
+statement error (card) = (...)
+ALTER TABLE orders ADD extra INT, ADD UNIQUE (card)
+
+statement error PERMISSION_DENIED
+ALTER TABLE dba.notifications RENAME TO other
+
+statement error PERMISSION_DENIED
+CREATE SEQUENCE dba.taken
+
+statement error must be owner of type
+DROP TYPE of_root

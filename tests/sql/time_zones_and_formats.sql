@@ -119,3 +119,9 @@ a+b
 
 statement error malformed array literal
 SELECT 'a' = ANY ('[["a"]]')
+
+# A bare text beside a date is a date, and the step of a series of instants is an interval.
+query
+SELECT count(*), max(d::date - '2024-01-01') FROM generate_series('2024-01-01'::date, '2024-01-03'::date, '1 day') g(d)
+----
+3|2

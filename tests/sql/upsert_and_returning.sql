@@ -79,3 +79,38 @@ INSERT INTO mixed (id, d, m) VALUES ((ARRAY[1, 2])[1], 0.5::real, 0.5::real), (2
 ----
 0.5|0.50
 0.1|12345678.99
+
+user root
+
+# A row that is skipped takes no value from the rows behind it.
+statement ok
+CREATE TABLE skipped (id INT PRIMARY KEY, k TEXT UNIQUE)
+
+statement count 1
+INSERT INTO skipped VALUES (1, 'a')
+
+statement count 1
+INSERT INTO skipped VALUES (1, 'b'), (2, 'b'), (3, 'b'), (2, 'c') ON CONFLICT DO NOTHING
+
+statement count 1
+INSERT INTO skipped VALUES (4, 'd'), (4, 'd') ON CONFLICT (k) DO NOTHING
+
+statement count 2
+INSERT INTO skipped VALUES (5, 'd'), (5, 'e') ON CONFLICT (k) DO UPDATE SET k = 'f'
+
+statement error appears multiple times
+INSERT INTO skipped VALUES (6, 'x'), (6, 'y') ON CONFLICT (k) DO NOTHING
+
+statement count 1
+DELETE FROM skipped WHERE id = 1
+
+statement count 1
+INSERT INTO skipped VALUES (1, 'g'), (7, 'g') ON CONFLICT DO NOTHING
+
+query
+SELECT id, k FROM skipped ORDER BY id
+----
+1|g
+2|b
+4|f
+5|e

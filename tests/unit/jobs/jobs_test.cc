@@ -245,6 +245,20 @@ TEST_F(JobsTest, NoMoreRunAtATimeThanAllowed) {
   EXPECT_EQ(counts->running + counts->queued + counts->failed, 0U);
 }
 
+TEST_F(JobsTest, OrdinaryAccountsLeaveWorkersToTheServer) {
+  OpenJobs();
+  Register("work", Succeed);
+  jobs_->Start();
+  for (const char* account : {"ann", "ann", "bob"}) {
+    ASSERT_TRUE(jobs_->Submit({"work", "{}", "", account}).ok());
+  }
+  EXPECT_EQ(workers_.size(), 1U);
+  Submit("work");
+  EXPECT_EQ(workers_.size(), 2U);
+  RunWorkers();
+  for (const auto& [id, job] : All()) EXPECT_EQ(job.status, JobStatus::kCompleted) << id;
+}
+
 TEST_F(JobsTest, RecurringWorkSleepsUntilSomethingIsDue) {
   OpenJobs();
   int runs = 0;
