@@ -7,6 +7,7 @@
 #include "base/durable_file.h"
 #include "cluster/store_copy.h"
 #include "cold/files.h"
+#include "storage/format_file.h"
 
 namespace kalamdb::cluster {
 namespace {
@@ -66,11 +67,11 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, const std::strin
   if (HasStoredLog(data_path)) {
     if (!was_member || IsThere(data_path + kStorageMark))
       return Open(options, data_path, clock, log);
-    log->Error("cluster",
-               "the files of {0}/storage are lost: this node needs a copy. To go on without them, "
-               "delete {0}{1}",
-               data_path, kMemberMark);
-    return EnterAgain(options, data_path, interrupt_fd, clock, log);
+    // A copy is not taken unasked: the disk may only be unmounted.
+    return InvalidOperation(
+        fmt::format("the files of {0}/storage are missing. Put them back, or empty {0} so that "
+                    "this node copies the data of the others. To go on without them, delete {0}{1}",
+                    data_path, kMemberMark));
   }
   if (!first && !IsThere(data_path + "/rocksdb")) {
     KDB_RETURN_IF_ERROR(cold::MakeDirectory(data_path));
@@ -90,6 +91,7 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, const std::strin
         "move {0} away. To begin a new cluster with this data, start once with --first-node",
         data_path));
   }
+  KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data_path));
   return Open(options, data_path, clock, log);
 }
 

@@ -49,6 +49,27 @@ Status LinkTree(const std::string& from, const std::string& to) {
   return error ? FileError("read", from, error) : Status();
 }
 
+// Afterwards `from` is gone. A call that was interrupted can be repeated.
+Status ReplacePart(const fs::path& from, const fs::path& to) {
+  std::error_code error;
+  if (!fs::is_symlink(to, error) || !fs::is_directory(from, error)) {
+    fs::remove_all(to, error);
+    fs::rename(from, to, error);
+    if (!error) return {};
+    if (!fs::is_directory(from)) return FileError("move", from, error);
+  }
+  // The directory is another disk, or a link to one. It stays, and its contents are replaced.
+  for (fs::directory_iterator entry(to, error); !error && entry != fs::directory_iterator();) {
+    if (entry->path().filename() != "lost+found") fs::remove_all(entry->path(), error);
+    if (!error) entry.increment(error);
+  }
+  if (error) return FileError("empty", to, error);
+  KDB_RETURN_IF_ERROR(LinkTree(from, to));
+  KDB_RETURN_IF_ERROR(cold::SyncFileSystem(to));
+  fs::rename(from, from.string() + ".moved", error);
+  return error ? FileError("move", from, error) : Status();
+}
+
 // Closes itself.
 struct File {
   explicit File(const std::string& path)
@@ -327,9 +348,7 @@ Status AdoptCopy(const std::string& data_path) {
     fs::remove_all(fs::path(data_path) / "cache", error);
     for (const char* part : kParts) {
       if (!fs::exists(copy / part, error)) continue;  // an earlier start has moved it
-      fs::remove_all(fs::path(data_path) / part, error);
-      fs::rename(copy / part, fs::path(data_path) / part, error);
-      if (error) return FileError("move", copy / part, error);
+      KDB_RETURN_IF_ERROR(ReplacePart(copy / part, fs::path(data_path) / part));
     }
     KDB_RETURN_IF_ERROR(SyncPath(data_path));
   }

@@ -154,6 +154,7 @@ class Backup {
     const uint64_t last = former.ok()      ? *NumberOfCopy(former->copy)
                           : copies.empty() ? 0
                                            : std::ranges::max(copies);
+    if (!copies.empty() && std::ranges::max(copies) > last + 1) return HoldsOtherFiles();
     copy_ = CopyAt(last + 1);
     std::error_code error;
     fs::remove_all(copy_, error);  // of a try that was cut off
@@ -171,6 +172,11 @@ class Backup {
  private:
   [[nodiscard]] fs::path CopyAt(uint64_t number) const {
     return directory_ / fmt::format("{}{}", kCopyPrefix, number);
+  }
+
+  [[nodiscard]] Status HoldsOtherFiles() const {
+    return InvalidOperation(fmt::format(
+        "'{}' holds other files; a backup needs a directory of its own", directory_.string()));
   }
 
   // The server empties or replaces its own directories.
@@ -195,8 +201,7 @@ class Backup {
       if (const std::optional<uint64_t> number = NumberOfCopy(name)) {
         numbers.push_back(*number);
       } else if (name != kMark && name != kFreshMark) {
-        return InvalidOperation(fmt::format(
-            "'{}' holds other files; a backup needs a directory of its own", directory_.string()));
+        return HoldsOtherFiles();
       }
     }
     if (error) return FileError("read", directory_, error);

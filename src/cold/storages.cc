@@ -367,6 +367,23 @@ Status Storages::Claim(const catalog::StorageInfo& storage) {
   return files->Put(kOwnerMark, OwnerPath(), nullptr);
 }
 
+Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
+  // After a restore the files may be on their way to a new directory.
+  if (!InDirectory(storage) || restored_ || options_.store == nullptr) return {};
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(storage.base_directory, error)) {
+    if (entry.path().filename() != "lost+found") return {};
+  }
+  return ForEachSegment(
+      *options_.store, nullptr, "", [&](std::string_view, const Segment& segment) -> Result<bool> {
+        if (segment.storage_id != storage.id) return true;
+        return StorageError(
+            fmt::format("the directory of the storage '{}' is empty: mount it "
+                        "again. If its files are lost for good, create an empty file {} there",
+                        storage.id, kOwnerMark));
+      });
+}
+
 Result<std::shared_ptr<FileStore>> Storages::OpenOwn(const catalog::StorageInfo& storage) {
   if (storage.id != catalog::kLocalStorage) {
     std::unique_lock lock(mutex_);
@@ -376,6 +393,7 @@ Result<std::shared_ptr<FileStore>> Storages::OpenOwn(const catalog::StorageInfo&
     // Another server may have taken over since. A directory's mark is cheap to read each time.
     if (!claimed || (InDirectory(storage) && FirstLine(storage.base_directory + "/" + kOwnerMark) !=
                                                  FirstLine(OwnerPath()))) {
+      KDB_RETURN_IF_ERROR(CheckMounted(storage));
       KDB_RETURN_IF_ERROR(Claim(storage));
       lock.lock();
       claimed_[storage.id] = storage.updated_millis;

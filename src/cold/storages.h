@@ -31,6 +31,8 @@ bool InDirectory(const catalog::StorageInfo& storage);
 
 struct StorageOptions {
   std::string data_path;
+  // Names the segments. It outlives the storages, and may be null.
+  const storage::HotStore* store = nullptr;
   uint64_t cache_bytes = 1 << 30;
   // Of object stores: to connect, and for a transfer in which nothing moves.
   uint64_t connect_seconds = 10, stall_seconds = 60;
@@ -109,6 +111,9 @@ class Storages {
   Result<LocalFile> FindFile(const Segment& segment, const StopToken* stop);
   // The directory of this machine that has the file; empty: it is in an object store.
   Result<std::string> DirectoryWith(const catalog::StorageInfo& storage, const std::string& path);
+  // kStorage if the storage has segments, and its directory is empty. New files would be hidden
+  // when the real directory is mounted again, and deleted ones would come back.
+  [[nodiscard]] Status CheckMounted(const catalog::StorageInfo& storage) const;
   // The files of a storage that this server may change.
   Result<std::shared_ptr<FileStore>> OpenOwn(const catalog::StorageInfo& storage);
   [[nodiscard]] bool IsReplicated(std::string_view storage_id) const {

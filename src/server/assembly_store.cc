@@ -32,19 +32,6 @@ void CleanTemporary(const std::string& path) {
     std::filesystem::remove_all(entry, error);
 }
 
-// The first start makes storage/ after the store. An empty store beside it would hide the loss, and
-// its flushes would overwrite the files of the real one.
-Status CheckStoreIsThere(const std::string& data) {
-  std::error_code error;
-  const auto has = [&](const char* part) { return std::filesystem::exists(data + part, error); };
-  if (!has("/FORMAT") || !has("/storage")) return {};
-  if (has("/rocksdb") && !std::filesystem::is_empty(data + "/rocksdb", error)) return {};
-  return InvalidOperation(
-      fmt::format("the store {0}/rocksdb is missing. Put it back, or move {0} away to begin with "
-                  "an empty database",
-                  data));
-}
-
 storage::StoreOptions StoreOptionsOf(const ServerConfig& config) {
   const RocksDbSection& r = config.storage.rocksdb;
   storage::StoreOptions o;
@@ -80,7 +67,7 @@ Status Assembly::Impl::OpenFiles() {
   if (restored) log->Warn("storage", "a backup was restored; what was there is in before-restore/");
   KDB_RETURN_IF_ERROR(MakeDirectories(data + "/tmp"));
   // A member of a cluster copies what it lacks.
-  if (node == nullptr) KDB_RETURN_IF_ERROR(CheckStoreIsThere(data));
+  if (node == nullptr) KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data));
   const shard::ShardMap shards;
   KDB_RETURN_IF_ERROR(
       storage::CheckOrCreateFormat(data, shards.user_shards, [&](int earlier) -> Status {
@@ -103,7 +90,7 @@ Status Assembly::Impl::OpenFiles() {
   }
   KDB_RETURN_IF_ERROR(opened.status());
   store = opened.Take();
-  return MakeDirectories(data + "/storage");
+  return MakeDirectories(data + "/storage");  // last: see CheckStoreIsThere
 }
 
 Status Assembly::Impl::OpenStore() {
@@ -116,6 +103,7 @@ Status Assembly::Impl::OpenStore() {
   catalog->set_term_binder(query::BindIndexTerms);
   cold::StorageOptions storage_options;
   storage_options.data_path = data;
+  storage_options.store = store.get();
   if (node != nullptr) {
     file_replicas = std::make_unique<cluster::FileEntryWriter>(
         data, [this](std::string entry) { return node->AgreeOnFiles(std::move(entry)); });

@@ -21,7 +21,10 @@ bool IsForAuth(const net::RequestHead& head) { return head.path().starts_with("/
 
 // A download lasts as long as its client likes, so it must not take the threads of statements.
 bool IsDownload(const net::RequestHead& head) {
-  return head.method == net::Method::kGet && !head.path().starts_with("/v1/api/");
+  constexpr std::string_view kPaths[] = {"/v1/files/", "/v1/api/files/", "/api/v1/files/",
+                                         "/v1/exports/"};
+  return std::ranges::any_of(kPaths,
+                             [&](std::string_view p) { return head.path().starts_with(p); });
 }
 
 // Whose share of the threads a request takes. The leader judges the token again.

@@ -63,6 +63,16 @@ Status LockDataDirectory(const std::string& directory) {
       fmt::format("data directory '{}' is in use by another process", directory));
 }
 
+Status CheckStoreIsThere(const std::string& directory) {
+  std::error_code ec;
+  const auto has = [&](const char* part) { return fs::exists(fs::path(directory) / part, ec); };
+  if (!has("FORMAT") || !has("storage") || has("rocksdb/CURRENT")) return {};
+  return InvalidOperation(
+      fmt::format("the store {0}/rocksdb or its file CURRENT is missing. Put it back, or move {0} "
+                  "away to begin with an empty database",
+                  directory));
+}
+
 Status CheckOrCreateFormat(const std::string& directory, int user_shards,
                            const std::function<Status(int earlier)>& before_change) {
   std::error_code ec;

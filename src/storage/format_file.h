@@ -28,6 +28,11 @@ inline constexpr std::string_view kOwnerHashName = "fnv1a64";
 Status CheckOrCreateFormat(const std::string& directory, int user_shards,
                            const std::function<Status(int earlier)>& before_change);
 
+// kInvalidOperation if the directory has had a store, and has none now. An empty one would hide the
+// loss, and its flushes would overwrite the files of the real one. The sign is storage/, which the
+// first start makes after the store.
+Status CheckStoreIsThere(const std::string& directory);
+
 // Creates the directory if it is missing and locks it until the process ends. kInvalidOperation
 // when another process has locked it. RocksDB's own lock comes too late: before a server opens the
 // store, it may move the store away for a restore, an upgrade or a copy from another node.

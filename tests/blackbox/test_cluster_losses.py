@@ -63,13 +63,20 @@ class TestLosses(ClusterTest):
         os.mkdir(log)  # a disk that is not mounted
         self.assertRaisesRegex(RuntimeError, "its log is gone", nodes[2].start)
 
-    def test_a_member_without_its_files_copies_them(self):
+    def test_a_member_without_its_files_is_refused_and_copies_them_to_its_other_disk(self):
         first, second, _ = self.serve()
         flush(self.root, "default.t")
         until(lambda: files(first) == files(second) != {}, "the same files")
         second.stop()
-        shutil.rmtree(second.directory + "/data/storage")
+        data, disk = second.directory + "/data", second.directory + "/disk"
+        shutil.rmtree(data + "/storage")
+        os.mkdir(disk)
+        os.symlink(disk, data + "/storage")
+        self.assertRaisesRegex(RuntimeError, "storage are missing", second.start)
+        for part in ("/log", "/rocksdb"):
+            shutil.rmtree(data + part)
         second.start()
+        self.assertTrue(os.path.islink(data + "/storage"))
         self.assertEqual(files(second), files(first))
         self.cluster.settle()
         self.cluster.hand_to(second)

@@ -39,12 +39,14 @@ class TestStore(MistakeTest):
     def test_a_start_without_a_part_of_the_store_is_refused_and_changes_nothing(self):
         self.restart()  # the store has table files now
         self.server.stop()
-        for part, words in (("/rocksdb/CURRENT", "CURRENT is missing"), ("/rocksdb", "rocksdb is missing")):
+        for part in ("/rocksdb/CURRENT", "/rocksdb"):
             shutil.move(self.data + part, self.elsewhere + "/part")
+            os.makedirs(self.data + "/rocksdb/lost+found")  # a new disk has that
             before = files_of(self.data)
             for _ in range(2):
-                self.assertRaisesRegex(RuntimeError, words, self.server.start)
+                self.assertRaisesRegex(RuntimeError, "CURRENT is missing", self.server.start)
             self.assertEqual(files_of(self.data), before)
+            os.removedirs(self.data + "/rocksdb/lost+found")
             shutil.move(self.elsewhere + "/part", self.data + part)
         self.root = self.server.start().login()
         self.assertEqual(self.ids(), [1])
@@ -76,6 +78,17 @@ class TestStorages(MistakeTest):
             mark.write("0" * 64)
         self.root.sql("INSERT INTO u VALUES (2)")
         self.assertIn("belongs to another server", run_job(self.root, "STORAGE FLUSH TABLE default.u")["message"])
+
+    def test_nothing_is_written_to_a_directory_that_is_not_mounted(self):
+        aside = self.server.directory + "/aside"
+        shutil.move(self.elsewhere, aside)
+        os.mkdir(self.elsewhere)
+        self.root.sql("INSERT INTO u VALUES (2)")
+        self.assertIn("mount it again", run_job(self.root, "STORAGE FLUSH TABLE default.u")["message"])
+        os.rmdir(self.elsewhere)  # it is still empty
+        shutil.move(aside, self.elsewhere)
+        flush(self.root, "default.u")
+        self.assertEqual(self.ids("u"), [1, 2])
 
     def test_the_local_storage_of_another_server_is_refused(self):
         with Server() as other:
@@ -127,8 +140,10 @@ class TestBackups(MistakeTest):
         before = files_of(self.elsewhere)
         with Server() as other:
             self.assertIn("backup of another server", self.backup(root=other.login())["message"])
-        os.mkdir(self.elsewhere + "/copy-of-mine")
-        self.assertIn("holds other files", self.backup()["message"])
+        for name in ("/copy-of-mine", "/copy-20240131"):
+            os.mkdir(self.elsewhere + name)
+            self.assertIn("holds other files", self.backup()["message"])
+            os.rmdir(self.elsewhere + name)
         self.assertEqual(files_of(self.elsewhere), before)
 
     def test_a_backup_that_fails_keeps_a_copy_whose_mark_is_lost(self):
