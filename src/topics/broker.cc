@@ -239,9 +239,9 @@ void Broker::Work() {
 }
 
 // A group that reads from any partition may never acknowledge anything in a quiet one. Without a
-// stored start, it would begin there at a later "latest" after a restart.
+// stored start, it would begin there wherever its first fetch after a restart says.
 Status Broker::StoreStart(const Fetch& fetch) {
-  if (fetch.partition || fetch.group.empty() || fetch.start.kind != Start::Kind::kLatest) return {};
+  if (fetch.partition || fetch.group.empty()) return {};
   shard::Command command;
   {
     const std::lock_guard lock(mutex_);
@@ -331,7 +331,7 @@ Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
     batch.messages = read.Take();
     batch.next_offset = end;
     batch.has_more = end < claim.end || end - claim.begin == request.limit ||
-                     (info.max_deliveries != 0 && claim.delivery == info.max_deliveries);
+                     (info.max_deliveries != 0 && claim.delivery >= info.max_deliveries);
     batch.partitions = info.partitions;
     batch.delivery = claim.delivery;
     return std::optional(std::move(batch));

@@ -35,7 +35,7 @@ std::optional<Claims::Claim> Claims::Take(const Request& request, int64_t end) {
   int64_t limit = request.limit;
   if (request.max_deliveries != 0) {
     if (claim.delivery >= request.max_deliveries) limit = 1;
-    claim.dead = claim.delivery > request.max_deliveries;
+    claim.dead = claim.delivery > request.max_deliveries && first->second.alone;
   } else if (again) {
     // Nobody counts deliveries, so the batch may go on over what follows.
     for (auto next = std::next(first);
@@ -48,8 +48,9 @@ std::optional<Claims::Claim> Claims::Take(const Request& request, int64_t end) {
   claim.end = std::min(claim.end, claim.begin + limit);
 
   SplitAt(claim.end);
-  ranges_[claim.begin] = {claim.end, claim.dead ? 0 : request.consumer, request.expires,
-                          claim.delivery, request.ordered};
+  ranges_[claim.begin] = {claim.end,       claim.dead ? 0 : request.consumer,
+                          request.expires, claim.delivery,
+                          request.ordered, claim.end == claim.begin + 1};
   ranges_.erase(ranges_.upper_bound(claim.begin), ranges_.lower_bound(claim.end));
   cursor_ = std::max(cursor_, claim.end);
   return claim;

@@ -37,7 +37,8 @@ class Claims {
     bool dead = false;
   };
   // Claims expired messages first, then new ones below `end`. For its last delivery a message is
-  // claimed alone, so that its neighbours do not fail with it.
+  // claimed alone, so that its neighbours do not fail with it. That also holds if it had more
+  // deliveries before the limit was set.
   std::optional<Claim> Take(const Request& request, int64_t end);
   // The part of a claim from `from` on did not reach its consumer, and does not count as delivered.
   void GiveBack(const Request& request, int64_t from);
@@ -71,7 +72,8 @@ class Claims {
     ConsumerId consumer;
     int64_t expires;
     uint32_t deliveries;
-    bool ordered;  // whoever got it had all open messages before it
+    bool ordered;        // whoever got it had all open messages before it
+    bool alone = false;  // its last delivery was this one message
   };
   using Ranges = std::map<int64_t, Range>;  // by first offset
 

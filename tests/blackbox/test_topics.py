@@ -318,6 +318,14 @@ class Groups(TopicCase):
         consumer = self.consumer(partition_id="any", start="Latest")
         self.assertEqual(sum(len(consumer.offsets()) for _ in range(4)), 20)
 
+    def test_a_group_of_any_partition_that_began_at_the_earliest_keeps_its_open_messages(self):
+        self.make()
+        self.insert(2)
+        self.assertEqual(self.consumer(partition_id="any", start="Earliest").offsets(), [0, 1])
+        self.server.kill()
+        self.server.start()
+        self.assertEqual(self.consumer(partition_id="any", start="Latest").offsets(), [0, 1])
+
     def test_a_group_gets_what_comes_behind_a_clear_and_nothing_from_before_commits_again(self):
         self.make()
         consumer = self.consumer(start="Latest")

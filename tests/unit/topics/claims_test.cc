@@ -103,6 +103,19 @@ TEST_F(ClaimsTest, AGroupThatNeverAcknowledgesStopsGettingNewMessages) {
 }
 
 // Consumers fetch, handle a part, acknowledge late or never, and are replaced by others.
+TEST_F(ClaimsTest, ALimitThatIsSetLaterGivesEachMessageADeliveryOfItsOwn) {
+  for (int i = 0; i < 4; ++i, now_ += kVisibility) Take(kAnn, 10);
+  max_deliveries_ = 2;
+  EXPECT_EQ(Take(kAnn, 10), Offsets(0, 1));
+  EXPECT_FALSE(last_.dead);
+  now_ += kVisibility;
+  EXPECT_EQ(Take(kAnn, 10), Offsets(0, 1));
+  EXPECT_TRUE(last_.dead);
+  claims_.Remove(0);
+  EXPECT_EQ(Take(kAnn, 10), Offsets(1, 2));
+  EXPECT_FALSE(last_.dead);
+}
+
 TEST_F(ClaimsTest, ProgressNeverPassesAMessageThatNobodyHandled) {
   for (uint64_t seed = 0; seed < 200; ++seed) {
     std::mt19937_64 random(seed);
