@@ -10,7 +10,8 @@ namespace {
 std::string_view WithoutValues(Reason reason) {
   switch (reason) {
     case Reason::kIndexValueTooLong:
-      return {};  // its message quotes no value
+    case Reason::kActiveTransaction:
+      return {};  // their messages quote no value
     case Reason::kTsQuerySyntax:
       return "syntax error in tsquery: put &, | or <-> between words, or use websearch_to_tsquery";
     case Reason::kTsVectorSyntax:

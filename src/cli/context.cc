@@ -5,6 +5,7 @@
 
 #include <thread>
 
+#include "base/error_words.h"
 #include "cli/spinner.h"
 #include "cli/subscribe.h"
 #include "cli/table_description.h"
@@ -87,10 +88,28 @@ void NoteTransaction(Context* context, std::string_view sql,
   if (looked_at && (known || end == client::TransactionEnd::kRollback)) open.clear();
 }
 
+// A script or a copy is faster than the server's rate limits allow. Those are per second, so the
+// request is sent again after one.
+Result<client::SqlReply> SendWithinRate(Context* context, std::string_view sql,
+                                        std::string_view transaction) {
+  constexpr int kMostPauses = 5;
+  for (int pauses = 0;; ++pauses) {
+    Result<client::SqlReply> reply =
+        context->session->Execute(sql, {}, context->namespace_id, transaction);
+    const bool too_soon = reply.ok() && reply->http_status == 429 && !reply->ok() &&
+                          reply->error->message.find(error_words::kRateLimit) != std::string::npos;
+    if (!too_soon || pauses == kMostPauses) return reply;
+    std::this_thread::sleep_for(std::chrono::milliseconds(1050));
+  }
+}
+
 Result<client::SqlReply> Send(Context* context, std::string_view sql) {
   if (AsciiLower(sql).find("file(") != std::string_view::npos) {
     KDB_ASSIGN_OR_RETURN(const client::FileCalls files, client::TakeFileCalls(sql));
     if (!files.calls.empty()) {
+      if (!context->transaction.empty()) {
+        return InvalidOperation("A statement that uploads a file cannot be part of a transaction");
+      }
       Result<client::SqlReply> reply = ExecuteWithFiles(context, files);
       AddExcerpt(files.sql, &reply);
       if (!reply.ok()) return WithDiagnostics(*context, reply.status());
@@ -101,8 +120,7 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
   const bool opens = context->transaction.empty() && client::OpensTransaction(sql);
   const std::string transaction = opens ? "begin" : context->transaction;
   for (int64_t attempt = 0;; ++attempt) {
-    Result<client::SqlReply> reply =
-        context->session->Execute(sql, {}, context->namespace_id, transaction);
+    Result<client::SqlReply> reply = SendWithinRate(context, sql, transaction);
     NoteTransaction(context, sql, reply);
     AddExcerpt(sql, &reply);
     const bool network =
@@ -119,6 +137,13 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
 }  // namespace
 
 Result<client::SqlReply> Execute(Context* context, std::string_view sql) {
+  if (const auto parts = client::SplitAtOpenBegin(sql)) {
+    Result<client::SqlReply> before = Execute(context, parts->first);
+    if (!before.ok() || !before->ok()) return before;
+    KDB_ASSIGN_OR_RETURN(client::SqlReply rest, Execute(context, parts->second));
+    rest.results.insert(rest.results.begin(), before->results.begin(), before->results.end());
+    return rest;
+  }
   Result<client::SqlReply> reply = Send(context, sql);
   Statistics& statistics = context->statistics;
   ++statistics.requests;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <cfloat>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -149,20 +150,36 @@ class CsvSource : public RowSource {
   std::vector<std::string> columns_;
 };
 
-Status ReadObject(const boost::json::value& value, uint64_t line, TextRow* row) {
+// Whether the text has more digits in a row than a double holds.
+bool HasLongNumber(std::string_view text) {
+  int digits = 0;
+  for (const char c : text) {
+    if (c != '.') digits = c >= '0' && c <= '9' ? digits + 1 : 0;
+    if (digits > DBL_DIG) return true;
+  }
+  return false;
+}
+
+// `text` is what `value` was parsed from.
+Status ReadObject(const boost::json::value& value, std::string_view text, uint64_t line,
+                  TextRow* row) {
   const boost::json::object* object = value.if_object();
   if (object == nullptr || object->empty()) {
     return Wrong(fmt::format("line {}: a row is an object with columns", line));
   }
   *row = {};
+  const std::vector<std::string> written = client::WrittenValues(text);
+  if (written.size() != object->size())
+    return Wrong(fmt::format("line {}: a column is named twice", line));
   for (const auto& [name, cell] : *object) {
+    const std::string& own_text = written[row->columns.size()];
     row->columns.emplace_back(name);
     if (cell.is_null()) {
       row->values.emplace_back();
     } else if (cell.is_string()) {
       row->values.emplace_back(std::string(cell.get_string()));
     } else {
-      row->values.emplace_back(client::CompactJson(cell));
+      row->values.emplace_back(HasLongNumber(own_text) ? own_text : client::CompactJson(cell));
     }
   }
   return Status::Ok();
@@ -182,7 +199,7 @@ class JsonLinesSource : public RowSource {
     } while (Trim(text).empty());
     const Result<boost::json::value> value = client::ParseJson(text);
     if (!value.ok()) return Wrong(fmt::format("line {}: {}", line_, value.status().message()));
-    KDB_RETURN_IF_ERROR(ReadObject(*value, line_, row));
+    KDB_RETURN_IF_ERROR(ReadObject(*value, text, line_, row));
     return true;
   }
   [[nodiscard]] uint64_t line() const override { return line_; }
@@ -218,13 +235,12 @@ class JsonArraySource : public RowSource {
     KDB_ASSIGN_OR_RETURN(const std::string text, ReadFile(path));
     KDB_ASSIGN_OR_RETURN(boost::json::value value, client::ParseJson(text));
     if (!value.is_array()) return Wrong("a JSON file holds an array of rows");
-    return std::unique_ptr<RowSource>(
-        new JsonArraySource(std::move(value.get_array()), text.size()));
+    return std::unique_ptr<RowSource>(new JsonArraySource(std::move(value.get_array()), text));
   }
 
   Result<bool> Next(TextRow* row) override {
     if (at_ == rows_.size()) return false;
-    KDB_RETURN_IF_ERROR(ReadObject(rows_[at_], at_ + 1, row));
+    KDB_RETURN_IF_ERROR(ReadObject(rows_[at_], texts_[at_], at_ + 1, row));
     ++at_;
     return true;
   }
@@ -232,10 +248,11 @@ class JsonArraySource : public RowSource {
   [[nodiscard]] uint64_t position() const override { return bytes_ * at_ / rows_.size(); }
 
  private:
-  JsonArraySource(boost::json::array rows, uint64_t bytes)
-      : rows_(std::move(rows)), bytes_(bytes) {}
+  JsonArraySource(boost::json::array rows, std::string_view text)
+      : rows_(std::move(rows)), texts_(client::WrittenValues(text)), bytes_(text.size()) {}
 
   boost::json::array rows_;
+  std::vector<std::string> texts_;  // of the rows
   uint64_t bytes_;
   size_t at_ = 0;
 };

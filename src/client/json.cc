@@ -95,6 +95,34 @@ Result<json::value> ParseJson(std::string_view text) {
   return value;
 }
 
+std::vector<std::string> WrittenValues(std::string_view container) {
+  std::vector<std::string> values;
+  std::string value;
+  int depth = 0;
+  bool in_string = false;
+  for (size_t i = 0; i < container.size(); ++i) {
+    const char c = container[i];
+    if (in_string) {
+      value += c;
+      if (c == '\\' && i + 1 < container.size()) value += container[++i];
+      in_string = c != '"';
+      continue;
+    }
+    if (c == '{' || c == '[') ++depth;
+    const bool outermost =
+        depth == 1 && std::string_view("{[:,]}").find(c) != std::string_view::npos;
+    if (c == '}' || c == ']') --depth;
+    if (outermost) {
+      if (c != ':' && !value.empty()) values.push_back(value);
+      value.clear();
+    } else if (c > ' ') {
+      value += c;
+      in_string = c == '"';
+    }
+  }
+  return values;
+}
+
 std::string_view StringMember(const json::object& object, std::string_view name) {
   return TextMember(object, name);
 }

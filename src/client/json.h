@@ -4,6 +4,7 @@
 #include <boost/json/value.hpp>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/status.h"
 
@@ -11,6 +12,10 @@ namespace kalamdb::client {
 
 // Parses a whole document; kInvalidInput when the text is not JSON, or nested too deeply.
 Result<boost::json::value> ParseJson(std::string_view text);
+
+// The values of a valid array or object as they are written, without blanks. ParseJson rounds long
+// numbers; these texts have all their digits.
+std::vector<std::string> WrittenValues(std::string_view container);
 
 // A text as JSON, quotes included.
 std::string JsonText(std::string_view text);

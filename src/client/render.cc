@@ -299,7 +299,9 @@ std::string RenderJsonLines(const SqlResult& result, TimestampFormat timestamps)
     json::object line;
     for (size_t i = 0; i < result.columns.size() && i < cells->size(); ++i) {
       const ReplyColumn& column = result.columns[i];
-      line[column.name] = ReadableCell((*cells)[i], column.data_type, timestamps);
+      std::string name = column.name;
+      for (int n = 2; line.contains(name); ++n) name = fmt::format("{}_{}", column.name, n);
+      line[name] = ReadableCell((*cells)[i], column.data_type, timestamps);
     }
     AppendCompactJson(&out, line);
     out += '\n';

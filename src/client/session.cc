@@ -87,6 +87,21 @@ bool OpensTransaction(std::string_view sql) {
          TransactionEndIn(sql) == TransactionEnd::kNone;
 }
 
+std::optional<std::pair<std::string, std::string>> SplitAtOpenBegin(std::string_view sql) {
+  const std::vector<std::string> statements = SplitStatements(sql);
+  size_t begin = 0;
+  for (size_t i = 0; i < statements.size(); ++i) {
+    if (OpensTransaction(statements[i])) begin = i;
+    if (TransactionEndIn(statements[i]) != TransactionEnd::kNone) begin = 0;
+  }
+  if (begin == 0) return std::nullopt;
+  std::pair<std::string, std::string> parts;
+  for (size_t i = 0; i < statements.size(); ++i) {
+    (i < begin ? parts.first : parts.second) += statements[i] + "\n;\n";
+  }
+  return parts;
+}
+
 Result<HttpResponse> Session::PostJson(std::string_view path, std::string body) {
   HttpRequest request;
   request.method = "POST";

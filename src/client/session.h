@@ -3,6 +3,7 @@
 
 #include <boost/json/array.hpp>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -88,6 +89,9 @@ enum class TransactionEnd { kNone, kCommit, kRollback };
 TransactionEnd TransactionEndIn(std::string_view sql);
 // True for text that begins a transaction and does not end it.
 bool OpensTransaction(std::string_view sql);
+// Splits a text such as "COMMIT; BEGIN" before a later BEGIN that it leaves open, because only the
+// first statement of a request can open a transaction for further requests. None: it has no such.
+std::optional<std::pair<std::string, std::string>> SplitAtOpenBegin(std::string_view sql);
 
 // True for text whose statements are all SELECT (also behind WITH), SHOW, DESCRIBE or EXPLAIN.
 bool IsReadOnlyText(std::string_view sql);

@@ -87,6 +87,11 @@ AddressGuard::Verdict AddressGuard::OnRequest(const IpAddress& address, int64_t 
   std::lock_guard lock(mutex_);
   Entry* e = Find(address, now_millis);
   if (e->banned_until > now_millis) return Verdict::kBanned;
+  // A client that has waited as it was told is not on its way to its first ban.
+  if (e->violations < kViolationsBeforeBan &&
+      now_millis - e->bucket.at_millis >= kFullAgainMillis) {
+    e->violations = 0;
+  }
   if (e->bucket.Take(config_.max_requests_per_ip_per_sec, now_millis)) return Verdict::kAllowed;
   ++e->violations;
   if (e->violations >= kViolationsBeforeBan) {

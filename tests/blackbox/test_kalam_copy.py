@@ -35,6 +35,29 @@ class TestCopy(ServedCase):
             self.assertEqual(self.ok("-c", "\\copy default.copy FROM '~/%s';" % name), "3 rows copied\n")
             self.assertEqual(self.rows("copy"), self.rows("origin"), name)
 
+    def test_long_numbers_of_json_keep_their_digits(self):
+        row = '{"id": 1, "s": "a,\\"]", "d": 12345678901234567.89, "j": {"n": [123456789012345678901234, "a b"]}}'
+        for name, text in (("long.jsonl", row), ("long.json", "[%s]" % row)):
+            self.root.sql("DROP TABLE IF EXISTS longs; CREATE TABLE longs (id INT PRIMARY KEY, s TEXT, d DECIMAL(30, 2), j JSON)")
+            self.ok("-c", "\\copy longs FROM " + self.write(name, text))
+            self.assertEqual(self.root.rows("SELECT s, d, j::text FROM longs"), [['a,"]', "12345678901234567.89", '{"n":[123456789012345678901234,"a b"]}']])
+
+    def test_json_lines_lose_no_column_of_the_same_name(self):
+        self.assertEqual(json.loads(self.ok("--jsonl", "-c", "SELECT 1 AS a, 2 AS a")), {"a": 1, "a_2": 2})
+
+    def test_a_script_waits_when_it_is_too_fast_for_the_server(self):
+        with Server(extra="[rate_limit]\nmax_queries_per_sec = 20\n") as server:
+            script = self.write("fast.sql", "CREATE TABLE t (id INT PRIMARY KEY);\n" + "".join("INSERT INTO t VALUES (%d);\n" % i for i in range(50)) + "SELECT count(*) + 1000 FROM t;")
+            done = self.kalam("-f", script, url="http://127.0.0.1:%d" % server.port)
+            self.assertEqual((done.returncode, "1050" in done.stdout), (0, True), done.stderr)
+
+    def test_a_rollback_takes_back_all_that_the_shell_has_sent_since_a_begin(self):
+        self.root.sql("CREATE TABLE undone (id INT PRIMARY KEY, f FILE)")
+        done = self.kalam(text="BEGIN;\nINSERT INTO undone (id) VALUES (1);\nCOMMIT; BEGIN;\nINSERT INTO undone (id) VALUES (2);\n"
+                               "INSERT INTO undone VALUES (3, file('%s'));\nROLLBACK;\n" % self.write("a.txt", "a"))
+        self.assertIn("cannot be part of a transaction", done.stdout + done.stderr)
+        self.assertEqual(self.root.rows("SELECT id FROM undone"), [[1]])
+
     def test_batches_shrink_to_what_the_account_may_write(self):
         self.root.sql("CREATE USER 'writer' WITH PASSWORD 'a-long-Password-1' ROLE user; CREATE USER TABLE default.notes (id INT PRIMARY KEY, body TEXT);"
                       "CREATE INDEX ON default.notes USING GIN (to_tsvector('simple', body))")

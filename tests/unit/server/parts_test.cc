@@ -61,6 +61,17 @@ TEST(AddressGuard, BansAfterTenViolationsForLongerAndLonger) {
   EXPECT_TRUE(guard.Banned(a, now + 19'000));
 }
 
+TEST(AddressGuard, NeverBansAClientThatWaitsAfterEachRefusal) {
+  RateLimitSection config;
+  config.max_requests_per_ip_per_sec = 1;
+  AddressGuard guard(config);
+  const IpAddress a = *IpAddress::Parse("203.0.113.5");
+  for (int64_t now = 1000; now < 30'000; now += 1000) {
+    EXPECT_EQ(guard.OnRequest(a, now), AddressGuard::Verdict::kAllowed) << now;
+    EXPECT_EQ(guard.OnRequest(a, now), AddressGuard::Verdict::kTooManyRequests) << now;
+  }
+}
+
 TEST(AddressGuard, IsBoundedAndKeepsTheBanned) {
   RateLimitSection config;
   config.max_requests_per_ip_per_sec = 1;
