@@ -15,6 +15,7 @@ const PAUSE = 1000;  // ms before a query that failed for the moment is tried ag
 const RENEW_BEFORE = 60000;  // ms before a token expires
 const SILENCE = 20000;  // ms without a message before the server is asked whether it is there
 const PAGE = 1000;  // rows
+const RETRIES = 20;  // queries in one PAUSE; each takes two of the 50 messages that a server allows
 
 async function reading(url, answer) {
   try {
@@ -95,8 +96,9 @@ class Database {
   #connect() { this.#connection ??= new Connection(this, this.#base, this.#queries, this.#options.onStatus); }
 
   async logout() {
-    const token = this.#refresh;
     this.close();
+    if (this.#renewing) await this.#renewing.catch(() => {});  // it would bring the login back
+    const token = this.#refresh;
     this.#token = this.user = null;
     this.#options.storage?.removeItem(this.#key);
     await this.#auth('logout', undefined, token);
@@ -170,7 +172,9 @@ class Database {
     }
     if (this.#token || user === undefined) {  // in a browser the cookie of an earlier login does as well
       try {
-        return this.#take(await this.#auth('refresh', undefined, this.#refresh));
+        const answer = await this.#auth('refresh', undefined, this.#refresh);
+        // Another tab may have logged in as somebody else.
+        return this.user && this.user.id !== answer.user.id ? this.#enter(answer) : this.#take(answer);
       } catch (error) {
         if (error.status !== 401) throw error;
         if (user === undefined) throw new KalamError('Not logged in', error.code, 401);
@@ -220,6 +224,7 @@ class Connection {
   #timer;
   #refusals = 0;
   #ended = false;
+  #skipped = new Set();  // queries that may have to subscribe again
   ready = false;
 
   constructor(db, base, queries, onStatus = status => status === 'offline' && console.warn(`${base} cannot be reached; trying again`)) {
@@ -298,10 +303,22 @@ class Connection {
     for (const query of [...this.#queries.values()]) query.fail(error);
   }
 
+  #retrySome() {
+    let left = RETRIES;
+    for (const query of this.#skipped) {
+      this.#skipped.delete(query);
+      if (!this.#ended && query.retry() && !--left) break;
+    }
+    if (this.#skipped.size) setTimeout(() => this.#retrySome(), PAUSE);
+  }
+
   #take(message) {
     const id = message.subscription_id;
     // Too many messages at once: the server has skipped some.
-    if (id === 'rate_limit') return void setTimeout(() => { for (const query of this.#queries.values()) query.retry(); }, PAUSE);
+    if (id === 'rate_limit') {
+      if (!this.#skipped.size) setTimeout(() => this.#retrySome(), PAUSE);
+      return this.#queries.forEach(query => this.#skipped.add(query));
+    }
     if (message.type === 'subscription_ack') this.#tell('online');
     if (message.type !== 'auth_success') return this.#queries.get(id?.split('.')[0])?.take(message);
     this.ready = true;
@@ -386,6 +403,7 @@ function withValues(text, args) {
 }
 
 const names = columns => columns.map(({name}) => name);
+const keysOf = columns => columns.filter(({flags}) => flags?.includes('pk'));
 
 /**
  * The rows of one query. All of them come with the subscription. Of a window (`last`, `first`) only changes do: its rows are read by
@@ -407,6 +425,8 @@ class LiveQuery {
   #acked = false;
   #whole = false;  // the server keeps the whole answer
   #halfway = false;  // more changes of the same run will come
+  #schema;  // of the last acknowledgement
+  #hiddenKeys;  // of a window: the columns of the key, where the query names none
   #columns = [];  // {name, read}
   #keys = [];
   #order = [];  // columns that make the rank of a row
@@ -450,12 +470,14 @@ class LiveQuery {
   end() { this.send({type: 'unsubscribe', subscription_id: this.#subscription}); }
 
   /** Everything has to be read anew. */
-  forget() { this.#seq = undefined; }
+  forget() { this.#seq = this.#hiddenKeys = undefined; }
 
+  /** Whether it had to subscribe again. */
   retry() {
-    if (this.stopped || this.#acked) return;
+    if (this.stopped || this.#acked) return false;
     this.end();
     this.begin();
+    return true;
   }
 
   #again() {
@@ -471,7 +493,9 @@ class LiveQuery {
   take(message) {
     const {type, code, schema, batch_control: batch} = message;
     if (message.subscription_id !== this.#subscription) return;
-    if (type === 'error' && code === 'RESUME_TOO_OLD' || type === 'schema_change') {
+    // The columns may have changed while the connection was away.
+    const altered = type === 'subscription_ack' && this.#seq && JSON.stringify(schema) !== JSON.stringify(this.#schema);
+    if (type === 'error' && code === 'RESUME_TOO_OLD' || type === 'schema_change' || altered) {
       this.forget();
       this.end();
       return this.begin();
@@ -497,7 +521,9 @@ class LiveQuery {
   #describe(schema) {
     const {last, orderBy = names(schema).includes('_order') ? '_order' : last && '_seq'} = this.#options;
     this.#columns = schema.filter(({name}) => !/^_(deleted|order|key\d*)$/.test(name)).map(column => ({name: column.name, read: this.#db.reader(column)}));
-    this.#keys = names(schema.filter(({flags}) => flags?.includes('pk')));
+    this.#schema = schema;
+    schema = schema.concat(this.#hiddenKeys ?? []);
+    this.#keys = names(keysOf(schema));
     this.#order = [orderBy, ...this.#keys].filter(Boolean).map(name => {
       const type = name === '_seq' ? 'BigInt' : schema.find(column => column.name === name)?.data_type;
       if (!type) this.fail(new KalamError(`The query has no column '${name}' to order by`, 'INVALID_OPTION'));
@@ -509,9 +535,16 @@ class LiveQuery {
   /** Reads the window. What changes meanwhile is put on top of it. */
   async #read() {
     const missed = this.#missed = [];
-    const order = names(this.#order).map(name => `"${name}" ${this.#options.last ? 'DESC' : 'ASC'}`).join(', ');
+    const order = names(this.#order).map(name => `"${name}" ${this.#options.last ? 'DESC' : 'ASC'}`).join(', ') || '_seq';
     const all = this.#text.replace(/^\s*select\s[^]*?\sfrom\s/i, 'SELECT * FROM ');
     try {
+      if (!this.#hiddenKeys && !keysOf(this.#schema).length) {
+        const {results: [{schema}]} = await this.#db.ask(`${all} LIMIT 0`);
+        if (this.#missed !== missed || this.stopped) return;
+        this.#hiddenKeys = keysOf(schema);
+        this.#complete = false;
+        return this.#describe(this.#schema);
+      }
       const {results: [{schema, rows}]} = await this.#db.ask(`${all} ORDER BY ${order} LIMIT ${this.#size}`);
       if (this.#missed !== missed || this.stopped) return;
       const told = this.#changes;  // what follows is no news

@@ -75,6 +75,13 @@ class Javascript(unittest.TestCase):
                                                         [255, 128], "[1,0.5]", "files.cat is not a Blob or bytes", "Bytes go into {files}, not args",
                                                         "The cell has no file"])
 
+    def test_windows_without_their_key_logins_that_change_and_many_queries_at_once(self):
+        self.server.stop()
+        self.server.extra = GENEROUS.replace("max_messages_per_sec = 1000000", "max_messages_per_sec = 50")
+        self.server.start().login().sql("CREATE USER TABLE js.notes (id INT PRIMARY KEY, body TEXT, room TEXT)")
+        self.assertEqual(self.run_script("edges.mjs", flags=["--experimental-websocket"]),
+                         {"shown": [["three", "edited"], ["edited", "three"]], "afterLogout": "Not logged in", "status": ["online"]})
+
     def test_options(self):
         self.root.sql("CREATE USER TABLE js.docs (id INT PRIMARY KEY, doc JSON)")
         for flags in ([], ["--experimental-websocket"]):
