@@ -228,7 +228,14 @@ class Change {
           column.name, kind, name));
     };
     for (const catalog::CheckInfo& check : table_.checks) {
-      if (sql::ReadsColumn(check.text, column.name)) return refuse("constraint", check.name);
+      if (check.column == column.name || sql::ReadsColumn(check.text, column.name))
+        return refuse("constraint", check.name);
+    }
+    for (const catalog::PolicyInfo& policy : table_.policies) {
+      if (sql::ReadsColumn(policy.using_text, column.name) ||
+          sql::ReadsColumn(policy.check_text, column.name)) {
+        return refuse("policy", policy.name);
+      }
     }
     for (const catalog::RouteInfo& route : table_.routes) {
       if (sql::ReadsColumn(route.filter.text, column.name))

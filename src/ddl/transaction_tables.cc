@@ -31,13 +31,6 @@ bool HasNewReferences(const StagedTable& table) {
   return std::any_of(table.now->references.begin(), table.now->references.end(), is_new);
 }
 
-bool MayRefuseRows(const StagedTable& table) {
-  return HasNewReferences(table) ||
-         std::ranges::any_of(table.now->indexes, [&](const catalog::IndexInfo& index) {
-           return table.IsNew(index) && (index.unique || !index.plain());
-         });
-}
-
 bool DropsValues(const StagedTable& table) {
   return table.now == nullptr ||
          std::ranges::any_of(table.committed->schema->columns(), [&](const Column& column) {
@@ -138,7 +131,8 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
   const bool judges = stays && judged_.contains(id);
   // The written rows may be a copy of the dropped data, and would miss the writes of others.
   const bool relies = relied_on_.contains(id) || (work_.rows() > 0 && DropsValues(table));
-  if (!presents && !judges && !relies) return {};
+  const bool needs_own_rows = caller.role < Role::kService && table.committed->owned();
+  if (!presents && !judges && !relies && !needs_own_rows) return {};
   shard::RowCommand& unwritten = rows->emplace_back();
   unwritten.table = table.committed;
   unwritten.watched = table.committed->watch.Look();
@@ -148,9 +142,8 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
   if (relies)
     KDB_RETURN_IF_ERROR(CheckSameRows(
         work_.FirstView(), storage::ReadView(deps_.sources.store).Fixed(), *table.committed, stop));
-  // Others may have added rows since the statement was allowed, and errors would reveal them.
-  if (judges || (presents && MayRefuseRows(table)))
-    KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps_, caller, *table.committed));
+  // Others may have added rows since the statement was allowed.
+  KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps_, caller, *table.committed));
   if (judges) KDB_RETURN_IF_ERROR(CheckExistingRows(staged_.sources, newest, *table.now, stop));
   if (!presents) return {};
   return PresentRows(newest, table.now, /*index=*/0, stop, rows, [this](const shard::RowWrite& w) {

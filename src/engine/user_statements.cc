@@ -19,8 +19,6 @@ Status CheckUserId(std::string_view id) {
 }
 
 Result<std::string> HashNewPassword(const EngineDeps& deps, std::string_view password) {
-  if (password.empty())
-    return InvalidOperation("The password must not be empty");  // no login takes it
   if (deps.config->auth.enforce_password_complexity) {
     KDB_RETURN_IF_ERROR(auth::CheckPassword(password, /*complexity=*/true));
   }
@@ -134,6 +132,8 @@ Result<std::string> AlterUser(const EngineDeps& deps, const Scope& scope, const 
     KDB_RETURN_IF_ERROR(CheckFormerPassword(deps, s));
   }
   if (s.change == Change::kPassword) {
+    // No login takes an empty password, so the change would lock the account for good.
+    if (s.value.empty()) return InvalidOperation("The password must not be empty");
     KDB_ASSIGN_OR_RETURN(hash, HashNewPassword(deps, s.value));
   }
   std::unique_lock<std::mutex> ddl;

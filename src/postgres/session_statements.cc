@@ -278,7 +278,7 @@ Parsed ParseNameOrAll(TokenCursor* cursor) {
 }
 
 Status ParseCopyOptions(TokenCursor* cursor, CopyFormat* copy) {
-  bool delimiter = false, escape = false, null_text = false;
+  bool delimiter = false, quote = false, escape = false, null_text = false;
   const auto one = [&](char* out) -> Status {
     cursor->Accept("AS");
     const std::optional<std::string> text = cursor->String();
@@ -309,6 +309,7 @@ Status ParseCopyOptions(TokenCursor* cursor, CopyFormat* copy) {
       delimiter = true;
       KDB_RETURN_IF_ERROR(one(&copy->delimiter));
     } else if (cursor->Accept("QUOTE")) {
+      quote = true;
       KDB_RETURN_IF_ERROR(one(&copy->quote));
     } else if (cursor->Accept("ESCAPE")) {
       escape = true;
@@ -335,6 +336,14 @@ Status ParseCopyOptions(TokenCursor* cursor, CopyFormat* copy) {
   if (!escape) copy->escape = copy->quote;
   if (copy->csv && !delimiter) copy->delimiter = ',';
   if (copy->csv && !null_text) copy->null_text.clear();
+  if (!copy->csv && (quote || escape)) return NotImplemented("QUOTE and ESCAPE are for CSV");
+  // These characters could not be told from an escape, a quote, a line's end or NULL.
+  const std::string taken =
+      "\r\n" + copy->null_text +
+      (copy->csv ? std::string(1, copy->quote) : "\\.abcdefghijklmnopqrstuvwxyz0123456789");
+  if (taken.find(copy->delimiter) != std::string::npos) {
+    return InvalidSql("COPY cannot use this delimiter with its other options");
+  }
   return cursor->ExpectEnd();
 }
 

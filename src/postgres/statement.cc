@@ -17,7 +17,7 @@ namespace kalamdb::postgres {
 namespace {
 
 constexpr size_t kMostStatements = 20'000;  // of one message
-constexpr size_t kTagWithinBytes = 256;
+constexpr size_t kTagWithinTokens = 8;
 
 }  // namespace
 
@@ -68,7 +68,10 @@ Result<std::vector<Statement>> ReadStatements(std::string_view text) {
 
 std::string TagOfStatement(std::string_view text) {
   std::vector<sql::Token> tokens;
-  (void)sql::Lex(text.substr(0, kTagWithinBytes), &tokens);  // it may end within a quote
+  for (SqlScanner scanner(text); !scanner.AtEnd() && tokens.size() < kTagWithinTokens;) {
+    if (const SqlToken token = scanner.Next(); !token.is_blank_or_comment())
+      tokens.push_back(token);
+  }
   const sql::TokenCursor cursor(text, tokens);
   const auto word = [&](size_t i) { return AsciiUpper(cursor.Text(cursor.Peek(i))); };
   std::string verb = word(0);

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/ascii.h"
-#include "query/expr_binder.h"
+#include "types/convert.h"
 
 namespace kalamdb::query {
 namespace {
@@ -36,6 +36,23 @@ bool KeepsDigits(const sql::Expr& e) {
   return std::ranges::find(kNames, e.name) != std::end(kNames);
 }
 
+// "0.015" for "1.5e-2". Empty if no DECIMAL holds the number.
+std::string WithoutExponent(std::string_view spelling) {
+  const size_t e = spelling.find_first_of("eE");
+  const size_t sign = spelling.starts_with('-') ? 1 : 0;
+  int64_t exponent = 0;
+  if (!ParseInt64(spelling.substr(e + 1), &exponent) || exponent > kMaxDecimalPrecision ||
+      exponent < -kMaxDecimalPrecision)
+    return {};
+  std::string digits(spelling.substr(sign, e - sign));
+  const auto point = static_cast<int64_t>(std::min(digits.find('.'), digits.size())) + exponent;
+  std::erase(digits, '.');
+  if (point <= 0) digits.insert(0, static_cast<size_t>(1 - point), '0');
+  const auto whole = static_cast<size_t>(std::max<int64_t>(point, 1));
+  digits.resize(std::max(digits.size(), whole + 1), '0');
+  return std::string(spelling.substr(0, sign)) + digits.insert(whole, ".");
+}
+
 // These clauses recognise an output by its expression, which therefore must not change.
 bool ComparesOutputs(const sql::Select& s) {
   return !s.group_by.empty() || !s.distinct_on.empty() || (s.distinct && !s.order_by.empty());
@@ -50,8 +67,8 @@ class AssignedLiterals {
   // `select`: the query whose FROM the names in `e` refer to; may be null.
   void Find(sql::Expr* e, sql::Select* select) {
     if (e == nullptr) return;
-    if (!FractionSpelling(*e).empty()) {
-      if (select == nullptr || !ComparesOutputs(*select)) found_.push_back(e);
+    if (e->kind == sql::ExprKind::kLiteral && e->value.datum().kind == TypeKind::kDouble) {
+      if (select == nullptr || !ComparesOutputs(*select)) Add(e);
     } else if (e->kind == sql::ExprKind::kCase) {
       for (size_t i = 1; i < e->args.size(); i += 2) Find(e->args[i].get(), select);
       Find(e->else_.get(), select);
@@ -76,22 +93,24 @@ class AssignedLiterals {
     if (output < outputs.size()) Follow(outputs[output]);
   }
 
-  // If a DOUBLE would change one of the literals, all get one DECIMAL type that holds them.
+  // If a DOUBLE would change a digit that the column keeps, all literals get one DECIMAL type. It
+  // also holds every value of the column, which they may be mixed with.
   void Cast() {
-    Digits most;
+    const size_t whole = column_.precision - column_.scale;
+    size_t places = 0;
+    bool loses = false;
     for (const sql::Expr* const literal : found_) {
-      const Digits digits = DigitsOf(FractionSpelling(*literal));
-      most = {std::max(most.whole, digits.whole), std::max(most.places, digits.places),
-              std::max(most.significant, digits.significant)};
+      const Digits digits = DigitsOf(literal->text);
+      places = std::max(places, digits.places);
+      const size_t cut = digits.places - std::min<size_t>(digits.places, column_.scale);
+      loses = loses || digits.significant > DBL_DIG + cut;
     }
-    if (most.significant <= DBL_DIG) return;
-    // Where 38 digits do not hold all of them, the values that fit the column come first.
-    const size_t kept_whole = std::min<size_t>(most.whole, column_.precision - column_.scale);
-    const size_t scale = std::min(most.places, kMaxDecimalPrecision - kept_whole);
-    const size_t precision = std::min<size_t>(most.whole + scale + 1, kMaxDecimalPrecision);
+    if (!loses) return;
+    const size_t scale = std::min(places, kMaxDecimalPrecision - whole);
+    const size_t precision = std::min<size_t>(whole + scale + 1, kMaxDecimalPrecision);
     for (sql::Expr* const literal : found_) {
       // It may never be chosen, and then is no error.
-      if (DigitsOf(FractionSpelling(*literal)).whole + scale > precision) continue;
+      if (DigitsOf(literal->text).whole + scale > precision) continue;
       sql::Expr cast;
       cast.kind = sql::ExprKind::kCast;
       cast.type = DataType::Decimal(static_cast<uint8_t>(precision), static_cast<uint8_t>(scale));
@@ -114,6 +133,14 @@ class AssignedLiterals {
     if (first == spelling.npos) return {};
     return {first < point ? point - first : 0, last > point ? last - point : 0,
             last - first + (first < point && last > point ? 0 : 1)};
+  }
+
+  void Add(sql::Expr* literal) {
+    // Python writes small decimals as 1E-7. They share their type with the long ones.
+    if (literal->text.find_first_of("eE") != std::string::npos) {
+      literal->text = WithoutExponent(literal->text);
+    }
+    if (!literal->text.empty()) found_.push_back(literal);
   }
 
   void Follow(const Output& output) {

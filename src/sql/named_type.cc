@@ -35,6 +35,7 @@ class ColumnReferences final : public TreeWalk {
 // The tokens that name the column, in order. Only the grammar can tell them from a keyword, a
 // function or a type of the same name.
 std::vector<Token> MentionsOf(std::string_view condition, std::string_view column) {
+  if (condition.empty()) return {};
   std::vector<Token> tokens, mentions;
   Result<ExprPtr> tree = ParseExpression(condition);
   if (!tree.ok() || !Lex(condition, &tokens).ok()) return {};

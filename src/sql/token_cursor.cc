@@ -191,12 +191,18 @@ std::string TokenCursor::StoredBetween(size_t from, size_t to) const {
   std::string text(Between(from, to));
   if (dialect_ != Dialect::kPostgres) return text;
   size_t added = 0;
-  for (size_t i = from + 1; i < to; ++i) {
+  std::vector<bool> in_cast = {false};  // for each open parenthesis
+  for (size_t i = from; i < to; ++i) {
+    const std::string_view before = i > from ? Text(tokens_[i - 1]) : "";
+    if (tokens_[i].symbol == '(')
+      in_cast.push_back(IsWord(before, "CAST") || IsWord(before, "TRY_CAST"));
+    if (tokens_[i].symbol == ')' && in_cast.size() > 1) in_cast.pop_back();
     if (tokens_[i].kind != TokenKind::kWord || !IsWord(Text(tokens_[i]), "FLOAT")) continue;
-    const std::string_view before = Text(tokens_[i - 1]);
-    const char after = i + 1 < to ? tokens_[i + 1].symbol : '\0';
-    const bool is_type = before == "::" ? after != '(' : IsWord(before, "AS") && after == ')';
-    if (is_type) text.insert(tokens_[i].end() - tokens_[from].offset + added++, 1, '8');
+    const Token after = i + 1 < to ? tokens_[i + 1] : Token();
+    const bool is_type = before == "::" || (in_cast.back() && IsWord(before, "AS")) ||
+                         after.kind == TokenKind::kString;
+    if (is_type && after.symbol != '(')
+      text.insert(tokens_[i].end() - tokens_[from].offset + added++, 1, '8');
   }
   return text;
 }

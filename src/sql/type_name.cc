@@ -49,7 +49,7 @@ Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std:
         fmt::format("EMBEDDING dimension must be a positive integer, got '{}'", args[0]));
   }
   Result<DataType> type = ResolveSqlType(name, numbers);
-  if (!type.ok()) return InvalidSql(std::string(type.status().message()));
+  if (!type.ok()) return InvalidSql(type.status().message(), type.status().reason());
   return type;
 }
 

@@ -69,7 +69,8 @@ std::string QuoteText(std::string_view text);
 // Whether expressions give the same results when a column's type is widened like this. From INT to
 // DECIMAL they do not: 3 / 2 is 1 only for integers.
 inline bool ComputesAlike(const DataType& from, const DataType& to) {
-  return from.kind == to.kind || (IsInteger(from.kind) && IsInteger(to.kind));
+  const auto both = [&](auto is) { return is(from.kind) && is(to.kind); };
+  return from.kind == to.kind || both(IsInteger) || both(IsFloating) || both(IsDateTimeKind);
 }
 
 }  // namespace kalamdb

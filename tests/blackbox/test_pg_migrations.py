@@ -240,7 +240,7 @@ class TestMeanings(PgTest):
     def test_float_has_64_bits(self):
         self.db.execute("""CREATE TABLE prices (p numeric(10, 2), x float8 CHECK (x::float <= 0.1));
                            INSERT INTO prices VALUES (1234567.89, 0.1);
-                           CREATE VIEW floats AS SELECT p::float AS a, CAST(p AS float) AS b FROM prices""")
+                           CREATE VIEW floats AS SELECT p::float AS a, CAST(p AS float) + q.float AS b FROM prices, (SELECT 0 AS float) q""")
         self.assertEqual(self.rows("SELECT * FROM floats"), [(1234567.89, 1234567.89)])
 
     def test_the_columns_of_a_view_have_postgresql_s_names(self):
@@ -251,6 +251,20 @@ class TestMeanings(PgTest):
         self.db.execute("CREATE TABLE instants (plain timestamp, zoned timestamptz); INSERT INTO instants VALUES (NULL, '2024-01-01 12:00+00')")
         for query in ("SELECT coalesce(plain, zoned) AS at FROM instants", "SELECT plain AS at FROM instants UNION ALL SELECT zoned FROM instants"):
             self.assertEqual(self.value("SELECT to_char(at AT TIME ZONE 'Asia/Tokyo', 'HH24') FROM (%s) q WHERE at IS NOT NULL" % query), "21")
+
+    def test_a_transaction_of_a_user_destroys_no_row_that_another_has_written_meanwhile(self):
+        ann, bob = self.session("ann"), self.session("bob")
+        for i, change in enumerate(("DROP TABLE %s", "ALTER TABLE %s DROP v")):
+            name = "of_ann_%d" % i
+            ann.execute("CREATE USER TABLE %s (id int PRIMARY KEY, v text)" % name)
+            ann.execute("BEGIN")
+            ann.execute(change % name)
+            bob.execute("INSERT INTO %s VALUES (1, 'kept')" % name)
+            self.assertEqual(self.state("COMMIT", db=ann), "42501")
+            self.assertEqual(bob.execute("SELECT v FROM " + name).fetchall(), [("kept",)])
+
+    def test_a_type_that_is_not_supported_says_so(self):
+        self.assertEqual(self.state("SELECT 1::money"), "0A000")
 
     def test_an_index_that_cannot_be_built_names_the_reason(self):
         self.db.execute("CREATE TABLE twice (n int); INSERT INTO twice VALUES (1), (1)")

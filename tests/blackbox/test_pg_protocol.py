@@ -428,6 +428,16 @@ class TestValues(PgTest):
                     copy.write(data[at:at + 7])
             self.assertEqual(self.rows("SELECT * FROM every"), rows, options)
 
+    def test_copy_refuses_options_with_which_it_could_not_read_its_rows_again(self):
+        for options in ("DELIMITER 'n'", "FORMAT csv, DELIMITER '\"'", "DELIMITER ',', NULL 'a,b'", "QUOTE '\"'"):
+            with self.assertRaises(psycopg.Error, msg=options), self.db.cursor().copy("COPY (SELECT 1) TO STDOUT (%s)" % options) as copy:
+                b"".join(copy)
+
+    def test_a_long_comment_does_not_take_a_statement_out_of_its_script(self):
+        self.db.execute("CREATE TABLE commented (id int)")
+        self.state("INSERT INTO commented VALUES (1); CREATE /* %s */ TABLE never (id int); SELECT 1 / 0" % ("x" * 300))
+        self.assertEqual(self.rows("SELECT id FROM commented"), [])
+
     def test_copy_is_all_or_nothing_unless_it_is_told_otherwise(self):
         self.db.execute("CREATE TABLE many (id INT PRIMARY KEY, v TEXT)")
         lines = "".join("%d\trow\n" % i for i in range(20000))

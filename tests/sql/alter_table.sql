@@ -245,3 +245,21 @@ ALTER TOPIC {ns}.of_halves ADD SOURCE {ns}.halves ON UPDATE WHERE b > '5'
 
 statement error the source of topic
 ALTER TABLE halves ALTER b TYPE TEXT
+
+statement ok
+CREATE DOMAIN large AS INT CHECK (VALUE > '5')
+
+statement ok
+CREATE TABLE levels (id INT PRIMARY KEY, level INT, size large, at TIMESTAMP CHECK (at > '2000-01-01'), x FLOAT CHECK (x > 0))
+
+statement ok
+CREATE POLICY low ON levels FOR SELECT USING (level < '5')
+
+statement error policy 'low' reads it
+ALTER TABLE levels ALTER level TYPE TEXT
+
+statement error reads it
+ALTER TABLE levels ALTER size TYPE TEXT
+
+statement ok
+ALTER TABLE levels ALTER at TYPE TIMESTAMPTZ, ALTER x TYPE DOUBLE

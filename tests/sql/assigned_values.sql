@@ -140,3 +140,28 @@ UPDATE bulk SET q = row_number() OVER (ORDER BY id) WHERE id > 0
 
 statement error not allowed in UPDATE
 UPDATE bulk SET q = 1 + generate_series(1, 2) WHERE id > 0
+
+statement ok
+CREATE TABLE mixed (id INT PRIMARY KEY, d DECIMAL(38,18), e DECIMAL(10,2), n DECIMAL, f DOUBLE, s TEXT)
+
+# A literal with an exponent does not make its neighbours DOUBLEs.
+query
+INSERT INTO mixed (id, d) SELECT * FROM (VALUES (1, 1.123456789012345678), (2, 1E-7), (3, -2.5e+2)) v RETURNING d
+----
+1.123456789012345678
+0.000000100000000000
+-250.000000000000000000
+
+# Digits that the column does not keep change nothing for the other uses of a value.
+query
+INSERT INTO mixed (id, e, f, s) SELECT i, x, x * x * x, x::text FROM (VALUES (4, 1.5), (5, 0.30000000000000004)) v(i, x) WHERE i = 4 RETURNING e, f, s
+----
+1.50|3.375|1.5
+
+statement count 1
+UPDATE mixed SET n = 1234567890123456789.5 WHERE id = 1
+
+query
+UPDATE mixed SET n = coalesce(n, 1234567.00012345678901234567) WHERE id = 1 RETURNING n
+----
+1234567890123456789.5000000000
