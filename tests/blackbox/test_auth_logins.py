@@ -53,6 +53,8 @@ class TestLogins(unittest.TestCase):
             try:
                 for _ in range(20):
                     self.assertEqual(self.login(user, password, HOME)[0], 200, user)
+                # A busy machine takes so long for those logins that the account has a guess again.
+                self.assertIn(429, self.guess(user, 10, lambda i: ELSEWHERE % (100 + i)))
                 # From where they never were they have to wait, like everybody. Now and then it is their turn, and
                 # that address is known afterwards: so each attempt has another one.
                 answers = [self.login(user, password, "192.0.2.%d" % (i + 1)) for i in range(20)]
