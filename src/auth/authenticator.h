@@ -125,7 +125,8 @@ class Authenticator {
   [[nodiscard]] Issuers& issuers();
   // Trades a refresh token for new ones. I/O threads.
   LoginResult Refresh(std::string_view token);
-  // Revokes all refresh tokens of this token's login. Returns its account, or null if the token is invalid. I/O threads.
+  // Revokes all refresh tokens of this token's login. Returns its account, or null if the token is
+  // invalid. I/O threads.
   UserPtr EndLogin(std::string_view refresh_token);
   // Waits until the state of the account's logins is on the disk.
   Status SaveLogins(const User& user);

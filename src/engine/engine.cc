@@ -110,7 +110,7 @@ void Engine::Execute(SqlRequest&& request, AnswerPtr answer) {
     const SqlRequest& asked = call->request;
     const bool lasting = asked.begins_transaction || !asked.transaction.empty();
     const bool taken =
-        !asked.describes && (lasting ? TryInLasting(call, limits)
+        !asked.describes && (lasting ? TryInOpenTransaction(call, limits)
                                      : TryInline(call, limits) || TryTransaction(call, limits));
     if (!taken) MoveToWorker(call);
   });
@@ -125,14 +125,14 @@ bool Engine::HasRoom(const CallPtr& call, int64_t now_micros, MemoryGuard::Room 
   return false;
 }
 
-bool Engine::TryInLasting(const CallPtr& call, const InlineLimits& limits) {
+bool Engine::TryInOpenTransaction(const CallPtr& call, const InlineLimits& limits) {
   if (call->request.atomic) return false;
-  if (call->EnterLasting().ok() && TryInEntered(call, limits)) return true;
+  if (call->EnterLasting().ok() && TryInHeldTransaction(call, limits)) return true;
   call->LeaveLasting();
   return false;
 }
 
-bool Engine::TryInEntered(const CallPtr& call, const InlineLimits& limits) {
+bool Engine::TryInHeldTransaction(const CallPtr& call, const InlineLimits& limits) {
   const OpenTransaction& t = *call->session.transaction;
   // Cached plans know the committed tables only.
   if (t.ddl != nullptr || t.end != OpenTransaction::End::kNone) return false;

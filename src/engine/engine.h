@@ -23,9 +23,10 @@ class Engine final : public SqlService {
   bool TryInline(const CallPtr& call, const InlineLimits& limits);
   bool TryTransaction(const CallPtr& call, const InlineLimits& limits);  // likewise
   // Likewise for a request of a transaction over several requests.
-  bool TryInLasting(const CallPtr& call, const InlineLimits& limits);
-  bool TryInEntered(const CallPtr& call, const InlineLimits& limits);  // once the call holds it
-  void EndInline(const CallPtr& call);                                 // its COMMIT or ROLLBACK
+  bool TryInOpenTransaction(const CallPtr& call, const InlineLimits& limits);
+  bool TryInHeldTransaction(const CallPtr& call,
+                            const InlineLimits& limits);  // once the call holds it
+  void EndInline(const CallPtr& call);                    // its COMMIT or ROLLBACK
   Status PlanInline(Call* call, uint64_t units);
   bool RunInlineSelect(Call* call, const Scope& scope, uint64_t units);
   bool RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t units);

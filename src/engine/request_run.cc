@@ -265,7 +265,8 @@ Status RequestRun::LeaveTransaction() {
   } else if (!transaction->lasting) {
     call_.session.transaction.End();
     return ExecutionError(
-        "Request completed with an open explicit transaction; rolled back automatically");
+        "Request completed with an open explicit transaction; rolled back automatically",
+        Reason::kActiveTransaction);
   }
   TakeOver();
   return {};

@@ -236,7 +236,7 @@ void Delivery::TellToReload(const Subscription& s, std::string_view why) {
   frames()->Error(s.id, "RESUME_TOO_OLD", why);
 }
 
-void Delivery::TellOfSight(Subscription& s) {
+void Delivery::RequestReload(Subscription& s) {
   // Before the snapshot is ready, a client would take this error for the end of the subscription.
   if (!s.ready) {
     s.resume_too_old = true;

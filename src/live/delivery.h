@@ -48,8 +48,9 @@ class Delivery {
              int64_t offered);
   // Tells the client the new columns after the table was altered.
   void SendColumns(const Subscription& s);
-  // Tells the client to reload: no row has changed, but policies or altered columns may now show it other rows.
-  void TellOfSight(Subscription& s);
+  // Tells the client to reload: no row has changed, but policies or altered columns may now show it
+  // other rows.
+  void RequestReload(Subscription& s);
   [[nodiscard]] PageScheduler& pages() { return pages_; }
   // Sends the change in any state of the subscription.
   void SendChange(Subscription& s, const SharedBytes& body);

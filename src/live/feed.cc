@@ -158,7 +158,7 @@ void Feed::Add(Subscription* subscription) {
   const SubscriptionQuery& query = *subscription->query;
   const auto found = shapes_.find(query.fingerprint);
   if (found != shapes_.end()) {
-    // The equal one: one copy in memory. Right after a DDL statement the shape may still wait for
+    // Equal queries share one copy. Right after a DDL statement the shape may still wait for
     // Rebind; its older table could not read the rows that the newer one writes.
     Shape* const shape = found->second.get();
     if (shape->query->table == query.table && query.guard == nullptr) {

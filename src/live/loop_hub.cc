@@ -101,7 +101,7 @@ bool LoopHub::TakeItem() {
   if (auto* set = std::get_if<shard::ChangeSetPtr>(&*item)) {
     current_ = std::move(*set);
     next_change_ = 0;
-    TellOfSight(sight_.ConcernedBy(*current_));
+    RequestReload(sight_.ConcernedBy(*current_));
     answers().OnCommit(this, current_);
   } else if (const auto* change = std::get_if<Inbox::TableChange>(&*item)) {
     Apply(*change);
@@ -114,7 +114,7 @@ bool LoopHub::TakeItem() {
     Apply(*rights);
   } else {
     const FeedKey& feed = std::get<Inbox::Lost>(*item).feed;
-    TellOfSight(sight_.All(feed.table));
+    RequestReload(sight_.All(feed.table));
     FallBehind(feed);
     answers().OnLost(this, feed);
   }
@@ -242,8 +242,8 @@ void LoopHub::Remove(LiveSession* session) {
   --hub_->sessions_;
 }
 
-void LoopHub::TellOfSight(const std::vector<Subscription*>& subscriptions) {
-  for (Subscription* s : subscriptions) s->session->delivery().TellOfSight(*s);
+void LoopHub::RequestReload(const std::vector<Subscription*>& subscriptions) {
+  for (Subscription* s : subscriptions) s->session->delivery().RequestReload(*s);
 }
 
 void LoopHub::Watch(Subscription* s) {
@@ -264,7 +264,7 @@ void LoopHub::Watch(Subscription* s, const Inbox::TableChange& emptied) {
   query->guard = std::move(guard);
   s->query = std::move(query);
   Watch(s);
-  s->session->delivery().TellOfSight(*s);
+  s->session->delivery().RequestReload(*s);
 }
 
 void LoopHub::Unwatch(Subscription* s) {
@@ -448,7 +448,7 @@ void LoopHub::Rebind(Subscription* s, const catalog::TablePtr& table) {
   // Held changes are encoded with the former columns.
   if (told && !s->held.empty()) s->session->delivery().FallBehind(*s, s->boundary);
   if (told) s->session->delivery().SendColumns(*s);
-  if (sees_others) s->session->delivery().TellOfSight(*s);
+  if (sees_others) s->session->delivery().RequestReload(*s);
 }
 
 void LoopHub::Apply(const Inbox::RightsChange& change) {

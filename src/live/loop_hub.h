@@ -81,7 +81,7 @@ class LoopHub final : public ChangeSink {
   void PollMemory();
   void Warn(const std::string& table, const Status& failed);
   // Tells subscribers to reload, because their policies may now show them other rows.
-  void TellOfSight(const std::vector<Subscription*>& subscriptions);
+  void RequestReload(const std::vector<Subscription*>& subscriptions);
   void Watch(Subscription* s);
   // Goes on with the new id of a table that policies look into.
   void Watch(Subscription* s, const Inbox::TableChange& emptied);

@@ -116,7 +116,8 @@ void PageScheduler::StartLater(const SubscriptionPtr& s, PageRequest request,
   });
 }
 
-// Reads with a new snapshot. Rows may have left the filter since the former one; see Delivery::FinishPage.
+// Reads with a new snapshot. Rows may have left the filter since the former one; see
+// Delivery::FinishPage.
 void PageScheduler::StartAnew(const SubscriptionPtr& s, PageRequest request, PagePurpose purpose) {
   if (purpose == PagePurpose::kFirst && s->options->from) delivery_.FallBehind(*s, s->boundary);
   Start(s, std::move(request), delivery_.deps().sources.store->GetSnapshot(), purpose);

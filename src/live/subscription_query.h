@@ -65,7 +65,7 @@ inline constexpr uint64_t kFilterUnits = 2 << 20;
 inline constexpr uint64_t kInlineFilterUnits = 32 << 10;
 // Whether the policies let the subscriber see a row.
 Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row, WorkMeter* work);
-// Whether a row that the subscriber may see passes its filter. kExecution when the filter takes
+// Whether a row that the subscriber may see passes its filter. kLimit when the filter takes
 // more than kFilterUnits, which ends the subscription, or evaluation fails. `run`, which may be
 // null, pays as well.
 Result<bool> PassesOwnFilter(const SubscriptionQuery& query, const query::StoredRow& row,

@@ -30,8 +30,8 @@ struct ForwardedRequest {
 // Keeps connections to the leader. Thread-safe; Ask blocks for as long as the statement runs.
 class Forwarder {
  public:
-  // `node` outlives it. `patience`: for the leader's answer to one statement. `follows` false: the server was
-  // made to lead, and leaves the forwarding to the next one.
+  // `node` outlives it. `patience`: for the leader's answer to one statement. `follows` false: the
+  // server was made to lead, and leaves the forwarding to the next one.
   Forwarder(cluster::Node* node, bool follows, std::chrono::milliseconds patience)
       : node_(node), follows_(follows), patience_(patience) {}
 

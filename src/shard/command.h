@@ -141,8 +141,9 @@ struct Command {
   std::vector<RowCommand> rows;
   std::vector<TopicWrite> topics;
   std::optional<catalog::MetaChange> meta;
-  // Runs on the commit thread after the sync (or on failure). Must be short and must not block.
-  // It runs exactly once, unless Submit throws: senders keep their state until then.
+  // Runs on the commit thread after the sync or a failure, or within Submit if that refuses the
+  // command. Must be short and must not block. It runs exactly once, unless Submit throws: senders
+  // keep their state until then.
   std::function<void(CommandOutcome)> done;
   // The command fails with kNeedsPool if the rows that it changes have more bytes than this. 0: no
   // bound.
