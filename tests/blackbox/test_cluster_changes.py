@@ -400,7 +400,7 @@ class TestHistory(ClusterTest):
         self.cluster.hand_to(leader)
 
         def running():
-            return int(self.root.value("SELECT count(*) FROM system.running_statements WHERE sql LIKE 'SELECT sum%'"))
+            return int(self.root.value("SELECT count(*) FROM system.running_statements WHERE query LIKE 'SELECT sum%'"))
         with contextlib.closing(follower.connect()) as connection:
             connection.request("POST", "/v1/api/sql", json.dumps({"sql": "SELECT sum(i % 7) FROM generate_series(1, 300000000000) g(i)"}),
                                {"Authorization": "Bearer " + self.root.token, "Content-Type": "application/json"})
