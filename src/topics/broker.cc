@@ -239,9 +239,9 @@ void Broker::Work() {
 }
 
 // A group that reads from any partition may never acknowledge anything in a quiet one. Without a
-// stored start, it would begin there wherever its first fetch after a restart says.
+// stored start, it would begin there at a later "latest" after a restart.
 Status Broker::StoreStart(const Fetch& fetch) {
-  if (fetch.partition || fetch.group.empty()) return {};
+  if (fetch.partition || fetch.group.empty() || fetch.start.kind != Start::Kind::kLatest) return {};
   shard::Command command;
   {
     const std::lock_guard lock(mutex_);

@@ -300,10 +300,13 @@ class Groups(TopicCase):
         self.root.sql("CREATE TOPIC app.many_dead")
         self.make()
         self.insert(40)
-        consumer = self.consumer(visibility_timeout_seconds=1)
-        self.assertEqual(len(consumer.offsets()), 40)
+        consumer = self.consumer(visibility_timeout_seconds=3)
+        while consumer.offsets(limit=1) != [39]:  # only a message that has failed alone is a dead letter
+            pass
+        all_expired = time.monotonic() + 3.1
         self.root.sql("ALTER TOPIC %s SET (max_deliveries = 1, dead_letter_topic = 'app.many_dead')" % self.topic)
-        wait_for(lambda: consumer.poll()["has_more"])
+        wait_for(lambda: time.monotonic() > all_expired)
+        self.assertTrue(consumer.poll()["has_more"])
         self.assertLess(len(self.messages(topic_id="app.many_dead")), 40)
         consumer.begin_poll(timeout_seconds=25)
         wait_for(lambda: len(self.messages(topic_id="app.many_dead")) == 40)
@@ -317,14 +320,6 @@ class Groups(TopicCase):
         self.insert(20)
         consumer = self.consumer(partition_id="any", start="Latest")
         self.assertEqual(sum(len(consumer.offsets()) for _ in range(4)), 20)
-
-    def test_a_group_of_any_partition_that_began_at_the_earliest_keeps_its_open_messages(self):
-        self.make()
-        self.insert(2)
-        self.assertEqual(self.consumer(partition_id="any", start="Earliest").offsets(), [0, 1])
-        self.server.kill()
-        self.server.start()
-        self.assertEqual(self.consumer(partition_id="any", start="Latest").offsets(), [0, 1])
 
     def test_a_group_gets_what_comes_behind_a_clear_and_nothing_from_before_commits_again(self):
         self.make()

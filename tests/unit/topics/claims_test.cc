@@ -102,7 +102,6 @@ TEST_F(ClaimsTest, AGroupThatNeverAcknowledgesStopsGettingNewMessages) {
   EXPECT_NE(Take(kAnn, 1), Offsets());
 }
 
-// Consumers fetch, handle a part, acknowledge late or never, and are replaced by others.
 TEST_F(ClaimsTest, ALimitThatIsSetLaterGivesEachMessageADeliveryOfItsOwn) {
   for (int i = 0; i < 4; ++i, now_ += kVisibility) Take(kAnn, 10);
   max_deliveries_ = 2;
@@ -116,6 +115,7 @@ TEST_F(ClaimsTest, ALimitThatIsSetLaterGivesEachMessageADeliveryOfItsOwn) {
   EXPECT_FALSE(last_.dead);
 }
 
+// Consumers fetch, handle a part, acknowledge late or never, and are replaced by others.
 TEST_F(ClaimsTest, ProgressNeverPassesAMessageThatNobodyHandled) {
   for (uint64_t seed = 0; seed < 200; ++seed) {
     std::mt19937_64 random(seed);
