@@ -59,7 +59,8 @@ enum class Reason : unsigned char {
   kSubqueryRows,  // more than one where a value is expected
   kReadOnlyTransaction,
   kActiveTransaction,
-  kQueryMemory,  // the analytical engine has reached its limit
+  kRowTooExpensive,  // for the expression of an index or a route
+  kQueryMemory,      // the analytical engine has reached its limit
 };
 
 }  // namespace kalamdb

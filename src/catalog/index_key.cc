@@ -69,8 +69,10 @@ Result<Datum> RowTerms::Eval(const IndexTerm& term) {
     return InternalError("an expression of a table was not bound");
   }
   const Datum d = expr::EvalPaid(*term.expr, frame_);
-  if (!frame_.error.ok()) return std::move(frame_.error);
-  return d;
+  if (frame_.error.ok()) return d;
+  if (work_.status().code() == ErrorCode::kExecution)
+    return Status(ErrorCode::kExecution, work_.status().message(), Reason::kRowTooExpensive);
+  return std::move(frame_.error);
 }
 
 Result<bool> RowTerms::Holds(const IndexTerm& condition) {

@@ -77,6 +77,7 @@ std::string_view StateOfReason(Reason reason) {
     case Reason::kTsVectorSyntax:
       return "42601";
     case Reason::kIndexValueTooLong:
+    case Reason::kRowTooExpensive:
     case Reason::kTsVectorTooLong:
       return "54000";
     case Reason::kUndefinedLanguage:
