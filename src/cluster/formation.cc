@@ -73,7 +73,10 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, const std::strin
                     "this node copies the data of the others. To go on without them, delete {0}{1}",
                     data_path, kMemberMark));
   }
-  if (!first && !IsThere(data_path + "/rocksdb")) {
+  // In a directory that was emptied, rocksdb/ may have stayed as a mount point.
+  const bool has_data = IsThere(data_path + "/rocksdb/CURRENT") ||
+                        (IsThere(data_path + "/rocksdb") && IsThere(data_path + "/FORMAT"));
+  if (!first && !has_data) {
     KDB_RETURN_IF_ERROR(cold::MakeDirectory(data_path));
     KDB_RETURN_IF_ERROR(FetchCopy(options, data_path, {}, interrupt_fd, log));
     KDB_RETURN_IF_ERROR(AdoptCopy(data_path));

@@ -10,7 +10,6 @@
 namespace kalamdb::cold {
 namespace {
 
-constexpr const char* kDirectory = ".kalamdb-health-check";
 constexpr std::string_view kContent = "KALAMDB_HEALTH\n";
 
 std::string ReadText(const std::string& path) {
@@ -36,10 +35,10 @@ StorageHealth CheckHealth(FileStore* files, const std::string& scratch, const Cl
     return status.ok();
   };
   const std::string path =
-      fmt::format("{}/{}-{:08x}.tmp", kDirectory, clock.WallMillis(), std::random_device()());
+      fmt::format("{}/{}-{:08x}.tmp", kHealthDirectory, clock.WallMillis(), std::random_device()());
   std::ofstream(scratch, std::ios::binary | std::ios::trunc) << kContent;
   health.writable = note("PUT", files->Put(path, scratch, stop));
-  const auto listed = files->List(kDirectory, stop);
+  const auto listed = files->List(kHealthDirectory, stop);
   health.listable = note("LIST", listed.status());
   if (health.writable) {
     const bool seen =

@@ -9,6 +9,9 @@
 
 namespace kalamdb::cold {
 
+// The check writes its file here, and may leave the directory behind.
+inline constexpr const char* kHealthDirectory = ".kalamdb-health-check";
+
 struct StorageHealth {
   bool writable = false, listable = false, readable = false, deletable = false;
   int64_t latency_millis = 0;  // of all four

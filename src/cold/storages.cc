@@ -13,6 +13,7 @@
 #include "cold/checksum.h"
 #include "cold/directory_store.h"
 #include "cold/files.h"
+#include "cold/storage_health.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -368,11 +369,13 @@ Status Storages::Claim(const catalog::StorageInfo& storage) {
 }
 
 Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
+  if (storage.id == catalog::kLocalStorage) return {};
   // After a restore the files may be on their way to a new directory.
   if (!InDirectory(storage) || restored_ || options_.store == nullptr) return {};
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(storage.base_directory, error)) {
-    if (entry.path().filename() != "lost+found") return {};
+    const fs::path name = entry.path().filename();
+    if (name != "lost+found" && name != kHealthDirectory) return {};
   }
   return ForEachSegment(
       *options_.store, nullptr, "", [&](std::string_view, const Segment& segment) -> Result<bool> {

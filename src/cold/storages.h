@@ -94,6 +94,9 @@ class Storages {
   Status RemoveAll(const std::string& storage_id, const std::string& directory);
   // Empties this node's cache of object stores, but for the files that are being read.
   void DropUnreadCopies() { cache_.RemoveUnread(); }
+  // kStorage if the storage has segments, and its directory is empty. New files would be hidden
+  // when the real directory is mounted again, and deleted ones would come back.
+  [[nodiscard]] Status CheckMounted(const catalog::StorageInfo& storage) const;
   // Marks the storage as owned by this server. kInvalidOperation: another server owns it.
   Status Claim(const catalog::StorageInfo& storage);
   // Removes the ownership mark and the local state of a storage that is dropped.
@@ -111,9 +114,6 @@ class Storages {
   Result<LocalFile> FindFile(const Segment& segment, const StopToken* stop);
   // The directory of this machine that has the file; empty: it is in an object store.
   Result<std::string> DirectoryWith(const catalog::StorageInfo& storage, const std::string& path);
-  // kStorage if the storage has segments, and its directory is empty. New files would be hidden
-  // when the real directory is mounted again, and deleted ones would come back.
-  [[nodiscard]] Status CheckMounted(const catalog::StorageInfo& storage) const;
   // The files of a storage that this server may change.
   Result<std::shared_ptr<FileStore>> OpenOwn(const catalog::StorageInfo& storage);
   [[nodiscard]] bool IsReplicated(std::string_view storage_id) const {

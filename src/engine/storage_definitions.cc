@@ -227,7 +227,9 @@ Status CheckStorage(const EngineDeps& deps, const sql::CheckStorage& s, const St
   if (!storage) return NoSuchStorage(s.id);
   cold::StorageHealth health;
   const auto files = deps.sources.storages->Open(*storage);
-  if (files.ok()) {
+  if (const Status mounted = deps.sources.storages->CheckMounted(*storage); !mounted.ok()) {
+    health.error = mounted.message();
+  } else if (files.ok()) {
     health = cold::CheckHealth(files->get(), ScratchFile(deps, s.id), *deps.clock, &stop);
     KDB_RETURN_IF_ERROR(stop.Check());
   } else {

@@ -84,6 +84,7 @@ class TestStorages(MistakeTest):
         shutil.move(self.elsewhere, aside)
         os.mkdir(self.elsewhere)
         self.root.sql("INSERT INTO u VALUES (2)")
+        self.assertIn("mount it again", str(self.root.rows("STORAGE CHECK " + self.root.value("SELECT storage_id FROM system.storages WHERE storage_id <> 'local'"))))
         self.assertIn("mount it again", run_job(self.root, "STORAGE FLUSH TABLE default.u")["message"])
         os.rmdir(self.elsewhere)  # it is still empty
         shutil.move(aside, self.elsewhere)
