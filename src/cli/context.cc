@@ -90,14 +90,17 @@ void NoteTransaction(Context* context, std::string_view sql,
 
 // A script or a copy is faster than the server's rate limits allow. Those are per second, so the
 // request is sent again after one.
-Result<client::SqlReply> SendWithinRate(Context* context, std::string_view sql,
-                                        std::string_view transaction) {
+template <typename Request>
+Result<client::SqlReply> WithinRate(const Request& request) {
   constexpr int kMostPauses = 5;
   for (int pauses = 0;; ++pauses) {
-    Result<client::SqlReply> reply =
-        context->session->Execute(sql, {}, context->namespace_id, transaction);
-    const bool too_soon = reply.ok() && reply->http_status == 429 && !reply->ok() &&
-                          reply->error->message.find(error_words::kRateLimit) != std::string::npos;
+    Result<client::SqlReply> reply = request();
+    // The refusal for an address has not the form of an SQL reply.
+    const std::string_view refusal = !reply.ok() ? reply.status().message()
+                                     : reply->http_status == 429 && !reply->ok()
+                                         ? std::string_view(reply->error->message)
+                                         : std::string_view();
+    const bool too_soon = refusal.find(error_words::kRateLimit) != std::string_view::npos;
     if (!too_soon || pauses == kMostPauses) return reply;
     std::this_thread::sleep_for(std::chrono::milliseconds(1050));
   }
@@ -110,7 +113,7 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
       if (!context->transaction.empty()) {
         return InvalidOperation("A statement that uploads a file cannot be part of a transaction");
       }
-      Result<client::SqlReply> reply = ExecuteWithFiles(context, files);
+      Result<client::SqlReply> reply = WithinRate([&] { return ExecuteWithFiles(context, files); });
       AddExcerpt(files.sql, &reply);
       if (!reply.ok()) return WithDiagnostics(*context, reply.status());
       return reply;
@@ -120,7 +123,8 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
   const bool opens = context->transaction.empty() && client::OpensTransaction(sql);
   const std::string transaction = opens ? "begin" : context->transaction;
   for (int64_t attempt = 0;; ++attempt) {
-    Result<client::SqlReply> reply = SendWithinRate(context, sql, transaction);
+    Result<client::SqlReply> reply = WithinRate(
+        [&] { return context->session->Execute(sql, {}, context->namespace_id, transaction); });
     NoteTransaction(context, sql, reply);
     AddExcerpt(sql, &reply);
     const bool network =
@@ -137,13 +141,6 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
 }  // namespace
 
 Result<client::SqlReply> Execute(Context* context, std::string_view sql) {
-  if (const auto parts = client::SplitAtOpenBegin(sql)) {
-    Result<client::SqlReply> before = Execute(context, parts->first);
-    if (!before.ok() || !before->ok()) return before;
-    KDB_ASSIGN_OR_RETURN(client::SqlReply rest, Execute(context, parts->second));
-    rest.results.insert(rest.results.begin(), before->results.begin(), before->results.end());
-    return rest;
-  }
   Result<client::SqlReply> reply = Send(context, sql);
   Statistics& statistics = context->statistics;
   ++statistics.requests;
@@ -162,6 +159,10 @@ Result<client::SqlReply> Execute(Context* context, std::string_view sql) {
 }
 
 Status RunSql(Context* context, std::string_view sql) {
+  if (const auto parts = client::SplitAtOpenBegin(sql)) {
+    KDB_RETURN_IF_ERROR(RunSql(context, parts->first));
+    return RunSql(context, parts->second);
+  }
   KDB_ASSIGN_OR_RETURN(client::SqlReply reply, Execute(context, sql));
   if (context->output.format() == client::OutputFormat::kTable) ShortenTableList(sql, &reply);
   return PrintReply(context, reply);

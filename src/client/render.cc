@@ -300,7 +300,11 @@ std::string RenderJsonLines(const SqlResult& result, TimestampFormat timestamps)
     for (size_t i = 0; i < result.columns.size() && i < cells->size(); ++i) {
       const ReplyColumn& column = result.columns[i];
       std::string name = column.name;
-      for (int n = 2; line.contains(name); ++n) name = fmt::format("{}_{}", column.name, n);
+      const auto has_name = [&](const ReplyColumn& other) { return other.name == name; };
+      for (int n = 2;
+           line.contains(name) || (n > 2 && std::ranges::any_of(result.columns, has_name)); ++n) {
+        name = fmt::format("{}_{}", column.name, n);
+      }
       line[name] = ReadableCell((*cells)[i], column.data_type, timestamps);
     }
     AppendCompactJson(&out, line);

@@ -43,13 +43,17 @@ class TestCopy(ServedCase):
             self.assertEqual(self.root.rows("SELECT s, d, j::text FROM longs"), [['a,"]', "12345678901234567.89", '{"n":[123456789012345678901234,"a b"]}']])
 
     def test_json_lines_lose_no_column_of_the_same_name(self):
-        self.assertEqual(json.loads(self.ok("--jsonl", "-c", "SELECT 1 AS a, 2 AS a")), {"a": 1, "a_2": 2})
+        self.assertEqual(json.loads(self.ok("--jsonl", "-c", "SELECT 1 AS a, 2 AS a, 3 AS a_2")), {"a": 1, "a_3": 2, "a_2": 3})
 
     def test_a_script_waits_when_it_is_too_fast_for_the_server(self):
         with Server(extra="[rate_limit]\nmax_queries_per_sec = 20\n") as server:
             script = self.write("fast.sql", "CREATE TABLE t (id INT PRIMARY KEY);\n" + "".join("INSERT INTO t VALUES (%d);\n" % i for i in range(50)) + "SELECT count(*) + 1000 FROM t;")
             done = self.kalam("-f", script, url="http://127.0.0.1:%d" % server.port)
             self.assertEqual((done.returncode, "1050" in done.stdout), (0, True), done.stderr)
+
+    def test_what_was_committed_before_a_begin_is_shown_when_the_rest_fails(self):
+        done = self.kalam("-c", "SELECT 4700 + 11; BEGIN; SELEC 1")
+        self.assertEqual((done.returncode, "4711" in done.stdout), (1, True), done.stderr)
 
     def test_a_rollback_takes_back_all_that_the_shell_has_sent_since_a_begin(self):
         self.root.sql("CREATE TABLE undone (id INT PRIMARY KEY, f FILE)")
