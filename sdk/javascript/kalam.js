@@ -55,6 +55,7 @@ function formOf(fields, files) {
 }
 
 class Database {
+  #logouts = 0;
   #options;
   #base;
   #token;  // {access, refresh, until}
@@ -97,7 +98,7 @@ class Database {
 
   async logout() {
     this.close();
-    if (this.#renewing) await this.#renewing.catch(() => {});  // it would bring the login back
+    ++this.#logouts;
     const token = this.#refresh;
     this.#token = this.user = null;
     this.#options.storage?.removeItem(this.#key);
@@ -170,9 +171,16 @@ class Database {
       this.#token = {access: await token(), until: Infinity};
       return;
     }
+    const logouts = this.#logouts;
+    const auth = async (...request) => {
+      const answer = await this.#auth(...request);
+      // A late answer must not bring the login back.
+      if (logouts !== this.#logouts) throw new KalamError('Not logged in', 'unauthorized', 401);
+      return answer;
+    };
     if (this.#token || user === undefined) {  // in a browser the cookie of an earlier login does as well
       try {
-        const answer = await this.#auth('refresh', undefined, this.#refresh);
+        const answer = await auth('refresh', undefined, this.#refresh);
         // Another tab may have logged in as somebody else.
         return this.user && this.user.id !== answer.user.id ? this.#enter(answer) : this.#take(answer);
       } catch (error) {
@@ -180,7 +188,7 @@ class Database {
         if (user === undefined) throw new KalamError('Not logged in', error.code, 401);
       }
     }
-    this.#take(await this.#auth('login', {user, password}));
+    this.#take(await auth('login', {user, password}));
   }
 
   #take({user, access_token: access, refresh_token: refresh, expires_at: until}) {
@@ -593,6 +601,7 @@ class LiveQuery {
     if (!this.#seq || isLater(raw._seq, this.#seq)) this.#seq = raw._seq;
     // The key comes with every row, also when the query does not name it.
     if (!this.#keys.length) this.#keys = Object.keys(raw).filter(name => name[0] !== '_' && !names(this.#columns).includes(name));
+    if (!this.#keys.length && !this.#whole) return raw._seq;  // an event of a STREAM table
     return JSON.stringify(this.#keys.map(name => raw[name]));
   }
 

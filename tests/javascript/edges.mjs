@@ -19,8 +19,11 @@ await Promise.all(windows.map(until => until(bodies => bodies.length)));
 await root.sql("DELETE FROM js.notes WHERE id = 2; UPDATE js.notes SET body = 'edited' WHERE id = 1");
 const shown = await Promise.all(windows.map(until => until(bodies => bodies.includes('edited') && bodies.includes('three'))));
 
+await root.sql("CREATE TABLE js.events (body TEXT) WITH (TYPE = 'STREAM', TTL_SECONDS = 600); INSERT INTO js.events VALUES ('a'), ('b'), ('c')");
+for (const options of [{}, {first: 5}, {last: 5}]) await follow(root, 'SELECT * FROM js.events', options)(bodies => bodies.length === 3);
+
 await connect({url, storage}).login('reader', 'pw-of-the-reader');
-const leaving = connect({url, storage}), asked = leaving.sql('SELECT 1');
+const leaving = connect({url, storage}), asked = leaving.sql('SELECT 1').catch(() => {});
 await leaving.logout();
 await asked;
 const afterLogout = await leaving.sql('SELECT 1').catch(error => error.message);
