@@ -1,6 +1,7 @@
 #include "ddl/transaction_tables.h"
 #include "catalog/meta_keys.h"
 #include "catalog/postings.h"
+#include "catalog/table_record.h"
 #include "ddl/existing_rows.h"
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
@@ -29,6 +30,14 @@ bool HasNewReferences(const StagedTable& table) {
     return std::find(known.begin(), known.end(), r) == known.end();
   };
   return std::any_of(table.now->references.begin(), table.now->references.end(), is_new);
+}
+
+// Whether the table is staged only because a table that refers to it has changed.
+bool OnlyReferrersDiffer(const StagedTable& table) {
+  if (table.now == nullptr) return false;
+  catalog::TableInfo rest = *table.now;
+  rest.referrers = table.committed->referrers;
+  return catalog::EncodeTable(rest) == catalog::EncodeTable(*table.committed);
 }
 
 bool DropsValues(const StagedTable& table) {
@@ -131,7 +140,8 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
   const bool judges = stays && judged_.contains(id);
   // The written rows may be a copy of the dropped data, and would miss the writes of others.
   const bool relies = relied_on_.contains(id) || (work_.rows() > 0 && DropsValues(table));
-  const bool needs_own_rows = caller.role < Role::kService && table.committed->owned();
+  const bool needs_own_rows = caller.role < Role::kService && table.committed->owned() &&
+                              (judges || !OnlyReferrersDiffer(table));
   if (!presents && !judges && !relies && !needs_own_rows) return {};
   shard::RowCommand& unwritten = rows->emplace_back();
   unwritten.table = table.committed;
@@ -143,7 +153,7 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
     KDB_RETURN_IF_ERROR(CheckSameRows(
         work_.FirstView(), storage::ReadView(deps_.sources.store).Fixed(), *table.committed, stop));
   // Others may have added rows since the statement was allowed.
-  KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps_, caller, *table.committed));
+  if (needs_own_rows) KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps_, caller, *table.committed));
   if (judges) KDB_RETURN_IF_ERROR(CheckExistingRows(staged_.sources, newest, *table.now, stop));
   if (!presents) return {};
   return PresentRows(newest, table.now, /*index=*/0, stop, rows, [this](const shard::RowWrite& w) {

@@ -81,9 +81,11 @@ class AssignedLiterals {
           e->path.size() > 1 ? std::string_view(e->path[e->path.size() - 2]) : kAnyTable;
       std::vector<Output> columns;
       for (const sql::TableRefPtr& from : select->from) AddColumns(*from, table, &columns);
-      for (const Output& column : columns) {
-        if (column.name == e->path.back()) Follow(column);
-      }
+      std::erase_if(columns, [&](const Output& column) { return column.name != e->path.back(); });
+      for (const Output& column : columns) Follow(column);
+      mixed_ = mixed_ || columns.empty();
+    } else if (e->kind != sql::ExprKind::kLiteral) {
+      mixed_ = true;
     }
   }
 
@@ -91,22 +93,23 @@ class AssignedLiterals {
     std::vector<Output> outputs;
     AddOutputs(select, &outputs);
     if (output < outputs.size()) Follow(outputs[output]);
+    mixed_ = mixed_ || output >= outputs.size();
   }
 
-  // If a DOUBLE would change a digit that the column keeps, all literals get one DECIMAL type. It
-  // also holds every value of the column, which they may be mixed with.
+  // If a DOUBLE could change what the column stores, all literals get one DECIMAL type.
   void Cast() {
-    const size_t whole = column_.precision - column_.scale;
-    size_t places = 0;
+    const size_t column_whole = column_.precision - column_.scale;
+    size_t whole = mixed_ ? column_whole : 0, places = 0;
     bool loses = false;
     for (const sql::Expr* const literal : found_) {
       const Digits digits = DigitsOf(literal->text);
+      whole = std::max(whole, digits.whole);
       places = std::max(places, digits.places);
-      const size_t cut = digits.places - std::min<size_t>(digits.places, column_.scale);
-      loses = loses || digits.significant > DBL_DIG + cut;
+      loses = loses || DoubleMayChange(literal->text);
     }
     if (!loses) return;
-    const size_t scale = std::min(places, kMaxDecimalPrecision - whole);
+    // Where 38 digits do not hold all of them, the values that fit the column come first.
+    const size_t scale = std::min(places, kMaxDecimalPrecision - std::min(whole, column_whole));
     const size_t precision = std::min<size_t>(whole + scale + 1, kMaxDecimalPrecision);
     for (sql::Expr* const literal : found_) {
       // It may never be chosen, and then is no error.
@@ -133,6 +136,16 @@ class AssignedLiterals {
     if (first == spelling.npos) return {};
     return {first < point ? point - first : 0, last > point ? last - point : 0,
             last - first + (first < point && last > point ? 0 : 1)};
+  }
+
+  // The digits behind those that the column keeps decide how it rounds: a DOUBLE can turn 4999...
+  // into 5.
+  [[nodiscard]] bool DoubleMayChange(std::string_view spelling) const {
+    const Digits digits = DigitsOf(spelling);
+    if (digits.significant <= DBL_DIG) return false;
+    const size_t cut = digits.places - std::min<size_t>(digits.places, column_.scale);
+    return digits.significant + 2 > DBL_DIG + cut ||
+           spelling.substr(spelling.find('.') + 1 + column_.scale).starts_with("49");
   }
 
   void Add(sql::Expr* literal) {
@@ -222,6 +235,7 @@ class AssignedLiterals {
 
   const DataType column_;
   std::vector<sql::Expr*> found_;
+  bool mixed_ = false;  // the literals meet other values, which may be as large as the column
   std::set<std::pair<const sql::Select*, size_t>> followed_;
   std::map<std::string, const sql::CommonTable*> common_tables_;
   size_t steps_ = 0;

@@ -70,7 +70,7 @@ std::string QuoteText(std::string_view text);
 // DECIMAL they do not: 3 / 2 is 1 only for integers.
 inline bool ComputesAlike(const DataType& from, const DataType& to) {
   const auto both = [&](auto is) { return is(from.kind) && is(to.kind); };
-  return from.kind == to.kind || both(IsInteger) || both(IsFloating) || both(IsDateTimeKind);
+  return from.kind == to.kind || both(IsInteger) || both(IsDateTimeKind);
 }
 
 }  // namespace kalamdb

@@ -263,6 +263,13 @@ class TestMeanings(PgTest):
             self.assertEqual(self.state("COMMIT", db=ann), "42501")
             self.assertEqual(bob.execute("SELECT v FROM " + name).fetchall(), [("kept",)])
 
+    def test_a_user_drops_a_table_that_refers_to_one_with_rows_of_others(self):
+        ann, bob = self.session("ann"), self.session("bob")
+        ann.execute("CREATE USER TABLE parents (id int PRIMARY KEY); CREATE USER TABLE children (id int PRIMARY KEY, parent int REFERENCES parents)")
+        bob.execute("INSERT INTO parents VALUES (1)")
+        ann.execute("BEGIN; DROP TABLE children; COMMIT")
+        self.assertEqual(self.state("SELECT * FROM children"), "42P01")
+
     def test_a_type_that_is_not_supported_says_so(self):
         self.assertEqual(self.state("SELECT 1::money"), "0A000")
 

@@ -262,4 +262,8 @@ statement error reads it
 ALTER TABLE levels ALTER size TYPE TEXT
 
 statement ok
-ALTER TABLE levels ALTER at TYPE TIMESTAMPTZ, ALTER x TYPE DOUBLE
+ALTER TABLE levels ALTER at TYPE TIMESTAMPTZ
+
+# A sum of FLOATs is rounded otherwise than one of DOUBLEs.
+statement error reads it
+ALTER TABLE levels ALTER x TYPE DOUBLE

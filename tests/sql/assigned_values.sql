@@ -165,3 +165,14 @@ query
 UPDATE mixed SET n = coalesce(n, 1234567.00012345678901234567) WHERE id = 1 RETURNING n
 ----
 1234567890123456789.5000000000
+
+# Digits that the column does not keep still decide how it rounds, and what a sum is.
+query
+INSERT INTO mixed (id, e) SELECT 6, 2.6749999999999998 RETURNING e
+----
+2.67
+
+query
+INSERT INTO mixed (id, e, n) SELECT 7, 12345678901234567.25 - 12345678901234567.0, 12345678.00000000004 + 0.00000000004 RETURNING e, n
+----
+0.25|12345678.0000000001
