@@ -88,6 +88,15 @@ void NoteTransaction(Context* context, std::string_view sql,
   if (looked_at && (known || end == client::TransactionEnd::kRollback)) open.clear();
 }
 
+bool CameTooSoon(const Result<client::SqlReply>& reply) {
+  const auto names_limit = [](std::string_view message) {
+    return message.find(error_words::kRateLimit) != std::string_view::npos;
+  };
+  // The refusal for an address is not an SQL reply.
+  if (!reply.ok()) return names_limit(reply.status().message());
+  return reply->http_status == 429 && !reply->ok() && names_limit(reply->error->message);
+}
+
 // A script or a copy is faster than the server's rate limits allow. Those are per second, so the
 // request is sent again after one.
 template <typename Request>
@@ -95,13 +104,7 @@ Result<client::SqlReply> WithinRate(const Request& request) {
   constexpr int kMostPauses = 5;
   for (int pauses = 0;; ++pauses) {
     Result<client::SqlReply> reply = request();
-    // The refusal for an address has not the form of an SQL reply.
-    const std::string_view refusal = !reply.ok() ? reply.status().message()
-                                     : reply->http_status == 429 && !reply->ok()
-                                         ? std::string_view(reply->error->message)
-                                         : std::string_view();
-    const bool too_soon = refusal.find(error_words::kRateLimit) != std::string_view::npos;
-    if (!too_soon || pauses == kMostPauses) return reply;
+    if (!CameTooSoon(reply) || pauses == kMostPauses) return reply;
     std::this_thread::sleep_for(std::chrono::milliseconds(1050));
   }
 }

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -289,23 +290,30 @@ std::string RenderCsv(const SqlResult& result, TimestampFormat timestamps) {
   return out;
 }
 
+// The names of the columns. A name that repeats gets a number that no other column has.
+static std::vector<std::string> DistinctNames(const SqlResult& result) {
+  std::set<std::string> taken, seen;
+  for (const ReplyColumn& column : result.columns) taken.insert(column.name);
+  std::vector<std::string> names;
+  for (const ReplyColumn& column : result.columns) {
+    std::string& name = names.emplace_back(column.name);
+    if (seen.insert(name).second) continue;
+    for (int n = 2; !taken.insert(name).second; ++n) name = fmt::format("{}_{}", column.name, n);
+  }
+  return names;
+}
+
 std::string RenderJsonLines(const SqlResult& result, TimestampFormat timestamps) {
   std::string out;
   const json::array* rows = result.rows();
   if (rows == nullptr) return out;
+  const std::vector<std::string> names = DistinctNames(result);
   for (const json::value& row : *rows) {
     const json::array* cells = row.if_array();
     if (cells == nullptr) continue;
     json::object line;
     for (size_t i = 0; i < result.columns.size() && i < cells->size(); ++i) {
-      const ReplyColumn& column = result.columns[i];
-      std::string name = column.name;
-      const auto has_name = [&](const ReplyColumn& other) { return other.name == name; };
-      for (int n = 2;
-           line.contains(name) || (n > 2 && std::ranges::any_of(result.columns, has_name)); ++n) {
-        name = fmt::format("{}_{}", column.name, n);
-      }
-      line[name] = ReadableCell((*cells)[i], column.data_type, timestamps);
+      line[names[i]] = ReadableCell((*cells)[i], result.columns[i].data_type, timestamps);
     }
     AppendCompactJson(&out, line);
     out += '\n';
