@@ -59,6 +59,10 @@ string(CONCAT table_cache_get _ZN7rocksdb10TableCache3GetERKNS_11ReadOptionsERKN
        RKNS_12FileMetaDataERKNS_5SliceEPNS_10GetContextERKSt10shared_ptrIKNS_14SliceTransformEEPNS_13HistogramImplEbim)
 target_compile_definitions(kdb_storage PRIVATE KDB_TABLE_CACHE_GET="${table_cache_get}")
 target_link_options(kdb_storage INTERFACE -Wl,--wrap=${table_cache_get})
+# rocksdb::crc32c::Extend goes through src/storage/crc32c.cc.
+set(crc32c _ZN7rocksdb6crc32c6ExtendEjPKcm)
+target_compile_definitions(kdb_storage PRIVATE KDB_CRC32C="${crc32c}")
+target_link_options(kdb_storage INTERFACE -Wl,--wrap=${crc32c})
 kdb_room(vectors DEPS storage SELDOM index_files)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # At -O2 gcc otherwise vectorises only loops whose length it knows.

@@ -3,11 +3,7 @@
 #include <optional>
 
 #include "base/bytes.h"
-
-namespace rocksdb::crc32c {
-// RocksDB's own checksum function, which has no public header.
-uint32_t Extend(uint32_t init_crc, const char* data, size_t n);
-}  // namespace rocksdb::crc32c
+#include "storage/crc32c.h"
 
 namespace kalamdb::storage {
 namespace {
@@ -27,7 +23,7 @@ size_t IntactFragment(std::string_view bytes) {
   const auto type = static_cast<uint8_t>(bytes[6]);
   const size_t length = LoadFixed<uint16_t>(bytes.data() + 4);
   if (type < kWhole || type > kLast || length > bytes.size() - kFragmentHead) return 0;
-  const uint32_t crc = rocksdb::crc32c::Extend(0, bytes.data() + 6, length + 1);
+  const uint32_t crc = ExtendCrc32c(0, bytes.data() + 6, length + 1);
   return Masked(crc) == LoadFixed<uint32_t>(bytes.data()) ? kFragmentHead + length : 0;
 }
 
