@@ -170,20 +170,21 @@ Status Socket::Write(std::string_view bytes, Deadline deadline, int interrupt_fd
 
 Result<Socket::Arrival> Socket::Read(char* buffer, size_t size, Deadline deadline,
                                      int interrupt_fd) {
+  // TLS may hold bytes that the socket no longer shows, so it is asked before any wait.
+  short awaited = tls_ == nullptr && IsOpen() ? POLLIN : 0;  // NOLINT(google-runtime-int): poll's
   for (;;) {
-    // A stream that never pauses must not hide an interruption: ask before taking more.
-    pollfd interrupt{interrupt_fd, POLLIN, 0};
-    if (interrupt_fd >= 0 && poll(&interrupt, 1, 0) > 0) {
-      return Arrival{Arrival::Kind::kInterrupted};
-    }
+    pollfd entries[2] = {{fd_, awaited, 0}, {interrupt_fd, POLLIN, 0}};
+    const int ready = poll(entries, 2, awaited == 0 ? 0 : Milliseconds(deadline));
+    if (ready < 0 && errno == EINTR) continue;
+    if (ready < 0) return Broken("cannot wait", errno);
+    // A stream that never pauses must not hide an interruption.
+    if (entries[1].revents != 0) return Arrival{Arrival::Kind::kInterrupted};
+    if (ready == 0 && awaited != 0) return Arrival{Arrival::Kind::kTimeout};
     Transfer t = TryRead(buffer, size);
     if (t.kind == Transfer::Kind::kDone) return Arrival{Arrival::Kind::kData, t.bytes};
     if (t.kind == Transfer::Kind::kEnd) return Arrival{Arrival::Kind::kEnd};
     if (t.kind == Transfer::Kind::kFailed) return std::move(t.status);
-    pollfd entries[2] = {{fd_, t.events, 0}, {interrupt_fd, POLLIN, 0}};
-    const int ready = poll(entries, 2, Milliseconds(deadline));
-    if (ready == 0) return Arrival{Arrival::Kind::kTimeout};
-    if (ready < 0 && errno != EINTR) return Broken("cannot wait", errno);
+    awaited = t.events;
   }
 }
 

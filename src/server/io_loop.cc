@@ -258,12 +258,17 @@ void IoLoop::Post(std::function<void()> f) {
 }
 
 bool IoLoop::PostReply(std::shared_ptr<ReplyChannel> channel) {
-  std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (stopped_) return false;
   ReplyChannel* const posted = channel.get();
   (last_reply_ ? last_reply_->next_in_loop_ : first_reply_) = std::move(channel);
   last_reply_ = posted;
-  Wake();
+  if (woken_.exchange(true)) return true;
+  // The loop would wake up only to wait for the lock. Once that is free, the loop may drop the
+  // channel, which may be its last owner.
+  const std::shared_ptr<IoLoop> self = posted->loop_;
+  lock.unlock();
+  poller_.Wake();
   return true;
 }
 
