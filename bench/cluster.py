@@ -3,12 +3,14 @@
 
   bench/cluster.py [--rounds N] [--quick] [--print]
 """
+import contextlib
 import http.client
 import json
 import os
 import shutil
 import signal
 import statistics
+import tempfile
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -144,14 +146,12 @@ def answers_as_leader(node):
         return False
 
 
-def catch_up(nodes, load, writes, empty):
+def catch_up(away, load, writes, empty):
     """A node misses `writes` and returns, while others insert. Seconds until it is current; their p99 meanwhile and afterwards."""
-    leader = leader_of(nodes)
-    away = next(node for node in nodes if node is not leader)
     away.end(signal.SIGKILL)
     load.send("insert", 64, writes)
     if empty:
-        shutil.rmtree(os.path.join(away.directory, "data"))
+        shutil.rmtree(away.data)
 
     def come_back():
         away.start()
@@ -167,6 +167,35 @@ def catch_up(nodes, load, writes, empty):
         while not back.done():
             meanwhile.append(others())
     return back.result() - begin, statistics.median(meanwhile), statistics.median(others() for _ in range(7))
+
+
+@contextlib.contextmanager
+def apart(nodes, away):
+    """Gives `away` a core and a disk of its own, as another machine would. That disk is the memory."""
+    def move(old, new):
+        away.end()
+        shutil.move(old, new)
+        away.use_data(new)
+    cores = sorted(os.sched_getaffinity(0))
+    others = [os.getpid()] + [node.process.pid for node in nodes if node is not away]
+    home = away.data
+    with tempfile.TemporaryDirectory(dir="/dev/shm") as memory:
+        move(home, os.path.join(memory, "data"))
+        away.cores = cores[-1:]
+        away.start()
+        pin(others, cores[:-1])
+        yield
+        pin(others, cores)
+        move(away.data, home)
+        away.cores = None
+        away.start()
+
+
+def pin(processes, cores):
+    for pid in processes:
+        for task in os.listdir("/proc/%d/task" % pid):
+            with contextlib.suppress(ProcessLookupError):
+                os.sched_setaffinity(int(task), cores)
 
 
 def takes_live_queries(node):
@@ -209,8 +238,12 @@ def main():
                          "%.0f %%" % (100 * statistics.median(pair[1][0] / pair[0][0] for pair in found)),
                          "%.0f %%" % (100 * statistics.median(pair[1][1] / pair[0][1] for pair in found))])
         missed = 20_000 if chosen.quick else 1_000_000
-        returns = [("after %s inserts" % thousands(missed), *catch_up(nodes, sides[1], missed, False)),
-                   ("without its disk", *catch_up(nodes, sides[1], 1000, True))]
+        away = next(node for node in nodes if node is not leader)
+        returns = []
+        for where, place in (("shared", contextlib.nullcontext()), ("its own", apart(nodes, away))):
+            with place:
+                returns += [("after %s inserts" % thousands(missed), where, *catch_up(away, sides[1], missed, False)),
+                            ("empty", where, *catch_up(away, sides[1], 1000, True))]
         pauses = {how: sorted(pause(nodes, how) for _ in range(2 if chosen.quick else 2 * rounds + 1)) for how in (signal.SIGTERM, signal.SIGKILL)}
     finally:
         for server in [alone, *nodes]:
@@ -229,7 +262,9 @@ Each insert is decided, stored and applied three times here. On three machines t
 
 %s
 
-The others insert 1 000 rows a second; their figures are medians over half seconds.
+The others insert 1 000 rows a second; their figures are medians over half seconds. A node that catches up uses a core and the disk
+fully, and here the others need the same ones. So the last two rows give it a core of its own and keep its files in memory: they show
+what the other machines of a cluster would notice.
 """ % (time.strftime("%Y-%m-%d"), commit(), os.cpu_count(), rounds,
        table(["per second", "alone", "cluster", "of it", "of it per second of processor time, all nodes together"], rows),
        table(["a node without requests", "RSS", "of it anonymous", "of a core"],
@@ -237,8 +272,8 @@ The others insert 1 000 rows a second; their figures are medians over half secon
        table(["one writer waits, when the leader", "median", "at most"],
              [[name, "%.0f ms" % (1000 * statistics.median(pauses[how])), "%.0f ms" % (1000 * pauses[how][-1])]
               for how, name in ((signal.SIGTERM, "is stopped"), (signal.SIGKILL, "is killed"))]),
-       table(["a node returns", "current after", "p99 of others meanwhile", "afterwards", "ratio"],
-             [[name, "%.1f s" % took, "%.1f ms" % during, "%.1f ms" % after, "%.1f" % (during / after)] for name, took, during, after in returns]))
+       table(["a node returns", "its core and disk", "current after", "p99 of others meanwhile", "afterwards", "ratio"],
+             [[name, where, "%.1f s" % took, "%.1f ms" % during, "%.1f ms" % after, "%.1f" % (during / after)] for name, where, took, during, after in returns]))
     print(text)
     if not chosen.only_print:
         save({os.path.join(ROOT, "docs", "benchmarks-cluster.md"): text})

@@ -1,5 +1,6 @@
 """What the measurements share: a server of their own, `bare`, the load generator, and how figures are written."""
 import argparse
+import ctypes
 import http.client
 import json
 import os
@@ -21,7 +22,7 @@ CONFIG = """
 host = "127.0.0.1"
 port = {port}
 [storage]
-data_path = "{dir}/data"
+data_path = "{data}"
 [limits]
 [logging]
 level = "info"
@@ -69,6 +70,13 @@ def free_port():
         return s.getsockname()[1]
 
 
+def process_clock(pid):
+    clock = ctypes.c_int()
+    if error := ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)):
+        raise OSError(error, os.strerror(error))
+    return clock.value
+
+
 def binary(*names):
     path = os.path.join(BINARIES, *names)
     if not os.path.exists(path):
@@ -82,17 +90,25 @@ class Server:
         self.port = port or free_port()
         self.binaries = binaries
         self.token = None
-        with open(os.path.join(self.directory, "server.toml"), "w") as f:
-            f.write(CONFIG.format(port=self.port, dir=self.directory, secret=JWT_SECRET) + extra)
+        self.extra = extra
+        self.cores = None  # that it may run on after its next start; None: all
+        self.use_data(os.path.join(self.directory, "data"))
         os.mkfifo(os.path.join(self.directory, "ready"))
         self.start(options)
+
+    def use_data(self, path):
+        """From its next start on."""
+        self.data = path
+        with open(os.path.join(self.directory, "server.toml"), "w") as f:
+            f.write(CONFIG.format(port=self.port, dir=self.directory, data=path, secret=JWT_SECRET) + self.extra)
 
     def start(self, options=()):
         config, ready = (os.path.join(self.directory, name) for name in ("server.toml", "ready"))
         fd = os.open(ready, os.O_RDWR | os.O_NONBLOCK)
         begin = time.time()
+        pinned = ["taskset", "--cpu-list", ",".join(map(str, self.cores))] if self.cores else []
         self.process = subprocess.Popen(
-            [os.path.join(self.binaries, "kalamdb-server"), "--ready-file", ready, *options, config], cwd=self.directory,
+            [*pinned, os.path.join(self.binaries, "kalamdb-server"), "--ready-file", ready, *options, config], cwd=self.directory,
             env={**os.environ, "KALAMDB_ROOT_PASSWORD": PASSWORD}, stdout=subprocess.DEVNULL)
         while not select.select([fd], [], [], 0.1)[0]:
             if self.process.poll() is not None:
@@ -147,12 +163,8 @@ class Server:
         return total
 
     def busy(self):
-        """Seconds of processor time, of all threads."""
-        total = 0
-        for task in os.listdir("/proc/%d/task" % self.process.pid):
-            with open("/proc/%d/task/%s/schedstat" % (self.process.pid, task)) as f:
-                total += int(f.read().split()[0])
-        return total / 1e9
+        """Seconds of processor time, of all threads, including those that have ended."""
+        return time.clock_gettime(process_clock(self.process.pid))
 
     def stats(self):
         rows = self.sql("SELECT metric_name, metric_value FROM system.stats")["results"][0]["rows"]

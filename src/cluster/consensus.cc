@@ -131,6 +131,8 @@ Result<std::unique_ptr<Consensus>> Consensus::Start(const ConsensusOptions& opti
     return Refused(code);
   }
   c->started_ = true;
+  // The default tracer formats a line for each step, and then discards it.
+  c->raft_->tracer = nullptr;
   raft_seed(c->raft_.get(), options.seed);
   raft_set_election_timeout(c->raft_.get(), options.election_millis);
   raft_set_heartbeat_timeout(c->raft_.get(), options.heartbeat_millis);
@@ -145,17 +147,18 @@ Result<std::unique_ptr<Consensus>> Consensus::Start(const ConsensusOptions& opti
   KDB_ASSIGN_OR_RETURN(base.configuration, ToConfiguration(state.base.members));
   // The library looks at their terms, and at the data of those that change members.
   std::vector<raft_entry> entries;
-  std::vector<std::string> members;
-  for (uint64_t i = state.base.index + 1; i <= state.last; ++i) {
-    KDB_ASSIGN_OR_RETURN(LogEntry entry, log->Read(i));
+  std::deque<std::string> members;
+  KDB_RETURN_IF_ERROR(log->Scan(state.base.index + 1, [&](const EntryView& entry) {
     raft_entry& e = entries.emplace_back();
     e.term = entry.term;
     e.type = static_cast<raft_entry_type>(entry.kind);
     if (entry.kind == EntryKind::kMembers) {
-      members.push_back(std::move(entry.data));
+      members.emplace_back(entry.data);
       e.buf = {members.back().data(), members.back().size()};
+      c->open_changes_.insert(state.base.index + entries.size());
     }
-  }
+    return true;
+  }));
   // A sole voter leads at once, in the term that it finds. Its previous run may have sent entries
   // to others without storing them, and this run would reuse their indexes for new entries.
   KDB_ASSIGN_OR_RETURN(const std::vector<Member> latest,
@@ -230,18 +233,17 @@ Status Consensus::StoreAndSend(const raft_update& update, int64_t now) {
   }
   if (!commits) return {};
   const uint64_t committed = raft_commit_index(raft_.get());
-  const uint64_t before = told_;
-  if (committed <= before) return {};
+  if (committed <= told_) return {};
   told_ = committed;
-  KDB_RETURN_IF_ERROR(ApplyMembers(before + 1, committed, now));
+  KDB_RETURN_IF_ERROR(ApplyMembers(committed, now));
   host_->OnCommitted(committed);
   return {};
 }
 
-Status Consensus::ApplyMembers(uint64_t from, uint64_t to, int64_t now) {
-  for (uint64_t index = from; index <= to; ++index) {
+Status Consensus::ApplyMembers(uint64_t committed, int64_t now) {
+  while (!open_changes_.empty() && *open_changes_.begin() <= committed) {
+    const uint64_t index = open_changes_.extract(open_changes_.begin()).value();
     KDB_ASSIGN_OR_RETURN(const LogEntry entry, Read(index));
-    if (entry.kind != EntryKind::kMembers) continue;
     raft_event event{};
     event.type = RAFT_CONFIGURATION;
     event.configuration.index = index;
@@ -257,7 +259,9 @@ void Consensus::Remember(uint64_t first, std::vector<LogEntry> entries) {
     recent_.pop_back();
   }
   if (recent_.empty()) recent_first_ = first;
+  open_changes_.erase(open_changes_.lower_bound(first), open_changes_.end());
   for (LogEntry& entry : entries) {
+    if (entry.kind == EntryKind::kMembers) open_changes_.insert(recent_first_ + recent_.size());
     recent_bytes_ += entry.data.size();
     recent_.push_back(std::move(entry));
   }
@@ -276,26 +280,47 @@ Result<LogEntry> Consensus::Read(uint64_t index) const {
   return log_->Read(index);
 }
 
+void Consensus::ReleaseMemory() {
+  recent_first_ += recent_.size();
+  std::deque<LogEntry>().swap(recent_);
+  recent_bytes_ = 0;
+}
+
 Result<std::vector<LogEntry>> Consensus::EntriesFrom(uint64_t first, unsigned count) const {
   std::vector<LogEntry> out;
   size_t bytes = 0;
-  for (unsigned i = 0; i < count; ++i) {
-    KDB_ASSIGN_OR_RETURN(LogEntry entry, Read(first + i));
+  bool full = count == 0;
+  const auto add = [&](const EntryView& entry) {
     bytes += entry.data.size();
     // The library takes every change of members for the first entry of its message.
-    if (i > 0 && (bytes > kMaxMessageBytes || entry.kind == EntryKind::kMembers)) break;
-    out.push_back(std::move(entry));
+    full = !out.empty() && (bytes > kMaxMessageBytes || entry.kind == EntryKind::kMembers);
+    if (!full) out.push_back(entry.Copy());
+    full = full || out.size() == count;
+    return !full && first + out.size() < recent_first_;
+  };
+  if (!full && first < recent_first_) KDB_RETURN_IF_ERROR(log_->Scan(first, add));
+  while (!full) {
+    const LogEntry& entry = recent_.at(first + out.size() - recent_first_);
+    add({entry.term, entry.kind, entry.data});
   }
   return out;
 }
 
-Status Consensus::Receive(uint64_t from, std::string_view message, int64_t now) {
+Status Consensus::Receive(uint64_t from, std::span<const std::string> messages, int64_t now) {
   std::string address;
   for (const Member& member : members()) {
     if (member.id == from) address = member.address;
   }
-  KDB_ASSIGN_OR_RETURN(const std::unique_ptr<ReceivedMessage> received,
-                       DecodeMessage(from, address.c_str(), message));
+  std::vector<ReceivedMessage> joined;
+  for (const std::string& message : messages) {
+    KDB_ASSIGN_OR_RETURN(ReceivedMessage next, DecodeMessage(from, address.c_str(), message));
+    if (joined.empty() || !JoinMessages(&joined.back(), next)) joined.push_back(std::move(next));
+  }
+  for (ReceivedMessage& received : joined) KDB_RETURN_IF_ERROR(Receive(&received, now));
+  return {};
+}
+
+Status Consensus::Receive(ReceivedMessage* received, int64_t now) {
   if (received->message.type == RAFT_INSTALL_SNAPSHOT) {
     // What lies behind the committed entries may be of a leader that lost.
     if (received->message.install_snapshot.term >= term() &&
@@ -317,12 +342,13 @@ Status Consensus::Receive(uint64_t from, std::string_view message, int64_t now) 
     // messages in their order.
     const raft_append_entries_result& result = received->message.append_entries_result;
     if (result.term <= term() && result.rejected > 0 &&
-        std::min(result.last_log_index, result.rejected - 1) < match(from)) {
+        std::min(result.last_log_index, result.rejected - 1) < match(received->message.server_id)) {
       return {};
     }
   }
   if (received->message.type == RAFT_APPEND_ENTRIES) {
     led_in_ = std::max<uint64_t>(led_in_, received->message.append_entries.term);
+    CopyEntries(received);
     SkipKnown(log_->state().base, &received->message.append_entries);
   }
   raft_event event{};

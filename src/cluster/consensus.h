@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +21,8 @@ struct raft_event;
 struct raft_update;
 
 namespace kalamdb::cluster {
+
+struct ReceivedMessage;
 
 struct Member {
   uint64_t id = 0;
@@ -62,7 +66,8 @@ class Consensus {
                                                   ConsensusHost* host, int64_t now);
   ~Consensus();
 
-  Status Receive(uint64_t from, std::string_view message, int64_t now);
+  // Entries that arrive together are stored with one sync. After an error the rest is dropped.
+  Status Receive(uint64_t from, std::span<const std::string> messages, int64_t now);
   // The time of due() has come.
   Status OnTime(int64_t now);
   // Makes a leader send its heartbeats now, before they are due.
@@ -92,9 +97,12 @@ class Consensus {
   // The log was cut to a new base.
   Status OnBase(const LogBase& base, int64_t now);
   Result<LogEntry> Read(uint64_t index) const;
+  // Frees the entries that it keeps in memory; the log has them all.
+  void ReleaseMemory();
 
  private:
   Consensus(ReplicaLog* log, ConsensusHost* host);
+  Status Receive(ReceivedMessage* received, int64_t now);
   Status StepAsVoter(raft_event* event, int64_t now);
   Status Step(raft_event* event, int64_t now);
   // What the library wants done. Any error ends the replica: kStorage.
@@ -103,15 +111,16 @@ class Consensus {
   // Puts entries into the cache from which messages are built.
   void Remember(uint64_t first, std::vector<LogEntry> entries);
   Result<std::vector<LogEntry>> EntriesFrom(uint64_t first, unsigned count) const;
-  Status ApplyMembers(uint64_t from, uint64_t to, int64_t now);
+  Status ApplyMembers(uint64_t committed, int64_t now);
 
   ReplicaLog* const log_;
   ConsensusHost* const host_;
   std::unique_ptr<raft> raft_;
   bool started_ = false;
-  int64_t votes_from_ = 0;  // when it answers candidates
-  uint64_t led_in_ = 0;     // the latest term whose leader was heard
-  uint64_t told_ = 0;       // committed, as the host knows
+  int64_t votes_from_ = 0;           // when it answers candidates
+  uint64_t led_in_ = 0;              // the latest term whose leader was heard
+  uint64_t told_ = 0;                // committed, as the host knows
+  std::set<uint64_t> open_changes_;  // entries that change members and are not yet committed
   // The newest entries, whether or not they are on the disk yet.
   std::deque<LogEntry> recent_;
   uint64_t recent_first_ = 1;

@@ -67,7 +67,6 @@ void Read(ByteReader* in, raft_append_entries_result* m) {
   m->features = static_cast<unsigned short>(in->Varint());
 }
 
-// Their data goes into one block, as the library wants it.
 void ReadEntries(ByteReader* in, ReceivedMessage* received) {
   raft_append_entries& m = received->message.append_entries;
   m.term = in->Varint();
@@ -80,33 +79,20 @@ void ReadEntries(ByteReader* in, ReceivedMessage* received) {
     in->Bytes(SIZE_MAX);
     return;
   }
-  std::vector<std::string_view> data;
-  size_t bytes = 1;
   for (uint64_t i = 0; i < count && in->ok(); ++i) {
     raft_entry entry{};
     entry.term = in->Varint();
     const uint8_t kind = in->Byte();
-    data.push_back(in->LengthPrefixed());
+    const std::string_view data = in->LengthPrefixed();
     if (entry.term == 0 || kind < RAFT_COMMAND || kind > RAFT_CHANGE ||
-        (kind == RAFT_CHANGE && data.back().empty())) {
+        (kind == RAFT_CHANGE && data.empty())) {
       in->Bytes(SIZE_MAX);
+      return;
     }
     entry.type = static_cast<raft_entry_type>(kind);
+    entry.buf = {const_cast<char*>(data.data()), data.size()};
     received->entries.push_back(entry);
-    bytes += data.back().size();
   }
-  if (!in->ok() || !in->empty() || count == 0) return;
-  auto* at = static_cast<char*>(raft_malloc(bytes));
-  if (at == nullptr) throw std::bad_alloc();
-  void* const batch = at;
-  for (size_t i = 0; i < count; ++i) {
-    raft_entry& entry = received->entries[i];
-    entry.batch = batch;
-    entry.buf = {at, data[i].size()};
-    at = std::copy(data[i].begin(), data[i].end(), at);
-  }
-  m.entries = received->entries.data();
-  m.n_entries = static_cast<unsigned>(count);
 }
 
 }  // namespace
@@ -148,12 +134,11 @@ std::string EncodeMessage(const raft_message& message, const std::vector<LogEntr
   return out;
 }
 
-Result<std::unique_ptr<ReceivedMessage>> DecodeMessage(uint64_t from, const char* address,
-                                                       std::string_view bytes) {
+Result<ReceivedMessage> DecodeMessage(uint64_t from, const char* address, std::string_view bytes) {
   ByteReader in(bytes);
   const uint8_t format = in.Byte();
-  auto received = std::make_unique<ReceivedMessage>();
-  raft_message& message = received->message;
+  ReceivedMessage received;
+  raft_message& message = received.message;
   message.server_id = from;
   message.server_address = address;
   const uint8_t type = in.Byte();
@@ -175,7 +160,7 @@ Result<std::unique_ptr<ReceivedMessage>> DecodeMessage(uint64_t from, const char
       break;
     case RAFT_APPEND_ENTRIES:
       message.append_entries.version = version;
-      ReadEntries(&in, received.get());
+      ReadEntries(&in, &received);
       break;
     case RAFT_APPEND_ENTRIES_RESULT:
       message.append_entries_result.version = version;
@@ -194,10 +179,46 @@ Result<std::unique_ptr<ReceivedMessage>> DecodeMessage(uint64_t from, const char
       break;
   }
   if (!in.ok() || !in.empty()) {
-    if (!received->entries.empty()) raft_free(received->entries.front().batch);
     return Status(ErrorCode::kInvalidInput, fmt::format("a damaged message from node {}", from));
   }
   return received;
+}
+
+bool JoinMessages(ReceivedMessage* first, const ReceivedMessage& next) {
+  if (first->message.type != RAFT_APPEND_ENTRIES || next.message.type != RAFT_APPEND_ENTRIES) {
+    return false;
+  }
+  raft_append_entries& a = first->message.append_entries;
+  const raft_append_entries& b = next.message.append_entries;
+  std::vector<raft_entry>& entries = first->entries;
+  const raft_term last_term = entries.empty() ? a.prev_log_term : entries.back().term;
+  if (b.term != a.term || b.prev_log_index != a.prev_log_index + entries.size() ||
+      b.prev_log_term != last_term) {
+    return false;
+  }
+  // The library takes every change of members for the first entry of its message.
+  if (std::ranges::count(next.entries, RAFT_CHANGE, &raft_entry::type) != 0) return false;
+  entries.insert(entries.end(), next.entries.begin(), next.entries.end());
+  a.leader_commit = std::max(a.leader_commit, b.leader_commit);
+  return true;
+}
+
+void CopyEntries(ReceivedMessage* received) {
+  if (received->entries.empty()) return;
+  size_t bytes = 1;
+  for (const raft_entry& entry : received->entries) bytes += entry.buf.len;
+  void* const batch = raft_malloc(bytes);
+  if (batch == nullptr) throw std::bad_alloc();
+  auto* at = static_cast<char*>(batch);
+  for (raft_entry& entry : received->entries) {
+    const auto* const data = static_cast<const char*>(entry.buf.base);
+    entry.batch = batch;
+    entry.buf.base = at;
+    at = std::copy_n(data, entry.buf.len, at);
+  }
+  raft_append_entries& m = received->message.append_entries;
+  m.entries = received->entries.data();
+  m.n_entries = static_cast<unsigned>(received->entries.size());
 }
 
 }  // namespace kalamdb::cluster

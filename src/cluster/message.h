@@ -8,7 +8,6 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,14 +28,18 @@ inline constexpr size_t kMaxMessageBytes = 8 << 20;
 // `entries`: of an AppendEntries message, which itself only counts them.
 std::string EncodeMessage(const raft_message& message, const std::vector<LogEntry>& entries);
 
-// A message as the library takes it. The library, or whoever stores the entries, frees their data.
 struct ReceivedMessage {
   raft_message message{};
-  std::vector<raft_entry> entries;
+  std::vector<raft_entry> entries;  // of an AppendEntries message; they point into its bytes
 };
 // `from` is the id that the sender claims; the sender has shown the cluster's key. Error when
 // `bytes` is not what EncodeMessage gave; never reads outside of it.
-Result<std::unique_ptr<ReceivedMessage>> DecodeMessage(uint64_t from, const char* address,
-                                                       std::string_view bytes);
+Result<ReceivedMessage> DecodeMessage(uint64_t from, const char* address, std::string_view bytes);
+// If both messages append entries and `next` goes on where `first` ends, adds it to `first` and
+// returns true. The leader could have sent the result as one message, which costs one sync.
+bool JoinMessages(ReceivedMessage* first, const ReceivedMessage& next);
+// Copies the entries into one block and lets the message name them, as the library wants it. The
+// library, or whoever stores the entries, frees that block.
+void CopyEntries(ReceivedMessage* received);
 
 }  // namespace kalamdb::cluster

@@ -18,8 +18,6 @@ namespace {
 
 // A node that hears nothing from the leader for this long is no longer current.
 constexpr int64_t kSilentMillis = 3'000;
-// Entries that a node may have to apply still while it serves live queries.
-constexpr uint64_t kMostBehind = 10'000;
 // What a node understands: 1 commit records, 2 also files (file_entry.h) and tickets.
 constexpr unsigned kLogVersion = 2;
 // Followers learn of a commit with the next entry. If none comes so soon, a heartbeat tells them.
@@ -78,26 +76,53 @@ Node::~Node() {
   }
   wake_.notify_one();
   if (thread_.joinable()) thread_.join();
-  links_.clear();
+  {
+    const std::lock_guard lock(mutex_);  // the threads of links work only when they get it
+    links_.clear();
+    closed_links_.clear();
+  }
   close(alarm_);
 }
 
 void Node::Run() {
   pthread_setname_np(pthread_self(), "kdb-cluster");
   for (;;) {
-    int64_t due = 0;
-    {
-      const std::lock_guard lock(mutex_);
-      Work(Now());
-      if (duty_ == Duty::kEnd) return;
-      due = std::min(replica_->due(), announce_at_);
+    std::unique_lock lock(mutex_);
+    closed_links_.clear();
+    if (duty_ == Duty::kEnd) return;
+    WorkAndUnlock(&lock);
+    std::unique_lock inbox(inbox_mutex_);
+    while (!stopping_ && !work_waits_ && Now() < due_) {
+      sleeps_until_ = due_;
+      wake_.wait_for(inbox, std::chrono::milliseconds(due_ - Now()));
     }
-    std::unique_lock lock(inbox_mutex_);
-    const auto wait = std::chrono::milliseconds(std::max<int64_t>(0, due - Now()));
-    wake_.wait_for(lock, wait, [this] { return stopping_ || work_waits_; });
     if (stopping_) return;
     work_waits_ = false;
   }
+}
+
+void Node::WorkAndUnlock(std::unique_lock<std::mutex>* lock) {
+  Work(Now());
+  const bool commits = std::exchange(notified_of_, committed_) != committed_;
+  bool earlier = false;
+  {
+    const std::lock_guard inbox(inbox_mutex_);
+    due_ = std::min(replica_->due(), announce_at_);
+    earlier = due_ < sleeps_until_;
+    if (earlier) sleeps_until_ = due_;
+  }
+  // A thread that is woken before would at once wait again, for the lock.
+  lock->unlock();
+  if (commits) changed_.notify_all();
+  if (earlier) wake_.notify_one();
+}
+
+void Node::WakeThread() {
+  {
+    const std::lock_guard lock(inbox_mutex_);
+    work_waits_ = true;
+  }
+  wake_.notify_one();
 }
 
 void Node::Work(int64_t now) {
@@ -108,9 +133,11 @@ void Node::Work(int64_t now) {
   }
   for (const Arrival& arrival : arrived) {
     answers_ = arrival.reply ? arrival.from : 0;
-    bool kept = true;
-    for (const std::string& message : arrival.messages) {
-      kept = kept && Survives(replica_->Receive(arrival.from, message, now));
+    const uint64_t committed = committed_, match = replica_->match(arrival.from);
+    const bool kept = Survives(replica_->Receive(arrival.from, arrival.messages, now));
+    if (const auto link = links_.find(arrival.from); link != links_.end() && link->second.link) {
+      const uint64_t stored = replica_->match(arrival.from);
+      link->second.link->SetSpare(match < stored && stored <= committed);
     }
     {
       const std::lock_guard lock(inbox_mutex_);
@@ -165,11 +192,7 @@ void Node::SetDuty(Duty duty) {
 
 void Node::OnForeignMember() {
   met_foreign_member_ = true;
-  {
-    const std::lock_guard lock(inbox_mutex_);
-    work_waits_ = true;
-  }
-  wake_.notify_one();
+  WakeThread();
 }
 
 void Node::Tend(int64_t now) {
@@ -231,9 +254,7 @@ void Node::Publish() {
     led_at_ = Now();
   } else if (const Contacts::Contact* const leader = contacts_.Find(leader_); leader != nullptr) {
     led_at_ = std::max(led_at_, leader->heard);
-    const uint64_t told = leader->committed;
-    reached_ = reached_ || (told != 0 && applied_ >= told);
-    caught_up_ = reached_ && applied_ + kMostBehind >= told;
+    caught_up_ = catch_up_.Update(applied_, leader->committed, Now());
   }
   published_ = {};
   published_.term = term_;
@@ -262,17 +283,25 @@ PeerLink* Node::LinkTo(uint64_t id) {
   const Result<client::Endpoint> endpoint = client::ParseServerUrl(address);
   if (!endpoint.ok()) return nullptr;
   link.address = address;
+  // This may be the thread of the old link, which cannot wait for its own end.
+  if (link.link != nullptr) closed_links_.push_back(std::move(link.link));
   link.link = std::make_unique<PeerLink>(
       *endpoint, options_.key, history_, [this, id] { return Envelope(id); },
-      [this, id](std::string_view traits, std::string_view answer) {
-        OnTraits(id, traits);
-        (void)Receive(answer, nullptr);
-      },
-      logger_);
+      std::bind_front(&Node::OnAnswer, this, id), logger_);
   return link.link.get();
 }
 
 std::string Node::traits() const { return fmt::format("{} {}", kLogVersion, options_.zone); }
+
+void Node::OnAnswer(uint64_t id, std::string_view traits, std::string_view body) {
+  OnTraits(id, traits);
+  if (!Enqueue(body, nullptr).ok()) return;
+  // Doing the work here saves a switch of threads in every commit. It must not wait for the lock,
+  // because the holder may be waiting for the end of this thread.
+  std::unique_lock lock(mutex_, std::try_to_lock);
+  if (!lock.owns_lock() || duty_ == Duty::kEnd) return WakeThread();
+  WorkAndUnlock(&lock);
+}
 
 void Node::OnTraits(uint64_t id, std::string_view traits) {
   const std::lock_guard lock(inbox_mutex_);
@@ -295,7 +324,6 @@ void Node::Send(uint64_t to, std::string message) {
 void Node::OnCommitted(uint64_t index) {
   committed_ = index;
   if (duty_ == Duty::kLead) announce_at_ = Now() + kAnnounceMillis;
-  changed_.notify_all();
 }
 
 void Node::OnLeftBehind() { left_behind_ = true; }
@@ -314,6 +342,12 @@ std::string Node::Envelope(uint64_t to) {
 }
 
 Status Node::Receive(std::string_view body, Reply reply) {
+  KDB_RETURN_IF_ERROR(Enqueue(body, std::move(reply)));
+  WakeThread();
+  return {};
+}
+
+Status Node::Enqueue(std::string_view body, Reply reply) {
   ByteReader in(body);
   const uint64_t from = in.Varint();
   const uint64_t term = in.Varint();
@@ -332,21 +366,17 @@ Status Node::Receive(std::string_view body, Reply reply) {
   if (!in.ok() || from == 0 || from == options_.id) {
     return {ErrorCode::kInvalidInput, "no messages of another node"};
   }
-  {
-    const std::lock_guard lock(inbox_mutex_);
-    KDB_RETURN_IF_ERROR(contacts_.CheckIdentity({from, address}, Now()));
-    if (may_lead_ && !contacts_.IsMember({from, address})) joining_[from] = address;
-    Contacts::Contact& contact = contacts_[from];
-    contact.address = address;
-    contact.heard = Now();
-    contact.committed = committed;
-    if (term == term_ && leader == options_.id) {
-      contact.confirms = std::max(contact.confirms, confirms);
-    }
-    arrived_.push_back(std::move(arrival));
-    work_waits_ = true;
+  const std::lock_guard lock(inbox_mutex_);
+  KDB_RETURN_IF_ERROR(contacts_.CheckIdentity({from, address}, Now()));
+  if (may_lead_ && !contacts_.IsMember({from, address})) joining_[from] = address;
+  Contacts::Contact& contact = contacts_[from];
+  contact.address = address;
+  contact.heard = Now();
+  contact.committed = committed;
+  if (term == term_ && leader == options_.id) {
+    contact.confirms = std::max(contact.confirms, confirms);
   }
-  wake_.notify_one();
+  arrived_.push_back(std::move(arrival));
   return {};
 }
 
@@ -418,7 +448,8 @@ Duty Node::Begin() {
     (void)eventfd_read(alarm_, &value);
   }
   served_ = epoch_;
-  reached_ = serves_readers_ = interrupted_ = false;
+  catch_up_ = {};
+  serves_readers_ = interrupted_ = false;
   {
     const std::lock_guard inbox(inbox_mutex_);
     caught_up_ = false;
@@ -502,6 +533,7 @@ Status Node::Commit(std::string data, std::unique_lock<std::mutex>* lock) {
   changed_.wait(*lock, [&] {
     return committed_ >= *index || !Serves(Duty::kLead) || replica_->term() != term;
   });
+  if (committed_ >= *index && replica_->term() == term) return {};
   const Result<LogEntry> entry =
       committed_ >= *index ? replica_->Read(*index) : Result<LogEntry>(NotFound("not committed"));
   if (entry.ok() && entry->term == term) return {};
@@ -543,6 +575,16 @@ Result<std::string> Node::Next(uint64_t* position) {
       PutPosition(*position, &nothing);
       return nothing.Serialize();
     }
+  }
+}
+
+void Node::ReleaseMemory() {
+  {
+    const std::lock_guard lock(mutex_);
+    replica_->ReleaseMemory();
+  }
+  if (const Status released = log_->ReleaseMemory(); !released.ok()) {
+    logger_->Warn("cluster", "cannot flush the log: {}", released.message());
   }
 }
 

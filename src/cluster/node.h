@@ -20,6 +20,7 @@
 #include "base/clock.h"
 #include "base/logging.h"
 #include "client/endpoint.h"
+#include "cluster/catch_up.h"
 #include "cluster/consensus.h"
 #include "cluster/contacts.h"
 #include "cluster/leader_watch.h"
@@ -123,6 +124,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // removed node that is started again joins again.
   Status Remove(uint64_t id);
   Status CheckpointLog(const std::string& directory) { return log_->Checkpoint(directory); }
+  // Frees the entries that are kept in memory; for the quiet step. Blocks.
+  void ReleaseMemory();
 
   // --- threads that forward requests
   LeaderWatch& watch() { return watch_; }
@@ -140,7 +143,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   void OnForeignMember();
   // The value of kTraitsHeader.
   [[nodiscard]] std::string traits() const;
-  // The body of a request to kMessagesPath, or of its answer. `reply` gets the answer, later and on
+  // The body of a request to kMessagesPath. `reply` gets the answer, later and on
   // another thread: so a node hears from the others while its own server is put together.
   using Reply = std::function<void(std::string body)>;
   Status Receive(std::string_view body, Reply reply);
@@ -168,7 +171,14 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   void OnLeftBehind() override;
 
   void Run();
+  void WakeThread();
+  // Handles the arrivals and what is due, and then wakes the threads that this concerns.
+  void WorkAndUnlock(std::unique_lock<std::mutex>* lock);
   void Work(int64_t now);
+  // Checks a body and adds it to `arrived_`.
+  Status Enqueue(std::string_view body, Reply reply);
+  // On the thread of the link to node `id`.
+  void OnAnswer(uint64_t id, std::string_view traits, std::string_view body);
   // Does the node's periodic work apart from the log.
   void Tend(int64_t now);
   std::vector<Replica> Replicas(int64_t now);
@@ -189,6 +199,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Tells the threads that do not take mutex_ what has changed.
   void Publish();
   void Compact(int64_t now);
+  // Lowers `cut` to spare the entries that the store or a running node lacks.
+  [[nodiscard]] uint64_t SafeCut(uint64_t cut, int64_t now) const;
   Status CutLog(uint64_t cut, int64_t now);
   Status Transfer(uint64_t to);
   // Appends an entry and waits until it is committed; errors as of Agree.
@@ -217,10 +229,12 @@ class Node final : public shard::RecordLog, private ConsensusHost {
     std::unique_ptr<PeerLink> link;
   };
   std::map<uint64_t, Link> links_;
+  std::vector<std::unique_ptr<PeerLink>> closed_links_;  // the node's thread destroys them
   uint64_t committed_ = 0;
-  uint64_t durable_ = 0;  // see OnDurable
-  uint64_t applied_ = 0;  // by the server that follows
-  bool reached_ = false;  // it had everything that a leader had told, once
+  uint64_t notified_of_ = 0;  // `committed_`, when `changed_` last told of it
+  uint64_t durable_ = 0;      // see OnDurable
+  uint64_t applied_ = 0;      // by the server that follows
+  CatchUp catch_up_;
   Duty duty_ = Duty::kFollow;
   uint64_t epoch_ = 1;         // rises with every new duty
   uint64_t served_ = 0;        // that of the server at work
@@ -250,10 +264,12 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Contacts contacts_;
   std::map<uint64_t, std::string> joining_;
   uint64_t term_ = 0, leader_ = 0;
-  NodeStatus published_;    // without times
-  bool may_lead_ = false;   // Duty::kLead, and nobody else was asked to
-  bool caught_up_ = false;  // with what the leader has told
-  int64_t led_at_ = 0;      // when a leader was last heard of; 0: never
+  NodeStatus published_;      // without times
+  bool may_lead_ = false;     // Duty::kLead, and nobody else was asked to
+  bool caught_up_ = false;    // with what the leader has told
+  int64_t led_at_ = 0;        // when a leader was last heard of; 0: never
+  int64_t due_ = 0;           // when Work has to run without an arrival
+  int64_t sleeps_until_ = 0;  // when the thread looks at `due_` again
   bool stopping_ = false;
   bool work_waits_ = false;
 

@@ -27,8 +27,11 @@ void Node::Compact(int64_t now) {
   const uint64_t last = replica_->last();
   const uint64_t begins = log_->state().base.index;
   const uint64_t too_long = log_->Behind(kKeptBytes);
-  uint64_t cut = std::max(too_long, last > kKeptEntries ? last - kKeptEntries : 0);
-  if (cut <= begins || (cut < begins + kEntriesPerCut && cut != too_long)) return;
+  const uint64_t cut =
+      SafeCut(std::max(too_long, last > kKeptEntries ? last - kKeptEntries : 0), now);
+  // A cut costs a sync, so the log does not follow each step of a node that catches up.
+  const bool for_size = (too_long > begins && cut >= too_long) || log_->Behind(kMostBytes) > begins;
+  if (!for_size && cut < begins + kEntriesPerCut) return;
   (void)CutLog(cut, now);  // the next turn tries again
 }
 
@@ -71,15 +74,17 @@ Result<bool> Node::WipeLog(uint64_t upto, std::atomic<bool>* stopped) {
   return true;
 }
 
-Status Node::CutLog(uint64_t cut, int64_t now) {
-  {
-    const std::lock_guard lock(inbox_mutex_);
-    for (const Member& member : contacts_.members()) {
-      if (!contacts_.IsAtWork(member.id, now)) continue;
-      if (const uint64_t match = replica_->match(member.id); match != 0) cut = std::min(cut, match);
-    }
+uint64_t Node::SafeCut(uint64_t cut, int64_t now) const {
+  const std::lock_guard lock(inbox_mutex_);
+  for (const Member& member : contacts_.members()) {
+    if (!contacts_.IsAtWork(member.id, now)) continue;
+    if (const uint64_t match = replica_->match(member.id); match != 0) cut = std::min(cut, match);
   }
-  cut = std::min(std::max(cut, log_->Behind(kMostBytes)), durable_);
+  return std::min(std::max(cut, log_->Behind(kMostBytes)), durable_);
+}
+
+Status Node::CutLog(uint64_t cut, int64_t now) {
+  cut = SafeCut(cut, now);
   if (cut <= log_->state().base.index) return {};
   KDB_ASSIGN_OR_RETURN(const LogBase base, replica_->BaseAt(cut));
   const Status done = replica_->OnBase(base, now);

@@ -101,9 +101,8 @@ Status Node::Join(const Peer& peer) {
     const std::lock_guard lock(inbox_mutex_);
     KDB_RETURN_IF_ERROR(contacts_.CheckIdentity(peer, Now()));
     joining_[peer.id] = peer.address;
-    work_waits_ = true;
   }
-  wake_.notify_one();
+  WakeThread();
   return {};
 }
 
@@ -179,6 +178,7 @@ Status Node::Remove(uint64_t id) {
   KDB_RETURN_IF_ERROR(replica_->ChangeMembers(members, Now()));
   const uint64_t index = replica_->last();
   links_.erase(id);
+  WakeThread();  // the smaller majority may have committed entries that others wait for
   changed_.wait_for(lock, std::chrono::milliseconds(Contacts::kGoneMillis),
                     [&] { return committed_ >= index || duty_ != Duty::kLead; });
   return committed_ >= index

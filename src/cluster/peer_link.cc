@@ -17,6 +17,9 @@ using std::chrono::milliseconds;
 constexpr size_t kMaxWaitingBytes = 64 << 20;
 // After a failure nothing is tried for this long.
 constexpr milliseconds kPause{100};
+// Between an answer of a spare node and the next request. A commit waits at most this much longer
+// when the node that answered first slows down.
+constexpr milliseconds kSparePause{2};
 
 client::Timeouts LinkTimeouts() {
   client::Timeouts t;
@@ -60,6 +63,15 @@ void PeerLink::Send(std::string message) {
     if (waiting_bytes_ > kMaxWaitingBytes) return;
     waiting_bytes_ += message.size();
     waiting_.push_back(std::move(message));
+    if (!std::exchange(idle_, false)) return;
+  }
+  wake_.notify_one();
+}
+
+void PeerLink::SetSpare(bool spare) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (!std::exchange(spare_, spare) || spare) return;
   }
   wake_.notify_one();
 }
@@ -74,7 +86,9 @@ void PeerLink::Run() {
     {
       std::unique_lock lock(mutex_);
       if (!reachable) wake_.wait_for(lock, kPause, [this] { return stopping_; });
-      wake_.wait(lock, [this] { return stopping_ || !waiting_.empty(); });
+      wake_.wait_for(lock, kSparePause, [this] { return stopping_ || !spare_; });
+      idle_ = waiting_.empty();
+      wake_.wait(lock, [this] { return stopping_ || !idle_; });
       if (stopping_) return;
       messages.swap(waiting_);
       waiting_bytes_ = 0;

@@ -39,6 +39,9 @@ class PeerLink {
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;
   void Send(std::string message);
+  // Says whether commits go on without the answers of this node. Such a node gets fewer and larger
+  // requests (docs/decisions/054-what-a-round-of-raft-costs.md).
+  void SetSpare(bool spare);
 
  private:
   void Run();
@@ -55,6 +58,8 @@ class PeerLink {
   std::vector<std::string> waiting_;  // under mutex_
   size_t waiting_bytes_ = 0;          // under mutex_
   bool stopping_ = false;             // under mutex_
+  bool idle_ = false;                 // under mutex_: the thread waits for a message
+  bool spare_ = false;                // under mutex_
   std::thread thread_;
 };
 

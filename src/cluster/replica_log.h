@@ -2,8 +2,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include "base/status.h"
 
@@ -19,6 +21,15 @@ struct LogEntry {
   uint64_t term = 0;
   EntryKind kind = EntryKind::kRecord;
   std::string data;
+};
+
+// A LogEntry whose data somebody else owns.
+struct EntryView {
+  uint64_t term = 0;
+  EntryKind kind = EntryKind::kRecord;
+  std::string_view data;
+
+  [[nodiscard]] LogEntry Copy() const { return {term, kind, std::string(data)}; }
 };
 
 // What came before the first entry that a log still has.
@@ -49,6 +60,10 @@ class ReplicaLog {
   virtual Status Append(uint64_t first, std::span<const LogEntry> entries) = 0;
   // kNotFound: it is not, or no longer, in the log.
   virtual Result<LogEntry> Read(uint64_t index) const = 0;
+  // Visits the entries from `first` on, until `visit` returns false or the log ends. Far cheaper
+  // than a Read of each. kNotFound: `first` is no longer in the log.
+  using Visit = std::function<bool(const EntryView& entry)>;
+  virtual Status Scan(uint64_t first, const Visit& visit) const = 0;
   // Entries up to `base.index` go. An empty log begins there.
   virtual Status SetBase(const LogBase& base) = 0;
 };

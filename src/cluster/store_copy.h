@@ -21,7 +21,8 @@
 
 namespace kalamdb::cluster {
 
-inline constexpr size_t kMaxCopiedPiece = 4 << 20;
+// An I/O thread sends each piece, and other requests wait meanwhile.
+inline constexpr size_t kMaxCopiedPiece = 512 << 10;
 
 // The side of the node that gives the copy. Thread-safe; all calls block.
 class CopySource {

@@ -15,11 +15,26 @@ constexpr std::string_view kStateKey = "s";
 constexpr char kEntryPrefix = 'e';
 constexpr std::string_view kBehindEntries = "f";
 constexpr uint64_t kBytesPerMark = 16 << 20;
+constexpr size_t kFlushWorthBytes = 32 << 10;
 
 std::string EntryKey(uint64_t index) {
   std::string key(1, kEntryPrefix);
   AppendBigEndian64(&key, index);
   return key;
+}
+
+Status NoEntry(uint64_t index) {
+  return NotFound(fmt::format("entry {} of the cluster's log", index));
+}
+
+Result<EntryView> DecodeEntry(uint64_t index, std::string_view value) {
+  ByteReader in(value);
+  EntryView entry;
+  entry.term = in.Varint();
+  entry.kind = static_cast<EntryKind>(in.Byte());
+  if (!in.ok()) return Corruption(fmt::format("entry {} of the cluster's log is damaged", index));
+  entry.data = in.rest();
+  return entry;
 }
 
 }  // namespace
@@ -153,14 +168,28 @@ Result<LogEntry> StoredLog::Read(uint64_t index) const {
   std::string value;
   KDB_ASSIGN_OR_RETURN(const bool found,
                        store_->Get(Family::kMeta, EntryKey(index), nullptr, &value));
-  if (!found) return NotFound(fmt::format("entry {} of the cluster's log", index));
-  ByteReader in(value);
-  LogEntry entry;
-  entry.term = in.Varint();
-  entry.kind = static_cast<EntryKind>(in.Byte());
-  if (!in.ok()) return Corruption(fmt::format("entry {} of the cluster's log is damaged", index));
-  entry.data = in.rest();
-  return entry;
+  if (!found) return NoEntry(index);
+  KDB_ASSIGN_OR_RETURN(const EntryView entry, DecodeEntry(index, value));
+  return entry.Copy();
+}
+
+Status StoredLog::Scan(uint64_t first, const Visit& visit) const {
+  storage::Iterator it =
+      store_->NewIterator(Family::kMeta, EntryKey(first), kBehindEntries, nullptr);
+  it.SeekToFirst();
+  for (uint64_t index = first; index <= state_.last; ++index, it.Next()) {
+    KDB_RETURN_IF_ERROR(it.status());
+    if (!it.Valid() || it.key() != EntryKey(index)) return NoEntry(index);
+    KDB_ASSIGN_OR_RETURN(const EntryView entry, DecodeEntry(index, it.value()));
+    if (!visit(entry)) break;
+  }
+  return {};
+}
+
+Status StoredLog::ReleaseMemory() {
+  if (store_->MemtableBytes() > kFlushWorthBytes) KDB_RETURN_IF_ERROR(store_->FlushMemtables());
+  store_->ReleaseMemory();
+  return {};
 }
 
 Status StoredLog::SetBase(const LogBase& base) {

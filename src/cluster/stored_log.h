@@ -35,6 +35,8 @@ class StoredLog final : public ReplicaLog {
   // Before the log is applied to a server's store for the first time: writes `position` under `key`
   // there. A store without it is another one, and has lost what came before the log.
   Status Bind(storage::HotStore* store, std::string_view key, std::string_view position);
+  // Writes the newest entries from memory to files, and frees the caches. Blocks; thread-safe.
+  Status ReleaseMemory();
   // The last entry after which at least `bytes` were written since the log was opened; 0: none.
   [[nodiscard]] uint64_t Behind(uint64_t bytes) const;
 
@@ -42,6 +44,7 @@ class StoredLog final : public ReplicaLog {
   Status SetVote(uint64_t term, uint64_t vote) override;
   Status Append(uint64_t first, std::span<const LogEntry> entries) override;
   Result<LogEntry> Read(uint64_t index) const override;
+  Status Scan(uint64_t first, const Visit& visit) const override;
   Status SetBase(const LogBase& base) override;
 
  private:

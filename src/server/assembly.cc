@@ -209,6 +209,7 @@ void Assembly::Impl::ShedCaches() {
 }
 
 void Assembly::BecomeQuiet() {
+  if (impl_->node != nullptr) impl_->node->ReleaseMemory();
   impl_->ShedCaches();
   impl_->vector_files->ReleaseMemory();
   impl_->store->ReleaseMemory();

@@ -22,18 +22,19 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
       if (!path.starts_with("/base/")) std::abort();
     }
   }
-  const auto received = DecodeMessage(2, "http://b", bytes);
+  auto received = DecodeMessage(2, "http://b", bytes);
   if (!received.ok()) return 0;
-  const raft_message& message = (*received)->message;
+  const ReceivedMessage twin = *received;
+  (void)JoinMessages(&*received, twin);
+  CopyEntries(&*received);
   std::vector<LogEntry> entries;
-  for (const raft_entry& e : (*received)->entries) {
+  for (const raft_entry& e : received->entries) {
     entries.push_back({e.term, static_cast<EntryKind>(e.type),
                        std::string(static_cast<const char*>(e.buf.base), e.buf.len)});
   }
-  if (!entries.empty()) raft_free((*received)->entries.front().batch);
-  const std::string written = EncodeMessage(message, entries);
+  if (!entries.empty()) raft_free(received->entries.front().batch);
+  const std::string written = EncodeMessage(received->message, entries);
   const auto again = DecodeMessage(2, "http://b", written);
-  if (!again.ok() || EncodeMessage((*again)->message, entries) != written) std::abort();
-  if (!entries.empty()) raft_free((*again)->entries.front().batch);
+  if (!again.ok() || EncodeMessage(again->message, entries) != written) std::abort();
   return 0;
 }

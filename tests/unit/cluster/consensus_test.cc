@@ -4,6 +4,7 @@
 
 #include <cstdlib>
 
+#include "cluster/message.h"
 #include "simulator.h"
 
 namespace kalamdb::cluster {
@@ -38,6 +39,83 @@ TEST(Consensus, ANodeThatMissedItsPromotionHelpsToElect) {
   }
 }
 
+// Node 2 of three, to which the test sends the messages of a leader.
+class FollowerTest : public testing::Test, private ConsensusHost {
+ protected:
+  static constexpr uint64_t kTerm = 2;
+
+  void SetUp() override { Restart(); }
+  void Restart() {
+    ConsensusOptions options;
+    options.id = 2;
+    options.address = "b";
+    replica_.reset();
+    replica_ = Consensus::Start(options, &log_, this, 1000).Take();
+  }
+  static std::string Append(uint64_t after, uint64_t committed,
+                            const std::vector<LogEntry>& entries) {
+    raft_message message{};
+    message.type = RAFT_APPEND_ENTRIES;
+    message.append_entries.term = kTerm;
+    message.append_entries.prev_log_index = after;
+    message.append_entries.prev_log_term = after == 1 ? 1 : kTerm;
+    message.append_entries.leader_commit = committed;
+    return EncodeMessage(message, entries);
+  }
+  static LogEntry Record(std::string data) { return {kTerm, EntryKind::kRecord, std::move(data)}; }
+  static LogEntry WithFourthMember() {
+    return {kTerm, EntryKind::kMembers,
+            *EncodeMembers({{1, "a"}, {2, "b"}, {3, "c"}, {4, "d", false}})};
+  }
+  void Receive(const std::vector<std::string>& messages) {
+    ASSERT_TRUE(replica_->Receive(1, messages, 1000).ok());
+  }
+
+  SimulatedLog log_{{1, 1, 1, *EncodeMembers({{1, "a"}, {2, "b"}, {3, "c"}})}};
+  std::unique_ptr<Consensus> replica_;
+
+ private:
+  void Send(uint64_t, std::string) override {}
+  void OnCommitted(uint64_t) override {}
+  void OnLeftBehind() override {}
+};
+
+TEST_F(FollowerTest, StoresEntriesThatArriveTogetherWithOneSync) {
+  Receive({Append(1, 1, {Record("a")}), Append(2, 2, {Record("b"), Record("c")}), Append(4, 3, {}),
+           Append(4, 4, {Record("d")})});
+  EXPECT_EQ(log_.appends, 1);
+  EXPECT_EQ(replica_->committed(), 4U);
+  std::string stored;
+  for (uint64_t index = 2; index <= log_.state().last; ++index) stored += log_.Read(index)->data;
+  EXPECT_EQ(stored, "abcd");
+}
+
+TEST_F(FollowerTest, DoesNotJoinMessagesAcrossOneThatWasLost) {
+  Receive({Append(1, 1, {Record("a")}), Append(3, 3, {Record("c")})});
+  EXPECT_EQ(log_.state().last, 2U);
+  EXPECT_EQ(replica_->committed(), 1U);
+}
+
+TEST_F(FollowerTest, KnowsTheEntryOfAChangeOfMembersThatArrivesBehindOthers) {
+  Receive({Append(1, 1, {Record("a")}), Append(2, 1, {WithFourthMember()}),
+           Append(3, 1, {Record("b")})});
+  Receive({Append(4, 2, {})});
+  EXPECT_EQ(replica_->members_index(), 1U);
+  Receive({Append(4, 4, {})});
+  EXPECT_EQ(replica_->members_index(), 3U);
+  EXPECT_EQ(replica_->members().size(), 4U);
+}
+
+// The node answers nobody while it reads.
+TEST_F(FollowerTest, ReadsOnlyChangesOfMembersWhenItsLogIsCommittedAfterAStart) {
+  Receive({Append(1, 1, std::vector(100, Record("a"))), Append(101, 1, {WithFourthMember()})});
+  Restart();
+  log_.reads = 0;
+  Receive({Append(102, 102, {})});
+  EXPECT_EQ(replica_->members_index(), 102U);
+  EXPECT_EQ(log_.reads, 1);
+}
+
 // SIMULATED_SEEDS: how many courses; SIMULATED_SEED: only this one.
 TEST(Consensus, NothingThatWasCommittedChanges) {
   const char* const only = std::getenv("SIMULATED_SEED");
@@ -55,6 +133,7 @@ TEST(Consensus, NothingThatWasCommittedChanges) {
     trouble.lost = seed % 3 == 0 ? 100 : 10;
     trouble.doubled = 50;
     trouble.late = seed % 5 == 0 ? 50 : 5;
+    trouble.bundled = seed % 2 == 0 ? 0 : 500;
     trouble.crash = 60;
     trouble.partition = 150;
     trouble.compaction = seed % 2 == 0 ? 300 : 0;
@@ -63,6 +142,7 @@ TEST(Consensus, NothingThatWasCommittedChanges) {
     world.set_trouble(trouble);
     for (int i = 0; i < 600 && world.fault().empty(); ++i) {
       world.Propose(fmt::format("entry {}", i));
+      if (i % 4 == 0) world.Propose(fmt::format("right after entry {}", i));
       world.Run(50);
     }
     world.Heal();

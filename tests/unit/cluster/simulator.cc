@@ -11,6 +11,7 @@ Status SimulatedLog::SetVote(uint64_t term, uint64_t vote) {
 }
 
 Status SimulatedLog::Append(uint64_t first, std::span<const LogEntry> entries) {
+  ++appends;
   entries_.erase(entries_.lower_bound(first), entries_.end());
   for (const LogEntry& entry : entries) entries_[first++] = entry;
   state_.last = first - 1;
@@ -18,9 +19,18 @@ Status SimulatedLog::Append(uint64_t first, std::span<const LogEntry> entries) {
 }
 
 Result<LogEntry> SimulatedLog::Read(uint64_t index) const {
+  ++reads;
   const auto found = entries_.find(index);
   if (found == entries_.end()) return NotFound(fmt::format("entry {}", index));
   return found->second;
+}
+
+Status SimulatedLog::Scan(uint64_t first, const Visit& visit) const {
+  if (first <= state_.base.index) return NotFound(fmt::format("entry {}", first));
+  for (auto it = entries_.lower_bound(first); it != entries_.end(); ++it) {
+    if (!visit({it->second.term, it->second.kind, it->second.data})) break;
+  }
+  return {};
 }
 
 Status SimulatedLog::SetBase(const LogBase& base) {
@@ -40,11 +50,17 @@ struct Simulator::Node final : ConsensusHost {
   void Send(uint64_t to, std::string message) override {
     Simulator& w = *world;
     if (w.Happens(w.trouble_.lost)) return;
+    if (w.Happens(w.trouble_.bundled)) {
+      for (auto it = w.letters_.rbegin(); it != w.letters_.rend(); ++it) {
+        if (it->second.from == id && it->second.to == to)
+          return it->second.messages.push_back(message);
+      }
+    }
     const int copies = w.Happens(w.trouble_.doubled) ? 2 : 1;
     for (int i = 0; i < copies; ++i) {
       const int64_t most = w.Happens(w.trouble_.late) ? 3000 : 5;
       const int64_t delay = std::uniform_int_distribution<int64_t>(1, most)(w.random_);
-      w.letters_.emplace(w.now_ + delay, Letter{id, to, message});
+      w.letters_.emplace(w.now_ + delay, Letter{id, to, {message}});
     }
   }
   void OnCommitted(uint64_t index) override { committed = index; }
@@ -142,7 +158,7 @@ void Simulator::Deliver(const Letter& letter) {
   if (cut_off_.contains(letter.from) != cut_off_.contains(letter.to)) return;
   for (const auto& node : nodes_) {
     if (node->id != letter.to || node->replica == nullptr) continue;
-    Try(node.get(), node->replica->Receive(letter.from, letter.text, now_));
+    Try(node.get(), node->replica->Receive(letter.from, letter.messages, now_));
     if (node->left_behind) CopyFromLeader(node.get());
   }
 }

@@ -26,7 +26,11 @@ class SimulatedLog final : public ReplicaLog {
   Status SetVote(uint64_t term, uint64_t vote) override;
   Status Append(uint64_t first, std::span<const LogEntry> entries) override;
   Result<LogEntry> Read(uint64_t index) const override;
+  Status Scan(uint64_t first, const Visit& visit) const override;
   Status SetBase(const LogBase& base) override;
+
+  int appends = 0;
+  mutable int reads = 0;  // without those of Scan
 
  private:
   ReplicaState state_;
@@ -43,6 +47,7 @@ class Simulator {
   // What goes wrong, each with its chance in a thousand: of a message, or of a node in a second.
   struct Trouble {
     int lost = 0, doubled = 0, late = 0;
+    int bundled = 0;  // it travels with an earlier message that is still on its way
     int crash = 0, partition = 0, compaction = 0, transfer = 0, members = 0;
   };
   void set_trouble(const Trouble& trouble) { trouble_ = trouble; }
@@ -65,7 +70,7 @@ class Simulator {
   struct Node;
   struct Letter {
     uint64_t from, to;
-    std::string text;
+    std::vector<std::string> messages;
   };
   [[nodiscard]] bool Happens(int in_a_thousand);
   [[nodiscard]] Node* leader();

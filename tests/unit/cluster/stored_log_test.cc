@@ -60,6 +60,28 @@ TEST_F(StoredLogTest, NewEntriesTakeThePlaceOfOldOnes) {
   EXPECT_EQ(log->Read(3)->data, "B");
 }
 
+TEST_F(StoredLogTest, ScansFromAnEntryThatItStillHas) {
+  const auto log = Open();
+  ASSERT_TRUE(log->Begin({1, 1, 1, "m"}, 1, 1, /*history=*/7).ok());
+  const LogEntry entries[] = {
+      {1, EntryKind::kRecord, "a"}, {1, EntryKind::kRecord, "b"}, {1, EntryKind::kRecord, "c"}};
+  ASSERT_TRUE(log->Append(2, entries).ok());
+  ASSERT_TRUE(log->ReleaseMemory().ok());
+  const auto scan = [&](uint64_t first, size_t most) {
+    std::string seen;
+    const Status status = log->Scan(first, [&](const EntryView& entry) {
+      seen += entry.data;
+      return seen.size() < most;
+    });
+    return status.ok() ? seen : "error";
+  };
+  EXPECT_EQ(scan(2, 9), "abc");
+  EXPECT_EQ(scan(3, 1), "b");
+  EXPECT_EQ(scan(5, 9), "");
+  ASSERT_TRUE(log->SetBase({2, 1, 1, "m"}).ok());
+  EXPECT_EQ(scan(2, 9), "error");
+}
+
 TEST_F(StoredLogTest, PowerLossLogDurability) {
   UnsyncedEnv disk;
   for (uint64_t round = 0; round < 6; ++round) {

@@ -1,0 +1,34 @@
+// Decides whether a follower has applied enough of the log to serve live queries.
+#pragma once
+
+#include <cstdint>
+
+namespace kalamdb::cluster {
+
+// While clients write without a pause, a follower never has the newest entry. So it has caught up
+// once it reaches an entry that was the newest a moment ago. Not thread-safe.
+class CatchUp {
+ public:
+  static constexpr int64_t kMomentMillis = 250;
+  // The entries that a follower may fall behind afterwards.
+  static constexpr uint64_t kMostBehind = 10'000;
+
+  // `committed`: as the leader last said; 0: it has said nothing. Returns whether the follower has
+  // caught up.
+  bool Update(uint64_t applied, uint64_t committed, int64_t now_millis) {
+    if (committed == 0) return reached_;
+    if (target_ == 0 || now_millis > target_set_ + kMomentMillis) {
+      target_ = committed;
+      target_set_ = now_millis;
+    }
+    reached_ = reached_ || applied >= target_;
+    return reached_ && applied + kMostBehind >= committed;
+  }
+
+ private:
+  uint64_t target_ = 0;
+  int64_t target_set_ = 0;
+  bool reached_ = false;
+};
+
+}  // namespace kalamdb::cluster

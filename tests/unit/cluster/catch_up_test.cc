@@ -1,0 +1,31 @@
+#include "cluster/catch_up.h"
+
+#include <gtest/gtest.h>
+
+namespace kalamdb::cluster {
+namespace {
+
+TEST(CatchUp, EndsWhileWritesGoOnWithoutAPause) {
+  CatchUp catch_up;
+  EXPECT_FALSE(catch_up.Update(99, 100, 0));
+  EXPECT_TRUE(catch_up.Update(100, 101, 1));
+}
+
+TEST(CatchUp, AnEntryThatWasTheNewestLongAgoIsNotEnough) {
+  CatchUp catch_up;
+  EXPECT_FALSE(catch_up.Update(0, 100, 0));
+  EXPECT_FALSE(catch_up.Update(150, 200, CatchUp::kMomentMillis + 1));
+  EXPECT_TRUE(catch_up.Update(200, 201, CatchUp::kMomentMillis + 2));
+}
+
+TEST(CatchUp, NeedsWordFromTheLeader) { EXPECT_FALSE(CatchUp().Update(100, 0, 0)); }
+
+TEST(CatchUp, BeginsAgainWhenTheNodeFallsFarBehind) {
+  CatchUp catch_up;
+  EXPECT_TRUE(catch_up.Update(100, 100, 0));
+  EXPECT_TRUE(catch_up.Update(100, 100 + CatchUp::kMostBehind, 1000));
+  EXPECT_FALSE(catch_up.Update(100, 101 + CatchUp::kMostBehind, 2000));
+}
+
+}  // namespace
+}  // namespace kalamdb::cluster
