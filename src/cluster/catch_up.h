@@ -17,11 +17,12 @@ class CatchUp {
   // caught up.
   bool Update(uint64_t applied, uint64_t committed, int64_t now_millis) {
     if (committed == 0) return reached_;
+    // The old target counts once more: on a slow link, every call may find it expired.
+    reached_ = reached_ || applied >= committed || (target_ != 0 && applied >= target_);
     if (target_ == 0 || now_millis > target_set_ + kMomentMillis) {
       target_ = committed;
       target_set_ = now_millis;
     }
-    reached_ = reached_ || applied >= target_;
     return reached_ && applied + kMostBehind >= committed;
   }
 

@@ -10,8 +10,6 @@ namespace {
 
 // Entries that messages take from memory; older ones are read from the log.
 constexpr size_t kMaxRecentBytes = 4 << 20;
-// Entries on their way to one follower.
-constexpr unsigned kMaxInFlight = 64;
 
 static_assert(static_cast<int>(EntryKind::kRecord) == RAFT_COMMAND &&
               static_cast<int>(EntryKind::kBarrier) == RAFT_BARRIER &&

@@ -60,6 +60,8 @@ struct ConsensusOptions {
 class Consensus {
  public:
   enum class Role : uint8_t { kFollower, kCandidate, kLeader };
+  // Entries on their way to one follower.
+  static constexpr unsigned kMaxInFlight = 64;
 
   // `log` and `host` outlive it. The log must have a base with members.
   static Result<std::unique_ptr<Consensus>> Start(const ConsensusOptions& options, ReplicaLog* log,

@@ -7,6 +7,15 @@
 namespace kalamdb::cluster {
 namespace {
 
+// Beyond this a sync costs little beside the bytes, and all of them are in memory several times.
+constexpr size_t kMaxJoinedBytes = 1 << 20;
+
+size_t BytesOf(const std::vector<raft_entry>& entries) {
+  size_t bytes = 0;
+  for (const raft_entry& entry : entries) bytes += entry.buf.len;
+  return bytes;
+}
+
 void AppendFields(std::string* out, const raft_request_vote& m) {
   AppendVarint(out, m.term);
   AppendVarint(out, m.candidate_id);
@@ -198,6 +207,7 @@ bool JoinMessages(ReceivedMessage* first, const ReceivedMessage& next) {
   }
   // The library takes every change of members for the first entry of its message.
   if (std::ranges::count(next.entries, RAFT_CHANGE, &raft_entry::type) != 0) return false;
+  if (BytesOf(entries) + BytesOf(next.entries) > kMaxJoinedBytes) return false;
   entries.insert(entries.end(), next.entries.begin(), next.entries.end());
   a.leader_commit = std::max(a.leader_commit, b.leader_commit);
   return true;
@@ -205,9 +215,7 @@ bool JoinMessages(ReceivedMessage* first, const ReceivedMessage& next) {
 
 void CopyEntries(ReceivedMessage* received) {
   if (received->entries.empty()) return;
-  size_t bytes = 1;
-  for (const raft_entry& entry : received->entries) bytes += entry.buf.len;
-  void* const batch = raft_malloc(bytes);
+  void* const batch = raft_malloc(BytesOf(received->entries) + 1);
   if (batch == nullptr) throw std::bad_alloc();
   auto* at = static_cast<char*>(batch);
   for (raft_entry& entry : received->entries) {

@@ -35,8 +35,8 @@ struct ReceivedMessage {
 // `from` is the id that the sender claims; the sender has shown the cluster's key. Error when
 // `bytes` is not what EncodeMessage gave; never reads outside of it.
 Result<ReceivedMessage> DecodeMessage(uint64_t from, const char* address, std::string_view bytes);
-// If both messages append entries and `next` goes on where `first` ends, adds it to `first` and
-// returns true. The leader could have sent the result as one message, which costs one sync.
+// If both messages append entries, are short, and `next` goes on where `first` ends, adds it to
+// `first` and returns true. The leader could have sent the result as one message: it costs one sync.
 bool JoinMessages(ReceivedMessage* first, const ReceivedMessage& next);
 // Copies the entries into one block and lets the message name them, as the library wants it. The
 // library, or whoever stores the entries, frees that block.

@@ -29,6 +29,12 @@ void PutPosition(uint64_t index, shard::CommitRecord* record) {
                        catalog::EncodeCounter(static_cast<int64_t>(index)));
 }
 
+// Whether a node's answer, which moved its match from `before` to `after`, named only entries that
+// were committed without it. A node that catches up is not spare: its requests are full anyway.
+bool IsSpare(uint64_t before, uint64_t after, uint64_t committed) {
+  return before < after && after <= committed && committed - after < Consensus::kMaxInFlight;
+}
+
 }  // namespace
 
 std::string ClusterKey(std::string_view secret, std::string_view cluster_id) {
@@ -136,8 +142,7 @@ void Node::Work(int64_t now) {
     const uint64_t committed = committed_, match = replica_->match(arrival.from);
     const bool kept = Survives(replica_->Receive(arrival.from, arrival.messages, now));
     if (const auto link = links_.find(arrival.from); link != links_.end() && link->second.link) {
-      const uint64_t stored = replica_->match(arrival.from);
-      link->second.link->SetSpare(match < stored && stored <= committed);
+      link->second.link->SetSpare(IsSpare(match, replica_->match(arrival.from), committed));
     }
     {
       const std::lock_guard lock(inbox_mutex_);

@@ -14,8 +14,15 @@ TEST(CatchUp, EndsWhileWritesGoOnWithoutAPause) {
 TEST(CatchUp, AnEntryThatWasTheNewestLongAgoIsNotEnough) {
   CatchUp catch_up;
   EXPECT_FALSE(catch_up.Update(0, 100, 0));
-  EXPECT_FALSE(catch_up.Update(150, 200, CatchUp::kMomentMillis + 1));
-  EXPECT_TRUE(catch_up.Update(200, 201, CatchUp::kMomentMillis + 2));
+  EXPECT_FALSE(catch_up.Update(50, 200, CatchUp::kMomentMillis + 1));
+  EXPECT_FALSE(catch_up.Update(150, 201, CatchUp::kMomentMillis + 2));
+  EXPECT_TRUE(catch_up.Update(200, 202, CatchUp::kMomentMillis + 3));
+}
+
+TEST(CatchUp, EndsWhenMessagesOfTheLeaderAreFarApart) {
+  CatchUp catch_up;
+  EXPECT_FALSE(catch_up.Update(90, 100, 0));
+  EXPECT_TRUE(catch_up.Update(100, 110, 2 * CatchUp::kMomentMillis));
 }
 
 TEST(CatchUp, NeedsWordFromTheLeader) { EXPECT_FALSE(CatchUp().Update(100, 0, 0)); }

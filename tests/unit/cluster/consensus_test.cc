@@ -90,6 +90,13 @@ TEST_F(FollowerTest, StoresEntriesThatArriveTogetherWithOneSync) {
   EXPECT_EQ(stored, "abcd");
 }
 
+TEST_F(FollowerTest, StoresLongEntriesOneByOne) {
+  const LogEntry mebibyte = Record(std::string(1 << 20, 'x'));
+  Receive({Append(1, 1, {mebibyte}), Append(2, 1, {mebibyte})});
+  EXPECT_EQ(log_.appends, 2);
+  EXPECT_EQ(log_.state().last, 3U);
+}
+
 TEST_F(FollowerTest, DoesNotJoinMessagesAcrossOneThatWasLost) {
   Receive({Append(1, 1, {Record("a")}), Append(3, 3, {Record("c")})});
   EXPECT_EQ(log_.state().last, 2U);
