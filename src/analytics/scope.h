@@ -35,6 +35,7 @@ struct ScopeColumn {
   std::string sql;   // as DuckDB does: "t"."c" in a scope, "c" among the outputs of a query
   std::optional<DataType> type;  // when known
   bool text_value = false;       // a text literal or parameter: takes the type of what it meets
+  bool interval = false;         // see Fragment::interval
   bool primary_key = false;
   bool not_null = false;
   bool masked = false;  // comes from a column with credentials, whatever was done to it

@@ -35,6 +35,16 @@ size_t Closing(std::string_view text, size_t open) {
   return std::string_view::npos;
 }
 
+// DuckDB has no such sum. PostgreSQL adds up months, days and microseconds, each by themselves.
+std::string SumOfIntervals(std::string_view value, std::string_view behind) {
+  return fmt::format(
+      "(to_months(CAST(sum(year({0}) * 12 + month({0})){1} AS INTEGER)) + "
+      "to_days(CAST(sum(day({0})){1} AS INTEGER)) + "
+      "to_microseconds(CAST(sum((hour({0}) * 60 + minute({0})) * 60000000 + microsecond({0})){1} "
+      "AS BIGINT)))",
+      value, behind);
+}
+
 }  // namespace
 
 void SqlWriter::WriteJsonArguments(Args* args) {
@@ -153,6 +163,10 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     if (e.star) inside = "*";
     return Fragment::Of("count(" + inside + ")" + behind, DataType::Of(TypeKind::kBigInt));
   }
+  if (e.name == "sum" && args.size() == 1 && args[0].interval) {
+    if (e.distinct) return NotImplemented("sum(DISTINCT ...) does not take intervals");
+    return Fragment::Interval(SumOfIntervals(args[0].sql, behind));
+  }
   if (e.name == "sum" && args.size() == 1 && args[0].type) {
     const DataType& arg = *args[0].type;
     if (IsInteger(arg.kind)) type = DataType::Of(TypeKind::kBigInt);
@@ -213,8 +227,8 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   const size_t first = spelling.find('$');
   if (first == std::string_view::npos && spelling.find('(') == std::string_view::npos) {
     Fragment call = Fragment::Of(fmt::format("{}({}){}", spelling, inside, behind), type);
-    call.interval = !args.empty() && args[0].interval &&
-                    (ReturnsArgument(e.name) || e.name == "sum" || e.name == "avg");
+    call.interval =
+        !args.empty() && args[0].interval && (ReturnsArgument(e.name) || e.name == "avg");
     return call;
   }
   const size_t open = spelling.rfind('(', first);

@@ -302,6 +302,7 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
       KDB_RETURN_IF_ERROR(CheckSize());
       tainted_ = tainted_ || output->masked;
       Fragment fragment = Fragment::Of("(" + output->sql + ")", output->type);
+      fragment.interval = output->interval;
       fragment.shape = output->shape;
       return fragment;
     }
@@ -314,6 +315,7 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
   tainted_ = tainted_ || column.masked;
   if (column.scan >= 0) named_columns_.insert(column.sql);
   Fragment fragment = Fragment::Of(column.sql, column.type);
+  fragment.interval = column.interval;
   fragment.column = column;
   fragment.shape = column.shape;
   return fragment;

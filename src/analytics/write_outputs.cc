@@ -25,6 +25,7 @@ Status SqlWriter::WriteItems(const sql::Select& select, Rows rows, Scope& scope,
       column.type = query::OutputType(*item.expr, *written.type);
     }
     column.text_value = written.text_value;
+    column.interval = written.interval;
     column.masked = written.masked;
     column.shape = written.shape;
     columns->push_back(std::move(column));
@@ -61,6 +62,7 @@ Status SqlWriter::ExpandStar(const sql::Expr& star, const Scope& scope,
     Fragment item;
     item.sql = column.sql;
     item.type = column.type;
+    item.interval = column.interval;
     item.masked = column.masked;
     item.column = column;
     items->push_back(std::move(item));

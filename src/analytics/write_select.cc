@@ -220,6 +220,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSetOperation(const sql::Select& select,
     ScopeColumn& column = left.columns[i];
     column.primary_key = column.not_null = false;
     column.order = OrderRole::kNone;
+    column.interval = column.interval || right.columns[i].interval;
     column.masked = column.masked || right.columns[i].masked;
     column.shape = Larger(column.shape, right.columns[i].shape);
     if (column.type != right.columns[i].type) column.type.reset();
@@ -295,6 +296,7 @@ Result<SqlWriter::Query> SqlWriter::WriteValues(const sql::Select& select, const
     for (size_t i = 0; i < width; ++i) {
       if (row[i] == nullptr) return InvalidSql("DEFAULT is not allowed in this context");
       KDB_ASSIGN_OR_RETURN(Fragment value, WriteExpr(*row[i], outer));
+      query.columns[i].interval = query.columns[i].interval || value.interval;
       query.columns[i].masked = query.columns[i].masked || value.masked;
       query.columns[i].shape = Larger(query.columns[i].shape, value.shape);
       columns[i].push_back(std::move(value));

@@ -70,6 +70,7 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
         return Fragment::Of("ARRAY(" + query.sql + ")",
                             DataType::ListOf(query.columns[0].type.value_or(DataType())));
       }
+      if (query.columns[0].interval) return Fragment::Interval("(" + query.sql + ")");
       return Fragment::Of("(" + query.sql + ")", query.columns[0].type);
     }
     case sql::SubLink::kAny:

@@ -391,6 +391,22 @@ SELECT coalesce(interval '1 day', interval '2 days') / 2, (CASE WHEN id = 1 THEN
 12:00:00|12:00:00|12:00:00|{1,2,1}
 
 query
+SELECT sum(x), sum(x) FILTER (WHERE k = 2), sum(x) FILTER (WHERE k = 9), sum(x) / 2 FROM (VALUES (1, interval '1 day 36 hours'), (2, interval '-90.5 seconds'), (3, interval '14 months'), (4, NULL)) t(k, x)
+----
+1 year 2 mons 1 day 35:58:29.5|-00:01:30.5|NULL|7 mons 29:59:14.75
+
+query
+SELECT sum(b - a) OVER (ORDER BY a) FROM (VALUES (timestamp '2024-01-01', timestamp '2024-01-02 01:00'), (timestamp '2024-01-03', timestamp '2024-01-03 23:30')) t(a, b) ORDER BY a
+----
+1 day 01:00:00
+1 day 24:30:00
+
+query
+WITH spans AS (SELECT NULL AS x UNION ALL SELECT interval '1 day'), again AS (SELECT * FROM spans) SELECT sum(x) / 2, (SELECT max(x) FROM again) / 4 FROM again
+----
+12:00:00|06:00:00
+
+query
 SELECT to_json(date '2024-02-29' + time '12:00'), to_json(date_bin(interval '1 day', timestamp '2024-02-29 12:34:56', timestamp '2001-01-01')), to_char(timestamp '0001-01-01' - interval '90 minutes', 'CC')
 ----
 "2024-02-29T12:00:00"|"2024-02-29T00:00:00"|-01
