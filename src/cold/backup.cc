@@ -7,6 +7,7 @@
 #include <fstream>
 #include <iomanip>
 #include <optional>
+#include <sstream>
 #include <utility>
 #include <vector>
 
@@ -23,6 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view kTitle = "kalamdb-backup 1";
+constexpr std::string_view kChecksums = "checksums";
 constexpr const char* kMark = "BACKUP";
 constexpr const char* kFreshMark = "BACKUP.new";
 constexpr const char* kComplete = "COMPLETE";
@@ -104,14 +106,14 @@ Result<BackupMark> ReadMark(const fs::path& directory) {
   return ReadMark(directory, &file);
 }
 
-// The directory of the copy, once all its files are found.
+// The directory of the copy, once all its files are found unchanged.
 Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {
   std::ifstream list;
   KDB_ASSIGN_OR_RETURN(const BackupMark mark, ReadMark(directory, &list));
   const fs::path copy = directory / mark.copy;
   const auto damaged = [&](const fs::path& name) {
-    return InvalidOperation(fmt::format(
-        "the backup is damaged: '{}' is missing or has another size", (copy / name).string()));
+    return InvalidOperation(fmt::format("the backup is damaged: '{}' is missing or has changed",
+                                        (copy / name).lexically_normal().string()));
   };
   std::error_code error;
   if (!fs::exists(copy / "rocksdb/CURRENT", error)) return damaged("rocksdb/CURRENT");
@@ -120,6 +122,16 @@ Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {
     KDB_RETURN_IF_ERROR(stop.Check());
     if (fs::file_size(copy / name, error) != bytes) return damaged(name);
   }
+  list.clear();
+  std::string title;
+  if (!(list >> title)) return copy;  // older backups have no checksums
+  uint32_t expected = 0;
+  for (std::string name; title == kChecksums && list >> expected >> std::quoted(name);) {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    KDB_ASSIGN_OR_RETURN(const uint32_t found, ChecksumOf(copy / name));
+    if (found != expected) return damaged(name);
+  }
+  if (title != kChecksums || !list.eof()) return damaged(fs::path("..") / kMark);
   return copy;
 }
 
@@ -281,6 +293,7 @@ class Backup {
     const fs::path fresh = directory_ / kFreshMark;
     std::ofstream file(fresh, std::ios::trunc);
     file << kTitle << '\n' << copy_.filename().string() << '\n' << server << '\n';
+    std::ostringstream checksums;  // a list of its own, at which earlier versions stop reading
     uint64_t bytes = 0;
     std::error_code error;
     for (fs::recursive_directory_iterator it(copy_, error), end; !error && it != end;
@@ -289,9 +302,14 @@ class Backup {
       const uint64_t size = it->file_size(error);
       if (error) break;
       bytes += size;
-      file << size << ' ' << std::quoted(it->path().lexically_relative(copy_).string()) << '\n';
+      KDB_RETURN_IF_ERROR(stop_.Check());
+      KDB_ASSIGN_OR_RETURN(const uint32_t checksum, ChecksumOf(it->path()));
+      const std::string name = it->path().lexically_relative(copy_);
+      file << size << ' ' << std::quoted(name) << '\n';
+      checksums << checksum << ' ' << std::quoted(name) << '\n';
     }
     if (error) return FileError("read", copy_, error);
+    file << kChecksums << '\n' << checksums.view();
     file.close();
     if (!file) return StorageError(fmt::format("cannot write {}", fresh.string()));
     KDB_RETURN_IF_ERROR(SyncFileSystem(directory_));

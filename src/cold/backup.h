@@ -1,7 +1,8 @@
 // Copies of the whole database, taken from the running server at one moment, and putting them back.
 //
 //   BACKUP             written last. Its lines: the version; which copy is the backup; the server
-//                      that made it; then size and quoted name of each file of that copy
+//                      that made it; then size and quoted name of each file of that copy; then the
+//                      word "checksums", and CRC-32 and quoted name of each file
 //   copy-<n>/FORMAT    as in the data directory
 //   copy-<n>/rocksdb/  a checkpoint of the store
 //   copy-<n>/storage/  the segments and uploaded files that it names, by the id of their storage
@@ -39,7 +40,7 @@ Result<uint64_t> WriteBackup(const BackupSource& source, const std::string& dire
 // kNotFound, or kInvalidOperation when no backup was ever completed in `directory`.
 Status CheckBackup(const std::string& directory);
 // Copies the backup to the place where AdoptRestored looks for it. `now_seconds`: Unix time.
-// kInvalidOperation: a file of the backup is missing, or has another size.
+// kInvalidOperation: a file of the backup is missing, or has changed.
 Status StageBackup(const std::string& directory, const std::string& data_path, int64_t now_seconds,
                    const StopToken& stop);
 

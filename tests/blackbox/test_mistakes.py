@@ -112,6 +112,24 @@ class TestBackups(MistakeTest):
             os.rename(self.server.directory + "/aside", path)
         self.assertEqual(self.restore()["status"], "completed")
 
+    def test_a_backup_in_which_any_file_has_changed_is_not_restored(self):
+        self.backup()
+        for path in filter(os.path.getsize, files_of(self.elsewhere + "/copy-1")):
+            with open(path, "rb") as f:
+                content = f.read()
+            os.rename(path, self.server.directory + "/aside")  # it may be a link to a file of the server
+            with open(path, "wb") as f:
+                f.write(content[:-1] + bytes([content[-1] ^ 1]))
+            self.assertIn("the backup is damaged", self.restore()["message"], path)
+            os.rename(self.server.directory + "/aside", path)
+        self.assertEqual(self.restore()["status"], "completed")
+
+    def test_a_backup_without_checksums_is_restored(self):
+        self.backup()
+        with open(self.elsewhere + "/BACKUP", "r+") as mark:
+            mark.truncate(mark.read().index("checksums\n"))
+        self.assertEqual(self.restore()["status"], "completed")
+
     def test_a_second_restore_keeps_what_the_first_has_replaced(self):
         self.backup()
         self.root.sql("INSERT INTO t VALUES (2)")
