@@ -15,7 +15,6 @@ constexpr std::string_view kStateKey = "s";
 constexpr char kEntryPrefix = 'e';
 constexpr std::string_view kBehindEntries = "f";
 constexpr uint64_t kBytesPerMark = 16 << 20;
-constexpr size_t kFlushWorthBytes = 32 << 10;
 
 std::string EntryKey(uint64_t index) {
   std::string key(1, kEntryPrefix);
@@ -187,7 +186,7 @@ Status StoredLog::Scan(uint64_t first, const Visit& visit) const {
 }
 
 Status StoredLog::ReleaseMemory() {
-  if (store_->MemtableBytes() > kFlushWorthBytes) KDB_RETURN_IF_ERROR(store_->FlushMemtables());
+  if (store_->IsWorthFlushing()) KDB_RETURN_IF_ERROR(store_->FlushMemtables());
   store_->ReleaseMemory();
   return {};
 }

@@ -41,8 +41,12 @@ Status CheckMayAlter(const Deps& deps, const Scope& scope, const catalog::TableI
                  : Unauthorized("Insufficient privileges to alter table");
 }
 
+bool NeedsOnlyOwnRows(const Scope& scope, const catalog::TableInfo& table) {
+  return scope.role < Role::kService && table.owned();
+}
+
 Status CheckOnlyOwnRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table) {
-  if (scope.role >= Role::kService || !table.owned()) return {};
+  if (!NeedsOnlyOwnRows(scope, table)) return {};
   const std::string all = storage::TablePrefix(table.id);
   const std::string own = storage::OwnerPrefix(table.id, scope.user);
   storage::Iterator it = deps.sources.store->NewIterator(storage::Family::kRows, all,

@@ -20,6 +20,8 @@ Status CheckNotAnonymous(const Scope& scope);
 // CheckOnlyOwnRows.
 Status CheckMayAlter(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
 // An account with the role `user` must neither change nor learn what others keep in its table.
+bool NeedsOnlyOwnRows(const Scope& scope, const catalog::TableInfo& table);
+// Fails if NeedsOnlyOwnRows, and others have rows in the table.
 Status CheckOnlyOwnRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
 // Finds the table that a statement alters, and checks the right to alter it.
 Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,

@@ -1,8 +1,8 @@
 #include "jobs/scheduler.h"
 
-#include <set>
-
 #include <fmt/format.h>
+
+#include <set>
 
 namespace kalamdb::jobs {
 

@@ -13,8 +13,6 @@ namespace kalamdb::server {
 namespace {
 
 constexpr int64_t kStatsPeriodMicros = 30'000'000;
-// Memtables below this stay: a flush would cost more than it gives back.
-constexpr size_t kFlushWorthBytes = 32 << 10;
 }  // namespace
 
 Status Assembly::Impl::Open(OpenSockets* sockets) {
@@ -199,7 +197,7 @@ void Assembly::Impl::ShedCaches() {
   broker->ReleaseMemory();
   store->ClearKeyCache();
   if (HttpServer* const server = serving.load(); server != nullptr) server->ReleaseMemory();
-  if (store->MemtableBytes() > kFlushWorthBytes) {
+  if (store->IsWorthFlushing()) {
     ReturnFreeHeap();  // the buffer of the next log then has no pages until it is used
     if (const Status flushed = store->FlushMemtables(); !flushed.ok()) {
       log->Warn("storage", "cannot flush: {}", flushed.message());

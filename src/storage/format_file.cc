@@ -74,6 +74,21 @@ Status CheckStoreIsThere(const std::string& directory) {
                   directory));
 }
 
+Status CheckHasCurrent(const std::string& store) {
+  const fs::path path = store;
+  std::error_code error;
+  if (fs::exists(path / "CURRENT", error)) return {};
+  for (const auto& entry : fs::directory_iterator(path, error)) {
+    const fs::path& file = entry.path();
+    const bool numbered = file.stem().string().find_first_not_of("0123456789") == std::string::npos;
+    if (!numbered || (file.extension() != ".sst" && file.extension() != ".log")) continue;
+    return InvalidOperation(fmt::format(
+        "'{}' holds data, but its file CURRENT is missing. Put that back, or restore a backup",
+        store));
+  }
+  return {};
+}
+
 Status CheckOrCreateFormat(const std::string& directory, int user_shards,
                            const std::function<Status(int earlier)>& before_change) {
   std::error_code ec;

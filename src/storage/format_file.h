@@ -32,6 +32,9 @@ Status CheckOrCreateFormat(const std::string& directory, int user_shards,
 // loss, and its flushes would overwrite the files of the real one. The sign is storage/, which the
 // first start makes after the store.
 Status CheckStoreIsThere(const std::string& directory);
+// kInvalidOperation if the directory of a store has data, but no file CURRENT. RocksDB would make a
+// new store, and then delete the files that it does not know.
+Status CheckHasCurrent(const std::string& store);
 
 // Creates the directory if it is missing and locks it until the process ends. kInvalidOperation
 // when another process has locked it. RocksDB's own lock comes too late: before a server opens the

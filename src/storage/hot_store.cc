@@ -18,6 +18,7 @@
 #include "storage/checkpoint.h"
 #include "storage/families.h"
 #include "storage/flusher.h"
+#include "storage/format_file.h"
 #include "storage/kept_directory.h"
 #include "storage/key_cache.h"
 #include "storage/last_level_filter.h"
@@ -57,21 +58,6 @@ Status OpeningStatus(const rocksdb::Status& s, const std::string& path) {
             fmt::format("the store in '{}' is in use by another process", path)};
   }
   return ToStatus(s, fmt::format("open the store in '{}'", path));
-}
-
-// Without CURRENT, RocksDB would make a new store, and then delete the files that it does not know.
-Status CheckHasCurrent(const std::filesystem::path& path) {
-  std::error_code error;
-  if (std::filesystem::exists(path / "CURRENT", error)) return {};
-  for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
-    const std::filesystem::path& file = entry.path();
-    const bool numbered = file.stem().string().find_first_not_of("0123456789") == std::string::npos;
-    if (!numbered || (file.extension() != ".sst" && file.extension() != ".log")) continue;
-    return InvalidOperation(fmt::format(
-        "'{}' holds data, but its file CURRENT is missing. Put that back, or restore a backup",
-        path.string()));
-  }
-  return {};
 }
 
 // One write for each block, in the order of their keys: a memtable takes them fastest in that
