@@ -1,10 +1,20 @@
-// Decides whether a follower has applied enough of the log to serve live queries.
+// Judges how far a follower is behind its leader.
 #pragma once
 
 #include <cstdint>
 
+#include "cluster/consensus.h"
+
 namespace kalamdb::cluster {
 
+// On the leader: whether an answer of a follower, which moved its match from `before` to `after`,
+// named only entries that were committed without it. Such a follower can wait for larger requests
+// (docs/decisions/054-what-a-round-of-raft-costs.md), unless it is so far behind that they are full.
+inline bool IsTrailing(uint64_t before, uint64_t after, uint64_t committed) {
+  return before < after && after <= committed && committed - after < Consensus::kMaxInFlight;
+}
+
+// On a follower: whether it has applied enough of the log to serve live queries.
 // While clients write without a pause, a follower never has the newest entry. So it has caught up
 // once it reaches an entry that was the newest a moment ago. Not thread-safe.
 class CatchUp {

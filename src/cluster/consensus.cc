@@ -284,23 +284,32 @@ void Consensus::ReleaseMemory() {
   recent_bytes_ = 0;
 }
 
+Status Consensus::Scan(uint64_t first, const ReplicaLog::Visit& visit) const {
+  uint64_t index = first;
+  bool wanted = true;
+  if (index < recent_first_) {
+    KDB_RETURN_IF_ERROR(log_->Scan(first, [&](const EntryView& entry) {
+      wanted = visit(entry);
+      return ++index < recent_first_ && wanted;
+    }));
+  }
+  for (; wanted && index - recent_first_ < recent_.size(); ++index) {
+    const LogEntry& entry = recent_[index - recent_first_];
+    wanted = visit({entry.term, entry.kind, entry.data});
+  }
+  return {};
+}
+
 Result<std::vector<LogEntry>> Consensus::EntriesFrom(uint64_t first, unsigned count) const {
   std::vector<LogEntry> out;
+  if (count == 0) return out;
   size_t bytes = 0;
-  bool full = count == 0;
-  const auto add = [&](const EntryView& entry) {
+  KDB_RETURN_IF_ERROR(Scan(first, [&](const EntryView& entry) {
     bytes += entry.data.size();
-    // The library takes every change of members for the first entry of its message.
-    full = !out.empty() && (bytes > kMaxMessageBytes || entry.kind == EntryKind::kMembers);
-    if (!full) out.push_back(entry.Copy());
-    full = full || out.size() == count;
-    return !full && first + out.size() < recent_first_;
-  };
-  if (!full && first < recent_first_) KDB_RETURN_IF_ERROR(log_->Scan(first, add));
-  while (!full) {
-    const LogEntry& entry = recent_.at(first + out.size() - recent_first_);
-    add({entry.term, entry.kind, entry.data});
-  }
+    if (!out.empty() && (bytes > kMaxMessageBytes || MustComeFirst(entry.kind))) return false;
+    out.push_back(entry.Copy());
+    return out.size() < count;
+  }));
   return out;
 }
 
@@ -314,11 +323,11 @@ Status Consensus::Receive(uint64_t from, std::span<const std::string> messages, 
     KDB_ASSIGN_OR_RETURN(ReceivedMessage next, DecodeMessage(from, address.c_str(), message));
     if (joined.empty() || !JoinMessages(&joined.back(), next)) joined.push_back(std::move(next));
   }
-  for (ReceivedMessage& received : joined) KDB_RETURN_IF_ERROR(Receive(&received, now));
+  for (ReceivedMessage& received : joined) KDB_RETURN_IF_ERROR(ReceiveOne(&received, now));
   return {};
 }
 
-Status Consensus::Receive(ReceivedMessage* received, int64_t now) {
+Status Consensus::ReceiveOne(ReceivedMessage* received, int64_t now) {
   if (received->message.type == RAFT_INSTALL_SNAPSHOT) {
     // What lies behind the committed entries may be of a leader that lost.
     if (received->message.install_snapshot.term >= term() &&

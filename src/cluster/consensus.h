@@ -68,7 +68,7 @@ class Consensus {
                                                   ConsensusHost* host, int64_t now);
   ~Consensus();
 
-  // Entries that arrive together are stored with one sync. After an error the rest is dropped.
+  // Entries that arrive together are stored with one sync. One damaged message drops all.
   Status Receive(uint64_t from, std::span<const std::string> messages, int64_t now);
   // The time of due() has come.
   Status OnTime(int64_t now);
@@ -104,7 +104,7 @@ class Consensus {
 
  private:
   Consensus(ReplicaLog* log, ConsensusHost* host);
-  Status Receive(ReceivedMessage* received, int64_t now);
+  Status ReceiveOne(ReceivedMessage* received, int64_t now);
   Status StepAsVoter(raft_event* event, int64_t now);
   Status Step(raft_event* event, int64_t now);
   // What the library wants done. Any error ends the replica: kStorage.
@@ -112,6 +112,8 @@ class Consensus {
   Status StoreAndSend(const raft_update& update, int64_t now);
   // Puts entries into the cache from which messages are built.
   void Remember(uint64_t first, std::vector<LogEntry> entries);
+  // As ReplicaLog::Scan, including the entries that are not stored yet.
+  Status Scan(uint64_t first, const ReplicaLog::Visit& visit) const;
   Result<std::vector<LogEntry>> EntriesFrom(uint64_t first, unsigned count) const;
   Status ApplyMembers(uint64_t committed, int64_t now);
 

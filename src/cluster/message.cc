@@ -7,7 +7,7 @@
 namespace kalamdb::cluster {
 namespace {
 
-// Beyond this a sync costs little beside the bytes, and all of them are in memory several times.
+// Above this size a sync is cheap compared with the write, and joining only costs memory.
 constexpr size_t kMaxJoinedBytes = 1 << 20;
 
 size_t BytesOf(const std::vector<raft_entry>& entries) {
@@ -205,8 +205,9 @@ bool JoinMessages(ReceivedMessage* first, const ReceivedMessage& next) {
       b.prev_log_term != last_term) {
     return false;
   }
-  // The library takes every change of members for the first entry of its message.
-  if (std::ranges::count(next.entries, RAFT_CHANGE, &raft_entry::type) != 0) return false;
+  for (const raft_entry& entry : next.entries) {
+    if (MustComeFirst(static_cast<EntryKind>(entry.type))) return false;
+  }
   if (BytesOf(entries) + BytesOf(next.entries) > kMaxJoinedBytes) return false;
   entries.insert(entries.end(), next.entries.begin(), next.entries.end());
   a.leader_commit = std::max(a.leader_commit, b.leader_commit);

@@ -25,18 +25,23 @@ inline constexpr uint8_t kMessageFormat = 1;
 // The limit for the entries of one message. Entries that do not fit go into a later message.
 inline constexpr size_t kMaxMessageBytes = 8 << 20;
 
+// The library takes every change of members for the first entry of its message.
+inline bool MustComeFirst(EntryKind kind) { return kind == EntryKind::kMembers; }
+
 // `entries`: of an AppendEntries message, which itself only counts them.
 std::string EncodeMessage(const raft_message& message, const std::vector<LogEntry>& entries);
 
+// It points into the `address` and `bytes` of DecodeMessage, which have to outlive it. The library
+// may get it only after CopyEntries.
 struct ReceivedMessage {
   raft_message message{};
-  std::vector<raft_entry> entries;  // of an AppendEntries message; they point into its bytes
+  std::vector<raft_entry> entries;  // of an AppendEntries message
 };
 // `from` is the id that the sender claims; the sender has shown the cluster's key. Error when
 // `bytes` is not what EncodeMessage gave; never reads outside of it.
 Result<ReceivedMessage> DecodeMessage(uint64_t from, const char* address, std::string_view bytes);
 // If both messages append entries, are short, and `next` goes on where `first` ends, adds it to
-// `first` and returns true. The leader could have sent the result as one message: it costs one sync.
+// `first` and returns true. The leader could have sent the result, which costs only one sync.
 bool JoinMessages(ReceivedMessage* first, const ReceivedMessage& next);
 // Copies the entries into one block and lets the message name them, as the library wants it. The
 // library, or whoever stores the entries, frees that block.

@@ -9,9 +9,6 @@
 
 #include "base/bytes.h"
 #include "base/sha256.h"
-#include "catalog/counter_record.h"
-#include "catalog/meta_keys.h"
-#include "cluster/file_entry.h"
 
 namespace kalamdb::cluster {
 namespace {
@@ -22,18 +19,6 @@ constexpr int64_t kSilentMillis = 3'000;
 constexpr unsigned kLogVersion = 2;
 // Followers learn of a commit with the next entry. If none comes so soon, a heartbeat tells them.
 constexpr int64_t kAnnounceMillis = 3;
-
-// A store that applies the record has then reached this entry of the log.
-void PutPosition(uint64_t index, shard::CommitRecord* record) {
-  record->writes().Put(storage::Family::kMeta, catalog::CounterKey(shard::kLogPosition),
-                       catalog::EncodeCounter(static_cast<int64_t>(index)));
-}
-
-// Whether a node's answer, which moved its match from `before` to `after`, named only entries that
-// were committed without it. A node that catches up is not spare: its requests are full anyway.
-bool IsSpare(uint64_t before, uint64_t after, uint64_t committed) {
-  return before < after && after <= committed && committed - after < Consensus::kMaxInFlight;
-}
 
 }  // namespace
 
@@ -108,8 +93,11 @@ void Node::Run() {
 }
 
 void Node::WorkAndUnlock(std::unique_lock<std::mutex>* lock) {
+  const uint64_t committed = committed_;
+  works_ = true;
   Work(Now());
-  const bool commits = std::exchange(notified_of_, committed_) != committed_;
+  works_ = false;
+  const bool commits = committed_ != committed;
   bool earlier = false;
   {
     const std::lock_guard inbox(inbox_mutex_);
@@ -117,7 +105,7 @@ void Node::WorkAndUnlock(std::unique_lock<std::mutex>* lock) {
     earlier = due_ < sleeps_until_;
     if (earlier) sleeps_until_ = due_;
   }
-  // A thread that is woken before would at once wait again, for the lock.
+  // Notify after unlocking, or the woken thread blocks on the lock.
   lock->unlock();
   if (commits) changed_.notify_all();
   if (earlier) wake_.notify_one();
@@ -138,24 +126,7 @@ void Node::Work(int64_t now) {
     arrived.swap(arrived_);
   }
   for (const Arrival& arrival : arrived) {
-    answers_ = arrival.reply ? arrival.from : 0;
-    const uint64_t committed = committed_, match = replica_->match(arrival.from);
-    const bool kept = Survives(replica_->Receive(arrival.from, arrival.messages, now));
-    if (const auto link = links_.find(arrival.from); link != links_.end() && link->second.link) {
-      link->second.link->SetSpare(IsSpare(match, replica_->match(arrival.from), committed));
-    }
-    {
-      const std::lock_guard lock(inbox_mutex_);
-      contacts_[arrival.from].stamp = arrival.stamp;
-    }
-    if (std::exchange(answers_, 0) != 0) {
-      Publish();
-      std::string body = Envelope(arrival.from);
-      for (const std::string& message : answer_) AppendLengthPrefixed(&body, message);
-      answer_.clear();
-      arrival.reply(std::move(body));
-    }
-    if (!kept) return;
+    if (!Handle(arrival, now)) return;
   }
   if (replica_->due() <= now && !Survives(replica_->OnTime(now))) return;
   if (announce_at_ <= now) {
@@ -165,6 +136,25 @@ void Node::Work(int64_t now) {
   Tend(now);
   Compact(now);
   Publish();
+}
+
+bool Node::Handle(const Arrival& arrival, int64_t now) {
+  const uint64_t from = arrival.envelope.from;
+  answers_ = arrival.reply ? from : 0;
+  const uint64_t committed = committed_, match = replica_->match(from);
+  const bool kept = Survives(replica_->Receive(from, arrival.envelope.messages, now));
+  if (const auto link = links_.find(from); link != links_.end() && link->second.link) {
+    link->second.link->SetTrailing(IsTrailing(match, replica_->match(from), committed));
+  }
+  {
+    const std::lock_guard lock(inbox_mutex_);
+    contacts_[from].stamp = arrival.envelope.stamp;
+  }
+  if (std::exchange(answers_, 0) != 0) {
+    Publish();
+    arrival.reply(Wrap(from, std::exchange(answer_, {})));
+  }
+  return kept;
 }
 
 bool Node::Survives(const Status& status) {
@@ -283,17 +273,20 @@ PeerLink* Node::LinkTo(uint64_t id) {
   for (const Member& member : replica_->members()) {
     if (member.id == id) address = member.address;
   }
-  Link& link = links_[id];
-  if (link.address == address) return link.link.get();
+  if (const Link& known = links_[id]; known.address == address) return known.link.get();
   const Result<client::Endpoint> endpoint = client::ParseServerUrl(address);
   if (!endpoint.ok()) return nullptr;
+  CloseLink(id);
+  Link& link = links_[id];
   link.address = address;
-  // This may be the thread of the old link, which cannot wait for its own end.
-  if (link.link != nullptr) closed_links_.push_back(std::move(link.link));
-  link.link = std::make_unique<PeerLink>(
-      *endpoint, options_.key, history_, [this, id] { return Envelope(id); },
-      std::bind_front(&Node::OnAnswer, this, id), logger_);
+  link.link = std::make_unique<PeerLink>(*endpoint, options_.key, history_,
+                                         std::bind_front(&Node::Wrap, this, id),
+                                         std::bind_front(&Node::OnAnswer, this, id), logger_);
   return link.link.get();
+}
+
+void Node::CloseLink(uint64_t id) {
+  if (auto closed = links_.extract(id)) closed_links_.push_back(std::move(closed.mapped().link));
 }
 
 std::string Node::traits() const { return fmt::format("{} {}", kLogVersion, options_.zone); }
@@ -329,21 +322,25 @@ void Node::Send(uint64_t to, std::string message) {
 void Node::OnCommitted(uint64_t index) {
   committed_ = index;
   if (duty_ == Duty::kLead) announce_at_ = Now() + kAnnounceMillis;
+  if (!works_) changed_.notify_all();
 }
 
 void Node::OnLeftBehind() { left_behind_ = true; }
 
-std::string Node::Envelope(uint64_t to) {
-  const std::lock_guard lock(inbox_mutex_);
-  std::string out;
-  AppendVarint(&out, options_.id);
-  AppendVarint(&out, term_);
-  AppendVarint(&out, leader_);
-  AppendVarint(&out, static_cast<uint64_t>(Now()));
-  AppendVarint(&out, static_cast<uint64_t>(contacts_[to].stamp));
-  AppendVarint(&out, published_.committed);
-  AppendLengthPrefixed(&out, options_.address);
-  return out;
+std::string Node::Wrap(uint64_t to, std::vector<std::string> messages) {
+  Envelope envelope;
+  envelope.from = options_.id;
+  envelope.address = options_.address;
+  envelope.messages = std::move(messages);
+  {
+    const std::lock_guard lock(inbox_mutex_);
+    envelope.term = term_;
+    envelope.leader = leader_;
+    envelope.committed = published_.committed;
+    envelope.stamp = Now();
+    envelope.confirms = contacts_[to].stamp;
+  }
+  return EncodeEnvelope(envelope);
 }
 
 Status Node::Receive(std::string_view body, Reply reply) {
@@ -353,35 +350,20 @@ Status Node::Receive(std::string_view body, Reply reply) {
 }
 
 Status Node::Enqueue(std::string_view body, Reply reply) {
-  ByteReader in(body);
-  const uint64_t from = in.Varint();
-  const uint64_t term = in.Varint();
-  const uint64_t leader = in.Varint();
-  const auto stamp = static_cast<int64_t>(in.Varint());
-  const auto confirms = static_cast<int64_t>(in.Varint());
-  const uint64_t committed = in.Varint();
-  const std::string address(in.LengthPrefixed());
-  Arrival arrival{from, stamp, {}, std::move(reply)};
-  while (in.ok() && !in.empty()) {
-    // An empty message only says where the sender is.
-    if (const std::string_view message = in.LengthPrefixed(); !message.empty()) {
-      arrival.messages.emplace_back(message);
-    }
-  }
-  if (!in.ok() || from == 0 || from == options_.id) {
-    return {ErrorCode::kInvalidInput, "no messages of another node"};
-  }
+  KDB_ASSIGN_OR_RETURN(Envelope envelope, DecodeEnvelope(body));
+  const Peer sender{envelope.from, envelope.address};
+  if (sender.id == options_.id) return {ErrorCode::kInvalidInput, "no messages of another node"};
   const std::lock_guard lock(inbox_mutex_);
-  KDB_RETURN_IF_ERROR(contacts_.CheckIdentity({from, address}, Now()));
-  if (may_lead_ && !contacts_.IsMember({from, address})) joining_[from] = address;
-  Contacts::Contact& contact = contacts_[from];
-  contact.address = address;
+  KDB_RETURN_IF_ERROR(contacts_.CheckIdentity(sender, Now()));
+  if (may_lead_ && !contacts_.IsMember(sender)) joining_[sender.id] = sender.address;
+  Contacts::Contact& contact = contacts_[sender.id];
+  contact.address = sender.address;
   contact.heard = Now();
-  contact.committed = committed;
-  if (term == term_ && leader == options_.id) {
-    contact.confirms = std::max(contact.confirms, confirms);
+  contact.committed = envelope.committed;
+  if (envelope.term == term_ && envelope.leader == options_.id) {
+    contact.confirms = std::max(contact.confirms, envelope.confirms);
   }
-  arrived_.push_back(std::move(arrival));
+  arrived_.push_back({std::move(envelope), std::move(reply)});
   return {};
 }
 
@@ -463,124 +445,9 @@ Duty Node::Begin() {
   return duty_;
 }
 
-// A store whose next record is not in the log any more has lost something.
-Status Node::CheckPosition(uint64_t position) {
-  if (position >= log_->state().base.index) return {};
-  logger_->Error("cluster", "the data of this node is older than its log: it needs a copy");
-  SetDuty(Duty::kCopy);
-  return {ErrorCode::kUnavailable, "the data is older than the log"};
-}
-
 uint64_t Node::leads_in() const {
   const std::lock_guard lock(mutex_);
   return leads_in_;
-}
-
-Status Node::Open(storage::HotStore* store) {
-  {
-    const std::lock_guard lock(mutex_);
-    KDB_RETURN_IF_ERROR(log_->Bind(store, catalog::CounterKey(shard::kLogPosition),
-                                   catalog::EncodeCounter(kFirstIndex)));
-    if (!Serves(Duty::kLead)) return {};
-  }
-  KDB_ASSIGN_OR_RETURN(uint64_t position, shard::ReadLogPosition(*store));
-  for (;;) {
-    LogEntry entry;
-    {
-      const std::lock_guard lock(mutex_);
-      KDB_RETURN_IF_ERROR(CheckPosition(position));
-      if (position >= committed_) return {};
-      KDB_ASSIGN_OR_RETURN(entry, replica_->Read(++position));
-    }
-    if (entry.kind != EntryKind::kRecord) continue;
-    if (IsFileEntry(entry.data)) {
-      KDB_RETURN_IF_ERROR(ApplyFileEntry(entry.data, options_.data_path));
-      continue;
-    }
-    KDB_ASSIGN_OR_RETURN(const shard::CommitRecord record, shard::CommitRecord::Parse(entry.data));
-    KDB_RETURN_IF_ERROR(store->Write(record.writes(), false));
-  }
-}
-
-Status Node::Agree(shard::CommitRecord* record) {
-  std::unique_lock lock(mutex_);
-  PutPosition(replica_->last() + 1, record);
-  {
-    const std::lock_guard inbox(inbox_mutex_);
-    marks_.AddTo(record);
-  }
-  return Commit(record->Serialize(), &lock);
-}
-
-Status Node::AgreeOnFiles(std::string entry) {
-  std::unique_lock lock(mutex_);
-  {
-    const std::lock_guard inbox(inbox_mutex_);
-    for (const Member& member : contacts_.members()) {
-      if (contacts_[member.id].version != 1) continue;
-      return InvalidOperation(
-          fmt::format("node {} is too old to take files from the log: upgrade it", member.id));
-    }
-  }
-  return Commit(std::move(entry), &lock);
-}
-
-Status Node::Commit(std::string data, std::unique_lock<std::mutex>* lock) {
-  if (!Serves(Duty::kLead) || replica_->term() != leads_in_) {
-    return {ErrorCode::kUnavailable, "another node of the cluster leads; retry"};
-  }
-  const uint64_t term = leads_in_;
-  const Result<uint64_t> index = replica_->Propose(EntryKind::kRecord, std::move(data), Now());
-  if (index.code() == ErrorCode::kUnavailable) return index.status();
-  if (!Survives(index.status())) {
-    return {ErrorCode::kOutcomeUnknown, "the log of the cluster failed on this node"};
-  }
-  changed_.wait(*lock, [&] {
-    return committed_ >= *index || !Serves(Duty::kLead) || replica_->term() != term;
-  });
-  if (committed_ >= *index && replica_->term() == term) return {};
-  const Result<LogEntry> entry =
-      committed_ >= *index ? replica_->Read(*index) : Result<LogEntry>(NotFound("not committed"));
-  if (entry.ok() && entry->term == term) return {};
-  return {ErrorCode::kOutcomeUnknown,
-          "this node lost the lead of the cluster: the write may have been done"};
-}
-
-Result<std::string> Node::Next(uint64_t* position) {
-  std::unique_lock lock(mutex_);
-  for (;;) {
-    applied_ = *position;
-    changed_.wait(lock,
-                  [&] { return committed_ > *position || interrupted_ || !Serves(Duty::kFollow); });
-    if (interrupted_ || !Serves(Duty::kFollow)) {
-      return Status(ErrorCode::kUnavailable, "this server does not follow any more");
-    }
-    KDB_RETURN_IF_ERROR(CheckPosition(*position));
-    if (committed_ <= *position) continue;
-    Result<LogEntry> entry = replica_->Read(*position + 1);
-    if (!entry.ok()) {
-      logger_->Error("cluster", "the log cannot be read, a copy is needed: {}",
-                     entry.status().message());
-      SetDuty(Duty::kCopy);
-      return entry.status();
-    }
-    if (entry->kind == EntryKind::kRecord && IsFileEntry(entry->data)) {
-      lock.unlock();
-      const Status applied = ApplyFileEntry(entry->data, options_.data_path);
-      lock.lock();
-      if (!Survives(applied)) return applied;
-      ++*position;
-      continue;
-    }
-    ++*position;
-    if (entry->kind == EntryKind::kRecord) return std::move(entry->data);
-    if (entry->kind == EntryKind::kMembers) {
-      // The log can be cut only where the store has been, and the next record may never come.
-      shard::CommitRecord nothing;
-      PutPosition(*position, &nothing);
-      return nothing.Serialize();
-    }
-  }
 }
 
 void Node::ReleaseMemory() {
@@ -591,27 +458,6 @@ void Node::ReleaseMemory() {
   if (const Status released = log_->ReleaseMemory(); !released.ok()) {
     logger_->Warn("cluster", "cannot flush the log: {}", released.message());
   }
-}
-
-void Node::Interrupt() {
-  const std::lock_guard lock(mutex_);
-  interrupted_ = true;
-  changed_.notify_all();
-}
-
-void Node::OnDurable(uint64_t position) {
-  const std::lock_guard lock(mutex_);
-  durable_ = std::max(durable_, position);
-  wants_sync_ = false;
-}
-
-void Node::OnBehind() {
-  const std::lock_guard lock(mutex_);
-  if (duty_ == Duty::kFollow) return SetDuty(Duty::kCopy);
-  if (const uint64_t successor = Successor(); successor != 0) {
-    (void)Transfer(successor);
-  }
-  SetDuty(duty_);
 }
 
 }  // namespace kalamdb::cluster

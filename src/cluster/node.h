@@ -23,6 +23,7 @@
 #include "cluster/catch_up.h"
 #include "cluster/consensus.h"
 #include "cluster/contacts.h"
+#include "cluster/envelope.h"
 #include "cluster/leader_watch.h"
 #include "cluster/peer_link.h"
 #include "cluster/placement.h"
@@ -158,9 +159,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
 
  private:
   struct Arrival {
-    uint64_t from;
-    int64_t stamp;  // when it was sent, by the sender's clock
-    std::vector<std::string> messages;
+    Envelope envelope;
     Reply reply;
   };
 
@@ -175,6 +174,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Handles the arrivals and what is due, and then wakes the threads that this concerns.
   void WorkAndUnlock(std::unique_lock<std::mutex>* lock);
   void Work(int64_t now);
+  // False: as Survives.
+  bool Handle(const Arrival& arrival, int64_t now);
   // Checks a body and adds it to `arrived_`.
   Status Enqueue(std::string_view body, Reply reply);
   // On the thread of the link to node `id`.
@@ -191,8 +192,11 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   void SetDuty(Duty duty);
   // Logs an error of the replica. False: it is fatal, and the node leaves the cluster.
   bool Survives(const Status& status);
-  std::string Envelope(uint64_t to);
+  // The body of a request to node `to`, or of an answer to it.
+  std::string Wrap(uint64_t to, std::vector<std::string> messages);
   PeerLink* LinkTo(uint64_t id);
+  // Leaves the link to the node's thread to destroy, because this may be the link's own thread.
+  void CloseLink(uint64_t id);
   Status CheckPosition(uint64_t position);
   // The node that should lead after this one; 0 if there is none.
   [[nodiscard]] uint64_t Successor() const;
@@ -229,11 +233,10 @@ class Node final : public shard::RecordLog, private ConsensusHost {
     std::unique_ptr<PeerLink> link;
   };
   std::map<uint64_t, Link> links_;
-  std::vector<std::unique_ptr<PeerLink>> closed_links_;  // the node's thread destroys them
+  std::vector<std::unique_ptr<PeerLink>> closed_links_;
   uint64_t committed_ = 0;
-  uint64_t notified_of_ = 0;  // `committed_`, when `changed_` last told of it
-  uint64_t durable_ = 0;      // see OnDurable
-  uint64_t applied_ = 0;      // by the server that follows
+  uint64_t durable_ = 0;  // see OnDurable
+  uint64_t applied_ = 0;  // by the server that follows
   CatchUp catch_up_;
   Duty duty_ = Duty::kFollow;
   uint64_t epoch_ = 1;         // rises with every new duty
@@ -248,6 +251,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   int64_t announce_at_ = INT64_MAX;  // when the others hear of the last commit
   uint64_t greeted_in_ = 0;          // the term whose leader was asked for its traits
   std::set<uint64_t> drained_;       // in this term
+  bool works_ = false;               // within WorkAndUnlock, which tells of commits itself
   bool left_behind_ = false;
   bool hands_over_ = false;
   bool interrupted_ = false;

@@ -177,8 +177,7 @@ Status Node::Remove(uint64_t id) {
   }
   KDB_RETURN_IF_ERROR(replica_->ChangeMembers(members, Now()));
   const uint64_t index = replica_->last();
-  links_.erase(id);
-  WakeThread();  // the smaller majority may have committed entries that others wait for
+  CloseLink(id);
   changed_.wait_for(lock, std::chrono::milliseconds(Contacts::kGoneMillis),
                     [&] { return committed_ >= index || duty_ != Duty::kLead; });
   return committed_ >= index

@@ -6,7 +6,6 @@
 
 #include <utility>
 
-#include "base/bytes.h"
 #include "client/http_client.h"
 
 namespace kalamdb::cluster {
@@ -17,9 +16,9 @@ using std::chrono::milliseconds;
 constexpr size_t kMaxWaitingBytes = 64 << 20;
 // After a failure nothing is tried for this long.
 constexpr milliseconds kPause{100};
-// Between an answer of a spare node and the next request. A commit waits at most this much longer
+// Between an answer of a trailing node and the next request. A commit waits at most this much longer
 // when the node that answered first slows down.
-constexpr milliseconds kSparePause{2};
+constexpr milliseconds kTrailingPause{2};
 
 client::Timeouts LinkTimeouts() {
   client::Timeouts t;
@@ -35,12 +34,12 @@ std::string WithHistory(std::string_view path, uint64_t history) {
   return fmt::format("{}{}{}={}", path, separator, kHistoryParameter, history);
 }
 
-PeerLink::PeerLink(client::Endpoint endpoint, std::string key, uint64_t history,
-                   std::function<std::string()> envelope, OnAnswer on_answer, Logger* log)
+PeerLink::PeerLink(client::Endpoint endpoint, std::string key, uint64_t history, Wrap wrap,
+                   OnAnswer on_answer, Logger* log)
     : endpoint_(std::move(endpoint)),
       key_(std::move(key)),
       path_(WithHistory(kMessagesPath, history)),
-      envelope_(std::move(envelope)),
+      wrap_(std::move(wrap)),
       on_answer_(std::move(on_answer)),
       log_(log),
       interrupt_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
@@ -68,10 +67,10 @@ void PeerLink::Send(std::string message) {
   wake_.notify_one();
 }
 
-void PeerLink::SetSpare(bool spare) {
+void PeerLink::SetTrailing(bool trailing) {
   {
     const std::lock_guard lock(mutex_);
-    if (!std::exchange(spare_, spare) || spare) return;
+    if (!std::exchange(trailing_, trailing) || trailing) return;
   }
   wake_.notify_one();
 }
@@ -86,7 +85,7 @@ void PeerLink::Run() {
     {
       std::unique_lock lock(mutex_);
       if (!reachable) wake_.wait_for(lock, kPause, [this] { return stopping_; });
-      wake_.wait_for(lock, kSparePause, [this] { return stopping_ || !spare_; });
+      wake_.wait_for(lock, kTrailingPause, [this] { return stopping_ || !trailing_; });
       idle_ = waiting_.empty();
       wake_.wait(lock, [this] { return stopping_ || !idle_; });
       if (stopping_) return;
@@ -98,8 +97,7 @@ void PeerLink::Run() {
     request.path = path_;
     request.bearer = key_;
     request.content_type = "application/octet-stream";
-    request.body = envelope_();
-    for (const std::string& message : messages) AppendLengthPrefixed(&request.body, message);
+    request.body = wrap_(std::move(messages));
     const Result<client::HttpResponse> response = http.Send(request);
     const bool arrived = response.ok() && response->status == 200;
     if (arrived) {

@@ -29,19 +29,20 @@ std::string WithHistory(std::string_view path, uint64_t history);
 // Thread-safe. What cannot be sent is dropped: the consensus library repeats what matters.
 class PeerLink {
  public:
+  using Wrap = std::function<std::string(std::vector<std::string> messages)>;
   using OnAnswer = std::function<void(std::string_view traits, std::string_view body)>;
 
-  // `envelope`: what goes before the messages of one request, made when it is sent. `on_answer`
-  // gets what the node answers, on a thread of this object.
-  PeerLink(client::Endpoint endpoint, std::string key, uint64_t history,
-           std::function<std::string()> envelope, OnAnswer on_answer, Logger* log);
+  // `wrap` makes the body of a request just before it is sent, and `on_answer` gets what the node
+  // answers. Both run on the link's thread. The destructor waits for that thread, so neither may
+  // destroy the link.
+  PeerLink(client::Endpoint endpoint, std::string key, uint64_t history, Wrap wrap,
+           OnAnswer on_answer, Logger* log);
   ~PeerLink();
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;
   void Send(std::string message);
-  // Says whether commits go on without the answers of this node. Such a node gets fewer and larger
-  // requests (docs/decisions/054-what-a-round-of-raft-costs.md).
-  void SetSpare(bool spare);
+  // A trailing node (catch_up.h) gets fewer and larger requests.
+  void SetTrailing(bool trailing);
 
  private:
   void Run();
@@ -49,7 +50,7 @@ class PeerLink {
   const client::Endpoint endpoint_;
   const std::string key_;
   const std::string path_;
-  const std::function<std::string()> envelope_;
+  const Wrap wrap_;
   const OnAnswer on_answer_;
   Logger* const log_;
   const int interrupt_;  // an eventfd: nothing is waited for any more
@@ -59,7 +60,7 @@ class PeerLink {
   size_t waiting_bytes_ = 0;          // under mutex_
   bool stopping_ = false;             // under mutex_
   bool idle_ = false;                 // under mutex_: the thread waits for a message
-  bool spare_ = false;                // under mutex_
+  bool trailing_ = false;             // under mutex_
   std::thread thread_;
 };
 

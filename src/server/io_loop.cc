@@ -263,12 +263,12 @@ bool IoLoop::PostReply(std::shared_ptr<ReplyChannel> channel) {
   ReplyChannel* const posted = channel.get();
   (last_reply_ ? last_reply_->next_in_loop_ : first_reply_) = std::move(channel);
   last_reply_ = posted;
-  if (woken_.exchange(true)) return true;
+  if (woken_.load()) return true;
   // The loop would wake up only to wait for the lock. Once that is free, the loop may drop the
   // channel, which may be its last owner.
   const std::shared_ptr<IoLoop> self = posted->loop_;
   lock.unlock();
-  poller_.Wake();
+  Wake();
   return true;
 }
 

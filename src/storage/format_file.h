@@ -1,4 +1,5 @@
-// The FORMAT file of a data directory: what must be known before anything else in it can be read.
+// What a server checks before it opens a data directory: its lock, the presence of the store, and
+// the FORMAT file, which says how everything else in it is read.
 //
 //   kalamdb-data
 //   format 5          layout of keys and values

@@ -32,6 +32,8 @@ namespace {
 
 // Space of deleted keys below this is left to RocksDB: to get it back, files are rewritten.
 constexpr uint64_t kReclaimWorthBytes = 64 << 10;
+// Memtables below this stay when the store is idle.
+constexpr size_t kFlushWorthBytes = 32 << 10;
 // How long to wait for compactions, after which nothing is left of the deleted data.
 constexpr std::chrono::seconds kDeletionPatience{10};
 
@@ -458,6 +460,8 @@ Status HotStore::FlushMemtables() {
   impl_->flusher->AwaitBackgroundWork();
   return {};
 }
+
+bool HotStore::IsWorthFlushing() const { return MemtableBytes() > kFlushWorthBytes; }
 
 Status HotStore::Checkpoint(const std::string& directory) {
   // Writes after the flush are in logs, which are copied.

@@ -163,7 +163,7 @@ class HotStore {
   // Writes memtables to files and returns memory; for the quiet step. Blocks.
   Status FlushMemtables();
   // Whether a flush would give back more memory than it costs.
-  [[nodiscard]] bool IsWorthFlushing() const { return MemtableBytes() > (32 << 10); }
+  [[nodiscard]] bool IsWorthFlushing() const;
   void ClearKeyCache();
   // Drops the cached blocks that are not in use, and the heap memory that the thread that writes
   // files keeps; for the quiet step. Blocks.

@@ -5,6 +5,7 @@ import socket
 import time
 import unittest
 
+from clusters import Cluster
 from kalamdb import GENEROUS, PASSWORD, Server
 from wsloop import Loop, Socket, raise_file_limit
 
@@ -118,6 +119,13 @@ class TestMemory(MemoryTest):
         for s in sockets:
             s.close()
         self.say("more at rest after inserts, analytics, flush and disconnects", settled(server, before + 2) - before, 2)
+
+    def test_the_nodes_of_a_cluster_at_rest_after_work(self):
+        with Cluster(3) as cluster:
+            root = cluster.leader().login()
+            root.sql("CREATE NAMESPACE m; CREATE TABLE m.rows (id BIGINT PRIMARY KEY, room TEXT, body TEXT) WITH (TYPE = 'SHARED')")
+            fill(root, 50_000)
+            self.say("anonymous memory of a node at rest after inserts", max(settled(node, 4.5) for node in cluster.nodes), 4.5)
 
     def test_a_slow_client_reads_a_large_answer(self):
         server, root = self.start()

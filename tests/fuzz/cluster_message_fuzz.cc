@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string_view>
 
+#include "cluster/envelope.h"
 #include "cluster/file_entry.h"
 #include "cluster/message.h"
 #include "cluster/reclaim_order.h"
@@ -15,6 +16,10 @@ using namespace kalamdb::cluster;
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   (void)DecodeReclaimOrder(bytes);
+  if (const auto envelope = DecodeEnvelope(bytes); envelope.ok()) {
+    const auto again = DecodeEnvelope(EncodeEnvelope(*envelope));
+    if (!again.ok() || *again != *envelope) std::abort();
+  }
   (void)ParseTicket(bytes, "k");
   if (const auto changes = ParseFileEntry(bytes); changes.ok()) {
     for (const FileChange& change : *changes) {

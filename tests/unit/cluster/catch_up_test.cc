@@ -5,6 +5,13 @@
 namespace kalamdb::cluster {
 namespace {
 
+TEST(IsTrailing, HoldsOnlyForAFollowerThatIsALittleLate) {
+  EXPECT_TRUE(IsTrailing(/*before=*/999, /*after=*/1000, /*committed=*/1000));
+  EXPECT_FALSE(IsTrailing(1000, 1001, 1000)) << "the commit needs it";
+  EXPECT_FALSE(IsTrailing(1000, 1000, 1000)) << "it answers a heartbeat";
+  EXPECT_FALSE(IsTrailing(100, 164, 1000)) << "it catches up";
+}
+
 TEST(CatchUp, EndsWhileWritesGoOnWithoutAPause) {
   CatchUp catch_up;
   EXPECT_FALSE(catch_up.Update(99, 100, 0));

@@ -1,0 +1,157 @@
+// The part of a node that its server uses to commit records, and to apply those of the leader.
+#include <algorithm>
+
+#include "catalog/counter_record.h"
+#include "catalog/meta_keys.h"
+#include "cluster/file_entry.h"
+#include "cluster/node.h"
+
+namespace kalamdb::cluster {
+namespace {
+
+// A store that applies the record has then reached this entry of the log.
+void PutPosition(uint64_t index, shard::CommitRecord* record) {
+  record->writes().Put(storage::Family::kMeta, catalog::CounterKey(shard::kLogPosition),
+                       catalog::EncodeCounter(static_cast<int64_t>(index)));
+}
+
+}  // namespace
+
+// A store whose next record is not in the log any more has lost something.
+Status Node::CheckPosition(uint64_t position) {
+  if (position >= log_->state().base.index) return {};
+  logger_->Error("cluster", "the data of this node is older than its log: it needs a copy");
+  SetDuty(Duty::kCopy);
+  return {ErrorCode::kUnavailable, "the data is older than the log"};
+}
+
+Status Node::Open(storage::HotStore* store) {
+  {
+    const std::lock_guard lock(mutex_);
+    KDB_RETURN_IF_ERROR(log_->Bind(store, catalog::CounterKey(shard::kLogPosition),
+                                   catalog::EncodeCounter(kFirstIndex)));
+    if (!Serves(Duty::kLead)) return {};
+  }
+  KDB_ASSIGN_OR_RETURN(uint64_t position, shard::ReadLogPosition(*store));
+  for (;;) {
+    LogEntry entry;
+    {
+      const std::lock_guard lock(mutex_);
+      KDB_RETURN_IF_ERROR(CheckPosition(position));
+      if (position >= committed_) return {};
+      KDB_ASSIGN_OR_RETURN(entry, replica_->Read(++position));
+    }
+    if (entry.kind != EntryKind::kRecord) continue;
+    if (IsFileEntry(entry.data)) {
+      KDB_RETURN_IF_ERROR(ApplyFileEntry(entry.data, options_.data_path));
+      continue;
+    }
+    KDB_ASSIGN_OR_RETURN(const shard::CommitRecord record, shard::CommitRecord::Parse(entry.data));
+    KDB_RETURN_IF_ERROR(store->Write(record.writes(), false));
+  }
+}
+
+Status Node::Agree(shard::CommitRecord* record) {
+  std::unique_lock lock(mutex_);
+  PutPosition(replica_->last() + 1, record);
+  {
+    const std::lock_guard inbox(inbox_mutex_);
+    marks_.AddTo(record);
+  }
+  return Commit(record->Serialize(), &lock);
+}
+
+Status Node::AgreeOnFiles(std::string entry) {
+  std::unique_lock lock(mutex_);
+  {
+    const std::lock_guard inbox(inbox_mutex_);
+    for (const Member& member : contacts_.members()) {
+      if (contacts_[member.id].version != 1) continue;
+      return InvalidOperation(
+          fmt::format("node {} is too old to take files from the log: upgrade it", member.id));
+    }
+  }
+  return Commit(std::move(entry), &lock);
+}
+
+Status Node::Commit(std::string data, std::unique_lock<std::mutex>* lock) {
+  if (!Serves(Duty::kLead) || replica_->term() != leads_in_) {
+    return {ErrorCode::kUnavailable, "another node of the cluster leads; retry"};
+  }
+  const uint64_t term = leads_in_;
+  const Result<uint64_t> index = replica_->Propose(EntryKind::kRecord, std::move(data), Now());
+  if (index.code() == ErrorCode::kUnavailable) return index.status();
+  if (!Survives(index.status())) {
+    return {ErrorCode::kOutcomeUnknown, "the log of the cluster failed on this node"};
+  }
+  changed_.wait(*lock, [&] {
+    return committed_ >= *index || !Serves(Duty::kLead) || replica_->term() != term;
+  });
+  // The usual case needs no copy of the entry.
+  if (committed_ >= *index && replica_->term() == term) return {};
+  const Result<LogEntry> entry =
+      committed_ >= *index ? replica_->Read(*index) : Result<LogEntry>(NotFound("not committed"));
+  if (entry.ok() && entry->term == term) return {};
+  return {ErrorCode::kOutcomeUnknown,
+          "this node lost the lead of the cluster: the write may have been done"};
+}
+
+Result<std::string> Node::Next(uint64_t* position) {
+  std::unique_lock lock(mutex_);
+  for (;;) {
+    applied_ = *position;
+    changed_.wait(lock,
+                  [&] { return committed_ > *position || interrupted_ || !Serves(Duty::kFollow); });
+    if (interrupted_ || !Serves(Duty::kFollow)) {
+      return Status(ErrorCode::kUnavailable, "this server does not follow any more");
+    }
+    KDB_RETURN_IF_ERROR(CheckPosition(*position));
+    if (committed_ <= *position) continue;
+    Result<LogEntry> entry = replica_->Read(*position + 1);
+    if (!entry.ok()) {
+      logger_->Error("cluster", "the log cannot be read, a copy is needed: {}",
+                     entry.status().message());
+      SetDuty(Duty::kCopy);
+      return entry.status();
+    }
+    if (entry->kind == EntryKind::kRecord && IsFileEntry(entry->data)) {
+      lock.unlock();
+      const Status applied = ApplyFileEntry(entry->data, options_.data_path);
+      lock.lock();
+      if (!Survives(applied)) return applied;
+      ++*position;
+      continue;
+    }
+    ++*position;
+    if (entry->kind == EntryKind::kRecord) return std::move(entry->data);
+    if (entry->kind == EntryKind::kMembers) {
+      // The log can be cut only where the store has been, and the next record may never come.
+      shard::CommitRecord nothing;
+      PutPosition(*position, &nothing);
+      return nothing.Serialize();
+    }
+  }
+}
+
+void Node::Interrupt() {
+  const std::lock_guard lock(mutex_);
+  interrupted_ = true;
+  changed_.notify_all();
+}
+
+void Node::OnDurable(uint64_t position) {
+  const std::lock_guard lock(mutex_);
+  durable_ = std::max(durable_, position);
+  wants_sync_ = false;
+}
+
+void Node::OnBehind() {
+  const std::lock_guard lock(mutex_);
+  if (duty_ == Duty::kFollow) return SetDuty(Duty::kCopy);
+  if (const uint64_t successor = Successor(); successor != 0) {
+    (void)Transfer(successor);
+  }
+  SetDuty(duty_);
+}
+
+}  // namespace kalamdb::cluster
