@@ -146,10 +146,20 @@ def answers_as_leader(node):
         return False
 
 
+def wait_until_idle(nodes):
+    """Compactions of earlier inserts would otherwise count as the cost of what follows."""
+    while True:
+        before = sum(node.busy() for node in nodes)
+        time.sleep(1)
+        if sum(node.busy() for node in nodes) - before < 0.05:
+            return
+
+
 def catch_up(away, load, writes, empty):
     """A node misses `writes` and returns, while others insert. Seconds until it is current; their p99 meanwhile and afterwards."""
     away.end(signal.SIGKILL)
     load.send("insert", 64, writes)
+    wait_until_idle([node for node in load.nodes if node is not away])
     if empty:
         shutil.rmtree(away.data)
 

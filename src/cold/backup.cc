@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iomanip>
+#include <map>
 #include <optional>
 #include <sstream>
 #include <utility>
@@ -106,32 +107,55 @@ Result<BackupMark> ReadMark(const fs::path& directory) {
   return ReadMark(directory, &file);
 }
 
+// A file of a backup, as BACKUP lists it.
+struct ListedFile {
+  uint64_t bytes = 0;
+  std::optional<uint32_t> checksum;  // none in older backups
+};
+
+// By name. None: a line is damaged.
+std::optional<std::map<std::string, ListedFile>> ReadFileList(std::istream& list) {
+  std::map<std::string, ListedFile> files;
+  bool checksums = false;
+  for (std::string word, name; list >> word;) {
+    if (word == kChecksums) {
+      checksums = true;
+      continue;
+    }
+    uint64_t number = 0;
+    const char* const end = word.data() + word.size();
+    if (std::from_chars(word.data(), end, number).ptr != end || !(list >> std::quoted(name))) {
+      return std::nullopt;
+    }
+    if (checksums) {
+      files[name].checksum = static_cast<uint32_t>(number);
+    } else {
+      files[name].bytes = number;
+    }
+  }
+  return files;
+}
+
 // The directory of the copy, once all its files are found unchanged.
 Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {
   std::ifstream list;
   KDB_ASSIGN_OR_RETURN(const BackupMark mark, ReadMark(directory, &list));
   const fs::path copy = directory / mark.copy;
-  const auto damaged = [&](const fs::path& name) {
-    return InvalidOperation(fmt::format("the backup is damaged: '{}' is missing or has changed",
-                                        (copy / name).lexically_normal().string()));
+  const auto damaged = [](const fs::path& path) {
+    return InvalidOperation(
+        fmt::format("the backup is damaged: '{}' is missing or has changed", path.string()));
   };
   std::error_code error;
-  if (!fs::exists(copy / "rocksdb/CURRENT", error)) return damaged("rocksdb/CURRENT");
-  uint64_t bytes = 0;
-  for (std::string name; list >> bytes >> std::quoted(name);) {
+  if (!fs::exists(copy / "rocksdb/CURRENT", error)) return damaged(copy / "rocksdb/CURRENT");
+  const auto files = ReadFileList(list);
+  if (!files) return damaged(directory / kMark);
+  for (const auto& [name, listed] : *files) {
     KDB_RETURN_IF_ERROR(stop.Check());
-    if (fs::file_size(copy / name, error) != bytes) return damaged(name);
-  }
-  list.clear();
-  std::string title;
-  if (!(list >> title)) return copy;  // older backups have no checksums
-  uint32_t expected = 0;
-  for (std::string name; title == kChecksums && list >> expected >> std::quoted(name);) {
-    KDB_RETURN_IF_ERROR(stop.Check());
+    if (fs::file_size(copy / name, error) != listed.bytes) return damaged(copy / name);
+    if (!listed.checksum) continue;
     KDB_ASSIGN_OR_RETURN(const uint32_t found, ChecksumOf(copy / name));
-    if (found != expected) return damaged(name);
+    if (found != *listed.checksum) return damaged(copy / name);
   }
-  if (title != kChecksums || !list.eof()) return damaged(fs::path("..") / kMark);
   return copy;
 }
 
