@@ -63,7 +63,7 @@ Status ShareOutMemory(RawConfig* raw) {
   c.memory.most_workers = static_cast<unsigned>(std::clamp<uint64_t>(rest / (24 * kMiB), 1, 64));
   c.memory.write_queue_bytes = std::min(c.memory.write_queue_bytes, rest / 8);
   c.memory.live_inbox_bytes = std::min(c.memory.live_inbox_bytes, rest / 16);
-  c.memory.live_query_bytes = std::min(c.memory.live_query_bytes, rest / 8);
+  c.memory.live_filter_bytes = std::min(c.memory.live_filter_bytes, rest / 8);
   c.memory.table_cache_bytes = std::min(c.memory.table_cache_bytes, rest / 16);
   c.memory.account_cache_bytes = std::min(c.memory.account_cache_bytes, rest / 32);
   c.memory.beside_analytics_bytes = std::min(c.memory.beside_analytics_bytes, rest / 8);

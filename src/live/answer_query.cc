@@ -189,9 +189,6 @@ Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::Analytic
       AddAnswerTable(other.table, bound.get());
     }
   }
-  for (const catalog::TablePtr& table : bound->tables) {
-    KDB_RETURN_IF_ERROR(bound->table_memory.HoldTable(sources.live_query_memory, *table));
-  }
   return AnswerQueryPtr(std::move(bound));
 }
 

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "live/answer_keys.h"
-#include "live/query_memory.h"
 #include "live/wire_writer.h"
 #include "query/select.h"
 
@@ -39,7 +38,6 @@ struct AnswerQuery {
   query::SelectPlanPtr plan;
   // The tables that the query reads, then those that their policies read. Not empty.
   std::vector<catalog::TablePtr> tables;
-  QueryMemory table_memory;
   // Another account of the same role may get another answer: the query reads rows that have owners
   // or policies, or it asks who the user is.
   bool personal = false;

@@ -153,16 +153,15 @@ bool BindProjection(const sql::Select& select, const Schema& schema, Subscriptio
   return true;
 }
 
-Status HoldMemory(MemoryBudget* budget, SubscriptionQuery* query) {
-  QueryMemory& memory = query->memory;
-  if (query->filter != nullptr)
-    KDB_RETURN_IF_ERROR(memory.HoldFilter(budget, query->filter->bytes()));
-  if (query->guard != nullptr) {
-    for (const query::LookedUpTable& other : query->guard->looked_up) {
-      KDB_RETURN_IF_ERROR(memory.HoldTable(budget, *other.table));
-    }
-  }
-  return memory.HoldTable(budget, *query->table);
+// Small filters are free, so that other accounts' large ones cannot keep them out.
+bool ClaimFilterMemory(MemoryBudget* budget, SubscriptionQuery* query) {
+  constexpr size_t kFreeBytes = 8 << 10;
+  const size_t bytes = query->filter == nullptr ? 0 : query->filter->bytes();
+  if (bytes <= kFreeBytes) return true;
+  MemoryClaim claim(budget, kFreeBytes);
+  if (!claim.Hold(bytes)) return false;
+  query->memory = std::make_shared<const MemoryClaim>(std::move(claim));
+  return true;
 }
 
 // Finds a conjunct `column = constant` whose constant is of the column's own type, so that equal
@@ -212,6 +211,11 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
   scope.default_ns = who.default_ns;
   if (!BindProjection(select, schema, query.get(), refusal)) return nullptr;
   if (!BindFilter(select, scope, who, now_micros, query.get(), refusal)) return nullptr;
+  if (!ClaimFilterMemory(sources.filter_memory, query.get())) {
+    return Refuse(
+        refusal, "SUBSCRIPTION_LIMIT_EXCEEDED",
+        "The filters of all live queries take too much memory (memory.budget); use a shorter one");
+  }
   FindEquality(query.get());
   query->meaning_version = MeaningVersion(*query);
 
@@ -231,9 +235,6 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
     query->fingerprint.push_back(static_cast<char>(who.role));
     query->fingerprint.push_back(query->hides_old_values() ? 'h' : 'o');
     AppendLengthPrefixed(&query->fingerprint, who.user);
-  }
-  if (const Status held = HoldMemory(sources.live_query_memory, query.get()); !held.ok()) {
-    return Refuse(refusal, "SUBSCRIPTION_LIMIT_EXCEEDED", std::string(held.message()));
   }
   AppendLengthPrefixed(&query->fingerprint, who.default_ns);
   query->fingerprint.push_back(of_view ? 'v' : 't');

@@ -9,7 +9,6 @@
 
 #include "catalog/table.h"
 #include "expr/expr.h"
-#include "live/query_memory.h"
 #include "query/context.h"
 #include "query/look_up.h"
 #include "query/scan.h"
@@ -29,8 +28,8 @@ struct SubscriptionQuery {
   catalog::TablePtr table;
   std::string owner;     // the subscriber for USER and STREAM tables, empty for SHARED
   expr::ExprPtr filter;  // null: every row
-  QueryMemory memory;
-  bool all_columns = false;       // SELECT *
+  std::shared_ptr<const MemoryClaim> memory;  // of a large filter
+  bool all_columns = false;                   // SELECT *
   std::vector<uint16_t> columns;  // projected ordinals; for * all in order, system columns included
   bool of_view = false;           // the statement names a view of the table
   std::string default_ns;         // as the subscriber gave it

@@ -45,7 +45,7 @@ struct Sources {
   vectors::IndexFiles* vectors = nullptr;  // null: no search uses a vector index
   // The budget for syntax trees: `memory` if the server has a memory budget, else null.
   MemoryBudget* syntax_memory = nullptr;
-  MemoryBudget* live_query_memory = nullptr;  // live/query_memory.h; null: no bound
+  MemoryBudget* filter_memory = nullptr;  // for the filters of live queries; null: no bound
 };
 
 // WorkMeter units for reading one row, in addition to the cost of its bytes.

@@ -80,7 +80,7 @@ struct Assembly::Impl final : shard::CommitObserver {
   std::unique_ptr<auth::Authenticator> authenticator;
   std::unique_ptr<MemoryGuard> memory_guard;  // null: the process has no budget
   std::unique_ptr<MemoryBudget> statement_memory;
-  std::unique_ptr<MemoryBudget> live_query_memory;
+  std::unique_ptr<MemoryBudget> filter_memory;
   std::shared_ptr<MemoryBudget> request_memory;
   std::unique_ptr<SendMemory> send_memory;
   query::Sources sources;

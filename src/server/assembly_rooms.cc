@@ -269,8 +269,8 @@ Status Assembly::Impl::OpenRooms() {
   statement_memory = std::make_unique<MemoryBudget>(config.execution.memory_limit);
   sources.memory = statement_memory.get();
   if (memory_guard != nullptr) sources.syntax_memory = sources.memory;
-  live_query_memory = std::make_unique<MemoryBudget>(config.memory.live_query_bytes);
-  sources.live_query_memory = live_query_memory.get();
+  filter_memory = std::make_unique<MemoryBudget>(config.memory.live_filter_bytes);
+  sources.filter_memory = filter_memory.get();
   send_memory = std::make_unique<SendMemory>(config.websocket.max_unsent_bytes);
   request_memory = std::make_shared<MemoryBudget>(config.performance.max_request_memory_bytes);
 

@@ -117,29 +117,6 @@ class TestBudget(MemoryTest):
         live.subscribe("SELECT id FROM m.rows WHERE room = 'small'")
         root.sql("SHOW TABLES")
 
-    def test_large_definitions_of_tables_count_once_while_live_queries_read_them(self):
-        server, root = self.start(WITH_BUDGET)
-        columns = ", ".join("c%d TEXT DEFAULT '%%s'" % i for i in range(8))
-        for i in range(40):
-            root.sql("CREATE TABLE m.wide%d (id INT PRIMARY KEY, %s)" % (i, columns % ((str(i).zfill(2) * 8000,) * 8)))
-
-        def refusals(live, statements):
-            codes = []
-            for i, sql in enumerate(statements):
-                live.send({"type": "subscribe", "subscription": {"id": str(i), "sql": sql}})
-                codes.append(live.queue_of(str(i)).get(timeout=30).get("code"))
-            for i in range(len(codes)):
-                live.send({"type": "unsubscribe", "subscription_id": str(i)})
-            live.subscribe("SELECT id FROM m.rows WHERE room = 'small'")
-            live.close()
-            return set(codes) - {None}
-
-        same = ["SELECT id FROM m.wide0 WHERE id = %d" % i for i in range(40)]
-        self.assertEqual(refusals(Live(server, root.token), same), set())
-        for outputs, code in (("id", "SUBSCRIPTION_LIMIT_EXCEEDED"), ("count(*)", "SUBSCRIPTION_FAILED")):
-            each = ["SELECT %s FROM m.wide%d" % (outputs, i) for i in range(40)]
-            self.assertEqual(refusals(Live(server, root.token), each), {code})
-
     def test_copies_of_parameters_and_constants_are_bounded(self):
         server, root = self.start()
 
