@@ -376,7 +376,12 @@ Result<Fragment> SqlWriter::WriteExtremeInterval(bool greatest, const Args& args
   std::string best = args[0].sql;
   for (size_t i = 1; i < args.size(); ++i) {
     if (best.size() > kMaxRepeatedBytes || args[i].sql.size() > kMaxRepeatedBytes) {
-      return NotImplemented("GREATEST and LEAST of many or long intervals");
+      // This names each argument once, but may choose another of two equal intervals.
+      std::string list;
+      for (const Fragment& arg : args) {
+        list += fmt::format("{}CAST({} AS INTERVAL)", list.empty() ? "" : ", ", arg.sql);
+      }
+      return Fragment::Interval(fmt::format("list_{}([{}])", greatest ? "max" : "min", list));
     }
     best = fmt::format("(CASE WHEN {0} {2} {1} OR {1} IS NULL THEN {0} ELSE {1} END)", best,
                        args[i].sql, greatest ? ">" : "<");

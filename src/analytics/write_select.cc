@@ -86,6 +86,16 @@ bool CastsAsAssigned(const Fragment& value, TypeKind column) {
          (is_instant(column) && (is_instant(kind) || IsInteger(kind)));
 }
 
+// Whether the values that meet in one column make it an interval. Beside a text, DuckDB may not.
+template <typename Values>
+bool AreIntervals(const Values& values) {
+  const auto is_interval = [](const auto& value) { return value.interval; };
+  const auto fits = [](const auto& value) {
+    return value.interval || (value.type && value.type->kind == TypeKind::kNull);
+  };
+  return std::ranges::any_of(values, is_interval) && std::ranges::all_of(values, fits);
+}
+
 }  // namespace
 
 Result<AnalyticalStatement> SqlWriter::Write(const sql::Select& select) {
@@ -220,7 +230,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSetOperation(const sql::Select& select,
     ScopeColumn& column = left.columns[i];
     column.primary_key = column.not_null = false;
     column.order = OrderRole::kNone;
-    column.interval = column.interval || right.columns[i].interval;
+    column.interval = AreIntervals(std::array{column, right.columns[i]});
     column.masked = column.masked || right.columns[i].masked;
     column.shape = Larger(column.shape, right.columns[i].shape);
     if (column.type != right.columns[i].type) column.type.reset();
@@ -296,7 +306,6 @@ Result<SqlWriter::Query> SqlWriter::WriteValues(const sql::Select& select, const
     for (size_t i = 0; i < width; ++i) {
       if (row[i] == nullptr) return InvalidSql("DEFAULT is not allowed in this context");
       KDB_ASSIGN_OR_RETURN(Fragment value, WriteExpr(*row[i], outer));
-      query.columns[i].interval = query.columns[i].interval || value.interval;
       query.columns[i].masked = query.columns[i].masked || value.masked;
       query.columns[i].shape = Larger(query.columns[i].shape, value.shape);
       columns[i].push_back(std::move(value));
@@ -305,6 +314,7 @@ Result<SqlWriter::Query> SqlWriter::WriteValues(const sql::Select& select, const
   }
   for (size_t i = 0; i < width; ++i) {
     Args& values = columns[i];
+    query.columns[i].interval = AreIntervals(values);
     const std::optional<DataType> first = values[0].type;
     if (std::all_of(values.begin(), values.end(),
                     [&](const Fragment& value) { return value.type == first; })) {

@@ -407,6 +407,21 @@ WITH spans AS (SELECT NULL AS x UNION ALL SELECT interval '1 day'), again AS (SE
 12:00:00|06:00:00
 
 query
+SELECT max(x::interval) FROM (SELECT interval '1 day' x UNION ALL SELECT '5 minutes') t
+----
+1 day
+
+query
+SELECT greatest(x, x * 2, NULL, x * 3, interval '47 hours', x * 4), least(sum(x), interval '1 day', interval '50 hours') FROM (SELECT interval '11 hours' x) t GROUP BY x
+----
+47:00:00|11:00:00
+
+query
+SELECT greatest(x, x * 2, x * 3, x * 4, interval '2 days'), least(x, x * 2, x * 3, x * 4, interval '12 hours') FROM (SELECT interval '13 hours' x) t
+----
+52:00:00|12:00:00
+
+query
 SELECT to_json(date '2024-02-29' + time '12:00'), to_json(date_bin(interval '1 day', timestamp '2024-02-29 12:34:56', timestamp '2001-01-01')), to_char(timestamp '0001-01-01' - interval '90 minutes', 'CC')
 ----
 "2024-02-29T12:00:00"|"2024-02-29T00:00:00"|-01
