@@ -18,6 +18,7 @@
 #include "cold/files.h"
 #include "cold/segment.h"
 #include "cold/upload_record.h"
+#include "storage/table_file.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -113,7 +114,7 @@ struct ListedFile {
   std::optional<uint32_t> checksum;  // none in older backups
 };
 
-// By name. None: a line is damaged.
+// By name. None: the list is damaged or cut short.
 std::optional<std::map<std::string, ListedFile>> ReadFileList(std::istream& list) {
   std::map<std::string, ListedFile> files;
   bool checksums = false;
@@ -133,6 +134,8 @@ std::optional<std::map<std::string, ListedFile>> ReadFileList(std::istream& list
       files[name].bytes = number;
     }
   }
+  const auto lacks_checksum = [](const auto& file) { return !file.second.checksum; };
+  if (checksums && std::ranges::any_of(files, lacks_checksum)) return std::nullopt;
   return files;
 }
 
@@ -249,10 +252,22 @@ class Backup {
     // Files of tables that are dropped meanwhile stay for as long as somebody reads them.
     const storage::SnapshotPtr reader = source_.store->GetSnapshot();
     KDB_RETURN_IF_ERROR(source_.store->Checkpoint((copy_ / "rocksdb").string()));
+    KDB_RETURN_IF_ERROR(VerifyCheckpoint());
     KDB_RETURN_IF_ERROR(CopySegments(reader.get()));
     KDB_RETURN_IF_ERROR(CopyUploads());
     KDB_RETURN_IF_ERROR(CopyFile(fs::path(source_.data_path) / "FORMAT", copy_ / "FORMAT"));
     return SyncFileSystem(directory_);
+  }
+
+  // A damaged copy must not take the place of a good one.
+  Status VerifyCheckpoint() const {
+    std::error_code error;
+    for (const auto& entry : fs::directory_iterator(copy_ / "rocksdb", error)) {
+      KDB_RETURN_IF_ERROR(stop_.Check());
+      if (entry.path().extension() != ".sst") continue;
+      KDB_RETURN_IF_ERROR(storage::VerifyTableFile(entry.path()));
+    }
+    return error ? FileError("read", copy_, error) : Status();
   }
 
   // Path and size are not enough: the former copy may be of another data directory, or damaged.

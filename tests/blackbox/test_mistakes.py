@@ -124,11 +124,21 @@ class TestBackups(MistakeTest):
             os.rename(self.server.directory + "/aside", path)
         self.assertEqual(self.restore()["status"], "completed")
 
-    def test_a_backup_without_checksums_is_restored(self):
+    def test_a_backup_has_all_checksums_or_none(self):
         self.backup()
-        with open(self.elsewhere + "/BACKUP", "r+") as mark:
-            mark.truncate(mark.read().index("checksums\n"))
-        self.assertEqual(self.restore()["status"], "completed")
+        for kept, status in (("checksums\n", "failed"), ("", "completed")):
+            with open(self.elsewhere + "/BACKUP", "r+") as mark:
+                mark.truncate(mark.read().index("checksums\n") + len(kept))
+            self.assertEqual(self.restore()["status"], status)
+
+    def test_a_store_with_a_damaged_file_makes_no_backup(self):
+        self.root.sql("INSERT INTO t SELECT * FROM generate_series(2, 5000)")
+        self.backup(self.server.directory + "/first")  # it writes the rows to a file
+        largest = max((path for path in files_of(self.data + "/rocksdb") if path.endswith(".sst")), key=os.path.getsize)
+        with open(largest, "r+b") as f:
+            f.seek(100)
+            f.write(b"damaged!")
+        self.assertIn("checksum mismatch", self.backup()["message"])
 
     def test_a_second_restore_keeps_what_the_first_has_replaced(self):
         self.backup()
