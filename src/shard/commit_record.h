@@ -24,8 +24,8 @@ struct ChangedRow {
   int64_t seq;             // of the change
   std::string_view scope;  // storage::OwnerPrefix of its table and owner
   std::string_view key;    // primary key part of the storage key
-  // The previous version, if there was one. For kInsert and kPurge it is a tombstone; it is empty
-  // for a purged event.
+  // The previous version, if there was one. For kInsert and kPurge it is the header of a
+  // tombstone; it is empty for a purged event.
   std::string_view old_row;
   std::string_view new_row;  // as stored: the tombstone of a kDelete; empty: nothing is left
 };

@@ -1,6 +1,6 @@
 // Bounds the large rows that one command makes the commit thread read without changing them: rows
-// that ON CONFLICT DO NOTHING meets, and rows that a FOREIGN KEY names. All other writes wait
-// meanwhile.
+// that ON CONFLICT DO NOTHING meets, tombstones that an INSERT replaces, and rows that a FOREIGN
+// KEY names. All other writes wait meanwhile.
 #pragma once
 
 #include <fmt/format.h>

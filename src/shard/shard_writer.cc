@@ -181,11 +181,8 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   added_bytes_ += std::max(brought, w->row.size()) - brought;
   if (added_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);
   if (action == Mutation::Action::kNothing) return reads_.Charge(stored.size());
-  if (action == Mutation::Action::kUpdate) {
-    // One row can always be changed.
-    if (replaced_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);
-    replaced_bytes_ += stored.size();
-  }
+  if (action == Mutation::Action::kUpdate) KDB_RETURN_IF_ERROR(CountReplaced(stored.size()));
+  if (action == Mutation::Action::kInsert) KDB_RETURN_IF_ERROR(reads_.Charge(stored.size()));
   bool moves = false;
   if (to.table->row_security && newest != nullptr) {
     KDB_ASSIGN_OR_RETURN(moves, MovesOutOfSight(*to.table, *w, *newest));
@@ -194,6 +191,13 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   // A client that missed this change, or the tombstone that it replaces, cannot be told later which
   // row it was.
   if (moves) *purged = std::max(*purged, newest->deleted() ? newest->seq() : to.shard->seq.last());
+  return {};
+}
+
+Status ShardWriter::CountReplaced(size_t bytes) {
+  // One row can always be changed.
+  if (replaced_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);
+  replaced_bytes_ += bytes;
   return {};
 }
 
@@ -283,6 +287,7 @@ Status ShardWriter::ChangeIndexes(const Target& to, const RowWrite& w, bool remo
 
 void ShardWriter::AddChange(const Target& to, uint32_t index, RowChange::Kind kind, int64_t seq,
                             size_t write, std::string_view old_row) {
+  if (IsTombstone(old_row)) old_row = old_row.substr(0, kRowHeaderBytes);
   record_.AddChange(kind, seq, write, to.scope.size(), old_row);
   origins_.push_back({to.row_command, index});
   to.shard->written = true;
@@ -355,6 +360,7 @@ Status ShardWriter::AddStreamWrite(const Target& to, RowWrite* w, uint32_t index
     const size_t write = record_.writes().bytes();
     record_.writes().Delete(Family::kRows, row_key_);
     const bool told = w->op == WriteOp::kStreamDelete;
+    if (told) KDB_RETURN_IF_ERROR(CountReplaced(event.size()));
     AddChange(to, index, told ? RowChange::Kind::kDelete : RowChange::Kind::kPurge,
               to.shard->seq.Next(), write, told ? event : std::string_view());
     overlay_.Set(row_key_, {});

@@ -97,6 +97,8 @@ class ShardWriter {
   Status AddRows(RowCommand* rows, uint32_t index);
   // `purged` rises to the _seq of a tombstone that goes for good.
   Status AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* purged);
+  // Counts an old row that the record will hold, and that the command did not bring.
+  Status CountReplaced(size_t bytes);
   Status EnterIndexes(const Target& to, const RowWrite& w, const RowView* newest);
   Status AddStreamWrite(const Target& to, RowWrite* w, uint32_t index);
 
