@@ -9,7 +9,7 @@ namespace kalamdb::cluster {
 
 // On the leader: whether an answer of a follower, which moved its match from `before` to `after`,
 // named only entries that were committed without it. Such a follower can wait for larger requests
-// (docs/decisions/054-what-a-round-of-raft-costs.md), unless it is so far behind that they are full.
+// (docs/decisions/054), unless it is so far behind that they are full.
 inline bool IsTrailing(uint64_t before, uint64_t after, uint64_t committed) {
   return before < after && after <= committed && committed - after < Consensus::kMaxInFlight;
 }

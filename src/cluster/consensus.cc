@@ -5,6 +5,12 @@
 
 #include "cluster/message.h"
 
+// The next entry for the member at position `i`. The library declares these in a private header.
+extern "C" {
+raft_index progressNextIndex(raft* r, unsigned i);
+void progressSetNextIndex(raft* r, unsigned i, raft_index next_index);
+}
+
 namespace kalamdb::cluster {
 namespace {
 
@@ -215,8 +221,7 @@ Status Consensus::StoreAndSend(const raft_update& update, int64_t now) {
       const raft_message& message = update.messages.batch[i];
       std::vector<LogEntry> sent;
       if (message.type == RAFT_APPEND_ENTRIES) {
-        KDB_ASSIGN_OR_RETURN(sent, EntriesFrom(message.append_entries.prev_log_index + 1,
-                                               message.append_entries.n_entries));
+        KDB_ASSIGN_OR_RETURN(sent, TakeEntries(message));
       }
       host_->Send(message.server_id, EncodeMessage(message, sent));
     }
@@ -300,16 +305,29 @@ Status Consensus::Scan(uint64_t first, const ReplicaLog::Visit& visit) const {
   return {};
 }
 
-Result<std::vector<LogEntry>> Consensus::EntriesFrom(uint64_t first, unsigned count) const {
+Result<std::vector<LogEntry>> Consensus::TakeEntries(const raft_message& message) {
+  const uint64_t first = message.append_entries.prev_log_index + 1;
+  const unsigned count = message.append_entries.n_entries;
   std::vector<LogEntry> out;
   if (count == 0) return out;
+  const size_t room = host_->RoomFor(message.server_id);
   size_t bytes = 0;
-  KDB_RETURN_IF_ERROR(Scan(first, [&](const EntryView& entry) {
-    bytes += entry.data.size();
-    if (!out.empty() && (bytes > kMaxMessageBytes || MustComeFirst(entry.kind))) return false;
-    out.push_back(entry.Copy());
-    return out.size() < count;
-  }));
+  if (room != 0) {
+    KDB_RETURN_IF_ERROR(Scan(first, [&](const EntryView& entry) {
+      bytes += entry.data.size();
+      if (!out.empty() && (bytes > room || MustComeFirst(entry.kind))) return false;
+      out.push_back(entry.Copy());
+      return out.size() < count;
+    }));
+  }
+  // The library counts entries, not bytes, and believes that all of them are sent.
+  const std::span servers(raft_->configuration.servers, raft_->configuration.n);
+  const auto to = std::ranges::find(servers, message.server_id, &raft_server::id);
+  if (out.size() < count && role() == Role::kLeader && to != servers.end()) {
+    const auto i = static_cast<unsigned>(to - servers.begin());
+    progressSetNextIndex(raft_.get(), i,
+                         std::min<uint64_t>(progressNextIndex(raft_.get(), i), first + out.size()));
+  }
   return out;
 }
 

@@ -18,6 +18,7 @@
 
 struct raft;
 struct raft_event;
+struct raft_message;
 struct raft_update;
 
 namespace kalamdb::cluster {
@@ -41,6 +42,9 @@ class ConsensusHost {
   virtual ~ConsensusHost() = default;
   // The message may be lost, delayed or delivered twice.
   virtual void Send(uint64_t to, std::string message) = 0;
+  // How many bytes of entries the way to that node takes now. If it takes any, it takes one entry
+  // of any size. The rest is sent when the node has answered.
+  [[nodiscard]] virtual size_t RoomFor(uint64_t to) = 0;
   // Entries up to `index` stay for ever, on every replica.
   virtual void OnCommitted(uint64_t index) = 0;
   // The leader's log does not go back as far as this replica's end: only a copy of the data helps.
@@ -114,7 +118,8 @@ class Consensus {
   void Remember(uint64_t first, std::vector<LogEntry> entries);
   // As ReplicaLog::Scan, including the entries that are not stored yet.
   Status Scan(uint64_t first, const ReplicaLog::Visit& visit) const;
-  Result<std::vector<LogEntry>> EntriesFrom(uint64_t first, unsigned count) const;
+  // Those entries of an AppendEntries message for which there is room.
+  Result<std::vector<LogEntry>> TakeEntries(const raft_message& message);
   Status ApplyMembers(uint64_t committed, int64_t now);
 
   ReplicaLog* const log_;

@@ -22,8 +22,6 @@ extern "C" {
 namespace kalamdb::cluster {
 
 inline constexpr uint8_t kMessageFormat = 1;
-// The limit for the entries of one message. Entries that do not fit go into a later message.
-inline constexpr size_t kMaxMessageBytes = 8 << 20;
 
 // The library takes every change of members for the first entry of its message.
 inline bool MustComeFirst(EntryKind kind) { return kind == EntryKind::kMembers; }

@@ -319,6 +319,11 @@ void Node::Send(uint64_t to, std::string message) {
   }
 }
 
+size_t Node::RoomFor(uint64_t to) {
+  PeerLink* const link = replica_ == nullptr ? nullptr : LinkTo(to);
+  return link == nullptr ? 0 : link->Room();
+}
+
 void Node::OnCommitted(uint64_t index) {
   committed_ = index;
   if (duty_ == Duty::kLead) announce_at_ = Now() + kAnnounceMillis;

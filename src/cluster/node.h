@@ -166,6 +166,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Node(const NodeOptions& options, std::unique_ptr<StoredLog> log, const Clock* clock,
        Logger* logger);
   void Send(uint64_t to, std::string message) override;
+  size_t RoomFor(uint64_t to) override;
   void OnCommitted(uint64_t index) override;
   void OnLeftBehind() override;
 

@@ -227,7 +227,10 @@ NodeStatus Node::status() const {
       other.status = out.leader == options_.id || out.leader == 0 || leads ? "offline" : "unknown";
     } else {
       const bool stands_by = enough_voters && HasLog(other.match, out.committed);
-      other.status = other.member.votes || stands_by ? "active" : "catching_up";
+      // Only the leader knows how far the others are.
+      const bool lags =
+          other.match != 0 && other.member.id != options_.id && !HasLog(other.match, out.committed);
+      other.status = (other.member.votes && !lags) || stands_by ? "active" : "catching_up";
     }
   }
   return out;

@@ -4,6 +4,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "client/http_client.h"
@@ -13,17 +14,24 @@ namespace {
 
 using std::chrono::milliseconds;
 
-constexpr size_t kMaxWaitingBytes = 64 << 20;
+// Of the entries that wait or are not answered. It bounds the leader's memory beside a node that
+// is slow or paused, and the time for which other messages wait behind them.
+constexpr size_t kWindowBytes = 1 << 20;
+// Beyond the window only short messages come. More of them than this are dropped.
+constexpr size_t kMaxWaitingMessages = 4096;
+// A request gets a millisecond more for so many bytes, which allows for a link of 4 Mbit/s.
+constexpr size_t kBytesPerMilli = 500;
 // After a failure nothing is tried for this long.
 constexpr milliseconds kPause{100};
-// Between an answer of a trailing node and the next request. A commit waits at most this much longer
-// when the node that answered first slows down.
+// Between an answer of a trailing node and the next request. A commit waits at most this much
+// longer when the node that answered first slows down.
 constexpr milliseconds kTrailingPause{2};
 
 client::Timeouts LinkTimeouts() {
   client::Timeouts t;
   t.connect = milliseconds(1000);
-  t.request = t.send = t.receive = milliseconds(5000);
+  t.request = t.receive = milliseconds(5000);
+  t.send = std::chrono::hours(1);  // the time of the whole request bounds it
   return t;
 }
 
@@ -59,12 +67,17 @@ PeerLink::~PeerLink() {
 void PeerLink::Send(std::string message) {
   {
     const std::lock_guard lock(mutex_);
-    if (waiting_bytes_ > kMaxWaitingBytes) return;
+    if (waiting_.size() >= kMaxWaitingMessages) return;
     waiting_bytes_ += message.size();
     waiting_.push_back(std::move(message));
     if (!std::exchange(idle_, false)) return;
   }
   wake_.notify_one();
+}
+
+size_t PeerLink::Room() {
+  const std::lock_guard lock(mutex_);
+  return reachable_ ? kWindowBytes - std::min(kWindowBytes, waiting_bytes_ + sent_bytes_) : 0;
 }
 
 void PeerLink::SetTrailing(bool trailing) {
@@ -79,18 +92,17 @@ void PeerLink::Run() {
   pthread_setname_np(pthread_self(), "kdb-peer");
   client::HttpClient http(endpoint_, LinkTimeouts());
   http.SetInterrupt(interrupt_);
-  bool reachable = true;
   for (;;) {
     std::vector<std::string> messages;
     {
       std::unique_lock lock(mutex_);
-      if (!reachable) wake_.wait_for(lock, kPause, [this] { return stopping_; });
+      if (!reachable_) wake_.wait_for(lock, kPause, [this] { return stopping_; });
       wake_.wait_for(lock, kTrailingPause, [this] { return stopping_ || !trailing_; });
       idle_ = waiting_.empty();
       wake_.wait(lock, [this] { return stopping_ || !idle_; });
       if (stopping_) return;
       messages.swap(waiting_);
-      waiting_bytes_ = 0;
+      sent_bytes_ = std::exchange(waiting_bytes_, 0);
     }
     client::HttpRequest request;
     request.method = "POST";
@@ -98,8 +110,15 @@ void PeerLink::Run() {
     request.bearer = key_;
     request.content_type = "application/octet-stream";
     request.body = wrap_(std::move(messages));
+    request.extra_wait = milliseconds(request.body.size() / kBytesPerMilli);
     const Result<client::HttpResponse> response = http.Send(request);
     const bool arrived = response.ok() && response->status == 200;
+    bool reachable = false;
+    {
+      const std::lock_guard lock(mutex_);
+      sent_bytes_ = 0;
+      reachable = std::exchange(reachable_, arrived);
+    }
     if (arrived) {
       const std::string* const traits = response->Header(kTraitsHeader);
       on_answer_(traits == nullptr ? "" : *traits, response->body);
@@ -113,7 +132,6 @@ void PeerLink::Run() {
                                  : std::string(response.status().message()));
       }
     }
-    reachable = arrived;
   }
 }
 

@@ -41,6 +41,8 @@ class PeerLink {
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;
   void Send(std::string message);
+  // The bytes that may be sent before the node has answered; 0 while it is not reached.
+  [[nodiscard]] size_t Room();
   // A trailing node (catch_up.h) gets fewer and larger requests.
   void SetTrailing(bool trailing);
 
@@ -56,11 +58,15 @@ class PeerLink {
   const int interrupt_;  // an eventfd: nothing is waited for any more
   std::mutex mutex_;
   std::condition_variable wake_;
-  std::vector<std::string> waiting_;  // under mutex_
-  size_t waiting_bytes_ = 0;          // under mutex_
-  bool stopping_ = false;             // under mutex_
-  bool idle_ = false;                 // under mutex_: the thread waits for a message
-  bool trailing_ = false;             // under mutex_
+  // --- under mutex_
+  std::vector<std::string> waiting_;
+  size_t waiting_bytes_ = 0;
+  size_t sent_bytes_ = 0;  // of the request that is not answered yet
+  bool reachable_ = true;  // the last request was answered
+  bool idle_ = false;      // the thread waits for a message
+  bool trailing_ = false;
+  bool stopping_ = false;
+
   std::thread thread_;
 };
 

@@ -50,6 +50,7 @@ Result<std::unique_ptr<StoredLog>> StoredLog::Open(const std::string& directory,
                        storage::HotStore::Open(directory, options));
   std::unique_ptr<StoredLog> out(new StoredLog(std::move(store)));
   KDB_RETURN_IF_ERROR(out->ReadState());
+  out->EstimateMarks();
   return out;
 }
 
@@ -74,6 +75,26 @@ Status StoredLog::ReadState() {
   KDB_RETURN_IF_ERROR(entries.status());
   if (entries.Valid()) state_.last = LoadBigEndian64(entries.key().data() + 1);
   return {};
+}
+
+// Entries of earlier runs count towards the size of the log, by what they take in the store.
+void StoredLog::EstimateMarks() {
+  constexpr uint64_t kMostEstimates = 512;
+  const uint64_t base = state_.base.index;
+  const uint64_t step = (state_.last - base) / kMostEstimates + 1;
+  for (uint64_t index = base; index < state_.last;) {
+    index = std::min(index + step, state_.last);
+    const auto size =
+        store_->ApproximateBytes(Family::kMeta, EntryKey(base + 1), EntryKey(index + 1));
+    written_ = std::max(written_, size.files + size.memtables);
+    MarkIfDue(index);
+  }
+}
+
+void StoredLog::MarkIfDue(uint64_t index) {
+  if (marks_.empty() || written_ - marks_.back().written >= kBytesPerMark) {
+    marks_.push_back({index, written_});
+  }
 }
 
 Status StoredLog::WriteState(const ReplicaState& state, storage::WriteBatch* batch) {
@@ -127,9 +148,7 @@ Status StoredLog::Append(uint64_t first, std::span<const LogEntry> entries) {
   KDB_RETURN_IF_ERROR(store_->Write(batch, true));
   state_.last = index - 1;
   written_ += batch.bytes();
-  if (marks_.empty() || written_ - marks_.back().written >= kBytesPerMark) {
-    marks_.push_back({state_.last, written_});
-  }
+  MarkIfDue(state_.last);
   return {};
 }
 

@@ -37,7 +37,7 @@ class StoredLog final : public ReplicaLog {
   Status Bind(storage::HotStore* store, std::string_view key, std::string_view position);
   // Writes the newest entries from memory to files, and frees the caches. Blocks; thread-safe.
   Status ReleaseMemory();
-  // The last entry after which at least `bytes` were written since the log was opened; 0: none.
+  // The last entry after which at least `bytes` were written; 0: none.
   [[nodiscard]] uint64_t Behind(uint64_t bytes) const;
 
   [[nodiscard]] const ReplicaState& state() const override { return state_; }
@@ -50,6 +50,8 @@ class StoredLog final : public ReplicaLog {
  private:
   explicit StoredLog(std::unique_ptr<storage::HotStore> store) : store_(std::move(store)) {}
   Status ReadState();
+  void EstimateMarks();
+  void MarkIfDue(uint64_t index);
   // Writes `state` together with `batch`, synced.
   Status WriteState(const ReplicaState& state, storage::WriteBatch* batch);
 
@@ -58,7 +60,7 @@ class StoredLog final : public ReplicaLog {
   struct Mark {
     uint64_t index, written;
   };
-  uint64_t written_ = 0;  // bytes, since it was opened
+  uint64_t written_ = 0;  // bytes, from the base at the time of Open
   std::deque<Mark> marks_;
 };
 

@@ -76,6 +76,7 @@ class FollowerTest : public testing::Test, private ConsensusHost {
 
  private:
   void Send(uint64_t, std::string) override {}
+  size_t RoomFor(uint64_t) override { return SIZE_MAX; }
   void OnCommitted(uint64_t) override {}
   void OnLeftBehind() override {}
 };
@@ -141,6 +142,7 @@ TEST(Consensus, NothingThatWasCommittedChanges) {
     trouble.doubled = 50;
     trouble.late = seed % 5 == 0 ? 50 : 5;
     trouble.bundled = seed % 2 == 0 ? 0 : 500;
+    trouble.crowded = seed % 3 == 1 ? 600 : 0;
     trouble.crash = 60;
     trouble.partition = 150;
     trouble.compaction = seed % 2 == 0 ? 300 : 0;

@@ -63,6 +63,9 @@ struct Simulator::Node final : ConsensusHost {
       w.letters_.emplace(w.now_ + delay, Letter{id, to, {message}});
     }
   }
+  size_t RoomFor(uint64_t) override {
+    return world->Happens(world->trouble_.crowded) ? world->random_() % 3 * 15 : SIZE_MAX;
+  }
   void OnCommitted(uint64_t index) override { committed = index; }
   void OnLeftBehind() override { left_behind = true; }
   uint64_t committed = 0;  // to be checked when the call has ended

@@ -48,6 +48,7 @@ class Simulator {
   struct Trouble {
     int lost = 0, doubled = 0, late = 0;
     int bundled = 0;  // it travels with an earlier message that is still on its way
+    int crowded = 0;  // the way has room for few entries, or for none
     int crash = 0, partition = 0, compaction = 0, transfer = 0, members = 0;
   };
   void set_trouble(const Trouble& trouble) { trouble_ = trouble; }

@@ -82,6 +82,20 @@ TEST_F(StoredLogTest, ScansFromAnEntryThatItStillHas) {
   EXPECT_EQ(scan(2, 9), "error");
 }
 
+TEST_F(StoredLogTest, KnowsItsSizeAfterAStart) {
+  constexpr uint64_t kMebibyte = 1 << 20;
+  {
+    const auto log = Open();
+    ASSERT_TRUE(log->Begin({1, 1, 1, "m"}, 1, 1, /*history=*/7).ok());
+    const LogEntry entries[] = {{1, EntryKind::kRecord, std::string(kMebibyte, 'x')}};
+    for (uint64_t index = 2; index <= 31; ++index) ASSERT_TRUE(log->Append(index, entries).ok());
+  }
+  const auto log = Open();
+  EXPECT_EQ(log->Behind(40 * kMebibyte), 0U);
+  EXPECT_EQ(log->Behind(20 * kMebibyte), 2U);
+  EXPECT_GT(log->Behind(5 * kMebibyte), 10U);
+}
+
 TEST_F(StoredLogTest, PowerLossLogDurability) {
   UnsyncedEnv disk;
   for (uint64_t round = 0; round < 6; ++round) {

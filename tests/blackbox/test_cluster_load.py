@@ -1,0 +1,54 @@
+"""Large rows and a follower that does not keep up cost a cluster neither its memory nor its leader."""
+import signal
+import unittest
+
+from clusters import until
+from kalamdb import GENEROUS
+from test_cluster_changes import ClusterTest
+from test_memory import status
+
+MEASURES = True  # a busy machine causes elections that nobody has planned
+BUDGET_MIB = 64
+ROWS = 60
+
+
+class TestLoad(ClusterTest):
+    def fill(self, table):
+        for key in range(ROWS):
+            self.root.sql("INSERT INTO %s VALUES (%d, repeat('x', 900000))" % (table, key))
+
+    def serve_large_rows(self):
+        self.serve(extra=GENEROUS + '[memory]\nbudget = "%dMiB"\n' % BUDGET_MIB)
+        self.leader = self.cluster.leader()
+        self.root = self.at(self.leader)
+        self.root.sql("CREATE TABLE large (id INT PRIMARY KEY, v TEXT)")
+
+    def test_a_paused_follower_takes_little_of_the_leaders_memory_and_catches_up(self):
+        self.serve_large_rows()
+        paused = next(node for node in self.cluster.nodes if node is not self.leader)
+        paused.process.send_signal(signal.SIGSTOP)
+        try:
+            self.fill("large")
+        finally:
+            paused.process.send_signal(signal.SIGCONT)
+        until(lambda: self.root.rows("SELECT replication_lag FROM system.cluster") == [["0"]] * 3, "it catches up")
+        self.assertLess(status(self.leader, "VmHWM")[0], BUDGET_MIB)
+
+    def test_a_short_statement_makes_no_long_entry_out_of_old_rows(self):
+        self.serve_large_rows()
+        self.fill("large")
+        for key in range(ROWS):
+            self.root.sql("DELETE FROM large WHERE id = %d" % key)
+
+        def insert(keys):
+            return "INSERT INTO large VALUES " + ", ".join("(%d, 'x')" % key for key in range(keys))
+        self.assertIn("bytes of large rows", self.root.error(insert(ROWS)).message)
+        self.root.sql(insert(ROWS // 2))
+        self.root.sql("CREATE TABLE events (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'STREAM', TTL_SECONDS = 600)")
+        self.fill("events")
+        self.assertIn("writes more than", self.root.error("DELETE FROM events WHERE id >= 0").message)
+        self.assertLess(status(self.leader, "VmHWM")[0], BUDGET_MIB)
+
+
+if __name__ == "__main__":
+    unittest.main()
