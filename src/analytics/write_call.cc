@@ -371,7 +371,7 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
 }
 
 // DuckDB's GREATEST compares months, days and time of an interval one after the other; its
-// operators do as PostgreSQL does.
+// operators do as PostgreSQL does, unless the parts of an interval have different signs.
 Result<Fragment> SqlWriter::WriteExtremeInterval(bool greatest, const Args& args) {
   std::string best = args[0].sql;
   for (size_t i = 1; i < args.size(); ++i) {

@@ -182,6 +182,10 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   if (added_bytes_ > max_added_bytes_) return WritesTooMuch(max_added_bytes_);
   if (action == Mutation::Action::kNothing) return reads_.Charge(stored.size());
   if (action == Mutation::Action::kUpdate) KDB_RETURN_IF_ERROR(CountReplaced(stored.size()));
+  if (action == Mutation::Action::kDelete) {
+    // The tombstone is counted already. It is shorter if a transaction first shrank the row.
+    KDB_RETURN_IF_ERROR(CountReplaced(stored.size() - std::min(stored.size(), w->row.size())));
+  }
   if (action == Mutation::Action::kInsert) KDB_RETURN_IF_ERROR(reads_.Charge(stored.size()));
   bool moves = false;
   if (to.table->row_security && newest != nullptr) {

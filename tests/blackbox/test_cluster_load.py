@@ -37,6 +37,8 @@ class TestLoad(ClusterTest):
     def test_a_short_statement_makes_no_long_entry_out_of_old_rows(self):
         self.serve_large_rows()
         self.fill("large")
+        shrinking = "".join("UPDATE large SET v = '' WHERE id = %d; DELETE FROM large WHERE id = %d;" % (key, key) for key in range(ROWS))
+        self.assertIn("writes more than", self.root.error("BEGIN; %s COMMIT" % shrinking).message)
         for key in range(ROWS):
             self.root.sql("DELETE FROM large WHERE id = %d" % key)
 
