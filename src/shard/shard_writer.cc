@@ -111,6 +111,7 @@ Status ShardWriter::CheckAtEnd(const Command& command) {
 
 Status ShardWriter::AddAll(Command* command) {
   added_bytes_ = replaced_bytes_ = 0;
+  command_start_ = record_.mark();
   reads_.Reset();
   for (uint32_t i = 0; i < command->rows.size(); ++i) {
     KDB_RETURN_IF_ERROR(AddRows(&command->rows[i], i));
@@ -152,6 +153,7 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
     if (stream != (table.kind == TableKind::kStream)) {
       return InternalError(fmt::format("{}: wrong kind of write", table.qualified()));
     }
+    KDB_RETURN_IF_ERROR(CheckRecordSize());
     KDB_RETURN_IF_ERROR(stream ? AddStreamWrite(to, w, i) : AddWrite(to, w, i, &purged));
   }
   return purged == 0 ? Status::Ok() : RaiseHorizon(to, purged);
@@ -196,6 +198,19 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   // row it was.
   if (moves) *purged = std::max(*purged, newest->deleted() ? newest->seq() : to.shard->seq.last());
   return {};
+}
+
+Status ShardWriter::CheckRecordSize() const {
+  // The limits of statements and transactions miss some index entries. This one counts what is
+  // really there, and leaves room for the largest UPDATE with its old rows.
+  constexpr size_t kMostReplicatedBytes = 48 << 20;
+  const CommitRecord::Mark now = record_.mark();
+  const size_t bytes = now.writes - command_start_.writes + now.old_rows - command_start_.old_rows;
+  if (!replicates_ || bytes <= kMostReplicatedBytes) return {};
+  return InvalidOperation(
+      fmt::format("The statement or transaction sends more than {} bytes to the other nodes of the "
+                  "cluster, with its old rows and index entries",
+                  kMostReplicatedBytes));
 }
 
 Status ShardWriter::CountReplaced(size_t bytes) {

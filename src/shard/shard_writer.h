@@ -88,6 +88,7 @@ class ShardWriter {
         shards_map_(options.shards),
         rules_(options.retention),
         max_added_bytes_(options.max_added_bytes),
+        replicates_(options.log != nullptr),
         index_entries_(store, &overlay_),
         references_(store, &overlay_, &index_entries_),
         topics_(store, clock, &record_) {}
@@ -97,6 +98,8 @@ class ShardWriter {
   Status AddRows(RowCommand* rows, uint32_t index);
   // `purged` rises to the _seq of a tombstone that goes for good.
   Status AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* purged);
+  // In a cluster: refuses to go on with a command whose part of the record has become too long.
+  [[nodiscard]] Status CheckRecordSize() const;
   // Counts an old row that the record will hold, and that the command did not bring.
   Status CountReplaced(size_t bytes);
   Status EnterIndexes(const Target& to, const RowWrite& w, const RowView* newest);
@@ -131,6 +134,8 @@ class ShardWriter {
   ShardMap shards_map_;
   RetentionRules rules_;
   const uint64_t max_added_bytes_;
+  const bool replicates_;
+  CommitRecord::Mark command_start_{};
   uint64_t added_bytes_ = 0;     // to the command at hand
   uint64_t replaced_bytes_ = 0;  // of the stored rows that it updates
   ReadAllowance reads_{max_added_bytes_};

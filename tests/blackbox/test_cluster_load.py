@@ -51,6 +51,16 @@ class TestLoad(ClusterTest):
         self.assertIn("writes more than", self.root.error("DELETE FROM events WHERE id >= 0").message)
         self.assertLess(status(self.leader, "VmHWM")[0], BUDGET_MIB)
 
+    def test_indexes_in_a_transaction_make_no_long_entry(self):
+        self.serve()
+        root = self.at(self.cluster.leader())
+        root.sql("CREATE TABLE wide (id INT PRIMARY KEY, v TEXT); INSERT INTO wide SELECT i, repeat('x', 1000) FROM generate_series(1, 2000) g(i)")
+        transaction = "begin"
+        for i in range(32):
+            transaction = root.post({"sql": "CREATE INDEX i%d ON wide (v)" % i, "transaction": transaction})[1]["transaction"]
+        self.assertIn("to the other nodes", root.post({"sql": "COMMIT", "transaction": transaction}, False)[1]["error"]["message"])
+        root.sql("CREATE INDEX i0 ON wide (v)")
+
 
 if __name__ == "__main__":
     unittest.main()
