@@ -32,6 +32,16 @@ TEST(CatchUp, EndsWhenMessagesOfTheLeaderAreFarApart) {
   EXPECT_TRUE(catch_up.Update(100, 110, 2 * CatchUp::kMomentMillis));
 }
 
+TEST(CatchUp, BeginsAgainWhenTheNodeStopsApplying) {
+  constexpr int64_t kLong = CatchUp::kMostStalledMillis;
+  CatchUp catch_up;
+  EXPECT_TRUE(catch_up.Update(100, 100, 0));
+  EXPECT_TRUE(catch_up.Update(100, 100, 5 * kLong)) << "there is nothing to apply";
+  EXPECT_TRUE(catch_up.Update(100, 101, 6 * kLong));
+  EXPECT_FALSE(catch_up.Update(100, 101, 6 * kLong + 1));
+  EXPECT_TRUE(catch_up.Update(101, 102, 7 * kLong));
+}
+
 TEST(CatchUp, NeedsWordFromTheLeader) { EXPECT_FALSE(CatchUp().Update(100, 0, 0)); }
 
 TEST(CatchUp, BeginsAgainWhenTheNodeFallsFarBehind) {
