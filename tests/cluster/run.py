@@ -35,6 +35,7 @@ REGISTERS = 5
 KINDS = ("read", "read", "read", "write", "swap", "append", "exchange")
 CLIENTS = 6
 SUBSCRIBERS = 9
+LATE_SECONDS = 5
 TABLE = "soak.r"
 # Not on this host: the server has to name origins, and looks at how much an address asks.
 REACHED = GENEROUS + 'enable_connection_protection = false\n[security.cors]\nallowed_origins = ["http://localhost"]\n'
@@ -261,9 +262,12 @@ def compare(loop, cluster, root, subscribers):
         subscriber.calm = True
     loop.until(lambda: all(s.socket and not s.socket.closed and s.ready and (s.highest or 0) >= ends[s] for s in subscribers), PATIENCE,
                "the last row at every subscriber")
-    found = [d for d in (difference(s, wanted(s)) for s in subscribers) if d]
-    if found:
-        raise AssertionError("\n".join(found[:5]))
+    # A write whose client has timed out may still commit after the last row. A change that was lost never comes.
+    deadline = time.monotonic() + LATE_SECONDS
+    while found := [d for d in (difference(s, wanted(s)) for s in subscribers) if d]:
+        if time.monotonic() > deadline:
+            raise AssertionError("\n".join(found[:5]))
+        loop.turn()
 
 
 def main():
