@@ -43,9 +43,15 @@ def run_module(name):
     return result.passed, result.failed
 
 
+def run_together(names, lanes):
+    with multiprocessing.get_context("fork").Pool(lanes, maxtasksperchild=1) as pool:
+        return pool.map(run_module, names, chunksize=1)
+
+
 def run(folder, wanted, lanes=1):
     """The modules test_*.py of the folder, or those whose names hold one of `wanted`, as many at once as there are lanes. A module
-    with MEASURES = True runs when nothing else does, which is the default with one lane.
+    with MEASURES = True runs when nothing else does, which is the default with one lane. Those that also have WAITS = True
+    leave the machine almost idle, and run beside each other.
     --measuring and --not-measuring choose one kind."""
     kinds = [w for w in wanted if w in ("--measuring", "--not-measuring")]
     wanted = [w for w in wanted if w not in kinds]
@@ -58,9 +64,10 @@ def run(folder, wanted, lanes=1):
         names = alone
     if "--not-measuring" in kinds:
         names, alone = [name for name in names if name not in alone], []
-    with multiprocessing.get_context("fork").Pool(lanes, maxtasksperchild=1) as pool:
-        counts = pool.map(run_module, [name for name in names if name not in alone], chunksize=1)
-    counts += map(run_module, alone)
+    waiting = [name for name in alone if getattr(importlib.import_module(name), "WAITS", False)]
+    counts = run_together([name for name in names if name not in alone], lanes)
+    counts += run_together(waiting, lanes)
+    counts += map(run_module, [name for name in alone if name not in waiting])
     passed, failed = (sum(column) for column in zip((0, 0), *counts))
     print("%d passed, %d failed" % (passed, failed))
     return 1 if failed or not passed else 0

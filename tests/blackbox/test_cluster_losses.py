@@ -11,6 +11,7 @@ from test_cluster_changes import ClusterTest, files
 from test_history import flush
 
 MEASURES = True  # a busy machine causes elections that nobody has planned
+WAITS = True
 
 
 def log_of(node):

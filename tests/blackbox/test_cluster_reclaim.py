@@ -11,6 +11,7 @@ from s3server import S3Server
 from test_history import flush
 
 MEASURES = True  # a busy machine causes elections that nobody has planned
+WAITS = True
 DELAY = "erasure_delay_secs = %d\n"
 WIPED = "SELECT message FROM system.server_logs WHERE message LIKE '%is wiped from%'"
 

@@ -7,6 +7,7 @@ from kalamcli import KalamCase, ServedCase
 from scripted import Script, Silent, forward, read_head, send_text, upgrade
 
 MEASURES = True
+WAITS = True
 
 
 class TestKalamTimeouts(KalamCase):

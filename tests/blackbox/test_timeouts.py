@@ -9,6 +9,7 @@ import unittest
 from kalamdb import GENEROUS, Server
 
 MEASURES = True
+WAITS = True
 
 ROWS = 20000
 # Slow for a row, in the row engine: some tenths of a millisecond, for it is tried from each character to the end. True

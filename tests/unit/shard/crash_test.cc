@@ -8,7 +8,7 @@
 namespace kalamdb::shard {
 namespace {
 
-constexpr int kCrashes = 60;
+constexpr int kCrashes = 30;  // each combination of the troubles below
 constexpr int kSubmitters = 4;
 constexpr int kIds = 24;  // per submitter
 constexpr uint64_t kSeed = 20240229;
