@@ -2,9 +2,9 @@
 #pragma once
 
 #include <cstdint>
-#include <utility>
 
 #include "cluster/consensus.h"
+#include "cluster/progress.h"
 
 namespace kalamdb::cluster {
 
@@ -23,8 +23,6 @@ class CatchUp {
   static constexpr int64_t kMomentMillis = 250;
   // The entries that a follower may fall behind afterwards.
   static constexpr uint64_t kMostBehind = 10'000;
-  // How long it may apply nothing of them, as when its disk hangs.
-  static constexpr int64_t kMostStalledMillis = 10'000;
 
   // `committed`: as the leader last said; 0: it has said nothing. Returns whether the follower has
   // caught up.
@@ -36,16 +34,14 @@ class CatchUp {
       target_ = committed;
       target_set_ = now_millis;
     }
-    if (std::exchange(applied_, applied) != applied || applied >= committed) moved_ = now_millis;
-    return reached_ && applied + kMostBehind >= committed &&
-           now_millis <= moved_ + kMostStalledMillis;
+    progress_.Update(applied, committed, now_millis);
+    return reached_ && applied + kMostBehind >= committed && !progress_.stalled();
   }
 
  private:
   uint64_t target_ = 0;
   int64_t target_set_ = 0;
-  uint64_t applied_ = 0;
-  int64_t moved_ = 0;  // when it last applied an entry, or had none to apply
+  Progress progress_;
   bool reached_ = false;
 };
 

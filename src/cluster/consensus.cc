@@ -85,7 +85,8 @@ void FreeEntries(const raft_entry* entries, unsigned n) {
 // Entries up to the base are committed, so that the leader has the same: the message is taken as if
 // it began there. The library would refuse it, for it does not know them any more.
 void SkipKnown(const LogBase& base, raft_append_entries* m) {
-  if (m->prev_log_index >= base.index) return;
+  // The library accepts a BareHeartbeat as it is, and then tells the leader nothing about its log.
+  if (m->prev_log_index >= base.index || (m->prev_log_index == 0 && m->n_entries == 0)) return;
   const auto known =
       static_cast<unsigned>(std::min<uint64_t>(m->n_entries, base.index - m->prev_log_index));
   if (known != 0 && known == m->n_entries) raft_free(m->entries->batch);
@@ -411,6 +412,13 @@ Status Consensus::SendHeartbeats(int64_t now) {
   const Status sent = OnTime(now);
   raft_set_heartbeat_timeout(raft_.get(), interval);
   return sent;
+}
+
+std::string Consensus::BareHeartbeat() const {
+  raft_message message{};
+  message.type = RAFT_APPEND_ENTRIES;
+  message.append_entries.term = term();
+  return EncodeMessage(message, {});
 }
 
 int64_t Consensus::due() const { return static_cast<int64_t>(raft_timeout(raft_.get())); }

@@ -78,6 +78,8 @@ class Consensus {
   Status OnTime(int64_t now);
   // Makes a leader send its heartbeats now, before they are due.
   Status SendHeartbeats(int64_t now);
+  // On a leader: a heartbeat that names no entry, so that it may overtake other messages.
+  [[nodiscard]] std::string BareHeartbeat() const;
   [[nodiscard]] int64_t due() const;
   // The index of the new entry, which may still be lost; kUnavailable when this is not the leader.
   Result<uint64_t> Propose(EntryKind kind, std::string data, int64_t now);

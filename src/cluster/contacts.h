@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "cluster/consensus.h"
+#include "cluster/progress.h"
 
 namespace kalamdb::cluster {
 
@@ -30,6 +31,7 @@ class Contacts {
     int64_t confirms = 0;    // when this leader sent the newest request that it answered
     unsigned version = 0;    // of the entries that it understands; 0: it has not answered yet
     std::string zone;
+    Progress progress;  // as it has told this node as its leader
   };
 
   explicit Contacts(Peer self) : self_(std::move(self)) {}

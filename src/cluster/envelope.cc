@@ -11,7 +11,7 @@ std::string EncodeEnvelope(const Envelope& envelope) {
   AppendVarint(&out, envelope.leader);
   AppendVarint(&out, static_cast<uint64_t>(envelope.stamp));
   AppendVarint(&out, static_cast<uint64_t>(envelope.confirms));
-  AppendVarint(&out, envelope.committed);
+  AppendVarint(&out, envelope.reached);
   AppendLengthPrefixed(&out, envelope.address);
   for (const std::string& message : envelope.messages) AppendLengthPrefixed(&out, message);
   return out;
@@ -25,7 +25,7 @@ Result<Envelope> DecodeEnvelope(std::string_view bytes) {
   envelope.leader = in.Varint();
   envelope.stamp = static_cast<int64_t>(in.Varint());
   envelope.confirms = static_cast<int64_t>(in.Varint());
-  envelope.committed = in.Varint();
+  envelope.reached = in.Varint();
   envelope.address = in.LengthPrefixed();
   while (in.ok() && !in.empty()) {
     if (const std::string_view message = in.LengthPrefixed(); !message.empty()) {

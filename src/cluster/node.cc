@@ -130,7 +130,7 @@ void Node::Work(int64_t now) {
   }
   if (replica_->due() <= now && !Survives(replica_->OnTime(now))) return;
   if (announce_at_ <= now) {
-    announce_at_ = INT64_MAX;
+    announce_at_ = kNever;
     if (committed_ == replica_->last() && !Survives(replica_->SendHeartbeats(now))) return;
   }
   Tend(now);
@@ -177,6 +177,7 @@ void Node::SetDuty(Duty duty) {
   if (duty_ == Duty::kEnd) return;
   duty_ = duty;
   ++epoch_;
+  opens_since_ = std::min(opens_since_, Now());
   {
     const std::lock_guard lock(inbox_mutex_);
     may_lead_ = false;
@@ -210,6 +211,7 @@ void Node::Tend(int64_t now) {
     return AskToJoin(now);
   }
   const uint64_t term = replica_->term();
+  OvertakeLargeRequests(now);
   if (hands_over_) return;
   if (barrier_term_ != term) {
     const Result<uint64_t> barrier = replica_->Propose(EntryKind::kBarrier, {}, now);
@@ -225,7 +227,19 @@ void Node::Tend(int64_t now) {
     logger_->Info("cluster", "node {} leads in term {}", options_.id, term);
     SetDuty(Duty::kLead);
   }
-  TendMembers(now);
+  if (!YieldIfHung(now)) TendMembers(now);
+}
+
+void Node::OvertakeLargeRequests(int64_t now) {
+  const std::chrono::milliseconds pause(options_.heartbeat_millis / 2);
+  for (auto& [id, link] : links_) {
+    if (!link.link || now <= link.bypassed_at + pause.count() || !link.link->IsHeldUp(pause)) {
+      continue;
+    }
+    if (!link.bypass) link.bypass = NewLink(id, link.address);
+    link.bypass->Send(replica_->BareHeartbeat());
+    link.bypassed_at = now;
+  }
 }
 
 void Node::TendReaders() {
@@ -256,11 +270,18 @@ void Node::Publish() {
   published_.leader = leader_;
   published_.last = replica_->last();
   published_.committed = committed_;
+  // A leader applies each record before it decides on the next one.
+  published_.applied = duty_ == Duty::kLead ? committed_ : applied_;
   published_.base = log_->state().base.index;
   published_.leads = may_lead_;
   for (const Member& member : contacts_.members()) {
-    const uint64_t match = member.id == options_.id ? published_.last : replica_->match(member.id);
-    published_.members.push_back({member, match});
+    if (member.id == options_.id) {
+      published_.members.push_back({member, published_.last, published_.applied});
+    } else {
+      Progress& progress = contacts_[member.id].progress;
+      if (leader_ != options_.id) progress = {};
+      published_.members.push_back({member, replica_->match(member.id), progress.applied()});
+    }
   }
 }
 
@@ -274,19 +295,28 @@ PeerLink* Node::LinkTo(uint64_t id) {
     if (member.id == id) address = member.address;
   }
   if (const Link& known = links_[id]; known.address == address) return known.link.get();
-  const Result<client::Endpoint> endpoint = client::ParseServerUrl(address);
-  if (!endpoint.ok()) return nullptr;
+  std::unique_ptr<PeerLink> fresh = NewLink(id, address);
+  if (fresh == nullptr) return nullptr;
   CloseLink(id);
   Link& link = links_[id];
   link.address = address;
-  link.link = std::make_unique<PeerLink>(*endpoint, options_.key, history_,
-                                         std::bind_front(&Node::Wrap, this, id),
-                                         std::bind_front(&Node::OnAnswer, this, id), logger_);
+  link.link = std::move(fresh);
   return link.link.get();
 }
 
+std::unique_ptr<PeerLink> Node::NewLink(uint64_t id, const std::string& address) {
+  const Result<client::Endpoint> endpoint = client::ParseServerUrl(address);
+  if (!endpoint.ok()) return nullptr;
+  return std::make_unique<PeerLink>(*endpoint, options_.key, history_,
+                                    std::bind_front(&Node::Wrap, this, id),
+                                    std::bind_front(&Node::OnAnswer, this, id), logger_);
+}
+
 void Node::CloseLink(uint64_t id) {
-  if (auto closed = links_.extract(id)) closed_links_.push_back(std::move(closed.mapped().link));
+  if (auto closed = links_.extract(id)) {
+    closed_links_.push_back(std::move(closed.mapped().link));
+    closed_links_.push_back(std::move(closed.mapped().bypass));
+  }
 }
 
 std::string Node::traits() const { return fmt::format("{} {}", kLogVersion, options_.zone); }
@@ -341,7 +371,7 @@ std::string Node::Wrap(uint64_t to, std::vector<std::string> messages) {
     const std::lock_guard lock(inbox_mutex_);
     envelope.term = term_;
     envelope.leader = leader_;
-    envelope.committed = published_.committed;
+    envelope.reached = envelope.follows() ? published_.applied : published_.committed;
     envelope.stamp = Now();
     envelope.confirms = contacts_[to].stamp;
   }
@@ -364,9 +394,10 @@ Status Node::Enqueue(std::string_view body, Reply reply) {
   Contacts::Contact& contact = contacts_[sender.id];
   contact.address = sender.address;
   contact.heard = Now();
-  contact.committed = envelope.committed;
+  if (!envelope.follows()) contact.committed = envelope.reached;
   if (envelope.term == term_ && envelope.leader == options_.id) {
     contact.confirms = std::max(contact.confirms, envelope.confirms);
+    contact.progress.Update(envelope.reached, published_.committed, contact.heard);
   }
   arrived_.push_back({std::move(envelope), std::move(reply)});
   return {};
@@ -450,6 +481,11 @@ Duty Node::Begin() {
   return duty_;
 }
 
+void Node::OnServing() {
+  const std::lock_guard lock(mutex_);
+  opens_since_ = served_ == epoch_ ? kNever : Now();
+}
+
 uint64_t Node::leads_in() const {
   const std::lock_guard lock(mutex_);
   return leads_in_;
@@ -459,6 +495,7 @@ void Node::ReleaseMemory() {
   {
     const std::lock_guard lock(mutex_);
     replica_->ReleaseMemory();
+    for (auto& [id, link] : links_) link.bypass.reset();
   }
   if (const Status released = log_->ReleaseMemory(); !released.ok()) {
     logger_->Warn("cluster", "cannot flush the log: {}", released.message());

@@ -59,12 +59,13 @@ enum class Duty : uint8_t {
 };
 
 struct NodeStatus {
-  uint64_t term = 0, leader = 0, last = 0, committed = 0, base = 0;
+  uint64_t term = 0, leader = 0, last = 0, committed = 0, applied = 0, base = 0;
   bool leads = false;
   int64_t millis_since_quorum = -1;  // -1: does not lead
   struct Other {
     Member member;
     uint64_t match = 0;
+    uint64_t applied = 0;  // the leader knows it of all nodes, the others of themselves
     std::string_view role = "leader", status = "active";  // as system.cluster shows them
   };
   std::vector<Other> members;  // this node among them
@@ -88,6 +89,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Call it before a server uses the store. On a leader it first applies all committed entries,
   // because new decisions depend on them.
   Status Open(storage::HotStore* store);
+  // The server of the last Begin takes requests.
+  void OnServing();
   // The latest term that this node has led.
   [[nodiscard]] uint64_t leads_in() const;
   [[nodiscard]] const NodeOptions& options() const { return options_; }
@@ -153,11 +156,13 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Status Agree(shard::CommitRecord* record) override;
   Result<std::string> Next(uint64_t* position) override;
   void Interrupt() override;
+  void SetBusy(bool busy) override { busy_since_ = busy ? Now() : kNever; }
   void OnDurable(uint64_t position) override;
   [[nodiscard]] bool WantsSync() const override { return wants_sync_; }
   void OnBehind() override;
 
  private:
+  static constexpr int64_t kNever = INT64_MAX;
   struct Arrival {
     Envelope envelope;
     Reply reply;
@@ -183,6 +188,10 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   void OnAnswer(uint64_t id, std::string_view traits, std::string_view body);
   // Does the node's periodic work apart from the log.
   void Tend(int64_t now);
+  // On the leader: sends heartbeats past large requests (docs/decisions/056).
+  void OvertakeLargeRequests(int64_t now);
+  // On the leader: hands the lead over if its store hangs. Returns whether it has begun to.
+  bool YieldIfHung(int64_t now);
   std::vector<Replica> Replicas(int64_t now);
   // On the leader: adds nodes that asked to join, and chooses the voters (placement.h).
   void TendMembers(int64_t now);
@@ -196,6 +205,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // The body of a request to node `to`, or of an answer to it.
   std::string Wrap(uint64_t to, std::vector<std::string> messages);
   PeerLink* LinkTo(uint64_t id);
+  // Null: `address` is no URL.
+  std::unique_ptr<PeerLink> NewLink(uint64_t id, const std::string& address);
   // Leaves the link to the node's thread to destroy, because this may be the link's own thread.
   void CloseLink(uint64_t id);
   Status CheckPosition(uint64_t position);
@@ -232,6 +243,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   struct Link {
     std::string address;
     std::unique_ptr<PeerLink> link;
+    std::unique_ptr<PeerLink> bypass;  // for heartbeats while `link` is held up; else mostly null
+    int64_t bypassed_at = 0;
   };
   std::map<uint64_t, Link> links_;
   std::vector<std::unique_ptr<PeerLink>> closed_links_;
@@ -249,10 +262,11 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   std::vector<std::string> answer_;
   int64_t asks_again_ = 0;  // when it asks to join once more
   int64_t leads_since_ = 0;
-  int64_t announce_at_ = INT64_MAX;  // when the others hear of the last commit
-  uint64_t greeted_in_ = 0;          // the term whose leader was asked for its traits
-  std::set<uint64_t> drained_;       // in this term
-  bool works_ = false;               // within WorkAndUnlock, which tells of commits itself
+  int64_t opens_since_ = kNever;  // when the next server was asked for, or last applied an entry
+  int64_t announce_at_ = kNever;  // when the others hear of the last commit
+  uint64_t greeted_in_ = 0;       // the term whose leader was asked for its traits
+  std::set<uint64_t> drained_;    // in this term
+  bool works_ = false;            // within WorkAndUnlock, which tells of commits itself
   bool left_behind_ = false;
   bool hands_over_ = false;
   bool interrupted_ = false;
@@ -279,6 +293,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   bool work_waits_ = false;
 
   std::atomic<int64_t> holds_log_until_ = 0;
+  std::atomic<int64_t> busy_since_ = kNever;  // see SetBusy
   std::atomic<bool> met_foreign_member_ = false;
   std::atomic<bool> wants_sync_ = false;
   std::thread thread_;

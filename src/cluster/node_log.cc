@@ -27,8 +27,9 @@ void Node::Compact(int64_t now) {
   const uint64_t last = replica_->last();
   const uint64_t begins = log_->state().base.index;
   const uint64_t too_long = log_->Behind(kKeptBytes);
-  const uint64_t cut =
-      SafeCut(std::max(too_long, last > kKeptEntries ? last - kKeptEntries : 0), now);
+  const uint64_t wanted = std::max(too_long, last > kKeptEntries ? last - kKeptEntries : 0);
+  if (too_long <= begins && wanted < begins + kEntriesPerCut) return;
+  const uint64_t cut = SafeCut(wanted, now);
   // A cut costs a sync, so the log does not follow each step of a node that catches up.
   const bool for_size = (too_long > begins && cut >= too_long) || log_->Behind(kMostBytes) > begins;
   if (!for_size && cut < begins + kEntriesPerCut) return;

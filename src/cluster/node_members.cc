@@ -40,7 +40,7 @@ std::vector<Replica> Node::Replicas(int64_t now) {
     if (gone) drained_.erase(member.id);
     const bool ready = contact.version != 0 && now < contact.confirms + options_.election_millis &&
                        HasLog(replica_->match(member.id), committed_) &&
-                       replica_->KnowsMembers(member.id);
+                       replica_->KnowsMembers(member.id) && !contact.progress.stalled();
     replicas.push_back({member.id, contact.zone, member.votes,
                         gone || drained_.contains(member.id) ? Replica::State::kLeaving
                         : ready                              ? Replica::State::kReady
@@ -108,16 +108,32 @@ Status Node::Join(const Peer& peer) {
 
 uint64_t Node::Successor() const {
   const std::lock_guard lock(inbox_mutex_);
-  uint64_t best = 0, most = 0;
+  uint64_t best = 0;
+  std::pair<uint64_t, uint64_t> most;
   for (const Member& member : contacts_.members()) {
     const Contacts::Contact* const contact = contacts_.Find(member.id);
     if (!member.votes || member.id == options_.id || contact == nullptr) continue;
-    const uint64_t match = replica_->match(member.id);
-    if (Now() > contact->confirms + options_.election_millis || match < most) continue;
+    if (Now() > contact->confirms + options_.election_millis || contact->progress.stalled()) {
+      continue;
+    }
+    // A new leader applies all entries before it answers.
+    const std::pair reached(contact->progress.applied(), replica_->match(member.id));
+    if (reached < most) continue;
     best = member.id;
-    most = match;
+    most = reached;
   }
   return best;
+}
+
+bool Node::YieldIfHung(int64_t now) {
+  if (now - kMostStalledMillis <= std::min<int64_t>(busy_since_, opens_since_)) return false;
+  const uint64_t successor = Successor();
+  if (successor == 0) return false;
+  logger_->Repeated(LogLevel::kError, "cluster",
+                    "the store of this node has done nothing for {} s: node {} is asked to lead",
+                    kMostStalledMillis / 1000, successor);
+  (void)Transfer(successor);  // if that fails, a later turn tries again
+  return true;
 }
 
 Status Node::Transfer(uint64_t to) {
@@ -138,6 +154,9 @@ Status Node::HandOver(uint64_t to, size_t own_requests) {
   if (std::ranges::none_of(members, [to](const Member& m) { return m.id == to && m.votes; })) {
     return {ErrorCode::kUnavailable,
             to == 0 ? "no other node can lead now" : "there is no such node, or it does not vote"};
+  }
+  if (const std::lock_guard inbox(inbox_mutex_); contacts_[to].progress.stalled()) {
+    return {ErrorCode::kUnavailable, "that node does not apply the log: look at its disk"};
   }
   hands_over_ = true;
   Publish();
@@ -226,11 +245,12 @@ NodeStatus Node::status() const {
       // Followers hear from the leader alone.
       other.status = out.leader == options_.id || out.leader == 0 || leads ? "offline" : "unknown";
     } else {
-      const bool stands_by = enough_voters && HasLog(other.match, out.committed);
       // Only the leader knows how far the others are.
+      const bool known = out.leader == options_.id && !leads;
       const bool lags =
-          other.match != 0 && other.member.id != options_.id && !HasLog(other.match, out.committed);
-      other.status = (other.member.votes && !lags) || stands_by ? "active" : "catching_up";
+          known && (!HasLog(other.match, out.committed) || contact->progress.stalled());
+      const bool stands_by = enough_voters && HasLog(other.match, out.committed);
+      other.status = !lags && (other.member.votes || stands_by) ? "active" : "catching_up";
     }
   }
   return out;

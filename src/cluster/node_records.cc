@@ -38,6 +38,7 @@ Status Node::Open(storage::HotStore* store) {
     {
       const std::lock_guard lock(mutex_);
       KDB_RETURN_IF_ERROR(CheckPosition(position));
+      opens_since_ = Now();
       if (position >= committed_) return {};
       KDB_ASSIGN_OR_RETURN(entry, replica_->Read(++position));
     }
@@ -52,13 +53,16 @@ Status Node::Open(storage::HotStore* store) {
 }
 
 Status Node::Agree(shard::CommitRecord* record) {
+  SetBusy(false);
   std::unique_lock lock(mutex_);
   PutPosition(replica_->last() + 1, record);
   {
     const std::lock_guard inbox(inbox_mutex_);
     marks_.AddTo(record);
   }
-  return Commit(record->Serialize(), &lock);
+  const Status agreed = Commit(record->Serialize(), &lock);
+  SetBusy(true);
+  return agreed;
 }
 
 Status Node::AgreeOnFiles(std::string entry) {
@@ -116,7 +120,9 @@ Result<std::string> Node::Next(uint64_t* position) {
     }
     if (entry->kind == EntryKind::kRecord && IsFileEntry(entry->data)) {
       lock.unlock();
+      SetBusy(true);
       const Status applied = ApplyFileEntry(entry->data, options_.data_path);
+      SetBusy(false);
       lock.lock();
       if (!Survives(applied)) return applied;
       ++*position;

@@ -21,6 +21,8 @@ constexpr size_t kWindowBytes = 1 << 20;
 constexpr size_t kMaxWaitingMessages = 4096;
 // A request gets a millisecond more for so many bytes, which allows for a link of 4 Mbit/s.
 constexpr size_t kBytesPerMilli = 500;
+// A smaller request that takes long shows a broken connection, not a slow one.
+constexpr size_t kLargeBytes = 32 << 10;
 // After a failure nothing is tried for this long.
 constexpr milliseconds kPause{100};
 // Between an answer of a trailing node and the next request. A commit waits at most this much
@@ -80,6 +82,12 @@ size_t PeerLink::Room() {
   return reachable_ ? kWindowBytes - std::min(kWindowBytes, waiting_bytes_ + sent_bytes_) : 0;
 }
 
+bool PeerLink::IsHeldUp(milliseconds time) {
+  const std::lock_guard lock(mutex_);
+  return carries_large_ && sent_bytes_ >= kLargeBytes &&
+         std::chrono::steady_clock::now() >= sent_at_ + time;
+}
+
 void PeerLink::SetTrailing(bool trailing) {
   {
     const std::lock_guard lock(mutex_);
@@ -103,6 +111,7 @@ void PeerLink::Run() {
       if (stopping_) return;
       messages.swap(waiting_);
       sent_bytes_ = std::exchange(waiting_bytes_, 0);
+      sent_at_ = std::chrono::steady_clock::now();
     }
     client::HttpRequest request;
     request.method = "POST";
@@ -116,7 +125,7 @@ void PeerLink::Run() {
     bool reachable = false;
     {
       const std::lock_guard lock(mutex_);
-      sent_bytes_ = 0;
+      if (std::exchange(sent_bytes_, 0) >= kLargeBytes) carries_large_ = arrived;
       reachable = std::exchange(reachable_, arrived);
     }
     if (arrived) {

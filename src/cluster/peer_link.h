@@ -1,6 +1,7 @@
 // The way to one other node: messages over a connection that is kept, in their order.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <functional>
 #include <mutex>
@@ -43,6 +44,9 @@ class PeerLink {
   void Send(std::string message);
   // The bytes that may be sent before the node has answered; 0 while it is not reached.
   [[nodiscard]] size_t Room();
+  // Whether a large request has held up all other messages for this long. False while large
+  // requests fail, so that a leader whose entries do not arrive loses the lead.
+  [[nodiscard]] bool IsHeldUp(std::chrono::milliseconds time);
   // A trailing node (catch_up.h) gets fewer and larger requests.
   void SetTrailing(bool trailing);
 
@@ -62,8 +66,10 @@ class PeerLink {
   std::vector<std::string> waiting_;
   size_t waiting_bytes_ = 0;
   size_t sent_bytes_ = 0;  // of the request that is not answered yet
-  bool reachable_ = true;  // the last request was answered
-  bool idle_ = false;      // the thread waits for a message
+  std::chrono::steady_clock::time_point sent_at_;
+  bool carries_large_ = true;  // the last large request was answered
+  bool reachable_ = true;      // the last request was answered
+  bool idle_ = false;          // the thread waits for a message
   bool trailing_ = false;
   bool stopping_ = false;
 

@@ -102,6 +102,7 @@ Result<std::unique_ptr<Assembly>> Assembly::Open(ServerConfig config, Logger* lo
   impl->config = std::move(config);
   impl->log = log;
   KDB_RETURN_IF_ERROR(impl->Open(&before->sockets));
+  if (node != nullptr) node->OnServing();
   return std::unique_ptr<Assembly>(new Assembly(std::move(impl)));
 }
 

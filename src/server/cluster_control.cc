@@ -30,7 +30,8 @@ system::ClusterState ClusterStateOf(const cluster::Node& node) {
   out.millis_since_quorum = status.millis_since_quorum;
   for (const cluster::NodeStatus::Other& other : status.members) {
     out.members.push_back({static_cast<int64_t>(other.member.id), other.member.address, other.role,
-                           other.status, static_cast<int64_t>(other.match)});
+                           other.status, static_cast<int64_t>(other.match),
+                           static_cast<int64_t>(other.applied)});
   }
   return out;
 }

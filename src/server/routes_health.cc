@@ -81,7 +81,7 @@ class ClusterHealthRoute final : public LocalRoute {
                    R"(,"node_id":{},"is_leader":{},"total_groups":{},"groups_leading":{},)"
                    R"("current_term":{},"last_applied":{},"millis_since_quorum_ack":{},"nodes":[)",
                    self, status.leads, in_cluster ? 1 : 0, in_cluster && status.leads ? 1 : 0,
-                   status.term, OrNull(in_cluster, static_cast<int64_t>(status.committed)),
+                   status.term, OrNull(in_cluster, static_cast<int64_t>(status.applied)),
                    OrNull(status.millis_since_quorum >= 0, status.millis_since_quorum));
     for (const cluster::NodeStatus::Other& other : status.members) {
       if (body.back() == '}') body += ',';

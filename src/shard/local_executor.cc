@@ -70,6 +70,21 @@ CommandOutcome Refusal(const char* why) {
   return outcome;
 }
 
+// Marks one step of the commit thread (RecordLog::SetBusy). `log` is null without a cluster.
+class BusyStep {
+ public:
+  explicit BusyStep(RecordLog* log) : log_(log) { Set(true); }
+  ~BusyStep() { Set(false); }
+  BusyStep(const BusyStep&) = delete;
+  BusyStep& operator=(const BusyStep&) = delete;
+
+ private:
+  void Set(bool busy) {
+    if (log_ != nullptr) log_->SetBusy(busy);
+  }
+  RecordLog* const log_;
+};
+
 constexpr char kQueueFull[] = "the write queue is full; try again";
 constexpr char kShuttingDown[] = "the server is shutting down";
 constexpr char kFollows[] = "another node of the cluster leads; retry";
@@ -264,6 +279,7 @@ void LocalExecutor::Impl::Run() {
 
 // Commits one batch of the commands from `begin` on; returns where the next one begins.
 size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin) {
+  const BusyStep step(options.log);
   size_t end = begin;
   while (end < taken->size()) {
     Pending& p = (*taken)[end];
@@ -359,6 +375,7 @@ void LocalExecutor::Impl::Follow() {
 
 // False: the server ends.
 bool LocalExecutor::Impl::FollowRecord(const CommitRecord& record) {
+  const BusyStep step(options.log);
   for (Status applied = ApplyAgreed(record); !applied.ok(); applied = ApplyAgreed(record)) {
     if (!std::exchange(commits_fail, true)) {
       log->Repeated(LogLevel::kError, "shard", "this node falls behind: {}", applied.message());

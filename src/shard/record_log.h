@@ -36,6 +36,9 @@ class RecordLog {
   virtual void Interrupt() = 0;
 
   // --- both
+  // The commit thread begins or ends a step that needs the store. A step that does not end shows
+  // that the store hangs. The wait in Agree does not count.
+  virtual void SetBusy(bool busy) = 0;
   // The store has everything up to `position` on its disk.
   virtual void OnDurable(uint64_t position) = 0;
   // Whether much of the log is waiting for OnDurable.

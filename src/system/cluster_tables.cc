@@ -57,7 +57,7 @@ Status FillMembers(const SystemSources& sources, RowWriter& rows) {
         .Number(leads ? 1 : 0)
         .Number(1)
         .Number(cluster.term)
-        .Number(cluster.committed)
+        .Number(m.applied)
         .Number(cluster.last)
         .Number(cluster.base)
         .Null()

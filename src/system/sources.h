@@ -94,6 +94,7 @@ struct ClusterState {
     std::string address;
     std::string_view role, status;  // static texts
     int64_t match;                  // how far its log is known to agree
+    int64_t applied;                // how far its store is known to be
   };
   std::string id;
   int64_t term = 0, leader = 0, last = 0, committed = 0, base = 0;

@@ -5,6 +5,8 @@ import time
 from kalamdb import GENEROUS, Server
 
 PATIENCE = 30  # seconds, on a busy machine
+# For nodes in a Network: a server that is not on this host has to name origins, and looks at how much an address asks.
+REACHED = GENEROUS + 'enable_connection_protection = false\n[security.cors]\nallowed_origins = ["http://localhost"]\n'
 SECTION = """
 [cluster]
 cluster_id = "tests"
@@ -25,6 +27,10 @@ def until(condition, what):
         if time.monotonic() > deadline:
             raise AssertionError("not within %d s: %s" % (PATIENCE, what))
         time.sleep(0.02)
+
+
+def health(node):
+    return json.loads(node.request("GET", "/v1/api/cluster/health")[2])
 
 
 class Cluster:
@@ -58,8 +64,7 @@ class Cluster:
 
     def members(self):
         """Role and status by number, as the leader sees them."""
-        health = json.loads(self.leader().request("GET", "/v1/api/cluster/health")[2])
-        return {node["node_id"]: (node["role"], node["status"]) for node in health["nodes"]}
+        return {node["node_id"]: (node["role"], node["status"]) for node in health(self.leader())["nodes"]}
 
     def settle(self):
         until(lambda: [status for _, status in self.members().values()] == ["active"] * len(self.nodes), "all nodes take part")

@@ -53,6 +53,11 @@ class Network:
         ip("-n", self.host(sender), "neighbour", "replace", self.address(receiver), "lladdr", self.NOBODY, "dev", "eth0", "nud", "permanent")
         self.cuts.add((sender, receiver))
 
+    def slow_down(self, sender, megabits):
+        """Limits all that one host sends, in a second."""
+        subprocess.run(["tc", "-n", self.host(sender), "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", "%dmbit" % megabits,
+                        "burst", "32kb", "latency", "50ms"], check=True)
+
     def heal(self):
         for sender, receiver in self.cuts:
             ip("-n", self.host(sender), "neighbour", "delete", self.address(receiver), "dev", "eth0")

@@ -1,9 +1,10 @@
-"""Large rows and a follower that does not keep up cost a cluster neither its memory nor its leader."""
+"""Large rows, slow links and a follower that does not keep up cost a cluster neither its memory nor its leader."""
 import signal
 import unittest
 
-from clusters import until
+from clusters import REACHED, Cluster, until
 from kalamdb import GENEROUS
+from network import Network
 from test_cluster_changes import ClusterTest
 from test_memory import status
 
@@ -60,6 +61,17 @@ class TestLoad(ClusterTest):
             transaction = root.post({"sql": "CREATE INDEX i%d ON wide (v)" % i, "transaction": transaction})[1]["transaction"]
         self.assertIn("to the other nodes", root.post({"sql": "COMMIT", "transaction": transaction}, False)[1]["error"]["message"])
         root.sql("CREATE INDEX i0 ON wide (v)")
+
+    def test_a_large_write_on_a_slow_link_causes_no_election(self):
+        network = self.enterContext(Network(3))
+        root = self.enterContext(Cluster(3, REACHED, network)).nodes[0].login()
+        until(lambda: root.rows("SELECT role <> 'learner' FROM system.cluster") == [[True]] * 3, "all nodes vote")
+        root.sql("CREATE TABLE large (id INT PRIMARY KEY, v TEXT)")
+        leader = "SELECT node_id, current_term FROM system.cluster WHERE is_leader"
+        before = root.rows(leader)
+        network.slow_down(int(before[0][0]) - 1, megabits=40)
+        root.sql("INSERT INTO large VALUES " + ", ".join("(%d, repeat('x', 1000000))" % key for key in range(6)))
+        self.assertEqual(root.rows(leader), before)
 
 
 if __name__ == "__main__":

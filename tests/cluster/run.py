@@ -24,8 +24,8 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 for folder in ("blackbox", "live"):
     sys.path.insert(0, os.path.join(ROOT, "tests", folder))
 import workload  # noqa: E402
-from clusters import Cluster  # noqa: E402
-from kalamdb import GENEROUS, SqlError, Client as SqlClient  # noqa: E402
+from clusters import REACHED, Cluster  # noqa: E402
+from kalamdb import SqlError, Client as SqlClient  # noqa: E402
 from network import Network  # noqa: E402
 from resumes import Client as Subscriber, difference  # noqa: E402
 from wsloop import Loop, Socket, seeded  # noqa: E402
@@ -37,8 +37,6 @@ CLIENTS = 6
 SUBSCRIBERS = 9
 LATE_SECONDS = 5
 TABLE = "soak.r"
-# Not on this host: the server has to name origins, and looks at how much an address asks.
-REACHED = GENEROUS + 'enable_connection_protection = false\n[security.cors]\nallowed_origins = ["http://localhost"]\n'
 PATIENCE = 60  # seconds until all is well again
 JUDGE = os.path.join(ROOT, "build", "deps", "judge")
 BROKEN = (http.client.HTTPException, OSError, ValueError)

@@ -33,7 +33,7 @@ TEST(CatchUp, EndsWhenMessagesOfTheLeaderAreFarApart) {
 }
 
 TEST(CatchUp, BeginsAgainWhenTheNodeStopsApplying) {
-  constexpr int64_t kLong = CatchUp::kMostStalledMillis;
+  constexpr int64_t kLong = kMostStalledMillis;
   CatchUp catch_up;
   EXPECT_TRUE(catch_up.Update(100, 100, 0));
   EXPECT_TRUE(catch_up.Update(100, 100, 5 * kLong)) << "there is nothing to apply";

@@ -73,9 +73,10 @@ class FollowerTest : public testing::Test, private ConsensusHost {
 
   SimulatedLog log_{{1, 1, 1, *EncodeMembers({{1, "a"}, {2, "b"}, {3, "c"}})}};
   std::unique_ptr<Consensus> replica_;
+  std::string last_sent_;
 
  private:
-  void Send(uint64_t, std::string) override {}
+  void Send(uint64_t, std::string message) override { last_sent_ = std::move(message); }
   size_t RoomFor(uint64_t) override { return SIZE_MAX; }
   void OnCommitted(uint64_t) override {}
   void OnLeftBehind() override {}
@@ -112,6 +113,17 @@ TEST_F(FollowerTest, KnowsTheEntryOfAChangeOfMembersThatArrivesBehindOthers) {
   Receive({Append(4, 4, {})});
   EXPECT_EQ(replica_->members_index(), 3U);
   EXPECT_EQ(replica_->members().size(), 4U);
+}
+
+TEST_F(FollowerTest, WaitsOnAfterABareHeartbeatAndClaimsNoEntry) {
+  Receive({Append(1, 1, {Record("a")})});
+  const int64_t due = replica_->due();
+  ASSERT_TRUE(replica_->Receive(1, {{replica_->BareHeartbeat()}}, 1400).ok());
+  EXPECT_EQ(replica_->due(), due + 400);
+  EXPECT_EQ(replica_->committed(), 1U);
+  const raft_message answer = DecodeMessage(2, "b", last_sent_)->message;
+  EXPECT_EQ(answer.append_entries_result.rejected, 0U);
+  EXPECT_EQ(answer.append_entries_result.last_log_index, 0U);
 }
 
 // The node answers nobody while it reads.

@@ -181,6 +181,11 @@ void Simulator::MakeTrouble() {
       if (base.ok()) Try(node.get(), node->replica->OnBase(*base, now_));
     }
     Try(node.get(), node->replica->SendHeartbeats(now_));
+    if (node->replica->role() == Consensus::Role::kLeader && Happens(trouble_.crowded)) {
+      for (const Member& member : node->replica->members()) {
+        if (member.id != node->id) node->Send(member.id, node->replica->BareHeartbeat());
+      }
+    }
     if (Happens(trouble_.transfer)) Try(node.get(), node->replica->Transfer(0, now_));
     if (Happens(trouble_.members) && node->replica->role() == Consensus::Role::kLeader) {
       std::vector<Member> members = node->replica->members();
