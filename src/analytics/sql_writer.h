@@ -231,6 +231,8 @@ class SqlWriter {
   Result<Fragment> WriteRowQuantified(const sql::Expr& e, std::string_view op, const Query& query,
                                       const Scope& scope);
   Fragment Cast(const Fragment& arg, const DataType& to, bool try_cast);
+  // If one is a bare text and the other a date or timestamp, casts the text to that type.
+  void TypeTextBesideInstant(Fragment* a, Fragment* b);
   // Brings texts, whole numbers and written decimals to the type of what they meet.
   void Unify(const std::vector<const sql::Expr*>& asts, Args* args);
   // Writes fractional literals next to a DECIMAL with their exact digits.

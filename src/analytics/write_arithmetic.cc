@@ -13,6 +13,10 @@ namespace {
 
 bool KnownNumber(const Fragment& f) { return f.type && IsNumeric(f.type->kind); }
 
+bool IsKnownInstant(const Fragment& f) {
+  return f.type && (IsDateTimeKind(f.type->kind) || f.type->kind == TypeKind::kDate);
+}
+
 bool IsZeroLiteral(const sql::Expr& e) {
   if (e.kind != sql::ExprKind::kLiteral || e.value.null()) return false;
   const Datum& d = e.value.datum();
@@ -50,6 +54,11 @@ void SqlWriter::WidenDecimals(std::string_view op, Args* args) {
   decimal = Cast(decimal, DataType::Decimal(kNarrow + 1, decimal.type->scale), false);
 }
 
+void SqlWriter::TypeTextBesideInstant(Fragment* a, Fragment* b) {
+  if (b->text_value) std::swap(a, b);
+  if (a->text_value && IsKnownInstant(*b)) *a = Cast(*a, *b->type, false);
+}
+
 Result<Fragment> SqlWriter::WriteArithmetic(std::string_view op, const sql::Expr& e, Args args) {
   std::vector<const sql::Expr*> asts{e.args[0].get(), e.args[1].get()};
   const bool additive = op == "+" || op == "-";
@@ -83,19 +92,12 @@ Result<Fragment> SqlWriter::WriteArithmetic(std::string_view op, const sql::Expr
   }
   if (args[0].interval || args[1].interval) return WriteIntervals(op, args);
   if (op == "^" || op == "<<" || op == ">>") return WriteEvaluated(op, asts, args);
-  if (op == "-" && (args[0].Is(TypeKind::kDate) || args[1].Is(TypeKind::kDate))) {
-    for (Fragment& arg : args) {
-      if (arg.text_value) arg = Cast(arg, DataType::Of(TypeKind::kDate), false);
-    }
-  }
+  if (op == "-") TypeTextBesideInstant(&args[0], &args[1]);
   if (op == "-" && args[0].Is(TypeKind::kDate) && args[1].Is(TypeKind::kDate)) {
     return Fragment::Of(fmt::format("CAST(({} - {}) AS INTEGER)", args[0].sql, args[1].sql),
                         DataType::Of(TypeKind::kInt));
   }
-  const auto instant = [](const Fragment& arg) {
-    return arg.type && (IsDateTimeKind(arg.type->kind) || arg.type->kind == TypeKind::kDate);
-  };
-  if (op == "-" && instant(args[0]) && instant(args[1])) {
+  if (op == "-" && IsKnownInstant(args[0]) && IsKnownInstant(args[1])) {
     return Fragment::Interval(fmt::format("({} - {})", args[0].sql, args[1].sql));
   }
   if (op == "-" && args[0].Is(TypeKind::kTime) && args[1].Is(TypeKind::kTime)) {
@@ -156,9 +158,7 @@ Result<Fragment> SqlWriter::WriteIntervals(std::string_view op, const Args& args
         "{}({}, CAST({} AS DOUBLE))",
         op == "*" ? kMultiplyIntervalFunction : kDivideIntervalFunction, interval.sql, other.sql));
   }
-  const bool moment =
-      other.type && (IsDateTimeKind(other.type->kind) || other.type->kind == TypeKind::kDate);
-  if (moment && (op == "+" || (op == "-" && args[1].interval))) {
+  if (IsKnownInstant(other) && (op == "+" || (op == "-" && args[1].interval))) {
     // A shifted timestamp keeps its type; a date becomes a timestamp.
     if (other.Is(TypeKind::kDate)) {
       return Fragment::Of(

@@ -255,6 +255,14 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
   }
   KDB_RETURN_IF_ERROR(CheckArguments(call, *function));
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(call.args, visible));
+  if (call.name == "generate_series") {
+    // The end of a series of dates may have a time of day.
+    for (size_t i = 0; i < 2; ++i) {
+      if (!args[i].Is(TypeKind::kDate) || !args[1 - i].text_value) continue;
+      args[i] = Cast(args[i], DataType::Of(TypeKind::kTimestamp), false);
+    }
+    TypeTextBesideInstant(&args[0], &args[1]);
+  }
   // The step between two instants is an interval, also when it is written as a bare text.
   if (call.name == "generate_series" && args.size() == 3 && args[2].Is(TypeKind::kText) &&
       call.args[2]->kind == sql::ExprKind::kLiteral &&

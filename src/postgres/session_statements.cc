@@ -97,7 +97,10 @@ Parsed ParseSet(TokenCursor* cursor) {
   KDB_ASSIGN_OR_RETURN(set.name, ParseSettingName(cursor));
   if (!cursor->AcceptSymbol('=')) cursor->Accept("TO");
   if (cursor->AtEnd() || set.name.empty()) return cursor->Expected("a setting and its value");
-  if (!cursor->Accept("DEFAULT")) {
+  if (set.name == "timezone" && cursor->Accept("INTERVAL")) {
+    set.value = ValueOf(cursor);
+    cursor->AcceptAll({"HOUR", "TO", "MINUTE"});
+  } else if (!cursor->Accept("DEFAULT")) {
     set.value = ValueOf(cursor);
     while (cursor->AcceptSymbol(',')) *set.value += ", " + ValueOf(cursor);
   }

@@ -140,6 +140,11 @@ class Translation final : public sql::TreeWalk {
     if (item->alias.empty() && !named) item->alias = LabelOf(e);
   }
 
+  // A vector that is shown as it is must be grouped as it is.
+  void EnterGroup(sql::GroupItem* item) override {
+    if (item->expr != nullptr && IsVector(*item->expr)) shown_vector_ = item->expr.get();
+  }
+
   // What has to be seen before the operands are translated.
   void EnterExpr(ExprPtr* e) override {
     Expr& node = **e;
@@ -199,8 +204,9 @@ class Translation final : public sql::TreeWalk {
     const std::string name = table->kind == Kind::kTable ? table->table : table->function->name;
     if (table->schema.empty() && name.starts_with("pg_")) table->schema = "pg_catalog";
     if (table->kind == Kind::kFunction && name == "unnest") return ZipArrays(table);
-    if (table->kind == Kind::kFunction && name == "string_to_array") {
-      return Derive(table, name, "SELECT $1", {&table->function, 1});
+    if (table->kind == Kind::kFunction && table->function->args.empty() &&
+        !CatalogFunction(name, 0).empty()) {
+      return Derive(table, name, fmt::format("SELECT {}()", name), {});
     }
     if (!IsAmong(table->schema, "pg_catalog information_schema")) return;
     reads_catalog_ = true;

@@ -3,9 +3,31 @@
 
 #include <utility>
 
+#include "expr/functions.h"
 #include "sql/bridge.h"
 
 namespace kalamdb::sql {
+namespace {
+
+// A query of full-text search has a form of its own in FROM: see TakeNamedQuery. In PostgreSQL
+// json_object_keys gives rows, and here an array.
+bool GivesOneValue(const Expr& call) {
+  const expr::FunctionInfo* function = expr::FindFunction(call.name);
+  return call.kind == ExprKind::kCall && function != nullptr &&
+         function->kind == expr::FunctionKind::kScalar && !call.name.ends_with("tsquery") &&
+         !call.name.ends_with("_object_keys");
+}
+
+// FROM f(x) becomes FROM LATERAL (SELECT f(x) AS f) f.
+void MakeOneRow(TableRef* table) {
+  if (table->alias.empty()) table->alias = table->function->name;
+  table->kind = TableRef::Kind::kSubquery;
+  table->lateral = !table->function->args.empty();
+  table->subquery = std::make_unique<Select>();
+  table->subquery->items.push_back({std::move(table->function), table->alias});
+}
+
+}  // namespace
 
 SelectPtr Bridge::ToSubquery(const PgNode* node) {
   if (CaseOf(node) != PG_QUERY__NODE__NODE_SELECT_STMT) {
@@ -323,12 +345,17 @@ TableRefPtr Bridge::ToTableFunction(const PgQuery__RangeFunction& m) {
   // A list of the call and its column definitions.
   const PgNodes item = ItemsOf(m.functions[0]);
   const PgNode* call = item.empty() ? nullptr : item[0];
-  if (CaseOf(call) != PG_QUERY__NODE__NODE_FUNC_CALL) {
+  if (CaseOf(call) == PG_QUERY__NODE__NODE_FUNC_CALL) {
+    table->function = ToCall(*call->func_call);
+  } else if (CaseOf(call) == PG_QUERY__NODE__NODE_SQLVALUE_FUNCTION) {
+    table->function = ToExpr(call);
+  } else {
     Unsupported("a FROM item that is no table, query or function");
-    return table;
   }
-  table->function = ToCall(*call->func_call);
   TakeAlias(m.alias, table.get());
+  if (!failed() && !table->with_ordinality && GivesOneValue(*table->function)) {
+    MakeOneRow(table.get());
+  }
   return table;
 }
 

@@ -18,6 +18,7 @@ class TreeWalk {
  protected:
   // Before the parts of a node are visited, and afterwards. What a Leave puts in is not visited.
   virtual void EnterItem(SelectItem*) {}
+  virtual void EnterGroup(GroupItem*) {}
   virtual void EnterExpr(ExprPtr*) {}
   virtual void LeaveExpr(ExprPtr*) {}
   virtual void LeaveTable(TableRef*) {}
@@ -33,7 +34,10 @@ class TreeWalk {
   void Walk(OrderItem* item) { Walk(&item->expr); }
   void Walk(Assignment* assignment) { Walk(&assignment->value); }
   void Walk(CommonTable* table) { Walk(&table->query); }
-  void Walk(GroupItem* item) { WalkEach(item->expr, item->sets); }
+  void Walk(GroupItem* item) {
+    EnterGroup(item);
+    WalkEach(item->expr, item->sets);
+  }
   template <typename Node>
   void Walk(std::vector<Node>* nodes) {
     for (Node& node : *nodes) Walk(&node);

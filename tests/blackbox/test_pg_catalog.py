@@ -99,6 +99,12 @@ class TestCatalog(PgTest):
         self.assertEqual(self.rows("SELECT typname[0] FROM pg_type WHERE typname IN ('int4', '_int4') ORDER BY 1"), [("_",), ("i",)])
         self.assertEqual(self.rows("SELECT proargnames[1], array_length(proargmodes, 1) FROM pg_proc"), [])
 
+    def test_what_sequelize_and_typeorm_begin_with(self):
+        self.db.execute("SET TIME ZONE INTERVAL '+00:00' HOUR TO MINUTE")
+        self.assertEqual(self.rows("SELECT * FROM current_schema()"), [("public",)])
+        self.assertIn("PostgreSQL", self.rows("SELECT version FROM version()")[0][0])
+        self.assertIn(("1",), self.rows("SELECT ix.indkey FROM pg_index ix GROUP BY ix.indkey"))
+
     def test_keys_in_the_standard_views(self):
         self.assertEqual(self.rows("SELECT k.column_name, u.table_name, u.column_name FROM information_schema.table_constraints c "
                                    "JOIN information_schema.key_column_usage k USING (constraint_name) JOIN "

@@ -464,3 +464,26 @@ query
 SELECT j FROM t
 ----
 {"b":1,"seen":true}
+
+# A function that gives one value is a table of one row.
+query
+SELECT * FROM upper('a'), length('abc') AS n, current_catalog
+----
+A|3|kalam
+
+query
+SELECT i, twice FROM generate_series(1, 2) i, repeat('x', i::int * 2) twice ORDER BY i
+----
+1|xx
+2|xxxx
+
+# A bare text takes the type of the timestamp beside it.
+query
+SELECT TIMESTAMP '2024-01-03 12:00' - '2024-01-01' > INTERVAL '2 days', '2024-01-03' - TIMESTAMP '2024-01-01' = INTERVAL '2 days'
+----
+true|true
+
+query
+SELECT count(*) FROM generate_series(DATE '2024-01-01', '2024-01-02 12:00', '12 hours')
+----
+4
