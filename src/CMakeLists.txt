@@ -84,7 +84,7 @@ kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libminizip.a libz.a
 kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
          SELDOM external_link issuers key_set "login_.*" "password.*" scram)
 kdb_room(query DEPS sql cold vectors shard catalog
-         SELDOM assigned_literals clone_ast explanation expr_text grouping_plan interval_text parameter_types row_explain view)
+         SELDOM assigned_literals clone_ast explanation expr_text grouping_plan interval_text own_rows parameter_types row_explain view)
 kdb_room(system DEPS query auth topics jobs config
          SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
 kdb_room(ddl DEPS query auth jobs config

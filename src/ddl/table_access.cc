@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "query/own_rows.h"
 #include "sql/names.h"
-#include "storage/keys.h"
 
 namespace kalamdb::ddl {
 
@@ -41,22 +41,8 @@ Status CheckMayAlter(const Deps& deps, const Scope& scope, const catalog::TableI
                  : Unauthorized("Insufficient privileges to alter table");
 }
 
-bool NeedsOnlyOwnRows(const Scope& scope, const catalog::TableInfo& table) {
-  return scope.role < Role::kService && table.owned();
-}
-
 Status CheckOnlyOwnRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table) {
-  if (!NeedsOnlyOwnRows(scope, table)) return {};
-  const std::string all = storage::TablePrefix(table.id);
-  const std::string own = storage::OwnerPrefix(table.id, scope.user);
-  storage::Iterator it = deps.sources.store->NewIterator(storage::Family::kRows, all,
-                                                         storage::PrefixEnd(all), nullptr);
-  it.SeekToFirst();
-  if (it.Valid() && it.key().starts_with(own)) it.Seek(storage::PrefixEnd(own));
-  KDB_RETURN_IF_ERROR(it.status());
-  if (!it.Valid()) return {};
-  return PermissionDenied(fmt::format("Others keep rows in {}: changing it takes a service account",
-                                      table.qualified()));
+  return query::CheckOnlyOwnRows(*deps.sources.store, scope.user, scope.role, table);
 }
 
 Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,

@@ -7,6 +7,7 @@
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
 #include "query/dml_target.h"
+#include "query/own_rows.h"
 #include "shard/counters.h"
 
 #include <fmt/format.h>
@@ -140,8 +141,8 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
   const bool judges = stays && judged_.contains(id);
   // The written rows may be a copy of the dropped data, and would miss the writes of others.
   const bool relies = relied_on_.contains(id) || (work_.rows() > 0 && DropsValues(table));
-  const bool needs_own_rows =
-      NeedsOnlyOwnRows(caller, *table.committed) && (judges || !OnlyReferrersDiffer(table));
+  const bool needs_own_rows = query::NeedsOnlyOwnRows(caller.role, *table.committed) &&
+                              (judges || !OnlyReferrersDiffer(table));
   if (!presents && !judges && !relies && !needs_own_rows) return {};
   shard::RowCommand& unwritten = rows->emplace_back();
   unwritten.table = table.committed;

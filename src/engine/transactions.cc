@@ -57,8 +57,9 @@ Status TransactionBook::TakePlace(OpenTransaction* t) {
     ++theirs;
     t->memory = other->memory;
   }
-  if (theirs >= (t->role >= Role::kService ? kMaxOfService : kMaxOfAccount) ||
-      lasting_ >= kMaxLasting) {
+  const bool trusted = t->role >= Role::kService;
+  if (theirs >= (trusted ? kMaxOfService : kMaxOfAccount) ||
+      lasting_ >= (trusted ? kMaxLasting : kMaxLasting - kMaxOfService)) {
     return {ErrorCode::kTooMany, "Too many transactions are open. Commit them, or roll them back."};
   }
   if (t->memory == nullptr && deps_.memory != nullptr) {

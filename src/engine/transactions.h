@@ -78,7 +78,8 @@ struct TransactionDeps {
 // Thread-safe.
 class TransactionBook {
  public:
-  // Limits on multi-request transactions: per account, and in total.
+  // Limits on multi-request transactions: per account, and in total. The last kMaxOfService
+  // places are not for the role `user`.
   static constexpr size_t kMaxOfAccount = 32;
   static constexpr size_t kMaxOfService = 256;  // service and higher roles use connection pools
   static constexpr size_t kMaxLasting = 1024;

@@ -3,12 +3,32 @@
 #include <fmt/format.h>
 
 #include "query/binder.h"
+#include "query/own_rows.h"
 #include "shard/counters.h"
 #include "sql/lexer.h"
 #include "sql/names.h"
 #include "sql/parser.h"
 
 namespace kalamdb::query {
+namespace {
+
+// Moving a sequence changes what others can insert into the tables that use it.
+Status CheckOnlyOwnUse(const Sources& sources, const expr::EvalFrame& frame,
+                       const catalog::SequenceInfo& sequence) {
+  Status allowed;
+  KDB_RETURN_IF_ERROR(sources.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+    const auto uses = [&](const catalog::ColumnSequence& its) {
+      return its.sequence.ns == sequence.ns && its.sequence.name == sequence.name;
+    };
+    if (std::ranges::any_of(table.sequences, uses)) {
+      allowed = CheckOnlyOwnRows(*sources.store, frame.user, frame.role, table);
+    }
+    return allowed.ok();
+  }));
+  return allowed;
+}
+
+}  // namespace
 
 bool MayUse(const catalog::SequenceInfo& sequence, std::string_view user, Role role,
             SequenceUse use) {
@@ -48,6 +68,7 @@ Result<int64_t> Sequences::Next(const expr::EvalFrame& frame, std::string_view n
 Status Sequences::Set(const expr::EvalFrame& frame, std::string_view name, int64_t value,
                       bool given) const {
   KDB_ASSIGN_OR_RETURN(const auto sequence, Find(frame, name, SequenceUse::kChange));
+  if (frame.role < Role::kService) KDB_RETURN_IF_ERROR(CheckOnlyOwnUse(sources_, frame, sequence));
   return sources_.counters->Set(sequence, value, given);
 }
 

@@ -270,6 +270,13 @@ class TestMeanings(PgTest):
         ann.execute("BEGIN; DROP TABLE children; COMMIT")
         self.assertEqual(self.state("SELECT * FROM children"), "42P01")
 
+    def test_a_user_moves_the_sequence_of_a_table_only_while_nobody_else_has_rows(self):
+        ann, bob = self.session("ann"), self.session("bob")
+        ann.execute("CREATE TABLE tickets (id BIGSERIAL PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")
+        ann.execute("SELECT setval('tickets_id_seq', 5)")
+        self.assertEqual(bob.execute("INSERT INTO tickets (v) VALUES ('a') RETURNING id").fetchall(), [(6,)])
+        self.assertEqual(self.state("SELECT setval('tickets_id_seq', 1)", db=ann), "42501")
+
     def test_a_type_that_is_not_supported_says_so(self):
         self.assertEqual(self.state("SELECT 1::money"), "0A000")
 

@@ -124,5 +124,12 @@ TEST_F(TransactionBookTest, AnAccountHasSoManyAndNoMore) {
   EXPECT_TRUE(book_->Begin("bob", Role::kUser, true).ok());
 }
 
+TEST_F(TransactionBookTest, OrdinaryAccountsLeavePlacesToServices) {
+  constexpr size_t kTheirs = TransactionBook::kMaxLasting - TransactionBook::kMaxOfService;
+  for (size_t i = 0; i < kTheirs; ++i) Lasting(std::to_string(i));
+  EXPECT_EQ(book_->Begin("ann", Role::kUser, true).code(), ErrorCode::kTooMany);
+  EXPECT_TRUE(book_->Begin("shop", Role::kService, true).ok());
+}
+
 }  // namespace
 }  // namespace kalamdb::engine
