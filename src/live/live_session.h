@@ -49,7 +49,7 @@ class LiveSession final : public Session {
   [[nodiscard]] bool closing() const { return closing_; }
   void EndForRights();
   [[nodiscard]] const std::string& user() const override { return identity_.user; }
-  [[nodiscard]] Role role() const { return identity_.role; }
+  [[nodiscard]] Role role() const override { return identity_.role; }
   [[nodiscard]] std::string connection_id() const;  // 32 hexadecimal digits
   [[nodiscard]] LiveInfo Info(const Subscription& s) const;
   [[nodiscard]] const std::vector<std::shared_ptr<Subscription>>& subscriptions() const {

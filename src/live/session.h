@@ -102,6 +102,7 @@ class Session {
   virtual void OnClosed() = 0;
   // The client's user; empty before authentication.
   [[nodiscard]] virtual const std::string& user() const = 0;
+  [[nodiscard]] virtual Role role() const = 0;
 };
 
 // What the session must know of its upgrade request.

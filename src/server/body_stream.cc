@@ -5,11 +5,11 @@
 namespace kalamdb::server {
 
 BodyStream::BodyStream(std::unique_ptr<BodyReader> reader, engine::WorkerPool* workers,
-                       std::string account, std::shared_ptr<MemoryBudget> memory, Response busy)
+                       std::string account, MemorySource memory, Response busy)
     : reader_(std::move(reader)),
       workers_(workers),
       account_(std::move(account)),
-      budget_(std::move(memory)),
+      source_(std::move(memory)),
       busy_(std::move(busy)) {}
 
 BodyStream::~BodyStream() {
@@ -25,7 +25,7 @@ void BodyStream::Append(std::string bytes) {
   if (bytes.empty()) return;
   std::unique_lock lock(mutex_);
   if (dropped_) return;
-  if (memory_.Resize(budget_, memory_.bytes() + bytes.capacity() + sizeof bytes)) {
+  if (memory_.Resize(source_, memory_.bytes() + bytes.capacity() + sizeof bytes)) {
     pieces_.push_back(std::move(bytes));
     lock.unlock();
     if (Schedule()) return;

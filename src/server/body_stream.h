@@ -34,7 +34,7 @@ class BodyStream final : public std::enable_shared_from_this<BodyStream> {
 
   // `workers` outlives the loop. `busy`: the answer when no memory or no worker is to be had.
   BodyStream(std::unique_ptr<BodyReader> reader, engine::WorkerPool* workers, std::string account,
-             std::shared_ptr<MemoryBudget> memory, Response busy);
+             MemorySource memory, Response busy);
   ~BodyStream();
 
   // Before the first byte. `wake` is called on `loop` when there is room again, or a refusal.
@@ -60,7 +60,7 @@ class BodyStream final : public std::enable_shared_from_this<BodyStream> {
   std::unique_ptr<BodyReader> reader_;  // of the worker; null once it is done
   engine::WorkerPool* const workers_;
   const std::string account_;
-  const std::shared_ptr<MemoryBudget> budget_;
+  const MemorySource source_;
   const Response busy_;
   std::shared_ptr<IoLoop> loop_;
   std::function<void()> wake_;  // of the loop's thread

@@ -94,7 +94,7 @@ void HttpConnection::HandleWithBody(Exchange* exchange, const Route* route, std:
   const auto handle = [&](std::string_view decoded) {
     exchange->body = decoded;
     if (decoded.size() > std::max(kSmallBody, exchange->memory.bytes()) &&
-        !exchange->memory.Resize(MemoryFor(*loop_->context(), exchange->head), decoded.size())) {
+        !exchange->memory.Resize(MemoryFor(*exchange), decoded.size())) {
       return OnAnswer(route->RefuseBody(*exchange, BodyFault::kNoMemory));
     }
     route->Handle(exchange);
@@ -121,7 +121,9 @@ void HttpConnection::HandleWithBody(Exchange* exchange, const Route* route, std:
 
 std::optional<Response> HttpConnection::CheckArrival() {
   Pending& p = *pending_;
-  if (!p.memory.Resize(MemoryFor(*loop_->context(), p.exchange.head), p.held())) {
+  const MemorySource source =
+      p.reading_body() ? MemoryFor(p.exchange) : loop_->context()->request_memory.OfAddress(peer_);
+  if (!p.memory.Resize(source, p.held())) {
     return p.reading_body() ? p.route->RefuseBody(p.exchange, BodyFault::kNoMemory)
                             : Response::Empty(503);
   }

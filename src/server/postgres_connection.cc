@@ -291,9 +291,11 @@ void PostgresConnection::ChooseWait() {
     return;
   }
   const size_t held = kept_.capacity() > kSmallPgMessage ? kept_.capacity() : 0;
-  const std::shared_ptr<MemoryBudget>& budget =
-      session_ != nullptr ? session_->account().memory : loop_->context()->request_memory;
-  if (held != memory_.bytes() && !memory_.Resize(budget, held)) {
+  const auto source = [this] {
+    return session_ != nullptr ? MemorySource{session_->account().memory, nullptr}
+                               : loop_->context()->request_memory.OfAddress(peer_);
+  };
+  if (held != memory_.bytes() && !memory_.Resize(source(), held)) {
     std::string().swap(kept_);
     Refuse("53200", "too many large messages at once; try again");
     if (FlushAnswers()) ChooseWait();

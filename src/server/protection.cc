@@ -4,7 +4,7 @@
 #include "base/error_words.h"
 #include "base/sha256.h"
 #include "server/bearer.h"
-
+#include "server/route.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -55,9 +55,11 @@ std::optional<cluster::Ticket> TicketOf(const ServerContext& context,
                               context.deps.cluster->options().key);
 }
 
-const std::shared_ptr<MemoryBudget>& MemoryFor(const ServerContext& context,
-                                               const net::RequestHead& head) {
-  return IsFromNode(context, head) ? context.node_memory : context.request_memory;
+MemorySource MemoryFor(const Exchange& x) {
+  if (IsFromNode(*x.context, x.head)) return {x.context->node_memory, nullptr};
+  const RequestMemory& memory = x.context->request_memory;
+  return x.identity.role == Role::kAnonymous ? memory.OfAddress(x.client)
+                                             : memory.OfAccount(x.identity.user, x.identity.role);
 }
 
 size_t LimitBody(const ServerContext& context, const net::RequestHead& head, size_t limit) {

@@ -11,13 +11,13 @@
 
 namespace kalamdb::server {
 
+struct Exchange;
 struct ServerContext;
 
 // Whether another node of the cluster has sent it: limits are for clients.
 bool IsFromNode(const ServerContext& context, const net::RequestHead& head);
 // What the body of a request counts against.
-const std::shared_ptr<MemoryBudget>& MemoryFor(const ServerContext& context,
-                                               const net::RequestHead& head);
+MemorySource MemoryFor(const Exchange& exchange);
 // The ticket of a request that another node has forwarded.
 std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const net::RequestHead& head);
 // The size limit of a body, also after unpacking, for a route whose own limit is `limit`.

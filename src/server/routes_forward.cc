@@ -27,13 +27,17 @@ bool IsDownload(const net::RequestHead& head) {
                              [&](std::string_view p) { return head.path().starts_with(p); });
 }
 
-// Whose share of the threads a request takes. The leader judges the token again.
+// Names the account whose share of the memory and the threads a request takes, if its token is
+// good. The leader judges the token again.
+void Identify(Exchange* x) {
+  const auto token = BearerToken(x->head.value(net::Header::kAuthorization));
+  if (!token) return;
+  auth::TokenCheck check = x->context->deps.authenticator->CheckAccessToken(*token);
+  if (check.ok()) x->identity = std::move(check.identity);
+}
+
 std::string ShareOf(const Exchange& x) {
-  if (const auto token = BearerToken(x.head.value(net::Header::kAuthorization))) {
-    const auth::TokenCheck check = x.context->deps.authenticator->CheckAccessToken(*token);
-    if (check.ok()) return "account " + check.identity.user;
-  }
-  return x.network();
+  return x.identity.user.empty() ? x.network() : "account " + x.identity.user;
 }
 
 // The leader does not hold a forwarded fetch of a topic, for that would hold a thread here. This
@@ -106,6 +110,7 @@ class ForwardRoute final : public Route {
   std::optional<Response> Admit(Exchange* x) const override {
     const net::RequestHead& head = x->head;
     if (IsForAuth(head) || (!head.chunked && head.content_length <= AuthRoute::kMaxBody)) {
+      Identify(x);
       return std::nullopt;
     }
     if (auto refusal = RequireBearer(x)) return refusal;

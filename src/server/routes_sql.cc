@@ -43,7 +43,7 @@ class SqlRoute final : public Route {
     return std::make_shared<BodyStream>(
         MakeSqlFormReader(x->context, head.value(net::Header::kContentType), CallerOf(*x),
                           x->started_micros, limit),
-        x->context->deps.uploads, x->identity.user, x->context->request_memory, std::move(busy));
+        x->context->deps.uploads, x->identity.user, MemoryFor(*x), std::move(busy));
   }
 
   [[nodiscard]] size_t body_limit(const net::RequestHead& head) const override {
@@ -154,7 +154,9 @@ class SqlRoute final : public Route {
       return Refuse(asked, 400, "INVALID_INPUT", "Content-Encoding is not understood");
     }
     MemoryShare memory;
-    if (!memory.Resize(asked.context->request_memory, plain.size())) {
+    const engine::SqlRequest& caller = asked.request;
+    if (!memory.Resize(asked.context->request_memory.OfAccount(caller.user, caller.role),
+                       plain.size())) {
       return Refuse(asked, 503, "INTERNAL_ERROR", "Too many large requests at once; try again");
     }
     Read(std::move(asked), plain, std::move(memory));

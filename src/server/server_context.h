@@ -15,6 +15,7 @@
 #include "server/live_tickets.h"
 #include "server/postgres_sessions.h"
 #include "server/rate_limiter.h"
+#include "server/request_memory.h"
 
 namespace kalamdb::server {
 
@@ -39,7 +40,7 @@ struct ServerContext {
   ConnectionCounts http_connections;
   LiveTickets live_tickets;
   PostgresSessions postgres_sessions{config.postgres.max_session_memory_bytes};
-  const std::shared_ptr<MemoryBudget> request_memory;
+  const RequestMemory request_memory;
   // For the messages of a cluster, which clients must not crowd out; null without one.
   const std::shared_ptr<MemoryBudget> node_memory;
   const std::shared_ptr<StagingBudget> staging;  // uploads may outlive the server

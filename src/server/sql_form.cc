@@ -83,7 +83,8 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
     if (file_ != nullptr) return AddToFile(bytes);
     if (field_ == nullptr) return {};
     if (memory_.bytes() + bytes.size() > most_text_) return TooMuchText();
-    if (!memory_.Resize(context_->request_memory, memory_.bytes() + bytes.size())) {
+    if (!memory_.Resize(context_->request_memory.OfAccount(request_.user, request_.role),
+                        memory_.bytes() + bytes.size())) {
       return {ErrorCode::kUnavailable, "Too many large requests at once; try again"};
     }
     field_->append(bytes);

@@ -57,7 +57,11 @@ bool WsConnection::CountHeld() {
     return true;
   }
   if (memory_ == nullptr) memory_ = std::make_unique<MemoryShare>();
-  return memory_->Resize(loop_->context()->request_memory, reader_.held());
+  const RequestMemory& all = loop_->context()->request_memory;
+  const bool known = session_ && !session_->user().empty();
+  return memory_->Resize(
+      known ? all.OfAccount(session_->user(), session_->role()) : all.OfAddress(client_),
+      reader_.held());
 }
 
 void WsConnection::Receive(char* bytes, size_t size) {
