@@ -46,6 +46,7 @@ Result<HttpResponse> HttpClient::Send(const HttpRequest& request) {
       KDB_ASSIGN_OR_RETURN(
           socket_, Socket::Connect(endpoint_, std::min(timeouts_.connect, timeouts_.request),
                                    interrupt_fd_));
+      if (timeouts_.delivery.count() != 0) socket_.LimitDelivery(timeouts_.delivery);
     }
     reached_ = true;
     bool unanswered = false;

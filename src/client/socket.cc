@@ -195,6 +195,11 @@ bool Socket::IsStale() {
   return !(n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK));
 }
 
+void Socket::LimitDelivery(std::chrono::milliseconds time) {
+  const auto millis = static_cast<unsigned>(time.count());
+  setsockopt(fd_, IPPROTO_TCP, TCP_USER_TIMEOUT, &millis, sizeof millis);
+}
+
 void Socket::EndSending() { shutdown(fd_, SHUT_WR); }
 
 void Socket::Close() {

@@ -49,6 +49,8 @@ class Socket {
   // again.
   [[nodiscard]] bool IsStale();
   [[nodiscard]] bool IsOpen() const { return fd_ >= 0; }
+  // The connection fails when the peer takes none of the sent bytes for this long.
+  void LimitDelivery(std::chrono::milliseconds time);
   // Tells the peer that nothing more is sent. Reading goes on.
   void EndSending();
   void Close();

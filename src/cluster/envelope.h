@@ -20,9 +20,10 @@ struct Envelope {
   uint64_t term = 0, leader = 0;  // as far as the sender knows
   // The last entry that the sender has applied, if it follows. Otherwise the last committed one.
   uint64_t reached = 0;
-  int64_t stamp = 0;     // when it was sent, in milliseconds of the sender's clock
-  int64_t confirms = 0;  // the receiver's newest `stamp` that the sender has worked on
-  std::string address;   // URL of the sender's API
+  int64_t stamp = 0;  // when it was sent, in milliseconds of the sender's clock
+  // The receiver's newest `stamp` that the sender has worked on; 0 from a leader without a lease.
+  int64_t confirms = 0;
+  std::string address;  // URL of the sender's API
   std::vector<std::string> messages;
 
   [[nodiscard]] bool follows() const { return leader != 0 && leader != from; }

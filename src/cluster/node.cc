@@ -136,6 +136,7 @@ void Node::Work(int64_t now) {
   Tend(now);
   Compact(now);
   Publish();
+  read_barrier_.OnApplied(applied_);
 }
 
 bool Node::Handle(const Arrival& arrival, int64_t now) {
@@ -148,7 +149,14 @@ bool Node::Handle(const Arrival& arrival, int64_t now) {
   }
   {
     const std::lock_guard lock(inbox_mutex_);
-    contacts_[from].stamp = arrival.envelope.stamp;
+    Contacts::Contact& contact = contacts_[from];
+    contact.stamp = arrival.envelope.stamp;
+    published_.committed = committed_;  // Wrap must not confirm this stamp with an older one
+    if (arrival.envelope.leader == options_.id) {
+      // A node on a slow link cannot apply what it has not got.
+      const uint64_t due = std::min(committed_, replica_->match(from));
+      contact.progress.Update(arrival.envelope.reached, due, now);
+    }
   }
   if (std::exchange(answers_, 0) != 0) {
     Publish();
@@ -205,7 +213,8 @@ void Node::Tend(int64_t now) {
     if (duty_ == Duty::kLead) SetDuty(Duty::kFollow);
     TendReaders();
     if (replica_->leader() != 0 &&
-        std::exchange(greeted_in_, replica_->term()) != replica_->term()) {
+        (std::exchange(greeted_in_, replica_->term()) != replica_->term() ||
+         read_barrier_.TakeQuestion())) {
       if (PeerLink* const link = LinkTo(replica_->leader()); link != nullptr) link->Send({});
     }
     return AskToJoin(now);
@@ -265,6 +274,7 @@ void Node::Publish() {
     led_at_ = std::max(led_at_, leader->heard);
     caught_up_ = catch_up_.Update(applied_, leader->committed, Now());
   }
+  if (served_ != epoch_) caught_up_ = false;  // that server applies nothing more
   published_ = {};
   published_.term = term_;
   published_.leader = leader_;
@@ -373,7 +383,8 @@ std::string Node::Wrap(uint64_t to, std::vector<std::string> messages) {
     envelope.leader = leader_;
     envelope.reached = envelope.follows() ? published_.applied : published_.committed;
     envelope.stamp = Now();
-    envelope.confirms = contacts_[to].stamp;
+    // A leader without a lease may not know all commits.
+    if (leader_ != options_.id || HasLease()) envelope.confirms = contacts_[to].stamp;
   }
   return EncodeEnvelope(envelope);
 }
@@ -395,9 +406,9 @@ Status Node::Enqueue(std::string_view body, Reply reply) {
   contact.address = sender.address;
   contact.heard = Now();
   if (!envelope.follows()) contact.committed = envelope.reached;
+  if (envelope.leader == sender.id) read_barrier_.OnLeader(envelope.confirms, envelope.reached);
   if (envelope.term == term_ && envelope.leader == options_.id) {
     contact.confirms = std::max(contact.confirms, envelope.confirms);
-    contact.progress.Update(envelope.reached, published_.committed, contact.heard);
   }
   arrived_.push_back({std::move(envelope), std::move(reply)});
   return {};
@@ -452,6 +463,11 @@ bool Node::IsCurrent() const {
   return caught_up_ && led_at_ != 0 && Now() < led_at_ + kSilentMillis;
 }
 
+void Node::WhenCurrent(std::function<void()> done) {
+  read_barrier_.Add(Now(), std::move(done));
+  WakeThread();
+}
+
 std::string Node::LeaderAddress() const {
   const std::lock_guard lock(inbox_mutex_);
   if (leader_ == options_.id && !may_lead_) return {};
@@ -492,10 +508,11 @@ uint64_t Node::leads_in() const {
 }
 
 void Node::ReleaseMemory() {
+  std::vector<std::unique_ptr<PeerLink>> bypasses;  // their threads are waited for outside the lock
   {
     const std::lock_guard lock(mutex_);
     replica_->ReleaseMemory();
-    for (auto& [id, link] : links_) link.bypass.reset();
+    for (auto& [id, link] : links_) bypasses.push_back(std::move(link.bypass));
   }
   if (const Status released = log_->ReleaseMemory(); !released.ok()) {
     logger_->Warn("cluster", "cannot flush the log: {}", released.message());

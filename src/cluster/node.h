@@ -27,6 +27,7 @@
 #include "cluster/leader_watch.h"
 #include "cluster/peer_link.h"
 #include "cluster/placement.h"
+#include "cluster/read_barrier.h"
 #include "cluster/stored_log.h"
 #include "shard/record_log.h"
 
@@ -91,6 +92,9 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Status Open(storage::HotStore* store);
   // The server of the last Begin takes requests.
   void OnServing();
+  // Waits until the step that the commit thread is in (SetBusy) has ended. False: it has not.
+  bool WaitForStep(std::chrono::milliseconds most);
+  [[nodiscard]] bool StoreHangs() const { return Now() - kMostStalledMillis > busy_since_; }
   // The latest term that this node has led.
   [[nodiscard]] uint64_t leads_in() const;
   [[nodiscard]] const NodeOptions& options() const { return options_; }
@@ -102,6 +106,9 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Whether this node receives changes and has all earlier ones, so that its live queries are at
   // most a few heartbeats old.
   [[nodiscard]] bool IsCurrent() const;
+  // On a follower: calls `done` once the store has all that the cluster has committed by now. It
+  // runs on any thread, and must not block. Interrupt drops it.
+  void WhenCurrent(std::function<void()> done);
   // On the leader: adds a node. Its vote counts once it has the log.
   Status Join(const Peer& peer);
   // Keeps the log from being cut for a while, because another node is copying the data.
@@ -156,7 +163,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Status Agree(shard::CommitRecord* record) override;
   Result<std::string> Next(uint64_t* position) override;
   void Interrupt() override;
-  void SetBusy(bool busy) override { busy_since_ = busy ? Now() : kNever; }
+  void SetBusy(bool busy) override;
   void OnDurable(uint64_t position) override;
   [[nodiscard]] bool WantsSync() const override { return wants_sync_; }
   void OnBehind() override;
@@ -233,6 +240,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   const int64_t started_;
   const uint64_t history_;
   LeaderWatch watch_;
+  ReadBarrier read_barrier_;  // its waits end and are dropped under mutex_
 
   // Held while the log is written: not for I/O threads.
   mutable std::mutex mutex_;
@@ -275,7 +283,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Held for moments only; taken after mutex_.
   mutable std::mutex inbox_mutex_;
   std::condition_variable wake_;  // of the thread
-  std::condition_variable released_;
+  std::condition_variable released_, step_ended_;
   // --- under inbox_mutex_
   size_t admitted_ = 0;  // requests between Admit and Release
   TicketMarks marks_;
@@ -294,6 +302,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
 
   std::atomic<int64_t> holds_log_until_ = 0;
   std::atomic<int64_t> busy_since_ = kNever;  // see SetBusy
+  std::atomic<bool> step_is_awaited_ = false;
   std::atomic<bool> met_foreign_member_ = false;
   std::atomic<bool> wants_sync_ = false;
   std::thread thread_;

@@ -126,7 +126,7 @@ uint64_t Node::Successor() const {
 }
 
 bool Node::YieldIfHung(int64_t now) {
-  if (now - kMostStalledMillis <= std::min<int64_t>(busy_since_, opens_since_)) return false;
+  if (!StoreHangs() && now - kMostStalledMillis <= opens_since_) return false;
   const uint64_t successor = Successor();
   if (successor == 0) return false;
   logger_->Repeated(LogLevel::kError, "cluster",

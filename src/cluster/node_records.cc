@@ -104,6 +104,7 @@ Result<std::string> Node::Next(uint64_t* position) {
   std::unique_lock lock(mutex_);
   for (;;) {
     applied_ = *position;
+    read_barrier_.OnApplied(applied_);
     changed_.wait(lock,
                   [&] { return committed_ > *position || interrupted_ || !Serves(Duty::kFollow); });
     if (interrupted_ || !Serves(Duty::kFollow)) {
@@ -142,7 +143,25 @@ Result<std::string> Node::Next(uint64_t* position) {
 void Node::Interrupt() {
   const std::lock_guard lock(mutex_);
   interrupted_ = true;
+  read_barrier_.Clear();
   changed_.notify_all();
+}
+
+void Node::SetBusy(bool busy) {
+  busy_since_ = busy ? Now() : kNever;
+  if (!step_is_awaited_) return;
+  const std::lock_guard lock(inbox_mutex_);
+  step_ended_.notify_all();
+}
+
+bool Node::WaitForStep(std::chrono::milliseconds most) {
+  std::unique_lock lock(inbox_mutex_);
+  step_is_awaited_ = true;
+  const int64_t step = busy_since_;
+  const bool ended =
+      step == kNever || step_ended_.wait_for(lock, most, [&] { return busy_since_ != step; });
+  step_is_awaited_ = false;
+  return ended;
 }
 
 void Node::OnDurable(uint64_t position) {

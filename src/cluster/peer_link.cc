@@ -23,6 +23,8 @@ constexpr size_t kMaxWaitingMessages = 4096;
 constexpr size_t kBytesPerMilli = 500;
 // A smaller request that takes long shows a broken connection, not a slow one.
 constexpr size_t kLargeBytes = 32 << 10;
+// One failure is usual: the other node has restarted.
+constexpr int kMostLargeFailures = 2;
 // After a failure nothing is tried for this long.
 constexpr milliseconds kPause{100};
 // Between an answer of a trailing node and the next request. A commit waits at most this much
@@ -33,6 +35,7 @@ client::Timeouts LinkTimeouts() {
   client::Timeouts t;
   t.connect = milliseconds(1000);
   t.request = t.receive = milliseconds(5000);
+  t.delivery = milliseconds(1500);
   t.send = std::chrono::hours(1);  // the time of the whole request bounds it
   return t;
 }
@@ -84,7 +87,7 @@ size_t PeerLink::Room() {
 
 bool PeerLink::IsHeldUp(milliseconds time) {
   const std::lock_guard lock(mutex_);
-  return carries_large_ && sent_bytes_ >= kLargeBytes &&
+  return large_failures_ < kMostLargeFailures && sent_bytes_ >= kLargeBytes &&
          std::chrono::steady_clock::now() >= sent_at_ + time;
 }
 
@@ -125,7 +128,9 @@ void PeerLink::Run() {
     bool reachable = false;
     {
       const std::lock_guard lock(mutex_);
-      if (std::exchange(sent_bytes_, 0) >= kLargeBytes) carries_large_ = arrived;
+      if (std::exchange(sent_bytes_, 0) >= kLargeBytes) {
+        large_failures_ = arrived ? 0 : std::min(large_failures_ + 1, kMostLargeFailures);
+      }
       reachable = std::exchange(reachable_, arrived);
     }
     if (arrived) {

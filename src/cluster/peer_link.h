@@ -45,7 +45,7 @@ class PeerLink {
   // The bytes that may be sent before the node has answered; 0 while it is not reached.
   [[nodiscard]] size_t Room();
   // Whether a large request has held up all other messages for this long. False while large
-  // requests fail, so that a leader whose entries do not arrive loses the lead.
+  // requests keep failing, so that a leader whose entries do not arrive loses the lead.
   [[nodiscard]] bool IsHeldUp(std::chrono::milliseconds time);
   // A trailing node (catch_up.h) gets fewer and larger requests.
   void SetTrailing(bool trailing);
@@ -67,9 +67,9 @@ class PeerLink {
   size_t waiting_bytes_ = 0;
   size_t sent_bytes_ = 0;  // of the request that is not answered yet
   std::chrono::steady_clock::time_point sent_at_;
-  bool carries_large_ = true;  // the last large request was answered
-  bool reachable_ = true;      // the last request was answered
-  bool idle_ = false;          // the thread waits for a message
+  int large_failures_ = 0;  // of requests, in a row
+  bool reachable_ = true;   // the last request was answered
+  bool idle_ = false;       // the thread waits for a message
   bool trailing_ = false;
   bool stopping_ = false;
 

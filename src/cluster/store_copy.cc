@@ -203,10 +203,8 @@ class Fetch {
       KDB_RETURN_IF_ERROR(file.Write(piece));
       from += piece.size();
       // One sync for a whole file would hold up every other sync on this disk.
-      if (from < size && fdatasync(file.fd) != 0)
-        return FileError("sync", path, {errno, std::generic_category()});
+      if (fsync(file.fd) != 0) return FileError("sync", path, {errno, std::generic_category()});
     }
-    if (fsync(file.fd) != 0) return FileError("sync", path, {errno, std::generic_category()});
     return SyncPath(path.parent_path());
   }
 

@@ -105,9 +105,8 @@ void Delivery::Begin(const SubscriptionPtr& s) {
       page.known_until.reset();
       s->resume_too_old = true;
     } else {
-      // Another node has shown the client more than this one knows yet. Those changes must not be
-      // sent again, or the client would take an old version for the newest. No node is ahead of its
-      // clock.
+      // Nothing at or below `from` is sent, also if that lies ahead of the store. No real _seq is
+      // far ahead of the clock.
       const int64_t now = deps().clock->WallMillis() + IdSource::kMostAheadMillis;
       s->boundary = std::max(s->boundary, std::min(page.after, SnowflakeFloor(now)));
       page.boundary = s->boundary;

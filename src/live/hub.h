@@ -59,6 +59,9 @@ struct HubDeps {
   // After a refusal of run_blocking: calls `f` once, on any thread, when the queue has room again.
   // False when that would never come. `f` only posts to a loop. May be empty.
   std::function<bool(std::function<void()> f)> when_worker_free;
+  // In a cluster: calls `f` once, on any thread, when the store has all that any node may have
+  // shown by now. `f` only posts to a loop. Empty on a single server.
+  std::function<void(std::function<void()> f)> when_current;
   // Called for every change and every message except heartbeats, so that the server knows that it
   // is not idle. May be empty.
   std::function<void()> on_activity;

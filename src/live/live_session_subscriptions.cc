@@ -35,9 +35,37 @@ void LiveSession::Subscribe(ClientMessage message) {
                               kMaxLiveSqlBytes));
     return;
   }
+  if (message.options && message.options->from && deps().when_current) {
+    return SubscribeWhenCurrent(std::move(message));
+  }
+  BindAndSubscribe(std::move(message));
+}
+
+void LiveSession::BindAndSubscribe(ClientMessage message) {
   Refusal refusal;
   SubscriptionQueryPtr query = Bind(message, &refusal);
   FinishSubscribe(std::move(message), std::move(query), refusal);
+}
+
+void LiveSession::WaitForSubscription() {
+  waiting_ = std::make_unique<Waiting>();
+  waiting_->most = kMostBehind;
+  waiting_->most_bytes = kMostBehindBytes;
+}
+
+void LiveSession::SubscribeWhenCurrent(ClientMessage message) {
+  WaitForSubscription();
+  waiting_->messages.push_back(std::move(message));
+  deps().when_current([this, alive = delivery_.Alive(), loop = loop_->loop()] {
+    loop->Post([this, alive] {
+      if (!*alive) return;
+      const std::lock_guard lock(loop_->mutex);
+      const std::unique_ptr<Waiting> waited = std::move(waiting_);
+      if (!closing_) BindAndSubscribe(std::move(waited->messages.front()));
+      waited->messages.erase(waited->messages.begin());
+      HandleWaiting(waited.get());
+    });
+  });
 }
 
 SubscriptionQueryPtr LiveSession::Bind(const ClientMessage& message, Refusal* refusal) const {
@@ -47,9 +75,7 @@ SubscriptionQueryPtr LiveSession::Bind(const ClientMessage& message, Refusal* re
 }
 
 void LiveSession::BindElsewhere(ClientMessage message) {
-  waiting_ = std::make_unique<Waiting>();
-  waiting_->most = kMostBehind;
-  waiting_->most_bytes = kMostBehindBytes;
+  WaitForSubscription();
   auto shared = std::make_shared<ClientMessage>(std::move(message));
   const bool taken = deps().run_blocking(
       identity_.user,

@@ -142,7 +142,21 @@ void Assembly::Impl::Stop() {
 
 void Assembly::Stop() { impl_->Stop(); }
 
+// Stopping waits for the commit thread. If that hangs, the server keeps taking the messages of other
+// nodes until it moves again: they may need this node's log for their majority.
+void Assembly::Impl::WaitForHungStore() {
+  constexpr std::chrono::milliseconds kUsualStep{250};
+  if (node->WaitForStep(kUsualStep)) return;
+  log->Warn("cluster", "this node waits for its store before it takes up its next role");
+  http->EndSessions();
+  jobs->Stop();
+  stops = "commits";
+  while (!node->WaitForStep(std::chrono::hours(1))) {
+  }
+}
+
 void Assembly::StopForNext(Succession* next) {
+  impl_->WaitForHungStore();
   impl_->next = next;
   impl_->Stop();
   impl_->store->set_cold_rows(nullptr);

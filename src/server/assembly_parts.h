@@ -117,6 +117,7 @@ struct Assembly::Impl final : shard::CommitObserver {
   ~Impl() override { Stop(); }
   Status Open(OpenSockets* sockets);
   void Stop();
+  void WaitForHungStore();
   void RecordStatsIfDue(int64_t now);
   // Frees the caches.
   void ShedCaches();

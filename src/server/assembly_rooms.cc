@@ -163,6 +163,15 @@ void Assembly::Impl::OpenLive() {
   hub_deps.restored_millis = restored_millis;
   hub_deps.authenticator = authenticator.get();
   if (!follows) hub_deps.topics = broker.get();
+  if (node != nullptr) {
+    hub_deps.when_current = [this](std::function<void()> f) {
+      if (follows) return node->WhenCurrent(std::move(f));
+      // A follower may have applied the record that the commit thread is still writing here.
+      shard::Command nothing;
+      nothing.done = [f = std::move(f)](const shard::CommandOutcome&) { f(); };
+      executor->Submit(std::move(nothing));
+    };
+  }
   hub_deps.run_blocking = [this](const std::string& user, std::function<void()> run) {
     return workers->pages.TryRun(user, std::move(run));
   };

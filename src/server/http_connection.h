@@ -77,6 +77,7 @@ class HttpConnection final : public AnsweredStream {
   void OnSendStalled() override { Close(); }
   void OnClose() override;
   void OnShutdown() override;
+  [[nodiscard]] bool OutlivesServer() const override { return true; }
 
   // One pass: parses and handles what can be, sends the answers, keeps the rest.
   void Drive(std::string_view in);

@@ -267,6 +267,12 @@ void HttpServer::Stop(OpenSockets* left) {
   }
 }
 
+void HttpServer::EndSessions() {
+  for (const auto& loop : impl_->loops) {
+    loop->Post([l = loop.get()] { l->BeginShutdown(/*sessions_only=*/true); });
+  }
+}
+
 uint16_t HttpServer::port() const { return impl_->port; }
 live::Loop* HttpServer::loop(int index) { return impl_->loops[static_cast<size_t>(index)].get(); }
 

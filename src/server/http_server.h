@@ -108,6 +108,8 @@ class HttpServer {
   // that come later are dropped. With `left`, the listening sockets and the HTTP connections
   // go there, and running requests get a second.
   void Stop(OpenSockets* left = nullptr);
+  // Ends live queries and idle sessions of PostgreSQL's wire. HTTP goes on.
+  void EndSessions();
   [[nodiscard]] uint16_t port() const;
   live::Loop* loop(int index);
   [[nodiscard]] ServerStats stats() const;

@@ -373,9 +373,10 @@ void IoLoop::Remove(Stream* stream) {
   }
 }
 
-void IoLoop::BeginShutdown() {
+void IoLoop::BeginShutdown(bool sessions_only) {
   std::vector<Stream*> all;
   for (Stream* s = first_stream_; s; s = s->next_) {
+    if (sessions_only && s->OutlivesServer()) continue;
     s->Ref();
     all.push_back(s);
   }

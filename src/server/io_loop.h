@@ -85,8 +85,8 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   void Add(Stream* stream);
   // Its reference ends with the turn: events of this turn may still name it.
   void Remove(Stream* stream);
-  // Tells every connection that the server ends.
-  void BeginShutdown();
+  // Tells every connection that the server ends, or only those that cannot outlive it.
+  void BeginShutdown(bool sessions_only = false);
   void Arm(Deadline* d, DeadlineClass which);
   void Disarm(Deadline* d) { deadlines_.Disarm(d); }
   Deadlines& deadlines() { return deadlines_; }

@@ -23,6 +23,7 @@ class LocalRoute : public Route {
   // recover, because no client may be sending writes.
   static std::string WriteProblem(const Exchange& x) {
     const ServerDeps& deps = x.context->deps;
+    if (deps.cluster != nullptr && deps.cluster->StoreHangs()) return "its store does not answer";
     std::string problem = deps.store == nullptr ? std::string() : deps.store->WriteProblem();
     if (!problem.empty() && deps.recover_store) deps.recover_store();
     return problem;

@@ -27,6 +27,8 @@ class Stream : private Deadline, private net::Pollable {
   virtual void FlushTurn() {}
   // The server ends: finish soon.
   virtual void OnShutdown() = 0;
+  // Whether the next server of a cluster's node can take the connection over.
+  [[nodiscard]] virtual bool OutlivesServer() const { return false; }
   // Ends the connection now. Safe to call again.
   void Close();
   [[nodiscard]] IoLoop* loop() const { return loop_; }

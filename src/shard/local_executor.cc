@@ -375,8 +375,11 @@ void LocalExecutor::Impl::Follow() {
 
 // False: the server ends.
 bool LocalExecutor::Impl::FollowRecord(const CommitRecord& record) {
-  const BusyStep step(options.log);
-  for (Status applied = ApplyAgreed(record); !applied.ok(); applied = ApplyAgreed(record)) {
+  const auto apply = [&] {
+    const BusyStep step(options.log);
+    return ApplyAgreed(record);
+  };
+  for (Status applied = apply(); !applied.ok(); applied = apply()) {
     if (!std::exchange(commits_fail, true)) {
       log->Repeated(LogLevel::kError, "shard", "this node falls behind: {}", applied.message());
     }

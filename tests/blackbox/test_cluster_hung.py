@@ -1,11 +1,11 @@
-"""A node whose store hangs does not stop the writes of a cluster."""
+"""A node whose store hangs neither stops the writes of a cluster nor misleads its subscribers."""
 import contextlib
 import unittest
 
 from clusters import health, until
 from hung_store import hung_store
-from kalamdb import SqlError
-from test_cluster_changes import ClusterTest
+from kalamdb import Live, SqlError
+from test_cluster_changes import ClusterTest, own_rows
 
 MEASURES = True  # a busy machine causes elections that nobody has planned
 WAITS = True
@@ -18,13 +18,17 @@ class TestHungStore(ClusterTest):
         with contextlib.suppress(OSError, SqlError):
             return client.sql("UPDATE t SET n = n + 1 WHERE id = 0")
 
-    def test_a_leader_whose_store_hangs_hands_over_and_later_follows(self):
+    def test_a_leader_whose_store_hangs_hands_over_and_still_counts_for_the_majority(self):
         nodes = self.serve()
         leader = self.cluster.leader()
-        other = next(node for node in nodes if node is not leader)
+        other, gone = (node for node in nodes if node is not leader)
+        gone.kill()
+        live = self.enterContext(contextlib.closing(Live(leader, self.root.token)))
         with hung_store(leader, lambda: self.writes(leader)):
             until(lambda: self.writes(other), "writes go on")
-        self.cluster.settle()
+            self.assertEqual(leader.request("GET", "/health")[0], 503)
+            until(lambda: live.close_code == 1001, "its live queries go elsewhere")
+        until(lambda: self.writes(leader), "it follows")
 
     def test_a_follower_whose_store_hangs_is_not_chosen_and_does_not_keep_the_lead(self):
         first, second, hung = self.serve()
@@ -36,6 +40,22 @@ class TestHungStore(ClusterTest):
             self.assertTrue(self.at(second).dicts("CLUSTER TRANSFER-LEADER 3")[0]["success"])
             until(lambda: self.writes(first), "writes go on")
         self.cluster.settle()
+
+    def test_a_resume_at_a_follower_that_is_behind_loses_no_delete(self):
+        leader, _, behind = self.serve()
+        self.cluster.hand_to(leader)
+        root = self.at(leader)
+        root.sql("UPDATE t SET n = 1 WHERE id = 5; INSERT INTO t VALUES (50, 0)")
+        until(lambda: len(own_rows(behind, root.token, "SELECT id FROM default.t WHERE id = 50")) == 1, "it has both changes")
+        live = self.enterContext(contextlib.closing(Live(behind, root.token)))
+        # The client still holds row 5. A resume at the leader has sent it row 50, and broke before the newest version of row 5.
+        options = {"from": int(root.value("SELECT _seq FROM t WHERE id = 50"))}
+        with hung_store(behind, lambda: root.sql("UPDATE t SET n = 2 WHERE id = 5")):
+            live.send({"type": "subscribe", "subscription": {"id": "s", "sql": "SELECT id FROM default.t WHERE n = 0", "options": options}})
+            own_rows(behind, root.token, "SELECT id FROM default.t")  # by now it has read the message
+        self.at(leader).sql("INSERT INTO t VALUES (51, 0)")
+        changes = (m for m in iter(lambda: live.queue_of("s").get(timeout=30), None) if m["type"] == "change")
+        self.assertEqual(next(changes).get("old_values", [{}])[0].get("id"), "5")
 
 
 if __name__ == "__main__":
