@@ -103,7 +103,8 @@ void Delivery::Begin(const SubscriptionPtr& s) {
     if (too_old) {
       page.after = 0;
       page.known_until.reset();
-      s->resume_too_old = true;
+      // A row would give the client a position that is not too old, before it has the error.
+      page.postponed = s->resume_too_old = true;
     } else {
       // Nothing at or below `from` is sent, also if that lies ahead of the store. No real _seq is
       // far ahead of the clock.

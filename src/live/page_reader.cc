@@ -128,6 +128,8 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
   if (request.emptied) return ReadEmptied(sources, request, snapshot, now_micros, work);
   Page page;
   page.charge = SendMemory::Charge(request.memory);
+  page.has_more = page.rest_one_by_one = request.postponed;
+  if (request.postponed) return page;
   const SubscriptionQuery& q = *request.query;
   const bool reports_deletes =
       request.known_until.has_value() && !request.known_only && q.table->kind != TableKind::kStream;

@@ -33,6 +33,8 @@ struct PageRequest {
   bool known_only = false;  // only rows that the client may hold
   // The client was told to load anew because deletes up to this _seq may be forgotten.
   int64_t told_horizon = 0;
+  // The page is empty and the last one; all rows are sent one by one afterwards.
+  bool postponed = false;
   // The table was truncated after the snapshot. One page reports the rows that the client may hold
   // as deleted; only the newest if there are too many. Only `known_until` applies.
   bool emptied = false;

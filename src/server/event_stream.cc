@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <charconv>
 
 #include "base/json_text.h"
 #include "base/percent.h"
@@ -36,6 +37,19 @@ bool IsNumber(std::string_view text) {
          std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
 }
 
+// 0: there is none.
+int64_t LeadingNumber(std::string_view text) {
+  int64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+// A client that reconnects automatically sends its last position in a header.
+std::string PositionOf(const net::RequestHead& head) {
+  const std::string from(head.value(net::Header::kLastEventId));
+  return from.empty() ? QueryParameter(head.query(), "from").value_or("") : from;
+}
+
 // The message that subscribes; empty when a parameter is wrong.
 std::string SubscribeMessage(const net::RequestHead& head) {
   const auto sql = QueryParameter(head.query(), "sql");
@@ -52,9 +66,7 @@ std::string SubscribeMessage(const net::RequestHead& head) {
     AppendJsonString(&message, *ns);
   }
   if (QueryParameter(head.query(), "replaces") == "true") message += R"(,"replaces":true)";
-  // A client that reconnects automatically sends its last position.
-  std::string from(head.value(net::Header::kLastEventId));
-  if (from.empty()) from = QueryParameter(head.query(), "from").value_or("");
+  const std::string from = PositionOf(head);
   if (QueryParameter(head.query(), "snapshot") != "false" || !from.empty()) {
     std::string options;
     const auto add = [&](std::string_view name, const std::string& value) {
@@ -72,13 +84,12 @@ std::string SubscribeMessage(const net::RequestHead& head) {
 }
 
 // The highest _seq of a message's rows: "_seq":"384...". Quotes within values are escaped.
-std::string_view HighestSeq(std::string_view json, std::string_view highest) {
+int64_t HighestSeq(std::string_view json) {
   constexpr std::string_view kName = "\"_seq\":\"";
+  int64_t highest = 0;
   for (size_t at = json.find(kName); at != json.npos; at = json.find(kName, at)) {
     at += kName.size();
-    const std::string_view seq = json.substr(at, json.find('"', at) - at);
-    if (seq.size() > highest.size() || (seq.size() == highest.size() && seq > highest))
-      highest = seq;
+    highest = std::max(highest, LeadingNumber(json.substr(at)));
   }
   return highest;
 }
@@ -92,6 +103,7 @@ std::optional<Response> RefuseRequest(Exchange* exchange, EventRequest* request)
         "Expected: ?sql=SELECT..., and perhaps id, namespace, batch_size, last_rows, from, "
         "snapshot=false, replaces=true");
   }
+  request->from = LeadingNumber(PositionOf(x.head));
   // Tickets are good once.
   request->token = x.issuer_answer != nullptr ? x.issuer_answer->token : TokenOf(x);
   if (request->token.empty()) {
@@ -123,6 +135,7 @@ void EventStream::Begin(IoLoop* loop, net::Transport transport, const IpAddress&
   auto* c = new EventStream(loop, std::move(transport), peer, exchange.client, std::move(heads));
   c->Start(std::move(session), {}, [&] {
     c->subscribed_ = true;
+    c->position_ = request.from;
     if (c->session_) c->session_->OnText(request.subscribe);
     if (c->phase_ == Phase::kOpen) c->ArmRead(DeadlineClass::kSocketIdle);
     c->WaitForInput();
@@ -148,11 +161,10 @@ void EventStream::Queue(Message message) {
     }
   }
   if (error && live::EndsSubscription(message.head)) phase_ = Phase::kEnded;
-  std::string_view seq = HighestSeq(message.head, {});
-  if (message.body) seq = HighestSeq(*message.body, seq);
-  seq = HighestSeq(message.tail, seq);
+  const int64_t seq = std::max({HighestSeq(message.head), HighestSeq(message.tail),
+                                message.body ? HighestSeq(*message.body) : 0});
   std::string end = "\n\n";
-  if (!seq.empty()) end = fmt::format("\nid: {}\n\n", seq);
+  if (seq > position_) end = fmt::format("\nid: {}\n\n", position_ = seq);
   queue_.Append("data: ");
   queue_.AppendOwned(std::move(message.head));
   if (message.body) queue_.AppendShared(std::move(message.body));

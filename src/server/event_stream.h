@@ -14,6 +14,7 @@ namespace kalamdb::server {
 struct EventRequest {
   std::string token;      // access token
   std::string subscribe;  // message to the session
+  int64_t from = 0;       // the client's position; 0: it has none
 };
 
 // Returns the refusal, or nothing if the request is granted and counted, as RefuseUpgrade does.
@@ -43,7 +44,9 @@ class EventStream final : public LiveConnection {
   void OnReadDeadline(DeadlineClass which) override;
 
   std::unique_ptr<Heads> heads_;  // until one of them was sent
-  bool subscribed_ = false;       // what the session says before that is for WebSockets
+  // The highest _seq that the client has. A resume repeats rows, and their lower _seq is no position.
+  int64_t position_ = 0;
+  bool subscribed_ = false;  // what the session says before that is for WebSockets
 };
 
 }  // namespace kalamdb::server

@@ -219,6 +219,6 @@ class TestTruncate(unittest.TestCase):
             root.sql("TRUNCATE default.t; INSERT INTO default.t (id) VALUES (2)")
             live = Live(server, root.token)
             again = live.subscribe("SELECT * FROM default.t", {"from": seen})
-            self.assertEqual([r["id"] for r in again.rows], [2])
-            self.assertEqual(again.next()["code"], "RESUME_TOO_OLD")
+            self.assertEqual((again.rows, again.next()["code"]), ([], "RESUME_TOO_OLD"))
+            self.assertEqual([(kind, row["id"]) for kind, row in again.changes(1)], [("insert", 2)])
             live.close()

@@ -211,11 +211,15 @@ TEST_F(ResumeTest, WhatWasSeenOfAnEarlierTableOfTheNameIsToldToBeTooOld) {
   const Texts messages =
       Subscribe("s", "SELECT id FROM app.t", fmt::format(R"({{"from":{}}})", seen));
   ASSERT_EQ(messages.size(), 3u);
-  EXPECT_NE(messages[1].find(R"("id":2)"), std::string::npos) << messages[1];
+  EXPECT_EQ(messages[1].find(R"("id":2)"), std::string::npos) << "it would move the position";
   EXPECT_NE(messages[2].find("RESUME_TOO_OLD"), std::string::npos) << messages[2];
+  Drained();
+  const Texts rows = outbox_.Take();
+  ASSERT_EQ(rows.size(), 1u);
+  EXPECT_NE(rows[0].find(R"("id":2)"), std::string::npos) << rows[0];
   // Of this table something was seen: it goes on as ever.
   const Texts again =
-      Subscribe("s", "SELECT id FROM app.t", fmt::format(R"({{"from":{}}})", LastSeq(messages[1])));
+      Subscribe("s", "SELECT id FROM app.t", fmt::format(R"({{"from":{}}})", LastSeq(rows[0])));
   EXPECT_EQ(again.size(), 2u);
 }
 

@@ -123,8 +123,9 @@ TEST_F(TruncateTest, WhoComesBackFromBeforeIsToldToReload) {
   const Texts arrived =
       Subscribe("s", "SELECT id FROM app.t", fmt::format(R"({{"from":{}}})", seen));
   ASSERT_EQ(arrived.size(), 3u);
-  EXPECT_NE(arrived[1].find("\"id\":2"), std::string::npos) << arrived[1];
   EXPECT_NE(arrived[2].find("RESUME_TOO_OLD"), std::string::npos) << arrived[2];
+  Drained();
+  EXPECT_NE(outbox_.Take().at(0).find("\"id\":2"), std::string::npos);
 }
 
 }  // namespace
