@@ -13,9 +13,7 @@ namespace {
 
 bool KnownNumber(const Fragment& f) { return f.type && IsNumeric(f.type->kind); }
 
-bool IsKnownInstant(const Fragment& f) {
-  return f.type && (IsDateTimeKind(f.type->kind) || f.type->kind == TypeKind::kDate);
-}
+bool IsKnownInstant(const Fragment& f) { return f.type && IsInstant(f.type->kind); }
 
 bool IsZeroLiteral(const sql::Expr& e) {
   if (e.kind != sql::ExprKind::kLiteral || e.value.null()) return false;

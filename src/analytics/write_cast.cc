@@ -105,8 +105,7 @@ void SqlWriter::Unify(const std::vector<const sql::Expr*>& asts, Args* args) {
     if ((*args)[i].text_value) target = expr::TypeOfText(*Probe(*asts[i], (*args)[i], i), *target);
   }
   for (Fragment& arg : *args) {
-    const bool number_for_instant =
-        (IsDateTimeKind(kind) || kind == TypeKind::kDate) && arg.type && IsInteger(arg.type->kind);
+    const bool number_for_instant = IsInstant(kind) && arg.type && IsInteger(arg.type->kind);
     const bool text_for_value = arg.text_value && !IsTextual(kind) && kind != TypeKind::kList;
     if (number_for_instant || text_for_value) arg = Cast(arg, *target, false);
   }

@@ -80,10 +80,9 @@ Result<size_t> Ordinal(const sql::Expr& e, size_t outputs, std::string_view clau
 bool CastsAsAssigned(const Fragment& value, TypeKind column) {
   if (!value.type || value.Is(TypeKind::kList)) return false;
   const TypeKind kind = value.type->kind;
-  const auto is_instant = [](TypeKind k) { return IsDateTimeKind(k) || k == TypeKind::kDate; };
   return kind == column || kind == TypeKind::kNull || kind == TypeKind::kText ||
          column == TypeKind::kText || (IsNumeric(kind) && IsNumeric(column)) ||
-         (is_instant(column) && (is_instant(kind) || IsInteger(kind)));
+         (IsInstant(column) && (IsInstant(kind) || IsInteger(kind)));
 }
 
 // Whether the values that meet in one column make it an interval. Beside a text, DuckDB may not.

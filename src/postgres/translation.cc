@@ -140,7 +140,7 @@ class Translation final : public sql::TreeWalk {
     if (item->alias.empty() && !named) item->alias = LabelOf(e);
   }
 
-  // A vector that is shown as it is must be grouped as it is.
+  // A select list leaves a column like indkey a text, so GROUP BY must do the same.
   void EnterGroup(sql::GroupItem* item) override {
     if (item->expr != nullptr && IsVector(*item->expr)) shown_vector_ = item->expr.get();
   }
@@ -486,7 +486,7 @@ class Translation final : public sql::TreeWalk {
   bool reads_catalog_ = false;
   bool calls_for_rows_ = false;
   bool in_definition_ = false;          // $1 is an argument there, and none of the client's values
-  const Expr* shown_vector_ = nullptr;  // an item of a select list, which stays a text
+  const Expr* shown_vector_ = nullptr;  // an item of a select list or GROUP BY; it stays a text
 };
 
 // A view's text is read as over HTTP, where `sum(n)` is the name of its column. So the view gets
