@@ -2,6 +2,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <utility>
@@ -10,71 +11,63 @@
 
 namespace kalamdb {
 
-struct MemorySource {
-  std::shared_ptr<MemoryBudget> all;
-  // Bounds one client's shares together; null: the client is trusted. A share counts here with at
-  // most a third, so that one request of any size fits, also if it has two shares.
-  std::shared_ptr<MemoryBudget> part;
+// What all shares of one client hold together.
+struct ClientMemory {
+  explicit ClientMemory(bool is_trusted) : trusted(is_trusted) {}
+  const bool trusted;
+  std::atomic<uint64_t> bytes = 0;
 };
 
-// The destructor gives the share back. One thread at a time.
+// Anybody may fill three quarters of the budget. The rest is for those who hold little, so that one
+// client cannot keep the others out. The destructor gives the share back. One thread at a time.
 class MemoryShare {
  public:
   MemoryShare() = default;
-  MemoryShare(MemoryShare&& other) noexcept
-      : source_(std::move(other.source_)), bytes_(std::exchange(other.bytes_, 0)) {}
+  // Without `client`, the share is judged by its own size.
+  explicit MemoryShare(std::shared_ptr<MemoryBudget> budget,
+                       std::shared_ptr<ClientMemory> client = nullptr)
+      : budget_(std::move(budget)), client_(std::move(client)) {}
+  MemoryShare(MemoryShare&& other) noexcept { *this = std::move(other); }
   MemoryShare& operator=(MemoryShare&& other) noexcept {
-    std::swap(source_, other.source_);
+    std::swap(budget_, other.budget_);
+    std::swap(client_, other.client_);
     std::swap(bytes_, other.bytes_);
     return *this;
   }
-  ~MemoryShare() { Shrink(0); }
+  ~MemoryShare() { (void)Resize(0); }
 
   [[nodiscard]] size_t bytes() const { return bytes_; }
-  // False: too much would be held; the share stays as it was. A share that holds something stays
-  // with its source.
-  [[nodiscard]] bool Resize(const MemorySource& source, size_t bytes) {
-    if (bytes_ == 0) source_ = source;
-    return bytes > bytes_ ? Grow(bytes) : Shrink(bytes);
+  [[nodiscard]] bool has_budget() const { return budget_ != nullptr; }
+  // Moves the bytes to a new share, and keeps the budget.
+  MemoryShare Take() { return std::exchange(*this, MemoryShare(budget_, client_)); }
+  // False: all together would hold too much; the share stays as it was.
+  [[nodiscard]] bool Resize(size_t bytes) {
+    if (bytes > bytes_ && !budget_->Take(bytes - bytes_, Reserved(bytes))) return false;
+    if (bytes < bytes_) budget_->Give(bytes_ - bytes);
+    if (client_ != nullptr) client_->bytes += bytes - bytes_;  // wraps around when it shrinks
+    bytes_ = bytes;
+    return true;
   }
+  // Likewise. An empty share first moves to `budget`.
   [[nodiscard]] bool Resize(const std::shared_ptr<MemoryBudget>& budget, size_t bytes) {
-    if (bytes_ == 0) source_ = {budget, nullptr};
-    return bytes > bytes_ ? Grow(bytes) : Shrink(bytes);
+    if (bytes_ == 0 && budget_ != budget) *this = MemoryShare(budget);
+    return Resize(bytes);
   }
 
  private:
-  static constexpr size_t kLargeBytes = 64 << 10;
+  static constexpr uint64_t kLittleBytes = 64 << 10;
 
-  // The last quarter of a budget is for shares that need little.
-  static uint64_t Reserved(const MemoryBudget& budget, size_t bytes) {
-    return bytes > kLargeBytes ? budget.limit() / 4 : 0;
-  }
-  [[nodiscard]] uint64_t InPart(size_t bytes) const {
-    return std::min<uint64_t>(bytes, source_.part->limit() / 3);
-  }
-
-  bool Grow(size_t bytes) {
-    MemoryBudget &all = *source_.all, *const part = source_.part.get();
-    // The last sixteenth is for trusted clients, so that an administrator can always act.
-    const uint64_t for_trusted = part == nullptr ? 0 : all.limit() / 16;
-    if (!all.Take(bytes - bytes_, std::max(Reserved(all, bytes), for_trusted))) return false;
-    const uint64_t more = part == nullptr ? 0 : InPart(bytes) - InPart(bytes_);
-    if (more != 0 && !part->Take(more, Reserved(*part, bytes))) {
-      all.Give(bytes - bytes_);
-      return false;
-    }
-    bytes_ = bytes;
-    return true;
-  }
-  bool Shrink(size_t bytes) {
-    if (bytes == bytes_) return true;
-    source_.all->Give(bytes_ - bytes);
-    if (source_.part != nullptr) source_.part->Give(InPart(bytes_) - InPart(bytes));
-    bytes_ = bytes;
-    return true;
+  // What must stay free for others when this share grows to `bytes`.
+  [[nodiscard]] uint64_t Reserved(size_t bytes) const {
+    const uint64_t limit = budget_->limit();
+    if (client_ == nullptr) return bytes > kLittleBytes ? limit / 4 : 0;
+    const uint64_t held = client_->bytes + bytes - bytes_;
+    if (held > std::max(kLittleBytes, limit / 32)) return limit / 4;
+    return client_->trusted ? 0 : limit / 16;  // so that an administrator can always act
   }
 
-  MemorySource source_;  // answers may outlive the server
+  std::shared_ptr<MemoryBudget> budget_;  // answers may outlive the server
+  std::shared_ptr<ClientMemory> client_;
   size_t bytes_ = 0;
 };
 

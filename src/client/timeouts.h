@@ -20,7 +20,8 @@ struct Timeouts {
       30'000};                                  // between two messages of a snapshot; 0 = no limit
   std::chrono::milliseconds keepalive{10'000};  // silence after which the client pings
   std::chrono::milliseconds pong{5'000};        // silence after a ping that ends the connection
-  std::chrono::milliseconds delivery{0};  // of HTTP: no sent byte arrives; 0 = the system's limit
+  // An HTTP connection fails when the peer takes none of its bytes for this long; 0 = no limit.
+  std::chrono::milliseconds delivery{0};
 };
 
 inline Deadline In(std::chrono::milliseconds wait) { return Clock::now() + wait; }

@@ -151,7 +151,7 @@ bool Node::Handle(const Arrival& arrival, int64_t now) {
     const std::lock_guard lock(inbox_mutex_);
     Contacts::Contact& contact = contacts_[from];
     contact.stamp = arrival.envelope.stamp;
-    published_.committed = committed_;  // Wrap must not confirm this stamp with an older one
+    published_.committed = committed_;  // Wrap sends it with this stamp; see ReadBarrier
     if (arrival.envelope.leader == options_.id) {
       // A node on a slow link cannot apply what it has not got.
       const uint64_t due = std::min(committed_, replica_->match(from));
@@ -254,7 +254,8 @@ void Node::OvertakeLargeRequests(int64_t now) {
 void Node::TendReaders() {
   const bool current = IsCurrent();
   if (serves_readers_ && !current && Serves(Duty::kFollow)) {
-    logger_->Warn("cluster", "nobody leads, or this node is cut off: live queries go elsewhere");
+    logger_->Warn("cluster",
+                  "this node hears no leader, or does not keep up: live queries go elsewhere");
     SetDuty(Duty::kFollow);
   }
   serves_readers_ = current;
@@ -274,7 +275,7 @@ void Node::Publish() {
     led_at_ = std::max(led_at_, leader->heard);
     caught_up_ = catch_up_.Update(applied_, leader->committed, Now());
   }
-  if (served_ != epoch_) caught_up_ = false;  // that server applies nothing more
+  if (served_ != epoch_) caught_up_ = false;  // the server of a former duty applies nothing
   published_ = {};
   published_.term = term_;
   published_.leader = leader_;
@@ -463,7 +464,7 @@ bool Node::IsCurrent() const {
   return caught_up_ && led_at_ != 0 && Now() < led_at_ + kSilentMillis;
 }
 
-void Node::WhenCurrent(std::function<void()> done) {
+void Node::WhenAllApplied(std::function<void()> done) {
   read_barrier_.Add(Now(), std::move(done));
   WakeThread();
 }

@@ -28,6 +28,7 @@
 #include "cluster/peer_link.h"
 #include "cluster/placement.h"
 #include "cluster/read_barrier.h"
+#include "cluster/store_watch.h"
 #include "cluster/stored_log.h"
 #include "shard/record_log.h"
 
@@ -92,9 +93,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Status Open(storage::HotStore* store);
   // The server of the last Begin takes requests.
   void OnServing();
-  // Waits until the step that the commit thread is in (SetBusy) has ended. False: it has not.
-  bool WaitForStep(std::chrono::milliseconds most);
-  [[nodiscard]] bool StoreHangs() const { return Now() - kMostStalledMillis > busy_since_; }
+  bool WaitForStep(std::chrono::milliseconds most) { return store_watch_.WaitForStep(most); }
+  [[nodiscard]] bool StoreHangs() const { return store_watch_.Hangs(Now()); }
   // The latest term that this node has led.
   [[nodiscard]] uint64_t leads_in() const;
   [[nodiscard]] const NodeOptions& options() const { return options_; }
@@ -108,7 +108,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   [[nodiscard]] bool IsCurrent() const;
   // On a follower: calls `done` once the store has all that the cluster has committed by now. It
   // runs on any thread, and must not block. Interrupt drops it.
-  void WhenCurrent(std::function<void()> done);
+  void WhenAllApplied(std::function<void()> done);
   // On the leader: adds a node. Its vote counts once it has the log.
   Status Join(const Peer& peer);
   // Keeps the log from being cut for a while, because another node is copying the data.
@@ -217,8 +217,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Leaves the link to the node's thread to destroy, because this may be the link's own thread.
   void CloseLink(uint64_t id);
   Status CheckPosition(uint64_t position);
-  // The node that should lead after this one; 0 if there is none.
-  [[nodiscard]] uint64_t Successor() const;
+  // The node that should lead after this one, of those that have applied entry `least`; 0: none.
+  [[nodiscard]] uint64_t Successor(uint64_t least = 0) const;
   // Tells the threads that do not take mutex_ what has changed.
   void Publish();
   void Compact(int64_t now);
@@ -240,6 +240,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   const int64_t started_;
   const uint64_t history_;
   LeaderWatch watch_;
+  StoreWatch store_watch_;
   ReadBarrier read_barrier_;  // its waits end and are dropped under mutex_
 
   // Held while the log is written: not for I/O threads.
@@ -283,7 +284,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Held for moments only; taken after mutex_.
   mutable std::mutex inbox_mutex_;
   std::condition_variable wake_;  // of the thread
-  std::condition_variable released_, step_ended_;
+  std::condition_variable released_;
   // --- under inbox_mutex_
   size_t admitted_ = 0;  // requests between Admit and Release
   TicketMarks marks_;
@@ -301,8 +302,6 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   bool work_waits_ = false;
 
   std::atomic<int64_t> holds_log_until_ = 0;
-  std::atomic<int64_t> busy_since_ = kNever;  // see SetBusy
-  std::atomic<bool> step_is_awaited_ = false;
   std::atomic<bool> met_foreign_member_ = false;
   std::atomic<bool> wants_sync_ = false;
   std::thread thread_;

@@ -106,10 +106,10 @@ Status Node::Join(const Peer& peer) {
   return {};
 }
 
-uint64_t Node::Successor() const {
+uint64_t Node::Successor(uint64_t least) const {
   const std::lock_guard lock(inbox_mutex_);
   uint64_t best = 0;
-  std::pair<uint64_t, uint64_t> most;
+  std::pair<uint64_t, uint64_t> most(least, 0);
   for (const Member& member : contacts_.members()) {
     const Contacts::Contact* const contact = contacts_.Find(member.id);
     if (!member.votes || member.id == options_.id || contact == nullptr) continue;
@@ -126,8 +126,10 @@ uint64_t Node::Successor() const {
 }
 
 bool Node::YieldIfHung(int64_t now) {
-  if (!StoreHangs() && now - kMostStalledMillis <= opens_since_) return false;
-  const uint64_t successor = Successor();
+  const bool opening_hangs = now - kMostStalledMillis > opens_since_;
+  if (!opening_hangs && !StoreHangs()) return false;
+  // Only a node with all entries applied proves that its store works. Otherwise nodes that all hang would pass the lead around.
+  const uint64_t successor = Successor(/*least=*/committed_);
   if (successor == 0) return false;
   logger_->Repeated(LogLevel::kError, "cluster",
                     "the store of this node has done nothing for {} s: node {} is asked to lead",

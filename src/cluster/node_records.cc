@@ -147,22 +147,7 @@ void Node::Interrupt() {
   changed_.notify_all();
 }
 
-void Node::SetBusy(bool busy) {
-  busy_since_ = busy ? Now() : kNever;
-  if (!step_is_awaited_) return;
-  const std::lock_guard lock(inbox_mutex_);
-  step_ended_.notify_all();
-}
-
-bool Node::WaitForStep(std::chrono::milliseconds most) {
-  std::unique_lock lock(inbox_mutex_);
-  step_is_awaited_ = true;
-  const int64_t step = busy_since_;
-  const bool ended =
-      step == kNever || step_ended_.wait_for(lock, most, [&] { return busy_since_ != step; });
-  step_is_awaited_ = false;
-  return ended;
-}
+void Node::SetBusy(bool busy) { busy ? store_watch_.BeginStep(Now()) : store_watch_.EndStep(); }
 
 void Node::OnDurable(uint64_t position) {
   const std::lock_guard lock(mutex_);

@@ -195,6 +195,10 @@ class Fetch {
     fs::create_directories(path.parent_path(), error);
     const File file(path);
     if (file.fd < 0) return FileError("write", path, {errno, std::generic_category()});
+    const auto sync = [&] {
+      return fsync(file.fd) == 0 ? Status()
+                                 : FileError("sync", path, {errno, std::generic_category()});
+    };
     for (uint64_t from = 0; from < size;) {
       KDB_ASSIGN_OR_RETURN(
           const std::string piece,
@@ -203,8 +207,9 @@ class Fetch {
       KDB_RETURN_IF_ERROR(file.Write(piece));
       from += piece.size();
       // One sync for a whole file would hold up every other sync on this disk.
-      if (fsync(file.fd) != 0) return FileError("sync", path, {errno, std::generic_category()});
+      if (from < size) KDB_RETURN_IF_ERROR(sync());
     }
+    KDB_RETURN_IF_ERROR(sync());
     return SyncPath(path.parent_path());
   }
 

@@ -75,9 +75,9 @@ class LiveSession final : public Session {
   [[nodiscard]] SubscriptionQueryPtr Bind(const ClientMessage& message, Refusal* refusal) const;
   void BindAndSubscribe(ClientMessage message);
   // Queues the messages that arrive until HandleWaiting.
-  void WaitForSubscription();
+  void QueueMessages();
   // A resume must see all that another node has shown the client (docs/decisions/057).
-  void SubscribeWhenCurrent(ClientMessage message);
+  void ResumeWhenAllApplied(ClientMessage message);
   // Binds a long query on a worker. Messages that arrive meanwhile are queued.
   void BindElsewhere(ClientMessage message);
   // `query` null: refused for `why`, or a subscription to an answer (kNeedsAnswer).

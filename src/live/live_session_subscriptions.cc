@@ -14,7 +14,7 @@ namespace {
 constexpr size_t kMaxSubscriptionsPerConnection = 100;
 // Of ids and SQL that one connection's subscriptions keep.
 constexpr size_t kMaxTextBytesPerConnection = 1 << 20;
-// What a client may send behind a long subscription.
+// What a client may send behind a subscription that waits.
 constexpr size_t kMostBehind = 1000;
 constexpr size_t kMostBehindBytes = 2 << 20;
 // Of a subscription's SQL. An I/O thread parses it again when its table is altered.
@@ -35,8 +35,8 @@ void LiveSession::Subscribe(ClientMessage message) {
                               kMaxLiveSqlBytes));
     return;
   }
-  if (message.options && message.options->from && deps().when_current) {
-    return SubscribeWhenCurrent(std::move(message));
+  if (message.options && message.options->from && deps().when_all_applied) {
+    return ResumeWhenAllApplied(std::move(message));
   }
   BindAndSubscribe(std::move(message));
 }
@@ -47,20 +47,22 @@ void LiveSession::BindAndSubscribe(ClientMessage message) {
   FinishSubscribe(std::move(message), std::move(query), refusal);
 }
 
-void LiveSession::WaitForSubscription() {
+void LiveSession::QueueMessages() {
   waiting_ = std::make_unique<Waiting>();
   waiting_->most = kMostBehind;
   waiting_->most_bytes = kMostBehindBytes;
 }
 
-void LiveSession::SubscribeWhenCurrent(ClientMessage message) {
-  WaitForSubscription();
+void LiveSession::ResumeWhenAllApplied(ClientMessage message) {
+  QueueMessages();
   waiting_->messages.push_back(std::move(message));
-  deps().when_current([this, alive = delivery_.Alive(), loop = loop_->loop()] {
-    loop->Post([this, alive] {
+  deps().when_all_applied([this, alive = delivery_.Alive(), loop = loop_->loop()](bool applied) {
+    loop->Post([this, alive, applied] {
       if (!*alive) return;
       const std::lock_guard lock(loop_->mutex);
       const std::unique_ptr<Waiting> waited = std::move(waiting_);
+      // Clients resume by themselves after a closed connection, but not after an error.
+      if (!applied && !std::exchange(closing_, true)) outbox()->Close(1013, "Try again");
       if (!closing_) BindAndSubscribe(std::move(waited->messages.front()));
       waited->messages.erase(waited->messages.begin());
       HandleWaiting(waited.get());
@@ -75,7 +77,7 @@ SubscriptionQueryPtr LiveSession::Bind(const ClientMessage& message, Refusal* re
 }
 
 void LiveSession::BindElsewhere(ClientMessage message) {
-  WaitForSubscription();
+  QueueMessages();
   auto shared = std::make_shared<ClientMessage>(std::move(message));
   const bool taken = deps().run_blocking(
       identity_.user,

@@ -142,12 +142,12 @@ void Assembly::Impl::Stop() {
 
 void Assembly::Stop() { impl_->Stop(); }
 
-// Stopping waits for the commit thread. If that hangs, the server keeps taking the messages of other
-// nodes until it moves again: they may need this node's log for their majority.
+// Stopping waits for the commit thread. While that hangs, the server keeps taking the messages of
+// other nodes, because they may need this node's log for their majority.
 void Assembly::Impl::WaitForHungStore() {
   constexpr std::chrono::milliseconds kUsualStep{250};
   if (node->WaitForStep(kUsualStep)) return;
-  log->Warn("cluster", "this node waits for its store before it takes up its next role");
+  log->Warn("cluster", "this node waits for its store before it takes up its next duty");
   http->EndSessions();
   jobs->Stop();
   stops = "commits";

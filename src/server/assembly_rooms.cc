@@ -164,11 +164,11 @@ void Assembly::Impl::OpenLive() {
   hub_deps.authenticator = authenticator.get();
   if (!follows) hub_deps.topics = broker.get();
   if (node != nullptr) {
-    hub_deps.when_current = [this](std::function<void()> f) {
-      if (follows) return node->WhenCurrent(std::move(f));
+    hub_deps.when_all_applied = [this](std::function<void(bool)> f) {
+      if (follows) return node->WhenAllApplied(std::bind_front(std::move(f), true));
       // A follower may have applied the record that the commit thread is still writing here.
       shard::Command nothing;
-      nothing.done = [f = std::move(f)](const shard::CommandOutcome&) { f(); };
+      nothing.done = [f = std::move(f)](const shard::CommandOutcome& o) { f(o.status.ok()); };
       executor->Submit(std::move(nothing));
     };
   }

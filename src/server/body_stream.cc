@@ -5,12 +5,12 @@
 namespace kalamdb::server {
 
 BodyStream::BodyStream(std::unique_ptr<BodyReader> reader, engine::WorkerPool* workers,
-                       std::string account, MemorySource memory, Response busy)
+                       std::string account, MemoryShare memory, Response busy)
     : reader_(std::move(reader)),
       workers_(workers),
       account_(std::move(account)),
-      source_(std::move(memory)),
-      busy_(std::move(busy)) {}
+      busy_(std::move(busy)),
+      memory_(std::move(memory)) {}
 
 BodyStream::~BodyStream() {
   if (channel_ != nullptr) channel_->Abandon();  // the pool has ended
@@ -25,7 +25,7 @@ void BodyStream::Append(std::string bytes) {
   if (bytes.empty()) return;
   std::unique_lock lock(mutex_);
   if (dropped_) return;
-  if (memory_.Resize(source_, memory_.bytes() + bytes.capacity() + sizeof bytes)) {
+  if (memory_.Resize(memory_.bytes() + bytes.capacity() + sizeof bytes)) {
     pieces_.push_back(std::move(bytes));
     lock.unlock();
     if (Schedule()) return;
@@ -95,7 +95,7 @@ void BodyStream::Work() {
 bool BodyStream::Step() {
   std::unique_lock lock(mutex_);
   const std::vector<std::string> pieces = std::exchange(pieces_, {});
-  const MemoryShare memory(std::move(memory_));
+  const MemoryShare memory = memory_.Take();
   const std::shared_ptr<ReplyChannel> channel = std::move(channel_);
   const bool dropped = dropped_, wakes = std::exchange(waits_for_room_, false);
   std::optional<Response> refusal;

@@ -32,9 +32,9 @@ class BodyStream final : public std::enable_shared_from_this<BodyStream> {
   // The connection stops reading while this many bytes wait for a worker.
   static constexpr size_t kWaitingBytes = 256 << 10;
 
-  // `workers` outlives the loop. `busy`: the answer when no memory or no worker is to be had.
+  // `workers` outlives the loop. `memory`: an empty share. `busy`: the answer when no memory or no worker is to be had.
   BodyStream(std::unique_ptr<BodyReader> reader, engine::WorkerPool* workers, std::string account,
-             MemorySource memory, Response busy);
+             MemoryShare memory, Response busy);
   ~BodyStream();
 
   // Before the first byte. `wake` is called on `loop` when there is room again, or a refusal.
@@ -60,7 +60,6 @@ class BodyStream final : public std::enable_shared_from_this<BodyStream> {
   std::unique_ptr<BodyReader> reader_;  // of the worker; null once it is done
   engine::WorkerPool* const workers_;
   const std::string account_;
-  const MemorySource source_;
   const Response busy_;
   std::shared_ptr<IoLoop> loop_;
   std::function<void()> wake_;  // of the loop's thread

@@ -93,9 +93,11 @@ size_t HttpConnection::ContinueBody(std::string_view in) {
 void HttpConnection::HandleWithBody(Exchange* exchange, const Route* route, std::string_view body) {
   const auto handle = [&](std::string_view decoded) {
     exchange->body = decoded;
-    if (decoded.size() > std::max(kSmallBody, exchange->memory.bytes()) &&
-        !exchange->memory.Resize(MemoryFor(*exchange), decoded.size())) {
-      return OnAnswer(route->RefuseBody(*exchange, BodyFault::kNoMemory));
+    if (decoded.size() > std::max(kSmallBody, exchange->memory.bytes())) {
+      if (!exchange->memory.has_budget()) exchange->memory = MemoryFor(*exchange);
+      if (!exchange->memory.Resize(decoded.size())) {
+        return OnAnswer(route->RefuseBody(*exchange, BodyFault::kNoMemory));
+      }
     }
     route->Handle(exchange);
   };
@@ -121,9 +123,11 @@ void HttpConnection::HandleWithBody(Exchange* exchange, const Route* route, std:
 
 std::optional<Response> HttpConnection::CheckArrival() {
   Pending& p = *pending_;
-  const MemorySource source =
-      p.reading_body() ? MemoryFor(p.exchange) : loop_->context()->request_memory.OfAddress(peer_);
-  if (!p.memory.Resize(source, p.held())) {
+  if (!p.memory.has_budget()) {
+    p.memory =
+        p.reading_body() ? MemoryFor(p.exchange) : loop_->context()->request_memory.ShareFor(peer_);
+  }
+  if (!p.memory.Resize(p.held())) {
     return p.reading_body() ? p.route->RefuseBody(p.exchange, BodyFault::kNoMemory)
                             : Response::Empty(503);
   }

@@ -291,11 +291,11 @@ void PostgresConnection::ChooseWait() {
     return;
   }
   const size_t held = kept_.capacity() > kSmallPgMessage ? kept_.capacity() : 0;
-  const auto source = [this] {
-    return session_ != nullptr ? MemorySource{session_->account().memory, nullptr}
-                               : loop_->context()->request_memory.OfAddress(peer_);
-  };
-  if (held != memory_.bytes() && !memory_.Resize(source(), held)) {
+  if (memory_.bytes() == 0 && held != 0) {
+    memory_ = session_ != nullptr ? MemoryShare(session_->account().memory)
+                                  : loop_->context()->request_memory.ShareFor(peer_);
+  }
+  if (!memory_.Resize(held)) {
     std::string().swap(kept_);
     Refuse("53200", "too many large messages at once; try again");
     if (FlushAnswers()) ChooseWait();

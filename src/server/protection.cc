@@ -55,11 +55,9 @@ std::optional<cluster::Ticket> TicketOf(const ServerContext& context,
                               context.deps.cluster->options().key);
 }
 
-MemorySource MemoryFor(const Exchange& x) {
-  if (IsFromNode(*x.context, x.head)) return {x.context->node_memory, nullptr};
-  const RequestMemory& memory = x.context->request_memory;
-  return x.identity.role == Role::kAnonymous ? memory.OfAddress(x.client)
-                                             : memory.OfAccount(x.identity.user, x.identity.role);
+MemoryShare MemoryFor(const Exchange& x) {
+  if (IsFromNode(*x.context, x.head)) return MemoryShare(x.context->node_memory);
+  return x.context->request_memory.ShareFor(x.identity.user, x.identity.role, x.client);
 }
 
 size_t LimitBody(const ServerContext& context, const net::RequestHead& head, size_t limit) {

@@ -16,8 +16,8 @@ struct ServerContext;
 
 // Whether another node of the cluster has sent it: limits are for clients.
 bool IsFromNode(const ServerContext& context, const net::RequestHead& head);
-// What the body of a request counts against.
-MemorySource MemoryFor(const Exchange& exchange);
+// An empty share for the body of a request.
+MemoryShare MemoryFor(const Exchange& exchange);
 // The ticket of a request that another node has forwarded.
 std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const net::RequestHead& head);
 // The size limit of a body, also after unpacking, for a route whose own limit is `limit`.

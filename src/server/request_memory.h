@@ -1,7 +1,9 @@
-// The memory of requests that are arriving or wait for their answer, and each client's part of it.
+// The memory of requests that are arriving or wait for their answer, counted by client.
 #pragma once
 
+#include <map>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
 
@@ -11,21 +13,23 @@
 
 namespace kalamdb::server {
 
-// A client that sends slowly holds memory for long. So an account with the role `user` gets a
-// quarter of it, and so does an address without an account. Thread-safe.
+inline constexpr char kNoRequestMemory[] = "Too many large requests at once; try again";
+
+// Thread-safe.
 class RequestMemory {
  public:
-  explicit RequestMemory(std::shared_ptr<MemoryBudget> all);
+  explicit RequestMemory(std::shared_ptr<MemoryBudget> all) : all_(std::move(all)) {}
 
-  [[nodiscard]] MemorySource OfAccount(std::string_view user, Role role) const;
-  [[nodiscard]] MemorySource OfAddress(const IpAddress& address) const;
+  // An empty share of the account, or of the address if `user` is empty.
+  MemoryShare ShareFor(std::string_view user, Role role, const IpAddress& address = {});
+  MemoryShare ShareFor(const IpAddress& address) { return ShareFor({}, Role::kAnonymous, address); }
 
  private:
-  struct Parts;
-  [[nodiscard]] MemorySource Of(std::string client) const;
-
   const std::shared_ptr<MemoryBudget> all_;
-  const std::shared_ptr<Parts> parts_;  // answers may outlive the server
+  std::mutex mutex_;
+  // --- under mutex_
+  std::map<std::string, std::weak_ptr<ClientMemory>> clients_;
+  size_t sweep_at_ = 0;  // the size at which clients without a share are dropped
 };
 
 }  // namespace kalamdb::server

@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "base/json_text.h"
+#include "base/process_memory.h"
 #include "cluster/node.h"
 #include "server/router.h"
 #include "server/server_context.h"
@@ -121,20 +122,12 @@ class ClusterHealthRoute final : public LocalRoute {
       fmt::format_to(std::back_inserter(*body),
                      R"(,"memory_usage_mb":{},"cpu_usage_percent":null,"uptime_seconds":{},)"
                      R"("uptime_human":"{}d {}h {}m {}s"}})",
-                     ResidentMegabytes(), uptime, uptime / 86400, uptime / 3600 % 24,
-                     uptime / 60 % 60, uptime % 60);
+                     ReadProcessMemory().rss_bytes >> 20, uptime, uptime / 86400,
+                     uptime / 3600 % 24, uptime / 60 % 60, uptime % 60);
     } else {
       *body +=
           R"(null,"memory_usage_mb":null,"cpu_usage_percent":null,"uptime_seconds":null,"uptime_human":null})";
     }
-  }
-  static long ResidentMegabytes() {
-    long pages = 0;
-    if (FILE* f = std::fopen("/proc/self/statm", "r")) {
-      if (std::fscanf(f, "%*s %ld", &pages) != 1) pages = 0;
-      std::fclose(f);
-    }
-    return pages * sysconf(_SC_PAGESIZE) / (1 << 20);
   }
 };
 

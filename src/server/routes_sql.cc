@@ -53,7 +53,7 @@ class SqlRoute final : public Route {
 
   [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault fault) const override {
     if (fault == BodyFault::kNoMemory) {
-      return EnvelopeError(x, 503, "INTERNAL_ERROR", "Too many large requests at once; try again");
+      return EnvelopeError(x, 503, "INTERNAL_ERROR", kNoRequestMemory);
     }
     return EnvelopeError(x, 400, "INVALID_INPUT",
                          fault == BodyFault::kTooLarge
@@ -103,7 +103,7 @@ class SqlRoute final : public Route {
       }
     };
     if (workers->Submit(std::move(job)) != engine::WorkerPool::Admission::kTaken) {
-      Refuse(*shared, 503, "INTERNAL_ERROR", "Too many large requests at once; try again");
+      Refuse(*shared, 503, "INTERNAL_ERROR", kNoRequestMemory);
     }
   }
 
@@ -153,11 +153,10 @@ class SqlRoute final : public Route {
     if (outcome != InflateOutcome::kOk) {
       return Refuse(asked, 400, "INVALID_INPUT", "Content-Encoding is not understood");
     }
-    MemoryShare memory;
-    const engine::SqlRequest& caller = asked.request;
-    if (!memory.Resize(asked.context->request_memory.OfAccount(caller.user, caller.role),
-                       plain.size())) {
-      return Refuse(asked, 503, "INTERNAL_ERROR", "Too many large requests at once; try again");
+    MemoryShare memory =
+        asked.context->request_memory.ShareFor(asked.request.user, asked.request.role);
+    if (!memory.Resize(plain.size())) {
+      return Refuse(asked, 503, "INTERNAL_ERROR", kNoRequestMemory);
     }
     Read(std::move(asked), plain, std::move(memory));
   }

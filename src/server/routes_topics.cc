@@ -39,7 +39,7 @@ class TopicRoute : public Route {
   }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
     if (fault == BodyFault::kNoMemory) {
-      return TopicError({ErrorCode::kUnavailable, "Too many large requests at once; try again"});
+      return TopicError({ErrorCode::kUnavailable, kNoRequestMemory});
     }
     return TopicError({ErrorCode::kInvalidInput, fault == BodyFault::kTooLarge
                                                      ? "the body is too large"

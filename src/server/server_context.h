@@ -40,7 +40,7 @@ struct ServerContext {
   ConnectionCounts http_connections;
   LiveTickets live_tickets;
   PostgresSessions postgres_sessions{config.postgres.max_session_memory_bytes};
-  const RequestMemory request_memory;
+  RequestMemory request_memory;
   // For the messages of a cluster, which clients must not crowd out; null without one.
   const std::shared_ptr<MemoryBudget> node_memory;
   const std::shared_ptr<StagingBudget> staging;  // uploads may outlive the server

@@ -44,7 +44,8 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
         started_micros_(started_micros),
         most_text_(most_text),
         request_(std::move(caller)),
-        parts_(content_type, kMaxFormParts + limits_.max_files_per_request) {}
+        parts_(content_type, kMaxFormParts + limits_.max_files_per_request),
+        memory_(context->request_memory.ShareFor(request_.user, request_.role)) {}
   ~SqlForm() override { DeleteStaged(); }
 
   std::optional<Response> Read(std::string_view bytes) override {
@@ -83,9 +84,8 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
     if (file_ != nullptr) return AddToFile(bytes);
     if (field_ == nullptr) return {};
     if (memory_.bytes() + bytes.size() > most_text_) return TooMuchText();
-    if (!memory_.Resize(context_->request_memory.OfAccount(request_.user, request_.role),
-                        memory_.bytes() + bytes.size())) {
-      return {ErrorCode::kUnavailable, "Too many large requests at once; try again"};
+    if (!memory_.Resize(memory_.bytes() + bytes.size())) {
+      return {ErrorCode::kUnavailable, kNoRequestMemory};
     }
     field_->append(bytes);
     return {};

@@ -56,12 +56,13 @@ bool WsConnection::CountHeld() {
     memory_.reset();
     return true;
   }
-  if (memory_ == nullptr) memory_ = std::make_unique<MemoryShare>();
-  const RequestMemory& all = loop_->context()->request_memory;
-  const bool known = session_ && !session_->user().empty();
-  return memory_->Resize(
-      known ? all.OfAccount(session_->user(), session_->role()) : all.OfAddress(client_),
-      reader_.held());
+  if (memory_ == nullptr) {
+    RequestMemory& all = loop_->context()->request_memory;
+    memory_ = std::make_unique<MemoryShare>(
+        session_ ? all.ShareFor(session_->user(), session_->role(), client_)
+                 : all.ShareFor(client_));
+  }
+  return memory_->Resize(reader_.held());
 }
 
 void WsConnection::Receive(char* bytes, size_t size) {

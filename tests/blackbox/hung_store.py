@@ -27,18 +27,23 @@ def is_in_the_store(thread):
     return False
 
 
+def stop(request, thread):
+    trace(request, thread)
+    os.waitpid(thread, ALL_THREADS)
+
+
 @contextlib.contextmanager
-def hung_store(server, write):
-    """`write` makes the server write; it runs on a thread of its own."""
-    thread = next(int(path.split("/")[4]) for path in glob.glob("/proc/%d/task/*/comm" % server.process.pid) if read(path) == "kdb-commit\n")
-    trace(SEIZE, thread)
-    try:
-        trace(INTERRUPT, thread)
-        os.waitpid(thread, ALL_THREADS)
+def hung_stores(servers, write):
+    """`write` makes the servers write; it runs on a thread of its own. A leader must come before its followers."""
+    threads = [int(path.split("/")[4]) for server in servers
+               for path in glob.glob("/proc/%d/task/*/comm" % server.process.pid) if read(path) == "kdb-commit\n"]
+    with contextlib.ExitStack() as held:
+        for thread in threads:
+            trace(SEIZE, thread)
+            stop(INTERRUPT, thread)
+            held.callback(trace, DETACH, thread)
         threading.Thread(target=write, daemon=True).start()
-        while not is_in_the_store(thread):
-            trace(SYSCALL, thread)
-            os.waitpid(thread, ALL_THREADS)
+        for thread in threads:
+            while not is_in_the_store(thread):
+                stop(SYSCALL, thread)
         yield
-    finally:
-        trace(DETACH, thread)

@@ -3,7 +3,7 @@ import contextlib
 import unittest
 
 from clusters import health, until
-from hung_store import hung_store
+from hung_store import hung_stores
 from kalamdb import Live, SqlError
 from test_cluster_changes import ClusterTest, own_rows
 
@@ -24,7 +24,7 @@ class TestHungStore(ClusterTest):
         other, gone = (node for node in nodes if node is not leader)
         gone.kill()
         live = self.enterContext(contextlib.closing(Live(leader, self.root.token)))
-        with hung_store(leader, lambda: self.writes(leader)):
+        with hung_stores([leader], lambda: self.writes(leader)):
             until(lambda: self.writes(other), "writes go on")
             self.assertEqual(leader.request("GET", "/health")[0], 503)
             until(lambda: live.close_code == 1001, "its live queries go elsewhere")
@@ -33,13 +33,23 @@ class TestHungStore(ClusterTest):
     def test_a_follower_whose_store_hangs_is_not_chosen_and_does_not_keep_the_lead(self):
         first, second, hung = self.serve()
         self.cluster.hand_to(first)
-        with hung_store(hung, lambda: self.writes(first)):
+        with hung_stores([hung], lambda: self.writes(first)):
             until(lambda: self.writes(first) and health(hung)["last_applied"] < health(second)["last_applied"] - 5, "it shows how far it is")
             self.at(first).sql("CLUSTER STEPDOWN")
             self.assertIs(self.cluster.leader(without=hung), second)
             self.assertTrue(self.at(second).dicts("CLUSTER TRANSFER-LEADER 3")[0]["success"])
             until(lambda: self.writes(first), "writes go on")
         self.cluster.settle()
+
+    def test_the_lead_stays_when_all_stores_hang(self):
+        self.serve()
+        leader = self.cluster.leader()
+        term = health(leader)["current_term"]
+        with hung_stores(sorted(self.cluster.nodes, key=lambda node: node is not leader), lambda: self.writes(leader)):
+            until(lambda: [node["status"] for node in health(leader)["nodes"]].count("catching_up") == 2, "it knows that the others hang")
+            until(lambda: leader.request("GET", "/health")[0] == 503, "it knows that it hangs")
+            self.assertEqual(self.at(leader).value("SELECT n FROM t WHERE id = 1"), "0")
+            self.assertEqual(health(leader)["current_term"], term)
 
     def test_a_resume_at_a_follower_that_is_behind_loses_no_delete(self):
         leader, _, behind = self.serve()
@@ -50,7 +60,7 @@ class TestHungStore(ClusterTest):
         live = self.enterContext(contextlib.closing(Live(behind, root.token)))
         # The client still holds row 5. A resume at the leader has sent it row 50, and broke before the newest version of row 5.
         options = {"from": int(root.value("SELECT _seq FROM t WHERE id = 50"))}
-        with hung_store(behind, lambda: root.sql("UPDATE t SET n = 2 WHERE id = 5")):
+        with hung_stores([behind], lambda: root.sql("UPDATE t SET n = 2 WHERE id = 5")):
             live.send({"type": "subscribe", "subscription": {"id": "s", "sql": "SELECT id FROM default.t WHERE n = 0", "options": options}})
             own_rows(behind, root.token, "SELECT id FROM default.t")  # by now it has read the message
         self.at(leader).sql("INSERT INTO t VALUES (51, 0)")

@@ -52,6 +52,15 @@ class TestRequestMemory(unittest.TestCase):
             self.hold(self.head(self.ann, size + 1) + b" " * size)
         self.assert_served(self.bob)
 
+    def test_one_account_may_use_what_nobody_else_needs(self):
+        body = json.dumps({"sql": "SELECT length('%s')" % ("x" * 100_000)}).encode()
+        connections = [self.connect() for _ in range(5)]
+        for connection in connections:
+            connection.sendall(self.head(self.ann, len(body)) + body[:-1])
+        for connection in connections:
+            connection.sendall(body[-1:])
+            self.assertIn(b" 200 ", connection.recv(1000))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -1,0 +1,47 @@
+// Notices that this node's store hangs, by timing the steps of the commit thread.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <mutex>
+
+#include "cluster/progress.h"
+
+namespace kalamdb::cluster {
+
+// Thread-safe, but only one thread waits. Times are milliseconds.
+class StoreWatch {
+ public:
+  void BeginStep(int64_t now) { Set(now); }
+  void EndStep() { Set(kIdle); }
+  [[nodiscard]] bool Hangs(int64_t now) const { return now - kMostStalledMillis > step_since_; }
+
+  // Waits for the end of the step that is running now. False: it has not ended.
+  bool WaitForStep(std::chrono::milliseconds most) {
+    std::unique_lock lock(mutex_);
+    awaited_ = true;
+    const int64_t step = step_since_;
+    const bool ended =
+        step == kIdle || changed_.wait_for(lock, most, [&] { return step_since_ != step; });
+    awaited_ = false;
+    return ended;
+  }
+
+ private:
+  static constexpr int64_t kIdle = INT64_MAX;
+
+  void Set(int64_t since) {
+    step_since_ = since;
+    if (!awaited_) return;
+    const std::lock_guard lock(mutex_);
+    changed_.notify_one();
+  }
+
+  std::atomic<int64_t> step_since_ = kIdle;
+  std::atomic<bool> awaited_ = false;  // saves the commit thread the lock
+  std::mutex mutex_;
+  std::condition_variable changed_;
+};
+
+}  // namespace kalamdb::cluster
