@@ -29,7 +29,7 @@ add_custom_command(OUTPUT ${web}/assets.S ${web}/assets.inc COMMAND ${CMAKE_SOUR
 add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
 
 # No fuzz target tests a parser of these rooms. Without the fuzzer's counters they compile faster, and their unit tests run faster.
-set(KDB_ROOMS_WITHOUT_FUZZING config vectors jobs query analytics system ddl engine cli)
+set(KDB_ROOMS_WITHOUT_FUZZING config vectors jobs query analytics system ddl engine assembly cli)
 
 kdb_room(base LINK libz.a libcrypto.a)
 # It asks OpenSSL for an older interface than its neighbours.
@@ -125,16 +125,16 @@ list(APPEND server_rooms cluster)
 kdb_room(postgres DEPS engine auth sql config
          SELDOM catalog_words errors "session_(commands|copy|statements)" settings translation)
 list(APPEND server_rooms postgres)
-kdb_room(server DEPS ${server_rooms} EXCLUDE main.cc operator_new.cc
-         SELDOM "assembly.*" auth_answers cluster_control ending file_budget foreign_page login_reports options postgres_login telemetry
-         media_types sql_form "routes_(auth|export|files|live|metrics|oidc|setup|signup|web)")
-add_dependencies(kdb_server page)
-target_sources(kdb_server PRIVATE ${web}/assets.S ${web}/assets.inc)
+kdb_room(server DEPS ${server_rooms} SELDOM auth_answers file_budget foreign_page login_reports postgres_login telemetry)
+kdb_room(routes DEPS server SELDOM auth export files live media_types metrics oidc routers setup signup sql_form web)
+add_dependencies(kdb_routes page)
+target_sources(kdb_routes PRIVATE ${web}/assets.S ${web}/assets.inc)
 set_source_files_properties(${web}/assets.S PROPERTIES COMPILE_OPTIONS -Wno-unused-command-line-argument)
-target_include_directories(kdb_server PRIVATE ${web})
-# The version, the commit and the features of this build (server/features.h).
-configure_file(server/features.h.in ${CMAKE_BINARY_DIR}/generated/server/features.h)
-target_include_directories(kdb_server PUBLIC ${CMAKE_BINARY_DIR}/generated)
+target_include_directories(kdb_routes PRIVATE ${web})
+kdb_room(assembly DEPS routes EXCLUDE main.cc operator_new.cc SELDOM ".*")
+# The version, the commit and the features of this build (assembly/features.h).
+configure_file(assembly/features.h.in ${CMAKE_BINARY_DIR}/generated/assembly/features.h)
+target_include_directories(kdb_assembly PUBLIC ${CMAKE_BINARY_DIR}/generated)
 # For programs of others (docs/client.md).
 add_library(kalamdb::client ALIAS kdb_client)
 install(TARGETS kdb_client kdb_types kdb_base ARCHIVE DESTINATION lib COMPONENT client
@@ -145,14 +145,14 @@ configure_file(client/kalamdb-client.pc.in ${CMAKE_BINARY_DIR}/generated/kalamdb
 install(FILES ${CMAKE_BINARY_DIR}/generated/kalamdb-client.pc DESTINATION lib/pkgconfig
         COMPONENT client EXCLUDE_FROM_ALL)
 
-file(GLOB server_main CONFIGURE_DEPENDS server/main.cc)
+file(GLOB server_main CONFIGURE_DEPENDS assembly/main.cc)
 if(server_main)
   # The linker keeps the first copy of a template that it meets, so the optimised ones come first.
   get_property(optimised GLOBAL PROPERTY KDB_OPTIMISED_OBJECTS)
-  add_executable(kalamdb-server server/main.cc ${optimised})
-  target_link_libraries(kalamdb-server PRIVATE kdb_server)
+  add_executable(kalamdb-server assembly/main.cc ${optimised})
+  target_link_libraries(kalamdb-server PRIVATE kdb_assembly)
   if(NOT KDB_SANITIZE)
-    target_sources(kalamdb-server PRIVATE server/operator_new.cc)
+    target_sources(kalamdb-server PRIVATE assembly/operator_new.cc)
     target_link_options(kalamdb-server PRIVATE -Wl,--wrap=malloc_usable_size)
   endif()
   # RocksDB's one timer that has no switch (src/storage/rocksdb_wakeups.cc).

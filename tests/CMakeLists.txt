@@ -2,6 +2,8 @@ find_package(GTest REQUIRED)
 foreach(room base config types expr storage catalog sql shard cluster jobs topics cold auth query live system ddl engine server client cli)
   kdb_unit_test(${room})
 endforeach()
+# Its fixture is a whole HTTP server, so it also tests the two rooms above.
+target_link_libraries(test_server PRIVATE kdb_assembly)
 if(TARGET kdb_analytics)
   # The two engines share a fixture, and are compared with each other.
   target_link_libraries(test_query PRIVATE kdb_analytics)

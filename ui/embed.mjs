@@ -1,5 +1,5 @@
 // Compresses what the server has for browsers and writes it as a part of the program: the bytes for the assembler, and a
-// table for src/server/assets.cc.
+// table for src/routes/assets.cc.
 //   node embed.mjs SITE OUT     SITE: the page as Vite built it; OUT: a directory
 import {createHash} from 'node:crypto';
 import {mkdirSync, readdirSync, readFileSync, statSync, writeFileSync} from 'node:fs';

@@ -10,10 +10,10 @@ namespace kalamdb::server {
 
 const Route* HttpConnection::FindRoute(const net::RequestHead& head) {
   const ServerContext& context = *loop_->context();
-  const Route* const route = context.router->Find(head.method, head.path());
-  if (context.leader_router == nullptr || route == nullptr || !route->forwards()) return route;
+  const Route* const route = context.deps.router->Find(head.method, head.path());
+  if (context.deps.leader_router == nullptr || route == nullptr || !route->forwards()) return route;
   admitted_ = context.deps.cluster->Admit(TicketOf(context, head));
-  return admitted_ ? context.leader_router->Find(head.method, head.path()) : route;
+  return admitted_ ? context.deps.leader_router->Find(head.method, head.path()) : route;
 }
 
 void HttpConnection::ReleaseAdmission() {

@@ -10,7 +10,6 @@
 #include "server/file_budget.h"
 #include "server/http_connection.h"
 #include "server/io_loop.h"
-#include "server/router.h"
 #include "server/server_context.h"
 #include "server/ws_connection.h"
 
@@ -200,8 +199,6 @@ Result<std::unique_ptr<HttpServer>> HttpServer::Start(const ServerDeps& deps,
   const ServerConfig& config = *deps.config;
   KDB_ASSIGN_OR_RETURN(context.proxies,
                        net::ProxyRules::Parse(config.security.trusted_proxy_ranges));
-  context.router = deps.cluster == nullptr ? MakeRouter() : MakeNodeRouter();
-  if (deps.cluster != nullptr && !deps.follows) context.leader_router = MakeRouter();
   if (!config.server.tls_cert.empty()) {
     KDB_ASSIGN_OR_RETURN(context.tls,
                          net::TlsEndpoint::Open(config.server.tls_cert, config.server.tls_key,

@@ -38,12 +38,16 @@ namespace kalamdb::server {
 class Telemetry;
 class Forwarder;
 
+class Router;
+
 // What the server works with; everything outlives it. `sessions` null: built without live queries,
 // /v1/ws is 404.
 struct ServerDeps {
   const ServerConfig* config = nullptr;
   const Clock* clock = nullptr;
   Logger* log = nullptr;
+  std::shared_ptr<const Router> router;
+  std::shared_ptr<const Router> leader_router;  // null unless this server leads a cluster
   auth::Authenticator* authenticator = nullptr;
   auth::Users* users = nullptr;
   catalog::Catalog* catalog = nullptr;  // of the namespaces that PostgreSQL's clients name

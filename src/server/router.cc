@@ -19,31 +19,4 @@ const Route* Router::Find(net::Method method, std::string_view path) const {
   return nullptr;
 }
 
-std::unique_ptr<Router> MakeNodeRouter() {
-  auto router = std::make_unique<Router>();
-  AddClusterRoutes(router.get());
-  AddHealthRoutes(router.get());
-  AddLiveRoutes(router.get());  // they read this node's own copy
-  AddWebRoutes(router.get());
-  AddMetricsRoutes(router.get());
-  AddForwardRoutes(router.get());
-  return router;
-}
-
-std::unique_ptr<Router> MakeRouter() {
-  auto router = std::make_unique<Router>();
-  AddSqlRoute(router.get());
-  AddHealthRoutes(router.get());
-  AddAuthRoutes(router.get());
-  AddSignupRoutes(router.get());
-  AddOidcRoutes(router.get());
-  AddLiveRoutes(router.get());
-  AddWebRoutes(router.get());
-  AddExportRoute(router.get());
-  AddTopicRoutes(router.get());
-  AddMetricsRoutes(router.get());
-  AddFileRoutes(router.get());
-  return router;
-}
-
 }  // namespace kalamdb::server

@@ -1,9 +1,8 @@
-// Construction of the shared state; here because the router is complete only here.
+// Construction of the shared state.
 #include "server/server_context.h"
 
 #include "base/json_text.h"
 #include "server/file_budget.h"
-#include "server/router.h"
 #include "server/staging_budget.h"
 
 namespace kalamdb::server {

@@ -19,7 +19,6 @@
 
 namespace kalamdb::server {
 
-class Router;
 class StagingBudget;
 
 struct ServerContext {
@@ -44,9 +43,7 @@ struct ServerContext {
   // For the messages of a cluster, which clients must not crowd out; null without one.
   const std::shared_ptr<MemoryBudget> node_memory;
   const std::shared_ptr<StagingBudget> staging;  // uploads may outlive the server
-  std::unique_ptr<Router> router;
-  std::unique_ptr<Router> leader_router;  // null unless this server leads a cluster
-  std::unique_ptr<net::TlsEndpoint> tls;  // null: connections are not encrypted
+  std::unique_ptr<net::TlsEndpoint> tls;         // null: connections are not encrypted
   const std::string temp_directory = config.storage.data_path + "/tmp";
   const std::string healthy_answer;  // of /health; monitors ask often
   std::string api_address;           // host:port, as clients reach it

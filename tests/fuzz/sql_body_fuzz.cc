@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "server/sql_body.h"
+#include "routes/sql_body.h"
 #include "sql/parser.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -1,5 +1,5 @@
 // Answers of batches: in memory, in a file, and never half.
-#include "server/body_buffer.h"
+#include "routes/body_buffer.h"
 
 #include <gtest/gtest.h>
 

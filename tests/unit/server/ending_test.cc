@@ -1,5 +1,5 @@
 // A signal ends the process in time, whatever its threads do.
-#include "server/ending.h"
+#include "assembly/ending.h"
 
 #include <gtest/gtest.h>
 #include <signal.h>

@@ -1,5 +1,5 @@
 // One result of an answer.
-#include "server/result_json.h"
+#include "routes/result_json.h"
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>

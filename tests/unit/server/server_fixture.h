@@ -15,8 +15,9 @@
 #include <mutex>
 #include <thread>
 
+#include "routes/json_answer.h"
+#include "routes/routers.h"
 #include "server/http_server.h"
-#include "server/json_answer.h"
 #include "shard/local_executor.h"
 
 namespace kalamdb::server {
@@ -127,6 +128,7 @@ class FakeSession final : public live::Session {
   }
   ~FakeSession() override { --*open_; }
   [[nodiscard]] const std::string& user() const override { return user_; }
+  [[nodiscard]] Role role() const override { return Role::kUser; }
   void OnOpen() override {
     auth_ = !request_.bearer_token.empty();
     if (request_.bearer_token == "bad") return outbox_->Close(1008, "Authentication failed");
@@ -282,6 +284,7 @@ class ServerTest : public testing::Test {
     deps.users = users_.get();
     deps.audit = audit_.get();
     deps.passwords = deps.chores = deps.bodies = deps.uploads = workers_.get();
+    deps.router = MakeRouter();
     deps.sql = &sql_;
     deps.sessions = live_ ? &sessions_ : nullptr;
     deps.store = store_.get();

@@ -1,0 +1,72 @@
+#include "assembly/ending.h"
+
+#include <poll.h>
+#include <pthread.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <exception>
+
+namespace kalamdb::server {
+
+namespace {
+
+// Whether `fd` became readable within `millis` (-1: no limit); `other` (-1: none) ends the wait
+// too.
+bool WaitFor(int fd, int other, int millis) {
+  pollfd fds[2] = {{fd, POLLIN, 0}, {other, POLLIN, 0}};
+  int n;
+  do {
+    n = poll(fds, 2, millis);
+  } while (n < 0 && errno == EINTR);
+  return (fds[0].revents & POLLIN) != 0;
+}
+
+}  // namespace
+
+Ending::Ending(int signals, Logger* log, int orderly_millis)
+    : signals_(signals),
+      done_(eventfd(0, EFD_CLOEXEC)),
+      log_(log),
+      orderly_millis_(orderly_millis) {
+  try {
+    if (done_ >= 0) thread_ = std::thread([this] { Run(); });
+  } catch (const std::exception& e) {
+    log_->Warn("server", "no thread that limits the time of a stop: {}", e.what());
+  }
+}
+
+Ending::~Ending() {
+  if (thread_.joinable()) {
+    eventfd_write(done_, 1);
+    thread_.join();
+  }
+  if (done_ >= 0) close(done_);
+}
+
+void Ending::Watch(std::function<std::string()> what_runs) {
+  const std::lock_guard lock(mutex_);
+  what_runs_ = std::move(what_runs);
+}
+
+void Ending::Run() {
+  pthread_setname_np(pthread_self(), "ending");
+  if (!WaitFor(signals_, done_, -1)) return;
+  if (!WaitFor(done_, -1, orderly_millis_)) EndNow();
+}
+
+void Ending::EndNow() {
+  // SIGALRM has no handler, so it ends the process even if all threads are blocked on a disk.
+  alarm(kLogSeconds);
+  try {
+    const std::lock_guard lock(mutex_);
+    log_->Warn("server", "the time to stop is over; ended while these still ran: {}",
+               what_runs_ ? what_runs_() : "start-up");
+  } catch (const std::exception&) {
+    // Without memory there is no message.
+  }
+  _exit(0);
+}
+
+}  // namespace kalamdb::server

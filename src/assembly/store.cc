@@ -1,0 +1,204 @@
+// The first step of a start: the data directory, the store, the catalog and the commit pipeline.
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include "assembly/parts.h"
+#include "catalog/counter_record.h"
+#include "catalog/meta_keys.h"
+#include "cluster/file_entry.h"
+#include "cold/backup_jobs.h"
+#include "query/index_terms.h"
+#include "storage/format_file.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+constexpr std::string_view kSnowflakeCounter = "snowflake";
+constexpr std::string_view kRestoredCounter = "restored";
+
+Status MakeDirectories(const std::string& path) {
+  std::error_code error;
+  std::filesystem::create_directories(path, error);
+  if (error) return StorageError(fmt::format("cannot create {}: {}", path, error.message()));
+  return {};
+}
+
+// What an earlier run left of spilled queries and batches.
+void CleanTemporary(const std::string& path) {
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(path, error))
+    std::filesystem::remove_all(entry, error);
+}
+
+storage::StoreOptions StoreOptionsOf(const ServerConfig& config) {
+  const RocksDbSection& r = config.storage.rocksdb;
+  storage::StoreOptions o;
+  o.sync_writes = r.sync_writes;
+  o.block_cache_bytes = r.block_cache_size;
+  o.key_cache_bytes = config.storage.key_cache_bytes;
+  o.max_background_jobs = r.max_background_jobs;
+  static_assert(std::extent_v<decltype(config.memory.write_buffer_bytes)> == storage::kFamilies);
+  std::copy(std::begin(config.memory.write_buffer_bytes),
+            std::end(config.memory.write_buffer_bytes), std::begin(o.write_buffer_bytes));
+  o.accept_lost_writes = r.accept_lost_writes;
+  return o;
+}
+
+}  // namespace
+
+shard::RetentionRules Assembly::Impl::RetentionRules() const {
+  shard::RetentionRules rules;
+  rules.default_retention_hours = config.retention.default_deleted_retention_hours;
+  rules.flush_check_millis = static_cast<int64_t>(config.flush.check_interval_seconds) * 1000;
+  rules.eviction_interval_millis =
+      static_cast<int64_t>(config.stream.eviction_interval_seconds) * 1000;
+  return rules;
+}
+
+Status Assembly::Impl::OpenFiles() {
+  const std::string& data = config.storage.data_path;
+  if (node != nullptr && cold::IsRestoreStaged(data)) {
+    return InvalidOperation(
+        "a backup waits to take the place of the data: start once without [cluster]");
+  }
+  KDB_ASSIGN_OR_RETURN(restored, cold::AdoptRestored(data));
+  if (restored) log->Warn("storage", "a backup was restored; what was there is in before-restore/");
+  KDB_RETURN_IF_ERROR(MakeDirectories(data + "/tmp"));
+  // A member of a cluster copies what it lacks.
+  if (node == nullptr) KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data));
+  const shard::ShardMap shards;
+  KDB_RETURN_IF_ERROR(
+      storage::CheckOrCreateFormat(data, shards.user_shards, [&](int earlier) -> Status {
+        KDB_ASSIGN_OR_RETURN(
+            const std::string kept,
+            cold::KeepData(data, fmt::format("before-format-{}", storage::kFormatVersion)));
+        log->Warn("storage", "the data was of format {} and becomes {}; what was there is in {}/",
+                  earlier, storage::kFormatVersion, kept);
+        return {};
+      }));
+  storage::StoreOptions options = StoreOptionsOf(config);
+  options.max_open_files = files.store;
+  options.log = log;
+  auto opened = storage::HotStore::Open(data + "/rocksdb", options);
+  if (opened.code() == ErrorCode::kCorruption) {
+    return Corruption(
+        fmt::format("{}. Restore the data directory from a backup, or start once with "
+                    "--accept-lost-writes to go on without what is lost",
+                    opened.status().message()));
+  }
+  KDB_RETURN_IF_ERROR(opened.status());
+  store = opened.Take();
+  return MakeDirectories(data + "/storage");  // last: see CheckStoreIsThere
+}
+
+Status Assembly::Impl::OpenStore() {
+  const std::string& data = config.storage.data_path;
+  if (store == nullptr) KDB_RETURN_IF_ERROR(OpenFiles());
+  const shard::ShardMap shards;
+  CleanTemporary(data + "/tmp");
+  if (node != nullptr) KDB_RETURN_IF_ERROR(node->Open(store.get()));
+  catalog = std::make_unique<catalog::Catalog>(store.get(), config.memory.table_cache_bytes);
+  catalog->set_term_binder(query::BindIndexTerms);
+  cold::StorageOptions storage_options;
+  storage_options.data_path = data;
+  storage_options.store = store.get();
+  if (node != nullptr) {
+    file_replicas = std::make_unique<cluster::FileEntryWriter>(
+        data, [this](std::string entry) { return node->AgreeOnFiles(std::move(entry)); });
+  }
+  storage_options.replicas = file_replicas.get();
+  storage_options.shared_directories = config.cluster.shared_directories;
+  storage_options.cache_bytes = config.storage.remote_cache_bytes;
+  storage_options.connect_seconds = config.storage.connect_timeout_secs;
+  storage_options.stall_seconds = config.storage.request_timeout_secs;
+  storages = std::make_unique<cold::Storages>(catalog.get(), storage_options);
+  workers = std::make_unique<engine::Workers>(config, log);
+  server_stop.WatchServer(&stopping);
+  // Within the store's directory: a restore or a copy from another node then takes them away.
+  vector_files = std::make_unique<vectors::IndexFiles>(
+      vectors::IndexFilesDeps{store.get(), data + "/rocksdb/vectors",
+                              node == nullptr && config.storage.rocksdb.sync_writes, &clock, log,
+                              &server_stop,
+                              [this](std::function<void()> run) {
+                                return workers->jobs.TryRun("vectors", std::move(run));
+                              }},
+      config.storage.rocksdb.accept_lost_writes);
+  shard::PipelineOptions pipeline;
+  pipeline.shards = shards;
+  pipeline.catalog = catalog.get();
+  pipeline.retention = RetentionRules();
+  pipeline.max_queued_bytes = config.memory.write_queue_bytes;
+  pipeline.max_added_bytes = config.execution.max_write_bytes;
+  pipeline.log = node;
+  pipeline.follows = follows;
+  if (node != nullptr) pipeline.worker_id = static_cast<int>(config.cluster.node_id);
+  pipeline.observer = this;
+  KDB_ASSIGN_OR_RETURN(executor, shard::LocalExecutor::Open(store.get(), &clock, log, pipeline));
+  if (!follows) {
+    KDB_ASSIGN_OR_RETURN(
+        catalog::MetaChange first_records,
+        catalog->PrepareFirstRecords({data + "/storage", config.storage.shared_tables_template,
+                                      config.storage.user_tables_template},
+                                     clock.WallMillis()));
+    shard::Command seed;
+    seed.meta = std::move(first_records);
+    KDB_RETURN_IF_ERROR(executor->Execute(std::move(seed)).status);
+  }
+  KDB_ASSIGN_OR_RETURN(row_counts, shard::RowCounts::Open(store.get(), executor.get(), shards));
+  if (restored) KDB_RETURN_IF_ERROR(WriteCounter(kRestoredCounter, clock.WallMillis()));
+  KDB_ASSIGN_OR_RETURN(restored_millis,
+                       catalog::ReadCounter(*store, catalog::CounterKey(kRestoredCounter)));
+  KDB_ASSIGN_OR_RETURN(int64_t mark,
+                       catalog::ReadCounter(*store, catalog::CounterKey(kSnowflakeCounter)));
+  // Before the restore, the server may have issued ids that the backup does not know.
+  if (restored)
+    mark = std::max(mark, SnowflakeFloor(clock.WallMillis() + IdSource::kMostAheadMillis));
+  ids = std::make_unique<IdSource>(&clock, pipeline.worker_id, mark,
+                                   [this](int64_t next) { ReserveIds(next); });
+  return {};
+}
+
+// The first commits of a start come before the rooms exist.
+void Assembly::Impl::OnApplied(const shard::CommitRecord& record) {
+  if (row_counts != nullptr) row_counts->Add(record);
+  if (record.changes_meta()) vector_files->OnCommit(record.writes());
+  if (follows) activity->Touch();  // otherwise requests do
+}
+
+void Assembly::Impl::OnDecided(const shard::DueWork& due,
+                               std::span<const shard::TopicEvent> topic_events) {
+  if (!topic_events.empty()) {
+    broker->OnCommit(topic_events);
+    topic_retention->DueBy(clock.WallMillis() + config.topics.retention_check_millis());
+  }
+  const auto schedule = [](auto* work, int64_t millis) {
+    if (work != nullptr && millis != shard::kNeverDue) work->DueBy(millis);
+  };
+  schedule(purge, due.purge_millis);
+  schedule(eviction, due.eviction_millis);
+  schedule(flush_jobs.get(), due.flush_millis);
+  if (due.releases_files && uploads != nullptr) uploads->CollectSoon();
+}
+
+Status Assembly::Impl::WriteCounter(std::string_view name, int64_t number) {
+  catalog::MetaChange change;
+  change.batch.Put(storage::Family::kMeta, catalog::CounterKey(name),
+                   catalog::EncodeCounter(number));
+  return executor->Execute(std::move(change));
+}
+
+void Assembly::Impl::ReserveIds(int64_t mark) {
+  shard::Command command;
+  command.meta.emplace().batch.Put(storage::Family::kMeta, catalog::CounterKey(kSnowflakeCounter),
+                                   catalog::EncodeCounter(mark));
+  command.done = [this](const shard::CommandOutcome& outcome) {
+    if (outcome.status.ok()) return;
+    log->Repeated(LogLevel::kError, "ids", "cannot reserve ids: {}", outcome.status.message());
+    ids->ReserveFailed();
+  };
+  executor->Submit(std::move(command));
+}
+
+}  // namespace kalamdb::server

@@ -1,0 +1,170 @@
+// /v1/api/auth: login, refresh, logout (everywhere), me. Setup and status have a file of their own.
+#include "routes/auth_route.h"
+#include "routes/routers.h"
+#include "routes/setup.h"
+#include "server/bearer.h"
+#include "server/login_reports.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+using auth::AuthFailure;
+
+class LoginRoute final : public AuthRoute {
+ public:
+  void Handle(Exchange* x) const override {
+    if (!HasJsonContentType(x->head)) return x->Answer(Response::Text(400, "Content type error"));
+    const Result<CredentialFields> fields =
+        CredentialFields::Parse(x->body, {"user", "username", "password"});
+    if (!fields.ok()) return x->Answer(BadBody(fields.status()));
+    const Result<std::string> user = fields->User();
+    if (!user.ok()) return x->Answer(BadBody(user.status()));
+    const Result<std::string> password = fields->Required("password", 256);
+    if (!password.ok()) return x->Answer(BadBody(password.status()));
+    if (!WithinRate(*x)) return x->Answer(RateLimited(kWhat));
+    const ServerDeps& deps = x->context->deps;
+    auth::LoginAttempt attempt{*user, *password, x->network(), x->local};
+    const auth::LoginOutlook ahead = deps.authenticator->LookAhead(attempt);
+    if (ahead.wait_seconds != 0) return x->Answer(TooManyAttempts(kWhat, ahead.wait_seconds));
+    AnswerFromWorker(
+        x, kWhat,
+        [&deps, attempt = std::move(attempt), secure = SecureCookies(*x),
+         ip = x->client.ToString()] {
+          const auth::LoginResult login = deps.authenticator->Login(attempt);
+          if (login.failure == AuthFailure::kTooMany) {
+            return TooManyAttempts(kWhat, login.wait_seconds);
+          }
+          if (login.failure == AuthFailure::kInvalid) ReportWrongPassword(deps, login, ip);
+          if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
+          if (IsAdmin(login.user->role)) AuditLogin(deps, "LOGIN", login.user->id, *login.user, ip);
+          return TokensAnswer(*login.user, login.tokens, secure);
+        },
+        ahead.known ? deps.known_passwords : nullptr);
+  }
+
+ private:
+  static constexpr std::string_view kWhat = "authentication";
+};
+
+// Of the cookie, else of the header; empty when there is none. `refusal` is set when the header is
+// no bearer token.
+std::string_view RefreshToken(const Exchange& x, std::optional<Response>* refusal) {
+  if (const auto cookie = FindCookie(x.head.value(net::Header::kCookie), kRefreshCookie))
+    return *cookie;
+  std::string_view token;
+  if (x.head.has(net::Header::kAuthorization)) *refusal = TokenOfHeader(x.head, &token);
+  return token;
+}
+
+class RefreshRoute final : public AuthRoute {
+ public:
+  void Handle(Exchange* x) const override {
+    std::optional<Response> refusal;
+    const std::string_view token = RefreshToken(*x, &refusal);
+    if (refusal) return x->Answer(std::move(*refusal));
+    if (token.empty()) {
+      return x->Answer(AuthError(401, "unauthorized", "No refresh token found"));
+    }
+    if (!WithinRate(*x)) return x->Answer(RateLimited("authentication"));
+    const ServerDeps& deps = x->context->deps;
+    const auth::LoginResult fresh = deps.authenticator->Refresh(token);
+    if (fresh.failure == AuthFailure::kStolen) {
+      const std::string ip = x->client.ToString();
+      deps.log->Warn("auth", "a refresh token of '{}' was used again from {}: its login is ended",
+                     fresh.user->id, ip);
+      AuditLogin(deps, "REFRESH_TOKEN_REUSED", kNobody, *fresh.user, ip);
+    }
+    if (fresh.failure != AuthFailure::kNone) return x->Answer(AuthError(fresh.failure));
+    x->Answer(TokensAnswer(*fresh.user, fresh.tokens, SecureCookies(*x)));
+  }
+};
+
+class LogoutRoute final : public AuthRoute {
+ public:
+  void Handle(Exchange* x) const override {
+    // Ends the refresh token as well, so that a copy of it is useless.
+    std::optional<Response> ignored;
+    const ServerDeps& deps = x->context->deps;
+    const auth::UserPtr user = deps.authenticator->EndLogin(RefreshToken(*x, &ignored));
+    const bool secure = SecureCookies(*x);
+    if (user == nullptr) return x->Answer(LogoutAnswer(secure));
+    // The answer waits for the disk, so that a crash does not bring the token back. A logout still
+    // succeeds when the disk is full or no thread is free; it is then written later.
+    const std::shared_ptr<ReplyChannel> channel = x->Defer();
+    engine::WorkerPool* const pool =
+        deps.known_passwords != nullptr ? deps.known_passwords : deps.passwords;
+    const bool taken = pool->TryRun(user->id, [&deps, channel, user, secure] {
+      const ChannelReply guard(channel);
+      (void)deps.authenticator->SaveLogins(*user);
+      channel->Complete(LogoutAnswer(secure));
+    });
+    if (!taken) channel->Complete(LogoutAnswer(secure));
+  }
+};
+
+// The access token of the header, else of the cookie, and whose it is; or the refusal.
+std::optional<Response> RequireAccessToken(Exchange* exchange) {
+  const Exchange& x = *exchange;
+  std::string_view token;
+  if (x.head.has(net::Header::kAuthorization)) {
+    if (auto refusal = TokenOfHeader(x.head, &token)) return refusal;
+  } else if (const auto cookie = FindCookie(x.head.value(net::Header::kCookie), kAccessCookie)) {
+    token = *cookie;
+  }
+  if (token.empty()) return AuthError(401, "unauthorized", "No auth token found");
+  auth::TokenCheck check = exchange->CheckToken(token);
+  if (check.ok()) {
+    exchange->identity = std::move(check.identity);
+    return std::nullopt;
+  }
+  const bool named = check.failure == AuthFailure::kEmptySubject ||
+                     check.failure == AuthFailure::kBackend ||
+                     check.failure == AuthFailure::kIssuerGone;
+  return AuthError(named ? check.failure : AuthFailure::kInvalid);
+}
+
+class LogoutEverywhereRoute final : public AuthRoute {
+ public:
+  std::optional<Response> Admit(Exchange* x) const override { return RequireAccessToken(x); }
+  void Handle(Exchange* x) const override {
+    if (!WithinRate(*x)) return x->Answer(RateLimited("logout"));
+    const ServerDeps& deps = x->context->deps;
+    AnswerFromWorker(
+        x, "logout",
+        [&deps, user = x->identity.user, secure = SecureCookies(*x)] {
+          const Status done = deps.authenticator->LogOutEverywhere(user);
+          return done.ok() ? LogoutAnswer(secure) : AuthError(AuthFailure::kBackend);
+        },
+        deps.chores);
+  }
+};
+
+class MeRoute final : public AuthRoute {
+ public:
+  std::optional<Response> Admit(Exchange* x) const override { return RequireAccessToken(x); }
+  void Handle(Exchange* x) const override {
+    const ServerDeps& deps = x->context->deps;
+    const Result<auth::UserPtr> user = deps.users->Find(x->identity.user);
+    if (!user.ok()) return x->Answer(AuthError(AuthFailure::kBackend));
+    if (!*user || (*user)->deleted()) return x->Answer(AuthError(AuthFailure::kInvalid));
+    std::string body = "{\"user\":";
+    AppendUser(&body, **user);
+    fmt::format_to(std::back_inserter(body), ",\"admin_ui_access\":{}}}", IsAdmin((*user)->role));
+    x->Answer(Response::Json(200, std::move(body)));
+  }
+};
+
+}  // namespace
+
+void AddAuthRoutes(Router* router) {
+  router->Add(net::Method::kPost, "/v1/api/auth/login", std::make_unique<LoginRoute>());
+  router->Add(net::Method::kPost, "/v1/api/auth/refresh", std::make_unique<RefreshRoute>());
+  router->Add(net::Method::kPost, "/v1/api/auth/logout", std::make_unique<LogoutRoute>());
+  router->Add(net::Method::kPost, "/v1/api/auth/logout/everywhere",
+              std::make_unique<LogoutEverywhereRoute>());
+  router->Add(net::Method::kGet, "/v1/api/auth/me", std::make_unique<MeRoute>());
+  AddSetupRoutes(router);
+}
+
+}  // namespace kalamdb::server

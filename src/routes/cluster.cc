@@ -1,0 +1,147 @@
+// /v1/api/cluster/*: what the nodes of a cluster tell each other. They show the cluster's key.
+#include <charconv>
+
+#include "base/percent.h"
+#include "cluster/store_copy.h"
+#include "routes/routers.h"
+#include "server/protection.h"
+#include "server/reply_channel.h"
+#include "server/server_context.h"
+#include "types/convert.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+constexpr std::string_view kBytesType = "application/octet-stream";
+// Room for the largest transaction and some overhead.
+constexpr size_t kMostMessages = 512 << 20;
+
+class NodeRoute : public Route {
+ public:
+  std::optional<Response> Admit(Exchange* x) const override {
+    if (!IsFromNode(*x->context, x->head)) return Response::Empty(401);
+    cluster::Node* const node = x->context->deps.cluster;
+    const std::optional<std::string> text =
+        QueryParameter(x->head.query(), cluster::kHistoryParameter);
+    int64_t history = 0;
+    if (!text ||
+        (ParseInt64(*text, &history) && node->SharesHistory(static_cast<uint64_t>(history)))) {
+      return std::nullopt;
+    }
+    node->OnForeignMember();
+    return Response::Text(cluster::kForeignHistory,
+                          "its data is that of another cluster with the same name");
+  }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 4096; }
+  [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
+    return Response::Empty(fault == BodyFault::kNoMemory ? 503 : 413);
+  }
+
+ protected:
+  static Response Say(const Status& status) {
+    return status.ok() ? Response::Empty(204) : Response::Text(503, status.message());
+  }
+  // Runs `answer` where it may wait for the disk.
+  template <typename Make>
+  static void AnswerFromWorker(Exchange* x, Make make) {
+    const std::shared_ptr<ReplyChannel> channel = x->Defer();
+    const bool taken = x->context->deps.downloads->TryRun("cluster", [channel, make] {
+      const ChannelReply guard(channel);
+      const Result<std::string> body = make();
+      channel->Complete(body.ok() ? Response{200, kBytesType, *body, {}}
+                                  : Response::Text(503, body.status().message()));
+    });
+    if (!taken) channel->Complete(Response::Empty(503));
+  }
+};
+
+class MessagesRoute final : public NodeRoute {
+ public:
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return kMostMessages; }
+  void Handle(Exchange* x) const override {
+    const std::string_view body = x->body;
+    cluster::Node* const node = x->context->deps.cluster;
+    const std::shared_ptr<ReplyChannel> channel = x->Defer();
+    const auto reply = std::make_shared<ChannelReply>(channel);  // answers if nobody does
+    const Status taken = node->Receive(body, [reply, channel, node](std::string answer) {
+      channel->Complete({200, kBytesType, std::move(answer),
+                         fmt::format("{}: {}\r\n", cluster::kTraitsHeader, node->traits())});
+    });
+    if (!taken.ok()) channel->Complete(Response::Empty(400));
+  }
+};
+
+class LeaderRoute final : public NodeRoute {
+ public:
+  void Handle(Exchange* x) const override {
+    const std::string address = x->context->deps.cluster->LeaderAddress();
+    x->Answer(address.empty() ? Response::Text(503, "nobody leads") : Response::Text(200, address));
+  }
+};
+
+// "<id> <URL>"
+class JoinRoute final : public NodeRoute {
+ public:
+  void Handle(Exchange* x) const override {
+    cluster::Peer peer;
+    const char* const end = x->body.data() + x->body.size();
+    const auto [blank, error] = std::from_chars(x->body.data(), end, peer.id);
+    if (error != std::errc() || blank == end || *blank != ' ' || peer.id == 0) {
+      return x->Answer(Response::Empty(400));
+    }
+    peer.address.assign(blank + 1, end);
+    x->Answer(Say(x->context->deps.cluster->Join(peer)));
+  }
+};
+
+// Without a body: makes a copy, perhaps ?behind=<entry> (CopySource::Begin). With the number of
+// one: that copy is not needed any more.
+class CopyRoute final : public NodeRoute {
+ public:
+  void Handle(Exchange* x) const override {
+    uint64_t done = 0;
+    (void)std::from_chars(x->body.data(), x->body.data() + x->body.size(), done);
+    std::optional<uint64_t> behind;
+    if (const std::optional<std::string> text = QueryParameter(x->head.query(), "behind")) {
+      int64_t entry = 0;
+      if (!ParseInt64(*text, &entry) || entry < 0) return x->Answer(Response::Empty(400));
+      behind = static_cast<uint64_t>(entry);
+    }
+    AnswerFromWorker(x, [source = x->context->deps.copy, done, behind]() -> Result<std::string> {
+      if (done == 0) return source->Begin(behind);
+      source->End(done);
+      return std::string();
+    });
+  }
+};
+
+// ?from=<offset>&name=<file>, or &file=<the same, percent-encoded>
+class ReadCopyRoute final : public NodeRoute {
+ public:
+  void Handle(Exchange* x) const override {
+    const std::string_view query = x->head.query();
+    const size_t name = std::min(query.find("&name="), query.find("&file="));
+    uint64_t from = 0;
+    if (!query.starts_with("from=") || name == std::string_view::npos ||
+        std::from_chars(query.data() + 5, query.data() + name, from).ec != std::errc()) {
+      return x->Answer(Response::Empty(400));
+    }
+    std::string file(query.substr(name + 6));
+    if (query.substr(name).starts_with("&file=")) file = PercentDecoded(file).value_or("");
+    AnswerFromWorker(
+        x, [source = x->context->deps.copy, from, file] { return source->Read(file, from); });
+  }
+};
+
+}  // namespace
+
+void AddClusterRoutes(Router* router) {
+  router->Add(net::Method::kPost, cluster::kMessagesPath, std::make_unique<MessagesRoute>());
+  router->Add(net::Method::kGet, cluster::kLeaderPath, std::make_unique<LeaderRoute>());
+  router->Add(net::Method::kPost, cluster::kJoinPath, std::make_unique<JoinRoute>());
+  router->Add(net::Method::kPost, cluster::kCopyPath, std::make_unique<CopyRoute>());
+  router->Add(net::Method::kGet, cluster::kCopyPath, std::make_unique<ReadCopyRoute>());
+}
+
+}  // namespace kalamdb::server

@@ -1,0 +1,101 @@
+// GET /v1/exports/{account}/{export}: the archive of EXPORT USER DATA.
+#include <cstdio>
+
+#include "base/percent.h"
+#include "cold/user_export.h"
+#include "engine/file_service.h"
+#include "engine/workers.h"
+#include "routes/routers.h"
+#include "server/bearer.h"
+#include "server/reply_channel.h"
+#include "server/server_context.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+constexpr std::string_view kPath = "/v1/exports/";
+constexpr size_t kPieceBytes = 128 << 10;
+
+using File = std::unique_ptr<FILE, int (*)(FILE*)>;
+
+void Send(ReplyChannel* channel, File file, const std::string& name) {
+  Response head{200, "application/zip", {}, {}};
+  head.headers = fmt::format("content-disposition: attachment; filename=\"{}\"\r\n", name);
+  if (!channel->Begin(std::move(head))) return;
+  std::string piece(kPieceBytes, '\0');
+  while (const size_t size = std::fread(piece.data(), 1, piece.size(), file.get())) {
+    if (!channel->Write(piece.substr(0, size))) return;
+  }
+  if (std::ferror(file.get()) == 0) channel->End();  // otherwise the client sees it break off
+}
+
+class ExportRoute final : public Route {
+ public:
+  std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 4096; }
+  [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault) const override {
+    return EnvelopeError(x, 400, "INVALID_INPUT", "A download has no body");
+  }
+
+  void Handle(Exchange* x) const override {
+    const std::string_view rest = x->head.path().substr(kPath.size());
+    const size_t slash = rest.find('/');
+    const auto user = PercentDecoded(rest.substr(0, slash));
+    const auto id =
+        slash == std::string_view::npos ? std::nullopt : PercentDecoded(rest.substr(slash + 1));
+    if (!IsName(user) || !IsName(id)) {
+      return x->Answer(
+          EnvelopeError(*x, 400, "INVALID_INPUT", "Expected: /v1/exports/<user>/<export id>"));
+    }
+    const Response refusal =
+        EnvelopeError(*x, 403, "PERMISSION_DENIED", "This export belongs to somebody else");
+    if (*user != x->identity.user && !IsAdmin(x->identity.role))
+      return x->Answer(Response(refusal));
+    const engine::FileService* const files = x->context->deps.files;
+    engine::WorkerPool* const downloads = x->context->deps.downloads;
+    const auto channel = x->DeferLong();
+    const auto reply = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
+    const std::string path = cold::ExportPath(x->context->config.storage.data_path, {*user, *id});
+    const bool taken =
+        downloads != nullptr && files != nullptr &&
+        downloads->TryRun(x->identity.user, [channel, reply, path, name = *id, files,
+                                             reader = x->identity, owner = *user, refusal] {
+          if (!files->CheckMayActAs(reader, owner).ok())
+            return channel->Complete(Response(refusal));
+          File file(path.empty() ? nullptr : std::fopen(path.c_str(), "rbe"), std::fclose);
+          if (file == nullptr) return channel->Complete(NotThere());
+          Send(channel.get(), std::move(file), FileName(name));
+        });
+    if (!taken) {
+      Response busy = Response::Json(
+          503, R"({"error":"Too many downloads at once; try again","code":"INTERNAL_ERROR"})");
+      busy.headers = kRetrySoon;
+      channel->Complete(std::move(busy));
+    }
+  }
+
+ private:
+  static bool IsName(const std::optional<std::string>& name) {
+    return name && !name->empty() &&
+           name->find_first_of(std::string_view("/\\\0", 3)) == name->npos &&
+           name->find("..") == name->npos;
+  }
+  static Response NotThere() {
+    return Response::Json(404, R"({"error":"Export not found","code":"EXPORT_NOT_FOUND"})");
+  }
+  // A name that a header can hold, whatever the account is called.
+  static std::string FileName(const std::string& id) {
+    std::string name;
+    for (const char c : id) name += c > ' ' && c < 127 && c != '"' ? c : '_';
+    return name + ".zip";
+  }
+};
+
+}  // namespace
+
+void AddExportRoute(Router* router) {
+  router->AddPrefix(net::Method::kGet, std::string(kPath), std::make_unique<ExportRoute>());
+}
+
+}  // namespace kalamdb::server

@@ -1,0 +1,167 @@
+// GET /v1/files/{namespace}/{table}/{folder}/{file}: an uploaded file, whole or in part
+// (docs/files.md).
+#include "base/ascii.h"
+#include "base/bytes.h"
+#include "base/json_text.h"
+#include "base/percent.h"
+#include "engine/file_service.h"
+#include "net/byte_range.h"
+#include "routes/media_types.h"
+#include "routes/routers.h"
+#include "server/bearer.h"
+#include "server/error_reply.h"
+#include "server/server_context.h"
+
+namespace kalamdb::server {
+namespace {
+
+// An uploaded file must not run scripts, because the page for administrators has the same origin. A
+// browser must ask again before it uses a cached copy, because rights can change.
+constexpr std::string_view kFileHeaders =
+    "accept-ranges: bytes\r\ncache-control: private, no-cache\r\n"
+    "content-security-policy: sandbox; default-src 'none'\r\nx-content-type-options: nosniff\r\n";
+
+// `path`: behind the prefix.
+std::optional<engine::FileAddress> ParseFileAddress(std::string_view path) {
+  engine::FileAddress address;
+  for (std::string* part : {&address.ns, &address.table, &address.folder, &address.name}) {
+    const size_t slash = part == &address.name ? path.size() : path.find('/');
+    if (slash == std::string_view::npos) return std::nullopt;
+    std::optional<std::string> text = PercentDecoded(path.substr(0, slash));
+    if (!text || !BadIdReason(*text).empty()) return std::nullopt;
+    *part = std::move(*text);
+    path.remove_prefix(std::min(slash + 1, path.size()));
+  }
+  if (!IsFileFolderName(address.folder)) return std::nullopt;
+  address.ns = AsciiLower(address.ns);
+  address.table = AsciiLower(address.table);
+  return address;
+}
+
+// Runs on a worker.
+struct Download {
+  const ServerDeps* deps;
+  auth::Identity reader;
+  engine::FileAddress address;
+  std::string range, if_none_match;
+  std::optional<std::string> if_range;
+
+  void Answer(ReplyChannel* channel) const {
+    const Result<cold::Upload> file = deps->files->Find(reader, address);
+    if (!file.ok()) return channel->Complete(Refusal(file.status()));
+    const std::string etag = fmt::format("\"{}\"", HexEncode(file->key.sha256));
+    Response head = Response::Empty(200);
+    head.headers = fmt::format("etag: {}\r\n{}", etag, kFileHeaders);
+    if (if_none_match == "*" || net::ListHasToken(if_none_match, etag) ||
+        net::ListHasToken(if_none_match, "W/" + etag)) {
+      head.status = 304;
+      return channel->Complete(std::move(head));
+    }
+    const std::optional<net::ByteRange> part =
+        if_range.value_or(etag) == etag ? net::ParseByteRange(range, file->size) : std::nullopt;
+    if (part && part->length == 0) {
+      head.status = 416;
+      head.headers += fmt::format("content-range: bytes */{}\r\n", file->size);
+      return channel->Complete(std::move(head));
+    }
+    if (part) {
+      head.status = 206;
+      head.headers += fmt::format("content-range: bytes {}-{}/{}\r\n", part->offset,
+                                  part->offset + part->length - 1, file->size);
+    }
+    const std::string_view name = file->name().substr(file->name().find('/') + 1);
+    const std::string_view type = HarmlessMediaType(name);
+    head.content_type = type.empty() ? "application/octet-stream" : type;
+    head.headers += fmt::format("content-disposition: {}; filename=\"{}\"\r\n",
+                                type.empty() ? "attachment" : "inline", name);
+    Send(*file, part.value_or(net::ByteRange{0, file->size}), std::move(head), channel);
+  }
+
+  // The head is sent with the first bytes, so an earlier error can still get its own status.
+  void Send(const cold::Upload& file, net::ByteRange bytes, Response head,
+            ReplyChannel* channel) const {
+    if (bytes.length == 0) return channel->Complete(std::move(head));
+    head.length = bytes.length;
+    bool began = false;
+    const auto take = [&](std::string_view piece) {
+      const bool taken = (std::exchange(began, true) || channel->Begin(head)) &&
+                         channel->Write(std::string(piece));
+      return taken ? Status() : Status(ErrorCode::kUnavailable, "client gone");
+    };
+    const Status sent = deps->files->Read(file, {bytes.offset, bytes.length, take});
+    if (sent.ok()) return channel->End();
+    if (sent.code() != ErrorCode::kUnavailable) {
+      deps->log->Warn("files", "download from '{}': {}", file.storage_id, sent.message());
+    }
+    began ? channel->BreakOff() : channel->Complete(Refusal(sent));
+  }
+
+  [[nodiscard]] Response Refusal(const Status& status) const {
+    if (status.code() == ErrorCode::kNotFound) {
+      return Response::Json(404, R"({"error":"File not found","code":"FILE_NOT_FOUND"})");
+    }
+    if (status.code() == ErrorCode::kTableNotFound) {
+      std::string body = "{\"error\":";
+      AppendJsonString(&body, status.message());
+      return Response::Json(404, body + "}");
+    }
+    engine::Failure failure;
+    failure.status = status;
+    const ErrorReply reply = MakeErrorReply(failure, reader.role);
+    Response response = Response::Json(reply.http_status, ErrorBody(reply, 0));
+    if (reply.http_status == 503) response.headers = kRetrySoon;
+    return response;
+  }
+};
+
+class FileRoute final : public Route {
+ public:
+  explicit FileRoute(size_t prefix_bytes) : prefix_bytes_(prefix_bytes) {}
+
+  std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 4096; }
+  [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault) const override {
+    return EnvelopeError(x, 400, "INVALID_INPUT", "A download has no body");
+  }
+
+  void Handle(Exchange* x) const override {
+    const ServerDeps& deps = x->context->deps;
+    const net::RequestHead& head = x->head;
+    std::optional<engine::FileAddress> address =
+        ParseFileAddress(head.path().substr(prefix_bytes_));
+    if (!address) return x->Answer(EnvelopeError(*x, 400, "INVALID_INPUT", "Invalid file path"));
+    if (deps.files == nullptr) return x->Answer(Response::Empty(404));
+    if (fmt::format("&{}", head.query()).find("&user_id=") != std::string::npos) {
+      address->user = QueryParameter(head.query(), "user_id").value_or("");
+    }
+    Download download{&deps,
+                      x->identity,
+                      std::move(*address),
+                      std::string(head.value(net::Header::kRange)),
+                      std::string(head.value(net::Header::kIfNoneMatch)),
+                      std::nullopt};
+    if (head.has(net::Header::kIfRange)) download.if_range = head.value(net::Header::kIfRange);
+    Response busy =
+        EnvelopeError(*x, 503, "INTERNAL_ERROR", "Too many downloads at once; try again");
+    busy.headers = kRetrySoon;
+    const auto channel = x->DeferLong();
+    const auto guard = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
+    const bool taken = deps.downloads->TryRun(
+        x->identity.user, [download, channel, guard] { download.Answer(channel.get()); });
+    if (!taken) channel->Complete(std::move(busy));
+  }
+
+ private:
+  const size_t prefix_bytes_;
+};
+
+}  // namespace
+
+void AddFileRoutes(Router* router) {
+  for (const std::string_view prefix : {"/v1/files/", "/api/v1/files/", "/v1/api/files/"}) {
+    router->AddPrefix(net::Method::kGet, std::string(prefix),
+                      std::make_unique<FileRoute>(prefix.size()));
+  }
+}
+
+}  // namespace kalamdb::server

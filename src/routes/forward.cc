@@ -1,0 +1,187 @@
+// What a node does with the requests that only a leader can answer, while it is none.
+#include "cluster/node.h"
+#include "routes/auth_route.h"
+#include "routes/routers.h"
+#include "routes/setup.h"
+#include "routes/sql_form.h"
+#include "server/bearer.h"
+#include "server/forwarder.h"
+#include "server/protection.h"
+#include "server/reply_channel.h"
+#include "server/server_context.h"
+#include "topics/wire.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+constexpr size_t kMostForwarded = 100 << 20;
+
+bool IsForAuth(const net::RequestHead& head) { return head.path().starts_with("/v1/api/auth/"); }
+
+// A download lasts as long as its client likes, so it must not take the threads of statements.
+bool IsDownload(const net::RequestHead& head) {
+  constexpr std::string_view kPaths[] = {"/v1/files/", "/v1/api/files/", "/api/v1/files/",
+                                         "/v1/exports/"};
+  return std::ranges::any_of(kPaths,
+                             [&](std::string_view p) { return head.path().starts_with(p); });
+}
+
+// Names the account whose share of the memory and the threads a request takes, if its token is
+// good. The leader judges the token again.
+void Identify(Exchange* x) {
+  const auto token = BearerToken(x->head.value(net::Header::kAuthorization));
+  if (!token) return;
+  auth::TokenCheck check = x->context->deps.authenticator->CheckAccessToken(*token);
+  if (check.ok()) x->identity = std::move(check.identity);
+}
+
+std::string ShareOf(const Exchange& x) {
+  return x.identity.user.empty() ? x.network() : "account " + x.identity.user;
+}
+
+// The leader does not hold a forwarded fetch of a topic, for that would hold a thread here. This
+// node asks again so often instead, until there are messages or the client's time is over.
+constexpr int64_t kFetchAgainMillis = 200;
+
+// How long the request waits for messages; 0: it is no such request.
+int64_t WaitOfFetch(const Exchange& x) {
+  if (x.head.path() != topics::kConsumePath) return 0;
+  const Result<topics::Fetch> fetch =
+      topics::ParseFetch(x.body.substr(0, topics::kMaxRequestBytes));
+  if (!fetch.ok() || fetch->limit == 0) return 0;
+  // Without a group, "latest" would be another place each time.
+  const bool moves = fetch->group.empty() && fetch->start.kind == topics::Start::Kind::kLatest;
+  return moves ? 0 : fetch->wait_millis;
+}
+
+// One request from its arrival to its answer. The destructor answers if nothing else has.
+struct Forwarding : std::enable_shared_from_this<Forwarding> {
+  Forwarding(Exchange* x, ForwardedRequest r)
+      : deps(x->context->deps),
+        pool(IsDownload(x->head) ? deps.downloads : deps.forwards),
+        share(ShareOf(*x)),
+        request(std::move(r)),
+        wait_until(IoLoop::NowMillis() + WaitOfFetch(*x)),
+        channel(x->Defer()),
+        guard(channel) {}
+
+  // False: no thread takes it.
+  bool Begin() {
+    return pool->TryRun(share, [self = shared_from_this()] { self->Ask(); });
+  }
+
+  void BeginAgainSoon() {
+    channel->loop()->CallAfter(kFetchAgainMillis, [self = shared_from_this()] {
+      if (self->channel->client_gone()) return;
+      self->request.arrived = std::chrono::steady_clock::now();
+      if (self->Begin()) return;
+      if (IoLoop::NowMillis() < self->wait_until) return self->BeginAgainSoon();
+      self->channel->Complete(Forwarder::Failed());
+    });
+  }
+
+  void Ask() {
+    if (IoLoop::NowMillis() >= wait_until) {
+      return deps.forwarder->Ask(std::move(request), channel.get());
+    }
+    bool again = false;
+    ForwardedRequest attempt = request;
+    attempt.is_repeated = [&again](const client::HttpResponse& answer) {
+      return again = answer.status == 200 && topics::IsEmptyBatch(answer.body);
+    };
+    deps.forwarder->Ask(std::move(attempt), channel.get());
+    if (again) BeginAgainSoon();
+  }
+
+  const ServerDeps& deps;
+  engine::WorkerPool* const pool;
+  const std::string share;
+  ForwardedRequest request;
+  const int64_t wait_until;
+  const std::shared_ptr<ReplyChannel> channel;
+  const ChannelReply guard;
+};
+
+class ForwardRoute final : public Route {
+ public:
+  // A request is forwarded whole, and again should the lead change: it has to fit into the memory.
+  // As on the leader, only a small body is read without a valid token.
+  std::optional<Response> Admit(Exchange* x) const override {
+    const net::RequestHead& head = x->head;
+    if (IsForAuth(head) || (!head.chunked && head.content_length <= AuthRoute::kMaxBody)) {
+      Identify(x);
+      return std::nullopt;
+    }
+    if (auto refusal = RequireBearer(x)) return refusal;
+    const bool fits =
+        !head.chunked && head.content_length <= LimitBody(*x->context, head, kMaxFormBytes);
+    if (fits || !MayUpload(head)) return std::nullopt;
+    return NotLeader(*x);
+  }
+  [[nodiscard]] size_t body_limit(const net::RequestHead& head) const override {
+    return IsForAuth(head) ? AuthRoute::kMaxBody : kMostForwarded;
+  }
+  [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
+    return Response::Empty(fault == BodyFault::kNoMemory   ? 503
+                           : fault == BodyFault::kTooLarge ? 413
+                                                           : 400);
+  }
+
+  [[nodiscard]] bool unpacks() const override { return true; }
+  [[nodiscard]] bool forwards() const override { return true; }
+
+  void Handle(Exchange* x) const override {
+    // This node led when the upload began.
+    if (x->stream != nullptr) return x->Answer(NotLeader(*x));
+    if (auto refusal = RefuseSetupByForeignPage(*x)) return x->Answer(std::move(*refusal));
+    ForwardedRequest request;
+    request.http.method = net::MethodName(x->head.method);
+    request.http.path = x->head.target;
+    request.http.content_type = x->head.value(net::Header::kContentType);
+    request.http.body = x->body;
+    request.head = x->head_bytes;
+    request.chunked = x->head.chunked;
+    // The semicolons of a packed body cannot be counted, so its length stands in for them.
+    request.statements += x->head.has(net::Header::kContentEncoding)
+                              ? x->body.size()
+                              : static_cast<size_t>(std::ranges::count(x->body, ';'));
+    request.ticket = TicketOf(*x->context, x->head);
+    constexpr std::pair<net::Header, const char*> kPassed[] = {
+        {net::Header::kAuthorization, "Authorization"},
+        {net::Header::kCookie, "Cookie"},
+        {net::Header::kRequestId, "X-Request-ID"},
+        {net::Header::kContentEncoding, "Content-Encoding"},
+        {net::Header::kTraceParent, "traceparent"},
+        {net::Header::kIfNoneMatch, "If-None-Match"},
+        {net::Header::kRange, "Range"},
+        {net::Header::kIfRange, "If-Range"}};
+    for (const auto& [header, name] : kPassed) {
+      if (!x->head.has(header)) continue;
+      request.http.headers += fmt::format("{}: {}\r\n", name, x->head.value(header));
+    }
+    request.http.headers += fmt::format("X-Forwarded-For: {}\r\n", x->client.ToString());
+    if (SecureCookies(*x)) request.http.headers += "X-Forwarded-Proto: https\r\n";
+    const auto forwarding = std::make_shared<Forwarding>(x, std::move(request));
+    if (!forwarding->Begin()) forwarding->channel->Complete(Forwarder::Failed());
+  }
+};
+
+}  // namespace
+
+Response NotLeader(const Exchange& exchange) {
+  const std::string leader = exchange.context->deps.cluster->LeaderAddress();
+  Response response = EnvelopeError(
+      exchange, 503, "NOT_LEADER",
+      "Not leader for shard. " + (leader.empty() ? "Leader unknown" : "Leader: " + leader));
+  response.headers = kRetrySoon;
+  return response;
+}
+
+void AddForwardRoutes(Router* router) {
+  router->AddPrefix(net::Method::kGet, "/api/v1/files/", std::make_unique<ForwardRoute>());
+  router->AddPrefix(net::Method::kGet, "/v1/", std::make_unique<ForwardRoute>());
+  router->AddPrefix(net::Method::kPost, "/v1/", std::make_unique<ForwardRoute>());
+}
+
+}  // namespace kalamdb::server

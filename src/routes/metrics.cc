@@ -1,0 +1,100 @@
+// /metrics and /metrics/memory: what operators and their tools ask. They need the token of an
+// administrator, or to come from this machine.
+#include "base/heap_profile.h"
+#include "engine/worker_pool.h"
+#include "routes/routers.h"
+#include "server/bearer.h"
+#include "server/foreign_page.h"
+#include "server/reply_channel.h"
+#include "server/server_context.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+// Makes its answer on a worker thread.
+class ReportRoute : public Route {
+ public:
+  std::optional<Response> Admit(Exchange* x) const override {
+    if (x->local && !x->head.has(net::Header::kAuthorization)) {
+      if (!IsFromForeignPage(*x, /*any_host=*/false)) return std::nullopt;
+      return EnvelopeError(*x, 403, "PERMISSION_DENIED", "Pages of other origins need a token");
+    }
+    if (auto refused = RequireBearer(x)) return refused;
+    if (IsAdmin(x->identity.role)) return std::nullopt;
+    return EnvelopeError(*x, 403, "PERMISSION_DENIED", "This takes the role dba or system");
+  }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 0; }
+  [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault) const override {
+    return EnvelopeError(x, 400, "INVALID_INPUT", "This request has no body");
+  }
+
+  void Handle(Exchange* x) const override {
+    const auto channel = x->Defer();
+    const auto reply = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
+    const bool taken = x->context->deps.chores->TryRun(
+        x->identity.user,
+        [this, context = x->context, channel, reply] { channel->Complete(Report(*context)); });
+    if (!taken) channel->Complete(Response::Empty(503));
+  }
+
+ protected:
+  [[nodiscard]] virtual Response Report(const ServerContext& context) const = 0;
+};
+
+class MemoryRoute final : public ReportRoute {
+  [[nodiscard]] Response Report(const ServerContext& context) const override {
+    const auto& report = context.deps.memory_report;
+    return report ? Response::Json(200, report()) : Response::Empty(404);
+  }
+};
+
+// A profile of the heap is begun, ended or fetched.
+class ProfileRoute final : public ReportRoute {
+ public:
+  enum class Step : uint8_t { kStart, kStop, kRead };
+  explicit ProfileRoute(Step step) : step_(step) {}
+
+ private:
+  [[nodiscard]] Response Report(const ServerContext&) const override {
+    if (step_ != Step::kRead) {
+      const Status done = RecordHeapProfile(step_ == Step::kStart);
+      return done.ok() ? Response::Empty(204) : Refuse(done);
+    }
+    Result<std::string> profile = ReadHeapProfile();
+    if (!profile.ok()) return Refuse(profile.status());
+    return {200, "application/octet-stream", std::move(*profile), {}};
+  }
+  static Response Refuse(const Status& why) {
+    return Response::Text(why.code() == ErrorCode::kInvalidOperation ? 409 : 500, why.message());
+  }
+
+  const Step step_;
+};
+
+class PrometheusRoute final : public ReportRoute {
+  [[nodiscard]] Response Report(const ServerContext& context) const override {
+    PrometheusText text;
+    text.Metric("kalamdb_http_responses_total", "counter", "Answers over HTTP by status");
+    for (size_t i = 0; i < context.responses.size(); ++i) {
+      const uint32_t count = context.responses[i].load(std::memory_order_relaxed);
+      if (count != 0) text.Sample(count, fmt::format("status=\"{}\"", i + 100));
+    }
+    if (context.deps.metrics) context.deps.metrics(&text);
+    return {200, "text/plain; version=0.0.4; charset=utf-8", text.Take(), {}};
+  }
+};
+
+}  // namespace
+
+void AddMetricsRoutes(Router* router) {
+  router->Add(net::Method::kGet, "/metrics", std::make_unique<PrometheusRoute>());
+  router->Add(net::Method::kGet, "/metrics/memory", std::make_unique<MemoryRoute>());
+  const std::string profile = "/metrics/memory/profile";
+  using Step = ProfileRoute::Step;
+  router->Add(net::Method::kGet, profile, std::make_unique<ProfileRoute>(Step::kRead));
+  router->Add(net::Method::kPost, profile + "/start", std::make_unique<ProfileRoute>(Step::kStart));
+  router->Add(net::Method::kPost, profile + "/stop", std::make_unique<ProfileRoute>(Step::kStop));
+}
+
+}  // namespace kalamdb::server

@@ -1,0 +1,30 @@
+// Which routes a server has.
+#pragma once
+
+#include <memory>
+
+#include "server/router.h"
+
+namespace kalamdb::server {
+
+// The routes of a server that is alone, or answers as the leader of a cluster.
+std::unique_ptr<Router> MakeRouter();
+// What every node of a cluster answers itself; all other requests go to the leader.
+std::unique_ptr<Router> MakeNodeRouter();
+
+// One function per family of routes, each in a file of its own.
+void AddHealthRoutes(Router* router);
+void AddAuthRoutes(Router* router);
+void AddOidcRoutes(Router* router);
+void AddSqlRoute(Router* router);
+void AddSignupRoutes(Router* router);
+void AddLiveRoutes(Router* router);
+void AddWebRoutes(Router* router);
+void AddExportRoute(Router* router);
+void AddMetricsRoutes(Router* router);
+void AddTopicRoutes(Router* router);
+void AddFileRoutes(Router* router);
+void AddClusterRoutes(Router* router);
+void AddForwardRoutes(Router* router);
+
+}  // namespace kalamdb::server

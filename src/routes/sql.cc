@@ -1,0 +1,193 @@
+// POST /v1/api/sql: token, rate, body; the statement itself is the engine's.
+#include "base/inflate.h"
+#include "routes/json_answer.h"
+#include "routes/routers.h"
+#include "routes/sql_body.h"
+#include "routes/sql_form.h"
+#include "server/bearer.h"
+#include "server/error_reply.h"
+#include "server/protection.h"
+#include "server/reply_channel.h"
+#include "server/server_context.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+constexpr size_t kMaxJsonBody = 2097152;
+
+// A longer form is read while it arrives.
+constexpr size_t kMostFormCollected = 64 << 10;
+
+class SqlRoute final : public Route {
+ public:
+  std::optional<Response> Admit(Exchange* x) const override {
+    if (auto refusal = RequireBearer(x)) return refusal;
+    if (!x->context->sql_limiter.Allow(x->identity.user, IoLoop::NowMillis())) {
+      return EnvelopeError(
+          *x, 429, "RATE_LIMIT_EXCEEDED",
+          fmt::format("Too many queries per second. Please slow down. The limit is "
+                      "rate_limit.max_queries_per_sec ({})",
+                      x->context->config.rate_limit.max_queries_per_sec));
+    }
+    return std::nullopt;
+  }
+
+  std::shared_ptr<BodyStream> OpenStream(Exchange* x) const override {
+    const net::RequestHead& head = x->head;
+    if (!MayUpload(head)) return nullptr;
+    const size_t limit = LimitBody(*x->context, head, kMaxFormBytes);
+    if (!head.chunked && head.content_length <= std::min(limit, kMostFormCollected)) return nullptr;
+    Response busy = RefuseBody(*x, BodyFault::kNoMemory);
+    busy.headers = kRetrySoon;
+    return std::make_shared<BodyStream>(
+        MakeSqlFormReader(x->context, head.value(net::Header::kContentType), CallerOf(*x),
+                          x->started_micros, limit),
+        x->context->deps.uploads, x->identity.user, MemoryFor(*x), std::move(busy));
+  }
+
+  [[nodiscard]] size_t body_limit(const net::RequestHead& head) const override {
+    // The protection layer has its own, configured bound for bodies with a length.
+    return net::HasFormBody(head) ? kMaxFormBytes : kMaxJsonBody;
+  }
+
+  [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault fault) const override {
+    if (fault == BodyFault::kNoMemory) {
+      return EnvelopeError(x, 503, "INTERNAL_ERROR", kNoRequestMemory);
+    }
+    return EnvelopeError(x, 400, "INVALID_INPUT",
+                         fault == BodyFault::kTooLarge
+                             ? fmt::format("Request body exceeds {} bytes", body_limit(x.head))
+                             : std::string("Content-Encoding is not understood"));
+  }
+
+  [[nodiscard]] bool unpacks() const override { return true; }
+
+  void Handle(Exchange* x) const override {
+    if (x->stream != nullptr) return x->stream->Finish(x->Defer());
+    Asked asked(*x);
+    if (net::HasFormBody(x->head)) {
+      asked.form = x->head.value(net::Header::kContentType);
+    } else if (!net::HasJsonBody(x->head)) {
+      return x->Answer(
+          EnvelopeError(*x, 400, "INVALID_INPUT", "Content-Type must be application/json"));
+    }
+    const std::string_view encoding = net::TrimBlanks(x->head.value(net::Header::kContentEncoding));
+    const bool packed =
+        !encoding.empty() && !net::EqualsIgnoreCase(encoding, "identity") && !x->body.empty();
+    if (packed && !net::EqualsIgnoreCase(encoding, "gzip") &&
+        !net::EqualsIgnoreCase(encoding, "x-gzip")) {
+      return x->Answer(RefuseBody(*x, BodyFault::kBadEncoding));
+    }
+    asked.limit = LimitBody(*x->context, x->head, body_limit(x->head));
+    const std::string_view body = x->body;
+    asked.channel = x->Defer();
+    const bool form = !asked.form.empty();
+    if (!packed && !form && body.size() <= kReadAtOnce) return Read(std::move(asked), body);
+    // Unpacking and reading a long body would hold up the thread's other connections.
+    const ServerDeps& deps = asked.context->deps;
+    engine::WorkerPool* const workers = form ? deps.uploads : deps.bodies;
+    // The time that files take to be stored is not the statement's.
+    if (!form) asked.request.arrived_micros = deps.clock->MonotonicMicros();
+    const auto shared = std::make_shared<Asked>(std::move(asked));
+    engine::Job job;
+    job.account = shared->request.user;
+    job.bytes = body.size();
+    job.what = "reading a request";
+    job.run = [shared, packed, copy = std::string(body)] {
+      const std::shared_ptr<ReplyChannel> channel = shared->channel;
+      try {
+        packed ? Unpack(std::move(*shared), copy) : Read(std::move(*shared), copy);
+      } catch (const std::exception&) {
+        channel->Abandon();
+      }
+    };
+    if (workers->Submit(std::move(job)) != engine::WorkerPool::Admission::kTaken) {
+      Refuse(*shared, 503, "INTERNAL_ERROR", kNoRequestMemory);
+    }
+  }
+
+ private:
+  // Longer bodies, compressed ones and forms are read by a worker.
+  static constexpr size_t kReadAtOnce = 32 << 10;
+
+  // A request on its way to the engine.
+  struct Asked {
+    explicit Asked(const Exchange& x)
+        : context(x.context), started_micros(x.started_micros), request(CallerOf(x)) {}
+
+    ServerContext* context;
+    int64_t started_micros;
+    std::string form;  // its Content-Type; empty: the body is JSON
+    size_t limit = 0;  // of the plain body
+    engine::SqlRequest request;
+    std::shared_ptr<ReplyChannel> channel;
+  };
+
+  static engine::SqlRequest CallerOf(const Exchange& x) {
+    return {.user = x.identity.user,
+            .role = x.identity.role,
+            .oldest_access = x.identity.oldest_access,
+            .client_ip = x.client.ToString()};
+  }
+
+  static void Refuse(const Asked& asked, int status, std::string_view code, std::string message) {
+    ErrorReply reply;
+    reply.http_status = status;
+    reply.code = code;
+    reply.message = std::move(message);
+    const int64_t took = asked.context->deps.clock->MonotonicMicros() - asked.started_micros;
+    Response response =
+        Response::Json(status, ErrorBody(reply, static_cast<double>(took) / 1000.0));
+    if (status == 503) response.headers = kRetrySoon;
+    asked.channel->Complete(std::move(response));
+  }
+
+  static void Unpack(Asked&& asked, std::string_view body) {
+    std::string plain;
+    const InflateOutcome outcome = InflateGzip(body, asked.limit, &plain);
+    if (outcome == InflateOutcome::kTooLarge) {
+      return Refuse(asked, 400, "INVALID_INPUT",
+                    fmt::format("Request body exceeds {} bytes", asked.limit));
+    }
+    if (outcome != InflateOutcome::kOk) {
+      return Refuse(asked, 400, "INVALID_INPUT", "Content-Encoding is not understood");
+    }
+    MemoryShare memory =
+        asked.context->request_memory.ShareFor(asked.request.user, asked.request.role);
+    if (!memory.Resize(plain.size())) {
+      return Refuse(asked, 503, "INTERNAL_ERROR", kNoRequestMemory);
+    }
+    Read(std::move(asked), plain, std::move(memory));
+  }
+
+  // `memory`: of the body, until the answer is made.
+  static void Read(Asked&& asked, std::string_view text, MemoryShare memory = {}) {
+    if (!asked.form.empty()) return ReadForm(std::move(asked), text);
+    const Status status = ParseSqlJson(text, &asked.request);
+    if (!status.ok()) {
+      return Refuse(asked, 400, BodyErrorCode(status.code()), std::string(status.message()));
+    }
+    auto answer = std::make_shared<JsonAnswer>(std::move(asked.channel), asked.request.role,
+                                               &asked.context->temp_directory);
+    answer->Hold(std::move(memory));
+    asked.context->deps.sql->Execute(std::move(asked.request), std::move(answer));
+  }
+
+  static void ReadForm(Asked&& asked, std::string_view text) {
+    std::unique_ptr<BodyReader> reader = MakeSqlFormReader(
+        asked.context, asked.form, std::move(asked.request), asked.started_micros, asked.limit);
+    std::optional<Response> refusal = reader->Read(text);
+    if (!refusal) return reader->Finish(asked.channel);
+    reader.reset();
+    asked.channel->Complete(std::move(*refusal));
+  }
+};
+
+}  // namespace
+
+void AddSqlRoute(Router* router) {
+  router->Add(net::Method::kPost, "/v1/api/sql", std::make_unique<SqlRoute>());
+}
+
+}  // namespace kalamdb::server

@@ -1,0 +1,122 @@
+// POST /v1/api/topics/consume and /v1/api/topics/ack.
+#include "base/json_text.h"
+#include "routes/routers.h"
+#include "server/bearer.h"
+#include "server/protection.h"
+#include "server/reply_channel.h"
+#include "server/server_context.h"
+#include "topics/broker.h"
+#include "topics/wire.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+Response TopicError(const Status& status) {
+  const topics::WireError error = topics::WireErrorOf(status.code());
+  std::string body = R"({"error":)";
+  AppendJsonString(&body, status.message());
+  body += fmt::format(R"(,"code":"{}"}})", error.code);
+  Response response = Response::Json(error.http_status, std::move(body));
+  if (error.http_status == 429 || error.http_status == 503) response.headers = kRetrySoon;
+  return response;
+}
+
+Response BatchResponse(std::string_view topic, const Result<topics::Batch>& batch) {
+  if (!batch.ok()) return TopicError(batch.status());
+  std::string body = "{";
+  if (const Status bad = topics::AppendBatch(topic, *batch, &body); !bad.ok())
+    return TopicError(bad);
+  body.push_back('}');
+  return Response::Json(200, std::move(body));
+}
+
+class TopicRoute : public Route {
+ public:
+  std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override {
+    return topics::kMaxRequestBytes;
+  }
+  [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
+    if (fault == BodyFault::kNoMemory) {
+      return TopicError({ErrorCode::kUnavailable, kNoRequestMemory});
+    }
+    return TopicError({ErrorCode::kInvalidInput, fault == BodyFault::kTooLarge
+                                                     ? "the body is too large"
+                                                     : "Content-Encoding is not understood"});
+  }
+
+ protected:
+  // Checks and completes a request that was parsed from the body. `action` names it in a refusal.
+  template <typename Request>
+  static Status Accept(const Exchange& x, std::string_view action, Result<Request>* request) {
+    if (!net::HasJsonBody(x.head)) {
+      return {ErrorCode::kInvalidInput, "Content-Type must be application/json"};
+    }
+    KDB_RETURN_IF_ERROR(request->status());
+    if (!topics::MayConsume(x.identity.role)) {
+      return PermissionDenied(
+          fmt::format("Topic {} requires service, dba, or system role", action));
+    }
+    // Each process logs in by itself, so its token tells it from other consumers of its group.
+    if ((*request)->consumer == 0) {
+      (*request)->consumer = topics::ConsumerNamed(x.head.value(net::Header::kAuthorization));
+    }
+    return {};
+  }
+};
+
+class ConsumeRoute final : public TopicRoute {
+ public:
+  void Handle(Exchange* x) const override {
+    Result<topics::Fetch> fetch = topics::ParseFetch(x->body);
+    if (const Status bad = Accept(*x, "consumption", &fetch); !bad.ok()) {
+      return x->Answer(TopicError(bad));
+    }
+    const ServerDeps& deps = x->context->deps;
+    // The node that has forwarded it does the waiting (forward.cc).
+    if (TicketOf(*x->context, x->head)) fetch->wait_millis = 0;
+    // A change of the leader ends the wait, and does not wait for it.
+    const auto channel = fetch->wait_millis != 0 ? x->DeferLong() : x->Defer();
+    auto wanted = [channel, authenticator = deps.authenticator,
+                   token = std::string(*BearerToken(x->head.value(net::Header::kAuthorization)))] {
+      if (channel->client_gone()) return false;
+      // A token that its issuer has to vouch for again ends the wait too.
+      const auth::TokenCheck check = authenticator->CheckAccessToken(token);
+      return check.ok() && topics::MayConsume(check.identity.role);
+    };
+    auto done = [channel, guard = std::make_shared<ChannelReply>(channel),
+                 topic = fetch->topic](const Result<topics::Batch>& batch) {
+      channel->Complete(BatchResponse(topic, batch));
+    };
+    deps.topics->Consume(fetch.Take(), std::move(wanted), std::move(done));
+  }
+};
+
+class AckRoute final : public TopicRoute {
+ public:
+  void Handle(Exchange* x) const override {
+    Result<topics::Acknowledgement> ack = topics::ParseAcknowledgement(x->body);
+    if (const Status bad = Accept(*x, "acknowledgment", &ack); !bad.ok()) {
+      return x->Answer(TopicError(bad));
+    }
+    const std::shared_ptr<ReplyChannel> channel = x->Defer();
+    auto done = [channel, guard = std::make_shared<ChannelReply>(channel),
+                 upto = ack->upto](const Status& status) {
+      if (!status.ok()) return channel->Complete(TopicError(status));
+      channel->Complete(
+          Response::Json(200, fmt::format(R"({{"success":true,"acknowledged_offset":{}}})", upto)));
+    };
+    x->context->deps.topics->Acknowledge(*ack, std::move(done));
+  }
+};
+
+}  // namespace
+
+void AddTopicRoutes(Router* router) {
+  router->Add(net::Method::kPost, std::string(topics::kConsumePath),
+              std::make_unique<ConsumeRoute>());
+  router->Add(net::Method::kPost, std::string(topics::kAckPath), std::make_unique<AckRoute>());
+}
+
+}  // namespace kalamdb::server

@@ -1,0 +1,104 @@
+// The page under /ui, and the client library for pages of others. Nothing here needs a token: it is
+// the same for everybody.
+#include "base/inflate.h"
+#include "routes/assets.h"
+#include "routes/routers.h"
+#include "server/reply_channel.h"
+#include "server/server_context.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+// Administrators look at text that others wrote: no script, style sheet or connection comes from
+// anywhere else. Browsers write attributes with styles into text that is edited.
+std::string PageHeaders() {
+  return fmt::format(
+      "content-security-policy: default-src 'none'; script-src 'self'; style-src 'self' '{}'; "
+      "style-src-attr 'unsafe-inline'; img-src 'self' data: blob:; frame-src blob:; connect-src "
+      "'self'; base-uri 'none'; "
+      "form-action 'none'; frame-ancestors 'none'\r\n"
+      "referrer-policy: no-referrer\r\n",
+      StyleDigest());
+}
+constexpr size_t kMostUnpacked = 16 << 20;
+
+class WebRoute : public Route {
+ public:
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 0; }
+  [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault) const override {
+    return Response::Empty(400);
+  }
+};
+
+class AssetRoute final : public WebRoute {
+ public:
+  void Handle(Exchange* x) const override {
+    const std::string_view path = x->head.path();
+    std::optional<Asset> asset = FindAsset(path);
+    const bool page = path == "/ui" || path.starts_with("/ui/");
+    // Addresses within the page are for its script.
+    if (!asset && page && path.find('.') == std::string_view::npos) {
+      asset = FindAsset("/ui/index.html");
+    }
+    if (!asset) return x->Answer(Response::Empty(404));
+    Response response = Response::Text(200, {});
+    response.content_type = asset->type;
+    // Vite puts a digest into these names.
+    const bool fixed = asset->path.starts_with("/ui/assets/");
+    response.headers = fmt::format(
+        "etag: {}\r\ncache-control: {}\r\nvary: accept-encoding\r\nx-content-type-options: "
+        "nosniff\r\n{}",
+        asset->etag, fixed ? "public, max-age=31536000, immutable" : "no-cache",
+        page ? PageHeaders() : std::string());
+    if (net::ListHasToken(x->head.value(net::Header::kIfNoneMatch), asset->etag)) {
+      response.status = 304;
+    } else if (x->head.value(net::Header::kAcceptEncoding).find("gzip") != std::string_view::npos) {
+      response.headers += "content-encoding: gzip\r\n";
+      response.body = asset->gzip;
+    } else {
+      return AnswerUnpacked(x, std::move(response), asset->gzip);
+    }
+    x->Answer(std::move(response));
+  }
+
+ private:
+  // For the few clients that do not unpack: on a worker, for it takes a while.
+  static void AnswerUnpacked(Exchange* x, Response response, std::string_view packed) {
+    const std::shared_ptr<ReplyChannel> channel = x->Defer();
+    const bool taken =
+        x->context->deps.downloads != nullptr &&
+        x->context->deps.downloads->TryRun(x->network(), [channel, response, packed]() mutable {
+          const ChannelReply guard(channel);
+          if (InflateGzip(packed, kMostUnpacked, &response.body) != InflateOutcome::kOk) {
+            response = Response::Empty(500);
+          }
+          channel->Complete(std::move(response));
+        });
+    if (taken) return;
+    Response busy = Response::Empty(503);
+    busy.headers = kRetrySoon;
+    channel->Complete(std::move(busy));
+  }
+};
+
+class FrontRoute final : public WebRoute {
+ public:
+  void Handle(Exchange* x) const override {
+    Response response = Response::Empty(302);
+    response.headers = "location: /ui/\r\n";
+    x->Answer(std::move(response));
+  }
+};
+
+}  // namespace
+
+void AddWebRoutes(Router* router) {
+  router->Add(net::Method::kGet, "/", std::make_unique<FrontRoute>());
+  for (const char* path : {"/kalam.js", "/kalam.d.ts", "/react.js", "/ui"}) {
+    router->Add(net::Method::kGet, path, std::make_unique<AssetRoute>());
+  }
+  router->AddPrefix(net::Method::kGet, "/ui/", std::make_unique<AssetRoute>());
+}
+
+}  // namespace kalamdb::server
