@@ -128,7 +128,8 @@ uint64_t Node::Successor(uint64_t least) const {
 bool Node::YieldIfHung(int64_t now) {
   const bool opening_hangs = now - kMostStalledMillis > opens_since_;
   if (!opening_hangs && !StoreHangs()) return false;
-  // Only a node with all entries applied proves that its store works. Otherwise nodes that all hang would pass the lead around.
+  // Only a node with all entries applied proves that its store works. Otherwise nodes that all
+  // hang would pass the lead around.
   const uint64_t successor = Successor(/*least=*/committed_);
   if (successor == 0) return false;
   logger_->Repeated(LogLevel::kError, "cluster",

@@ -9,8 +9,9 @@
 
 namespace kalamdb::cluster {
 
-// A wait first learns the leader's commit index, from a message that the leader wrote no earlier than the
-// millisecond in which the wait began. It ends when that entry is applied. Thread-safe. Times are those of Envelope::stamp.
+// A wait first learns the leader's commit index, from a message that the leader wrote no earlier
+// than the millisecond in which the wait began. It ends when that entry is applied. Thread-safe.
+// Times are those of Envelope::stamp.
 class ReadBarrier {
  public:
   // `done` runs within OnApplied, and must not block.

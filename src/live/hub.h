@@ -60,7 +60,8 @@ struct HubDeps {
   // False when that would never come. `f` only posts to a loop. May be empty.
   std::function<bool(std::function<void()> f)> when_worker_free;
   // In a cluster: calls `f` once, on any thread, when the store has all that any node may have
-  // shown by now, or with false if it cannot wait. `f` only posts to a loop. Empty without a cluster.
+  // shown by now, or with false if it cannot wait. `f` only posts to a loop. Empty without a
+  // cluster.
   std::function<void(std::function<void(bool applied)> f)> when_all_applied;
   // Called for every change and every message except heartbeats, so that the server knows that it
   // is not idle. May be empty.

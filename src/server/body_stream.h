@@ -32,7 +32,8 @@ class BodyStream final : public std::enable_shared_from_this<BodyStream> {
   // The connection stops reading while this many bytes wait for a worker.
   static constexpr size_t kWaitingBytes = 256 << 10;
 
-  // `workers` outlives the loop. `memory`: an empty share. `busy`: the answer when no memory or no worker is to be had.
+  // `workers` outlives the loop. `memory`: an empty share. `busy`: the answer when no memory or
+  // no worker is to be had.
   BodyStream(std::unique_ptr<BodyReader> reader, engine::WorkerPool* workers, std::string account,
              MemoryShare memory, Response busy);
   ~BodyStream();

@@ -44,7 +44,7 @@ class EventStream final : public LiveConnection {
   void OnReadDeadline(DeadlineClass which) override;
 
   std::unique_ptr<Heads> heads_;  // until one of them was sent
-  // The highest _seq that the client has. A resume repeats rows, and their lower _seq is no position.
+  // The highest _seq that the client has. Rows that a resume repeats must not lower it.
   int64_t position_ = 0;
   bool subscribed_ = false;  // what the session says before that is for WebSockets
 };

@@ -9,8 +9,8 @@
 namespace kalamdb::sql {
 namespace {
 
-// Queries of full-text search have their own form in FROM (TakeNamedQuery). json_object_keys is left
-// out because PostgreSQL's gives a row for each key, while ours gives one array.
+// Queries of full-text search have their own form in FROM (TakeNamedQuery). json_object_keys is
+// left out because PostgreSQL's gives a row for each key, while ours gives one array.
 bool GivesOneValue(const Expr& call) {
   const expr::FunctionInfo* function = expr::FindFunction(call.name);
   return call.kind == ExprKind::kCall && function != nullptr &&
