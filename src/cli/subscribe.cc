@@ -240,6 +240,9 @@ class Follower {
   Status OnEvent(const LiveEvent& event) {
     if (event.subscription_id != id_) return Status::Ok();
     progress_ = client::Clock::now();
+    // Until a reload is acknowledged, rows belong to the subscription that it replaces.
+    if (!acknowledged_ && event.kind != Kind::kAck && event.kind != Kind::kError)
+      return Status::Ok();
     switch (event.kind) {
       case Kind::kAck:
         if (!established_ && banner_) Note(fmt::format("Subscription established (ID: {})", id_));

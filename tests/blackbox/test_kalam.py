@@ -305,6 +305,11 @@ class TestKalamSubscribe(ServedCase):
         self.assertEqual(p.wait(30), 0)
         self.assertIn("Unsubscribed", p.stderr.read())
 
+    def test_a_resume_that_is_too_old_shows_each_row_once(self):
+        self.root.sql("CREATE TABLE s.late (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO s.late VALUES (7)")
+        p = self.follow("SELECT id FROM s.late OPTIONS (from=1)", "--jsonl")
+        self.assertEqual([json.loads(self.line(p, "{"))["type"] for _ in range(2)], ["reload", "row"])
+
     def test_it_ends_at_its_timeout(self):
         self.root.sql("CREATE TABLE s.w (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
         p = self.follow("SELECT * FROM s.w", "--subscription-timeout", "1")
