@@ -62,8 +62,9 @@ class MemoryShare {
     const uint64_t limit = budget_->limit();
     if (client_ == nullptr) return bytes > kLittleBytes ? limit / 4 : 0;
     const uint64_t held = client_->bytes + bytes - bytes_;
-    if (held > std::max(kLittleBytes, limit / 32)) return limit / 4;
-    return client_->trusted ? 0 : limit / 16;  // so that an administrator can always act
+    // Trusted clients may go further, so that an administrator can always act.
+    if (held > std::max(kLittleBytes, limit / 32)) return limit / (client_->trusted ? 8 : 4);
+    return client_->trusted ? 0 : limit / 16;
   }
 
   std::shared_ptr<MemoryBudget> budget_;  // answers may outlive the server
