@@ -82,11 +82,13 @@ void FreeEntries(const raft_entry* entries, unsigned n) {
   }
 }
 
+bool IsBare(const raft_append_entries& m) { return m.prev_log_index == 0 && m.n_entries == 0; }
+
 // Entries up to the base are committed, so that the leader has the same: the message is taken as if
 // it began there. The library would refuse it, for it does not know them any more.
 void SkipKnown(const LogBase& base, raft_append_entries* m) {
   // The library accepts a BareHeartbeat as it is, and then tells the leader nothing about its log.
-  if (m->prev_log_index >= base.index || (m->prev_log_index == 0 && m->n_entries == 0)) return;
+  if (m->prev_log_index >= base.index || IsBare(*m)) return;
   const auto known =
       static_cast<unsigned>(std::min<uint64_t>(m->n_entries, base.index - m->prev_log_index));
   if (known != 0 && known == m->n_entries) raft_free(m->entries->batch);
@@ -375,6 +377,10 @@ Status Consensus::ReceiveOne(ReceivedMessage* received, int64_t now) {
   if (received->message.type == RAFT_APPEND_ENTRIES) {
     led_in_ = std::max<uint64_t>(led_in_, received->message.append_entries.term);
     CopyEntries(received);
+    // A refusal names the index before the entries, and 0 means success. So the library's answer to
+    // a BareHeartbeat of a former term would acknowledge entries that this node may not have.
+    const raft_append_entries& append = received->message.append_entries;
+    if (IsBare(append) && append.term < term()) return {};
     SkipKnown(log_->state().base, &received->message.append_entries);
   }
   raft_event event{};

@@ -126,6 +126,14 @@ TEST_F(FollowerTest, WaitsOnAfterABareHeartbeatAndClaimsNoEntry) {
   EXPECT_EQ(answer.append_entries_result.last_log_index, 0U);
 }
 
+TEST_F(FollowerTest, DoesNotAnswerABareHeartbeatOfAFormerTerm) {
+  const std::string late = replica_->BareHeartbeat();
+  Receive({Append(1, 1, {Record("a")})});
+  last_sent_.clear();
+  Receive({late});
+  EXPECT_EQ(last_sent_, "");
+}
+
 // The node answers nobody while it reads.
 TEST_F(FollowerTest, ReadsOnlyChangesOfMembersWhenItsLogIsCommittedAfterAStart) {
   Receive({Append(1, 1, std::vector(100, Record("a"))), Append(101, 1, {WithFourthMember()})});
