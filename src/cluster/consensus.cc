@@ -5,10 +5,9 @@
 
 #include "cluster/message.h"
 
-// The next entry for the member at position `i`. The library declares these in a private header.
+// What a leader knows of each follower. This header is private to the library.
 extern "C" {
-raft_index progressNextIndex(raft* r, unsigned i);
-void progressSetNextIndex(raft* r, unsigned i, raft_index next_index);
+#include <raft/src/progress.h>
 }
 
 namespace kalamdb::cluster {
@@ -79,6 +78,31 @@ void FreeEntries(const raft_entry* entries, unsigned n) {
     if (entries[i].batch == freed) continue;
     freed = entries[i].batch;
     raft_free(entries[i].batch);
+  }
+}
+
+// Null: this replica does not lead, or there is no such member.
+raft_progress* ProgressOf(const raft& r, uint64_t member) {
+  if (r.state != RAFT_LEADER) return nullptr;
+  const std::span servers(r.configuration.servers, r.configuration.n);
+  const auto found = std::ranges::find(servers, member, &raft_server::id);
+  return found == servers.end() ? nullptr : &r.leader_state.progress[found - servers.begin()];
+}
+
+// The library probes a follower that was silent between two of its timers, however close they were.
+// It then sends entries only with heartbeats, until an answer raises the match. A follower that has
+// all entries cannot raise it, so the next write would wait for a heartbeat. This makes such an
+// answer count as progress: the step that takes it raises the match again.
+void LetConfirmationEndProbe(const raft& r, uint64_t from,
+                             const raft_append_entries_result& result) {
+  raft_progress* const progress = ProgressOf(r, from);
+  if (progress == nullptr || progress->state != PROGRESS__PROBE) return;
+  // Progress tells the target of a hand-over to begin its election, which it may do only once.
+  if (result.term != r.current_term || result.rejected != 0 || r.leader_state.transferee == from) {
+    return;
+  }
+  if (result.last_log_index != 0 && result.last_log_index == progress->match_index) {
+    --progress->match_index;
   }
 }
 
@@ -324,12 +348,8 @@ Result<std::vector<LogEntry>> Consensus::TakeEntries(const raft_message& message
     }));
   }
   // The library counts entries, not bytes, and believes that all of them are sent.
-  const std::span servers(raft_->configuration.servers, raft_->configuration.n);
-  const auto to = std::ranges::find(servers, message.server_id, &raft_server::id);
-  if (out.size() < count && role() == Role::kLeader && to != servers.end()) {
-    const auto i = static_cast<unsigned>(to - servers.begin());
-    progressSetNextIndex(raft_.get(), i,
-                         std::min<uint64_t>(progressNextIndex(raft_.get(), i), first + out.size()));
+  if (raft_progress* const to = ProgressOf(*raft_, message.server_id); to && out.size() < count) {
+    to->next_index = std::min<uint64_t>(to->next_index, first + out.size());
   }
   return out;
 }
@@ -373,6 +393,7 @@ Status Consensus::ReceiveOne(ReceivedMessage* received, int64_t now) {
         std::min(result.last_log_index, result.rejected - 1) < match(received->message.server_id)) {
       return {};
     }
+    LetConfirmationEndProbe(*raft_, received->message.server_id, result);
   }
   if (received->message.type == RAFT_APPEND_ENTRIES) {
     led_in_ = std::max<uint64_t>(led_in_, received->message.append_entries.term);

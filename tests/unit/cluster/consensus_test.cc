@@ -73,10 +73,10 @@ class FollowerTest : public testing::Test, private ConsensusHost {
 
   SimulatedLog log_{{1, 1, 1, *EncodeMembers({{1, "a"}, {2, "b"}, {3, "c"}})}};
   std::unique_ptr<Consensus> replica_;
-  std::string last_sent_;
+  std::map<uint64_t, std::string> sent_to_;  // the last message to each node
 
  private:
-  void Send(uint64_t, std::string message) override { last_sent_ = std::move(message); }
+  void Send(uint64_t to, std::string message) override { sent_to_[to] = std::move(message); }
   size_t RoomFor(uint64_t) override { return SIZE_MAX; }
   void OnCommitted(uint64_t) override {}
   void OnLeftBehind() override {}
@@ -121,7 +121,7 @@ TEST_F(FollowerTest, WaitsOnAfterABareHeartbeatAndClaimsNoEntry) {
   ASSERT_TRUE(replica_->Receive(1, {{replica_->BareHeartbeat()}}, 1400).ok());
   EXPECT_EQ(replica_->due(), due + 400);
   EXPECT_EQ(replica_->committed(), 1U);
-  const raft_message answer = DecodeMessage(2, "b", last_sent_)->message;
+  const raft_message answer = DecodeMessage(2, "b", sent_to_[1])->message;
   EXPECT_EQ(answer.append_entries_result.rejected, 0U);
   EXPECT_EQ(answer.append_entries_result.last_log_index, 0U);
 }
@@ -129,9 +129,9 @@ TEST_F(FollowerTest, WaitsOnAfterABareHeartbeatAndClaimsNoEntry) {
 TEST_F(FollowerTest, DoesNotAnswerABareHeartbeatOfAFormerTerm) {
   const std::string late = replica_->BareHeartbeat();
   Receive({Append(1, 1, {Record("a")})});
-  last_sent_.clear();
+  sent_to_[1].clear();
   Receive({late});
-  EXPECT_EQ(last_sent_, "");
+  EXPECT_EQ(sent_to_[1], "");
 }
 
 // The node answers nobody while it reads.
@@ -142,6 +142,55 @@ TEST_F(FollowerTest, ReadsOnlyChangesOfMembersWhenItsLogIsCommittedAfterAStart) 
   Receive({Append(102, 102, {})});
   EXPECT_EQ(replica_->members_index(), 102U);
   EXPECT_EQ(log_.reads, 1);
+}
+
+// The same node as the leader. Node 1 answers it, and node 3 is away.
+class LeaderTest : public FollowerTest {
+ protected:
+  static constexpr int64_t kElected = 3000;
+
+  void SetUp() override {
+    FollowerTest::SetUp();
+    ASSERT_TRUE(replica_->OnTime(kElected).ok());
+    for (const bool pre_vote : {true, false}) {
+      raft_message vote{};
+      vote.type = RAFT_REQUEST_VOTE_RESULT;
+      vote.request_vote_result = {.version = 2, .term = kTerm, .vote_granted = true};
+      vote.request_vote_result.pre_vote = pre_vote;
+      ASSERT_TRUE(replica_->Receive(1, {{EncodeMessage(vote, {})}}, kElected).ok());
+    }
+    ASSERT_EQ(replica_->role(), Consensus::Role::kLeader);
+    Confirm(replica_->last(), kElected);
+  }
+  void Confirm(uint64_t index, int64_t now) {
+    raft_message answer{};
+    answer.type = RAFT_APPEND_ENTRIES_RESULT;
+    answer.append_entries_result = {.term = kTerm, .last_log_index = index};
+    ASSERT_TRUE(replica_->Receive(1, {{EncodeMessage(answer, {})}}, now).ok());
+  }
+  // Node 1 has no time to answer between two timers.
+  void HurryHeartbeats() {
+    ASSERT_TRUE(replica_->SendHeartbeats(kElected + 5).ok());
+    ASSERT_TRUE(replica_->SendHeartbeats(kElected + 6).ok());
+  }
+  bool HasSent(std::string_view data) { return sent_to_[1].find(data) != std::string::npos; }
+};
+
+TEST_F(LeaderTest, SendsAnEntryAtOnceToAFollowerThatAnsweredLate) {
+  HurryHeartbeats();
+  Confirm(replica_->last(), kElected + 7);
+  ASSERT_TRUE(replica_->Propose(EntryKind::kRecord, "urgent", kElected + 8).ok());
+  EXPECT_TRUE(HasSent("urgent"));
+}
+
+TEST_F(LeaderTest, SendsAWaitingEntryAsSoonAsTheLateAnswerArrives) {
+  const uint64_t match = replica_->last();
+  HurryHeartbeats();
+  ASSERT_TRUE(replica_->Propose(EntryKind::kRecord, "urgent", kElected + 7).ok());
+  Confirm(match, kElected + 8);
+  EXPECT_TRUE(HasSent("urgent"));
+  EXPECT_EQ(replica_->match(1), match);
+  EXPECT_EQ(replica_->committed(), match);
 }
 
 // SIMULATED_SEEDS: how many courses; SIMULATED_SEED: only this one.
