@@ -29,7 +29,7 @@ add_custom_command(OUTPUT ${web}/assets.S ${web}/assets.inc COMMAND ${CMAKE_SOUR
 add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
 
 # No fuzz target tests a parser of these rooms. Without the fuzzer's counters they compile faster, and their unit tests run faster.
-set(KDB_ROOMS_WITHOUT_FUZZING config vectors jobs query analytics system ddl engine assembly cli)
+set(KDB_ROOMS_WITHOUT_FUZZING config vectors jobs binder scan query dml analytics system ddl admin engine assembly cli)
 
 kdb_room(base LINK libz.a libcrypto.a)
 # It asks OpenSSL for an older interface than its neighbours.
@@ -83,15 +83,17 @@ kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libminizip.a libz.a
          "upload.*" user_export zip_file)
 kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
          SELDOM external_link issuers key_set "login_.*" "password.*" scram)
-kdb_room(query DEPS sql cold vectors shard catalog
-         SELDOM assigned_literals clone_ast explanation expr_text grouping_plan interval_text own_rows parameter_types row_explain view)
+kdb_room(binder DEPS sql shard catalog
+         SELDOM assigned_literals clone_ast expr_text interval_text own_rows parameter_types)
+kdb_room(scan DEPS binder cold vectors)
+kdb_room(query DEPS scan SELDOM explanation grouping_plan row_explain view)
+kdb_room(dml DEPS query)
 kdb_room(system DEPS query auth topics jobs config
          SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
-kdb_room(ddl DEPS query auth jobs config
+kdb_room(ddl DEPS dml auth jobs config
          SELDOM ".*_(statements|access)" "(alter|change|column|constraint|transaction|truncate)_.*" deps)
-kdb_room(engine DEPS ddl system query auth topics jobs sql shard config
-         SELDOM "(cluster|show|storage|topic|user)_statements" create_statement describe explain file_service
-         storage_definitions user_erasure)
+kdb_room(admin DEPS ddl system topics SELDOM ".*")
+kdb_room(engine DEPS admin SELDOM describe explain file_service)
 kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
 set(server_rooms engine auth topics jobs net config)
 if(KDB_ANALYTICS)

@@ -10,9 +10,9 @@
 #include "analytics/sql_writer.h"
 #include "catalog/meta_keys.h"
 #include "cold/segment.h"
-#include "query/index_range.h"
-#include "query/row_rules.h"
-#include "query/visibility.h"
+#include "scan/index_range.h"
+#include "scan/row_rules.h"
+#include "scan/visibility.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {

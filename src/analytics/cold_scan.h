@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "analytics/statement.h"
+#include "binder/context.h"
 #include "cold/storages.h"
-#include "query/context.h"
 
 namespace kalamdb::analytics {
 

@@ -11,7 +11,7 @@
 #include "analytics/duckdb_database.h"
 #include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_vector.h"
-#include "query/scan_cursor.h"
+#include "scan/scan_cursor.h"
 
 namespace kalamdb::analytics {
 namespace {

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "analytics/duckdb_library.h"
-#include "query/context.h"
+#include "binder/context.h"
 #include "types/datum.h"
 
 namespace kalamdb::analytics {

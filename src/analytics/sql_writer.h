@@ -8,6 +8,7 @@
 //   write_from.cc       FROM: tables, joins, derived tables
 //   write_condition.cc  WHERE and ON, AND and OR: what guards what, what a scan decides
 //   write_expr.cc       columns, literals, operators, CASE
+//   write_arithmetic.cc arithmetic
 //   write_subquery.cc   subqueries in expressions
 //   write_cast.cc       types: casts, operands that take the type of what they meet
 //   write_call.cc       functions
@@ -339,12 +340,8 @@ class Naming {
   std::string value_;  // empty: the name is the value
   std::string name_;
 };
-// Whether the result is one of the arguments, or at least of their type.
-bool ReturnsArgument(std::string_view function);
 // The type of an array that is made of these arrays and elements.
 DataType ListType(const std::vector<Fragment>& args);
-// The result type of a function that only DuckDB has; nothing if it depends on the arguments.
-std::optional<DataType> KnownResult(std::string_view function);
 // Whether there is an interval, and every other argument is an interval, a text value or NULL.
 bool AllIntervals(const std::vector<Fragment>& args);
 // Fills in the arguments of a spelling of FunctionInfo::duckdb. kInvalidSql when it names one that

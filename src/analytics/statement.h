@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "query/binder.h"
-#include "query/scan.h"
+#include "binder/binder.h"
+#include "scan/scan.h"
 
 namespace kalamdb::analytics {
 

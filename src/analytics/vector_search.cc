@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "binder/binder.h"
+#include "binder/clone_ast.h"
 #include "catalog/index_key.h"
-#include "query/binder.h"
-#include "query/clone_ast.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {

@@ -3,7 +3,7 @@
 
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
-#include "query/expr_binder.h"
+#include "binder/expr_binder.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -154,9 +154,9 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   }
 
   std::optional<DataType> type;
-  if (ReturnsArgument(e.name) && !args.empty()) type = args[0].type;
+  if (expr::ResultRuleOf(e.name).of_argument() && !args.empty()) type = args[0].type;
   if (json) type = DataType::Of(TypeKind::kJson);
-  if (!type) type = KnownResult(e.name);
+  if (!type) type = expr::ResultRuleOf(e.name).type();
   if (type && type->kind == TypeKind::kList) type = ListType(args);
   if (e.name == "count") {
     tainted_ = false;  // a count reveals nothing about the values
@@ -227,8 +227,8 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   const size_t first = spelling.find('$');
   if (first == std::string_view::npos && spelling.find('(') == std::string_view::npos) {
     Fragment call = Fragment::Of(fmt::format("{}({}){}", spelling, inside, behind), type);
-    call.interval =
-        !args.empty() && args[0].interval && (ReturnsArgument(e.name) || e.name == "avg");
+    call.interval = !args.empty() && args[0].interval &&
+                    (expr::ResultRuleOf(e.name).of_argument() || e.name == "avg");
     return call;
   }
   const size_t open = spelling.rfind('(', first);

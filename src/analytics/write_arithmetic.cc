@@ -4,8 +4,8 @@
 
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
+#include "binder/expr_binder.h"
 #include "expr/node.h"
-#include "query/expr_binder.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {

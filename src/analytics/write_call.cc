@@ -4,8 +4,8 @@
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
+#include "binder/expr_binder.h"
 #include "expr/user_functions.h"
-#include "query/expr_binder.h"
 #include "types/convert.h"
 #include "types/type_marks.h"
 
@@ -14,11 +14,6 @@ namespace {
 
 Status WrongArguments(const sql::Expr& e) {
   return InvalidSql(fmt::format("wrong number of arguments for '{}': {}", e.name, e.args.size()));
-}
-
-bool BringsToOneType(std::string_view name) {
-  return name == "coalesce" || name == "nullif" || name == "nvl" || name == "greatest" ||
-         name == "least";
 }
 
 // The type of an evaluated call when the types of its arguments are not known and could matter:
@@ -84,14 +79,6 @@ bool IsConstant(const sql::Expr& e) {
                      [](const sql::ExprPtr& arg) { return arg != nullptr && IsConstant(*arg); });
 }
 
-// Whether the result is one of the arguments, or at least of their type.
-bool ReturnsArgument(std::string_view name) {
-  static constexpr std::string_view kNames[] = {
-      "min",      "max",    "any_value", "first_value", "last_value", "nth_value", "lag",   "lead",
-      "coalesce", "nullif", "nvl",       "greatest",    "least",      "mode",      "first", "last"};
-  return std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
-}
-
 bool AllIntervals(const std::vector<Fragment>& args) {
   bool any = false;
   for (const Fragment& arg : args) {
@@ -119,46 +106,6 @@ DataType ListType(const std::vector<Fragment>& args) {
 
 bool IsZoned(const Fragment& value) {
   return value.type && MarkOf(*value.type) == TypeMark::kZoned;
-}
-
-std::optional<DataType> KnownResult(std::string_view name) {
-  static constexpr std::pair<std::string_view, TypeKind> kTypes[] = {
-      {"array_agg", TypeKind::kList},
-      {"array_append", TypeKind::kList},
-      {"array_cat", TypeKind::kList},
-      {"array_concat", TypeKind::kList},
-      {"array_contains", TypeKind::kBoolean},
-      {"array_distinct", TypeKind::kList},
-      {"array_has", TypeKind::kBoolean},
-      {"array_length", TypeKind::kInt},
-      {"array_position", TypeKind::kInt},
-      {"array_prepend", TypeKind::kList},
-      {"array_push_back", TypeKind::kList},
-      {"array_remove", TypeKind::kList},
-      {"array_reverse", TypeKind::kList},
-      {"array_sort", TypeKind::kList},
-      {"array_to_string", TypeKind::kText},
-      {"bool_and", TypeKind::kBoolean},
-      {"bool_or", TypeKind::kBoolean},
-      {"cardinality", TypeKind::kInt},
-      {"date_bin", TypeKind::kTimestamp},
-      {"dense_rank", TypeKind::kBigInt},
-      {"every", TypeKind::kBoolean},
-      {"make_array", TypeKind::kList},
-      {"md5", TypeKind::kText},
-      {"rank", TypeKind::kBigInt},
-      {"regexp_match", TypeKind::kList},
-      {"regexp_matches", TypeKind::kList},
-      {"regexp_split_to_array", TypeKind::kList},
-      {"regr_count", TypeKind::kBigInt},
-      {"row_number", TypeKind::kBigInt},
-      {"sha256", TypeKind::kBytes},
-      {"string_agg", TypeKind::kText},
-      {"string_to_array", TypeKind::kList}};
-  for (const auto& [known, kind] : kTypes) {
-    if (known == name) return DataType::Of(kind);
-  }
-  return std::nullopt;
 }
 
 Result<std::string> ExpandTemplate(std::string_view function, std::string_view spelling,
@@ -285,11 +232,11 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
   std::vector<const sql::Expr*> asts;
   for (const sql::ExprPtr& arg : e.args) asts.push_back(arg.get());
-  if (BringsToOneType(e.name)) Unify(asts, &args);
-  if (BringsToOneType(e.name) && e.name != "nullif")
+  if (expr::ResultRuleOf(e.name).unifies()) Unify(asts, &args);
+  if (expr::ResultRuleOf(e.name).unifies() && e.name != "nullif")
     KDB_RETURN_IF_ERROR(Meet(asts, &args).status());
   std::optional<DataType> type;
-  if (ReturnsArgument(e.name) && !args.empty()) {
+  if (expr::ResultRuleOf(e.name).of_argument() && !args.empty()) {
     type = args[0].type;
     for (const Fragment& arg : args) {
       if (arg.type != type && !arg.text_value) type.reset();
@@ -324,7 +271,8 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
   }
   if ((e.name == "md5" || e.name == "sha256") && args[0].Is(TypeKind::kBytes)) {
     const std::string hash = fmt::format("{}({}({}))", e.name, kBoundedBytesFunction, args[0].sql);
-    return Fragment::Of(e.name == "md5" ? hash : "unhex(" + hash + ")", KnownResult(e.name));
+    return Fragment::Of(e.name == "md5" ? hash : "unhex(" + hash + ")",
+                        expr::ResultRuleOf(e.name).type());
   }
   KDB_ASSIGN_OR_RETURN(std::vector<std::string> texts, WriteTexts(function, asts, args));
   if (e.name == "date_part" || e.name == "extract") return WriteDatePart(asts, args);
@@ -360,10 +308,10 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     std::optional<Result<DataType>> known = RowEngineType(e.name, asts, args);
     if (known && known->ok()) return WithType(std::move(sql), **known);
   }
-  if (e.name == "age" || (ReturnsArgument(e.name) && AllIntervals(args))) {
+  if (e.name == "age" || (expr::ResultRuleOf(e.name).of_argument() && AllIntervals(args))) {
     return Fragment::Interval(std::move(sql));
   }
-  if (!type) type = KnownResult(e.name);
+  if (!type) type = expr::ResultRuleOf(e.name).type();
   if (e.name == "date_bin" && std::ranges::any_of(args, IsZoned))
     type = MarkedType(TypeMark::kZoned);
   if (type && type->kind == TypeKind::kList) type = ListType(args);
@@ -443,7 +391,7 @@ std::optional<Result<DataType>> SqlWriter::RowEngineType(std::string_view name,
                                                          const Args& args) {
   const bool lists = std::any_of(args.begin(), args.end(),
                                  [](const Fragment& arg) { return arg.Is(TypeKind::kList); });
-  if (lists && ReturnsArgument(name)) return Result<DataType>(ListType(args));
+  if (lists && expr::ResultRuleOf(name).of_argument()) return Result<DataType>(ListType(args));
   const std::optional<Result<expr::ExprPtr>> probe = ProbeCall(name, asts, args);
   if (!probe) return std::nullopt;
   if (!probe->ok()) return Result<DataType>(probe->status());

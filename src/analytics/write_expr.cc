@@ -6,7 +6,7 @@
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
-#include "query/expr_binder.h"
+#include "binder/expr_binder.h"
 #include "types/convert.h"
 #include "types/type_marks.h"
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "analytics/sql_writer.h"
-#include "query/binder.h"
+#include "binder/binder.h"
 
 namespace kalamdb::analytics {
 

@@ -3,9 +3,9 @@
 
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
-#include "query/ranking.h"
 #include "query/row_plan.h"
-#include "query/sort.h"
+#include "scan/ranking.h"
+#include "scan/sort.h"
 
 namespace kalamdb::analytics {
 namespace {

@@ -22,7 +22,7 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
   KDB_ASSIGN_OR_RETURN(files, ShareOutFiles(RaiseOpenFileLimit(), config));
   KDB_RETURN_IF_ERROR(OpenStore());
   KDB_RETURN_IF_ERROR(OpenRooms());
-  if (follows) executor->StartFollowing();
+  if (follows) follower->Start();
   if (config.logging.otlp.enabled) {
     telemetry = std::make_unique<Telemetry>(config.logging.otlp, &clock, log);
   }

@@ -10,7 +10,7 @@ namespace kalamdb::server {
 
 cluster::NodeOptions NodeOptionsOf(const ServerConfig& config);
 system::ClusterState ClusterStateOf(const cluster::Node& node);
-// See engine::EngineDeps::change_cluster.
+// See admin::Deps::change_cluster.
 Result<uint64_t> ChangeCluster(cluster::Node* node, storage::HotStore* store,
                                const sql::ClusterChange& change);
 

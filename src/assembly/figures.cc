@@ -56,7 +56,7 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
     });
   };
   s.writer = [this] {
-    const shard::LocalExecutor::Stats stats = executor->stats();
+    const shard::Pipeline::Stats stats = executor->stats();
     return system::WriterCounters{stats.batches,           stats.rows,        stats.conflicts,
                                   stats.clock_regressions, stats.clock_leaps, stats.queued_bytes};
   };

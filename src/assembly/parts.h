@@ -25,7 +25,7 @@
 #include "server/http_server.h"
 #include "server/telemetry.h"
 #include "shard/counters.h"
-#include "shard/local_executor.h"
+#include "shard/log_follower.h"
 #include "system/system_tables.h"
 #include "topics/broker.h"
 #include "vectors/index_files.h"
@@ -61,7 +61,8 @@ struct Assembly::Impl final : shard::CommitObserver {
   std::unique_ptr<cold::FileReplicas> file_replicas;  // null: this server is alone
   std::unique_ptr<cold::Storages> storages;
   std::unique_ptr<vectors::IndexFiles> vector_files;
-  std::unique_ptr<shard::LocalExecutor> executor;
+  std::unique_ptr<shard::Pipeline> executor;
+  shard::LogFollower* follower = nullptr;  // `executor`, if this node follows
   std::unique_ptr<shard::Counters> counters;
   std::unique_ptr<cluster::Reclaimer> reclaimer;  // null: this server is alone
   std::unique_ptr<jobs::Jobs> jobs;

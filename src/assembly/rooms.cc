@@ -1,4 +1,5 @@
 // The second step of a start: the rooms above the store, and their jobs.
+#include "admin/user_erasure.h"
 #include "analytics/parquet_files.h"
 #include "assembly/parts.h"
 #include "base/process_memory.h"
@@ -8,7 +9,6 @@
 #include "cold/user_export.h"
 #include "ddl/constraint_validation.h"
 #include "ddl/index_statements.h"
-#include "engine/user_erasure.h"
 #include "jobs/cleanup.h"
 #include "jobs/eviction.h"
 #include "jobs/purge.h"
@@ -312,7 +312,7 @@ Status Assembly::Impl::OpenRooms() {
   OpenAnalytics();
   engine = std::make_unique<engine::Engine>(MakeEngineDeps());
   file_service = std::make_unique<engine::FileService>(MakeEngineDeps());
-  jobs->Register(engine::ErasureType(MakeEngineDeps()));
+  jobs->Register(admin::ErasureType(MakeEngineDeps()));
   jobs->Register(ddl::IndexType(MakeEngineDeps()));
   jobs->Register(ddl::ValidationType(MakeEngineDeps()));
 

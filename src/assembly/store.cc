@@ -4,11 +4,12 @@
 #include <filesystem>
 
 #include "assembly/parts.h"
+#include "binder/index_terms.h"
 #include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "cluster/file_entry.h"
 #include "cold/backup_jobs.h"
-#include "query/index_terms.h"
+#include "shard/local_executor.h"
 #include "storage/format_file.h"
 
 namespace kalamdb::server {
@@ -132,11 +133,14 @@ Status Assembly::Impl::OpenStore() {
   pipeline.max_queued_bytes = config.memory.write_queue_bytes;
   pipeline.max_added_bytes = config.execution.max_write_bytes;
   pipeline.log = node;
-  pipeline.follows = follows;
   if (node != nullptr) pipeline.worker_id = static_cast<int>(config.cluster.node_id);
   pipeline.observer = this;
-  KDB_ASSIGN_OR_RETURN(executor, shard::LocalExecutor::Open(store.get(), &clock, log, pipeline));
-  if (!follows) {
+  if (follows) {
+    KDB_ASSIGN_OR_RETURN(auto opened, shard::LogFollower::Open(store.get(), &clock, log, pipeline));
+    follower = opened.get();
+    executor = std::move(opened);
+  } else {
+    KDB_ASSIGN_OR_RETURN(executor, shard::LocalExecutor::Open(store.get(), &clock, log, pipeline));
     KDB_ASSIGN_OR_RETURN(
         catalog::MetaChange first_records,
         catalog->PrepareFirstRecords({data + "/storage", config.storage.shared_tables_template,

@@ -16,6 +16,10 @@ enum class AccessLevel : uint8_t { kPublic = 1, kPrivate = 2, kRestricted = 3, k
 
 // Ordered by increasing privilege, so that roles can be compared.
 enum class Role : uint8_t { kAnonymous = 0, kUser = 1, kService = 2, kDba = 3, kSystem = 4 };
+inline bool IsLoggedIn(Role role) { return role > Role::kAnonymous; }
+// Services and administrators. Anybody may have an account of the role `user`, so only those are
+// limited to their own rows and to small shares of the server.
+inline bool IsTrusted(Role role) { return role >= Role::kService; }
 inline bool IsAdmin(Role role) { return role >= Role::kDba; }
 
 std::string_view RoleName(Role role);                  // "user", as on the wire

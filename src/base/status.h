@@ -53,7 +53,7 @@ enum class ErrorCode : unsigned char {
   // --- never reaches a client
   kRetry,           // the command was prepared against something that changed: prepare it again
   kNeedsAnalytics,  // the row engine cannot answer this; the analytical engine can
-  kNeedsPool,       // the statement may block: it has to move to a worker thread
+  kNeedsPool,       // too slow or too large for this thread: run it again on a worker
 };
 
 // Whether the error is the server's fault, so that the operator needs to know.

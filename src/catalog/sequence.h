@@ -33,6 +33,10 @@ struct ColumnSequence {
   SequenceInfo sequence;
   bool owned = false;  // the sequence is dropped with the column
   Identity identity = Identity::kNone;
+
+  [[nodiscard]] bool IsCopyOf(const SequenceInfo& other) const {
+    return sequence.ns == other.ns && sequence.name == other.name;
+  }
 };
 
 std::string EncodeSequence(const SequenceInfo& sequence);

@@ -236,7 +236,7 @@ struct TableInfo {
   bool row_security = false;
   int64_t policies_millis = 0;           // when the policies were changed last
   std::vector<uint32_t> policy_columns;  // ids of those that they go by
-  mutable ExtensionSlot row_rules;       // query/row_rules.h
+  mutable ExtensionSlot row_rules;       // scan/row_rules.h
   // Set by the commit thread once a DDL statement replaced or dropped this version: prepared
   // statements and commands that hold it prepare themselves again. There is at most one unflagged
   // TableInfo of a table.

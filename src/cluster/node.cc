@@ -37,6 +37,7 @@ Node::Node(const NodeOptions& options, std::unique_ptr<StoredLog> log, const Clo
       history_(log->state().history),
       watch_(options.id, static_cast<uint64_t>(clock->WallMicros())),
       log_(std::move(log)),
+      links_(std::bind_front(&Node::OpenLink, this)),
       contacts_({options.id, options.address}) {}
 
 Result<std::unique_ptr<Node>> Node::Start(const NodeOptions& options,
@@ -69,8 +70,8 @@ Node::~Node() {
   if (thread_.joinable()) thread_.join();
   {
     const std::lock_guard lock(mutex_);  // the threads of links work only when they get it
-    links_.clear();
-    closed_links_.clear();
+    links_.CloseAll();
+    links_.TakeClosed().clear();
   }
   close(alarm_);
 }
@@ -79,7 +80,7 @@ void Node::Run() {
   pthread_setname_np(pthread_self(), "kdb-cluster");
   for (;;) {
     std::unique_lock lock(mutex_);
-    closed_links_.clear();
+    links_.TakeClosed().clear();
     if (duty_ == Duty::kEnd) return;
     WorkAndUnlock(&lock);
     std::unique_lock inbox(inbox_mutex_);
@@ -144,8 +145,8 @@ bool Node::Handle(const Arrival& arrival, int64_t now) {
   answers_ = arrival.reply ? from : 0;
   const uint64_t committed = committed_, match = replica_->match(from);
   const bool kept = Survives(replica_->Receive(from, arrival.envelope.messages, now));
-  if (const auto link = links_.find(from); link != links_.end() && link->second.link) {
-    link->second.link->SetTrailing(IsTrailing(match, replica_->match(from), committed));
+  if (PeerLink* const link = links_.Find(from); link != nullptr) {
+    link->SetTrailing(IsTrailing(match, replica_->match(from), committed));
   }
   {
     const std::lock_guard lock(inbox_mutex_);
@@ -185,7 +186,7 @@ void Node::SetDuty(Duty duty) {
   if (duty_ == Duty::kEnd) return;
   duty_ = duty;
   ++epoch_;
-  opens_since_ = std::min(opens_since_, Now());
+  store_watch_.AskForServer(Now());
   {
     const std::lock_guard lock(inbox_mutex_);
     may_lead_ = false;
@@ -220,7 +221,8 @@ void Node::Tend(int64_t now) {
     return AskToJoin(now);
   }
   const uint64_t term = replica_->term();
-  OvertakeLargeRequests(now);
+  links_.Overtake([this] { return replica_->BareHeartbeat(); },
+                  std::chrono::milliseconds(options_.heartbeat_millis / 2), now);
   if (hands_over_) return;
   if (barrier_term_ != term) {
     const Result<uint64_t> barrier = replica_->Propose(EntryKind::kBarrier, {}, now);
@@ -237,18 +239,6 @@ void Node::Tend(int64_t now) {
     SetDuty(Duty::kLead);
   }
   if (!YieldIfHung(now)) TendMembers(now);
-}
-
-void Node::OvertakeLargeRequests(int64_t now) {
-  const std::chrono::milliseconds pause(options_.heartbeat_millis / 2);
-  for (auto& [id, link] : links_) {
-    if (!link.link || now <= link.bypassed_at + pause.count() || !link.link->IsHeldUp(pause)) {
-      continue;
-    }
-    if (!link.bypass) link.bypass = NewLink(id, link.address);
-    link.bypass->Send(replica_->BareHeartbeat());
-    link.bypassed_at = now;
-  }
 }
 
 void Node::TendReaders() {
@@ -305,29 +295,13 @@ PeerLink* Node::LinkTo(uint64_t id) {
   for (const Member& member : replica_->members()) {
     if (member.id == id) address = member.address;
   }
-  if (const Link& known = links_[id]; known.address == address) return known.link.get();
-  std::unique_ptr<PeerLink> fresh = NewLink(id, address);
-  if (fresh == nullptr) return nullptr;
-  CloseLink(id);
-  Link& link = links_[id];
-  link.address = address;
-  link.link = std::move(fresh);
-  return link.link.get();
+  return links_.To(id, address);
 }
 
-std::unique_ptr<PeerLink> Node::NewLink(uint64_t id, const std::string& address) {
-  const Result<client::Endpoint> endpoint = client::ParseServerUrl(address);
-  if (!endpoint.ok()) return nullptr;
-  return std::make_unique<PeerLink>(*endpoint, options_.key, history_,
+std::unique_ptr<PeerLink> Node::OpenLink(uint64_t id, client::Endpoint endpoint) {
+  return std::make_unique<PeerLink>(std::move(endpoint), options_.key, history_,
                                     std::bind_front(&Node::Wrap, this, id),
                                     std::bind_front(&Node::OnAnswer, this, id), logger_);
-}
-
-void Node::CloseLink(uint64_t id) {
-  if (auto closed = links_.extract(id)) {
-    closed_links_.push_back(std::move(closed.mapped().link));
-    closed_links_.push_back(std::move(closed.mapped().bypass));
-  }
 }
 
 std::string Node::traits() const { return fmt::format("{} {}", kLogVersion, options_.zone); }
@@ -500,7 +474,7 @@ Duty Node::Begin() {
 
 void Node::OnServing() {
   const std::lock_guard lock(mutex_);
-  opens_since_ = served_ == epoch_ ? kNever : Now();
+  served_ == epoch_ ? store_watch_.OnServing() : store_watch_.OnOpening(Now());
 }
 
 uint64_t Node::leads_in() const {
@@ -509,11 +483,12 @@ uint64_t Node::leads_in() const {
 }
 
 void Node::ReleaseMemory() {
-  std::vector<std::unique_ptr<PeerLink>> bypasses;  // their threads are waited for outside the lock
+  PeerLinks::Unused closed;  // their threads are waited for outside the lock
   {
     const std::lock_guard lock(mutex_);
     replica_->ReleaseMemory();
-    for (auto& [id, link] : links_) bypasses.push_back(std::move(link.bypass));
+    links_.CloseBypasses();
+    closed = links_.TakeClosed();
   }
   if (const Status released = log_->ReleaseMemory(); !released.ok()) {
     logger_->Warn("cluster", "cannot flush the log: {}", released.message());

@@ -25,7 +25,7 @@
 #include "cluster/contacts.h"
 #include "cluster/envelope.h"
 #include "cluster/leader_watch.h"
-#include "cluster/peer_link.h"
+#include "cluster/peer_links.h"
 #include "cluster/placement.h"
 #include "cluster/read_barrier.h"
 #include "cluster/store_watch.h"
@@ -195,8 +195,6 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   void OnAnswer(uint64_t id, std::string_view traits, std::string_view body);
   // Does the node's periodic work apart from the log.
   void Tend(int64_t now);
-  // On the leader: sends heartbeats past large requests (docs/decisions/056).
-  void OvertakeLargeRequests(int64_t now);
   // On the leader: hands the lead over if its store hangs. Returns whether it has begun to.
   bool YieldIfHung(int64_t now);
   std::vector<Replica> Replicas(int64_t now);
@@ -212,10 +210,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // The body of a request to node `to`, or of an answer to it.
   std::string Wrap(uint64_t to, std::vector<std::string> messages);
   PeerLink* LinkTo(uint64_t id);
-  // Null: `address` is no URL.
-  std::unique_ptr<PeerLink> NewLink(uint64_t id, const std::string& address);
-  // Leaves the link to the node's thread to destroy, because this may be the link's own thread.
-  void CloseLink(uint64_t id);
+  std::unique_ptr<PeerLink> OpenLink(uint64_t id, client::Endpoint endpoint);
   Status CheckPosition(uint64_t position);
   // The node that should lead after this one, of those that have applied entry `least`; 0: none.
   [[nodiscard]] uint64_t Successor(uint64_t least = 0) const;
@@ -249,14 +244,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // --- under mutex_
   const std::unique_ptr<StoredLog> log_;
   std::unique_ptr<Consensus> replica_;
-  struct Link {
-    std::string address;
-    std::unique_ptr<PeerLink> link;
-    std::unique_ptr<PeerLink> bypass;  // for heartbeats while `link` is held up; else mostly null
-    int64_t bypassed_at = 0;
-  };
-  std::map<uint64_t, Link> links_;
-  std::vector<std::unique_ptr<PeerLink>> closed_links_;
+  PeerLinks links_;
   uint64_t committed_ = 0;
   uint64_t durable_ = 0;  // see OnDurable
   uint64_t applied_ = 0;  // by the server that follows
@@ -271,7 +259,6 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   std::vector<std::string> answer_;
   int64_t asks_again_ = 0;  // when it asks to join once more
   int64_t leads_since_ = 0;
-  int64_t opens_since_ = kNever;  // when the next server was asked for, or last applied an entry
   int64_t announce_at_ = kNever;  // when the others hear of the last commit
   uint64_t greeted_in_ = 0;       // the term whose leader was asked for its traits
   std::set<uint64_t> drained_;    // in this term

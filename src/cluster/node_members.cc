@@ -126,8 +126,7 @@ uint64_t Node::Successor(uint64_t least) const {
 }
 
 bool Node::YieldIfHung(int64_t now) {
-  const bool opening_hangs = now - kMostStalledMillis > opens_since_;
-  if (!opening_hangs && !StoreHangs()) return false;
+  if (!store_watch_.OpeningHangs(now) && !store_watch_.Hangs(now)) return false;
   // Only a node with all entries applied proves that its store works. Otherwise nodes that all
   // hang would pass the lead around.
   const uint64_t successor = Successor(/*least=*/committed_);
@@ -199,7 +198,7 @@ Status Node::Remove(uint64_t id) {
   }
   KDB_RETURN_IF_ERROR(replica_->ChangeMembers(members, Now()));
   const uint64_t index = replica_->last();
-  CloseLink(id);
+  links_.Close(id);
   changed_.wait_for(lock, std::chrono::milliseconds(Contacts::kGoneMillis),
                     [&] { return committed_ >= index || duty_ != Duty::kLead; });
   return committed_ >= index

@@ -38,7 +38,7 @@ Status Node::Open(storage::HotStore* store) {
     {
       const std::lock_guard lock(mutex_);
       KDB_RETURN_IF_ERROR(CheckPosition(position));
-      opens_since_ = Now();
+      store_watch_.OnOpening(Now());
       if (position >= committed_) return {};
       KDB_ASSIGN_OR_RETURN(entry, replica_->Read(++position));
     }
@@ -121,9 +121,10 @@ Result<std::string> Node::Next(uint64_t* position) {
     }
     if (entry->kind == EntryKind::kRecord && IsFileEntry(entry->data)) {
       lock.unlock();
-      SetBusy(true);
-      const Status applied = ApplyFileEntry(entry->data, options_.data_path);
-      SetBusy(false);
+      const Status applied = [&] {
+        const shard::BusyStep step(this);
+        return ApplyFileEntry(entry->data, options_.data_path);
+      }();
       lock.lock();
       if (!Survives(applied)) return applied;
       ++*position;

@@ -16,6 +16,7 @@
 #include "cluster/file_entry.h"
 #include "cluster/peer_link.h"
 #include "cold/files.h"
+#include "storage/data_directory.h"
 
 namespace kalamdb::cluster {
 namespace {
@@ -26,8 +27,6 @@ using std::chrono::milliseconds;
 constexpr int kRetryMillis = 300;
 // Enough copies for nodes that join at the same time, and for one that has given up.
 constexpr uint64_t kKeptCopies = 4;
-constexpr const char* kParts[] = {"log",    "rocksdb",       "storage", "restored",
-                                  "FORMAT", "FIRST_SEGMENT", "OWNER",   "exports"};
 
 using cold::FileError;
 
@@ -254,7 +253,7 @@ Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
   node_->HoldLog();
   KDB_RETURN_IF_ERROR(node_->CheckpointLog(directory / "log"));
   KDB_RETURN_IF_ERROR(store_->Checkpoint(directory / "rocksdb"));
-  for (const char* part : kParts) {
+  for (const std::string_view part : storage::DataEntriesWith(&storage::DataEntry::copied)) {
     const fs::path from = fs::path(data_path_) / part;
     if (fs::exists(directory / part, error) || !fs::exists(from, error)) continue;
     if (fs::is_directory(from, error)) {
@@ -352,7 +351,7 @@ Status AdoptCopy(const std::string& data_path) {
   if (fs::exists(copy / "COMPLETE", error)) {
     // It may have files of accounts that were erased meanwhile.
     fs::remove_all(fs::path(data_path) / "cache", error);
-    for (const char* part : kParts) {
+    for (const std::string_view part : storage::DataEntriesWith(&storage::DataEntry::copied)) {
       if (!fs::exists(copy / part, error)) continue;  // an earlier start has moved it
       KDB_RETURN_IF_ERROR(ReplacePart(copy / part, fs::path(data_path) / part));
     }

@@ -18,6 +18,7 @@
 #include "cold/files.h"
 #include "cold/segment.h"
 #include "cold/upload_record.h"
+#include "storage/data_directory.h"
 #include "storage/table_file.h"
 
 namespace kalamdb::cold {
@@ -33,11 +34,6 @@ constexpr const char* kComplete = "COMPLETE";
 constexpr std::string_view kCopyPrefix = "copy-";
 // The lowest number for new segments: lower ones may belong to files that the backup does not know.
 constexpr const char* kNumberFile = "FIRST_SEGMENT";
-// What a data directory consists of; tmp/ and the like are made anew.
-constexpr const char* kParts[] = {"FORMAT", "rocksdb", "storage", "restored", kNumberFile};
-constexpr std::string_view kOwnDirectories[] = {"cache",   "copy",    "exports",  "log",
-                                                "mounts",  "restore", "restored", "rocksdb",
-                                                "storage", "tmp"};
 
 // Immutable files take no extra space when source and copy are on the same file system.
 bool NeverChanges(const fs::path& file) {
@@ -223,8 +219,8 @@ class Backup {
     std::error_code error;
     const fs::path below =
         fs::relative(fs::absolute(directory_), fs::absolute(source_.data_path), error);
-    if (below.empty() ||
-        std::ranges::find(kOwnDirectories, below.begin()->string()) == std::end(kOwnDirectories)) {
+    if (below.empty() || std::ranges::count(storage::kDataEntries, below.begin()->native(),
+                                            &storage::DataEntry::name) == 0) {
       return {};
     }
     return InvalidOperation(
@@ -432,15 +428,17 @@ Result<bool> AdoptRestored(const std::string& data_path) {
     fs::rename(from, to, error);
     return error ? FileError("move", from, error) : Status();
   };
+  const std::vector<std::string_view> parts =
+      storage::DataEntriesWith(&storage::DataEntry::restored);
   // The first part to go tells whether an earlier call has begun.
-  if (fs::exists(staged / kParts[0], error) && fs::exists(data / kParts[0], error)) {
+  if (fs::exists(staged / parts[0], error) && fs::exists(data / parts[0], error)) {
     // It may hold the only copy of what was written before an earlier restore.
     fs::remove(before, error);  // only if it is empty
     KDB_RETURN_IF_ERROR(move(before, data / FreeName(data, before.filename())));
   }
   fs::create_directories(before, error);
   if (error) return FileError("create", before, error);
-  for (const char* part : kParts) {
+  for (const std::string_view part : parts) {
     if (!fs::exists(staged / part, error)) continue;
     KDB_RETURN_IF_ERROR(move(data / part, before / part));
     KDB_RETURN_IF_ERROR(move(staged / part, data / part));
@@ -459,7 +457,7 @@ Result<std::string> KeepData(const std::string& data_path, const std::string& na
   std::error_code error;
   fs::remove_all(fresh, error);
   const auto copy = [&]() -> Status {
-    for (const char* part : kParts) {
+    for (const std::string_view part : storage::DataEntriesWith(&storage::DataEntry::restored)) {
       if (!fs::exists(data / part, error)) continue;
       KDB_RETURN_IF_ERROR(fs::is_directory(data / part, error)
                               ? CopyTree(data / part, fresh / part, StopToken())

@@ -13,7 +13,7 @@
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
-#include "query/row_rules.h"
+#include "scan/row_rules.h"
 
 namespace kalamdb::ddl {
 namespace {

@@ -10,9 +10,9 @@
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
 #include "ddl/type_statements.h"
-#include "query/dml_target.h"
-#include "query/row_rules.h"
-#include "query/scan.h"
+#include "dml/dml_target.h"
+#include "scan/row_rules.h"
+#include "scan/scan.h"
 #include "sql/named_type.h"
 #include "sql/names.h"
 

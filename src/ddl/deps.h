@@ -8,12 +8,12 @@
 #include "auth/users.h"
 #include "base/clock.h"
 #include "base/logging.h"
+#include "binder/context.h"
+#include "binder/statement_scope.h"
 #include "catalog/catalog.h"
 #include "config/config.h"
 #include "jobs/jobs.h"
 #include "query/analytics.h"
-#include "query/context.h"
-#include "query/statement_scope.h"
 #include "shard/executor.h"
 
 namespace kalamdb::ddl {
@@ -41,7 +41,7 @@ struct Deps {
 
 // What the actor may write at once (execution.max_user_writes); 0: no limit.
 inline uint64_t MostWritesOf(const Deps& deps, const Scope& scope) {
-  return scope.actor_role < Role::kService ? deps.config->execution.max_user_writes : 0;
+  return !IsTrusted(scope.actor_role) ? deps.config->execution.max_user_writes : 0;
 }
 
 // The account whose open jobs are counted; empty for an administrator, whose jobs are not.

@@ -7,7 +7,7 @@
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "ddl/transaction_tables.h"
-#include "query/scan.h"
+#include "scan/scan.h"
 #include "types/row_codec.h"
 
 namespace kalamdb::ddl {

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "ddl/deps.h"
-#include "query/row_rules.h"
+#include "scan/row_rules.h"
 
 namespace kalamdb::ddl {
 

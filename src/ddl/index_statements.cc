@@ -17,7 +17,7 @@
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
 #include "jobs/parameters.h"
-#include "query/scan.h"
+#include "scan/scan.h"
 #include "sql/names.h"
 #include "types/row_codec.h"
 

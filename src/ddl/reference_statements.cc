@@ -7,13 +7,13 @@
 #include <optional>
 #include <utility>
 
+#include "binder/binder.h"
 #include "catalog/index_key.h"
 #include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"
 #include "ddl/index_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/transaction_tables.h"
-#include "query/binder.h"
 
 namespace kalamdb::ddl {
 namespace {

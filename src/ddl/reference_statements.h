@@ -1,4 +1,4 @@
-// FOREIGN KEYs: which rows of a table may name rows of another one, and what that holds on to.
+// FOREIGN KEYs: adding and dropping them, and the changes of tables that they forbid.
 #pragma once
 
 #include <vector>

@@ -9,8 +9,8 @@
 #include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"
 #include "ddl/table_access.h"
-#include "query/row_rules.h"
-#include "query/scan.h"
+#include "scan/row_rules.h"
+#include "scan/scan.h"
 
 namespace kalamdb::ddl {
 namespace {
@@ -31,7 +31,7 @@ Result<catalog::TablePtr> FindToRule(const Deps& deps, const Scope& scope,
 
 Result<catalog::TablePtr> FindForPolicy(const Deps& deps, const Scope& scope,
                                         const sql::TableName& name) {
-  if (scope.role < Role::kService) {
+  if (!IsTrusted(scope.role)) {
     return PermissionDenied("Policies are made by service, dba and system accounts");
   }
   KDB_ASSIGN_OR_RETURN(catalog::TablePtr table, FindToRule(deps, scope, name));
@@ -85,17 +85,27 @@ Status CheckAuthor(const Deps& deps, const Scope& scope, const catalog::TableInf
   return {};
 }
 
+struct RuleChange {
+  std::string_view action;  // in the audit log
+  bool of_policy, drops;
+};
+constexpr RuleChange kCreatePolicy{"CREATE_POLICY", true, false};
+constexpr RuleChange kAlterPolicy{"ALTER_POLICY", true, false};
+constexpr RuleChange kDropPolicy{"DROP_POLICY", true, true};
+constexpr RuleChange kAddCheck{"ADD_CHECK", false, false};
+constexpr RuleChange kDropCheck{"DROP_CHECK", false, true};
+
 // Commits the changed table once its rules can be compiled. `hint`, which may be null, gets what
 // would make its policies fast. `validation`: of a new check.
 Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const catalog::TablePtr& old,
-                                 catalog::TableInfo wanted, std::string_view action,
+                                 catalog::TableInfo wanted, const RuleChange& kind,
                                  const std::string& rule, std::string* hint,
                                  PendingValidation* validation = nullptr) {
   std::vector<std::string> unindexed;
   const auto rules = query::RowRules::Compile(deps.sources, wanted, &unindexed);
   // Rules that no longer compile can still be dropped, one after the other.
-  if (!rules.ok() && !action.starts_with("DROP")) return rules.status();
-  if (!action.starts_with("DROP")) {
+  if (!rules.ok() && !kind.drops) return rules.status();
+  if (!kind.drops) {
     KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
     std::set<TableId> seen;
     KDB_ASSIGN_OR_RETURN(const bool cycle,
@@ -114,14 +124,14 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
         fmt::join(unindexed, ", "));
   }
   if (rules.ok()) wanted.policy_columns = (*rules)->PolicyColumns(*wanted.schema);
-  if (action.ends_with("POLICY")) wanted.policies_millis = deps.clock->WallMillis() + 1;
+  if (kind.of_policy) wanted.policies_millis = deps.clock->WallMillis() + 1;
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareChangeRules(old, std::move(wanted), &changed));
   if (validation != nullptr) {
     KDB_RETURN_IF_ERROR(validation->AddTo(&change, old, {Constraint::Kind::kCheck, rule}));
   }
-  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), std::string(action),
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), std::string(kind.action),
                                     old->qualified(), fmt::format("Name: {}", rule)));
   return changed;
 }
@@ -189,7 +199,7 @@ Result<std::string> CreatePolicy(const Deps& deps, const Scope& scope, const sql
   wanted.row_security = true;
   std::string hint;
   KDB_RETURN_IF_ERROR(
-      Commit(deps, scope, table, std::move(wanted), "CREATE_POLICY", s.name, &hint).status());
+      Commit(deps, scope, table, std::move(wanted), kCreatePolicy, s.name, &hint).status());
   const std::string_view first =
       table->row_security ? ""
                           : ". From now on users and services see and write only what a policy of "
@@ -229,7 +239,7 @@ Result<std::string> AlterPolicy(const Deps& deps, const Scope& scope, const sql:
   }
   std::string hint;
   KDB_RETURN_IF_ERROR(
-      Commit(deps, scope, table, std::move(wanted), "ALTER_POLICY", s.name, &hint).status());
+      Commit(deps, scope, table, std::move(wanted), kAlterPolicy, s.name, &hint).status());
   return fmt::format("Policy {} of {} altered successfully{}", s.name, table->qualified(), hint);
 }
 
@@ -247,7 +257,7 @@ Result<std::string> DropPolicy(const Deps& deps, const Scope& scope, const sql::
   wanted.policies.erase(policy);
   const bool last = wanted.policies.empty();
   KDB_RETURN_IF_ERROR(
-      Commit(deps, scope, table, std::move(wanted), "DROP_POLICY", s.name, nullptr).status());
+      Commit(deps, scope, table, std::move(wanted), kDropPolicy, s.name, nullptr).status());
   return fmt::format(
       "Policy {} of {} dropped successfully{}", s.name, table->qualified(),
       last ? ". No policy is left: users and services see nothing of the table" : "");
@@ -336,7 +346,7 @@ Result<std::string> AddCheck(const Deps& deps, const Scope& scope, const sql::Ad
     const std::lock_guard lock(deps.sources.catalog->ddl_lock());
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToRule(deps, scope, s.table));
     KDB_ASSIGN_OR_RETURN(catalog::TableInfo wanted, with_check(*table));
-    KDB_ASSIGN_OR_RETURN(changed, Commit(deps, scope, table, std::move(wanted), "ADD_CHECK", name,
+    KDB_ASSIGN_OR_RETURN(changed, Commit(deps, scope, table, std::move(wanted), kAddCheck, name,
                                          nullptr, &validation));
   }
   KDB_RETURN_IF_ERROR(validation.Finish(
@@ -351,7 +361,7 @@ Result<bool> DropCheck(const Deps& deps, const Scope& scope, const catalog::Tabl
   if (check == wanted.checks.end()) return false;
   wanted.checks.erase(check);
   KDB_RETURN_IF_ERROR(
-      Commit(deps, scope, table, std::move(wanted), "DROP_CHECK", name, nullptr).status());
+      Commit(deps, scope, table, std::move(wanted), kDropCheck, name, nullptr).status());
   return true;
 }
 

@@ -4,11 +4,11 @@
 
 #include <algorithm>
 
+#include "binder/sequences.h"
 #include "catalog/meta_keys.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
-#include "query/sequences.h"
 #include "sql/names.h"
 #include "sql/parser.h"
 
@@ -62,10 +62,6 @@ Status ApplyOptions(const Deps& deps, const sql::SequenceOptions& o, SequenceInf
   return {};
 }
 
-bool IsCopyOf(const ColumnSequence& its, const SequenceInfo& sequence) {
-  return its.sequence.ns == sequence.ns && its.sequence.name == sequence.name;
-}
-
 const Column& ColumnWith(const catalog::TableInfo& table, const ColumnSequence& its) {
   return table.schema->column(*table.schema->FindById(its.column));
 }
@@ -82,7 +78,7 @@ Result<std::vector<SequenceUser>> ColumnsWith(const Deps& deps, const SequenceIn
   std::vector<SequenceUser> users;
   const auto visit = [&](const catalog::TableInfo& table) {
     for (const ColumnSequence& its : table.sequences) {
-      if (!IsCopyOf(its, sequence)) continue;
+      if (!its.IsCopyOf(sequence)) continue;
       users.push_back({table.id, {table.ns, table.name}, ColumnWith(table, its), its.identity});
     }
     return true;
@@ -120,7 +116,7 @@ Status RenewCopies(const Deps& deps, const SequenceInfo& sequence, bool disown) 
 Status Attach(ColumnSequence wanted, catalog::TableInfo* table) {
   for (ColumnSequence& its : table->sequences) {
     if (its.column != wanted.column) continue;
-    if (!IsCopyOf(its, wanted.sequence)) {
+    if (!its.IsCopyOf(wanted.sequence)) {
       return InvalidOperation(
           fmt::format("A column has one sequence, and this one has {}: drop that first, or make it "
                       "OWNED BY NONE",
@@ -143,7 +139,7 @@ Status CheckBeside(std::string_view ns, const catalog::TableInfo& table) {
 }
 
 Status CheckMayDefineSequences(const Scope& scope) {
-  if (scope.role >= Role::kService) return {};
+  if (IsTrusted(scope.role)) return {};
   return PermissionDenied(
       "Sequences apart from SERIAL and IDENTITY are for service, dba and system accounts");
 }

@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "query/own_rows.h"
+#include "binder/own_rows.h"
 #include "sql/names.h"
 
 namespace kalamdb::ddl {
@@ -23,7 +23,7 @@ Status CheckNamespace(const Scope& scope, std::string_view ns, std::string_view 
 }
 
 Status CheckNotAnonymous(const Scope& scope) {
-  if (scope.role != Role::kAnonymous) return {};
+  if (IsLoggedIn(scope.role)) return {};
   return Unauthorized(
       "Anonymous users can only SELECT from public tables. Please authenticate to perform write "
       "operations.");
@@ -31,7 +31,7 @@ Status CheckNotAnonymous(const Scope& scope) {
 
 Status CheckMayAlter(const Deps& deps, const Scope& scope, const catalog::TableInfo& table) {
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, table.ns, table.name, "alter"));
-  bool allowed = scope.role >= Role::kService;
+  bool allowed = IsTrusted(scope.role);
   if (table.kind == TableKind::kShared) {
     allowed = allowed && (IsAdmin(scope.role) || table.options.access_level != AccessLevel::kDba);
   } else {

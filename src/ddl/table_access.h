@@ -19,7 +19,7 @@ Status CheckNotAnonymous(const Scope& scope);
 // Whether the scope may alter the table: by its role, or as its creator while it passes
 // CheckOnlyOwnRows.
 Status CheckMayAlter(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
-// See query/own_rows.h.
+// See binder/own_rows.h.
 Status CheckOnlyOwnRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
 // Finds the table that a statement alters, and checks the right to alter it.
 Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,

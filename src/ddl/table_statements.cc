@@ -3,6 +3,7 @@
 
 #include <boost/json.hpp>
 
+#include "binder/binder.h"
 #include "ddl/column_change.h"
 #include "ddl/index_statements.h"
 #include "ddl/reference_statements.h"
@@ -13,8 +14,7 @@
 #include "ddl/transaction_tables.h"
 #include "ddl/type_statements.h"
 #include "jobs/cleanup.h"
-#include "query/binder.h"
-#include "query/row_rules.h"
+#include "scan/row_rules.h"
 #include "sql/names.h"
 
 #include <map>
@@ -71,7 +71,7 @@ Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
     kind = TableKind::kUser;
     level.reset();
   }
-  if (kind == TableKind::kShared && scope.role < Role::kService) {
+  if (kind == TableKind::kShared && !IsTrusted(scope.role)) {
     return Unauthorized("Insufficient privileges to create shared tables");
   }
   if (level == AccessLevel::kDba && !IsAdmin(scope.role)) {
@@ -91,7 +91,7 @@ Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
                     ns),
         Reason::kUndefinedNamespace);
   }
-  if (scope.role < Role::kService && !MayHoldTablesOfUsers(*deps.config, *found_ns)) {
+  if (!IsTrusted(scope.role) && !MayHoldTablesOfUsers(*deps.config, *found_ns)) {
     return PermissionDenied(
         fmt::format("Only service, dba and system accounts create tables in '{}'", ns));
   }
@@ -105,7 +105,7 @@ Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
   }
   KDB_ASSIGN_OR_RETURN(const auto storage, catalog.FindStorage(s.storage_id));
   if (!storage) return NotFound(fmt::format("Storage '{}' does not exist", s.storage_id));
-  if (s.storage_id != catalog::kLocalStorage && scope.role < Role::kService) {
+  if (s.storage_id != catalog::kLocalStorage && !IsTrusted(scope.role)) {
     return PermissionDenied("STORAGE_ID requires the role service, dba or system");
   }
   KDB_RETURN_IF_ERROR(CheckColumnNames(s, scope.dialect));

@@ -38,9 +38,9 @@ Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr
                    const sql::AlterTable& s);
 
 // TableInfo::emptied_millis must be later than the commit that empties a table, or a client that
-// saw the last rows could resume without noticing. TimeBehindCommit guesses such a time.
+// saw the last rows could resume without noticing. TimeAfterCommit guesses such a time.
 // CorrectEmptiedTime sets a later one if the commit took longer; it needs the catalog's lock.
-Result<int64_t> TimeBehindCommit(const Deps& deps);
+Result<int64_t> TimeAfterCommit(const Deps& deps);
 Status CorrectEmptiedTime(const Deps& deps, TableId table, int64_t guessed_millis);
 
 }  // namespace kalamdb::ddl

@@ -1,4 +1,5 @@
 #include "ddl/transaction_tables.h"
+#include "binder/own_rows.h"
 #include "catalog/meta_keys.h"
 #include "catalog/postings.h"
 #include "catalog/table_record.h"
@@ -6,8 +7,7 @@
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
-#include "query/dml_target.h"
-#include "query/own_rows.h"
+#include "dml/dml_target.h"
 #include "shard/counters.h"
 
 #include <fmt/format.h>
@@ -234,7 +234,7 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
 
   const std::lock_guard lock(catalog_.ddl_lock());
   if (!IsAdmin(caller.role)) KDB_RETURN_IF_ERROR(CheckTableLimits());
-  KDB_ASSIGN_OR_RETURN(const int64_t emptied_millis, TimeBehindCommit(deps_));
+  KDB_ASSIGN_OR_RETURN(const int64_t emptied_millis, TimeAfterCommit(deps_));
   KDB_ASSIGN_OR_RETURN(command.meta, catalog_.Combine(emptied_millis));
   KDB_RETURN_IF_ERROR(CheckPoliciesOfOthers());
   const Status outcome = deps_.commit(deps_.executor, std::move(command));

@@ -93,7 +93,7 @@ Result<std::string> EmptyTable(const Deps& deps, const Scope& scope, TableId id,
 
 }  // namespace
 
-Result<int64_t> TimeBehindCommit(const Deps& deps) {
+Result<int64_t> TimeAfterCommit(const Deps& deps) {
   KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps));
   return now + shard::kCommitMillis;
 }

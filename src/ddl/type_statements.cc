@@ -6,11 +6,11 @@
 #include <mutex>
 #include <utility>
 
+#include "binder/binder.h"
 #include "catalog/meta_keys.h"
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/transaction_tables.h"
-#include "query/binder.h"
 #include "sql/column_spec.h"
 #include "sql/named_type.h"
 #include "sql/names.h"
@@ -22,7 +22,7 @@ constexpr size_t kMaxDefinitionBytes = 16 << 10;
 
 Status CheckMayDefine(const Scope& scope, std::string_view ns, const std::string& name,
                       std::string_view verb) {
-  if (scope.role < Role::kService) {
+  if (!IsTrusted(scope.role)) {
     return PermissionDenied("Types are made by service, dba and system accounts");
   }
   return CheckNamespace(scope, ns, name, verb);

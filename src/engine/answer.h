@@ -12,9 +12,9 @@
 
 #include "base/status.h"
 #include "base/stop_token.h"
+#include "binder/context.h"
+#include "dml/dml.h"
 #include "engine/encoded_columns.h"
-#include "query/context.h"
-#include "query/dml.h"
 
 namespace kalamdb::engine {
 

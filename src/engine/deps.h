@@ -6,48 +6,27 @@
 #include <string>
 #include <string_view>
 
-#include "auth/authenticator.h"
+#include "admin/deps.h"
 #include "base/activity.h"
 #include "base/memory_guard.h"
-#include "ddl/deps.h"
 #include "engine/statement_metrics.h"
 #include "engine/workers.h"
-#include "shard/row_counts.h"
 #include "system/cost_book.h"
 #include "system/running_statements.h"
-
-namespace kalamdb::sql {
-struct ClusterChange;
-}
-namespace kalamdb::topics {
-class Broker;
-}
-namespace kalamdb::cold {
-class FlushJobs;
-class Uploads;
-}  // namespace kalamdb::cold
 
 namespace kalamdb::engine {
 
 class TransactionBook;
 
-using ddl::CommitAudited;
-using ddl::CountedAccount;
 using ddl::MakeAuditEntry;
 using ddl::MostWritesOf;
 using ddl::RecordAudit;
 using ddl::Scope;
 
 // The rooms below, as the engine calls them. Not owned; all outlive the engine.
-struct EngineDeps : ddl::Deps {
+struct EngineDeps : admin::Deps {
   EngineDeps() { commit = CommitPaused; }
 
-  shard::RowCounts* row_counts = nullptr;
-  auth::Authenticator* authenticator = nullptr;
-  cold::FlushJobs* flush_jobs = nullptr;  // null in a minimal build
-  cold::Uploads* uploads = nullptr;       // null in some tests
-  topics::Broker* topics = nullptr;
-  jobs::RecurringWork* topic_retention = nullptr;
   TransactionBook* transactions = nullptr;
   Workers* workers = nullptr;
   StatementMetrics* metrics = nullptr;           // null: nobody counts
@@ -59,8 +38,6 @@ struct EngineDeps : ddl::Deps {
   const std::atomic<bool>* stopping = nullptr;
   // Ends a live query by its id; errors as KILL LIVE QUERY reports them. Null without live queries.
   std::function<Status(std::string_view live_id)> kill_live_query;
-  // Returns the index of the log that a snapshot or purge has reached. Empty: the server is alone.
-  std::function<Result<uint64_t>(const sql::ClusterChange& change)> change_cluster;
 };
 
 }  // namespace kalamdb::engine

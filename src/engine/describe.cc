@@ -1,9 +1,9 @@
 #include "engine/describe.h"
 
+#include "admin/topic_statements.h"
+#include "binder/parameter_types.h"
 #include "engine/statement_runner.h"
 #include "engine/statement_traits.h"
-#include "engine/topic_statements.h"
-#include "query/parameter_types.h"
 #include "sql/parser.h"
 
 namespace kalamdb::engine {
@@ -92,9 +92,9 @@ Result<Description> DescribeStatement(const EngineDeps& deps, Session* session,
     brief.text = statement.text;
     KDB_ASSIGN_OR_RETURN(described.columns, ColumnsOf(&runner, brief, scope, params, stop));
   } else if (std::holds_alternative<sql::Consume>(body)) {
-    described.columns = ConsumeColumns();
+    described.columns = admin::ConsumeColumns();
   } else if (std::holds_alternative<sql::Ack>(body)) {
-    described.columns = AckColumns();
+    described.columns = admin::AckColumns();
   } else if (TraitsOf(statement).only_shows) {
     KDB_ASSIGN_OR_RETURN(described.columns, ColumnsOf(&runner, statement, scope, params, stop));
   }

@@ -3,9 +3,9 @@
 
 #include <vector>
 
+#include "binder/context.h"
 #include "engine/session.h"
 #include "engine/sql_service.h"
-#include "query/context.h"
 #include "sql/statement.h"
 
 namespace kalamdb::engine {

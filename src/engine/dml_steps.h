@@ -4,10 +4,10 @@
 //   PrepareDml -> the open transaction, or the commit thread -> ReportDml
 #pragma once
 
+#include "dml/dml.h"
 #include "engine/deps.h"
 #include "engine/session.h"
 #include "engine/statement_rows.h"
-#include "query/dml.h"
 
 namespace kalamdb::engine {
 

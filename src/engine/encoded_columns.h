@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "query/context.h"
+#include "binder/context.h"
 
 namespace kalamdb::engine {
 

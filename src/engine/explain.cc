@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "admin/handmade_columns.h"
 #include "query/explanation.h"
 #include "sql/parser.h"
 
@@ -91,9 +92,9 @@ Status Explain(const EngineDeps& deps, const StatementRunner& runner, const Scop
                StatementRows& rows) {
   KDB_ASSIGN_OR_RETURN(const PlanParts parts,
                        PartsOf(deps, runner, scope, s.query, params, stop, s.analyze));
-  static constexpr HandmadeColumn kColumns[] = {{"plan_type", TypeKind::kText},
-                                                {"plan", TypeKind::kText}};
-  KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
+  static constexpr admin::HandmadeColumn kColumns[] = {{"plan_type", TypeKind::kText},
+                                                       {"plan", TypeKind::kText}};
+  KDB_RETURN_IF_ERROR(rows.Begin(admin::HandmadeColumns(kColumns)));
   for (const query::Explanation::Part& part : parts) {
     const Datum cells[] = {Datum::Text(part.type), Datum::Text(part.text)};
     KDB_RETURN_IF_ERROR(rows.Row(cells));

@@ -2,12 +2,12 @@
 
 #include <fmt/format.h>
 
+#include "binder/binder.h"
 #include "cold/checksum.h"
 #include "engine/call.h"
 #include "engine/dml_steps.h"
 #include "engine/statement_runner.h"
-#include "query/binder.h"
-#include "query/file_rights.h"
+#include "scan/file_rights.h"
 #include "sql/parser.h"
 
 namespace kalamdb::engine {

@@ -6,12 +6,12 @@
 #include <optional>
 
 #include "base/process_memory.h"
+#include "dml/dml_target.h"
 #include "engine/describe.h"
 #include "engine/dml_steps.h"
 #include "engine/statement_traits.h"
 #include "engine/transaction_statements.h"
-#include "query/dml_target.h"
-#include "query/row_rules.h"
+#include "scan/row_rules.h"
 #include "sql/parser.h"
 
 namespace kalamdb::engine {
@@ -181,7 +181,7 @@ void RequestRun::EndAtOnce(const Status& outcome) {
   const size_t last = count() - 1;
   if (!committed.ok()) return Fail(committed.status(), !call_.request.atomic, last);
   if (!call_.request.atomic) call_.answer->Message(*committed, call_.session.caller.user);
-  TakeOver();
+  CountAsCommitted();
   Finish();
 }
 
@@ -268,11 +268,11 @@ Status RequestRun::LeaveTransaction() {
         "Request completed with an open explicit transaction; rolled back automatically",
         Reason::kActiveTransaction);
   }
-  TakeOver();
+  CountAsCommitted();
   return {};
 }
 
-void RequestRun::TakeOver() {
+void RequestRun::CountAsCommitted() {
   for (size_t k = 0; k < changed_.size(); ++k) changed_[k] += std::exchange(staged_[k], 0);
 }
 
@@ -377,7 +377,7 @@ void RequestRun::Count(const sql::Statement& statement, const StatementResult& r
     Counts& counts = call_.session.transaction ? staged_ : changed_;
     counts[static_cast<size_t>(result.changed)] += result.count;
   } else if (std::holds_alternative<sql::Commit>(statement.body)) {
-    TakeOver();
+    CountAsCommitted();
     savepoints_.clear();
   } else if (std::holds_alternative<sql::Rollback>(statement.body)) {
     staged_ = {};

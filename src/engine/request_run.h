@@ -55,7 +55,7 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   Status EnterTransaction();
   Status LeaveTransaction();
   // Called when the changes of the transaction have taken effect.
-  void TakeOver();
+  void CountAsCommitted();
   // False: the request has failed and is answered.
   bool RunStatement(size_t i);
   bool RunParsed(size_t i, const sql::Statement& statement);

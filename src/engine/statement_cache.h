@@ -15,8 +15,8 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "dml/dml.h"
 #include "engine/encoded_columns.h"
-#include "query/dml.h"
 #include "query/select.h"
 
 namespace kalamdb::engine {

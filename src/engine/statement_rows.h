@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "dml/dml.h"
 #include "engine/answer.h"
 #include "engine/long_rows.h"
-#include "query/dml.h"
 
 namespace kalamdb::engine {
 
@@ -58,14 +58,5 @@ struct StatementResult {
   uint64_t count = 0;                                // rows
   std::string message;                               // kMessage
 };
-
-// A column of a result that is built by hand: SHOW, DESCRIBE and the like.
-struct HandmadeColumn {
-  std::string_view name;
-  TypeKind type;
-  bool primary_key = false;
-  bool not_null = false;
-};
-std::vector<query::ResultColumn> HandmadeColumns(std::span<const HandmadeColumn> columns);
 
 }  // namespace kalamdb::engine

@@ -2,6 +2,13 @@
 
 #include <fmt/format.h>
 
+#include "admin/cluster_statements.h"
+#include "admin/show_statements.h"
+#include "admin/storage_definitions.h"
+#include "admin/storage_statements.h"
+#include "admin/topic_statements.h"
+#include "admin/user_statements.h"
+#include "binder/sequences.h"
 #include "ddl/index_statements.h"
 #include "ddl/reference_statements.h"
 #include "ddl/rule_statements.h"
@@ -9,18 +16,11 @@
 #include "ddl/table_statements.h"
 #include "ddl/type_statements.h"
 #include "ddl/view_statements.h"
-#include "engine/cluster_statements.h"
 #include "engine/dml_steps.h"
 #include "engine/explain.h"
-#include "engine/show_statements.h"
 #include "engine/statement_traits.h"
-#include "engine/storage_definitions.h"
-#include "engine/storage_statements.h"
-#include "engine/topic_statements.h"
 #include "engine/transaction_statements.h"
-#include "engine/user_statements.h"
-#include "query/scan.h"
-#include "query/sequences.h"
+#include "scan/scan.h"
 #include "sql/names.h"
 
 namespace kalamdb::engine {
@@ -236,7 +236,7 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
       }
       KDB_RETURN_IF_ERROR(outcome.status);
       if (!session_.transaction) {
-        query::PassDeleted(deps_.sources, dml_->table(), context, outcome.deleted);
+        query::RecordDeadRange(deps_.sources, dml_->table(), context, outcome.deleted);
       }
     }
     return ReportDml(*prepared, outcome, session_, context, rows);
@@ -324,21 +324,31 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
           },
           [&](const sql::ChangeOwner& s) { return Message(ddl::ChangeOwner(d, *scope, s, stop)); },
           [&](const sql::DescribeTable& s) {
-            return Rows(DescribeTable(d, *scope, s, rows), rows);
+            return Rows(admin::DescribeTable(d, *scope, s, rows), rows);
           },
           [&](const sql::ShowCreateTable& s) {
-            return Rows(ShowCreateTable(d, *scope, s, rows), rows);
+            return Rows(admin::ShowCreateTable(d, *scope, s, rows), rows);
           },
-          [&](const sql::ShowTables& s) { return Rows(ShowTables(d, *scope, s, rows), rows); },
-          [&](const sql::ShowNamespaces&) { return Rows(ShowNamespaces(d, rows), rows); },
-          [&](const sql::ShowStorages&) { return Rows(ShowStorages(d, *scope, rows), rows); },
-          [&](const sql::ShowManifest&) { return Rows(ShowManifest(d, *scope, rows), rows); },
-          [&](const sql::ShowStats& s) { return Rows(ShowStats(d, *scope, s, stop, rows), rows); },
-          [&](const sql::ShowColumns& s) { return Rows(ShowColumns(d, *scope, s, rows), rows); },
+          [&](const sql::ShowTables& s) {
+            return Rows(admin::ShowTables(d, *scope, s, rows), rows);
+          },
+          [&](const sql::ShowNamespaces&) { return Rows(admin::ShowNamespaces(d, rows), rows); },
+          [&](const sql::ShowStorages&) {
+            return Rows(admin::ShowStorages(d, *scope, rows), rows);
+          },
+          [&](const sql::ShowManifest&) {
+            return Rows(admin::ShowManifest(d, *scope, rows), rows);
+          },
+          [&](const sql::ShowStats& s) {
+            return Rows(admin::ShowStats(d, *scope, s, stop, rows), rows);
+          },
+          [&](const sql::ShowColumns& s) {
+            return Rows(admin::ShowColumns(d, *scope, s, rows), rows);
+          },
           [&](const sql::DescribeQueryEngine& s) {
-            return Rows(DescribeQueryEngine(d, *scope, s, rows), rows);
+            return Rows(admin::DescribeQueryEngine(d, *scope, s, rows), rows);
           },
-          [&](const sql::ShowAll&) { return Rows(ShowAll(d, rows), rows); },
+          [&](const sql::ShowAll&) { return Rows(admin::ShowAll(d, rows), rows); },
           [&](const sql::SetOption& s) -> Result<StatementResult> {
             return NotImplemented(fmt::format(
                 "SET {}: this server has no settings that a request can change", s.name));
@@ -348,9 +358,9 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
             Status explained = Explain(d, *this, *scope, s, params, stop, rows);
             return Rows(std::move(explained).Shifted(statement.text.find(s.query)), rows);
           },
-          [&](const sql::CreateUser& s) { return Message(CreateUser(d, *scope, s)); },
-          [&](const sql::AlterUser& s) { return Message(AlterUser(d, *scope, s)); },
-          [&](const sql::DropUser& s) { return Message(DropUser(d, *scope, s)); },
+          [&](const sql::CreateUser& s) { return Message(admin::CreateUser(d, *scope, s)); },
+          [&](const sql::AlterUser& s) { return Message(admin::AlterUser(d, *scope, s)); },
+          [&](const sql::DropUser& s) { return Message(admin::DropUser(d, *scope, s)); },
           [&](const sql::Begin&) { return Message(BeginTransaction(deps_, &session_, false)); },
           [&](const sql::Commit&) { return Message(CommitTransaction(deps_, &session_, stop)); },
           [&](const sql::Rollback&) { return Message(RollbackTransaction(&session_)); },
@@ -359,7 +369,9 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
           [&](const sql::ReleaseSavepoint& s) { return Message(ReleaseSavepoint(&session_, s)); },
           [&](const sql::KillTransaction& s) { return Message(KillTransaction(d, *scope, s)); },
           [&](const sql::KillStatement& s) { return Message(KillStatement(d, *scope, s)); },
-          [&](const sql::SubscribeTo& s) { return Rows(SubscribeTo(d, *scope, s, rows), rows); },
+          [&](const sql::SubscribeTo& s) {
+            return Rows(admin::SubscribeTo(d, *scope, s, rows), rows);
+          },
           [&](const sql::KillLiveQuery& s) -> Result<StatementResult> {
             KDB_RETURN_IF_ERROR(AdminOnly(*scope, "KILL LIVE QUERY"));
             if (!d.kill_live_query) return NotImplemented("this build has no live queries");
@@ -373,26 +385,44 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
             return Message(fmt::format("Job {} killed: cancelled", s.job_id));
           },
           [&](const sql::ClusterChange& s) {
-            return Rows(ChangeCluster(d, *scope, s, rows), rows);
+            return Rows(admin::ChangeCluster(d, *scope, s, rows), rows);
           },
-          [&](const sql::CreateStorage& s) { return Message(CreateStorage(d, *scope, s, stop)); },
-          [&](const sql::AlterStorage& s) { return Message(AlterStorage(d, *scope, s, stop)); },
-          [&](const sql::DropStorage& s) { return Message(DropStorage(d, *scope, s, stop)); },
-          [&](const sql::CheckStorage& s) { return Rows(CheckStorage(d, s, stop, rows), rows); },
-          [&](const sql::StorageTable& s) { return Message(WorkOnTable(d, s)); },
-          [&](const sql::StorageAll& s) { return Message(WorkOnAll(d, *scope, s)); },
-          [&](const sql::BackupDatabase& s) { return Message(BackupDatabase(d, *scope, s)); },
-          [&](const sql::ExportUserData&) { return Message(ExportUserData(d, *scope)); },
-          [&](const sql::ShowExport&) { return Rows(ShowExport(d, *scope, rows), rows); },
-          [&](const sql::RestoreDatabase& s) { return Message(RestoreDatabase(d, *scope, s)); },
-          [&](const sql::CreateTopic& s) { return Message(CreateTopic(d, *scope, s)); },
-          [&](const sql::AlterTopic& s) { return Message(AlterTopic(d, *scope, s)); },
-          [&](const sql::ChangeTopicSource& s) { return Message(ChangeTopicSource(d, *scope, s)); },
-          [&](const sql::EmptyTopic& s) { return Message(EmptyTopic(d, *scope, s)); },
-          [&](const sql::ResetGroup& s) { return Message(ResetGroup(d, *scope, s)); },
-          [&](const sql::DropGroup& s) { return Message(DropGroup(d, *scope, s)); },
-          [&](const sql::Consume& s) { return Rows(Consume(d, *scope, s, rows), rows); },
-          [&](const sql::Ack& s) { return Rows(Ack(d, *scope, &session_, s, rows), rows); },
+          [&](const sql::CreateStorage& s) {
+            return Message(admin::CreateStorage(d, *scope, s, stop));
+          },
+          [&](const sql::AlterStorage& s) {
+            return Message(admin::AlterStorage(d, *scope, s, stop));
+          },
+          [&](const sql::DropStorage& s) {
+            return Message(admin::DropStorage(d, *scope, s, stop));
+          },
+          [&](const sql::CheckStorage& s) {
+            return Rows(admin::CheckStorage(d, s, stop, rows), rows);
+          },
+          [&](const sql::StorageTable& s) { return Message(admin::FlushOrCompactTable(d, s)); },
+          [&](const sql::StorageAll& s) { return Message(admin::FlushOrCompactAll(d, *scope, s)); },
+          [&](const sql::BackupDatabase& s) {
+            return Message(admin::BackupDatabase(d, *scope, s));
+          },
+          [&](const sql::ExportUserData&) { return Message(admin::ExportUserData(d, *scope)); },
+          [&](const sql::ShowExport&) { return Rows(admin::ShowExport(d, *scope, rows), rows); },
+          [&](const sql::RestoreDatabase& s) {
+            return Message(admin::RestoreDatabase(d, *scope, s));
+          },
+          [&](const sql::CreateTopic& s) { return Message(admin::CreateTopic(d, *scope, s)); },
+          [&](const sql::AlterTopic& s) { return Message(admin::AlterTopic(d, *scope, s)); },
+          [&](const sql::ChangeTopicSource& s) {
+            return Message(admin::ChangeTopicSource(d, *scope, s));
+          },
+          [&](const sql::EmptyTopic& s) { return Message(admin::EmptyTopic(d, *scope, s)); },
+          [&](const sql::ResetGroup& s) { return Message(admin::ResetGroup(d, *scope, s)); },
+          [&](const sql::DropGroup& s) { return Message(admin::DropGroup(d, *scope, s)); },
+          [&](const sql::Consume& s) { return Rows(admin::Consume(d, *scope, s, rows), rows); },
+          [&](const sql::Ack& s) {
+            shard::Transaction* const open =
+                session_.transaction ? session_.transaction->work.get() : nullptr;
+            return Rows(admin::Ack(d, *scope, s, open, &session_.took_effect, rows), rows);
+          },
           [&](const sql::Unsupported& s) -> Result<StatementResult> {
             return NotImplemented(fmt::format("{} is not supported yet", s.what));
           },

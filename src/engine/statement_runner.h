@@ -6,10 +6,10 @@
 #include <span>
 #include <string>
 
+#include "dml/dml.h"
 #include "engine/call.h"
 #include "engine/deps.h"
 #include "engine/statement_rows.h"
-#include "query/dml.h"
 #include "query/select.h"
 #include "sql/statement.h"
 

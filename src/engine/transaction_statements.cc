@@ -9,8 +9,8 @@
 
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
+#include "dml/dml_target.h"
 #include "engine/statement_traits.h"
-#include "query/dml_target.h"
 
 namespace kalamdb::engine {
 

@@ -57,7 +57,7 @@ Status TransactionBook::TakePlace(OpenTransaction* t) {
     ++theirs;
     t->memory = other->memory;
   }
-  const bool trusted = t->role >= Role::kService;
+  const bool trusted = IsTrusted(t->role);
   if (theirs >= (trusted ? kMaxOfService : kMaxOfAccount) ||
       lasting_ >= (trusted ? kMaxLasting : kMaxLasting - kMaxOfService)) {
     return {ErrorCode::kTooMany, "Too many transactions are open. Commit them, or roll them back."};

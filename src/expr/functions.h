@@ -16,6 +16,26 @@ enum class FunctionKind : unsigned char { kScalar, kAggregate, kWindow, kTable }
 // DuckDB, except with kCounted: DuckDB would count the characters of that first argument.
 enum class ArrayArgument : uint8_t { kNone, kFirst, kSecond, kCounted };
 
+// What the analytical engine knows of a function's result before it runs. The row engine's
+// overloads state their own (FixedResult).
+struct ResultRule {
+  // kAllArguments: the arguments are first brought to one type.
+  enum class From : uint8_t { kNothing, kFirstArgument, kAllArguments };
+
+  constexpr ResultRule() = default;
+  constexpr ResultRule(TypeKind fixed) : kind(fixed) {}  // NOLINT(google-explicit-constructor)
+  constexpr ResultRule(From source) : from(source) {}    // NOLINT(google-explicit-constructor)
+
+  [[nodiscard]] bool of_argument() const { return from != From::kNothing; }
+  [[nodiscard]] bool unifies() const { return from == From::kAllArguments; }
+  [[nodiscard]] std::optional<DataType> type() const {
+    return kind == TypeKind::kNull ? std::nullopt : std::optional(DataType::Of(kind));
+  }
+
+  TypeKind kind = TypeKind::kNull;  // kNull: it is not always the same
+  From from = From::kNothing;
+};
+
 struct FunctionInfo {
   std::string_view name;  // lower case, as SQL spells it
   FunctionKind kind;
@@ -25,6 +45,7 @@ struct FunctionInfo {
   // DuckDB's spelling: a plain name, or a template in which $1..$9 stand for the arguments and $*
   // for all of them joined by commas, e.g. "(instr($1, $2))". Empty: not available there.
   std::string_view duckdb;
+  ResultRule result = {};
   ArrayArgument array = ArrayArgument::kNone;
 };
 
@@ -46,6 +67,7 @@ bool TakesJson(std::string_view name);
 
 // Null: no such function; the text of the error is "Invalid function 'x'."
 const FunctionInfo* FindFunction(std::string_view lower_name);
+ResultRule ResultRuleOf(std::string_view lower_name);
 std::span<const FunctionInfo> AllFunctions();
 
 }  // namespace kalamdb::expr

@@ -179,8 +179,7 @@ void AnswerDelivery::SendHeld(Subscription& s) {
 }
 
 void AnswerDelivery::TellToReload(const Subscription& s) {
-  frames_->Error(s.id, "RESUME_TOO_OLD",
-                 "The answer cannot be continued from the rows that you hold; reload");
+  frames_->AskToReload(s.id, "The answer cannot be continued from the rows that you hold; reload");
 }
 
 }  // namespace kalamdb::live

@@ -6,9 +6,9 @@
 #include <set>
 
 #include "base/ascii.h"
+#include "binder/binder.h"
+#include "binder/clone_ast.h"
 #include "query/aggregate.h"
-#include "query/binder.h"
-#include "query/clone_ast.h"
 #include "sql/tree_walk.h"
 
 namespace kalamdb::live {

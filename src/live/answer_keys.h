@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "query/context.h"
+#include "binder/context.h"
 #include "sql/ast.h"
 
 namespace kalamdb::live {

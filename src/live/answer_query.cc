@@ -9,8 +9,8 @@
 #include "expr/functions.h"
 #include "expr/user_functions.h"
 #include "query/kept_groups.h"
-#include "query/row_rules.h"
 #include "query/view.h"
+#include "scan/row_rules.h"
 #include "sql/names.h"
 #include "sql/parser.h"
 #include "sql/rewrite.h"
@@ -145,7 +145,7 @@ bool AnswerQuery::IsStale(const catalog::Catalog& catalog) const {
 
 Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::AnalyticalEngine* analytics,
                                   const Question& question, WorkMeter* work) {
-  if (question.role == Role::kAnonymous) {
+  if (!IsLoggedIn(question.role)) {
     return PermissionDenied("anonymous sessions cannot subscribe");
   }
   auto bound = std::make_shared<AnswerQuery>();

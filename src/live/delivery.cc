@@ -233,7 +233,7 @@ void Delivery::SendPage(Subscription& s, const Page& page, bool last, PagePurpos
 }
 
 void Delivery::TellToReload(const Subscription& s, std::string_view why) {
-  frames()->Error(s.id, "RESUME_TOO_OLD", why);
+  frames()->AskToReload(s.id, why);
 }
 
 void Delivery::RequestReload(Subscription& s) {

@@ -41,8 +41,8 @@ void Delivery::FinishEmptied(Subscription& s, const Result<Page>& page) {
     for (const PageRow& row : page->rows) SendRow(s, row);
   }
   if (!page.ok() || page->too_many_deletes || page->horizon != 0) {
-    frames()->Error(s.id, "RESUME_TOO_OLD",
-                    "The table was emptied, and more is gone than is reported row by row; reload");
+    frames()->AskToReload(
+        s.id, "The table was emptied, and more is gone than is reported row by row; reload");
   }
   // What the table has got since is caught up next.
   s.emptied.reset();

@@ -4,7 +4,7 @@
 
 #include "live/row_encoding.h"
 #include "live/server_messages.h"
-#include "query/scan.h"
+#include "scan/scan.h"
 #include "types/row_codec.h"
 
 namespace kalamdb::live {

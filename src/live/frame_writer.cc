@@ -36,7 +36,13 @@ void FrameWriter::Change(std::string_view subscription_id, const SharedBytes& bo
 
 void FrameWriter::Error(std::string_view subscription_id, std::string_view code,
                         std::string_view message) {
-  Text(ErrorMessage(subscription_id, code, message));
+  outbox_->SendError({subscription_id, code, message},
+                     ErrorMessage(subscription_id, code, message));
+}
+
+void FrameWriter::AskToReload(std::string_view subscription_id, std::string_view why) {
+  outbox_->SendError({subscription_id, kResumeTooOld, why, /*only_warns=*/true},
+                     ErrorMessage(subscription_id, kResumeTooOld, why));
 }
 
 }  // namespace kalamdb::live

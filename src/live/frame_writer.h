@@ -33,6 +33,8 @@ class FrameWriter {
   // Plain JSON text, whatever was negotiated: answers to authentication, and errors.
   void Text(std::string json) { outbox_->Send(false, std::move(json)); }
   void Error(std::string_view subscription_id, std::string_view code, std::string_view message);
+  // The error RESUME_TOO_OLD, for a subscription that goes on.
+  void AskToReload(std::string_view subscription_id, std::string_view why);
 
  private:
   Outbox* const outbox_;

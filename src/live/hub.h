@@ -16,10 +16,10 @@
 #include "base/clock.h"
 #include "base/logging.h"
 #include "base/send_memory.h"
+#include "binder/context.h"
 #include "config/config.h"
 #include "live/interest.h"
 #include "live/session.h"
-#include "query/context.h"
 #include "shard/change_set.h"
 #include "shard/shard_map.h"
 

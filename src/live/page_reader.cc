@@ -6,7 +6,7 @@
 #include <limits>
 
 #include "live/row_encoding.h"
-#include "query/scan.h"
+#include "scan/scan.h"
 #include "shard/shard_map.h"
 #include "storage/keys.h"
 

@@ -6,7 +6,7 @@
 
 #include "live/subscription_query.h"
 #include "live/wire_writer.h"
-#include "query/scan.h"
+#include "scan/scan.h"
 
 namespace kalamdb::live {
 

@@ -46,6 +46,15 @@ struct Piece {
   std::string own;
 };
 
+// The code of the error that tells a client to drop its rows and load them anew.
+inline constexpr char kResumeTooOld[] = "RESUME_TOO_OLD";
+
+// The fields of a message of the type "error".
+struct SessionError {
+  std::string_view subscription_id, code, message;
+  bool only_warns = false;  // the subscription goes on without any help from the client
+};
+
 // The way out of one connection. Its calls never run session code and never end the session inside
 // the call. After Close, or once the peer is gone, Send does nothing.
 class Outbox {
@@ -54,6 +63,10 @@ class Outbox {
   // One WebSocket message. `binary`: opcode 2 instead of 1. Frames of one loop turn leave in one
   // write.
   virtual void Send(bool binary, std::string payload) = 0;
+  // `json` is the message of `error`.
+  virtual void SendError(const SessionError& /*error*/, std::string json) {
+    Send(false, std::move(json));
+  }
   // A text message of three parts whose middle is shared: head + body + tail.
   virtual void SendShared(std::string head, std::shared_ptr<const std::string> body,
                           std::string tail) = 0;
@@ -110,13 +123,8 @@ struct SessionRequest {
   std::string client_ip;     // after the proxy rules; empty: unknown
   std::string bearer_token;  // of `Authorization: Bearer `, empty: none, or another scheme
   std::string query;         // raw query string of the URL, without '?'
-  auth::Identity identity;   // of a connection that has checked it by itself; no user: it has not
+  auth::Identity identity;   // set if the connection has authenticated its client already
 };
-
-// Whether this message of the type "error" ends its subscription. RESUME_TOO_OLD does not.
-inline bool EndsSubscription(std::string_view error) {
-  return error.find(R"("RESUME_TOO_OLD")") == std::string_view::npos;
-}
 
 // Implemented by the hub. The server is given none when it is built without live queries.
 class SessionFactory {

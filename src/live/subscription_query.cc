@@ -5,10 +5,11 @@
 #include <unordered_map>
 
 #include "base/bytes.h"
+#include "binder/binder.h"
 #include "live/row_encoding.h"
-#include "query/binder.h"
-#include "query/row_rules.h"
+#include "live/session.h"
 #include "query/view.h"
+#include "scan/row_rules.h"
 #include "sql/lexer.h"
 #include "sql/names.h"
 #include "sql/parser.h"
@@ -293,7 +294,7 @@ Result<bool> PassesFilterInline(const SubscriptionQuery& query, const query::Sto
 }
 
 bool MaySubscribe(const catalog::TableInfo& table, Role role, Refusal* refusal) {
-  if (role == Role::kAnonymous) {
+  if (!IsLoggedIn(role)) {
     *refusal = {"UNAUTHORIZED", "Permission denied: anonymous sessions cannot subscribe"};
     return false;
   }
@@ -392,11 +393,11 @@ SubscriptionQueryPtr RebindSubscription(const query::Sources& sources,
     is_same = read.ok() && (*read)->id == table->id;
   }
   if (!is_same) {
-    return Refuse(refusal, "RESUME_TOO_OLD", "The view was changed since; subscribe again");
+    return Refuse(refusal, kResumeTooOld, "The view was changed since; subscribe again");
   }
   SubscriptionQueryPtr query = BindTo(sources, table, *parsed, of_view, who, now_micros, refusal);
   if (query == nullptr && refusal->code == kNeedsAnswer) {
-    return Refuse(refusal, "RESUME_TOO_OLD", "The table was changed since; subscribe again");
+    return Refuse(refusal, kResumeTooOld, "The table was changed since; subscribe again");
   }
   return query;
 }

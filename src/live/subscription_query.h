@@ -7,11 +7,11 @@
 #include <string_view>
 #include <vector>
 
+#include "binder/context.h"
 #include "catalog/table.h"
 #include "expr/expr.h"
-#include "query/context.h"
-#include "query/look_up.h"
-#include "query/scan.h"
+#include "scan/look_up.h"
+#include "scan/scan.h"
 
 namespace kalamdb::live {
 

@@ -71,7 +71,7 @@ size_t BytesOf(const std::vector<query::ResultColumn>& columns) {
 
 // The engine drops a request unanswered when it ends. It takes no ROLLBACK then.
 ResultWriter::~ResultWriter() {
-  if (wish_.keeper.use_count() == 1) wish_.keeper->id.clear();
+  if (options_.keeper.use_count() == 1) options_.keeper->id.clear();
 }
 
 void ResultWriter::Start(Pace pace, StopToken* stop) {
@@ -82,31 +82,31 @@ void ResultWriter::Start(Pace pace, StopToken* stop) {
 }
 
 Status ResultWriter::Begin(const std::vector<query::ResultColumn>& columns) {
-  if (wish_.format == nullptr) {
+  if (options_.format == nullptr) {
     outcome_.columns = columns;
     return {};
   }
-  if (wish_.notes_types) outcome_.types = OidsOf(columns);
-  if (!wish_.promised.empty() && wish_.promised != OidsOf(columns)) {
+  if (options_.notes_types) outcome_.types = OidsOf(columns);
+  if (!options_.promised.empty() && options_.promised != OidsOf(columns)) {
     return NotImplemented(std::string(kStalePlan));
   }
   body_.reserve(kUsualBytes);
-  wish_.format->Begin(&body_, columns);
-  if (wish_.keeps_in == nullptr) return {};
+  options_.format->Begin(&body_, columns);
+  if (options_.keeps_in == nullptr) return {};
   outcome_.kept = std::make_unique<KeptRows>(KeptRows{columns});
   column_bytes_ = BytesOf(columns);
   return Keep();
 }
 
 Status ResultWriter::Keep() {
-  return outcome_.kept->memory.Resize(wish_.keeps_in, column_bytes_ + body_.capacity())
+  return outcome_.kept->memory.Resize(options_.keeps_in, column_bytes_ + body_.capacity())
              ? Status()
              : SessionsHoldTooMuch();
 }
 
 Status ResultWriter::Row(std::span<const Datum> cells) {
   ++outcome_.rows;
-  KDB_RETURN_IF_ERROR(wish_.format->Row(&body_, cells));
+  KDB_RETURN_IF_ERROR(options_.format->Row(&body_, cells));
   if (pace_ == Pace::kAtOnce && body_.size() > engine::kAtOnceBytes)
     return {ErrorCode::kNeedsPool, ""};
   if (outcome_.kept != nullptr) return Keep();
@@ -119,19 +119,19 @@ Status ResultWriter::Row(std::span<const Datum> cells) {
 }
 
 void ResultWriter::EndRows(std::string_view /*as_user*/, bool truncated) {
-  if (wish_.format == nullptr) return;
+  if (options_.format == nullptr) return;
   if (outcome_.kept != nullptr) outcome_.kept->messages = std::exchange(body_, {});
   if (truncated)
     AppendError(&body_, {.severity = "WARNING",
                          .state = kWarning,
                          .message = "[limits] of the server have cut the result"});
-  wish_.format->End(&body_);
-  if (outcome_.kept == nullptr) AppendComplete(&body_, TagOfRows(wish_.tag, outcome_.rows));
+  options_.format->End(&body_);
+  if (outcome_.kept == nullptr) AppendComplete(&body_, TagOfRows(options_.tag, outcome_.rows));
 }
 
 void ResultWriter::Complete(std::string_view tag) {
-  if (wish_.tag.empty()) return;
-  if (wish_.tells_no_data) MessageWriter(&body_, 'n');
+  if (options_.tag.empty()) return;
+  if (options_.tells_no_data) MessageWriter(&body_, 'n');
   AppendComplete(&body_, tag);
 }
 
@@ -147,10 +147,10 @@ void ResultWriter::Message(std::string_view text, std::string_view /*as_user*/) 
   const auto says = [&](std::string_view part) {
     return text.find(part) != std::string_view::npos;
   };
-  if (wish_.tells_message || says("without effect") || says("Job ID")) {
+  if (options_.tells_message || says("without effect") || says("Job ID")) {
     AppendError(&body_, {.severity = "NOTICE", .state = kSuccess, .message = text});
   }
-  Complete(wish_.tag);
+  Complete(options_.tag);
 }
 
 void ResultWriter::Takes(std::vector<DataType> parameters) {
@@ -158,8 +158,9 @@ void ResultWriter::Takes(std::vector<DataType> parameters) {
 }
 
 void ResultWriter::End(const engine::Ending& ending) {
-  if (wish_.keeper != nullptr && wish_.keeper->id.empty()) wish_.keeper->id = ending.transaction;
-  wish_.keeper = nullptr;
+  if (options_.keeper != nullptr && options_.keeper->id.empty())
+    options_.keeper->id = ending.transaction;
+  options_.keeper = nullptr;
   streaming_ ? outlet_->End(std::move(body_)) : outlet_->Complete(std::move(body_));
 }
 
@@ -169,8 +170,9 @@ void ResultWriter::Fail(const engine::Failure& failure, const engine::Ending& en
   if (failure.status.code() == ErrorCode::kUnavailable && gone()->load(std::memory_order_relaxed)) {
     AppendError(&body_, {.state = kCancelled, .message = kCancelledByUser});
   } else {
-    AppendError(&body_, failure.status, wish_.reader,
-                wish_.before ? failure.request : std::string_view(), wish_.before.value_or(0));
+    AppendError(&body_, failure.status, options_.reader,
+                options_.before ? failure.request : std::string_view(),
+                options_.before.value_or(0));
   }
   End(ending);
 }

@@ -79,12 +79,12 @@ struct Outcome {
   std::vector<DataType> parameters;
   std::vector<query::ResultColumn> columns;
   std::unique_ptr<KeptRows> kept;
-  std::vector<int32_t> types;  // of the columns, if the wish was to note them
+  std::vector<int32_t> types;  // of the columns, with Options::notes_types
 };
 
 class ResultWriter final : public engine::Answer {
  public:
-  struct Wish {
+  struct Options {
     std::string tag;  // of the statement; empty: the client hears of it only if it fails
     std::optional<size_t> before;       // see Statement; nothing: the client did not write it
     std::unique_ptr<RowFormat> format;  // null: only the columns are wanted
@@ -96,7 +96,7 @@ class ResultWriter final : public engine::Answer {
     std::shared_ptr<MemoryBudget> keeps_in;     // not null: rows go to Outcome::kept
     std::shared_ptr<TransactionKeeper> keeper;  // null: outside of blocks
   };
-  explicit ResultWriter(Wish wish) : wish_(std::move(wish)) {}
+  explicit ResultWriter(Options options) : options_(std::move(options)) {}
   ~ResultWriter() override;
   // Before it is given to the engine.
   void set_outlet(std::unique_ptr<Outlet> outlet) { outlet_ = std::move(outlet); }
@@ -123,7 +123,7 @@ class ResultWriter final : public engine::Answer {
   // Counts what body_ holds as kept rows.
   Status Keep();
 
-  Wish wish_;
+  Options options_;
   std::unique_ptr<Outlet> outlet_;
   Outcome outcome_;
   engine::Pace pace_ = engine::Pace::kAtOnce;

@@ -174,29 +174,29 @@ engine::SqlRequest Session::RequestOf(Portal* portal, std::string sql) {
   return request;
 }
 
-ResultWriter::Wish Session::WishOf(const Portal& portal, bool describes) {
+ResultWriter::Options Session::OptionsOf(const Portal& portal, bool describes) {
   const Prepared& prepared = *portal.prepared;
-  ResultWriter::Wish wish;
-  wish.tag = prepared.statement.tag;
-  wish.before = prepared.statement.before;
-  wish.tells_no_data = portal.owes == Portal::Owes::kColumnsOrNoData;
-  wish.tells_message = !prepared.statement.joins_blocks();
-  wish.format = std::make_unique<RowMessages>(portal.formats, describes);
+  ResultWriter::Options options;
+  options.tag = prepared.statement.tag;
+  options.before = prepared.statement.before;
+  options.tells_no_data = portal.owes == Portal::Owes::kColumnsOrNoData;
+  options.tells_message = !prepared.statement.joins_blocks();
+  options.format = std::make_unique<RowMessages>(portal.formats, describes);
   // A client that does not ask for the columns again reads the rows as it was told last.
-  if (portal.owes == Portal::Owes::kNothing || prepared.described) wish.promised = prepared.told;
-  return wish;
+  if (portal.owes == Portal::Owes::kNothing || prepared.described) options.promised = prepared.told;
+  return options;
 }
 
 void Session::RunInEngine(const PortalPtr& portal, Then then) {
   const bool describes = portal->owes != Portal::Owes::kNothing;
-  ResultWriter::Wish wish = WishOf(*portal, describes);
+  ResultWriter::Options options = OptionsOf(*portal, describes);
   if (describes && !then && !portal->prepared->described) {
-    wish.notes_types = true;
+    options.notes_types = true;
     then = [this, portal](Outcome& outcome) {
       NoteTold(portal->prepared.get(), std::move(outcome.types));
     };
   }
-  Submit(RequestOf(portal.get(), portal->prepared->statement.sql), std::move(wish),
+  Submit(RequestOf(portal.get(), portal->prepared->statement.sql), std::move(options),
          std::move(then));
 }
 
@@ -209,32 +209,32 @@ void Session::NoteTold(Prepared* prepared, std::vector<int32_t> types) {
 void Session::RunKeeping(const PortalPtr& portal, const std::string& sql,
                          std::function<void()> then) {
   // Its columns are told with the first rows that it sends.
-  ResultWriter::Wish wish = WishOf(*portal, /*describes=*/false);
-  wish.keeps_in = account_.memory;
-  Submit(RequestOf(portal.get(), sql), std::move(wish),
+  ResultWriter::Options options = OptionsOf(*portal, /*describes=*/false);
+  options.keeps_in = account_.memory;
+  Submit(RequestOf(portal.get(), sql), std::move(options),
          [portal, then = std::move(then)](Outcome& outcome) {
            portal->rows = std::move(outcome.kept);
            then();
          });
 }
 
-void Session::Submit(engine::SqlRequest request, ResultWriter::Wish wish, Then then) {
+void Session::Submit(engine::SqlRequest request, ResultWriter::Options options, Then then) {
   request.dialect = sql::Dialect::kPostgres;
   request.translator = settings_;
   request.ns = settings_->ns();
   request.read_only = settings_->read_only();
   request.timeout_millis = settings_->timeout_millis();
   request.user = account_.user;
-  request.role = wish.reader = account_.role;
+  request.role = options.reader = account_.role;
   if (block_ != nullptr) {
     // The first statement begins what BEGIN has announced, and sees what is there then.
     if (block_->keeper == nullptr)
       block_->keeper = std::make_shared<TransactionKeeper>(engine_, account_.user, account_.role);
-    wish.keeper = block_->keeper;
-    request.transaction = wish.keeper->id;
+    options.keeper = block_->keeper;
+    request.transaction = options.keeper->id;
     request.begins_transaction = request.transaction.empty();
   }
-  const auto writer = std::make_shared<ResultWriter>(std::move(wish));
+  const auto writer = std::make_shared<ResultWriter>(std::move(options));
   Await([this, writer, then = std::move(then)] {
     if (writer->outcome().failed) return Abort();
     if (then) then(writer->outcome());

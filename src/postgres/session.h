@@ -143,8 +143,8 @@ class Session {
   // Runs `sql` with the values of the portal, which keeps its rows.
   void RunKeeping(const PortalPtr& portal, const std::string& sql, std::function<void()> then);
   static engine::SqlRequest RequestOf(Portal* portal, std::string sql);
-  static ResultWriter::Wish WishOf(const Portal& portal, bool describes);
-  void Submit(engine::SqlRequest request, ResultWriter::Wish wish, Then then);
+  static ResultWriter::Options OptionsOf(const Portal& portal, bool describes);
+  void Submit(engine::SqlRequest request, ResultWriter::Options options, Then then);
   // Sends up to `count` kept rows, a piece at each Step, and then tells how many they were.
   void SendRows(const PortalPtr& portal, uint64_t count, bool skips,
                 std::function<void(uint64_t)> then, uint64_t sent = 0);

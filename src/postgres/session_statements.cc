@@ -320,7 +320,8 @@ Status ParseCopyOptions(TokenCursor* cursor, CopyFormat* copy) {
     } else if (cursor->Accept("NULL")) {
       cursor->Accept("AS");
       std::optional<std::string> text = cursor->String();
-      if (!text || text->size() > kMostListed) return cursor->Expected("a short text");
+      constexpr size_t kMostNullBytes = 64;
+      if (!text || text->size() > kMostNullBytes) return cursor->Expected("a short text");
       copy->null_text = std::move(*text);
       null_text = true;
     } else if (cursor->Accept("ENCODING")) {

@@ -5,10 +5,10 @@
 #include <functional>
 #include <set>
 
+#include "binder/clone_ast.h"
 #include "postgres/catalog_words.h"
 #include "postgres/values.h"
 #include "postgres/words.h"
-#include "query/clone_ast.h"
 #include "sql/parser.h"
 #include "sql/tree_walk.h"
 #include "types/convert.h"

@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "expr/functions.h"
-#include "query/sort.h"
+#include "scan/sort.h"
 
 namespace kalamdb::query {
 

@@ -6,8 +6,8 @@
 #include <unordered_set>
 #include <vector>
 
+#include "binder/expr_binder.h"
 #include "expr/expr.h"
-#include "query/expr_binder.h"
 
 namespace kalamdb::query {
 

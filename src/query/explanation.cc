@@ -4,11 +4,11 @@
 
 #include <algorithm>
 
+#include "binder/expr_text.h"
 #include "catalog/index_key.h"
-#include "query/expr_text.h"
-#include "query/index_range.h"
-#include "query/ranking.h"
-#include "query/visibility.h"
+#include "scan/index_range.h"
+#include "scan/ranking.h"
+#include "scan/visibility.h"
 #include "shard/row_estimate.h"
 #include "storage/keys.h"
 

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "query/binder.h"
-#include "query/context.h"
-#include "query/scan.h"
+#include "binder/binder.h"
+#include "binder/context.h"
+#include "scan/scan.h"
 #include "shard/row_counts.h"
 
 namespace kalamdb::query {

@@ -1,11 +1,11 @@
 // Which grouped queries can be kept row by row, and what their clauses mean for one group.
 #include <algorithm>
 
+#include "binder/clone_ast.h"
 #include "expr/functions.h"
-#include "query/clone_ast.h"
 #include "query/kept_groups.h"
-#include "query/row_rules.h"
 #include "query/table_select.h"
+#include "scan/row_rules.h"
 
 namespace kalamdb::query {
 namespace {

@@ -13,9 +13,9 @@
 
 #include "query/aggregate.h"
 #include "query/row_limit.h"
-#include "query/scan.h"
 #include "query/select.h"
-#include "query/sort.h"
+#include "scan/scan.h"
+#include "scan/sort.h"
 #include "shard/change_set.h"
 
 namespace kalamdb::query {

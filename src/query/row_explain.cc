@@ -1,8 +1,8 @@
 // EXPLAIN of a row engine plan.
 #include <fmt/format.h>
 
+#include "binder/expr_text.h"
 #include "query/explanation.h"
-#include "query/expr_text.h"
 #include "query/row_plan.h"
 
 namespace kalamdb::query {

@@ -3,7 +3,7 @@
 
 #include <limits>
 
-#include "query/context.h"
+#include "binder/context.h"
 
 namespace kalamdb::query {
 

@@ -1,8 +1,8 @@
 // Running a row engine plan.
 #include "query/row_plan.h"
 
-#include "query/index_range.h"
-#include "query/visibility.h"
+#include "scan/index_range.h"
+#include "scan/visibility.h"
 
 #include <new>
 

@@ -4,12 +4,12 @@
 #include <memory>
 #include <vector>
 
+#include "binder/binder.h"
 #include "query/aggregate.h"
-#include "query/binder.h"
 #include "query/row_limit.h"
-#include "query/scan.h"
 #include "query/select.h"
-#include "query/sort.h"
+#include "scan/scan.h"
+#include "scan/sort.h"
 
 namespace kalamdb::query {
 

@@ -1,8 +1,8 @@
 // Planning a SELECT for the row engine: what it can do is bound here, everything else is declined
 // with kNeedsAnalytics.
-#include "query/ranking.h"
 #include "query/row_plan.h"
 #include "query/table_select.h"
+#include "scan/ranking.h"
 
 namespace kalamdb::query {
 

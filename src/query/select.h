@@ -6,36 +6,14 @@
 #include <string>
 #include <vector>
 
-#include "query/context.h"
+#include "binder/context.h"
+#include "binder/plan_options.h"
 #include "sql/ast.h"
-#include "sql/dialect.h"
 
 namespace kalamdb::query {
 
 class AnalyticalEngine;
 class Explanation;
-
-enum class EngineChoice : uint8_t { kAuto, kRowOnly, kAnalyticsOnly };
-
-struct PlanOptions {
-  std::string default_ns = "default";
-  // A plan is valid for other values of the same kinds and places (expr::PlacesOfValue).
-  std::span<const Value> params;
-  uint64_t default_limit = 0;  // limits.default_query_limit, limits.max_query_limit; 0: none
-  uint64_t max_limit = 0;
-  EngineChoice engine = EngineChoice::kAuto;
-  sql::Dialect dialect = sql::Dialect::kKalam;
-  // Whether * stands for the columns that were declared, without _seq and _deleted.
-  bool declared_columns = false;
-  // Types of the columns that the outputs are written into; empty: they are the answer. The rows of
-  // VALUES go to these directly, not by way of the type that the rows have in common.
-  std::vector<DataType> written_into;
-  // What planning may spend; null: no bound. As RunContext::work.
-  WorkMeter* work = nullptr;
-  // The role that will see planning errors. These errors name columns, so a table that this role
-  // may not read is refused first. Each run checks the rights of its own role again.
-  Role reader = Role::kSystem;
-};
 
 // Immutable, shared between threads and runs; keeps no identity and no values.
 class SelectPlan {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "query/binder.h"
-#include "query/scan.h"
+#include "binder/binder.h"
 #include "query/select.h"
+#include "scan/scan.h"
 
 namespace kalamdb::query {
 

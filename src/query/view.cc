@@ -6,8 +6,8 @@
 #include <variant>
 
 #include "base/ascii.h"
-#include "query/binder.h"
-#include "query/clone_ast.h"
+#include "binder/binder.h"
+#include "binder/clone_ast.h"
 #include "sql/parser.h"
 
 namespace kalamdb::query {

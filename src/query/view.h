@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "query/context.h"
+#include "binder/context.h"
 #include "query/select.h"
 #include "sql/ast.h"
 

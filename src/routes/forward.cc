@@ -8,6 +8,7 @@
 #include "server/forwarder.h"
 #include "server/protection.h"
 #include "server/reply_channel.h"
+#include "server/request_memory.h"
 #include "server/server_context.h"
 #include "topics/wire.h"
 
@@ -36,10 +37,6 @@ void Identify(Exchange* x) {
   if (check.ok()) x->identity = std::move(check.identity);
 }
 
-std::string ShareOf(const Exchange& x) {
-  return x.identity.user.empty() ? x.network() : "account " + x.identity.user;
-}
-
 // The leader does not hold a forwarded fetch of a topic, for that would hold a thread here. This
 // node asks again so often instead, until there are messages or the client's time is over.
 constexpr int64_t kFetchAgainMillis = 200;
@@ -60,7 +57,7 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
   Forwarding(Exchange* x, ForwardedRequest r)
       : deps(x->context->deps),
         pool(IsDownload(x->head) ? deps.downloads : deps.forwards),
-        share(ShareOf(*x)),
+        share(ClientKey(x->identity.user, x->client)),
         request(std::move(r)),
         wait_until(IoLoop::NowMillis() + WaitOfFetch(*x)),
         channel(x->Defer()),

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "query/context.h"
+#include "binder/context.h"
 
 namespace kalamdb::server {
 

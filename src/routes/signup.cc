@@ -124,8 +124,7 @@ class SignupRoute final : public AuthRoute {
         return x->Answer(AuthError(403, "forbidden", "Sign-up needs an invitation of this name"));
       }
     }
-    constexpr int64_t kSecondsPerHour = 3600;
-    if (!x->context->signup_limiter.Allow(x->network(), IoLoop::NowMillis() / kSecondsPerHour)) {
+    if (!x->context->signup_limiter.Allow(x->network(), IoLoop::NowMillis())) {
       return x->Answer(AuthError(
           429, "rate_limited",
           "Too many new accounts from your address (rate_limit.max_signups_per_ip_per_hour)"));
@@ -155,7 +154,7 @@ class TicketRoute final : public AuthRoute {
       return x->Answer(Response::Text(400, "`for` must be signup or reset"));
     }
     const auth::Identity& actor = x->identity;
-    if (actor.role < Role::kService) {
+    if (!IsTrusted(actor.role)) {
       return x->Answer(AuthError(403, "forbidden", "Tickets need the role service, dba or system"));
     }
     const ServerDeps& deps = x->context->deps;

@@ -149,18 +149,22 @@ EventStream::EventStream(IoLoop* loop, net::Transport transport, const IpAddress
   ::setsockopt(fd(), IPPROTO_TCP, TCP_USER_TIMEOUT, &kUnconfirmedMillis, sizeof kUnconfirmedMillis);
 }
 
+void EventStream::SendError(const live::SessionError& error, std::string json) {
+  if (!subscribed_ || closed() || phase_ != Phase::kOpen) return;
+  if (const std::unique_ptr<Heads> heads = std::move(heads_)) {
+    queue_.Append(heads->refusal);
+    queue_.AppendOwned(std::move(json));
+    loop_->FlushSoon(this);
+  } else {
+    Send(false, std::move(json));
+    if (error.only_warns) return;
+  }
+  phase_ = Phase::kEnded;
+}
+
 void EventStream::Queue(Message message) {
   if (!subscribed_) return;
-  const bool error = message.head.starts_with(R"({"type":"error")");
-  if (const std::unique_ptr<Heads> heads = std::move(heads_)) {
-    queue_.Append(error ? heads->refusal : heads->events);
-    if (error) {
-      queue_.AppendOwned(std::move(message.head));
-      phase_ = Phase::kEnded;
-      return;
-    }
-  }
-  if (error && live::EndsSubscription(message.head)) phase_ = Phase::kEnded;
+  if (const std::unique_ptr<Heads> heads = std::move(heads_)) queue_.Append(heads->events);
   const int64_t seq = std::max({HighestSeq(message.head), HighestSeq(message.tail),
                                 message.body ? HighestSeq(*message.body) : 0});
   std::string end = "\n\n";

@@ -35,6 +35,7 @@ class EventStream final : public LiveConnection {
               const IpAddress& client, Heads heads);
 
   // --- LiveConnection
+  void SendError(const live::SessionError& error, std::string json) override;
   void Queue(Message message) override;
   Phase QueueEnd(int code, std::string_view reason) override;
   void WaitForInput() override;

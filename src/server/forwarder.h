@@ -31,7 +31,7 @@ struct ForwardedRequest {
 class Forwarder {
  public:
   // `node` outlives it. `patience`: for the leader's answer to one statement. `follows` false: the
-  // server was made to lead, and leaves the forwarding to the next one.
+  // server is a leader's. It forwards nothing, and keeps requests for the node's next server.
   Forwarder(cluster::Node* node, bool follows, std::chrono::milliseconds patience)
       : node_(node), follows_(follows), patience_(patience) {}
 
@@ -63,7 +63,7 @@ class Forwarder {
   const std::chrono::milliseconds patience_;
   std::atomic<State> state_ = State::kRuns;
   std::mutex mutex_;
-  std::string leader_;                                     // whose `idle_` are
+  std::string leader_;                                     // the address that `idle_` connect to
   std::vector<std::unique_ptr<client::HttpClient>> idle_;  // under mutex_
 };
 

@@ -92,16 +92,16 @@ uint16_t BoundPort(int fd) {
 // handful of clients).
 class Acceptor final : private net::Pollable, private Deadline {
  public:
-  Acceptor(net::Socket socket, Door door, std::vector<std::shared_ptr<IoLoop>>* loops,
+  Acceptor(net::Socket socket, Wire wire, std::vector<std::shared_ptr<IoLoop>>* loops,
            ServerContext* context)
-      : loops_(loops), context_(context), door_(door), socket_(std::move(socket)) {}
+      : loops_(loops), context_(context), wire_(wire), socket_(std::move(socket)) {}
 
   // Before the loops run.
   [[nodiscard]] bool Begin() { return own_loop()->poller().Add(socket_.fd(), this); }
   // The acceptor's loop.
   void End(OpenSockets* left) {
     own_loop()->poller().Remove(socket_.fd());
-    if (left != nullptr) (door_ == Door::kHttp ? left->http : left->postgres) = std::move(socket_);
+    if (left != nullptr) (wire_ == Wire::kHttp ? left->http : left->postgres) = std::move(socket_);
     socket_.Close();
     own_loop()->Disarm(this);
   }
@@ -145,11 +145,11 @@ class Acceptor final : private net::Pollable, private Deadline {
       const IpAddress address = IpAddress::FromSockaddr(peer);
       IoLoop* loop = (*loops_)[next_++ % loops_->size()].get();
       if (loop->InThread()) {
-        loop->Adopt(fd, address, door_, crowded);
+        loop->Adopt(fd, address, wire_, crowded);
       } else {
         ++handed_over_;
         loop->Post([this, loop, fd, address, crowded] {
-          loop->Adopt(fd, address, door_, crowded);
+          loop->Adopt(fd, address, wire_, crowded);
           --handed_over_;
         });
       }
@@ -170,7 +170,7 @@ class Acceptor final : private net::Pollable, private Deadline {
 
   std::vector<std::shared_ptr<IoLoop>>* const loops_;
   ServerContext* const context_;
-  const Door door_;
+  const Wire wire_;
   net::Socket socket_;
   std::atomic<size_t> handed_over_{0};
   size_t next_ = 0;
@@ -217,7 +217,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::Start(const ServerDeps& deps,
     if (!impl->loops.back()->poller().ok()) return OutOfDescriptors();
   }
   impl->acceptors.push_back(
-      std::make_unique<Acceptor>(std::move(sockets.http), Door::kHttp, &impl->loops, &context));
+      std::make_unique<Acceptor>(std::move(sockets.http), Wire::kHttp, &impl->loops, &context));
   if (config.postgres.port != 0) {
     if (!sockets.postgres.open()) {
       KDB_ASSIGN_OR_RETURN(sockets.postgres, Listen(config.server.host, config.postgres.port,
@@ -225,7 +225,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::Start(const ServerDeps& deps,
       KeepAlive(sockets.postgres.fd());
     }
     impl->acceptors.push_back(std::make_unique<Acceptor>(std::move(sockets.postgres),
-                                                         Door::kPostgres, &impl->loops, &context));
+                                                         Wire::kPostgres, &impl->loops, &context));
   }
   for (const auto& acceptor : impl->acceptors) {
     if (!acceptor->Begin()) return OutOfDescriptors();

@@ -302,10 +302,10 @@ void IoLoop::CountRequest() {
   if (context_->deps.activity) context_->deps.activity->Touch();
 }
 
-void IoLoop::Adopt(int fd, const IpAddress& peer, Door door, bool crowded) {
+void IoLoop::Adopt(int fd, const IpAddress& peer, Wire wire, bool crowded) {
   net::Socket socket(fd);
-  if (context_->shutting_down && (door == Door::kPostgres || !context_->has_successor)) return;
-  if (door == Door::kPostgres) {
+  if (context_->shutting_down && (wire == Wire::kPostgres || !context_->has_successor)) return;
+  if (wire == Wire::kPostgres) {
     const bool refused = crowded && !CloseOldestIdle();
     return PostgresConnection::Begin(this, net::Transport(std::move(socket)), peer, refused);
   }

@@ -41,7 +41,7 @@ class ReplyChannel;
 class Stream;
 
 // The protocol of a port.
-enum class Door : uint8_t { kHttp, kPostgres };
+enum class Wire : uint8_t { kHttp, kPostgres };
 
 class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLoop> {
  public:
@@ -78,9 +78,9 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   // The delays from a commit to the return of the write() that sent its changes. The loop's thread
   // records them.
   LatencyHistogram& live_delays() { return live_delays_; }
-  // Takes over a connection that was accepted at `door`. `crowded`: the server is at its limit of
+  // Takes over a connection that was accepted for `wire`. `crowded`: the server is at its limit of
   // connections, so another one has to be closed for this one.
-  void Adopt(int fd, const IpAddress& peer, Door door, bool crowded);
+  void Adopt(int fd, const IpAddress& peer, Wire wire, bool crowded);
   void Park(ParkedConnection connection);
   void Add(Stream* stream);
   // Its reference ends with the turn: events of this turn may still name it.

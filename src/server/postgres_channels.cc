@@ -1,7 +1,5 @@
 #include "server/postgres_channels.h"
 
-#include <boost/json.hpp>
-
 #include "base/json_text.h"
 #include "server/server_context.h"
 
@@ -22,14 +20,6 @@ std::string_view SubscriptionOf(std::string_view json) {
   if (at == std::string_view::npos) return {};
   json.remove_prefix(at + kName.size());
   return json.substr(0, json.find('"'));
-}
-
-// Of a live session's message of the type "error".
-Status RefusalOf(const std::string& json) {
-  const boost::json::value error = boost::json::parse(json);
-  std::string message(error.at("message").as_string().c_str());
-  return error.at("code") == "UNAUTHORIZED" ? PermissionDenied(std::move(message))
-                                            : InvalidOperation(std::move(message));
 }
 
 }  // namespace
@@ -97,21 +87,32 @@ void PostgresChannels::Offer(const std::string& channel,
   loop_->FlushSoon(stream_);
 }
 
+void PostgresChannels::SendError(const live::SessionError& error, std::string json) {
+  const std::string id(error.subscription_id);
+  if (asked_.empty() || (id != asked_ && id != "rate_limit")) {
+    Send(false, std::move(json));
+    if (!error.only_warns) queries_.erase(id);
+    return;
+  }
+  std::string message(error.message);
+  outcome_ = error.code == "UNAUTHORIZED" ? PermissionDenied(std::move(message))
+                                          : InvalidOperation(std::move(message));
+  queries_.erase(std::exchange(asked_, {}));
+  loop_->FlushSoon(stream_);
+}
+
 void PostgresChannels::SendShared(std::string head, std::shared_ptr<const std::string> body,
                                   std::string tail) {
   if (!end_reason_.empty()) return;
   loop_->FlushSoon(stream_);
   const std::string_view id = SubscriptionOf(head);
-  const bool error = head.starts_with(R"({"type":"error")");
-  if (!asked_.empty() && (id == asked_ || id == "rate_limit")) {
-    outcome_ = error ? RefusalOf(head) : Status();
-    if (error) queries_.erase(asked_);
+  if (!asked_.empty() && id == asked_) {
+    outcome_ = Status();
     return asked_.clear();
   }
   const auto found = queries_.find(id);
   if (found == queries_.end() || head.starts_with(R"({"type":"initial_data_batch")")) return;
   const std::shared_ptr<const std::string> query = found->second.query;
-  if (error && live::EndsSubscription(head)) queries_.erase(found);
   // 'A' | length | process (none) | channel, 0 | payload, 0
   head.insert(head.begin(), '\0');
   tail += '\0';

@@ -45,6 +45,7 @@ class PostgresChannels final : private live::Outbox {
   void Send(bool /*binary*/, std::string payload) override {
     SendShared(std::move(payload), nullptr, {});
   }
+  void SendError(const live::SessionError& error, std::string json) override;
   void SendShared(std::string head, std::shared_ptr<const std::string> body,
                   std::string tail) override;
   void SendSharedBinary(std::string head, std::shared_ptr<const std::string> body,

@@ -58,7 +58,8 @@ void PostgresConnection::Begin(IoLoop* loop, net::Transport transport, const IpA
   auto* c = new PostgresConnection(loop, std::move(transport), peer);  // the loop's reference
   c->counted_ = counted;
   if (!c->Open()) return;
-  if (crowded || (limited && !counted) || context.guard.Banned(peer, IoLoop::NowMillis())) {
+  if (crowded || (limited && !counted) ||
+      context.guard.BanSeconds(peer, IoLoop::NowMillis()) != 0) {
     c->Refuse(postgres::kTooManyConnections, "too many connections");
     if (c->FlushAnswers()) c->ChooseWait();
     return;
@@ -152,7 +153,8 @@ std::optional<size_t> PostgresConnection::ReadMessage(std::string_view in) {
     }
   } else if (phase_ == Phase::kOpen) {
     // The session answers some statements itself, such as FETCH.
-    const std::string_view why = in[0] == 'Q' || in[0] == 'E' ? WhyNot() : std::string_view();
+    const std::string_view why =
+        in[0] == 'Q' || in[0] == 'E' ? ReasonToDisconnect() : std::string_view();
     if (!why.empty()) {
       Refuse(postgres::kAdminShutdown, why);
     } else if (!session_->OnMessage(in[0], body)) {
@@ -166,7 +168,7 @@ std::optional<size_t> PostgresConnection::ReadMessage(std::string_view in) {
   return size;
 }
 
-std::string_view PostgresConnection::WhyNot() const {
+std::string_view PostgresConnection::ReasonToDisconnect() const {
   const ServerDeps& deps = loop_->context()->deps;
   if (deps.cluster != nullptr && !deps.cluster->MayRead()) {
     return "this node does not lead the cluster any more";
@@ -179,7 +181,7 @@ std::string_view PostgresConnection::WhyNot() const {
 
 Status PostgresConnection::Admit(size_t statements) {
   ServerContext& context = *loop_->context();
-  if (const std::string_view why = WhyNot(); !why.empty()) {
+  if (const std::string_view why = ReasonToDisconnect(); !why.empty()) {
     Refuse(postgres::kAdminShutdown, why);
     return Unauthorized(std::string(why));
   }
@@ -195,7 +197,7 @@ Status PostgresConnection::Admit(size_t statements) {
 
 void PostgresConnection::Run(engine::SqlRequest request,
                              std::shared_ptr<postgres::ResultWriter> writer) {
-  if (const std::string_view why = WhyNot(); !why.empty())
+  if (const std::string_view why = ReasonToDisconnect(); !why.empty())
     return Refuse(postgres::kAdminShutdown, why);
   ServerContext& context = *loop_->context();
   // Drivers do not retry after a rate-limit error, so their statements wait instead.
@@ -386,7 +388,7 @@ void PostgresConnection::Publish(const postgres::Notify& notification) {
 void PostgresConnection::OnNotification(const std::string& channel,
                                         std::shared_ptr<const std::string> message) {
   if (channels_ == nullptr) return;
-  const std::string_view why = WhyNot();
+  const std::string_view why = ReasonToDisconnect();
   if (why.empty()) return channels_->Offer(channel, std::move(message));
   Refuse(postgres::kAdminShutdown, why);
   if (FlushAnswers()) ChooseWait();

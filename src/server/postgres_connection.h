@@ -97,7 +97,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void OpenSession(Login* login);
 
   // The reason why the account may not continue; empty: it may.
-  [[nodiscard]] std::string_view WhyNot() const;
+  [[nodiscard]] std::string_view ReasonToDisconnect() const;
   // Takes so many statements from the account's rate. Ends the connection if the account has
   // changed.
   Status Admit(size_t statements);

@@ -9,7 +9,7 @@ namespace kalamdb::server {
 std::optional<CancelKey> PostgresSessions::Add(IoLoop* loop, PostgresConnection* connection,
                                                size_t most, postgres::Account* account) {
   // An ordinary account gets 1/parts of the sessions and of their memory.
-  const size_t parts = account->role < Role::kService ? 4 : 1;
+  const size_t parts = !IsTrusted(account->role) ? 4 : 1;
   CancelKey key;
   RandomBytes(&key.secret, sizeof key.secret);
   const std::lock_guard lock(mutex_);

@@ -18,11 +18,12 @@ Response TooManyRequests() {
   return r;
 }
 
-Response AddressBanned() {
-  Response r =
-      Response::Json(429, R"({"error":"IP_BANNED","message":"Your IP has been temporarily )"
-                          R"(banned due to excessive requests","retry_after_seconds":300})");
-  r.headers = "retry-after: 300\r\nx-ratelimit-reset: 300\r\n";
+Response AddressBanned(int64_t seconds) {
+  Response r = Response::Json(
+      429, fmt::format(R"({{"error":"IP_BANNED","message":"Your IP has been temporarily banned )"
+                       R"(due to excessive requests","retry_after_seconds":{}}})",
+                       seconds));
+  r.headers = fmt::format("retry-after: {0}\r\nx-ratelimit-reset: {0}\r\n", seconds);
   return r;
 }
 
@@ -89,7 +90,7 @@ std::optional<Response> Protect(ServerContext* context, const net::RequestHead& 
     case AddressGuard::Verdict::kAllowed:
       return std::nullopt;
     case AddressGuard::Verdict::kBanned:
-      return AddressBanned();
+      return AddressBanned(context->guard.BanSeconds(client, IoLoop::NowMillis()));
     case AddressGuard::Verdict::kTooManyRequests:
       return TooManyRequests();
   }

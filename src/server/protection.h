@@ -29,7 +29,7 @@ bool MayUpload(const net::RequestHead& head);
 std::optional<Response> Protect(ServerContext* context, const net::RequestHead& head,
                                 const IpAddress& client);
 Response TooManyRequests();
-Response AddressBanned();
+Response AddressBanned(int64_t seconds);
 Response NoFreeConnection();
 Response TooManyConnections(uint32_t current, uint32_t max);
 

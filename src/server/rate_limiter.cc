@@ -11,12 +11,12 @@ constexpr int64_t kFullAgainMillis = 1000;
 
 }  // namespace
 
-bool TokenBucket::Take(uint32_t rate, int64_t now_millis) {
+bool TokenBucket::Take(uint32_t rate, int64_t now_millis, int64_t period_millis) {
   if (at_millis == 0) {
     tokens = rate;
   } else if (now_millis > at_millis) {
-    tokens = std::min<double>(rate,
-                              tokens + static_cast<double>(now_millis - at_millis) * rate / 1000.0);
+    tokens = std::min<double>(rate, tokens + static_cast<double>(now_millis - at_millis) * rate /
+                                                 static_cast<double>(period_millis));
   }
   at_millis = std::max<int64_t>(now_millis, 1);
   if (tokens < 1.0) return false;
@@ -31,14 +31,14 @@ bool KeyedLimiter::Allow(std::string_view key, int64_t now_millis) {
     if (buckets_.size() >= sweep_at_) Sweep(now_millis);
     it = buckets_.emplace(std::string(key), TokenBucket{}).first;
   }
-  return it->second.Take(rate_, now_millis);
+  return it->second.Take(rate_, now_millis, period_millis_);
 }
 
 void KeyedLimiter::Sweep(int64_t now_millis) {
   std::erase_if(buckets_, [&](const auto& entry) {
-    return now_millis - entry.second.at_millis >= kFullAgainMillis;
+    return now_millis - entry.second.at_millis >= period_millis_;
   });
-  // More keys than this within one second: start afresh rather than grow.
+  // More keys than this within one period: start afresh rather than grow.
   if (buckets_.size() >= kMaxEntries) buckets_.clear();
   sweep_at_ = std::min(kMaxEntries, std::max<size_t>(64, buckets_.size() * 2));
 }
@@ -102,10 +102,12 @@ AddressGuard::Verdict AddressGuard::OnRequest(const IpAddress& address, int64_t 
   return Verdict::kTooManyRequests;
 }
 
-bool AddressGuard::Banned(const IpAddress& address, int64_t now_millis) {
+int64_t AddressGuard::BanSeconds(const IpAddress& address, int64_t now_millis) {
   std::lock_guard lock(mutex_);
   const auto it = entries_.find(address.Network());
-  return it != entries_.end() && it->second.banned_until > now_millis;
+  return it == entries_.end()
+             ? 0
+             : std::max<int64_t>(0, (it->second.banned_until - now_millis + 999) / 1000);
 }
 
 bool AddressGuard::OpenSocket(const IpAddress& address, int64_t now_millis, uint32_t* current) {

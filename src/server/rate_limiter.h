@@ -5,6 +5,7 @@
 // evicted first. Addresses are counted by IpAddress::Network.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <mutex>
 #include <string>
@@ -16,19 +17,20 @@
 
 namespace kalamdb::server {
 
-// Capacity equals the rate per second. Times are monotonic milliseconds.
+// Holds `rate` tokens, and gains as many in each period. Times are monotonic milliseconds.
 struct TokenBucket {
   double tokens = 0;
   int64_t at_millis = 0;
   // False: nothing left.
-  bool Take(uint32_t rate, int64_t now_millis);
+  bool Take(uint32_t rate, int64_t now_millis, int64_t period_millis = 1000);
 };
 
-// One bucket per key. Thread-safe. An entry idle for a second is full again and can be forgotten,
-// so the table holds about as many entries as there were keys in the last second.
+// One bucket per key. Thread-safe. An entry idle for a period is full again and can be forgotten,
+// so the table holds about as many entries as there were keys in the last period.
 class KeyedLimiter {
  public:
-  explicit KeyedLimiter(uint32_t per_second) : rate_(per_second) {}
+  explicit KeyedLimiter(uint32_t rate, std::chrono::milliseconds period = std::chrono::seconds(1))
+      : rate_(rate), period_millis_(period.count()) {}
   bool Allow(std::string_view key, int64_t now_millis);
   [[nodiscard]] size_t entries() const;
   void Trim(int64_t now_millis);
@@ -42,6 +44,7 @@ class KeyedLimiter {
 
   static constexpr size_t kMaxEntries = 65536;
   const uint32_t rate_;
+  const int64_t period_millis_;
   mutable std::mutex mutex_;
   std::unordered_map<std::string, TokenBucket, Hash, std::equal_to<>> buckets_;
   size_t sweep_at_ = 64;
@@ -54,7 +57,8 @@ class AddressGuard {
   explicit AddressGuard(const RateLimitSection& config) : config_(config) {}
   enum class Verdict : uint8_t { kAllowed, kTooManyRequests, kBanned };
   Verdict OnRequest(const IpAddress& address, int64_t now_millis);
-  [[nodiscard]] bool Banned(const IpAddress& address, int64_t now_millis);
+  // How long the address stays banned, rounded up; 0: it is not.
+  [[nodiscard]] int64_t BanSeconds(const IpAddress& address, int64_t now_millis);
   // False when the address has its share already; `current` is what it has then.
   bool OpenSocket(const IpAddress& address, int64_t now_millis, uint32_t* current);
   void CloseSocket(const IpAddress& address);

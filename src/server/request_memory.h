@@ -15,6 +15,10 @@ namespace kalamdb::server {
 
 inline constexpr char kNoRequestMemory[] = "Too many large requests at once; try again";
 
+// The name under which a client's use of memory and threads is counted: its account, or its network
+// if `user` is empty.
+std::string ClientKey(std::string_view user, const IpAddress& address);
+
 // Thread-safe.
 class RequestMemory {
  public:

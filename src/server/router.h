@@ -26,7 +26,7 @@ class Router {
     std::string path;
     std::unique_ptr<Route> route;
   };
-  std::vector<Entry> entries_;  // a dozen: walking them beats hashing
+  std::vector<Entry> entries_;  // some forty: walking them beats hashing
 };
 
 }  // namespace kalamdb::server

@@ -33,7 +33,7 @@ ServerContext::ServerContext(const ServerDeps& d)
       cors(config.security.cors),
       sql_limiter(config.rate_limit.max_queries_per_sec),
       auth_limiter(config.rate_limit.max_auth_requests_per_ip_per_sec),
-      signup_limiter(config.rate_limit.max_signups_per_ip_per_hour),
+      signup_limiter(config.rate_limit.max_signups_per_ip_per_hour, std::chrono::hours(1)),
       guard(config.rate_limit),
       http_connections(config.rate_limit, max_sockets / 4),
       request_memory(

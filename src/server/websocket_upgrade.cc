@@ -35,7 +35,9 @@ std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHea
     return std::optional<Response>(std::move(response));
   };
   if (guarded) {
-    if (context->guard.Banned(client, now)) return refuse(AddressBanned());
+    if (const int64_t ban = context->guard.BanSeconds(client, now); ban != 0) {
+      return refuse(AddressBanned(ban));
+    }
     uint32_t current = 0;
     if (!context->guard.OpenSocket(client, now, &current)) {
       return refuse(TooManyConnections(current, config.rate_limit.max_connections_per_ip));

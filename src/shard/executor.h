@@ -8,6 +8,9 @@
 
 namespace kalamdb::shard {
 
+// The outcome of a command that was not tried: kUnavailable.
+CommandOutcome Refusal(const char* why);
+
 class CommandExecutor {
  public:
   virtual ~CommandExecutor() = default;

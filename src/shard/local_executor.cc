@@ -8,11 +8,8 @@
 #include <thread>
 
 #include "base/process_memory.h"
-#include "catalog/counter_record.h"
-#include "catalog/meta_keys.h"
 #include "catalog/postings.h"
 #include "shard/local_executor.h"
-#include "shard/record_applier.h"
 #include "shard/shard_writer.h"
 
 namespace kalamdb::shard {
@@ -64,72 +61,17 @@ size_t BytesOf(const Command& command) {
   return bytes;
 }
 
-CommandOutcome Refusal(const char* why) {
-  CommandOutcome outcome;
-  outcome.status = Status(ErrorCode::kUnavailable, why);
-  return outcome;
-}
-
-// Marks one step of the commit thread (RecordLog::SetBusy). `log` is null without a cluster.
-class BusyStep {
- public:
-  explicit BusyStep(RecordLog* log) : log_(log) { Set(true); }
-  ~BusyStep() { Set(false); }
-  BusyStep(const BusyStep&) = delete;
-  BusyStep& operator=(const BusyStep&) = delete;
-
- private:
-  void Set(bool busy) {
-    if (log_ != nullptr) log_->SetBusy(busy);
-  }
-  RecordLog* const log_;
-};
-
 constexpr char kQueueFull[] = "the write queue is full; try again";
 constexpr char kShuttingDown[] = "the server is shutting down";
-constexpr char kFollows[] = "another node of the cluster leads; retry";
-// In a cluster the log has every record, so that the store is synced once for many of them.
-constexpr size_t kRecordsPerSync = 1024;
-// Between two attempts to apply a record to a store that does not write.
-constexpr std::chrono::milliseconds kRetryPause{500};
 
 }  // namespace
 
-Result<uint64_t> ReadLogPosition(const storage::HotStore& store) {
-  KDB_ASSIGN_OR_RETURN(const int64_t position,
-                       catalog::ReadCounter(store, catalog::CounterKey(kLogPosition)));
-  return static_cast<uint64_t>(position);
-}
-
-CommandOutcome CommandExecutor::Execute(Command command) {
-  std::mutex mutex;
-  std::condition_variable ready;
-  std::optional<CommandOutcome> outcome;
-  command.done = [&](CommandOutcome o) {
-    // Notified under the lock: the waiter's frame ends as soon as it gets it.
-    std::lock_guard lock(mutex);
-    outcome = std::move(o);
-    ready.notify_one();
-  };
-  Submit(std::move(command));
-  std::unique_lock lock(mutex);
-  ready.wait(lock, [&] { return outcome.has_value(); });
-  return std::move(*outcome);
-}
-
-Status CommandExecutor::Execute(catalog::MetaChange change) {
-  Command command;
-  command.meta = std::move(change);
-  return Execute(std::move(command)).status;
-}
-
 struct LocalExecutor::Impl {
-  storage::HotStore* store;
   const Clock* clock;
   Logger* log;
-  PipelineOptions options;
-  std::unique_ptr<ShardWriter> writer;
-  std::unique_ptr<RecordApplier> applier;
+  const PipelineOptions& options;
+  RecordApplier* applier;
+  std::unique_ptr<ShardWriter> writer = {};
 
   // A command from its submission to its answer.
   struct Pending {
@@ -162,8 +104,6 @@ struct LocalExecutor::Impl {
   int64_t clock_monotonic_millis = 0;
   bool clock_was_watched = false;  // since the start
   bool commits_fail = false;
-  uint64_t position = 0;  // in the log of the cluster
-  size_t unsynced = 0;    // records since the store was last synced, in a cluster
 
   std::thread thread;  // last: it uses the rest
 
@@ -171,17 +111,10 @@ struct LocalExecutor::Impl {
     return queue.empty() && long_queue.empty() && refused.empty() && !stopping;
   }
   void Submit(Command&& command);
-  void Start() {
-    thread = std::thread([this] { Run(); });
-  }
   void Run();
   bool Take(std::vector<Pending>* taken, std::vector<Done>* turned_away);
   size_t CommitFrom(std::vector<Pending>* taken, size_t begin);
   Status Apply();
-  Status ApplyAgreed(const CommitRecord& record);
-  // What Run does on a node that follows.
-  void Follow();
-  bool FollowRecord(const CommitRecord& record);
   void CollectRows(Pending* p);
   void Finish(Pending* p);
   void Answer(const Done& done, CommandOutcome&& outcome);
@@ -192,10 +125,6 @@ struct LocalExecutor::Impl {
 void LocalExecutor::Impl::Submit(Command&& command) {
   const size_t bytes = BytesOf(command);
   const bool oversized = bytes > options.max_queued_bytes;
-  if (options.follows) {
-    if (command.done) command.done(Refusal(kFollows));
-    return;
-  }
   const bool is_long = IsLong(command);
   bool wake_up = false;
   const char* refusal = kQueueFull;
@@ -266,7 +195,6 @@ bool LocalExecutor::Impl::Take(std::vector<Pending>* taken, std::vector<Done>* t
 
 void LocalExecutor::Impl::Run() {
   pthread_setname_np(pthread_self(), "kdb-commit");
-  if (options.follows) return Follow();
   std::vector<Pending> taken;
   std::vector<Done> turned_away;
   while (Take(&taken, &turned_away)) {
@@ -342,55 +270,12 @@ Status LocalExecutor::Impl::Apply() {
     return applier->Write(writer->record(), writer->record().needs_sync());
   }
   KDB_RETURN_IF_ERROR(options.log->Agree(writer->finished()));
-  const Status applied = ApplyAgreed(writer->record());
+  const Status applied = applier->WriteAgreed(writer->record(), options.log);
   if (applied.ok()) return {};
   options.log->OnBehind();
   return {ErrorCode::kOutcomeUnknown,
           fmt::format("the cluster has the write, and this node cannot apply it: {}",
                       applied.message())};
-}
-
-Status LocalExecutor::Impl::ApplyAgreed(const CommitRecord& record) {
-  const bool sync = ++unsynced >= kRecordsPerSync || options.log->WantsSync();
-  KDB_RETURN_IF_ERROR(applier->Write(record, sync));
-  if (!sync) return {};
-  unsynced = 0;
-  KDB_ASSIGN_OR_RETURN(const uint64_t durable, ReadLogPosition(*store));
-  options.log->OnDurable(durable);
-  return {};
-}
-
-void LocalExecutor::Impl::Follow() {
-  for (;;) {
-    const Result<std::string> bytes = options.log->Next(&position);
-    if (!bytes.ok()) return;
-    const Result<CommitRecord> record = CommitRecord::Parse(*bytes);
-    if (!record.ok()) {
-      log->Error("shard", "record {} of the cluster's log is damaged", position);
-      return options.log->OnBehind();
-    }
-    if (!FollowRecord(*record)) return;
-  }
-}
-
-// False: the server ends.
-bool LocalExecutor::Impl::FollowRecord(const CommitRecord& record) {
-  const auto apply = [&] {
-    const BusyStep step(options.log);
-    return ApplyAgreed(record);
-  };
-  for (Status applied = apply(); !applied.ok(); applied = apply()) {
-    if (!std::exchange(commits_fail, true)) {
-      log->Repeated(LogLevel::kError, "shard", "this node falls behind: {}", applied.message());
-    }
-    std::unique_lock lock(mutex);
-    if (wake.wait_for(lock, kRetryPause, [this] { return stopping; })) return false;
-  }
-  commits_fail = false;
-  batches.fetch_add(1, std::memory_order_relaxed);
-  applier->Tell(record);
-  if (options.observer != nullptr) options.observer->OnApplied(record);
-  return true;
 }
 
 // Takes the rows that its sender asked for out of the record.
@@ -485,28 +370,23 @@ void LocalExecutor::Impl::WatchClock() {
             back / 1000);
 }
 
-LocalExecutor::LocalExecutor(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+LocalExecutor::LocalExecutor(storage::HotStore* store, const Clock* clock, Logger* log,
+                             const PipelineOptions& options)
+    : Pipeline(store, clock, log, options), impl_(new Impl{clock, log, options_, &applier_}) {}
 
 Result<std::unique_ptr<LocalExecutor>> LocalExecutor::Open(storage::HotStore* store,
                                                            const Clock* clock, Logger* log,
                                                            const PipelineOptions& options) {
-  auto impl = std::make_unique<Impl>();
-  impl->log = log;
-  impl->clock = clock;
-  impl->options = options;
+  std::unique_ptr<LocalExecutor> executor(new LocalExecutor(store, clock, log, options));
+  Impl* const impl = executor->impl_.get();
   KDB_ASSIGN_OR_RETURN(impl->writer, ShardWriter::Open(store, clock, options));
   // The clock may have gone back while the server was down.
   impl->clock_millis = SnowflakeMillis(impl->writer->last_seq());
-  impl->applier = std::make_unique<RecordApplier>(store, options.catalog, clock, log);
-  impl->store = store;
-  KDB_ASSIGN_OR_RETURN(impl->position, ReadLogPosition(*store));
-  if (!options.follows) impl->Start();
-  return std::unique_ptr<LocalExecutor>(new LocalExecutor(std::move(impl)));
+  impl->thread = std::thread([impl] { impl->Run(); });
+  return executor;
 }
 
 LocalExecutor::~LocalExecutor() { Stop(); }
-
-void LocalExecutor::StartFollowing() { impl_->Start(); }
 
 void LocalExecutor::Stop() {
   {
@@ -515,7 +395,6 @@ void LocalExecutor::Stop() {
     impl_->sleeping = false;
   }
   impl_->wake.notify_one();
-  if (impl_->options.follows) impl_->options.log->Interrupt();
   if (impl_->thread.joinable()) impl_->thread.join();
 }
 
@@ -532,13 +411,6 @@ void LocalExecutor::ReleaseMemory() {
 }
 
 void LocalExecutor::Submit(Command command) { impl_->Submit(std::move(command)); }
-void LocalExecutor::AddMetaListener(catalog::MetaListener* listener) {
-  impl_->applier->AddMetaListener(listener);
-}
-void LocalExecutor::set_listener(ChangeListener* listener) {
-  impl_->applier->set_change_listener(listener);
-}
-const ShardMap& LocalExecutor::shards() const { return impl_->options.shards; }
 
 LocalExecutor::Stats LocalExecutor::stats() const {
   const auto get = [](const std::atomic<uint64_t>& n) { return n.load(std::memory_order_relaxed); };

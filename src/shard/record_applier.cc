@@ -43,6 +43,17 @@ Status RecordApplier::Write(const CommitRecord& record, bool sync) {
   return written;
 }
 
+Status RecordApplier::WriteAgreed(const CommitRecord& record, RecordLog* log) {
+  constexpr size_t kRecordsPerSync = 1024;
+  const bool sync = ++unsynced_ >= kRecordsPerSync || log->WantsSync();
+  KDB_RETURN_IF_ERROR(Write(record, sync));
+  if (!sync) return {};
+  unsynced_ = 0;
+  KDB_ASSIGN_OR_RETURN(const uint64_t durable, ReadLogPosition(*store_));
+  log->OnDurable(durable);
+  return {};
+}
+
 // Reads the old values before the write replaces them.
 Status RecordApplier::CollectKept(const CommitRecord& record) {
   Status failed;

@@ -11,6 +11,7 @@
 #include "catalog/meta_listener.h"
 #include "shard/change_set.h"
 #include "shard/commit_record.h"
+#include "shard/record_log.h"
 #include "storage/hot_store.h"
 #include "storage/keys.h"
 
@@ -34,6 +35,8 @@ class RecordApplier {
   // Writes the record; `sync`: it is on the disk when this returns. Errors are those of
   // HotStore::Write.
   Status Write(const CommitRecord& record, bool sync);
+  // The same for a record that `log` has. The store is synced once for many of them.
+  Status WriteAgreed(const CommitRecord& record, RecordLog* log);
   // Notifies the listeners of the record that was written last. Listeners must not miss a change:
   // an exception here ends the process, and the next start reads the store.
   void Tell(const CommitRecord& record);
@@ -59,6 +62,7 @@ class RecordApplier {
   std::vector<KeptRecord> kept_;  // of the record that was written last
   storage::OwnedKey scope_;       // of the rows at hand
   int64_t committed_micros_ = 0;
+  size_t unsynced_ = 0;  // records of WriteAgreed
 };
 
 }  // namespace kalamdb::shard

@@ -48,4 +48,19 @@ class RecordLog {
   virtual void OnBehind() = 0;
 };
 
+// Marks one step of the commit thread (RecordLog::SetBusy). `log` is null without a cluster.
+class BusyStep {
+ public:
+  explicit BusyStep(RecordLog* log) : log_(log) { Set(true); }
+  ~BusyStep() { Set(false); }
+  BusyStep(const BusyStep&) = delete;
+  BusyStep& operator=(const BusyStep&) = delete;
+
+ private:
+  void Set(bool busy) {
+    if (log_ != nullptr) log_->SetBusy(busy);
+  }
+  RecordLog* const log_;
+};
+
 }  // namespace kalamdb::shard

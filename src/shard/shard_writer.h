@@ -14,7 +14,7 @@
 #include "shard/given_keys.h"
 #include "shard/index_entries.h"
 #include "shard/key_ceiling.h"
-#include "shard/local_executor.h"
+#include "shard/pipeline.h"
 #include "shard/references.h"
 #include "shard/shard_map.h"
 #include "shard/topic_writer.h"

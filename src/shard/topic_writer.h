@@ -35,7 +35,7 @@ class TopicWriter {
     const catalog::TableInfo* table;
     std::string_view owner;
     catalog::Operation operation;
-    std::string_view row_key;  // AppendKey of what the storage goes by
+    std::string_view row_key;  // the row's storage key, as AppendKey encodes it
     std::string_view row;      // as it is stored; of a delete the tombstone
   };
   // `before`: the committed row that it replaces, whole; empty: there was none.

@@ -285,7 +285,7 @@ class Classifier {
       for (std::string_view what : {"TABLE", "ALL"}) {
         if (cursor_.AcceptAll({"STORAGE", verb, what})) {
           const std::string statement = fmt::format("STORAGE {} {}", verb, what);
-          if (role_ < Role::kService) {
+          if (!IsTrusted(role_)) {
             return PermissionDenied(
                 fmt::format("{} requires Service, DBA, or System role", statement));
           }

@@ -1,7 +1,7 @@
 // What the catalog knows: system.namespaces, schemas, storages, tables, columns and describe.
 #include <fmt/format.h>
 
-#include "query/binder.h"
+#include "binder/binder.h"
 #include "shard/table_stats.h"
 #include "system/table_families.h"
 

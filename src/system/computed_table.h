@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "query/virtual_table.h"
+#include "binder/virtual_table.h"
 #include "system/sources.h"
 
 namespace kalamdb::system {

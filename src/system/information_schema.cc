@@ -2,8 +2,8 @@
 // the tables that it may read.
 #include <fmt/format.h>
 
+#include "binder/binder.h"
 #include "expr/functions.h"
-#include "query/binder.h"
 #include "system/table_families.h"
 
 namespace kalamdb::system {

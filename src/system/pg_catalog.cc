@@ -6,8 +6,8 @@
 // the calls with these columns.
 #include <fmt/format.h>
 
+#include "binder/binder.h"
 #include "catalog/index_key.h"
-#include "query/binder.h"
 #include "sql/names.h"
 #include "system/pg_relations.h"
 #include "system/table_families.h"

@@ -3,9 +3,9 @@
 
 #include <map>
 
+#include "binder/binder.h"
 #include "catalog/index_key.h"
-#include "query/binder.h"
-#include "query/row_rules.h"
+#include "scan/row_rules.h"
 #include "system/pg_relations.h"
 #include "system/table_families.h"
 

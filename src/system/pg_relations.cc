@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "binder/binder.h"
+#include "binder/sequences.h"
 #include "catalog/index_key.h"
-#include "query/binder.h"
-#include "query/sequences.h"
 #include "system/table_families.h"
 
 namespace kalamdb::system {
@@ -113,7 +113,7 @@ Status ForEachPgRelation(const ScanContext& context,
 Status ForEachPgType(
     const ScanContext& context,
     const std::function<bool(const catalog::TypeInfo&, const sql::NamedType&)>& visit) {
-  if (context.catalog == nullptr || context.role < Role::kService) return {};
+  if (context.catalog == nullptr || !IsTrusted(context.role)) return {};
   KDB_ASSIGN_OR_RETURN(const auto types, context.catalog->ListTypes());
   for (const catalog::TypeInfo& type : types) {
     KDB_ASSIGN_OR_RETURN(const sql::NamedType parsed, sql::ParseNamedType(type.definition));

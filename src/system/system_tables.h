@@ -4,7 +4,7 @@
 #include <memory>
 #include <string_view>
 
-#include "query/virtual_table.h"
+#include "binder/virtual_table.h"
 #include "system/sources.h"
 
 namespace kalamdb::system {

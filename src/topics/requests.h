@@ -17,7 +17,7 @@ namespace kalamdb::topics {
 inline constexpr int64_t kMaxBatchMessages = 10'000;
 inline constexpr size_t kMaxBatchBytes = 1 << 20;
 
-inline bool MayConsume(Role role) { return role >= Role::kService; }
+inline bool MayConsume(Role role) { return IsTrusted(role); }
 // kInvalidInput: it is empty or too long. `what`: "topic_id", or the like.
 Status CheckName(std::string_view what, std::string_view name);
 // Never 0.

@@ -295,6 +295,13 @@ class History(unittest.TestCase):
         self.root.sql("CREATE NAMESPACE h2; CREATE TABLE h2.a (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO h2.a VALUES (1)")
         self.assertIn("Storage flush started for 1 table(s) in namespace 'h2'. Job IDs: [FL-", self.root.sql("STORAGE FLUSH ALL IN h2")[0]["message"])
 
+    def test_the_statistics_count_the_segments(self):
+        self.root.sql("CREATE TABLE counted (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
+        for flushed in range(2):
+            self.assertEqual(self.root.dicts("SHOW STATS FOR TABLE counted")[0]["flushed_segments"], str(flushed))
+            self.root.sql("INSERT INTO counted VALUES (%d)" % flushed)
+            flush(self.root, "default.counted")
+
     def test_a_lost_segment_is_an_error_of_what_needs_it(self):
         self.root.sql("CREATE TABLE h.lost (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
         self.root.sql("INSERT INTO h.lost VALUES (1, 'a')")

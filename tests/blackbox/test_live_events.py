@@ -32,6 +32,16 @@ class TestEvents(unittest.TestCase):
         self.root.sql("""INSERT INTO t VALUES (2, '{"_seq":"999999999999999999"}')""")
         self.assertEqual(self.ids(self.seq(1), "999999999999999999"), [self.seq(2)])
 
+    def test_the_stream_ends_with_a_subscription_that_cannot_follow_its_view(self):
+        self.root.sql("CREATE TABLE other (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); CREATE VIEW v AS SELECT id FROM t")
+        with contextlib.closing(self.server.connect(timeout=10)) as connection:
+            connection.request("GET", "/v1/api/live?sql=SELECT+*+FROM+default.v", headers={"Authorization": "Bearer " + self.root.token})
+            response = connection.getresponse()
+            while b'"ready"' not in response.readline():
+                pass
+            self.root.sql("CREATE OR REPLACE VIEW v AS SELECT id FROM other; ALTER TABLE t ADD COLUMN n INT")
+            self.assertIn(b"RESUME_TOO_OLD", response.read())
+
 
 if __name__ == "__main__":
     unittest.main()

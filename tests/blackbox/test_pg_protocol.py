@@ -486,6 +486,17 @@ class TestNotifications(PgTest):
         self.assertEqual([json.loads(payload)["rows"][0]["n"] for _, payload in self.heard(listener, 1)], ["2"])
         self.assertEqual(self.state('LISTEN "SELECT now() FROM public.tasks"'), "55000")
 
+    def test_a_query_that_has_ended_can_be_listened_to_again(self):
+        self.db.execute("CREATE TABLE old (id INT PRIMARY KEY); CREATE TABLE new (id INT PRIMARY KEY); CREATE VIEW v AS SELECT id FROM old")
+        listener, listen = self.session(), 'LISTEN "SELECT * FROM public.v"'
+        listener.execute(listen)
+        self.db.execute("CREATE OR REPLACE VIEW v AS SELECT id FROM new")
+        self.db.execute("ALTER TABLE old ADD COLUMN n INT")
+        self.assertEqual([json.loads(payload)["code"] for _, payload in self.heard(listener, 1)], ["RESUME_TOO_OLD"])
+        listener.execute(listen)
+        self.db.execute("INSERT INTO new VALUES (1)")
+        self.assertEqual([json.loads(payload)["change_type"] for _, payload in self.heard(listener, 1)], ["insert"])
+
 
 if __name__ == "__main__":
     unittest.main()

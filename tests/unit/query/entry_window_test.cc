@@ -1,5 +1,5 @@
 // A window over a real store gives what a map gives, and holds little.
-#include "query/entry_window.h"
+#include "scan/entry_window.h"
 
 #include <gtest/gtest.h>
 

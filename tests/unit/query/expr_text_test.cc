@@ -1,9 +1,9 @@
 // Expressions as EXPLAIN shows them.
-#include "query/expr_text.h"
+#include "binder/expr_text.h"
 
 #include <gtest/gtest.h>
 
-#include "query/binder.h"
+#include "binder/binder.h"
 #include "sql/parser.h"
 
 namespace kalamdb::query {

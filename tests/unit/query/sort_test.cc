@@ -1,4 +1,4 @@
-#include "query/sort.h"
+#include "scan/sort.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 #include <thread>
 
 #include "analytical_engine_fixture.h"
-#include "query/scan.h"
+#include "scan/scan.h"
 
 namespace kalamdb::query {
 namespace {

@@ -48,7 +48,8 @@ TEST(AddressGuard, BansAfterTenViolationsForLongerAndLonger) {
     EXPECT_EQ(guard.OnRequest(a, now), AddressGuard::Verdict::kTooManyRequests) << i;
   }
   EXPECT_EQ(guard.OnRequest(a, now), AddressGuard::Verdict::kBanned);
-  EXPECT_TRUE(guard.Banned(a, now + 9'999));
+  EXPECT_EQ(guard.BanSeconds(a, now), 10);
+  EXPECT_EQ(guard.BanSeconds(a, now + 9'999), 1);
   now += 10'001;
   EXPECT_EQ(guard.OnRequest(a, now), AddressGuard::Verdict::kAllowed);
   // Violation 11 .. 19 ban for the same time, the 20th for twice as long.
@@ -58,7 +59,7 @@ TEST(AddressGuard, BansAfterTenViolationsForLongerAndLonger) {
     EXPECT_EQ(guard.OnRequest(a, now), AddressGuard::Verdict::kAllowed);
   }
   EXPECT_EQ(guard.OnRequest(a, now), AddressGuard::Verdict::kTooManyRequests);
-  EXPECT_TRUE(guard.Banned(a, now + 19'000));
+  EXPECT_GT(guard.BanSeconds(a, now + 19'000), 0);
 }
 
 TEST(AddressGuard, NeverBansAClientThatWaitsAfterEachRefusal) {
@@ -86,7 +87,7 @@ TEST(AddressGuard, IsBoundedAndKeepsTheBanned) {
     (void)guard.OnRequest(a, 1000 + i * 20);
   }
   EXPECT_LE(guard.entries(), 100U);
-  EXPECT_TRUE(guard.Banned(bad, 201'000));
+  EXPECT_GT(guard.BanSeconds(bad, 201'000), 0);
 }
 
 TEST(AddressGuard, CountsAnIpv6NetworkAsOneAddress) {
@@ -98,8 +99,8 @@ TEST(AddressGuard, CountsAnIpv6NetworkAsOneAddress) {
     return *IpAddress::Parse(fmt::format("2001:db8:1:1::{:x}", host));
   };
   for (int i = 1; i < 20; ++i) (void)guard.OnRequest(at(i), 1000);
-  EXPECT_TRUE(guard.Banned(at(99), 1000));
-  EXPECT_FALSE(guard.Banned(*IpAddress::Parse("2001:db8:1:2::1"), 1000));
+  EXPECT_GT(guard.BanSeconds(at(99), 1000), 0);
+  EXPECT_EQ(guard.BanSeconds(*IpAddress::Parse("2001:db8:1:2::1"), 1000), 0);
   uint32_t current = 0;
   EXPECT_TRUE(guard.OpenSocket(at(1), 1000, &current));
   EXPECT_FALSE(guard.OpenSocket(at(2), 1000, &current));

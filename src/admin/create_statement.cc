@@ -1,0 +1,188 @@
+#include "admin/create_statement.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "base/ascii.h"
+#include "catalog/index_key.h"
+#include "sql/named_type.h"
+#include "types/convert.h"
+#include "types/type_marks.h"
+
+namespace kalamdb::admin {
+
+namespace {
+
+std::string ColumnText(const catalog::TableInfo& table, const Column& column) {
+  std::string text =
+      column.max_length == 0
+          ? fmt::format("  {} {}", column.name,
+                        column.type == MarkedType(TypeMark::kZoned) ? "TIMESTAMPTZ"
+                                                                    : SqlTypeName(column.type))
+          : fmt::format("  {} VARCHAR({})", column.name, column.max_length);
+  if (column.primary_key) {
+    text += " PRIMARY KEY";
+  } else if (!column.nullable) {
+    text += " NOT NULL";
+  }
+  if (table.IdentityOf(column.id) != Identity::kNone) return text;
+  if (const auto value = catalog::DefaultText(column)) text += " DEFAULT " + *value;
+  return text;
+}
+
+std::vector<std::string> OptionTexts(const catalog::TableInfo& table) {
+  const catalog::TableOptions usual;
+  const catalog::TableOptions& o = table.options;
+  std::vector<std::string> out = {
+      fmt::format("TYPE = '{}'", AsciiUpper(TableKindName(table.kind)))};
+  if (table.kind == TableKind::kShared) {
+    out.push_back(fmt::format("ACCESS_LEVEL = '{}'", AsciiUpper(AccessLevelName(o.access_level))));
+  }
+  if (o.ttl_seconds != 0) out.push_back(fmt::format("TTL_SECONDS = {}", o.ttl_seconds));
+  if (o.eviction_strategy != usual.eviction_strategy) {
+    out.push_back(fmt::format("EVICTION_STRATEGY = '{}'", o.eviction_strategy));
+  }
+  if (o.max_stream_size_bytes != 0) {
+    out.push_back(fmt::format("MAX_STREAM_SIZE_BYTES = {}", o.max_stream_size_bytes));
+  }
+  if (o.deleted_retention_hours) {
+    out.push_back(fmt::format("DELETED_RETENTION_HOURS = {}", *o.deleted_retention_hours));
+  }
+  if (o.storage_id != usual.storage_id) {
+    out.push_back(fmt::format("STORAGE_ID = '{}'", o.storage_id));
+  }
+  if (o.use_user_storage) out.emplace_back("USE_USER_STORAGE = TRUE");
+  std::vector<std::string> policy;
+  if (o.flush_rows != 0) policy.push_back(fmt::format("rows:{}", o.flush_rows));
+  if (o.flush_interval_seconds != 0) {
+    policy.push_back(fmt::format("interval:{}", o.flush_interval_seconds));
+  }
+  if (!policy.empty()) out.push_back(fmt::format("FLUSH_POLICY = '{}'", fmt::join(policy, ",")));
+  if (o.compression != usual.compression) {
+    out.push_back(fmt::format("COMPRESSION = '{}'", o.compression));
+  }
+  return out;
+}
+
+std::string NamesOf(const catalog::TableInfo& table, const std::vector<uint32_t>& columns) {
+  return fmt::format("{}", fmt::join(catalog::ColumnNames(table, columns), ", "));
+}
+
+std::string_view ActionText(OnDelete action) {
+  switch (action) {
+    case OnDelete::kCascade:
+      return " ON DELETE CASCADE";
+    case OnDelete::kSetNull:
+      return " ON DELETE SET NULL";
+    case OnDelete::kNothing:
+      break;
+  }
+  return "";
+}
+
+// Adds the statements that give a column its sequence: before the table is made, and afterwards.
+void AddSequenceTexts(const catalog::TableInfo& table, const catalog::ColumnSequence& its,
+                      std::string* before, std::vector<std::string>* later) {
+  const catalog::SequenceInfo& s = its.sequence;
+  const std::string column = NamesOf(table, {its.column});
+  const std::string options = fmt::format("START {} INCREMENT {} MINVALUE {} MAXVALUE {}", s.start,
+                                          s.increment, s.min, s.max);
+  if (its.identity != Identity::kNone) {
+    later->push_back(fmt::format(
+        "ALTER TABLE {} ALTER COLUMN {} ADD GENERATED {} AS IDENTITY ({})", table.qualified(),
+        column, its.identity == Identity::kAlways ? "ALWAYS" : "BY DEFAULT", options));
+  } else if (its.owned) {
+    *before += fmt::format("CREATE SEQUENCE {} AS {} {};\n", s.qualified(),
+                           SqlTypeName(DataType::Of(s.type)), options);
+    later->push_back(
+        fmt::format("ALTER SEQUENCE {} OWNED BY {}.{}", s.qualified(), table.qualified(), column));
+  }
+}
+
+void AddCommentTexts(const catalog::TableInfo& table, std::vector<std::string>* later) {
+  if (!table.comment.empty()) {
+    later->push_back(
+        fmt::format("COMMENT ON TABLE {} IS {}", table.qualified(), QuoteText(table.comment)));
+  }
+  for (const Column& column : table.schema->columns()) {
+    if (column.is_system() || column.comment.empty()) continue;
+    later->push_back(fmt::format("COMMENT ON COLUMN {}.{} IS {}", table.qualified(), column.name,
+                                 QuoteText(column.comment)));
+  }
+}
+
+std::string PolicyText(const catalog::TableInfo& table, const catalog::PolicyInfo& policy) {
+  std::string text =
+      fmt::format("CREATE POLICY {} ON {}.{} FOR {} TO {}", policy.name, table.ns, table.name,
+                  catalog::CommandName(policy.command), catalog::RoleNames(policy));
+  if (!policy.using_text.empty()) text += " USING (" + policy.using_text + ")";
+  if (!policy.check_text.empty()) text += " WITH CHECK (" + policy.check_text + ")";
+  return text;
+}
+
+}  // namespace
+
+std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
+                            const FindTable& find) {
+  std::vector<std::string> lines;
+  for (const Column& column : table.schema->columns()) {
+    if (!column.is_system()) lines.push_back(ColumnText(table, column));
+  }
+  for (const catalog::ReferenceInfo& r : table.references) {
+    const auto other = r.table == 0 ? nullptr : find(r.table);
+    const catalog::TableInfo* const referred = r.table == 0 ? &table : other.get();
+    if (referred == nullptr) continue;
+    lines.push_back(fmt::format("  CONSTRAINT {} FOREIGN KEY ({}) REFERENCES {} ({}){}", r.name,
+                                NamesOf(table, r.columns), referred->qualified(),
+                                NamesOf(*referred, referred->KeyColumns(r.key)),
+                                ActionText(r.on_delete)));
+  }
+  std::vector<std::string> later;
+  for (const catalog::IndexInfo& index : table.indexes) {
+    // It comes with its constraint.
+    const auto is_its = [&](const catalog::ReferenceInfo& r) { return r.name == index.name; };
+    if (std::any_of(table.references.begin(), table.references.end(), is_its)) continue;
+    const std::string parts = fmt::format("{}", fmt::join(catalog::IndexParts(table, index), ", "));
+    if (index.method == IndexMethod::kVector) {
+      later.push_back(fmt::format("ALTER TABLE {} CREATE VECTOR INDEX {} USING {}",
+                                  table.qualified(), parts,
+                                  kalamdb::NamesOf(index.metric).keyword));
+      continue;
+    }
+    if (index.unique && index.plain()) {
+      lines.push_back(fmt::format("  CONSTRAINT {} {} ({})", index.name,
+                                  index.primary ? "PRIMARY KEY" : "UNIQUE", parts));
+      continue;
+    }
+    const std::string& condition = index.condition.text;
+    later.push_back(fmt::format("CREATE {}INDEX {} ON {}.{} {}({}){}",
+                                index.unique ? "UNIQUE " : "", index.name, table.ns, table.name,
+                                index.method == IndexMethod::kText ? "USING GIN " : "", parts,
+                                condition.empty() ? "" : " WHERE " + condition));
+  }
+  for (const catalog::CheckInfo& check : table.checks) {
+    lines.push_back(fmt::format(
+        "  CONSTRAINT {} CHECK ({})", check.name,
+        check.column.empty() ? check.text : sql::ConditionOn(check.text, check.column)));
+  }
+  for (const catalog::PolicyInfo& policy : table.policies) {
+    if (with_policies) later.push_back(PolicyText(table, policy));
+  }
+  std::string text;
+  for (const auto& its : table.sequences) AddSequenceTexts(table, its, &text, &later);
+  AddCommentTexts(table, &later);
+  text += fmt::format("CREATE TABLE {}.{} (\n{}\n) WITH ({})", table.ns, table.name,
+                      fmt::join(lines, ",\n"), fmt::join(OptionTexts(table), ", "));
+  for (const std::string& statement : later) text += ";\n" + statement;
+  return text;
+}
+
+std::string CreateStatement(const catalog::ViewInfo& view) {
+  const std::string columns =
+      view.columns.empty() ? "" : fmt::format(" ({})", fmt::join(view.columns, ", "));
+  return fmt::format("CREATE VIEW {}.{}{} AS {}", view.ns, view.name, columns, view.text);
+}
+
+}  // namespace kalamdb::admin

@@ -1,0 +1,270 @@
+#include "admin/storage_definitions.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <filesystem>
+#include <utility>
+
+#include "admin/handmade_columns.h"
+#include "cold/flush_job.h"
+#include "cold/segment.h"
+#include "cold/storage_health.h"
+#include "cold/storages.h"
+#include "cold/upload_record.h"
+#include "config/storage_template.h"
+
+namespace kalamdb::admin {
+namespace {
+
+namespace fs = std::filesystem;
+using catalog::StorageInfo;
+
+// How often a waiting statement checks whether it must stop.
+constexpr std::chrono::milliseconds kStopLook(100);
+constexpr std::string_view kFilesystem = "filesystem";
+
+Status NoSuchStorage(std::string_view id) {
+  return NotFound(fmt::format("Storage '{}' not found", id));
+}
+
+// An empty text is no value.
+Status TakeJson(const std::optional<std::string>& given, std::string_view what,
+                std::string* stored) {
+  if (!given) return {};
+  boost::system::error_code bad;
+  const boost::json::value value = boost::json::parse(*given, bad);
+  if (bad && !given->empty()) {
+    return InvalidSql(fmt::format("Invalid {} JSON: {}", what, bad.message()));
+  }
+  if (!given->empty() && !value.is_object()) {
+    return InvalidSql(fmt::format("{} must be a JSON object", what));
+  }
+  *stored = given->empty() ? "" : boost::json::serialize(value);
+  return {};
+}
+
+Status TakeTemplate(const std::optional<std::string>& given, const std::string& usual,
+                    Result<std::string> (*normalize)(std::string_view), std::string* stored) {
+  if (!given && !stored->empty()) return {};
+  Result<std::string> normal = normalize(given && !given->empty() ? *given : usual);
+  if (!normal.ok()) return InvalidOperation(std::string(normal.status().message()));
+  *stored = normal.Take();
+  return {};
+}
+
+Status TakeSettings(const Deps& deps, const sql::StorageSettings& s, StorageInfo* storage) {
+  if (s.name) storage->name = *s.name;
+  if (s.description) storage->description = *s.description;
+  KDB_RETURN_IF_ERROR(TakeTemplate(s.shared_template, deps.config->storage.shared_tables_template,
+                                   config::NormalizeSharedTemplate, &storage->shared_template));
+  KDB_RETURN_IF_ERROR(TakeTemplate(s.user_template, deps.config->storage.user_tables_template,
+                                   config::NormalizeUserTemplate, &storage->user_template));
+  KDB_RETURN_IF_ERROR(TakeJson(s.credentials_json, "Credentials", &storage->credentials_json));
+  return TakeJson(s.config_json, "CONFIG", &storage->config_json);
+}
+
+// Makes the directory absolute. The server's own directories are refused: they would mix files that
+// get deleted with files that must stay.
+Status TakeDirectory(const Deps& deps, StorageInfo* storage) {
+  if (storage->type != kFilesystem) return {};
+  const std::string& given = storage->base_directory;
+  if (given.find('\0') != std::string::npos || given.find("..") != std::string::npos) {
+    return InvalidOperation("the directory of a storage must not contain '..' or NUL");
+  }
+  const fs::path directory = (fs::absolute(given) / "").lexically_normal();
+  const fs::path data = (fs::absolute(deps.config->storage.data_path) / "").lexically_normal();
+  const auto is_below = [](const fs::path& path, const fs::path& above) {
+    return path.native().starts_with(above.native());
+  };
+  if (is_below(directory, data) || is_below(data, directory)) {
+    return InvalidOperation(
+        fmt::format("'{}' and the server's data directory must not contain each other", given));
+  }
+  std::error_code error;
+  for (fs::path above = directory; above.has_relative_path(); above = above.parent_path()) {
+    if (fs::exists(above / "FORMAT", error) && fs::exists(above / "rocksdb", error)) {
+      return InvalidOperation(
+          fmt::format("'{}' is in the data directory of another server", given));
+    }
+  }
+  storage->base_directory = directory.native();
+  while (storage->base_directory.size() > 1 && storage->base_directory.back() == '/') {
+    storage->base_directory.pop_back();
+  }
+  return {};
+}
+
+std::string ScratchFile(const Deps& deps, std::string_view storage_id) {
+  return fmt::format("{}/tmp/storage-{}-{}", deps.config->storage.data_path, storage_id,
+                     deps.clock->MonotonicMicros());
+}
+
+Status TryOut(const Deps& deps, const StorageInfo& storage, const StopToken& stop) {
+  const auto files = deps.sources.storages->Open(storage);
+  KDB_RETURN_IF_ERROR(files.status());
+  const cold::StorageHealth health =
+      cold::CheckHealth(files->get(), ScratchFile(deps, storage.id), *deps.clock, &stop);
+  KDB_RETURN_IF_ERROR(stop.Check());
+  if (health.healthy()) return {};
+  if (health.status() == "unreachable") {
+    return InvalidOperation(fmt::format("Storage connectivity check failed (latency {} ms): {}",
+                                        health.latency_millis, health.error));
+  }
+  return InvalidOperation(
+      fmt::format("Storage health check failed (status {}, readable={}, writable={}, listable={}, "
+                  "deletable={}, "
+                  "latency {} ms): {}",
+                  health.status(), health.readable, health.writable, health.listable,
+                  health.deletable, health.latency_millis, health.error));
+}
+
+// Why the storage cannot be dropped; empty: it holds nothing, and nothing will be written to it.
+Result<std::string> UseOf(const Deps& deps, const std::string& id) {
+  size_t tables = 0;
+  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+    tables += table.kind != TableKind::kStream && table.options.storage_id == id ? 1 : 0;
+    return true;
+  }));
+  if (tables != 0) return fmt::format("{} table(s) still using it", tables);
+  size_t users = 0;
+  KDB_RETURN_IF_ERROR(deps.users->ForEach([&](const auth::User& user) {
+    users += !user.deleted() && user.storage_id == id ? 1 : 0;
+    return true;
+  }));
+  if (users != 0) return fmt::format("{} user(s) still using it", users);
+  size_t files = 0;
+  KDB_RETURN_IF_ERROR(
+      cold::ForEachSegment(*deps.sources.store, nullptr, "",
+                           [&](std::string_view, const cold::Segment& segment) -> Result<bool> {
+                             files += segment.storage_id == id ? 1 : 0;
+                             return true;
+                           }));
+  if (files != 0) return fmt::format("{} file(s) with rows are still in it", files);
+  KDB_RETURN_IF_ERROR(
+      cold::ForEachUpload(*deps.sources.store, nullptr, "", [&](const cold::Upload& upload) {
+        files += upload.storage_id == id ? 1 : 0;
+        return Status();
+      }));
+  return files != 0 ? fmt::format("{} uploaded file(s) are still in it", files) : std::string();
+}
+
+}  // namespace
+
+Result<std::string> CreateStorage(const Deps& deps, const Scope& scope, const sql::CreateStorage& s,
+                                  const StopToken& stop) {
+  StorageInfo storage;
+  storage.id = storage.name = s.id;
+  storage.type = s.type;
+  storage.base_directory = s.base_directory;
+  KDB_RETURN_IF_ERROR(TakeDirectory(deps, &storage));
+  KDB_RETURN_IF_ERROR(TakeSettings(deps, s.settings, &storage));
+  if (!s.region.empty()) {
+    boost::json::value settings = storage.config_json.empty()
+                                      ? boost::json::object()
+                                      : boost::json::parse(storage.config_json);
+    settings.as_object()["region"] = s.region;
+    storage.config_json = boost::json::serialize(settings);
+  }
+  const auto check_new = [&]() -> Status {
+    KDB_ASSIGN_OR_RETURN(const auto known, deps.sources.catalog->FindStorage(s.id));
+    return known ? AlreadyExists(fmt::format("Storage '{}' already exists", s.id)) : Status();
+  };
+  KDB_RETURN_IF_ERROR(check_new());
+  KDB_RETURN_IF_ERROR(TryOut(deps, storage, stop));
+  KDB_RETURN_IF_ERROR(deps.sources.storages->Claim(storage));
+  std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_RETURN_IF_ERROR(check_new());
+  storage.created_millis = storage.updated_millis = deps.clock->WallMillis();
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, catalog::Catalog::PrepareStorage(storage),
+                                    "CREATE_STORAGE", s.id));
+  return fmt::format("Storage '{}' created successfully", s.id);
+}
+
+Result<std::string> AlterStorage(const Deps& deps, const Scope& scope, const sql::AlterStorage& s,
+                                 const StopToken& stop) {
+  KDB_ASSIGN_OR_RETURN(auto storage, deps.sources.catalog->FindStorage(s.id));
+  if (!storage) return NoSuchStorage(s.id);
+  const int64_t seen_millis = storage->updated_millis;
+  KDB_RETURN_IF_ERROR(TakeSettings(deps, s.settings, &*storage));
+  KDB_RETURN_IF_ERROR(TryOut(deps, *storage, stop));
+  std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const auto now, deps.sources.catalog->FindStorage(s.id));
+  if (!now) return NoSuchStorage(s.id);
+  if (now->updated_millis != seen_millis) {
+    return Status(ErrorCode::kConflict,
+                  fmt::format("Storage '{}' was altered by somebody else; retry", s.id));
+  }
+  storage->updated_millis = std::max(deps.clock->WallMillis(), seen_millis + 1);
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, catalog::Catalog::PrepareStorage(*storage),
+                                    "ALTER_STORAGE", s.id));
+  return fmt::format("Storage '{}' altered successfully", s.id);
+}
+
+Result<std::string> DropStorage(const Deps& deps, const Scope& scope, const sql::DropStorage& s,
+                                const StopToken& stop) {
+  if (s.id == catalog::kLocalStorage) return InvalidOperation("Storage 'local' cannot be dropped");
+  // A running flush may be writing to this storage.
+  std::unique_lock<cold::TurnMutex> working;
+  if (deps.flush_jobs != nullptr) {
+    working = std::unique_lock(*deps.flush_jobs->working(), std::defer_lock);
+    while (!working.try_lock_for(kStopLook)) KDB_RETURN_IF_ERROR(stop.Check());
+  }
+  std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const auto storage, deps.sources.catalog->FindStorage(s.id));
+  if (!storage && s.if_exists) return fmt::format("Storage '{}' does not exist (skipped)", s.id);
+  if (!storage) return NoSuchStorage(s.id);
+  KDB_ASSIGN_OR_RETURN(const std::string use, UseOf(deps, s.id));
+  if (!use.empty()) return InvalidOperation(fmt::format("Cannot drop storage '{}': {}", s.id, use));
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, catalog::Catalog::PrepareDropStorage(s.id), "DROP_STORAGE", s.id));
+  deps.sources.storages->Release(*storage);
+  return fmt::format("Storage '{}' dropped successfully", s.id);
+}
+
+Status CheckStorage(const Deps& deps, const sql::CheckStorage& s, const StopToken& stop,
+                    query::ResultSink& rows) {
+  KDB_ASSIGN_OR_RETURN(const auto storage, deps.sources.catalog->FindStorage(s.id));
+  if (!storage) return NoSuchStorage(s.id);
+  cold::StorageHealth health;
+  const auto files = deps.sources.storages->Open(*storage);
+  if (const Status mounted = deps.sources.storages->CheckMounted(*storage); !mounted.ok()) {
+    health.error = mounted.message();
+  } else if (files.ok()) {
+    health = cold::CheckHealth(files->get(), ScratchFile(deps, s.id), *deps.clock, &stop);
+    KDB_RETURN_IF_ERROR(stop.Check());
+  } else {
+    health.error = files.status().message();
+  }
+  std::error_code unknown;
+  fs::space_info space{};
+  const bool sized = s.extended && storage->type == kFilesystem;
+  if (sized) space = fs::space(storage->base_directory, unknown);
+  const auto size = [&](uint64_t bytes) {
+    return sized && !unknown ? Datum::BigInt(static_cast<int64_t>(bytes))
+                             : Datum::Null(TypeKind::kBigInt);
+  };
+  static constexpr HandmadeColumn kColumns[] = {
+      {"storage_id", TypeKind::kText},    {"status", TypeKind::kText},
+      {"readable", TypeKind::kBoolean},   {"writable", TypeKind::kBoolean},
+      {"listable", TypeKind::kBoolean},   {"deletable", TypeKind::kBoolean},
+      {"latency_ms", TypeKind::kBigInt},  {"total_bytes", TypeKind::kBigInt},
+      {"used_bytes", TypeKind::kBigInt},  {"error", TypeKind::kText},
+      {"tested_at", TypeKind::kTimestamp}};
+  KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
+  const std::vector<Datum> row = {
+      Datum::Text(s.id),
+      Datum::Text(health.status()),
+      Datum::Bool(health.readable),
+      Datum::Bool(health.writable),
+      Datum::Bool(health.listable),
+      Datum::Bool(health.deletable),
+      Datum::BigInt(health.latency_millis),
+      size(space.capacity),
+      size(space.capacity - space.free),
+      health.error.empty() ? Datum::Null(TypeKind::kText) : Datum::Text(health.error),
+      Datum::Int(TypeKind::kTimestamp, deps.clock->WallMicros())};
+  return rows.Row(row);
+}
+
+}  // namespace kalamdb::admin

@@ -1,0 +1,23 @@
+// CREATE, ALTER and DROP STORAGE, STORAGE CHECK: the places for segments. Worker threads only. A
+// new or changed storage is tested first.
+#pragma once
+
+#include <string>
+
+#include "admin/deps.h"
+#include "sql/statement.h"
+
+namespace kalamdb::admin {
+
+// Each returns the message of its result. The caller is an admin.
+Result<std::string> CreateStorage(const Deps& deps, const Scope& scope, const sql::CreateStorage& s,
+                                  const StopToken& stop);
+Result<std::string> AlterStorage(const Deps& deps, const Scope& scope, const sql::AlterStorage& s,
+                                 const StopToken& stop);
+Result<std::string> DropStorage(const Deps& deps, const Scope& scope, const sql::DropStorage& s,
+                                const StopToken& stop);
+
+Status CheckStorage(const Deps& deps, const sql::CheckStorage& s, const StopToken& stop,
+                    query::ResultSink& rows);
+
+}  // namespace kalamdb::admin

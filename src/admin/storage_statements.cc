@@ -1,0 +1,133 @@
+#include "admin/storage_statements.h"
+
+#include <fmt/format.h>
+
+#include <vector>
+
+#include "cold/backup_jobs.h"
+#include "cold/flush_job.h"
+#include "cold/user_export.h"
+#include "sql/names.h"
+
+namespace kalamdb::admin {
+namespace {
+
+using sql::StorageWork;
+
+std::string_view StatementOf(StorageWork work) {
+  return work == StorageWork::kFlush ? "STORAGE FLUSH" : "STORAGE COMPACT";
+}
+std::string_view NounOf(StorageWork work) {
+  return work == StorageWork::kFlush ? "flush" : "compaction";
+}
+
+Status CheckAvailable(const Deps& deps) {
+  if (deps.flush_jobs != nullptr) return {};
+  return NotImplemented("this build has no analytical engine, which writes segments");
+}
+
+// The id of the job; kNotFound: there is nothing to flush.
+Result<std::string> SubmitJob(const Deps& deps, StorageWork work, const catalog::TableInfo& table) {
+  if (work == StorageWork::kCompact) {
+    return deps.jobs->Submit(cold::FlushJobs::CompactionOf(table));
+  }
+  KDB_ASSIGN_OR_RETURN(const bool pending, deps.flush_jobs->flusher().HasRowsToFlush(table));
+  if (!pending) return NotFound("");
+  return deps.jobs->Submit(cold::FlushJobs::FlushOf(table));
+}
+
+}  // namespace
+
+Result<std::string> FlushOrCompactTable(const Deps& deps, const sql::StorageTable& s) {
+  KDB_RETURN_IF_ERROR(CheckAvailable(deps));
+  const std::string name = s.name.schema + "." + s.name.table;
+  const auto not_for = [&](std::string_view kind) {
+    return InvalidOperation(
+        fmt::format("{} TABLE is not supported for {} tables", StatementOf(s.work), kind));
+  };
+  const std::string nothing_pending =
+      fmt::format("Storage flush skipped: no pending writes for table '{}'", name);
+  if (sql::IsSystemNamespace(s.name.schema)) {
+    if (s.work == StorageWork::kFlush) return nothing_pending;
+    return not_for("SYSTEM");
+  }
+  const auto table = deps.sources.catalog->FindTable(s.name.schema, s.name.table);
+  if (table.code() == ErrorCode::kTableNotFound) {
+    return NotFound(fmt::format("Table {} not found", name), Reason::kUndefinedTable);
+  }
+  KDB_RETURN_IF_ERROR(table.status());
+  if ((*table)->kind == TableKind::kStream) return not_for("STREAM");
+  const auto job = SubmitJob(deps, s.work, **table);
+  if (s.work == StorageWork::kFlush && job.code() == ErrorCode::kNotFound) return nothing_pending;
+  if (s.work == StorageWork::kFlush && job.code() == ErrorCode::kIdempotentConflict) {
+    return fmt::format("Storage flush skipped: a flush is already queued or running for table '{}'",
+                       name);
+  }
+  KDB_RETURN_IF_ERROR(job.status());
+  return fmt::format("Storage {} started for table '{}'. Job ID: {}", NounOf(s.work), name, *job);
+}
+
+Result<std::string> FlushOrCompactAll(const Deps& deps, const Scope& scope,
+                                      const sql::StorageAll& s) {
+  KDB_RETURN_IF_ERROR(CheckAvailable(deps));
+  const std::string& ns = s.ns ? *s.ns : scope.ns;
+  std::vector<TableId> ids;
+  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable(ns, [&](const catalog::TableInfo& table) {
+    if (table.kind == TableKind::kUser || table.kind == TableKind::kShared) ids.push_back(table.id);
+    return true;
+  }));
+  std::vector<std::string> jobs;
+  for (const TableId id : ids) {
+    const auto table = deps.sources.catalog->FindTableById(id);
+    if (table.code() == ErrorCode::kTableNotFound) continue;  // dropped meanwhile
+    KDB_RETURN_IF_ERROR(table.status());
+    auto job = SubmitJob(deps, s.work, **table);
+    if (job.code() == ErrorCode::kNotFound || job.code() == ErrorCode::kIdempotentConflict)
+      continue;
+    KDB_RETURN_IF_ERROR(job.status());
+    jobs.push_back(job.Take());
+  }
+  if (jobs.empty() && s.work == StorageWork::kFlush) {
+    return fmt::format("Storage flush skipped: no pending writes in namespace '{}'", ns);
+  }
+  if (jobs.empty()) return NotFound(fmt::format("No compactable tables found in namespace {}", ns));
+  return fmt::format("Storage {} started for {} table(s) in namespace '{}'. Job IDs: [{}]",
+                     NounOf(s.work), jobs.size(), ns, fmt::join(jobs, ", "));
+}
+
+Result<std::string> BackupDatabase(const Deps& deps, const Scope& scope,
+                                   const sql::BackupDatabase& s) {
+  KDB_RETURN_IF_ERROR(CheckAvailable(deps));
+  KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(cold::BackupTo(s.directory)));
+  RecordAudit(deps, MakeAuditEntry(scope, "BACKUP_DATABASE", s.directory, "Job: " + job),
+              "a backup");
+  return fmt::format("Database backup started to '{}'. Job ID: {}", s.directory, job);
+}
+
+Result<std::string> RestoreDatabase(const Deps& deps, const Scope& scope,
+                                    const sql::RestoreDatabase& s) {
+  KDB_RETURN_IF_ERROR(CheckAvailable(deps));
+  KDB_RETURN_IF_ERROR(cold::CheckBackup(s.directory));
+  if (deps.sources.storages->in_cluster()) {
+    return NotImplemented("RESTORE DATABASE is for a server without a cluster");
+  }
+  KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(cold::RestoreFrom(s.directory)));
+  RecordAudit(deps, MakeAuditEntry(scope, "RESTORE_DATABASE", s.directory, "Job: " + job),
+              "a restore");
+  return fmt::format(
+      "Database restore started from '{}'. Job ID: {}. Server restart required after completion.",
+      s.directory, job);
+}
+
+Result<std::string> ExportUserData(const Deps& deps, const Scope& scope) {
+  KDB_RETURN_IF_ERROR(CheckAvailable(deps));
+  jobs::JobRequest request = cold::ExportOf(scope.user, deps.clock->WallMillis());
+  request.account = CountedAccount(scope);
+  KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(std::move(request)));
+  return fmt::format(
+      "User data export started. Job ID: {}. Use SHOW EXPORT to check status and get the download "
+      "link.",
+      job);
+}
+
+}  // namespace kalamdb::admin

@@ -1,0 +1,22 @@
+// STORAGE FLUSH, STORAGE COMPACT, BACKUP, RESTORE and EXPORT USER DATA: each starts a job. Worker
+// threads only. Each returns the message of its result.
+#pragma once
+
+#include <string>
+
+#include "admin/deps.h"
+#include "sql/statement.h"
+
+namespace kalamdb::admin {
+
+Result<std::string> FlushOrCompactTable(const Deps& deps, const sql::StorageTable& s);
+Result<std::string> FlushOrCompactAll(const Deps& deps, const Scope& scope,
+                                      const sql::StorageAll& s);
+
+Result<std::string> BackupDatabase(const Deps& deps, const Scope& scope,
+                                   const sql::BackupDatabase& s);
+Result<std::string> RestoreDatabase(const Deps& deps, const Scope& scope,
+                                    const sql::RestoreDatabase& s);
+Result<std::string> ExportUserData(const Deps& deps, const Scope& scope);
+
+}  // namespace kalamdb::admin

@@ -1,0 +1,31 @@
+// Statements about topics and their consumer groups. Worker threads only.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "admin/deps.h"
+#include "shard/transaction.h"
+#include "sql/statement.h"
+
+namespace kalamdb::admin {
+
+// The parser has checked the role for these. Each returns the message of its result.
+Result<std::string> CreateTopic(const Deps& deps, const Scope& scope, const sql::CreateTopic& s);
+Result<std::string> AlterTopic(const Deps& deps, const Scope& scope, const sql::AlterTopic& s);
+Result<std::string> ChangeTopicSource(const Deps& deps, const Scope& scope,
+                                      const sql::ChangeTopicSource& s);
+Result<std::string> EmptyTopic(const Deps& deps, const Scope& scope, const sql::EmptyTopic& s);
+Result<std::string> ResetGroup(const Deps& deps, const Scope& scope, const sql::ResetGroup& s);
+Result<std::string> DropGroup(const Deps& deps, const Scope& scope, const sql::DropGroup& s);
+
+Status Consume(const Deps& deps, const Scope& scope, const sql::Consume& s,
+               query::ResultSink& rows);
+// The acknowledgement is committed together with `transaction`. If that is null, it is committed at
+// once, and `submitted` is set before.
+Status Ack(const Deps& deps, const Scope& scope, const sql::Ack& s, shard::Transaction* transaction,
+           bool* submitted, query::ResultSink& rows);
+std::vector<query::ResultColumn> ConsumeColumns();
+std::vector<query::ResultColumn> AckColumns();
+
+}  // namespace kalamdb::admin

@@ -1,0 +1,120 @@
+#include "admin/user_erasure.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/json_text.h"
+#include "cold/flush_job.h"
+#include "cold/segment_remover.h"
+#include "cold/uploads.h"
+#include "cold/user_export.h"
+#include "jobs/give_back.h"
+#include "jobs/parameters.h"
+#include "shard/owner_eraser.h"
+
+namespace kalamdb::admin {
+namespace {
+
+constexpr std::string_view kErasure = "user_cleanup";
+// With pauses of up to ten minutes, this lasts over a week. Nobody would notice if the job gave up.
+constexpr int kRetries = 2000;
+
+// An unreachable storage must not prevent erasing the rows, so this does not fail the job.
+void WarnOfUnnamedFiles(const Deps& deps, const jobs::JobContext& context, const Status& why) {
+  deps.log->Warn("jobs", "job {} cannot look for files of an interrupted flush: {}", context.id,
+                 why.message());
+}
+
+// Erases the rows, and the files of an interrupted first flush. Only the rows tell where such files
+// can be, so the files go first. A directory with uploads has to stay for as long as rows refer to
+// them.
+Result<size_t> EraseRows(const Deps& deps, shard::OwnerEraser* eraser,
+                         const jobs::JobContext& context) {
+  if (deps.flush_jobs == nullptr) return eraser->Erase(context.stop);
+  const auto remove = [&](const cold::Flusher::Directory& directory) {
+    const Status removed = deps.sources.storages->RemoveAll(directory.storage_id, directory.path);
+    if (!removed.ok()) WarnOfUnnamedFiles(deps, context, removed);
+  };
+  KDB_ASSIGN_OR_RETURN(const std::vector<std::string> scopes, eraser->Scopes());
+  std::vector<cold::Flusher::Directory> with_uploads;
+  for (const std::string& scope : scopes) {
+    KDB_RETURN_IF_ERROR(context.stop.Check());
+    const auto found = deps.flush_jobs->flusher().FindUnnamedFiles(scope);
+    if (!found.ok()) {
+      WarnOfUnnamedFiles(deps, context, found.status());
+    } else if (const std::optional<cold::Flusher::Directory>& directory = *found) {
+      directory->has_uploads ? with_uploads.push_back(*directory) : remove(*directory);
+    }
+  }
+  KDB_ASSIGN_OR_RETURN(const size_t rows, eraser->Erase(context.stop));
+  std::ranges::for_each(with_uploads, remove);
+  return rows;
+}
+
+// A query that still reads the files fails. That is acceptable, because the account is gone.
+Status EraseFiles(const Deps& deps, const shard::OwnerEraser& eraser,
+                  std::unique_lock<cold::TurnMutex>* working, const StopToken& stop) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<std::string> scopes, eraser.Scopes());
+  if (deps.uploads != nullptr)
+    KDB_RETURN_IF_ERROR(deps.uploads->RemoveParts(scopes, working, stop));
+  for (const std::string& scope : scopes) {
+    KDB_RETURN_IF_ERROR(cold::RemoveSegments(*deps.sources.store, deps.sources.storages,
+                                             deps.executor, scope, storage::PrefixEnd(scope)));
+  }
+  return {};
+}
+
+Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
+                                   jobs::JobContext* context) {
+  storage::HotStore& store = *deps.sources.store;
+  shard::OwnerEraser eraser(&store, deps.sources.catalog, deps.executor, user);
+  // The progress holds the store's last write after the erasure, and the number of rows.
+  if (context->progress.empty()) {
+    // No flush writes those rows meanwhile, and no backup looks for their files.
+    std::unique_lock<cold::TurnMutex> working;
+    if (deps.flush_jobs != nullptr) working = std::unique_lock(*deps.flush_jobs->working());
+    KDB_ASSIGN_OR_RETURN(const size_t rows, EraseRows(deps, &eraser, *context));
+    KDB_RETURN_IF_ERROR(cold::RemoveExport(deps.config->storage.data_path,
+                                           deps.sources.storages->replicas(), user));
+    KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
+    // This comes last, because a storage may be unreachable.
+    KDB_RETURN_IF_ERROR(EraseFiles(deps, eraser, &working, context->stop));
+    context->progress = fmt::format("{} {}", store.LastWrite(), rows);
+  }
+  storage::ReclaimRequest request;
+  request.thorough = true;
+  KDB_ASSIGN_OR_RETURN(request.ranges, eraser.Ranges());
+  KDB_ASSIGN_OR_RETURN(const auto bytes, jobs::GiveBackUnread(&store, std::move(request), context));
+  if (!bytes) return jobs::AwaitReaders();
+  const std::string_view rows =
+      std::string_view(context->progress).substr(context->progress.find(' ') + 1);
+  return jobs::JobOutcome::Completed(fmt::format("Erased what '{}' owned: {} rows", user, rows));
+}
+
+}  // namespace
+
+jobs::JobRequest ErasureOf(std::string_view user) {
+  std::string parameters = "{\"user_id\":";
+  AppendJsonString(&parameters, user);
+  parameters += ",\"cascade\":true}";
+  return {kErasure, std::move(parameters), fmt::format("user-cleanup-{}", user)};
+}
+
+jobs::JobType ErasureType(const Deps& deps) {
+  jobs::JobType type;
+  type.name = kErasure;
+  type.prefix = "UC";
+  type.max_retries = kRetries;
+  type.run = [deps](jobs::JobContext& context) -> Result<jobs::JobOutcome> {
+    KDB_ASSIGN_OR_RETURN(const std::string user,
+                         jobs::TextParameter(context.parameters, "user_id"));
+    return EraseUser(deps, user, &context);
+  };
+  return type;
+}
+
+}  // namespace kalamdb::admin

@@ -1,0 +1,229 @@
+#include "admin/user_statements.h"
+
+#include <fmt/format.h>
+
+#include <boost/json.hpp>
+#include <optional>
+
+#include "admin/user_erasure.h"
+#include "auth/password.h"
+
+namespace kalamdb::admin {
+
+namespace {
+
+Status CheckUserId(std::string_view id) {
+  const std::string_view reason = BadIdReason(id);
+  if (reason.empty()) return {};
+  return InvalidOperation(fmt::format("Invalid user id: {}", reason));
+}
+
+Result<std::string> HashNewPassword(const Deps& deps, std::string_view password) {
+  if (deps.config->auth.enforce_password_complexity) {
+    KDB_RETURN_IF_ERROR(auth::CheckPassword(password, /*complexity=*/true));
+  }
+  return deps.authenticator->HashPassword(password,
+                                          static_cast<int>(deps.config->auth.bcrypt_cost));
+}
+
+// The stored form of an OAuth account's link; the payload names the provider and the subject.
+Result<std::string> OauthData(std::string_view payload) {
+  if (payload.empty())
+    return InvalidSql("OAuth user requires JSON payload with provider and subject");
+  boost::system::error_code error;
+  boost::json::value v = boost::json::parse(payload, error);
+  if (error || !v.is_object()) return InvalidSql("Invalid OAuth JSON: expected an object");
+  const auto text = [&](std::string_view key) -> std::optional<std::string> {
+    const boost::json::value* member = v.as_object().if_contains(key);
+    if (member == nullptr || !member->is_string()) return std::nullopt;
+    return std::string(member->as_string());
+  };
+  const auto provider = text("provider");
+  if (!provider) return InvalidSql("OAuth user requires 'provider' field");
+  const auto subject = text("subject");
+  if (!subject) return InvalidSql("OAuth user requires 'subject' field");
+  return auth::ExternalLink{*provider, *subject}.ToJson();
+}
+
+void Audit(const Deps& deps, const Scope& scope, std::string action, const std::string& target,
+           std::string details) {
+  RecordAudit(deps, MakeAuditEntry(scope, std::move(action), target, std::move(details)),
+              "a user statement");
+}
+
+// What every change of an account needs: admin rights, and system rights over root and system
+// accounts.
+Status CheckMayChange(const Scope& scope, const auth::User& target) {
+  if (target.id == auth::kRootUser && scope.role != Role::kSystem) {
+    return Unauthorized("Only a System role account may change 'root'");
+  }
+  if (target.role == Role::kSystem && scope.role != Role::kSystem) {
+    return Unauthorized("DBA cannot change an account with System role");
+  }
+  return {};
+}
+
+// A stolen token must not be enough to take over the account.
+Status CheckFormerPassword(const Deps& deps, const sql::AlterUser& s) {
+  if (!s.former) {
+    return Unauthorized(
+        "Changing your own password needs the old one: SET PASSWORD '<new>' REPLACE '<old>'");
+  }
+  auth::LoginAttempt attempt;
+  attempt.user = s.user;
+  attempt.password = *s.former;
+  attempt.confirms = true;
+  const auth::LoginResult login = deps.authenticator->Login(attempt);
+  if (login.failure == auth::AuthFailure::kTooMany) {
+    return Unauthorized(
+        fmt::format("Too many wrong passwords; retry in {} seconds", login.wait_seconds));
+  }
+  if (login.failure != auth::AuthFailure::kNone) return Unauthorized("The old password is wrong");
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> CreateUser(const Deps& deps, const Scope& scope, const sql::CreateUser& s) {
+  KDB_RETURN_IF_ERROR(CheckUserId(s.user));
+  if (s.role == Role::kSystem && scope.role != Role::kSystem)
+    return Unauthorized("DBA cannot grant System role");
+  auth::User user;
+  user.id = s.user;
+  user.role = s.role;
+  user.email = s.email;
+  user.created_millis = user.updated_millis = deps.clock->WallMillis();
+  switch (s.auth) {
+    case sql::CreateUser::Auth::kPassword: {
+      user.auth_type = auth::AuthType::kPassword;
+      KDB_ASSIGN_OR_RETURN(user.password_hash, HashNewPassword(deps, s.secret));
+      break;
+    }
+    case sql::CreateUser::Auth::kOauth: {
+      user.auth_type = auth::AuthType::kOauth;
+      KDB_ASSIGN_OR_RETURN(user.auth_data, OauthData(s.secret));
+      break;
+    }
+    case sql::CreateUser::Auth::kInternal:
+      user.auth_type = auth::AuthType::kInternal;
+      break;
+  }
+  KDB_RETURN_IF_ERROR(deps.users->Create(std::move(user)));
+  Audit(deps, scope, "CREATE_USER", s.user, fmt::format("Role: {}", RoleName(s.role)));
+  return fmt::format("User '{}' created", s.user);
+}
+
+Result<std::string> AlterUser(const Deps& deps, const Scope& scope, const sql::AlterUser& s) {
+  using Change = sql::AlterUser::Change;
+  const bool self = s.user == scope.user && !scope.impersonating();
+  const bool own_matter = s.change != Change::kRole && s.change != Change::kStorage;
+  if (!IsAdmin(scope.role) && !(self && own_matter)) {
+    return Unauthorized("ALTER USER requires DBA or System role");
+  }
+  if (s.change == Change::kRole && s.role == Role::kSystem && scope.role != Role::kSystem) {
+    return Unauthorized("DBA cannot grant System role");
+  }
+  if (s.change == Change::kRole && s.user == auth::kRootUser && s.role != Role::kSystem) {
+    return Unauthorized("'root' cannot be demoted");
+  }
+  std::string hash;
+  if (s.change == Change::kPassword && !IsAdmin(scope.role)) {
+    KDB_RETURN_IF_ERROR(CheckFormerPassword(deps, s));
+  }
+  if (s.change == Change::kPassword) {
+    // No login takes an empty password, so the change would lock the account for good.
+    if (s.value.empty()) return InvalidOperation("The password must not be empty");
+    KDB_ASSIGN_OR_RETURN(hash, HashNewPassword(deps, s.value));
+  }
+  std::unique_lock<std::mutex> ddl;
+  if (s.change == Change::kStorage) {
+    ddl = std::unique_lock(deps.sources.catalog->ddl_lock());  // nobody drops it meanwhile
+    KDB_ASSIGN_OR_RETURN(const auto storage, deps.sources.catalog->FindStorage(s.value));
+    if (!storage) return NotFound(fmt::format("Storage '{}' not found", s.value));
+  }
+  const int64_t now = deps.clock->WallMillis();
+  KDB_RETURN_IF_ERROR(deps.users->Change(s.user, [&](auth::User* user) -> Status {
+    if (!self) KDB_RETURN_IF_ERROR(CheckMayChange(scope, *user));
+    switch (s.change) {
+      case Change::kPassword:
+        user->password_hash = hash;
+        user->failed_logins = 0;
+        user->locked_until_millis = 0;
+        break;
+      case Change::kRole:
+        user->role = s.role;
+        break;
+      case Change::kEmail:
+        user->email = s.value;
+        break;
+      case Change::kStorage:
+        user->storage_id = s.value;
+        break;
+      case Change::kLogout:
+        user->LogOutEverywhere();
+        return {};
+    }
+    user->updated_millis = now;
+    return {};
+  }));
+  switch (s.change) {
+    case Change::kPassword:
+      Audit(deps, scope, "ALTER_USER", s.user, "Modification: SetPassword([REDACTED])");
+      break;
+    case Change::kRole:
+      Audit(deps, scope, "ALTER_USER", s.user,
+            fmt::format("Modification: SetRole({})", RoleTitle(s.role)));
+      break;
+    case Change::kEmail:
+      Audit(deps, scope, "ALTER_USER", s.user, "Modification: SetEmail([REDACTED])");
+      break;
+    case Change::kStorage:
+      Audit(deps, scope, "ALTER_USER", s.user,
+            fmt::format("Modification: SetStorage({})", s.value));
+      break;
+    case Change::kLogout:
+      Audit(deps, scope, "ALTER_USER", s.user, "Modification: Logout");
+      break;
+  }
+  return fmt::format("User '{}' updated", s.user);
+}
+
+Result<std::string> DropUser(const Deps& deps, const Scope& scope, const sql::DropUser& s) {
+  if (s.user == auth::kRootUser) return Unauthorized("'root' cannot be dropped");
+  if (s.user == scope.actor) return Unauthorized("An account cannot drop itself");
+  // The account, the job and the audit entry are one commit.
+  catalog::MetaChange with;
+  std::optional<jobs::JobTicket> erasure;
+  if (s.cascade) {
+    KDB_ASSIGN_OR_RETURN(jobs::JobTicket job, deps.jobs->AddTo(&with, ErasureOf(s.user)));
+    erasure.emplace(std::move(job));
+  }
+  deps.audit->AddTo(&with, MakeAuditEntry(scope, "DROP_USER", s.user,
+                                          erasure ? "CASCADE, Cleanup Job: " + erasure->id() : ""));
+  const int64_t now = deps.clock->WallMillis();
+  Status dropped = deps.users->Change(
+      s.user,
+      [&](auth::User* user) -> Status {
+        KDB_RETURN_IF_ERROR(CheckMayChange(scope, *user));
+        user->deleted_millis = user->updated_millis = now;
+        return {};
+      },
+      &with);
+  if (dropped.code() == ErrorCode::kNotFound && s.cascade) {
+    // One that was dropped before can still be erased.
+    KDB_ASSIGN_OR_RETURN(const auth::UserPtr gone, deps.users->Find(s.user));
+    if (gone != nullptr) {
+      KDB_RETURN_IF_ERROR(CheckMayChange(scope, *gone));
+      dropped = deps.executor->Execute(std::move(with));
+    }
+  }
+  if (dropped.code() == ErrorCode::kNotFound && s.if_exists) {
+    return fmt::format("User '{}' does not exist (skipped)", s.user);
+  }
+  KDB_RETURN_IF_ERROR(dropped);
+  if (!erasure) return fmt::format("User '{}' dropped (soft delete)", s.user);
+  return fmt::format("User '{}' dropped; what it owned is being erased. Cleanup job: {}", s.user,
+                     erasure->id());
+}
+
+}  // namespace kalamdb::admin

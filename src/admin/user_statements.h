@@ -1,0 +1,16 @@
+// CREATE, ALTER and DROP USER (docs/sql.md, "Users"). Worker threads only: passwords are hashed
+// here.
+#pragma once
+
+#include <string>
+
+#include "admin/deps.h"
+#include "sql/statement.h"
+
+namespace kalamdb::admin {
+
+Result<std::string> CreateUser(const Deps& deps, const Scope& scope, const sql::CreateUser& s);
+Result<std::string> AlterUser(const Deps& deps, const Scope& scope, const sql::AlterUser& s);
+Result<std::string> DropUser(const Deps& deps, const Scope& scope, const sql::DropUser& s);
+
+}  // namespace kalamdb::admin

@@ -1,0 +1,28 @@
+#include "binder/own_rows.h"
+
+#include <fmt/format.h>
+
+#include "storage/keys.h"
+
+namespace kalamdb::query {
+
+bool NeedsOnlyOwnRows(Role role, const catalog::TableInfo& table) {
+  return !IsTrusted(role) && table.owned();
+}
+
+Status CheckOnlyOwnRows(const storage::HotStore& store, std::string_view user, Role role,
+                        const catalog::TableInfo& table) {
+  if (!NeedsOnlyOwnRows(role, table)) return {};
+  const std::string all = storage::TablePrefix(table.id);
+  const std::string own = storage::OwnerPrefix(table.id, user);
+  storage::Iterator it =
+      store.NewIterator(storage::Family::kRows, all, storage::PrefixEnd(all), nullptr);
+  it.SeekToFirst();
+  if (it.Valid() && it.key().starts_with(own)) it.Seek(storage::PrefixEnd(own));
+  KDB_RETURN_IF_ERROR(it.status());
+  if (!it.Valid()) return {};
+  return PermissionDenied(fmt::format("Others keep rows in {}: changing it takes a service account",
+                                      table.qualified()));
+}
+
+}  // namespace kalamdb::query

@@ -1,0 +1,373 @@
+#include "binder/parameter_types.h"
+
+#include <algorithm>
+
+#include "binder/binder.h"
+#include "expr/functions.h"
+#include "sql/lexer.h"
+
+namespace kalamdb::query {
+
+namespace {
+
+using sql::ExprKind;
+
+constexpr DataType kUnknown{};
+// Nested queries are looked at several times. After so many nodes and columns the rest is TEXT.
+constexpr int64_t kMostSteps = 200'000;
+
+bool IsOneOf(std::string_view name, std::initializer_list<std::string_view> names) {
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+// Whether this argument of the function is a length, a position or the like.
+bool TakesCount(const sql::Expr& call, size_t argument) {
+  const std::string_view function = call.name;
+  if (expr::RegexTakesNumber(function, call.args.size(), argument)) return true;
+  if (IsOneOf(function, {"generate_series", "ntile", "chr", "make_date"})) return true;
+  if (IsOneOf(function, {"substr", "substring"})) return argument > 0;
+  if (function == "split_part") return argument == 2;
+  return argument == 1 && IsOneOf(function, {"left", "right", "repeat", "lpad", "rpad", "round",
+                                             "trunc", "lag", "lead", "nth_value"});
+}
+
+class Inference {
+ public:
+  Inference(const Sources& sources, const std::string& ns, std::vector<DataType>* types)
+      : sources_(sources), ns_(ns), types_(*types) {}
+
+  void Visit(const sql::Select& select, const std::vector<DataType>& written_into = {}) {
+    if (!Spend(1)) return;
+    const size_t scopes = tables_.size();
+    const size_t commons = common_.size();
+    for (const sql::CommonTable& with : select.with) {
+      if (with.query == nullptr) continue;
+      Visit(*with.query);
+      common_.push_back(Columns(with.name, *with.query, with.column_aliases));
+    }
+    if (select.left != nullptr) Visit(*select.left, written_into);
+    if (select.right != nullptr) Visit(*select.right, written_into);
+    for (const sql::TableRefPtr& from : select.from) Enter(from.get());
+    for (const auto& row : select.values) {
+      for (size_t i = 0; i < row.size(); ++i) {
+        Visit(row[i], i < written_into.size() ? written_into[i] : kUnknown);
+      }
+    }
+    for (size_t i = 0; i < select.items.size(); ++i) {
+      Visit(select.items[i].expr, i < written_into.size() ? written_into[i] : kUnknown);
+    }
+    const DataType boolean = DataType::Of(TypeKind::kBoolean);
+    Visit(select.where, boolean);
+    Visit(select.having, boolean);
+    for (const sql::GroupItem& item : select.group_by) {
+      Visit(item.expr);
+      for (const auto& set : item.sets) {
+        for (const sql::ExprPtr& e : set) Visit(e);
+      }
+    }
+    for (const sql::ExprPtr& e : select.distinct_on) Visit(e);
+    for (const sql::OrderItem& item : select.order_by) Visit(item.expr);
+    const DataType bigint = DataType::Of(TypeKind::kBigInt);
+    Visit(select.limit, bigint);
+    Visit(select.offset, bigint);
+    tables_.resize(scopes);
+    common_.resize(commons);
+  }
+
+  void Visit(const sql::Insert& insert) {
+    const Table target = Named(insert.schema, insert.table, "");
+    std::vector<DataType> into;
+    if (insert.columns.empty()) {
+      for (const auto& [name, type] : target.columns) {
+        if (!name.starts_with('_')) into.push_back(type);
+      }
+    }
+    for (const std::string& column : insert.columns) into.push_back(target.Find(column));
+    if (insert.source != nullptr) Visit(*insert.source, into);
+    tables_.push_back(target);
+    if (insert.on_conflict) {
+      Table excluded = target;
+      excluded.name = "excluded";
+      tables_.push_back(std::move(excluded));
+      Visit(insert.on_conflict->set, target);
+      Visit(insert.on_conflict->where);
+    }
+    for (const sql::SelectItem& item : insert.returning) Visit(item.expr);
+  }
+
+  template <typename Change>  // Update or Delete
+  void VisitChange(const Change& change) {
+    tables_.push_back(Named(change.schema, change.table, change.alias));
+    for (const sql::TableRefPtr& from : change.from) Enter(from.get());
+    if constexpr (requires { change.set; }) Visit(change.set, Table(tables_.front()));
+    Visit(change.where, DataType::Of(TypeKind::kBoolean));
+    for (const sql::SelectItem& item : change.returning) Visit(item.expr);
+  }
+
+ private:
+  struct Table {
+    std::string name;
+    std::vector<std::pair<std::string, DataType>> columns;
+    [[nodiscard]] DataType Find(std::string_view column) const {
+      for (const auto& [name, type] : columns) {
+        if (name == column) return type;
+      }
+      return kUnknown;
+    }
+  };
+
+  bool Spend(size_t steps) { return (steps_left_ -= static_cast<int64_t>(steps)) > 0; }
+
+  Table Named(const std::string& schema, const std::string& name, const std::string& alias) {
+    Table table;
+    if (!Spend(1 + common_.size())) return table;
+    table.name = alias.empty() ? name : alias;
+    if (schema.empty()) {
+      for (size_t i = common_.size(); i-- > 0;) {
+        if (common_[i].name != name) continue;
+        if (Spend(common_[i].columns.size())) table.columns = common_[i].columns;
+        return table;
+      }
+    }
+    const Result<TableLookup> found = FindSource(sources_, schema, name, ns_);
+    if (!found.ok()) return table;
+    const SchemaPtr columns =
+        found->table != nullptr ? found->table->schema : found->virtual_table->schema();
+    if (!Spend(columns->size())) return table;
+    for (const Column& c : columns->columns()) table.columns.emplace_back(c.name, c.type);
+    return table;
+  }
+
+  Table Columns(const std::string& name, const sql::Select& select,
+                const std::vector<std::string>& aliases) {
+    Table table;
+    table.name = name;
+    if (!Spend(1 + select.items.size())) return table;
+    const sql::Select* plain = &select;
+    while (plain->left != nullptr) plain = plain->left.get();
+    const size_t scopes = tables_.size();
+    for (const sql::TableRefPtr& from : plain->from) Enter(from.get());
+    for (const sql::SelectItem& item : plain->items) {
+      if (item.expr->kind == ExprKind::kStar) {
+        for (size_t i = scopes; i < tables_.size() && Spend(1 + tables_[i].columns.size()); ++i) {
+          table.columns.insert(table.columns.end(), tables_[i].columns.begin(),
+                               tables_[i].columns.end());
+        }
+        continue;
+      }
+      table.columns.emplace_back(
+          item.alias.empty() ? DefaultColumnName(*item.expr) : sql::FoldCase(item.alias),
+          TypeOf(*item.expr));
+    }
+    tables_.resize(scopes);
+    for (size_t i = 0; i < aliases.size() && i < table.columns.size(); ++i) {
+      table.columns[i].first = aliases[i];
+    }
+    return table;
+  }
+
+  void Enter(const sql::TableRef* ref) {
+    if (ref == nullptr || !Spend(1)) return;
+    switch (ref->kind) {
+      case sql::TableRef::Kind::kTable:
+        tables_.push_back(Named(ref->schema, ref->table, ref->alias));
+        break;
+      case sql::TableRef::Kind::kSubquery:
+      case sql::TableRef::Kind::kValues:
+        if (ref->subquery == nullptr) break;
+        Visit(*ref->subquery);
+        tables_.push_back(Columns(ref->alias, *ref->subquery, ref->column_aliases));
+        break;
+      case sql::TableRef::Kind::kJoin:
+        Enter(ref->left.get());
+        Enter(ref->right.get());
+        Visit(ref->on, DataType::Of(TypeKind::kBoolean));
+        break;
+      case sql::TableRef::Kind::kFunction:
+        Visit(ref->function);
+        break;
+    }
+  }
+
+  void Visit(const std::vector<sql::Assignment>& set, const Table& table) {
+    for (const sql::Assignment& a : set) Visit(a.value, table.Find(a.column));
+  }
+
+  // `expected`: what an expression here has to be, as far as that is known.
+  void Visit(const sql::ExprPtr& e, const DataType& expected = kUnknown) {
+    if (e != nullptr) Visit(*e, expected);
+  }
+
+  void Visit(const sql::Expr& e, const DataType& expected) {
+    if (!Spend(1)) return;
+    switch (e.kind) {
+      case ExprKind::kParam:
+        if (e.number >= 1 && static_cast<size_t>(e.number) <= types_.size()) {
+          DataType& type = types_[static_cast<size_t>(e.number) - 1];
+          if (type.kind == TypeKind::kNull) type = expected;
+        }
+        return;
+      case ExprKind::kCast:
+        return Visit(e.args[0], e.array_depth > 0 ? DataType::ListOf(e.type) : e.type);
+      case ExprKind::kOperator:
+        return VisitOperator(e, expected);
+      case ExprKind::kCall:
+        return VisitCall(e, expected);
+      case ExprKind::kCase: {
+        const DataType when =
+            e.operand != nullptr ? TypeOf(*e.operand) : DataType::Of(TypeKind::kBoolean);
+        Visit(e.operand);
+        for (size_t i = 0; i < e.args.size(); ++i) Visit(e.args[i], i % 2 == 0 ? when : expected);
+        return Visit(e.else_, expected);
+      }
+      case ExprKind::kSubquery:
+        if (e.subquery == nullptr) return;
+        Visit(*e.subquery);
+        if (!e.args.empty()) {
+          const Table rows = Columns("", *e.subquery, {});
+          Visit(e.args[0], rows.columns.empty() ? kUnknown : rows.columns[0].second);
+        }
+        return;
+      case ExprKind::kArray:
+        for (const sql::ExprPtr& arg : e.args) {
+          Visit(arg, expected.kind == TypeKind::kList ? expected.element() : kUnknown);
+        }
+        return;
+      default:
+        for (const sql::ExprPtr& arg : e.args) Visit(arg);
+    }
+  }
+
+  void VisitOperator(const sql::Expr& e, const DataType& expected) {
+    const std::string_view op = e.name;
+    const DataType text = DataType::Of(TypeKind::kText);
+    if (IsOneOf(op, {"and", "or", "not"})) {
+      for (const sql::ExprPtr& arg : e.args) Visit(arg, DataType::Of(TypeKind::kBoolean));
+      return;
+    }
+    if ((op == "any" || op == "all") && e.args.size() == 2) {
+      const DataType element = TypeOf(*e.args[0]);
+      Visit(e.args[1], element.kind == TypeKind::kNull ? kUnknown : DataType::ListOf(element));
+      const DataType list = TypeOf(*e.args[1]);
+      return Visit(e.args[0], list.kind == TypeKind::kList ? list.element() : kUnknown);
+    }
+    if (op.find("like") != std::string_view::npos || op.find('~') != std::string_view::npos ||
+        op.find("similar") != std::string_view::npos || op == "||" || op == "->" || op == "->>") {
+      for (const sql::ExprPtr& arg : e.args) Visit(arg, text);
+      return;
+    }
+    if ((op == "?|" || op == "?&") && e.args.size() == 2) {
+      Visit(e.args[0]);
+      return Visit(e.args[1], DataType::ListOf(text));
+    }
+    // The first operand with a known type sets the type of the others. Otherwise arithmetic uses
+    // `expected`.
+    DataType common;
+    for (const sql::ExprPtr& arg : e.args) {
+      if (arg != nullptr && common.kind == TypeKind::kNull) common = TypeOf(*arg);
+    }
+    const bool computes = IsOneOf(op, {"+", "-", "*", "/", "%", "^"});
+    if (common.kind == TypeKind::kNull && computes) common = expected;
+    for (const sql::ExprPtr& arg : e.args) Visit(arg, common);
+  }
+
+  void VisitCall(const sql::Expr& e, const DataType& expected) {
+    DataType common;
+    if (IsOneOf(e.name, {"coalesce", "nullif", "greatest", "least"})) {
+      for (const sql::ExprPtr& arg : e.args) {
+        if (arg != nullptr && common.kind == TypeKind::kNull) common = TypeOf(*arg);
+      }
+      if (common.kind == TypeKind::kNull) common = expected;
+    }
+    for (size_t i = 0; i < e.args.size(); ++i) {
+      Visit(e.args[i], TakesCount(e, i) ? DataType::Of(TypeKind::kInt) : common);
+    }
+    for (const sql::OrderItem& item : e.order_by) Visit(item.expr);
+    Visit(e.filter, DataType::Of(TypeKind::kBoolean));
+  }
+
+  // As far as the names tell; kNull: not known.
+  DataType TypeOf(const sql::Expr& e) {
+    if (!Spend(1)) return kUnknown;
+    switch (e.kind) {
+      case ExprKind::kLiteral:
+        return DataType::Of(e.value.datum().kind == TypeKind::kText ? TypeKind::kNull
+                                                                    : e.value.datum().kind);
+      case ExprKind::kParam:
+        return e.number >= 1 && static_cast<size_t>(e.number) <= types_.size()
+                   ? types_[static_cast<size_t>(e.number) - 1]
+                   : kUnknown;
+      case ExprKind::kColumn:
+        return TypeOfColumn(e.path);
+      case ExprKind::kCast:
+        return e.array_depth > 0 ? DataType::ListOf(e.type) : e.type;
+      case ExprKind::kCall: {
+        if (e.name == "count") return DataType::Of(TypeKind::kBigInt);
+        if (const std::optional<DataType> fixed = expr::FixedResult(e.name)) return *fixed;
+        if (IsOneOf(e.name,
+                    {"sum", "min", "max", "coalesce", "nullif", "greatest", "least", "abs"}) &&
+            !e.args.empty() && e.args[0] != nullptr) {
+          return TypeOf(*e.args[0]);
+        }
+        return kUnknown;
+      }
+      case ExprKind::kOperator:
+        if (const std::optional<DataType> fixed = expr::FixedResult(e.name)) return *fixed;
+        for (const sql::ExprPtr& arg : e.args) {
+          const DataType type = arg == nullptr ? kUnknown : TypeOf(*arg);
+          if (type.kind != TypeKind::kNull) return type;
+        }
+        return kUnknown;
+      case ExprKind::kSubquery: {
+        if (e.sublink != sql::SubLink::kScalar || e.subquery == nullptr) return kUnknown;
+        const Table rows = Columns("", *e.subquery, {});
+        return rows.columns.empty() ? kUnknown : rows.columns[0].second;
+      }
+      default:
+        return kUnknown;
+    }
+  }
+
+  DataType TypeOfColumn(const std::vector<std::string>& path) {
+    if (path.empty()) return kUnknown;
+    for (size_t i = tables_.size(); i-- > 0;) {
+      const Table& table = tables_[i];
+      if (!Spend(1 + table.columns.size() / 16)) break;
+      if (path.size() > 1 && path[path.size() - 2] != table.name) continue;
+      if (const DataType type = table.Find(path.back()); type.kind != TypeKind::kNull) return type;
+    }
+    return kUnknown;
+  }
+
+  int64_t steps_left_ = kMostSteps;
+  const Sources& sources_;
+  const std::string& ns_;
+  std::vector<DataType>& types_;
+  std::vector<Table> tables_;  // that names may mean, the nearest last
+  std::vector<Table> common_;  // of WITH
+};
+
+}  // namespace
+
+std::vector<DataType> ParameterTypes(const sql::Statement& statement, const Sources& sources,
+                                     const std::string& default_ns, std::vector<DataType> known,
+                                     size_t count) {
+  std::vector<DataType> types = std::move(known);
+  types.resize(std::max(count, types.size()));
+  Inference inference(sources, default_ns, &types);
+  if (const auto* select = std::get_if<sql::SelectPtr>(&statement.body)) {
+    inference.Visit(**select);
+  } else if (const auto* insert = std::get_if<sql::Insert>(&statement.body)) {
+    inference.Visit(*insert);
+  } else if (const auto* update = std::get_if<sql::Update>(&statement.body)) {
+    inference.VisitChange(*update);
+  } else if (const auto* del = std::get_if<sql::Delete>(&statement.body)) {
+    inference.VisitChange(*del);
+  }
+  for (DataType& type : types) {
+    if (type.kind == TypeKind::kNull) type = DataType::Of(TypeKind::kText);
+  }
+  return types;
+}
+
+}  // namespace kalamdb::query

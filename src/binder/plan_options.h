@@ -1,0 +1,37 @@
+// What a statement is planned with, besides its syntax and the catalog.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/work_meter.h"
+#include "sql/dialect.h"
+#include "types/datum.h"
+
+namespace kalamdb::query {
+
+enum class EngineChoice : uint8_t { kAuto, kRowOnly, kAnalyticsOnly };
+
+struct PlanOptions {
+  std::string default_ns = "default";
+  // A plan is valid for other values of the same kinds and places (expr::PlacesOfValue).
+  std::span<const Value> params;
+  uint64_t default_limit = 0;  // limits.default_query_limit, limits.max_query_limit; 0: none
+  uint64_t max_limit = 0;
+  EngineChoice engine = EngineChoice::kAuto;
+  sql::Dialect dialect = sql::Dialect::kKalam;
+  // Whether * stands for the columns that were declared, without _seq and _deleted.
+  bool declared_columns = false;
+  // Types of the columns that the outputs are written into; empty: they are the answer. The rows of
+  // VALUES go to these directly, not by way of the type that the rows have in common.
+  std::vector<DataType> written_into;
+  // What planning may spend; null: no bound. As RunContext::work.
+  WorkMeter* work = nullptr;
+  // The role that will see planning errors. These errors name columns, so a table that this role
+  // may not read is refused first. Each run checks the rights of its own role again.
+  Role reader = Role::kSystem;
+};
+
+}  // namespace kalamdb::query

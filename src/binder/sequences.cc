@@ -1,0 +1,90 @@
+#include "binder/sequences.h"
+
+#include <fmt/format.h>
+
+#include "binder/binder.h"
+#include "binder/own_rows.h"
+#include "shard/counters.h"
+#include "sql/lexer.h"
+#include "sql/names.h"
+#include "sql/parser.h"
+
+namespace kalamdb::query {
+namespace {
+
+// Moving a sequence changes what others can insert into the tables that use it.
+Status CheckOnlyOwnUse(const Sources& sources, const expr::EvalFrame& frame,
+                       const catalog::SequenceInfo& sequence) {
+  Status allowed;
+  KDB_RETURN_IF_ERROR(sources.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+    const auto uses = [&](const catalog::ColumnSequence& its) { return its.IsCopyOf(sequence); };
+    if (std::ranges::any_of(table.sequences, uses)) {
+      allowed = CheckOnlyOwnRows(*sources.store, frame.user, frame.role, table);
+    }
+    return allowed.ok();
+  }));
+  return allowed;
+}
+
+}  // namespace
+
+bool MayUse(const catalog::SequenceInfo& sequence, std::string_view user, Role role,
+            SequenceUse use) {
+  return sequence.created_by == user ||
+         (use == SequenceUse::kTake ? IsTrusted(role) : IsAdmin(role));
+}
+
+Result<catalog::SequenceInfo> FindSequence(const catalog::Catalog& catalog, std::string_view ns,
+                                           std::string_view name, std::string_view user, Role role,
+                                           SequenceUse use) {
+  KDB_ASSIGN_OR_RETURN(auto found, catalog.FindSequence(ns, name));
+  if (found && MayUse(*found, user, role, use)) return std::move(*found);
+  if (!found && IsTrusted(role)) {
+    return NotFound(fmt::format("sequence \"{}.{}\" does not exist", ns, name));
+  }
+  return PermissionDenied(fmt::format("permission denied for sequence {}.{}", ns, name));
+}
+
+Result<catalog::SequenceInfo> Sequences::Find(const expr::EvalFrame& frame, std::string_view text,
+                                              SequenceUse use) const {
+  if (read_only_)
+    return InvalidOperation("a read-only transaction cannot move a sequence",
+                            Reason::kReadOnlyTransaction);
+  // A call may wait for the disk, so each call checks whether the statement must stop.
+  if (frame.work != nullptr && !frame.work->Spend(WorkMeter::kUnitsPerLook)) {
+    return frame.work->status();
+  }
+  KDB_ASSIGN_OR_RETURN(const sql::TableName name, sql::ParseTableName(text, ns_));
+  return FindSequence(*sources_.catalog, name.schema, name.table, frame.user, frame.role, use);
+}
+
+Result<int64_t> Sequences::Next(const expr::EvalFrame& frame, std::string_view name) const {
+  KDB_ASSIGN_OR_RETURN(const auto sequence, Find(frame, name, SequenceUse::kTake));
+  return sources_.counters->Next(sequence, /*may_wait=*/true);
+}
+
+Status Sequences::Set(const expr::EvalFrame& frame, std::string_view name, int64_t value,
+                      bool given) const {
+  KDB_ASSIGN_OR_RETURN(const auto sequence, Find(frame, name, SequenceUse::kChange));
+  if (!IsTrusted(frame.role)) KDB_RETURN_IF_ERROR(CheckOnlyOwnUse(sources_, frame, sequence));
+  return sources_.counters->Set(sequence, value, given);
+}
+
+Result<std::string> Sequences::OwnedBy(const expr::EvalFrame& frame, std::string_view table,
+                                       std::string_view column) const {
+  KDB_ASSIGN_OR_RETURN(const sql::TableName name, sql::ParseTableName(table, ns_));
+  KDB_ASSIGN_OR_RETURN(const auto view, sources_.catalog->FindView(name.schema, name.table));
+  if (view || sql::IsSystemNamespace(name.schema)) return std::string();
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr found,
+                       sources_.catalog->FindTable(name.schema, name.table));
+  KDB_RETURN_IF_ERROR(CheckRead({found, nullptr}, frame.role));
+  const std::optional<size_t> ordinal = found->schema->Find(sql::FoldCase(column));
+  if (!ordinal) {
+    return Status(ErrorCode::kColumnNotFound,
+                  fmt::format("Column '{}' does not exist in {}", column, found->qualified()));
+  }
+  const catalog::ColumnSequence* const its = found->SequenceOf(found->schema->column(*ordinal).id);
+  return its != nullptr && its->owned ? its->sequence.qualified() : std::string();
+}
+
+}  // namespace kalamdb::query

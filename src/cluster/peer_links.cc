@@ -1,0 +1,47 @@
+#include "cluster/peer_links.h"
+
+namespace kalamdb::cluster {
+
+PeerLink* PeerLinks::To(uint64_t id, const std::string& address) {
+  if (const auto known = routes_.find(id);
+      known != routes_.end() && known->second.address == address) {
+    return known->second.link.get();
+  }
+  const Result<client::Endpoint> endpoint = client::ParseServerUrl(address);
+  if (address.empty() || !endpoint.ok()) return nullptr;
+  Close(id);
+  return routes_.emplace(id, Route{address, *endpoint, open_(id, *endpoint)})
+      .first->second.link.get();
+}
+
+PeerLink* PeerLinks::Find(uint64_t id) const {
+  const auto known = routes_.find(id);
+  return known == routes_.end() ? nullptr : known->second.link.get();
+}
+
+void PeerLinks::Overtake(const std::function<std::string()>& heartbeat,
+                         std::chrono::milliseconds pause, int64_t now) {
+  for (auto& [id, route] : routes_) {
+    if (now <= route.bypassed_at + pause.count() || !route.link->IsHeldUp(pause)) continue;
+    if (!route.bypass) route.bypass = open_(id, route.endpoint);
+    route.bypass->Send(heartbeat());
+    route.bypassed_at = now;
+  }
+}
+
+void PeerLinks::Close(uint64_t id) {
+  if (auto route = routes_.extract(id)) {
+    closed_.push_back(std::move(route.mapped().link));
+    closed_.push_back(std::move(route.mapped().bypass));
+  }
+}
+
+void PeerLinks::CloseBypasses() {
+  for (auto& [id, route] : routes_) closed_.push_back(std::move(route.bypass));
+}
+
+void PeerLinks::CloseAll() {
+  while (!routes_.empty()) Close(routes_.begin()->first);
+}
+
+}  // namespace kalamdb::cluster

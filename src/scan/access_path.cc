@@ -1,0 +1,360 @@
+// Which part of a table a predicate needs: one key, some keys, a part of an index, a range of keys
+// or of _seq, or all of it.
+#include <algorithm>
+#include <utility>
+
+#include "scan/index_range.h"
+#include "scan/matching_rows.h"
+#include "scan/scan.h"
+
+namespace kalamdb::query {
+namespace {
+
+using expr::Expr;
+using expr::ExprPtr;
+using expr::Node;
+
+// More keys than this are a scan with a predicate.
+constexpr size_t kMaxKeys = 32 << 10;
+
+// The operand of a cast that loses nothing; null: `e` is something else.
+const Expr* UnderCast(const Expr& e) {
+  if (e.node() != Node::kCast || e.args().empty()) return nullptr;
+  const Expr* const inner = e.args()[0].get();
+  const TypeKind to = e.type().kind, from = inner->type().kind;
+  const bool widens = IsInteger(to) && IsInteger(from) && IntegerBytes(to) >= IntegerBytes(from);
+  return widens || e.type() == inner->type() ? inner : nullptr;
+}
+
+// Whether values of kind `value` have keys that order like the column's own.
+bool SameKeyForm(const DataType& column, const DataType& value) {
+  if (IsInteger(column.kind)) return IsInteger(value.kind);
+  if (IsTextual(column.kind)) return IsTextual(value.kind);
+  if (IsDateTimeKind(column.kind)) return IsDateTimeKind(value.kind);
+  if (IsFloating(column.kind)) return IsFloating(value.kind);
+  if (column.kind == TypeKind::kDecimal) {
+    return value.kind == TypeKind::kDecimal && value.scale == column.scale;
+  }
+  return column.kind == value.kind;
+}
+
+// A bound or key: constant for a run, in the key's form. Anything that differs per evaluation is
+// not.
+bool UsableKey(const DataType& column, const Expr& e) {
+  return !e.uses_columns() && e.deterministic() && SameKeyForm(column, e.type());
+}
+
+struct Comparison {
+  std::string_view op;  // with the column on the left
+  size_t column;        // as Bounds::ordinal
+  ExprPtr value;
+};
+
+std::string_view Mirrored(std::string_view op) {
+  if (op == "<") return ">";
+  if (op == "<=") return ">=";
+  if (op == ">") return "<";
+  if (op == ">=") return "<=";
+  return op;
+}
+
+// What the conjuncts say about one column or one index expression. Index expressions are numbered
+// after the columns.
+struct Bounds {
+  size_t ordinal;
+  ExprPtr equal;  // its only value; null: there may be others
+  ExprPtr lower, upper;
+  bool lower_inclusive = true, upper_inclusive = true;
+
+  void Lower(const ExprPtr& bound, bool inclusive) {
+    if (lower != nullptr) return;
+    lower = bound;
+    lower_inclusive = inclusive;
+  }
+  void Upper(const ExprPtr& bound, bool inclusive) {
+    if (upper != nullptr) return;
+    upper = bound;
+    upper_inclusive = inclusive;
+  }
+  void Add(const Comparison& c) {
+    if (c.op == "=" && equal == nullptr) equal = c.value;
+    if (c.op == "=" || c.op == ">" || c.op == ">=") Lower(c.value, c.op != ">");
+    if (c.op == "=" || c.op == "<" || c.op == "<=") Upper(c.value, c.op != "<");
+  }
+  [[nodiscard]] bool bounded() const { return lower != nullptr || upper != nullptr; }
+  void SetRange(AccessPath* path) const {
+    path->lower = lower;
+    path->upper = upper;
+    path->lower_inclusive = lower_inclusive;
+    path->upper_inclusive = upper_inclusive;
+  }
+};
+
+class PathChooser {
+ public:
+  PathChooser(const catalog::TableInfo& table, bool with_deleted)
+      : table_(table),
+        schema_(*table.schema),
+        pk_(table.kind == TableKind::kStream ? std::nullopt : table.schema->primary_key()),
+        with_deleted_(with_deleted) {
+    for (const catalog::IndexInfo& index : table.indexes) {
+      for (const catalog::IndexTerm& term : index.terms) {
+        // No expression has the empty fingerprint.
+        terms_.push_back(term.expr == nullptr
+                             ? Term{"", nullptr}
+                             : Term{expr::FingerprintOf(*term.expr), &term.expr->type()});
+      }
+    }
+  }
+
+  AccessPath Choose(const ExprPtr& predicate) {
+    Read(predicate);
+    const Bounds* const key = pk_ ? Find(*pk_) : nullptr;
+    AccessPath path;
+    if (key != nullptr && key->equal != nullptr) {
+      path.kind = AccessPath::Kind::kPoint;
+      path.keys.push_back(key->equal);
+      path.exact = conjuncts_.size() == 1;
+      return path;
+    }
+    if (!keys_.empty()) {
+      path.kind = AccessPath::Kind::kKeys;
+      path.keys = std::move(keys_);
+      path.exact = conjuncts_.size() == 1;
+      return path;
+    }
+    const bool ordered = FindIndex(key, &path);
+    const bool one_row = ordered && NamesOneEntry(table_, path);
+    if (!one_row && FindWords(&path)) return path;
+    if (ordered) {
+      path.exact = conjuncts_.size() == path.keys.size() && equalities_ == conjuncts_.size();
+      return path;
+    }
+    const Bounds* const seq = Find(schema_.seq_ordinal());
+    const Bounds* const range = key != nullptr && key->bounded() ? key : seq;
+    if (range == nullptr || !range->bounded()) return path;
+    path.kind = range == key ? AccessPath::Kind::kKeyRange : AccessPath::Kind::kSeqRange;
+    range->SetRange(&path);
+    return path;
+  }
+
+  bool HasAllOf(const ExprPtr& predicate, const catalog::IndexInfo& index) {
+    if (predicate != nullptr) Read(predicate);
+    return HasAll(index);
+  }
+
+ private:
+  void Read(const ExprPtr& predicate) {
+    expr::SplitConjuncts(predicate, &conjuncts_);
+    for (const ExprPtr& conjunct : conjuncts_) Look(*conjunct);
+  }
+
+  // The column or expression that `e` is, perhaps under casts that lose nothing.
+  [[nodiscard]] std::optional<size_t> Subject(const Expr& e) const {
+    for (const Expr* at = &e; at != nullptr && at->uses_columns(); at = UnderCast(*at)) {
+      if (at->node() == Node::kColumn) return at->index();
+      if (terms_.empty()) continue;
+      const std::string fingerprint = expr::FingerprintOf(*at);
+      const auto term = std::find_if(terms_.begin(), terms_.end(),
+                                     [&](const Term& t) { return t.fingerprint == fingerprint; });
+      if (term != terms_.end()) {
+        return schema_.size() + static_cast<size_t>(term - terms_.begin());
+      }
+    }
+    return std::nullopt;
+  }
+  [[nodiscard]] const DataType& TypeOf(size_t subject) const {
+    return subject < schema_.size() ? schema_.column(subject).type
+                                    : *terms_[subject - schema_.size()].type;
+  }
+
+  [[nodiscard]] std::optional<Comparison> AsComparison(const Expr& e) const {
+    if (e.node() != Node::kCall || e.args().size() != 2) return std::nullopt;
+    const std::string_view op = e.name();
+    if (op != "=" && op != "<" && op != "<=" && op != ">" && op != ">=") return std::nullopt;
+    if (const auto left = Subject(*e.args()[0])) return Comparison{op, *left, e.args()[1]};
+    if (const auto right = Subject(*e.args()[1])) {
+      return Comparison{Mirrored(op), *right, e.args()[0]};
+    }
+    return std::nullopt;
+  }
+
+  void Look(const Expr& e) {
+    if (const std::optional<Comparison> c = AsComparison(e)) {
+      if (!UsableKey(TypeOf(c->column), *c->value)) return;
+      Bounds& bounds = Of(c->column);
+      if (c->op == "=" && bounds.equal == nullptr) ++equalities_;
+      bounds.Add(*c);
+      return;
+    }
+    if (e.node() != Node::kCall || e.args().size() < 2) return;
+    if (e.name() == "in" || e.name() == "or") {
+      std::vector<ExprPtr> keys;
+      if (keys_.empty() && AddKeys(e, &keys)) keys_ = std::move(keys);
+      return;
+    }
+    const std::optional<size_t> subject = Subject(*e.args()[0]);
+    if (!subject) return;
+    const DataType& type = TypeOf(*subject);
+    for (size_t i = 1; i < e.args().size(); ++i) {
+      if (!UsableKey(type, *e.args()[i])) return;
+    }
+    if (e.name() == "between" && e.args().size() == 3) {
+      Of(*subject).Lower(e.args()[1], true);
+      Of(*subject).Upper(e.args()[2], true);
+    }
+  }
+
+  // Whether `e` allows listed primary keys only (=, IN, and these joined by OR); appends them.
+  bool AddKeys(const Expr& e, std::vector<ExprPtr>* keys) const {
+    if (e.node() != Node::kCall || !pk_) return false;
+    if (e.name() == "or") {
+      return std::ranges::all_of(e.args(), [&](const ExprPtr& a) { return AddKeys(*a, keys); });
+    }
+    const auto add = [&](const ExprPtr& key) {
+      if (keys->size() == kMaxKeys || !UsableKey(TypeOf(*pk_), *key)) return false;
+      keys->push_back(key);
+      return true;
+    };
+    if (e.name() == "in") {
+      return Subject(*e.args()[0]) == pk_ && std::all_of(e.args().begin() + 1, e.args().end(), add);
+    }
+    const std::optional<Comparison> c = AsComparison(e);
+    return c && c->op == "=" && c->column == pk_ && add(c->value);
+  }
+
+  // Whether every row that the predicate takes is in the index.
+  [[nodiscard]] bool HasAll(const catalog::IndexInfo& index) const {
+    if (index.condition.text.empty()) return true;
+    std::vector<ExprPtr> wanted;
+    expr::SplitConjuncts(index.condition.expr, &wanted);
+    return std::all_of(wanted.begin(), wanted.end(), [this](const ExprPtr& condition) {
+      // A comparison with a value is never true for NULL.
+      if (condition->node() == Node::kCall && condition->name() == "is not null") {
+        const std::optional<size_t> subject = Subject(*condition->args()[0]);
+        const Bounds* const bounds = subject ? Find(*subject) : nullptr;
+        if (bounds != nullptr && bounds->bounded()) return true;
+      }
+      const std::string fingerprint = expr::FingerprintOf(*condition);
+      return std::any_of(conjuncts_.begin(), conjuncts_.end(), [&](const ExprPtr& conjunct) {
+        return expr::FingerprintOf(*conjunct) == fingerprint;
+      });
+    });
+  }
+
+  // The index that narrows the rows down the most: by its number of columns with one value, then by
+  // a range of the next. Behind its columns an index has the primary key.
+  bool FindIndex(const Bounds* key, AccessPath* path) const {
+    if (with_deleted_) return false;  // indexes have no deleted rows
+    size_t best = 0, first_term = schema_.size();
+    for (size_t i = 0; i < table_.indexes.size(); ++i) {
+      const catalog::IndexInfo& index = table_.indexes[i];
+      size_t term = std::exchange(first_term, first_term + index.terms.size());
+      if (!index.orders_rows() || !HasAll(index)) continue;
+      AccessPath found;
+      found.kind = AccessPath::Kind::kIndex;
+      found.index = i;
+      const Bounds* next = nullptr;
+      for (const uint32_t id : index.columns) {
+        const std::optional<size_t> subject = id == 0 ? Same(term++) : schema_.FindById(id);
+        next = subject ? Find(*subject) : nullptr;
+        if (next == nullptr || next->equal == nullptr) break;
+        found.keys.push_back(next->equal);
+        next = nullptr;
+      }
+      const bool whole = found.keys.size() == index.columns.size();
+      if (whole && !index.unique) next = key;
+      const bool ranged = next != nullptr && next->bounded();
+      if (ranged) next->SetRange(&found);
+      const size_t worth = 4 * found.keys.size() + (whole && index.unique ? 2 : 0) + ranged;
+      if (worth <= best) continue;
+      best = worth;
+      *path = std::move(found);
+    }
+    // A range of keys needs no look-up for each row.
+    const bool key_range = key != nullptr && key->bounded();
+    if (best == 0 || (path->keys.empty() && key_range)) {
+      *path = {};
+      return false;
+    }
+    return true;
+  }
+
+  // On any other path each row would have to be stemmed.
+  bool FindWords(AccessPath* path) const {
+    for (size_t i = 0; i < table_.indexes.size() && !with_deleted_; ++i) {
+      const catalog::IndexInfo& index = table_.indexes[i];
+      if (index.method != IndexMethod::kText || !index.readable() || !HasAll(index)) continue;
+      for (const ExprPtr& conjunct : conjuncts_) {
+        ExprPtr query = QueryToMatch(index, *conjunct);
+        if (query == nullptr) continue;
+        *path = {};
+        path->kind = AccessPath::Kind::kWords;
+        path->index = i;
+        path->keys.push_back(std::move(query));
+        return true;
+      }
+    }
+    return false;
+  }
+
+  // Several indexes may use the same expression: the first one stands for all.
+  [[nodiscard]] std::optional<size_t> Same(size_t subject) const {
+    const std::string& fingerprint = terms_[subject - schema_.size()].fingerprint;
+    const auto first = std::find_if(terms_.begin(), terms_.end(),
+                                    [&](const Term& t) { return t.fingerprint == fingerprint; });
+    return schema_.size() + static_cast<size_t>(first - terms_.begin());
+  }
+
+  Bounds& Of(size_t ordinal) {
+    for (Bounds& known : bounds_) {
+      if (known.ordinal == ordinal) return known;
+    }
+    return bounds_.emplace_back(Bounds{ordinal, nullptr, nullptr, nullptr});
+  }
+  [[nodiscard]] const Bounds* Find(size_t ordinal) const {
+    const auto found = std::find_if(bounds_.begin(), bounds_.end(),
+                                    [&](const Bounds& b) { return b.ordinal == ordinal; });
+    return found == bounds_.end() ? nullptr : &*found;
+  }
+
+  const catalog::TableInfo& table_;
+  const Schema& schema_;
+  const std::optional<size_t> pk_;
+  const bool with_deleted_;
+  struct Term {
+    std::string fingerprint;
+    const DataType* type;
+  };
+  std::vector<Term> terms_;  // of all indexes, in their order
+  std::vector<ExprPtr> conjuncts_;
+  std::vector<Bounds> bounds_;
+  std::vector<ExprPtr> keys_;  // the only ones that a conjunct allows
+  size_t equalities_ = 0;      // conjuncts that give a column its value
+};
+
+}  // namespace
+
+AccessPath ChooseAccessPath(const catalog::TableInfo& table, const ExprPtr& predicate,
+                            bool with_deleted) {
+  return predicate == nullptr ? AccessPath() : PathChooser(table, with_deleted).Choose(predicate);
+}
+
+bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,
+                   const ExprPtr& predicate) {
+  return PathChooser(table, false).HasAllOf(predicate, index);
+}
+
+std::vector<size_t> IndexOrder(const catalog::TableInfo& table, const AccessPath& path) {
+  const Schema& schema = *table.schema;
+  const std::vector<uint32_t>& columns = table.indexes[path.index].columns;
+  std::vector<size_t> order;
+  for (size_t i = path.keys.size(); i < columns.size(); ++i) {
+    if (columns[i] == 0) return order;
+    order.push_back(*schema.FindById(columns[i]));
+  }
+  order.push_back(*schema.primary_key());
+  return order;
+}
+
+}  // namespace kalamdb::query

@@ -1,0 +1,114 @@
+#include "scan/index_range.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "catalog/index_key.h"
+#include "scan/visibility.h"
+#include "storage/keys.h"
+
+namespace kalamdb::query {
+
+bool IsComplete(const catalog::IndexInfo& index, const storage::ReadView& view) {
+  return view.snapshot() == nullptr || view.snapshot()->moment().sequence >= index.ready_moment;
+}
+
+Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& table,
+                                                    const AccessPath& path,
+                                                    const RunContext& context,
+                                                    expr::EvalFrame& frame) {
+  const std::optional<storage::RowRange> nothing;
+  const auto evaluate = [&frame](const expr::Expr& e) -> Result<Datum> {
+    const Datum d = e.Eval(frame);
+    if (!frame.error.ok()) return frame.error;
+    return d;
+  };
+  const catalog::IndexInfo& index = table.indexes[path.index];
+  if (!IsComplete(index, context.view)) {
+    if (!context.view.of_transaction()) return Status(ErrorCode::kRetry, "the table got an index");
+    return Status(
+        ErrorCode::kConflict,
+        fmt::format("table {} got an index since the transaction began; retry", table.qualified()));
+  }
+  storage::RowRange range;
+  range.by_index = true;
+  AppendVisiblePrefix(table, context, &range.prefix);
+  AppendVisibleEntries(table, index, context, &range.lower);
+  for (const expr::ExprPtr& key : path.keys) {
+    KDB_ASSIGN_OR_RETURN(const Datum d, evaluate(*key));
+    // Nothing equals NULL, and no row has a value that is too long for the index.
+    if (d.null || !catalog::AppendIndexValue(d, &range.lower).ok()) return nothing;
+  }
+  const std::string first = range.lower;
+  range.upper = storage::PrefixEnd(first);
+  if (path.lower == nullptr && path.upper == nullptr) return std::optional(std::move(range));
+  // Behind its last column the index has the primary key.
+  const bool of_key = path.keys.size() == index.columns.size();
+  if (!of_key) {
+    range.lower.push_back(catalog::kIndexedValue);
+    range.upper = storage::PrefixEnd(range.lower);  // NULL is in no range
+  }
+  // The key of an entry goes on behind the value. A bound without a key form leaves its side open,
+  // and the predicate decides.
+  std::string key;
+  const auto bound = [&](const Datum& d) {
+    key = first;
+    return (of_key ? AppendKey(d, &key) : catalog::AppendIndexValue(d, &key)).ok();
+  };
+  if (path.lower != nullptr) {
+    KDB_ASSIGN_OR_RETURN(const Datum d, evaluate(*path.lower));
+    if (d.null) return nothing;
+    if (bound(d)) range.lower = path.lower_inclusive ? key : storage::PrefixEnd(key);
+  }
+  if (path.upper != nullptr) {
+    KDB_ASSIGN_OR_RETURN(const Datum d, evaluate(*path.upper));
+    if (d.null) return nothing;
+    if (bound(d)) range.upper = path.upper_inclusive ? storage::PrefixEnd(key) : key;
+  }
+  if (range.lower >= range.upper) return nothing;
+  return std::optional(std::move(range));
+}
+
+bool NamesOneEntry(const catalog::TableInfo& table, const AccessPath& path) {
+  const catalog::IndexInfo& index = table.indexes[path.index];
+  return index.unique && path.keys.size() == index.columns.size() && path.lower == nullptr &&
+         path.upper == nullptr;
+}
+
+Result<bool> HasEntry(const Sources& sources, const storage::RowRange& range,
+                      const storage::ReadView& view) {
+  if (view.HasOwnEntry(range.lower, range.upper)) return true;
+  storage::Iterator it =
+      sources.store->NewIterator(storage::Family::kSeqs, range.lower, range.upper, view.snapshot());
+  std::string key;
+  for (it.SeekToFirst(); it.Valid(); it.Next()) {
+    key.assign(range.prefix).append(it.value());
+    if (!view.Replaces(key)) return true;
+  }
+  KDB_RETURN_IF_ERROR(it.status());
+  return false;
+}
+
+Result<bool> LeadsToFew(const Sources& sources, const ScanSpec& scan, const RunContext& context) {
+  constexpr size_t kFew = 4000;
+  Arena arena;
+  expr::EvalFrame frame = MakeFrame(sources, context, &arena);
+  KDB_ASSIGN_OR_RETURN(const std::optional<storage::RowRange> range,
+                       IndexRange(*scan.table, scan.path, context, frame));
+  if (!range) return true;
+  return HasFewerKeys(sources, *range, context.view, kFew);
+}
+
+Result<bool> HasFewerKeys(const Sources& sources, const storage::RowRange& range,
+                          const storage::ReadView& view, size_t than) {
+  storage::Iterator it = sources.store->NewIterator(
+      range.through_seqs() ? storage::Family::kSeqs : storage::Family::kRows, range.lower,
+      range.upper, view.snapshot());
+  size_t keys = 0;
+  for (it.SeekToFirst(); it.Valid() && keys < than; it.Next()) ++keys;
+  KDB_RETURN_IF_ERROR(it.status());
+  return keys < than;
+}
+
+}  // namespace kalamdb::query

@@ -1,0 +1,37 @@
+// The range of an index that an access path reads.
+#pragma once
+
+#include <optional>
+
+#include "binder/context.h"
+#include "expr/expr.h"
+#include "scan/scan.h"
+#include "storage/row_walk.h"
+
+namespace kalamdb::query {
+
+// Whether the index had all its entries at the moment of the view.
+bool IsComplete(const catalog::IndexInfo& index, const storage::ReadView& view);
+
+// The range of a kIndex path; nothing when no row can match. `frame` evaluates the path's values.
+Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& table,
+                                                    const AccessPath& path,
+                                                    const RunContext& context,
+                                                    expr::EvalFrame& frame);
+
+// Whether a kIndex path fixes every column of a unique index. The lower end of its range is then
+// the only entry that there can be, which a point read finds without an iterator.
+bool NamesOneEntry(const catalog::TableInfo& table, const AccessPath& path);
+
+// Whether there is a row in the range, as `view` sees it. Reads no row.
+Result<bool> HasEntry(const Sources& sources, const storage::RowRange& range,
+                      const storage::ReadView& view);
+
+// Whether the path leads to so few rows that it is best to look up each one, hot or cold.
+Result<bool> LeadsToFew(const Sources& sources, const ScanSpec& scan, const RunContext& context);
+
+// Works on any range of rows, and counts no further than necessary.
+Result<bool> HasFewerKeys(const Sources& sources, const storage::RowRange& range,
+                          const storage::ReadView& view, size_t than);
+
+}  // namespace kalamdb::query

@@ -1,0 +1,293 @@
+#include "scan/look_up.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "base/ascii.h"
+#include "binder/expr_binder.h"
+#include "scan/index_range.h"
+
+namespace kalamdb::query {
+
+using expr::ExprPtr;
+
+class LookUpExpr final : public expr::Expr {
+ public:
+  // `outer`: over the row that asks; the scan's predicate has them as $1, $2, ... `unknown`: rows
+  // that make the answer NULL when `scan` finds none.
+  LookUpExpr(Sources sources, ScanSpec scan, std::optional<ScanSpec> unknown,
+             std::vector<ExprPtr> outer)
+      : sources_(std::move(sources)),
+        scan_(std::move(scan)),
+        unknown_(std::move(unknown)),
+        outer_(std::move(outer)) {
+    sources_.catalog = nullptr;  // may be that of a transaction, which this outlives
+    node_ = expr::Node::kLookUp;
+    type_ = DataType::Of(TypeKind::kBoolean);
+    title_ = fmt::format("(row of {})", scan_.table->qualified());
+    name_ = title_;
+    for (const ExprPtr& e : outer_) {
+      uses_columns_ = uses_columns_ || e->uses_columns();
+      size_ += e->size();
+      depth_ = std::max(depth_, e->depth() + 1);
+    }
+  }
+
+  [[nodiscard]] const std::vector<ExprPtr>& outer() const { return outer_; }
+
+  Datum Eval(expr::EvalFrame& frame) const override {
+    auto* const run = static_cast<LookUpContext*>(frame.context);
+    if (run == nullptr) {
+      frame.Fail(InternalError("a look-up outside of a run"));
+      return Datum::Null(TypeKind::kBoolean);
+    }
+    std::vector<Value> values;
+    values.reserve(outer_.size());
+    for (const ExprPtr& e : outer_) {
+      const Datum d = e->Eval(frame);
+      if (!frame.error.ok()) return Datum::Null(TypeKind::kBoolean);
+      values.emplace_back(d);
+    }
+    LookUpContext::Answer& last = LastOf(run);
+    const auto same = [](const Value& a, const Value& b) {
+      return SameValue(a.datum(), b.datum());
+    };
+    if (last.look_up == this &&
+        std::equal(values.begin(), values.end(), last.values.begin(), last.values.end(), same)) {
+      return last.result;
+    }
+    Result<bool> found = Find(scan_, run->context_, values, frame.work);
+    Datum result = Datum::Bool(found.ok() && *found);
+    if (found.ok() && !*found && unknown_) {
+      found = Find(*unknown_, run->context_, values, frame.work);
+      if (found.ok() && *found) result = Datum::Null(TypeKind::kBoolean);
+    }
+    if (!found.ok()) {
+      last.look_up = nullptr;
+      frame.Fail(found.status());
+      return Datum::Null(TypeKind::kBoolean);
+    }
+    last = {this, std::move(values), result};
+    return result;
+  }
+
+ private:
+  LookUpContext::Answer& LastOf(LookUpContext* run) const {
+    for (LookUpContext::Answer& answer : run->last_) {
+      if (answer.look_up == this) return answer;
+    }
+    return run->last_.emplace_back(
+        LookUpContext::Answer{nullptr, {}, Datum::Null(TypeKind::kBoolean)});
+  }
+
+  Result<bool> Find(const ScanSpec& scan, const RunContext& context, std::span<const Value> values,
+                    WorkMeter* work) const {
+    RunContext inner = context;
+    inner.role = Role::kSystem;
+    inner.params = values;
+    inner.work = work;
+    if (scan.path.kind == AccessPath::Kind::kIndex && scan.path.exact) {
+      Arena arena;
+      expr::EvalFrame frame = MakeFrame(sources_, inner, &arena);
+      KDB_ASSIGN_OR_RETURN(const std::optional<storage::RowRange> range,
+                           IndexRange(*scan.table, scan.path, inner, frame));
+      if (!range) return false;
+      std::string key;
+      return NamesOneEntry(*scan.table, scan.path)
+                 ? inner.view.FindByEntry(range->lower, range->prefix, &key)
+                 : HasEntry(sources_, *range, inner.view);
+    }
+    bool found = false;
+    KDB_RETURN_IF_ERROR(
+        Scan(sources_, scan, inner, [&found](std::string_view, const StoredRow&) -> Result<bool> {
+          found = true;
+          return false;
+        }));
+    return found;
+  }
+
+  Sources sources_;
+  const ScanSpec scan_;
+  const std::optional<ScanSpec> unknown_;
+  const std::vector<ExprPtr> outer_;
+  std::string title_;
+};
+
+void AppendColumns(const expr::Expr& e, std::vector<size_t>* ordinals) {
+  if (e.node() == expr::Node::kColumn) ordinals->push_back(e.index());
+  for (const ExprPtr& arg : e.args()) AppendColumns(*arg, ordinals);
+  if (e.node() != expr::Node::kLookUp) return;
+  for (const ExprPtr& outer : static_cast<const LookUpExpr&>(e).outer()) {
+    AppendColumns(*outer, ordinals);
+  }
+}
+
+namespace {
+
+Status Refuse(std::string_view what) {
+  return InvalidSql(fmt::format(
+      "A look-up is EXISTS (SELECT ... FROM t WHERE ...) or x IN (SELECT c FROM t WHERE ...): {}",
+      what));
+}
+
+Status CheckShape(const sql::Select& s, bool in) {
+  const bool plain = s.with.empty() && s.set_op == sql::SetOp::kNone && s.values.empty() &&
+                     !s.distinct && s.distinct_on.empty() && s.group_by.empty() &&
+                     s.having == nullptr && s.windows.empty() && s.limit == nullptr &&
+                     s.offset == nullptr;
+  if (!plain) return Refuse("not with grouping, LIMIT, WITH or set operations");
+  if (s.from.size() != 1 || s.from[0]->kind != sql::TableRef::Kind::kTable ||
+      !s.from[0]->column_aliases.empty()) {
+    return Refuse("from one table");
+  }
+  if (in && (s.items.size() != 1 || s.items[0].expr->kind == sql::ExprKind::kStar)) {
+    return Refuse("of one column");
+  }
+  return {};
+}
+
+// Turns names in the inner query that belong only to the outer row into parameters.
+class OuterNames final : public OuterBinder {
+ public:
+  // `inner`: what the inner query calls its table.
+  OuterNames(const BindScope& outer, std::string_view inner)
+      : outer_(outer), inner_(AsciiLower(inner)) {
+    outer_.outer = nullptr;
+  }
+
+  Result<ExprPtr> BindSubquery(const sql::Expr&, const BindScope&) override {
+    return Refuse("not within another");
+  }
+  Result<ExprPtr> BindOuterColumn(const sql::Expr& ast) override {
+    Result<ExprPtr> column = ExprBinder(outer_).Bind(ast);
+    if (column.code() == ErrorCode::kColumnNotFound) return ExprPtr();
+    if (!column.ok()) return column;
+    const size_t parts = ast.path.size();
+    if (parts == 1 || AsciiLower(ast.path[parts - 2]) == inner_) {
+      ambiguous.push_back(AsciiLower(ast.path.back()));
+    }
+    return Add(column.Take());
+  }
+  // The parameter that stands for an expression over the outer row.
+  ExprPtr Add(ExprPtr e) {
+    const DataType type = e->type();
+    values.push_back(std::move(e));
+    return expr::MakeParam(values.size() - 1, type);
+  }
+
+  std::vector<ExprPtr> values;
+  std::vector<std::string> ambiguous;  // a column of that name in the inner table would go first
+
+ private:
+  BindScope outer_;
+  const std::string inner_;
+};
+
+Result<ExprPtr> Both(ExprPtr a, ExprPtr b) {
+  if (a == nullptr) return b;
+  std::vector<ExprPtr> both{std::move(a), std::move(b)};
+  return expr::MakeCall("and", std::move(both));
+}
+
+// Matches the rows for which the comparison is unknown: the value or the column is NULL.
+Result<ExprPtr> Unknown(ExprPtr column, ExprPtr value) {
+  KDB_ASSIGN_OR_RETURN(ExprPtr missing, expr::MakeCall("is null", {std::move(column)}));
+  KDB_ASSIGN_OR_RETURN(ExprPtr unasked, expr::MakeCall("is null", {std::move(value)}));
+  return expr::MakeCall("or", {std::move(missing), std::move(unasked)});
+}
+
+// The id of the column that `predicate` compares with CURRENT_USER().
+std::optional<uint32_t> UserColumn(const Schema& schema, const ExprPtr& predicate) {
+  std::vector<ExprPtr> conjuncts;
+  if (predicate != nullptr) expr::SplitConjuncts(predicate, &conjuncts);
+  for (const ExprPtr& c : conjuncts) {
+    if (c->node() != expr::Node::kCall || c->name() != "=" || c->args().size() != 2) continue;
+    for (const size_t side : {0, 1}) {
+      const expr::Expr& column = *c->args()[side];
+      const expr::Expr& user = *c->args()[1 - side];
+      if (column.node() == expr::Node::kColumn && user.node() == expr::Node::kCall &&
+          user.name().find("current_user") != std::string_view::npos &&
+          column.type().kind == TypeKind::kText) {
+        return schema.column(column.index()).id;
+      }
+    }
+  }
+  return std::nullopt;
+}
+
+// The operands of ANDs and ORs.
+void AppendDeciding(const sql::Expr& e, std::vector<const sql::Expr*>* deciding) {
+  if (e.kind != sql::ExprKind::kOperator || (e.name != "and" && e.name != "or")) {
+    deciding->push_back(&e);
+    return;
+  }
+  for (const sql::ExprPtr& operand : e.args) AppendDeciding(*operand, deciding);
+}
+
+}  // namespace
+
+void LookUpBinder::CountNullAsFalse(const sql::Expr& condition) {
+  null_is_false_.clear();
+  AppendDeciding(condition, &null_is_false_);
+}
+
+Result<ExprPtr> LookUpBinder::BindSubquery(const sql::Expr& ast, const BindScope& scope) {
+  const bool in = ast.sublink == sql::SubLink::kAny && ast.name == "=";
+  if (!in && ast.sublink != sql::SubLink::kExists) return Refuse("no other subquery");
+  const sql::Select& select = *ast.subquery;
+  KDB_RETURN_IF_ERROR(CheckShape(select, in));
+  const sql::TableRef& from = *select.from[0];
+  KDB_ASSIGN_OR_RETURN(TableLookup found,
+                       FindSource(sources_, from.schema, from.table, ns_).At(from.location));
+  if (found.table == nullptr || found.table->kind != TableKind::kShared) {
+    return Refuse("from a SHARED table");
+  }
+  ScanSpec scan;
+  scan.table = found.table;
+  OuterNames names(scope, from.alias.empty() ? from.table : from.alias);
+  BindScope inner;
+  inner.schema = found.table->schema.get();
+  inner.ns = found.table->ns;
+  inner.table = from.table;
+  inner.alias = from.alias;
+  inner.work = scope.work;
+  inner.outer = &names;
+  if (select.where != nullptr) {
+    KDB_ASSIGN_OR_RETURN(scan.predicate, ExprBinder(inner).Bind(*select.where));
+  }
+  std::optional<ScanSpec> unknown;
+  if (in) {
+    KDB_ASSIGN_OR_RETURN(ExprPtr test, ExprBinder(scope).Bind(*ast.args[0]));
+    KDB_ASSIGN_OR_RETURN(ExprPtr column, ExprBinder(inner).Bind(*select.items[0].expr));
+    const ExprPtr value = names.Add(std::move(test));
+    if (std::find(null_is_false_.begin(), null_is_false_.end(), &ast) == null_is_false_.end()) {
+      unknown = scan;
+      KDB_ASSIGN_OR_RETURN(ExprPtr nobody_knows, Unknown(column, value));
+      KDB_ASSIGN_OR_RETURN(unknown->predicate, Both(scan.predicate, std::move(nobody_knows)));
+      unknown->path = ChooseAccessPath(*scan.table, unknown->predicate, false);
+    }
+    KDB_ASSIGN_OR_RETURN(ExprPtr equal, expr::MakeCall("=", {std::move(column), value}));
+    KDB_ASSIGN_OR_RETURN(scan.predicate, Both(std::move(scan.predicate), std::move(equal)));
+  }
+  scan.path = ChooseAccessPath(*scan.table, scan.predicate, false);
+  if (scan.path.kind == AccessPath::Kind::kOwner || scan.path.kind == AccessPath::Kind::kSeqRange) {
+    unindexed_.push_back(scan.table->qualified());
+  }
+  tables_.push_back({scan.table, UserColumn(*scan.table->schema, scan.predicate)});
+  LookUpNames& meant = names_.emplace_back();
+  meant.table = scan.table->id;
+  meant.outer = std::move(names.ambiguous);
+  std::vector<size_t> read;
+  if (scan.predicate != nullptr) AppendColumns(*scan.predicate, &read);
+  for (const size_t ordinal : std::set<size_t>(read.begin(), read.end())) {
+    meant.inner.push_back(scan.table->schema->column(ordinal));
+  }
+  return ExprPtr(std::make_shared<LookUpExpr>(sources_, std::move(scan), std::move(unknown),
+                                              std::move(names.values)));
+}
+
+}  // namespace kalamdb::query

@@ -1,0 +1,94 @@
+// The one way to read rows of a table: adds the owner, hides tombstones and expired STREAM rows,
+// translates rows of older schema versions to the current one, and picks the access path that a
+// predicate allows.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "binder/context.h"
+#include "catalog/stored_row.h"
+#include "expr/expr.h"
+
+namespace kalamdb::query {
+
+using catalog::StoredRow;
+
+// How rows are found. Derived once from a predicate; keys are evaluated per run.
+struct AccessPath {
+  enum class Kind : uint8_t {
+    kPoint,
+    kKeys,
+    kKeyRange,
+    kIndex,
+    kWords,  // by a full-text index, in the order of keys or of its numbers, unless ranked
+    kSeqRange,
+    kOwner
+  } kind = Kind::kOwner;
+  // kPoint: one, kKeys: several; kIndex: the values of its first columns; kWords: the query.
+  std::vector<expr::ExprPtr> keys;
+  // The bounds of kKeyRange and kSeqRange; for kIndex, of the column after those of `keys`. Null:
+  // open.
+  expr::ExprPtr lower, upper;
+  bool lower_inclusive = true, upper_inclusive = true;
+  bool exact = false;  // kPoint, kKeys, kIndex: the predicate says nothing more than the path
+  size_t index = 0;    // kIndex, kWords: of TableInfo::indexes
+};
+// `with_deleted`: the scan is to see deleted rows.
+AccessPath ChooseAccessPath(const catalog::TableInfo& table, const expr::ExprPtr& predicate,
+                            bool with_deleted);
+
+// Whether the index has every row that the predicate accepts. A null predicate accepts all rows.
+bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,
+                   const expr::ExprPtr& predicate);
+
+struct Ranking;
+
+struct ScanSpec {
+  catalog::TablePtr table;
+  AccessPath path;
+  expr::ExprPtr predicate;  // null: all; evaluated on every row that the path yields
+  bool include_deleted = false;
+  bool by_key = false;   // kWords: in key order, also where the index numbers its rows
+  bool by_seq = false;   // in _seq order instead of key order (kOwner; kSeqRange always is)
+  bool reverse = false;  // not for kPoint, kKeys and kWords
+  RowAction action = RowAction::kSelect;  // what is to be done to the rows
+  // Not null: only the first rows of an order are needed, and they may come unsorted (ranking.h).
+  std::shared_ptr<const Ranking> ranking;
+
+  // Whether the scan fetches its rows by their keys. It then gains nothing from DuckDB, even if the
+  // rows are cold.
+  [[nodiscard]] bool FetchesByKey() const {
+    return ranking != nullptr || path.kind == AccessPath::Kind::kPoint ||
+           path.kind == AccessPath::Kind::kKeys || path.kind == AccessPath::Kind::kWords;
+  }
+};
+
+// The columns that order the rows of an index path: those after the columns with a fixed value,
+// then the primary key. The list ends at the first expression.
+std::vector<size_t> IndexOrder(const catalog::TableInfo& table, const AccessPath& path);
+
+// `visit` gets each matching row; false stops. The order is that of the scan's path.
+// `key`: the primary key part of the storage key (STREAM: its 8 bytes of _seq).
+// Errors: those of evaluation, and those of context.work, which is charged for each row read.
+using RowVisitor = std::function<Result<bool>(std::string_view key, const StoredRow& row)>;
+Status Scan(const Sources& sources, const ScanSpec& spec, const RunContext& context,
+            const RowVisitor& visit);
+
+// Call it after a run has deleted rows. If they are many, it seeks the first remaining row, so that
+// the next reader need not walk over all of them (storage/dead_ranges.h).
+void RecordDeadRange(const Sources& sources, const catalog::TablePtr& table,
+                     const RunContext& context, size_t deleted);
+
+// Visits the newest version of every live row of a table, of all owners. Use it for DDL, never for
+// an answer. Skips rows that were written by a table version newer than `table`.
+Status ScanAllOwners(const storage::ReadView& rows, const catalog::TableInfo& table,
+                     const StopToken& stop, const RowVisitor& visit);
+
+// The frame that a statement's expressions run in. `context` and `arena` outlive it.
+expr::EvalFrame MakeFrame(const Sources& sources, const RunContext& context, Arena* arena);
+
+}  // namespace kalamdb::query

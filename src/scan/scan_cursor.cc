@@ -1,0 +1,287 @@
+// Walks rows of one owner by key, by key range or by _seq, on the snapshot of the run.
+#include "scan/scan_cursor.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/snowflake.h"
+#include "scan/index_range.h"
+#include "scan/matching_rows.h"
+#include "types/row_codec.h"
+
+namespace kalamdb::query {
+
+using storage::Family;
+
+ScanCursor::ScanCursor(const Sources& sources, const ScanSpec& spec, const RunContext& context)
+    : sources_(&sources),
+      spec_(&spec),
+      own_work_(StopOf(sources, context)),
+      context_(context),
+      row_(*spec.table),
+      frame_(MakeFrame(sources, context_, &arena_)),
+      visibility_(*spec.table, context, spec.include_deleted) {
+  if (context_.work == nullptr) frame_.work = context_.work = &own_work_;
+  if (PoliciesApply(*spec.table, context.role)) {
+    gate_ = std::make_unique<RowGate>(sources, *spec.table, context_);
+  }
+  AppendVisiblePrefix(*spec.table, context, &prefix_);
+}
+
+Result<bool> ScanCursor::Next() {
+  if (!started_) {
+    started_ = true;
+    KDB_RETURN_IF_ERROR(Start());
+  }
+  if (nothing_) return false;
+  if (ranked_ != nullptr) return NextRanked();
+  return by_key_ ? NextKey() : NextInOrder();
+}
+
+Status ScanCursor::Start() {
+  KDB_RETURN_IF_ERROR(FoldPredicate());
+  if (nothing_) return Status::Ok();
+  const AccessPath& path = spec_->path;
+  const bool stream = spec_->table->kind == TableKind::kStream;
+  switch (path.kind) {
+    case AccessPath::Kind::kPoint:
+    case AccessPath::Kind::kKeys:
+      return StartKeys();
+    case AccessPath::Kind::kKeyRange:
+      return StartRange(Family::kRows, path.lower, path.upper, false);
+    case AccessPath::Kind::kIndex:
+      return StartIndex();
+    case AccessPath::Kind::kSeqRange:
+      return StartRange(stream ? Family::kRows : Family::kSeqs, path.lower, path.upper, true);
+    case AccessPath::Kind::kWords:
+    case AccessPath::Kind::kOwner:
+      return StartRange(spec_->by_seq && !stream ? Family::kSeqs : Family::kRows, nullptr, nullptr,
+                        false);
+  }
+  return InternalError("unknown access path");
+}
+
+Status ScanCursor::FoldPredicate() {
+  if (spec_->predicate == nullptr || (spec_->path.exact && spec_->ranking == nullptr)) return {};
+  KDB_ASSIGN_OR_RETURN(predicate_, expr::Fold(spec_->predicate, frame_, false));
+  units_per_row_ += predicate_->size() * expr::kUnitsPerNode;
+  if (predicate_->node() == expr::Node::kConstant) {
+    nothing_ = !expr::EvalPredicate(*predicate_, frame_);
+    if (!frame_.error.ok()) return frame_.error;
+    predicate_ = nullptr;
+  }
+  return Status::Ok();
+}
+
+Result<Datum> ScanCursor::Evaluate(const expr::Expr& key) {
+  Datum d = key.Eval(frame_);
+  if (!frame_.error.ok()) return frame_.error;
+  return d;
+}
+
+Status ScanCursor::StartKeys() {
+  by_key_ = true;
+  for (const expr::ExprPtr& expr : spec_->path.keys) {
+    KDB_ASSIGN_OR_RETURN(Datum d, Evaluate(*expr));
+    if (d.null) continue;
+    std::string key = prefix_;
+    // What cannot be a key (NaN, too long) equals no key.
+    if (!AppendKey(d, &key).ok()) continue;
+    keys_.push_back(std::move(key));
+  }
+  std::sort(keys_.begin(), keys_.end());
+  keys_.erase(std::unique(keys_.begin(), keys_.end()), keys_.end());
+  if (spec_->reverse) std::reverse(keys_.begin(), keys_.end());
+  return Status::Ok();
+}
+
+Status ScanCursor::Bound(const expr::Expr& bound, bool seq, std::string* out, bool* empty) {
+  KDB_ASSIGN_OR_RETURN(Datum d, Evaluate(bound));
+  if (d.null) {
+    *empty = true;
+    return Status::Ok();
+  }
+  std::string key = prefix_;
+  if (seq) {
+    // No _seq is negative, and a negative bound must not wrap around.
+    storage::AppendSeqKey(&key, std::max<int64_t>(d.i, 0));
+  } else if (!AppendKey(d, &key).ok()) {
+    return Status::Ok();  // no key: leave this side open, the predicate decides
+  }
+  *out = std::move(key);
+  return Status::Ok();
+}
+
+Status ScanCursor::StartRange(Family family, const expr::ExprPtr& lower, const expr::ExprPtr& upper,
+                              bool seq_bounds) {
+  std::string from = prefix_;
+  std::string to = storage::PrefixEnd(prefix_);
+  if (lower != nullptr) {
+    std::string bound;
+    KDB_RETURN_IF_ERROR(Bound(*lower, seq_bounds, &bound, &nothing_));
+    if (!bound.empty()) {
+      // No key is a prefix of another, so that this skips the bound's own row and nothing else.
+      if (!spec_->path.lower_inclusive) bound.push_back('\0');
+      from = std::move(bound);
+    }
+  }
+  if (upper != nullptr && !nothing_) {
+    std::string bound;
+    KDB_RETURN_IF_ERROR(Bound(*upper, seq_bounds, &bound, &nothing_));
+    if (!bound.empty()) {
+      // The first key behind it. A negative _seq bound was raised to 0, where no row is.
+      if (spec_->path.upper_inclusive) bound.push_back('\0');
+      to = std::move(bound);
+    }
+  }
+  // Expired rows lie below the first that is visible.
+  if (spec_->table->kind == TableKind::kStream && visibility_.oldest_seq() > 0) {
+    std::string oldest = prefix_;
+    storage::AppendSeqKey(&oldest, visibility_.oldest_seq());
+    from = std::max(from, oldest);
+  }
+  if (nothing_ || (!to.empty() && from >= to)) {
+    nothing_ = true;
+    return Status::Ok();
+  }
+  storage::RowRange range;
+  range.prefix = prefix_;
+  range.lower = std::move(from);
+  range.upper = std::move(to);
+  range.by_seq = family == Family::kSeqs;
+  range.reverse = spec_->reverse;
+  range.with_tombstones = spec_->include_deleted;
+  return StartWalk(std::move(range));
+}
+
+Status ScanCursor::StartIndex() {
+  KDB_ASSIGN_OR_RETURN(std::optional<storage::RowRange> range,
+                       IndexRange(*spec_->table, spec_->path, context_, frame_));
+  nothing_ = !range;
+  if (nothing_) return {};
+  if (NamesOneEntry(*spec_->table, spec_->path)) {
+    by_key_ = true;
+    context_.view = context_.view.Fixed();  // the entry and its row are of one moment
+    KDB_ASSIGN_OR_RETURN(const bool found, context_.view.FindByEntry(range->lower, prefix_, &value_,
+                                                                     storage::Keep::kYes));
+    if (found) keys_.push_back(prefix_ + value_);
+    return {};
+  }
+  range->reverse = spec_->reverse;
+  return StartWalk(std::move(*range));
+}
+
+Status ScanCursor::StartWalk(storage::RowRange range) {
+  const bool words = spec_->path.kind == AccessPath::Kind::kWords;
+  if (spec_->ranking != nullptr || words) {
+    context_.view = context_.view.Fixed();
+    std::unique_ptr<RankedKeys> keys;
+    KDB_ASSIGN_OR_RETURN(keys, words ? StartMatchingRows(*sources_, *spec_, context_)
+                                     : StartRanking(*sources_, *spec_, range, context_));
+    if (keys != nullptr) {
+      ranked_ = std::make_unique<Ranked>(Ranked{std::move(keys), std::move(range)});
+      return {};
+    }
+  }
+  walk_.emplace(context_.view, std::move(range), frame_.work);
+  return {};
+}
+
+Result<bool> ScanCursor::NextRanked() {
+  while (!walk_) {
+    KDB_ASSIGN_OR_RETURN(const bool found, NextKey());
+    if (found) {
+      KDB_RETURN_IF_ERROR(ranked_->keys->Accept(row_));
+      return true;
+    }
+    keys_.clear();
+    next_key_ = 0;
+    KDB_ASSIGN_OR_RETURN(const RankedKeys::Step step, ranked_->keys->Next(&keys_));
+    if (step == RankedKeys::Step::kDone) return false;
+    if (step == RankedKeys::Step::kGaveUp) {
+      walk_.emplace(context_.view, std::move(ranked_->range), frame_.work);
+    }
+  }
+  while (true) {
+    KDB_ASSIGN_OR_RETURN(const bool found, NextInOrder());
+    if (!found || !ranked_->keys->Gave(prefix_ + std::string(key_), row_.view().seq()))
+      return found;
+  }
+}
+
+Result<bool> ScanCursor::Accept(std::string_view encoded) {
+  if (!frame_.Spend(units_per_row_ + encoded.size())) return frame_.error;
+  KDB_RETURN_IF_ERROR(row_.Set(encoded));
+  const RowView& view = row_.view();
+  if (!visibility_.Sees(view)) return false;
+  // Before anything that the client wrote looks at the row.
+  if (gate_ != nullptr) {
+    KDB_ASSIGN_OR_RETURN(const bool seen, gate_->Sees(spec_->action, row_));
+    if (!seen) return false;
+  }
+  if (predicate_ == nullptr) return true;
+  if (arena_.bytes() > 0) arena_.Reset();
+  frame_.row = &row_;
+  const bool matches = expr::EvalPredicate(*predicate_, frame_);
+  if (!frame_.error.ok()) return frame_.error;
+  return matches;
+}
+
+Result<bool> ScanCursor::NextKey() {
+  while (true) {
+    const std::string* key = nullptr;
+    std::string_view row;
+    if (next_together_ < together_.size()) {
+      const storage::ColdRow& read = together_[next_together_++];
+      key = &read.key;
+      row = read.row;
+    } else {
+      if (next_key_ == keys_.size()) return false;
+      key = &keys_[next_key_++];
+      const bool one_row = by_key_ && keys_.size() == 1;
+      const storage::Keep keep = one_row ? storage::Keep::kYes : storage::Keep::kNo;
+      KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(*key, &value_, keep));
+      if (!found && spec_->path.kind == AccessPath::Kind::kIndex) {
+        return Corruption("a row named by an index is missing");
+      }
+      if (!found) continue;
+      if (IsColdHeader(value_)) {
+        KDB_RETURN_IF_ERROR(ReadTogether(*key));
+        continue;
+      }
+      row = value_;
+    }
+    KDB_ASSIGN_OR_RETURN(const bool seen, Accept(row));
+    if (!seen) continue;
+    key_ = std::string_view(*key).substr(prefix_.size());
+    return true;
+  }
+}
+
+Status ScanCursor::ReadTogether(const std::string& first) {
+  constexpr size_t kTogether = 256;
+  together_.clear();
+  next_together_ = 0;
+  together_.push_back({first, std::move(value_)});
+  while (together_.size() < kTogether && next_key_ < keys_.size()) {
+    const std::string& key = keys_[next_key_++];
+    KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(key, &value_));
+    if (found) together_.push_back({key, std::move(value_)});
+  }
+  return context_.view.Complete(together_, frame_.work);
+}
+
+Result<bool> ScanCursor::NextInOrder() {
+  while (true) {
+    KDB_ASSIGN_OR_RETURN(const bool found, walk_->Next());
+    if (!found) return false;
+    KDB_ASSIGN_OR_RETURN(const bool seen, Accept(walk_->row()));
+    if (!seen) continue;
+    key_ = walk_->key();
+    return true;
+  }
+}
+
+}  // namespace kalamdb::query

@@ -1,0 +1,89 @@
+// A pull-based scan: the rows that Scan pushes to its visitor, for callers that cannot take
+// callbacks (the analytical engine asks for a chunk at a time). Owner, tombstones and expiry are
+// handled here for both.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "scan/ranking.h"
+#include "scan/row_rules.h"
+#include "scan/scan.h"
+#include "scan/visibility.h"
+#include "storage/read_view.h"
+
+namespace kalamdb::query {
+
+// Not shared between threads; may move between them from call to call. `sources`, `spec` and
+// whatever `context` points at outlive it.
+class ScanCursor {
+ public:
+  ScanCursor(const Sources& sources, const ScanSpec& spec, const RunContext& context);
+
+  ScanCursor(const ScanCursor&) = delete;
+  ScanCursor& operator=(const ScanCursor&) = delete;
+
+  // Moves to the next matching row; false at the end. Errors: evaluation, storage, what
+  // context.work or the token reports. Not to be called again after an error or the end.
+  Result<bool> Next();
+  // Valid until the next call of Next.
+  [[nodiscard]] const StoredRow& row() const { return row_; }
+  // The primary key part of the storage key; STREAM tables: the 8 bytes of _seq.
+  [[nodiscard]] std::string_view key() const { return key_; }
+
+ private:
+  Status Start();
+  Status FoldPredicate();
+  Status StartKeys();
+  Status StartIndex();
+  Status StartRange(storage::Family family, const expr::ExprPtr& lower, const expr::ExprPtr& upper,
+                    bool seq_bounds);
+  // Encodes the bound as the key bytes after the owner's prefix. A NULL bound matches nothing.
+  Status Bound(const expr::Expr& bound, bool seq, std::string* out, bool* empty);
+  Result<Datum> Evaluate(const expr::Expr& key);
+  // Begins to read the range, or the ranked rows in it.
+  Status StartWalk(storage::RowRange range);
+  Result<bool> NextRanked();
+  Result<bool> NextKey();
+  // Reads the rows of the next keys, `first` among them.
+  Status ReadTogether(const std::string& first);
+  Result<bool> NextInOrder();
+  // Whether the encoded row is seen by this scan.
+  Result<bool> Accept(std::string_view encoded);
+
+  const Sources* sources_;
+  const ScanSpec* spec_;
+  WorkMeter own_work_;  // used if the context has no meter
+  RunContext context_;
+  StoredRow row_;
+  Arena arena_;
+  expr::EvalFrame frame_;
+  Visibility visibility_;
+  std::unique_ptr<RowGate> gate_;  // null: no policies apply to the run
+  expr::ExprPtr predicate_;  // the spec's, with row-independent parts computed; null: all rows
+  std::string prefix_;       // table and owner
+  bool started_ = false;
+  bool nothing_ = false;  // a key or bound was NULL
+  uint64_t units_per_row_ = kUnitsPerRow;
+
+  bool by_key_ = false;            // kPoint, kKeys, one entry of a unique index
+  std::vector<std::string> keys_;  // full storage keys in the order of the scan
+  size_t next_key_ = 0;
+  std::string value_;  // what was read by key
+  // Rows of the keys before next_key_ that were read together, because some are cold.
+  std::vector<storage::ColdRow> together_;
+  size_t next_together_ = 0;
+
+  std::optional<storage::ViewWalk> walk_;  // all other paths
+  std::string_view key_;
+
+  struct Ranked {
+    std::unique_ptr<RankedKeys> keys;
+    storage::RowRange range;  // of the walk that follows when they give up
+  };
+  std::unique_ptr<Ranked> ranked_;  // null: no index names the keys
+};
+
+}  // namespace kalamdb::query
