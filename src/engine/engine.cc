@@ -104,6 +104,12 @@ void Engine::Execute(SqlRequest&& request, AnswerPtr answer) {
   if (const Status too_long = sql::CheckSqlLength(call->request.sql); !too_long.ok()) {
     return call->Fail(too_long, false, 1, "");
   }
+  // Its account may have changed while it waited for a worker.
+  if (call->request.arrived_micros != 0) {
+    std::optional<uint32_t> oldest_access = call->request.oldest_access;
+    const Status admitted = CheckAccount(deps_.users, call->request, &oldest_access);
+    if (!admitted.ok()) return call->Fail(admitted, false, 1, "");
+  }
   if (!HasRoom(call, call->started_micros, MemoryGuard::Room::kLittle)) return;
   call->Guard([&] {
     const InlineLimits& limits = pace_.LimitsAt(call->started_micros);

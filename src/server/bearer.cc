@@ -35,6 +35,16 @@ std::optional<Response> RequireBearer(Exchange* exchange) {
   return std::nullopt;
 }
 
+std::optional<Response> RefuseChangedAccount(const Exchange& exchange) {
+  const auth::Identity& who = exchange.identity;
+  if (who.user.empty()) return std::nullopt;
+  const Result<auth::AccountState> account = exchange.context->deps.users->FindState(who.user);
+  if (!account.ok()) return RefuseToken(exchange, auth::AuthFailure::kBackend);
+  if (account->StillAdmits(who.role, who.oldest_access.value_or(account->oldest_access)))
+    return std::nullopt;
+  return RefuseToken(exchange, auth::AuthFailure::kInvalid);
+}
+
 Response RefuseToken(const Exchange& exchange, auth::AuthFailure failure) {
   using auth::AuthFailure;
   switch (failure) {

@@ -12,6 +12,9 @@ namespace kalamdb::server {
 
 // Fills exchange->identity, or says why not (the SQL envelope).
 std::optional<Response> RequireBearer(Exchange* exchange);
+// For a request whose body has arrived after its head. A client can delay that for hours, and its
+// account may have been dropped, logged out or given another role meanwhile.
+std::optional<Response> RefuseChangedAccount(const Exchange& exchange);
 // The answer to a refused token.
 Response RefuseToken(const Exchange& exchange, auth::AuthFailure failure);
 // The token of `Bearer <token>`, the scheme in any case; nothing when the header is of another

@@ -1,6 +1,7 @@
 // The part of an HTTP connection that takes the body of a request, within its bounds of size and
 // time.
 #include "base/inflate.h"
+#include "server/bearer.h"
 #include "server/http_connection.h"
 #include "server/protection.h"
 #include "server/server_context.h"
@@ -86,6 +87,10 @@ size_t HttpConnection::ContinueBody(std::string_view in) {
   // This node may have ceased to lead meanwhile.
   const Route* const route =
       request->route->forwards() ? request->route : FindRoute(request->exchange.head);
+  if (auto refusal = route->forwards() ? std::nullopt : RefuseChangedAccount(request->exchange)) {
+    OnAnswer(std::move(*refusal));
+    return used;
+  }
   HandleWithBody(&request->exchange, route, request->body);
   return used;
 }

@@ -45,6 +45,28 @@ class TestAccounts(unittest.TestCase):
         status, _, body = self.server.request("POST", "/v1/api/sql", {"sql": "SELECT 1"}, {"Authorization": "Bearer " + token})
         return status, (json.loads(body or "{}").get("error") or {}).get("code")
 
+    def test_a_body_that_arrives_after_a_change_of_its_account_is_refused(self):
+        self.root.sql("CREATE TABLE held (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); CREATE TOPIC default.held_topic")
+        changes = ("DROP USER %s", "DROP USER %s CASCADE", "ALTER USER %s SET ROLE user", "ALTER USER %s LOGOUT", "SELECT '%s'")
+        for i, change in enumerate(changes):
+            name = "holder%d" % i
+            self.root.sql("CREATE USER %s WITH PASSWORD '%s' ROLE service" % (name, PASSWORD))
+            account, held = self.server.login(name), []
+            begun = account.post({"sql": "INSERT INTO held VALUES (%d)" % -(i + 1), "transaction": "begin"})[1]["transaction"]
+            for path, payload in (("sql", {"sql": "INSERT INTO held VALUES (%d)" % (i + 1)}), ("sql", {"sql": "COMMIT", "transaction": begun}),
+                                  ("topics/consume", {"topic_id": "default.held_topic", "group_id": "g", "start": "Earliest"})):
+                body, connection = json.dumps(payload).encode(), self.server.connect()
+                self.addCleanup(connection.close)
+                connection.request("POST", "/v1/api/" + path, headers={"Authorization": "Bearer " + account.token, "Content-Type": "application/json",
+                                                                       "Content-Length": len(body), "Expect": "100-continue"})
+                self.assertIn(b"100 Continue", connection.sock.recv(100))
+                held.append((connection, body))
+            self.root.sql(change % name)
+            for connection, body in held:
+                connection.send(body)
+                self.assertEqual(connection.getresponse().status, 200 if change == changes[-1] else 401, (change, body))
+        self.assertEqual(self.root.rows("SELECT id FROM held ORDER BY id"), [[-5], [5]])
+
     def test_only_tokens_that_are_ours_valid_and_for_access_are_taken(self):
         now = int(time.time())
         self.assertEqual(self.status_of(forge(self.claims())), (200, None))
