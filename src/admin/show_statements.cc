@@ -123,12 +123,15 @@ Status ShowTables(const Deps& deps, const Scope& scope, const sql::ShowTables& s
 
 Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
   const size_t config = OrdinalOf(deps, "system", "storages", "config_json");
+  const size_t directory = OrdinalOf(deps, "system", "storages", "base_directory");
   KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, "system", "storages"));
   KDB_RETURN_IF_ERROR(rows.Begin(ColumnsOf(*table->schema())));
   return ForEachRow(deps, *table, Role::kSystem, [&](std::span<const Datum> cells) {
     std::vector<Datum> shown(cells.begin(), cells.end());
-    // A configuration may hold secrets under any name, so only admins see it.
-    if (!IsAdmin(scope.role) && !shown[config].null) shown[config] = Datum::Text("***");
+    // A configuration may hold secrets under any name, and a directory is a path on the server.
+    for (const size_t hidden : {config, directory}) {
+      if (!IsAdmin(scope.role) && !shown[hidden].null) shown[hidden] = Datum::Text("***");
+    }
     return rows.Row(shown);
   });
 }

@@ -30,8 +30,8 @@ Status CheckOnlyOwnUse(const Sources& sources, const expr::EvalFrame& frame,
 
 bool MayUse(const catalog::SequenceInfo& sequence, std::string_view user, Role role,
             SequenceUse use) {
-  return sequence.created_by == user ||
-         (use == SequenceUse::kTake ? IsTrusted(role) : IsAdmin(role));
+  const bool open_to_services = use == SequenceUse::kTake && sequence.ns != sql::kDbaNamespace;
+  return sequence.created_by == user || (open_to_services ? IsTrusted(role) : IsAdmin(role));
 }
 
 Result<catalog::SequenceInfo> FindSequence(const catalog::Catalog& catalog, std::string_view ns,

@@ -258,7 +258,7 @@ class Storages(unittest.TestCase):
         self.root.sql("ALTER STORAGE bucket SET DESCRIPTION 'Rows of old' SET CREDENTIALS '{\"secret_access_key\": \"S3RVER\"}'")
         self.root.sql("CREATE USER 'reader' WITH PASSWORD '%s' ROLE user" % PASSWORD)
         mine = {row["storage_id"]: row for row in self.server.login("reader").dicts("SHOW STORAGES")}["bucket"]
-        self.assertEqual((mine["description"], mine["credentials"], mine["config_json"]), ("Rows of old", "***", "***"))
+        self.assertEqual((mine["description"], mine["credentials"], mine["config_json"], mine["base_directory"]), ("Rows of old", "***", "***", "***"))
         check = self.root.dicts("STORAGE CHECK local EXTENDED")[0]
         self.assertEqual((check["status"], check["error"]), ("healthy", None))
         self.assertGreater(int(check["total_bytes"]), int(check["used_bytes"]))

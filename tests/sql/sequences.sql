@@ -113,3 +113,19 @@ user root
 
 statement ok
 ALTER TABLE u ALTER n DROP IDENTITY; CREATE SEQUENCE u_n_seq; INSERT INTO u VALUES (3, 1)
+
+# Only administrators change what is in the namespace dba.
+user root
+
+statement ok
+CREATE SEQUENCE dba.{ns}_own
+
+user service
+
+statement error permission denied
+SELECT nextval('dba.{ns}_own')
+
+user root
+
+statement ok
+DROP SEQUENCE dba.{ns}_own
