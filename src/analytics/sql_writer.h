@@ -285,8 +285,14 @@ class SqlWriter {
   void WriteJsonArguments(Args* args);
   Result<Fragment> WriteAggregate(const sql::Expr& e, const expr::FunctionInfo& function,
                                   const Scope& scope);
-  Result<std::string> WriteOver(const sql::Window& window, const Scope& scope);
-  Result<std::string> WriteWindow(const sql::Window& window, const Scope& scope);
+  Result<std::string> WriteOver(const sql::Expr& call, const Scope& scope);
+  // `streams`: DuckDB computes the function row by row, if the window has no keys.
+  Result<std::string> WriteWindow(const sql::Window& window, const Scope& scope,
+                                  bool streams = false);
+  Fragment ForInterpolation(const Fragment& value);
+  // The ORDER BY of a call of percentile_cont or percentile_disc. It may change `fraction`.
+  Result<std::string> WritePercentileOrder(const sql::Expr& call, const Scope& scope,
+                                           std::string* fraction);
   Result<std::string> WriteOrderList(const std::vector<sql::OrderItem>& order, const Scope& scope);
   Result<std::string> WriteBound(const sql::FrameBound& bound, const Scope& scope);
 
@@ -340,6 +346,7 @@ class Naming {
   std::string value_;  // empty: the name is the value
   std::string name_;
 };
+bool IsZeroLiteral(const sql::Expr& e);
 // The type of an array that is made of these arrays and elements.
 DataType ListType(const std::vector<Fragment>& args);
 // Whether there is an interval, and every other argument is an interval, a text value or NULL.

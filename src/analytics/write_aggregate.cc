@@ -17,6 +17,11 @@ bool KeepsValues(std::string_view aggregate) {
 // Windows of them, and of DISTINCT ones, keep a sorted tree of all rows, built in one piece.
 constexpr int kWindowWeight = 16;
 
+bool Streams(std::string_view function) {
+  return function == "row_number" || function == "rank" || function == "dense_rank" ||
+         function == "first_value" || function == "lag" || function == "lead";
+}
+
 bool CollectsJson(std::string_view aggregate) {
   return aggregate == "json_agg" || aggregate == "jsonb_agg" || aggregate == "json_object_agg" ||
          aggregate == "jsonb_object_agg";
@@ -128,6 +133,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (e.name == "string_agg" && args.size() == 2 && !args[1].text_value) {
     args[1].sql = fmt::format("coalesce({}, '')", args[1].sql);
   }
+  if (e.name == "median" && args.size() == 1) args[0] = ForInterpolation(args[0]);
   const bool json = CollectsJson(e.name);
   if (json) WriteJsonArguments(&args);
   std::string inside;
@@ -135,7 +141,10 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (e.distinct) inside = "DISTINCT " + inside;
   std::string ordered, behind;
   if (!e.order_by.empty()) {
-    KDB_ASSIGN_OR_RETURN(std::string order, WriteOrderList(e.order_by, scope));
+    const bool percentile = e.name.starts_with("percentile_") && e.within_group &&
+                            e.order_by.size() == 1 && args.size() == 1;
+    KDB_ASSIGN_OR_RETURN(std::string order, percentile ? WritePercentileOrder(e, scope, &inside)
+                                                       : WriteOrderList(e.order_by, scope));
     if (e.within_group) {
       behind += " WITHIN GROUP (" + order + ")";
     } else {
@@ -149,7 +158,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   }
   if (!filter.empty()) behind += " FILTER (WHERE " + filter + ")";
   if (e.over != nullptr) {
-    KDB_ASSIGN_OR_RETURN(std::string over, WriteOver(*e.over, scope));
+    KDB_ASSIGN_OR_RETURN(std::string over, WriteOver(e, scope));
     behind += " OVER " + over;
   }
 
@@ -257,14 +266,32 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
                       type);
 }
 
-Result<std::string> SqlWriter::WriteOver(const sql::Window& window, const Scope& scope) {
+// DuckDB cuts a value between two decimals to their scale.
+Fragment SqlWriter::ForInterpolation(const Fragment& value) {
+  return value.Is(TypeKind::kDecimal) ? Cast(value, DataType::Of(TypeKind::kDouble), false) : value;
+}
+
+Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const Scope& scope,
+                                                    std::string* fraction) {
+  const sql::OrderItem& item = call.order_by[0];
+  KDB_ASSIGN_OR_RETURN(Fragment key, WriteExpr(*item.expr, scope));
+  if (call.name == "percentile_cont") key = ForInterpolation(key);
+  // DuckDB notes DESC in the sign of the fraction, and 0 has none.
+  const bool greatest = item.descending && IsZeroLiteral(*call.args[0]);
+  if (greatest) *fraction = "1";
+  return fmt::format("ORDER BY {}{}", key.sql, item.descending && !greatest ? " DESC" : "");
+}
+
+Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& scope) {
+  const sql::Window& window = *call.over;
   const bool only_name = !window.refname.empty() && window.partition_by.empty() &&
                          window.order_by.empty() && !window.has_frame;
-  KDB_ASSIGN_OR_RETURN(std::string body, WriteWindow(window, scope));
+  KDB_ASSIGN_OR_RETURN(std::string body, WriteWindow(window, scope, Streams(call.name)));
   return only_name ? body : "(" + body + ")";
 }
 
-Result<std::string> SqlWriter::WriteWindow(const sql::Window& window, const Scope& scope) {
+Result<std::string> SqlWriter::WriteWindow(const sql::Window& window, const Scope& scope,
+                                           bool streams) {
   std::string sql;
   const auto add = [&](std::string_view part) {
     if (!sql.empty()) sql.push_back(' ');
@@ -283,6 +310,12 @@ Result<std::string> SqlWriter::WriteWindow(const sql::Window& window, const Scop
     KDB_ASSIGN_OR_RETURN(std::string order, WriteOrderList(window.order_by, scope));
     add(order);
   }
+  // DuckDB 1.4.4 has a race in a window without keys when one of its inputs is empty, such as a side
+  // of a union or an outer join, or the hot rows of a table. It then fails all running queries
+  // (duckdb#22352). A constant key avoids that, but loses the order of the input.
+  const bool input_has_order = ordered_ || statement_.scans.empty();
+  const bool counts_rows = window.has_frame && window.mode == sql::Window::Mode::kRows;
+  if (sql.empty() && !streams && !counts_rows && !input_has_order) add("PARTITION BY true");
   if (!window.has_frame) return sql;
   add(window.mode == sql::Window::Mode::kRange  ? "RANGE"
       : window.mode == sql::Window::Mode::kRows ? "ROWS"

@@ -15,11 +15,6 @@ bool KnownNumber(const Fragment& f) { return f.type && IsNumeric(f.type->kind); 
 
 bool IsKnownInstant(const Fragment& f) { return f.type && IsInstant(f.type->kind); }
 
-bool IsZeroLiteral(const sql::Expr& e) {
-  if (e.kind != sql::ExprKind::kLiteral || e.value.null()) return false;
-  const Datum& d = e.value.datum();
-  return IsInteger(d.kind) ? d.i == 0 : IsFloating(d.kind) && d.d == 0;
-}
 bool IsMinusOne(const sql::Expr& e) {
   return e.kind == sql::ExprKind::kLiteral && !e.value.null() && ToDouble(e.value.datum()) == -1;
 }

@@ -72,6 +72,12 @@ Status CheckIsNoText(const Fragment& array) {
       "tags::text[]");
 }
 
+bool IsZeroLiteral(const sql::Expr& e) {
+  if (e.kind != sql::ExprKind::kLiteral || e.value.null()) return false;
+  const Datum& d = e.value.datum();
+  return IsInteger(d.kind) ? d.i == 0 : IsFloating(d.kind) && d.d == 0;
+}
+
 bool IsConstant(const sql::Expr& e) {
   if (e.kind == sql::ExprKind::kLiteral || e.kind == sql::ExprKind::kParam) return true;
   return (e.kind == sql::ExprKind::kCast || e.kind == sql::ExprKind::kOperator) &&

@@ -33,6 +33,15 @@ bool IsWholeNumber(const sql::Expr& e) {
   return e.kind == sql::ExprKind::kLiteral && !e.value.null() && IsInteger(e.value.datum().kind);
 }
 
+// Whether a cast drops the time of day, or keeps fewer digits than a NUMERIC without a scale has.
+bool RoundsVisibly(const DataType& from, const DataType& to) {
+  constexpr int kPlainScale = 10;
+  if (to.kind == TypeKind::kDate) return IsDateTimeKind(from.kind);
+  if (!IsInteger(to.kind) && (to.kind != TypeKind::kDecimal || to.scale >= kPlainScale))
+    return false;
+  return IsFloating(from.kind) || (from.kind == TypeKind::kDecimal && from.scale > to.scale);
+}
+
 std::string Direction(const sql::OrderItem& item) {
   const query::SortKey key = query::SortKey::Of(item);
   return fmt::format(" {} NULLS {}", key.descending ? "DESC" : "ASC",
@@ -191,6 +200,16 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
   KDB_ASSIGN_OR_RETURN(Query second, WriteQuery(*body.right, scope, Rows::kValues));
   if (second.columns.size() != first.columns.size()) {
     return InvalidSql("each UNION query must have the same number of columns");
+  }
+  for (size_t i = 0; i < first.columns.size(); ++i) {
+    const std::optional<DataType>&kept = first.columns[i].type, &next = second.columns[i].type;
+    if (!kept || !next || !RoundsVisibly(*next, *kept)) continue;
+    return InvalidSql(
+        fmt::format("column {} of the recursive query \"{}\" is {} in its first term and {} in its "
+                    "second: cast "
+                    "the first term to a type that holds both, such as {}",
+                    i + 1, table.name, SqlTypeName(*kept), SqlTypeName(*next),
+                    kept->kind == TypeKind::kDate ? "TIMESTAMP" : "NUMERIC"));
   }
   first.sql = fmt::format("({}) UNION{} ({})", first.sql, body.set_all ? " ALL" : "", second.sql);
   return first;

@@ -256,14 +256,18 @@ class Change {
                                   column->name, index.name));
       }
       if (!ComputesAlike(column->type, to)) KDB_RETURN_IF_ERROR(CheckNoRuleReads(*column));
-      // Keys are stored in the order-preserving form of their type.
-      const bool allowed =
-          column->primary_key || IndexOf(*column) != nullptr
-              ? IsInteger(column->type.kind) && IsInteger(to.kind) && IsWidening(column->type, to)
-              : IsWidening(column->type, to);
-      if (!allowed && Unmarked(column->type) != Unmarked(to)) {
+      const bool converts = Unmarked(column->type) != Unmarked(to);
+      if (converts && !IsWidening(column->type, to)) {
         return Refuse(fmt::format("Column '{}' cannot change from {} to {}: values might be lost",
                                   column->name, SqlTypeName(column->type), SqlTypeName(to)));
+      }
+      // Keys are stored in the order-preserving form of their type.
+      if (converts && (column->primary_key || IndexOf(*column) != nullptr) &&
+          !(IsInteger(column->type.kind) && IsInteger(to.kind))) {
+        return Refuse(
+            fmt::format("Column '{}' cannot change from {} to {}: in a key or an index only "
+                        "integers can be widened",
+                        column->name, SqlTypeName(column->type), SqlTypeName(to)));
       }
       column->type = to;
       KDB_RETURN_IF_ERROR(FitDefault(column));

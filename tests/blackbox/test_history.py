@@ -302,6 +302,15 @@ class History(unittest.TestCase):
             self.root.sql("INSERT INTO counted VALUES (%d)" % flushed)
             flush(self.root, "default.counted")
 
+    def test_a_window_over_all_rows_has_a_key_when_no_row_is_hot(self):
+        """Without one, a race in DuckDB fails about one query in two hundred."""
+        self.root.sql("CREATE TABLE paged (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO paged VALUES (1), (2), (3)")
+        flush(self.root, "default.paged")
+        query = "SELECT id, count(*) OVER () FROM paged ORDER BY id LIMIT 2"
+        self.assertIn("PARTITION BY", str(self.root.rows("EXPLAIN " + query)))
+        for _ in range(200):
+            self.assertEqual(self.root.rows(query), [[1, "3"], [2, "3"]])
+
     def test_a_lost_segment_is_an_error_of_what_needs_it(self):
         self.root.sql("CREATE TABLE h.lost (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
         self.root.sql("INSERT INTO h.lost VALUES (1, 'a')")

@@ -131,7 +131,7 @@ SELECT amount || '!' FROM t WHERE key = 1
 ----
 10!
 
-statement error might be lost
+statement error only integers can be widened
 ALTER TABLE t ALTER COLUMN key TYPE TEXT
 
 # NULL.

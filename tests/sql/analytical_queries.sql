@@ -212,3 +212,37 @@ query
 SELECT ARRAY[1, 2] @> ARRAY[1, NULL], ARRAY[1, 2] @> ARRAY[1], ARRAY[1] <@ ARRAY[2, 1], ARRAY[1, NULL] && ARRAY[1]
 ----
 false|true|true|true
+
+# Nothing is rounded to the scale of a column without a word.
+user root
+
+statement ok
+CREATE TABLE prices (id INT PRIMARY KEY, d DECIMAL(10, 2)) WITH (TYPE = 'SHARED')
+
+statement ok
+INSERT INTO prices VALUES (1, 10.25), (2, 0.10)
+
+query
+SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY d) = 5.175, median(d) = 5.175, percentile_cont(0) WITHIN GROUP (ORDER BY d DESC) FROM prices
+----
+true|true|10.25
+
+statement error cast the first term
+WITH RECURSIVE r(i, x) AS (SELECT 1, d FROM prices WHERE id = 2 UNION ALL SELECT i + 1, x * 1.04 FROM r WHERE i < 101) SELECT max(x) FROM r
+
+statement error cast the first term
+WITH RECURSIVE r(i, x) AS (SELECT 1, 0 UNION ALL SELECT i + 1, x + d FROM r JOIN prices ON id = i) SELECT max(x) FROM r
+
+statement error cast the first term
+WITH RECURSIVE r(i, x) AS (SELECT 1, DATE '2026-01-01' UNION ALL SELECT i + 1, x + INTERVAL '12 hours' FROM r WHERE i < 3) SELECT max(x) FROM r
+
+query
+WITH RECURSIVE r(i, x) AS (SELECT 1, d::NUMERIC FROM prices WHERE id = 2 UNION ALL SELECT i + 1, x * 1.04 FROM r WHERE i < 101) SELECT round(max(x), 2) FROM r
+----
+5.05
+
+# A window over all rows keeps the order of a sorted input.
+query
+SELECT array_agg(id) OVER (), count(*) OVER () FROM (SELECT id FROM prices ORDER BY id DESC) s LIMIT 1
+----
+[2,1]|2
