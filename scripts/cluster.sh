@@ -39,7 +39,7 @@ ready=$(mktemp -u)
 mkfifo "$ready"
 exec 3<>"$ready"
 trap 'rm -f "$ready"; kill $(jobs -p) 2>/dev/null || true; wait' EXIT
-trap 'exit 0' INT TERM
+trap 'exit 0' INT TERM HUP
 first=--first-node
 for node in 1 2 3; do [ ! -e "$root/$node/data/rocksdb" ] || first=; done
 for node in 1 2 3; do

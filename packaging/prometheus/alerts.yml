@@ -7,6 +7,16 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} does not answer", page: "docs/operations.md#alert-down"}
+      - alert: KalamDBNoLeader
+        expr: kalamdb_cluster_has_leader == 0
+        for: 30s
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} knows no leader of its cluster", page: "docs/operations.md#alert-no-leader"}
+      - alert: KalamDBNodeMissing
+        expr: kalamdb_cluster_nodes_offline + kalamdb_cluster_nodes_catching_up > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "A node is offline or far behind its leader {{ $labels.instance }}", page: "docs/operations.md#alert-node-missing"}
       - alert: KalamDBDiskFails
         expr: kalamdb_rocksdb_writes_stopped == 1
         labels: {severity: page}

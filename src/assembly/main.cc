@@ -176,6 +176,7 @@ int Run(int argc, char** argv) {
   sigaddset(&set, SIGINT);
   sigprocmask(SIG_BLOCK, &set, nullptr);
   signal(SIGPIPE, SIG_IGN);
+  signal(SIGHUP, SIG_IGN);   // logrotate sends it; the log notices a moved file by itself
   signal(SIGXFSZ, SIG_IGN);  // a file that may not grow is an error of that write
   const int signals = signalfd(-1, &set, SFD_CLOEXEC);
   if (signals < 0) return Fatal("cannot wait for signals");

@@ -320,6 +320,15 @@ Status Assembly::Impl::OpenRooms() {
   if (follows) return {};  // the leader has done the rest
   KDB_RETURN_IF_ERROR(authenticator->EnsureRoot(config.auth.root_password));
   KDB_RETURN_IF_ERROR(users->LinkOldAccounts());
+  if (restored) {
+    // The entry of the statement went away with the former data.
+    catalog::MetaChange change;
+    audit->AddTo(&change, {.actor = "system",
+                           .action = "RESTORE_DATABASE",
+                           .target = config.storage.data_path,
+                           .details = "The backup took effect"});
+    KDB_RETURN_IF_ERROR(executor->Execute(std::move(change)));
+  }
   KDB_RETURN_IF_ERROR(system::EnsureDbaTables(catalog.get(), executor.get(), clock.WallMillis()));
   if (config.postgres.port == 0) return {};
   return system::EnsurePublicNamespace(catalog.get(), executor.get(), clock.WallMillis());

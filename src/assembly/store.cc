@@ -3,12 +3,15 @@
 
 #include <filesystem>
 
+#include <unistd.h>
+
 #include "assembly/parts.h"
 #include "binder/index_terms.h"
 #include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "cluster/file_entry.h"
 #include "cold/backup_jobs.h"
+#include "cold/storage_presence.h"
 #include "shard/local_executor.h"
 #include "storage/format_file.h"
 
@@ -69,6 +72,9 @@ Status Assembly::Impl::OpenFiles() {
   KDB_RETURN_IF_ERROR(MakeDirectories(data + "/tmp"));
   // A member of a cluster copies what it lacks.
   if (node == nullptr) KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data));
+  if (access((data + "/FORMAT").c_str(), F_OK) != 0) {
+    log->Info("storage", "there is no database in {}: a new, empty one begins", data);
+  }
   const shard::ShardMap shards;
   KDB_RETURN_IF_ERROR(
       storage::CheckOrCreateFormat(data, shards.user_shards, [&](int earlier) -> Status {
@@ -91,6 +97,7 @@ Status Assembly::Impl::OpenFiles() {
   }
   KDB_RETURN_IF_ERROR(opened.status());
   store = opened.Take();
+  KDB_RETURN_IF_ERROR(cold::CheckLocalStorageIsThere(*store, data + "/storage"));
   return MakeDirectories(data + "/storage");  // last: see CheckStoreIsThere
 }
 

@@ -51,6 +51,14 @@ uint64_t BytesOf(int fd) {
   return fstat(fd, &file) == 0 ? static_cast<uint64_t>(file.st_size) : 0;
 }
 
+// Whether `path` no longer names the open file, as after logrotate.
+bool WasMoved(int fd, const std::string& path) {
+  struct stat opened, named;
+  if (stat(path.c_str(), &named) != 0) return errno == ENOENT;
+  return fstat(fd, &opened) == 0 &&
+         (opened.st_ino != named.st_ino || opened.st_dev != named.st_dev);
+}
+
 // Drops the text if the console's reader has stopped, because logging must not block. A descriptor
 // that is writable takes a whole page at once.
 void Show(int fd, std::string_view text) {
@@ -200,6 +208,10 @@ void Logger::set_listener(Listener listener) {
 }
 
 void Logger::AppendToFile(std::string_view line) {
+  if (const int fresh = WasMoved(fd_, path_) ? OpenForAppending(path_) : -1; fresh >= 0) {
+    close(std::exchange(fd_, fresh));
+    bytes_ = BytesOf(fd_);
+  }
   if (most_bytes_ != 0 && bytes_ + line.size() > most_bytes_) {
     bytes_ = BytesOf(fd_);  // somebody else may have cut it
     const int error = bytes_ + line.size() > most_bytes_ ? BeginNewFile() : 0;

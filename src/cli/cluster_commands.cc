@@ -131,16 +131,18 @@ Status RunAction(Context* context, std::string_view sql) {
   KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, Execute(context, sql));
   const Table table(reply);
   if (!reply.ok() || context->output.format() != client::OutputFormat::kTable) {
-    return context->output.Print(reply);
-  }
-  if (table.Has("success") && table.Has("group_id")) {
+    KDB_RETURN_IF_ERROR(context->output.Print(reply));
+  } else if (table.Has("success") && table.Has("group_id")) {
     PrintGroupActions(table);
   } else if (table.Has("rebalance_requested")) {
     PrintJoin(table);
   } else if (table.Has("snapshots_cleared")) {
     PrintClear(table);
   } else {
-    return context->output.Print(reply);
+    KDB_RETURN_IF_ERROR(context->output.Print(reply));
+  }
+  for (size_t i = 0; table.Has("success") && i < table.rows(); ++i) {
+    if (!table.True(i, "success")) return Output::Reported();
   }
   return Status::Ok();
 }
@@ -193,7 +195,8 @@ void PrintNode(const Table& nodes, size_t row) {
   std::string line =
       fmt::format("  node {} {} {} {}{}{}", nodes.Text(row, "node_id"), nodes.Text(row, "role"),
                   nodes.Text(row, "status"), nodes.Text(row, "api_addr"),
-                  nodes.True(row, "is_self") ? " (this node)" : "",
+                  // In a cluster the leader answers, whichever node was asked.
+                  nodes.True(row, "is_self") && !Replicates(nodes, row) ? " (this node)" : "",
                   nodes.True(row, "is_leader") ? " (leader)" : "");
   const auto add = [&](const char* column, const char* before, const char* after) {
     if (const std::string value = nodes.Text(row, column); !value.empty()) {

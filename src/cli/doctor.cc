@@ -13,6 +13,7 @@
 #include <sstream>
 #include <vector>
 
+#include "base/error_words.h"
 #include "base/logging.h"
 #include "cli/connect.h"
 #include "client/json.h"
@@ -182,6 +183,10 @@ void LookAtLog(const LoggingSection& logging, Report* report) {
   const bool json = logging.format == "json";
   const std::string path = LogPath(logging.logs_path, json);
   if (access(path.c_str(), R_OK) != 0) {
+    if (errno == ENOENT) {
+      return report->Note(fmt::format("The log {} does not exist", path),
+                          "The server makes it for its next line.");
+    }
     return report->Note(fmt::format("The log {} cannot be read", path),
                         "Run this as the user of the server, or as root.");
   }
@@ -215,6 +220,10 @@ void LookAtData(const ServerConfig& config, Report* report) {
                  "Right if the server runs as another user; else give it the directory (chown).");
   } else {
     report->Good(fmt::format("{} has the permissions that it needs", data));
+  }
+  if (std::filesystem::exists(data + "/restore", error)) {
+    report->Note("A backup is staged: the next start replaces the data with it",
+                 fmt::format("To cancel that, delete {}/restore.", data));
   }
   LookAtDisk("data", data, report);
   LookAtDisk("the log", config.logging.logs_path, report);
@@ -302,6 +311,30 @@ void LookAtStats(Server* server, Report* report) {
   }
   ReportDisk("the server's data", static_cast<uint64_t>(NumberOf(stats, "disk_free_bytes")),
              static_cast<uint64_t>(NumberOf(stats, "disk_total_bytes")), report);
+}
+
+// Needs no login, which a cluster without a leader cannot give. Only a node on this machine answers.
+void LookAtLeader(Context* context, Report* report) {
+  const Result<client::HttpResponse> health = context->session->Get("/v1/api/cluster/health");
+  if (!health.ok() || health->status != 200) return;
+  const Result<boost::json::value> document = client::ParseJson(health->body);
+  if (!document.ok() || !document->is_object()) return;
+  if (client::StringMember(document->get_object(), "status") != "degraded") return;
+  report->IsNew("no leader");
+  report->Bad("This node knows no leader of its cluster, and answers no SQL",
+              "More than half of the nodes must run and reach each other. Its log names those that "
+              "it does not reach.");
+}
+
+void LookAtNodes(Server* server, Report* report) {
+  const auto answer =
+      server->Ask("SELECT node_id, api_addr, status FROM system.cluster WHERE status <> 'active'");
+  if (!answer || answer->rows() == nullptr) return;
+  for (size_t i = 0; i < answer->rows()->size(); ++i) {
+    report->Note(fmt::format("Node {} at {} is {}", answer->Text(i, 0), answer->Text(i, 1),
+                             answer->Text(i, 2)),
+                 "The cluster may not survive the loss of another node. Run this on that machine.");
+  }
 }
 
 void LookAtCosts(Server* server, Report* report) {
@@ -449,12 +482,22 @@ void LookAtServer(Context* context, Report* report) {
         "Is a proxy in between, and the server behind it down? Run this on the "
         "server's machine, without --url.");
   }
+  LookAtLeader(context, report);
   // A guess at root's password would count as a failed login, and lock root out in the end.
   const Status login =
       Authenticate(context, context->options.user ? Credentials::kAny : Credentials::kGivenOnly);
-  if (!login.ok()) return report->Note(login.message(), "Without a login there is no more to see.");
+  if (!login.ok()) {
+    if (login.message().find(error_words::kForwardFailed) != std::string_view::npos &&
+        report->IsNew("no leader")) {
+      return report->Bad(
+          login.message(),
+          "The node reaches no leader. More than half of the nodes must run and reach each other.");
+    }
+    return report->Note(login.message(), "Without a login there is no more to see.");
+  }
   Server server(context);
   LookAtStats(&server, report);
+  LookAtNodes(&server, report);
   LookAtCosts(&server, report);
   LookAtRunning(&server, report);
   LookAtTransactions(&server, report);

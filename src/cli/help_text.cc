@@ -30,6 +30,7 @@ Meta Commands
   \stats, \metrics              figures of the server (for administrators)
   \health                       health of the server
   \flush                        flush the tables of the namespace to cold storage
+  \backup DIRECTORY             back up the database on the server, and wait for the outcome
   \as USER SQL                  run SQL as another user
   \refresh-tables, \refresh     read table names again
 

@@ -11,6 +11,7 @@
 #include "cli/copy_rows.h"
 #include "cli/credential_commands.h"
 #include "cli/health.h"
+#include "cli/job_wait.h"
 #include "cli/script.h"
 #include "cli/subscribe.h"
 #include "cli/table_description.h"
@@ -222,9 +223,15 @@ Status Refresh(Context* context, std::string_view) {
 
 Status Flush(Context* context, std::string_view) {
   context->output.Say("Storage flushing all tables in current namespace...");
-  KDB_RETURN_IF_ERROR(RunSql(context, "STORAGE FLUSH ALL"));
+  KDB_RETURN_IF_ERROR(RunAndAwaitJobs(context, "STORAGE FLUSH ALL"));
   context->output.Say("Storage flush completed successfully");
   return Status::Ok();
+}
+
+Status Backup(Context* context, std::string_view rest) {
+  const std::string_view directory = WithoutQuotes(WithoutSemicolon(rest));
+  if (directory.empty()) return ParseError("\\backup requires a directory on the server's machine");
+  return RunAndAwaitJobs(context, "BACKUP DATABASE TO " + client::QuoteLiteral(directory));
 }
 
 Status Subscribe(Context* context, std::string_view rest) {
@@ -301,6 +308,7 @@ constexpr std::array kCommands = {
     Command{"refresh-tables", Refresh},
     Command{"refresh", Refresh},
     Command{"flush", Flush},
+    Command{"backup", Backup},
     Command{"subscribe", Subscribe},
     Command{"watch", Subscribe},
     Command{"live", Subscribe},

@@ -57,6 +57,12 @@ bool HasAmbiguousUserInfo(std::string_view url) {
   return at != url.npos && url.find_first_of("@/?#") < at;
 }
 
+Status CheckPath(std::string_view key, std::string_view path) {
+  if (path.empty()) return Refuse(fmt::format("{} cannot be empty", key));
+  if (!path.starts_with('~')) return {};
+  return Refuse(fmt::format("{}: '~' is not expanded; write the whole path", key));
+}
+
 Status CheckLogging(const LoggingSection& logging) {
   const OtlpSection& otlp = logging.otlp;
   if (otlp.enabled && otlp.protocol != "http") {
@@ -78,7 +84,7 @@ Status CheckLogging(const LoggingSection& logging) {
     return Refuse(fmt::format("Invalid log format '{}'. Must be one of: compact, pretty, json",
                               logging.format));
   }
-  if (logging.logs_path.empty()) return Refuse("logging.logs_path cannot be empty");
+  KDB_RETURN_IF_ERROR(CheckPath("logging.logs_path", logging.logs_path));
   return {};
 }
 
@@ -91,7 +97,7 @@ Status CheckLimits(const LimitsSection& limits) {
 }
 
 Status CheckStorage(StorageSection* storage) {
-  if (storage->data_path.empty()) return Refuse("storage.data_path cannot be empty");
+  KDB_RETURN_IF_ERROR(CheckPath("storage.data_path", storage->data_path));
   KDB_ASSIGN_OR_RETURN(storage->shared_tables_template,
                        NormalizeSharedTemplate(storage->shared_tables_template));
   KDB_ASSIGN_OR_RETURN(storage->user_tables_template,

@@ -1,5 +1,6 @@
 #include "server/forwarder.h"
 
+#include "base/error_words.h"
 #include "server/error_reply.h"
 
 namespace kalamdb::server {
@@ -59,9 +60,7 @@ void Forwarder::Stop(bool has_successor) {
   node_->watch().Interrupt();
 }
 
-Response Forwarder::Failed() {
-  return Refusal(503, "FORWARD_FAILED", "Failed to forward request to cluster leader");
-}
+Response Forwarder::Failed() { return Refusal(503, "FORWARD_FAILED", error_words::kForwardFailed); }
 
 void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
   cluster::LeaderWatch& watch = node_->watch();

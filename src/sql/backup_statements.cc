@@ -22,6 +22,11 @@ Result<StatementVariant> ParseDirectory(TokenCursor cursor, std::string_view wor
   if (directory->find('\0') != std::string::npos) {
     return InvalidSql(fmt::format("{} path cannot contain NUL", title));
   }
+  if (directory->starts_with('~') || directory->find("://") != std::string::npos) {
+    return InvalidSql(fmt::format(
+        "{} path must be a directory on the server's machine: a URL or '~' is not understood",
+        title));
+  }
   for (std::string_view sensitive : {"/etc/", "/root/", "/var/log/", "c:\\windows\\"}) {
     if ((*directory + "/").starts_with(sensitive)) {
       return InvalidSql(

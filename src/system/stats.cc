@@ -220,6 +220,18 @@ Status AddCaches(const SystemSources& sources, Metrics* m) {
   return {};
 }
 
+void AddCluster(const ClusterState& cluster, int64_t self, Metrics* m) {
+  m->Add("cluster_term", cluster.term);
+  m->Add("cluster_has_leader", int{cluster.leader != 0});
+  m->Add("cluster_is_leader", int{cluster.leader == self});
+  m->Add("cluster_nodes", cluster.members.size());
+  if (cluster.leader != self) return;  // only the leader hears from all nodes
+  for (const std::string_view status : {"offline", "catching_up"}) {
+    m->Add(fmt::format("cluster_nodes_{}", status),
+           std::ranges::count(cluster.members, status, &ClusterState::Member::status));
+  }
+}
+
 void AddIdentity(const SystemSources& sources, Metrics* m) {
   m->Add("node_id", sources.node_id);
   m->Add("server_version", sources.build.version);
@@ -259,6 +271,7 @@ Status CollectStats(const SystemSources& sources,
   AddVectors(sources, &metrics);
   if (sources.config != nullptr) AddDisk(*sources.config, &metrics);
   KDB_RETURN_IF_ERROR(AddCaches(sources, &metrics));
+  if (sources.cluster) AddCluster(sources.cluster(), sources.node_id, &metrics);
   AddIdentity(sources, &metrics);
   return {};
 }

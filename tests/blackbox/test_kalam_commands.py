@@ -137,17 +137,19 @@ class TestKalamCommands(ServedCase):
         self.addCleanup(server.close)
         return server.url
 
-    def summary(self, command, *tables):
-        return self.ok("--token", "x", "-c", "\\cluster " + command, login=False, url=self.replying(*tables))
+    def summary(self, command, *tables, exit_code=0):
+        r = self.kalam("--token", "x", "-c", "\\cluster " + command, login=False, url=self.replying(*tables))
+        self.assertEqual(r.returncode, exit_code, r.stdout + r.stderr)
+        return r.stdout
 
     def test_cluster_actions_are_summed_up(self):
         columns = ["action", "group_id", "success", "error", "snapshot_index", "target_node_id", "upto", "snapshots_dir"]
         out = self.summary("snapshot", (columns, [["snapshot", "meta", True, None, "42", None, None, "/data/snapshots"],
-                                                  ["snapshot", "user_data:1", False, "no quorum", None, None, None, "/data/snapshots"]]))
+                                                  ["snapshot", "user_data:1", False, "no quorum", None, None, None, "/data/snapshots"]]), exit_code=1)
         self.assertEqual(out.splitlines(), ["Cluster snapshot completed: 1/2 groups succeeded", "Snapshots directory: /data/snapshots",
                                             "  - meta: index 42", "Failed groups:", "  ✗ user_data:1: no quorum"])
         out = self.summary("transfer-leader 2", (columns, [["transfer_leader", "g%d" % i, False, "e", None, "2", None, None]
-                                                           for i in range(15)]))
+                                                           for i in range(15)]), exit_code=1)
         self.assertIn("Cluster transfer leader completed: 0/15 groups succeeded\nTarget node: 2\n", out)
         self.assertIn("... and 5 more", out)
         out = self.summary("join 2 a b", (["node_id", "rpc_addr", "api_addr", "rebalance_requested"], [["2", "h:1", "h:2", True]]))
@@ -167,7 +169,7 @@ class TestKalamCommands(ServedCase):
                   [["10", "meta", "7", "90", "80", "Leader", "1"], ["101", "user_data", "7", "9", None, "Leader", "1"],
                    ["200", "shared_data", "7", "9", None, "Follower", "2"]])
         out = self.summary("list", nodes, groups)
-        for text in ("Cluster: prod", "Mode: Cluster", "Nodes: 2 total, 1 active, 1 offline", "node 1 leader active a:2 (this node) (leader)",
+        for text in ("Cluster: prod", "Mode: Cluster", "Nodes: 2 total, 1 active, 1 offline", "node 1 leader active a:2 (leader)",
                      "leads 3/5 groups", "lag 12", "GROUP STATUS SUMMARY", "user_data: 1 Leader", "GROUP SAMPLE"):
             self.assertIn(text, out)
         for label in ("Meta", "U1", "S0"):

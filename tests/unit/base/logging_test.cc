@@ -43,6 +43,18 @@ TEST(Logger, KeepsSomeFormerFilesOfABoundedLength) {
   EXPECT_EQ(Read(path + ".1").find("line 49 of 1"), std::string::npos);
 }
 
+TEST(Logger, WritesToANewFileWhenItsOwnWasMovedAway) {
+  const TempDir directory;
+  const auto log = Logger::Open(SmallFiles(directory, 2)).Take();
+  const std::string path = directory.path() + "/server.log";
+  for (const bool replaced : {false, true}) {
+    std::filesystem::rename(path, path + ".old");
+    if (replaced) std::ofstream{path};
+    log->Info("test", "replaced: {}", replaced);
+    EXPECT_TRUE(Read(path).ends_with(fmt::format("replaced: {}\n", replaced)));
+  }
+}
+
 TEST(Logger, LosesNoFileWhileItCannotBeginANewOne) {
   const TempDir directory;
   const LogOptions options = SmallFiles(directory, 2);

@@ -1,0 +1,62 @@
+#include "cli/job_wait.h"
+
+#include <fmt/format.h>
+#include <poll.h>
+
+#include <algorithm>
+
+#include "cli/terminal.h"
+
+namespace kalamdb::cli {
+namespace {
+
+// Of "... Job ID: a" and "... Job IDs: [a, b]".
+std::vector<std::string> JobsNamedIn(std::string_view message) {
+  constexpr std::string_view kBetween = "[], ";
+  std::vector<std::string> ids;
+  size_t at = message.find(' ', message.find(':', message.rfind(". Job ID")));
+  while ((at = message.find_first_not_of(kBetween, at)) != std::string_view::npos) {
+    const size_t end = std::min(message.find_first_of(kBetween, at), message.size());
+    ids.emplace_back(message.substr(at, end - at));
+    at = end;
+  }
+  return ids;
+}
+
+Status AwaitJob(Context* context, const std::string& id) {
+  constexpr int kLongestPauseMillis = 1000;
+  InterruptSignal interrupt;
+  for (int pause = 20;; pause = std::min(2 * pause, kLongestPauseMillis)) {
+    KDB_ASSIGN_OR_RETURN(
+        const client::SqlReply reply,
+        context->session->Query("SELECT status, message FROM system.jobs WHERE job_id = $1",
+                                {boost::json::string(id)}));
+    const std::string status = reply.results.empty() ? "" : reply.results[0].Text(0, 0);
+    if (status.empty()) return NotFound(fmt::format("job {} is not in system.jobs", id));
+    const std::string message = reply.results[0].Text(0, 1);
+    if (status == "completed" || status == "skipped") {
+      context->output.Say(message);
+      return {};
+    }
+    if (status == "failed" || status == "cancelled") {
+      return ExecutionError(fmt::format("job {} {}: {}", id, status, message));
+    }
+    pollfd signalled{interrupt.fd(), POLLIN, 0};
+    if (poll(&signalled, 1, pause) > 0 && interrupt.Take()) {
+      return ExecutionError(fmt::format("job {0} goes on; KILL JOB '{0}' ends it", id));
+    }
+  }
+}
+
+}  // namespace
+
+Status RunAndAwaitJobs(Context* context, std::string_view sql) {
+  KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, Execute(context, sql));
+  KDB_RETURN_IF_ERROR(context->output.Print(reply));
+  const std::vector<std::string> ids =
+      JobsNamedIn(reply.results.empty() ? "" : reply.results[0].message);
+  for (const std::string& id : ids) KDB_RETURN_IF_ERROR(AwaitJob(context, id));
+  return {};
+}
+
+}  // namespace kalamdb::cli

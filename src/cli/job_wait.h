@@ -1,0 +1,14 @@
+// Statements that start background jobs, for a person or a script that needs their outcome.
+#pragma once
+
+#include <string_view>
+
+#include "cli/context.h"
+
+namespace kalamdb::cli {
+
+// Runs and prints the statement, and then waits for the jobs that its message names. Fails if one of
+// them does, or at Ctrl+C; the jobs then go on.
+Status RunAndAwaitJobs(Context* context, std::string_view sql);
+
+}  // namespace kalamdb::cli
