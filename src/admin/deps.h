@@ -20,6 +20,7 @@ class Uploads;
 
 namespace kalamdb::admin {
 
+using ddl::CheckActor;
 using ddl::CommitAudited;
 using ddl::CountedAccount;
 using ddl::MakeAuditEntry;

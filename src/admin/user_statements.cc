@@ -19,6 +19,8 @@ Status CheckUserId(std::string_view id) {
 }
 
 Result<std::string> HashNewPassword(const Deps& deps, std::string_view password) {
+  // No login takes an empty password.
+  if (password.empty()) return InvalidOperation("The password must not be empty");
   if (deps.config->auth.enforce_password_complexity) {
     KDB_RETURN_IF_ERROR(auth::CheckPassword(password, /*complexity=*/true));
   }
@@ -45,10 +47,28 @@ Result<std::string> OauthData(std::string_view payload) {
   return auth::ExternalLink{*provider, *subject}.ToJson();
 }
 
-void Audit(const Deps& deps, const Scope& scope, std::string action, const std::string& target,
-           std::string details) {
-  RecordAudit(deps, MakeAuditEntry(scope, std::move(action), target, std::move(details)),
-              "a user statement");
+// The audit entry, as a part of the statement's commit.
+catalog::MetaChange Audited(const Deps& deps, const Scope& scope, std::string action,
+                            const std::string& target, std::string details) {
+  catalog::MetaChange with;
+  deps.audit->AddTo(&with, MakeAuditEntry(scope, std::move(action), target, std::move(details)));
+  return with;
+}
+
+std::string ModificationOf(const sql::AlterUser& s) {
+  switch (s.change) {
+    case sql::AlterUser::Change::kPassword:
+      return "SetPassword([REDACTED])";
+    case sql::AlterUser::Change::kRole:
+      return fmt::format("SetRole({})", RoleTitle(s.role));
+    case sql::AlterUser::Change::kEmail:
+      return "SetEmail([REDACTED])";
+    case sql::AlterUser::Change::kStorage:
+      return fmt::format("SetStorage({})", s.value);
+    case sql::AlterUser::Change::kLogout:
+      break;
+  }
+  return "Logout";
 }
 
 // What every change of an account needs: admin rights, and system rights over root and system
@@ -63,8 +83,9 @@ Status CheckMayChange(const Scope& scope, const auth::User& target) {
   return {};
 }
 
-// A stolen token must not be enough to take over the account.
-Status CheckFormerPassword(const Deps& deps, const sql::AlterUser& s) {
+// A stolen token must not be enough to take over the account. Returns the account's generation,
+// which changes with the password.
+Result<uint32_t> CheckFormerPassword(const Deps& deps, const sql::AlterUser& s) {
   if (!s.former) {
     return Unauthorized(
         "Changing your own password needs the old one: SET PASSWORD '<new>' REPLACE '<old>'");
@@ -79,7 +100,7 @@ Status CheckFormerPassword(const Deps& deps, const sql::AlterUser& s) {
         fmt::format("Too many wrong passwords; retry in {} seconds", login.wait_seconds));
   }
   if (login.failure != auth::AuthFailure::kNone) return Unauthorized("The old password is wrong");
-  return {};
+  return login.user->generation;
 }
 
 }  // namespace
@@ -108,8 +129,9 @@ Result<std::string> CreateUser(const Deps& deps, const Scope& scope, const sql::
       user.auth_type = auth::AuthType::kInternal;
       break;
   }
-  KDB_RETURN_IF_ERROR(deps.users->Create(std::move(user)));
-  Audit(deps, scope, "CREATE_USER", s.user, fmt::format("Role: {}", RoleName(s.role)));
+  KDB_RETURN_IF_ERROR(deps.users->Create(
+      std::move(user), [&] { return CheckActor(deps, scope); },
+      Audited(deps, scope, "CREATE_USER", s.user, fmt::format("Role: {}", RoleName(s.role)))));
   return fmt::format("User '{}' created", s.user);
 }
 
@@ -127,12 +149,11 @@ Result<std::string> AlterUser(const Deps& deps, const Scope& scope, const sql::A
     return Unauthorized("'root' cannot be demoted");
   }
   std::string hash;
+  std::optional<uint32_t> proven_generation;
   if (s.change == Change::kPassword && !IsAdmin(scope.role)) {
-    KDB_RETURN_IF_ERROR(CheckFormerPassword(deps, s));
+    KDB_ASSIGN_OR_RETURN(proven_generation, CheckFormerPassword(deps, s));
   }
   if (s.change == Change::kPassword) {
-    // No login takes an empty password, so the change would lock the account for good.
-    if (s.value.empty()) return InvalidOperation("The password must not be empty");
     KDB_ASSIGN_OR_RETURN(hash, HashNewPassword(deps, s.value));
   }
   std::unique_lock<std::mutex> ddl;
@@ -142,10 +163,19 @@ Result<std::string> AlterUser(const Deps& deps, const Scope& scope, const sql::A
     if (!storage) return NotFound(fmt::format("Storage '{}' not found", s.value));
   }
   const int64_t now = deps.clock->WallMillis();
-  KDB_RETURN_IF_ERROR(deps.users->Change(s.user, [&](auth::User* user) -> Status {
+  const auto change = [&](auth::User* user) -> Status {
+    // No account changes while this runs. So a statement that has waited cannot undo its own
+    // demotion, or the reset of its password.
+    KDB_RETURN_IF_ERROR(CheckActor(deps, scope));
+    if (proven_generation.value_or(user->generation) != user->generation) {
+      return Unauthorized("The old password is wrong");
+    }
     if (!self) KDB_RETURN_IF_ERROR(CheckMayChange(scope, *user));
     switch (s.change) {
       case Change::kPassword:
+        if (user->auth_type == auth::AuthType::kOauth) {
+          return InvalidOperation("That account logs in through its provider, and has no password");
+        }
         user->password_hash = hash;
         user->failed_logins = 0;
         user->locked_until_millis = 0;
@@ -165,26 +195,10 @@ Result<std::string> AlterUser(const Deps& deps, const Scope& scope, const sql::A
     }
     user->updated_millis = now;
     return {};
-  }));
-  switch (s.change) {
-    case Change::kPassword:
-      Audit(deps, scope, "ALTER_USER", s.user, "Modification: SetPassword([REDACTED])");
-      break;
-    case Change::kRole:
-      Audit(deps, scope, "ALTER_USER", s.user,
-            fmt::format("Modification: SetRole({})", RoleTitle(s.role)));
-      break;
-    case Change::kEmail:
-      Audit(deps, scope, "ALTER_USER", s.user, "Modification: SetEmail([REDACTED])");
-      break;
-    case Change::kStorage:
-      Audit(deps, scope, "ALTER_USER", s.user,
-            fmt::format("Modification: SetStorage({})", s.value));
-      break;
-    case Change::kLogout:
-      Audit(deps, scope, "ALTER_USER", s.user, "Modification: Logout");
-      break;
-  }
+  };
+  catalog::MetaChange with =
+      Audited(deps, scope, "ALTER_USER", s.user, "Modification: " + ModificationOf(s));
+  KDB_RETURN_IF_ERROR(deps.users->Change(s.user, change, &with));
   return fmt::format("User '{}' updated", s.user);
 }
 
@@ -204,6 +218,7 @@ Result<std::string> DropUser(const Deps& deps, const Scope& scope, const sql::Dr
   Status dropped = deps.users->Change(
       s.user,
       [&](auth::User* user) -> Status {
+        KDB_RETURN_IF_ERROR(CheckActor(deps, scope));
         KDB_RETURN_IF_ERROR(CheckMayChange(scope, *user));
         user->deleted_millis = user->updated_millis = now;
         return {};

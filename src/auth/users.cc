@@ -243,17 +243,25 @@ bool Users::WaitForChange(uint64_t seen, std::chrono::steady_clock::time_point d
   return impl_->changed.wait_until(lock, deadline, [&] { return version() != seen; });
 }
 
-Status Users::Create(User user) {
+Status Users::CheckStillAdmits(std::string_view id, Role role,
+                               std::optional<uint32_t> oldest_access) {
+  KDB_ASSIGN_OR_RETURN(const AccountState account, FindState(id));
+  if (!account.exists || account.StillAdmits(role, oldest_access.value_or(account.oldest_access)))
+    return {};
+  return Unauthorized("the account was changed while the request ran");
+}
+
+Status Users::Create(User user, const std::function<Status()>& allowed, catalog::MetaChange with) {
   if (const std::string_view reason = BadIdReason(user.id); !reason.empty()) {
     return InvalidOperation(fmt::format("User id {}", reason));
   }
   KDB_RETURN_IF_ERROR(CheckEmail(user.email));
   const std::lock_guard lock(impl_->change_mutex);
+  if (allowed) KDB_RETURN_IF_ERROR(allowed());
   KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->Read(user.id));
   if (existing != nullptr) return AlreadyExists(fmt::format("User '{}' already exists", user.id));
   user.created_millis = impl_->clock->WallMillis();
   user.updated_millis = user.created_millis;
-  catalog::MetaChange with;
   if (const auto link = ExternalLink::Parse(user.auth_data)) {
     KDB_ASSIGN_OR_RETURN(const UserPtr other, FindLinked(*link));
     if (other != nullptr) {

@@ -106,6 +106,9 @@ class Users final : public catalog::MetaListener {
   Result<UserPtr> Find(std::string_view id);
   // For the path of each request: its cache holds far more accounts than that of Find.
   Result<AccountState> FindState(std::string_view id);
+  // kUnauthorized if the account was dropped, got another role or was logged out everywhere since a
+  // request was admitted with these values. Without `oldest_access` a logout is not noticed.
+  Status CheckStillAdmits(std::string_view id, Role role, std::optional<uint32_t> oldest_access);
   // The account, dropped or not, that is linked to this subject of another issuer; null: none.
   Result<UserPtr> FindLinked(const ExternalLink& link);
   // Creates the records that FindLinked needs for accounts that lack them. Call it once, at
@@ -119,8 +122,10 @@ class Users final : public catalog::MetaListener {
   bool WaitForChange(uint64_t seen, std::chrono::steady_clock::time_point deadline);
 
   // Create fails with kAlreadyExists when the id exists, also soft-deleted. They wait for the
-  // commit: worker threads only.
-  Status Create(User user);
+  // commit: worker threads only. `allowed`, if set, is asked while no account can change. `with`
+  // becomes part of the same commit.
+  Status Create(User user, const std::function<Status()>& allowed = nullptr,
+                catalog::MetaChange with = {});
   // Reads, lets `change` alter a copy, commits; serialised with other changes. kNotFound when
   // missing or deleted; an error of `change` is returned and nothing is written. `updated_millis`
   // is set here. A new password or role begins a new generation, which ends the refresh tokens.

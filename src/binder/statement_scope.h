@@ -1,6 +1,7 @@
 // Who a statement runs for.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "base/ids.h"
@@ -14,7 +15,8 @@ struct StatementScope {
   Role role = Role::kAnonymous;
   std::string actor;
   Role actor_role = Role::kAnonymous;
-  std::string ns;  // of unqualified names
+  std::optional<uint32_t> actor_access;  // engine::SqlRequest::oldest_access
+  std::string ns;                        // of unqualified names
   std::string client_ip;
   [[nodiscard]] bool impersonating() const { return as_other; }
   bool as_other = false;

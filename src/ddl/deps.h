@@ -44,6 +44,12 @@ inline uint64_t MostWritesOf(const Deps& deps, const Scope& scope) {
   return !IsTrusted(scope.actor_role) ? deps.config->execution.max_user_writes : 0;
 }
 
+// Fails if the actor's account has lost the rights with which the statement began. Call it before
+// committing what may have taken long.
+inline Status CheckActor(const Deps& deps, const Scope& scope) {
+  return deps.users->CheckStillAdmits(scope.actor, scope.actor_role, scope.actor_access);
+}
+
 // The account whose open jobs are counted; empty for an administrator, whose jobs are not.
 std::string CountedAccount(const Scope& scope);
 

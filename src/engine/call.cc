@@ -21,6 +21,7 @@ Scope CallerOf(const SqlRequest& request) {
           .role = request.role,
           .actor = request.user,
           .actor_role = request.role,
+          .actor_access = request.oldest_access,
           .ns = request.ns.empty() ? "default" : request.ns,
           .client_ip = request.client_ip,
           .dialect = request.dialect,

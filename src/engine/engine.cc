@@ -106,8 +106,7 @@ void Engine::Execute(SqlRequest&& request, AnswerPtr answer) {
   }
   // Its account may have changed while it waited for a worker.
   if (call->request.arrived_micros != 0) {
-    std::optional<uint32_t> oldest_access = call->request.oldest_access;
-    const Status admitted = CheckAccount(deps_.users, call->request, &oldest_access);
+    const Status admitted = CheckAccount(deps_.users, call->request);
     if (!admitted.ok()) return call->Fail(admitted, false, 1, "");
   }
   if (!HasRoom(call, call->started_micros, MemoryGuard::Room::kLittle)) return;

@@ -84,7 +84,7 @@ Result<cold::Uploads::Hold> FileService::Store(SqlRequest* request,
   KDB_ASSIGN_OR_RETURN(
       cold::Uploads::Hold hold,
       deps_.uploads->Add(table, table.owned() ? target.user : "", target.user, all, stop));
-  KDB_RETURN_IF_ERROR(CheckAccount(deps_.users, *request, &request->oldest_access));
+  KDB_RETURN_IF_ERROR(CheckAccount(deps_.users, *request));
   request->upload_table = table.id;
   KDB_ASSIGN_OR_RETURN(request->sql, sql::ReplaceFilePlaceholders(
                                          request->sql, placeholders, [&](const std::string& name) {

@@ -90,7 +90,7 @@ bool RequestRun::OnlyInserts() const {
 }
 
 bool RequestRun::PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand>* writes) {
-  if (!CheckAccount(call_.deps.users, call_.request, &oldest_access_).ok()) return false;
+  if (!CheckAccount(call_.deps.users, call_.request).ok()) return false;
   call_.answer->Start(Pace::kAtOnce, nullptr);
   committing_ = call_.deps.transactions->NewId();
   if (!call_.request.atomic) {
@@ -276,13 +276,8 @@ void RequestRun::CountAsCommitted() {
   for (size_t k = 0; k < changed_.size(); ++k) changed_[k] += std::exchange(staged_[k], 0);
 }
 
-Status CheckAccount(auth::Users* users, const SqlRequest& request,
-                    std::optional<uint32_t>* oldest_access) {
-  KDB_ASSIGN_OR_RETURN(const auth::AccountState account, users->FindState(request.user));
-  if (!account.exists) return {};
-  if (!*oldest_access) *oldest_access = account.oldest_access;
-  if (account.StillAdmits(request.role, **oldest_access)) return {};
-  return Unauthorized("the account was changed while the request ran");
+Status CheckAccount(auth::Users* users, const SqlRequest& request) {
+  return users->CheckStillAdmits(request.user, request.role, request.oldest_access);
 }
 
 bool RequestRun::RunStatement(size_t i) {
@@ -295,7 +290,7 @@ bool RequestRun::RunStatement(size_t i) {
 bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
   const bool single = count() == 1;
   if (i > 0) WorkerPool::AwaitShare();
-  if (Status bad = CheckAccount(call_.deps.users, call_.request, &oldest_access_); !bad.ok()) {
+  if (Status bad = CheckAccount(call_.deps.users, call_.request); !bad.ok()) {
     Fail(bad, true, i);
     return false;
   }

@@ -75,8 +75,7 @@ class RequestRun : public std::enable_shared_from_this<RequestRun> {
   // The first statements of the batch. The others are parsed again when their turn comes.
   std::vector<sql::Statement> statements_;
   bool controls_transaction_ = false;  // one of them is BEGIN, COMMIT or ROLLBACK
-  std::optional<uint32_t> oldest_access_ = call_.request.oldest_access;  // for CheckAccount
-  bool reads_ = true;  // its only effect is its answer
+  bool reads_ = true;                  // its only effect is its answer
 
   // Row counts that a batch reports at its end: what took effect, and what the open transaction did
   // in this request.

@@ -29,8 +29,7 @@ struct SqlRequest {
   std::string ns;           // namespace_id, empty: default
   std::string user;
   Role role = Role::kAnonymous;
-  // auth::User::oldest_access when the request was admitted. If it is empty, the value at the
-  // first statement counts.
+  // auth::User::oldest_access when the request was admitted; empty: a logout is not noticed.
   std::optional<uint32_t> oldest_access;
   std::string client_ip;
   sql::Dialect dialect = sql::Dialect::kKalam;
@@ -57,11 +56,8 @@ struct SqlRequest {
   std::vector<DataType> declared;
 };
 
-// Fails if the account was dropped, got another role or was logged out everywhere since the request
-// was admitted. A batch or an upload may take long, so they ask repeatedly. `oldest_access` starts
-// as that of the request; if it is empty, this call sets it.
-Status CheckAccount(auth::Users* users, const SqlRequest& request,
-                    std::optional<uint32_t>* oldest_access);
+// auth::Users::CheckStillAdmits for the request's account.
+Status CheckAccount(auth::Users* users, const SqlRequest& request);
 
 class SqlService {
  public:

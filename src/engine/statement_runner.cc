@@ -222,6 +222,7 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
     KDB_RETURN_IF_ERROR(prepared.status());
     shard::CommandOutcome outcome;
     if (!prepared->rows.empty()) {
+      if (budget_ == nullptr) KDB_RETURN_IF_ERROR(ddl::CheckActor(deps_, scope));
       KDB_RETURN_IF_ERROR(stop.Check());  // the last chance: from here on it is done and answered
       outcome = Write(std::move(prepared->rows));
       if (outcome.status.code() == ErrorCode::kRetry) {

@@ -42,7 +42,7 @@ class SqlRoute final : public Route {
     busy.headers = kRetrySoon;
     return std::make_shared<BodyStream>(
         MakeSqlFormReader(x->context, head.value(net::Header::kContentType), CallerOf(*x),
-                          x->started_micros, limit),
+                          x->started_micros, limit, x->token_expires_seconds),
         x->context->deps.uploads, x->identity.user, MemoryFor(*x), std::move(busy));
   }
 

@@ -15,6 +15,7 @@
 #include "routes/json_answer.h"
 #include "routes/media_types.h"
 #include "routes/sql_body.h"
+#include "server/bearer.h"
 #include "server/error_reply.h"
 #include "server/server_context.h"
 #include "server/staging_budget.h"
@@ -37,11 +38,12 @@ Status AppendToFile(const std::string& path, std::string_view bytes) {
 class SqlForm final : public BodyReader, private net::FormVisitor {
  public:
   SqlForm(ServerContext* context, std::string_view content_type, engine::SqlRequest caller,
-          int64_t started_micros, size_t most_text)
+          int64_t started_micros, size_t most_text, int64_t token_expires_seconds)
       : context_(context),
         limits_(context->config.files),
         staging_(context->staging),
         started_micros_(started_micros),
+        token_expires_seconds_(token_expires_seconds),
         most_text_(most_text),
         request_(std::move(caller)),
         parts_(content_type, kMaxFormParts + limits_.max_files_per_request),
@@ -53,7 +55,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
     Status status = parts_.Feed(bytes, this);
     if (status.ok() && other_bytes_ > most_text_) status = TooMuchText();
     if (status.ok() && !files_.empty()) {
-      status = engine::CheckAccount(context_->deps.users, request_, &request_.oldest_access);
+      status = engine::CheckAccount(context_->deps.users, request_);
     }
     if (status.ok()) return std::nullopt;
     return Refusal(status);
@@ -65,6 +67,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
     if (!hold.ok()) return channel->Complete(Refusal(hold.status()));
     auto answer = std::make_shared<JsonAnswer>(channel, request_.role, &context_->temp_directory);
     answer->Hold(std::move(memory_), hold.Take());
+    request_.arrived_micros = context_->deps.clock->MonotonicMicros();
     context_->deps.sql->Execute(std::move(request_), std::move(answer));
   }
 
@@ -184,7 +187,12 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
       if (files_.contains(placeholder.name)) continue;
       return Fault("MISSING_FILE", fmt::format("The form has no part 'file:{}'", placeholder.name));
     }
-    if (files_.empty()) return cold::Uploads::Hold();
+    if (files_.empty()) {
+      if (!IsLongExpired(token_expires_seconds_, *context_->deps.clock))
+        return cold::Uploads::Hold();
+      fault_code_ = "TOKEN_EXPIRED";
+      return Unauthorized("the token has expired while the request arrived");
+    }
     for (const auto& file : files_) {
       if (std::ranges::count(placeholders, file.first, &sql::FilePlaceholder::name) != 0) continue;
       return Fault("EXTRA_FILE", fmt::format("The statement has no FILE(\"{}\")", file.first));
@@ -230,6 +238,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
   const FilesSection& limits_;
   const std::shared_ptr<StagingBudget> staging_;
   const int64_t started_micros_;
+  const int64_t token_expires_seconds_;
   const size_t most_text_;
   engine::SqlRequest request_;
   net::MultipartReader parts_;
@@ -251,9 +260,9 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
 
 std::unique_ptr<BodyReader> MakeSqlFormReader(ServerContext* context, std::string_view content_type,
                                               engine::SqlRequest caller, int64_t started_micros,
-                                              size_t most_text) {
+                                              size_t most_text, int64_t token_expires_seconds) {
   return std::make_unique<SqlForm>(context, content_type, std::move(caller), started_micros,
-                                   most_text);
+                                   most_text, token_expires_seconds);
 }
 
 }  // namespace kalamdb::server

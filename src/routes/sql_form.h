@@ -14,9 +14,10 @@ namespace kalamdb::server {
 inline constexpr size_t kMaxFormBytes = 10 << 20;
 
 // `caller` is a request in which only the sender is filled in. `most_text` limits the bytes of the
-// form that are not the content of a file.
+// form that are not the content of a file. Only a form with files may outlast its token.
 std::unique_ptr<BodyReader> MakeSqlFormReader(ServerContext* context, std::string_view content_type,
                                               engine::SqlRequest caller, int64_t started_micros,
-                                              size_t most_text);
+                                              size_t most_text,
+                                              int64_t token_expires_seconds = INT64_MAX);
 
 }  // namespace kalamdb::server

@@ -32,17 +32,26 @@ std::optional<Response> RequireBearer(Exchange* exchange) {
   auth::TokenCheck check = exchange->CheckToken(*token);
   if (!check.ok()) return RefuseToken(*exchange, check.failure);
   exchange->identity = std::move(check.identity);
+  exchange->token_expires_seconds = check.expires_seconds;
   return std::nullopt;
+}
+
+bool IsLongExpired(int64_t token_expires_seconds, const Clock& clock) {
+  constexpr int64_t kGraceSeconds = 60;
+  return clock.WallMillis() / 1000 - kGraceSeconds > token_expires_seconds;
 }
 
 std::optional<Response> RefuseChangedAccount(const Exchange& exchange) {
   const auth::Identity& who = exchange.identity;
   if (who.user.empty()) return std::nullopt;
-  const Result<auth::AccountState> account = exchange.context->deps.users->FindState(who.user);
-  if (!account.ok()) return RefuseToken(exchange, auth::AuthFailure::kBackend);
-  if (account->StillAdmits(who.role, who.oldest_access.value_or(account->oldest_access)))
-    return std::nullopt;
-  return RefuseToken(exchange, auth::AuthFailure::kInvalid);
+  const ServerDeps& deps = exchange.context->deps;
+  if (IsLongExpired(exchange.token_expires_seconds, *deps.clock)) {
+    return RefuseToken(exchange, auth::AuthFailure::kExpired);
+  }
+  const Status admitted = deps.users->CheckStillAdmits(who.user, who.role, who.oldest_access);
+  if (admitted.ok()) return std::nullopt;
+  const bool changed = admitted.code() == ErrorCode::kUnauthorized;
+  return RefuseToken(exchange, changed ? auth::AuthFailure::kInvalid : auth::AuthFailure::kBackend);
 }
 
 Response RefuseToken(const Exchange& exchange, auth::AuthFailure failure) {

@@ -12,8 +12,10 @@ namespace kalamdb::server {
 
 // Fills exchange->identity, or says why not (the SQL envelope).
 std::optional<Response> RequireBearer(Exchange* exchange);
-// For a request whose body has arrived after its head. A client can delay that for hours, and its
-// account may have been dropped, logged out or given another role meanwhile.
+// Allows for an honest request that began just before its token expired.
+bool IsLongExpired(int64_t token_expires_seconds, const Clock& clock);
+// For a request whose body has arrived after its head. A client can delay that for hours, and
+// meanwhile its token may have expired, or its account may have lost its rights.
 std::optional<Response> RefuseChangedAccount(const Exchange& exchange);
 // The answer to a refused token.
 Response RefuseToken(const Exchange& exchange, auth::AuthFailure failure);

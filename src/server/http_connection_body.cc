@@ -87,7 +87,9 @@ size_t HttpConnection::ContinueBody(std::string_view in) {
   // This node may have ceased to lead meanwhile.
   const Route* const route =
       request->route->forwards() ? request->route : FindRoute(request->exchange.head);
-  if (auto refusal = route->forwards() ? std::nullopt : RefuseChangedAccount(request->exchange)) {
+  // The leader checks a forwarded request, and the reader of a stream checks while it reads.
+  const bool checked = route->forwards() || request->exchange.stream != nullptr;
+  if (auto refusal = checked ? std::nullopt : RefuseChangedAccount(request->exchange)) {
     OnAnswer(std::move(*refusal));
     return used;
   }

@@ -208,6 +208,7 @@ void PostgresConnection::Run(engine::SqlRequest request,
   loop_->CountRequest();
   request.arrived_micros = std::exchange(arrived_micros_, 0);
   request.client_ip = peer_.ToString();
+  request.oldest_access = access_;
   writer->set_outlet(std::make_unique<ChannelOutlet>(Defer()));
   context.deps.sql->Execute(std::move(request), std::move(writer));
 }

@@ -24,9 +24,10 @@ struct Exchange {
   HttpConnection* connection = nullptr;
   net::RequestHead head;
   std::string_view head_bytes;
-  IpAddress client;            // after the proxy rules
-  bool local = false;          // a process of this machine, as far as anybody can tell
-  auth::Identity identity;     // set by Admit of routes that need a token
+  IpAddress client;         // after the proxy rules
+  bool local = false;       // a process of this machine, as far as anybody can tell
+  auth::Identity identity;  // set by Admit of routes that need a token
+  int64_t token_expires_seconds = INT64_MAX;  // Unix time; set with `identity`
   std::string_view body;       // not chunked; compressed for routes that unpack it themselves
   int64_t started_micros = 0;  // monotonic
   MemoryShare memory;          // what the request holds; moves on with Defer

@@ -1,0 +1,85 @@
+"""A request that is under way when its account loses its rights neither keeps them nor takes them back."""
+import concurrent.futures
+import json
+import unittest
+
+from clusters import until
+from kalamdb import PASSWORD, Server, SqlError, settable_clock
+from uploads import END, FORM, part
+
+
+class Revocation(unittest.TestCase):
+    def start(self, role, server=None):
+        self.server = self.enterContext(server or Server())
+        self.root = self.server.login()
+        self.root.sql("CREATE USER eve WITH PASSWORD '%s' ROLE %s" % (PASSWORD, role))
+        self.eve = self.server.login("eve")
+        self.pool = self.enterContext(concurrent.futures.ThreadPoolExecutor())
+
+    def repeat(self, sql, connections):
+        """Returns once it has succeeded. Each future ends at a refusal, or after 50 successes."""
+        done = []
+
+        def run(client):
+            try:
+                for _ in range(50):
+                    done.append(client.sql(sql))
+            except SqlError:
+                pass
+
+        futures = [self.pool.submit(run, self.eve.clone()) for _ in range(connections)]
+        until(lambda: done, "it runs")
+        return futures
+
+    def test_an_administrator_cannot_undo_its_demotion(self):
+        self.start("dba")
+        loops = self.repeat(";".join(["ALTER USER eve SET ROLE dba"] * 20), 3)
+        self.root.sql("ALTER USER eve SET ROLE user")
+        concurrent.futures.wait(loops)
+        self.assertEqual(self.root.value("SELECT role FROM system.users WHERE user_id = 'eve'"), "user")
+
+    def test_a_stolen_password_does_not_survive_its_reset(self):
+        self.start("user", Server(bcrypt_cost=9))
+        for turn in range(4):
+            old, new = PASSWORD + "!" * turn, PASSWORD + "!" * (turn + 1)
+            loops = self.repeat("ALTER USER eve SET PASSWORD '%s' REPLACE '%s'" % (old, old), 1)
+            self.root.sql("ALTER USER eve SET PASSWORD '%s'" % new)
+            concurrent.futures.wait(loops)
+            self.eve = self.server.login("eve", new)
+
+    def test_a_long_write_does_not_outlive_the_erasure_of_its_account(self):
+        self.start("user")
+        self.root.sql("CREATE TABLE mine (id INT PRIMARY KEY, n BIGINT) WITH (TYPE = 'USER')")
+        self.eve.sql("INSERT INTO mine SELECT g, 0 FROM generate_series(1, 400) g")
+        write = self.pool.submit(self.eve.error, "INSERT INTO mine SELECT 0, count(*) FROM mine a, mine b, mine c WHERE (a.id * b.id + c.id) % 7 = 3")
+        until(lambda: self.root.rows("SELECT 1 FROM system.running_statements WHERE user_id = 'eve'"), "it runs")
+        self.root.sql("DROP USER eve CASCADE")
+        self.assertIn("the account was changed", write.result().message)
+
+    def test_a_late_body_does_not_outlive_its_token(self):
+        server = Server()
+        set_clock = settable_clock(server)
+        self.start("user", server)
+        form = part("sql", "SELECT 1") + END
+        held = []
+        for body, headers in ((b'{"sql": "SELECT 1"}', {"Content-Type": "application/json", "Content-Length": 19}),
+                              (b"%x\r\n%s\r\n0\r\n\r\n" % (len(form), form), {"Content-Type": FORM, "Transfer-Encoding": "chunked"})):
+            connection = self.server.connect()
+            self.addCleanup(connection.close)
+            connection.request("POST", "/v1/api/sql", headers={"Authorization": "Bearer " + self.eve.token, "Expect": "100-continue", **headers})
+            self.assertIn(b"100 Continue", connection.sock.recv(100))
+            held.append((connection, body))
+        set_clock(30 * 86400)
+        for connection, body in held:
+            connection.send(body)
+            self.assertEqual(json.load(connection.getresponse())["error"]["code"], "TOKEN_EXPIRED")
+
+    def test_no_account_gets_a_password_that_cannot_be_used(self):
+        self.start("user")
+        self.assertIn("must not be empty", self.root.error("CREATE USER nobody WITH PASSWORD '' ROLE user").message)
+        self.root.sql("""CREATE USER linked WITH OAUTH '{"provider": "p", "subject": "s"}' ROLE user""")
+        self.assertIn("has no password", self.root.error("ALTER USER linked SET PASSWORD '%s'" % PASSWORD).message)
+
+
+if __name__ == "__main__":
+    unittest.main()
