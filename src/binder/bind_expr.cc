@@ -170,6 +170,13 @@ Status UnknownColumn(std::string_view written, const BindScope& scope) {
   return {ErrorCode::kColumnNotFound, std::move(message)};
 }
 
+Status CheckIsCondition(const expr::Expr& condition, std::string_view clause) {
+  const DataType& type = condition.type();
+  if (type.kind == TypeKind::kBoolean || type.kind == TypeKind::kNull) return {};
+  return InvalidSql(
+      fmt::format("{} needs a boolean expression, not {}", clause, SqlTypeName(type)));
+}
+
 BindScope BindScope::Of(const PlanOptions& options) {
   BindScope scope;
   scope.params = options.params;
@@ -245,8 +252,7 @@ Result<ExprPtr> ExprBinder::BindNode(const sql::Expr& ast) {
       args.push_back(
           expr::MakeConstant(Value(Datum::Text(ast.name)), DataType::Of(TypeKind::kText)));
       args.push_back(std::move(arg));
-      return expr::MakeCall(expr::FindFunction("extract") != nullptr ? "extract" : "date_part",
-                            std::move(args));
+      return expr::MakeCall("extract", std::move(args));
     }
     case sql::ExprKind::kSubquery:
       if (scope_.outer != nullptr) return scope_.outer->BindSubquery(ast, scope_);

@@ -55,6 +55,8 @@ inline constexpr uint64_t kUnitsToBindTable = 16 << 20;
 // kParameterBinding; kNeedsAnalytics for what only the analytical engine has (subqueries, windows,
 // aggregates here, some functions).
 Result<expr::ExprPtr> BindExpr(const sql::Expr& ast, const BindScope& scope);
+// kInvalidSql unless `condition` is a boolean or NULL. `clause` names it: "WHERE".
+Status CheckIsCondition(const expr::Expr& condition, std::string_view clause);
 // The ordinals of the columns that `*`, `t.*` or `* EXCEPT (...)` stands for. Errors as BindExpr's,
 // for a qualifier or an excepted name that the scope does not have.
 Result<std::vector<size_t>> BindStar(const sql::Expr& star, const BindScope& scope,

@@ -396,7 +396,7 @@ class InsertPlanner {
     size_t bytes = sizeof(InsertPlan) + plan_->table_->memory_bytes() +
                    plan_->targets_.size() * sizeof(size_t);
     for (const auto& row : plan_->values_) {
-      for (const ExprPtr& e : row) bytes += sizeof(ExprPtr) + (e ? 300 : 0);
+      for (const ExprPtr& e : row) bytes += sizeof(ExprPtr) + (e ? e->bytes() : 0);
     }
     if (plan_->source_ != nullptr) bytes += plan_->source_->memory_bytes();
     plan_->memory_ = bytes;

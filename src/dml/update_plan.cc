@@ -388,10 +388,7 @@ class SelectionPlanner {
     if (!predicate.ok() && !select) return predicate.status();
     if (predicate.ok()) {
       const expr::Expr& e = **predicate;
-      if (e.type().kind != TypeKind::kBoolean && e.type().kind != TypeKind::kNull) {
-        return InvalidSql(
-            fmt::format("WHERE needs a boolean expression, not {}", SqlTypeName(e.type())));
-      }
+      KDB_RETURN_IF_ERROR(CheckIsCondition(e, "WHERE"));
       if (!postgres && e.node() == expr::Node::kConstant && !e.constant().null() &&
           e.constant().datum().b) {
         return missing;
@@ -416,9 +413,10 @@ class SelectionPlanner {
       plan_->keyed_ = (path == AccessPath::Kind::kPoint || path == AccessPath::Kind::kKeys) &&
                       plan_->scan_.path.keys.size() <= kMaxKeyedWrites;
     }
-    size_t bytes =
-        sizeof(RowSelectionPlan) + plan_->table_->memory_bytes() + plan_->set_.size() * 300;
-    if (plan_->scan_.predicate != nullptr) bytes += 1000;
+    size_t bytes = sizeof(RowSelectionPlan) + plan_->table_->memory_bytes();
+    for (const BoundAssignment& item : plan_->set_)
+      bytes += sizeof item + (item.value ? item.value->bytes() : 0);
+    if (plan_->scan_.predicate != nullptr) bytes += plan_->scan_.predicate->bytes();
     if (plan_->selection_ != nullptr) bytes += plan_->selection_->memory_bytes();
     plan_->memory_ = bytes;
     return DmlPlanPtr(std::move(plan_));

@@ -166,6 +166,7 @@ Result<BoundConflictPtr> BindOnConflict(const sql::OnConflict& conflict,
     if (bound->set.empty()) return InvalidSql("ON CONFLICT DO UPDATE requires an assignment");
     if (conflict.where != nullptr) {
       KDB_ASSIGN_OR_RETURN(bound->where, OverOwnRow(ExprBinder(scope).Bind(*conflict.where)));
+      KDB_RETURN_IF_ERROR(CheckIsCondition(*bound->where, "WHERE"));
     }
   }
   return BoundConflictPtr(std::move(bound));

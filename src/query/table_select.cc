@@ -37,10 +37,7 @@ Status BindScanPredicate(const sql::Expr* where, BindScope scope, ScanSpec* scan
   if (where != nullptr) {
     scope.mentions_deleted = &scan->include_deleted;
     KDB_ASSIGN_OR_RETURN(scan->predicate, BindExpr(*where, scope));
-    const DataType& type = scan->predicate->type();
-    if (type.kind != TypeKind::kBoolean && type.kind != TypeKind::kNull) {
-      return InvalidSql(fmt::format("WHERE needs a boolean expression, not {}", SqlTypeName(type)));
-    }
+    KDB_RETURN_IF_ERROR(CheckIsCondition(*scan->predicate, "WHERE"));
   }
   if (scan->table != nullptr) {
     scan->path = ChooseAccessPath(*scan->table, scan->predicate, scan->include_deleted);

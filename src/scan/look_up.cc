@@ -9,6 +9,8 @@
 
 #include "base/ascii.h"
 #include "binder/expr_binder.h"
+#include "expr/functions.h"
+#include "expr/user_functions.h"
 #include "scan/index_range.h"
 
 namespace kalamdb::query {
@@ -134,6 +136,14 @@ Status Refuse(std::string_view what) {
       what));
 }
 
+bool HasAggregate(const sql::Expr& e) {
+  const expr::FunctionInfo* const function =
+      e.kind == sql::ExprKind::kCall ? expr::FindFunction(e.name) : nullptr;
+  if (function != nullptr && function->kind == expr::FunctionKind::kAggregate) return true;
+  return std::ranges::any_of(
+      e.args, [](const sql::ExprPtr& arg) { return arg != nullptr && HasAggregate(*arg); });
+}
+
 Status CheckShape(const sql::Select& s, bool in) {
   const bool plain = s.with.empty() && s.set_op == sql::SetOp::kNone && s.values.empty() &&
                      !s.distinct && s.distinct_on.empty() && s.group_by.empty() &&
@@ -143,6 +153,10 @@ Status CheckShape(const sql::Select& s, bool in) {
   if (s.from.size() != 1 || s.from[0]->kind != sql::TableRef::Kind::kTable ||
       !s.from[0]->column_aliases.empty()) {
     return Refuse("from one table");
+  }
+  // An aggregate would make a row out of none.
+  for (const sql::SelectItem& item : s.items) {
+    if (HasAggregate(*item.expr)) return Refuse("without aggregates");
   }
   if (in && (s.items.size() != 1 || s.items[0].expr->kind == sql::ExprKind::kStar)) {
     return Refuse("of one column");
@@ -210,8 +224,7 @@ std::optional<uint32_t> UserColumn(const Schema& schema, const ExprPtr& predicat
       const expr::Expr& column = *c->args()[side];
       const expr::Expr& user = *c->args()[1 - side];
       if (column.node() == expr::Node::kColumn && user.node() == expr::Node::kCall &&
-          user.name().find("current_user") != std::string_view::npos &&
-          column.type().kind == TypeKind::kText) {
+          expr::ReturnsUser(user.name()) && column.type().kind == TypeKind::kText) {
         return schema.column(column.index()).id;
       }
     }
@@ -258,6 +271,7 @@ Result<ExprPtr> LookUpBinder::BindSubquery(const sql::Expr& ast, const BindScope
   inner.outer = &names;
   if (select.where != nullptr) {
     KDB_ASSIGN_OR_RETURN(scan.predicate, ExprBinder(inner).Bind(*select.where));
+    KDB_RETURN_IF_ERROR(CheckIsCondition(*scan.predicate, "WHERE"));
   }
   std::optional<ScanSpec> unknown;
   if (in) {

@@ -28,10 +28,7 @@ Result<ExprPtr> BindCondition(std::string_view kind, const std::string& name,
     return InvalidSql(fmt::format("{} '{}' takes expressions over the row alone", kind, name));
   }
   if (!bound.ok()) return bound;
-  const TypeKind type = (*bound)->type().kind;
-  if (type != TypeKind::kBoolean && type != TypeKind::kNull) {
-    return InvalidSql(fmt::format("{} '{}' needs a boolean expression", kind, name));
-  }
+  KDB_RETURN_IF_ERROR(CheckIsCondition(**bound, fmt::format("{} '{}'", kind, name)));
   if (!(*bound)->deterministic()) {
     return InvalidSql(
         fmt::format("{} '{}' calls a function whose result changes by itself", kind, name));
@@ -177,7 +174,13 @@ Result<std::shared_ptr<const RowRules>> RowRules::Of(const Sources& sources,
     });
   };
   if (kept != nullptr && !kept->stale() && is_for_all(*kept)) return kept;
-  KDB_ASSIGN_OR_RETURN(kept, Compile(sources, table, nullptr));
+  Result<std::shared_ptr<const RowRules>> compiled = Compile(sources, table, nullptr);
+  if (compiled.code() == ErrorCode::kInvalidSql) {
+    return InvalidSql(
+        fmt::format("A policy or check of {} is no longer valid and must be dropped: {}",
+                    table.qualified(), compiled.status().message()));
+  }
+  KDB_ASSIGN_OR_RETURN(kept, std::move(compiled));
   if (is_for_all(*kept)) table.row_rules.store(kept);
   return kept;
 }

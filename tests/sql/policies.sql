@@ -231,3 +231,21 @@ ALTER TABLE guests ALTER COLUMN floor TYPE BIGINT, ADD COLUMN body TEXT, DROP CO
 
 statement ok
 DROP TABLE messages, guests
+
+# A condition is a boolean, wherever it stands.
+user root
+
+statement ok
+CREATE TABLE levels (id INT PRIMARY KEY, level INT) WITH (TYPE = 'SHARED')
+
+statement ok
+CREATE TABLE guarded (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')
+
+statement error needs a boolean expression, not INT
+CREATE POLICY p ON guarded USING (EXISTS (SELECT 1 FROM levels WHERE level))
+
+statement error without aggregates
+CREATE POLICY p ON guarded USING (EXISTS (SELECT count(*) + 1 FROM levels WHERE level = 1))
+
+statement error needs a boolean expression, not INT
+INSERT INTO levels VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET level = 2 WHERE levels.level
