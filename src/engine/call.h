@@ -31,6 +31,10 @@ struct Call {
 
   const EngineDeps& deps;
   LongRows* const long_rows;
+  [[nodiscard]] bool read_only() const {
+    return request.read_only || (session.transaction && session.transaction->read_only);
+  }
+
   const SqlRequest request;
   const AnswerPtr answer;
   const int64_t started_micros;

@@ -192,7 +192,7 @@ bool Engine::TryInline(const CallPtr& call, const InlineLimits& limits) {
     call->KeepPlan(&cache_, call->planned);
   }
   call->cache_key.clear();
-  if (request.read_only && call->planned->dml != nullptr) return false;
+  if (call->read_only() && call->planned->dml != nullptr) return false;
   if (call->session.transaction && call->planned->execute_as) return false;
   if (Status bad = CheckParams(*deps_.config, request.params, request.dialect); !bad.ok()) {
     return FailInline(call.get(), bad);

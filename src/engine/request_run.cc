@@ -65,7 +65,8 @@ bool RequestRun::ParseShortTransaction() {
     const sql::Statement& s = statements_.emplace_back(parsed.Take());
     bool fits = false;
     if (!request.atomic && statements_.size() == 1) {
-      fits = std::holds_alternative<sql::Begin>(s.body);
+      const auto* const begin = std::get_if<sql::Begin>(&s.body);
+      fits = begin != nullptr && !begin->read_only;
     } else if (!request.atomic && statements_.size() == count()) {
       fits = std::holds_alternative<sql::Commit>(s.body);
     } else {
@@ -299,6 +300,7 @@ bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
   StopToken& stop = *call_.stop;
   if (i == 0 && call_.request.begins_transaction &&
       std::holds_alternative<sql::Begin>(statement.body)) {
+    call_.session.transaction->read_only = std::get<sql::Begin>(statement.body).read_only;
     if (single) call_.answer->Start(Pace::kTogether, nullptr);
     call_.answer->Message(TransactionStarted(call_.session.transaction->id),
                           call_.session.caller.user);
@@ -316,7 +318,7 @@ bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
     scope = std::move(*impersonated);
   }
   if (call_.request.describes) return Describe(statement, scope);
-  if (call_.request.read_only && !TraitsOf(statement).changes_nothing) {
+  if (call_.read_only() && !TraitsOf(statement).changes_nothing) {
     Fail(InvalidOperation("a read-only transaction cannot change anything",
                           Reason::kReadOnlyTransaction),
          true, i);
@@ -326,7 +328,7 @@ bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
   StatementRows rows(call_.answer.get(), scope.role);
   rows.CountLongRows(call_.long_rows, &call_.request.user);
   StatementRunner runner(call_.deps, &call_.session, budget_);
-  if (call_.request.read_only) runner.SetReadOnly();
+  if (call_.read_only()) runner.SetReadOnly();
   if (single) runner.BeginWith(call_);  // what is known of its only statement
   bool truncated = false;
   const int64_t begun = call_.deps.clock->MonotonicMicros();

@@ -362,7 +362,11 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
           [&](const sql::CreateUser& s) { return Message(admin::CreateUser(d, *scope, s)); },
           [&](const sql::AlterUser& s) { return Message(admin::AlterUser(d, *scope, s)); },
           [&](const sql::DropUser& s) { return Message(admin::DropUser(d, *scope, s)); },
-          [&](const sql::Begin&) { return Message(BeginTransaction(deps_, &session_, false)); },
+          [&](const sql::Begin& s) {
+            Result<std::string> begun = BeginTransaction(deps_, &session_, false);
+            if (begun.ok()) session_.transaction->read_only = s.read_only;
+            return Message(std::move(begun));
+          },
           [&](const sql::Commit&) { return Message(CommitTransaction(deps_, &session_, stop)); },
           [&](const sql::Rollback&) { return Message(RollbackTransaction(&session_)); },
           [&](const sql::SetSavepoint& s) { return Message(SetSavepoint(&session_, s)); },

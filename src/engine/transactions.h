@@ -49,6 +49,7 @@ struct OpenTransaction {
   // --- owned by the request that holds the transaction, otherwise by the book
   std::unique_ptr<shard::Transaction> work;  // null once it has ended
   std::unique_ptr<TransactionDdl> ddl;       // null: it has no DDL
+  bool read_only = false;                    // BEGIN READ ONLY
   bool failed = false;                       // a statement failed: only ROLLBACK is allowed
 
   void GiveUpWork() {

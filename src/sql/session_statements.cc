@@ -7,14 +7,26 @@ namespace kalamdb::sql {
 
 namespace {
 
-// Transaction modes are accepted for the sake of clients; there is one isolation level.
-bool AcceptTransactionMode(TokenCursor* cursor) {
+// There is one isolation level, which also keeps the promises of the weaker ones.
+Status ParseTransactionMode(TokenCursor* cursor, Begin* begin) {
   if (cursor->AcceptAll({"ISOLATION", "LEVEL"})) {
-    return cursor->Accept("SERIALIZABLE") || cursor->AcceptAll({"REPEATABLE", "READ"}) ||
-           cursor->AcceptAll({"READ", "COMMITTED"}) || cursor->AcceptAll({"READ", "UNCOMMITTED"});
+    if (cursor->Accept("SERIALIZABLE")) {
+      return NotImplemented("SERIALIZABLE is not supported: the isolation is REPEATABLE READ");
+    }
+    if (cursor->AcceptAll({"REPEATABLE", "READ"}) || cursor->AcceptAll({"READ", "COMMITTED"}) ||
+        cursor->AcceptAll({"READ", "UNCOMMITTED"})) {
+      return {};
+    }
+  } else if (cursor->AcceptAll({"READ", "ONLY"})) {
+    begin->read_only = true;
+    return {};
+  } else if (cursor->AcceptAll({"READ", "WRITE"})) {
+    begin->read_only = false;
+    return {};
+  } else if (cursor->AcceptAll({"NOT", "DEFERRABLE"}) || cursor->Accept("DEFERRABLE")) {
+    return {};
   }
-  return cursor->AcceptAll({"READ", "ONLY"}) || cursor->AcceptAll({"READ", "WRITE"}) ||
-         cursor->AcceptAll({"NOT", "DEFERRABLE"}) || cursor->Accept("DEFERRABLE");
+  return cursor->Expected("a transaction mode");
 }
 
 Status ExpectEndOfTransaction(TokenCursor* cursor) {
@@ -43,11 +55,12 @@ Result<StatementVariant> ParseKill(TokenCursor cursor, std::string_view what) {
 
 Result<StatementVariant> ParseBegin(TokenCursor cursor) {
   if (!cursor.Accept("WORK")) cursor.Accept("TRANSACTION");
+  Begin begin;
   for (bool first = true; !cursor.AtEnd(); first = false) {
     if (!first) cursor.AcceptSymbol(',');
-    if (!AcceptTransactionMode(&cursor)) return cursor.Expected("a transaction mode");
+    KDB_RETURN_IF_ERROR(ParseTransactionMode(&cursor, &begin));
   }
-  return StatementVariant(Begin{});
+  return StatementVariant(begin);
 }
 
 Result<StatementVariant> ParseCommit(TokenCursor cursor) {

@@ -316,7 +316,9 @@ struct DropUser {
   bool cascade = false;  // with everything that the account owned
 };
 
-struct Begin {};
+struct Begin {
+  bool read_only = false;
+};
 struct Commit {};
 struct Rollback {};
 struct SetSavepoint {

@@ -94,6 +94,16 @@ class Transactions(unittest.TestCase):
             self.assertIn(words, self.root.error(batch(*statements)).message, statements)
             self.assertEqual(self.ids(), [1], statements)
 
+    def test_the_mode_of_a_transaction_is_kept_or_refused(self):
+        insert = "INSERT INTO t.a VALUES (1, 'a', 1)"
+        self.assertIn("read-only", self.root.error(batch("BEGIN READ ONLY", insert, "COMMIT")).message)
+        self.assertIn("SERIALIZABLE", self.root.error(batch("BEGIN ISOLATION LEVEL SERIALIZABLE", insert, "COMMIT")).message)
+        begun = self.root.post({"sql": "BEGIN READ ONLY", "transaction": "begin"})[1]["transaction"]
+        self.assertIn("read-only", self.root.post({"sql": insert, "transaction": begun})[1]["error"]["message"])
+        self.root.post({"sql": "ROLLBACK", "transaction": begun})
+        self.root.sql(batch("BEGIN READ ONLY", "SELECT * FROM t.a", "COMMIT", insert))
+        self.assertEqual(self.root.rows("SELECT id FROM t.a"), [[1]])
+
     def test_counts_are_of_what_stays(self):
         for ends, rows in ((["SAVEPOINT s", "INSERT INTO t.a (id) VALUES (2)", "RELEASE s", "ROLLBACK TO s"], 0),
                            (["SAVEPOINT u", "INSERT INTO t.a (id) VALUES (2)", "ROLLBACK TO s", "INSERT INTO t.a (id) VALUES (3)"], 1)):

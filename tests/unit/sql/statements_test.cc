@@ -151,7 +151,7 @@ TEST(SetStatement, NameAndValue) {
 
 TEST(TransactionStatements, WordsOfPostgres) {
   for (const char* sql : {"BEGIN", "BEGIN WORK", "START TRANSACTION", "BEGIN TRANSACTION READ ONLY",
-                          "START TRANSACTION ISOLATION LEVEL SERIALIZABLE, READ WRITE"}) {
+                          "START TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ WRITE"}) {
     EXPECT_TRUE(ParseAs<Begin>(sql, Role::kUser).ok()) << sql;
   }
   EXPECT_TRUE(ParseAs<Commit>("COMMIT TRANSACTION").ok());
