@@ -30,7 +30,7 @@ Status ChangeCluster(const Deps& deps, const Scope& scope, const sql::ClusterCha
   }
   // First, because a node that has handed over its lead writes nothing.
   RecordAudit(deps, MakeAuditEntry(scope, "CLUSTER", change.action), "CLUSTER");
-  (void)deps.executor->Execute(shard::Command());  // ends behind the entry
+  (void)deps.executor->Execute(shard::Command());  // waits until the entry is committed
   const Result<uint64_t> done = deps.change_cluster(change);
   const Status status = done.status();
   const auto number = [](uint64_t n) {

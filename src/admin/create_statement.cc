@@ -170,6 +170,12 @@ std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
   for (const catalog::PolicyInfo& policy : table.policies) {
     if (with_policies) later.push_back(PolicyText(table, policy));
   }
+  // A table stays closed when its last policy is dropped.
+  if (with_policies && table.row_security && table.policies.empty()) {
+    later.push_back(
+        fmt::format("CREATE POLICY closed ON {0} USING (false);\nDROP POLICY closed ON {0}",
+                    table.qualified()));
+  }
   std::string text;
   for (const auto& its : table.sequences) AddSequenceTexts(table, its, &text, &later);
   AddCommentTexts(table, &later);

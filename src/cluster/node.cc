@@ -319,14 +319,14 @@ void Node::OnAnswer(uint64_t id, std::string_view traits, std::string_view body)
 void Node::OnTraits(uint64_t id, std::string_view traits) {
   const std::lock_guard lock(inbox_mutex_);
   Contacts::Contact& contact = contacts_[id];
-  contact.version = 1;  // such a node tells nothing
+  contact.version = 1;  // a node of version 1 sends no traits
   std::from_chars(traits.data(), traits.data() + traits.size(), contact.version);
   const size_t blank = traits.find(' ');
   contact.zone = blank == std::string_view::npos ? "" : traits.substr(blank + 1);
 }
 
 void Node::Send(uint64_t to, std::string message) {
-  if (replica_ == nullptr) return;  // it starts, and repeats what matters
+  if (replica_ == nullptr) return;  // the replica is starting, and will send it again
   if (to == answers_) {
     answer_.push_back(std::move(message));
   } else if (PeerLink* const link = LinkTo(to); link != nullptr) {

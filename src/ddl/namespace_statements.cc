@@ -119,6 +119,11 @@ Result<std::string> DropNamespace(const Deps& deps, const Scope& scope,
           "Namespace '{0}' is not empty: it has sequences; use DROP NAMESPACE {0} CASCADE",
           s.name));
     }
+    KDB_ASSIGN_OR_RETURN(const auto types, deps.sources.catalog->ListTypes());
+    if (tables == 0 && std::ranges::count(types, s.name, &catalog::TypeInfo::ns) != 0) {
+      return InvalidOperation(fmt::format(
+          "Namespace '{0}' is not empty: it has types; use DROP NAMESPACE {0} CASCADE", s.name));
+    }
     if (tables > 0) {
       return InvalidOperation(fmt::format(
           "Namespace '{}' is not empty: it has {} table(s); use DROP NAMESPACE {} CASCADE", s.name,

@@ -315,7 +315,7 @@ class InsertPlan::Builder final : public ResultSink {
   const RunContext& context_;
   WriteMemory memory_;
   bool stream_;
-  bool single_;  // one row meets no other
+  bool single_;  // only one row is inserted, so no two can have the same key
   Arena arena_;
   expr::EvalFrame frame_;
   std::vector<Datum> slots_;

@@ -83,7 +83,7 @@ enum class Node : uint8_t {
   kCall,      // function or operator: name() is "=", "and", "not", "in", "like", "upper", ...
   kCast,
   kCase,
-  kLookUp,  // whether another table has a row: made by src/query, without args()
+  kLookUp,  // whether another table has a row: made by src/scan, without args()
 };
 
 class Expr;

@@ -43,11 +43,11 @@ RecurringType EvictionType(storage::HotStore* store, catalog::Catalog* catalog,
       if (table.code() == ErrorCode::kTableNotFound) continue;  // dropped meanwhile
       KDB_RETURN_IF_ERROR(table.status());
       const auto evicted = shard::Evictor(store, executor).Evict(*table, now, context.stopped);
-      if (evicted.code() == ErrorCode::kRetry) {
+      if (!evicted.ok()) {
+        if (evicted.code() != ErrorCode::kRetry) outcome.failed = evicted.status();
         outcome.next_due_millis = now + interval_millis;
         continue;
       }
-      KDB_RETURN_IF_ERROR(evicted.status());
       events += evicted->events;
       if (evicted->events != 0) bytes[id] = evicted->bytes;
       const std::optional<int64_t> ttl_millis = (*table)->options.ttl_millis();

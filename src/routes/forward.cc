@@ -1,4 +1,4 @@
-// What a node does with the requests that only a leader can answer, while it is none.
+// What a follower does with the requests that only the leader can answer.
 #include "cluster/node.h"
 #include "routes/auth_route.h"
 #include "routes/routers.h"

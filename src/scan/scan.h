@@ -54,7 +54,7 @@ struct ScanSpec {
   bool include_deleted = false;
   bool by_key = false;   // kWords: in key order, also where the index numbers its rows
   bool by_seq = false;   // in _seq order instead of key order (kOwner; kSeqRange always is)
-  bool reverse = false;  // not for kPoint, kKeys and kWords
+  bool reverse = false;  // not for kPoint and kWords
   RowAction action = RowAction::kSelect;  // what is to be done to the rows
   // Not null: only the first rows of an order are needed, and they may come unsorted (ranking.h).
   std::shared_ptr<const Ranking> ranking;

@@ -118,7 +118,7 @@ struct CreateTable {
   std::string eviction_strategy = "time_based";
   uint64_t max_stream_size_bytes = 0;
   std::optional<uint32_t> deleted_retention_hours;
-  // What was asked for and is accepted without effect (CHECK, ...): the answer says so.
+  // What was asked for and is accepted without effect (COLLATE, ...): the answer says so.
   std::vector<std::string> without_effect;
   std::vector<std::string>
       widened;  // columns that were declared narrower than the ids they generate

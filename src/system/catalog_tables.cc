@@ -96,7 +96,7 @@ bool EmitSchema(const TableInfo& table, size_t version, RowWriter& rows) {
       .Millis(table.created_millis)
       .Number(static_cast<int64_t>(version))
       .Owned(catalog::ColumnsJson(table, *table.versions[version - 1]))
-      .Null()
+      .TextOrNull(table.comment)
       .Millis(VersionMillis(table, version))
       .Owned(catalog::OptionsJson(table));
   if (table.kind == TableKind::kShared) {
@@ -208,7 +208,7 @@ Status FillTables(const ScanContext& context, RowWriter& rows) {
     }
     rows.Number(static_cast<int64_t>(table.versions.size()))
         .Owned(catalog::OptionsJson(table))
-        .Null()
+        .TextOrNull(table.comment)
         .Millis(VersionMillis(table, table.versions.size()))
         .Millis(table.created_millis);
     failed = AppendStats(context.sources, table, &may_read, rows);

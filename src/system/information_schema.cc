@@ -123,7 +123,9 @@ bool EmitColumn(const Listed& table, size_t ordinal, RowWriter& rows) {
   } else {
     rows.Null();
   }
-  rows.Text(column.nullable ? "YES" : "NO").Owned(SqlTypeName(column.type)).Null().Null();
+  rows.Text(column.nullable ? "YES" : "NO").Owned(SqlTypeName(column.type));
+  column.max_length == 0 ? rows.Null() : rows.Number(column.max_length);
+  rows.Null();
   AddNumeric(column.type, rows);
   if (IsDateTimeKind(column.type.kind) || column.type.kind == TypeKind::kTime) {
     rows.Number(6);

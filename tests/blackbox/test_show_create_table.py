@@ -1,7 +1,7 @@
 """SHOW CREATE TABLE gives a statement that makes the same table."""
 import unittest
 
-from kalamdb import Server
+from kalamdb import PASSWORD, Server
 
 DEFINITIONS = {
     "plain": "(id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), v TEXT NOT NULL DEFAULT 'it''s', m DECIMAL(10, 2) DEFAULT 1.50, "
@@ -33,6 +33,14 @@ class ShowCreateTable(unittest.TestCase):
                 root.sql("DROP TABLE n." + name)
                 root.sql(first[-1])
                 self.assertEqual(definition(name), first)
+
+    def test_a_table_without_its_last_policy_stays_closed(self):
+        with Server() as server:
+            root = server.login()
+            root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user" % PASSWORD)
+            root.sql("CREATE TABLE t (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC'); CREATE POLICY p ON t USING (true); DROP POLICY p ON t")
+            root.sql("DROP TABLE t; %s; INSERT INTO t VALUES (1)" % root.dicts("SHOW CREATE TABLE t")[0]["create_statement"])
+            self.assertEqual(server.login("ann").rows("SELECT id FROM t"), [])
 
 
 if __name__ == "__main__":

@@ -267,3 +267,16 @@ ALTER TABLE levels ALTER at TYPE TIMESTAMPTZ
 # A sum of FLOATs is rounded otherwise than one of DOUBLEs.
 statement error reads it
 ALTER TABLE levels ALTER x TYPE DOUBLE
+
+user root
+
+statement ok
+CREATE TABLE described (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')
+
+statement ok
+COMMENT ON TABLE described IS 'what it is for'
+
+query
+SELECT t.comment, s.table_comment FROM system.tables t JOIN system.schemas s USING (namespace_id, table_name) WHERE namespace_id = '{ns}' AND table_name = 'described' AND s.is_latest
+----
+what it is for|what it is for

@@ -150,3 +150,18 @@ user alice
 
 statement error made by service
 CREATE TYPE mine AS ENUM ('a')
+
+# Only CASCADE drops the types of a namespace.
+user root
+
+statement ok
+CREATE NAMESPACE {ns}_types
+
+statement ok
+CREATE TYPE {ns}_types.mood AS ENUM ('good')
+
+statement error it has types
+DROP NAMESPACE {ns}_types
+
+statement ok
+DROP NAMESPACE {ns}_types CASCADE
