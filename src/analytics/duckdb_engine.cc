@@ -28,7 +28,7 @@ DuckDbEngine::~DuckDbEngine() = default;
 Result<query::SelectPlanPtr> DuckDbEngine::Plan(const sql::Select& select,
                                                 const query::Sources& sources,
                                                 const query::PlanOptions& options) {
-  KDB_ASSIGN_OR_RETURN(AnalyticalStatement statement, SqlWriter(sources, options).Write(select));
+  KDB_ASSIGN_OR_RETURN(AnalyticalStatement statement, SqlWriter::Write(select, sources, options));
   return query::SelectPlanPtr(
       std::make_shared<AnalyticalPlan>(impl_.get(), std::move(statement), options));
 }

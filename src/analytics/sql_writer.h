@@ -102,18 +102,25 @@ class DistinctNames {
   std::map<std::string, int> taken_;
 };
 
+// Columns of recursive queries that need a wider type than their first term gives them, by the
+// number of the query in the statement and that of the column.
+using WidenedColumns = std::map<std::pair<size_t, size_t>, DataType>;
+
 class SqlWriter {
  public:
-  // Both outlive it.
-  SqlWriter(const query::Sources& sources, const query::PlanOptions& options)
-      : sources_(sources), options_(options), default_ns_(options.default_ns) {}
   SqlWriter(const SqlWriter&) = delete;
   SqlWriter& operator=(const SqlWriter&) = delete;
 
-  // Once. Errors: kTableNotFound, kColumnNotFound, kInvalidSql, kParameterBinding, kNotImplemented.
-  Result<AnalyticalStatement> Write(const sql::Select& select);
+  // Errors: kTableNotFound, kColumnNotFound, kInvalidSql, kParameterBinding, kNotImplemented.
+  static Result<AnalyticalStatement> Write(const sql::Select& select, const query::Sources& sources,
+                                           const query::PlanOptions& options);
 
  private:
+  SqlWriter(const query::Sources& sources, const query::PlanOptions& options,
+            WidenedColumns* widened)
+      : sources_(sources), options_(options), widened_(widened), default_ns_(options.default_ns) {}
+  Result<AnalyticalStatement> WriteOnce(const sql::Select& select);
+
   // A query and its outputs; the sql of a column is its quoted name.
   struct Query {
     std::string sql;
@@ -289,16 +296,17 @@ class SqlWriter {
   // `streams`: DuckDB computes the function row by row, if the window has no keys.
   Result<std::string> WriteWindow(const sql::Window& window, const Scope& scope,
                                   bool streams = false);
-  Fragment ForInterpolation(const Fragment& value);
   // The ORDER BY of a call of percentile_cont or percentile_disc. It may change `fraction`.
   Result<std::string> WritePercentileOrder(const sql::Expr& call, const Scope& scope,
-                                           std::string* fraction);
+                                           Fragment* fraction);
   Result<std::string> WriteOrderList(const std::vector<sql::OrderItem>& order, const Scope& scope);
   Result<std::string> WriteBound(const sql::FrameBound& bound, const Scope& scope);
 
   const query::Sources& sources_;
   const query::PlanOptions& options_;
-  std::string default_ns_;  // of the query, or of the view, that is being written
+  WidenedColumns* const widened_;  // found by this pass and the earlier ones
+  size_t recursions_ = 0;          // recursive queries that were begun
+  std::string default_ns_;         // of the query, or of the view, that is being written
   int view_depth_ = 0;
   AnalyticalStatement statement_;
   std::deque<Relation> relations_;  // scopes point at them

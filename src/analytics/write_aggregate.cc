@@ -133,17 +133,13 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (e.name == "string_agg" && args.size() == 2 && !args[1].text_value) {
     args[1].sql = fmt::format("coalesce({}, '')", args[1].sql);
   }
-  if (e.name == "median" && args.size() == 1) args[0] = ForInterpolation(args[0]);
   const bool json = CollectsJson(e.name);
   if (json) WriteJsonArguments(&args);
-  std::string inside;
-  for (size_t i = 0; i < args.size(); ++i) inside += (i > 0 ? ", " : "") + args[i].sql;
-  if (e.distinct) inside = "DISTINCT " + inside;
   std::string ordered, behind;
   if (!e.order_by.empty()) {
     const bool percentile = e.name.starts_with("percentile_") && e.within_group &&
                             e.order_by.size() == 1 && args.size() == 1;
-    KDB_ASSIGN_OR_RETURN(std::string order, percentile ? WritePercentileOrder(e, scope, &inside)
+    KDB_ASSIGN_OR_RETURN(std::string order, percentile ? WritePercentileOrder(e, scope, &args[0])
                                                        : WriteOrderList(e.order_by, scope));
     if (e.within_group) {
       behind += " WITHIN GROUP (" + order + ")";
@@ -151,6 +147,9 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
       ordered = " " + order;
     }
   }
+  std::string inside;
+  for (size_t i = 0; i < args.size(); ++i) inside += (i > 0 ? ", " : "") + args[i].sql;
+  if (e.distinct) inside = "DISTINCT " + inside;
   inside += ordered;
   if (KeepsValues(e.name)) {
     filter += fmt::format("{}{}({})", filter.empty() ? "" : " AND ", kKeepFunction,
@@ -189,6 +188,16 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
                                       type->precision, type->scale),
                           type);
     }
+  }
+  if (e.name == "median" && args.size() == 1 && args[0].Is(TypeKind::kDecimal) &&
+      args[0].type->scale < kMaxDecimalPrecision) {
+    // DuckDB's goes through doubles, and cuts the result to the scale. -0.5 counts from the top.
+    const auto middle = [&](std::string_view fraction) {
+      return fmt::format("CAST(quantile_disc({}, {}){} AS DECIMAL({},{}))", inside, fraction,
+                         behind, kMaxDecimalPrecision, args[0].type->scale);
+    };
+    return Fragment::Of(fmt::format("(({} + {}) * 0.5)", middle("0.5"), middle("-0.5")),
+                        DataType::Decimal(kMaxDecimalPrecision, args[0].type->scale + 1));
   }
   if (e.name == "corr" || e.name == "regr_slope" || e.name == "regr_intercept") {
     // Where all values are the same DuckDB divides by zero, and PostgreSQL says NULL.
@@ -266,20 +275,23 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
                       type);
 }
 
-// DuckDB cuts a value between two decimals to their scale.
-Fragment SqlWriter::ForInterpolation(const Fragment& value) {
-  return value.Is(TypeKind::kDecimal) ? Cast(value, DataType::Of(TypeKind::kDouble), false) : value;
-}
-
 Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const Scope& scope,
-                                                    std::string* fraction) {
+                                                    Fragment* fraction) {
   const sql::OrderItem& item = call.order_by[0];
   KDB_ASSIGN_OR_RETURN(Fragment key, WriteExpr(*item.expr, scope));
-  if (call.name == "percentile_cont") key = ForInterpolation(key);
+  // DuckDB cuts a value between two decimals to their scale.
+  if (call.name == "percentile_cont" && key.Is(TypeKind::kDecimal)) {
+    key = Cast(key, DataType::Of(TypeKind::kDouble), false);
+  }
   // DuckDB notes DESC in the sign of the fraction, and 0 has none.
-  const bool greatest = item.descending && IsZeroLiteral(*call.args[0]);
-  if (greatest) *fraction = "1";
-  return fmt::format("ORDER BY {}{}", key.sql, item.descending && !greatest ? " DESC" : "");
+  const sql::Expr& written = *call.args[0];
+  const bool may_be_zero = written.kind != sql::ExprKind::kLiteral || IsZeroLiteral(written);
+  if (item.descending && may_be_zero && fraction->type && IsNumeric(fraction->type->kind) &&
+      fraction->sql.size() <= kMaxRepeatedBytes) {
+    fraction->sql =
+        fmt::format("coalesce(nullif(CAST({0} AS DOUBLE), 0), {0} * 0 + 1e-300)", fraction->sql);
+  }
+  return fmt::format("ORDER BY {}{}", key.sql, item.descending ? " DESC" : "");
 }
 
 Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& scope) {
@@ -298,6 +310,10 @@ Result<std::string> SqlWriter::WriteWindow(const sql::Window& window, const Scop
     sql += part;
   };
   if (!window.refname.empty()) {
+    if (!window.partition_by.empty()) {
+      return InvalidSql(
+          fmt::format("cannot override PARTITION BY clause of window \"{}\"", window.refname));
+    }
     add(QuoteIdentifier(window.refname));
     if (scope.level != nullptr) ++scope.level->window_uses;
   }
@@ -314,7 +330,10 @@ Result<std::string> SqlWriter::WriteWindow(const sql::Window& window, const Scop
   // of a union or an outer join, or the hot rows of a table. It then fails all running queries
   // (duckdb#22352). A constant key avoids that, but loses the order of the input.
   const bool input_has_order = ordered_ || statement_.scans.empty();
-  const bool counts_rows = window.has_frame && window.mode == sql::Window::Mode::kRows;
+  using Bound = sql::FrameBound::Kind;
+  const bool counts_rows = window.has_frame && window.mode == sql::Window::Mode::kRows &&
+                           (window.start.kind != Bound::kUnboundedPreceding ||
+                            window.end.kind != Bound::kUnboundedFollowing);
   if (sql.empty() && !streams && !counts_rows && !input_has_order) add("PARTITION BY true");
   if (!window.has_frame) return sql;
   add(window.mode == sql::Window::Mode::kRange  ? "RANGE"

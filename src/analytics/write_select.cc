@@ -33,13 +33,19 @@ bool IsWholeNumber(const sql::Expr& e) {
   return e.kind == sql::ExprKind::kLiteral && !e.value.null() && IsInteger(e.value.datum().kind);
 }
 
-// Whether a cast drops the time of day, or keeps fewer digits than a NUMERIC without a scale has.
-bool RoundsVisibly(const DataType& from, const DataType& to) {
-  constexpr int kPlainScale = 10;
-  if (to.kind == TypeKind::kDate) return IsDateTimeKind(from.kind);
-  if (!IsInteger(to.kind) && (to.kind != TypeKind::kDecimal || to.scale >= kPlainScale))
-    return false;
-  return IsFloating(from.kind) || (from.kind == TypeKind::kDecimal && from.scale > to.scale);
+// The type for a column of type `kept` that also gets values of type `next`. Nothing: `kept` holds
+// them, at least as precisely as a NUMERIC without a scale.
+std::optional<DataType> WidenedFor(const DataType& kept, const DataType& next) {
+  const DataType numeric = DataType::Decimal(kMaxDecimalPrecision, 10);
+  if (kept.kind == TypeKind::kNull && next.kind != TypeKind::kNull && next.kind != TypeKind::kList)
+    return next;
+  if (kept.kind == TypeKind::kDate && IsDateTimeKind(next.kind)) return next;
+  const bool coarse =
+      IsInteger(kept.kind) || (kept.kind == TypeKind::kDecimal && kept.scale < numeric.scale);
+  if (!coarse) return std::nullopt;
+  if (IsFloating(next.kind)) return DataType::Of(TypeKind::kDouble);
+  const bool finer = next.kind == TypeKind::kDecimal && next.scale > kept.scale;
+  return finer ? std::optional(numeric) : std::nullopt;
 }
 
 std::string Direction(const sql::OrderItem& item) {
@@ -106,7 +112,25 @@ bool AreIntervals(const Values& values) {
 
 }  // namespace
 
-Result<AnalyticalStatement> SqlWriter::Write(const sql::Select& select) {
+// A recursive query shows only in its second term that the first one needs wider types. The
+// statement is then written again, and that may widen the columns that depend on those.
+Result<AnalyticalStatement> SqlWriter::Write(const sql::Select& select,
+                                             const query::Sources& sources,
+                                             const query::PlanOptions& options) {
+  constexpr int kMostPasses = 6;
+  WidenedColumns widened;
+  for (int pass = 1;; ++pass) {
+    const size_t known = widened.size();
+    Result<AnalyticalStatement> written = SqlWriter(sources, options, &widened).WriteOnce(select);
+    if (widened.size() == known) return written;
+    if (pass == kMostPasses) {
+      return InvalidSql(
+          "a recursive query would round its values: cast the columns of its first term");
+    }
+  }
+}
+
+Result<AnalyticalStatement> SqlWriter::WriteOnce(const sql::Select& select) {
   KDB_ASSIGN_OR_RETURN(Query query, WriteQuery(select, nullptr, Rows::kResult));
   statement_.sql = std::move(query.sql);
   for (ScopeColumn& column : query.columns) {
@@ -190,9 +214,24 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
         "WITH, ORDER BY, LIMIT and OFFSET in a recursive query are not supported");
   }
   KDB_ASSIGN_OR_RETURN(Query first, WriteQuery(*body.left, scope, Rows::kValues));
-  for (ScopeColumn& column : first.columns) {
+  const size_t number = recursions_++;
+  std::string outputs;
+  bool casts = false;
+  for (size_t i = 0; i < first.columns.size(); ++i) {
+    ScopeColumn& column = first.columns[i];
     column.primary_key = column.not_null = false;
     column.order = OrderRole::kNone;
+    Fragment value = Fragment::Of(column.sql, column.type);
+    if (const auto wider = widened_->find({number, i}); wider != widened_->end()) {
+      value = Cast(value, wider->second, false);
+      column.type = wider->second;
+      casts = true;
+    }
+    outputs += fmt::format("{}{} AS {}", i > 0 ? ", " : "", value.sql, column.sql);
+  }
+  if (casts) {
+    first.sql = fmt::format("SELECT {} FROM ({}) AS {}", outputs, first.sql,
+                            QuoteIdentifier(UniqueName("side")));
   }
   CommonTableInfo info{name, first.columns, {1, 1}};
   KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, table.name, &info.columns));
@@ -202,14 +241,11 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
     return InvalidSql("each UNION query must have the same number of columns");
   }
   for (size_t i = 0; i < first.columns.size(); ++i) {
-    const std::optional<DataType>&kept = first.columns[i].type, &next = second.columns[i].type;
-    if (!kept || !next || !RoundsVisibly(*next, *kept)) continue;
-    return InvalidSql(
-        fmt::format("column {} of the recursive query \"{}\" is {} in its first term and {} in its "
-                    "second: cast "
-                    "the first term to a type that holds both, such as {}",
-                    i + 1, table.name, SqlTypeName(*kept), SqlTypeName(*next),
-                    kept->kind == TypeKind::kDate ? "TIMESTAMP" : "NUMERIC"));
+    const std::optional<DataType>& kept = first.columns[i].type;
+    const std::optional<DataType>& next = second.columns[i].type;
+    if (!kept || !next) continue;
+    if (const auto wider = WidenedFor(*kept, *next))
+      widened_->emplace(std::pair(number, i), *wider);
   }
   first.sql = fmt::format("({}) UNION{} ({})", first.sql, body.set_all ? " ALL" : "", second.sql);
   return first;

@@ -227,19 +227,42 @@ SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY d) = 5.175, median(d) = 5.175
 ----
 true|true|10.25
 
-statement error cast the first term
-WITH RECURSIVE r(i, x) AS (SELECT 1, d FROM prices WHERE id = 2 UNION ALL SELECT i + 1, x * 1.04 FROM r WHERE i < 101) SELECT max(x) FROM r
-
-statement error cast the first term
-WITH RECURSIVE r(i, x) AS (SELECT 1, 0 UNION ALL SELECT i + 1, x + d FROM r JOIN prices ON id = i) SELECT max(x) FROM r
-
-statement error cast the first term
-WITH RECURSIVE r(i, x) AS (SELECT 1, DATE '2026-01-01' UNION ALL SELECT i + 1, x + INTERVAL '12 hours' FROM r WHERE i < 3) SELECT max(x) FROM r
-
 query
-WITH RECURSIVE r(i, x) AS (SELECT 1, d::NUMERIC FROM prices WHERE id = 2 UNION ALL SELECT i + 1, x * 1.04 FROM r WHERE i < 101) SELECT round(max(x), 2) FROM r
+WITH RECURSIVE r(i, x) AS (SELECT 1, d FROM prices WHERE id = 2 UNION ALL SELECT i + 1, x * 1.04 FROM r WHERE i < 101) SELECT round(max(x), 2) FROM r
 ----
 5.05
+
+query
+WITH RECURSIVE r(i, x, before) AS (SELECT 1, 0, 0 UNION ALL SELECT i + 1, x + d, x FROM r JOIN prices ON id = i) SELECT round(max(x), 2), round(max(before), 2) FROM r
+----
+10.35|10.25
+
+query
+WITH RECURSIVE r(i, x) AS (SELECT 1, DATE '2026-01-01' UNION ALL SELECT i + 1, x + INTERVAL '12 hours' FROM r WHERE i < 3) SELECT max(x) = TIMESTAMP '2026-01-02' FROM r
+----
+true
+
+query
+SELECT percentile_disc(1 - 1) WITHIN GROUP (ORDER BY id DESC), median(12345678901234567.89 + d) FROM prices
+----
+2|12345678901234573.065
+
+query
+SELECT n, median(g::DECIMAL(5, 1)) FROM generate_series(1, 5) n JOIN generate_series(1, 5) g ON g <= n GROUP BY n ORDER BY n
+----
+1|1.00
+2|1.50
+3|2.00
+4|2.50
+5|3.00
+
+query
+WITH RECURSIVE r(n, x, previous) AS (SELECT 1, 1, NULL UNION ALL SELECT n + 1, x / 2.0, n FROM r WHERE x > 1e-12 AND n < 1000) SELECT count(*), max(previous) FROM r
+----
+41|40
+
+statement error cannot override PARTITION BY
+SELECT sum(id) OVER (w PARTITION BY id) FROM prices WINDOW w AS ()
 
 # A window over all rows keeps the order of a sorted input.
 query
