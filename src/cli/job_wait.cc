@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "cli/terminal.h"
+#include "client/json.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -35,7 +36,10 @@ Status AwaitJob(Context* context, const std::string& id) {
     if (status.empty()) return NotFound(fmt::format("job {} is not in system.jobs", id));
     const std::string message = reply.results[0].Text(0, 1);
     if (status == "completed" || status == "skipped") {
-      context->output.Say(message);
+      const Result<boost::json::value> result = client::ParseJson(message);
+      const bool wrapped = result.ok() && result->is_object();
+      context->output.Say(wrapped ? client::StringMember(result->get_object(), "message")
+                                  : message);
       return {};
     }
     if (status == "failed" || status == "cancelled") {
@@ -49,6 +53,20 @@ Status AwaitJob(Context* context, const std::string& id) {
 }
 
 }  // namespace
+
+Result<bool> AwaitOpenJobs(Context* context, std::string_view type) {
+  KDB_ASSIGN_OR_RETURN(
+      const client::SqlReply open,
+      context->session->Execute(
+          "SELECT job_id FROM system.jobs WHERE job_type = $1 AND status IN ('queued', 'running')",
+          {boost::json::string(type)}));
+  if (!open.ok() || open.results.empty()) return false;
+  const client::SqlResult& jobs = open.results[0];
+  for (size_t i = 0; jobs.rows() != nullptr && i < jobs.rows()->size(); ++i) {
+    KDB_RETURN_IF_ERROR(AwaitJob(context, jobs.Text(i, 0)));
+  }
+  return true;
+}
 
 Status RunAndAwaitJobs(Context* context, std::string_view sql) {
   KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, Execute(context, sql));

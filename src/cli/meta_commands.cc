@@ -223,6 +223,9 @@ Status Refresh(Context* context, std::string_view) {
 
 Status Flush(Context* context, std::string_view) {
   context->output.Say("Storage flushing all tables in current namespace...");
+  // The statement skips tables whose flush is under way.
+  KDB_ASSIGN_OR_RETURN(const bool sees_jobs, AwaitOpenJobs(context, "flush"));
+  if (!sees_jobs) return RunSql(context, "STORAGE FLUSH ALL");
   KDB_RETURN_IF_ERROR(RunAndAwaitJobs(context, "STORAGE FLUSH ALL"));
   context->output.Say("Storage flush completed successfully");
   return Status::Ok();

@@ -6,7 +6,7 @@ import unittest
 
 from clusters import Cluster, health, until
 from kalamcli import KalamCase
-from kalamdb import Server
+from kalamdb import PASSWORD, Server
 
 
 class Operators(KalamCase):
@@ -23,6 +23,15 @@ class Operators(KalamCase):
         self.assertIn("failed", self.fails("-c", "\\backup /proc/nowhere"))
         for elsewhere in ("s3://bucket/key", "~/backup"):
             self.assertIn("directory on the server's machine", server.login().error("BACKUP DATABASE TO '%s'" % elsewhere).message)
+
+    def test_a_flush_ends_with_its_jobs_for_those_who_see_them(self):
+        root = self.single().login()
+        root.sql("CREATE TABLE t (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); CREATE USER svc WITH PASSWORD '%s' ROLE service" % PASSWORD)
+        root.sql("INSERT INTO t SELECT g FROM generate_series(1, 50000) g; STORAGE FLUSH ALL")
+        self.assertNotIn("{", self.ok("-c", "\\flush"))
+        self.assertEqual(root.rows("SELECT status FROM system.jobs WHERE job_type = 'flush'"), [["completed"]])
+        root.sql("INSERT INTO t VALUES (0)")
+        self.assertIn("flush started", self.ok("--user", "svc", "--password", PASSWORD, "-c", "\\flush", login=False))
 
     def test_a_staged_restore_is_reported_can_be_cancelled_and_is_audited(self):
         server = self.single()
