@@ -326,8 +326,8 @@ Result<std::string> SqlWriter::WriteWindow(const sql::Window& window, const Scop
     KDB_ASSIGN_OR_RETURN(std::string order, WriteOrderList(window.order_by, scope));
     add(order);
   }
-  // DuckDB 1.4.4 has a race in a window without keys when one of its inputs is empty, such as a side
-  // of a union or an outer join, or the hot rows of a table. It then fails all running queries
+  // DuckDB 1.4.4 has a race in a window without keys when one of its inputs is empty, such as a
+  // side of a union or an outer join, or the hot rows of a table. It then fails all running queries
   // (duckdb#22352). A constant key avoids that, but loses the order of the input.
   const bool input_has_order = ordered_ || statement_.scans.empty();
   using Bound = sql::FrameBound::Kind;

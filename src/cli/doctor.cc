@@ -313,7 +313,7 @@ void LookAtStats(Server* server, Report* report) {
              static_cast<uint64_t>(NumberOf(stats, "disk_total_bytes")), report);
 }
 
-// Needs no login, which a cluster without a leader cannot give. Only a node on this machine answers.
+// Needs no login, which a cluster without a leader cannot give. Only a local node answers.
 void LookAtLeader(Context* context, Report* report) {
   const Result<client::HttpResponse> health = context->session->Get("/v1/api/cluster/health");
   if (!health.ok() || health->status != 200) return;

@@ -10,8 +10,8 @@ namespace kalamdb::cli {
 // Waits for the jobs of this type that are queued or running. False: this account may not see jobs.
 Result<bool> AwaitOpenJobs(Context* context, std::string_view type);
 
-// Runs and prints the statement, and then waits for the jobs that its message names. Fails if one of
-// them does, or at Ctrl+C; the jobs then go on.
+// Runs and prints the statement, and then waits for the jobs that its message names. Fails if one
+// of them does, or at Ctrl+C; the jobs then go on.
 Status RunAndAwaitJobs(Context* context, std::string_view sql);
 
 }  // namespace kalamdb::cli

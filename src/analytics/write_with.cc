@@ -1,0 +1,110 @@
+// WITH queries, also recursive ones.
+#include <utility>
+
+#include "analytics/sql_writer.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+// The type for a column of type `kept` that also gets values of type `next`. Nothing: `kept` holds
+// them, at least as precisely as a NUMERIC without a scale.
+std::optional<DataType> WidenedFor(const DataType& kept, const DataType& next) {
+  const DataType numeric = DataType::Decimal(kMaxDecimalPrecision, 10);
+  if (kept.kind == TypeKind::kNull && next.kind != TypeKind::kNull && next.kind != TypeKind::kList)
+    return next;
+  if (kept.kind == TypeKind::kDate && IsDateTimeKind(next.kind)) return next;
+  const bool coarse =
+      IsInteger(kept.kind) || (kept.kind == TypeKind::kDecimal && kept.scale < numeric.scale);
+  if (!coarse) return std::nullopt;
+  if (IsFloating(next.kind)) return DataType::Of(TypeKind::kDouble);
+  const bool finer = next.kind == TypeKind::kDecimal && next.scale > kept.scale;
+  return finer ? std::optional(numeric) : std::nullopt;
+}
+
+}  // namespace
+
+Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std::string* sql) {
+  for (const sql::CommonTable& table : select.with) {
+    ++with_queries_;
+    const std::string name = QuoteIdentifier(UniqueName(table.name));
+    if (scope->common_tables.contains(table.name)) {
+      return InvalidSql(fmt::format("WITH query name \"{}\" specified more than once", table.name));
+    }
+    Query query;
+    if (select.recursive && table.query->set_op == sql::SetOp::kUnion) {
+      KDB_ASSIGN_OR_RETURN(query, WriteRecursive(table, name, scope));
+    } else {
+      KDB_ASSIGN_OR_RETURN(query, WriteQuery(*table.query, scope));
+      CommonTableInfo info{name, query.columns, query.tables};
+      KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, table.name, &info.columns));
+      scope->common_tables.emplace(table.name, std::make_shared<CommonTableInfo>(std::move(info)));
+    }
+    *sql += sql->empty() ? (select.recursive ? "WITH RECURSIVE " : "WITH ") : ", ";
+    *sql += name + "(";
+    for (size_t i = 0; i < query.columns.size(); ++i) {
+      *sql += (i > 0 ? ", " : "") + query.columns[i].sql;
+    }
+    *sql += ") AS (" + query.sql + ")";
+  }
+  if (!sql->empty()) sql->push_back(' ');
+  return Status::Ok();
+}
+
+Status SqlWriter::RenameColumns(const std::vector<std::string>& names, std::string_view relation,
+                                std::vector<ScopeColumn>* columns) {
+  if (names.size() > columns->size()) {
+    return InvalidSql(fmt::format("\"{}\" has {} columns available but {} columns specified",
+                                  relation, columns->size(), names.size()));
+  }
+  for (size_t i = 0; i < names.size(); ++i) (*columns)[i].name = names[i];
+  return Status::Ok();
+}
+
+// The first side gives the columns that the second may already use.
+Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table,
+                                                   const std::string& name, Scope* scope) {
+  const sql::Select& body = *table.query;
+  if (!body.order_by.empty() || body.limit != nullptr || body.offset != nullptr ||
+      !body.with.empty()) {
+    return NotImplemented(
+        "WITH, ORDER BY, LIMIT and OFFSET in a recursive query are not supported");
+  }
+  KDB_ASSIGN_OR_RETURN(Query first, WriteQuery(*body.left, scope, Rows::kValues));
+  const size_t number = recursions_++;
+  std::string outputs;
+  bool casts = false;
+  for (size_t i = 0; i < first.columns.size(); ++i) {
+    ScopeColumn& column = first.columns[i];
+    column.primary_key = column.not_null = false;
+    column.order = OrderRole::kNone;
+    Fragment value = Fragment::Of(column.sql, column.type);
+    if (const auto wider = widened_->find({number, i}); wider != widened_->end()) {
+      value = Cast(value, wider->second, false);
+      column.type = wider->second;
+      casts = true;
+    }
+    outputs += fmt::format("{}{} AS {}", i > 0 ? ", " : "", value.sql, column.sql);
+  }
+  if (casts) {
+    first.sql = fmt::format("SELECT {} FROM ({}) AS {}", outputs, first.sql,
+                            QuoteIdentifier(UniqueName("side")));
+  }
+  CommonTableInfo info{name, first.columns, {1, 1}};
+  KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, table.name, &info.columns));
+  scope->common_tables.emplace(table.name, std::make_shared<CommonTableInfo>(std::move(info)));
+  KDB_ASSIGN_OR_RETURN(Query second, WriteQuery(*body.right, scope, Rows::kValues));
+  if (second.columns.size() != first.columns.size()) {
+    return InvalidSql("each UNION query must have the same number of columns");
+  }
+  for (size_t i = 0; i < first.columns.size(); ++i) {
+    const std::optional<DataType>& kept = first.columns[i].type;
+    const std::optional<DataType>& next = second.columns[i].type;
+    if (!kept || !next) continue;
+    if (const auto wider = WidenedFor(*kept, *next))
+      widened_->emplace(std::pair(number, i), *wider);
+  }
+  first.sql = fmt::format("({}) UNION{} ({})", first.sql, body.set_all ? " ALL" : "", second.sql);
+  return first;
+}
+
+}  // namespace kalamdb::analytics
