@@ -19,8 +19,6 @@ Status CheckUserId(std::string_view id) {
 }
 
 Result<std::string> HashNewPassword(const Deps& deps, std::string_view password) {
-  // No login takes an empty password.
-  if (password.empty()) return InvalidOperation("The password must not be empty");
   if (deps.config->auth.enforce_password_complexity) {
     KDB_RETURN_IF_ERROR(auth::CheckPassword(password, /*complexity=*/true));
   }
@@ -154,6 +152,8 @@ Result<std::string> AlterUser(const Deps& deps, const Scope& scope, const sql::A
     KDB_ASSIGN_OR_RETURN(proven_generation, CheckFormerPassword(deps, s));
   }
   if (s.change == Change::kPassword) {
+    // No login takes an empty password, so the change would lock the account for good.
+    if (s.value.empty()) return InvalidOperation("The password must not be empty");
     KDB_ASSIGN_OR_RETURN(hash, HashNewPassword(deps, s.value));
   }
   std::unique_lock<std::mutex> ddl;

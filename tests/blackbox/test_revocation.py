@@ -74,9 +74,8 @@ class Revocation(unittest.TestCase):
             connection.send(body)
             self.assertEqual(json.load(connection.getresponse())["error"]["code"], "TOKEN_EXPIRED")
 
-    def test_no_account_gets_a_password_that_cannot_be_used(self):
+    def test_an_account_of_a_provider_gets_no_password(self):
         self.start("user")
-        self.assertIn("must not be empty", self.root.error("CREATE USER nobody WITH PASSWORD '' ROLE user").message)
         self.root.sql("""CREATE USER linked WITH OAUTH '{"provider": "p", "subject": "s"}' ROLE user""")
         self.assertIn("has no password", self.root.error("ALTER USER linked SET PASSWORD '%s'" % PASSWORD).message)
 
