@@ -4,8 +4,11 @@ foreach(room base config types expr storage catalog sql shard cluster jobs topic
 endforeach()
 # Its fixture is a whole HTTP server, so it also tests the two rooms above.
 target_link_libraries(test_server PRIVATE kdb_assembly)
-# The rooms from binder to dml share a fixture.
+# The rooms from binder to dml share a fixture, and the tests of live queries write their rows with it.
 target_link_libraries(test_query PRIVATE kdb_dml)
+if(TARGET test_live)
+  target_link_libraries(test_live PRIVATE kdb_dml)
+endif()
 if(TARGET kdb_analytics)
   # The two engines share a fixture, and are compared with each other.
   target_link_libraries(test_query PRIVATE kdb_analytics)
