@@ -111,7 +111,6 @@ Result<std::string> CreateUser(const Deps& deps, const Scope& scope, const sql::
   user.id = s.user;
   user.role = s.role;
   user.email = s.email;
-  user.created_millis = user.updated_millis = deps.clock->WallMillis();
   switch (s.auth) {
     case sql::CreateUser::Auth::kPassword: {
       user.auth_type = auth::AuthType::kPassword;
@@ -162,7 +161,6 @@ Result<std::string> AlterUser(const Deps& deps, const Scope& scope, const sql::A
     KDB_ASSIGN_OR_RETURN(const auto storage, deps.sources.catalog->FindStorage(s.value));
     if (!storage) return NotFound(fmt::format("Storage '{}' not found", s.value));
   }
-  const int64_t now = deps.clock->WallMillis();
   const auto change = [&](auth::User* user) -> Status {
     // No account changes while this runs. So a statement that has waited cannot undo its own
     // demotion, or the reset of its password.
@@ -176,9 +174,7 @@ Result<std::string> AlterUser(const Deps& deps, const Scope& scope, const sql::A
         if (user->auth_type == auth::AuthType::kOauth) {
           return InvalidOperation("That account logs in through its provider, and has no password");
         }
-        user->password_hash = hash;
-        user->failed_logins = 0;
-        user->locked_until_millis = 0;
+        user->SetPassword(hash);
         break;
       case Change::kRole:
         user->role = s.role;
@@ -191,9 +187,8 @@ Result<std::string> AlterUser(const Deps& deps, const Scope& scope, const sql::A
         break;
       case Change::kLogout:
         user->LogOutEverywhere();
-        return {};
+        break;
     }
-    user->updated_millis = now;
     return {};
   };
   catalog::MetaChange with =

@@ -8,10 +8,10 @@
 namespace kalamdb::server {
 
 struct CommandLine {
-  std::string
-      config_path;  // resolved: the argument, ./server.toml, or server.toml beside the executable
-  std::string
-      ready_file;  // a line goes here once requests are answered; for scripts that start the server
+  // The argument, ./server.toml, or server.toml beside the executable.
+  std::string config_path;
+  // A line goes here once requests are answered; for scripts that start the server.
+  std::string ready_file;
   bool accept_lost_writes = false;  // StoreOptions::accept_lost_writes, for this start
   bool first_node = false;          // it begins a cluster, and joins none
   bool heap_profiles = false;       // base/heap_profile.h
@@ -19,8 +19,6 @@ struct CommandLine {
   bool show_help = false;
 };
 
-// kalamdb-server [--config] [server.toml] [--ready-file FILE] [--accept-lost-writes] [--first-node]
-// [--heap-profiles] [--version] [--help]
 Result<CommandLine> ParseCommandLine(int argc, char** argv);
 std::string HelpText();
 

@@ -394,6 +394,10 @@ UserPtr Authenticator::EndLogin(std::string_view refresh_token) {
 
 Status Authenticator::SaveLogins(const User& user) { return impl_->logins.SaveNow(user.id); }
 
+bool Authenticator::StillAdmits(const Identity& identity) {
+  return impl_->users->CheckStillAdmits(identity.user, identity.role, identity.oldest_access).ok();
+}
+
 void Authenticator::NoteNetwork(const User& user, std::string_view network) {
   impl_->logins.NoteSuccess(user, network);
 }

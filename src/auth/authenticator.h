@@ -120,6 +120,8 @@ class Authenticator {
   // for some minutes. A follower also waits here for an account that the leader has. Blocks: worker
   // threads only.
   TokenCheck CheckForeignToken(std::string_view token);
+  // Whether the account still has the rights with which it was admitted. I/O threads.
+  [[nodiscard]] bool StillAdmits(const Identity& identity);
   // Exchanges a token of another issuer for our own tokens. Blocks: worker threads only.
   LoginResult LoginWithForeignToken(std::string_view token);
   [[nodiscard]] Issuers& issuers();

@@ -12,6 +12,10 @@ namespace kalamdb::auth {
 // it.
 inline constexpr size_t kBcryptBytes = 72;
 
+// Of root's first password and of the administrator that the setup creates, however low
+// auth.bcrypt_cost is.
+inline constexpr int kLeastCostOfFirstAccounts = 12;
+
 // "$2b$<cost>$...". kInvalidOperation for a password with a NUL in it (bcrypt would stop there) and
 // for a cost outside 4..31. 2^cost rounds: some 200 ms at 12.
 Result<std::string> HashBcrypt(std::string_view password, int cost);

@@ -9,7 +9,6 @@ namespace kalamdb::auth {
 
 namespace {
 
-constexpr int kBootstrapCost = 12;
 // If the password changes during a check, the check is repeated, at most this many times.
 constexpr int kMaxComparisons = 3;
 
@@ -141,7 +140,8 @@ std::optional<ScramExchange> Authenticator::BeginScram(const std::string& user,
 }
 
 Status Authenticator::EnsureRoot(std::string_view root_password) {
-  impl_->bcrypt_cost = std::max(impl_->bcrypt_cost.load(), kBootstrapCost);
+  const int cost = std::max(impl_->bcrypt_cost.load(), kLeastCostOfFirstAccounts);
+  impl_->bcrypt_cost = cost;
   KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->users->Find(kRootUser));
   if (existing != nullptr) return {};
   User root;
@@ -151,7 +151,7 @@ Status Authenticator::EnsureRoot(std::string_view root_password) {
   root.email = "root@localhost";
   root.storage_id = catalog::kLocalStorage;
   if (!root_password.empty()) {
-    KDB_ASSIGN_OR_RETURN(root.password_hash, HashPassword(root_password, kBootstrapCost));
+    KDB_ASSIGN_OR_RETURN(root.password_hash, HashPassword(root_password, cost));
   }
   return impl_->users->Create(std::move(root));
 }

@@ -251,29 +251,36 @@ Status Users::CheckStillAdmits(std::string_view id, Role role,
   return Unauthorized("the account was changed while the request ran");
 }
 
-Status Users::Create(User user, const std::function<Status()>& allowed, catalog::MetaChange with) {
-  if (const std::string_view reason = BadIdReason(user.id); !reason.empty()) {
+Status Users::AddCreation(User* user, catalog::MetaChange* with) {
+  if (const std::string_view reason = BadIdReason(user->id); !reason.empty()) {
     return InvalidOperation(fmt::format("User id {}", reason));
   }
-  KDB_RETURN_IF_ERROR(CheckEmail(user.email));
-  const std::lock_guard lock(impl_->change_mutex);
-  if (allowed) KDB_RETURN_IF_ERROR(allowed());
-  KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->Read(user.id));
-  if (existing != nullptr) return AlreadyExists(fmt::format("User '{}' already exists", user.id));
-  user.created_millis = impl_->clock->WallMillis();
-  user.updated_millis = user.created_millis;
-  if (const auto link = ExternalLink::Parse(user.auth_data)) {
+  KDB_RETURN_IF_ERROR(CheckEmail(user->email));
+  KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->Read(user->id));
+  if (existing != nullptr) return AlreadyExists(fmt::format("User '{}' already exists", user->id));
+  user->created_millis = user->updated_millis = impl_->clock->WallMillis();
+  if (const auto link = ExternalLink::Parse(user->auth_data)) {
     KDB_ASSIGN_OR_RETURN(const UserPtr other, FindLinked(*link));
     if (other != nullptr) {
       return AlreadyExists(fmt::format("User '{}' already has this identity", other->id));
     }
-    with.batch.Put(Family::kMeta, LinkKey(*link), user.id);
+    with->batch.Put(Family::kMeta, LinkKey(*link), user->id);
   }
-  return impl_->Commit(user, &with);
+  with->batch.Put(Family::kMeta, catalog::UserKey(user->id), EncodeUser(*user));
+  return {};
+}
+
+Status Users::Create(User user, const std::function<Status()>& allowed, catalog::MetaChange with,
+                     User* stored) {
+  const std::lock_guard lock(impl_->change_mutex);
+  if (allowed) KDB_RETURN_IF_ERROR(allowed());
+  KDB_RETURN_IF_ERROR(AddCreation(&user, &with));
+  if (stored != nullptr) *stored = std::move(user);
+  return impl_->executor->Execute(std::move(with));
 }
 
 Status Users::Change(std::string_view id, const std::function<Status(User*)>& change,
-                     catalog::MetaChange* with) {
+                     catalog::MetaChange* with, User* stored) {
   const std::lock_guard lock(impl_->change_mutex);
   KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->Read(id));
   if (existing == nullptr || existing->deleted()) return NotFoundUser(id);
@@ -287,6 +294,7 @@ Status Users::Change(std::string_view id, const std::function<Status(User*)>& ch
   }
   if (user.generation != existing->generation) user.families.clear();
   if (IsEdited(user, *existing)) user.updated_millis = impl_->clock->WallMillis();
+  if (stored != nullptr) *stored = user;
   return impl_->Commit(user, with);
 }
 

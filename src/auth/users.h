@@ -77,6 +77,12 @@ struct User {
             .generation = generation,
             .oldest_access = oldest_access};
   }
+  // Also ends a lock-out by wrong passwords.
+  void SetPassword(std::string hash) {
+    password_hash = std::move(hash);
+    failed_logins = 0;
+    locked_until_millis = 0;
+  }
   // Revokes every token of the account; its WebSockets are closed.
   void LogOutEverywhere() { oldest_access = ++generation; }
 };
@@ -123,15 +129,17 @@ class Users final : public catalog::MetaListener {
 
   // Create fails with kAlreadyExists when the id exists, also soft-deleted. They wait for the
   // commit: worker threads only. `allowed`, if set, is asked while no account can change. `with`
-  // becomes part of the same commit.
+  // becomes part of the same commit. `stored`, unless null, gets the account as it was committed.
   Status Create(User user, const std::function<Status()>& allowed = nullptr,
-                catalog::MetaChange with = {});
+                catalog::MetaChange with = {}, User* stored = nullptr);
+  // Adds a new account to the commit of a Change. Call it only from the `change` of that call.
+  Status AddCreation(User* user, catalog::MetaChange* with);
   // Reads, lets `change` alter a copy, commits; serialised with other changes. kNotFound when
   // missing or deleted; an error of `change` is returned and nothing is written. `updated_millis`
   // is set here. A new password or role begins a new generation, which ends the refresh tokens.
   // `with`: what is to be part of the same commit; taken when it is made. Null: nothing.
   Status Change(std::string_view id, const std::function<Status(User*)>& change,
-                catalog::MetaChange* with = nullptr);
+                catalog::MetaChange* with = nullptr, User* stored = nullptr);
   // Erases all details of a dropped account except its id, which stays taken, and the time of the
   // drop.
   Status EraseDetails(std::string_view id);

@@ -37,7 +37,8 @@ class LoginRoute final : public AuthRoute {
           }
           if (login.failure == AuthFailure::kInvalid) ReportWrongPassword(deps, login, ip);
           if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
-          if (IsAdmin(login.user->role)) AuditLogin(deps, "LOGIN", login.user->id, *login.user, ip);
+          if (IsAdmin(login.user->role))
+            AuditLogin(deps, "LOGIN", login.user->id, login.user->id, ip);
           return TokensAnswer(*login.user, login.tokens, secure);
         },
         ahead.known ? deps.known_passwords : nullptr);
@@ -73,7 +74,7 @@ class RefreshRoute final : public AuthRoute {
       const std::string ip = x->client.ToString();
       deps.log->Warn("auth", "a refresh token of '{}' was used again from {}: its login is ended",
                      fresh.user->id, ip);
-      AuditLogin(deps, "REFRESH_TOKEN_REUSED", kNobody, *fresh.user, ip);
+      AuditLogin(deps, "REFRESH_TOKEN_REUSED", kNobody, fresh.user->id, ip);
     }
     if (fresh.failure != AuthFailure::kNone) return x->Answer(AuthError(fresh.failure));
     x->Answer(TokensAnswer(*fresh.user, fresh.tokens, SecureCookies(*x)));

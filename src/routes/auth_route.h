@@ -6,12 +6,30 @@
 #include <memory>
 #include <string_view>
 
+#include "auth/enrollment.h"
+#include "base/ascii.h"
 #include "server/auth_answers.h"
 #include "server/reply_channel.h"
 #include "server/route.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
+
+inline auth::Enrollment EnrollmentOf(const ServerDeps& deps) {
+  return {deps.config->auth, deps.users, deps.authenticator, deps.audit};
+}
+
+// The refusal of a name that no new account may have; nothing if it is fine.
+inline std::optional<Response> BadNewName(std::string_view user) {
+  if (IsBlank(user)) return AuthError(400, "invalid_user", "User id must not be blank");
+  const std::string_view why = BadIdReason(user);
+  if (why.empty()) return std::nullopt;
+  return AuthError(400, "invalid_user", fmt::format("Invalid user id: {}", why));
+}
+
+inline Response NameIsTaken(std::string_view user) {
+  return AuthError(409, "user_exists", fmt::format("User '{}' already exists", user));
+}
 
 class AuthRoute : public Route {
  public:

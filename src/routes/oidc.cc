@@ -66,7 +66,8 @@ class ExchangeRoute : public AuthRoute {
           }
           const auth::LoginResult login = deps.authenticator->LoginWithForeignToken(*token);
           if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
-          if (IsAdmin(login.user->role)) AuditLogin(deps, "LOGIN", login.user->id, *login.user, ip);
+          if (IsAdmin(login.user->role))
+            AuditLogin(deps, "LOGIN", login.user->id, login.user->id, ip);
           return TokensAnswer(*login.user, login.tokens, secure);
         },
         deps.identities);

@@ -1,18 +1,15 @@
 // First-run bootstrap.
 #include "routes/setup.h"
 
-#include "base/ascii.h"
 #include "routes/auth_route.h"
 #include "routes/routers.h"
 #include "server/foreign_page.h"
-#include "server/login_reports.h"
 
 namespace kalamdb::server {
 
 namespace {
 
 constexpr char kSetupPath[] = "/v1/api/auth/setup", kSetupStatusPath[] = "/v1/api/auth/status";
-constexpr int kSetupBcryptCost = 12;
 
 // Nothing, or why this request may neither ask for the setup nor do it.
 std::optional<Response> RefuseStranger(const Exchange& x, std::string_view from_elsewhere) {
@@ -21,9 +18,8 @@ std::optional<Response> RefuseStranger(const Exchange& x, std::string_view from_
   return RefuseSetupByForeignPage(x);
 }
 
-struct SetupRequest {
-  std::string user, password, root_password, ip;
-  std::optional<std::string> email;
+struct SetupRequest : auth::Applicant {
+  std::string root_password;
 };
 
 Response AlreadyConfigured() {
@@ -38,50 +34,17 @@ Response SetUp(const ServerDeps& deps, const SetupRequest& request) {
   if (!*needed) return AlreadyConfigured();
   if (auto weak = WeakPassword(deps, request.password, "DBA user password: ")) return *weak;
   if (auto weak = WeakPassword(deps, request.root_password, "Root password: ")) return *weak;
-  const bool blank = IsBlank(request.user);
-  if (const std::string_view why = BadIdReason(request.user); blank || !why.empty()) {
-    return AuthError(400, "invalid_user",
-                     blank ? "User id must not be blank" : fmt::format("Invalid user id: {}", why));
-  }
+  if (auto bad = BadNewName(request.user)) return *bad;
   if (request.user == auth::kRootUser) {
     return AuthError(400, "invalid_user", "The user id 'root' is taken by the system account");
   }
-  const Result<auth::UserPtr> existing = deps.users->Find(request.user);
-  if (!existing.ok()) return failed;
-  if (*existing) {
-    return AuthError(409, "user_exists", fmt::format("User '{}' already exists", request.user));
-  }
-  Result<std::string> root_hash =
-      deps.authenticator->HashPassword(request.root_password, kSetupBcryptCost);
-  Result<std::string> user_hash =
-      deps.authenticator->HashPassword(request.password, kSetupBcryptCost);
-  if (!root_hash.ok() || !user_hash.ok()) return failed;
-
-  // Root first: a failure behind it leaves a server that its owner can log in to. Two set-ups at
-  // once are told apart here, where changes of an account are in order.
-  const Status root_set = deps.users->Change(auth::kRootUser, [&](auth::User* root) {
-    if (!root->password_hash.empty()) return Status(ErrorCode::kAlreadyExists, "configured");
-    root->password_hash = *root_hash;
-    root->auth_data.clear();
-    root->updated_millis = deps.clock->WallMillis();
-    return Status::Ok();
-  });
-  if (root_set.code() == ErrorCode::kAlreadyExists) return AlreadyConfigured();
-  if (!root_set.ok()) return failed;
-  auth::User user;
-  user.id = request.user;
-  user.password_hash = *user_hash;
-  user.role = Role::kDba;
-  user.email = request.email;
-  user.auth_type = auth::AuthType::kPassword;
-  user.storage_id = catalog::kLocalStorage;
-  user.created_millis = user.updated_millis = deps.clock->WallMillis();
-  const Status created = deps.users->Create(user);
-  if (!created.ok() && created.code() != ErrorCode::kAlreadyExists) return failed;
-  AuditLogin(deps, "SETUP", user.id, user, request.ip);
+  const Result<auth::User> admin = EnrollmentOf(deps).SetUp(request, request.root_password);
+  if (admin.code() == ErrorCode::kConflict) return AlreadyConfigured();
+  if (admin.code() == ErrorCode::kAlreadyExists) return NameIsTaken(request.user);
+  if (!admin.ok()) return failed;
 
   std::string body = "{\"user\":";
-  AppendUser(&body, user);
+  AppendUser(&body, *admin);
   body += R"(,"message":"Server setup is complete. Please log in."})";
   return Response::Json(200, std::move(body));
 }

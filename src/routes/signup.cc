@@ -4,11 +4,11 @@
 #include <iterator>
 
 #include "base/ascii.h"
-#include "catalog/table.h"
 #include "routes/auth_route.h"
 #include "routes/routers.h"
 #include "routes/setup.h"
 #include "server/bearer.h"
+#include "server/login_reports.h"
 
 namespace kalamdb::server {
 
@@ -37,47 +37,21 @@ std::string_view BadChoiceReason(std::string_view user) {
 
 Response Failed() { return AuthError(500, "internal_error", "Authentication failed"); }
 
-void Record(const ServerDeps& deps, std::string action, std::string_view actor,
-            std::string_view user, std::string ip) {
-  auth::AuditEntry entry;
-  entry.actor = actor;
-  entry.action = std::move(action);
-  entry.target = fmt::format("user:{}", user);
-  entry.ip_address = std::move(ip);
-  deps.audit->RecordAsync(std::move(entry), [log = deps.log](const Status& status) {
-    if (!status.ok())
-      log->Repeated(LogLevel::kWarn, "auth", "an account's change is not audited: {}",
-                    status.message());
-  });
+Response NotInvited() {
+  return AuthError(403, "forbidden", "Sign-up needs an invitation of this name");
 }
 
-struct NewAccount {
-  std::string user, password, ip, network;
-  std::optional<std::string> email;
-  bool secure = false;  // of its cookies
-};
+Response LoggedIn(const ServerDeps& deps, const auth::User& user, bool secure_cookies) {
+  return TokensAnswer(user, deps.authenticator->Issue(user), secure_cookies);
+}
 
 // Worker thread.
-Response SignUp(const ServerDeps& deps, const NewAccount& account) {
-  auto hash = deps.authenticator->HashPassword(account.password,
-                                               static_cast<int>(deps.config->auth.bcrypt_cost));
-  if (!hash.ok()) return Failed();
-  auth::User user;
-  user.id = account.user;
-  user.password_hash = hash.Take();
-  user.role = Role::kUser;
-  user.email = account.email;
-  user.auth_type = auth::AuthType::kPassword;
-  user.storage_id = catalog::kLocalStorage;
-  user.created_millis = user.updated_millis = deps.clock->WallMillis();
-  const Status created = deps.users->Create(user);
-  if (created.code() == ErrorCode::kAlreadyExists) {
-    return AuthError(409, "user_exists", fmt::format("User '{}' already exists", account.user));
-  }
-  if (!created.ok()) return Failed();
-  Record(deps, "SIGN_UP", account.user, account.user, account.ip);
-  deps.authenticator->NoteNetwork(user, account.network);
-  return TokensAnswer(user, deps.authenticator->Issue(user), account.secure);
+Response SignUp(const ServerDeps& deps, const auth::Applicant& account,
+                const std::optional<std::string>& invitation, bool secure_cookies) {
+  const Result<auth::User> user = EnrollmentOf(deps).SignUp(account, invitation);
+  if (user.code() == ErrorCode::kAlreadyExists) return NameIsTaken(account.user);
+  if (user.code() == ErrorCode::kUnauthorized) return NotInvited();
+  return user.ok() ? LoggedIn(deps, *user, secure_cookies) : Failed();
 }
 
 class SignupRoute final : public AuthRoute {
@@ -91,7 +65,7 @@ class SignupRoute final : public AuthRoute {
     const Result<CredentialFields> fields =
         CredentialFields::Parse(x->body, {"user", "username", "password", "email", "ticket"});
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));
-    NewAccount account;
+    auth::Applicant account;
     Result<std::string> user = fields->User();
     if (!user.ok()) return x->Answer(BadBody(user.status()));
     account.user = user.Take();
@@ -103,12 +77,7 @@ class SignupRoute final : public AuthRoute {
       return x->Answer(BadBody(bad));
     if (!WithinRate(*x)) return x->Answer(RateLimited("sign-up"));
 
-    const bool blank = IsBlank(account.user);
-    if (const std::string_view why = BadIdReason(account.user); blank || !why.empty()) {
-      return x->Answer(
-          AuthError(400, "invalid_user",
-                    blank ? "User id must not be blank" : fmt::format("Invalid user id: {}", why)));
-    }
+    if (auto bad = BadNewName(account.user)) return x->Answer(std::move(*bad));
     if (allowed == "open") {
       if (const std::string_view why = BadChoiceReason(account.user); !why.empty()) {
         return x->Answer(AuthError(400, "invalid_user", why));
@@ -116,13 +85,14 @@ class SignupRoute final : public AuthRoute {
     }
     if (auto weak = WeakPassword(x->context->deps, account.password))
       return x->Answer(std::move(*weak));
+    const ServerDeps& deps = x->context->deps;
+    std::optional<std::string> invitation;
     if (allowed == "invite") {
-      const std::string* token = fields->Find("ticket");
-      const auto ticket = x->context->deps.authenticator->ReadTicket(
-          TicketPurpose::kSignup, token == nullptr ? std::string_view() : *token);
-      if (!ticket || ticket->user != account.user) {
-        return x->Answer(AuthError(403, "forbidden", "Sign-up needs an invitation of this name"));
+      const std::string* ticket = fields->Find("ticket");
+      if (ticket == nullptr || !EnrollmentOf(deps).Invites(*ticket, account.user)) {
+        return x->Answer(NotInvited());
       }
+      invitation = *ticket;
     }
     if (!x->context->signup_limiter.Allow(x->network(), IoLoop::NowMillis())) {
       return x->Answer(AuthError(
@@ -131,9 +101,8 @@ class SignupRoute final : public AuthRoute {
     }
     account.ip = x->client.ToString();
     account.network = x->network();
-    account.secure = SecureCookies(*x);
-    AnswerFromWorker(x, "sign-up", [deps = &x->context->deps, account = std::move(account)] {
-      return SignUp(*deps, account);
+    AnswerFromWorker(x, "sign-up", [&deps, account, invitation, secure = SecureCookies(*x)] {
+      return SignUp(deps, account, invitation, secure);
     });
   }
 };
@@ -180,7 +149,8 @@ class TicketRoute final : public AuthRoute {
         deps.clock->WallMillis() / 1000 + (reset ? kResetSeconds : kInvitationSeconds);
     const std::string token = deps.authenticator->IssueTicket(
         reset ? TicketPurpose::kReset : TicketPurpose::kSignup, ticket, actor, expires);
-    Record(deps, reset ? "RESET_TICKET" : "INVITATION", actor.user, *user, x->client.ToString());
+    AuditLogin(deps, reset ? "RESET_TICKET" : "INVITATION", actor.user, *user,
+               x->client.ToString());
     x->Answer(Response::Json(200, fmt::format(R"({{"ticket":"{}","expires_at":"{}"}})", token,
                                               Rfc3339(expires * 1000))));
   }
@@ -202,41 +172,20 @@ class ResetRoute final : public AuthRoute {
     const auto ticket = deps.authenticator->ReadTicket(TicketPurpose::kReset, *token);
     if (!ticket) return x->Answer(Spent());
     if (auto weak = WeakPassword(deps, *password)) return x->Answer(std::move(*weak));
-    AnswerFromWorker(
-        x, "reset",
-        [&deps, ticket = *ticket, password = password.Take(), ip = x->client.ToString(),
-         network = x->network(), secure = SecureCookies(*x)] {
-          return Reset(deps, ticket, password, ip, network, secure);
-        });
+    const auth::Applicant account{.user = ticket->user,
+                                  .password = password.Take(),
+                                  .ip = x->client.ToString(),
+                                  .network = std::string(x->network())};
+    AnswerFromWorker(x, "reset", [&deps, account, token = *token, secure = SecureCookies(*x)] {
+      const Result<auth::User> user = EnrollmentOf(deps).ResetPassword(account, token);
+      if (user.code() == ErrorCode::kUnauthorized) return Spent();
+      return user.ok() ? LoggedIn(deps, *user, secure) : Failed();
+    });
   }
 
  private:
   static Response Spent() {
     return AuthError(403, "forbidden", "The ticket is not valid, or not any more");
-  }
-  static Response Reset(const ServerDeps& deps, const Ticket& ticket, const std::string& password,
-                        const std::string& ip, std::string_view network, bool secure) {
-    const auto hash =
-        deps.authenticator->HashPassword(password, static_cast<int>(deps.config->auth.bcrypt_cost));
-    if (!hash.ok()) return Failed();
-    const Status changed = deps.users->Change(ticket.user, [&](auth::User* user) {
-      if (user->generation != ticket.generation || RoleName(user->role) != ticket.role) {
-        return Status(ErrorCode::kConflict, "spent");
-      }
-      user->password_hash = *hash;
-      user->failed_logins = 0;
-      user->locked_until_millis = 0;
-      return Status::Ok();
-    });
-    if (changed.code() == ErrorCode::kConflict || changed.code() == ErrorCode::kNotFound) {
-      return Spent();
-    }
-    if (!changed.ok()) return Failed();
-    Record(deps, "PASSWORD_RESET", ticket.user, ticket.user, ip);
-    const Result<auth::UserPtr> user = deps.users->Find(ticket.user);
-    if (!user.ok() || *user == nullptr) return Failed();
-    deps.authenticator->NoteNetwork(**user, network);
-    return TokensAnswer(**user, deps.authenticator->Issue(**user), secure);
   }
 };
 

@@ -5,11 +5,11 @@
 namespace kalamdb::server {
 
 void AuditLogin(const ServerDeps& deps, std::string action, std::string_view actor,
-                const auth::User& user, std::string ip, std::string details) {
+                std::string_view user, std::string ip, std::string details) {
   auth::AuditEntry entry;
   entry.actor = actor;
   entry.action = std::move(action);
-  entry.target = "user:" + user.id;
+  entry.target = fmt::format("user:{}", user);
   entry.ip_address = std::move(ip);
   entry.details = std::move(details);
   deps.audit->RecordAsync(std::move(entry), [log = deps.log](const Status& status) {
@@ -26,11 +26,11 @@ void ReportWrongPassword(const ServerDeps& deps, const auth::LoginResult& login,
   }
   const auth::User& user = *login.user;
   deps.log->Warn("auth", "login of '{}' from {} refused: wrong password", user.id, ip);
-  AuditLogin(deps, "LOGIN_FAILED", kNobody, user, ip);
+  AuditLogin(deps, "LOGIN_FAILED", kNobody, user.id, ip);
   if (login.wait_seconds == 0) return;
   deps.log->Warn("auth", "logins of '{}' from {} wait for {} s after too many wrong passwords",
                  user.id, ip, login.wait_seconds);
-  AuditLogin(deps, "LOGIN_LOCKED", kNobody, user, ip,
+  AuditLogin(deps, "LOGIN_LOCKED", kNobody, user.id, ip,
              fmt::format(R"({{"seconds":{}}})", login.wait_seconds));
 }
 

@@ -172,7 +172,7 @@ void PostgresConnection::OpenSession(Login* login) {
   const ServerDeps& deps = context.deps;
   const auth::User& user = *login->result.user;
   access_ = user.oldest_access;
-  if (IsAdmin(user.role)) AuditLogin(deps, "LOGIN", user.id, user, peer_.ToString());
+  if (IsAdmin(user.role)) AuditLogin(deps, "LOGIN", user.id, user.id, peer_.ToString());
   if (login->scram)
     MessageWriter(&loop_->answers(), 'R').Int32(kFinal).Raw(login->scram->Conclusion());
   postgres::StartUp& start = login->start;

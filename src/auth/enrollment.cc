@@ -1,0 +1,83 @@
+#include "auth/enrollment.h"
+
+#include <algorithm>
+
+#include "auth/password.h"
+#include "catalog/table.h"
+
+namespace kalamdb::auth {
+
+Result<User> Enrollment::NewAccount(const Applicant& applicant, Role role, int cost) const {
+  User user;
+  user.id = applicant.user;
+  KDB_ASSIGN_OR_RETURN(user.password_hash, authenticator_->HashPassword(applicant.password, cost));
+  user.role = role;
+  user.email = applicant.email;
+  user.storage_id = catalog::kLocalStorage;
+  return user;
+}
+
+catalog::MetaChange Enrollment::Audited(std::string action, const Applicant& applicant) const {
+  catalog::MetaChange change;
+  audit_->AddTo(&change, {.actor = applicant.user,
+                          .action = std::move(action),
+                          .target = "user:" + applicant.user,
+                          .ip_address = applicant.ip});
+  return change;
+}
+
+bool Enrollment::Invites(std::string_view ticket, std::string_view user) const {
+  const std::optional<Ticket> read = authenticator_->ReadTicket(TicketPurpose::kSignup, ticket);
+  return read && read->user == user;
+}
+
+Result<User> Enrollment::SetUp(const Applicant& admin, std::string_view root_password) const {
+  const int cost = std::max(cost_, kLeastCostOfFirstAccounts);
+  KDB_ASSIGN_OR_RETURN(const std::string root_hash,
+                       authenticator_->HashPassword(root_password, cost));
+  KDB_ASSIGN_OR_RETURN(User user, NewAccount(admin, Role::kDba, cost));
+  catalog::MetaChange with = Audited("SETUP", admin);
+  const auto set_up = [&](User* root) -> Status {
+    if (!root->password_hash.empty()) return {ErrorCode::kConflict, "the server is set up"};
+    root->password_hash = root_hash;
+    root->auth_data.clear();
+    return users_->AddCreation(&user, &with);
+  };
+  KDB_RETURN_IF_ERROR(users_->Change(kRootUser, set_up, &with));
+  return user;
+}
+
+Result<User> Enrollment::SignUp(const Applicant& applicant,
+                                std::optional<std::string_view> invitation) const {
+  KDB_ASSIGN_OR_RETURN(User user, NewAccount(applicant, Role::kUser, cost_));
+  const auto invited = [&] {
+    return !invitation || Invites(*invitation, applicant.user) ? Status()
+                                                               : Unauthorized("no invitation");
+  };
+  KDB_RETURN_IF_ERROR(users_->Create(user, invited, Audited("SIGN_UP", applicant), &user));
+  authenticator_->NoteNetwork(user, applicant.network);
+  return user;
+}
+
+Result<User> Enrollment::ResetPassword(const Applicant& applicant, std::string_view ticket) const {
+  KDB_ASSIGN_OR_RETURN(const std::string hash,
+                       authenticator_->HashPassword(applicant.password, cost_));
+  const auto reset = [&](User* user) -> Status {
+    const std::optional<Ticket> read = authenticator_->ReadTicket(TicketPurpose::kReset, ticket);
+    if (!read || read->user != user->id || read->generation != user->generation ||
+        read->role != RoleName(user->role)) {
+      return Unauthorized("the ticket is spent");
+    }
+    user->SetPassword(hash);
+    return {};
+  };
+  catalog::MetaChange with = Audited("PASSWORD_RESET", applicant);
+  User user;
+  const Status changed = users_->Change(applicant.user, reset, &with, &user);
+  if (changed.code() == ErrorCode::kNotFound) return Unauthorized("the account is gone");
+  KDB_RETURN_IF_ERROR(changed);
+  authenticator_->NoteNetwork(user, applicant.network);
+  return user;
+}
+
+}  // namespace kalamdb::auth

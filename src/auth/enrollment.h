@@ -1,0 +1,55 @@
+// How people get an account or a new password without an administrator: the first setup, sign-up,
+// and a reset with a ticket.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "auth/audit.h"
+#include "auth/authenticator.h"
+#include "auth/users.h"
+
+namespace kalamdb::auth {
+
+struct Applicant {
+  std::string user, password;
+  std::optional<std::string> email;
+  std::string ip;       // for the audit log
+  std::string network;  // becomes a known one of the account (Authenticator::NoteNetwork)
+};
+
+// Each change is one commit together with its audit entry, and returns the account as committed.
+// The caller has checked the form of the name and the strength of the password. The changes hash
+// and wait for the disk: worker threads only.
+class Enrollment {
+ public:
+  Enrollment(const AuthConfig& config, Users* users, Authenticator* authenticator, AuditLog* audit)
+      : cost_(static_cast<int>(config.bcrypt_cost)),
+        users_(users),
+        authenticator_(authenticator),
+        audit_(audit) {}
+
+  // Gives root its password and creates the first administrator. kConflict: root has a password
+  // already. kAlreadyExists: the name is taken.
+  Result<User> SetUp(const Applicant& admin, std::string_view root_password) const;
+  // `invitation`: the ticket, where one is needed. kUnauthorized: it is not valid at the commit.
+  // kAlreadyExists: the name is taken.
+  Result<User> SignUp(const Applicant& applicant, std::optional<std::string_view> invitation) const;
+  // kUnauthorized: the ticket is not valid for `applicant.user` at the commit.
+  Result<User> ResetPassword(const Applicant& applicant, std::string_view ticket) const;
+
+  // Whether the ticket is valid now, and made out to `user`. Cheap: any thread.
+  [[nodiscard]] bool Invites(std::string_view ticket, std::string_view user) const;
+
+ private:
+  [[nodiscard]] Result<User> NewAccount(const Applicant& applicant, Role role, int cost) const;
+  [[nodiscard]] catalog::MetaChange Audited(std::string action, const Applicant& applicant) const;
+
+  int cost_;
+  Users* users_;
+  Authenticator* authenticator_;
+  AuditLog* audit_;
+};
+
+}  // namespace kalamdb::auth
