@@ -18,8 +18,6 @@ using storage::Family;
 
 // How much smaller rows may be in files than by themselves.
 constexpr uint64_t kMostCompressed = 16;
-// The number of time spans in which the sizes of a table's events are added up.
-constexpr int64_t kSpans = 4096;
 
 // `key`: of a row of a STREAM table, as `event` has it then.
 Result<int64_t> ReadEventKey(std::string_view key, storage::OwnedKey* event) {
@@ -29,9 +27,46 @@ Result<int64_t> ReadEventKey(std::string_view key, storage::OwnedKey* event) {
   return static_cast<int64_t>(LoadBigEndian64(event->rest.data()));
 }
 
+// The bytes of events by their _seq, in buckets of equal width. Buckets are merged in pairs when
+// there are too many.
+struct SizeHistogram {
+  static constexpr size_t kMostBuckets = 4096;
+
+  void Add(int64_t seq, uint64_t size) {
+    total += size;
+    bytes[seq >> shift] += size;
+    while (bytes.size() > kMostBuckets) {
+      std::map<int64_t, uint64_t> merged;
+      for (const auto& [bucket, sum] : bytes) merged[bucket >> 1] += sum;
+      bytes = std::move(merged);
+      ++shift;
+    }
+  }
+
+  int shift = 0;  // a bucket's number is _seq >> shift
+  std::map<int64_t, uint64_t> bytes;
+  uint64_t total = 0;
+};
+
+// Of the table's events with from <= _seq < to; empty if `stopped`.
+Result<SizeHistogram> MeasureEvents(const storage::HotStore& store, TableId table, int64_t from,
+                                    int64_t to, const std::atomic<bool>& stopped) {
+  SizeHistogram sizes;
+  storage::OwnedKey event;
+  storage::Iterator it = store.NewIterator(Family::kRows, storage::TablePrefix(table),
+                                           storage::TablePrefix(table + 1), nullptr);
+  for (it.SeekToFirst(); it.Valid(); it.Next()) {
+    if (stopped) return SizeHistogram();
+    KDB_ASSIGN_OR_RETURN(const int64_t seq, ReadEventKey(it.key(), &event));
+    if (seq >= from && seq < to) sizes.Add(seq, it.key().size() + it.value().size());
+  }
+  KDB_RETURN_IF_ERROR(it.status());
+  return sizes;
+}
+
 }  // namespace
 
-Result<int64_t> Evictor::SizeLimit(const catalog::TableInfo& stream, int64_t now_millis,
+Result<int64_t> Evictor::SizeLimit(const catalog::TableInfo& stream,
                                    const std::atomic<bool>& stopped) const {
   const uint64_t limit = stream.options.max_stream_size_bytes;
   if (limit == 0) return int64_t{0};
@@ -41,33 +76,26 @@ Result<int64_t> Evictor::SizeLimit(const catalog::TableInfo& stream, int64_t now
   const storage::HotStore::RangeBytes stored = store_->ApproximateBytes(Family::kRows, begin, end);
   if ((stored.files + stored.memtables) * kMostCompressed <= limit) return int64_t{0};
 
-  const int64_t oldest = std::max(stream.created_millis,
-                                  now_millis - stream.options.ttl_millis().value_or(now_millis));
-  const int64_t span = std::max<int64_t>((now_millis - oldest) / kSpans, 1);
-  std::map<int64_t, uint64_t> bytes_of_span;
-  uint64_t all = 0;
-  storage::OwnedKey event;
-  storage::Iterator it = store_->NewIterator(Family::kRows, begin, end, nullptr);
-  for (it.SeekToFirst(); it.Valid(); it.Next()) {
-    if (stopped) return int64_t{0};
-    KDB_ASSIGN_OR_RETURN(const int64_t seq, ReadEventKey(it.key(), &event));
-    const uint64_t bytes = it.key().size() + it.value().size();
-    bytes_of_span[SnowflakeMillis(seq) / span] += bytes;
-    all += bytes;
+  KDB_ASSIGN_OR_RETURN(SizeHistogram sizes,
+                       MeasureEvents(*store_, stream.id, 0, INT64_MAX, stopped));
+  if (sizes.total <= limit) return int64_t{0};
+  uint64_t room = limit / 10 * 9;  // for the events that stay
+  while (true) {
+    auto cut = sizes.bytes.rbegin();  // the newest bucket that does not fit
+    for (; cut != sizes.bytes.rend() && cut->second <= room; ++cut) room -= cut->second;
+    if (cut == sizes.bytes.rend()) {
+      return sizes.bytes.empty() ? 0 : sizes.bytes.begin()->first << sizes.shift;
+    }
+    const int64_t from = cut->first << sizes.shift, to = (cut->first + 1) << sizes.shift;
+    if (sizes.shift == 0 || cut->second <= limit / 100) return to;
+    // A burst lies in that bucket. Its own histogram has narrower buckets.
+    KDB_ASSIGN_OR_RETURN(sizes, MeasureEvents(*store_, stream.id, from, to, stopped));
   }
-  KDB_RETURN_IF_ERROR(it.status());
-  if (all <= limit) return int64_t{0};
-  const uint64_t left = limit / 10 * 9;
-  for (const auto& [number, bytes] : bytes_of_span) {
-    if (all <= left) return SnowflakeFloor(number * span);
-    all -= bytes;
-  }
-  return SnowflakeFloor(now_millis);
 }
 
 Result<Evicted> Evictor::Evict(const catalog::TablePtr& stream, int64_t now_millis,
                                const std::atomic<bool>& stopped) {
-  KDB_ASSIGN_OR_RETURN(int64_t horizon, SizeLimit(*stream, now_millis, stopped));
+  KDB_ASSIGN_OR_RETURN(int64_t horizon, SizeLimit(*stream, stopped));
   if (const std::optional<int64_t> ttl_millis = stream->options.ttl_millis()) {
     horizon = std::max(horizon, SnowflakeFloor(now_millis - *ttl_millis));
   }

@@ -31,7 +31,7 @@ class Evictor {
 
  private:
   // Removing the events below the returned _seq brings the table within its size limit.
-  [[nodiscard]] Result<int64_t> SizeLimit(const catalog::TableInfo& stream, int64_t now_millis,
+  [[nodiscard]] Result<int64_t> SizeLimit(const catalog::TableInfo& stream,
                                           const std::atomic<bool>& stopped) const;
 
   storage::HotStore* const store_;

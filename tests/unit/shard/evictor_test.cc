@@ -111,5 +111,25 @@ TEST_F(Eviction, ATableThatIsTooLargeLosesItsOldestEvents) {
   EXPECT_LE(std::abs(first[0] - first[1]), 1000);
 }
 
+TEST_F(Eviction, ABurstLosesOnlyWhatDoesNotFit) {
+  constexpr uint64_t kLimit = 100'000;
+  CreateStream(30 * 86'400, kLimit);
+  const auto emit = [&](int events) {
+    std::vector<RowWrite> writes;
+    for (int i = 0; i < events; ++i) writes.push_back(Event(*stream_, std::string(50, 'x')));
+    ASSERT_TRUE(Execute(stream_, "u", std::move(writes)).status.ok());
+  };
+  // More moments than the histogram has buckets, so that the burst gets only one.
+  for (int i = 0; i < 4500; ++i) {
+    emit(1);
+    manual_.Advance(300'000'000);
+  }
+  emit(3000);
+  const Evicted evicted = Evict();
+  const uint64_t bytes_left = static_cast<uint64_t>(Rows()) * (evicted.bytes / evicted.events);
+  EXPECT_LE(bytes_left, kLimit / 10 * 9);
+  EXPECT_GE(bytes_left, kLimit / 100 * 88);
+}
+
 }  // namespace
 }  // namespace kalamdb::shard
