@@ -15,8 +15,8 @@ class CommandExecutor {
  public:
   virtual ~CommandExecutor() = default;
   // Takes ownership; `done` is called exactly once, on another thread. kUnavailable through `done`
-  // when the queue is full or the server is shutting down (then possibly on this thread, before
-  // Submit returns).
+  // when the queue is full, the server is shutting down or another node leads (then possibly on
+  // this thread, before Submit returns).
   virtual void Submit(Command command) = 0;
   // `listener` hears of records that change from now on. Not owned: it outlives the last commit.
   virtual void AddMetaListener(catalog::MetaListener* listener) = 0;

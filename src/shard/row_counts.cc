@@ -162,8 +162,10 @@ Result<RowCount> RowCounts::Count(TableId table, const StopToken* stop) {
   storage::SnapshotPtr snapshot;
   RowCount changed;
   std::promise<void> taken;
+  bool between_commits = false;  // not so when the command is refused, as on a follower
   Command moment;
-  moment.done = [&](const CommandOutcome&) {
+  moment.done = [&](const CommandOutcome& outcome) {
+    between_commits = outcome.status.ok();
     try {
       const std::lock_guard lock(mutex_);
       changed = entries_[table].changed;
@@ -181,7 +183,7 @@ Result<RowCount> RowCounts::Count(TableId table, const StopToken* stop) {
                        CountStoredRows(*store_, storage::TablePrefix(table), snapshot.get(), stop));
   const std::lock_guard lock(mutex_);
   // Without an entry the table was dropped meanwhile.
-  if (const auto it = entries_.find(table); it != entries_.end()) {
+  if (const auto it = entries_.find(table); between_commits && it != entries_.end()) {
     it->second.before =
         RowCount{found.count.rows - changed.rows, found.count.tombstones - changed.tombstones};
   }
