@@ -166,6 +166,7 @@ Status Jobs::Kill(std::string_view id) {
   entry->stopped = true;
   // The key of a running job stays taken until the job has ended.
   if (entry->state == Impl::Entry::State::kWaiting) s.open.erase(order);
+  s.ended.notify_all();
   return {};
 }
 

@@ -67,6 +67,7 @@ void Jobs::Impl::Dispatch() {
       wait_micros = std::min(wait_micros, (rounded - now_millis) * 1000);
     } else if (running < deps.max_concurrent) {
       Begin(&work);
+      if (!work.running) wait_micros = std::min(wait_micros, kBlockedPauseMillis * 1000);
     }
   }
   // Ordinary accounts together get half of the workers, so that the server's own jobs go on.
@@ -157,12 +158,14 @@ JobRecord Jobs::Impl::Work(Entry* entry, int64_t* pause_millis) {
     finish(JobStatus::kFailed, fmt::format("this server has no jobs of type '{}'", job.type));
     return job;
   }
-  if (!entry->type->resumes) {
+  if (!entry->type->resumes && !entry->saved_as_running) {
     // The next start has to know that this one began.
-    if (const Status saved = book.SaveOpen(job); !saved.ok()) {
+    const std::lock_guard change(changing);
+    if (entry->killed || !book.SaveOpen(job).ok()) {
       *pause_millis = kBlockedPauseMillis;
       return job;
     }
+    entry->saved_as_running = true;
   }
   StopToken stop;
   stop.WatchServer(&entry->stopped);
@@ -216,6 +219,7 @@ void Jobs::Impl::RecordOutcome(const EntryPtr& entry, JobRecord record, int64_t 
       saved = book.Finish(record, {});
     } else if (changed) {
       saved = book.SaveOpen(record);
+      entry->saved_as_running = false;
     }
   }
   if (!saved.ok()) {
@@ -261,10 +265,11 @@ void Jobs::Impl::RunRecurring(const EntryPtr& entry) {
   const std::lock_guard lock(mutex);
   --running;
   open.erase(JobBook::OrderOf(job.id));
+  ended.notify_all();
   work.running = false;
   const int64_t pause =
       failed && IsTransient(error.code()) ? kRecurringRetryMillis : kRecurringPauseMillis;
-  const int64_t due = outcome.ok() ? outcome->next_due_millis : now + pause;
+  const int64_t due = outcome.ok() && !entry->killed ? outcome->next_due_millis : now + pause;
   work.due_millis = std::min(work.due_millis.load(), due);
   Dispatch();
 }
@@ -282,6 +287,7 @@ void Jobs::Impl::Committed(const std::string& id) {
     Dispatch();
   } else {
     open.erase(entry);
+    ended.notify_all();
   }
 }
 

@@ -38,6 +38,7 @@ struct Jobs::Impl {
     std::shared_ptr<Status> failure;   // JobRequest::failure
     int64_t due_micros = 0;            // by the monotonic clock
     bool killed = false;               // under `changing`
+    bool saved_as_running = false;     // its stored record says so; only its run reads this
     std::atomic<bool> stopped{false};  // asked to end
   };
   using EntryPtr = std::shared_ptr<Entry>;

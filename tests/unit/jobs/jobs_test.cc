@@ -29,8 +29,8 @@ class JobsTest : public shard::ShardFixture {
     deps.clock = &time_;
     deps.log = log_.get();
     deps.run_on_worker = [this](std::string_view, std::function<void()> run) {
-      workers_.push_back(std::move(run));
-      return true;
+      if (has_workers_) workers_.push_back(std::move(run));
+      return has_workers_;
     };
     deps.set_timer = [this](int64_t micros) { timer_ = micros; };
     deps.max_concurrent = 2;
@@ -83,6 +83,7 @@ class JobsTest : public shard::ShardFixture {
 
   ManualClock time_{kStart * 1000};
   std::deque<std::function<void()>> workers_;
+  bool has_workers_ = true;
   int64_t timer_ = -1;
   std::unique_ptr<Jobs> jobs_;
 };
@@ -310,6 +311,49 @@ TEST_F(JobsTest, RecurringWorkComesBackSoonAfterAFailureThatMayPass) {
   PassTime();
   RunWorkers();
   EXPECT_EQ(timer_, kHour * 1000);
+}
+
+TEST_F(JobsTest, RecurringWorkThatFindsNoWorkerIsTriedAgain) {
+  OpenJobs();
+  RecurringType type;
+  type.name = "retention";
+  type.prefix = "RT";
+  type.round_millis = 1000;
+  type.run = [](JobContext&) -> Result<RecurringOutcome> { return RecurringOutcome(); };
+  jobs_->Register(std::move(type));
+  has_workers_ = false;
+  jobs_->Start();
+  has_workers_ = true;
+  PassTime();
+  EXPECT_EQ(workers_.size(), 1U);
+  RunWorkers();
+}
+
+TEST_F(JobsTest, KilledRecurringWorkPausesForAnHour) {
+  OpenJobs();
+  RecurringType type;
+  type.name = "retention";
+  type.prefix = "RT";
+  type.run = [](JobContext&) -> Result<RecurringOutcome> { return RecurringOutcome(); };
+  jobs_->Register(std::move(type));
+  jobs_->Start();
+  ASSERT_TRUE(jobs_->Kill(All().begin()->first).ok());
+  RunWorkers();
+  EXPECT_EQ(timer_, kHour * 1000);
+}
+
+TEST_F(JobsTest, AJobThatIsKilledAsItBeginsStaysCancelled) {
+  OpenJobs();
+  Register("once", Succeed, /*resumes=*/false);
+  jobs_->Start();
+  const std::string id = Submit("once");
+  ASSERT_TRUE(jobs_->Kill(id).ok());
+  RunWorkers();
+  Restart();
+  Register("once", Succeed, /*resumes=*/false);
+  jobs_->Start();
+  RunWorkers();
+  EXPECT_EQ(All()[id].status, JobStatus::kCancelled);
 }
 
 TEST_F(JobsTest, FinishedJobsGoWhenTheyAreOldOrTooMany) {
