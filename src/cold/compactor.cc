@@ -87,7 +87,7 @@ Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope
   FaultPoint("compact-written");
   const Segment* const file = &segment;
   if (const Status saved = deps_.storages->Save({&file, 1}, &stop); !saved.ok()) {
-    DiscardSegment(deps_, segment);
+    deps_.storages->Discard(segment);
     return saved;
   }
   FaultPoint("compact-synced");
@@ -104,7 +104,7 @@ Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope
   }
   const Status committed = deps_.executor->Execute(std::move(change));
   if (!committed.ok()) {
-    if (committed.code() != ErrorCode::kOutcomeUnknown) DiscardSegment(deps_, segment);
+    if (committed.code() != ErrorCode::kOutcomeUnknown) deps_.storages->Discard(segment);
     return committed;
   }
   FaultPoint("compact-committed");

@@ -119,15 +119,20 @@ Result<LocalFile> FileCache::Get(const std::string& name, uint64_t bytes, const 
         "files of object stores that are being read take more than storage.remote_cache_bytes ({})",
         most_bytes_));
   }
-  Insert(name, bytes, false);
+  const uint64_t copy = Insert(name, bytes, false)->second.copy;
   lock.unlock();
-  const Status fetched = FetchInto(name, bytes, fetch);
+  Status fetched;
+  try {
+    fetched = FetchInto(name, bytes, fetch);
+  } catch (const std::exception&) {  // others wait for this entry
+    fetched = Status(ErrorCode::kUnavailable, "not enough memory; retry");
+  }
   lock.lock();
   fetched_.notify_all();
   const auto entry = entries_.find(name);
-  if (entry == entries_.end()) {  // removed meanwhile
+  if (entry == entries_.end() || entry->second.copy != copy) {  // removed meanwhile
     std::error_code error;
-    fs::remove(PathOf(name), error);
+    if (entry == entries_.end()) fs::remove(PathOf(name), error);
     return NotFound(name + " was deleted");
   }
   if (!fetched.ok()) {

@@ -16,7 +16,8 @@
 
 namespace kalamdb::cold {
 
-// The absolute path of a file that stays there for as long as somebody holds the pointer.
+// The absolute path of a file. The cache does not evict it while somebody holds the pointer; Remove
+// and RemoveAll delete it all the same.
 using LocalFile = std::shared_ptr<const std::string>;
 
 // Thread-safe. Outlives the files that it gave out.

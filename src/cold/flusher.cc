@@ -81,20 +81,28 @@ Status Flusher::ForEachPart(
   return it.status();
 }
 
+Result<bool> Flusher::HasRows(const storage::SnapshotPtr& snapshot, std::string_view scope,
+                              int64_t after, int64_t until) const {
+  storage::RowRange range;
+  range.prefix = range.lower = range.upper = scope;
+  storage::AppendSeqKey(&range.lower, after + 1);
+  storage::AppendSeqKey(&range.upper, until + 1);
+  range.by_seq = true;
+  WorkMeter work(nullptr);
+  return storage::RowWalk(*deps_.store, std::move(range), snapshot, &work).Next();
+}
+
+void Flusher::Discard(std::span<const NewSegment> files) const {
+  for (const NewSegment& file : files) deps_.storages->Discard(file.segment);
+}
+
 Result<bool> Flusher::HasRowsToFlush(const catalog::TableInfo& table) const {
   bool found = false;
   const storage::SnapshotPtr snapshot = deps_.store->GetSnapshot();
   KDB_RETURN_IF_ERROR(ForEachPart(
       table, snapshot.get(), storage::TablePrefix(table.id),
       [&](const storage::OwnedKey& part, int64_t after) -> Result<bool> {
-        storage::RowRange range;
-        range.prefix = range.lower = part.scope;
-        storage::AppendSeqKey(&range.lower, after + 1);
-        range.upper = storage::PrefixEnd(part.scope);
-        range.by_seq = true;
-        WorkMeter work(nullptr);
-        KDB_ASSIGN_OR_RETURN(
-            found, storage::RowWalk(*deps_.store, std::move(range), snapshot, &work).Next());
+        KDB_ASSIGN_OR_RETURN(found, HasRows(snapshot, part.scope, after, INT64_MAX - 1));
         return !found;
       }));
   return found;
@@ -110,7 +118,7 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
     std::vector<NewSegment> written;
     uint64_t rows = 0;
     more = false;
-    KDB_RETURN_IF_ERROR(ForEachPart(
+    Status status = ForEachPart(
         *table, snapshot.get(), position,
         [&](const storage::OwnedKey& part, int64_t after) -> Result<bool> {
           KDB_RETURN_IF_ERROR(stop.Check());
@@ -139,16 +147,15 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
           }
           more = written.size() >= kFilesPerRound || rows >= kRowsPerRound;
           return !more;
-        }));
+        });
     FaultPoint("flush-written");
-    KDB_RETURN_IF_ERROR(Save(&written, stop, &flushed));
+    if (status.ok()) status = Save(&written, stop, &flushed);
     FaultPoint("flush-synced");
-    if (written.empty()) continue;
+    if (status.ok() && written.empty()) continue;
     size_t named = 0;
-    const Status moved = Move(table, written, snapshot, stop, &flushed, &named);
-    if (moved.code() == ErrorCode::kOutcomeUnknown) return moved;
-    for (size_t i = named; i < written.size(); ++i) DiscardSegment(deps_, written[i].segment);
-    KDB_RETURN_IF_ERROR(moved);
+    if (status.ok()) status = Move(table, written, snapshot, stop, &flushed, &named);
+    if (status.code() != ErrorCode::kOutcomeUnknown) Discard(std::span(written).subspan(named));
+    KDB_RETURN_IF_ERROR(status);
     FaultPoint("flush-moved");
     for (size_t i = 0; i < written.size(); ++i) {
       if (i + 1 < written.size() && written[i + 1].scope == written[i].scope) continue;
@@ -166,24 +173,23 @@ Result<std::vector<Flusher::NewSegment>> Flusher::WritePart(const catalog::Table
                                                             const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(uint64_t number, NextNumber(deps_, snapshot.get(), part.scope));
   std::vector<NewSegment> written;
-  while (true) {
-    KDB_ASSIGN_OR_RETURN(const Pending pending,
-                         FindPending(snapshot.get(), part.scope, after, kRowsPerSegment));
-    if (pending.rows == 0) return written;
-    Result<Segment> segment =
-        WriteSegment(deps_, {table, part.owner, snapshot, after, pending.last_seq}, number, stop);
-    if (!segment.ok()) {
-      for (const NewSegment& file : written) DiscardSegment(deps_, file.segment);
-      return segment.status();
+  const auto write_all = [&]() -> Status {
+    while (true) {
+      KDB_ASSIGN_OR_RETURN(const Pending pending,
+                           FindPending(snapshot.get(), part.scope, after, kRowsPerSegment));
+      if (pending.rows == 0) return {};
+      const RowsToWrite rows{table, part.owner, snapshot, after, pending.last_seq};
+      after = pending.last_seq;
+      KDB_ASSIGN_OR_RETURN(const bool some, HasRows(snapshot, part.scope, rows.after, rows.until));
+      if (!some) continue;
+      KDB_ASSIGN_OR_RETURN(Segment segment, WriteSegment(deps_, rows, number++, stop));
+      written.push_back({std::string(part.scope), part.owner, std::move(segment)});
     }
-    after = pending.last_seq;
-    if (segment->rows == 0) {  // tombstones alone
-      DiscardSegment(deps_, *segment);
-      continue;
-    }
-    ++number;
-    written.push_back({std::string(part.scope), part.owner, segment.Take()});
-  }
+  };
+  const Status status = write_all();
+  if (status.ok()) return written;
+  Discard(written);
+  return status;
 }
 
 Status Flusher::Save(std::vector<NewSegment>* written, const StopToken& stop, Flushed* flushed) {
@@ -197,7 +203,7 @@ Status Flusher::Save(std::vector<NewSegment>* written, const StopToken& stop, Fl
     if (saved.ok()) continue;
     std::erase_if(*written, [&, &id = storage_id](const NewSegment& file) {
       if (file.segment.storage_id != id) return false;
-      DiscardSegment(deps_, file.segment);
+      deps_.storages->Discard(file.segment);
       Skip(file.owner, saved, flushed);
       return true;
     });

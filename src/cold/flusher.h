@@ -72,6 +72,10 @@ class Flusher {
 
   Result<Pending> FindPending(const storage::Snapshot* snapshot, std::string_view scope,
                               int64_t after, uint64_t most) const;
+  // Whether the part has a row, and not only tombstones, with after < _seq <= until.
+  Result<bool> HasRows(const storage::SnapshotPtr& snapshot, std::string_view scope, int64_t after,
+                       int64_t until) const;
+  void Discard(std::span<const NewSegment> files) const;
   // Calls `visit` with each owner's part, beginning with the scope `from`, that has changes behind
   // its last segment.
   Status ForEachPart(

@@ -231,7 +231,8 @@ Status ObjectStore::Read(const std::string& path, const FileRead& read, const St
   request.most_bytes = read.length;
   KDB_RETURN_IF_ERROR(Perform(&request, stop));
   if (request.received == read.length) return {};
-  return StorageError(fmt::format("{} sends less than the file has", settings_.endpoint));
+  return StorageError(
+      fmt::format("{} sends less than the file has", WithoutUserInfo(settings_.endpoint)));
 }
 
 Status ObjectStore::Remove(const std::string& path, const StopToken* stop) {

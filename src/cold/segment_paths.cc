@@ -11,18 +11,20 @@ constexpr size_t kMaxNameBytes = 200;
 }  // namespace
 
 // Letters, digits, - _ and . stand for themselves, other bytes are written as %2F. A name that is
-// too long for one directory is split into nested ones; each part but the last ends in ~.
+// too long for one directory is split into nested ones; each part but the last ends in ~. No part
+// begins with a dot, so none is "." or "..".
 void AppendPathName(std::string_view text, std::string* path) {
   size_t size = 0;
   for (const char c : text) {
     const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       c == '-' || c == '_' || (c == '.' && size != 0);
-    const std::string written =
-        plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-    if (size + written.size() > kMaxNameBytes) {
+                       c == '-' || c == '_' || c == '.';
+    if (size + (plain ? 1 : 3) > kMaxNameBytes) {
       *path += "~/";
       size = 0;
     }
+    const std::string written = plain && !(c == '.' && size == 0)
+                                    ? std::string(1, c)
+                                    : fmt::format("%{:02X}", static_cast<unsigned char>(c));
     *path += written;
     size += written.size();
   }

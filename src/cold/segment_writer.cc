@@ -40,10 +40,6 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
   return s;
 }
 
-void DiscardSegment(const FlushDeps& deps, const Segment& segment) {
-  deps.storages->Discard(segment);
-}
-
 Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snapshot,
                             std::string_view scope) {
   // Of files that were deleted with their part: readers and backups may still know their names.

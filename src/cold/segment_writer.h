@@ -41,8 +41,6 @@ inline constexpr uint64_t kRowsPerSegment = 128 << 10;
 // committed to the store. Save the file before that commit (Storages::Save).
 Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uint64_t number,
                              const StopToken& stop);
-// Deletes the file of a segment whose record will never be committed.
-void DiscardSegment(const FlushDeps& deps, const Segment& segment);
 // The number of the next file of a part.
 Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snapshot,
                             std::string_view scope);

@@ -137,7 +137,7 @@ Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
   return files;
 }
 
-// What the job tells.
+// Returns the job's message.
 Result<std::string> Export(const ExportSource& source, const ExportOfUser& exported,
                            const StopToken& stop) {
   const std::string directory = ExportsOf(source.data_path, exported.user);

@@ -72,6 +72,25 @@ TEST_F(FileCacheTest, AFailedFetchLeavesNothing) {
   EXPECT_TRUE(Get(&cache, "a", 30).ok());
 }
 
+TEST_F(FileCacheTest, AFetchThatThrowsLetsTheNextOneTry) {
+  FileCache cache(path_, 30);
+  const auto throws = [](const std::string&) -> Status { throw std::bad_alloc(); };
+  EXPECT_EQ(cache.Get("a", 10, throws, nullptr).code(), ErrorCode::kUnavailable);
+  EXPECT_TRUE(Get(&cache, "a", 30).ok());
+}
+
+TEST_F(FileCacheTest, AFetchOfARemovedFileLeavesItsSuccessorAlone) {
+  FileCache cache(path_, 30);
+  const auto overtaken = [&](const std::string&) {
+    cache.Remove("a");
+    EXPECT_TRUE(Get(&cache, "a", 10).ok());
+    return StorageError("the bucket is away");
+  };
+  EXPECT_FALSE(cache.Get("a", 10, overtaken, nullptr).ok());
+  EXPECT_TRUE(Get(&cache, "a", 10).ok());
+  EXPECT_EQ(fetches_, 1);
+}
+
 TEST_F(FileCacheTest, WhoComesDuringAFetchWaitsForIt) {
   FileCache cache(path_, 100);
   std::vector<std::thread> threads;

@@ -37,6 +37,16 @@ TEST(SegmentRecord, ComesBackAsItWas) {
   EXPECT_EQ(DecodeSegment(key.substr(0, 6), record).code(), ErrorCode::kCorruption);
 }
 
+TEST(PathName, NoDirectoryBeginsWithADot) {
+  for (size_t length = 0; length < 410; ++length) {
+    for (const char* end : {".", "..", ".a", "\xc3\xa9."}) {
+      std::string path = "/";
+      AppendPathName(std::string(length, 'a') + end, &path);
+      EXPECT_EQ(path.find("/."), std::string::npos) << path;
+    }
+  }
+}
+
 TEST(SegmentDirectory, BelongsToOnePart) {
   catalog::StorageInfo storage;
   storage.shared_template = "{namespace}/{tableName}";
