@@ -59,6 +59,11 @@ std::optional<Inbox::Item> Inbox::Pop() {
   return item;
 }
 
+void Inbox::WakeAtNextPush() {
+  std::lock_guard lock(mutex_);
+  reader_waits_ = true;
+}
+
 void Inbox::Release(const shard::ChangeSet& set) {
   const size_t bytes = BytesOf(set);
   std::lock_guard lock(mutex_);

@@ -77,6 +77,8 @@ class Inbox {
   // --- The loop's thread.
   // Returns nothing if the inbox is empty; the next Push then returns true.
   std::optional<Item> Pop();
+  // The next Push returns true, although items may be left.
+  void WakeAtNextPush();
   // Call it when a set from Pop has been processed: its bytes no longer count.
   void Release(const shard::ChangeSet& set);
 

@@ -89,12 +89,12 @@ void LiveSession::OnClosed() {
   closing_ = true;
 }
 
-void LiveSession::EndForRights() {
+void LiveSession::End(int code, std::string_view reason) {
   if (closing_) return;
-  closing_ = true;
   while (!subscriptions_.empty()) Remove(subscriptions_.back()->id);
   consumers_.reset();
-  outbox()->Close(1008, "Authentication failed");
+  outbox()->Close(code, reason);
+  closing_ = true;
 }
 
 bool LiveSession::TakeMessageTokens(size_t bytes) {
@@ -306,7 +306,8 @@ void LiveSession::FinishAuthentication(const auth::TokenCheck& check, Serializat
     outbox()->Close(1013, "The issuer of the token cannot be asked; try again");
     return;
   }
-  if (!check.ok()) {
+  // A change of the account since the check did not find this session, which had no user yet.
+  if (!check.ok() || !deps().authenticator->StillAdmits(check.identity)) {
     frames_.Text(AuthError("Invalid credentials"));
     closing_ = true;
     outbox()->Close(1008, "Authentication failed");

@@ -47,7 +47,9 @@ class LiveSession final : public Session {
   // See LoopHub::AwaitMemory.
   void OnMemory();
   [[nodiscard]] bool closing() const { return closing_; }
-  void EndForRights();
+  void EndForRights() { End(1008, "Authentication failed"); }
+  // Drops all subscriptions and closes the connection with this WebSocket code.
+  void End(int code, std::string_view reason);
   [[nodiscard]] const std::string& user() const override { return identity_.user; }
   [[nodiscard]] Role role() const override { return identity_.role; }
   [[nodiscard]] std::string connection_id() const;  // 32 hexadecimal digits

@@ -73,6 +73,28 @@ void LoopHub::Drain() {
   if (deps().on_activity) deps().on_activity();
   std::lock_guard lock(mutex);
   drain_posted_ = false;
+  try {
+    if (interrupted_) EndAllSessions();
+    DrainSlice();
+  } catch (const std::exception&) {
+    interrupted_ = true;
+    inbox_.WakeAtNextPush();  // in case the next line fails too
+    loop_->PostAfter(kMemoryPollMillis, [this] { Drain(); });
+    throw;
+  }
+}
+
+void LoopHub::EndAllSessions() {
+  for (LiveSession* session : sessions_) {
+    session->End(1013, "Changes could not be delivered; connect again");
+  }
+  if (current_ != nullptr) inbox_.Release(*std::exchange(current_, nullptr));
+  rebinds_.clear();
+  rebound_to_ = nullptr;
+  interrupted_ = false;
+}
+
+void LoopHub::DrainSlice() {
   slice_end_micros_ = deps().clock->MonotonicMicros() + kSliceMicros;
   while (unflushed_bytes_ < flush_at_bytes_) {
     if (!rebinds_.empty()) {
@@ -91,8 +113,9 @@ void LoopHub::Drain() {
 
 void LoopHub::DrainNextTurn() {
   // At most one at a time: a turn works off one slice, whoever else asked for it.
-  if (std::exchange(drain_posted_, true)) return;
+  if (drain_posted_) return;
   loop_->PostLater([this] { Drain(); });
+  drain_posted_ = true;
 }
 
 bool LoopHub::TakeItem() {
@@ -155,7 +178,6 @@ void LoopHub::Distribute() {
 
 void LoopHub::AwaitFlush() {
   if (unflushed_bytes_ == 0 || awaits_flush_) return;
-  awaits_flush_ = true;
   loop_->PostFlushed([this] {
     {
       std::lock_guard lock(mutex);
@@ -165,6 +187,7 @@ void LoopHub::AwaitFlush() {
     }
     Drain();
   });
+  awaits_flush_ = true;
 }
 
 void LoopHub::FallBehind(const FeedKey& key) {

@@ -67,6 +67,11 @@ class LoopHub final : public ChangeSink {
 
  private:
   void Drain();
+  // Works off the inbox until it is empty, the time is over, or enough waits for the sockets.
+  void DrainSlice();
+  // After an exception nobody knows which subscriber got the item at hand. Their clients connect
+  // again and resume by _seq.
+  void EndAllSessions();
   // Takes the next item: a change set becomes current_, others are applied. False: the inbox is
   // empty.
   bool TakeItem();
@@ -125,6 +130,7 @@ class LoopHub final : public ChangeSink {
   size_t unflushed_bytes_ = 0;  // handed to connections and perhaps not yet offered to sockets
   bool awaits_flush_ = false;
   bool drain_posted_ = false;  // by DrainNextTurn
+  bool interrupted_ = false;   // an exception ended DrainSlice
 
   bool awaits_worker_ = false;
   std::vector<LiveSession*> awaiting_memory_;  // the first has waited longest

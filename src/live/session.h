@@ -40,12 +40,6 @@ class Loop {
   }
 };
 
-// A piece of a frame's payload. Shared bytes are written by many connections without copying.
-struct Piece {
-  std::shared_ptr<const std::string> shared;  // null: `own`
-  std::string own;
-};
-
 // The code of the error that tells a client to drop its rows and load them anew.
 inline constexpr char kResumeTooOld[] = "RESUME_TOO_OLD";
 

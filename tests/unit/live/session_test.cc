@@ -516,5 +516,30 @@ TEST_F(LiveTest, CountsOfAUserGoUpAndDownByWhatReallyHappened) {
   EXPECT_EQ(hub_->counters().subscriptions, 1u);
 }
 
+TEST_F(LiveTest, AnExceptionInTheDeliveryEndsTheSessionsAndNotTheDelivery) {
+  Subscribe("s", "SELECT * FROM app.t");
+  outbox_.on_change = [] { throw std::bad_alloc(); };
+  Change("INSERT INTO t (id) VALUES (1)");
+  EXPECT_THROW(loop_.Run(), std::bad_alloc);
+  loop_.PassTime();
+  EXPECT_EQ(outbox_.closed, 1013);
+
+  outbox_ = {};
+  Connect(Role::kService);
+  Subscribe("s", "SELECT * FROM app.t");
+  Change("INSERT INTO t (id) VALUES (2)");
+  EXPECT_EQ(Changes(), std::vector<std::string>{"insert 2"});
+}
+
+TEST_F(LiveTest, AnIdentityThatWasRevokedSinceItsCheckIsRefused) {
+  session_->OnClosed();
+  ASSERT_TRUE(authenticator_->LogOutEverywhere("user").ok());
+  SessionRequest request;
+  request.identity = {"user", Role::kUser, 0};
+  session_ = hub_->NewSession(&loop_, &outbox_, std::move(request));
+  session_->OnOpen();
+  EXPECT_EQ(outbox_.closed, 1008);
+}
+
 }  // namespace
 }  // namespace kalamdb::live
