@@ -325,8 +325,8 @@ Status ShowCreateTable(const Deps& deps, const Scope& scope, const sql::ShowCrea
   return rows.Row(cells);
 }
 
-Status DescribeQueryEngine(const Deps& deps, const Scope& scope, const sql::DescribeQueryEngine& s,
-                           query::ResultSink& rows) {
+Status DescribeColumns(const Deps& deps, const Scope& scope, const sql::DescribeColumns& s,
+                       query::ResultSink& rows) {
   KDB_ASSIGN_OR_RETURN(const query::TableLookup found,
                        query::FindSource(deps.sources, s.name.schema, s.name.table, scope.ns));
   const Schema& schema = found.table ? *found.table->schema : *found.virtual_table->schema();

@@ -26,8 +26,8 @@ Status DescribeTable(const Deps& deps, const Scope& scope, const sql::DescribeTa
 // The statement that recreates the table, without its rows.
 Status ShowCreateTable(const Deps& deps, const Scope& scope, const sql::ShowCreateTable& s,
                        query::ResultSink& rows);
-Status DescribeQueryEngine(const Deps& deps, const Scope& scope, const sql::DescribeQueryEngine& s,
-                           query::ResultSink& rows);
+Status DescribeColumns(const Deps& deps, const Scope& scope, const sql::DescribeColumns& s,
+                       query::ResultSink& rows);
 Status SubscribeTo(const Deps& deps, const Scope& scope, const sql::SubscribeTo& s,
                    query::ResultSink& rows);
 

@@ -155,7 +155,7 @@ Result<std::string> ChangeTopicSource(const Deps& deps, const Scope& scope,
   return fmt::format("{} {} topic '{}'", done, s.removes ? "from" : "to", s.topic);
 }
 
-Result<std::string> EmptyTopic(const Deps& deps, const Scope& scope, const sql::EmptyTopic& s) {
+Result<std::string> ClearTopic(const Deps& deps, const Scope& scope, const sql::ClearTopic& s) {
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
   Result<catalog::TopicInfo> topic = catalog.FindTopic(s.topic);

@@ -15,7 +15,7 @@ Result<std::string> CreateTopic(const Deps& deps, const Scope& scope, const sql:
 Result<std::string> AlterTopic(const Deps& deps, const Scope& scope, const sql::AlterTopic& s);
 Result<std::string> ChangeTopicSource(const Deps& deps, const Scope& scope,
                                       const sql::ChangeTopicSource& s);
-Result<std::string> EmptyTopic(const Deps& deps, const Scope& scope, const sql::EmptyTopic& s);
+Result<std::string> ClearTopic(const Deps& deps, const Scope& scope, const sql::ClearTopic& s);
 Result<std::string> ResetGroup(const Deps& deps, const Scope& scope, const sql::ResetGroup& s);
 Result<std::string> DropGroup(const Deps& deps, const Scope& scope, const sql::DropGroup& s);
 

@@ -346,8 +346,8 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
           [&](const sql::ShowColumns& s) {
             return Rows(admin::ShowColumns(d, *scope, s, rows), rows);
           },
-          [&](const sql::DescribeQueryEngine& s) {
-            return Rows(admin::DescribeQueryEngine(d, *scope, s, rows), rows);
+          [&](const sql::DescribeColumns& s) {
+            return Rows(admin::DescribeColumns(d, *scope, s, rows), rows);
           },
           [&](const sql::ShowAll&) { return Rows(admin::ShowAll(d, rows), rows); },
           [&](const sql::SetOption& s) -> Result<StatementResult> {
@@ -419,7 +419,7 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
           [&](const sql::ChangeTopicSource& s) {
             return Message(admin::ChangeTopicSource(d, *scope, s));
           },
-          [&](const sql::EmptyTopic& s) { return Message(admin::EmptyTopic(d, *scope, s)); },
+          [&](const sql::ClearTopic& s) { return Message(admin::ClearTopic(d, *scope, s)); },
           [&](const sql::ResetGroup& s) { return Message(admin::ResetGroup(d, *scope, s)); },
           [&](const sql::DropGroup& s) { return Message(admin::DropGroup(d, *scope, s)); },
           [&](const sql::Consume& s) { return Rows(admin::Consume(d, *scope, s, rows), rows); },

@@ -32,7 +32,7 @@ constexpr StatementTraits TraitsOfType(const S&) {
   } else if constexpr (kIsOneOf<S, sql::DescribeTable, sql::ShowCreateTable, sql::ShowTables,
                                 sql::ShowNamespaces, sql::ShowStorages, sql::ShowManifest,
                                 sql::ShowExport, sql::ShowStats, sql::ShowColumns,
-                                sql::DescribeQueryEngine, sql::ShowAll>) {
+                                sql::DescribeColumns, sql::ShowAll>) {
     return {.only_shows = true, .changes_nothing = true, .fits_transactions = true};
   } else if constexpr (kIsOneOf<S, sql::SetSavepoint, sql::ReleaseSavepoint, sql::UseNamespace>) {
     return {.changes_nothing = true, .fits_transactions = true};
@@ -56,7 +56,7 @@ constexpr StatementTraits TraitsOfType(const S&) {
                  sql::ClusterChange, sql::CreateStorage, sql::AlterStorage, sql::DropStorage,
                  sql::CheckStorage, sql::StorageTable, sql::StorageAll, sql::BackupDatabase,
                  sql::RestoreDatabase, sql::ExportUserData, sql::CreateTopic, sql::AlterTopic,
-                 sql::ChangeTopicSource, sql::EmptyTopic, sql::ResetGroup, sql::DropGroup>,
+                 sql::ChangeTopicSource, sql::ClearTopic, sql::ResetGroup, sql::DropGroup>,
         "say what the new statement may do");
     return {};
   }

@@ -11,9 +11,108 @@ namespace kalamdb::sql {
 
 namespace {
 
+// Who may send a statement. Its handler may ask for more, such as the right to a table.
+struct Right {
+  Role least = Role::kAnonymous;
+  std::string_view what;  // for the refusal
+};
+constexpr Right kAnybody;
+constexpr Right kNamespaces{Role::kDba, "namespace operations"};
+constexpr Right kUsers{Role::kDba, "user management"};
+constexpr Right kStorages{Role::kDba, "storage operations"};
+constexpr Right kTopics{Role::kDba, "topic management"};
+
 Status AdminOnly(std::string_view what) {
   return {ErrorCode::kPermissionDenied,
           fmt::format("Admin privileges (DBA or System role) required for {}", what)};
+}
+
+template <auto kParse, auto kArgument>
+Result<StatementVariant> ParseWith(TokenCursor cursor) {
+  return kParse(cursor, kArgument);
+}
+
+// A statement that its leading words identify.
+struct Form {
+  std::string_view words;
+  Right right;
+  Result<StatementVariant> (*parse)(TokenCursor after_the_words);
+};
+// The first form that matches is taken. Classifier knows the statements that need more than a row.
+constexpr Form kForms[] = {
+    {"BEGIN", kAnybody, ParseBegin},
+    {"START TRANSACTION", kAnybody, ParseBegin},
+    {"COMMIT", kAnybody, ParseCommit},
+    {"ROLLBACK", kAnybody, ParseRollback},
+    {"SAVEPOINT", kAnybody, ParseSetSavepoint},
+    {"RELEASE", kAnybody, ParseReleaseSavepoint},
+    {"SET NAMESPACE", kAnybody, ParseUseNamespace},
+    {"SET", {Role::kDba, "SET commands"}, ParseSet},
+    {"SUBSCRIBE TO", kAnybody, ParseSubscribeTo},
+    {"KILL LIVE QUERY", kAnybody, ParseKillLiveQuery},
+    {"KILL STATEMENT", kAnybody, ParseKillStatement},
+    {"KILL TRANSACTION", kAnybody, ParseKillTransaction},
+    {"KILL JOB", {Role::kDba, "job management"}, ParseKillJob},
+
+    {"CREATE NAMESPACE", kNamespaces, ParseCreateNamespace},
+    {"CREATE SCHEMA", kNamespaces, ParseCreateNamespace},
+    {"ALTER NAMESPACE", kNamespaces, ParseAlterNamespace},
+    {"DROP NAMESPACE", kNamespaces, ParseDropNamespace},
+    {"DROP SCHEMA", kNamespaces, ParseDropNamespace},
+
+    {"TRUNCATE", kAnybody, ParseTruncateTable},
+    {"COMMENT ON", kAnybody, ParseComment},
+    {"DROP INDEX", kAnybody, ParseDropIndex},
+    {"CREATE POLICY", kAnybody, ParseCreatePolicy},
+    {"ALTER POLICY", kAnybody, ParseAlterPolicy},
+    {"DROP POLICY", kAnybody, ParseDropPolicy},
+    {"CREATE SEQUENCE", kAnybody, ParseCreateSequence},
+    {"ALTER SEQUENCE", kAnybody, ParseAlterSequence},
+    {"DROP SEQUENCE", kAnybody, ParseDropSequence},
+    {"CREATE TYPE", kAnybody, ParseWith<ParseCreateType, /*domain=*/false>},
+    {"CREATE DOMAIN", kAnybody, ParseWith<ParseCreateType, /*domain=*/true>},
+    {"ALTER TYPE", kAnybody, ParseAlterType},
+    {"DROP TYPE", kAnybody, ParseDropType},
+    {"DROP DOMAIN", kAnybody, ParseDropType},
+
+    {"CREATE USER", kUsers, ParseCreateUser},
+    {"ALTER USER", kAnybody, ParseAlterUser},
+    {"DROP USER", kUsers, ParseDropUser},
+
+    {"CREATE STORAGE", kStorages, ParseCreateStorage},
+    {"ALTER STORAGE", kStorages, ParseAlterStorage},
+    {"DROP STORAGE", kStorages, ParseDropStorage},
+    {"STORAGE CHECK", kStorages, ParseCheckStorage},
+    {"STORAGE FLUSH TABLE", {Role::kService}, ParseWith<ParseStorageTable, StorageWork::kFlush>},
+    {"STORAGE FLUSH ALL", {Role::kService}, ParseWith<ParseStorageAll, StorageWork::kFlush>},
+    {"STORAGE COMPACT TABLE",
+     {Role::kService},
+     ParseWith<ParseStorageTable, StorageWork::kCompact>},
+    {"STORAGE COMPACT ALL", {Role::kService}, ParseWith<ParseStorageAll, StorageWork::kCompact>},
+    {"BACKUP DATABASE", {Role::kDba, "backup operations"}, ParseBackupDatabase},
+    {"RESTORE DATABASE", {Role::kDba, "restore operations"}, ParseRestoreDatabase},
+    {"CLUSTER", {Role::kDba, "cluster operations"}, ParseCluster},
+
+    {"CREATE TOPIC", kTopics, ParseCreateTopic},
+    {"ALTER TOPIC", kTopics, ParseAlterTopic},
+    {"DROP TOPIC", kTopics, ParseWith<ParseClearTopic, /*drops=*/true>},
+    {"CLEAR TOPIC", kTopics, ParseWith<ParseClearTopic, /*drops=*/false>},
+    {"DROP CONSUMER GROUP", kTopics, ParseDropGroup},
+    {"RESET CONSUMER GROUP", kTopics, ParseResetGroup},
+    {"CONSUME", kAnybody, ParseConsume},
+    {"ACK", kAnybody, ParseAck},
+};
+
+// Moves the cursor behind `words`, which single blanks separate, if they are next.
+bool AcceptLeadingWords(std::string_view words, TokenCursor* cursor) {
+  size_t count = 0;
+  for (size_t from = 0; from < words.size(); ++count) {
+    const size_t end = std::min(words.find(' ', from), words.size());
+    if (!cursor->Is(words.substr(from, end - from), count)) return false;
+    from = end + 1;
+  }
+  cursor->Skip(count);
+  return true;
 }
 
 class Classifier {
@@ -67,40 +166,36 @@ class Classifier {
   }
 
   Parsed Own() {
+    if (Parsed table = OfTable()) return table;  // before the forms: CREATE USER TABLE
+    for (const Form& form : kForms) {
+      if (!AcceptLeadingWords(form.words, &cursor_)) continue;
+      if (role_ >= form.right.least) return form.parse(cursor_);
+      if (IsAdmin(form.right.least)) return AdminOnly(form.right.what);
+      return PermissionDenied(fmt::format("{} requires Service, DBA, or System role", form.words));
+    }
     if (cursor_.Accept("CREATE")) return Create();
-    if (cursor_.Accept("ALTER")) return Alter();
-    if (cursor_.Accept("DROP")) return Drop();
-    if (cursor_.Accept("TRUNCATE")) return ParseTruncateTable(cursor_);
-    if (cursor_.AcceptAll({"COMMENT", "ON"})) return ParseComment(cursor_);
+    if (cursor_.AcceptAll({"DROP", "VIEW"})) {
+      return IsAdmin(role_) ? ParseDropView(cursor_) : ViewsDenied("drop");
+    }
     if (cursor_.Accept("SHOW")) return Show();
     if (cursor_.Is("DESCRIBE") || cursor_.Is("DESC")) return Describe();
-    if (cursor_.Accept("BEGIN") || cursor_.AcceptAll({"START", "TRANSACTION"})) {
-      return ParseBegin(cursor_);
-    }
-    if (cursor_.Accept("COMMIT")) return ParseCommit(cursor_);
-    if (cursor_.Accept("ROLLBACK")) return ParseRollback(cursor_);
-    if (cursor_.Accept("SAVEPOINT")) return ParseSetSavepoint(cursor_);
-    if (cursor_.Accept("RELEASE")) return ParseReleaseSavepoint(cursor_);
+    if (cursor_.Accept("EXPLAIN")) return ParseExplain();
     if (cursor_.Accept("USE")) {
       // A namespace may be called "namespace".
       if (cursor_.Peek(1).kind != TokenKind::kEnd) cursor_.Accept("NAMESPACE");
       return ParseUseNamespace(cursor_);
     }
-    if (cursor_.AcceptAll({"SET", "NAMESPACE"})) return ParseUseNamespace(cursor_);
-    if (cursor_.Accept("SET")) {
-      if (!IsAdmin(role_)) return AdminOnly("SET commands");
-      return ParseSet(cursor_);
+    if (cursor_.AcceptAll({"EXPORT", "USER", "DATA"})) {
+      if (cursor_.AtEnd()) return StatementVariant(ExportUserData{});
+      return InvalidSql(
+          fmt::format("Unexpected tokens after EXPORT USER DATA: '{}'", cursor_.Rest()));
     }
-    if (cursor_.Accept("EXPLAIN")) return ParseExplain();
-    if (cursor_.AcceptAll({"SUBSCRIBE", "TO"})) return ParseSubscribeTo(cursor_);
-    if (cursor_.AcceptAll({"KILL", "LIVE", "QUERY"})) return ParseKillLiveQuery(cursor_);
-    if (cursor_.AcceptAll({"KILL", "STATEMENT"})) return ParseKillStatement(cursor_);
-    if (cursor_.AcceptAll({"KILL", "TRANSACTION"})) return ParseKillTransaction(cursor_);
-    if (cursor_.AcceptAll({"KILL", "JOB"})) {
-      if (!IsAdmin(role_)) return AdminOnly("job management");
-      return ParseKillJob(cursor_);
+    for (const char* words : {"ALTER DOMAIN", "ALTER FUNCTION", "ALTER PROCEDURE", "DROP FUNCTION",
+                              "DROP PROCEDURE", "GRANT", "REVOKE"}) {
+      if (AcceptLeadingWords(words, &cursor_)) return DbaNotYet(words);
     }
-    return Rare();
+    if (cursor_.Is("CALL")) return NotYet("CALL");
+    return std::nullopt;
   }
 
   [[nodiscard]] static Result<StatementVariant> NotYet(std::string what) {
@@ -130,25 +225,22 @@ class Classifier {
     return true;
   }
 
-  Parsed Create() {
+  // CREATE, ALTER and DROP TABLE, and OWNER TO. For other statements the cursor stays.
+  Parsed OfTable() {
     std::optional<TableKind> prefix;
-    if (AcceptTable(&prefix)) return ParseCreateTable(cursor_, prefix);
-    if (cursor_.Accept("NAMESPACE") || cursor_.Accept("SCHEMA")) {
-      if (!IsAdmin(role_)) return AdminOnly("namespace operations");
-      return ParseCreateNamespace(cursor_);
+    if (cursor_.Accept("CREATE")) {
+      if (AcceptTable(&prefix)) return ParseCreateTable(cursor_, prefix);
+    } else if (cursor_.Accept("ALTER")) {
+      if (Parsed owner = ParseChangeOwner(cursor_)) return owner;
+      if (AcceptTable(&prefix)) return ParseAlterTable(cursor_);
+    } else if (cursor_.Accept("DROP")) {
+      if (AcceptTable(&prefix)) return ParseDropTable(cursor_);
     }
-    if (cursor_.Accept("USER")) {
-      if (!IsAdmin(role_)) return AdminOnly("user management");
-      return ParseCreateUser(cursor_);
-    }
-    if (cursor_.Accept("STORAGE")) {
-      if (!IsAdmin(role_)) return AdminOnly("storage operations");
-      return ParseCreateStorage(cursor_);
-    }
-    if (cursor_.Accept("TOPIC")) {
-      if (!IsAdmin(role_)) return AdminOnly("topic management");
-      return ParseCreateTopic(cursor_);
-    }
+    cursor_.Rewind(0);
+    return std::nullopt;
+  }
+
+  Parsed Create() {
     const bool replace = cursor_.AcceptAll({"OR", "REPLACE"});
     if (cursor_.Is("MATERIALIZED") && cursor_.Is("VIEW", 1)) {
       return InvalidSql("MATERIALIZED VIEWS are not supported yet");
@@ -165,76 +257,8 @@ class Classifier {
     if (cursor_.Is("INDEX") || (cursor_.Is("UNIQUE") && cursor_.Is("INDEX", 1))) {
       return ParseCreateIndex(cursor_);
     }
-    if (cursor_.Accept("POLICY")) return ParseCreatePolicy(cursor_);
-    if (cursor_.Accept("SEQUENCE")) return ParseCreateSequence(cursor_);
-    if (cursor_.Accept("TYPE")) return ParseCreateType(cursor_, /*domain=*/false);
-    if (cursor_.Accept("DOMAIN")) return ParseCreateType(cursor_, /*domain=*/true);
     for (std::string_view what : {"FUNCTION", "PROCEDURE"}) {
       if (cursor_.Is(what)) return DbaNotYet(fmt::format("CREATE {}", what));
-    }
-    return std::nullopt;
-  }
-
-  Parsed Alter() {
-    if (Parsed owner = ParseChangeOwner(cursor_)) return owner;
-    std::optional<TableKind> prefix;
-    if (AcceptTable(&prefix)) return ParseAlterTable(cursor_);
-    if (cursor_.Accept("NAMESPACE")) {
-      if (!IsAdmin(role_)) return AdminOnly("namespace operations");
-      return ParseAlterNamespace(cursor_);
-    }
-    // The right to alter a user is checked when the statement runs.
-    if (cursor_.Accept("USER")) return ParseAlterUser(cursor_);
-    if (cursor_.Accept("STORAGE")) {
-      if (!IsAdmin(role_)) return AdminOnly("storage operations");
-      return ParseAlterStorage(cursor_);
-    }
-    if (cursor_.Accept("TOPIC")) {
-      if (!IsAdmin(role_)) return AdminOnly("topic management");
-      return ParseAlterTopic(cursor_);
-    }
-    if (cursor_.Accept("POLICY")) return ParseAlterPolicy(cursor_);
-    if (cursor_.Accept("SEQUENCE")) return ParseAlterSequence(cursor_);
-    if (cursor_.Accept("TYPE")) return ParseAlterType(cursor_);
-    for (std::string_view what : {"DOMAIN", "FUNCTION", "PROCEDURE"}) {
-      if (cursor_.Is(what)) return DbaNotYet(fmt::format("ALTER {}", what));
-    }
-    return std::nullopt;
-  }
-
-  Parsed Drop() {
-    std::optional<TableKind> prefix;
-    if (AcceptTable(&prefix)) return ParseDropTable(cursor_);
-    if (cursor_.Accept("NAMESPACE") || cursor_.Accept("SCHEMA")) {
-      if (!IsAdmin(role_)) return AdminOnly("namespace operations");
-      return ParseDropNamespace(cursor_);
-    }
-    if (cursor_.Accept("USER")) {
-      if (!IsAdmin(role_)) return AdminOnly("user management");
-      return ParseDropUser(cursor_);
-    }
-    if (cursor_.Accept("STORAGE")) {
-      if (!IsAdmin(role_)) return AdminOnly("storage operations");
-      return ParseDropStorage(cursor_);
-    }
-    if (cursor_.Accept("TOPIC")) {
-      if (!IsAdmin(role_)) return AdminOnly("topic management");
-      return ParseEmptyTopic(cursor_, /*drops=*/true);
-    }
-    if (cursor_.AcceptAll({"CONSUMER", "GROUP"})) {
-      if (!IsAdmin(role_)) return AdminOnly("topic management");
-      return ParseDropGroup(cursor_);
-    }
-    if (cursor_.Accept("INDEX")) return ParseDropIndex(cursor_);
-    if (cursor_.Accept("POLICY")) return ParseDropPolicy(cursor_);
-    if (cursor_.Accept("SEQUENCE")) return ParseDropSequence(cursor_);
-    if (cursor_.Accept("VIEW")) {
-      if (!IsAdmin(role_)) return ViewsDenied("drop");
-      return ParseDropView(cursor_);
-    }
-    if (cursor_.Accept("TYPE") || cursor_.Accept("DOMAIN")) return ParseDropType(cursor_);
-    for (std::string_view what : {"FUNCTION", "PROCEDURE"}) {
-      if (cursor_.Is(what)) return DbaNotYet(fmt::format("DROP {}", what));
     }
     return std::nullopt;
   }
@@ -258,7 +282,7 @@ class Classifier {
       return ParseDescribeTable(cursor_);
     }
     if (!IsAdmin(sender_)) return AdminOnly(brief ? "DESC" : "DESCRIBE");
-    return ParseDescribeQueryEngine(cursor_);
+    return ParseDescribeColumns(cursor_);
   }
 
   Result<StatementVariant> ParseExplain() {
@@ -273,63 +297,6 @@ class Classifier {
     if (!query.ok()) return query.status();
     explain.query = cursor_.Rest();
     return StatementVariant(std::move(explain));
-  }
-
-  // Storages, topics, backups, clusters, and what this server does not do.
-  Parsed Rare() {
-    if (cursor_.AcceptAll({"STORAGE", "CHECK"})) {
-      if (!IsAdmin(role_)) return AdminOnly("storage operations");
-      return ParseCheckStorage(cursor_);
-    }
-    for (std::string_view verb : {"FLUSH", "COMPACT"}) {
-      for (std::string_view what : {"TABLE", "ALL"}) {
-        if (cursor_.AcceptAll({"STORAGE", verb, what})) {
-          const std::string statement = fmt::format("STORAGE {} {}", verb, what);
-          if (!IsTrusted(role_)) {
-            return PermissionDenied(
-                fmt::format("{} requires Service, DBA, or System role", statement));
-          }
-          const StorageWork work = verb == "FLUSH" ? StorageWork::kFlush : StorageWork::kCompact;
-          return what == "TABLE" ? ParseStorageTable(cursor_, work)
-                                 : ParseStorageAll(cursor_, work);
-        }
-      }
-    }
-    if (cursor_.AcceptAll({"CLEAR", "TOPIC"})) {
-      if (!IsAdmin(role_)) return AdminOnly("topic management");
-      return ParseEmptyTopic(cursor_, /*drops=*/false);
-    }
-    // These two check the role when they run, because EXECUTE AS USER lowers it.
-    if (cursor_.Accept("CONSUME")) return ParseConsume(cursor_);
-    if (cursor_.Accept("ACK")) return ParseAck(cursor_);
-    if (cursor_.AcceptAll({"RESET", "CONSUMER", "GROUP"})) {
-      if (!IsAdmin(role_)) return AdminOnly("topic management");
-      return ParseResetGroup(cursor_);
-    }
-    if (cursor_.AcceptAll({"BACKUP", "DATABASE"})) {
-      if (!IsAdmin(role_)) return AdminOnly("backup operations");
-      return ParseBackupDatabase(cursor_);
-    }
-    if (cursor_.AcceptAll({"RESTORE", "DATABASE"})) {
-      if (!IsAdmin(role_)) return AdminOnly("restore operations");
-      return ParseRestoreDatabase(cursor_);
-    }
-    if (cursor_.AcceptAll({"EXPORT", "USER", "DATA"})) {
-      if (!cursor_.AtEnd()) {
-        return InvalidSql(
-            fmt::format("Unexpected tokens after EXPORT USER DATA: '{}'", cursor_.Rest()));
-      }
-      return StatementVariant(ExportUserData{});
-    }
-    if (cursor_.Accept("CLUSTER")) {
-      if (!IsAdmin(role_)) return AdminOnly("cluster operations");
-      return ParseCluster(cursor_);
-    }
-    if (cursor_.Is("GRANT") || cursor_.Is("REVOKE")) {
-      return DbaNotYet(cursor_.Is("GRANT") ? "GRANT" : "REVOKE");
-    }
-    if (cursor_.Is("CALL")) return NotYet("CALL");
-    return std::nullopt;
   }
 
   std::string_view text_;

@@ -15,9 +15,10 @@ struct ClassifiedStatement {
   int max_param = 0;
 };
 
-// Parses one statement, wrapper taken off. Statements that only admins may run are refused with
-// kPermissionDenied before anything else about them is looked at. `role` is the one that the
-// statement runs with, which EXECUTE AS USER makes lower than that of the `sender`.
+// Parses one statement without its wrapper. A statement that needs a higher role is refused with
+// kPermissionDenied by its leading words, even if the rest is malformed, so other accounts never
+// reach those parsers. `role` is the one that the statement runs with, which EXECUTE AS USER makes
+// lower than that of the `sender`.
 Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Role sender,
                                              Role role, Dialect dialect);
 

@@ -69,7 +69,7 @@ Result<StatementVariant> ParseDropUser(TokenCursor cursor);
 // --- show_statements.cc
 Result<StatementVariant> ParseShow(TokenCursor cursor);
 Result<StatementVariant> ParseDescribeTable(TokenCursor cursor);
-Result<StatementVariant> ParseDescribeQueryEngine(TokenCursor cursor);
+Result<StatementVariant> ParseDescribeColumns(TokenCursor cursor);
 
 // --- session_statements.cc
 Result<StatementVariant> ParseBegin(TokenCursor cursor);
@@ -105,7 +105,7 @@ Result<StatementVariant> ParseRestoreDatabase(TokenCursor cursor);
 Result<StatementVariant> ParseCreateTopic(TokenCursor cursor);
 Result<StatementVariant> ParseAlterTopic(TokenCursor cursor);
 // Behind DROP TOPIC or CLEAR TOPIC.
-Result<StatementVariant> ParseEmptyTopic(TokenCursor cursor, bool drops);
+Result<StatementVariant> ParseClearTopic(TokenCursor cursor, bool drops);
 Result<StatementVariant> ParseConsume(TokenCursor cursor);
 Result<StatementVariant> ParseAck(TokenCursor cursor);
 Result<StatementVariant> ParseResetGroup(TokenCursor cursor);

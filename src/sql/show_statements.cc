@@ -79,11 +79,11 @@ Result<StatementVariant> ParseDescribeTable(TokenCursor cursor) {
   return StatementVariant(DescribeTable{std::move(*name)});
 }
 
-Result<StatementVariant> ParseDescribeQueryEngine(TokenCursor cursor) {
+Result<StatementVariant> ParseDescribeColumns(TokenCursor cursor) {
   if (cursor.Is("SELECT") || cursor.Is("WITH") || cursor.IsSymbol('(')) {
     return StatementVariant(Unsupported{"DESCRIBE of a query"});
   }
-  return OfTable<DescribeQueryEngine>(cursor);
+  return OfTable<DescribeColumns>(cursor);
 }
 
 }  // namespace kalamdb::sql

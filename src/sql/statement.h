@@ -278,7 +278,7 @@ struct ShowStats {
 struct ShowColumns {
   TableName name;
 };
-struct DescribeQueryEngine {  // DESCRIBE t / DESC t without TABLE
+struct DescribeColumns {  // DESCRIBE t / DESC t without TABLE
   TableName name;
 };
 struct ShowAll {};
@@ -430,7 +430,7 @@ struct ChangeTopicSource {
   std::string filter;  // empty: none
 };
 // DROP TOPIC, or CLEAR TOPIC.
-struct EmptyTopic {
+struct ClearTopic {
   std::string topic;
   bool drops = false;
   bool if_exists = false;
@@ -470,11 +470,11 @@ using StatementVariant = std::variant<
     CreateView, DropView, CreateType, AlterType, DropType, DropTable, TruncateTable, AlterTable,
     AlterSteps, AddReference, CreateSequence, AlterSequence, DropSequence, ChangeOwner,
     DescribeTable, ShowCreateTable, ShowTables, ShowNamespaces, ShowStorages, ShowManifest,
-    ShowStats, ShowColumns, DescribeQueryEngine, ShowAll, SetOption, Explain, CreateUser, AlterUser,
+    ShowStats, ShowColumns, DescribeColumns, ShowAll, SetOption, Explain, CreateUser, AlterUser,
     DropUser, Begin, Commit, Rollback, SetSavepoint, RollbackTo, ReleaseSavepoint, KillTransaction,
     KillStatement, SubscribeTo, KillLiveQuery, KillJob, ClusterChange, CreateStorage, AlterStorage,
     DropStorage, CheckStorage, StorageTable, StorageAll, BackupDatabase, RestoreDatabase,
-    ExportUserData, ShowExport, CreateTopic, AlterTopic, ChangeTopicSource, EmptyTopic, Consume,
+    ExportUserData, ShowExport, CreateTopic, AlterTopic, ChangeTopicSource, ClearTopic, Consume,
     Ack, ResetGroup, DropGroup, Unsupported>;
 
 // One statement of a batch, its EXECUTE AS USER wrapper taken off.

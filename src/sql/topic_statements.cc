@@ -171,8 +171,8 @@ Result<StatementVariant> ParseAlterTopic(TokenCursor cursor) {
   return StatementVariant(std::move(alter));
 }
 
-Result<StatementVariant> ParseEmptyTopic(TokenCursor cursor, bool drops) {
-  EmptyTopic empty;
+Result<StatementVariant> ParseClearTopic(TokenCursor cursor, bool drops) {
+  ClearTopic empty;
   empty.drops = drops;
   empty.if_exists = cursor.AcceptAll({"IF", "EXISTS"});
   KDB_ASSIGN_OR_RETURN(empty.topic, TopicName(&cursor));

@@ -131,8 +131,8 @@ TEST(ShowStatements, Forms) {
 TEST(DescribeStatements, Forms) {
   EXPECT_EQ(ParseAs<DescribeTable>("DESCRIBE TABLE a.b", Role::kUser)->name.table, "b");
   EXPECT_EQ(ParseAs<DescribeTable>("DESC TABLE b HISTORY")->name.table, "b");
-  EXPECT_EQ(ParseAs<DescribeQueryEngine>("DESCRIBE a.b")->name.table, "b");
-  EXPECT_EQ(ParseAs<DescribeQueryEngine>("DESC b")->name.table, "b");
+  EXPECT_EQ(ParseAs<DescribeColumns>("DESCRIBE a.b")->name.table, "b");
+  EXPECT_EQ(ParseAs<DescribeColumns>("DESC b")->name.table, "b");
   EXPECT_EQ(ErrorText("DESCRIBE TABLE a b"),
             "Invalid table reference 'a b'. Table references should not contain spaces");
   EXPECT_EQ(ErrorText("DESCRIBE TABLE a.b.c"),
