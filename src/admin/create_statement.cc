@@ -7,6 +7,7 @@
 
 #include "base/ascii.h"
 #include "catalog/index_key.h"
+#include "expr/identifier.h"
 #include "sql/named_type.h"
 #include "types/convert.h"
 #include "types/type_marks.h"
@@ -15,13 +16,24 @@ namespace kalamdb::admin {
 
 namespace {
 
+using expr::QuoteIfNeeded;
+
+// Of a table, a view or a sequence. The namespace "default" needs no quotes before a dot.
+template <typename Object>
+std::string QualifiedName(const Object& object) {
+  return (object.ns == "default" ? object.ns : QuoteIfNeeded(object.ns)) + "." +
+         QuoteIfNeeded(object.name);
+}
+
+// A spelling that means the same type in both dialects.
+std::string TypeText(const Column& column) {
+  if (column.max_length != 0) return fmt::format("VARCHAR({})", column.max_length);
+  if (column.type == MarkedType(TypeMark::kZoned)) return "TIMESTAMPTZ";
+  return column.type.kind == TypeKind::kFloat ? "REAL" : SqlTypeName(column.type);
+}
+
 std::string ColumnText(const catalog::TableInfo& table, const Column& column) {
-  std::string text =
-      column.max_length == 0
-          ? fmt::format("  {} {}", column.name,
-                        column.type == MarkedType(TypeMark::kZoned) ? "TIMESTAMPTZ"
-                                                                    : SqlTypeName(column.type))
-          : fmt::format("  {} VARCHAR({})", column.name, column.max_length);
+  std::string text = fmt::format("  {} {}", QuoteIfNeeded(column.name), TypeText(column));
   if (column.primary_key) {
     text += " PRIMARY KEY";
   } else if (!column.nullable) {
@@ -67,7 +79,17 @@ std::vector<std::string> OptionTexts(const catalog::TableInfo& table) {
 }
 
 std::string NamesOf(const catalog::TableInfo& table, const std::vector<uint32_t>& columns) {
-  return fmt::format("{}", fmt::join(catalog::ColumnNames(table, columns), ", "));
+  std::vector<std::string> names;
+  for (const auto name : catalog::ColumnNames(table, columns)) names.push_back(QuoteIfNeeded(name));
+  return fmt::format("{}", fmt::join(names, ", "));
+}
+
+std::string PartsOf(const catalog::TableInfo& table, const catalog::IndexInfo& index) {
+  std::vector<std::string> parts = catalog::IndexParts(table, index);
+  for (size_t i = 0; i < parts.size(); ++i) {
+    if (index.TermAt(i) == nullptr) parts[i] = QuoteIfNeeded(parts[i]);
+  }
+  return fmt::format("{}", fmt::join(parts, ", "));
 }
 
 std::string_view ActionText(OnDelete action) {
@@ -91,32 +113,32 @@ void AddSequenceTexts(const catalog::TableInfo& table, const catalog::ColumnSequ
                                           s.increment, s.min, s.max);
   if (its.identity != Identity::kNone) {
     later->push_back(fmt::format(
-        "ALTER TABLE {} ALTER COLUMN {} ADD GENERATED {} AS IDENTITY ({})", table.qualified(),
+        "ALTER TABLE {} ALTER COLUMN {} ADD GENERATED {} AS IDENTITY ({})", QualifiedName(table),
         column, its.identity == Identity::kAlways ? "ALWAYS" : "BY DEFAULT", options));
   } else if (its.owned) {
-    *before += fmt::format("CREATE SEQUENCE {} AS {} {};\n", s.qualified(),
+    *before += fmt::format("CREATE SEQUENCE {} AS {} {};\n", QualifiedName(s),
                            SqlTypeName(DataType::Of(s.type)), options);
-    later->push_back(
-        fmt::format("ALTER SEQUENCE {} OWNED BY {}.{}", s.qualified(), table.qualified(), column));
+    later->push_back(fmt::format("ALTER SEQUENCE {} OWNED BY {}.{}", QualifiedName(s),
+                                 QualifiedName(table), column));
   }
 }
 
 void AddCommentTexts(const catalog::TableInfo& table, std::vector<std::string>* later) {
   if (!table.comment.empty()) {
     later->push_back(
-        fmt::format("COMMENT ON TABLE {} IS {}", table.qualified(), QuoteText(table.comment)));
+        fmt::format("COMMENT ON TABLE {} IS {}", QualifiedName(table), QuoteText(table.comment)));
   }
   for (const Column& column : table.schema->columns()) {
     if (column.is_system() || column.comment.empty()) continue;
-    later->push_back(fmt::format("COMMENT ON COLUMN {}.{} IS {}", table.qualified(), column.name,
-                                 QuoteText(column.comment)));
+    later->push_back(fmt::format("COMMENT ON COLUMN {}.{} IS {}", QualifiedName(table),
+                                 QuoteIfNeeded(column.name), QuoteText(column.comment)));
   }
 }
 
 std::string PolicyText(const catalog::TableInfo& table, const catalog::PolicyInfo& policy) {
-  std::string text =
-      fmt::format("CREATE POLICY {} ON {}.{} FOR {} TO {}", policy.name, table.ns, table.name,
-                  catalog::CommandName(policy.command), catalog::RoleNames(policy));
+  std::string text = fmt::format("CREATE POLICY {} ON {} FOR {} TO {}", QuoteIfNeeded(policy.name),
+                                 QualifiedName(table), catalog::CommandName(policy.command),
+                                 catalog::RoleNames(policy));
   if (!policy.using_text.empty()) text += " USING (" + policy.using_text + ")";
   if (!policy.check_text.empty()) text += " WITH CHECK (" + policy.check_text + ")";
   return text;
@@ -134,37 +156,40 @@ std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
     const auto other = r.table == 0 ? nullptr : find(r.table);
     const catalog::TableInfo* const referred = r.table == 0 ? &table : other.get();
     if (referred == nullptr) continue;
-    lines.push_back(fmt::format("  CONSTRAINT {} FOREIGN KEY ({}) REFERENCES {} ({}){}", r.name,
-                                NamesOf(table, r.columns), referred->qualified(),
-                                NamesOf(*referred, referred->KeyColumns(r.key)),
-                                ActionText(r.on_delete)));
+    lines.push_back(
+        fmt::format("  CONSTRAINT {} FOREIGN KEY ({}) REFERENCES {} ({}){}", QuoteIfNeeded(r.name),
+                    NamesOf(table, r.columns), QualifiedName(*referred),
+                    NamesOf(*referred, referred->KeyColumns(r.key)), ActionText(r.on_delete)));
   }
   std::vector<std::string> later;
   for (const catalog::IndexInfo& index : table.indexes) {
     // It comes with its constraint.
     const auto is_its = [&](const catalog::ReferenceInfo& r) { return r.name == index.name; };
     if (std::any_of(table.references.begin(), table.references.end(), is_its)) continue;
-    const std::string parts = fmt::format("{}", fmt::join(catalog::IndexParts(table, index), ", "));
+    const std::string parts = PartsOf(table, index);
     if (index.method == IndexMethod::kVector) {
       later.push_back(fmt::format("ALTER TABLE {} CREATE VECTOR INDEX {} USING {}",
-                                  table.qualified(), parts,
+                                  QualifiedName(table), parts,
                                   kalamdb::NamesOf(index.metric).keyword));
       continue;
     }
-    if (index.unique && index.plain()) {
-      lines.push_back(fmt::format("  CONSTRAINT {} {} ({})", index.name,
+    // CREATE TABLE would leave out a UNIQUE constraint that only repeats the primary key.
+    const bool repeats_key =
+        !index.primary && table.schema->primary_key() && index.columns == table.KeyColumns(0);
+    if (index.unique && index.plain() && !repeats_key) {
+      lines.push_back(fmt::format("  CONSTRAINT {} {} ({})", QuoteIfNeeded(index.name),
                                   index.primary ? "PRIMARY KEY" : "UNIQUE", parts));
       continue;
     }
     const std::string& condition = index.condition.text;
-    later.push_back(fmt::format("CREATE {}INDEX {} ON {}.{} {}({}){}",
-                                index.unique ? "UNIQUE " : "", index.name, table.ns, table.name,
+    later.push_back(fmt::format("CREATE {}INDEX {} ON {} {}({}){}", index.unique ? "UNIQUE " : "",
+                                QuoteIfNeeded(index.name), QualifiedName(table),
                                 index.method == IndexMethod::kText ? "USING GIN " : "", parts,
                                 condition.empty() ? "" : " WHERE " + condition));
   }
   for (const catalog::CheckInfo& check : table.checks) {
     lines.push_back(fmt::format(
-        "  CONSTRAINT {} CHECK ({})", check.name,
+        "  CONSTRAINT {} CHECK ({})", QuoteIfNeeded(check.name),
         check.column.empty() ? check.text : sql::ConditionOn(check.text, check.column)));
   }
   for (const catalog::PolicyInfo& policy : table.policies) {
@@ -174,21 +199,24 @@ std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
   if (with_policies && table.row_security && table.policies.empty()) {
     later.push_back(
         fmt::format("CREATE POLICY closed ON {0} USING (false);\nDROP POLICY closed ON {0}",
-                    table.qualified()));
+                    QualifiedName(table)));
   }
   std::string text;
   for (const auto& its : table.sequences) AddSequenceTexts(table, its, &text, &later);
   AddCommentTexts(table, &later);
-  text += fmt::format("CREATE TABLE {}.{} (\n{}\n) WITH ({})", table.ns, table.name,
+  text += fmt::format("CREATE TABLE {} (\n{}\n) WITH ({})", QualifiedName(table),
                       fmt::join(lines, ",\n"), fmt::join(OptionTexts(table), ", "));
   for (const std::string& statement : later) text += ";\n" + statement;
   return text;
 }
 
 std::string CreateStatement(const catalog::ViewInfo& view) {
-  const std::string columns =
-      view.columns.empty() ? "" : fmt::format(" ({})", fmt::join(view.columns, ", "));
-  return fmt::format("CREATE VIEW {}.{}{} AS {}", view.ns, view.name, columns, view.text);
+  std::string columns;
+  for (const std::string& name : view.columns) {
+    columns += (columns.empty() ? " (" : ", ") + QuoteIfNeeded(name);
+  }
+  if (!columns.empty()) columns += ')';
+  return fmt::format("CREATE VIEW {}{} AS {}", QualifiedName(view), columns, view.text);
 }
 
 }  // namespace kalamdb::admin

@@ -1,5 +1,7 @@
 #include "catalog/table.h"
 
+#include <cmath>
+
 #include "base/json_text.h"
 #include "catalog/index_key.h"
 #include "types/convert.h"
@@ -324,7 +326,9 @@ std::optional<std::string> DefaultText(const Column& column) {
   if (d.kind == TypeKind::kBoolean) return d.b ? "TRUE" : "FALSE";
   std::string text;
   AppendText(&text, d);
-  if (IsNumeric(d.kind)) return text;
+  // NaN, the infinities and -0 are no numbers to the parser.
+  const bool odd = IsFloating(d.kind) && (!std::isfinite(d.d) || (d.d == 0 && std::signbit(d.d)));
+  if (IsNumeric(d.kind) && !odd) return text;
   return QuoteText(text);
 }
 

@@ -3,6 +3,7 @@
 
 #include "base/ascii.h"
 #include "base/bytes.h"
+#include "expr/identifier.h"
 #include "expr/scalar.h"
 #include "expr/utf8.h"
 
@@ -122,198 +123,15 @@ Datum Decode(const ScalarCall& call, Args a) {
   return call.Copy(out);
 }
 
-void AppendQuoted(std::string* out, std::string_view s, char quote) {
-  out->push_back(quote);
-  for (const char c : s) {
-    if (c == quote) out->push_back(quote);
-    out->push_back(c);
-  }
-  out->push_back(quote);
-}
-// Words of PostgreSQL 15 that are no names, or not everywhere. Sorted.
-constexpr std::string_view kKeywords[] = {"all",
-                                          "analyse",
-                                          "analyze",
-                                          "and",
-                                          "any",
-                                          "array",
-                                          "as",
-                                          "asc",
-                                          "asymmetric",
-                                          "authorization",
-                                          "between",
-                                          "bigint",
-                                          "binary",
-                                          "bit",
-                                          "boolean",
-                                          "both",
-                                          "case",
-                                          "cast",
-                                          "char",
-                                          "character",
-                                          "check",
-                                          "coalesce",
-                                          "collate",
-                                          "collation",
-                                          "column",
-                                          "concurrently",
-                                          "constraint",
-                                          "create",
-                                          "cross",
-                                          "current_catalog",
-                                          "current_date",
-                                          "current_role",
-                                          "current_schema",
-                                          "current_time",
-                                          "current_timestamp",
-                                          "current_user",
-                                          "dec",
-                                          "decimal",
-                                          "default",
-                                          "deferrable",
-                                          "desc",
-                                          "distinct",
-                                          "do",
-                                          "else",
-                                          "end",
-                                          "except",
-                                          "exists",
-                                          "extract",
-                                          "false",
-                                          "fetch",
-                                          "float",
-                                          "for",
-                                          "foreign",
-                                          "freeze",
-                                          "from",
-                                          "full",
-                                          "grant",
-                                          "greatest",
-                                          "group",
-                                          "grouping",
-                                          "having",
-                                          "ilike",
-                                          "in",
-                                          "initially",
-                                          "inner",
-                                          "inout",
-                                          "int",
-                                          "integer",
-                                          "intersect",
-                                          "interval",
-                                          "into",
-                                          "is",
-                                          "isnull",
-                                          "join",
-                                          "lateral",
-                                          "leading",
-                                          "least",
-                                          "left",
-                                          "like",
-                                          "limit",
-                                          "localtime",
-                                          "localtimestamp",
-                                          "national",
-                                          "natural",
-                                          "nchar",
-                                          "none",
-                                          "normalize",
-                                          "not",
-                                          "notnull",
-                                          "null",
-                                          "nullif",
-                                          "numeric",
-                                          "offset",
-                                          "on",
-                                          "only",
-                                          "or",
-                                          "order",
-                                          "out",
-                                          "outer",
-                                          "overlaps",
-                                          "overlay",
-                                          "placing",
-                                          "position",
-                                          "precision",
-                                          "primary",
-                                          "real",
-                                          "references",
-                                          "returning",
-                                          "right",
-                                          "row",
-                                          "select",
-                                          "session_user",
-                                          "setof",
-                                          "similar",
-                                          "smallint",
-                                          "some",
-                                          "substring",
-                                          "symmetric",
-                                          "table",
-                                          "tablesample",
-                                          "then",
-                                          "time",
-                                          "timestamp",
-                                          "to",
-                                          "trailing",
-                                          "treat",
-                                          "trim",
-                                          "true",
-                                          "union",
-                                          "unique",
-                                          "user",
-                                          "using",
-                                          "values",
-                                          "varchar",
-                                          "variadic",
-                                          "verbose",
-                                          "when",
-                                          "where",
-                                          "window",
-                                          "with",
-                                          "xmlattributes",
-                                          "xmlconcat",
-                                          "xmlelement",
-                                          "xmlexists",
-                                          "xmlforest",
-                                          "xmlnamespaces",
-                                          "xmlparse",
-                                          "xmlpi",
-                                          "xmlroot",
-                                          "xmlserialize",
-                                          "xmltable"};
-static_assert(std::is_sorted(std::begin(kKeywords), std::end(kKeywords)));
-
-void AppendIdentifier(std::string* out, std::string_view s) {
-  bool plain = !s.empty() && !(s[0] >= '0' && s[0] <= '9') &&
-               !std::binary_search(std::begin(kKeywords), std::end(kKeywords), s);
-  for (const char c : s) {
-    plain = plain && ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '_');
-  }
-  if (plain) {
-    out->append(s);
-  } else {
-    AppendQuoted(out, s, '"');
-  }
-}
 // With a backslash in it, in the notation that gives backslashes a meaning.
-void AppendQuotedText(std::string* out, std::string_view s) {
-  if (s.find('\\') == std::string_view::npos) return AppendQuoted(out, s, '\'');
+std::string QuotedText(std::string_view s) {
+  if (s.find('\\') == std::string_view::npos) return Quoted(s, '\'');
   std::string doubled;
   for (const char c : s) doubled.append(c == '\\' ? 2 : 1, c);
-  out->push_back('E');
-  AppendQuoted(out, doubled, '\'');
+  return "E" + Quoted(doubled, '\'');
 }
-Datum QuoteLiteral(const ScalarCall& call, Args a) {
-  std::string out;
-  AppendQuotedText(&out, a[0].text());
-  return call.Copy(out);
-}
-Datum QuoteIdent(const ScalarCall& call, Args a) {
-  std::string out;
-  AppendIdentifier(&out, a[0].text());
-  return call.Copy(out);
-}
+Datum QuoteLiteral(const ScalarCall& call, Args a) { return call.Copy(QuotedText(a[0].text())); }
+Datum QuoteIdent(const ScalarCall& call, Args a) { return call.Copy(QuoteIfNeeded(a[0].text())); }
 
 // One % of a format: %[position$][-][width]type, where the width may be *, an argument.
 struct Specifier {
@@ -396,12 +214,12 @@ Datum Format(const ScalarCall& call, Args a) {
       value = std::move(text);
     } else if (s.type == 'I') {
       if (d.null) return call.Fail("null values cannot be formatted as an SQL identifier");
-      AppendIdentifier(&value, text);
+      value = QuoteIfNeeded(text);
     } else if (s.type == 'L') {
       if (d.null) {
         value = "NULL";
       } else {
-        AppendQuotedText(&value, text);
+        value = QuotedText(text);
       }
     } else {
       return call.Fail(fmt::format("unrecognized format() type specifier \"{}\"", s.type));

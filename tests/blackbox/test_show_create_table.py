@@ -11,6 +11,8 @@ DEFINITIONS = {
              "WITH (TYPE = 'SHARED'); CREATE INDEX by_room ON n.ruled (room, author); "
              "CREATE POLICY read ON n.ruled FOR SELECT TO user USING (author = CURRENT_USER() OR room = 'it''s open'); "
              "CREATE POLICY write ON n.ruled FOR INSERT WITH CHECK (n < 10)",
+    "odd": """(id INT PRIMARY KEY, "check" INT CONSTRAINT "my check" CHECK ("check" > 0), "unique" REAL DEFAULT 'NaN', z DOUBLE DEFAULT '-0',
+              i DOUBLE DEFAULT '-Infinity') WITH (TYPE = 'SHARED'); CREATE INDEX by_check ON n.odd ("check"); CREATE UNIQUE INDEX again ON n.odd (id)""",
     "events": "(id TEXT, v JSON) WITH (TYPE = 'STREAM', TTL_SECONDS = 60, EVICTION_STRATEGY = 'hybrid', MAX_STREAM_SIZE_BYTES = 1000000)",
 }
 
