@@ -19,6 +19,8 @@ namespace {
 // Bounds of the search for one column. Literals beyond them stay DOUBLEs.
 constexpr size_t kMostSearchSteps = 20'000;
 constexpr int kMostSearchDepth = 64;
+// One more than a BIGINT has, so that a number just outside its range is seen to be so.
+constexpr uint8_t kBigIntDigits = 20;
 
 // An output of a query: an item of its select list, or a column of its VALUES or set operation.
 struct Output {
@@ -62,7 +64,9 @@ bool ComparesOutputs(const sql::Select& s) {
 // values, so a name that is followed to the wrong query does no harm.
 class AssignedLiterals {
  public:
-  explicit AssignedLiterals(const DataType& column) : column_(column) {}
+  explicit AssignedLiterals(const DataType& column)
+      : is_bigint_(column.kind == TypeKind::kBigInt),
+        column_(is_bigint_ ? DataType::Decimal(kBigIntDigits, 0) : column) {}
 
   // `select`: the query whose FROM the names in `e` refer to; may be null.
   void Find(sql::Expr* e, sql::Select* select) {
@@ -142,6 +146,7 @@ class AssignedLiterals {
   // into 5.
   [[nodiscard]] bool DoubleMayChange(std::string_view spelling) const {
     const Digits digits = DigitsOf(spelling);
+    if (is_bigint_) return digits.whole + digits.places > DBL_DIG && digits.whole > 0;
     if (digits.significant <= DBL_DIG) return false;
     const size_t cut = digits.places - std::min<size_t>(digits.places, column_.scale);
     return digits.significant + 2 > DBL_DIG + cut ||
@@ -233,6 +238,7 @@ class AssignedLiterals {
     return known;
   }
 
+  const bool is_bigint_;
   const DataType column_;
   std::vector<sql::Expr*> found_;
   bool mixed_ = false;  // the literals meet other values, which may be as large as the column
@@ -245,14 +251,14 @@ class AssignedLiterals {
 }  // namespace
 
 void CastAssignedLiterals(sql::Expr* value, const DataType& column) {
-  if (column.kind != TypeKind::kDecimal) return;
+  if (!HoldsMoreDigitsThanDouble(column)) return;
   AssignedLiterals literals(column);
   literals.Find(value, nullptr);
   literals.Cast();
 }
 
 void CastAssignedLiterals(sql::Select* select, size_t output, const DataType& column) {
-  if (column.kind != TypeKind::kDecimal) return;
+  if (!HoldsMoreDigitsThanDouble(column)) return;
   AssignedLiterals literals(column);
   literals.Find(select, output);
   literals.Cast();

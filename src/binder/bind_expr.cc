@@ -111,6 +111,18 @@ std::string FractionSpelling(const sql::Expr& ast) {
   return ast.text.find_first_not_of("+-.0123456789") == std::string::npos ? ast.text : "";
 }
 
+bool ContainsAggregate(const sql::Expr& ast) {
+  if (ast.kind == sql::ExprKind::kCall && ast.over == nullptr) {
+    const expr::FunctionInfo* function = expr::FindFunction(ast.name);
+    if (function != nullptr && function->kind == expr::FunctionKind::kAggregate) return true;
+  }
+  for (const sql::ExprPtr& arg : ast.args) {
+    if (arg != nullptr && ContainsAggregate(*arg)) return true;
+  }
+  return (ast.operand != nullptr && ContainsAggregate(*ast.operand)) ||
+         (ast.else_ != nullptr && ContainsAggregate(*ast.else_));
+}
+
 std::string RoundedSpelling(const sql::Expr& ast) {
   return ast.name == "round" && !ast.args.empty() && ast.args[0] != nullptr
              ? FractionSpelling(*ast.args[0])
@@ -511,7 +523,8 @@ Result<ExprPtr> ExprBinder::BindForColumn(const sql::Expr& ast, const Column& co
     value = expr::MakeConstant(Value::Text(std::move(spelling)), DataType::Of(TypeKind::kText));
   } else if (column.type.kind == TypeKind::kEmbedding && ast.kind == sql::ExprKind::kArray) {
     KDB_ASSIGN_OR_RETURN(value, BindArrayText(ast));
-  } else if (column.type.kind == TypeKind::kDecimal && !ast.args.empty()) {
+  } else if (HoldsMoreDigitsThanDouble(column.type) &&
+             (!ast.args.empty() || ast.value.datum().kind == TypeKind::kDouble)) {
     const sql::ExprPtr exact = CloneExpr(ast);
     CastAssignedLiterals(exact.get(), column.type);
     KDB_ASSIGN_OR_RETURN(value, Bind(*exact));

@@ -42,6 +42,8 @@ class ExprBinder {
   int depth_ = 0;
 };
 
+// Whether an aggregate call (not a window) occurs in `ast`, subqueries aside.
+bool ContainsAggregate(const sql::Expr& ast);
 // The spelling of a number with a fraction ("-1.50"); empty if `ast` is no such number or has an
 // exponent.
 std::string FractionSpelling(const sql::Expr& ast);

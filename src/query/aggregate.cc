@@ -40,18 +40,6 @@ bool IsRetractable(const Aggregate& aggregate) {
   return !aggregate.distinct && !(adds && IsFloating(aggregate.arg->type().kind));
 }
 
-bool ContainsAggregate(const sql::Expr& ast) {
-  if (ast.kind == sql::ExprKind::kCall && ast.over == nullptr) {
-    const expr::FunctionInfo* function = expr::FindFunction(ast.name);
-    if (function != nullptr && function->kind == expr::FunctionKind::kAggregate) return true;
-  }
-  for (const sql::ExprPtr& arg : ast.args) {
-    if (arg != nullptr && ContainsAggregate(*arg)) return true;
-  }
-  return (ast.operand != nullptr && ContainsAggregate(*ast.operand)) ||
-         (ast.else_ != nullptr && ContainsAggregate(*ast.else_));
-}
-
 Result<ExprPtr> AggregateBinder::Add(const sql::Expr& call) {
   if (!call.order_by.empty() || call.within_group) return NeedsAnalytics("ordered aggregates");
   Aggregate bound;

@@ -35,9 +35,6 @@ class AggregateBinder final : public AggregateCollector {
   std::vector<Aggregate> aggregates_;
 };
 
-// Whether an aggregate call (not a window) occurs in `ast`, subqueries aside.
-bool ContainsAggregate(const sql::Expr& ast);
-
 // The value that a group or the key of an answer shows. -0 and 0 are one key and show as 0,
 // whichever of them came first.
 inline Datum ShownKey(Datum d) {

@@ -136,14 +136,6 @@ Status Refuse(std::string_view what) {
       what));
 }
 
-bool HasAggregate(const sql::Expr& e) {
-  const expr::FunctionInfo* const function =
-      e.kind == sql::ExprKind::kCall ? expr::FindFunction(e.name) : nullptr;
-  if (function != nullptr && function->kind == expr::FunctionKind::kAggregate) return true;
-  return std::ranges::any_of(
-      e.args, [](const sql::ExprPtr& arg) { return arg != nullptr && HasAggregate(*arg); });
-}
-
 Status CheckShape(const sql::Select& s, bool in) {
   const bool plain = s.with.empty() && s.set_op == sql::SetOp::kNone && s.values.empty() &&
                      !s.distinct && s.distinct_on.empty() && s.group_by.empty() &&
@@ -156,7 +148,7 @@ Status CheckShape(const sql::Select& s, bool in) {
   }
   // An aggregate would make a row out of none.
   for (const sql::SelectItem& item : s.items) {
-    if (HasAggregate(*item.expr)) return Refuse("without aggregates");
+    if (ContainsAggregate(*item.expr)) return Refuse("without aggregates");
   }
   if (in && (s.items.size() != 1 || s.items[0].expr->kind == sql::ExprKind::kStar)) {
     return Refuse("of one column");

@@ -247,5 +247,11 @@ CREATE POLICY p ON guarded USING (EXISTS (SELECT 1 FROM levels WHERE level))
 statement error without aggregates
 CREATE POLICY p ON guarded USING (EXISTS (SELECT count(*) + 1 FROM levels WHERE level = 1))
 
+statement error without aggregates
+CREATE POLICY p ON guarded USING (EXISTS (SELECT CASE WHEN true THEN 1 ELSE count(*) END FROM levels WHERE level = 1))
+
+statement error without aggregates
+CREATE POLICY p ON guarded USING (EXISTS (SELECT CASE max(level) WHEN 1 THEN 1 END FROM levels WHERE level = 1))
+
 statement error needs a boolean expression, not INT
 INSERT INTO levels VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET level = 2 WHERE levels.level
