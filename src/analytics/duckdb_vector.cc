@@ -200,29 +200,32 @@ std::string ReadWireType(const VectorType& type) {
   }
 }
 
-VectorReader::VectorReader(const DuckDbApi& api, const VectorType& type, duckdb_vector vector)
+VectorReader::VectorReader(const DuckDbApi& api, const VectorType& type, duckdb_vector vector,
+                           ElementForm form)
     : api_(&api),
       type_(&type),
       data_(api.vector_get_data(vector)),
-      validity_(api.vector_get_validity(vector)) {
+      validity_(api.vector_get_validity(vector)),
+      form_(form) {
   switch (type.id) {
     case DUCKDB_TYPE_LIST:
-      children_.emplace_back(api, type.children[0], api.list_vector_get_child(vector));
+      children_.emplace_back(api, type.children[0], api.list_vector_get_child(vector), form);
       break;
     case DUCKDB_TYPE_ARRAY:
-      children_.emplace_back(api, type.children[0], api.array_vector_get_child(vector));
+      children_.emplace_back(api, type.children[0], api.array_vector_get_child(vector), form);
       break;
     case DUCKDB_TYPE_MAP: {
       // A map is a list of structs of key and value.
       duckdb_vector entries = api.list_vector_get_child(vector);
       for (idx_t i = 0; i < 2; ++i) {
-        children_.emplace_back(api, type.children[i], api.struct_vector_get_child(entries, i));
+        children_.emplace_back(api, type.children[i], api.struct_vector_get_child(entries, i),
+                               form);
       }
       break;
     }
     case DUCKDB_TYPE_STRUCT:
       for (idx_t i = 0; i < type.children.size(); ++i) {
-        children_.emplace_back(api, type.children[i], api.struct_vector_get_child(vector, i));
+        children_.emplace_back(api, type.children[i], api.struct_vector_get_child(vector, i), form);
       }
       break;
     default:
@@ -422,7 +425,16 @@ Status VectorReader::AppendJson(uint64_t row, int depth, Arena* arena, std::stri
     }
     default: {
       KDB_ASSIGN_OR_RETURN(Datum value, Read(row, arena));
-      AppendCell(out, value);
+      const bool has_other_cell = IsDateTimeKind(value.kind) || value.kind == TypeKind::kDate ||
+                                  value.kind == TypeKind::kTime || value.kind == TypeKind::kBytes ||
+                                  (IsFloating(value.kind) && !std::isfinite(value.d));
+      if (form_ == ElementForm::kText && has_other_cell) {
+        std::string text;
+        AppendText(&text, value);
+        AppendJsonString(out, text);
+      } else {
+        AppendCell(out, value);
+      }
       return Status::Ok();
     }
   }

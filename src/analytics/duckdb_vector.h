@@ -42,10 +42,17 @@ Result<VectorType> DescribeType(const DuckDbApi& api, duckdb_logical_type type);
 DataType ReadType(const VectorType& type);
 std::string ReadWireType(const VectorType& type);
 
+// How the JSON of an array spells dates, times, bytes, NaN and infinities.
+enum class ElementForm : uint8_t {
+  kCell,  // as cells of the HTTP API: numbers, arrays of numbers, and null
+  kText   // as strings that can be cast back to the values
+};
+
 // Reads one flat vector. Valid as long as the chunk and `type`.
 class VectorReader {
  public:
-  VectorReader(const DuckDbApi& api, const VectorType& type, duckdb_vector vector);
+  VectorReader(const DuckDbApi& api, const VectorType& type, duckdb_vector vector,
+               ElementForm form = ElementForm::kText);
 
   // Text points into the vector where it can, else into `arena`. kExecution when a HUGEINT is no
   // BIGINT.
@@ -68,6 +75,7 @@ class VectorReader {
   const VectorType* type_;
   const void* data_;
   const uint64_t* validity_;
+  ElementForm form_;
   std::vector<VectorReader> children_;
 };
 

@@ -69,7 +69,10 @@ AnalyticalPlan::AnalyticalPlan(DuckDbEngine::Impl* engine, AnalyticalStatement s
                                const query::PlanOptions& options)
     : engine_(engine),
       statement_(std::move(statement)),
-      row_limit_(ConfiguredLimit(options, statement_.has_limit)) {}
+      row_limit_(ConfiguredLimit(options, statement_.has_limit)),
+      element_form_(options.outputs_stored || options.dialect == sql::Dialect::kPostgres
+                        ? ElementForm::kText
+                        : ElementForm::kCell) {}
 
 std::vector<query::ResultColumn> AnalyticalPlan::ExpectedColumns() const {
   std::vector<query::ResultColumn> columns;
@@ -285,7 +288,7 @@ Status AnalyticalPlan::Emit(const DuckDbApi& api, duckdb_result* result, query::
     std::vector<VectorReader> readers;
     readers.reserve(width);
     for (idx_t i = 0; i < width; ++i) {
-      readers.emplace_back(api, types[i], api.data_chunk_get_vector(chunk.get(), i));
+      readers.emplace_back(api, types[i], api.data_chunk_get_vector(chunk.get(), i), element_form_);
     }
     const idx_t size = api.data_chunk_get_size(chunk.get());
     for (idx_t row = 0; row < size; ++row) {

@@ -11,6 +11,7 @@
 
 #include "analytics/duckdb_database.h"
 #include "analytics/duckdb_engine.h"
+#include "analytics/duckdb_vector.h"
 #include "analytics/run_watch.h"
 #include "analytics/statement.h"
 
@@ -95,7 +96,8 @@ class AnalyticalPlan final : public query::SelectPlan {
 
   DuckDbEngine::Impl* engine_;
   AnalyticalStatement statement_;
-  uint64_t row_limit_;                           // 0: none
+  uint64_t row_limit_;  // 0: none
+  ElementForm element_form_;
   std::vector<query::ResultColumn> no_columns_;  // types are known only to DuckDB
 };
 

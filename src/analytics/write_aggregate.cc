@@ -162,9 +162,9 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   }
 
   std::optional<DataType> type;
-  if (expr::ResultRuleOf(e.name).of_argument() && !args.empty()) type = args[0].type;
+  if (function.result.of_argument() && !args.empty()) type = args[0].type;
   if (json) type = DataType::Of(TypeKind::kJson);
-  if (!type) type = expr::ResultRuleOf(e.name).type();
+  if (!type) type = function.result.type();
   if (type && type->kind == TypeKind::kList) type = ListType(args);
   if (e.name == "count") {
     tainted_ = false;  // a count reveals nothing about the values
@@ -245,8 +245,8 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   const size_t first = spelling.find('$');
   if (first == std::string_view::npos && spelling.find('(') == std::string_view::npos) {
     Fragment call = Fragment::Of(fmt::format("{}({}){}", spelling, inside, behind), type);
-    call.interval = !args.empty() && args[0].interval &&
-                    (expr::ResultRuleOf(e.name).of_argument() || e.name == "avg");
+    call.interval =
+        !args.empty() && args[0].interval && (function.result.of_argument() || e.name == "avg");
     return call;
   }
   const size_t open = spelling.rfind('(', first);
@@ -285,11 +285,14 @@ Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const
   }
   // DuckDB notes DESC in the sign of the fraction, and 0 has none.
   const sql::Expr& written = *call.args[0];
-  const bool may_be_zero = written.kind != sql::ExprKind::kLiteral || IsZeroLiteral(written);
-  if (item.descending && may_be_zero && fraction->type && IsNumeric(fraction->type->kind) &&
+  const bool text = fraction->Is(TypeKind::kText);
+  const bool number = fraction->type && IsNumeric(fraction->type->kind);
+  const bool may_be_zero =
+      text || written.kind != sql::ExprKind::kLiteral || IsZeroLiteral(written);
+  if (item.descending && may_be_zero && (text || number) &&
       fraction->sql.size() <= kMaxRepeatedBytes) {
-    fraction->sql =
-        fmt::format("coalesce(nullif(CAST({0} AS DOUBLE), 0), {0} * 0 + 1e-300)", fraction->sql);
+    fraction->sql = fmt::format("coalesce(nullif({0}, 0), {0} * 0 + 1e-300)",
+                                fmt::format("CAST({} AS DOUBLE)", fraction->sql));
   }
   return fmt::format("ORDER BY {}{}", key.sql, item.descending ? " DESC" : "");
 }

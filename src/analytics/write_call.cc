@@ -238,11 +238,11 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
   std::vector<const sql::Expr*> asts;
   for (const sql::ExprPtr& arg : e.args) asts.push_back(arg.get());
-  if (expr::ResultRuleOf(e.name).unifies()) Unify(asts, &args);
-  if (expr::ResultRuleOf(e.name).unifies() && e.name != "nullif")
+  if (function.result.unifies()) Unify(asts, &args);
+  if (function.result.unifies() && e.name != "nullif")
     KDB_RETURN_IF_ERROR(Meet(asts, &args).status());
   std::optional<DataType> type;
-  if (expr::ResultRuleOf(e.name).of_argument() && !args.empty()) {
+  if (function.result.of_argument() && !args.empty()) {
     type = args[0].type;
     for (const Fragment& arg : args) {
       if (arg.type != type && !arg.text_value) type.reset();
@@ -277,8 +277,7 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
   }
   if ((e.name == "md5" || e.name == "sha256") && args[0].Is(TypeKind::kBytes)) {
     const std::string hash = fmt::format("{}({}({}))", e.name, kBoundedBytesFunction, args[0].sql);
-    return Fragment::Of(e.name == "md5" ? hash : "unhex(" + hash + ")",
-                        expr::ResultRuleOf(e.name).type());
+    return Fragment::Of(e.name == "md5" ? hash : "unhex(" + hash + ")", function.result.type());
   }
   KDB_ASSIGN_OR_RETURN(std::vector<std::string> texts, WriteTexts(function, asts, args));
   if (e.name == "date_part" || e.name == "extract") return WriteDatePart(asts, args);
@@ -314,10 +313,10 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     std::optional<Result<DataType>> known = RowEngineType(e.name, asts, args);
     if (known && known->ok()) return WithType(std::move(sql), **known);
   }
-  if (e.name == "age" || (expr::ResultRuleOf(e.name).of_argument() && AllIntervals(args))) {
+  if (e.name == "age" || (function.result.of_argument() && AllIntervals(args))) {
     return Fragment::Interval(std::move(sql));
   }
-  if (!type) type = expr::ResultRuleOf(e.name).type();
+  if (!type) type = function.result.type();
   if (e.name == "date_bin" && std::ranges::any_of(args, IsZoned))
     type = MarkedType(TypeMark::kZoned);
   if (type && type->kind == TypeKind::kList) type = ListType(args);

@@ -124,8 +124,11 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
         for (int i = 0; i < e.array_depth; ++i) type += "[]";
         const bool written =
             operand.kind == sql::ExprKind::kLiteral || operand.kind == sql::ExprKind::kParam;
-        if (arg.Is(TypeKind::kText) && operand.kind != sql::ExprKind::kLiteral) {
-          arg.sql = EvaluatedCall("[]", {arg.sql}, *arg.type);
+        if (arg.Is(TypeKind::kText) &&
+            (operand.kind != sql::ExprKind::kLiteral ||
+             operand.value.datum().text().find('\\') != std::string_view::npos)) {
+          arg.sql = EvaluatedCall(e.type.kind == TypeKind::kBytes ? "[bytes]" : "[]", {arg.sql},
+                                  *arg.type);
         }
         if (arg.Is(TypeKind::kText) && !written) {
           arg.sql = fmt::format("{}({})", kLateFunction, arg.sql);

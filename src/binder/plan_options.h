@@ -27,6 +27,8 @@ struct PlanOptions {
   // Types of the columns that the outputs are written into; empty: they are the answer. The rows of
   // VALUES go to these directly, not by way of the type that the rows have in common.
   std::vector<DataType> written_into;
+  // Whether the outputs are stored in a table, as those of UPDATE and INSERT ... SELECT are.
+  bool outputs_stored = false;
   // What planning may spend; null: no bound. As RunContext::work.
   WorkMeter* work = nullptr;
   // The role that will see planning errors. These errors name columns, so a table that this role

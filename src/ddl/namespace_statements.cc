@@ -50,6 +50,20 @@ Status CheckNothingNeeds(const Deps& deps, const std::string& ns) {
   return refusal;
 }
 
+// The first kind of object that the namespace holds, for a message; empty if it holds nothing.
+Result<std::string> ContentsOf(const Deps& deps, const std::string& ns) {
+  KDB_ASSIGN_OR_RETURN(size_t tables, deps.sources.catalog->CountTables(ns));
+  KDB_ASSIGN_OR_RETURN(const auto views, deps.sources.catalog->ListViews());
+  tables += static_cast<size_t>(std::ranges::count(views, ns, &catalog::ViewInfo::ns));
+  if (tables > 0) return fmt::format("{} table(s)", tables);
+  KDB_ASSIGN_OR_RETURN(const auto sequences, deps.sources.catalog->ListSequences());
+  if (std::ranges::count(sequences, ns, &catalog::SequenceInfo::ns) != 0) {
+    return std::string("sequences");
+  }
+  KDB_ASSIGN_OR_RETURN(const auto types, deps.sources.catalog->ListTypes());
+  return std::string(std::ranges::count(types, ns, &catalog::TypeInfo::ns) != 0 ? "types" : "");
+}
+
 }  // namespace
 
 Result<std::string> CreateNamespace(const Deps& deps, const Scope& scope,
@@ -109,25 +123,11 @@ Result<std::string> DropNamespace(const Deps& deps, const Scope& scope,
     return NotFound(fmt::format("Namespace '{}' not found", s.name), Reason::kUndefinedNamespace);
   }
   if (!s.cascade) {
-    KDB_ASSIGN_OR_RETURN(size_t tables, deps.sources.catalog->CountTables(s.name));
-    KDB_ASSIGN_OR_RETURN(const auto views, deps.sources.catalog->ListViews());
-    for (const catalog::ViewInfo& view : views) tables += view.ns == s.name ? 1 : 0;
-    KDB_ASSIGN_OR_RETURN(const auto sequences, deps.sources.catalog->ListSequences());
-    const auto is_inside = [&](const catalog::SequenceInfo& one) { return one.ns == s.name; };
-    if (tables == 0 && std::any_of(sequences.begin(), sequences.end(), is_inside)) {
-      return InvalidOperation(fmt::format(
-          "Namespace '{0}' is not empty: it has sequences; use DROP NAMESPACE {0} CASCADE",
-          s.name));
-    }
-    KDB_ASSIGN_OR_RETURN(const auto types, deps.sources.catalog->ListTypes());
-    if (tables == 0 && std::ranges::count(types, s.name, &catalog::TypeInfo::ns) != 0) {
-      return InvalidOperation(fmt::format(
-          "Namespace '{0}' is not empty: it has types; use DROP NAMESPACE {0} CASCADE", s.name));
-    }
-    if (tables > 0) {
-      return InvalidOperation(fmt::format(
-          "Namespace '{}' is not empty: it has {} table(s); use DROP NAMESPACE {} CASCADE", s.name,
-          tables, s.name));
+    KDB_ASSIGN_OR_RETURN(const std::string contents, ContentsOf(deps, s.name));
+    if (!contents.empty()) {
+      return InvalidOperation(
+          fmt::format("Namespace '{0}' is not empty: it has {1}; use DROP NAMESPACE {0} CASCADE",
+                      s.name, contents));
     }
   }
   KDB_RETURN_IF_ERROR(CheckNothingNeeds(deps, s.name));

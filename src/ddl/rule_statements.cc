@@ -11,6 +11,7 @@
 #include "ddl/table_access.h"
 #include "scan/row_rules.h"
 #include "scan/scan.h"
+#include "sql/named_type.h"
 
 namespace kalamdb::ddl {
 namespace {
@@ -311,8 +312,9 @@ void NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& spe
     const bool given = !spec.name.empty() && spec.type.empty();
     std::string wanted = spec.name;
     if (wanted.empty()) {
-      wanted =
-          spec.subject.empty() ? table + "_check" : fmt::format("{}_{}_check", table, spec.subject);
+      const std::string subject =
+          spec.subject.empty() ? sql::OnlyColumnOf(spec.text) : spec.subject;
+      wanted = subject.empty() ? table + "_check" : fmt::format("{}_{}_check", table, subject);
     }
     checks->push_back(
         {given ? wanted : FreeName(wanted, *checks), spec.text, spec.type, spec.column});

@@ -468,7 +468,7 @@ class InsertPlanner {
     }
     PlanOptions options = options_;
     options.default_limit = options.max_limit = 0;
-    options.declared_columns = true;
+    options.declared_columns = options.outputs_stored = true;
     const sql::SelectPtr exact = CloneSelect(source);
     for (const size_t target : plan_->targets_) {
       const DataType& type = plan_->table_->schema->column(target).type;

@@ -541,6 +541,7 @@ class SelectionPlanner {
     }
     PlanOptions options = options_;
     options.default_limit = options.max_limit = 0;
+    options.outputs_stored = true;
     KDB_ASSIGN_OR_RETURN(plan_->selection_,
                          PlanSelect(select, plan_->sources_, analytics_, options));
     return Status::Ok();

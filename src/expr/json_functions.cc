@@ -1,5 +1,7 @@
 // -> ->> #> #>> ? ?| ?& @> and the json_* functions that read. Text that is no JSON reads as NULL,
 // as does a missing path and a value of the wrong kind.
+#include <fmt/format.h>
+
 #include <boost/json.hpp>
 #include <string>
 #include <utility>
@@ -149,23 +151,74 @@ Datum ArrayText(const ScalarCall& call, Args a) {
   AppendElement(&out, v);
   return call.Copy(out);
 }
-// From {a,b} to ["a","b"], which the analytical engine can cast to an array. Other texts stay.
+// Writes an array as DuckDB casts texts to arrays: ["a",NULL]. Within the quotes a backslash only
+// protects the next character, so JSON's escapes have to be resolved.
+class BracketedArray {
+ public:
+  // `of_bytes`: the elements become BYTES, which DuckDB spells \x00\xff.
+  explicit BracketedArray(bool of_bytes) : of_bytes_(of_bytes) {}
+
+  // Nothing: the text is an array neither as {a,b} nor as JSON.
+  std::optional<std::string> From(std::string_view text) && {
+    ArrayElements elements;
+    if (std::string_view json; ParseJson(text, &json) && json[0] == '[') {
+      AddJson(json);
+    } else if (ParseArrayText(text, &elements)) {
+      out_ += '[';
+      for (const std::optional<std::string>& element : elements) {
+        if (out_.size() > 1) out_ += ',';
+        element ? AddText(*element) : void(out_ += "NULL");
+      }
+      out_ += ']';
+    } else {
+      return std::nullopt;
+    }
+    return std::move(out_);
+  }
+
+ private:
+  void AddJson(std::string_view value) {
+    if (value == "null") {
+      out_ += "NULL";
+    } else if (value[0] == '[') {
+      out_ += '[';
+      JsonForEach(value, [&](std::string_view, std::string_view element) {
+        if (out_.back() != '[') out_ += ',';
+        AddJson(element);
+        return true;
+      });
+      out_ += ']';
+    } else if (value[0] == '"') {
+      std::string text;
+      AppendJsonUnescaped(&text, value);
+      AddText(text);
+    } else {
+      AddText(value);
+    }
+  }
+  void AddText(std::string_view text) {
+    out_ += '"';
+    if (std::string bytes; of_bytes_ && ParseBytes(text, &bytes)) {
+      for (const char c : bytes) out_ += fmt::format("\\\\x{:02x}", static_cast<unsigned char>(c));
+    } else {
+      for (const char c : text) {
+        if (c == '"' || c == '\\') out_ += '\\';
+        out_ += c;
+      }
+    }
+    out_ += '"';
+  }
+
+  const bool of_bytes_;
+  std::string out_;
+};
+// Texts that are no arrays stay, and the cast refuses them.
+template <bool kOfBytes>
 Datum ArrayInBrackets(const ScalarCall& call, Args a) {
   if (!call.frame.Spend(32 * a[0].text().size())) return call.Null();
-  ArrayElements elements;
-  if (!ParseArrayText(a[0].text(), &elements)) return call.View(a[0].text());
-  std::string out = "[";
-  for (const std::optional<std::string>& element : elements) {
-    if (out.size() > 1) out += ',';
-    out += element ? "\"" : "NULL";
-    if (!element) continue;
-    for (const char c : *element) {
-      if (c == '"' || c == '\\') out += '\\';
-      out += c;
-    }
-    out += '"';
-  }
-  return call.Copy(out + "]");
+  const std::optional<std::string> out = BracketedArray(kOfBytes).From(a[0].text());
+  if (out && out->size() > kMaxTextBytes) return call.TooLong();
+  return out ? call.Copy(*out) : call.View(a[0].text());
 }
 Datum Keys(const ScalarCall& call, Args a) {
   std::string_view v;
@@ -402,7 +455,8 @@ constexpr Overload kJsonFunctions[] = {
     {"json_length", "jp*", 'l', kPlain, Length},
     {"json_object_keys", "jp*", 't', kPlain, Keys},
     {"{}", "j", 't', kPlain, ArrayText},
-    {"[]", "t", 't', kPlain, ArrayInBrackets},
+    {"[]", "t", 't', kPlain, ArrayInBrackets<false>},
+    {"[bytes]", "t", 't', kPlain, ArrayInBrackets<true>},
     {"json_array_length", "j", 'i', kPlain, ArrayLength},
     {"jsonb_array_length", "j", 'i', kPlain, ArrayLength},
     {"json_typeof", "j", 't', kPlain, TypeOf},

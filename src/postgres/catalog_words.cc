@@ -217,7 +217,9 @@ std::string ReferenceCast(std::string_view type, bool as_name) {
 
 std::string CatalogView(std::string_view ns, std::string_view name) {
   if (ns == "information_schema") {
-    if (name == "key_column_usage") return fmt::format(kKeyUsage, "k.conrelid", "k.conkey");
+    if (name == "key_column_usage") {
+      return fmt::format(kKeyUsage, "k.conrelid", "k.conkey") + " AND k.contype <> 'c'";
+    }
     if (name == "constraint_column_usage") {
       return fmt::format(kKeyUsage, "COALESCE(NULLIF(k.confrelid, 0), k.conrelid)",
                          "COALESCE(k.confkey, k.conkey)");

@@ -16,20 +16,17 @@ namespace {
 constexpr size_t kMaxLabels = 1000;
 constexpr size_t kMaxLabelBytes = 63;
 
-// Collects the references to a column: where each begins, and how many names it has.
+// Collects the references to columns: where each begins, and how many names it has.
 class ColumnReferences final : public TreeWalk {
  public:
-  explicit ColumnReferences(std::string_view column) : column_(column) {}
-  std::map<int64_t, size_t> found;
+  std::map<std::string, std::map<int64_t, size_t>> of_column;
 
  private:
   void EnterExpr(ExprPtr* e) override {
     const Expr& node = **e;
-    if (node.kind == ExprKind::kColumn && node.path.back() == column_) {
-      found[node.location] = node.path.size();
-    }
+    if (node.kind == ExprKind::kColumn)
+      of_column[node.path.back()][node.location] = node.path.size();
   }
-  const std::string_view column_;
 };
 
 // The tokens that name the column, in order. Only the grammar can tell them from a keyword, a
@@ -39,11 +36,12 @@ std::vector<Token> MentionsOf(std::string_view condition, std::string_view colum
   std::vector<Token> tokens, mentions;
   Result<ExprPtr> tree = ParseExpression(condition);
   if (!tree.ok() || !Lex(condition, &tokens).ok()) return {};
-  ColumnReferences references(column);
+  ColumnReferences references;
   references.Walk(&*tree);
+  const auto& found = references.of_column[std::string(column)];
   for (size_t i = 0; i < tokens.size(); ++i) {
-    const auto reference = references.found.find(tokens[i].offset);
-    if (reference == references.found.end()) continue;
+    const auto reference = found.find(tokens[i].offset);
+    if (reference == found.end()) continue;
     const size_t last = i + 2 * (reference->second - 1);  // behind names and points
     if (last < tokens.size()) mentions.push_back(tokens[last]);
   }
@@ -131,6 +129,13 @@ std::string WithColumnRenamed(std::string_view condition, std::string_view from,
     copied = token.end();
   }
   return text.append(condition.substr(copied));
+}
+
+std::string OnlyColumnOf(std::string_view condition) {
+  Result<ExprPtr> tree = ParseExpression(condition);
+  ColumnReferences references;
+  if (tree.ok()) references.Walk(&*tree);
+  return references.of_column.size() == 1 ? references.of_column.begin()->first : std::string();
 }
 
 bool ReadsColumn(std::string_view condition, std::string_view column) {

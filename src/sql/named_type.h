@@ -28,5 +28,7 @@ std::string ConditionOn(std::string_view condition, std::string_view column);
 std::string WithColumnRenamed(std::string_view condition, std::string_view from,
                               std::string_view to);
 bool ReadsColumn(std::string_view condition, std::string_view column);
+// Empty if the condition reads several columns, or none.
+std::string OnlyColumnOf(std::string_view condition);
 
 }  // namespace kalamdb::sql

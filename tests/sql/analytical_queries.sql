@@ -228,6 +228,11 @@ SELECT percentile_cont(0.5) WITHIN GROUP (ORDER BY d) = 5.175, median(d) = 5.175
 true|true|10.25
 
 query
+SELECT percentile_cont('0') WITHIN GROUP (ORDER BY d DESC), percentile_cont('1') WITHIN GROUP (ORDER BY d DESC) FROM prices
+----
+10.25|0.1
+
+query
 WITH RECURSIVE r(i, x) AS (SELECT 1, d FROM prices WHERE id = 2 UNION ALL SELECT i + 1, x * 1.04 FROM r WHERE i < 101) SELECT round(max(x), 2) FROM r
 ----
 5.05

@@ -1,0 +1,97 @@
+# What a statement stores is what a later one reads.
+
+statement ok
+CREATE TABLE t (id INT PRIMARY KEY, a TEXT[])
+
+# An array is stored as JSON. A cast reads its escapes.
+statement ok
+INSERT INTO t VALUES (1, ARRAY[E'l\nb', E'x\001y', 'q"\', 'NULL', NULL, ' é😀 '])
+
+statement ok
+UPDATE t SET a = a::text[] || ARRAY['n'] WHERE id = 1
+
+query
+SELECT x[1] = E'l\nb', x[2] = E'x\001y', x[3] = 'q"\', x[4] = 'NULL', x[5] IS NULL, x[6] = ' é😀 ', x[7] FROM (SELECT a::text[] x FROM t WHERE id = 1) s
+----
+true|true|true|true|true|true|n
+
+query
+SELECT ('["a\nb"]'::text[])[1] = E'a\nb', ('[["a\nb"], ["c"]]'::text[][])[1][1] = E'a\nb'
+----
+true|true
+
+statement ok
+INSERT INTO t VALUES (2, '{2020-01-01}')
+
+statement ok
+UPDATE t SET a = a::date[] || ARRAY[DATE '2021-01-01'] WHERE id = 2
+
+query
+SELECT a, (a::date[])[2] = DATE '2021-01-01', DATE '2020-01-01' = ANY (a) FROM t WHERE id = 2
+----
+["2020-01-01","2021-01-01"]|true|true
+
+statement ok
+INSERT INTO t VALUES (3, ARRAY[TIMESTAMP '2020-01-01 10:00:00.5']), (4, ARRAY[TIMESTAMP '1900-01-01'])
+
+query
+SELECT (a::timestamp[])[1]::text FROM t WHERE id IN (3, 4) ORDER BY id
+----
+2020-01-01 10:00:00.5
+1900-01-01 00:00:00
+
+statement ok
+INSERT INTO t VALUES (5, ARRAY['\x00ff5c22'::bytea])
+
+query
+SELECT encode((a::bytea[])[1], 'hex') FROM t WHERE id = 5
+----
+00ff5c22
+
+statement ok
+INSERT INTO t VALUES (6, ARRAY['NaN'::double precision, '-Infinity', 1])
+
+query
+SELECT x::text FROM t, unnest(a::double precision[]) u(x) WHERE id = 6 ORDER BY x
+----
+-Infinity
+1
+NaN
+
+# A literal with a fraction or beyond 64 bits is a DOUBLE, but a BIGINT column gets its digits.
+statement ok
+CREATE TABLE numbers (id INT PRIMARY KEY, n BIGINT, CHECK (n <> 7), CHECK (n <> id))
+
+statement ok
+INSERT INTO numbers VALUES (1, 9007199254740993.0), (2, -1234567890123456789.00), (3, 1.23456789012345e18), (4, 5.0)
+
+statement ok
+INSERT INTO numbers SELECT 5, 9007199254740993.0
+
+statement ok
+UPDATE numbers SET n = 9007199254740995.0 WHERE id = 4
+
+query
+SELECT n FROM numbers ORDER BY id
+----
+9007199254740993
+-1234567890123456789
+1234567890123450000
+9007199254740995
+9007199254740993
+
+statement error out of range
+INSERT INTO numbers VALUES (6, -9223372036854775809)
+
+statement error out of range
+INSERT INTO numbers VALUES (6, 1e30)
+
+statement error not a whole number
+INSERT INTO numbers VALUES (6, 9007199254740993.5)
+
+# Checks have PostgreSQL's names.
+statement error numbers_n_check
+INSERT INTO numbers VALUES (6, 7)
+
+statement error numbers_check
+INSERT INTO numbers VALUES (6, 6)
