@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/json_text.h"
 #include "cold/flush_job.h"
 #include "cold/segment_remover.h"
 #include "cold/uploads.h"
@@ -98,9 +97,8 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
 }  // namespace
 
 jobs::JobRequest ErasureOf(std::string_view user) {
-  std::string parameters = "{\"user_id\":";
-  AppendJsonString(&parameters, user);
-  parameters += ",\"cascade\":true}";
+  std::string parameters =
+      jobs::Parameters().Text("user_id", user).Json("cascade", "true").Finish();
   return {kErasure, std::move(parameters), fmt::format("user-cleanup-{}", user)};
 }
 

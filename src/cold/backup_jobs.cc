@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "base/json_text.h"
 #include "jobs/parameters.h"
 #include "shard/record_log.h"
 
@@ -16,9 +15,7 @@ constexpr std::string_view kRestore = "restore";
 constexpr int64_t kLookAgainMillis = 100;
 
 jobs::JobRequest RequestFor(std::string_view type, std::string_view directory) {
-  std::string parameters = "{\"backup_path\":";
-  AppendJsonString(&parameters, directory);
-  parameters += '}';
+  std::string parameters = jobs::Parameters().Text("backup_path", directory).Finish();
   return {type, std::move(parameters), fmt::format("{}:{}", type, directory)};
 }
 

@@ -28,7 +28,7 @@ Result<Compacted> Compactor::Compact(const catalog::TablePtr& table, size_t max_
   return compacted;
 }
 
-// As many as fit into one file.
+// Each group has as many segments as fit into one file.
 std::vector<Compactor::Group> Compactor::Groups(std::vector<Segment> segments,
                                                 const std::vector<int64_t>& superseded) {
   std::vector<Group> groups;

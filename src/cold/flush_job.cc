@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/json_text.h"
 #include "jobs/give_back.h"
 #include "jobs/parameters.h"
 
@@ -25,12 +24,15 @@ constexpr int64_t kStoragePauseMillis = 60'000;
 // now and then would produce a hundred thousand tiny files.
 constexpr uint64_t kLeastRowsOfOwner = 100;
 
+// `option` and its JSON `value` have no effect. They are part of the shape of system.jobs.
 jobs::JobRequest RequestFor(std::string_view type, const catalog::TableInfo& table,
-                            std::string_view more) {
-  std::string parameters = "{\"table_id\":";
-  AppendJsonString(&parameters, table.qualified());
-  fmt::format_to(std::back_inserter(parameters), ",\"table_type\":\"{}\",{},\"id\":{}}}",
-                 TableKindTitle(table.kind), more, table.id);
+                            std::string_view option, std::string_view value) {
+  std::string parameters = jobs::Parameters()
+                               .Text("table_id", table.qualified())
+                               .Text("table_type", TableKindTitle(table.kind))
+                               .Json(option, value)
+                               .Number("id", table.id)
+                               .Finish();
   return {type, std::move(parameters), fmt::format("{}-{}-{}", type, table.ns, table.name)};
 }
 
@@ -48,11 +50,11 @@ Status FailureOf(const catalog::TableInfo& table, const Flushed& flushed) {
 }  // namespace
 
 jobs::JobRequest FlushJobs::FlushOf(const catalog::TableInfo& table) {
-  return RequestFor(kFlush, table, "\"flush_threshold\":null");
+  return RequestFor(kFlush, table, "flush_threshold", "null");
 }
 
 jobs::JobRequest FlushJobs::CompactionOf(const catalog::TableInfo& table) {
-  return RequestFor(kCompact, table, "\"target_file_size_mb\":128");
+  return RequestFor(kCompact, table, "target_file_size_mb", "128");
 }
 
 void FlushJobs::Register(jobs::Jobs* jobs, catalog::Catalog* catalog) {

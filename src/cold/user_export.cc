@@ -10,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/json_text.h"
 #include "cold/checksum.h"
 #include "cold/files.h"
 #include "cold/segment_paths.h"
@@ -187,11 +186,10 @@ Result<int64_t> DeleteOldExports(const ExportSource& source) {
 }  // namespace
 
 jobs::JobRequest ExportOf(std::string_view user, int64_t unix_millis) {
-  std::string parameters = "{\"user_id\":";
-  AppendJsonString(&parameters, user);
-  parameters += ",\"export_id\":";
-  AppendJsonString(&parameters, IdPrefix(user) + TimeName(unix_millis));
-  parameters += '}';
+  std::string parameters = jobs::Parameters()
+                               .Text("user_id", user)
+                               .Text("export_id", IdPrefix(user) + TimeName(unix_millis))
+                               .Finish();
   return {kExport, std::move(parameters), fmt::format("user_export:{}", user)};
 }
 

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "base/json_text.h"
 #include "ddl/existing_rows.h"
 #include "ddl/reference_statements.h"
 #include "ddl/rule_statements.h"
@@ -20,7 +19,7 @@ using Kind = Constraint::Kind;
 constexpr std::string_view kValidationJob = "validate_constraint";
 // With pauses of up to ten minutes. A job that gave up would leave a constraint that rows violate.
 constexpr int kValidationRetries = 2000;
-// By Kind. They are stored in the job's parameters.
+// By Kind. They are stored in the job's parameters, so a job reads kNewColumn as kNotNull.
 constexpr std::string_view kConstraintKinds[] = {"CHECK", "FOREIGN KEY", "NOT NULL", "NOT NULL"};
 
 Result<Constraint> ConstraintOfJob(std::string_view parameters) {
@@ -116,11 +115,13 @@ Status PendingValidation::AddTo(catalog::MetaChange* change, const catalog::Tabl
   if (deps_.transaction_tables != nullptr) return {};
   jobs::JobRequest request;
   request.type = kValidationJob;
-  request.parameters = fmt::format(
-      R"({{"table_id":"{}","id":{},"kind":"{}","column":{},"name":)", table->qualified(), table->id,
-      kConstraintKinds[static_cast<size_t>(constraint_.kind)], constraint_.column);
-  AppendJsonString(&request.parameters, constraint_.name);
-  request.parameters += '}';
+  request.parameters = jobs::Parameters()
+                           .Text("table_id", table->qualified())
+                           .Number("id", table->id)
+                           .Text("kind", kConstraintKinds[static_cast<size_t>(constraint_.kind)])
+                           .Number("column", constraint_.column)
+                           .Text("name", constraint_.name)
+                           .Finish();
   KDB_ASSIGN_OR_RETURN(jobs::JobTicket job, deps_.jobs->AddTo(change, std::move(request)));
   job_.emplace(std::move(job));
   return {};

@@ -8,6 +8,7 @@
 
 #include "base/json_text.h"
 #include "jobs/give_back.h"
+#include "jobs/parameters.h"
 
 namespace kalamdb::jobs {
 
@@ -36,7 +37,7 @@ Result<std::vector<TableRange>> TablesOf(const boost::json::value& parameters) {
                            : TableId{0};
     const auto last = first == 0 ? TableId{0} : pair.get_array()[1].to_number<TableId>(bad_last);
     if (bad_first || bad_last || first == 0 || last < first) {
-      return Corruption("a clean-up with tables that are none");
+      return Corruption("a clean-up job has an invalid range of table ids");
     }
     ranges.push_back({first, last});
   }
@@ -73,10 +74,12 @@ Result<JobOutcome> CleanUp(storage::HotStore* store, const SegmentRemover& remov
 }  // namespace
 
 JobRequest CleanupOfTable(std::string_view operation, const catalog::TableInfo& table) {
-  std::string parameters = fmt::format("{{\"operation\":\"{}\",\"table_id\":", operation);
-  AppendJsonString(&parameters, table.qualified());
-  fmt::format_to(std::back_inserter(parameters), ",\"table_type\":\"{}\",\"ids\":[[{},{}]]}}",
-                 TableKindTitle(table.kind), table.id, table.id);
+  std::string parameters = Parameters()
+                               .Text("operation", operation)
+                               .Text("table_id", table.qualified())
+                               .Text("table_type", TableKindTitle(table.kind))
+                               .Json("ids", fmt::format("[[{0},{0}]]", table.id))
+                               .Finish();
   return {kCleanup, std::move(parameters), fmt::format("drop-{}", table.id)};
 }
 

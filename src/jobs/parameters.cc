@@ -4,6 +4,8 @@
 
 #include <boost/json.hpp>
 
+#include "base/json_text.h"
+
 namespace kalamdb::jobs {
 namespace {
 
@@ -17,6 +19,17 @@ Result<boost::json::value> Member(std::string_view parameters, std::string_view 
 }
 
 }  // namespace
+
+Parameters& Parameters::Text(std::string_view name, std::string_view value) {
+  std::string json;
+  AppendJsonString(&json, value);
+  return Json(name, json);
+}
+
+Parameters& Parameters::Json(std::string_view name, std::string_view json) {
+  members_ += fmt::format(R"({}"{}":{})", members_.empty() ? "" : ",", name, json);
+  return *this;
+}
 
 Result<std::string> TextParameter(std::string_view parameters, std::string_view name) {
   KDB_ASSIGN_OR_RETURN(const boost::json::value member, Member(parameters, name));
