@@ -32,7 +32,9 @@ Status CheckRows(const Deps& deps, const catalog::TableInfo& table, const Column
   }
   if (deps.transaction_tables != nullptr) deps.transaction_tables->RelyOnRows(table.id);
   return query::ScanAllOwners(
-      rows, table, stop, [](std::string_view, const query::StoredRow&) -> Result<bool> {
+      rows, table, stop, [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
+        // A row that was written after the change has its own value.
+        if (row.view().schema_version() > table.schema->version()) return true;
         return Status(ErrorCode::kInvalidSchemaEvolution,
                       "a column that is NOT NULL without a default, or whose default differs from "
                       "row to row or is a FILE, can be added to an empty table only");
@@ -137,7 +139,7 @@ class Alteration {
     fresh.schema = std::make_shared<const Schema>(table_->schema->version() + 1, change.columns);
     fresh.checks.clear();
     fresh.policies.clear();
-    NameChecks(table_->name, checks, &fresh.checks);
+    KDB_RETURN_IF_ERROR(NameChecks(table_->name, checks, &fresh.checks));
     KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps_.sources, fresh, nullptr));
     query::RunContext context;
     context.now_micros = deps_.clock->WallMillis() * 1000;
@@ -150,7 +152,7 @@ class Alteration {
           row[ordinal], query::EvalDefault(fresh, fresh.schema->column(ordinal), nullptr, frame));
       KDB_RETURN_IF_ERROR(rules->Check(fresh, frame, expr::DatumRow(row)));
     }
-    NameChecks(table_->name, checks, &next_.checks);
+    KDB_RETURN_IF_ERROR(NameChecks(table_->name, checks, &next_.checks));
     fresh.checks = next_.checks;
     fresh.policies = table_->policies;
     return CheckRuleBytes(fresh);

@@ -29,13 +29,15 @@ constexpr std::string_view kIndexJob = "index";
 constexpr size_t kMaxIndexes = 32, kMaxIndexParts = 32;
 constexpr std::ptrdiff_t kMaxTextIndexes = 4;
 
-// The table that has an index of this name; null: none.
+// The table that has an index of this name; null: none. The indexes of foreign keys come last,
+// because only their names need not be unique in the namespace.
 Result<catalog::TablePtr> FindOwner(catalog::Catalog& catalog, const std::string& ns,
                                     const std::string& index) {
   TableId id = 0;
   KDB_RETURN_IF_ERROR(catalog.ForEachTable(ns, [&](const catalog::TableInfo& table) {
-    if (table.FindIndex(index) != nullptr) id = table.id;
-    return id == 0;
+    const catalog::IndexInfo* const found = table.FindIndex(index);
+    if (found != nullptr) id = table.id;
+    return found == nullptr || table.IsReferenceIndex(*found);
   }));
   if (id == 0) return catalog::TablePtr();
   return catalog.FindTableById(id);
@@ -153,8 +155,11 @@ Status ChangeMetric(const Deps& deps, const Scope& scope, const catalog::TablePt
 
 jobs::JobRequest JobFor(const catalog::TableInfo& table, const catalog::IndexInfo& index) {
   return {kIndexJob,
-          fmt::format("{{\"table_id\":\"{}\",\"index\":\"{}\",\"id\":{}}}", table.qualified(),
-                      index.name, table.id),
+          jobs::Parameters()
+              .Text("table_id", table.qualified())
+              .Text("index", index.name)
+              .Number("id", table.id)
+              .Finish(),
           fmt::format("index-{}-{}", table.id, index.number)};
 }
 
@@ -380,7 +385,8 @@ Result<std::string> AddPrimaryKey(const Deps& deps, const Scope& scope, const sq
   const Status ready = alter(sql::AlterTable::Op::kSetNotNull);
   Result<std::string> made =
       ready.ok() ? MakeIndex(deps, scope, s, stop) : Result<std::string>(ready);
-  if (!made.ok()) KDB_RETURN_IF_ERROR(alter(sql::AlterTable::Op::kDropNotNull));
+  // This fails if the key exists because its job goes on. The first error is the one to tell.
+  if (!made.ok()) (void)alter(sql::AlterTable::Op::kDropNotNull);
   return made;
 }
 
@@ -406,6 +412,29 @@ Result<catalog::TablePtr> StopReading(const Deps& deps, const catalog::TablePtr&
 }
 
 }  // namespace
+
+Result<catalog::MetaChange> PrepareDropIndex(const Deps& deps, const catalog::TablePtr& table,
+                                             const catalog::IndexInfo& index,
+                                             std::optional<jobs::JobTicket>* rebuild) {
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr unread, StopReading(deps, table, index, rebuild));
+  catalog::TableInfo wanted = *unread;
+  std::erase_if(wanted.indexes, [&](const auto& other) { return other.number == index.number; });
+  std::erase_if(wanted.references, [&](const auto& r) { return r.entries == index.number; });
+  catalog::TablePtr changed;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
+                                                       unread, std::move(wanted), &changed));
+  if (*rebuild) (*rebuild)->Withdraw(&change);
+  return change;
+}
+
+Status CheckIndexesOfNewTable(const catalog::TableInfo& table) {
+  std::set<std::string_view> names;
+  for (const catalog::IndexInfo& index : table.indexes) {
+    if (names.insert(index.name).second) continue;
+    return AlreadyExists(fmt::format("Constraint '{}' already exists", index.name));
+  }
+  return CheckIndexCount(table.indexes.size());
+}
 
 Result<std::string> CreateIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                                 const StopToken& stop) {
@@ -435,16 +464,17 @@ Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::D
   }
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
+  KDB_ASSIGN_OR_RETURN(
+      const catalog::TablePtr table,
+      s.table.empty() ? FindOwner(catalog, ns, s.name) : FindToAlter(deps, scope, {ns, s.table}));
   if (!s.table.empty()) {
-    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr named, FindToAlter(deps, scope, {ns, s.table}));
-    KDB_ASSIGN_OR_RETURN(bool dropped, DropCheck(deps, scope, named, s.name));
+    KDB_ASSIGN_OR_RETURN(bool dropped, DropCheck(deps, scope, table, s.name));
     if (!dropped) {
-      KDB_ASSIGN_OR_RETURN(dropped, DropReference(deps, scope, named, s.name));
+      KDB_ASSIGN_OR_RETURN(dropped, DropReference(deps, scope, table, s.name));
     }
     if (dropped) return fmt::format("Constraint {}.{} dropped successfully", s.table, s.name);
   }
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindOwner(catalog, ns, s.name));
-  if (table == nullptr || (!s.table.empty() && table->name != s.table)) {
+  if (table == nullptr || table->FindIndex(s.name) == nullptr) {
     if (s.if_exists) return fmt::format("Index {}.{} does not exist (skipped)", ns, s.name);
     return NotFound(fmt::format("Index '{}' not found in namespace '{}'", s.name, ns));
   }
@@ -458,15 +488,8 @@ Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::D
     return InvalidOperation(fmt::format("A FOREIGN KEY needs index {}: drop that first", s.name));
   }
   std::optional<jobs::JobTicket> rebuild;
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr unread,
-                       StopReading(deps, table, *table->FindIndex(s.name), &rebuild));
-  catalog::TableInfo wanted = *unread;
-  std::erase_if(wanted.indexes,
-                [&](const catalog::IndexInfo& index) { return index.name == s.name; });
-  catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       catalog.PrepareChangeRules(unread, std::move(wanted), &changed));
-  if (rebuild) rebuild->Withdraw(&change);
+                       PrepareDropIndex(deps, table, *table->FindIndex(s.name), &rebuild));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_INDEX", ns + "." + s.name,
                                     fmt::format("Table: {}", table->qualified())));
   return fmt::format("Index {}.{} dropped successfully", ns, s.name);

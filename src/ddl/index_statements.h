@@ -1,6 +1,7 @@
 // CREATE INDEX and DROP INDEX, UNIQUE, and the job that indexes existing rows.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,15 @@ Result<std::string> CreateIndex(const Deps& deps, const Scope& scope, const sql:
                                 const StopToken& stop);
 Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s);
 
+// Takes the index out of all plans with a commit of its own, and returns the change that deletes it
+// and the foreign key that it serves. Keep `rebuild` until that change is committed, and hold the
+// catalog's lock throughout.
+Result<catalog::MetaChange> PrepareDropIndex(const Deps& deps, const catalog::TablePtr& table,
+                                             const catalog::IndexInfo& index,
+                                             std::optional<jobs::JobTicket>* rebuild);
+
+// Their number and names, once the foreign keys have added theirs.
+Status CheckIndexesOfNewTable(const catalog::TableInfo& table);
 // The indexes of a new table, whose columns get the ids 1, 2, ...; with the catalog's lock held.
 Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, const Scope& scope,
                                                           const std::string& ns,

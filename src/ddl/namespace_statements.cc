@@ -4,6 +4,7 @@
 #include <boost/json.hpp>
 
 #include "ddl/rule_statements.h"
+#include "ddl/table_access.h"
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
 #include "jobs/cleanup.h"
@@ -100,6 +101,9 @@ Result<std::string> AlterNamespace(const Deps& deps, const Scope& scope,
   for (const auto& [key, json] : s.options) {
     boost::json::value v = boost::json::parse(json, error);
     if (error) return InvalidSql("Invalid value format: " + json);
+    if (key == kUsersCreateTables && !v.is_null() && !FlagOf(v)) {
+      return InvalidSql(fmt::format("{} is true or false", key));
+    }
     options.as_object()[key] = std::move(v);
   }
   found->options_json = boost::json::serialize(options);

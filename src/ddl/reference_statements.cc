@@ -226,7 +226,7 @@ Status AddReferences(const Deps& deps, const Scope& scope, const sql::CreateTabl
     }
     table->references.push_back(std::move(reference));
   }
-  return {};
+  return CheckIndexesOfNewTable(*table);
 }
 
 Status ProveReference(const Deps& deps, TableId id, const catalog::ReferenceInfo& reference,
@@ -294,12 +294,14 @@ Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::
   const auto is_it = [&](const catalog::ReferenceInfo& r) { return r.name == name; };
   if (std::erase_if(wanted.references, is_it) == 0) return false;
   // Its index goes with it, where that was made for it.
-  std::erase_if(wanted.indexes, [&](const IndexInfo& index) {
-    return index.name == name && !index.unique && !wanted.IsReferenceIndex(index);
-  });
+  const IndexInfo* const index = table->FindIndex(name);
+  const bool with_index = index != nullptr && !index->unique && !wanted.IsReferenceIndex(*index) &&
+                          std::ranges::find_if(table->references, is_it)->entries == index->number;
+  std::optional<jobs::JobTicket> rebuild;
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       catalog.PrepareChangeRules(table, std::move(wanted), &changed));
+                       with_index ? PrepareDropIndex(deps, table, *index, &rebuild)
+                                  : catalog.PrepareChangeRules(table, std::move(wanted), &changed));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_REFERENCE",
                                     table->qualified(), fmt::format("Name: {}", name)));
   return true;

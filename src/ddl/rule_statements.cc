@@ -306,8 +306,8 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
   return refusal;
 }
 
-void NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& specs,
-                std::vector<catalog::CheckInfo>* checks) {
+Status NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& specs,
+                  std::vector<catalog::CheckInfo>* checks) {
   for (const sql::CheckSpec& spec : specs) {
     const bool given = !spec.name.empty() && spec.type.empty();
     std::string wanted = spec.name;
@@ -316,9 +316,14 @@ void NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& spe
           spec.subject.empty() ? sql::OnlyColumnOf(spec.text) : spec.subject;
       wanted = subject.empty() ? table + "_check" : fmt::format("{}_{}_check", table, subject);
     }
+    if (given && FindRule(*checks, wanted) != checks->end()) {
+      return AlreadyExists(fmt::format("Constraint '{}' of {} already exists", wanted, table));
+    }
     checks->push_back(
         {given ? wanted : FreeName(wanted, *checks), spec.text, spec.type, spec.column});
+    if (checks->size() > kMaxChecks) break;  // CheckRuleBytes refuses the table
   }
+  return {};
 }
 
 // The rows are scanned twice, with nothing locked (constraint_validation.h).
@@ -328,11 +333,7 @@ Result<std::string> AddCheck(const Deps& deps, const Scope& scope, const sql::Ad
   std::string name;
   const auto with_check = [&](const catalog::TableInfo& table) -> Result<catalog::TableInfo> {
     catalog::TableInfo wanted = table;
-    if (!s.check.name.empty() && FindRule(wanted.checks, s.check.name) != wanted.checks.end()) {
-      return AlreadyExists(
-          fmt::format("Constraint '{}' of {} already exists", s.check.name, table.qualified()));
-    }
-    NameChecks(table.name, {s.check}, &wanted.checks);
+    KDB_RETURN_IF_ERROR(NameChecks(table.name, {s.check}, &wanted.checks));
     name = wanted.checks.back().name;
     KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
     return wanted;

@@ -30,8 +30,9 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
 // Bounds the checks and policies of a table: their conditions are compiled on threads that others
 // wait for, and stay in memory with the table.
 Status CheckRuleBytes(const catalog::TableInfo& table);
-// Gives the checks of a new table their names.
-void NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& specs,
-                std::vector<catalog::CheckInfo>* checks);
+// Adds `specs` to `checks`. Those without a name get the one that PostgreSQL gives them.
+// kAlreadyExists: a given name is taken.
+Status NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& specs,
+                  std::vector<catalog::CheckInfo>* checks);
 
 }  // namespace kalamdb::ddl

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <boost/json.hpp>
+
 #include "binder/own_rows.h"
 #include "sql/names.h"
 
@@ -63,6 +65,22 @@ Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::T
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
                                                        table, std::move(wanted), &changed));
   return deps.executor->Execute(std::move(change));
+}
+
+std::optional<bool> FlagOf(const boost::json::value& option) {
+  if (option.is_bool()) return option.get_bool();
+  if (option == "true" || option == "false") return option == "true";
+  return std::nullopt;
+}
+
+bool MayHoldTablesOfUsers(const ServerConfig& config, const catalog::NamespaceInfo& ns) {
+  boost::system::error_code error;
+  const boost::json::value options = boost::json::parse(ns.options_json, error);
+  const boost::json::value* const option =
+      !error && options.is_object() ? options.get_object().if_contains(kUsersCreateTables)
+                                    : nullptr;
+  if (option == nullptr || option->is_null()) return config.auth.signup != "open";
+  return FlagOf(*option).value_or(false);
 }
 
 }  // namespace kalamdb::ddl

@@ -1,6 +1,8 @@
 // What statements about tables check before they look at the table.
 #pragma once
 
+#include <boost/json/value.hpp>
+#include <optional>
 #include <string_view>
 
 #include "ddl/deps.h"
@@ -28,5 +30,12 @@ Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
 // Commits `wanted`, a changed copy of the table (Catalog::PrepareChangeRules), as a part of a
 // statement that has its audit entry elsewhere. With the catalog's lock held.
 Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::TableInfo wanted);
+
+// The namespace option for applications whose users write their own SQL.
+inline constexpr std::string_view kUsersCreateTables = "users_create_tables";
+// It is on by default, except where sign-up is open to everybody.
+bool MayHoldTablesOfUsers(const ServerConfig& config, const catalog::NamespaceInfo& ns);
+// Reads true and false, also in quotes; nothing for other values.
+std::optional<bool> FlagOf(const boost::json::value& option);
 
 }  // namespace kalamdb::ddl

@@ -1,8 +1,6 @@
 // CREATE TABLE and DROP TABLE.
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
-
 #include "binder/binder.h"
 #include "ddl/column_change.h"
 #include "ddl/index_statements.h"
@@ -38,17 +36,6 @@ Status CheckTableCount(const Deps& deps, const Scope& scope, const std::string& 
   if (most == 0 || IsAdmin(scope.role)) return {};
   KDB_ASSIGN_OR_RETURN(const size_t tables, deps.sources.catalog->CountTables(ns));
   return CheckTableLimit(deps, ns, tables);
-}
-
-// An option of the namespace, for applications whose users write their own SQL. It is on by
-// default, except where sign-up is open to everybody.
-bool MayHoldTablesOfUsers(const ServerConfig& config, const catalog::NamespaceInfo& ns) {
-  const bool unsaid = config.auth.signup != "open";
-  boost::system::error_code error;
-  const boost::json::value options = boost::json::parse(ns.options_json, error);
-  if (error || !options.is_object()) return unsaid;
-  const boost::json::value* allowed = options.get_object().if_contains("users_create_tables");
-  return allowed != nullptr && allowed->is_bool() ? allowed->get_bool() : unsaid;
 }
 
 std::string CreatedMessage(TableKind kind, std::string_view ns, std::string_view table) {
@@ -155,7 +142,7 @@ Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
   KDB_ASSIGN_OR_RETURN(table.indexes, IndexesOfNewTable(deps, scope, ns, s));
   table.last_index = static_cast<uint32_t>(table.indexes.size());
   KDB_RETURN_IF_ERROR(AddReferences(deps, scope, s, columns, &table));
-  NameChecks(name, s.checks, &table.checks);
+  KDB_RETURN_IF_ERROR(NameChecks(name, s.checks, &table.checks));
   KDB_RETURN_IF_ERROR(CheckRuleBytes(table));
   catalog::TablePtr created;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,

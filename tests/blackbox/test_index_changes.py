@@ -42,6 +42,7 @@ class IndexChanges(unittest.TestCase):
         self.guarded("seen", 20)
         self.root.sql("CREATE TABLE t.a (id INT PRIMARY KEY, u INT, v INT) WITH (TYPE = 'SHARED');"
                       "INSERT INTO t.a SELECT g, g % 5, 0 FROM generate_series(1, 20) AS s(g)")
+        self.root.sql("CREATE TABLE t.us (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO t.us VALUES (0), (1), (2), (3), (4)")
         over, wrong, counts = threading.Event(), [], [0]
 
         def ask(client, sql, expected):
@@ -63,6 +64,8 @@ class IndexChanges(unittest.TestCase):
             self.root.sql("CREATE INDEX a_u ON t.a (u)")
             self.root.sql("DROP INDEX t.seen_who")
             self.root.sql("DROP INDEX t.a_u")
+            self.root.sql("ALTER TABLE t.a ADD CONSTRAINT of_u FOREIGN KEY (u) REFERENCES t.us (id)")  # with an index of its own
+            self.root.sql("ALTER TABLE t.a DROP CONSTRAINT of_u")
         over.set()
         for thread in threads:
             thread.join()

@@ -1,0 +1,34 @@
+# Constraints are found by their table and their name.
+
+statement ok
+CREATE TABLE parents (id INT PRIMARY KEY)
+
+statement ok
+CREATE TABLE aa (id INT PRIMARY KEY, p INT)
+
+statement ok
+CREATE TABLE bb (id INT PRIMARY KEY, u INT, CONSTRAINT x UNIQUE (u))
+
+statement ok
+ALTER TABLE aa ADD CONSTRAINT x FOREIGN KEY (p) REFERENCES parents (id)
+
+statement ok
+ALTER TABLE bb DROP CONSTRAINT IF EXISTS x
+
+statement count 2
+INSERT INTO bb VALUES (1, 1), (2, 1)
+
+statement error violates
+INSERT INTO aa VALUES (1, 1)
+
+statement ok
+ALTER TABLE bb ADD CONSTRAINT "a""b" FOREIGN KEY (id) REFERENCES bb (id)
+
+statement ok
+ALTER TABLE bb DROP CONSTRAINT "a""b"
+
+statement error Constraint 'y' already exists
+CREATE TABLE twins (id INT PRIMARY KEY, u INT, p INT, CONSTRAINT y UNIQUE (u), CONSTRAINT y FOREIGN KEY (p) REFERENCES parents (id))
+
+statement error Constraint 'k' of twins already exists
+CREATE TABLE twins (id INT PRIMARY KEY, CONSTRAINT k CHECK (id > 0), CONSTRAINT k CHECK (id < 9))
