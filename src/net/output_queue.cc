@@ -95,6 +95,13 @@ void OutputQueue::AppendShared(std::shared_ptr<const std::string> bytes) {
   state_->segments.push_back({{}, std::move(bytes)});
 }
 
+void OutputQueue::AppendQueue(OutputQueue other) {
+  if (other.empty()) return;
+  for (State::Segment& segment : other.state_->segments) {
+    segment.shared ? AppendShared(std::move(segment.shared)) : AppendOwned(std::move(segment.own));
+  }
+}
+
 OutputQueue::Outcome OutputQueue::Flush(Transport* transport, size_t* sent, Spares* spares) {
   *sent = 0;
   while (state_) {

@@ -39,6 +39,8 @@ class OutputQueue {
   void Append(std::string_view bytes, Spares* spares = nullptr);
   void AppendOwned(std::string bytes);
   void AppendShared(std::shared_ptr<const std::string> bytes);
+  // Takes all bytes of `other`, which has sent none of them.
+  void AppendQueue(OutputQueue other);
   [[nodiscard]] bool empty() const { return state_ == nullptr; }
   [[nodiscard]] size_t bytes() const;
   // Counts what the queue holds now in `memory`, until it is sent. Call it after appending. Shared

@@ -51,7 +51,6 @@ struct RequestHead {
   bool keep_alive = true;
   bool chunked = false;
   uint64_t content_length = 0;  // 0 also when the request has none
-  std::string_view method_text;
   std::string_view target;
   std::array<std::string_view, static_cast<size_t>(Header::kCount)> values{};
   uint32_t present = 0;  // bit per Header: an empty value is not a missing one
@@ -74,7 +73,6 @@ struct RequestHead {
     const auto visit = [&](std::string_view& view) {
       if (!view.empty()) change(view);
     };
-    visit(method_text);
     visit(target);
     for (uint32_t left = present; left != 0; left &= left - 1)
       visit(values[std::countr_zero(left)]);

@@ -23,7 +23,7 @@ class HeadReader final : public http::basic_parser<true> {
   [[nodiscard]] bool too_many_lines() const { return lines_ > kMaxHeaderLines; }
 
  private:
-  void on_request_impl(http::verb method, View method_text, View target, int version,
+  void on_request_impl(http::verb method, View /*method_text*/, View target, int version,
                        error_code&) override {
     switch (method) {
       case http::verb::get:
@@ -41,7 +41,6 @@ class HeadReader final : public http::basic_parser<true> {
       default:
         head_->method = Method::kOther;
     }
-    head_->method_text = ToStd(method_text);
     head_->target = ToStd(target);
     head_->http10 = version == 10;
   }

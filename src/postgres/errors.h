@@ -36,7 +36,7 @@ inline constexpr std::string_view kCancelledByUser = "canceling statement due to
 
 Status SessionsHoldTooMuch();
 
-// The SQLSTATE of an error; its message tells apart what one code of ours stands for.
+// The SQLSTATE of an error, from its Reason or else its code.
 std::string_view SqlStateOf(const Status& status);
 
 struct ErrorFields {

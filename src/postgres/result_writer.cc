@@ -69,9 +69,10 @@ size_t BytesOf(const std::vector<query::ResultColumn>& columns) {
   return bytes;
 }
 
-// The engine drops a request unanswered when it ends. It takes no ROLLBACK then.
+// The engine drops a request unanswered when it ends. It takes no ROLLBACK then. A request
+// without an outlet has not reached the engine.
 ResultWriter::~ResultWriter() {
-  if (options_.keeper.use_count() == 1) options_.keeper->id.clear();
+  if (outlet_ != nullptr && options_.keeper.use_count() == 1) options_.keeper->id.clear();
 }
 
 void ResultWriter::Start(Pace pace, StopToken* stop) {

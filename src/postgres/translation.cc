@@ -218,9 +218,24 @@ class Translation final : public sql::TreeWalk {
            {});
   }
 
-  // Functions that give rows in a select list go in step, as long as the longest.
+  // Functions that give rows in a select list go in step, as long as the longest. The engine does
+  // that for unnest and generate_series. If the list has one that it lacks, they all become a join
+  // with a table of positions.
   void LeaveSelect(sql::Select* select) override {
     if (!calls_for_rows_) return;
+    bool joins = false, sees_rows = false;
+    EachExpr look([&](ExprPtr* e) {
+      const Expr& node = **e;
+      joins = joins || IsCall(node, kSubscriptFunctions);
+      sees_rows =
+          sees_rows || node.over != nullptr || (node.kind == ExprKind::kStar && node.path.empty());
+    });
+    for (sql::SelectItem& item : select->items) look.Walk(&item.expr);
+    if (!joins) return;
+    if (sees_rows) {
+      error_ = NotImplemented("generate_subscripts cannot stand beside * or a window function");
+      return;
+    }
     std::vector<ExprPtr> arrays;
     EachExpr each([&](ExprPtr* e) {
       Expr& call = **e;
@@ -240,6 +255,7 @@ class Translation final : public sql::TreeWalk {
     Derive(select->from.back().get(), "kdb_step", "SELECT kdb_step FROM " + Steps(arrays.size()),
            arrays);
   }
+  static constexpr std::string_view kSubscriptFunctions = "generate_subscripts _pg_expandarray";
   static constexpr std::string_view kRowFunctions =
       "unnest generate_subscripts generate_series _pg_expandarray";
 
@@ -383,7 +399,7 @@ class Translation final : public sql::TreeWalk {
       *e = Literal(Datum::Int(TypeKind::kInt, settings_.process()));
     } else if (IsCall(call, "current_setting")) {
       TranslateSetting(e);
-    } else if (IsCall(call, kRowFunctions)) {
+    } else if (IsCall(call, kSubscriptFunctions)) {
       calls_for_rows_ = true;
     } else if (IsCall(call, sql::kFieldCall)) {
       // Those of _pg_expandarray, which gives an array here.

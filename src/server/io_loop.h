@@ -60,7 +60,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   [[nodiscard]] int index() const override { return index_; }
   void Post(std::function<void()> f) override;
   void PostLater(std::function<void()> f) override;
-  void PostAfter(int64_t millis, std::function<void()> f) override;
+  void PostAfter(int64_t millis, std::function<void()> f) override;  // the loop's thread only
   // The channel has something to deliver on this loop.
   bool PostReply(std::shared_ptr<ReplyChannel> channel);  // false: the loop has stopped
   [[nodiscard]] bool InThread() const { return std::this_thread::get_id() == thread_id_; }
@@ -141,7 +141,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   [[nodiscard]] int MillisToWait() const;
   // Of the next deadline or delayed call.
   [[nodiscard]] int64_t NextTime() const;
-  void Wake();  // the caller holds mutex_
+  void Wake();
   void Drain();
   void RunLater();
   void RunDelayed(int64_t now);

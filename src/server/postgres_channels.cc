@@ -81,9 +81,9 @@ void PostgresChannels::Unlisten(const std::string& channel) {
 void PostgresChannels::Offer(const std::string& channel,
                              std::shared_ptr<const std::string> message) {
   if (!names_.contains(channel) || !end_reason_.empty()) return;
-  if (queue_.bytes() > kMostUnreadBytes)
+  if (out().bytes() > kMostUnreadBytes + (holds_back_ ? 0 : result_bytes_))
     return Close(0, "the client does not read its notifications");
-  queue_.AppendShared(std::move(message));
+  out().AppendShared(std::move(message));
   loop_->FlushSoon(stream_);
 }
 
@@ -120,12 +120,12 @@ void PostgresChannels::SendShared(std::string head, std::shared_ptr<const std::s
   AppendBigEndian32(&front, static_cast<uint32_t>(8 + query->size() + head.size() +
                                                   (body ? body->size() : 0) + tail.size()));
   AppendBigEndian32(&front, 0);
-  queue_.Append(front);
-  queue_.AppendShared(query);
-  queue_.AppendOwned(std::move(head));
+  out().Append(front);
+  out().AppendShared(query);
+  out().AppendOwned(std::move(head));
   if (body) queue_.AppendShared(std::move(body));
-  queue_.Append(tail);
-  queue_.ChargeTo(loop_->context()->deps.send_memory);
+  out().Append(tail);
+  out().ChargeTo(loop_->context()->deps.send_memory);
 }
 
 void PostgresChannels::Close(int /*code*/, std::string_view reason) {
@@ -138,7 +138,18 @@ void PostgresChannels::NotifyWhenDrained() {
   loop_->FlushSoon(stream_);
 }
 
+void PostgresChannels::OnResultEnd() {
+  holds_back_ = false;
+  result_bytes_ = queue_.bytes();
+  const bool charged = held_.charged();
+  queue_.AppendQueue(std::exchange(held_, {}));
+  if (charged) queue_.ChargeTo(loop_->context()->deps.send_memory);
+  NotifyWhenDrained();
+}
+
 void PostgresChannels::OnDrained(bool was_blocked) {
+  if (holds_back_) return;
+  result_bytes_ = 0;
   if ((std::exchange(drain_wanted_, false) || was_blocked) && live_ != nullptr) live_->OnDrained();
 }
 

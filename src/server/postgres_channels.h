@@ -35,6 +35,10 @@ class PostgresChannels final : private live::Outbox {
 
   // Queues the message of a NOTIFY, if the session listens to its channel.
   void Offer(const std::string& channel, std::shared_ptr<const std::string> message);
+  // A streamed result may be queued in pieces that end within a message. So notifications wait from
+  // its beginning to its end.
+  void OnResultBegin() { holds_back_ = true; }
+  void OnResultEnd();
   // The socket has taken all that was queued.
   void OnDrained(bool was_blocked);
   // Why the connection has to end; empty: it need not.
@@ -53,9 +57,10 @@ class PostgresChannels final : private live::Outbox {
     SendShared(std::move(head), std::move(body), std::move(tail));
   }
   void Close(int code, std::string_view reason) override;
-  [[nodiscard]] size_t queued_bytes() const override { return queue_.bytes(); }
+  [[nodiscard]] size_t queued_bytes() const override { return queue_.bytes() + held_.bytes(); }
   void NotifyWhenDrained() override;
 
+  net::OutputQueue& out() { return holds_back_ ? held_ : queue_; }
   void Follow(const std::string& query, MemoryShare memory);
 
   struct Followed {
@@ -76,6 +81,9 @@ class PostgresChannels final : private live::Outbox {
   std::string asked_;  // the id whose acknowledgement has not come
   std::optional<Status> outcome_;
   std::unique_ptr<live::Session> live_;
+  net::OutputQueue held_;    // while holds_back_
+  size_t result_bytes_ = 0;  // of a result that has ended; the socket may not have taken them yet
+  bool holds_back_ = false;
   bool drain_wanted_ = false;
   std::string end_reason_;
 };

@@ -272,13 +272,16 @@ void PostgresConnection::OnFinished() {
   if (loop_->driver != this) Drive({});
 }
 
-void PostgresConnection::OnStreamBegin(const Response&) {}
+void PostgresConnection::OnStreamBegin(const Response&) {
+  if (channels_ != nullptr) channels_->OnResultBegin();
+}
 
 void PostgresConnection::OnStreamChunks(std::vector<std::string> chunks, bool end, bool broken) {
   if (closed() || channel_ == nullptr) return;
   if (broken) return Close();
   const Hold alive(this);
   for (std::string& chunk : chunks) queue_.AppendOwned(std::move(chunk));
+  if (end && channels_ != nullptr) channels_->OnResultEnd();
   channel_->SetUnsent(queue_.bytes());
   if (!Flush() || !end) return;
   channel_->Detach();

@@ -25,7 +25,7 @@ class Telemetry {
  public:
   // `clock` and `log` outlive it.
   Telemetry(const OtlpSection& options, const Clock* clock, Logger* log);
-  // Sends what is left, and gives up after 2.5 seconds at most.
+  // Sends what is left, and gives up after a few seconds.
   ~Telemetry();
   Telemetry(const Telemetry&) = delete;
   Telemetry& operator=(const Telemetry&) = delete;

@@ -110,6 +110,20 @@ class TestLogins(PgTest):
                 wire.cancel()
                 answers.add(wire.ask())
 
+    def test_a_client_that_leaves_while_it_waits_for_the_rate_is_rolled_back(self):
+        with PgServer("[rate_limit]\nmax_queries_per_sec = 5\n") as server:
+            root = server.login()
+            root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user; CREATE USER watcher WITH PASSWORD '%s' ROLE dba" % (PASSWORD, PASSWORD))
+            wire, watcher = Wire(server, "ann"), server.pg("watcher")
+            self.addCleanup(watcher.close)
+            wire.send(message("Q", "BEGIN"), *[message("Q", "SELECT 1")] * 100)
+            for _ in range(12):  # more than the burst
+                wire.ask()
+            count = lambda: watcher.execute("SELECT count(*) FROM system.transactions").fetchone()[0]
+            self.assertEqual(count(), 1)
+            wire.close()
+            wait_for(lambda: count() == 0)
+
     def test_the_server_ends_with_sessions_at_work(self):
         with PgServer() as server:
             idle, busy = Wire(server), Wire(server)
@@ -338,6 +352,12 @@ class TestMessages(PgTest):
                 self.assertEqual(self.rows("SELECT id FROM t WHERE id = ANY (" + mark + ")", [keys]), [(k,) for k in keys if k < 4])
         self.assertEqual(self.rows("SELECT * FROM unnest(%s::int[], %s::text[]) ORDER BY 1", [[1, 2], ["a"]]), [(1, "a"), (2, None)])
         self.assertEqual(self.rows("SELECT unnest('{b,a}'::text[]) AS x ORDER BY x"), [("a",), ("b",)])
+        # Functions that give rows come after *, windows and aggregates.
+        two = "FROM (VALUES (1), (2)) t(id) ORDER BY 1, 2"
+        self.assertEqual(self.rows("SELECT *, unnest(ARRAY[7, 8]) " + two), [(1, 7), (1, 8), (2, 7), (2, 8)])
+        self.assertEqual(self.rows("SELECT row_number() OVER (ORDER BY id), generate_series(1, 2) " + two), [(1, 1), (1, 2), (2, 1), (2, 2)])
+        self.assertEqual(self.rows("SELECT count(*), generate_series(1, 2) " + two), [(2, 1), (2, 2)])
+        self.assertEqual(self.state("SELECT *, generate_subscripts(ARRAY[7, 8], 1) " + two), "0A000")
 
 
 VALUES = {
@@ -467,6 +487,17 @@ class TestNotifications(PgTest):
         ann.execute("BEGIN; NOTIFY news, 'first'; SAVEPOINT a; NOTIFY news, 'taken back'; ROLLBACK TO a; COMMIT")
         ann.execute("SELECT pg_notify('news', %s)", ["second"])
         self.assertEqual(self.heard(listener, 2), [("news", "first"), ("news", "second")])
+
+    def test_a_notification_waits_for_the_end_of_a_long_result(self):
+        listener = Wire(self.server, "ann")
+        self.addCleanup(listener.close)
+        listener.ask(message("Q", "LISTEN news"))
+        listener.send(message("Q", "SELECT repeat('x', 4000000), repeat('y', 4000000), repeat('z', 4000000), repeat('w', 4000000)"))
+        self.assertEqual(listener.read()[0], "T")
+        self.session("ann").execute("NOTIFY news, 'HELLO'")  # the row is stuck in the socket
+        messages = [listener.read() for _ in range(4)]
+        self.assertEqual(sorted(kind for kind, _ in messages), ["A", "C", "D", "Z"])
+        self.assertEqual([kind for kind, body in messages if b"HELLO" in body], ["A"])
 
     def test_a_query_is_a_channel(self):
         self.db.execute("CREATE USER TABLE tasks (id INT PRIMARY KEY, done BOOL)")
