@@ -131,7 +131,7 @@ Result<std::string> EncodeMembers(const std::vector<Member>& members) {
   for (const Member& member : members) {
     const int code = raft_configuration_add(&configuration, member.id, member.address.c_str(),
                                             member.votes ? RAFT_VOTER : RAFT_STANDBY);
-    if (code != 0) out = Refused(code);
+    if (code != 0) out = Status(ErrorCode::kInvalidInput, std::string(Refused(code).message()));
   }
   if (out.ok()) out = Encode(configuration);
   raft_configuration_close(&configuration);

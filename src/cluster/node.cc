@@ -129,10 +129,10 @@ void Node::Work(int64_t now) {
   for (const Arrival& arrival : arrived) {
     if (!Handle(arrival, now)) return;
   }
-  if (replica_->due() <= now && !Survives(replica_->OnTime(now))) return;
+  if (replica_->due() <= now && !KeepRunningAfter(replica_->OnTime(now))) return;
   if (announce_at_ <= now) {
     announce_at_ = kNever;
-    if (committed_ == replica_->last() && !Survives(replica_->SendHeartbeats(now))) return;
+    if (committed_ == replica_->last() && !KeepRunningAfter(replica_->SendHeartbeats(now))) return;
   }
   Tend(now);
   Compact(now);
@@ -142,9 +142,9 @@ void Node::Work(int64_t now) {
 
 bool Node::Handle(const Arrival& arrival, int64_t now) {
   const uint64_t from = arrival.envelope.from;
-  answers_ = arrival.reply ? from : 0;
+  answering_ = arrival.reply ? from : 0;
   const uint64_t committed = committed_, match = replica_->match(from);
-  const bool kept = Survives(replica_->Receive(from, arrival.envelope.messages, now));
+  const bool kept = KeepRunningAfter(replica_->Receive(from, arrival.envelope.messages, now));
   if (PeerLink* const link = links_.Find(from); link != nullptr) {
     link->SetTrailing(IsTrailing(match, replica_->match(from), committed));
   }
@@ -159,20 +159,20 @@ bool Node::Handle(const Arrival& arrival, int64_t now) {
       contact.progress.Update(arrival.envelope.reached, due, now);
     }
   }
-  if (std::exchange(answers_, 0) != 0) {
+  if (std::exchange(answering_, 0) != 0) {
     Publish();
     arrival.reply(Wrap(from, std::exchange(answer_, {})));
   }
   return kept;
 }
 
-bool Node::Survives(const Status& status) {
+bool Node::KeepRunningAfter(const Status& status) {
   switch (status.code()) {
     case ErrorCode::kOk:
     case ErrorCode::kRetry:
       return true;
     case ErrorCode::kInvalidInput:
-      logger_->Warn("cluster", "{}", status.message());
+      logger_->Repeated(LogLevel::kWarn, "cluster", "{}", status.message());
       return true;
     default:
       break;
@@ -209,7 +209,8 @@ void Node::Tend(int64_t now) {
                    options_.cluster_id, options_.data_path);
     return SetDuty(Duty::kEnd);
   }
-  if (left_behind_ && duty_ != Duty::kCopy) return SetDuty(Duty::kCopy);
+  if (duty_ == Duty::kCopy) return;  // the copy replaces this node
+  if (left_behind_) return SetDuty(Duty::kCopy);
   if (replica_->role() != Consensus::Role::kLeader) {
     if (duty_ == Duty::kLead) SetDuty(Duty::kFollow);
     TendReaders();
@@ -226,7 +227,7 @@ void Node::Tend(int64_t now) {
   if (hands_over_) return;
   if (barrier_term_ != term) {
     const Result<uint64_t> barrier = replica_->Propose(EntryKind::kBarrier, {}, now);
-    if (barrier.code() == ErrorCode::kUnavailable || !Survives(barrier.status())) return;
+    if (barrier.code() == ErrorCode::kUnavailable || !KeepRunningAfter(barrier.status())) return;
     barrier_ = *barrier;
     barrier_term_ = term;
   }
@@ -327,7 +328,7 @@ void Node::OnTraits(uint64_t id, std::string_view traits) {
 
 void Node::Send(uint64_t to, std::string message) {
   if (replica_ == nullptr) return;  // the replica is starting, and will send it again
-  if (to == answers_) {
+  if (to == answering_) {
     answer_.push_back(std::move(message));
   } else if (PeerLink* const link = LinkTo(to); link != nullptr) {
     link->Send(std::move(message));
@@ -376,6 +377,9 @@ Status Node::Enqueue(std::string_view body, Reply reply) {
   if (sender.id == options_.id) return {ErrorCode::kInvalidInput, "no messages of another node"};
   const std::lock_guard lock(inbox_mutex_);
   KDB_RETURN_IF_ERROR(contacts_.CheckIdentity(sender, Now()));
+  // The others send again and again while the disk of the log hangs.
+  constexpr size_t kMostArrivals = 256;
+  if (arrived_.size() >= kMostArrivals) return {ErrorCode::kUnavailable, "this node is behind"};
   if (may_lead_ && !contacts_.IsMember(sender)) joining_[sender.id] = sender.address;
   Contacts::Contact& contact = contacts_[sender.id];
   contact.address = sender.address;

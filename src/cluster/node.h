@@ -200,13 +200,21 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   std::vector<Replica> Replicas(int64_t now);
   // On the leader: adds nodes that asked to join, and chooses the voters (placement.h).
   void TendMembers(int64_t now);
+  // Proposes the change. An error of the log ends the node.
+  Status ChangeMembers(const std::vector<Member>& members, int64_t now);
+  [[nodiscard]] bool Leads() const {
+    return duty_ == Duty::kLead && replica_->role() == Consensus::Role::kLeader;
+  }
+  // Whether the entry that this node proposed as `index` in `term` is committed. Another leader may
+  // have put its own entry there.
+  [[nodiscard]] bool IsCommitted(uint64_t index, uint64_t term) const;
   // Ends the live queries of a node that hears nothing of a leader any more.
   void TendReaders();
   // A node that the cluster does not know tells the others where it is.
   void AskToJoin(int64_t now);
   void SetDuty(Duty duty);
   // Logs an error of the replica. False: it is fatal, and the node leaves the cluster.
-  bool Survives(const Status& status);
+  bool KeepRunningAfter(const Status& status);
   // The body of a request to node `to`, or of an answer to it.
   std::string Wrap(uint64_t to, std::vector<std::string> messages);
   PeerLink* LinkTo(uint64_t id);
@@ -251,11 +259,11 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   CatchUp catch_up_;
   Duty duty_ = Duty::kFollow;
   uint64_t epoch_ = 1;         // rises with every new duty
-  uint64_t served_ = 0;        // that of the server at work
+  uint64_t served_ = 0;        // the epoch for which the running server was opened
   uint64_t leads_in_ = 0;      // the term of Duty::kLead
   uint64_t barrier_ = 0;       // the entry with which that term began
   uint64_t barrier_term_ = 0;  // the term of `barrier_`
-  uint64_t answers_ = 0;       // whose request is being answered, with `answer_`
+  uint64_t answering_ = 0;     // whose request is being answered, with `answer_`
   std::vector<std::string> answer_;
   int64_t asks_again_ = 0;  // when it asks to join once more
   int64_t leads_since_ = 0;

@@ -23,9 +23,10 @@ constexpr uint64_t kUnsyncedBytes = 64 << 20;
 void Node::Compact(int64_t now) {
   const uint64_t old = log_->Behind(kUnsyncedBytes);
   wants_sync_ = old > durable_ && (duty_ == Duty::kLead || old <= applied_);
-  if (now < holds_log_until_) return;
-  const uint64_t last = replica_->last();
   const uint64_t begins = log_->state().base.index;
+  // A node that copies again and again must not fill this one's disk.
+  if (now < holds_log_until_ && log_->Behind(kMostBytes) <= begins) return;
+  const uint64_t last = replica_->last();
   const uint64_t too_long = log_->Behind(kKeptBytes);
   const uint64_t wanted = std::max(too_long, last > kKeptEntries ? last - kKeptEntries : 0);
   if (too_long <= begins && wanted < begins + kEntriesPerCut) return;
@@ -89,7 +90,7 @@ Status Node::CutLog(uint64_t cut, int64_t now) {
   if (cut <= log_->state().base.index) return {};
   KDB_ASSIGN_OR_RETURN(const LogBase base, replica_->BaseAt(cut));
   const Status done = replica_->OnBase(base, now);
-  (void)Survives(done);
+  (void)KeepRunningAfter(done);
   return done;
 }
 

@@ -55,13 +55,15 @@ void Node::TendMembers(int64_t now) {
   {
     const std::lock_guard lock(inbox_mutex_);
     for (const auto& [id, address] : std::exchange(joining_, {})) {
+      // Two nodes with one address may have asked since the last turn. The second is refused when
+      // it asks again.
+      const auto there = std::ranges::find(members, address, &Member::address);
+      if (there != members.end()) continue;
       const auto known = std::ranges::find(members, id, &Member::id);
       if (known == members.end()) {
         members.push_back({id, address, false});
-      } else if (known->address != address) {
-        known->address = address;
       } else {
-        continue;
+        known->address = address;
       }
       changed = true;
     }
@@ -76,11 +78,15 @@ void Node::TendMembers(int64_t now) {
   if (!changed && id == 0) return;
   const auto placed = std::ranges::find(members, id, &Member::id);
   if (id != 0) placed->votes = !placed->votes;
-  const Status status = replica_->ChangeMembers(members, now);
-  if (status.ok() && id != 0) {
+  if (ChangeMembers(members, now).ok() && id != 0) {
     logger_->Info("cluster", "node {} {}", id, placed->votes ? "votes" : "is a standby");
   }
-  if (status.code() != ErrorCode::kUnavailable) (void)Survives(status);
+}
+
+Status Node::ChangeMembers(const std::vector<Member>& members, int64_t now) {
+  Status status = replica_->ChangeMembers(members, now);
+  if (status.code() != ErrorCode::kUnavailable) (void)KeepRunningAfter(status);
+  return status;
 }
 
 void Node::AskToJoin(int64_t now) {
@@ -149,7 +155,7 @@ Status Node::Transfer(uint64_t to) {
 Status Node::HandOver(uint64_t to, size_t own_requests) {
   std::unique_lock lock(mutex_);
   if (to == options_.id) return {};
-  if (duty_ != Duty::kLead || replica_->role() != Consensus::Role::kLeader) return NotLeader();
+  if (!Leads()) return NotLeader();
   if (hands_over_) return {ErrorCode::kUnavailable, "the lead is being handed over already"};
   if (to == 0) to = Successor();
   const std::vector<Member> members = replica_->members();
@@ -181,7 +187,7 @@ Status Node::HandOver(uint64_t to, size_t own_requests) {
 
 Status Node::Remove(uint64_t id) {
   std::unique_lock lock(mutex_);
-  if (duty_ != Duty::kLead || replica_->role() != Consensus::Role::kLeader) return NotLeader();
+  if (!Leads()) return NotLeader();
   std::vector<Member> members = replica_->members();
   if (std::erase_if(members, [id](const Member& m) { return m.id == id; }) == 0) {
     return NoMember(id);
@@ -196,19 +202,19 @@ Status Node::Remove(uint64_t id) {
     contacts_.Forget(id);
     joining_.erase(id);
   }
-  KDB_RETURN_IF_ERROR(replica_->ChangeMembers(members, Now()));
-  const uint64_t index = replica_->last();
+  KDB_RETURN_IF_ERROR(ChangeMembers(members, Now()));
+  const uint64_t index = replica_->last(), term = replica_->term();
   links_.Close(id);
   changed_.wait_for(lock, std::chrono::milliseconds(Contacts::kGoneMillis),
                     [&] { return committed_ >= index || duty_ != Duty::kLead; });
-  return committed_ >= index
+  return IsCommitted(index, term)
              ? Status()
              : Status(ErrorCode::kOutcomeUnknown, "the other nodes have not agreed to it yet");
 }
 
 Status Node::Drain(uint64_t id) {
   std::unique_lock lock(mutex_);
-  if (duty_ != Duty::kLead || replica_->role() != Consensus::Role::kLeader) return NotLeader();
+  if (!Leads()) return NotLeader();
   if (id == options_.id) return InvalidOperation("that node leads: say CLUSTER STEPDOWN first");
   const std::vector<Replica> replicas = Replicas(Now());
   if (std::ranges::find(replicas, id, &Replica::id) == replicas.end()) return NoMember(id);

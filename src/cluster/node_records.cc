@@ -78,6 +78,13 @@ Status Node::AgreeOnFiles(std::string entry) {
   return Commit(std::move(entry), &lock);
 }
 
+bool Node::IsCommitted(uint64_t index, uint64_t term) const {
+  if (committed_ < index) return false;
+  if (replica_->term() == term) return true;  // the usual case needs no copy of the entry
+  const Result<LogEntry> entry = replica_->Read(index);
+  return entry.ok() && entry->term == term;
+}
+
 Status Node::Commit(std::string data, std::unique_lock<std::mutex>* lock) {
   if (!Serves(Duty::kLead) || replica_->term() != leads_in_) {
     return {ErrorCode::kUnavailable, "another node of the cluster leads; retry"};
@@ -85,17 +92,13 @@ Status Node::Commit(std::string data, std::unique_lock<std::mutex>* lock) {
   const uint64_t term = leads_in_;
   const Result<uint64_t> index = replica_->Propose(EntryKind::kRecord, std::move(data), Now());
   if (index.code() == ErrorCode::kUnavailable) return index.status();
-  if (!Survives(index.status())) {
+  if (!KeepRunningAfter(index.status())) {
     return {ErrorCode::kOutcomeUnknown, "the log of the cluster failed on this node"};
   }
   changed_.wait(*lock, [&] {
     return committed_ >= *index || !Serves(Duty::kLead) || replica_->term() != term;
   });
-  // The usual case needs no copy of the entry.
-  if (committed_ >= *index && replica_->term() == term) return {};
-  const Result<LogEntry> entry =
-      committed_ >= *index ? replica_->Read(*index) : Result<LogEntry>(NotFound("not committed"));
-  if (entry.ok() && entry->term == term) return {};
+  if (IsCommitted(*index, term)) return {};
   return {ErrorCode::kOutcomeUnknown,
           "this node lost the lead of the cluster: the write may have been done"};
 }
@@ -126,7 +129,7 @@ Result<std::string> Node::Next(uint64_t* position) {
         return ApplyFileEntry(entry->data, options_.data_path);
       }();
       lock.lock();
-      if (!Survives(applied)) return applied;
+      if (!KeepRunningAfter(applied)) return applied;
       ++*position;
       continue;
     }

@@ -1,11 +1,13 @@
 """Three nodes, any of which takes requests, while others are killed, lose their disk or were away."""
+import hmac
 import shutil
+import socket
 import threading
 import time
 import unittest
 
 from clusters import Cluster, until
-from kalamdb import PASSWORD, Live, SqlError
+from kalamdb import PASSWORD, Live, SqlError, free_port
 
 
 class Writer:
@@ -127,6 +129,19 @@ class TestCluster(unittest.TestCase):
         leader.kill()
         self.assertEqual(len(self.keys(cluster)), 1000)
         self.assertIsNotNone(other.login().sql("INSERT INTO c.t VALUES (1000, 'after')"))
+
+    def test_of_two_nodes_with_one_address_one_joins(self):
+        cluster = self.enterContext(Cluster(1))
+        leader = cluster.leader()
+        key = hmac.new(b"a-secret-of-the-tests-that-is-long-enough", b"kalamdb cluster tests", "sha256").hexdigest()
+        for pair in range(5):
+            address = "http://127.0.0.1:%d" % free_port()
+            sockets = [self.enterContext(socket.create_connection((leader.host, leader.port))) for _ in range(2)]
+            for i, connection in enumerate(sockets):
+                body = "%d %s" % (2 + 2 * pair + i, address)
+                connection.sendall(("POST /v1/api/cluster/join HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s"
+                                    % (key, len(body), body)).encode())
+            until(lambda: len(cluster.members()) == 2 + pair, "one of them is a member")
 
     def test_votes_spread_over_zones_and_a_standby_replaces_a_lost_voter(self):
         cluster = self.enterContext(Cluster(5, settings=['zone = "%s"' % zone for zone in "aabcc"]))
