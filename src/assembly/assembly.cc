@@ -4,6 +4,7 @@
 #include "assembly/parts.h"
 #include "assembly/version.h"
 #include "base/process_memory.h"
+#include "cold/backup.h"
 #include "routes/routers.h"
 #include "system/dba_stats.h"
 #include "system/memory_report.h"
@@ -90,6 +91,11 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
   serving = http.get();
   serving.notify_all();
   if (reclaimer != nullptr) reclaimer->Start();
+  if (restored) {
+    // If this fails, the next start only records the restore once more.
+    const Status finished = cold::FinishRestore(config.storage.data_path);
+    if (!finished.ok()) log->Warn("storage", "{}", finished.message());
+  }
   if (!follows) jobs->Start(restored);
   return {};
 }

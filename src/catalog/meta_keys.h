@@ -33,7 +33,7 @@
 //                                          -> nothing: a dropped FILE column still holds files
 //   'W' position in a cluster's log, 8 bytes big-endian
 //                                          -> an order to reclaim space (cluster/reclaim_order.h)
-//   'C' counter name                       -> 8 bytes little-endian
+//   'C' counter name                       -> 8 bytes little-endian; "tickets": cluster/ticket.h
 //   'R' table id, 4 bytes big-endian       -> saved row count (shard/row_counts.h)
 //
 // Counters: "table_id" the highest table id ever used, "snowflake" the high-water mark of

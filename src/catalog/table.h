@@ -75,7 +75,7 @@ struct IndexInfo {
   // The PRIMARY KEY of a table whose rows have an id of their own (kRowIdColumn). Unique, and no
   // column is NULL.
   bool primary = false;
-  // kVector: it has one column, and no more of the above than a name.
+  // A kVector index has a name and one column; the other fields above do not apply.
   IndexMethod method = IndexMethod::kOrdered;
   VectorMetric metric = VectorMetric::kCosine;
   // kText: the postings of neighbouring rows share an entry (postings.h).

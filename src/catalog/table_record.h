@@ -22,7 +22,7 @@
 //             32 (10:) postings in blocks, 64 (11:) entries in the family kPostings, 128 (12:)
 //             numbered rows;
 //             varint number of columns, varint column ids, 0 for an expression; 6:
-//             varint when it was built, ms; if flagged the text of each expression and that of the
+//             varint 0 (unused); if flagged the text of each expression and that of the
 //             condition
 //   varint    4: the number of checks, and for each: text name, text condition; 6: text named type,
 //             text column

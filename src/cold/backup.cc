@@ -446,8 +446,14 @@ Result<bool> AdoptRestored(const std::string& data_path) {
   KDB_RETURN_IF_ERROR(move(data / "exports", before / "exports"));  // of accounts that may be gone
   fs::remove_all(data / "cache", error);  // of files that had these names elsewhere
   KDB_RETURN_IF_ERROR(SyncFileSystem(data));
+  return true;
+}
+
+Status FinishRestore(const std::string& data_path) {
+  const fs::path staged = fs::path(data_path) / "restore";
+  std::error_code error;
   fs::remove_all(staged, error);
-  return error ? Result<bool>(FileError("delete", staged, error)) : Result<bool>(true);
+  return error ? FileError("delete", staged, error) : SyncFileSystem(data_path);
 }
 
 Result<std::string> KeepData(const std::string& data_path, const std::string& name) {

@@ -47,8 +47,10 @@ Status StageBackup(const std::string& directory, const std::string& data_path, i
 [[nodiscard]] bool IsRestoreStaged(const std::string& data_path);
 // Before the store is opened: puts a staged backup in the place of the data, which goes to
 // before-restore/; an earlier directory of that name gets a number. Returns whether there was one.
-// If the call is interrupted, the next call finishes the work.
+// Until FinishRestore, each further call finishes what is left and returns true.
 Result<bool> AdoptRestored(const std::string& data_path);
+// Call it when the store has recorded the restore, and before any job runs.
+Status FinishRestore(const std::string& data_path);
 // Before the store is opened: keeps the data as it is, for somebody who goes back to an earlier
 // version. Returns the directory's name below `data_path`: `name`, with a number where that is
 // taken.

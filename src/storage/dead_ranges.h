@@ -30,7 +30,7 @@ namespace kalamdb::storage {
 // Describes which writes a snapshot contains.
 struct Moment {
   uint64_t sequence = 0;  // RocksDB's: everything up to it, nothing behind it
-  uint64_t batches = 0;   // that HotStore::Write had written before; perhaps some more
+  uint64_t batches = 0;   // at least the number that HotStore::Write had written before
 };
 
 // What a scan walks and looks for. All else in that family is dead to it.

@@ -98,7 +98,9 @@ Status CheckOrCreateFormat(const std::string& directory, int user_shards,
   const std::string expected = Expected(user_shards);
 
   if (!fs::exists(path, ec) && !ec) {
-    if (fs::exists(fs::path(directory) / "rocksdb", ec)) {
+    // The directory alone may be a mount point.
+    const fs::path store = fs::path(directory) / "rocksdb";
+    if (fs::exists(store / "CURRENT", ec) || !CheckHasCurrent(store).ok()) {
       return InvalidOperation(fmt::format(
           "data directory '{}' holds a store but no FORMAT file: it was not made by this program",
           directory));

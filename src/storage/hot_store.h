@@ -146,7 +146,7 @@ class HotStore {
   // An error of the disk is recovered from here and the write is done again. When that fails too:
   //   kOutcomeUnknown  nobody reads it now; a restart may bring it back, the next recovery will not
   //   kUnavailable     nothing was written: the store has stopped writing after an error
-  // Both end by themselves once the disk takes writes; reads go on.
+  // Both end once the disk takes writes again, unless the store is corrupt. Reads go on.
   Status Write(const WriteBatch& batch, bool sync);
   // Why the store refuses writes. While it accepts them, the result is empty and the call is cheap.
   [[nodiscard]] std::string WriteProblem() const;

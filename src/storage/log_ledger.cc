@@ -61,10 +61,10 @@ struct LogLedger::Log {
   std::atomic<bool> ended{false};
 };
 
-// Tells the writer of an error as "busy", and nobody else: RocksDB takes that for a failure of this
-// one write. The record that failed is cut off, so that no restart finds it, or a part of it.
-// RocksDB syncs ended logs again before it writes a memtable to a file. One that ended whole is
-// synced by then, and for one that failed the memtables have to do.
+// Reports an error as "busy", and only to the write that met it, so RocksDB fails just that write.
+// The failed record is cut off, so that no restart finds any part of it.
+// RocksDB syncs closed logs again before it writes a memtable to a file. That sync is not needed: a
+// log without an error is synced already, and the rows of a failed log are in the memtables.
 class LogLedger::LogFile final : public rocksdb::FSWritableFileOwnerWrapper {
  public:
   LogFile(std::unique_ptr<rocksdb::FSWritableFile> target, std::shared_ptr<Log> log,

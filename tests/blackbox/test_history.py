@@ -6,6 +6,7 @@ import os
 import random
 import re
 import shutil
+import socket
 import tempfile
 import threading
 import unittest
@@ -551,6 +552,19 @@ class Backups(unittest.TestCase):
             while "RESUME_TOO_OLD" not in codes:
                 codes.append(messages.get(timeout=30).get("code"))
             live.close()
+
+    def test_a_restore_outlasts_a_start_that_fails(self):
+        with Server() as server:
+            root = server.login()
+            self.backup(root, server.directory + "/backup")
+            ended(root, job_of(root.sql("RESTORE DATABASE FROM '%s/backup'" % server.directory)))
+            server.stop()
+            with socket.create_server(("127.0.0.1", server.port)), self.assertRaisesRegex(RuntimeError, "the server ended"):
+                server.start()
+            root = server.start().login()
+            # Only a start that knows of the restore takes the backup's own job for finished.
+            wait_for(lambda: root.rows("SELECT status FROM system.jobs WHERE job_type = 'backup'") == [["completed"]], 20)
+            self.assertFalse(os.path.exists(server.directory + "/data/restore"))
 
     def test_a_backup_takes_no_file_from_that_of_another_server(self):
         directory = self.enterContext(tempfile.TemporaryDirectory())

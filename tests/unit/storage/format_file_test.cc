@@ -76,8 +76,13 @@ TEST(FormatFile, NothingChangesUnlessWhatIsThereCouldBeKept) {
 TEST(FormatFile, AStoreWithoutItIsNotOurs) {
   const TempDir dir;
   std::filesystem::create_directory(dir.path() + "/rocksdb");
-  EXPECT_EQ(Check(dir.path(), 8).code(), ErrorCode::kInvalidOperation);
-  EXPECT_FALSE(std::filesystem::exists(dir.path() + "/FORMAT"));
+  for (const char* file : {"/rocksdb/CURRENT", "/rocksdb/000007.sst"}) {
+    std::ofstream(dir.path() + file) << "x";
+    EXPECT_EQ(Check(dir.path(), 8).code(), ErrorCode::kInvalidOperation);
+    EXPECT_FALSE(std::filesystem::exists(dir.path() + "/FORMAT"));
+    std::filesystem::remove(dir.path() + file);
+  }
+  EXPECT_TRUE(Check(dir.path(), 8).ok()) << "the empty directory may be a mount point";
 }
 
 TEST(FormatFile, ADirectoryThatCannotBeMadeIsAStorageError) {
