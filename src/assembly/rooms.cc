@@ -266,6 +266,7 @@ Status Assembly::Impl::OpenRooms() {
   sources.catalog = catalog.get();
   sources.storages = storages.get();
   sources.ids = ids.get();
+  sources.clock = &clock;
   counters = std::make_unique<shard::Counters>(store.get(), executor.get());
   sources.counters = counters.get();
   sources.vectors = vector_files.get();

@@ -68,7 +68,7 @@ std::string DefaultColumnName(const sql::Expr& ast);
 // TEXT.
 DataType OutputType(const sql::Expr& ast, const DataType& type);
 
-// `ns` of an unqualified name: system tables and views live in `system`.
+// What a name in FROM refers to.
 struct TableLookup {
   catalog::TablePtr table;  // one of the two is set
   std::shared_ptr<const VirtualTable> virtual_table;

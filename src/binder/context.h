@@ -37,6 +37,7 @@ struct Sources {
   cold::Storages* storages = nullptr;       // null where nothing is in segments
   VirtualTables* virtual_tables = nullptr;  // system.*, information_schema.*; null in some tests
   IdSource* ids = nullptr;
+  const Clock* clock = nullptr;  // for the policies of live queries; statements bring their time
   // The budget for everything that statements compute and are about to write; null: no bound.
   MemoryBudget* memory = nullptr;
   // Stops runs that have no token of their own; may be null.
@@ -73,8 +74,8 @@ struct RunContext {
   uint64_t max_write_bytes = kMaxWriteBytes;
   // Rows and index entries that the statement may change; 0: any number.
   uint64_t max_writes = 0;
-  // The writer refused to evaluate this statement's expressions (kNeedsPool): decide here, on
-  // `view`, what it would have decided.
+  // The writer cannot evaluate this statement's expressions, policies or cascades (kNeedsPool):
+  // decide here, on `view`, what it would have decided.
   bool decide_outside = false;
   // The writer has sent this statement back before. Its generated keys may already be in use, so
   // this time each key is looked up in `view`.

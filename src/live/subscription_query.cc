@@ -270,6 +270,7 @@ Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row,
   query::RunContext context;
   context.user = guard.user;
   context.role = guard.role;
+  context.now_micros = guard.sources.clock->WallMicros();
   context.view = storage::ReadView(guard.sources.store);
   context.work = work;
   return query::RowGate(guard.sources, *query.table, context).Sees(query::RowAction::kSelect, row);

@@ -49,6 +49,19 @@ class TestSight(unittest.TestCase):
         ann.close()
         bob.close()
 
+    def test_a_membership_that_has_expired_brings_no_rows(self):
+        self.root.sql("CREATE TABLE r.grants (room TEXT PRIMARY KEY, until TIMESTAMP) WITH (TYPE = 'SHARED');"
+                      "CREATE TABLE r.granted (id INT PRIMARY KEY, room TEXT) WITH (TYPE = 'SHARED');"
+                      "CREATE POLICY p ON r.granted USING (room IN (SELECT room FROM r.grants WHERE until > now()));"
+                      "INSERT INTO r.grants VALUES ('over', '2020-01-01'), ('open', '2999-01-01');"
+                      "INSERT INTO r.granted VALUES (1, 'over'), (2, 'open')")
+        live = Live(self.server, self.ann.token)
+        self.addCleanup(live.close)
+        s = live.subscribe("SELECT * FROM r.granted")
+        self.assertEqual([row["id"] for row in s.rows], [2])
+        self.root.sql("INSERT INTO r.granted VALUES (3, 'over'), (4, 'open')")
+        self.assertEqual([row["id"] for _, row in s.changes(1)], [4])
+
     def test_who_was_away_meanwhile_is_told_when_it_resumes(self):
         live = Live(self.server, self.bob.token)
         seen = int(self.root.value("SELECT _seq FROM r.messages WHERE id = 1"))

@@ -77,6 +77,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
     sources_.store = store_.get();
     sources_.catalog = catalog_.get();
     sources_.ids = ids_.get();
+    sources_.clock = &clock_;
     catalog::NamespaceInfo ns;
     ns.name = "app";
     Meta(catalog_->PrepareCreateNamespace(ns).Take());
