@@ -6,6 +6,7 @@
 #include <set>
 
 #include "binder/clone_ast.h"
+#include "binder/expr_binder.h"
 #include "postgres/catalog_words.h"
 #include "postgres/values.h"
 #include "postgres/words.h"
@@ -218,22 +219,28 @@ class Translation final : public sql::TreeWalk {
            {});
   }
 
-  // Functions that give rows in a select list go in step, as long as the longest. The engine does
-  // that for unnest and generate_series. If the list has one that it lacks, they all become a join
-  // with a table of positions.
+  static bool HasWindow(const Expr& e) {
+    const auto has = [](const ExprPtr& part) { return part != nullptr && HasWindow(*part); };
+    return e.over != nullptr || std::ranges::any_of(e.args, has) || has(e.operand) || has(e.else_);
+  }
+
+  // Functions that give rows in a select list go in step, as long as the longest. They become a
+  // join with a table of positions, which streams, and by which the query can group. But a star, a
+  // window or an ungrouped aggregate must not see that table: then the engine expands the rows.
   void LeaveSelect(sql::Select* select) override {
     if (!calls_for_rows_) return;
-    bool joins = false, sees_rows = false;
-    EachExpr look([&](ExprPtr* e) {
-      const Expr& node = **e;
-      joins = joins || IsCall(node, kSubscriptFunctions);
-      sees_rows =
-          sees_rows || node.over != nullptr || (node.kind == ExprKind::kStar && node.path.empty());
+    const bool sees_join = std::ranges::any_of(select->items, [&](const sql::SelectItem& item) {
+      const Expr& e = *item.expr;
+      return (e.kind == ExprKind::kStar && e.path.empty()) ||
+             (select->group_by.empty() && (HasWindow(e) || query::ContainsAggregate(e)));
     });
-    for (sql::SelectItem& item : select->items) look.Walk(&item.expr);
-    if (!joins) return;
-    if (sees_rows) {
-      error_ = NotImplemented("generate_subscripts cannot stand beside * or a window function");
+    if (sees_join) {
+      EachExpr refuse([&](ExprPtr* e) {
+        if (!IsCall(**e, kSubscriptFunctions)) return;
+        error_ =
+            NotImplemented("generate_subscripts cannot stand beside *, a window or an aggregate");
+      });
+      for (sql::SelectItem& item : select->items) refuse.Walk(&item.expr);
       return;
     }
     std::vector<ExprPtr> arrays;
@@ -399,7 +406,7 @@ class Translation final : public sql::TreeWalk {
       *e = Literal(Datum::Int(TypeKind::kInt, settings_.process()));
     } else if (IsCall(call, "current_setting")) {
       TranslateSetting(e);
-    } else if (IsCall(call, kSubscriptFunctions)) {
+    } else if (IsCall(call, kRowFunctions)) {
       calls_for_rows_ = true;
     } else if (IsCall(call, sql::kFieldCall)) {
       // Those of _pg_expandarray, which gives an array here.

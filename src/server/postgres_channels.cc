@@ -123,7 +123,7 @@ void PostgresChannels::SendShared(std::string head, std::shared_ptr<const std::s
   out().Append(front);
   out().AppendShared(query);
   out().AppendOwned(std::move(head));
-  if (body) queue_.AppendShared(std::move(body));
+  if (body) out().AppendShared(std::move(body));
   out().Append(tail);
   out().ChargeTo(loop_->context()->deps.send_memory);
 }

@@ -357,6 +357,8 @@ class TestMessages(PgTest):
         self.assertEqual(self.rows("SELECT *, unnest(ARRAY[7, 8]) " + two), [(1, 7), (1, 8), (2, 7), (2, 8)])
         self.assertEqual(self.rows("SELECT row_number() OVER (ORDER BY id), generate_series(1, 2) " + two), [(1, 1), (1, 2), (2, 1), (2, 2)])
         self.assertEqual(self.rows("SELECT count(*), generate_series(1, 2) " + two), [(2, 1), (2, 2)])
+        self.assertEqual(self.rows("SELECT unnest(ARRAY[id, 1]) AS tag, count(*) " + two.replace("ORDER", "GROUP BY tag ORDER")), [(1, 3), (2, 1)])
+        self.assertEqual(self.rows("SELECT generate_series(1, 1000000000) LIMIT 2"), [(1,), (2,)])
         self.assertEqual(self.state("SELECT *, generate_subscripts(ARRAY[7, 8], 1) " + two), "0A000")
 
 
@@ -498,6 +500,26 @@ class TestNotifications(PgTest):
         messages = [listener.read() for _ in range(4)]
         self.assertEqual(sorted(kind for kind, _ in messages), ["A", "C", "D", "Z"])
         self.assertEqual([kind for kind, body in messages if b"HELLO" in body], ["A"])
+
+    def test_changes_wait_for_the_end_of_a_long_result(self):
+        self.db.execute("CREATE USER TABLE busy (id INT PRIMARY KEY)")
+        listener, ann, over = self.session("ann"), self.session("ann"), threading.Event()
+        listener.execute('LISTEN "SELECT * FROM public.busy"')
+        heard, written = [], []
+        listener.add_notify_handler(lambda note: heard.extend(row["id"] for row in json.loads(note.payload)["rows"]))
+
+        def write():
+            while not over.is_set():
+                written.append(ann.execute("INSERT INTO busy VALUES (%s) RETURNING id", [len(written)]).fetchone()[0])
+        writer = threading.Thread(target=write)
+        writer.start()
+        try:
+            for _ in range(3):
+                self.assertEqual(len(listener.execute("SELECT g, repeat('x', 100) FROM generate_series(1, 50000) g").fetchall()), 50000)
+        finally:
+            over.set()
+            writer.join()
+        wait_for(lambda: listener.execute("SELECT 1") and heard == written, 20)
 
     def test_a_query_is_a_channel(self):
         self.db.execute("CREATE USER TABLE tasks (id INT PRIMARY KEY, done BOOL)")
