@@ -1,6 +1,8 @@
 #include "cold/backup.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <charconv>
 #include <filesystem>
@@ -382,6 +384,17 @@ Status CheckBackup(const std::string& directory) {
 
 Status StageBackup(const std::string& directory, const std::string& data_path, int64_t now_seconds,
                    const StopToken& stop) {
+  // The next start would fail halfway, because a mount point cannot be renamed.
+  for (const std::string_view part : storage::DataEntriesWith(&storage::DataEntry::restored)) {
+    const fs::path path = fs::path(data_path) / part;
+    struct statx about {};
+    if (statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &about) == 0 &&
+        (about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
+      return InvalidOperation(fmt::format(
+          "{} is a mount point, which a restore cannot replace. Restore into a new data directory",
+          path.string()));
+    }
+  }
   KDB_ASSIGN_OR_RETURN(const fs::path from, CheckedCopy(directory, stop));
   const fs::path staged = fs::path(data_path) / "restore";
   std::error_code error;
@@ -438,12 +451,15 @@ Result<bool> AdoptRestored(const std::string& data_path) {
   }
   fs::create_directories(before, error);
   if (error) return FileError("create", before, error);
+  // They belong to accounts that may be gone.
+  if (fs::exists(staged / parts[0], error)) {
+    KDB_RETURN_IF_ERROR(move(data / "exports", before / "exports"));
+  }
   for (const std::string_view part : parts) {
     if (!fs::exists(staged / part, error)) continue;
     KDB_RETURN_IF_ERROR(move(data / part, before / part));
     KDB_RETURN_IF_ERROR(move(staged / part, data / part));
   }
-  KDB_RETURN_IF_ERROR(move(data / "exports", before / "exports"));  // of accounts that may be gone
   fs::remove_all(data / "cache", error);  // of files that had these names elsewhere
   KDB_RETURN_IF_ERROR(SyncFileSystem(data));
   return true;

@@ -566,6 +566,17 @@ class Backups(unittest.TestCase):
             wait_for(lambda: root.rows("SELECT status FROM system.jobs WHERE job_type = 'backup'") == [["completed"]], 20)
             self.assertFalse(os.path.exists(server.directory + "/data/restore"))
 
+    def test_a_store_on_a_mount_point_works_and_refuses_a_restore(self):
+        server = Server()
+        store = server.directory + "/data/rocksdb"
+        os.makedirs(store)
+        server.under = ["unshare", "--mount", "--map-root-user", "sh", "-c", 'mount -t tmpfs tmpfs %s && exec "$0" "$@"' % store]
+        with server:
+            root = server.login()
+            self.backup(root, server.directory + "/backup")
+            done = ended(root, job_of(root.sql("RESTORE DATABASE FROM '%s/backup'" % server.directory)))
+            self.assertIn("is a mount point", done["message"])
+
     def test_a_backup_takes_no_file_from_that_of_another_server(self):
         directory = self.enterContext(tempfile.TemporaryDirectory())
         for text in ("aaaa", "bbbb"):  # the files have the same path and size
