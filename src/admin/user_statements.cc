@@ -223,6 +223,7 @@ Result<std::string> DropUser(const Deps& deps, const Scope& scope, const sql::Dr
     // One that was dropped before can still be erased.
     KDB_ASSIGN_OR_RETURN(const auth::UserPtr gone, deps.users->Find(s.user));
     if (gone != nullptr) {
+      KDB_RETURN_IF_ERROR(CheckActor(deps, scope));
       KDB_RETURN_IF_ERROR(CheckMayChange(scope, *gone));
       dropped = deps.executor->Execute(std::move(with));
     }

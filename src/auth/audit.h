@@ -12,8 +12,8 @@
 namespace kalamdb::auth {
 
 struct AuditEntry {
-  std::string audit_id;  // set by Record
-  int64_t millis = 0;    // set by Record
+  std::string audit_id;  // set by AuditLog
+  int64_t millis = 0;    // set by AuditLog
   std::string actor, action, target;
   std::string details, ip_address, subject_user;  // empty: NULL
 };

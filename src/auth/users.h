@@ -141,7 +141,7 @@ class Users final : public catalog::MetaListener {
   Status Change(std::string_view id, const std::function<Status(User*)>& change,
                 catalog::MetaChange* with = nullptr, User* stored = nullptr);
   // Erases all details of a dropped account except its id, which stays taken, and the time of the
-  // drop.
+  // drop. The hash of an external identity stays too, so that it cannot come back as a new account.
   Status EraseDetails(std::string_view id);
   // Called on the commit thread after a user was dropped, changed role or logged out everywhere:
   // sessions end.

@@ -84,20 +84,26 @@ class RefreshRoute final : public AuthRoute {
 class LogoutRoute final : public AuthRoute {
  public:
   void Handle(Exchange* x) const override {
-    // Ends the refresh token as well, so that a copy of it is useless.
-    std::optional<Response> ignored;
+    // Ends the refresh tokens as well, so that copies are useless. A browser may send two.
     const ServerDeps& deps = x->context->deps;
-    const auth::UserPtr user = deps.authenticator->EndLogin(RefreshToken(*x, &ignored));
+    std::string_view bearer;
+    (void)TokenOfHeader(x->head, &bearer);
+    const auto cookie = FindCookie(x->head.value(net::Header::kCookie), kRefreshCookie);
+    std::vector<auth::UserPtr> users;
+    for (const std::string_view token : {cookie.value_or(""), bearer}) {
+      if (auth::UserPtr user = deps.authenticator->EndLogin(token))
+        users.push_back(std::move(user));
+    }
     const bool secure = SecureCookies(*x);
-    if (user == nullptr) return x->Answer(LogoutAnswer(secure));
+    if (users.empty()) return x->Answer(LogoutAnswer(secure));
     // The answer waits for the disk, so that a crash does not bring the token back. A logout still
     // succeeds when the disk is full or no thread is free; it is then written later.
     const std::shared_ptr<ReplyChannel> channel = x->Defer();
     engine::WorkerPool* const pool =
         deps.known_passwords != nullptr ? deps.known_passwords : deps.passwords;
-    const bool taken = pool->TryRun(user->id, [&deps, channel, user, secure] {
+    const bool taken = pool->TryRun(users[0]->id, [&deps, channel, users, secure] {
       const ChannelReply guard(channel);
-      (void)deps.authenticator->SaveLogins(*user);
+      for (const auth::UserPtr& user : users) (void)deps.authenticator->SaveLogins(*user);
       channel->Complete(LogoutAnswer(secure));
     });
     if (!taken) channel->Complete(LogoutAnswer(secure));

@@ -73,6 +73,9 @@ class TestTokens(unittest.TestCase):
         self.assertIsNone(self.refresh(refresh))
         self.assertTrue(self.refresh(other_device))
         self.assertTrue(self.works(access))
+        _, beside = self.login("leaving")
+        self.server.request("POST", "/v1/api/auth/logout", headers={"Cookie": "kalamdb_refresh=" + refresh, "Authorization": "Bearer " + beside})
+        self.assertIsNone(self.refresh(beside))
 
     def test_logout_everywhere_ends_all_tokens_and_sockets(self):
         self.account("careful")
