@@ -143,6 +143,10 @@ void EventPrinter::PrintReload() const {
 }
 
 void EventPrinter::Print(const LiveEvent& event) {
+  if (event.kind == Kind::kColumns) {
+    columns_ = event.columns;
+    return;
+  }
   if (event.kind == Kind::kAck) {
     columns_ = event.columns;
     ordered_.clear();

@@ -145,7 +145,7 @@ Status LiveConnection::AwaitAuthentication(Deadline deadline) {
     while (reader_.Next(&message)) {
       if (message.opcode == ws::Opcode::kClose) {
         const LiveEvent event = Closed(message);
-        return {ErrorCode::kUnauthorized,
+        return {event.code == "1008" ? ErrorCode::kUnauthorized : ErrorCode::kUnavailable,
                 fmt::format("the server closed the connection: {} {}", event.code, event.message)};
       }
       if (message.opcode != ws::Opcode::kText) continue;
@@ -327,6 +327,11 @@ Status LiveConnection::OnText(std::string_view text, std::optional<LiveEvent>* e
     next.rows = TakeArray(&root, "rows");
     next.old_values = TakeArray(&root, "old_values");
     next.has_more = BoolMember(root, "has_more");
+  } else if (type == "schema_change") {
+    next.kind = LiveEvent::Kind::kColumns;
+    if (const json::array* schema = ArrayMember(root, "schema")) {
+      next.columns = ReadColumns(*schema);
+    }
   } else if (type == "pong") {
     next.kind = LiveEvent::Kind::kPong;
   } else if (type == "error") {

@@ -25,6 +25,7 @@ struct LiveEvent {
     kInsert,
     kUpdate,
     kDelete,
+    kColumns,  // the table was altered: the rows that follow have `columns`
     kError,    // about a subscription: code and message
     kClosed,   // by the server: code and message of its Close frame, or of the broken connection
     kTimeout,  // the deadline of Next() passed
@@ -41,7 +42,7 @@ struct LiveEvent {
   std::string batch_status;  // loading, loading_batch, ready
   int64_t last_seq = 0;      // where to resume after this batch; 0: the server names no place
   int64_t total_rows = 0;
-  std::vector<ReplyColumn> columns;  // of kAck
+  std::vector<ReplyColumn> columns;  // of kAck and kColumns
   bool replaces = false;  // of kAck: the rows that follow take the place of all earlier ones
   std::string code;
   std::string message;
@@ -78,7 +79,7 @@ class LiveConnection {
   Status Unsubscribe(std::string_view id);
   // Asks for a kPong, which arrives after everything that the server has sent so far.
   Status Ping();
-  // The next thing that happens. An error only when the server speaks another protocol.
+  // The next thing that happens. Errors: the server speaks another protocol, or a write fails.
   Result<LiveEvent> Next(Deadline deadline, int interrupt_fd = -1);
   // Tries for up to kGoodbye to send a Close frame. Does not wait for the server's answer.
   void Close();

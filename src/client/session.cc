@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 
 #include "base/json_text.h"
 #include "base/sql_scanner.h"
@@ -54,11 +55,20 @@ bool OnlyReads(std::string_view statement) {
   return with;
 }
 
-// `words` in lower case, as whole words.
-bool BeginsWith(std::string_view statement, std::string_view words) {
-  const std::string lower = AsciiLower(statement.substr(0, words.size() + 1));
-  return lower == words ||
-         (lower.starts_with(words) && std::isspace(static_cast<unsigned char>(lower.back())) != 0);
+// The first three words outside comments, in lower case. Those that are missing are empty.
+std::array<std::string, 3> LeadingWords(std::string_view statement) {
+  std::array<std::string, 3> words;
+  SqlScanner scanner(statement);
+  for (size_t found = 0; found < words.size() && !scanner.AtEnd();) {
+    const SqlToken token = scanner.Next();
+    if (token.kind == SqlTokenKind::kWord) words[found++] = AsciiLower(token.In(statement));
+  }
+  return words;
+}
+
+// A server that is busy or has no leader has not judged the credentials.
+ErrorCode CodeOfFailedLogin(int http_status) {
+  return http_status >= 500 ? ErrorCode::kUnavailable : ErrorCode::kUnauthorized;
 }
 
 }  // namespace
@@ -71,9 +81,10 @@ bool IsReadOnlyText(std::string_view sql) {
 TransactionEnd TransactionEndIn(std::string_view sql) {
   TransactionEnd end = TransactionEnd::kNone;
   for (const std::string& statement : SplitStatements(sql)) {
-    if (BeginsWith(statement, "commit") || BeginsWith(statement, "end")) {
+    const auto words = LeadingWords(statement);
+    if (words[0] == "commit" || words[0] == "end") {
       end = TransactionEnd::kCommit;
-    } else if (BeginsWith(statement, "rollback") && !BeginsWith(statement, "rollback to")) {
+    } else if (words[0] == "rollback" && words[1] != "to" && words[2] != "to") {
       end = TransactionEnd::kRollback;
     }
   }
@@ -82,9 +93,8 @@ TransactionEnd TransactionEndIn(std::string_view sql) {
 
 bool OpensTransaction(std::string_view sql) {
   const std::vector<std::string> statements = SplitStatements(sql);
-  return !statements.empty() &&
-         (BeginsWith(statements[0], "begin") || BeginsWith(statements[0], "start")) &&
-         TransactionEndIn(sql) == TransactionEnd::kNone;
+  const std::string first = statements.empty() ? "" : LeadingWords(statements[0])[0];
+  return (first == "begin" || first == "start") && TransactionEndIn(sql) == TransactionEnd::kNone;
 }
 
 std::optional<std::pair<std::string, std::string>> SplitAtOpenBegin(std::string_view sql) {
@@ -141,7 +151,7 @@ Status Session::Login(std::string_view user, std::string_view password) {
   setup_required_ = response.status == 428;
   const std::string text = ErrorText(response.body);
   const bool invalid = text.find("Invalid credentials") != std::string::npos;
-  return {ErrorCode::kUnauthorized,
+  return {CodeOfFailedLogin(response.status),
           fmt::format("Login failed: {}", invalid ? "invalid credentials" : text)};
 }
 
@@ -156,7 +166,8 @@ Status Session::Refresh() {
   request.bearer = tokens_.refresh_token;
   KDB_ASSIGN_OR_RETURN(const HttpResponse response, http_.Send(request));
   if (response.status != 200) {
-    return {ErrorCode::kUnauthorized, fmt::format("Refresh failed: {}", ErrorText(response.body))};
+    return {CodeOfFailedLogin(response.status),
+            fmt::format("Refresh failed: {}", ErrorText(response.body))};
   }
   KDB_RETURN_IF_ERROR(ReadTokens(response));
   if (on_refresh_) on_refresh_(tokens_);

@@ -104,6 +104,9 @@ Status Follower::Receive(client::Deadline deadline) {
       columns_ = std::move(event.columns);
       phase_ = Phase::kPages;
       return {};
+    case Kind::kColumns:
+      columns_ = std::move(event.columns);
+      return {};
     case Kind::kBatch:
       return OnPage(event);
     case Kind::kPong:

@@ -257,8 +257,8 @@ class Connection {
                                           ? client::ObjectMember(document->get_object(), "user")
                                           : nullptr;
     if (user == nullptr) {
-      shared_.throttle.CountRefusal(network);
       const bool refused = answer.status == 401 || answer.status == 403;
+      if (answer.status < 500) shared_.throttle.CountRefusal(network);
       return {refused ? ErrorCode::kUnauthorized : ErrorCode::kUnavailable,
               client::ErrorText(answer.body)};
     }

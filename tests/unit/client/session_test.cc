@@ -16,6 +16,9 @@ TEST(OpensTransaction, WhereNothingEndsIt) {
     EXPECT_FALSE(OpensTransaction(text)) << text;
   }
   EXPECT_EQ(TransactionEndIn("SELECT 1; END"), TransactionEnd::kCommit);
+  EXPECT_TRUE(OpensTransaction("/* a */ -- b\nBEGIN"));
+  EXPECT_EQ(TransactionEndIn("-- done\nCOMMIT"), TransactionEnd::kCommit);
+  EXPECT_EQ(TransactionEndIn("ROLLBACK  WORK\nTO a"), TransactionEnd::kNone);
   EXPECT_EQ(TransactionEndIn("rollback;"), TransactionEnd::kRollback);
   EXPECT_EQ(TransactionEndIn("ROLLBACK TO a"), TransactionEnd::kNone);
 }
