@@ -54,8 +54,11 @@ function formOf(fields, files) {
   return form;
 }
 
+const loggedOut = () => new KalamError('Not logged in', 'unauthorized', 401);
+
 class Database {
   #logouts = 0;
+  #logins = 0;
   #options;
   #base;
   #token;  // {access, refresh, until}
@@ -76,12 +79,20 @@ class Database {
   get #refresh() { return this.#options.storage?.getItem(this.#key) ?? this.#token?.refresh; }
 
   async login(user, password) {
-    return this.#enter(await this.#auth('login', {user, password}));
+    return this.#logIn('login', {user, password});
   }
 
   /** With `ticket` where an invitation is needed. */
   async signUp(user, password, more) {
-    return this.#enter(await this.#auth('signup', {user, password, ...more}));
+    return this.#logIn('signup', {user, password, ...more});
+  }
+
+  async #logIn(what, body) {
+    const logouts = this.#logouts;
+    const answer = await this.#auth(what, body);
+    if (logouts !== this.#logouts) throw loggedOut();
+    ++this.#logins;
+    return this.#enter(answer);
   }
 
   #enter(answer) {
@@ -171,11 +182,11 @@ class Database {
       this.#token = {access: await token(), until: Infinity};
       return;
     }
-    const logouts = this.#logouts;
+    const changes = this.#logouts + this.#logins, changed = () => changes !== this.#logouts + this.#logins;
     const auth = async (...request) => {
       const answer = await this.#auth(...request);
-      // A late answer must not bring the login back.
-      if (logouts !== this.#logouts) throw new KalamError('Not logged in', 'unauthorized', 401);
+      // A late answer must not bring the former login back.
+      if (changed()) throw loggedOut();
       return answer;
     };
     if (this.#token || user === undefined) {  // in a browser the cookie of an earlier login does as well
@@ -184,7 +195,7 @@ class Database {
         // Another tab may have logged in as somebody else.
         return this.user && this.user.id !== answer.user.id ? this.#enter(answer) : this.#take(answer);
       } catch (error) {
-        if (error.status !== 401) throw error;
+        if (error.status !== 401 || changed()) throw error;
         if (user === undefined) throw new KalamError('Not logged in', error.code, 401);
       }
     }
@@ -260,6 +271,7 @@ class Connection {
     try {
       token = await this.#db.token(fresh);
     } catch (error) {
+      if (this.#ended) return;
       return error.status >= 400 && error.status < 429 ? this.#fail(error) : this.#later(false);
     }
     if (this.#ended) return;
@@ -272,7 +284,7 @@ class Connection {
       if (this.#socket !== socket || this.#ended) return;
       this.#listen(socket);
       // Numbers of 64 bits stay exact as text.
-      this.#take(JSON.parse(data.replace(/("last_seq_id":)(\d+)/g, '$1"$2"')));
+      this.#take(JSON.parse(data.replace(/("batch_control":{[^}]*"last_seq_id":)(\d+)/, '$1"$2"')));
     };
     this.#listen(socket);
   }
@@ -298,7 +310,7 @@ class Connection {
 
   #later(refused) {
     if (this.#ended) return;
-    // A new token may be worth nothing again when it arrives, but not time after time.
+    // A new token can be revoked before it arrives. Several refusals in a row are final.
     this.#refusals = refused ? this.#refusals + 1 : 0;
     if (this.#refusals > MOST_REFUSALS) return this.#fail(new KalamError('The server refuses the token', 'UNAUTHORIZED', 401));
     clearTimeout(this.#timer);
@@ -440,7 +452,7 @@ class LiveQuery {
   #order = [];  // columns that make the rank of a row
   #complete = false;  // all rows have been read
   #more = false;  // the table has rows that are not in the window
-  #stale = false;  // the window has to be read again: a row has a lower rank than before, or reading it broke off
+  #stale = false;  // the window has to be read again: a row left or has a lower rank than before, or reading it broke off
   #missed;  // what came while the window is being read
   #changes = [];  // that #show has not seen
   #planned = false;
@@ -560,9 +572,9 @@ class LiveQuery {
       this.#missed = undefined;
       this.#rows = new Map();
       for (const cells of rows) this.#put(Object.fromEntries(schema.map(({name}, i) => [name, cells[i]])));
+      this.#more = rows.length === this.#size;
       for (const message of missed) this.#apply(message);
       this.#changes = told;
-      this.#more = rows.length === this.#size;
       this.#complete = true;
       this.#fit();
       this.#plan();
@@ -580,6 +592,7 @@ class LiveQuery {
       const known = this.#rows.get(key);
       if (!known || isLater(known.seq, raw._seq)) continue;
       this.#rows.delete(key);
+      this.#stale ||= this.#more;  // a row from outside the window may come, and need not be the next one
       this.#changes.push({type, row: known.row});
     }
   }

@@ -1,0 +1,42 @@
+// Answers that come late: of a refresh after a login, of a login after a logout, and of the reading of a window after changes.
+// Prints what is true afterwards as JSON.
+//   node late.mjs URL ROOT_PASSWORD
+import {connect} from '../../sdk/javascript/kalam.js';
+
+const [url, password] = process.argv.slice(2);
+const plain = globalThis.fetch;
+/** The answer to the next request that `matches` waits until `meanwhile` has run. */
+function delay(matches, meanwhile) {
+  globalThis.fetch = async (address, request) => {
+    if (!matches(`${address} ${request?.body}`)) return plain(address, request);
+    globalThis.fetch = plain;
+    const response = await plain(address, request);
+    await meanwhile();
+    return response;
+  };
+}
+const found = {};
+const db = connect({url});
+
+await db.login('root', password);
+delay(text => text.includes('/auth/refresh'), () => db.login('reader', 'pw-of-the-reader'));
+await db.token(true).catch(() => {});
+found.user = (await db.sql('SELECT CURRENT_USER AS id'))[0].id;
+
+delay(text => text.includes('/auth/login'), () => db.logout());
+await db.login('root', password).catch(() => {});
+found.afterLogout = db.user;
+
+await db.login('root', password);
+const rowsOf = (text, options, enough) => new Promise(done => db.live(text, rows => enough(rows) && done(rows), options));
+delay(text => text.includes('ORDER BY'), async () => {
+  await db.sql('DELETE FROM js.late WHERE id = 5; UPDATE js.late SET last_seq_id = 7 WHERE id = 1');
+  await rowsOf('SELECT id FROM js.late', {}, rows => rows.length === 4);  // the window has heard of both by then
+});
+let shown;
+await Promise.race([rowsOf('SELECT * FROM js.late', {last: 2, orderBy: 'id'}, rows => `${shown = rows.map(({id}) => id)}` === '3,4'),
+                    new Promise(done => setTimeout(done, 15000))]);
+found.window = shown;
+found.cell = (await rowsOf('SELECT * FROM js.late WHERE id = 1', {}, () => true))[0].last_seq_id;
+console.log(JSON.stringify(found));
+process.exit();
