@@ -342,11 +342,13 @@ std::string DuckDbConstant(const Datum& value, const DataType& type);
 // Whether parts of `e` may get names. Only list functions can introduce a name, and their body can
 // neither see columns of an outer query nor hold a subquery.
 bool MayName(const sql::Expr& e, const Scope& scope);
+bool CallsRandom(const sql::Expr& e);
 // A name for a value that is used more than once and is too long to repeat. Where names are not
 // allowed, the value itself is repeated.
 class Naming {
  public:
-  Naming(const std::string& value, bool may_name);
+  // `changes`: each evaluation gives another value, so even a short one gets a name.
+  Naming(const std::string& value, bool may_name, bool changes = false);
   [[nodiscard]] const std::string& name() const { return name_; }
   // `sql`, in which the name stands for the value.
   [[nodiscard]] std::string Wrap(std::string sql) const;

@@ -76,8 +76,13 @@ bool MayName(const sql::Expr& e, const Scope& scope) {
   return !HasSubquery(e);
 }
 
-Naming::Naming(const std::string& value, bool may_name) : name_(value) {
-  if (!may_name || value.size() <= kMaxRepeatedBytes) return;
+bool CallsRandom(const sql::Expr& e) {
+  if (e.kind == sql::ExprKind::kCall && e.name == "random") return true;
+  return std::ranges::any_of(Parts(e), [](const sql::Expr* part) { return CallsRandom(*part); });
+}
+
+Naming::Naming(const std::string& value, bool may_name, bool changes) : name_(value) {
+  if (!may_name || (!changes && value.size() <= kMaxRepeatedBytes)) return;
   value_ = value;
   // The name contains the length, so a value nested in another never has the same name.
   name_ = fmt::format("kdb_{}", value.size());

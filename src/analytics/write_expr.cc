@@ -528,13 +528,16 @@ Result<Fragment> SqlWriter::WriteCase(const sql::Expr& e, const Scope& scope) {
   Unify(asts, &results);
   KDB_ASSIGN_OR_RETURN(std::optional<DataType> type, Meet(asts, &results));
   std::string sql = "(CASE ";
-  if (!operand.empty()) sql += operand + " ";
+  // DuckDB computes the operand for each WHEN.
+  const bool changes = e.operand != nullptr && CallsRandom(*e.operand);
+  const Naming once(operand, changes && MayName(e, scope), changes);
+  if (!operand.empty()) sql += once.name() + " ";
   size_t next = 0;
   for (size_t i = 0; i + 1 < args.size(); i += 2) {
     sql += fmt::format("WHEN {} THEN {} ", args[i].sql, results[next++].sql);
   }
   if (next < results.size()) sql += "ELSE " + results[next].sql + " ";
-  sql += "END)";
+  sql = once.Wrap(sql + "END)");
   if (AllIntervals(results)) return Fragment::Interval(std::move(sql));
   if (std::all_of(results.begin(), results.end(),
                   [](const Fragment& f) { return f.Is(TypeKind::kNull); })) {

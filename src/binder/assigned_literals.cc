@@ -146,7 +146,7 @@ class AssignedLiterals {
   // into 5.
   [[nodiscard]] bool DoubleMayChange(std::string_view spelling) const {
     const Digits digits = DigitsOf(spelling);
-    if (is_bigint_) return digits.whole + digits.places > DBL_DIG && digits.whole > 0;
+    if (is_bigint_) return std::max(digits.whole, digits.significant) > DBL_DIG;
     if (digits.significant <= DBL_DIG) return false;
     const size_t cut = digits.places - std::min<size_t>(digits.places, column_.scale);
     return digits.significant + 2 > DBL_DIG + cut ||

@@ -449,6 +449,11 @@ Result<ExprPtr> ExprBinder::BindCase(const sql::Expr& ast) {
   if (ast.operand != nullptr) {
     KDB_ASSIGN_OR_RETURN(operand, Bind(*ast.operand));
   }
+  // Every WHEN has to see the same random() or nextval().
+  ExprPtr once;
+  if (operand != nullptr && operand->changes_per_row()) {
+    once = std::exchange(operand, expr::MakeOperand(operand->type()));
+  }
   for (size_t i = 0; i + 1 < ast.args.size(); i += 2) {
     KDB_ASSIGN_OR_RETURN(ExprPtr when, Bind(*ast.args[i]));
     if (operand != nullptr) {
@@ -475,7 +480,8 @@ Result<ExprPtr> ExprBinder::BindCase(const sql::Expr& ast) {
     args.push_back(std::move(results[i]));
   }
   args.push_back(std::move(results.back()));
-  return expr::MakeCase(std::move(args));
+  KDB_ASSIGN_OR_RETURN(ExprPtr bound, expr::MakeCase(std::move(args)));
+  return once == nullptr ? bound : expr::MakeWithOperand(std::move(once), std::move(bound));
 }
 
 // ARRAY[a, b] -> '[' || a || ',' || b || ']'

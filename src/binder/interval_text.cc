@@ -72,7 +72,11 @@ bool ParseFixedInterval(std::string_view text, int64_t* micros) {
       while (at < text.size() && ((text[at] | 0x20) >= 'a' && (text[at] | 0x20) <= 'z')) ++at;
       std::string unit(text.substr(word, at - word));
       for (char& c : unit) c = static_cast<char>(c | 0x20);
-      int64_t factor = unit.empty() ? kSecond : UnitMicros(unit);
+      // A number without a unit counts seconds at the end, and days before a time: '1 02:30:00'.
+      const std::string_view next = text.substr(at, text.find_first_of(" \t", at) - at);
+      if (unit.empty() && !next.empty() && next.find(':') == std::string_view::npos) return false;
+      if (unit.empty()) unit = next.empty() ? "seconds" : "days";
+      const int64_t factor = UnitMicros(unit);
       if (factor == 0) return false;
       total += value * factor / 1'000'000;
     }

@@ -12,9 +12,9 @@ namespace {
 
 using catalog::TablePtr;
 
-class Follower {
+class Cascade {
  public:
-  Follower(const Sources& sources, const RunContext& context, WriteMemory* memory)
+  Cascade(const Sources& sources, const RunContext& context, WriteMemory* memory)
       : sources_(sources), context_(context), memory_(memory) {
     context_.role = Role::kSystem;  // policies say what accounts may do, not what follows from it
   }
@@ -197,7 +197,7 @@ bool HasReferentialActions(const catalog::TableInfo& table) {
 
 Status FollowReferences(const Sources& sources, const RunContext& context,
                         std::vector<shard::RowCommand>* commands, WriteMemory* memory) {
-  Follower follower(sources, context, memory);
+  Cascade follower(sources, context, memory);
   KDB_RETURN_IF_ERROR(follower.Begin(commands->front()));
   return follower.AddTo(commands);
 }

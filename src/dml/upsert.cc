@@ -2,6 +2,7 @@
 #include "dml/upsert.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "binder/expr_binder.h"
@@ -100,12 +101,10 @@ Status BindConflictTarget(const sql::OnConflict& conflict, const catalog::TableI
   const auto is_target = [&](const catalog::IndexInfo& index) {
     if (!index.unique || index.building) return false;
     if (conflict.target.empty()) return true;
-    return index.plain() && conflict.target.size() == index.columns.size() &&
-           std::all_of(conflict.target.begin(), conflict.target.end(), [&](const auto& name) {
-             const std::optional<size_t> ordinal = table.schema->Find(name);
-             return ordinal && std::find(index.columns.begin(), index.columns.end(),
-                                         table.schema->column(*ordinal).id) != index.columns.end();
-           });
+    if (!index.plain()) return false;
+    const std::vector<std::string_view> names = catalog::ColumnNames(table, index.columns);
+    return std::set<std::string_view>(names.begin(), names.end()) ==
+           std::set<std::string_view>(conflict.target.begin(), conflict.target.end());
   };
   bound->on_key =
       conflict.target.empty() || (conflict.target.size() == 1 && conflict.target[0] == key);

@@ -39,6 +39,35 @@ class CaseNode final : public Operation {
   }
 };
 
+class OperandNode final : public Expr {
+ public:
+  explicit OperandNode(DataType type) {
+    node_ = Node::kCall;
+    name_ = "operand";
+    type_ = type;
+    deterministic_ = false;
+    changes_per_row_ = true;
+  }
+  Datum Eval(EvalFrame& frame) const override { return *frame.operand; }
+};
+
+class WithOperandNode final : public Operation {
+ public:
+  WithOperandNode(std::vector<ExprPtr> args, DataType type)
+      : Operation(Node::kCall, "with_operand", type, std::move(args)) {}
+  Datum Eval(EvalFrame& frame) const override {
+    const Datum operand = arg(0).Eval(frame);
+    if (!frame.error.ok()) return Null();
+    const Datum* const outer = std::exchange(frame.operand, &operand);
+    const Datum result = arg(1).Eval(frame);
+    frame.operand = outer;
+    return result;
+  }
+  [[nodiscard]] ExprPtr WithArgs(std::vector<ExprPtr> args) const override {
+    return std::make_shared<WithOperandNode>(std::move(args), type_);
+  }
+};
+
 class CoalesceNode final : public Operation {
  public:
   CoalesceNode(std::string_view name, std::vector<ExprPtr> args, DataType type)
@@ -107,6 +136,13 @@ std::vector<ExprPtr*> Pointers(std::vector<ExprPtr>* args) {
 }
 
 }  // namespace
+
+ExprPtr MakeOperand(DataType type) { return std::make_shared<OperandNode>(type); }
+
+ExprPtr MakeWithOperand(ExprPtr operand, ExprPtr body) {
+  const DataType type = body->type();
+  return std::make_shared<WithOperandNode>(std::vector{std::move(operand), std::move(body)}, type);
+}
 
 Result<ExprPtr> MakeCase(std::vector<ExprPtr> args) {
   KDB_RETURN_IF_ERROR(CheckSize(args));

@@ -62,6 +62,7 @@ struct EvalFrame {
   WorkMeter* work = nullptr;               // what the evaluation may cost; null: no bound
   EvalContext* context = nullptr;          // for Node::kLookUp
   const SequenceSource* sequences = nullptr;  // null on threads that others wait for
+  const Datum* operand = nullptr;             // of the innermost MakeWithOperand
   Status error;                               // the first failure; evaluation then returns NULL
   void Fail(Status status) {
     if (error.ok()) error = std::move(status);
@@ -162,6 +163,9 @@ Result<ExprPtr> MakeCall(std::string_view name, std::vector<ExprPtr> args);
 Result<ExprPtr> MakeCast(ExprPtr arg, DataType to, bool try_cast = false);
 // args as for kCase; the results are brought to one type.
 Result<ExprPtr> MakeCase(std::vector<ExprPtr> args);
+// Evaluates `operand` once, and then `body`, in which each MakeOperand stands for that value.
+ExprPtr MakeWithOperand(ExprPtr operand, ExprPtr body);
+ExprPtr MakeOperand(DataType type);
 // An implicit conversion of `arg` to a column's type, with the messages of CoerceForColumn.
 ExprPtr MakeColumnCoercion(ExprPtr arg, DataType to, std::string column);
 

@@ -107,7 +107,7 @@ class RowPlanner {
       const Aggregate& aggregate = plan_->aggregates_[node.index()];
       // A count tells nothing of the values.
       return aggregate.kind != AggregateKind::kCount && aggregate.arg != nullptr &&
-             ReadsSecret(*aggregate.arg, *scope_.schema);
+             scope_.schema != nullptr && ReadsSecret(*aggregate.arg, *scope_.schema);
     });
   }
 

@@ -1,4 +1,5 @@
 #include "system/running_statements.h"
+#include "base/characters.h"
 
 #include <fmt/format.h>
 
@@ -18,7 +19,7 @@ std::unique_ptr<RunningStatements::Listed> RunningStatements::Begin(std::string_
   RunningStatement& about = listed->about_;
   about.user = user;
   about.ns = ns;
-  about.sql = sql.substr(0, kShownSqlBytes);
+  about.sql = CutAtCharacter(sql, kShownSqlBytes);
   about.began_micros = clock_->MonotonicMicros();
   const std::lock_guard lock(mutex_);
   about.id = ++last_id_;

@@ -32,3 +32,9 @@ CREATE TABLE twins (id INT PRIMARY KEY, u INT, p INT, CONSTRAINT y UNIQUE (u), C
 
 statement error Constraint 'k' of twins already exists
 CREATE TABLE twins (id INT PRIMARY KEY, CONSTRAINT k CHECK (id > 0), CONSTRAINT k CHECK (id < 9))
+
+statement ok
+CREATE TABLE i (id INT PRIMARY KEY, p INT REFERENCES parents (id), q INT, CONSTRAINT i_p_fkey UNIQUE (q))
+
+statement error i_p_fkey1
+INSERT INTO i VALUES (1, 1, 1)

@@ -95,3 +95,29 @@ INSERT INTO numbers VALUES (6, 7)
 
 statement error numbers_check
 INSERT INTO numbers VALUES (6, 6)
+
+# A CASE evaluates its operand once, in both engines.
+statement ok
+CREATE TABLE coins (id INT PRIMARY KEY, side TEXT NOT NULL)
+
+statement count 200
+INSERT INTO coins SELECT g, CASE floor(random() * 2) WHEN 0 THEN 'heads' WHEN 1 THEN 'tails' END FROM generate_series(1, 200) s(g)
+
+statement ok
+UPDATE coins SET side = CASE floor(random() * 2) WHEN 0 THEN 'heads' WHEN 1 THEN CASE floor(random() * 2) WHEN 0 THEN 'a' WHEN 1 THEN 'b' END END WHERE id > 0
+
+query
+SELECT count(DISTINCT side), CASE floor(random() * 2) WHEN 0 THEN count(*) WHEN 1 THEN count(id) END FROM coins GROUP BY id > 0
+----
+3|200
+
+query
+SELECT (TIMESTAMP '2020-01-01' + INTERVAL '1 02:30:00')::text, (TIMESTAMP '2020-01-01' + INTERVAL '90')::text
+----
+2020-01-02 02:30:00|2020-01-01 00:01:30
+
+statement ok
+CREATE TABLE pairs (id INT PRIMARY KEY, a INT, b INT, UNIQUE (a, b))
+
+statement error must be the columns
+INSERT INTO pairs VALUES (1, 1, 1) ON CONFLICT (a, a) DO NOTHING
