@@ -287,7 +287,7 @@ class ArgumentRow final : public expr::ColumnSource {
         return;
       }
       types_.push_back(described.Take());
-      readers_.emplace_back(api, types_.back(), vector);
+      readers_.emplace_back(api, types_.back(), vector, ElementForm::kJson);
     }
   }
   void set_row(idx_t row) { row_ = row; }

@@ -355,6 +355,12 @@ Result<Datum> VectorReader::Read(uint64_t row, Arena* arena) const {
     }
     case DUCKDB_TYPE_ARRAY:
       if (ReadType(*type_).kind == TypeKind::kEmbedding) {
+        // The place of a NULL element holds whatever an earlier query left in that memory.
+        const uint64_t begin = row * type_->array_size;
+        for (uint64_t i = 0; children_[0].validity_ != nullptr && i < type_->array_size; ++i) {
+          if (children_[0].IsNull(begin + i))
+            return ExecutionError("An EMBEDDING cannot hold NULL");
+        }
         const char* first =
             static_cast<const char*>(children_[0].data_) + row * type_->array_size * sizeof(float);
         return Datum::Bytes(TypeKind::kEmbedding, {first, type_->array_size * sizeof(float)});
@@ -428,7 +434,10 @@ Status VectorReader::AppendJson(uint64_t row, int depth, Arena* arena, std::stri
       const bool has_other_cell = IsDateTimeKind(value.kind) || value.kind == TypeKind::kDate ||
                                   value.kind == TypeKind::kTime || value.kind == TypeKind::kBytes ||
                                   (IsFloating(value.kind) && !std::isfinite(value.d));
-      if (form_ == ElementForm::kText && has_other_cell) {
+      const bool exact_number = value.kind == TypeKind::kBigInt || value.kind == TypeKind::kDecimal;
+      if (form_ == ElementForm::kJson && exact_number) {
+        AppendText(out, value);
+      } else if (form_ != ElementForm::kCell && has_other_cell) {
         std::string text;
         AppendText(&text, value);
         AppendJsonString(out, text);

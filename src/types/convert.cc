@@ -2,6 +2,7 @@
 #include "types/convert.h"
 
 #include <cmath>
+#include <cstring>
 #include <limits>
 
 #include "base/characters.h"
@@ -283,6 +284,12 @@ Result<Datum> ToEmbedding(const Conversion& c) {
   std::string_view floats;
   if (c.from.kind == TypeKind::kEmbedding) {
     floats = c.from.text();
+    // The analytical engine casts 'NaN' to a float without complaint.
+    for (size_t at = 0; c.assignment && at < floats.size(); at += sizeof(float)) {
+      float element = 0;
+      std::memcpy(&element, floats.data() + at, sizeof element);
+      if (!std::isfinite(element)) return c.Refuse("its numbers must be finite");
+    }
   } else if (IsTextual(c.from.kind) || c.from.kind == TypeKind::kList) {
     if (!ParseEmbedding(c.from.text(), &parsed)) {
       return c.Wrap(fmt::format("Invalid embedding JSON{}: expected an array of finite numbers",
