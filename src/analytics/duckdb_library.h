@@ -20,7 +20,7 @@ namespace kalamdb::analytics {
 // clang-format off
 #define KDB_DUCKDB_FUNCTIONS(X) \
   X(add_scalar_function_to_set) X(array_type_array_size) X(array_type_child_type) \
-  X(array_vector_get_child) X(bind_add_result_column) X(bind_blob) X(bind_boolean) X(bind_decimal) \
+  X(array_vector_get_child) X(bind_add_result_column) X(bind_blob) X(bind_boolean) \
   X(bind_double) X(bind_get_extra_info) X(bind_get_parameter) X(bind_int64) X(bind_null) X(bind_set_bind_data) \
   X(bind_set_cardinality) X(bind_set_error) X(bind_timestamp) X(bind_varchar_length) \
   X(client_context_get_connection_id) X(close) X(column_count) X(column_logical_type) X(connect) \
@@ -36,9 +36,9 @@ namespace kalamdb::analytics {
   X(init_get_column_index) X(init_set_error) X(init_set_init_data) X(init_set_max_threads) X(interrupt) X(is_null_value) \
   X(library_version) X(list_type_child_type) X(list_vector_get_child) \
   X(map_type_key_type) X(map_type_value_type) X(open_ext) X(prepare) X(prepare_error) X(query) X(register_scalar_function) \
-  X(register_scalar_function_set) X(register_table_function) X(result_error) X(result_error_type) X(row_count) \
+  X(register_scalar_function_set) X(register_table_function) X(result_error) X(row_count) \
   X(scalar_function_add_parameter) X(scalar_function_bind_get_argument) \
-  X(scalar_function_bind_get_argument_count) X(scalar_function_bind_get_extra_info) \
+  X(scalar_function_bind_get_extra_info) \
   X(scalar_function_bind_set_error) X(scalar_function_get_bind_data) \
   X(scalar_function_get_client_context) X(scalar_function_get_extra_info) \
   X(scalar_function_set_bind) X(scalar_function_set_bind_data) X(scalar_function_set_bind_data_copy) \

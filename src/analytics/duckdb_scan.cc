@@ -20,8 +20,8 @@ constexpr const char* kScanName = "kdb_scan";
 // A chunk of wide rows ends after this much text: all values computed from it are in memory at
 // once.
 constexpr size_t kMaxChunkBytes = 1 << 20;
-// For a file it ends behind this part of the memory of queries, if that is less: a row group holds
-// whole chunks. Not for queries, where the text of a chunk of one row counts as kept (KeepText).
+// A chunk that goes to a file may take only 1/64 of the memory of queries, because a row group
+// holds whole chunks. Queries keep kMaxChunkBytes: each chunk of one row counts as kept (KeepText).
 constexpr size_t kChunksInMemory = 64;
 
 struct ScanBind {

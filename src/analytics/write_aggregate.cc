@@ -118,12 +118,16 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
       args[0].sql.size() <= kMaxRepeatedBytes) {
     args[0].sql = fmt::format("xor(md5_number({0}), CAST(hash({0}) AS UHUGEINT))", args[0].sql);
   }
+  const bool json = CollectsJson(e.name);
+  if (json) WriteJsonArguments(&args);
   std::string filter;
   if (e.filter != nullptr) {
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*e.filter, scope));
     filter = std::move(written.sql);
-    // DuckDB also computes the arguments for rows that the filter excludes.
-    for (size_t i = 0; i < args.size(); ++i) {
+    // DuckDB also computes the arguments for rows that the filter excludes. A random filter cannot
+    // be repeated to prevent that.
+    const bool repeatable = !CallsRandom(*e.filter);
+    for (size_t i = 0; repeatable && i < args.size(); ++i) {
       if (!args[i].column && !IsConstant(*e.args[i])) {
         args[i].sql = fmt::format("(CASE WHEN {} THEN {} END)", filter, args[i].sql);
       }
@@ -133,8 +137,6 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (e.name == "string_agg" && args.size() == 2 && !args[1].text_value) {
     args[1].sql = fmt::format("coalesce({}, '')", args[1].sql);
   }
-  const bool json = CollectsJson(e.name);
-  if (json) WriteJsonArguments(&args);
   std::string ordered, behind;
   if (!e.order_by.empty()) {
     const bool percentile = e.name.starts_with("percentile_") && e.within_group &&
@@ -166,6 +168,10 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (json) type = DataType::Of(TypeKind::kJson);
   if (!type) type = function.result.type();
   if (type && type->kind == TypeKind::kList) type = ListType(args);
+  if (e.name == "avg" && args.size() == 1 && args[0].type &&
+      (IsInteger(args[0].type->kind) || IsFloating(args[0].type->kind))) {
+    type = DataType::Of(TypeKind::kDouble);
+  }
   if (e.name == "count") {
     tainted_ = false;  // a count reveals nothing about the values
     if (e.star) inside = "*";

@@ -194,7 +194,7 @@ Result<std::optional<Fragment>> SqlWriter::WriteContextCall(const sql::Expr& e) 
     now->type = expr::FixedResult(name);
     return now;
   }
-  if (is({"current_date", "today"})) return instant("DATE", TypeKind::kDate);
+  if (is({"current_date"})) return instant("DATE", TypeKind::kDate);
   if (is({"current_time", "localtime"})) return instant("TIME", TypeKind::kTime);
   if (expr::ReturnsUser(name)) {
     return std::optional(

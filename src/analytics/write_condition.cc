@@ -108,7 +108,7 @@ Fragment SqlWriter::WriteJunction(bool conjunction, const sql::Expr& e, const Ar
     } else if (!fails) {
       sql = fmt::format("{} {} {}", one, word, sql);
     } else {
-      const Naming value(one, may_name);
+      const Naming value(one, may_name, CallsRandom(*e.args[i]));
       sql = value.Wrap(fmt::format("({0} {1} (CASE WHEN {0} IS NOT {2} THEN ({3}) END))",
                                    value.name(), word, conjunction ? "FALSE" : "TRUE", sql));
     }
@@ -214,6 +214,8 @@ bool SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
   // What the row engine does not take is left to DuckDB, which also reports what is wrong with it.
   Result<expr::ExprPtr> bound = query::BindExpr(conjunct, bind);
   if (!bound.ok() || (*bound)->type().kind != TypeKind::kBoolean) return false;
+  // With segments DuckDB tests the condition too, and random() would choose twice.
+  if (source.cold && (*bound)->changes_per_row()) return false;
   expr::ExprPtr predicate = bound.Take();
   if (source.spec.predicate != nullptr) {
     Result<expr::ExprPtr> both = expr::MakeCall("and", {source.spec.predicate, predicate});

@@ -296,6 +296,10 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
       args[0].type->element().kind != TypeKind::kNull) {
     relation.columns[0].type = args[0].type->element();
   }
+  const auto is_integer = [](const Fragment& arg) { return arg.type && IsInteger(arg.type->kind); };
+  if (call.name == "generate_series" && std::ranges::all_of(args, is_integer)) {
+    relation.columns[0].type = DataType::Of(TypeKind::kBigInt);
+  }
   if (call.name == "regexp_matches") {
     relation.columns[0].type = DataType::ListOf(DataType::Of(TypeKind::kText));
   }
@@ -417,6 +421,7 @@ Result<std::string> SqlWriter::WriteUsing(const std::vector<std::string>& names,
     if (kind == sql::JoinKind::kFull) {
       merged.sql = fmt::format("coalesce({}, {})", l->sql, r->sql);
       merged.scan = -1;
+      if (l->type != r->type) merged.type.reset();
     }
     star->push_back(std::move(merged));
   }

@@ -95,6 +95,11 @@ bool AreIntervals(const Values& values) {
   return std::ranges::any_of(values, is_interval) && std::ranges::all_of(values, fits);
 }
 
+// An item of the select list as a key. DuckDB would read a bare integer there as a position.
+std::string NoPosition(const std::string& item) {
+  return item.find_first_not_of("()-0123456789") == std::string::npos ? "(0 + " + item + ")" : item;
+}
+
 }  // namespace
 
 // A recursive query shows only in its second term that the first one needs wider types. The
@@ -186,6 +191,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSetOperation(const sql::Select& select,
     column.primary_key = column.not_null = false;
     column.order = OrderRole::kNone;
     column.interval = AreIntervals(std::array{column, right.columns[i]});
+    column.text_value = column.text_value && right.columns[i].text_value;
     column.masked = column.masked || right.columns[i].masked;
     column.shape = Larger(column.shape, right.columns[i].shape);
     if (column.type != right.columns[i].type) column.type.reset();
@@ -342,7 +348,9 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
       std::string text;
       if (IsWholeNumber(on)) {
         KDB_ASSIGN_OR_RETURN(size_t ordinal, Ordinal(on, items.size(), "SELECT DISTINCT ON"));
-        text = items[ordinal - 1].sql;
+        text = NoPosition(items[ordinal - 1].sql);
+      } else if (const size_t output = OutputPosition(on, query.columns); output != 0) {
+        text = NoPosition(items[output - 1].sql);  // as in ORDER BY, an output goes before an input
       } else {
         KDB_ASSIGN_OR_RETURN(text, WriteKey(on, scope));
       }
@@ -447,7 +455,7 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
         KDB_ASSIGN_OR_RETURN(size_t position, output_of(*group.sets[s][k]));
         std::string text;
         if (position != 0) {
-          text = items[position - 1].sql;
+          text = NoPosition(items[position - 1].sql);
           expressions_ += 1 + text.size() / kBytesPerExpression;
           KDB_RETURN_IF_ERROR(CheckSize());
         } else {

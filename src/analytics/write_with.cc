@@ -97,6 +97,7 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
     return InvalidSql("each UNION query must have the same number of columns");
   }
   for (size_t i = 0; i < first.columns.size(); ++i) {
+    first.columns[i].masked |= second.columns[i].masked;
     const std::optional<DataType>& kept = first.columns[i].type;
     const std::optional<DataType>& next = second.columns[i].type;
     if (!kept || !next) continue;

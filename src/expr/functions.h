@@ -43,7 +43,8 @@ struct FunctionInfo {
   int max_args;     // -1: any number
   bool row_engine;  // whether expr::MakeCall has it (scalars) or the row engine's aggregates do
   // DuckDB's spelling: a plain name, or a template in which $1..$9 stand for the arguments and $*
-  // for all of them joined by commas, e.g. "(instr($1, $2))". Empty: not available there.
+  // for all of them joined by commas, e.g. "(instr($1, $2))". Empty: DuckDB calls our own code
+  // if `row_engine` is set, and otherwise lacks the function.
   std::string_view duckdb;
   ResultRule result = {};
   ArrayArgument array = ArrayArgument::kNone;
