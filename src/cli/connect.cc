@@ -48,9 +48,23 @@ Status LogInWithOptions(Context* context, bool may_ask) {
   return options.save_credentials ? Store(context) : Status::Ok();
 }
 
+// Stored tokens go only to the machine that they are from, and not without TLS if it had TLS.
+bool MaySend(const Credential& credential, const client::Endpoint& to) {
+  const Result<client::Endpoint> from = client::ParseServerUrl(credential.server_url);
+  if (!from.ok()) return true;  // the profile names no server
+  if (from->IsLoopback() && to.IsLoopback()) return true;
+  return AsciiLower(from->host) == AsciiLower(to.host) && (to.tls || !from->tls);
+}
+
 // *usable tells whether the stored credentials log in.
 Status UseStored(Context* context, const Credential& credential, bool* usable) {
   const std::string& instance = context->options.instance;
+  if (!MaySend(credential, context->endpoint)) {
+    Warn(fmt::format("Warning: The stored credentials of '{}' are for {}, and are not used.",
+                     instance, credential.server_url));
+    *usable = false;
+    return Status::Ok();
+  }
   context->session->SetTokens(TokensFrom(credential));
   context->user = credential.user.empty() ? "jwt-user" : credential.user;
   *usable = true;
@@ -115,7 +129,9 @@ Result<client::Endpoint> ChooseEndpoint(const Options& options, const Credential
   }
   if (const Credential* stored = store.Find(options.instance);
       stored != nullptr && stored->server_url.rfind("http", 0) == 0) {
-    return client::ParseServerUrl(stored->server_url);
+    KDB_ASSIGN_OR_RETURN(client::Endpoint endpoint, client::ParseServerUrl(stored->server_url));
+    if (options.port != 0) endpoint.port = options.port;
+    return endpoint;
   }
   const uint16_t port = options.port == 0 ? client::kDefaultPort : options.port;
   return client::ParseServerUrl(fmt::format("http://localhost:{}", port));
@@ -143,7 +159,10 @@ Status Authenticate(Context* context, Credentials which) {
       context->session->BeforeRefresh([context](client::Tokens* tokens) {
         const auto store = CredentialStore::Load(context->store.path());
         const Credential* stored = store.ok() ? store->Find(context->options.instance) : nullptr;
-        if (stored == nullptr || stored->user != tokens->user || !stored->CanRefresh()) return;
+        if (stored == nullptr || stored->user != tokens->user || !stored->CanRefresh() ||
+            !MaySend(*stored, context->endpoint)) {
+          return;
+        }
         *tokens = TokensFrom(*stored);
       });
       context->session->OnRefresh([context](const client::Tokens&) {

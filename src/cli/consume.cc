@@ -141,6 +141,7 @@ class Consumer {
       }
       for (const client::TopicMessage& message : batch->messages)
         Print(message, &partitions_[turn]);
+      KDB_RETURN_IF_ERROR(CheckWritten());
       partitions_[turn].start = {client::TopicStart::Kind::kOffset, batch->next_offset};
       turn = (turn + 1) % partitions_.size();
       empty_in_a_row = batch->messages.empty() && !first ? empty_in_a_row + 1 : 0;
@@ -152,8 +153,14 @@ class Consumer {
     return Status::Ok();
   }
 
+  static Status CheckWritten() {
+    if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return {};
+    return {ErrorCode::kStorage, "File error: Failed to write standard output"};
+  }
+
   // Everything that was printed.
   Status Acknowledge() {
+    KDB_RETURN_IF_ERROR(CheckWritten());
     for (Partition& partition : partitions_) {
       if (!partition.printed) continue;
       KDB_RETURN_IF_ERROR(consumer_.Acknowledge(*partition.printed, partition.number));

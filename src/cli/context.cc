@@ -25,6 +25,14 @@ struct RequiredSubscription {
   client::SubscribeOptions options;
 };
 
+// Of the cell in the first row.
+bool IsObject(const client::SqlResult& result, size_t column) {
+  const boost::json::array* const rows = result.rows();
+  const boost::json::array* const row =
+      rows == nullptr || rows->empty() ? nullptr : rows->front().if_array();
+  return row != nullptr && column < row->size() && (*row)[column].is_object();
+}
+
 // An answer may ask for a live query instead of holding one: the JSON of its column `subscription`
 // is {"id"?, "sql", "options"?}.
 std::optional<RequiredSubscription> SubscriptionRequiredBy(const client::SqlReply& reply) {
@@ -34,7 +42,10 @@ std::optional<RequiredSubscription> SubscriptionRequiredBy(const client::SqlRepl
   std::string subscription;
   for (size_t i = 0; i < result.columns.size(); ++i) {
     if (result.columns[i].name == "status") status = result.Text(0, i);
-    if (result.columns[i].name == "subscription") subscription = result.Text(0, i);
+    // Stored values arrive as strings, so no row of a table can give this order.
+    if (result.columns[i].name == "subscription" && IsObject(result, i)) {
+      subscription = result.Text(0, i);
+    }
   }
   if (status != "subscription_required") return std::nullopt;
   const Result<boost::json::value> document = client::ParseJson(subscription);

@@ -92,11 +92,13 @@ const Credential* CredentialStore::Find(const std::string& instance) const {
 }
 
 Status CredentialStore::Put(const std::string& instance, Credential credential) {
+  KDB_ASSIGN_OR_RETURN(*this, Load(path_));
   all_[instance] = std::move(credential);
   return Save();
 }
 
 Status CredentialStore::Remove(const std::string& instance) {
+  KDB_ASSIGN_OR_RETURN(*this, Load(path_));
   if (all_.erase(instance) == 0) return Status::Ok();
   return Save();
 }

@@ -79,9 +79,12 @@ class Lines {
     if (text.empty() && empty_line_submits) {
       return Run(context_, std::exchange(pending_, {}), &status);
     }
+    // Scanning the whole text again after each of many lines would take minutes.
+    const bool may_end = pending_.empty() || line.find(';') != std::string::npos ||
+                         line.find("*/") != std::string::npos;
     if (!pending_.empty()) pending_ += '\n';
     pending_ += line;
-    const client::TextEnd end = client::EndOf(pending_);
+    const client::TextEnd end = may_end ? client::EndOf(pending_) : client::TextEnd{.blank = false};
     if (end.terminated) return Run(context_, std::exchange(pending_, {}), &status);
     if (end.blank) {
       pending_.clear();
@@ -298,7 +301,6 @@ void RunPiped(Context* context) {
   Lines lines(context);
   std::string line;
   while (std::getline(std::cin, line)) {
-    if (!line.empty() && line.back() == '\r') line.pop_back();
     if (!lines.Take(line, false)) return;
   }
   lines.Finish();

@@ -151,6 +151,23 @@ class TestKalam(ServedCase):
         self.ok("--delete-credentials", login=False)
         self.assertIn("No stored credentials", self.ok("--list-instances", login=False))
 
+    def test_stored_tokens_go_to_no_other_host(self):
+        path = os.path.join(self.home, ".kalam", "credentials.toml")
+        self.ok("--save-credentials", "-c", "SELECT 1")
+        with open(path) as f:
+            text = f.read()
+        with open(path, "w") as f:
+            f.write(re.sub(r'^server_url = .*$', 'server_url = "https://db.example.org"', text, flags=re.M))
+        self.assertIn("are for https://db.example.org, and are not used", self.fails("-c", "SELECT 1", login=False))
+
+    def test_a_shell_keeps_the_profiles_that_others_have_stored_meanwhile(self):
+        with subprocess.Popen(self.command("--csv"), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=self.environment()) as shell:
+            print("SELECT 1 AS a;", file=shell.stdin, flush=True)
+            self.assertEqual(shell.stdout.readline(), "a\n")
+            self.ok("--instance", "other", "--save-credentials", "-c", "SELECT 1")
+            shell.communicate("\\update-credentials root %s\n" % PASSWORD, 30)
+        self.assertEqual(re.findall(r"• (\w+)", self.ok("--list-instances", login=False)), ["local", "other"])
+
     def test_an_expired_token_is_renewed_before_it_is_used(self):
         path = os.path.join(self.home, ".kalam", "credentials.toml")
         self.ok("--save-credentials", "-c", "SELECT 1")
@@ -354,6 +371,21 @@ class TestKalamSubscribe(ServedCase):
         for options, text in (("last_rows=x", "no number in OPTIONS"), ("rows=1", "unknown option of a live query: rows")):
             self.assertIn("Parse error: " + text, self.fails("-c", "\\live SELECT * FROM s.o OPTIONS (%s)" % options))
         self.assertIn("\\subscribe requires", self.fails("-c", "\\live"))
+
+    def test_no_row_can_ask_for_a_live_query(self):
+        row = """SELECT 'subscription_required' AS status, '{"sql": "SELECT 1"}'::json AS subscription"""
+        self.assertIn("subscription_required", self.ok("--csv", "-c", row))
+
+    def test_a_pipe_keeps_the_line_ends_within_a_text(self):
+        self.assertEqual(self.ok("--csv", text="SELECT length('a\r\nb') AS n;\r\n\\q\r\nSELECT 1;"), "n\n4\n")
+
+    def test_messages_that_could_not_be_written_are_not_acknowledged(self):
+        self.root.sql("CREATE TABLE s.sent (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); CREATE TOPIC s.news;"
+                      "ALTER TOPIC s.news ADD SOURCE s.sent ON INSERT; INSERT INTO s.sent VALUES (1)")
+        command = self.command("--consume", "--topic", "s.news", "--group", "g", "--from", "earliest", "--consume-limit", "1", "--jsonl")
+        with open("/dev/full", "w") as full:
+            self.assertEqual(subprocess.run(command, stdout=full, stderr=subprocess.DEVNULL, env=self.environment(), timeout=60).returncode, 1)
+        self.assertEqual(self.root.rows("SELECT group_id FROM system.topic_offsets WHERE topic_id = 's.news'"), [])
 
     def test_an_answer_can_ask_for_a_live_query(self):
         self.root.sql("CREATE TABLE s.q (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
