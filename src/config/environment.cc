@@ -14,8 +14,8 @@ namespace {
 bool SwitchOf(std::string_view text, OptionTraits::Form form) {
   const std::string word = AsciiLower(text);
   if (form == OptionTraits::Form::kOnUnlessNo)
-    return word != "false" && word != "0" && word != "no";
-  return word == "true" || word == "1" || word == "yes";
+    return word != "false" && word != "0" && word != "no" && word != "off";
+  return word == "true" || word == "1" || word == "yes" || word == "on";
 }
 
 template <typename T>

@@ -195,12 +195,11 @@ Status CheckAuth(ServerConfig* config) {
   const std::string what =
       placeholder ? std::string("auth.jwt_secret is a known placeholder")
                   : fmt::format("auth.jwt_secret has less than {} characters", kMinSecretBytes);
-  const std::string& host = config->server.host;
-  if (host != "127.0.0.1" && host != "localhost" && host != "::1") {
+  if (config->exposed()) {
     return Refuse(
-        fmt::format("{}: anybody could sign tokens for a server that listens on {}. Set "
+        fmt::format("{}: anybody could sign tokens for a server that other machines reach. Set "
                     "KALAMDB_JWT_SECRET to a random text",
-                    what, host));
+                    what));
   }
   config->warnings.push_back(fmt::format(
       "SECURITY: {}: tokens can be forged. Set KALAMDB_JWT_SECRET to a random text", what));
