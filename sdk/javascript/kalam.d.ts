@@ -55,6 +55,8 @@ export interface SqlOptions {
   files?: Record<string, Blob | ArrayBuffer | ArrayBufferView>;
   /** All statements of the text take effect, or none. */
   atomic?: boolean;
+  /** A statement that would change anything is refused. Not with `files`. */
+  read_only?: boolean;
   /** `'begin'`, then what `Rows.transaction` was, until COMMIT or ROLLBACK. */
   transaction?: string;
 }

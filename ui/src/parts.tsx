@@ -5,12 +5,14 @@ import {db, isNumeric, messageOf, shown, visible, type Column, type Row, type Ro
 
 type InputProps = Omit<JSX.IntrinsicElements['input'], 'label' | 'onChange'>;
 
-export function Field({label, value, change, ...more}: InputProps & {label: string; value: string; change: (value: string) => void}) {
+/** `lines`: the text has line breaks, which an input would remove. */
+export function Field({label, value, change, lines, ...more}: InputProps & {label: string; value: string; change: (value: string) => void; lines?: boolean}) {
   const id = useId();
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      <input id={id} value={value} onInput={event => change(event.currentTarget.value)} {...more} />
+      {lines ? <textarea id={id} value={value} onInput={event => change(event.currentTarget.value)} readOnly={more.readOnly} />
+             : <input id={id} value={value} onInput={event => change(event.currentTarget.value)} {...more} />}
     </div>
   );
 }

@@ -16,7 +16,7 @@ interface Outcome {
 const past = {
   read: (): string[] => JSON.parse(sessionStorage.getItem('statements') ?? '[]'),
   add(text: string) {
-    if (/password|credentials/i.test(text)) return;
+    if (/password|credentials|secret|access_key|sas_token/i.test(text)) return;
     sessionStorage.setItem('statements', JSON.stringify([text, ...past.read().filter(each => each !== text)].slice(0, KEPT)));
   }
 };
@@ -45,7 +45,7 @@ export function Sql() {
     setBusy(true);
     const begun = performance.now();
     try {
-      const rows = await db.sql(before + text);
+      const rows = await db.sql(before + text, undefined, {read_only: before !== ''});  // Explain covers only the first statement
       setOutcome({results: rows.results, millis: performance.now() - begun});
       past.add(text);
     } catch (error) {
@@ -57,7 +57,7 @@ export function Sql() {
     const text = editor.current!.chosen().replace(/[\s;]+$/, '');
     clear();
     try {
-      setColumns(visible((await db.sql(/\blimit\s+\d+[^)]*$/i.test(text) ? text : `${text} LIMIT 0`)).columns));
+      setColumns(visible((await db.sql(/\blimit\s+\d+[^)]*$/i.test(text) ? text : `${text} LIMIT 0`, undefined, {read_only: true})).columns));
     } catch (error) {
       return setProblem(messageOf(error));
     }

@@ -163,7 +163,7 @@ function RowDialog({full, columns, keys, row, close}: {full: string; columns: Co
       <form onSubmit={save}>
         {columns.map(column => (
           <Field key={column.name} label={`${column.name} (${typeof column.data_type === 'string' ? column.data_type : Object.keys(column.data_type)[0]})`}
-                 value={texts[column.name]} change={text => setTexts({...texts, [column.name]: text})}
+                 value={texts[column.name]} lines={before[column.name].includes('\n')} change={text => setTexts({...texts, [column.name]: text})}
                  readOnly={row !== null && keys.includes(column.name)} placeholder={row ? 'null' : 'default'} />
         ))}
         {columns.filter(column => column.data_type === 'File').map(column => (
