@@ -41,7 +41,7 @@ class AlterTableParser {
 
  private:
   static Status NoNamedType() {
-    return InvalidSql("A column that is there takes no named type: ADD CHECK does the same");
+    return InvalidSql("An existing column cannot get a named type: ADD CHECK does the same");
   }
   static Status UnsupportedOperation() {
     return InvalidSql("Unsupported ALTER TABLE operation", Reason::kUnsupportedSyntax);

@@ -144,7 +144,7 @@ Result<ColumnDefault> ParseFunctionDefault(TokenCursor* cursor, const ColumnSpec
 }
 
 // A literal as a value of its own type; numbers with a fraction keep their spelling as text so that
-// DECIMAL loses nothing.
+// DECIMAL and TEXT lose nothing.
 Result<Value> ParseLiteral(TokenCursor* cursor, const ColumnSpec& column) {
   std::string sign;
   while (cursor->IsSymbol('-') || cursor->IsSymbol('+')) {
@@ -161,7 +161,8 @@ Result<Value> ParseLiteral(TokenCursor* cursor, const ColumnSpec& column) {
     if (error == std::errc() && end == text.data() + text.size())
       return Value(Datum::BigInt(whole));
     double real = 0;
-    if (column.type.kind == TypeKind::kDecimal || column.type.kind == TypeKind::kNull) {
+    if (column.type.kind == TypeKind::kDecimal || column.type.kind == TypeKind::kText ||
+        column.type.kind == TypeKind::kNull) {
       return Value(Datum::Text(text));
     }
     if (ParseDouble(text, &real)) return Value(Datum::Real(TypeKind::kDouble, real));
@@ -345,11 +346,12 @@ Result<bool> ParseConstraint(TokenCursor* cursor, ParsedColumn* column, bool* id
   ColumnSpec& spec = column->spec;
   Result<std::string> name = ParseConstraintName(cursor);
   if (!name.ok()) return name.status();
-  if (cursor->AcceptAll({"NOT", "NULL"})) {
-    spec.not_null = true;
-    column->nullability_given = true;
-  } else if (cursor->Accept("NULL")) {
-    spec.not_null = false;
+  if (const bool not_null = cursor->AcceptAll({"NOT", "NULL"});
+      not_null || cursor->Accept("NULL")) {
+    if (column->nullability_given && spec.not_null != not_null) {
+      return InvalidSql(fmt::format("Column '{}' is both NULL and NOT NULL", spec.name));
+    }
+    spec.not_null = not_null;
     column->nullability_given = true;
   } else if (cursor->AcceptAll({"PRIMARY", "KEY"})) {
     if (spec.primary_key) return InvalidSql("Multiple PRIMARY KEY definitions found");

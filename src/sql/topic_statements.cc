@@ -186,7 +186,6 @@ Result<StatementVariant> ParseConsume(TokenCursor cursor) {
   KDB_ASSIGN_OR_RETURN(consume.topic, TopicName(&cursor));
   while (!cursor.AtEnd()) {
     if (cursor.Accept("GROUP")) {
-      if (cursor.AtEnd()) break;
       KDB_ASSIGN_OR_RETURN(consume.group, GroupName(&cursor));
     } else if (cursor.AcceptAll({"PARTITION", "ANY"})) {
       consume.partition.reset();

@@ -38,3 +38,6 @@ CREATE TABLE i (id INT PRIMARY KEY, p INT REFERENCES parents (id), q INT, CONSTR
 
 statement error i_p_fkey1
 INSERT INTO i VALUES (1, 1, 1)
+
+statement error both NULL and NOT NULL
+CREATE TABLE twins (id INT PRIMARY KEY, a INT NOT NULL NULL)

@@ -89,7 +89,7 @@ calm
 statement error violates 'people_other_check'
 UPDATE people SET other = 'none' WHERE id = 1
 
-statement error takes no named type
+statement error cannot get a named type
 ALTER TABLE people ALTER COLUMN letters TYPE mood
 
 query
