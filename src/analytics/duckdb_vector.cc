@@ -462,6 +462,10 @@ void VectorWriter::WriteNull(uint64_t row) {
     validity_ = api_->vector_get_validity(vector_);
   }
   validity_[row >> 6] &= ~(uint64_t{1} << (row & 63));
+  // DuckDB's casts also read the elements of a NULL array, where an earlier query's bytes may lie.
+  if (type_.kind == TypeKind::kEmbedding) {
+    std::fill_n(static_cast<float*>(data_) + row * type_.dimension, type_.dimension, 0.0F);
+  }
 }
 
 void VectorWriter::Write(uint64_t row, const Datum& value) {
