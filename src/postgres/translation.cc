@@ -219,30 +219,53 @@ class Translation final : public sql::TreeWalk {
            {});
   }
 
-  static bool HasWindow(const Expr& e) {
-    const auto has = [](const ExprPtr& part) { return part != nullptr && HasWindow(*part); };
-    return e.over != nullptr || std::ranges::any_of(e.args, has) || has(e.operand) || has(e.else_);
+  // The nodes of `e` that `is_wanted` is true for, subqueries aside.
+  template <typename Predicate>
+  static size_t Count(const Expr* e, const Predicate& is_wanted) {
+    if (e == nullptr) return 0;
+    size_t found = is_wanted(*e) ? 1 : 0;
+    for (const ExprPtr& arg : e->args) found += Count(arg.get(), is_wanted);
+    return found + Count(e->operand.get(), is_wanted) + Count(e->else_.get(), is_wanted);
   }
 
-  // Functions that give rows in a select list go in step, as long as the longest. They become a
-  // join with a table of positions, which streams, and by which the query can group. But a star, a
-  // window or an ungrouped aggregate must not see that table: then the engine expands the rows.
+  // Whether GROUP BY names the item with this index, by its position or its name.
+  static bool GroupsBy(const sql::Select& select, size_t index) {
+    const sql::SelectItem& item = select.items[index];
+    const std::string name = AsciiLower(item.alias.empty() ? item.expr->name : item.alias);
+    return std::ranges::any_of(select.group_by, [&](const sql::GroupItem& group) {
+      if (group.expr == nullptr) return false;
+      const Datum& position = group.expr->value.datum();
+      if (!position.null && IsInteger(position.kind)) return std::cmp_equal(position.i, index + 1);
+      return group.expr->path.size() == 1 && group.expr->path[0] == name;
+    });
+  }
+
+  // Functions that give rows in a select list go in step, as long as the longest. The engine does
+  // that for unnest and generate_series. They become a join with a table of positions only where
+  // it cannot: beside a function that it lacks, as a key of GROUP BY, and for a series alone, which
+  // may not fit into memory. A star, a window or an aggregate would see the rows of that join.
   void LeaveSelect(sql::Select* select) override {
     if (!calls_for_rows_) return;
-    const bool sees_join = std::ranges::any_of(select->items, [&](const sql::SelectItem& item) {
-      const Expr& e = *item.expr;
-      return (e.kind == ExprKind::kStar && e.path.empty()) ||
-             (select->group_by.empty() && (HasWindow(e) || query::ContainsAggregate(e)));
-    });
-    if (sees_join) {
-      EachExpr refuse([&](ExprPtr* e) {
-        if (!IsCall(**e, kSubscriptFunctions)) return;
-        error_ =
-            NotImplemented("generate_subscripts cannot stand beside *, a window or an aggregate");
-      });
-      for (sql::SelectItem& item : select->items) refuse.Walk(&item.expr);
+    size_t calls = 0, series = 0, subscripts = 0;
+    bool groups = false, sees_join = false;
+    for (size_t i = 0; i < select->items.size(); ++i) {
+      const Expr* const e = select->items[i].expr.get();
+      const size_t own = Count(e, [](const Expr& node) { return IsCall(node, kRowFunctions); });
+      calls += own;
+      series += Count(e, [](const Expr& node) { return IsCall(node, "generate_series"); });
+      subscripts += Count(e, [](const Expr& node) { return IsCall(node, kSubscriptFunctions); });
+      groups = groups || (own != 0 && GroupsBy(*select, i));
+      sees_join = sees_join || (e->kind == ExprKind::kStar && e->path.empty()) ||
+                  query::ContainsAggregate(*e) ||
+                  Count(e, [](const Expr& node) { return node.over != nullptr; }) != 0;
+    }
+    if (subscripts != 0 && sees_join && !groups) {
+      error_ =
+          NotImplemented("generate_subscripts cannot stand beside *, a window or an aggregate");
       return;
     }
+    const bool series_alone = calls == 1 && series == 1 && select->from.empty() && !sees_join;
+    if (subscripts == 0 && !groups && !series_alone) return;
     std::vector<ExprPtr> arrays;
     EachExpr each([&](ExprPtr* e) {
       Expr& call = **e;

@@ -358,6 +358,9 @@ class TestMessages(PgTest):
         self.assertEqual(self.rows("SELECT row_number() OVER (ORDER BY id), generate_series(1, 2) " + two), [(1, 1), (1, 2), (2, 1), (2, 2)])
         self.assertEqual(self.rows("SELECT count(*), generate_series(1, 2) " + two), [(2, 1), (2, 2)])
         self.assertEqual(self.rows("SELECT unnest(ARRAY[id, 1]) AS tag, count(*) " + two.replace("ORDER", "GROUP BY tag ORDER")), [(1, 3), (2, 1)])
+        self.assertEqual(self.rows("SELECT unnest(string_to_array(s, ',')) FROM (VALUES ('a,b,c')) t(s)"), [("a",), ("b",), ("c",)])
+        self.assertEqual(self.rows("SELECT generate_series(1, 2), unnest(ARRAY['a'])"), [(1, "a"), (2, None)])
+        self.assertEqual(self.rows("SELECT id, unnest(array_agg(id + 5)) " + two.replace("ORDER", "GROUP BY id ORDER")), [(1, 6), (2, 7)])
         self.assertEqual(self.rows("SELECT generate_series(1, 1000000000) LIMIT 2"), [(1,), (2,)])
         self.assertEqual(self.state("SELECT *, generate_subscripts(ARRAY[7, 8], 1) " + two), "0A000")
 
