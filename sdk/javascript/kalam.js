@@ -57,8 +57,8 @@ function formOf(fields, files) {
 const loggedOut = () => new KalamError('Not logged in', 'unauthorized', 401);
 
 class Database {
-  #logouts = 0;
-  #logins = 0;
+  #asked = 0;  // logins and logouts; only the last one counts
+  #changes = 0;  // those of them that took effect
   #options;
   #base;
   #token;  // {access, refresh, until}
@@ -88,10 +88,10 @@ class Database {
   }
 
   async #logIn(what, body) {
-    const logouts = this.#logouts;
+    const turn = ++this.#asked;
     const answer = await this.#auth(what, body);
-    if (logouts !== this.#logouts) throw loggedOut();
-    ++this.#logins;
+    if (turn !== this.#asked) throw loggedOut();
+    ++this.#changes;
     return this.#enter(answer);
   }
 
@@ -109,7 +109,8 @@ class Database {
 
   async logout() {
     this.close();
-    ++this.#logouts;
+    ++this.#asked;
+    ++this.#changes;
     const token = this.#refresh;
     this.#token = this.user = null;
     this.#options.storage?.removeItem(this.#key);
@@ -182,7 +183,7 @@ class Database {
       this.#token = {access: await token(), until: Infinity};
       return;
     }
-    const changes = this.#logouts + this.#logins, changed = () => changes !== this.#logouts + this.#logins;
+    const changes = this.#changes, changed = () => changes !== this.#changes;
     const auth = async (...request) => {
       const answer = await this.#auth(...request);
       // A late answer must not bring the former login back.

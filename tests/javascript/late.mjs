@@ -21,6 +21,9 @@ const db = connect({url});
 await db.login('root', password);
 delay(text => text.includes('/auth/refresh'), () => db.login('reader', 'pw-of-the-reader'));
 await db.token(true).catch(() => {});
+found.afterRefresh = db.user.id;
+delay(text => text.includes('/auth/login'), () => db.login('reader', 'pw-of-the-reader'));
+await db.login('root', password).catch(() => {});
 found.user = (await db.sql('SELECT CURRENT_USER AS id'))[0].id;
 
 delay(text => text.includes('/auth/login'), () => db.logout());
