@@ -354,6 +354,8 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
       } else {
         KDB_ASSIGN_OR_RETURN(text, WriteKey(on, scope));
       }
+      expressions_ += text.size() / kBytesPerExpression;
+      KDB_RETURN_IF_ERROR(CheckSize());
       query.sql += (i > 0 ? ", " : "") + text;
     }
     query.sql += ") ";

@@ -92,7 +92,7 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
   serving.notify_all();
   if (reclaimer != nullptr) reclaimer->Start();
   if (restored) {
-    // If this fails, the next start only records the restore once more.
+    // If this fails, the next start acts as after another restore, but keeps the data.
     const Status finished = cold::FinishRestore(config.storage.data_path);
     if (!finished.ok()) log->Warn("storage", "{}", finished.message());
   }

@@ -12,8 +12,8 @@ namespace kalamdb::auth {
 // it.
 inline constexpr size_t kBcryptBytes = 72;
 
-// Of root's first password and of the administrator that the setup creates, however low
-// auth.bcrypt_cost is.
+// Root's first password and that of the administrator whom the setup creates get at least this
+// cost, however low auth.bcrypt_cost is.
 inline constexpr int kLeastCostOfFirstAccounts = 12;
 
 // "$2b$<cost>$...". kInvalidOperation for a password with a NUL in it (bcrypt would stop there) and

@@ -129,7 +129,7 @@ class Users final : public catalog::MetaListener {
 
   // Create fails with kAlreadyExists when the id exists, also soft-deleted. They wait for the
   // commit: worker threads only. `allowed`, if set, is asked while no account can change. `with`
-  // becomes part of the same commit. `stored`, unless null, gets the account as it was committed.
+  // becomes part of the same commit. `stored`, unless null, gets the account that is written.
   Status Create(User user, const std::function<Status()>& allowed = nullptr,
                 catalog::MetaChange with = {}, User* stored = nullptr);
   // Adds a new account to the commit of a Change. Call it only from the `change` of that call.

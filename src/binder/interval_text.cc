@@ -73,7 +73,9 @@ bool ParseFixedInterval(std::string_view text, int64_t* micros) {
       std::string unit(text.substr(word, at - word));
       for (char& c : unit) c = static_cast<char>(c | 0x20);
       // A number without a unit counts seconds at the end, and days before a time: '1 02:30:00'.
-      const std::string_view next = text.substr(at, text.find_first_of(" \t", at) - at);
+      constexpr size_t kLongestHours = 16;
+      std::string_view next = text.substr(at, kLongestHours);
+      next = next.substr(0, next.find_first_of(" \t"));
       if (unit.empty() && !next.empty() && next.find(':') == std::string_view::npos) return false;
       if (unit.empty()) unit = next.empty() ? "seconds" : "days";
       const int64_t factor = UnitMicros(unit);

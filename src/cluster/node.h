@@ -111,7 +111,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   void WhenAllApplied(std::function<void()> done);
   // On the leader: adds a node. Its vote counts once it has the log.
   Status Join(const Peer& peer);
-  // Keeps the log from being cut for a while, because another node is copying the data.
+  // Another node is copying the data: for a while the log is cut only at its largest size.
   void HoldLog();
   [[nodiscard]] bool HoldsLog() const { return Now() < holds_log_until_; }
   // On the leader: hands the lead to `to`, or to any suitable node if `to` is 0. New requests wait.
@@ -187,7 +187,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Handles the arrivals and what is due, and then wakes the threads that this concerns.
   void WorkAndUnlock(std::unique_lock<std::mutex>* lock);
   void Work(int64_t now);
-  // False: as Survives.
+  // False: the node leaves the cluster.
   bool Handle(const Arrival& arrival, int64_t now);
   // Checks a body and adds it to `arrived_`.
   Status Enqueue(std::string_view body, Reply reply);
@@ -200,7 +200,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   std::vector<Replica> Replicas(int64_t now);
   // On the leader: adds nodes that asked to join, and chooses the voters (placement.h).
   void TendMembers(int64_t now);
-  // Proposes the change. An error of the log ends the node.
+  // Proposes the change. An error of the log ends the node; a refusal does not.
   Status ChangeMembers(const std::vector<Member>& members, int64_t now);
   [[nodiscard]] bool Leads() const {
     return duty_ == Duty::kLead && replica_->role() == Consensus::Role::kLeader;

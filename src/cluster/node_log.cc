@@ -25,7 +25,10 @@ void Node::Compact(int64_t now) {
   wants_sync_ = old > durable_ && (duty_ == Duty::kLead || old <= applied_);
   const uint64_t begins = log_->state().base.index;
   // A node that copies again and again must not fill this one's disk.
-  if (now < holds_log_until_ && log_->Behind(kMostBytes) <= begins) return;
+  if (now < holds_log_until_) {
+    if (const uint64_t cut = log_->Behind(kMostBytes); cut > begins) (void)CutLog(cut, now);
+    return;
+  }
   const uint64_t last = replica_->last();
   const uint64_t too_long = log_->Behind(kKeptBytes);
   const uint64_t wanted = std::max(too_long, last > kKeptEntries ? last - kKeptEntries : 0);

@@ -385,7 +385,9 @@ Status CheckBackup(const std::string& directory) {
 Status StageBackup(const std::string& directory, const std::string& data_path, int64_t now_seconds,
                    const StopToken& stop) {
   // The next start would fail halfway, because a mount point cannot be renamed.
-  for (const std::string_view part : storage::DataEntriesWith(&storage::DataEntry::restored)) {
+  std::vector<std::string_view> moved = storage::DataEntriesWith(&storage::DataEntry::restored);
+  moved.emplace_back("exports");
+  for (const std::string_view part : moved) {
     const fs::path path = fs::path(data_path) / part;
     struct statx about {};
     if (statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &about) == 0 &&
@@ -451,7 +453,7 @@ Result<bool> AdoptRestored(const std::string& data_path) {
   }
   fs::create_directories(before, error);
   if (error) return FileError("create", before, error);
-  // They belong to accounts that may be gone.
+  // The exports belong to accounts that the backup may not have.
   if (fs::exists(staged / parts[0], error)) {
     KDB_RETURN_IF_ERROR(move(data / "exports", before / "exports"));
   }

@@ -346,7 +346,7 @@ std::vector<Option> OptionsOf(ServerConfig* config) {
        "Whether such pages may send cookies"},
       {"security.cors.max_age", &c.security.cors.max_age, "Seconds that browsers keep a preflight",
        kDuration},
-      {"security.cors.allow_private_network", Ignored{"false"}, "the server never sends that header"},
+      {"security.cors.allow_private_network", Ignored{"false"}, "that header is never sent"},
 
       {"files.max_size_bytes", &c.files.max_size_bytes, "Bytes of one uploaded file"},
       {"files.max_files_per_request", &c.files.max_files_per_request, "Files of one request"},

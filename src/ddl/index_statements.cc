@@ -385,7 +385,7 @@ Result<std::string> AddPrimaryKey(const Deps& deps, const Scope& scope, const sq
   const Status ready = alter(sql::AlterTable::Op::kSetNotNull);
   Result<std::string> made =
       ready.ok() ? MakeIndex(deps, scope, s, stop) : Result<std::string>(ready);
-  // This fails if the key exists because its job goes on. The first error is the one to tell.
+  // After a timeout the job still builds the key, and this undo fails. The client gets the timeout.
   if (!made.ok()) (void)alter(sql::AlterTable::Op::kDropNotNull);
   return made;
 }

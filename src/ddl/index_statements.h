@@ -23,7 +23,7 @@ Result<catalog::MetaChange> PrepareDropIndex(const Deps& deps, const catalog::Ta
                                              const catalog::IndexInfo& index,
                                              std::optional<jobs::JobTicket>* rebuild);
 
-// Their number and names, once the foreign keys have added theirs.
+// Checks the number and the names of the indexes, once the foreign keys have added theirs.
 Status CheckIndexesOfNewTable(const catalog::TableInfo& table);
 // The indexes of a new table, whose columns get the ids 1, 2, ...; with the catalog's lock held.
 Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, const Scope& scope,

@@ -6,7 +6,6 @@
 #include <boost/json.hpp>
 #include <utility>
 
-#include "base/json_text.h"
 #include "jobs/give_back.h"
 #include "jobs/parameters.h"
 
@@ -85,16 +84,18 @@ JobRequest CleanupOfTable(std::string_view operation, const catalog::TableInfo& 
 
 JobRequest CleanupOfNamespace(std::string_view ns, std::vector<TableId> tables) {
   std::sort(tables.begin(), tables.end());
-  std::string parameters = "{\"operation\":\"drop_namespace\",\"namespace_id\":";
-  AppendJsonString(&parameters, ns);
-  parameters += ",\"ids\":[";
+  std::string ids = "[";
   for (size_t i = 0; i < tables.size();) {
     const size_t first = i++;
     while (i < tables.size() && tables[i] == tables[i - 1] + 1) ++i;
-    fmt::format_to(std::back_inserter(parameters), "{}[{},{}]", first == 0 ? "" : ",",
-                   tables[first], tables[i - 1]);
+    fmt::format_to(std::back_inserter(ids), "{}[{},{}]", first == 0 ? "" : ",", tables[first],
+                   tables[i - 1]);
   }
-  parameters += "]}";
+  std::string parameters = Parameters()
+                               .Text("operation", "drop_namespace")
+                               .Text("namespace_id", ns)
+                               .Json("ids", ids + "]")
+                               .Finish();
   return {kCleanup, std::move(parameters), fmt::format("drop-{}", tables.front())};
 }
 

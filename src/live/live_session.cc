@@ -306,7 +306,7 @@ void LiveSession::FinishAuthentication(const auth::TokenCheck& check, Serializat
     outbox()->Close(1013, "The issuer of the token cannot be asked; try again");
     return;
   }
-  // A change of the account since the check did not find this session, which had no user yet.
+  // The account may have changed since the check. That closed only sessions that had a user.
   if (!check.ok() || !deps().authenticator->StillAdmits(check.identity)) {
     frames_.Text(AuthError("Invalid credentials"));
     closing_ = true;

@@ -88,7 +88,12 @@ void LoopHub::EndAllSessions() {
   for (LiveSession* session : sessions_) {
     session->End(1013, "Changes could not be delivered; connect again");
   }
-  if (current_ != nullptr) inbox_.Release(*std::exchange(current_, nullptr));
+  // Other loops may have subscribers to the answers that this one keeps current.
+  answers().OnDefinitionChanged(this);
+  if (current_ != nullptr) {
+    answers().OnLost(this, {current_->table->id, current_->owner});
+    inbox_.Release(*std::exchange(current_, nullptr));
+  }
   rebinds_.clear();
   rebound_to_ = nullptr;
   interrupted_ = false;
@@ -137,9 +142,9 @@ bool LoopHub::TakeItem() {
     Apply(*rights);
   } else {
     const FeedKey& feed = std::get<Inbox::Lost>(*item).feed;
+    answers().OnLost(this, feed);
     RequestReload(sight_.All(feed.table));
     FallBehind(feed);
-    answers().OnLost(this, feed);
   }
   return true;
 }

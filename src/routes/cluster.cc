@@ -68,7 +68,8 @@ class MessagesRoute final : public NodeRoute {
       channel->Complete({200, kBytesType, std::move(answer),
                          fmt::format("{}: {}\r\n", cluster::kTraitsHeader, node->traits())});
     });
-    if (!taken.ok()) channel->Complete(Response::Empty(400));
+    if (taken.ok()) return;
+    channel->Complete(Response::Empty(taken.code() == ErrorCode::kUnavailable ? 503 : 400));
   }
 };
 

@@ -14,7 +14,7 @@ void AuditLogin(const ServerDeps& deps, std::string action, std::string_view act
   entry.details = std::move(details);
   deps.audit->RecordAsync(std::move(entry), [log = deps.log](const Status& status) {
     if (!status.ok())
-      log->Repeated(LogLevel::kWarn, "auth", "a login is not audited: {}", status.message());
+      log->Repeated(LogLevel::kWarn, "auth", "an audit entry is lost: {}", status.message());
   });
 }
 

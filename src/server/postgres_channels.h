@@ -82,7 +82,7 @@ class PostgresChannels final : private live::Outbox {
   std::optional<Status> outcome_;
   std::unique_ptr<live::Session> live_;
   net::OutputQueue held_;    // while holds_back_
-  size_t result_bytes_ = 0;  // of a result that has ended; the socket may not have taken them yet
+  size_t result_bytes_ = 0;  // of a result in queue_; they do not count as unread notifications
   bool holds_back_ = false;
   bool drain_wanted_ = false;
   std::string end_reason_;

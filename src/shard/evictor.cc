@@ -48,7 +48,7 @@ struct SizeHistogram {
   uint64_t total = 0;
 };
 
-// Of the table's events with from <= _seq < to; empty if `stopped`.
+// Measures the table's events with from <= _seq < to. The result is empty if `stopped`.
 Result<SizeHistogram> MeasureEvents(const storage::HotStore& store, TableId table, int64_t from,
                                     int64_t to, const std::atomic<bool>& stopped) {
   SizeHistogram sizes;

@@ -29,7 +29,7 @@ inline constexpr DataEntry kDataEntries[] = {
     {"signing-key"},                // of tokens, if none is configured
     {"cache"},                      // of files in object stores
     {"mounts"},                     // links to storages in other directories
-    {"restore"},                    // a backup that waits for the next start
+    {"restore"},                    // a backup, until a start has adopted it
     {"copy"},                       // the leader's data, while it arrives
     {"tmp"}};
 
