@@ -132,6 +132,13 @@ class Answers(VectorCase):
             settle(self.root)
             self.same(t)
 
+    def test_a_null_vector_holds_nothing_of_an_earlier_query(self):
+        self.root.sql("CREATE TABLE app.large (id INT PRIMARY KEY, e EMBEDDING(4)); INSERT INTO app.large VALUES (1, '[1e9, 1e9, 1e9, 1e9]');"
+                      "CREATE TABLE app.absent (id INT PRIMARY KEY, e EMBEDDING(4)); INSERT INTO app.absent (id) VALUES (1)")
+        for _ in range(30):
+            self.root.sql("SELECT e FROM app.large, generate_series(1, 1)")
+            self.assertEqual(self.root.rows("SELECT e::smallint[] FROM app.absent"), [[None]])
+
     def test_users_and_policies_see_what_a_scan_sees(self):
         own = self.table(kind="'USER'")
         own.insert(self.ann, 1200)

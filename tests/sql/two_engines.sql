@@ -19,45 +19,6 @@ CREATE TABLE e (id INT PRIMARY KEY, v EMBEDDING(2))
 statement error must be finite
 INSERT INTO e SELECT 1, CAST(s AS EMBEDDING(2)) FROM (SELECT '[NaN,inf]' AS s) z
 
-statement ok
-INSERT INTO e SELECT g, '[1e30, 1e30]' FROM generate_series(1, 100) g
-
-statement ok
-CREATE TABLE none (id INT PRIMARY KEY, v EMBEDDING(2))
-
-statement ok
-INSERT INTO none (id) SELECT g FROM generate_series(1, 100) g
-
-query
-SELECT count(DISTINCT v::text) FROM e
-----
-1
-
-query
-SELECT count(v::smallint[]) FROM none
-----
-0
-
-query
-SELECT count(DISTINCT v::text) FROM e
-----
-1
-
-query
-SELECT count(v::smallint[]) FROM none
-----
-0
-
-query
-SELECT count(DISTINCT v::text) FROM e
-----
-1
-
-query
-SELECT count(v::smallint[]) FROM none
-----
-0
-
 query
 SELECT x + 0 FROM (SELECT x FROM t) a FULL JOIN (SELECT d AS x FROM t) b USING (x) ORDER BY 1 LIMIT 1
 ----
