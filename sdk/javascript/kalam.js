@@ -38,7 +38,8 @@ async function answerOf(response, isGood) {
 }
 
 function parameter(value) {
-  if (value instanceof Blob || value instanceof ArrayBuffer || value instanceof DataView) throw new TypeError('Bytes go into {files}, not args');
+  if (value instanceof Blob || value instanceof ArrayBuffer || value instanceof DataView) throw new TypeError('Bytes go into {files}, or into args as a Uint8Array');
+  if (value instanceof Uint8Array) return `\\x${Array.from(value, byte => byte.toString(16).padStart(2, 0)).join('')}`;
   return value instanceof Date ? value.toISOString() : typeof value === 'bigint' ? `${value}`
     : ArrayBuffer.isView(value) ? `[${value.join()}]` : Object(value) === value ? JSON.stringify(value) : value;
 }
@@ -228,6 +229,7 @@ class Database {
     const read = bigints && type === 'BigInt' ? BigInt
       : dates && (type === 'Timestamp' || type === 'DateTime') ? micros => new Date(micros / 1000)
       : dates && type === 'Date' ? days => new Date(days * 864e5)
+      : type === 'Bytes' ? bytes => Uint8Array.from(bytes)
       : cell => cell;
     return cell => cell == null ? null : read(cell);
   }
@@ -364,7 +366,7 @@ class EventSocket {
   send(text) {
     const {type, subscription_id: id, subscription} = JSON.parse(text);
     if (type === 'authenticate') setTimeout(() => this.onmessage({data: '{"type":"auth_success"}'}));
-    if (type === 'ping') this.onmessage({data: '{}'});
+    if (type === 'ping') fetch(`${this.#base}/health`).then(answer => answer.text()).then(() => this.onmessage({data: '{}'}), () => {});
     if (type === 'unsubscribe') this.#streams.get(id)?.abort();
     if (type === 'subscribe') this.#follow(subscription);
   }

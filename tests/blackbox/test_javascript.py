@@ -77,7 +77,7 @@ class Javascript(unittest.TestCase):
     def test_files(self):
         self.root.sql("CREATE USER TABLE js.photos (id INT PRIMARY KEY, image FILE)")
         self.assertEqual(self.run_script("files.mjs"), ["meow", "ow", "A form cannot be part of a transaction", "FILE_NOT_FOUND: File not found",
-                                                        [255, 128], "[1,0.5]", "files.cat is not a Blob or bytes", "Bytes go into {files}, not args",
+                                                        [255, 128], "[1,0.5]", [0, 255], "files.cat is not a Blob or bytes", "Bytes go into {files}, or into args as a Uint8Array",
                                                         "The cell has no file"])
 
     def test_windows_without_their_key_logins_that_change_and_many_queries_at_once(self):

@@ -12,6 +12,9 @@ seen.push(await db.file('photos', image).catch(error => `${error.code}: ${error.
 const [{image: bytes}] = await insert({files: {cat: Buffer.from([0, 255, 128, 1]).subarray(1, 3)}});
 seen.push([...new Uint8Array(await (await db.file('photos', bytes)).arrayBuffer())]);
 seen.push((await db.sql('SELECT $1 AS v', [new Float32Array([1, 0.5])]))[0].v);
+await db.sql('CREATE TABLE blobs (id INT PRIMARY KEY, b BYTES)');
+const [{b}] = await db.sql('INSERT INTO blobs VALUES (1, $1) RETURNING b', [Buffer.from([0, 255])]);
+seen.push([...(await db.sql('INSERT INTO blobs VALUES (2, $1) RETURNING b', [b]))[0].b]);
 for (const wrong of [() => insert({files: {cat: undefined}}), () => db.sql('SELECT $1', [new Blob([])]), () => db.file('photos', null)]) {
   seen.push(await wrong().catch(error => error.message));
 }

@@ -41,7 +41,11 @@ export async function setUp(user: string, password: string, rootPassword: string
 export const isNumeric = ({data_type: type}: Column) =>
   typeof type === 'string' ? /^(SmallInt|Int|BigInt|Float|Double)$/.test(type) : 'Decimal' in type;
 
-const isoTime = (micros: number) => new Date(micros / 1000).toISOString().replace('T', ' ').replace(/(\.000)?Z$/, '');
+function isoTime(micros: number) {
+  const millis = Math.floor(micros / 1000), rest = micros - millis * 1000;
+  const text = new Date(millis).toISOString().replace('T', ' ').slice(0, -1);
+  return rest > 0 ? text + String(rest).padStart(3, '0') : text.replace(/\.000$/, '');
+}
 
 /** A cell as people read it. */
 export function shown(column: Pick<Column, 'data_type'>, cell: unknown): string {
@@ -50,13 +54,13 @@ export function shown(column: Pick<Column, 'data_type'>, cell: unknown): string 
   if (typeof cell === 'number' && (type === 'Timestamp' || type === 'DateTime')) return isoTime(cell);
   if (typeof cell === 'number' && type === 'Date') return new Date(cell * 864e5).toISOString().slice(0, 10);
   if (typeof cell === 'number' && type === 'Time') return isoTime(cell).slice(11);
+  if (type === 'Bytes') return `\\x${Array.from(cell as Uint8Array, byte => byte.toString(16).padStart(2, '0')).join('')}`;
   return typeof cell === 'object' ? JSON.stringify(cell) : String(cell);
 }
 
-/** The other way round: what somebody wrote, as a parameter. */
-export function written(column: Column, text: string): string | number | boolean | null {
-  if (text === '' && column.data_type !== 'Text') return null;
-  if (column.data_type === 'Boolean') return text === 'true';
+/** The other way round: what somebody wrote, as a parameter. The server converts a text, or refuses it. */
+export function written(column: Column, text: string | null): string | number | null {
+  if (text === null || (text === '' && column.data_type !== 'Text')) return null;
   const number = isNumeric(column) && column.data_type !== 'BigInt' && typeof column.data_type === 'string';
   return number && !Number.isNaN(Number(text)) ? Number(text) : text;
 }

@@ -58,7 +58,7 @@ interface Order {
 function useWindow(from: string, order: Order | null, size: number, keys: string[], live: boolean) {
   const [state, setState] = useState<{rows: Row[] | null; problem: string}>({rows: null, problem: ''});
   const fresh = useRef(new Map<string, string>());
-  const keyOf = useCallback((row: Row) => JSON.stringify(keys.map(key => row[key])), [keys]);
+  const keyOf = useCallback((row: Row) => JSON.stringify(keys.length > 0 ? keys.map(key => row[key]) : row._seq), [keys]);
   useEffect(() => {
     if (!live) return;
     let turn = 0;
@@ -84,7 +84,8 @@ function Table({schema, table}: {schema: string; table: string}) {
   const [size, setSize] = useState(PAGE);
   const [open, setOpen] = useState<Row | 'new' | null>(null);
   const columns = useMemo(() => visible(shape?.columns ?? []), [shape]);
-  const keys = useMemo(() => columns.filter(({flags}) => flags?.includes('pk')).map(column => column.name), [columns]);
+  // A table without a key of one column has `_row_id`. Only the events of a STREAM table may have no key.
+  const keys = useMemo(() => (shape?.columns ?? []).filter(({flags}) => flags?.includes('pk')).map(column => column.name), [shape]);
   const [ownerDraft, setOwnerDraft] = useState('');
   const [owner, setOwner] = useState('');
   const live = !isSystem(schema) && shape !== null && !owner;
@@ -135,36 +136,51 @@ function Table({schema, table}: {schema: string; table: string}) {
 
 /** One row, to be changed, deleted or made. */
 function RowDialog({full, columns, keys, row, close}: {full: string; columns: Column[]; keys: string[]; row: Row | null; close: () => void}) {
-  const before = useMemo(() => Object.fromEntries(columns.map(column => [column.name, row ? shown(column, row[column.name]) : ''])), []);
-  const [texts, setTexts] = useState<Record<string, string>>(before);
+  const before = useMemo(() => Object.fromEntries(columns.map(column => [column.name, row?.[column.name] == null ? null : shown(column, row[column.name])])), []);
+  const [texts, setTexts] = useState<Record<string, string | null>>(before);
+  const editable = row === null || keys.length > 0;
   const [files, setFiles] = useState<Record<string, File | undefined>>({});
   const uploaded = columns.filter(column => files[column.name]);
   const typed = columns.filter(column => !files[column.name] && texts[column.name] !== before[column.name]);
   const changed = [...typed, ...uploaded];
   const condition = (first: number) => keys.map((key, i) => `${name(key)} = $${first + i}`).join(' AND ');
+  const keyValues = () => keys.map(key => {
+    const column = columns.find(each => each.name === key);
+    return column ? written(column, before[key]) : row![key];
+  });
   const values = typed.map(column => written(column, texts[column.name]));
   const [save, saving, saveProblem] = useAction(async () => {
     const names = changed.map(column => name(column.name));
     const places = [...typed.map((_, i) => `$${i + 1}`), ...uploaded.map((_, i) => `FILE("${i}")`)];
     const options = uploaded.length > 0 ? {files: Object.fromEntries(uploaded.map((column, i) => [i, files[column.name]!]))} : {};
     if (row && changed.length > 0) {
-      await db.sql(`UPDATE ${full} SET ${names.map((each, i) => `${each} = ${places[i]}`).join(', ')} WHERE ${condition(typed.length + 1)}`,
-                   [...values, ...keys.map(key => row[key])], options);
+      const {count} = await db.sql(`UPDATE ${full} SET ${names.map((each, i) => `${each} = ${places[i]}`).join(', ')} WHERE ${condition(typed.length + 1)}`,
+                                   [...values, ...keyValues()], options);
+      if (count === 0) throw new Error('No row was changed: it has these values already, is gone, or is not yours to change.');
     }
     if (!row) await db.sql(`INSERT INTO ${full} (${names.join(', ')}) VALUES (${places.join(', ')})`, values, options);
     close();
   });
   const [remove, removing, removeProblem] = useAction(async () => {
-    await db.sql(`DELETE FROM ${full} WHERE ${condition(1)}`, keys.map(key => row![key]));
+    if (!window.confirm('Delete this row?')) return;
+    const {count} = await db.sql(`DELETE FROM ${full} WHERE ${condition(1)}`, keyValues());
+    if (count === 0) throw new Error('No row was deleted: it is gone, or is not yours to delete.');
     close();
   });
   return (
     <Dialog title={row ? 'Row' : 'New row'} close={close}>
       <form onSubmit={save}>
         {columns.map(column => (
-          <Field key={column.name} label={`${column.name} (${typeof column.data_type === 'string' ? column.data_type : Object.keys(column.data_type)[0]})`}
-                 value={texts[column.name]} lines={before[column.name].includes('\n')} change={text => setTexts({...texts, [column.name]: text})}
-                 readOnly={row !== null && keys.includes(column.name)} placeholder={row ? 'null' : 'default'} />
+          <div key={column.name}>
+            <Field label={`${column.name} (${typeof column.data_type === 'string' ? column.data_type : Object.keys(column.data_type)[0]})`}
+                   value={texts[column.name] ?? ''} lines={before[column.name]?.includes('\n')}
+                   change={text => setTexts({...texts, [column.name]: text === '' && (!row || column.data_type !== 'Text') ? null : text})}
+                   readOnly={!editable || (row !== null && keys.includes(column.name))} placeholder={texts[column.name] !== null ? '' : row ? 'null' : 'default'} />
+            {row && editable && column.data_type === 'Text' && !keys.includes(column.name) && (
+              <button type="button" aria-label={`Set ${column.name} to NULL`} disabled={texts[column.name] === null}
+                      onClick={() => setTexts({...texts, [column.name]: null})}>Set to NULL</button>
+            )}
+          </div>
         ))}
         {columns.filter(column => column.data_type === 'File').map(column => (
           <label key={column.name} class="field">Upload to {column.name}
@@ -174,7 +190,7 @@ function RowDialog({full, columns, keys, row, close}: {full: string; columns: Co
         <Problem text={saveProblem || removeProblem} />
         <p class="buttons">
           <button disabled={saving || changed.length === 0}>Save</button>
-          {row && <button type="button" class="danger" disabled={removing} onClick={remove}>Delete</button>}
+          {row && editable && <button type="button" class="danger" disabled={removing} onClick={remove}>Delete</button>}
           <button type="button" onClick={close}>Cancel</button>
         </p>
       </form>

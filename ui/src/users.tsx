@@ -20,7 +20,7 @@ export function Users() {
   const actions = ({user_id: user, role: now}: Row) => user === 'root' || user === db.user?.id ? null : (
     <>
       {roles.filter(each => each !== now).map(each => (
-        <Act key={each} label={`Make ${each}`} done={again} action={() => db.sql(`ALTER USER ${quote(user)} SET ROLE ${each}`)} />
+        <Act key={each} label={`Make ${each}`} ask={`Give ${user} the role ${each}?`} done={again} action={() => db.sql(`ALTER USER ${quote(user)} SET ROLE ${each}`)} />
       ))}
       <Act label="Log out" action={() => db.sql(`ALTER USER ${quote(user)} LOGOUT`)} />
       <Act label="Delete" done={again} ask={`Delete the account ${user}? Its rows stay until somebody runs DROP USER … CASCADE.`}
