@@ -103,6 +103,14 @@ Result<query::TableLookup> FindShown(const Deps& deps, const Scope& scope,
   return found;
 }
 
+std::string WebSocketUrl(const ServerSection& server) {
+  // http://host -> ws://host, https://host -> wss://host
+  if (!server.public_origin.empty()) return "ws" + server.public_origin.substr(4) + "/v1/ws";
+  std::string host = server.host == "0.0.0.0" || server.host == "::" ? "localhost" : server.host;
+  if (host.find(':') != std::string::npos) host = "[" + host + "]";
+  return fmt::format("{}://{}:{}/v1/ws", server.tls_cert.empty() ? "ws" : "wss", host, server.port);
+}
+
 }  // namespace
 
 Status ShowNamespaces(const Deps& deps, query::ResultSink& rows) {
@@ -346,13 +354,7 @@ Status DescribeColumns(const Deps& deps, const Scope& scope, const sql::Describe
 Status SubscribeTo(const Deps& deps, const Scope& scope, const sql::SubscribeTo& s,
                    query::ResultSink& rows) {
   const std::string ns(ddl::NamespaceOf(s.name, scope));
-  std::string url;
-  if (deps.config->server.public_origin.empty()) {
-    url = fmt::format("ws://{}:{}/v1/ws", deps.config->server.host, deps.config->server.port);
-  } else {
-    // http://host -> ws://host, https://host -> wss://host
-    url = "ws" + deps.config->server.public_origin.substr(4) + "/v1/ws";
-  }
+  const std::string url = WebSocketUrl(deps.config->server);
   std::string subscription = "{\"id\":";
   AppendJsonString(&subscription, fmt::format("sub-{}-{}-{}", ns, s.name.table, RandomHex32()));
   subscription += ",\"sql\":";

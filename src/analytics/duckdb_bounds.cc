@@ -12,6 +12,13 @@ namespace {
 constexpr uint64_t kMaxVectorBytes = 128 << 20;
 // Of one vector: a second for functions that look at an element for 4 nanoseconds, times `weight`.
 constexpr uint64_t kMaxVectorElements = 256 << 20;
+constexpr uint64_t kMaxDelimiterBytes = 255;
+// Of one vector. DuckDB counts the steps between two instants one by one before it allocates.
+constexpr uint64_t kMaxVectorSteps = 16'000'000;
+
+bool IsNullRow(const uint64_t* validity, idx_t row) {
+  return validity != nullptr && ((validity[row >> 6] >> (row & 63)) & 1) == 0;
+}
 
 class TextLengths {
  public:
@@ -20,8 +27,7 @@ class TextLengths {
         values_(static_cast<const duckdb_string_t*>(api.vector_get_data(vector))),
         validity_(api.vector_get_validity(vector)) {}
   uint64_t operator[](idx_t row) const {
-    const bool null = validity_ != nullptr && ((validity_[row >> 6] >> (row & 63)) & 1) == 0;
-    return null ? 0 : api_.string_t_length(values_[row]);
+    return IsNullRow(validity_, row) ? 0 : api_.string_t_length(values_[row]);
   }
 
  private:
@@ -47,9 +53,38 @@ Status Bounded(duckdb_data_chunk input, duckdb_vector output) {
   return Status::Ok();
 }
 
-void BoundedCallback(duckdb_function_info info, duckdb_data_chunk input, duckdb_vector output) {
-  AnswerForRun(info, [&](AnalyticalRun&) { return Bounded(input, output); });
+Status Delimiter(duckdb_data_chunk input, duckdb_vector output) {
+  const DuckDbApi& api = CallbackApi();
+  duckdb_vector texts = api.data_chunk_get_vector(input, 0);
+  const TextLengths lengths(api, texts);
+  for (idx_t i = 0, n = api.data_chunk_get_size(input); i < n; ++i) {
+    if (lengths[i] <= kMaxDelimiterBytes) continue;
+    return LimitExceeded(fmt::format("a delimiter may have {} bytes", kMaxDelimiterBytes));
+  }
+  api.vector_reference_vector(output, texts);
+  return Status::Ok();
 }
+
+Status Steps(duckdb_data_chunk input, duckdb_vector output) {
+  const DuckDbApi& api = CallbackApi();
+  duckdb_vector counts = api.data_chunk_get_vector(input, 0);
+  const auto* values = static_cast<const double*>(api.vector_get_data(counts));
+  const uint64_t* validity = api.vector_get_validity(counts);
+  const idx_t n = api.data_chunk_get_size(input);
+  double steps = 0;
+  for (idx_t i = 0; i < n; ++i) {
+    if (!IsNullRow(validity, i) && values[i] > 0) steps += values[i];
+  }
+  if (steps > static_cast<double>(kMaxVectorSteps)) {
+    return LimitExceeded(
+        fmt::format("generate_series makes at most {} instants in one step of rows, unless it "
+                    "stands in FROM and names no column",
+                    kMaxVectorSteps));
+  }
+  std::fill_n(static_cast<bool*>(api.vector_get_data(output)), n, true);
+  return Status::Ok();
+}
+
 Status Few(duckdb_data_chunk input, duckdb_vector output) {
   const DuckDbApi& api = CallbackApi();
   duckdb_vector lists = api.data_chunk_get_vector(input, 0);
@@ -67,8 +102,7 @@ Status Few(duckdb_data_chunk input, duckdb_vector output) {
       *static_cast<const int32_t*>(api.vector_get_data(api.data_chunk_get_vector(input, 1))));
   uint64_t elements = 0;
   for (idx_t i = 0; i < n; ++i) {
-    const bool null = validity != nullptr && ((validity[i >> 6] >> (i & 63)) & 1) == 0;
-    if (!null) elements += entries[i].length;
+    if (!IsNullRow(validity, i)) elements += entries[i].length;
   }
   if (elements > kMaxVectorElements / weight) {
     return LimitExceeded(fmt::format(
@@ -79,23 +113,31 @@ Status Few(duckdb_data_chunk input, duckdb_vector output) {
   std::fill_n(static_cast<bool*>(api.vector_get_data(output)), n, true);
   return Status::Ok();
 }
-void FewCallback(duckdb_function_info info, duckdb_data_chunk input, duckdb_vector output) {
-  AnswerForRun(info, [&](AnalyticalRun&) { return Few(input, output); });
+
+template <auto kCheck>
+void BoundCallback(duckdb_function_info info, duckdb_data_chunk input, duckdb_vector output) {
+  AnswerForRun(info, [&](AnalyticalRun&) { return kCheck(input, output); });
 }
 
 }  // namespace
 
 Status RegisterBounds(DuckDbDatabase* database, duckdb_connection connection) {
   const DuckDbApi& api = database->api();
-  Registration bounded(api, kBoundedFunction.data(), DUCKDB_TYPE_VARCHAR, BoundedCallback);
+  Registration bounded(api, kBoundedFunction.data(), DUCKDB_TYPE_VARCHAR, BoundCallback<Bounded>);
   KDB_RETURN_IF_ERROR(bounded.Parameter(DUCKDB_TYPE_VARCHAR).OfRun(database).Register(connection));
-  Registration late(api, kLateFunction.data(), DUCKDB_TYPE_VARCHAR, BoundedCallback);
+  Registration late(api, kLateFunction.data(), DUCKDB_TYPE_VARCHAR, BoundCallback<Bounded>);
   late.Parameter(DUCKDB_TYPE_VARCHAR).OfRun(database);
   api.scalar_function_set_volatile(late.get());
   KDB_RETURN_IF_ERROR(late.Register(connection));
-  Registration bytes(api, kBoundedBytesFunction.data(), DUCKDB_TYPE_BLOB, BoundedCallback);
+  Registration bytes(api, kBoundedBytesFunction.data(), DUCKDB_TYPE_BLOB, BoundCallback<Bounded>);
   KDB_RETURN_IF_ERROR(bytes.Parameter(DUCKDB_TYPE_BLOB).OfRun(database).Register(connection));
-  Registration few(api, kFewFunction.data(), DUCKDB_TYPE_BOOLEAN, FewCallback);
+  Registration delimiter(api, kDelimiterFunction.data(), DUCKDB_TYPE_VARCHAR,
+                         BoundCallback<Delimiter>);
+  KDB_RETURN_IF_ERROR(
+      delimiter.Parameter(DUCKDB_TYPE_VARCHAR).OfRun(database).Register(connection));
+  Registration steps(api, kStepsFunction.data(), DUCKDB_TYPE_BOOLEAN, BoundCallback<Steps>);
+  KDB_RETURN_IF_ERROR(steps.Parameter(DUCKDB_TYPE_DOUBLE).OfRun(database).Register(connection));
+  Registration few(api, kFewFunction.data(), DUCKDB_TYPE_BOOLEAN, BoundCallback<Few>);
   return few.Anything().OfRun(database).Register(connection);
 }
 

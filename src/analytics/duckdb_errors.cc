@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "base/characters.h"
+
 namespace kalamdb::analytics {
 namespace {
 
@@ -37,7 +39,7 @@ constexpr Words kWordsOfValues[] = {
 // The beginning of a message without the names and values that it quotes.
 std::string WithoutQuotedParts(std::string_view message) {
   constexpr size_t kMostBytes = 1024;
-  message = message.substr(0, kMostBytes);
+  message = CutAtCharacter(message, kMostBytes);
   std::string words;
   for (size_t i = 0; i < message.size(); ++i) {
     const char c = message[i];

@@ -45,6 +45,11 @@ inline constexpr std::string_view kLateFunction = "kdb_late";
 // kdb_few(array, weight): true, or an error where the arrays of a vector have too many elements for
 // a function that needs `weight` times 4 nanoseconds for each.
 inline constexpr std::string_view kFewFunction = "kdb_few";
+// kdb_delimiter(text): the text, or an error if it is too long to be searched for. DuckDB's search
+// takes the product of both lengths.
+inline constexpr std::string_view kDelimiterFunction = "kdb_delimiter";
+// kdb_steps(double): true, or an error if the series of one vector have too many steps in total.
+inline constexpr std::string_view kStepsFunction = "kdb_steps";
 
 // kdb_keep(weight): true for each row whose value an aggregate keeps `weight` times; an error when
 // one run keeps too many values.

@@ -73,7 +73,7 @@ class Registration {
   DuckDbHandle<duckdb_scalar_function> function_;
 };
 
-// duckdb_bounds.cc: kdb_bounded, kdb_few.
+// duckdb_bounds.cc: kdb_bounded and the other functions that guard DuckDB's own.
 Status RegisterBounds(DuckDbDatabase* database, duckdb_connection connection);
 // kdb_add and the other arithmetic functions, kdb_nonzero.
 Status RegisterArithmetic(const DuckDbApi& api, duckdb_connection connection);

@@ -13,14 +13,6 @@
 namespace kalamdb::analytics {
 namespace {
 
-uint64_t ConfiguredLimit(const query::PlanOptions& options, bool has_limit) {
-  if (!has_limit && options.default_limit != 0) {
-    return options.max_limit != 0 ? std::min(options.default_limit, options.max_limit)
-                                  : options.default_limit;
-  }
-  return options.max_limit;
-}
-
 // A result is destroyed even when its query failed.
 class QueryResult {
  public:
@@ -69,7 +61,7 @@ AnalyticalPlan::AnalyticalPlan(DuckDbEngine::Impl* engine, AnalyticalStatement s
                                const query::PlanOptions& options)
     : engine_(engine),
       statement_(std::move(statement)),
-      row_limit_(ConfiguredLimit(options, statement_.has_limit)),
+      row_limit_(options.ConfiguredLimit(statement_.has_limit)),
       element_form_(options.outputs_stored || options.dialect == sql::Dialect::kPostgres
                         ? ElementForm::kText
                         : ElementForm::kCell) {}

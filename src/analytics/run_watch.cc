@@ -61,7 +61,7 @@ void RunWatch::LookAtMemory() {
   if (!too_much()) return;
   // Stop one run at a time: freeing its memory may be enough.
   for (Run* run : runs_) {
-    if (run->took_too_much_.exchange(true, std::memory_order_relaxed)) continue;
+    if (run->over_memory_limit_.exchange(true, std::memory_order_relaxed)) continue;
     return;
   }
 }

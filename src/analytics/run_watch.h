@@ -42,7 +42,7 @@ class RunWatch {
     [[nodiscard]] Status status() const;
     // Whether it was interrupted because the runs took too much memory.
     [[nodiscard]] bool took_too_much() const {
-      return took_too_much_.load(std::memory_order_relaxed);
+      return over_memory_limit_.load(std::memory_order_relaxed);
     }
     // Set when it is interrupted, for whatever reason.
     [[nodiscard]] const std::atomic<bool>* interrupted() const { return &interrupted_; }
@@ -54,7 +54,7 @@ class RunWatch {
     duckdb_connection connection_;
     const StopToken* token_;
     bool watched_ = false;
-    std::atomic<bool> took_too_much_{false}, interrupted_{false};
+    std::atomic<bool> over_memory_limit_{false}, interrupted_{false};
     std::list<Run*>::iterator place_;
   };
 

@@ -254,7 +254,8 @@ class SqlWriter {
   static expr::ExprPtr Probe(const sql::Expr& ast, const Fragment& arg, size_t i);
   // Casts the results of CASE, COALESCE and the like to their common type. Returns nothing unless
   // all types are known. Fails if there is no common type.
-  Result<std::optional<DataType>> Meet(const std::vector<const sql::Expr*>& asts, Args* args);
+  Result<std::optional<DataType>> CastToCommonType(const std::vector<const sql::Expr*>& asts,
+                                                   Args* args);
   // $k of a value that is known when the statement runs.
   std::string Bind(BoundValue value);
 
@@ -282,6 +283,8 @@ class SqlWriter {
                                               const Args& args);
   static Result<Fragment> WriteExtremeInterval(bool greatest, const Args& args);
   static Fragment WithType(std::string sql, const DataType& type);
+  // generate_series as an array, of bounded length.
+  static std::string WriteSeriesArray(const Args& args);
   // Whether one of the arguments occurs more than once in the spelling and is too long for that.
   static bool Multiplies(std::string_view spelling, const Args& args);
   // The name of an evaluated call, with what DuckDB does not know of the types of its arguments.
@@ -328,8 +331,6 @@ class SqlWriter {
   int expression_depth_ = 0;  // since the innermost query began
 };
 
-// What an expression is made of: arguments, operand, ELSE. Not what a subquery or window holds.
-std::vector<const sql::Expr*> Parts(const sql::Expr& e);
 // Whether evaluating `e` can fail. False only if it certainly cannot.
 bool MayFail(const sql::Expr& e);
 bool HasSubquery(const sql::Expr& e);

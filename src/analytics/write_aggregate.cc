@@ -86,12 +86,15 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     scope.level->aggregates = true;
   }
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
-  if ((e.name == "lag" || e.name == "lead") && args.size() == 3) {
+  const bool shifts = e.name == "lag" || e.name == "lead";
+  // An INTEGER, as in PostgreSQL. DuckDB 1.4.4 corrupts its memory if it is the lowest BIGINT.
+  if (shifts && args.size() >= 2) args[1].sql = fmt::format("CAST({} AS INTEGER)", args[1].sql);
+  if (shifts && args.size() == 3) {
     // The default and the value have one type.
     const std::vector<const sql::Expr*> asts{e.args[0].get(), e.args[2].get()};
     Args results{args[0], args[2]};
     Unify(asts, &results);
-    KDB_ASSIGN_OR_RETURN(const std::optional<DataType> common, Meet(asts, &results));
+    KDB_ASSIGN_OR_RETURN(const std::optional<DataType> common, CastToCommonType(asts, &results));
     for (Fragment& result : results) {
       if (common && result.type != common) result = Cast(result, *common, false);
     }

@@ -63,6 +63,17 @@ DataType UsualType(std::string_view name) {
   return DataType::Of(TypeKind::kText);
 }
 
+// Whether a function that cuts a text may have to count all its characters.
+bool MayReadWholeText(std::string_view name, const std::vector<const sql::Expr*>& args) {
+  if (name != "left" && !name.starts_with("substr")) return name == "right";
+  constexpr int64_t kFewCharacters = 32 << 10;
+  return std::any_of(args.begin() + 1, args.end(), [](const sql::Expr* position) {
+    const Datum& d = position->value.datum();
+    return position->kind != sql::ExprKind::kLiteral || !IsInteger(d.kind) || d.i < 0 ||
+           d.i > kFewCharacters;
+  });
+}
+
 }  // namespace
 
 Status CheckIsNoText(const Fragment& array) {
@@ -240,7 +251,7 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
   for (const sql::ExprPtr& arg : e.args) asts.push_back(arg.get());
   if (function.result.unifies()) Unify(asts, &args);
   if (function.result.unifies() && e.name != "nullif")
-    KDB_RETURN_IF_ERROR(Meet(asts, &args).status());
+    KDB_RETURN_IF_ERROR(CastToCommonType(asts, &args).status());
   std::optional<DataType> type;
   if (function.result.of_argument() && !args.empty()) {
     type = args[0].type;
@@ -253,6 +264,7 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     if (args[1].interval) return Fragment::Interval(std::move(sql));
     return Fragment::Of("CAST(" + sql + " AS TIMESTAMP)", DataType::Of(TypeKind::kTimestamp));
   }
+  if (e.name == "generate_series") return Fragment::Of("unnest(" + WriteSeriesArray(args) + ")");
   if (e.name == "mod" && args.size() == 2) return WriteArithmetic("%", e, std::move(args));
   if (const std::string rounded = query::RoundedSpelling(e); !rounded.empty()) {
     args[0] = Fragment::Of("(" + rounded + ")", SpelledDecimal(rounded));
@@ -302,10 +314,6 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
   }
   std::optional<Naming> array;
   if (multiplies) texts[longest] = array.emplace(texts[longest], MayName(e, scope)).name();
-  if (e.name == "generate_series") {
-    // Not a constant of the plan, where an array takes ten times its memory.
-    texts[0] = fmt::format("(CASE WHEN {}(0) THEN {} END)", kKeepFunction, texts[0]);
-  }
   KDB_ASSIGN_OR_RETURN(std::string sql, ExpandTemplate(e.name, spelling, texts));
   if (array) sql = array->Wrap(std::move(sql));
   if (series && !spelling.starts_with("unnest")) sql = "unnest(" + sql + ")";
@@ -364,7 +372,39 @@ Result<std::vector<std::string>> SqlWriter::WriteTexts(const expr::FunctionInfo&
     return texts;
   }
   for (const Fragment& arg : args) texts.push_back(arg.sql);
+  if (MayReadWholeText(name, asts) && (!args[0].type || IsTextual(args[0].type->kind))) {
+    // A constant text counts once for each row if the positions differ from row to row.
+    const bool fixed = std::all_of(asts.begin() + 1, asts.end(),
+                                   [](const sql::Expr* position) { return IsConstant(*position); });
+    texts[0] = fmt::format("{}({})", fixed ? kBoundedFunction : kLateFunction, texts[0]);
+  }
   return texts;
+}
+
+// The arguments are evaluated once, so the check sees the values that the series gets.
+std::string SqlWriter::WriteSeriesArray(const Args& args) {
+  // Not a constant of the plan, where an array takes ten times its memory.
+  const auto late = [](const std::string& sql) {
+    return fmt::format("(CASE WHEN {}(0) THEN {} END)", kKeepFunction, sql);
+  };
+  if (args.size() == 2)
+    return fmt::format("generate_series({}, {})", late(args[0].sql), args[1].sql);
+  const bool of_instants = std::ranges::any_of(args, [](const Fragment& arg) {
+    return arg.interval || arg.Is(TypeKind::kDate) || (arg.type && IsDateTimeKind(arg.type->kind));
+  });
+  if (!of_instants) {
+    // Only an integer step excludes DuckDB's series of instants.
+    const bool is_number = args[2].type && IsNumeric(args[2].type->kind);
+    return fmt::format("generate_series({}, {}, {})", late(args[0].sql), args[1].sql,
+                       is_number ? args[2].sql : "CAST(" + args[2].sql + " AS BIGINT)");
+  }
+  return fmt::format(
+      "list_transform([struct_pack(a := {}, b := CAST({} AS TIMESTAMP), s := CAST({} AS "
+      "INTERVAL))], "
+      "lambda kdb_x: CASE WHEN {}((epoch(kdb_x['b']) - epoch(kdb_x['a'])) / "
+      "nullif(epoch(kdb_x['s']), 0)) "
+      "IS NOT FALSE THEN generate_series(kdb_x['a'], kdb_x['b'], kdb_x['s']) END)[1]",
+      late("CAST(" + args[0].sql + " AS TIMESTAMP)"), args[1].sql, args[2].sql, kStepsFunction);
 }
 
 bool SqlWriter::Multiplies(std::string_view spelling, const Args& args) {

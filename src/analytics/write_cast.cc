@@ -175,8 +175,8 @@ Status SqlWriter::Align(std::string_view op, const std::vector<const sql::Expr*>
   return Status::Ok();
 }
 
-Result<std::optional<DataType>> SqlWriter::Meet(const std::vector<const sql::Expr*>& asts,
-                                                Args* args) {
+Result<std::optional<DataType>> SqlWriter::CastToCommonType(
+    const std::vector<const sql::Expr*>& asts, Args* args) {
   std::optional<Result<DataType>> known = RowEngineType("coalesce", asts, *args);
   if (!known) return std::optional<DataType>();
   if (!known->ok()) return known->status();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "analytics/sql_writer.h"
+#include "sql/expr_children.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -17,21 +18,8 @@ void SplitAnd(const sql::Expr& e, std::vector<const sql::Expr*>* out) {
 
 }  // namespace
 
-std::vector<const sql::Expr*> Parts(const sql::Expr& e) {
-  std::vector<const sql::Expr*> parts;
-  for (const sql::ExprPtr& arg : e.args) {
-    if (arg != nullptr) parts.push_back(arg.get());
-  }
-  if (e.operand != nullptr) parts.push_back(e.operand.get());
-  if (e.else_ != nullptr) parts.push_back(e.else_.get());
-  return parts;
-}
-
 bool HasSubquery(const sql::Expr& e) {
-  const std::vector<const sql::Expr*> parts = Parts(e);
-  return e.kind == sql::ExprKind::kSubquery ||
-         std::any_of(parts.begin(), parts.end(),
-                     [](const sql::Expr* part) { return HasSubquery(*part); });
+  return sql::AnyNode(e, [](const sql::Expr& n) { return n.kind == sql::ExprKind::kSubquery; });
 }
 
 bool MayFail(const sql::Expr& e) {
@@ -64,9 +52,7 @@ bool MayFail(const sql::Expr& e) {
     default:
       return true;
   }
-  const std::vector<const sql::Expr*> parts = Parts(e);
-  return std::any_of(parts.begin(), parts.end(),
-                     [](const sql::Expr* part) { return MayFail(*part); });
+  return sql::AnyChild(e, MayFail);
 }
 
 bool MayName(const sql::Expr& e, const Scope& scope) {
@@ -77,8 +63,8 @@ bool MayName(const sql::Expr& e, const Scope& scope) {
 }
 
 bool CallsRandom(const sql::Expr& e) {
-  if (e.kind == sql::ExprKind::kCall && e.name == "random") return true;
-  return std::ranges::any_of(Parts(e), [](const sql::Expr* part) { return CallsRandom(*part); });
+  return sql::AnyNode(
+      e, [](const sql::Expr& n) { return n.kind == sql::ExprKind::kCall && n.name == "random"; });
 }
 
 Naming::Naming(const std::string& value, bool may_name, bool changes) : name_(value) {
@@ -189,9 +175,8 @@ bool SqlWriter::OfOneRelation(const sql::Expr& e, const Scope& scope, std::strin
     *relation = name;
     return true;
   }
-  const std::vector<const sql::Expr*> parts = Parts(e);
-  return std::all_of(parts.begin(), parts.end(),
-                     [&](const sql::Expr* part) { return OfOneRelation(*part, scope, relation); });
+  return sql::AllChildren(
+      e, [&](const sql::Expr& child) { return OfOneRelation(child, scope, relation); });
 }
 
 bool SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
@@ -239,11 +224,8 @@ bool SqlWriter::SingleScan(const sql::Expr& e, const Scope& scope, int* scan) {
     *scan = resolved->column.scan;
     return true;
   }
-  for (const sql::ExprPtr& arg : e.args) {
-    if (arg == nullptr || !SingleScan(*arg, scope, scan)) return false;
-  }
-  if (e.operand != nullptr && !SingleScan(*e.operand, scope, scan)) return false;
-  return e.else_ == nullptr || SingleScan(*e.else_, scope, scan);
+  return sql::AllChildren(e,
+                          [&](const sql::Expr& child) { return SingleScan(child, scope, scan); });
 }
 
 }  // namespace kalamdb::analytics

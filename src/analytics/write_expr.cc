@@ -205,7 +205,7 @@ Result<Fragment> SqlWriter::WriteArray(const sql::Expr& e, const Scope& scope) {
   Unify(asts, &args);
   std::optional<DataType> element;
   if (!args.empty()) {
-    KDB_ASSIGN_OR_RETURN(element, Meet(asts, &args));
+    KDB_ASSIGN_OR_RETURN(element, CastToCommonType(asts, &args));
   }
   std::string sql = "[";
   for (size_t i = 0; i < args.size(); ++i) {
@@ -526,7 +526,7 @@ Result<Fragment> SqlWriter::WriteCase(const sql::Expr& e, const Scope& scope) {
     asts.push_back(e.else_.get());
   }
   Unify(asts, &results);
-  KDB_ASSIGN_OR_RETURN(std::optional<DataType> type, Meet(asts, &results));
+  KDB_ASSIGN_OR_RETURN(std::optional<DataType> type, CastToCommonType(asts, &results));
   std::string sql = "(CASE ";
   // DuckDB computes the operand for each WHEN.
   const bool changes = e.operand != nullptr && CallsRandom(*e.operand);

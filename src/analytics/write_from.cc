@@ -6,6 +6,7 @@
 #include "analytics/sql_writer.h"
 #include "analytics/vector_search.h"
 #include "base/ascii.h"
+#include "sql/expr_children.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -33,12 +34,9 @@ Result<const ScopeColumn*> JoinColumn(const std::vector<ScopeColumn>& columns,
 // Whether an expression of a table function names columns: it then runs once for each row before
 // it.
 bool NamesColumns(const sql::Expr& e) {
-  if (e.kind == sql::ExprKind::kColumn || e.kind == sql::ExprKind::kSubquery) return true;
-  for (const sql::ExprPtr& arg : e.args) {
-    if (arg != nullptr && NamesColumns(*arg)) return true;
-  }
-  return (e.operand != nullptr && NamesColumns(*e.operand)) ||
-         (e.else_ != nullptr && NamesColumns(*e.else_));
+  return sql::AnyNode(e, [](const sql::Expr& n) {
+    return n.kind == sql::ExprKind::kColumn || n.kind == sql::ExprKind::kSubquery;
+  });
 }
 
 }  // namespace
@@ -307,6 +305,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
     if (table.with_ordinality) {
       return NotImplemented("WITH ORDINALITY of a function of columns is not supported");
     }
+    if (call.name == "generate_series") sql = WriteSeriesArray(args);
     const bool list = function->duckdb.starts_with("unnest");
     sql = fmt::format("LATERAL (SELECT {} AS {})", list ? sql : "unnest(" + sql + ")",
                       relation.columns[0].sql);

@@ -214,6 +214,12 @@ Status SqlWriter::MatchSides(std::string_view word, Query* left, Query* right) {
     const auto known = [](const ScopeColumn* c) {
       return c->type && c->type->kind != TypeKind::kList && c->type->kind != TypeKind::kNull;
     };
+    // A column of NULLs takes the type of the other side.
+    for (size_t side = 0; side < 2; ++side) {
+      const ScopeColumn* const other = sides[1 - side];
+      const bool nulls = sides[side]->type && sides[side]->type->kind == TypeKind::kNull;
+      if (nulls && known(other) && !other->interval && !other->text_value) type = other->type;
+    }
     if (known(sides[0]) && known(sides[1]) && sides[0]->type != sides[1]->type) {
       const bool texts[] = {sides[0]->text_value, sides[1]->text_value};
       if (texts[0] != texts[1]) {
@@ -293,7 +299,7 @@ Result<SqlWriter::Query> SqlWriter::WriteValues(const sql::Select& select, const
       continue;
     }
     Unify(asts[i], &values);
-    KDB_ASSIGN_OR_RETURN(query.columns[i].type, Meet(asts[i], &values));
+    KDB_ASSIGN_OR_RETURN(query.columns[i].type, CastToCommonType(asts[i], &values));
   }
   query.sql = "SELECT * FROM (VALUES ";
   for (size_t r = 0; r < select.values.size(); ++r) {

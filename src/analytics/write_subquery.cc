@@ -93,7 +93,7 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
         Args pair{*needle, Fragment::Of(query.columns[0].sql, query.columns[0].type)};
         KDB_RETURN_IF_ERROR(AlignPair(op, {e.args[0].get(), &column}, &pair));
         if (pair[0].Is(TypeKind::kDecimal) && pair[1].Is(TypeKind::kDecimal)) {
-          KDB_RETURN_IF_ERROR(Meet({e.args[0].get(), &column}, &pair).status());
+          KDB_RETURN_IF_ERROR(CastToCommonType({e.args[0].get(), &column}, &pair).status());
         }
         needle = std::move(pair[0]);
         if (pair[1].sql != query.columns[0].sql) {

@@ -47,7 +47,7 @@ Ending::~Ending() {
 
 void Ending::Watch(std::function<std::string()> what_runs) {
   const std::lock_guard lock(mutex_);
-  what_runs_ = std::move(what_runs);
+  describe_running_ = std::move(what_runs);
 }
 
 void Ending::Run() {
@@ -62,7 +62,7 @@ void Ending::EndNow() {
   try {
     const std::lock_guard lock(mutex_);
     log_->Warn("server", "the time to stop is over; ended while these still ran: {}",
-               what_runs_ ? what_runs_() : "start-up");
+               describe_running_ ? describe_running_() : "start-up");
   } catch (const std::exception&) {
     // Without memory there is no message.
   }

@@ -39,7 +39,7 @@ class Ending {
   Logger* const log_;
   const int orderly_millis_;
   std::mutex mutex_;
-  std::function<std::string()> what_runs_;  // under mutex_
+  std::function<std::string()> describe_running_;  // under mutex_
   std::thread thread_;
 };
 

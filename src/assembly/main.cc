@@ -50,7 +50,7 @@ LogOptions LogOptionsOf(const ServerConfig& config) {
   return o;
 }
 
-void TellReady(const std::string& path) {
+void WriteReadyFile(const std::string& path) {
   if (path.empty()) return;
   if (FILE* f = std::fopen(path.c_str(), "we"); f != nullptr) {
     std::fputs("ready\n", f);
@@ -117,7 +117,7 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
       ending->Watch([s = server->get()] { return s->Unfinished(); });
       if (!std::exchange(ready, true)) {
         log->Info("server", "KalamDB {} answers on port {}", kVersion, (*server)->port());
-        TellReady(options.ready_file);
+        WriteReadyFile(options.ready_file);
         // A server that is asked at once may never become quiet, and would keep the code of its
         // start.
         ReleaseIdleMemory();

@@ -55,6 +55,14 @@ Result<AuditEntry> Decode(std::string_view id, std::string_view record) {
 
 }  // namespace
 
+AuditEntry AccountAuditEntry(std::string action, std::string_view actor, std::string_view user,
+                             std::string ip) {
+  return {.actor = std::string(actor),
+          .action = std::move(action),
+          .target = "user:" + std::string(user),
+          .ip_address = std::move(ip)};
+}
+
 AuditLog::AuditLog(storage::HotStore* store, shard::CommandExecutor* executor, const Clock* clock)
     : store_(store), executor_(executor), clock_(clock) {}
 

@@ -18,6 +18,10 @@ struct AuditEntry {
   std::string details, ip_address, subject_user;  // empty: NULL
 };
 
+// An entry about what happened to the account `user`.
+AuditEntry AccountAuditEntry(std::string action, std::string_view actor, std::string_view user,
+                             std::string ip);
+
 class AuditLog {
  public:
   AuditLog(storage::HotStore* store, shard::CommandExecutor* executor, const Clock* clock);

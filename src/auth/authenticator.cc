@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "auth/authenticator_state.h"
+#include "base/characters.h"
 #include "base/id_source.h"
 #include "base/sha256.h"
 
@@ -59,7 +60,7 @@ AuthFailure Authenticator::Impl::Verify(std::string_view token, Claims* claims) 
   if (!jwt) return AuthFailure::kMalformed;
   if (issuers.Trusts(jwt->issuer)) return AuthFailure::kForeign;
   if (jwt->issuer != kIssuer) {
-    Complain(*jwt, "its issuer is not trusted (auth.jwt_trusted_issuers, auth.oidc)");
+    LogRefusal(*jwt, "its issuer is not trusted (auth.jwt_trusted_issuers, auth.oidc)");
     return AuthFailure::kInvalid;
   }
   if (!VerifyHs256(*jwt, secret)) return AuthFailure::kInvalid;
@@ -68,12 +69,12 @@ AuthFailure Authenticator::Impl::Verify(std::string_view token, Claims* claims) 
   const AuthFailure times =
       CheckTimes(now_seconds(), claims->expires, claims->not_before.value_or(INT64_MIN / 2),
                  claims->issued_at);
-  if (times == AuthFailure::kInvalid) Complain(*jwt, kOfTheFuture);
+  if (times == AuthFailure::kInvalid) LogRefusal(*jwt, kOfTheFuture);
   if (times != AuthFailure::kNone) return times;
   return claims->subject.empty() ? AuthFailure::kEmptySubject : AuthFailure::kNone;
 }
 
-void Authenticator::Impl::Complain(const Jwt& jwt, std::string_view why) const {
+void Authenticator::Impl::LogRefusal(const Jwt& jwt, std::string_view why) const {
   const int64_t now = clock->MonotonicMicros();
   int64_t next = next_complaint_micros.load();
   if (log == nullptr || now < next ||
@@ -82,7 +83,8 @@ void Authenticator::Impl::Complain(const Jwt& jwt, std::string_view why) const {
   }
   constexpr size_t kShown = 200;
   if (!run_later) return;
-  (void)run_later([log = log, why = std::string(why), issuer = jwt.issuer.substr(0, kShown)] {
+  (void)run_later([log = log, why = std::string(why),
+                   issuer = std::string(CutAtCharacter(jwt.issuer, kShown))] {
     log->Warn("auth", "a token of '{}' is refused: {}", issuer, why);
   });
 }
@@ -281,7 +283,7 @@ TokenCheck Authenticator::Impl::CheckForeign(std::string_view token, Patience pa
   const std::optional<Jwt> jwt = ReadJwt(token);
   if (!jwt) return Refuse(AuthFailure::kMalformed);
   const auto refuse = [&](AuthFailure failure, std::string_view why) {
-    Complain(*jwt, why);
+    LogRefusal(*jwt, why);
     return Refuse(failure);
   };
   // Turns the error of a step into the result.

@@ -44,7 +44,7 @@ struct Authenticator::Impl {
   AuthFailure Verify(std::string_view token, Claims* claims) const;
   // Logs why a token that is not forged was refused. Writes at most one line a second, because
   // anybody can send such tokens. Logs on another thread, because this one may serve requests.
-  void Complain(const Jwt& jwt, std::string_view why) const;
+  void LogRefusal(const Jwt& jwt, std::string_view why) const;
   // The account of the token's subject; null when there is none and none may be created.
   // kUnauthorized: the name is not allowed for such an account.
   Result<UserPtr> AccountOf(const std::string& issuer, const VerifiedClaims& claims,

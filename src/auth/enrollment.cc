@@ -19,10 +19,8 @@ Result<User> Enrollment::NewAccount(const Applicant& applicant, Role role, int c
 
 catalog::MetaChange Enrollment::Audited(std::string action, const Applicant& applicant) const {
   catalog::MetaChange change;
-  audit_->AddTo(&change, {.actor = applicant.user,
-                          .action = std::move(action),
-                          .target = "user:" + applicant.user,
-                          .ip_address = applicant.ip});
+  audit_->AddTo(&change,
+                AccountAuditEntry(std::move(action), applicant.user, applicant.user, applicant.ip));
   return change;
 }
 

@@ -57,7 +57,12 @@ LoginBook::Entry LoginBook::Current(const User& user) const {
 void LoginBook::Set(const std::string& id, Entry entry) {
   const auto found = entries_.find(id);
   if (found != entries_.end() && found->second.generation > entry.generation) return;
-  if (found == entries_.end() && entries_.size() >= kMaxEntries) entries_.erase(entries_.begin());
+  if (found == entries_.end() && entries_.size() >= kMaxEntries) {
+    // A forgotten logout would make its tokens valid again, so other entries go first.
+    const auto harmless =
+        std::ranges::find_if(entries_, [](const auto& e) { return !e.second.revokes; });
+    entries_.erase(harmless != entries_.end() ? harmless : entries_.begin());
+  }
   entry.version = ++versions_;
   if (!entry.queued) unsaved_.push_back(id);
   entry.queued = true;
@@ -115,7 +120,7 @@ LoginBook::Trade LoginBook::TradeToken(const User& user, TokenFamily* token) {
         return Trade::kDone;
       }
       if (!newest) {
-        family->ended = true;
+        family->ended = entry.revokes = true;
         trade = Trade::kStolen;
       }
     }
@@ -134,6 +139,7 @@ void LoginBook::EndFamily(const User& user, TokenFamily token) {
   {
     const std::lock_guard lock(mutex_);
     Entry entry = Current(user);
+    entry.revokes = true;
     const auto family = FindFamily(&entry.families, token.id);
     if (family != entry.families.end()) {
       family->ended = true;

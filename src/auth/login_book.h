@@ -59,6 +59,7 @@ class LoginBook {
     std::vector<TokenFamily> families;
     uint64_t version = 0;  // rises with every change
     bool queued = false;   // in `unsaved_`
+    bool revokes = false;  // it has ended a family
   };
 
   // The caller holds mutex_.

@@ -12,6 +12,9 @@ namespace kalamdb::auth {
 // it.
 inline constexpr size_t kBcryptBytes = 72;
 
+// What a request may send as a password.
+inline constexpr size_t kMaxSentPasswordBytes = 256;
+
 // Root's first password and that of the administrator whom the setup creates get at least this
 // cost, however low auth.bcrypt_cost is.
 inline constexpr int kLeastCostOfFirstAccounts = 12;

@@ -152,7 +152,7 @@ bool ScramExchange::IsOfEmptyPassword() const {
   return HmacSha256(AsBytes(SaltPassword("", salt_, iterations_)), "Server Key") == server_key_;
 }
 
-std::string ScramExchange::Conclusion() const {
+std::string ScramExchange::ServerFinalMessage() const {
   return "v=" + Base64Encode(AsBytes(HmacSha256(AsBytes(server_key_), conversation_)));
 }
 

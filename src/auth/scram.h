@@ -41,7 +41,7 @@ class ScramExchange {
   // Whether the secret was made of the empty password. As much work as MakeScramSecret.
   [[nodiscard]] bool IsOfEmptyPassword() const;
   // The server's last message, by which the client knows that the server knew the password too.
-  [[nodiscard]] std::string Conclusion() const;
+  [[nodiscard]] std::string ServerFinalMessage() const;
 
  private:
   std::string secret_;

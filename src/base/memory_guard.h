@@ -20,17 +20,17 @@ class MemoryGuard {
     kNone     // all statements are refused
   };
 
-  // `shed` is called when memory begins to get short, on the thread that calls Look, and must pass
+  // `shed` is called when memory begins to get short, on the thread that calls Check, and must pass
   // the work to another thread. `caches` asks it to release caches as well as the free heap, and is
   // true at most once a second.
   MemoryGuard(uint64_t budget, std::function<void(bool caches)> shed)
       : budget_(budget), shed_(std::move(shed)) {}
 
   // Thread-safe; asks the system every few milliseconds at most. `now_micros`: monotonic.
-  Room Look(int64_t now_micros) {
-    int64_t next = next_look_micros_.load(std::memory_order_relaxed);
+  Room Check(int64_t now_micros) {
+    int64_t next = next_check_micros_.load(std::memory_order_relaxed);
     if (now_micros >= next &&
-        next_look_micros_.compare_exchange_strong(next, now_micros + kPeriodMicros)) {
+        next_check_micros_.compare_exchange_strong(next, now_micros + kPeriodMicros)) {
       const uint64_t used = ReadAnonymousBytes();
       room_.store(used > budget_ / 32 * 31 ? Room::kNone
                   : used > budget_ / 8 * 7 ? Room::kLittle
@@ -55,7 +55,7 @@ class MemoryGuard {
 
   const uint64_t budget_;
   const std::function<void(bool caches)> shed_;
-  std::atomic<int64_t> next_look_micros_{0};
+  std::atomic<int64_t> next_check_micros_{0};
   std::atomic<int64_t> next_trim_micros_{0}, next_shed_micros_{0};
   std::atomic<Room> room_{Room::kPlenty};
 };

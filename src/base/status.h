@@ -155,6 +155,8 @@ class [[nodiscard]] Result {
 [[gnu::cold]] Status InternalError(std::string_view message);
 [[gnu::cold]] Status StorageError(std::string_view message);
 [[gnu::cold]] Status NeedsAnalytics(std::string_view message);
+// An allocation has failed: kUnavailable.
+[[gnu::cold]] Status NotEnoughMemory();
 
 #define KDB_CONCAT_(a, b) a##b
 #define KDB_CONCAT(a, b) KDB_CONCAT_(a, b)

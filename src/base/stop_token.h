@@ -54,11 +54,11 @@ class StopProbe {
   // Call it once per row. The check is rare enough to cost almost nothing, and frequent enough for
   // rows that take a millisecond each.
   Status Step() {
-    if (token_ == nullptr || ++steps_ % kStepsPerLook != 0) return Status::Ok();
+    if (token_ == nullptr || ++steps_ % kStepsPerCheck != 0) return Status::Ok();
     return token_->Check();
   }
 
-  static constexpr uint32_t kStepsPerLook = 64;
+  static constexpr uint32_t kStepsPerCheck = 64;
 
  private:
   const StopToken* token_;

@@ -27,7 +27,7 @@ struct Body {
 };
 
 // libcurl's progress callback: any result other than 0 ends the transfer.
-int Look(void* stopping, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+int OnProgress(void* stopping, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   return static_cast<const std::atomic<bool>*>(stopping)->load() ? 1 : 0;
 }
 
@@ -61,7 +61,7 @@ Result<WebAnswer> Ask(const WebRequest& request) {
   set(CURLOPT_WRITEDATA, &body);
   if (request.stopping != nullptr) {
     set(CURLOPT_NOPROGRESS, 0L);
-    set(CURLOPT_XFERINFOFUNCTION, &Look);
+    set(CURLOPT_XFERINFOFUNCTION, &OnProgress);
     set(CURLOPT_XFERINFODATA, request.stopping);
   }
   using Headers = std::unique_ptr<curl_slist, decltype(curl->slist_free_all)>;

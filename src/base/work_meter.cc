@@ -6,11 +6,11 @@
 namespace kalamdb {
 
 void WorkMeter::SetNextLook() {
-  const uint64_t next = spent_ > UINT64_MAX - kUnitsPerLook ? UINT64_MAX : spent_ + kUnitsPerLook;
-  next_look_ = std::min(next, budget_);
+  const uint64_t next = spent_ > UINT64_MAX - kUnitsPerCheck ? UINT64_MAX : spent_ + kUnitsPerCheck;
+  next_check_ = std::min(next, budget_);
 }
 
-bool WorkMeter::Look() {
+bool WorkMeter::CheckLimits() {
   if (!status_.ok()) return false;
   if (spent_ >= budget_ && bounded()) {
     status_ = Status(beyond_, std::string(message_));
@@ -18,7 +18,7 @@ bool WorkMeter::Look() {
     status_ = stop_->Check();
   }
   if (!status_.ok()) {
-    next_look_ = 0;  // it stays ended
+    next_check_ = 0;  // it stays ended
     return false;
   }
   SetNextLook();

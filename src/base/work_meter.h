@@ -28,7 +28,7 @@ class WorkMeter {
   // False when the work has to end; status() then says why.
   [[nodiscard]] bool Spend(uint64_t units) {
     spent_ = spent_ + units < spent_ ? UINT64_MAX : spent_ + units;
-    return spent_ < next_look_ || Look();
+    return spent_ < next_check_ || CheckLimits();
   }
   // Counts memory that was compiled for the statement and lives as long as its plan. Returns false
   // if the total exceeds kMaxCompiled.
@@ -37,7 +37,7 @@ class WorkMeter {
     if (compiled_ <= kMaxCompiled) return true;
     if (status_.ok()) {
       status_ = Status(ErrorCode::kLimit, "the regular expressions take too much memory");
-      next_look_ = 0;
+      next_check_ = 0;
     }
     return false;
   }
@@ -47,13 +47,13 @@ class WorkMeter {
   // Whether there is a budget: others wait for this thread.
   [[nodiscard]] bool bounded() const { return budget_ != kUnbounded; }
 
-  static constexpr uint64_t kUnitsPerLook = 1 << 20;
+  static constexpr uint64_t kUnitsPerCheck = 1 << 20;
   static constexpr uint64_t kMaxCompiled = 4 << 20;  // bytes
 
  private:
   static constexpr uint64_t kUnbounded = UINT64_MAX;
 
-  bool Look();
+  bool CheckLimits();
   void SetNextLook();
 
   const StopToken* stop_;
@@ -61,7 +61,7 @@ class WorkMeter {
   std::string_view message_;
   uint64_t spent_ = 0;
   uint64_t compiled_ = 0;
-  uint64_t next_look_ = 0;
+  uint64_t next_check_ = 0;
   ErrorCode beyond_;
   Status status_;
 };

@@ -6,6 +6,7 @@
 #include "binder/expr_binder.h"
 #include "binder/plan_options.h"
 #include "expr/functions.h"
+#include "sql/expr_children.h"
 #include "types/convert.h"
 
 namespace kalamdb::query {
@@ -116,11 +117,7 @@ bool ContainsAggregate(const sql::Expr& ast) {
     const expr::FunctionInfo* function = expr::FindFunction(ast.name);
     if (function != nullptr && function->kind == expr::FunctionKind::kAggregate) return true;
   }
-  for (const sql::ExprPtr& arg : ast.args) {
-    if (arg != nullptr && ContainsAggregate(*arg)) return true;
-  }
-  return (ast.operand != nullptr && ContainsAggregate(*ast.operand)) ||
-         (ast.else_ != nullptr && ContainsAggregate(*ast.else_));
+  return sql::AnyChild(ast, ContainsAggregate);
 }
 
 std::string RoundedSpelling(const sql::Expr& ast) {

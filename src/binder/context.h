@@ -76,7 +76,7 @@ struct RunContext {
   uint64_t max_writes = 0;
   // The writer cannot evaluate this statement's expressions, policies or cascades (kNeedsPool):
   // decide here, on `view`, what it would have decided.
-  bool decide_outside = false;
+  bool decide_before_submit = false;
   // The writer has sent this statement back before. Its generated keys may already be in use, so
   // this time each key is looked up in `view`.
   bool sent_back = false;

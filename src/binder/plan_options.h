@@ -20,6 +20,13 @@ struct PlanOptions {
   std::span<const Value> params;
   uint64_t default_limit = 0;  // limits.default_query_limit, limits.max_query_limit; 0: none
   uint64_t max_limit = 0;
+  // The most rows that the configuration allows a query; 0: no limit. `has_limit`: the query has
+  // LIMIT or OFFSET.
+  [[nodiscard]] uint64_t ConfiguredLimit(bool has_limit) const {
+    const bool by_default =
+        !has_limit && default_limit != 0 && (max_limit == 0 || default_limit < max_limit);
+    return by_default ? default_limit : max_limit;
+  }
   EngineChoice engine = EngineChoice::kAuto;
   sql::Dialect dialect = sql::Dialect::kKalam;
   // Whether * stands for the columns that were declared, without _seq and _deleted.

@@ -51,7 +51,7 @@ Result<catalog::SequenceInfo> Sequences::Find(const expr::EvalFrame& frame, std:
     return InvalidOperation("a read-only transaction cannot move a sequence",
                             Reason::kReadOnlyTransaction);
   // A call may wait for the disk, so each call checks whether the statement must stop.
-  if (frame.work != nullptr && !frame.work->Spend(WorkMeter::kUnitsPerLook)) {
+  if (frame.work != nullptr && !frame.work->Spend(WorkMeter::kUnitsPerCheck)) {
     return frame.work->status();
   }
   KDB_ASSIGN_OR_RETURN(const sql::TableName name, sql::ParseTableName(text, ns_));

@@ -76,6 +76,12 @@ struct Catalog::Impl {
   mutable std::mutex ready_mutex;
   std::map<std::pair<TableId, uint32_t>, uint64_t> ready_moments;
 
+  void ForgetReadyMoments(TableId dropped) {
+    const std::lock_guard lock(ready_mutex);
+    ready_moments.erase(ready_moments.lower_bound({dropped, 0}),
+                        ready_moments.upper_bound({dropped, UINT32_MAX}));
+  }
+
   // Sets what a record does not hold.
   Status Complete(TableInfo* table) const {
     {
@@ -214,6 +220,7 @@ void Catalog::OnRecordChanged(const MetaRecordChange& change) {
     return;
   }
   const TableId id = TableOfKey(change.key);
+  if (!change.after) impl_->ForgetReadyMoments(id);
   if (!change.after && std::exchange(impl_->emptied, 0) == id) return;  // told with its successor
   TablePtr old = impl_->cache.Find(id);
   if (old == nullptr && change.before) old = impl_->Decode(id, *change.before);
@@ -521,10 +528,11 @@ Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wa
 }
 
 Result<MetaChange> Catalog::PrepareRenameTable(const TablePtr& old, const std::string& name,
-                                               TablePtr* renamed) {
+                                               int64_t replaced_millis, TablePtr* renamed) {
   if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
   auto table = std::make_shared<TableInfo>(*old);
   table->name = name;
+  table->replaced_millis = std::max(table->replaced_millis, replaced_millis);
   KDB_RETURN_IF_ERROR(CheckFree(table->ns, name));
   MetaChange change;
   change.batch.Delete(Family::kMeta, TableNameKey(old->ns, old->name));
@@ -543,13 +551,13 @@ Result<MetaChange> Catalog::PrepareDropTable(const TablePtr& table) {
   return change;
 }
 
-Result<MetaChange> Catalog::PrepareEmptyTable(const TablePtr& old, int64_t emptied_millis,
+Result<MetaChange> Catalog::PrepareEmptyTable(const TablePtr& old, int64_t replaced_millis,
                                               TablePtr* emptied) {
   if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
   auto table = std::make_shared<TableInfo>(*old);
   KDB_ASSIGN_OR_RETURN(table->id, TakeTableId());
   table->emptied_id = old->id;
-  table->emptied_millis = emptied_millis;
+  table->replaced_millis = replaced_millis;
   for (IndexInfo& index : table->indexes) index.building = false;
   MetaChange change;
   KDB_RETURN_IF_ERROR(ChangeReferrers({old.get()}, table->id, &change.batch));

@@ -143,12 +143,12 @@ class Catalog : public MetaListener {
   Result<MetaChange> PrepareChangeRules(const TablePtr& old, TableInfo wanted, TablePtr* changed);
   // The same table under another name of its namespace. kAlreadyExists when that is taken.
   Result<MetaChange> PrepareRenameTable(const TablePtr& old, const std::string& name,
-                                        TablePtr* renamed);
+                                        int64_t replaced_millis, TablePtr* renamed);
   Result<MetaChange> PrepareDropTable(const TablePtr& table);
   // The table without its rows, under another id: whatever was prepared for the former one is sent
-  // back. `emptied_millis`: a time after the commit. The rows stay where they were until
+  // back. `replaced_millis`: a time after the commit. The rows stay where they were until
   // PrepareDeleteRows, so that live queries can tell which are gone.
-  Result<MetaChange> PrepareEmptyTable(const TablePtr& old, int64_t emptied_millis,
+  Result<MetaChange> PrepareEmptyTable(const TablePtr& old, int64_t replaced_millis,
                                        TablePtr* emptied);
   // Creates the view, or replaces the view of the same name. kAlreadyExists: a table has that name.
   Result<MetaChange> PrepareView(const ViewInfo& view);

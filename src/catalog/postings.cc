@@ -170,8 +170,9 @@ class PostingWriter {
   // An empty value: there is no posting on that side.
   void Change(std::string_view lexeme, std::string_view before, std::string_view after) {
     if (!index_.in_blocks) return Set(prefix_, lexeme, after);
-    const bool apart = LiesApart(after);
-    if (apart || LiesApart(before)) Set(PrefixOfLongValues(prefix_), lexeme, apart ? after : "");
+    const bool apart = IsStoredSeparately(after);
+    if (apart || IsStoredSeparately(before))
+      Set(PrefixOfLongValues(prefix_), lexeme, apart ? after : "");
     const uint64_t row = LoadBigEndian64(key_.data()), within = KeysOfBlock(index_) - 1;
     entry_.assign(prefix_).append(lexeme).push_back(kLexemeEnd);
     AppendBigEndian64(&entry_, row | within);
@@ -182,7 +183,7 @@ class PostingWriter {
   }
 
  private:
-  [[nodiscard]] bool LiesApart(std::string_view value) const {
+  [[nodiscard]] bool IsStoredSeparately(std::string_view value) const {
     return value.size() > LayoutOf(index_).longest_value;
   }
   void Set(std::string_view prefix, std::string_view lexeme, std::string_view value) {

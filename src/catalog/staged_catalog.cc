@@ -8,6 +8,7 @@
 #include "catalog/meta_keys.h"
 #include "catalog/records.h"
 #include "catalog/table_record.h"
+#include "types/convert.h"
 
 namespace kalamdb::catalog {
 
@@ -216,7 +217,24 @@ Status StagedCatalog::CheckConflicts() {
   return status;
 }
 
-Result<MetaChange> StagedCatalog::Combine(int64_t emptied_millis) {
+bool StagedCatalog::ReplacesRows(const StagedTable& staged) const {
+  if (staged.now == nullptr) return false;
+  const TableInfo& table = *staged.now;
+  if (staged.empties != 0) return true;
+  if (staged.committed == nullptr || staged.committed->name != table.name) {
+    const auto former = replaced_.find(TableNameKey(table.ns, table.name));
+    if (former != replaced_.end() && former->second) return true;
+  }
+  if (staged.committed == nullptr) return false;
+  return std::ranges::any_of(staged.committed->schema->columns(), [&](const Column& former) {
+    const std::optional<size_t> ordinal = table.schema->Find(former.name);
+    if (!ordinal) return false;
+    const Column& now = table.schema->column(*ordinal);
+    return now.id != former.id || !ComputesAlike(former.type, now.type);
+  });
+}
+
+Result<MetaChange> StagedCatalog::Combine(int64_t replaced_millis) {
   KDB_RETURN_IF_ERROR(CheckConflicts());
   std::set<TableId> emptied;
   for (const auto& [id, staged] : tables_) {
@@ -237,8 +255,9 @@ Result<MetaChange> StagedCatalog::Combine(int64_t emptied_millis) {
     for (IndexInfo& index : table.indexes) index.building &= !staged.IsNew(index);
     if (staged.committed == nullptr) {
       table.emptied_id = staged.empties;
-      table.emptied_millis = staged.empties == 0 ? 0 : emptied_millis;
+      table.replaced_millis = 0;
     }
+    if (ReplacesRows(staged)) table.replaced_millis = replaced_millis;
     change.batch.Put(Family::kMeta, TableKey(id), EncodeTable(table));
     // OnRecordChanged expects an emptied table right behind its successor.
     if (staged.empties != 0) change.batch.Delete(Family::kMeta, TableKey(staged.empties));

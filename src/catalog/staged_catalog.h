@@ -31,11 +31,8 @@ class StagedCatalog final : public Catalog {
   Status Stage(const MetaChange& change);
   // Combine fails if somebody else changes this record from now on.
   Status RelyOn(const std::string& key);
-  // All records that were staged. The transaction's indexes count as built in them, and its emptied
-  // tables have `emptied_millis`. kConflict: somebody else has changed one of the records, or has
-  // made something that does not fit them. The caller holds ddl_lock() until the result is
-  // committed.
-  Result<MetaChange> Combine(int64_t emptied_millis);
+  // All records that were staged. The transaction's indexes count as built in them, and tables for which ReplacesRows holds have `replaced_millis`. kConflict: somebody else has changed one of the records, or has made something that does not fit them. The caller holds ddl_lock() until the result is committed.
+  Result<MetaChange> Combine(int64_t replaced_millis);
   // Deletes the rows and index entries that nobody reads once Combine's records are committed.
   [[nodiscard]] MetaChange Leftovers() const;
 
@@ -50,6 +47,9 @@ class StagedCatalog final : public Catalog {
     }
   };
   [[nodiscard]] const std::map<TableId, StagedTable>& tables() const { return tables_; }
+  // Whether the name of the table, or of one of its columns, meant something else until the commit.
+  // Clients have read that meanwhile, so the time of the statement does not tell the two apart.
+  [[nodiscard]] bool ReplacesRows(const StagedTable& staged) const;
   // Namespaces that have more tables once it is committed.
   [[nodiscard]] std::vector<std::string> GrownNamespaces() const;
   [[nodiscard]] size_t bytes() const { return bytes_; }

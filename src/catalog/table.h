@@ -197,7 +197,7 @@ class WriteWatch {
   WriteWatch& operator=(const WriteWatch&) { return *this; }
 
   // Two calls give the same number if the writer has taken no command between them.
-  uint64_t Look() { return state_.fetch_or(kWatched) | kWatched; }
+  uint64_t WatchAndCount() { return state_.fetch_or(kWatched) | kWatched; }
   void NoteWrite() {
     if (state_.load() != 0) state_.fetch_add(kOneWrite);
   }
@@ -218,9 +218,10 @@ struct TableInfo {
   std::vector<int64_t> version_millis;  // when each version was made
   int64_t created_millis = 0;
   std::string created_by;  // the account that may change it, whatever its role; empty: none
-  // TRUNCATE: the id that it had before, and a time behind the _seq of all rows of then; 0: never.
-  TableId emptied_id = 0;
-  int64_t emptied_millis = 0;
+  TableId emptied_id = 0;  // the id that it had before TRUNCATE; 0: never emptied
+  // Rows that a client saw under this name before this time may be others; 0: never. TRUNCATE and
+  // RENAME set it, and so does a transaction that replaces a table or a column.
+  int64_t replaced_millis = 0;
   uint32_t policy_version = 1;  // rises with every change of rights
   std::vector<IndexInfo> indexes;
   uint32_t last_index = 0;  // the highest number that one ever had
@@ -249,7 +250,7 @@ struct TableInfo {
   }
   // A row that was seen before this time does not belong to this table.
   [[nodiscard]] int64_t rows_since_millis() const {
-    return std::max(created_millis, emptied_millis);
+    return std::max(created_millis, replaced_millis);
   }
   // What the definition takes, with all versions of its columns.
   [[nodiscard]] size_t memory_bytes() const;
@@ -274,7 +275,7 @@ struct TableInfo {
   [[nodiscard]] bool IsInPrimaryKey(const Column& column) const;
   // Whether a write needs the old values of the row: those of indexed columns, of columns that
   // policies use, of columns that other tables refer to, or of FILE columns.
-  [[nodiscard]] bool compares_rows() const {
+  [[nodiscard]] bool needs_old_values() const {
     return !indexes.empty() || row_security || !referrers.empty() || schema->has_files();
   }
   // What the writer looks up or writes for each row, the row itself included.

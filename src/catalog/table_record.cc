@@ -404,7 +404,7 @@ std::string EncodeTable(const TableInfo& table) {
     AppendLengthPrefixed(&out, columns);
   }
   AppendVarint(&out, table.emptied_id);
-  AppendVarint(&out, static_cast<uint64_t>(table.emptied_millis));
+  AppendVarint(&out, static_cast<uint64_t>(table.replaced_millis));
   AppendLengthPrefixed(&out, table.created_by);
   EncodeIndexes(&out, table);
   EncodeConditions(&out, table);
@@ -451,7 +451,7 @@ Result<std::shared_ptr<TableInfo>> DecodeTable(TableId id, std::string_view reco
   }
   if (version >= 2) {
     table->emptied_id = static_cast<TableId>(in.Varint());
-    table->emptied_millis = static_cast<int64_t>(in.Varint());
+    table->replaced_millis = static_cast<int64_t>(in.Varint());
   }
   if (version >= 3) table->created_by = in.LengthPrefixed();
   if (version >= 4) {

@@ -33,7 +33,7 @@ constexpr int kMaxErrors = 3;
 // Between polls of a server that does not hold them, and after an error.
 constexpr milliseconds kPause{1'000};
 
-void Complain(std::string_view line) {
+void ReportFailure(std::string_view line) {
   std::fputs(fmt::format("❌ {}\n", line).c_str(), stderr);
   std::fflush(stderr);
 }
@@ -86,18 +86,19 @@ class Consumer {
 
   void Announce() const {
     const Output& output = context_->output;
-    output.Say(fmt::format("Consuming from topic: {}", options_.topic));
+    output.PrintNote(fmt::format("Consuming from topic: {}", options_.topic));
     if (options_.group.empty()) {
       std::fputs("Warning: no --group: nothing is remembered of what has been read\n", stderr);
     } else {
-      output.Say(fmt::format("Consumer group: {}", options_.group));
+      output.PrintNote(fmt::format("Consumer group: {}", options_.group));
     }
-    output.Say(fmt::format("Starting from: {}", options_.from));
-    if (options_.limit) output.Say(fmt::format("Limit: {} messages", *options_.limit));
+    output.PrintNote(fmt::format("Starting from: {}", options_.from));
+    if (options_.limit) output.PrintNote(fmt::format("Limit: {} messages", *options_.limit));
     if (options_.timeout.count() > 0) {
-      output.Say(fmt::format("Timeout: {}s", static_cast<double>(options_.timeout.count()) / 1000));
+      output.PrintNote(
+          fmt::format("Timeout: {}s", static_cast<double>(options_.timeout.count()) / 1000));
     }
-    output.Say("Press Ctrl+C to stop...");
+    output.PrintNote("Press Ctrl+C to stop...");
     if (output.format() == OutputFormat::kCsv) PrintLine("offset,operation,payload");
   }
 
@@ -110,7 +111,7 @@ class Consumer {
     while (!options_.limit || consumed_ < *options_.limit) {
       const auto left = std::chrono::ceil<seconds>(end - client::Clock::now());
       if (left.count() <= 0) {
-        context_->output.Say("⏱️  Timeout reached");
+        context_->output.PrintNote("⏱️  Timeout reached");
         return Status::Ok();
       }
       const uint64_t wanted = options_.limit ? *options_.limit - consumed_ : kBatchMessages;
@@ -126,9 +127,9 @@ class Consumer {
       if (interrupt_.Take()) return Status::Ok();
       if (!batch.ok()) {
         if (IsPermanent(batch.code())) return batch.status();
-        Complain(batch.status().message());
+        ReportFailure(batch.status().message());
         if (++errors >= kMaxErrors) {
-          Complain("Too many consecutive errors. Exiting.");
+          ReportFailure("Too many consecutive errors. Exiting.");
           return Output::Reported();
         }
         if (Interrupted(std::min(end, client::In(kPause)))) return Status::Ok();
@@ -141,7 +142,7 @@ class Consumer {
       }
       for (const client::TopicMessage& message : batch->messages)
         Print(message, &partitions_[turn]);
-      KDB_RETURN_IF_ERROR(CheckWritten());
+      KDB_RETURN_IF_ERROR(WriteStandardOutput(""));
       partitions_[turn].start = {client::TopicStart::Kind::kOffset, batch->next_offset};
       turn = (turn + 1) % partitions_.size();
       empty_in_a_row = batch->messages.empty() && !first ? empty_in_a_row + 1 : 0;
@@ -153,14 +154,9 @@ class Consumer {
     return Status::Ok();
   }
 
-  static Status CheckWritten() {
-    if (std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return {};
-    return {ErrorCode::kStorage, "File error: Failed to write standard output"};
-  }
-
   // Everything that was printed.
   Status Acknowledge() {
-    KDB_RETURN_IF_ERROR(CheckWritten());
+    KDB_RETURN_IF_ERROR(WriteStandardOutput(""));
     for (Partition& partition : partitions_) {
       if (!partition.printed) continue;
       KDB_RETURN_IF_ERROR(consumer_.Acknowledge(*partition.printed, partition.number));
@@ -222,11 +218,12 @@ class Consumer {
       } else {
         line += fmt::format("✗ Failed: {}", status.message());
       }
-      output.Say(line);
+      output.PrintNote(line);
     }
     const double took = std::chrono::duration<double>(client::Clock::now() - begun_).count();
-    output.Say(fmt::format("Consumed {} message(s). Last offset: {}. Duration: {:.2f}s", consumed_,
-                           last_offset_ ? std::to_string(*last_offset_) : "none", took));
+    output.PrintNote(fmt::format("Consumed {} message(s). Last offset: {}. Duration: {:.2f}s",
+                                 consumed_, last_offset_ ? std::to_string(*last_offset_) : "none",
+                                 took));
   }
 
   Context* context_;

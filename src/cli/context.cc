@@ -99,7 +99,7 @@ void NoteTransaction(Context* context, std::string_view sql,
   if (looked_at && (known || end == client::TransactionEnd::kRollback)) open.clear();
 }
 
-bool CameTooSoon(const Result<client::SqlReply>& reply) {
+bool WasRateLimited(const Result<client::SqlReply>& reply) {
   const auto names_limit = [](std::string_view message) {
     return message.find(error_words::kRateLimit) != std::string_view::npos;
   };
@@ -115,7 +115,7 @@ Result<client::SqlReply> WithinRate(const Request& request) {
   constexpr int kMostPauses = 5;
   for (int pauses = 0;; ++pauses) {
     Result<client::SqlReply> reply = request();
-    if (!CameTooSoon(reply) || pauses == kMostPauses) return reply;
+    if (!WasRateLimited(reply) || pauses == kMostPauses) return reply;
     std::this_thread::sleep_for(std::chrono::milliseconds(1050));
   }
 }

@@ -391,7 +391,7 @@ Status CopyIntoTable(Context* context, const CopyRequest& request) {
             fmt::format("{}\n{}; {} had been read up to line {}", status.message(),
                         WhatStays(*context, status, batch), request.path, source->line())};
   }
-  context->output.Say(fmt::format("{} rows copied", batch.sent()));
+  context->output.PrintNote(fmt::format("{} rows copied", batch.sent()));
   return Status::Ok();
 }
 
@@ -433,17 +433,13 @@ Status CopyIntoFile(Context* context, const CopyRequest& request) {
     }
   }
   const std::string text = FileText(result, request.format);
-  if (request.path == kStandardOutput) {
-    // Rows alone, behind what is there already.
-    const bool written =
-        std::fwrite(text.data(), 1, text.size(), stdout) == text.size() && std::fflush(stdout) == 0;
-    return written ? Status::Ok() : Wrong("File error: Failed to write standard output");
-  }
+  // Opening the path would truncate what is there already.
+  if (request.path == kStandardOutput) return WriteStandardOutput(text);
   std::ofstream file(request.path, std::ios::binary | std::ios::trunc);
   file << text;
   file.close();
   if (!file) return Wrong(fmt::format("File error: Failed to write {}", request.path));
-  context->output.Say(fmt::format("{} rows copied", result.row_count));
+  context->output.PrintNote(fmt::format("{} rows copied", result.row_count));
   return Status::Ok();
 }
 

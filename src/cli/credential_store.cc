@@ -92,12 +92,14 @@ const Credential* CredentialStore::Find(const std::string& instance) const {
 }
 
 Status CredentialStore::Put(const std::string& instance, Credential credential) {
+  const DirectoryLock lock(path_);
   KDB_ASSIGN_OR_RETURN(*this, Load(path_));
   all_[instance] = std::move(credential);
   return Save();
 }
 
 Status CredentialStore::Remove(const std::string& instance) {
+  const DirectoryLock lock(path_);
   KDB_ASSIGN_OR_RETURN(*this, Load(path_));
   if (all_.erase(instance) == 0) return Status::Ok();
   return Save();

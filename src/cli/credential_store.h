@@ -37,7 +37,7 @@ class CredentialStore {
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] const std::map<std::string, Credential>& all() const { return all_; }
   [[nodiscard]] const Credential* Find(const std::string& instance) const;
-  // Both read the file again, because other shells change it too, and write it.
+  // Both lock the file, read it again and write it, because other shells change it too.
   Status Put(const std::string& instance, Credential credential);
   Status Remove(const std::string& instance);
 

@@ -107,10 +107,10 @@ void EventPrinter::KeepOrder(const LiveEvent& event) {
   // A row may get the number that another gives up later in the same run.
   for (const boost::json::value& row : event.old_values) ordered_.erase(order_of(row));
   for (const boost::json::value& row : event.rows) {
-    coming_.emplace_back(order_of(row), OneLine(Readable(row)));
+    current_run_.emplace_back(order_of(row), OneLine(Readable(row)));
   }
   if (event.has_more) return;
-  for (auto& [order, line] : std::exchange(coming_, {})) ordered_[order] = std::move(line);
+  for (auto& [order, line] : std::exchange(current_run_, {})) ordered_[order] = std::move(line);
   PrintLine(
       fmt::format("{} ANSWER [{}] {} rows", TimeOfDay(), event.subscription_id, ordered_.size()));
   for (const auto& [order, line] : ordered_) PrintLine("  " + line);
@@ -150,7 +150,7 @@ void EventPrinter::Print(const LiveEvent& event) {
   if (event.kind == Kind::kAck) {
     columns_ = event.columns;
     ordered_.clear();
-    coming_.clear();
+    current_run_.clear();
   }
   const bool ordered = !columns_.empty() && columns_.back().name == kOrderName;
   if (reader_ == Reader::kProgram) {

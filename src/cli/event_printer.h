@@ -46,7 +46,7 @@ class EventPrinter {
   client::TimestampFormat timestamps_;
   std::vector<client::ReplyColumn> columns_;  // of the last acknowledgement
   std::map<int64_t, std::string> ordered_;    // the lines of an ordered answer, by _order
-  std::vector<std::pair<int64_t, std::string>> coming_;  // those of the current run
+  std::vector<std::pair<int64_t, std::string>> current_run_;  // those of the current run
 };
 
 // [hh:mm:ss.mmm]

@@ -131,7 +131,7 @@ bool IsUtf8(std::string_view text) {
   return true;
 }
 
-// Empty for what is none.
+// Empty if the entry is not base64 of UTF-8 text.
 std::string DecodeEntry(std::string base64) {
   if (base64.find_first_of("-_") != std::string::npos) return {};
   while (!base64.empty() && base64.back() == '=') base64.pop_back();

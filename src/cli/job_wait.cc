@@ -38,8 +38,8 @@ Status AwaitJob(Context* context, const std::string& id) {
     if (status == "completed" || status == "skipped") {
       const Result<boost::json::value> result = client::ParseJson(message);
       const bool wrapped = result.ok() && result->is_object();
-      context->output.Say(wrapped ? client::StringMember(result->get_object(), "message")
-                                  : message);
+      context->output.PrintNote(wrapped ? client::StringMember(result->get_object(), "message")
+                                        : message);
       return {};
     }
     if (status == "failed" || status == "cancelled") {

@@ -20,7 +20,7 @@ Status McpOptionError(std::string_view text) {
 }
 
 // Standard output belongs to the protocol.
-void Tell(std::string_view line) {
+void Report(std::string_view line) {
   std::fputs(fmt::format("kalam mcp: {}\n", line).c_str(), stderr);
 }
 
@@ -62,7 +62,8 @@ Status ServeOneUser(Context* context, mcp::Service* service) {
   Result<std::string> token = NewToken(context);
   // An assistant starts this program once, perhaps before the server runs.
   if (token.code() == ErrorCode::kUnavailable || token.code() == ErrorCode::kTimeout) {
-    Tell(fmt::format("{} does not answer; the first request tries again", context->endpoint.Url()));
+    Report(
+        fmt::format("{} does not answer; the first request tries again", context->endpoint.Url()));
     token = std::string();
   }
   KDB_RETURN_IF_ERROR(token.status());
@@ -81,9 +82,9 @@ Status ServeCallers(const Options& options, mcp::Service* service) {
       http.address, client::ParseServerUrl((port_only ? "http://127.0.0.1:" : "http://") + where));
   http.origins = options.mcp.origins;
   http.on_listening = [&] {
-    Tell(fmt::format("listening on http://{}/mcp", http.address.Authority()));
+    Report(fmt::format("listening on http://{}/mcp", http.address.Authority()));
     if (!http.address.IsLoopback())
-      Tell("tokens travel unencrypted; put a proxy with TLS in front");
+      Report("tokens travel unencrypted; put a proxy with TLS in front");
   };
   // Its bounds allow more descriptors than the usual 1024.
   RaiseOpenFileLimit();

@@ -35,7 +35,7 @@ std::string_view WithoutQuotes(std::string_view text) {
 }
 
 Status Quit(Context* context, std::string_view) {
-  if (!context->piped) context->output.Say("Goodbye!");
+  if (!context->piped) context->output.PrintNote("Goodbye!");
   return Status::Ok();
 }
 
@@ -150,7 +150,7 @@ Result<bool> Switched(std::string_view command, std::string_view rest, bool now)
 Status Timing(Context* context, std::string_view rest) {
   KDB_ASSIGN_OR_RETURN(const bool on, Switched("\\timing", rest, context->output.timing()));
   context->output.set_timing(on);
-  context->output.Say(on ? "Timing is on" : "Timing is off");
+  context->output.PrintNote(on ? "Timing is on" : "Timing is off");
   return Status::Ok();
 }
 
@@ -165,8 +165,8 @@ Status Edit(Context*, std::string_view) {
 Status Expanded(Context* context, std::string_view rest) {
   KDB_ASSIGN_OR_RETURN(const bool on, Switched("\\x", rest, context->output.expanded()));
   context->output.set_expanded(on);
-  context->output.Say(context->output.expanded() ? "Each row is a list of its columns"
-                                                 : "Rows are a table where it fits");
+  context->output.PrintNote(context->output.expanded() ? "Each row is a list of its columns"
+                                                       : "Rows are a table where it fits");
   return Status::Ok();
 }
 
@@ -217,17 +217,17 @@ Status Format(Context* context, std::string_view rest) {
 }
 
 Status Refresh(Context* context, std::string_view) {
-  context->output.Say("Table names refreshed");
+  context->output.PrintNote("Table names refreshed");
   return Status::Ok();
 }
 
 Status Flush(Context* context, std::string_view) {
-  context->output.Say("Storage flushing all tables in current namespace...");
+  context->output.PrintNote("Storage flushing all tables in current namespace...");
   // The statement skips tables whose flush is under way.
   KDB_ASSIGN_OR_RETURN(const bool sees_jobs, AwaitOpenJobs(context, "flush"));
   if (!sees_jobs) return RunSql(context, "STORAGE FLUSH ALL");
   KDB_RETURN_IF_ERROR(RunAndAwaitJobs(context, "STORAGE FLUSH ALL"));
-  context->output.Say("Storage flush completed successfully");
+  context->output.PrintNote("Storage flush completed successfully");
   return Status::Ok();
 }
 

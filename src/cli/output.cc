@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/characters.h"
 #include "cli/external_program.h"
 #include "cli/terminal.h"
 #include "client/json.h"
@@ -16,7 +17,12 @@ namespace {
 
 bool Write(FILE* stream, std::string_view text) {
   return std::fwrite(text.data(), 1, text.size(), stream) == text.size() &&
-         std::fflush(stream) == 0;
+         std::fflush(stream) == 0 && std::ferror(stream) == 0;
+}
+
+Status WriteFailed(std::string_view where) {
+  return {ErrorCode::kInvalidInput,
+          fmt::format("File error: Failed to write {}: {}", where, std::strerror(errno))};
 }
 
 }  // namespace
@@ -25,23 +31,21 @@ Status Output::WriteTo(const std::string& path) {
   file_.reset();
   if (path.empty()) return Status::Ok();
   FILE* file = std::fopen(path.c_str(), "we");
-  if (file == nullptr) {
-    return {ErrorCode::kInvalidInput,
-            fmt::format("File error: Failed to write {}: {}", path, std::strerror(errno))};
-  }
+  if (file == nullptr) return WriteFailed(path);
   file_ = std::shared_ptr<FILE>(file, std::fclose);
   return Status::Ok();
 }
 
 Status Output::WriteAnswer(std::string_view text) const {
-  const auto failed = [](std::string_view where) {
-    return Status(ErrorCode::kInvalidInput,
-                  fmt::format("File error: Failed to write {}: {}", where, std::strerror(errno)));
-  };
-  if (file_ != nullptr) return Write(file_.get(), text) ? Status::Ok() : failed("the file of \\o");
+  if (file_ != nullptr)
+    return Write(file_.get(), text) ? Status::Ok() : WriteFailed("the file of \\o");
   const auto lines = static_cast<size_t>(std::count(text.begin(), text.end(), '\n'));
   if (paging_ && lines >= TerminalHeight() && ShowInPager(text)) return Status::Ok();
-  return Write(stdout, text) ? Status::Ok() : failed("standard output");
+  return WriteStandardOutput(text);
+}
+
+Status WriteStandardOutput(std::string_view text) {
+  return Write(stdout, text) ? Status::Ok() : WriteFailed("standard output");
 }
 
 Status Output::Print(const client::SqlReply& reply, const std::string& user) const {
@@ -64,7 +68,7 @@ Status Output::Print(const client::SqlReply& reply, const std::string& user) con
     // They end with the statement, which may be a load of megabytes.
     constexpr size_t kMostShown = 1000;
     const std::string_view details = reply.error->details;
-    text += fmt::format("Details: {}{}\n", details.substr(0, kMostShown),
+    text += fmt::format("Details: {}{}\n", CutAtCharacter(details, kMostShown),
                         details.size() > kMostShown ? " ..." : "");
   }
   if (!reply.error->excerpt.empty()) text += reply.error->excerpt + "\n";
@@ -77,7 +81,7 @@ void Output::PrintError(const Status& status) const {
   Write(stderr, fmt::format("Error: {}\n", status.message()));
 }
 
-void Output::Say(std::string_view line) const {
+void Output::PrintNote(std::string_view line) const {
   Write(format_ == client::OutputFormat::kTable ? stdout : stderr, fmt::format("{}\n", line));
 }
 

@@ -40,7 +40,7 @@ class Output {
   // reported already.
   void PrintError(const Status& status) const;
   // A line for people: standard output, or standard error when that carries JSON or CSV.
-  void Say(std::string_view line) const;
+  void PrintNote(std::string_view line) const;
   // `text` in red when colours are on.
   [[nodiscard]] std::string Red(std::string_view text) const;
 
@@ -58,7 +58,9 @@ class Output {
   client::TimestampFormat timestamps_;
 };
 
-// Writes to standard output at once.
+// Writes and flushes. It also fails if an earlier write to standard output has failed.
+Status WriteStandardOutput(std::string_view text);
+// The same with a line break; a failure is ignored.
 void PrintLine(std::string_view line);
 
 }  // namespace kalamdb::cli

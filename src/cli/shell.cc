@@ -30,18 +30,18 @@ constexpr size_t kMaxPending = 16u << 20;
 
 void Banner(Context* context) {
   const Output& out = context->output;
-  out.Say("✓ Connected");
-  out.Say("┌──────────────────────────────────────────┐");
-  out.Say("│  KalamDB - SQL with live queries         │");
-  out.Say("└──────────────────────────────────────────┘");
-  out.Say(fmt::format("Connected to: {}", context->endpoint.Url()));
-  out.Say(fmt::format("User ID: {}", context->user));
+  out.PrintNote("✓ Connected");
+  out.PrintNote("┌──────────────────────────────────────────┐");
+  out.PrintNote("│  KalamDB - SQL with live queries         │");
+  out.PrintNote("└──────────────────────────────────────────┘");
+  out.PrintNote(fmt::format("Connected to: {}", context->endpoint.Url()));
+  out.PrintNote(fmt::format("User ID: {}", context->user));
   if (const ServerVersion server = AskVersion(context); !server.version.empty()) {
-    out.Say(fmt::format("Server version: {}", server.version));
+    out.PrintNote(fmt::format("Server version: {}", server.version));
   }
-  out.Say(fmt::format("CLI version: {} (built: {})", Version(), BuildTime()));
-  out.Say("Type \\help for help, \\info for this session, \\quit to leave.");
-  out.Say("");
+  out.PrintNote(fmt::format("CLI version: {} (built: {})", Version(), BuildTime()));
+  out.PrintNote("Type \\help for help, \\info for this session, \\quit to leave.");
+  out.PrintNote("");
 }
 
 void Report(const Context& context, const Status& status) {
@@ -115,7 +115,7 @@ std::string Place(const Context& context, std::string_view name) {
                      space, context.transaction.empty() ? "" : " (transaction)");
 }
 
-void SayCancelled(bool pending) {
+void PrintCancelled(bool pending) {
   PrintLine(pending ? "Command cancelled" : "Use \\quit or \\q to exit");
 }
 
@@ -151,10 +151,10 @@ class TypedShell {
     for (;;) {
       switch (editor_.Read(MakePrompt(), &text)) {
         case LineInput::kEnd:
-          context_->output.Say("Goodbye!");
+          context_->output.PrintNote("Goodbye!");
           return;
         case LineInput::kCancelled:
-          SayCancelled(!Trim(text).empty());
+          PrintCancelled(!Trim(text).empty());
           break;
         case LineInput::kLine:
           if (!Take(text)) return;
@@ -283,7 +283,7 @@ void RunPlainTerminal(Context* context) {
   bool cancelled = false;
   while (ReadPlainLine(prompt(), &interrupt, &line, &cancelled)) {
     if (cancelled) {
-      SayCancelled(lines.pending());
+      PrintCancelled(lines.pending());
       lines.Cancel();
     } else if (!lines.Take(line, true)) {
       context->session->SetInterrupt(-1);
@@ -294,7 +294,7 @@ void RunPlainTerminal(Context* context) {
     }
   }
   context->session->SetInterrupt(-1);
-  context->output.Say("Goodbye!");
+  context->output.PrintNote("Goodbye!");
 }
 
 void RunPiped(Context* context) {
@@ -315,7 +315,7 @@ Status RunShell(Context* context) {
     RunPiped(context);
     return Status::Ok();
   }
-  context->output.Say("Connecting and authenticating...");
+  context->output.PrintNote("Connecting and authenticating...");
   KDB_RETURN_IF_ERROR(Probe(context));
   Banner(context);
   if (TerminalHasCursor()) {

@@ -96,7 +96,7 @@ void KeepColumns(client::SqlResult* result, Detail detail) {
 }
 
 // "app.notes: user table, each user their own rows"; nothing when the list does not have it.
-void SayWhatItIs(Context* context, std::string_view table) {
+void PrintTableKind(Context* context, std::string_view table) {
   std::string id = AsciiLower(table);
   std::erase(id, '"');
   if (const size_t dot = id.find('.'); dot != std::string::npos) {
@@ -110,9 +110,9 @@ void SayWhatItIs(Context* context, std::string_view table) {
   for (size_t i = 0; i < RowsOf(tables); ++i) {
     if (tables.TextOf(i, "table_id") != id) continue;
     const std::string type = tables.TextOf(i, "table_type");
-    context->output.Say(fmt::format("{}.{}: {} table, {}", tables.TextOf(i, "namespace_id"),
-                                    tables.TextOf(i, "table_name"), type,
-                                    Access(type, tables.TextOf(i, "access_level"))));
+    context->output.PrintNote(fmt::format("{}.{}: {} table, {}", tables.TextOf(i, "namespace_id"),
+                                          tables.TextOf(i, "table_name"), type,
+                                          Access(type, tables.TextOf(i, "access_level"))));
   }
 }
 
@@ -136,7 +136,7 @@ Status DescribeTable(Context* context, std::string_view table, Detail detail) {
                        Execute(context, fmt::format("DESCRIBE TABLE {}", table)));
   if (reply.ok() && reply.results.size() == 1) {
     KeepColumns(&reply.results[0], detail);
-    if (context->output.format() == client::OutputFormat::kTable) SayWhatItIs(context, table);
+    if (context->output.format() == client::OutputFormat::kTable) PrintTableKind(context, table);
   }
   KDB_RETURN_IF_ERROR(PrintReply(context, reply));
   if (detail == Detail::kColumns) return Status::Ok();

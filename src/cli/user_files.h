@@ -22,6 +22,19 @@ bool FileExists(const std::string& path);
 Result<std::string> ReadFile(const std::string& path);
 // Replaces the file as a whole, mode 0600; makes missing directories.
 Status WriteFilePrivately(const std::string& path, std::string_view text);
+// Keeps other shells from changing the file `path` meanwhile. It locks the directory, because the
+// file is replaced by each change. On a file system without locks it does nothing.
+class DirectoryLock {
+ public:
+  explicit DirectoryLock(const std::string& path);
+  ~DirectoryLock();
+  DirectoryLock(const DirectoryLock&) = delete;
+  DirectoryLock& operator=(const DirectoryLock&) = delete;
+
+ private:
+  int fd_ = -1;
+};
+
 // A TOML string.
 std::string TomlString(std::string_view text);
 

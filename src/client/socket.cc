@@ -203,7 +203,7 @@ void Socket::LimitDelivery(std::chrono::milliseconds time) {
 void Socket::EndSending() { shutdown(fd_, SHUT_WR); }
 
 void Socket::Close() {
-  if (tls_ != nullptr) tls_->Goodbye();
+  if (tls_ != nullptr) tls_->SendCloseNotify();
   tls_.reset();
   if (fd_ >= 0) close(fd_);
   fd_ = -1;

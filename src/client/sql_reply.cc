@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/characters.h"
 #include "client/json.h"
 #include "client/text.h"
 
@@ -177,7 +178,7 @@ std::string ErrorText(std::string_view body) {
       if (const auto text = StringMember(root, name); !text.empty()) return std::string(text);
     }
   }
-  std::string text(body.substr(0, kMaxQuotedBody));
+  std::string text(CutAtCharacter(body, kMaxQuotedBody));
   for (char& c : text) {
     if (static_cast<unsigned char>(c) < ' ' || c == 0x7f) c = ' ';
   }

@@ -243,7 +243,7 @@ bool TlsChannel::IsQuiet() {
   return t.kind == Transfer::Kind::kWait;
 }
 
-void TlsChannel::Goodbye() {
+void TlsChannel::SendCloseNotify() {
   ERR_clear_error();
   if (SSL_is_init_finished(ssl_) == 1) SSL_shutdown(ssl_);
   ERR_clear_error();

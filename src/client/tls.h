@@ -50,7 +50,7 @@ class TlsChannel {
   // Whether nothing is waiting to be read: no data, no end of stream and no error.
   [[nodiscard]] bool IsQuiet();
   // Sends the TLS close notification, if that is possible without waiting.
-  void Goodbye();
+  void SendCloseNotify();
 
  private:
   TlsChannel(ssl_st* ssl, std::string host) : ssl_(ssl), host_(std::move(host)) {}

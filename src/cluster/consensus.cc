@@ -24,14 +24,14 @@ Status Refused(int code) {
   const std::string why = raft_strerror(code);
   if (code == RAFT_NOTLEADER) return {ErrorCode::kUnavailable, "this node is not the leader"};
   if (code == RAFT_CANTCHANGE) return {ErrorCode::kRetry, why};
-  if (code == RAFT_NOMEM) return {ErrorCode::kUnavailable, "not enough memory; retry"};
+  if (code == RAFT_NOMEM) return NotEnoughMemory();
   return InternalError(fmt::format("consensus: {}", why));
 }
 
 // A copy that the library may free.
 Result<raft_buffer> ToBuffer(std::string_view bytes) {
   void* const copy = raft_malloc(std::max<size_t>(1, bytes.size()));
-  if (copy == nullptr) return Status(ErrorCode::kUnavailable, "not enough memory; retry");
+  if (copy == nullptr) return NotEnoughMemory();
   std::memcpy(copy, bytes.data(), bytes.size());
   return raft_buffer{copy, bytes.size()};
 }
@@ -199,7 +199,7 @@ Result<std::unique_ptr<Consensus>> Consensus::Start(const ConsensusOptions& opti
   }
   c->votes_from_ = now + options.election_millis;
   c->recent_first_ = state.last + 1;
-  c->told_ = state.base.index;
+  c->reported_commit_ = state.base.index;
   raft_event event{};
   event.type = RAFT_START;
   event.start.term = state.term;
@@ -216,10 +216,10 @@ Status Consensus::Step(raft_event* event, int64_t now) {
   event->time = static_cast<raft_time>(now);
   raft_update update{};
   if (const int code = raft_step(raft_.get(), event, &update); code != 0) return Refused(code);
-  return CarryOut(update, now);
+  return ApplyUpdate(update, now);
 }
 
-Status Consensus::CarryOut(const raft_update& update, int64_t now) {
+Status Consensus::ApplyUpdate(const raft_update& update, int64_t now) {
   const Status done = StoreAndSend(update, now);
   if (done.ok() || done.code() == ErrorCode::kStorage) return done;
   // The library considers the update done, and other nodes may have received it. So the error must
@@ -263,8 +263,8 @@ Status Consensus::StoreAndSend(const raft_update& update, int64_t now) {
   }
   if (!commits) return {};
   const uint64_t committed = raft_commit_index(raft_.get());
-  if (committed <= told_) return {};
-  told_ = committed;
+  if (committed <= reported_commit_) return {};
+  reported_commit_ = committed;
   KDB_RETURN_IF_ERROR(ApplyMembers(committed, now));
   host_->OnCommitted(committed);
   return {};
@@ -372,7 +372,7 @@ Status Consensus::ReceiveOne(ReceivedMessage* received, int64_t now) {
   if (received->message.type == RAFT_INSTALL_SNAPSHOT) {
     // What lies behind the committed entries may be of a leader that lost.
     if (received->message.install_snapshot.term >= term() &&
-        received->message.install_snapshot.last_index > told_) {
+        received->message.install_snapshot.last_index > reported_commit_) {
       host_->OnLeftBehind();
     }
     return {};
@@ -468,7 +468,7 @@ Result<uint64_t> Consensus::Propose(EntryKind kind, std::string data, int64_t no
     return Refused(code);
   }
   const uint64_t index = update.entries.index;
-  KDB_RETURN_IF_ERROR(CarryOut(update, now));
+  KDB_RETURN_IF_ERROR(ApplyUpdate(update, now));
   return index;
 }
 
@@ -524,7 +524,7 @@ uint64_t Consensus::members_index() const { return raft_->configuration_committe
 
 Result<LogBase> Consensus::BaseAt(uint64_t index) const {
   LogBase base;
-  if (index > told_ || index < raft_->configuration_committed_index) {
+  if (index > reported_commit_ || index < raft_->configuration_committed_index) {
     return Status(ErrorCode::kRetry, "the log cannot begin there");
   }
   KDB_ASSIGN_OR_RETURN(const LogEntry entry, Read(index));

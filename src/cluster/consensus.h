@@ -114,7 +114,7 @@ class Consensus {
   Status StepAsVoter(raft_event* event, int64_t now);
   Status Step(raft_event* event, int64_t now);
   // What the library wants done. Any error ends the replica: kStorage.
-  Status CarryOut(const raft_update& update, int64_t now);
+  Status ApplyUpdate(const raft_update& update, int64_t now);
   Status StoreAndSend(const raft_update& update, int64_t now);
   // Puts entries into the cache from which messages are built.
   void Remember(uint64_t first, std::vector<LogEntry> entries);
@@ -130,7 +130,7 @@ class Consensus {
   bool started_ = false;
   int64_t votes_from_ = 0;           // when it answers candidates
   uint64_t led_in_ = 0;              // the latest term whose leader was heard
-  uint64_t told_ = 0;                // committed, as the host knows
+  uint64_t reported_commit_ = 0;     // committed, as the host knows
   std::set<uint64_t> open_changes_;  // entries that change members and are not yet committed
   // The newest entries, whether or not they are on the disk yet.
   std::deque<LogEntry> recent_;

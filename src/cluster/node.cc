@@ -95,9 +95,9 @@ void Node::Run() {
 
 void Node::WorkAndUnlock(std::unique_lock<std::mutex>* lock) {
   const uint64_t committed = committed_;
-  works_ = true;
+  working_ = true;
   Work(Now());
-  works_ = false;
+  working_ = false;
   const bool commits = committed_ != committed;
   bool earlier = false;
   {
@@ -134,7 +134,7 @@ void Node::Work(int64_t now) {
     announce_at_ = kNever;
     if (committed_ == replica_->last() && !KeepRunningAfter(replica_->SendHeartbeats(now))) return;
   }
-  Tend(now);
+  UpdateDuty(now);
   Compact(now);
   Publish();
   read_barrier_.OnApplied(applied_);
@@ -200,7 +200,7 @@ void Node::OnForeignMember() {
   WakeThread();
 }
 
-void Node::Tend(int64_t now) {
+void Node::UpdateDuty(int64_t now) {
   if (met_foreign_member_.exchange(false) && replica_->members().size() == 1) {
     logger_->Error("cluster",
                    "this node has begun a cluster '{}' of its own, but other nodes have the data "
@@ -213,7 +213,7 @@ void Node::Tend(int64_t now) {
   if (left_behind_) return SetDuty(Duty::kCopy);
   if (replica_->role() != Consensus::Role::kLeader) {
     if (duty_ == Duty::kLead) SetDuty(Duty::kFollow);
-    TendReaders();
+    UpdateReaders();
     if (replica_->leader() != 0 &&
         (std::exchange(greeted_in_, replica_->term()) != replica_->term() ||
          read_barrier_.TakeQuestion())) {
@@ -239,10 +239,10 @@ void Node::Tend(int64_t now) {
     logger_->Info("cluster", "node {} leads in term {}", options_.id, term);
     SetDuty(Duty::kLead);
   }
-  if (!YieldIfHung(now)) TendMembers(now);
+  if (!YieldIfHung(now)) UpdateMembers(now);
 }
 
-void Node::TendReaders() {
+void Node::UpdateReaders() {
   const bool current = IsCurrent();
   if (serves_readers_ && !current && Serves(Duty::kFollow)) {
     logger_->Warn("cluster",
@@ -343,7 +343,7 @@ size_t Node::RoomFor(uint64_t to) {
 void Node::OnCommitted(uint64_t index) {
   committed_ = index;
   if (duty_ == Duty::kLead) announce_at_ = Now() + kAnnounceMillis;
-  if (!works_) changed_.notify_all();
+  if (!working_) changed_.notify_all();
 }
 
 void Node::OnLeftBehind() { left_behind_ = true; }

@@ -194,12 +194,12 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // On the thread of the link to node `id`.
   void OnAnswer(uint64_t id, std::string_view traits, std::string_view body);
   // Does the node's periodic work apart from the log.
-  void Tend(int64_t now);
+  void UpdateDuty(int64_t now);
   // On the leader: hands the lead over if its store hangs. Returns whether it has begun to.
   bool YieldIfHung(int64_t now);
   std::vector<Replica> Replicas(int64_t now);
   // On the leader: adds nodes that asked to join, and chooses the voters (placement.h).
-  void TendMembers(int64_t now);
+  void UpdateMembers(int64_t now);
   // Proposes the change. An error of the log ends the node; a refusal does not.
   Status ChangeMembers(const std::vector<Member>& members, int64_t now);
   [[nodiscard]] bool Leads() const {
@@ -209,7 +209,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // have put its own entry there.
   [[nodiscard]] bool IsCommitted(uint64_t index, uint64_t term) const;
   // Ends the live queries of a node that hears nothing of a leader any more.
-  void TendReaders();
+  void UpdateReaders();
   // A node that the cluster does not know tells the others where it is.
   void AskToJoin(int64_t now);
   void SetDuty(Duty duty);
@@ -270,7 +270,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   int64_t announce_at_ = kNever;  // when the others hear of the last commit
   uint64_t greeted_in_ = 0;       // the term whose leader was asked for its traits
   std::set<uint64_t> drained_;    // in this term
-  bool works_ = false;            // within WorkAndUnlock, which tells of commits itself
+  bool working_ = false;          // within WorkAndUnlock, which tells of commits itself
   bool left_behind_ = false;
   bool hands_over_ = false;
   bool interrupted_ = false;

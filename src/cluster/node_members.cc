@@ -49,7 +49,7 @@ std::vector<Replica> Node::Replicas(int64_t now) {
   return replicas;
 }
 
-void Node::TendMembers(int64_t now) {
+void Node::UpdateMembers(int64_t now) {
   std::vector<Member> members = replica_->members();
   bool changed = false;
   {

@@ -125,7 +125,7 @@ Result<LocalFile> FileCache::Get(const std::string& name, uint64_t bytes, const 
   try {
     fetched = FetchInto(name, bytes, fetch);
   } catch (const std::exception&) {  // others wait for this entry
-    fetched = Status(ErrorCode::kUnavailable, "not enough memory; retry");
+    fetched = NotEnoughMemory();
   }
   lock.lock();
   fetched_.notify_all();

@@ -73,7 +73,7 @@ struct ObjectStore::Request {
     }
     return size;
   }
-  static int Look(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  static int OnProgress(void* self, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
     auto* r = static_cast<Request*>(self);
     if (r->stop != nullptr && r->stopped.ok()) r->stopped = r->stop->Check();
     return r->stopped.ok() ? 0 : 1;
@@ -161,7 +161,7 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
   set(CURLOPT_WRITEFUNCTION, &Request::Take);
   set(CURLOPT_WRITEDATA, request);
   set(CURLOPT_NOPROGRESS, 0L);
-  set(CURLOPT_XFERINFOFUNCTION, &Request::Look);
+  set(CURLOPT_XFERINFOFUNCTION, &Request::OnProgress);
   set(CURLOPT_XFERINFODATA, request);
   if (request->upload != nullptr) {
     set(CURLOPT_UPLOAD, 1L);

@@ -136,19 +136,23 @@ Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
   return files;
 }
 
-// Returns the job's message.
+// Returns the job's message. The former archive stays until the new one is complete.
 Result<std::string> Export(const ExportSource& source, const ExportOfUser& exported,
                            const StopToken& stop) {
   const std::string directory = ExportsOf(source.data_path, exported.user);
-  KDB_RETURN_IF_ERROR(RemoveExport(source.data_path, source.replicas, exported.user));
   KDB_RETURN_IF_ERROR(MakeDirectory(directory));
   const std::string part = directory + "/archive.part";
   const std::string rows = directory + "/rows.part";
+  // An interrupted export may have left them, also on a former leader.
+  KDB_RETURN_IF_ERROR(DeleteFiles(source.data_path, source.replicas, {part, rows}));
+  std::vector<fs::path> former = FilesBelow(directory);
   const Result<size_t> files = WriteArchive(source, exported.user, part, rows, stop);
-  if (!files.ok() || *files == 0) {
-    const Status removed = RemoveExport(source.data_path, source.replicas, exported.user);
-    KDB_RETURN_IF_ERROR(files.status());
-    KDB_RETURN_IF_ERROR(removed);
+  if (!files.ok()) {
+    (void)DeleteFiles(source.data_path, nullptr, {part, rows});  // or else they expire
+    return files.status();
+  }
+  if (*files == 0) {
+    KDB_RETURN_IF_ERROR(RemoveExport(source.data_path, source.replicas, exported.user));
     return std::string("No data found for this user in any table");
   }
   const std::string path = directory + "/" + FileNameOf(exported);
@@ -162,6 +166,8 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
     const std::string name = fs::path(path).lexically_relative(source.data_path);
     KDB_RETURN_IF_ERROR(source.replicas->Copy({&name, 1}, true, &stop));
   }
+  std::erase(former, fs::path(path));  // a repeated job writes the same name
+  KDB_RETURN_IF_ERROR(DeleteFiles(source.data_path, source.replicas, former));
   return fmt::format("Exported {} Parquet files ({} bytes) to {}.zip", *files, bytes, exported.id);
 }
 

@@ -81,16 +81,28 @@ Status RetypeIdentity(const Deps& deps, const Scope& scope, const sql::AlterTabl
   return sequence ? ChangeSequence(deps, *sequence, options) : Status();
 }
 
-// TYPE VARCHAR(n): a length that is new or shorter is a rule for the rows that are there.
-Result<std::string> LimitLength(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
-                                const StopToken& stop) {
+// Whether the statement may give a DECIMAL more places in a table with CHECKs.
+bool RescalesUnderChecks(const Deps& deps, const Scope& scope, const sql::AlterTable& s) {
+  if (s.column.type.kind != TypeKind::kDecimal) return false;
+  const Result<catalog::TablePtr> table = FindToAlter(deps, scope, s.name);
+  return table.ok() && !(*table)->checks.empty();
+}
+
+// Changes the type, and tests the existing rows if the new one can break a rule: VARCHAR(n) with a
+// new or shorter length, or a DECIMAL with more places, which has another text in a CHECK.
+Result<std::string> RetypeAndTestRows(const Deps& deps, const Scope& scope,
+                                      const sql::AlterTable& s, const StopToken& stop) {
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr before, FindToAlter(deps, scope, s.name));
   KDB_ASSIGN_OR_RETURN(std::string message, AlterDefinition(deps, scope, s, stop));
+  const std::optional<size_t> ordinal = before->schema->Find(s.column.name);
+  if (!ordinal) return message;
+  const Column& former = before->schema->column(*ordinal);
+  const uint32_t length = s.column.max_length;
+  const bool shortens = length != 0 && (former.max_length == 0 || length < former.max_length);
+  const bool rescales =
+      former.type.kind == TypeKind::kDecimal && former.type.scale < s.column.type.scale;
+  if (!shortens && !rescales) return message;
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
-  const Schema* const before = table->version(table->schema->version() - 1);
-  const auto ordinal = before == nullptr ? std::nullopt : before->Find(s.column.name);
-  if (!ordinal) return message;  // nothing has changed
-  const uint32_t former = before->column(*ordinal).max_length;
-  if (former != 0 && former <= s.column.max_length) return message;
   KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, *table), *table, stop));
   return message;
 }
@@ -121,13 +133,15 @@ Result<std::string> AlterTable(const Deps& deps, const Scope& scope, const sql::
                                const StopToken& stop) {
   const bool drops = s.op == sql::AlterTable::Op::kDropColumn &&
                      (s.cascade || scope.dialect == sql::Dialect::kPostgres);
-  const bool retypes = s.op == sql::AlterTable::Op::kModifyColumn &&
-                       (s.column.max_length != 0 || IdentityOf(deps, scope, s));
+  const bool modifies = s.op == sql::AlterTable::Op::kModifyColumn;
+  const bool tests_rows =
+      modifies && (s.column.max_length != 0 || RescalesUnderChecks(deps, scope, s));
+  const bool retypes = tests_rows || (modifies && IdentityOf(deps, scope, s));
   if (!drops && !retypes) return AlterDefinition(deps, scope, s, stop);
   return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
     KDB_RETURN_IF_ERROR(drops ? DropDependents(staged, scope, s)
                               : RetypeIdentity(staged, scope, s));
-    if (s.column.max_length != 0) return LimitLength(staged, scope, s, stop);
+    if (tests_rows) return RetypeAndTestRows(staged, scope, s, stop);
     return AlterDefinition(staged, scope, s, stop);
   });
 }

@@ -102,8 +102,10 @@ class Alteration {
       return InvalidOperation(std::move(reason));
     }
     catalog::TablePtr renamed;
-    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                         deps_.sources.catalog->PrepareRenameTable(table_, name, &renamed));
+    // The name may have belonged to another table, whose clients must not resume with this one.
+    KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps_));
+    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps_.sources.catalog->PrepareRenameTable(
+                                                         table_, name, now + 1, &renamed));
     KDB_RETURN_IF_ERROR(CheckRules(*renamed));
     std::string answer = Altered(what);
     KDB_RETURN_IF_ERROR(CommitWithAudit(what, std::move(change)));
@@ -250,7 +252,7 @@ Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope,
     KDB_ASSIGN_OR_RETURN(answer, alteration.ChangeColumn(s, checks, &change, &validation));
   }
   KDB_RETURN_IF_ERROR(validation.Finish(scope, CheckRows(deps, *before, change, stop)));
-  return answer;
+  return answer + IgnoredClauses(s.without_effect);
 }
 
 Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,

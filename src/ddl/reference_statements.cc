@@ -12,6 +12,7 @@
 #include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"
 #include "ddl/index_statements.h"
+#include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/transaction_tables.h"
 
@@ -218,10 +219,7 @@ Status AddReferences(const Deps& deps, const Scope& scope, const sql::CreateTabl
   for (const sql::ReferenceSpec& spec : s.references) {
     KDB_ASSIGN_OR_RETURN(catalog::ReferenceInfo reference,
                          ResolveReference(deps, scope, spec, columns, *table));
-    const std::string usual = reference.name;
-    for (int i = 1; spec.name.empty() && table->FindIndex(reference.name) != nullptr; ++i) {
-      reference.name = fmt::format("{}{}", usual, i);
-    }
+    if (spec.name.empty()) reference.name = FreeName(reference.name, table->indexes);
     if (reference.entries == 0) {
       IndexInfo& index = table->indexes.emplace_back();
       reference.entries = index.number = ++table->last_index;

@@ -142,17 +142,6 @@ Status CheckText(const std::string& text) {
   return InvalidSql(fmt::format("A condition may have {} bytes", kMaxConditionBytes));
 }
 
-// `wanted`, or that with a number behind it.
-std::string FreeName(const std::string& wanted, const std::vector<catalog::CheckInfo>& others) {
-  std::string name = wanted;
-  const auto taken = [&] {
-    return std::any_of(others.begin(), others.end(),
-                       [&](const catalog::CheckInfo& c) { return c.name == name; });
-  };
-  for (int i = 1; taken(); ++i) name = fmt::format("{}{}", wanted, i);
-  return name;
-}
-
 }  // namespace
 
 Status CheckRuleBytes(const catalog::TableInfo& table) {

@@ -35,4 +35,14 @@ Status CheckRuleBytes(const catalog::TableInfo& table);
 Status NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& specs,
                   std::vector<catalog::CheckInfo>* checks);
 
+// `wanted`, with a number behind it if one of `others` has that name.
+template <typename Named>
+std::string FreeName(const std::string& wanted, const std::vector<Named>& others) {
+  std::string name = wanted;
+  for (int i = 1; std::ranges::find(others, name, &Named::name) != others.end(); ++i) {
+    name = wanted + std::to_string(i);
+  }
+  return name;
+}
+
 }  // namespace kalamdb::ddl

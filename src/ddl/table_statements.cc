@@ -11,6 +11,7 @@
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
 #include "ddl/type_statements.h"
+#include "ddl/view_statements.h"
 #include "jobs/cleanup.h"
 #include "scan/row_rules.h"
 #include "sql/names.h"
@@ -44,6 +45,10 @@ std::string CreatedMessage(TableKind kind, std::string_view ns, std::string_view
 }
 
 }  // namespace
+
+std::string IgnoredClauses(const std::vector<std::string>& clauses) {
+  return clauses.empty() ? "" : fmt::format(" (without effect: {})", fmt::join(clauses, ", "));
+}
 
 Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
                                 const sql::CreateTable& given) {
@@ -155,10 +160,7 @@ Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
   if (!s.widened.empty()) {
     message += fmt::format(" (BIGINT, as generated ids need it: {})", fmt::join(s.widened, ", "));
   }
-  if (!s.without_effect.empty()) {
-    message += fmt::format(" (without effect: {})", fmt::join(s.without_effect, ", "));
-  }
-  return message;
+  return message + IgnoredClauses(s.without_effect);
 }
 
 namespace {
@@ -233,9 +235,15 @@ Result<std::string> DropTable(const Deps& deps, const Scope& scope, const sql::D
   return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
     KDB_RETURN_IF_ERROR(DropReferencesTo(staged, scope, s));
     std::vector<std::string> messages;
+    std::vector<sql::TableName> dropped;
     for (const sql::TableName& name : s.names) {
       KDB_RETURN_IF_ERROR(stop.Check());
+      const auto table = staged.sources.catalog->FindTable(NamespaceOf(name, scope), name.table);
       KDB_ASSIGN_OR_RETURN(messages.emplace_back(), DropOneTable(staged, scope, name, s.if_exists));
+      if (table.ok()) dropped.push_back({(*table)->ns, (*table)->name});
+    }
+    if (s.cascade && !dropped.empty()) {
+      KDB_RETURN_IF_ERROR(DropViewsOver(staged, scope, std::move(dropped), stop, &messages));
     }
     return fmt::format("{}", fmt::join(messages, "; "));
   });

@@ -37,10 +37,15 @@ Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope, const 
 Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                    const sql::AlterTable& s);
 
-// TableInfo::emptied_millis must be later than the commit that empties a table, or a client that
+// No row has a _seq of a later time.
+Result<int64_t> NewestTime(const Deps& deps);
+// TableInfo::replaced_millis must be later than the commit that empties a table, or a client that
 // saw the last rows could resume without noticing. TimeAfterCommit guesses such a time.
-// CorrectEmptiedTime sets a later one if the commit took longer; it needs the catalog's lock.
+// CorrectReplacedTime sets a later one if the commit took longer; it needs the catalog's lock.
 Result<int64_t> TimeAfterCommit(const Deps& deps);
-Status CorrectEmptiedTime(const Deps& deps, TableId table, int64_t guessed_millis);
+Status CorrectReplacedTime(const Deps& deps, TableId table, int64_t guessed_millis);
+
+// The end of a message that names the clauses without effect; empty if there are none.
+std::string IgnoredClauses(const std::vector<std::string>& clauses);
 
 }  // namespace kalamdb::ddl

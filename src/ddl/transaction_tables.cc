@@ -146,8 +146,8 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
   if (!presents && !judges && !relies && !needs_own_rows) return {};
   shard::RowCommand& unwritten = rows->emplace_back();
   unwritten.table = table.committed;
-  unwritten.watched = table.committed->watch.Look();
-  // Once the writer answers, everything that it accepted before Look() is in the store.
+  unwritten.watched = table.committed->watch.WatchAndCount();
+  // Once the writer answers, everything that it accepted before WatchAndCount() is in the store.
   KDB_RETURN_IF_ERROR(deps_.executor->Execute(shard::Command()).status);
   const storage::ReadView newest = work_.NewestView();
   if (relies)
@@ -168,7 +168,7 @@ Status TransactionTables::Complete(shard::RowCommand* part, const StopToken& sto
   if (staged == catalog_.tables().end()) return {};
   if (staged->second.now == nullptr) return {};  // the part only watches a table that is dropped
   part->proves_references = staged->second.committed != nullptr && HasNewReferences(staged->second);
-  if (!part->table->compares_rows()) return {};
+  if (!part->table->needs_old_values()) return {};
   const storage::ReadView committed = storage::ReadView(deps_.sources.store).Fixed();
   const std::string scope = storage::OwnerPrefix(part->table->id, part->owner);
   WorkMeter work(&stop);
@@ -234,21 +234,21 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
 
   const std::lock_guard lock(catalog_.ddl_lock());
   if (!IsAdmin(caller.role)) KDB_RETURN_IF_ERROR(CheckTableLimits());
-  KDB_ASSIGN_OR_RETURN(const int64_t emptied_millis, TimeAfterCommit(deps_));
-  KDB_ASSIGN_OR_RETURN(command.meta, catalog_.Combine(emptied_millis));
+  KDB_ASSIGN_OR_RETURN(const int64_t replaced_millis, TimeAfterCommit(deps_));
+  KDB_ASSIGN_OR_RETURN(command.meta, catalog_.Combine(replaced_millis));
   KDB_RETURN_IF_ERROR(CheckPoliciesOfOthers());
   const Status outcome = deps_.commit(deps_.executor, std::move(command));
   if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) counters_.clear();
   KDB_RETURN_IF_ERROR(outcome);
-  const Status finished = Finish(emptied_millis);
+  const Status finished = Finish(replaced_millis);
   if (!finished.ok()) deps_.log->Warn("ddl", "rows are left: {}", finished.message());
   return {};
 }
 
-Status TransactionTables::Finish(int64_t emptied_millis) {
+Status TransactionTables::Finish(int64_t replaced_millis) {
   for (const auto& [id, table] : catalog_.tables()) {
-    if (table.now == nullptr || table.empties == 0) continue;
-    KDB_RETURN_IF_ERROR(CorrectEmptiedTime(deps_, id, emptied_millis));
+    if (!catalog_.ReplacesRows(table)) continue;
+    KDB_RETURN_IF_ERROR(CorrectReplacedTime(deps_, id, replaced_millis));
   }
   // Only now are the plans that would read these leftovers stale.
   catalog::MetaChange leftovers = catalog_.Leftovers();

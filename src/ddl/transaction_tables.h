@@ -64,7 +64,7 @@ class TransactionTables final : public shard::CommandExecutor {
   // kConflict: a policy that was made meanwhile looks into a table that the transaction changes.
   Status CheckPoliciesOfOthers() const;
   // What follows the commit, with the catalog's lock held.
-  Status Finish(int64_t emptied_millis);
+  Status Finish(int64_t replaced_millis);
   // Claims memory for all that is staged and presented, and `more`.
   Status Hold(uint64_t more);
   Result<TableId> TakeTableId();

@@ -17,13 +17,6 @@ namespace kalamdb::ddl {
 
 namespace {
 
-// No row that is there has a _seq of a later time.
-Result<int64_t> NewestTime(const Deps& deps) {
-  KDB_ASSIGN_OR_RETURN(const int64_t newest,
-                       shard::NewestSeq(*deps.sources.store, shard::ShardMap(), nullptr));
-  return std::max(SnowflakeMillis(newest), deps.clock->WallMillis());
-}
-
 // The tables that are named and, with CASCADE, all that refer to them.
 Result<std::vector<TableId>> TablesToEmpty(const Deps& deps, const Scope& scope,
                                            const sql::TruncateTable& s) {
@@ -93,17 +86,23 @@ Result<std::string> EmptyTable(const Deps& deps, const Scope& scope, TableId id,
 
 }  // namespace
 
+Result<int64_t> NewestTime(const Deps& deps) {
+  KDB_ASSIGN_OR_RETURN(const int64_t newest,
+                       shard::NewestSeq(*deps.sources.store, shard::ShardMap(), nullptr));
+  return std::max(SnowflakeMillis(newest), deps.clock->WallMillis());
+}
+
 Result<int64_t> TimeAfterCommit(const Deps& deps) {
   KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps));
   return now + shard::kCommitMillis;
 }
 
-Status CorrectEmptiedTime(const Deps& deps, TableId id, int64_t guessed_millis) {
+Status CorrectReplacedTime(const Deps& deps, TableId id, int64_t guessed_millis) {
   KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps));
   if (now < guessed_millis) return {};
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableById(id));
   catalog::TableInfo wanted = *table;
-  wanted.emptied_millis = now + 1;
+  wanted.replaced_millis = now + 1;
   return ReplaceTable(deps, table, std::move(wanted));
 }
 

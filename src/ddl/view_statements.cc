@@ -2,11 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <map>
 #include <mutex>
 #include <utility>
 
 #include "catalog/staged_catalog.h"
 #include "ddl/table_access.h"
+#include "ddl/transaction_tables.h"
 #include "query/view.h"
 #include "sql/names.h"
 #include "sql/parser.h"
@@ -26,6 +28,21 @@ Status CheckReading(const Deps& deps, const Scope& scope, const catalog::ViewInf
   query::Sources sources = deps.sources;
   sources.catalog = &staged;
   return query::PlanView(view, sources, deps.analytics, {.reader = scope.role}).status();
+}
+
+Result<std::string> DropOneView(const Deps& deps, const Scope& scope, const sql::DropView& s) {
+  const std::string ns(NamespaceOf(s.name, scope));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.name.table, "drop"));
+  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const auto view, deps.sources.catalog->FindView(ns, s.name.table));
+  if (!view) {
+    if (s.if_exists) return fmt::format("View {}.{} does not exist (skipped)", ns, s.name.table);
+    return NotFound(fmt::format("View '{}' not found in namespace '{}'", s.name.table, ns));
+  }
+  catalog::MetaChange change = catalog::Catalog::PrepareDropView(*view);
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, std::move(change), "DROP_VIEW", ns + "." + s.name.table));
+  return fmt::format("View {}.{} dropped successfully", ns, s.name.table);
 }
 
 }  // namespace
@@ -58,19 +75,47 @@ Result<std::string> CreateView(const Deps& deps, const Scope& scope, const sql::
   return fmt::format("View {}.{} created successfully", view.ns, view.name);
 }
 
-Result<std::string> DropView(const Deps& deps, const Scope& scope, const sql::DropView& s) {
-  const std::string ns(NamespaceOf(s.name, scope));
-  KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.name.table, "drop"));
-  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
-  KDB_ASSIGN_OR_RETURN(const auto view, deps.sources.catalog->FindView(ns, s.name.table));
-  if (!view) {
-    if (s.if_exists) return fmt::format("View {}.{} does not exist (skipped)", ns, s.name.table);
-    return NotFound(fmt::format("View '{}' not found in namespace '{}'", s.name.table, ns));
+Result<std::string> DropView(const Deps& deps, const Scope& scope, const sql::DropView& s,
+                             const StopToken& stop) {
+  if (!s.cascade) return DropOneView(deps, scope, s);
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+    KDB_ASSIGN_OR_RETURN(const auto view, staged.sources.catalog->FindView(
+                                              NamespaceOf(s.name, scope), s.name.table));
+    std::vector<std::string> messages;
+    KDB_ASSIGN_OR_RETURN(messages.emplace_back(), DropOneView(staged, scope, s));
+    if (view)
+      KDB_RETURN_IF_ERROR(DropViewsOver(staged, scope, {{view->ns, view->name}}, stop, &messages));
+    return fmt::format("{}", fmt::join(messages, "; "));
+  });
+}
+
+Status DropViewsOver(const Deps& deps, const Scope& scope, std::vector<sql::TableName> dropped,
+                     const StopToken& stop, std::vector<std::string>* messages) {
+  if (!IsAdmin(scope.role)) return {};
+  KDB_ASSIGN_OR_RETURN(const auto views, deps.sources.catalog->ListViews());
+  std::map<std::pair<std::string, std::string>, std::vector<sql::TableName>> readers;
+  for (const catalog::ViewInfo& view : views) {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    const auto relations = query::RelationsReadBy(view);
+    if (relations.code() == ErrorCode::kCorruption) continue;  // it reads nothing any more
+    KDB_RETURN_IF_ERROR(relations.status());
+    for (const sql::TableName& read : *relations) {
+      readers[{read.schema, read.table}].push_back({view.ns, view.name});
+    }
   }
-  catalog::MetaChange change = catalog::Catalog::PrepareDropView(*view);
-  KDB_RETURN_IF_ERROR(
-      CommitAudited(deps, scope, std::move(change), "DROP_VIEW", ns + "." + s.name.table));
-  return fmt::format("View {}.{} dropped successfully", ns, s.name.table);
+  while (!dropped.empty()) {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    const auto of_it = readers.extract({dropped.back().schema, dropped.back().table});
+    dropped.pop_back();
+    if (of_it.empty()) continue;
+    for (const sql::TableName& name : of_it.mapped()) {
+      Result<std::string> message = DropOneView(deps, scope, {name});
+      if (message.code() == ErrorCode::kNotFound) continue;  // it read two of them
+      KDB_ASSIGN_OR_RETURN(messages->emplace_back(), std::move(message));
+      dropped.push_back(name);
+    }
+  }
+  return {};
 }
 
 }  // namespace kalamdb::ddl

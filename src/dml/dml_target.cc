@@ -176,6 +176,19 @@ Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,
   return rules->Check(table, frame, fresh);
 }
 
+Status CheckAssignable(const catalog::TableInfo& table, size_t ordinal,
+                       const std::vector<BoundAssignment>& earlier) {
+  const Column& column = table.schema->column(ordinal);
+  if (column.primary_key) {
+    return InvalidOperation(
+        fmt::format("UPDATE cannot modify primary key column '{}'", column.name));
+  }
+  if (std::ranges::find(earlier, ordinal, &BoundAssignment::ordinal) != earlier.end()) {
+    return InvalidOperation(fmt::format("Column '{}' specified more than once", column.name));
+  }
+  return {};
+}
+
 Status ApplyAssignments(const catalog::TableInfo& table, const StoredRow& old,
                         const std::vector<BoundAssignment>& assignments, const RowRules* rules,
                         expr::EvalFrame& frame, bool always, std::string* row) {
@@ -206,12 +219,12 @@ expr::EvalFrame WriterContext::Frame(Arena* arena) const {
   return frame;
 }
 
-void BringColdRow(const catalog::TableInfo& table, const RowView& row, bool deletes,
-                  shard::RowWrite* write) {
+void AttachColdRow(const catalog::TableInfo& table, const RowView& row, bool deletes,
+                   shard::RowWrite* write) {
   if (!row.cold()) return;
   if (deletes) {
     write->row = row.bytes();  // its last values
-  } else if (table.compares_rows()) {
+  } else if (table.needs_old_values()) {
     write->replaced = row.bytes();
   }
 }
@@ -401,7 +414,7 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
           KDB_RETURN_IF_ERROR(
               gate->CheckNew(RowAction::kUpdate, fresh, live && seen ? &old : nullptr));
         }
-        if (live) BringColdRow(table, row, action == shard::Mutation::Action::kDelete, &write);
+        if (live) AttachColdRow(table, row, action == shard::Mutation::Action::kDelete, &write);
         if (knows_old) replaced = &old;
         KDB_RETURN_IF_ERROR(
             memory->AddWords(table, replaced, action == shard::Mutation::Action::kDelete, &write));

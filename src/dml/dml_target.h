@@ -43,6 +43,9 @@ struct BoundAssignment {
   size_t ordinal = 0;
   expr::ExprPtr value;
 };
+// Whether SET may assign to the column, after the assignments `earlier`.
+Status CheckAssignable(const catalog::TableInfo& table, size_t ordinal,
+                       const std::vector<BoundAssignment>& earlier);
 // The old row with `assignments` applied, evaluated with frame.row = old row, encoded by the
 // table's current schema. Empty when no value differs, unless `always`. `rules`: of the table, or
 // null.
@@ -73,7 +76,7 @@ struct WriterContext {
   int64_t now_micros = 0;
   IdSource* ids = nullptr;
   std::shared_ptr<const RowRules> rules;
-  // Fails with kNeedsPool; with decide_outside only the statement's end stops it.
+  // Fails with kNeedsPool; with decide_before_submit only the statement's end stops it.
   mutable WorkMeter work;
 
   WriterContext(catalog::TablePtr t, std::shared_ptr<const RowRules> its_rules,
@@ -85,7 +88,7 @@ struct WriterContext {
         now_micros(context.now_micros),
         ids(sources.ids),
         rules(std::move(its_rules)),
-        work(context.decide_outside
+        work(context.decide_before_submit
                  ? WorkMeter(StopOf(sources, context))
                  : WorkMeter(nullptr, kWriterUnits + found_rows * kWriterUnitsPerFoundRow,
                              ErrorCode::kNeedsPool, "too much work to write")) {}
@@ -98,8 +101,8 @@ Status CheckWriteCount(uint64_t most, const std::vector<shard::RowCommand>& rows
 
 // Adds to `write` what the writer needs to know of a row that it changes or deletes. The writer
 // cannot read the row itself, because the row is in a segment.
-void BringColdRow(const catalog::TableInfo& table, const RowView& row, bool deletes,
-                  shard::RowWrite* write);
+void AttachColdRow(const catalog::TableInfo& table, const RowView& row, bool deletes,
+                   shard::RowWrite* write);
 
 // Accounts for the memory and the writer's time that a statement's prepared writes take.
 class WriteMemory {

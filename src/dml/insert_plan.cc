@@ -195,10 +195,10 @@ class InsertPlan::Builder final : public ResultSink {
     const bool may_repeat = !generated && !single_;
     const bool repeats = may_repeat && keys_.contains(write.key);
     const bool on_key = plan_.conflict_ != nullptr && plan_.conflict_->on_key;
-    if (repeats && on_key) return MeetOwnRow();
+    if (repeats && on_key) return ResolveConflictWithOwnRow();
     taken_.clear();
     if (plan_.conflict_ != nullptr && !plan_.conflict_->indexes.empty()) {
-      KDB_ASSIGN_OR_RETURN(const bool done, MeetByIndex(&write));
+      KDB_ASSIGN_OR_RETURN(const bool done, ResolveIndexConflict(&write));
       if (done) return {};
     }
     if (repeats) {
@@ -228,7 +228,7 @@ class InsertPlan::Builder final : public ResultSink {
     return Status::Ok();
   }
 
-  // Later rows of the statement meet it.
+  // Remembers its keys, to detect conflicts with later rows of the statement.
   void Keep(shard::RowWrite&& write) {
     for (std::string& key : taken_) keys_.insert(std::move(key));
     writes_.push_back(std::move(write));
@@ -247,13 +247,13 @@ class InsertPlan::Builder final : public ResultSink {
   }
 
   // The statement itself has written the row that this one conflicts with.
-  [[nodiscard]] Status MeetOwnRow() const {
+  [[nodiscard]] Status ResolveConflictWithOwnRow() const {
     if (plan_.conflict_->do_nothing) return {};
     return ExecutionError("ON CONFLICT DO UPDATE command cannot affect row a second time");
   }
 
   // Whether a row with the same values in one of the target indexes was found, and dealt with.
-  Result<bool> MeetByIndex(shard::RowWrite* write) {
+  Result<bool> ResolveIndexConflict(shard::RowWrite* write) {
     const catalog::TableInfo& table = *plan_.table_;
     StoredRow row(table);
     KDB_RETURN_IF_ERROR(row.Set(write->row));
@@ -268,7 +268,7 @@ class InsertPlan::Builder final : public ResultSink {
       if (!entry || !entry->unique) continue;
       if (!frame_.Spend(kUnitsPerRow)) return std::move(frame_.error);
       if (!single_ && keys_.contains(entry->key)) {
-        KDB_RETURN_IF_ERROR(MeetOwnRow());
+        KDB_RETURN_IF_ERROR(ResolveConflictWithOwnRow());
         return true;
       }
       if (!single_) taken_.push_back(entry->key);
@@ -339,9 +339,9 @@ Result<PreparedDml> InsertPlan::Prepare(const RunContext& context) const {
   if (PoliciesApply(*table_, context.role)) {
     if (rules == nullptr) return RowGate::Violation(*table_);
     // Policies read other tables, which the writer cannot do.
-    if (conflict_ != nullptr && !context.decide_outside) {
+    if (conflict_ != nullptr && !context.decide_before_submit) {
       RunContext outside = context;
-      outside.decide_outside = true;
+      outside.decide_before_submit = true;
       return Prepare(outside);
     }
   }
@@ -356,7 +356,7 @@ Result<PreparedDml> InsertPlan::Prepare(const RunContext& context) const {
   prepared.returning_ = returning_;
   shard::RowCommand command = builder.Take();
   prepared.memory_ = builder.memory().Keep();
-  if (context.decide_outside) {
+  if (context.decide_before_submit) {
     WriteMemory memory(sources_, context);
     KDB_RETURN_IF_ERROR(DecideMutations(sources_, context, DmlKind::kInsert, &command, &memory));
     prepared.memory_ = memory.Keep();

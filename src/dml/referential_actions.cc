@@ -159,7 +159,7 @@ class Cascade {
     shard::RowWrite write;
     write.key = key;
     write.expected_seq = row.view().seq();
-    BringColdRow(table, row.view(), change->deleted, &write);
+    AttachColdRow(table, row.view(), change->deleted, &write);
     if (change->deleted) {
       write.op = shard::WriteOp::kDelete;
       KDB_RETURN_IF_ERROR(memory_->AddWords(table, &row, /*deletes=*/true, &write));
@@ -197,9 +197,9 @@ bool HasReferentialActions(const catalog::TableInfo& table) {
 
 Status FollowReferences(const Sources& sources, const RunContext& context,
                         std::vector<shard::RowCommand>* commands, WriteMemory* memory) {
-  Cascade follower(sources, context, memory);
-  KDB_RETURN_IF_ERROR(follower.Begin(commands->front()));
-  return follower.AddTo(commands);
+  Cascade cascade(sources, context, memory);
+  KDB_RETURN_IF_ERROR(cascade.Begin(commands->front()));
+  return cascade.AddTo(commands);
 }
 
 }  // namespace kalamdb::query

@@ -121,7 +121,7 @@ class RowSelectionPlan::Builder {
       } else {
         write.op = shard::WriteOp::kDelete;
         write.key = key;
-        BringColdRow(*plan_.table_, row.view(), /*deletes=*/true, &write);
+        AttachColdRow(*plan_.table_, row.view(), /*deletes=*/true, &write);
       }
     } else {
       frame_.row = &row;
@@ -149,7 +149,7 @@ class RowSelectionPlan::Builder {
       }
       write.op = shard::WriteOp::kUpdate;
       write.key = key;
-      BringColdRow(*plan_.table_, row.view(), /*deletes=*/false, &write);
+      AttachColdRow(*plan_.table_, row.view(), /*deletes=*/false, &write);
     }
     KDB_RETURN_IF_ERROR(memory_.Add(*plan_.table_, write, &row));
     KDB_RETURN_IF_ERROR(
@@ -285,9 +285,9 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
                        RowRules::Of(sources_, *table_));
   // Policies and ON DELETE read other tables, which the writer cannot do.
   const bool acts = kind_ == DmlKind::kDelete && HasReferentialActions(*table_);
-  if ((PoliciesApply(*table_, context.role) || acts) && !context.decide_outside) {
+  if ((PoliciesApply(*table_, context.role) || acts) && !context.decide_before_submit) {
     RunContext outside = context;
-    outside.decide_outside = true;
+    outside.decide_before_submit = true;
     return Prepare(outside);
   }
   PreparedDml prepared;
@@ -303,7 +303,7 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
   bool done = false;
   if (keyed_) {
     KDB_ASSIGN_OR_RETURN(done, PrepareKeyed(context, rules, &command));
-    if (done && context.decide_outside) {
+    if (done && context.decide_before_submit) {
       KDB_RETURN_IF_ERROR(DecideMutations(sources_, context, kind_, &command, &memory));
     }
   }
@@ -322,8 +322,8 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
                }));
     }
     command.writes = builder.TakeWrites();
-    if (selection_ == nullptr && !context.decide_outside && table_->kind != TableKind::kStream &&
-        !command.writes.empty()) {
+    if (selection_ == nullptr && !context.decide_before_submit &&
+        table_->kind != TableKind::kStream && !command.writes.empty()) {
       Arena arena;
       expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
       KDB_ASSIGN_OR_RETURN(const std::shared_ptr<shard::Mutation> mutation,
@@ -438,15 +438,7 @@ class SelectionPlanner {
             .At(assignment.location);
       }
       const Column& column = schema.column(*ordinal);
-      if (column.primary_key) {
-        return InvalidOperation(
-            fmt::format("UPDATE cannot modify primary key column '{}'", column.name));
-      }
-      for (const BoundAssignment& other : plan_->set_) {
-        if (other.ordinal == *ordinal) {
-          return InvalidOperation(fmt::format("Column '{}' specified more than once", column.name));
-        }
-      }
+      KDB_RETURN_IF_ERROR(CheckAssignable(*plan_->table_, *ordinal, plan_->set_));
       BoundAssignment item;
       item.ordinal = *ordinal;
       if (assignment.value != nullptr) {
@@ -487,7 +479,7 @@ class SelectionPlanner {
 
   // A constant is computed even if there are no rows, so its errors are always reported.
   [[nodiscard]] Status CheckConstant(const expr::Expr& value) const {
-    if (value.node() == expr::Node::kConstant || !IsWritten(value)) return Status::Ok();
+    if (value.node() == expr::Node::kConstant || !HasOnlyLiterals(value)) return Status::Ok();
     Arena arena;
     expr::EvalFrame frame;
     frame.arena = &arena;
@@ -495,12 +487,11 @@ class SelectionPlanner {
     (void)value.Eval(frame);
     return std::move(frame.error);
   }
-  // Made of nothing but values that stand in the statement.
-  static bool IsWritten(const expr::Expr& e) {
+  static bool HasOnlyLiterals(const expr::Expr& e) {
     if (e.node() == expr::Node::kConstant) return true;
     return e.deterministic() && !e.args().empty() &&
            std::all_of(e.args().begin(), e.args().end(),
-                       [](const ExprPtr& arg) { return IsWritten(*arg); });
+                       [](const ExprPtr& arg) { return HasOnlyLiterals(*arg); });
   }
 
   static sql::SelectItem ColumnItem(const std::string& table, std::string column) {

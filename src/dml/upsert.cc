@@ -147,15 +147,7 @@ Result<BoundConflictPtr> BindOnConflict(const sql::OnConflict& conflict,
         KDB_RETURN_IF_ERROR(CheckTakesValues(table, item.ordinal));
       }
       const Column& column = schema.column(item.ordinal);
-      if (item.ordinal == *pk) {
-        return InvalidOperation(
-            fmt::format("UPDATE cannot modify primary key column '{}'", column.name));
-      }
-      for (const BoundAssignment& other : bound->set) {
-        if (other.ordinal == item.ordinal) {
-          return InvalidOperation(fmt::format("Column '{}' specified more than once", column.name));
-        }
-      }
+      KDB_RETURN_IF_ERROR(CheckAssignable(table, item.ordinal, bound->set));
       if (assignment.value != nullptr) {
         KDB_ASSIGN_OR_RETURN(
             item.value, OverOwnRow(ExprBinder(scope).BindForColumn(*assignment.value, column)));

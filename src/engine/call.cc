@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/characters.h"
 #include "engine/explain.h"
 #include "engine/transaction_statements.h"
 #include "sql/parser.h"
@@ -58,7 +59,7 @@ Result<sql::Statement> Call::Parse(std::string_view text, bool must_be_short, Me
   return statement;
 }
 
-Status Call::EnterLasting() {
+Status Call::AttachTransaction() {
   if (!request.transaction.empty()) {
     KDB_ASSIGN_OR_RETURN(TransactionPtr transaction,
                          deps.transactions->Take(request.transaction, request.user, request.role));
@@ -67,7 +68,7 @@ Status Call::EnterLasting() {
   return request.begins_transaction ? BeginTransaction(deps, &session, true).status() : Status();
 }
 
-void Call::LeaveLasting() {
+void Call::DetachTransaction() {
   if (request.transaction.empty()) session.transaction.End();
   session.transaction = {};
 }
@@ -157,7 +158,8 @@ void Call::Fail(const Status& status, bool running, size_t number, std::string_v
 
 void Call::FailTransaction() {
   TransactionLease& transaction = session.transaction;
-  if (!transaction && !request.transaction.empty()) (void)EnterLasting();  // refused before it ran
+  if (!transaction && !request.transaction.empty())
+    (void)AttachTransaction();  // refused before it ran
   if (transaction && transaction->lasting && !request.begins_transaction) {
     transaction->failed = true;
   } else {
@@ -193,7 +195,7 @@ void Call::ReportIfSlow(double took_millis) const {
   slow.took_millis = took_millis;
   slow.user = request.user;
   slow.ns = session.caller.ns;
-  slow.sql = sql::RedactSecrets(std::string_view(request.sql).substr(0, kShownSqlBytes));
+  slow.sql = sql::RedactSecrets(CutAtCharacter(request.sql, kShownSqlBytes));
   LogSoon([took_millis, user = slow.user, text = slow.sql](Logger* log) {
     log->Warn("sql", "slow statement, {:.0f} ms, user {}: {}", took_millis, user, text);
   });

@@ -59,9 +59,9 @@ struct Call {
                                MemoryClaim* memory = nullptr);
   // Takes the multi-request transaction that the request names, or begins one if the request asks
   // for it.
-  Status EnterLasting();
-  // Undoes EnterLasting, if no statement has run.
-  void LeaveLasting();
+  Status AttachTransaction();
+  // Undoes AttachTransaction, if no statement has run.
+  void DetachTransaction();
 
   // --- what is known of its only statement before it moves to a worker
   // The scope of an EXECUTE AS USER that was already allowed and audited.
@@ -69,10 +69,10 @@ struct Call {
   [[nodiscard]] const Scope& runs_as() const {
     return impersonated ? *impersonated : session.caller;
   }
-  CachedStatementPtr planned;    // null: not planned yet
-  std::string cache_key;         // the key for caching its plan; empty: do not cache
-  bool needs_analytics = false;  // the row engine has declined it
-  bool decide_outside = false;   // the writer has refused to evaluate its expressions
+  CachedStatementPtr planned;         // null: not planned yet
+  std::string cache_key;              // the key for caching its plan; empty: do not cache
+  bool needs_analytics = false;       // the row engine has declined it
+  bool decide_before_submit = false;  // the writer has refused to evaluate its expressions
 
   // On an I/O thread: submits the command without waiting. `then` runs on this thread afterwards,
   // as a step of the call, and finds the outcome in `committed`. It must keep the call alive.
@@ -106,7 +106,7 @@ struct Call {
     try {
       step();
     } catch (const std::bad_alloc&) {
-      BreakOff(Status(ErrorCode::kUnavailable, "not enough memory; retry"));
+      BreakOff(NotEnoughMemory());
     } catch (const std::exception& e) {
       BreakOff(InternalError(e.what()));
     }

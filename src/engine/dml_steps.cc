@@ -36,7 +36,7 @@ Result<query::PreparedDml> PrepareDml(const query::DmlPlan& plan, const Scope& s
   const bool in_transaction = static_cast<bool>(session.transaction);
   KDB_RETURN_IF_ERROR(CheckWriteTarget(scope, *plan.table(), in_transaction));
   // A transaction decides mutations here, so that its next statement sees their result.
-  context.decide_outside |= in_transaction;
+  context.decide_before_submit |= in_transaction;
   // A short statement that reads no row saves the snapshot.
   if (plan.needs_snapshot() || !context.must_be_short()) context.view = context.view.Fixed();
   return plan.Prepare(context);

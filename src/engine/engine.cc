@@ -123,7 +123,7 @@ void Engine::Execute(SqlRequest&& request, AnswerPtr answer) {
 }
 
 bool Engine::HasRoom(const CallPtr& call, int64_t now_micros, MemoryGuard::Room least) {
-  if (deps_.memory_guard == nullptr || deps_.memory_guard->Look(now_micros) <= least) return true;
+  if (deps_.memory_guard == nullptr || deps_.memory_guard->Check(now_micros) <= least) return true;
   // The end of a transaction gives memory back.
   if (!call->request.transaction.empty() && OnlyEndsTransaction(call.get())) return true;
   call->Fail(MemoryGuard::Refusal(), false, 1, "");
@@ -132,8 +132,8 @@ bool Engine::HasRoom(const CallPtr& call, int64_t now_micros, MemoryGuard::Room 
 
 bool Engine::TryInOpenTransaction(const CallPtr& call, const InlineLimits& limits) {
   if (call->request.atomic) return false;
-  if (call->EnterLasting().ok() && TryInHeldTransaction(call, limits)) return true;
-  call->LeaveLasting();
+  if (call->AttachTransaction().ok() && TryInHeldTransaction(call, limits)) return true;
+  call->DetachTransaction();
   return false;
 }
 
@@ -301,7 +301,7 @@ void Engine::AnswerDml(const CallPtr& call, const query::PreparedDml& prepared,
   call->session.took_effect = outcome.status.ok() && !call->session.transaction;
   if (outcome.status.code() == ErrorCode::kRetry ||
       outcome.status.code() == ErrorCode::kNeedsPool) {
-    call->decide_outside = outcome.status.code() == ErrorCode::kNeedsPool;
+    call->decide_before_submit = outcome.status.code() == ErrorCode::kNeedsPool;
     MoveToWorker(call);  // selects its rows again, where it may wait
     return;
   }

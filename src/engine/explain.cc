@@ -72,6 +72,8 @@ Result<PlanParts> PartsOf(const EngineDeps& deps, const StatementRunner& runner,
   WorkMeter work(&stop);
   query::RunContext context = runner.ContextFor(scope, params, &work);
   context.stop = &stop;
+  const query::Sequences sequences = runner.SequencesFor(scope);
+  context.sequences = &sequences;
   context.view = context.view.Fixed();
   query::PlanOptions options = runner.OptionsFor(scope, params, &work);
 

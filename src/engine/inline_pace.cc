@@ -20,15 +20,15 @@ constexpr int64_t kAtOnce = 5'000;
 }  // namespace
 
 const InlineLimits& InlinePace::LimitsAt(int64_t now) const {
-  return paid_off_.load(std::memory_order_relaxed) - now > kAtOnce * kParts ? kShort : kUsual;
+  return debt_paid_at_.load(std::memory_order_relaxed) - now > kAtOnce * kParts ? kShort : kUsual;
 }
 
 void InlinePace::Note(int64_t began, int64_t ended) {
   const int64_t took = ended - began;
   if (took <= kFree) return;
-  int64_t before = paid_off_.load(std::memory_order_relaxed);
-  while (!paid_off_.compare_exchange_weak(before, std::max(before, began) + took * kParts,
-                                          std::memory_order_relaxed)) {
+  int64_t before = debt_paid_at_.load(std::memory_order_relaxed);
+  while (!debt_paid_at_.compare_exchange_weak(before, std::max(before, began) + took * kParts,
+                                              std::memory_order_relaxed)) {
   }
 }
 

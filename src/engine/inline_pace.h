@@ -29,7 +29,7 @@ class InlinePace {
 
  private:
   // When the time used so far will have been paid back to the allowance.
-  std::atomic<int64_t> paid_off_{0};
+  std::atomic<int64_t> debt_paid_at_{0};
 };
 
 }  // namespace kalamdb::engine

@@ -249,7 +249,7 @@ Status RequestRun::EnterTransaction() {
   if (request.atomic && (request.begins_transaction || !request.transaction.empty())) {
     return InvalidOperation("a request of a transaction over several requests cannot be atomic");
   }
-  KDB_RETURN_IF_ERROR(call_.EnterLasting());
+  KDB_RETURN_IF_ERROR(call_.AttachTransaction());
   // One statement is atomic by itself.
   const bool atomic = request.atomic && count() > 1;
   if (atomic && controls_transaction_) {
@@ -304,7 +304,7 @@ bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
     if (single) call_.answer->Start(Pace::kTogether, nullptr);
     call_.answer->Message(TransactionStarted(call_.session.transaction->id),
                           call_.session.caller.user);
-    return true;  // it says what the request does
+    return true;  // the request has already begun the transaction
   }
   Scope scope = call_.session.caller;
   if (call_.impersonated) {

@@ -67,7 +67,7 @@ void StatementRunner::BeginWith(const Call& call) {
     dml_ = call.planned->dml;
   }
   if (call.needs_analytics) engine_ = query::EngineChoice::kAnalyticsOnly;
-  decide_outside_ = call.decide_outside;
+  decide_before_submit_ = call.decide_before_submit;
 }
 
 const EngineDeps& StatementRunner::deps() const {
@@ -129,7 +129,7 @@ Result<StatementResult> StatementRunner::RunSelect(const sql::Select& select, co
   WorkMeter* const work = budget_ != nullptr ? budget_ : &unbounded;
   query::RunContext context = ContextFor(scope, params, work);
   context.stop = &stop;
-  const query::Sequences sequences(sources(), scope.ns, read_only_);
+  const query::Sequences sequences = SequencesFor(scope);
   context.sequences = &sequences;
   const storage::ReadView newest = context.view;
   query::PlanOptions options = OptionsFor(scope, params, work);
@@ -199,7 +199,7 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
   context.stop = &stop;
   const query::Sequences sequences(sources(), scope.ns);
   context.sequences = &sequences;
-  context.decide_outside = decide_outside_;
+  context.decide_before_submit = decide_before_submit_;
   query::PlanOptions options = OptionsFor(scope, params, work);
   options.engine = engine_;
   Status last;
@@ -230,8 +230,8 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
         last = outcome.status;
         continue;
       }
-      if (outcome.status.code() == ErrorCode::kNeedsPool && !context.decide_outside) {
-        context.decide_outside = true;
+      if (outcome.status.code() == ErrorCode::kNeedsPool && !context.decide_before_submit) {
+        context.decide_before_submit = true;
         last = outcome.status;
         continue;
       }
@@ -301,7 +301,7 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
           [&](const sql::DropPolicy& s) { return Message(ddl::DropPolicy(d, *scope, s)); },
           [&](const sql::DropIndex& s) { return Message(ddl::DropIndex(d, *scope, s)); },
           [&](const sql::CreateView& s) { return Message(ddl::CreateView(d, *scope, s)); },
-          [&](const sql::DropView& s) { return Message(ddl::DropView(d, *scope, s)); },
+          [&](const sql::DropView& s) { return Message(ddl::DropView(d, *scope, s, stop)); },
           [&](const sql::CreateType& s) { return Message(ddl::CreateType(d, *scope, s)); },
           [&](const sql::AlterType& s) { return Message(ddl::AlterType(d, *scope, s)); },
           [&](const sql::DropType& s) { return Message(ddl::DropType(d, *scope, s)); },

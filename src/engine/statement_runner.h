@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 
+#include "binder/sequences.h"
 #include "dml/dml.h"
 #include "engine/call.h"
 #include "engine/deps.h"
@@ -44,6 +45,10 @@ class StatementRunner {
                                               WorkMeter* work) const;
   [[nodiscard]] query::RunContext ContextFor(const Scope& scope, std::span<const Value> params,
                                              WorkMeter* work) const;
+  // `scope` must outlive the result.
+  [[nodiscard]] query::Sequences SequencesFor(const Scope& scope) const {
+    return {sources(), scope.ns, read_only_};
+  }
   [[nodiscard]] const Session& session() const { return session_; }
   // With the tables of the open transaction.
   [[nodiscard]] const query::Sources& sources() const { return deps().sources; }
@@ -64,10 +69,10 @@ class StatementRunner {
   const EngineDeps& deps_;
   Session& session_;
   WorkMeter* const budget_;
-  query::SelectPlanPtr select_;  // of the statement at hand
+  query::SelectPlanPtr select_;  // of the current statement
   query::DmlPlanPtr dml_;
   query::EngineChoice engine_ = query::EngineChoice::kAuto;
-  bool decide_outside_ = false;  // see query::RunContext
+  bool decide_before_submit_ = false;  // see query::RunContext
   bool read_only_ = false;
 };
 

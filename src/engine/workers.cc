@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <thread>
 
+#include "base/characters.h"
 #include "sql/redact.h"
 #include "topics/broker.h"
 
@@ -171,7 +172,7 @@ std::string Workers::Unfinished() const {
     for (const RunningJob& job : pool->Running()) {
       fmt::format_to(std::back_inserter(out), "{}{} for {} s: {}", out.empty() ? "" : "; ",
                      job.account, job.seconds,
-                     sql::RedactSecrets(std::string_view(job.what).substr(0, kLoggedTextBytes)));
+                     sql::RedactSecrets(CutAtCharacter(job.what, kLoggedTextBytes)));
     }
   }
   return out;

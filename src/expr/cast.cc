@@ -109,7 +109,7 @@ ExprPtr AsWritten(ExprPtr arg, const DataType& to) {
 }
 
 // A written DOUBLE beside a DECIMAL becomes the decimal that was written.
-void MeetDecimal(ExprPtr* number, const Expr& other) {
+void AlignWithDecimal(ExprPtr* number, const Expr& other) {
   if (other.type().kind != TypeKind::kDecimal || (*number)->type().kind != TypeKind::kDouble)
     return;
   if (IsConstant(**number)) {
@@ -186,8 +186,7 @@ ExprPtr MakeColumnCoercion(ExprPtr arg, DataType to, std::string column) {
                                               std::move(column));
 }
 
-bool ShortestDecimal(double v, Datum* out) {
-  if (!std::isfinite(v)) return false;
+DecimalDigits ShortestDigits(double v) {
   char buf[40];
   const auto end = std::to_chars(buf, buf + sizeof(buf), v, std::chars_format::scientific).ptr;
   Int128 digits = 0;
@@ -210,14 +209,18 @@ bool ShortestDecimal(double v, Datum* out) {
     if (p != end && *p == '+') ++p;
     std::from_chars(p, end, exponent);
   }
-  scale -= exponent;
-  if (digits == 0) scale = 0;
+  return {negative ? -digits : digits, digits == 0 ? 0 : scale - exponent};
+}
+
+bool ShortestDecimal(double v, Datum* out) {
+  if (!std::isfinite(v)) return false;
+  auto [digits, scale] = ShortestDigits(v);
   if (scale > kMaxDecimalPrecision || scale < -(kMaxDecimalPrecision - 17)) return false;
   if (scale < 0) {
     digits *= PowerOfTen(-scale);
     scale = 0;
   }
-  *out = Datum::Decimal(negative ? -digits : digits, static_cast<uint8_t>(scale));
+  *out = Datum::Decimal(digits, static_cast<uint8_t>(scale));
   return true;
 }
 
@@ -273,8 +276,8 @@ Status UnifyForComparison(std::string_view name, bool equality, ExprPtr* a, Expr
   if (ka == kb) return Status::Ok();
   if (IsTextual(ka) && IsTextual(kb)) return Status::Ok();
   if (IsNumeric(ka) && IsNumeric(kb)) {
-    MeetDecimal(a, **b);
-    MeetDecimal(b, **a);
+    AlignWithDecimal(a, **b);
+    AlignWithDecimal(b, **a);
     return Status::Ok();
   }
   if (IsUntyped(**a)) return ReadText(a, (*b)->type());
@@ -335,7 +338,7 @@ Result<DataType> UnifyResults(std::string_view what, std::span<ExprPtr*> operand
     if (e->type() == type) continue;
     // Text of one kind is text of another, and every number of a row has its column's scale
     // already.
-    if (type.kind == TypeKind::kDecimal) MeetDecimal(&e, *NullOf(type));
+    if (type.kind == TypeKind::kDecimal) AlignWithDecimal(&e, *NullOf(type));
     KDB_RETURN_IF_ERROR(CastOperand(&e, type));
   }
   return type;

@@ -299,12 +299,12 @@ constexpr FunctionInfo kFunctions[] = {
     {"string_agg", kAggregate, 2, 2, false, "string_agg", TypeKind::kText},
     {"string_to_array", kScalar, 2, 2, false,
      "(CASE WHEN $1 IS NULL THEN NULL WHEN $1 = '' THEN CAST([] AS VARCHAR[]) WHEN $2 = '' "
-     "THEN [$1] ELSE string_split(kdb_late($1), coalesce($2, '')) END)",
+     "THEN [$1] ELSE string_split(kdb_late($1), kdb_delimiter(coalesce($2, ''))) END)",
      TypeKind::kList},
     {"string_to_table", kTable, 2, 2, false,
      "unnest(CASE WHEN $1 IS NULL THEN NULL WHEN $1 = '' THEN CAST([] AS VARCHAR[]) WHEN $2 = '' "
      "THEN [$1] ELSE "
-     "string_split(kdb_late($1), coalesce($2, '')) END)"},
+     "string_split(kdb_late($1), kdb_delimiter(coalesce($2, ''))) END)"},
     {"strpos", kScalar, 2, 2, true, ""},
     {"substr", kScalar, 2, 3, true,
      "(CASE WHEN $3 < 0 AND $1 IS NOT NULL AND $2 IS NOT NULL THEN error('negative substring "

@@ -128,20 +128,7 @@ void AppendElement(std::string* out, std::string_view v) {
   }
   std::string text(v[0] == '"' ? "" : v);
   if (v[0] == '"') AppendJsonUnescaped(&text, v);
-  std::string upper;
-  AppendUpper(&upper, text);
-  const bool plain =
-      !text.empty() && upper != "NULL" && text.find_first_of("{},\"\\ \t\n\r\v\f") == text.npos;
-  if (plain) {
-    *out += text;
-    return;
-  }
-  *out += '"';
-  for (const char c : text) {
-    if (c == '"' || c == '\\') *out += '\\';
-    *out += c;
-  }
-  *out += '"';
+  AppendArrayElement(out, text);
 }
 // The text of an array, which is given as JSON.
 Datum ArrayText(const ScalarCall& call, Args a) {
@@ -311,16 +298,14 @@ Datum PathJson(const ScalarCall& call, Args a) {
   std::string_view v;
   bool malformed = false;
   if (WalkArray(call, a, &v, &malformed)) return AsJson(call, v);
-  return malformed ? call.Fail(fmt::format("malformed array literal: \"{}\"", a[1].text()),
-                               Reason::kMalformedArray)
+  return malformed ? call.Fail(MalformedArray(a[1].text()).message(), Reason::kMalformedArray)
                    : call.Null();
 }
 Datum PathText(const ScalarCall& call, Args a) {
   std::string_view v;
   bool malformed = false;
   if (WalkArray(call, a, &v, &malformed)) return AsText(call, v);
-  return malformed ? call.Fail(fmt::format("malformed array literal: \"{}\"", a[1].text()),
-                               Reason::kMalformedArray)
+  return malformed ? call.Fail(MalformedArray(a[1].text()).message(), Reason::kMalformedArray)
                    : call.Null();
 }
 bool WalkSteps(const ScalarCall& call, Args a, std::string_view* v) {

@@ -135,20 +135,18 @@ template <Mode mode>
 Datum DoubleTo(const ScalarCall& call, Args a) {
   const double x = ToDouble(a[0]);
   const int64_t digits = std::clamp(a[1].i, -kMostDigits, kMostDigits);
-  Datum decimal;
-  if (!ShortestDecimal(x, &decimal)) {
-    // Too small or too large for a decimal: nothing is left of it, or nothing to round.
-    return call.Real(std::fabs(x) < 1 && digits <= 20 ? 0 : x);
-  }
+  if (!std::isfinite(x)) return call.Real(x);
+  const DecimalDigits decimal = ShortestDigits(x);
   if (digits >= decimal.scale) return call.Real(x);
-  if (decimal.scale - digits > 38) return call.Real(0);
-  const Int128 q =
-      Adjust(decimal.decimal(), PowerOfTen(static_cast<int>(decimal.scale - digits)), mode);
-  if (digits >= 0) {
-    return call.Real(static_cast<double>(q) /
-                     static_cast<double>(PowerOfTen(static_cast<int>(digits))));
+  if (decimal.scale - digits > kMaxDecimalPrecision) return call.Real(0);
+  const auto kept = static_cast<int64_t>(
+      Adjust(decimal.digits, PowerOfTen(static_cast<int>(decimal.scale - digits)), mode));
+  // Beyond 10^22 a power of ten is no exact double.
+  if (digits < 0 || digits > 22) {
+    return Checked(call, std::strtod(fmt::format("{}e{}", kept, -digits).c_str(), nullptr), x);
   }
-  return call.Real(static_cast<double>(q) * std::pow(10.0, static_cast<double>(-digits)));
+  return call.Real(static_cast<double>(kept) /
+                   static_cast<double>(PowerOfTen(static_cast<int>(digits))));
 }
 
 Datum Power(const ScalarCall& call, Args a) {

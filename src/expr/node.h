@@ -82,6 +82,12 @@ Status CheckSize(std::span<const ExprPtr> args);
 // The shortest decimal that reads back as the double; false beyond 38 digits, for NaN and
 // infinities.
 bool ShortestDecimal(double v, Datum* out);
+// The same for any finite number: it is digits / 10^scale.
+struct DecimalDigits {
+  Int128 digits = 0;
+  int scale = 0;
+};
+DecimalDigits ShortestDigits(double v);
 
 // --- Constructors of the families, one file each. Operands are complete; names are canonical.
 Result<ExprPtr> MakeLogic(std::string_view name, std::vector<ExprPtr> args);  // and, or, not

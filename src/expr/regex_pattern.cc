@@ -79,7 +79,7 @@ class Attempt {
     data_.reset(pcre2_match_data_create(spans, general_.get()));
     context_.reset(pcre2_match_context_create(general_.get()));
     if (data_ == nullptr || context_ == nullptr) throw std::bad_alloc();
-    pcre2_set_callout(context_.get(), Pay, this);
+    pcre2_set_callout(context_.get(), ChargeWork, this);
     pcre2_set_heap_limit(context_.get(), kMaxMatchKiB);
   }
   Attempt(const Attempt&) = delete;
@@ -121,7 +121,7 @@ class Attempt {
     }
     return longest;
   }
-  static int Pay(pcre2_callout_block* block, void* self) {
+  static int ChargeWork(pcre2_callout_block* block, void* self) {
     auto* attempt = static_cast<Attempt*>(self);
     const size_t at = block->current_position;
     const size_t read = at > attempt->at_ ? at - attempt->at_ : attempt->at_ - at;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/ascii.h"
+#include "base/characters.h"
 #include "expr/number_format.h"
 #include "expr/scalar.h"
 #include "expr/time_format.h"
@@ -104,7 +105,7 @@ bool FindUnit(std::string_view name, Unit* unit) {
   return false;
 }
 Datum UnknownUnit(const ScalarCall& call, std::string_view name) {
-  return call.Fail(fmt::format("unit \"{}\" not recognized", name.substr(0, 64)));
+  return call.Fail(fmt::format("unit \"{}\" not recognized", CutAtCharacter(name, 64)));
 }
 
 // Of a count of `step` microseconds each, which the start of a period may carry below the range.

@@ -137,14 +137,14 @@ AnswerPtr AnswerBook::Current(const SharedAnswer& shared) const {
   return holds ? shared.current : nullptr;
 }
 
-void AnswerBook::Tell(const SharedAnswer& shared, AnswerNews news) {
+void AnswerBook::Publish(const SharedAnswer& shared, AnswerNews news) {
   news.answer = shared.id;
   const auto told = std::make_shared<const AnswerNews>(std::move(news));
   for (const auto& [loop, subscribers] : shared.loops) loop->Enqueue(told);
 }
 
 void AnswerBook::Fail(SharedAnswer& shared, const Status& why) {
-  Tell(shared, NewsOfFailure(why, shared.question.role));
+  Publish(shared, NewsOfFailure(why, shared.question.role));
   End(shared);
 }
 
@@ -392,7 +392,7 @@ Result<std::optional<AnswerRunner::Outcome>> AnswerBook::BindAndRun(SharedAnswer
     if (query->personal && shared.question.user.empty()) {
       AnswerNews news;
       news.kind = AnswerNews::Kind::kPersonal;
-      Tell(shared, std::move(news));
+      Publish(shared, std::move(news));
       End(shared);
     }
     if (shared.ended) return std::optional<AnswerRunner::Outcome>();
@@ -467,7 +467,7 @@ void AnswerBook::Finish(SharedAnswer& shared, AnswerRunner::Outcome outcome) {
     for (std::string& body : outcome.differences) {
       news.bodies.push_back(deps_.send_memory->Share(std::move(body)));
     }
-    Tell(shared, std::move(news));
+    Publish(shared, std::move(news));
   }
   if (outcome.expires_millis) DueAt(shared, *outcome.expires_millis);
   shared.due |= shared.runner.query()->IsStale(*deps_.sources.catalog);

@@ -59,7 +59,7 @@ void AnswerDelivery::Take(Subscription& s, const AnswerNews& news) {
   if (news.kind != AnswerNews::Kind::kDifferences || place.number == 0) return NeedWhole(s);
   place.number = news.number;
   for (const SharedBytes& body : news.bodies) s.held.Add(0, body);
-  GoOn(s);
+  ContinueDelivery(s);
   if (s.held.bytes() > loop_->deps().config->websocket.max_snapshot_buffer_bytes) {
     loop_->CountFallBehind();
     NeedWhole(s);
@@ -74,7 +74,7 @@ void AnswerDelivery::NeedWhole(Subscription& s) {
   outbox_->NotifyWhenDrained();
 }
 
-void AnswerDelivery::GoOn(Subscription& s) {
+void AnswerDelivery::ContinueDelivery(Subscription& s) {
   AnswerPlace& place = *s.answer;
   if (session_->closing()) return;
   if (place.paged == nullptr && place.number != 0 && s.held.empty()) return;
@@ -104,7 +104,7 @@ void AnswerDelivery::BeginWhole(Subscription& s, AnswerPtr answer) {
   AnswerPlace& place = *s.answer;
   place.number = answer->number;
   const bool acknowledged = std::exchange(place.table, answer->query->tables[0]) != nullptr;
-  if (acknowledged && !place.replaces) return TellToReload(s);
+  if (acknowledged && !place.replaces) return RequestReload(s);
   session_->Accept(place.subscription.lock());
   if (s.options == nullptr && !place.replaces) {
     return frames_->Message(AnswerAckMessage(s.serialization, s.id,
@@ -143,7 +143,7 @@ void AnswerDelivery::SendPage(Subscription& s) {
   if (control.has_more) return ExpectRequest(s);
   EndPages(place);
   // A client that resumes without `replaces` would add these rows to its old ones.
-  if (!place.replaces && s.options->from.value_or(0) > 0) TellToReload(s);
+  if (!place.replaces && s.options->from.value_or(0) > 0) RequestReload(s);
 }
 
 void AnswerDelivery::EndPages(AnswerPlace& place) {
@@ -169,7 +169,7 @@ void AnswerDelivery::ExpectRequest(Subscription& s) {
 void AnswerDelivery::NextPage(Subscription& s) {
   if (s.answer->paged == nullptr) return;  // the last page was sent before the client asked
   s.answer->page_is_due = true;
-  GoOn(s);
+  ContinueDelivery(s);
 }
 
 void AnswerDelivery::SendHeld(Subscription& s) {
@@ -178,7 +178,7 @@ void AnswerDelivery::SendHeld(Subscription& s) {
   }
 }
 
-void AnswerDelivery::TellToReload(const Subscription& s) {
+void AnswerDelivery::RequestReload(const Subscription& s) {
   frames_->AskToReload(s.id, "The answer cannot be continued from the rows that you hold; reload");
 }
 

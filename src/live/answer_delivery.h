@@ -45,7 +45,7 @@ class AnswerDelivery {
   void NextPage(Subscription& s);
   // Sends what is due, as far as the connection takes it. LiveSession::Accept is called before the
   // first acknowledgement.
-  void GoOn(Subscription& s);
+  void ContinueDelivery(Subscription& s);
 
  private:
   void BeginWhole(Subscription& s, AnswerPtr answer);
@@ -55,7 +55,7 @@ class AnswerDelivery {
   void SendHeld(Subscription& s);
   // Drops the differences that are held, and sends the whole answer later.
   void NeedWhole(Subscription& s);
-  void TellToReload(const Subscription& s);
+  void RequestReload(const Subscription& s);
   [[nodiscard]] bool QueueFull() const;
   // Whether a page is due that begins with a large row, while the SendMemory is full.
   [[nodiscard]] bool PageLacksMemory(const AnswerPlace& place) const;

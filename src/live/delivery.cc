@@ -20,7 +20,8 @@ constexpr std::string_view kMuchWasDeleted =
 // A resume from before this millisecond is too old.
 int64_t ResumableSince(const Subscription& s, int64_t restored_millis) {
   const catalog::TableInfo& table = *s.query->table;
-  int64_t since = std::max(table.rows_since_millis(), restored_millis);
+  int64_t since =
+      std::max({table.rows_since_millis(), s.query->views.defined_millis, restored_millis});
   if (const uint32_t version = s.query->meaning_version; version != 0) {
     since = std::max(since, table.version_millis[version - 1]);
   }
@@ -33,8 +34,9 @@ int64_t ResumableSince(const Subscription& s, int64_t restored_millis) {
 // ahead of their commit, so rows may get a lower _seq until it has passed.
 int64_t PositionAtBoundary(const Subscription& s, int64_t restored_millis, int64_t now_millis) {
   const int64_t since = ResumableSince(s, restored_millis);
-  const bool passed =
-      since == s.query->table->created_millis || since + shard::kCommitMillis <= now_millis;
+  const bool passed = since == s.query->table->created_millis ||
+                      since == s.query->views.defined_millis ||
+                      since + shard::kCommitMillis <= now_millis;
   return passed ? std::max(s.boundary, SnowflakeFloor(since)) : s.boundary;
 }
 
@@ -228,11 +230,11 @@ void Delivery::SendPage(Subscription& s, const Page& page, bool last, PagePurpos
   // Before the snapshot is ready, a client would take this error for the end of the subscription.
   if (s.resume_too_old && last) {
     s.resume_too_old = false;
-    TellToReload(s, kMuchWasDeleted);
+    RequestReload(s, kMuchWasDeleted);
   }
 }
 
-void Delivery::TellToReload(const Subscription& s, std::string_view why) {
+void Delivery::RequestReload(const Subscription& s, std::string_view why) {
   frames()->AskToReload(s.id, why);
 }
 
@@ -241,7 +243,7 @@ void Delivery::RequestReload(Subscription& s) {
   if (!s.ready) {
     s.resume_too_old = true;
   } else {
-    TellToReload(s, "You may see other rows of the table than before; reload");
+    RequestReload(s, "You may see other rows of the table than before; reload");
   }
 }
 
@@ -380,7 +382,7 @@ void Delivery::CatchUp(const SubscriptionPtr& s) {
 void Delivery::FinishCatchUp(Subscription& s, const Page& page) {
   if (page.horizon > s.told_horizon) {
     s.told_horizon = page.horizon;
-    TellToReload(s, kMuchWasDeleted);
+    RequestReload(s, kMuchWasDeleted);
   }
   for (const PageRow& row : page.rows) SendRow(s, row);
   s.delivered = page.has_more ? page.last_seq.value_or(s.delivered) : s.boundary;

@@ -79,7 +79,7 @@ class Delivery {
   void SendPage(Subscription& s, const Page& page, bool last, PagePurpose purpose);
   void SendRow(Subscription& s, const PageRow& row);
   // Tells the client to reload, because it may hold deleted rows for which no event will come.
-  void TellToReload(const Subscription& s, std::string_view why);
+  void RequestReload(const Subscription& s, std::string_view why);
   void GoLive(Subscription& s);
   [[nodiscard]] Result<int64_t> Boundary(const Subscription& s,
                                          const storage::Snapshot& snapshot) const;

@@ -178,7 +178,7 @@ void LiveSession::FinishSubscribe(ClientMessage message, SubscriptionQueryPtr qu
     s->answer->default_ns = std::move(message.default_ns);
     s->answer->replaces = message.replaces;
     answers().Join(*s, /*user=*/"");
-    return answers().GoOn(*s);
+    return answers().ContinueDelivery(*s);
   }
   loop_->Register(s.get());
   delivery_.Begin(s);
@@ -285,12 +285,12 @@ void LiveSession::OnDrained() {
   if (consumers_ != nullptr) consumers_->OnDrained();
   delivery_.pages().StartWaiting();
   CatchUp();
-  Subscriptions to_answers;  // a copy, because GoOn may remove some
+  Subscriptions to_answers;  // a copy, because ContinueDelivery may remove some
   const auto has_answer = [](const SubscriptionPtr& s) { return s->answer != nullptr; };
   std::ranges::copy_if(subscriptions_, std::back_inserter(to_answers), has_answer);
   std::ranges::copy_if(successors_, std::back_inserter(to_answers), has_answer);
   for (const SubscriptionPtr& s : to_answers) {
-    if (s->session != nullptr) answers().GoOn(*s);
+    if (s->session != nullptr) answers().ContinueDelivery(*s);
   }
 }
 

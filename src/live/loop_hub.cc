@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <map>
+
 #include "base/withheld_errors.h"
 #include "live/live_session.h"
 
@@ -129,12 +131,13 @@ bool LoopHub::TakeItem() {
   if (auto* set = std::get_if<shard::ChangeSetPtr>(&*item)) {
     current_ = std::move(*set);
     next_change_ = 0;
-    RequestReload(sight_.ConcernedBy(*current_));
+    RequestReload(sight_.AffectedBy(*current_));
     answers().OnCommit(this, current_);
   } else if (const auto* change = std::get_if<Inbox::TableChange>(&*item)) {
     Apply(*change);
     answers().OnDefinitionChanged(this);
   } else if (std::holds_alternative<Inbox::ViewChange>(*item)) {
+    EndQueriesOfChangedViews();
     answers().OnDefinitionChanged(this);
   } else if (const auto* news = std::get_if<AnswerNewsPtr>(&*item)) {
     Apply(**news);
@@ -425,6 +428,25 @@ void LoopHub::Apply(const Inbox::TableChange& change) {
   if (rebinds_.empty()) EndRebinding();
 }
 
+void LoopHub::EndQueriesOfChangedViews() {
+  std::map<std::pair<std::string, std::string>, std::optional<uint64_t>> digests;  // of now
+  const auto has_changed = [&](const query::ViewVersion& known) {
+    const auto [now, is_new] = digests.try_emplace({known.ns, known.name});
+    if (is_new) {
+      const auto view = deps().sources.catalog->FindView(known.ns, known.name);
+      if (view.ok() && *view) now->second = query::VersionOf(**view).digest;
+    }
+    return now->second != known.digest;
+  };
+  std::vector<Subscription*> changed;
+  for (const auto& [key, feed] : feeds_) {
+    for (Subscription* s : feed.Subscribers()) {
+      if (std::ranges::any_of(s->query->views.versions, has_changed)) changed.push_back(s);
+    }
+  }
+  for (Subscription* s : changed) s->session->RemoveWithError(*s, kResumeTooOld, kViewChanged);
+}
+
 void LoopHub::RebindSome() {
   do {
     Subscription* const s = rebinds_.back();
@@ -453,7 +475,7 @@ bool LoopHub::KeepsRight(Subscription* s, const catalog::TableInfo& table) {
 SubscriptionQueryPtr LoopHub::BindAnew(Subscription* s, const catalog::TablePtr& table) {
   Refusal refusal;
   SubscriptionQueryPtr query = RebindSubscription(
-      deps().sources, table, *s->sql, s->query->of_view,
+      deps().sources, table, *s->sql, s->query->views,
       {s->session->user(), s->session->role(), /*on_loop=*/false, s->query->default_ns},
       deps().clock->WallMicros(), &refusal);
   if (query == nullptr) s->session->RemoveWithError(*s, refusal.code, refusal.message);

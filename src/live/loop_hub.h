@@ -97,6 +97,7 @@ class LoopHub final : public ChangeSink {
   // Processes what Apply left in rebinds_, until the list is done or the slice is over.
   void RebindSome();
   void EndRebinding();
+  void EndQueriesOfChangedViews();
   // The subscriptions of a table that was emptied follow it to its new id.
   void Follow(const Inbox::TableChange& change);
   // False: the subscriber may not read this version of the table, and the subscription has ended.

@@ -65,8 +65,8 @@ Status ScanPart(const query::Sources& sources, const PageRequest& request, bool 
 }
 
 // Page::horizon for a request that has `known_until`.
-Result<int64_t> UntoldHorizon(const query::Sources& sources, const PageRequest& request,
-                              const storage::SnapshotPtr& snapshot) {
+Result<int64_t> UnreportedHorizon(const query::Sources& sources, const PageRequest& request,
+                                  const storage::SnapshotPtr& snapshot) {
   if (*request.known_until <= 0) return int64_t{0};
   const SubscriptionQuery& q = *request.query;
   KDB_ASSIGN_OR_RETURN(
@@ -84,7 +84,7 @@ Result<Page> ReadEmptied(const query::Sources& sources, PageRequest request,
   request.after = 0;
   request.boundary = std::numeric_limits<int64_t>::max();
   Page page;
-  KDB_ASSIGN_OR_RETURN(page.horizon, UntoldHorizon(sources, request, snapshot));
+  KDB_ASSIGN_OR_RETURN(page.horizon, UnreportedHorizon(sources, request, snapshot));
   Arena arena;
   uint32_t looked_at = 0;
   const auto visit = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
@@ -137,7 +137,7 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
   if (limit == 0 || request.after >= request.boundary) return page;
 
   if (reports_deletes) {
-    KDB_ASSIGN_OR_RETURN(page.horizon, UntoldHorizon(sources, request, snapshot));
+    KDB_ASSIGN_OR_RETURN(page.horizon, UnreportedHorizon(sources, request, snapshot));
     if (page.horizon != 0 && !request.one_by_one) {
       page.last_seq = request.after;
       page.has_more = page.rest_one_by_one = true;

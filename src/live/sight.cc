@@ -107,7 +107,7 @@ void SightIndex::Remove(Subscription* s) {
   }
 }
 
-std::vector<Subscription*> SightIndex::ConcernedBy(const shard::ChangeSet& changes) const {
+std::vector<Subscription*> SightIndex::AffectedBy(const shard::ChangeSet& changes) const {
   std::vector<Subscription*> concerned;
   const auto found = watchers_.find(changes.table->id);
   if (found == watchers_.end()) return concerned;

@@ -24,7 +24,7 @@ class SightIndex {
   void Add(Subscription* s);
   void Remove(Subscription* s);
   // The subscriptions whose visible rows these changes may affect, each once.
-  [[nodiscard]] std::vector<Subscription*> ConcernedBy(const shard::ChangeSet& changes) const;
+  [[nodiscard]] std::vector<Subscription*> AffectedBy(const shard::ChangeSet& changes) const;
   [[nodiscard]] std::vector<Subscription*> All(TableId table) const;
 
  private:

@@ -190,7 +190,7 @@ void FindEquality(SubscriptionQuery* query) {
 
 // What `select`, a statement over one table, means for this version of the table.
 SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TablePtr& table,
-                            const sql::Select& select, bool of_view, const Subscriber& who,
+                            const sql::Select& select, ViewPath views, const Subscriber& who,
                             int64_t now_micros, Refusal* refusal) {
   if (!MaySubscribe(*table, who.role, refusal)) return nullptr;
   const Schema& schema = *table->schema;
@@ -201,7 +201,7 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
 
   auto query = std::make_shared<SubscriptionQuery>();
   query->table = table;
-  query->of_view = of_view;
+  query->views = std::move(views);
   query->default_ns = who.default_ns;
   if (table->owned()) query->owner = who.user;
   query::BindScope scope;
@@ -238,7 +238,14 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
     AppendLengthPrefixed(&query->fingerprint, who.user);
   }
   AppendLengthPrefixed(&query->fingerprint, who.default_ns);
-  query->fingerprint.push_back(of_view ? 'v' : 't');
+  // Both decide which resumes are too old.
+  AppendVarint(&query->fingerprint, query->meaning_version);
+  AppendVarint(&query->fingerprint, static_cast<uint64_t>(query->views.defined_millis));
+  AppendVarint(&query->fingerprint, query->views.versions.size());
+  for (const query::ViewVersion& view : query->views.versions) {
+    AppendLengthPrefixed(&query->fingerprint, view.ns + "." + view.name);
+    AppendVarint(&query->fingerprint, view.digest);
+  }
   query->fingerprint.push_back(query->all_columns ? '*' : 'c');
   query->fingerprint.push_back(query->masks_secrets ? 'm' : 'p');
   AppendVarint(&query->fingerprint, query->columns.size());
@@ -312,7 +319,7 @@ namespace {
 
 // Null: refused. What it says of a view is said of the view's own table.
 sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sql,
-                              std::string_view default_ns, bool* of_view, Refusal* refusal) {
+                              std::string_view default_ns, ViewPath* views, Refusal* refusal) {
   MemoryClaim memory(sources.syntax_memory);
   auto parsed = sql::ParseSubscription(sql, &memory);
   if (!parsed.ok()) {
@@ -337,8 +344,8 @@ sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sq
                 fmt::format("Execution error: {}", through.status().message())};
     return nullptr;
   }
-  *of_view = through->is_view;
-  if (!through->is_view) return parsed.Take();
+  *views = {std::move(through->views), through->defined_millis};
+  if (views->versions.empty()) return parsed.Take();
   if (through->select == nullptr || !sql::ChoosesRows(*through->select)) {
     *refusal = {kNeedsAnswer, {}};
     return nullptr;
@@ -351,8 +358,8 @@ sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sq
 SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string_view sql,
                                       const Subscriber& who, int64_t now_micros, Refusal* refusal) {
   if (who.on_loop && sql.size() > kLoopSqlBytes) return Refuse(refusal, kTooLongForLoop, {});
-  bool of_view = false;
-  const sql::SelectPtr parsed = ParseOverTable(sources, sql, who.default_ns, &of_view, refusal);
+  ViewPath views;
+  const sql::SelectPtr parsed = ParseOverTable(sources, sql, who.default_ns, &views, refusal);
   if (parsed == nullptr) return nullptr;
   const sql::Select& select = *parsed;
   const sql::TableRef& from = *select.from[0];
@@ -378,25 +385,23 @@ SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string
     return Refuse(refusal, "SUBSCRIPTION_FAILED",
                   fmt::format("Execution error: {}", table.status().message()));
   }
-  return BindTo(sources, *table, select, of_view, who, now_micros, refusal);
+  return BindTo(sources, *table, select, std::move(views), who, now_micros, refusal);
 }
 
 SubscriptionQueryPtr RebindSubscription(const query::Sources& sources,
                                         const catalog::TablePtr& table, std::string_view sql,
-                                        bool of_view, const Subscriber& who, int64_t now_micros,
-                                        Refusal* refusal) {
-  bool is_view = false;
-  const sql::SelectPtr parsed = ParseOverTable(sources, sql, who.default_ns, &is_view, refusal);
+                                        const ViewPath& views, const Subscriber& who,
+                                        int64_t now_micros, Refusal* refusal) {
+  ViewPath now;
+  const sql::SelectPtr parsed = ParseOverTable(sources, sql, who.default_ns, &now, refusal);
   if (parsed == nullptr && refusal->code != kNeedsAnswer) return nullptr;
-  bool is_same = parsed != nullptr && is_view == of_view;
-  if (is_same && is_view) {
+  bool is_same = parsed != nullptr && now.versions == views.versions;
+  if (is_same && !now.versions.empty()) {
     const auto read = sources.catalog->FindTable(parsed->from[0]->schema, parsed->from[0]->table);
     is_same = read.ok() && (*read)->id == table->id;
   }
-  if (!is_same) {
-    return Refuse(refusal, kResumeTooOld, "The view was changed since; subscribe again");
-  }
-  SubscriptionQueryPtr query = BindTo(sources, table, *parsed, of_view, who, now_micros, refusal);
+  if (!is_same) return Refuse(refusal, kResumeTooOld, std::string(kViewChanged));
+  SubscriptionQueryPtr query = BindTo(sources, table, *parsed, views, who, now_micros, refusal);
   if (query == nullptr && refusal->code == kNeedsAnswer) {
     return Refuse(refusal, kResumeTooOld, "The table was changed since; subscribe again");
   }

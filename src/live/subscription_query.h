@@ -10,6 +10,7 @@
 #include "binder/context.h"
 #include "catalog/table.h"
 #include "expr/expr.h"
+#include "query/view.h"
 #include "scan/look_up.h"
 #include "scan/scan.h"
 
@@ -24,6 +25,12 @@ struct Guard {
   std::vector<query::LookedUpTable> looked_up;  // by the policies
 };
 
+// The views through which a statement reads its table (query::ThroughViews).
+struct ViewPath {
+  std::vector<query::ViewVersion> versions;  // empty: it names the table itself
+  int64_t defined_millis = 0;
+};
+
 struct SubscriptionQuery {
   catalog::TablePtr table;
   std::string owner;     // the subscriber for USER and STREAM tables, empty for SHARED
@@ -31,11 +38,11 @@ struct SubscriptionQuery {
   std::shared_ptr<const MemoryClaim> memory;  // of a large filter
   bool all_columns = false;                   // SELECT *
   std::vector<uint16_t> columns;  // projected ordinals; for * all in order, system columns included
-  bool of_view = false;           // the statement names a view of the table
-  std::string default_ns;         // as the subscriber gave it
-  bool masks_secrets = false;     // the subscriber may not read credentials: they show as "***"
+  ViewPath views;
+  std::string default_ns;      // as the subscriber gave it
+  bool masks_secrets = false;  // the subscriber may not read credentials: they show as "***"
   std::shared_ptr<const Guard> guard;  // null: no policy applies
-  std::string fingerprint;  // equal if filter, projection, masking, guard and of_view are
+  std::string fingerprint;             // equal if the queries may share one copy
   // The first version of the table in which the names that the query reads mean what they mean now;
   // 0: they always did. Rows that a client has from before may be others, or have other values.
   uint32_t meaning_version = 0;
@@ -50,6 +57,8 @@ struct SubscriptionQuery {
   }
 };
 using SubscriptionQueryPtr = std::shared_ptr<const SubscriptionQuery>;
+
+inline constexpr std::string_view kViewChanged = "The view was changed since; subscribe again";
 
 // Why a subscription was refused: a code of the protocol and a complete message.
 struct Refusal {
@@ -89,12 +98,12 @@ inline constexpr std::string_view kNeedsAnswer = "NEEDS_ANSWER";
 SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string_view sql,
                                       const Subscriber& who, int64_t now_micros, Refusal* refusal);
 // Binds the subscription again after its table got other columns. `table` is the new version, and
-// `of_view` is the value of the old query. Refused with RESUME_TOO_OLD if the statement now means
+// `views` are those of the old query. Refused with RESUME_TOO_OLD if the statement now means
 // something else.
 SubscriptionQueryPtr RebindSubscription(const query::Sources& sources,
                                         const catalog::TablePtr& table, std::string_view sql,
-                                        bool of_view, const Subscriber& who, int64_t now_micros,
-                                        Refusal* refusal);
+                                        const ViewPath& views, const Subscriber& who,
+                                        int64_t now_micros, Refusal* refusal);
 // Whether `who` may (still) subscribe to `table`.
 bool MaySubscribe(const catalog::TableInfo& table, Role role, Refusal* refusal);
 

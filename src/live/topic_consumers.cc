@@ -29,7 +29,7 @@ Result<std::string> BatchMessage(std::string_view id, std::string_view topic,
   message.push_back('}');
   return message;
 } catch (const std::bad_alloc&) {
-  return Status(ErrorCode::kUnavailable, "not enough memory; retry");
+  return NotEnoughMemory();
 }
 
 }  // namespace

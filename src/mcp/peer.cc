@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/characters.h"
 #include "client/json.h"
 #include "mcp/tool.h"
 
@@ -95,12 +96,12 @@ Reply Peer::Respond(const Message& request, const Running& running, const Sender
   if (stateless && request.version != kStatelessVersion) {
     return ErrorReply(
         request.id, RpcCode::kUnsupportedVersion, "Unsupported protocol version",
-        {{"supported", AllVersions()}, {"requested", request.version.substr(0, 100)}});
+        {{"supported", AllVersions()}, {"requested", CutAtCharacter(request.version, 100)}});
   }
   Result<json::object> result = Dispatch(request, running->fd(), send);
   if (!result.ok()) {
     return ErrorReply(request.id, CodeOf(result.code(), request),
-                      result.status().message().substr(0, kMaxErrorBytes));
+                      CutAtCharacter(result.status().message(), kMaxErrorBytes));
   }
   if (stateless) {
     (*result)["resultType"] = "complete";
@@ -161,9 +162,9 @@ Result<json::object> Peer::Call(const json::object& params, int stop) {
       CallTool(account_.get(), client::StringMember(params, "name"),
                given != nullptr && given->is_object() ? given->get_object() : json::object(), stop);
   if (outcome.code() == ErrorCode::kNotFound) return outcome;
-  const std::string text = outcome.ok()
-                               ? client::CompactJson(*outcome)
-                               : std::string(outcome.status().message().substr(0, kMaxErrorBytes));
+  const std::string text =
+      outcome.ok() ? client::CompactJson(*outcome)
+                   : std::string(CutAtCharacter(outcome.status().message(), kMaxErrorBytes));
   json::object result;
   result["content"].emplace_array().push_back(json::object{{"type", "text"}, {"text", text}});
   result["isError"] = !outcome.ok();

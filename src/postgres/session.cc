@@ -133,7 +133,7 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
   const auto send_some = [this, portal, most] {
     if (portal->rows == nullptr) return;  // it gave none, and has said so
     if (std::exchange(portal->owes, {}) != Portal::Owes::kNothing) {
-      TellColumns(portal->rows->columns, portal->formats);
+      SendRowDescription(portal->rows->columns, portal->formats);
       if (!portal->prepared->described)
         NoteTold(portal->prepared.get(), OidsOf(portal->rows->columns));
     }

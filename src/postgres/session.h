@@ -188,7 +188,7 @@ class Session {
   // Keeps the types of the columns that the client is told, and counts them with `other_bytes`.
   // False: there is no memory for them.
   bool Remember(Prepared* prepared, std::vector<int32_t> told, size_t other_bytes);
-  void TellColumns(const Columns& columns, const std::vector<int16_t>& formats);
+  void SendRowDescription(const Columns& columns, const std::vector<int16_t>& formats);
 
   // --- session_blocks.cc
   // Where these return false, they have failed the statement.

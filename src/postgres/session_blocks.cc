@@ -67,7 +67,8 @@ void Session::WarnIfIgnored(std::string_view name, std::string_view value) {
 
 bool Session::Change(const SetSetting& change) {
   const std::string name = sql::FoldCase(change.name);
-  const bool local = change.local || name.starts_with("transaction_");
+  const bool local =
+      change.local || name == "transaction_isolation" || name == "transaction_read_only";
   const auto changed = [&](const SettingsPtr& from) -> Result<SettingsPtr> {
     if (change.name.empty()) return initial_;
     const Result<std::string> first = initial_->Get(change.name);

@@ -164,7 +164,7 @@ void Session::Run(const FetchRows& s, const PortalPtr& portal) {
       return Fail(NotImplemented("FETCH gives rows as text"));
   }
   if (!s.moves && std::exchange(portal->owes, {}) != Portal::Owes::kNothing)
-    TellColumns(cursor->rows->columns, cursor->formats);
+    SendRowDescription(cursor->rows->columns, cursor->formats);
   SendRows(cursor, s.count, s.moves, [this, portal](uint64_t sent) {
     Complete(*portal, fmt::format("{} {}", portal->prepared->statement.tag, sent));
   });

@@ -170,7 +170,7 @@ void Session::OnDescribe(char kind, std::string_view name) {
         message.Int16(static_cast<int>(prepared->types.size()));
         for (const int32_t type : prepared->types) message.Int32(type);
       }
-      TellColumns(prepared->columns, {});
+      SendRowDescription(prepared->columns, {});
     });
   }
 }
@@ -196,10 +196,10 @@ bool Session::RunPending(char type, std::string_view body) {
   }
   portal->owes = Portal::Owes::kNothing;
   if (portal->rows != nullptr) {
-    TellColumns(portal->rows->columns, portal->formats);
+    SendRowDescription(portal->rows->columns, portal->formats);
   } else {
     Describe(portal->prepared,
-             [this, portal] { TellColumns(portal->prepared->columns, portal->formats); });
+             [this, portal] { SendRowDescription(portal->prepared->columns, portal->formats); });
   }
   return true;
 }
@@ -213,7 +213,7 @@ bool Session::Remember(Prepared* prepared, std::vector<int32_t> told, size_t oth
   return true;
 }
 
-void Session::TellColumns(const Columns& columns, const std::vector<int16_t>& formats) {
+void Session::SendRowDescription(const Columns& columns, const std::vector<int16_t>& formats) {
   if (!columns.empty()) return AppendRowDescription(&host_->out(), columns, formats);
   MessageWriter(&host_->out(), 'n');
 }

@@ -19,7 +19,7 @@ enum class Takes : uint8_t {
   kAnything,  // and shows it
   kSwitch,    // on or off
   kSynonyms,  // only other words for the value that it has
-  kInVain     // anything, and keeps the value that it has
+  kIgnored    // anything, and keeps the value that it has
 };
 
 struct SettingInfo {
@@ -41,12 +41,12 @@ constexpr SettingInfo kSettings[] = {
     {"default_tablespace", "", Takes::kSynonyms},
     {"default_transaction_isolation", "repeatable read", Takes::kSynonyms, kWeakerIsolation},
     {"default_transaction_read_only", "off", Takes::kSwitch},
-    {"extra_float_digits", "1", Takes::kInVain, "2|3"},
-    {"idle_in_transaction_session_timeout", "0", Takes::kInVain},
+    {"extra_float_digits", "1", Takes::kIgnored, "2|3"},
+    {"idle_in_transaction_session_timeout", "0", Takes::kIgnored},
     {"in_hot_standby", "off", Takes::kNothing},
     {"integer_datetimes", "on", Takes::kNothing},
-    {"intervalstyle", "postgres", Takes::kInVain},
-    {"jit", "off", Takes::kInVain},
+    {"intervalstyle", "postgres", Takes::kIgnored},
+    {"jit", "off", Takes::kIgnored},
     {"lc_collate", "C", Takes::kNothing},
     {"lc_ctype", "C.UTF-8", Takes::kNothing},
     {"lock_timeout", "0", Takes::kAnything},  // nobody waits for a lock
@@ -59,11 +59,11 @@ constexpr SettingInfo kSettings[] = {
     {"server_version_num", "150000", Takes::kNothing},
     {"standard_conforming_strings", "on", Takes::kSynonyms, "true|1"},
     {"statement_timeout", "0", Takes::kAnything},
-    {"synchronous_commit", "on", Takes::kInVain},
-    {"timezone", "UTC", Takes::kInVain, "etc/utc|gmt|0|+00:00"},
+    {"synchronous_commit", "on", Takes::kIgnored},
+    {"timezone", "UTC", Takes::kIgnored, "etc/utc|gmt|0|+00:00"},
     {"transaction_isolation", "repeatable read", Takes::kSynonyms, kWeakerIsolation},
     {"transaction_read_only", "off", Takes::kSwitch},
-    {"transaction_timeout", "0", Takes::kInVain},
+    {"transaction_timeout", "0", Takes::kIgnored},
     {"xmloption", "content", Takes::kSynonyms}};
 
 // Clients are told these, and every change of them.
@@ -128,7 +128,7 @@ Status Settings::Set(std::string_view name, std::string_view value) {
       return IsSynonym(*info, value)
                  ? Status()
                  : NotImplemented(fmt::format("{} is always \"{}\" here", key, info->value));
-    case Takes::kInVain:
+    case Takes::kIgnored:
       return {};
     case Takes::kSwitch: {
       bool on = false;
@@ -161,7 +161,7 @@ Status Settings::Keep(std::string name, std::string value) {
 
 bool Settings::Ignores(std::string_view name, std::string_view value) {
   const SettingInfo* info = FindSetting(sql::FoldCase(name));
-  return info != nullptr && info->takes == Takes::kInVain && !IsSynonym(*info, value);
+  return info != nullptr && info->takes == Takes::kIgnored && !IsSynonym(*info, value);
 }
 
 Result<std::string> Settings::Get(std::string_view name) const {

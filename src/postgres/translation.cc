@@ -10,6 +10,7 @@
 #include "postgres/catalog_words.h"
 #include "postgres/values.h"
 #include "postgres/words.h"
+#include "sql/expr_children.h"
 #include "sql/parser.h"
 #include "sql/tree_walk.h"
 #include "types/convert.h"
@@ -219,24 +220,20 @@ class Translation final : public sql::TreeWalk {
            {});
   }
 
-  // The nodes of `e` that `is_wanted` is true for, subqueries aside.
-  template <typename Predicate>
-  static size_t Count(const Expr* e, const Predicate& is_wanted) {
-    if (e == nullptr) return 0;
-    size_t found = is_wanted(*e) ? 1 : 0;
-    for (const ExprPtr& arg : e->args) found += Count(arg.get(), is_wanted);
-    return found + Count(e->operand.get(), is_wanted) + Count(e->else_.get(), is_wanted);
-  }
-
-  // Whether GROUP BY names the item with this index, by its position or its name.
+  // Whether GROUP BY names the item with this index, by its position or its name. A column of that
+  // name goes first, and an aggregate is no key.
   static bool GroupsBy(const sql::Select& select, size_t index) {
     const sql::SelectItem& item = select.items[index];
     const std::string name = AsciiLower(item.alias.empty() ? item.expr->name : item.alias);
+    const bool named_otherwise =
+        query::ContainsAggregate(*item.expr) || sql::AnyNode(*item.expr, [&](const Expr& node) {
+          return node.kind == ExprKind::kColumn && node.path.back() == name;
+        });
     return std::ranges::any_of(select.group_by, [&](const sql::GroupItem& group) {
       if (group.expr == nullptr) return false;
       const Datum& position = group.expr->value.datum();
       if (!position.null && IsInteger(position.kind)) return std::cmp_equal(position.i, index + 1);
-      return group.expr->path.size() == 1 && group.expr->path[0] == name;
+      return !named_otherwise && group.expr->path.size() == 1 && group.expr->path[0] == name;
     });
   }
 
@@ -250,14 +247,17 @@ class Translation final : public sql::TreeWalk {
     bool groups = false, sees_join = false;
     for (size_t i = 0; i < select->items.size(); ++i) {
       const Expr* const e = select->items[i].expr.get();
-      const size_t own = Count(e, [](const Expr& node) { return IsCall(node, kRowFunctions); });
+      const size_t own =
+          sql::CountNodes(*e, [](const Expr& node) { return IsCall(node, kRowFunctions); });
       calls += own;
-      series += Count(e, [](const Expr& node) { return IsCall(node, "generate_series"); });
-      subscripts += Count(e, [](const Expr& node) { return IsCall(node, kSubscriptFunctions); });
+      series +=
+          sql::CountNodes(*e, [](const Expr& node) { return IsCall(node, "generate_series"); });
+      subscripts +=
+          sql::CountNodes(*e, [](const Expr& node) { return IsCall(node, kSubscriptFunctions); });
       groups = groups || (own != 0 && GroupsBy(*select, i));
       sees_join = sees_join || (e->kind == ExprKind::kStar && e->path.empty()) ||
                   query::ContainsAggregate(*e) ||
-                  Count(e, [](const Expr& node) { return node.over != nullptr; }) != 0;
+                  sql::CountNodes(*e, [](const Expr& node) { return node.over != nullptr; }) != 0;
     }
     if (subscripts != 0 && sees_join && !groups) {
       error_ =
@@ -271,6 +271,12 @@ class Translation final : public sql::TreeWalk {
       Expr& call = **e;
       if (!IsCall(call, kRowFunctions)) return;
       if (call.name == "generate_series") return MoveToFrom(e, select);
+      if (IsCall(call, kTextRowFunctions)) {
+        if (calls > 1)
+          error_ = NotImplemented(fmt::format(
+              "{} cannot stand beside this set-returning function: call it in FROM", call.name));
+        return MoveToFrom(e, select);
+      }
       arrays.push_back(Copy(&call.args[0]));
       Expand(e,
              call.name == "unnest"            ? "($1)[kdb_step]"
@@ -287,7 +293,10 @@ class Translation final : public sql::TreeWalk {
   }
   static constexpr std::string_view kSubscriptFunctions = "generate_subscripts _pg_expandarray";
   static constexpr std::string_view kRowFunctions =
-      "unnest generate_subscripts generate_series _pg_expandarray";
+      "unnest generate_subscripts generate_series _pg_expandarray string_to_table "
+      "regexp_split_to_table regexp_matches";
+  static constexpr std::string_view kTextRowFunctions =
+      "string_to_table regexp_split_to_table regexp_matches";
 
   void MoveToFrom(ExprPtr* call, sql::Select* select) {
     auto table = std::make_unique<sql::TableRef>();
@@ -423,7 +432,7 @@ class Translation final : public sql::TreeWalk {
   void TranslateCall(ExprPtr* e) {
     Expr& call = **e;
     if (call.name == "current_schema") {
-      *e = Literal(Datum::Text(settings_.ns()));
+      if (Add(settings_.ns().size())) *e = Literal(Datum::Text(settings_.ns()));
     } else if (call.name == "pg_backend_pid") {
       use_ = Translator::Use::kOnce;
       *e = Literal(Datum::Int(TypeKind::kInt, settings_.process()));

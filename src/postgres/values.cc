@@ -108,15 +108,6 @@ Datum ListElement(const boost::json::value& v, const DataType& type, std::string
   return cast.ok() ? *cast : Datum::Text(*text);
 }
 
-void AppendQuotedElement(std::string* out, std::string_view text) {
-  out->push_back('"');
-  for (const char c : text) {
-    if (c == '"' || c == '\\') out->push_back('\\');
-    out->push_back(c);
-  }
-  out->push_back('"');
-}
-
 // A list cell, taken apart.
 class ListMembers {
  public:
@@ -171,9 +162,7 @@ void AppendListText(std::string* out, const Datum& list, const DataType& type) {
     }
     std::string cell;
     AppendCellText(&cell, d, members.element());
-    const bool plain = !cell.empty() && !sql::IsWord(cell, "NULL") &&
-                       cell.find_first_of(" \t\n\r{},\"\\") == std::string::npos;
-    plain ? void(out->append(cell)) : AppendQuotedElement(out, cell);
+    AppendArrayElement(out, cell);
   }
   out->push_back('}');
 }
@@ -236,7 +225,7 @@ Result<std::string> ArrayText(std::string_view bytes, int32_t element) {
     if (i != 0) text += ',';
     if (const std::optional<std::string_view> field = in.Field()) {
       KDB_ASSIGN_OR_RETURN(const std::string member, TextOfBinary(*field, element));
-      AppendQuotedElement(&text, member);
+      AppendArrayElement(&text, member);
     } else {
       text += "NULL";
     }

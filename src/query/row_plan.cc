@@ -87,10 +87,7 @@ Result<RowLimit> RowPlan::EvalLimit(const RunContext& context) const {
       KDB_ASSIGN_OR_RETURN(limit.offset, EvalCount(*offset_, frame, "OFFSET", 0));
     }
   }
-  if (max_limit_ != 0) limit.configured = max_limit_;
-  if (default_limit_ != 0 && limit_ == nullptr && offset_ == nullptr) {
-    limit.configured = std::min(limit.configured, default_limit_);
-  }
+  if (configured_limit_ != 0) limit.configured = configured_limit_;
   return limit;
 }
 

@@ -72,9 +72,9 @@ class RowPlan final : public SelectPlan {
   bool aggregated_ = false;
   std::vector<OutputExpr> sort_exprs_;  // empty: rows come in the wanted order
   std::vector<SortKey> sort_keys_;
-  expr::ExprPtr limit_, offset_;  // BIGINT
-  uint64_t default_limit_ = 0, max_limit_ = 0;
-  uint64_t units_per_row_ = 0;  // to compute one row of the result
+  expr::ExprPtr limit_, offset_;   // BIGINT
+  uint64_t configured_limit_ = 0;  // 0: none
+  uint64_t units_per_row_ = 0;     // to compute one row of the result
   size_t memory_ = 0;
 };
 

@@ -13,8 +13,6 @@ class RowPlanner {
   RowPlanner(const sql::Select& select, const Sources& sources, const PlanOptions& options)
       : select_(select), options_(options), plan_(std::make_shared<RowPlan>()) {
     plan_->sources_ = sources;
-    plan_->default_limit_ = options.default_limit;
-    plan_->max_limit_ = options.max_limit;
   }
 
   Result<SelectPlanPtr> Plan() {
@@ -25,6 +23,8 @@ class RowPlanner {
     KDB_RETURN_IF_ERROR(BindOrder());
     KDB_RETURN_IF_ERROR(BindCount(select_.limit.get(), &plan_->limit_));
     KDB_RETURN_IF_ERROR(BindCount(select_.offset.get(), &plan_->offset_));
+    plan_->configured_limit_ =
+        options_.ConfiguredLimit(plan_->limit_ != nullptr || plan_->offset_ != nullptr);
     if (plan_->scan_.table != nullptr && !plan_->sort_exprs_.empty()) {
       plan_->scan_.ranking =
           ChooseRanking(plan_->scan_, plan_->sort_exprs_[0].expr, plan_->sort_keys_[0],

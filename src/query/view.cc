@@ -2,13 +2,17 @@
 #include "query/view.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <variant>
 
 #include "base/ascii.h"
+#include "base/bytes.h"
 #include "binder/binder.h"
 #include "binder/clone_ast.h"
+#include "sql/expr_children.h"
 #include "sql/parser.h"
+#include "sql/tree_walk.h"
 
 namespace kalamdb::query {
 namespace {
@@ -22,11 +26,10 @@ bool IsPlain(const sql::Select& s) {
 
 void ForgetLocations(sql::Expr* e) {
   e->location = -1;
-  for (const sql::ExprPtr& arg : e->args) {
-    if (arg != nullptr) ForgetLocations(arg.get());
-  }
-  if (e->operand != nullptr) ForgetLocations(e->operand.get());
-  if (e->else_ != nullptr) ForgetLocations(e->else_.get());
+  sql::AllChildren(*e, [](sql::Expr& child) {
+    ForgetLocations(&child);
+    return true;
+  });
 }
 
 sql::ExprPtr ColumnOf(std::vector<std::string> path) {
@@ -117,11 +120,7 @@ class Merger {
       e->path = PathOf(column != nullptr ? column->table : e->path.back());
       return true;
     }
-    const auto rename = [this](const sql::ExprPtr& child) {
-      return child == nullptr || Rename(child.get());
-    };
-    return std::all_of(e->args.begin(), e->args.end(), rename) && rename(e->operand) &&
-           rename(e->else_);
+    return sql::AllChildren(*e, [this](sql::Expr& child) { return Rename(&child); });
   }
 
   bool MergeItems() {
@@ -187,19 +186,56 @@ class Merger {
   std::vector<Column> columns_;
 };
 
+Result<sql::SelectPtr> ParseView(const catalog::ViewInfo& view) {
+  Result<sql::Statement> parsed = sql::ParseStatement(view.text, Role::kSystem);
+  sql::SelectPtr* const select = parsed.ok() ? std::get_if<sql::SelectPtr>(&parsed->body) : nullptr;
+  if (select != nullptr) return std::move(*select);
+  if (parsed.code() == ErrorCode::kUnavailable) return parsed.status();
+  return Corruption(fmt::format("view {}.{} is damaged", view.ns, view.name));
+}
+
+class RelationNames final : public sql::TreeWalk {
+ public:
+  std::vector<sql::TableName> tables;
+  std::set<std::string> common_tables;
+
+ private:
+  void LeaveTable(sql::TableRef* t) override {
+    if (t->kind == sql::TableRef::Kind::kTable) tables.push_back({t->schema, t->table});
+  }
+  void LeaveSelect(sql::Select* s) override {
+    for (const sql::CommonTable& table : s->with) common_tables.insert(table.name);
+  }
+};
+
 }  // namespace
+
+Result<std::vector<sql::TableName>> RelationsReadBy(const catalog::ViewInfo& view) {
+  KDB_ASSIGN_OR_RETURN(sql::StatementVariant query, ParseView(view));
+  RelationNames names;
+  names.Walk(&query);
+  std::erase_if(names.tables, [&](const sql::TableName& name) {
+    return name.schema.empty() && names.common_tables.contains(name.table);
+  });
+  for (sql::TableName& name : names.tables) {
+    if (name.schema.empty()) name.schema = view.default_ns;
+  }
+  return std::move(names.tables);
+}
+
+ViewVersion VersionOf(const catalog::ViewInfo& view) {
+  return {
+      view.ns, view.name,
+      Fnv1a64(fmt::format("{} ({}) {}", view.default_ns, fmt::join(view.columns, ","), view.text))};
+}
 
 Result<std::optional<View>> FindView(const Sources& sources, std::string_view schema,
                                      std::string_view name, std::string_view default_ns) {
   KDB_ASSIGN_OR_RETURN(std::optional<catalog::ViewInfo> info,
                        sources.catalog->FindView(schema.empty() ? default_ns : schema, name));
   if (!info) return std::optional<View>();
-  Result<sql::Statement> parsed = sql::ParseStatement(info->text, Role::kSystem);
-  sql::SelectPtr* const select = parsed.ok() ? std::get_if<sql::SelectPtr>(&parsed->body) : nullptr;
-  if (select == nullptr) {
-    return Corruption(fmt::format("view {}.{} is damaged", info->ns, info->name));
-  }
-  return std::optional<View>(View{std::move(*info), std::move(*select)});
+  KDB_ASSIGN_OR_RETURN(sql::SelectPtr select, ParseView(*info));
+  return std::optional<View>(View{std::move(*info), std::move(select)});
 }
 
 Result<ThroughViews> ReadThroughViews(const Sources& sources, const sql::Select& select,
@@ -212,7 +248,8 @@ Result<ThroughViews> ReadThroughViews(const Sources& sources, const sql::Select&
                          FindView(sources, from.schema, from.table, default_ns));
     if (!view) return through;
     if (depth == kMaxViewDepth) return InvalidSql("Views are nested too deeply");
-    through.is_view = true;
+    through.views.push_back(VersionOf(view->info));
+    through.defined_millis = std::max(through.defined_millis, view->info.created_millis);
     sql::SelectPtr merged = CloneSelect(*query);
     const bool done = Merger(*view, merged.get()).Merge();
     through.select = done ? std::move(merged) : nullptr;

@@ -8,7 +8,7 @@
 
 #include "binder/context.h"
 #include "query/select.h"
-#include "sql/ast.h"
+#include "sql/statement.h"
 
 namespace kalamdb::query {
 
@@ -24,9 +24,22 @@ struct View {
 Result<std::optional<View>> FindView(const Sources& sources, std::string_view schema,
                                      std::string_view name, std::string_view default_ns);
 
+// The tables and views that the view's query names, each with its namespace. An unqualified name
+// that a WITH clause defines anywhere in the query is left out.
+Result<std::vector<sql::TableName>> RelationsReadBy(const catalog::ViewInfo& view);
+
+// Tells one definition of a view from another.
+struct ViewVersion {
+  std::string ns, name;
+  uint64_t digest = 0;
+  bool operator==(const ViewVersion&) const = default;
+};
+ViewVersion VersionOf(const catalog::ViewInfo& view);
+
 // The rewritten form of a query whose only table is a view.
 struct ThroughViews {
-  bool is_view = false;
+  std::vector<ViewVersion> views;  // the outermost first; empty: the query names no view
+  int64_t defined_millis = 0;      // when the last of them was created or replaced
   // The same query over the view's own table; null: the view, or the query, does more than choose
   // rows and columns of one table. Locations are those of the query, or -1.
   sql::SelectPtr select;

@@ -1,4 +1,5 @@
 // /v1/api/auth: login, refresh, logout (everywhere), me. Setup and status have a file of their own.
+#include "auth/password.h"
 #include "routes/auth_route.h"
 #include "routes/routers.h"
 #include "routes/setup.h"
@@ -20,7 +21,7 @@ class LoginRoute final : public AuthRoute {
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));
     const Result<std::string> user = fields->User();
     if (!user.ok()) return x->Answer(BadBody(user.status()));
-    const Result<std::string> password = fields->Required("password", 256);
+    const Result<std::string> password = fields->Required("password", auth::kMaxSentPasswordBytes);
     if (!password.ok()) return x->Answer(BadBody(password.status()));
     if (!WithinRate(*x)) return x->Answer(RateLimited(kWhat));
     const ServerDeps& deps = x->context->deps;

@@ -14,7 +14,6 @@ namespace kalamdb::server {
 
 namespace {
 
-constexpr std::string_view kPath = "/v1/exports/";
 constexpr size_t kPieceBytes = 128 << 10;
 
 using File = std::unique_ptr<FILE, int (*)(FILE*)>;
@@ -39,7 +38,7 @@ class ExportRoute final : public Route {
   }
 
   void Handle(Exchange* x) const override {
-    const std::string_view rest = x->head.path().substr(kPath.size());
+    const std::string_view rest = x->head.path().substr(kExportPath.size());
     const size_t slash = rest.find('/');
     const auto user = PercentDecoded(rest.substr(0, slash));
     const auto id =
@@ -95,7 +94,7 @@ class ExportRoute final : public Route {
 }  // namespace
 
 void AddExportRoute(Router* router) {
-  router->AddPrefix(net::Method::kGet, std::string(kPath), std::make_unique<ExportRoute>());
+  router->AddPrefix(net::Method::kGet, std::string(kExportPath), std::make_unique<ExportRoute>());
 }
 
 }  // namespace kalamdb::server

@@ -158,7 +158,7 @@ class FileRoute final : public Route {
 }  // namespace
 
 void AddFileRoutes(Router* router) {
-  for (const std::string_view prefix : {"/v1/files/", "/api/v1/files/", "/v1/api/files/"}) {
+  for (const std::string_view prefix : kFilePaths) {
     router->AddPrefix(net::Method::kGet, std::string(prefix),
                       std::make_unique<FileRoute>(prefix.size()));
   }

@@ -22,10 +22,8 @@ bool IsForAuth(const net::RequestHead& head) { return head.path().starts_with("/
 
 // A download lasts as long as its client likes, so it must not take the threads of statements.
 bool IsDownload(const net::RequestHead& head) {
-  constexpr std::string_view kPaths[] = {"/v1/files/", "/v1/api/files/", "/api/v1/files/",
-                                         "/v1/exports/"};
-  return std::ranges::any_of(kPaths,
-                             [&](std::string_view p) { return head.path().starts_with(p); });
+  const auto is_below = [&](std::string_view prefix) { return head.path().starts_with(prefix); };
+  return is_below(kExportPath) || std::ranges::any_of(kFilePaths, is_below);
 }
 
 // Names the account whose share of the memory and the threads a request takes, if its token is

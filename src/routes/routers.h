@@ -2,10 +2,15 @@
 #pragma once
 
 #include <memory>
+#include <string_view>
 
 #include "server/router.h"
 
 namespace kalamdb::server {
+
+// Clients know three paths to uploaded files.
+inline constexpr std::string_view kFilePaths[] = {"/v1/files/", "/api/v1/files/", "/v1/api/files/"};
+inline constexpr std::string_view kExportPath = "/v1/exports/";
 
 // The routes of a server that is alone, or answers as the leader of a cluster.
 std::unique_ptr<Router> MakeRouter();

@@ -1,6 +1,7 @@
 // First-run bootstrap.
 #include "routes/setup.h"
 
+#include "auth/password.h"
 #include "routes/auth_route.h"
 #include "routes/routers.h"
 #include "server/foreign_page.h"
@@ -59,7 +60,7 @@ class SetupRoute final : public AuthRoute {
     SetupRequest request;
     for (const auto& [name, into] : {std::pair{"password", &request.password},
                                      std::pair{"root_password", &request.root_password}}) {
-      Result<std::string> value = fields->Required(name, 256);
+      Result<std::string> value = fields->Required(name, auth::kMaxSentPasswordBytes);
       if (!value.ok()) return x->Answer(BadBody(value.status()));
       *into = value.Take();
     }

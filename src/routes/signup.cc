@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "auth/password.h"
 #include "base/ascii.h"
 #include "routes/auth_route.h"
 #include "routes/routers.h"
@@ -19,7 +20,6 @@ using auth::TicketPurpose;
 
 constexpr int64_t kInvitationSeconds = 7 * 86400;
 constexpr int64_t kResetSeconds = 3600;
-constexpr size_t kMaxPasswordBytes = 256;
 constexpr size_t kMaxTicketBytes = 4096;
 
 // Why this name cannot be chosen without an invitation, given that other users see and trust it.
@@ -69,7 +69,7 @@ class SignupRoute final : public AuthRoute {
     Result<std::string> user = fields->User();
     if (!user.ok()) return x->Answer(BadBody(user.status()));
     account.user = user.Take();
-    Result<std::string> password = fields->Required("password", kMaxPasswordBytes);
+    Result<std::string> password = fields->Required("password", auth::kMaxSentPasswordBytes);
     if (!password.ok()) return x->Answer(BadBody(password.status()));
     account.password = password.Take();
     if (const std::string* email = fields->Find("email")) account.email = *email;
@@ -165,7 +165,7 @@ class ResetRoute final : public AuthRoute {
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));
     const Result<std::string> token = fields->Required("ticket", kMaxTicketBytes);
     if (!token.ok()) return x->Answer(BadBody(token.status()));
-    Result<std::string> password = fields->Required("password", kMaxPasswordBytes);
+    Result<std::string> password = fields->Required("password", auth::kMaxSentPasswordBytes);
     if (!password.ok()) return x->Answer(BadBody(password.status()));
     if (!WithinRate(*x)) return x->Answer(RateLimited("reset"));
     const ServerDeps& deps = x->context->deps;

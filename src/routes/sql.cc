@@ -65,7 +65,7 @@ class SqlRoute final : public Route {
 
   void Handle(Exchange* x) const override {
     if (x->stream != nullptr) return x->stream->Finish(x->Defer());
-    Asked asked(*x);
+    PendingSqlRequest asked(*x);
     if (net::HasFormBody(x->head)) {
       asked.form = x->head.value(net::Header::kContentType);
     } else if (!net::HasJsonBody(x->head)) {
@@ -89,7 +89,7 @@ class SqlRoute final : public Route {
     engine::WorkerPool* const workers = form ? deps.uploads : deps.bodies;
     // The time that files take to be stored is not the statement's.
     if (!form) asked.request.arrived_micros = deps.clock->MonotonicMicros();
-    const auto shared = std::make_shared<Asked>(std::move(asked));
+    const auto shared = std::make_shared<PendingSqlRequest>(std::move(asked));
     engine::Job job;
     job.account = shared->request.user;
     job.bytes = body.size();
@@ -112,8 +112,8 @@ class SqlRoute final : public Route {
   static constexpr size_t kReadAtOnce = 32 << 10;
 
   // A request on its way to the engine.
-  struct Asked {
-    explicit Asked(const Exchange& x)
+  struct PendingSqlRequest {
+    explicit PendingSqlRequest(const Exchange& x)
         : context(x.context), started_micros(x.started_micros), request(CallerOf(x)) {}
 
     ServerContext* context;
@@ -131,7 +131,8 @@ class SqlRoute final : public Route {
             .client_ip = x.client.ToString()};
   }
 
-  static void Refuse(const Asked& asked, int status, std::string_view code, std::string message) {
+  static void Refuse(const PendingSqlRequest& asked, int status, std::string_view code,
+                     std::string message) {
     ErrorReply reply;
     reply.http_status = status;
     reply.code = code;
@@ -143,7 +144,7 @@ class SqlRoute final : public Route {
     asked.channel->Complete(std::move(response));
   }
 
-  static void Unpack(Asked&& asked, std::string_view body) {
+  static void Unpack(PendingSqlRequest&& asked, std::string_view body) {
     std::string plain;
     const InflateOutcome outcome = InflateGzip(body, asked.limit, &plain);
     if (outcome == InflateOutcome::kTooLarge) {
@@ -162,7 +163,7 @@ class SqlRoute final : public Route {
   }
 
   // `memory`: of the body, until the answer is made.
-  static void Read(Asked&& asked, std::string_view text, MemoryShare memory = {}) {
+  static void Read(PendingSqlRequest&& asked, std::string_view text, MemoryShare memory = {}) {
     if (!asked.form.empty()) return ReadForm(std::move(asked), text);
     const Status status = ParseSqlJson(text, &asked.request);
     if (!status.ok()) {
@@ -174,7 +175,7 @@ class SqlRoute final : public Route {
     asked.context->deps.sql->Execute(std::move(asked.request), std::move(answer));
   }
 
-  static void ReadForm(Asked&& asked, std::string_view text) {
+  static void ReadForm(PendingSqlRequest&& asked, std::string_view text) {
     std::unique_ptr<BodyReader> reader = MakeSqlFormReader(
         asked.context, asked.form, std::move(asked.request), asked.started_micros, asked.limit);
     std::optional<Response> refusal = reader->Read(text);

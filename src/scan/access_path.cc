@@ -146,7 +146,7 @@ class PathChooser {
  private:
   void Read(const ExprPtr& predicate) {
     expr::SplitConjuncts(predicate, &conjuncts_);
-    for (const ExprPtr& conjunct : conjuncts_) Look(*conjunct);
+    for (const ExprPtr& conjunct : conjuncts_) AddConjunct(*conjunct);
   }
 
   // The column or expression that `e` is, perhaps under casts that lose nothing.
@@ -179,7 +179,7 @@ class PathChooser {
     return std::nullopt;
   }
 
-  void Look(const Expr& e) {
+  void AddConjunct(const Expr& e) {
     if (const std::optional<Comparison> c = AsComparison(e)) {
       if (!UsableKey(TypeOf(c->column), *c->value)) return;
       Bounds& bounds = Of(c->column);

@@ -65,7 +65,7 @@ class MatchingRows final : public RankedKeys {
     if (given_ > 0) ++accepted_;  // those before are the transaction's own, whose rank is not known
     return {};
   }
-  [[nodiscard]] bool Gave(const std::string&, int64_t) const override { return false; }
+  [[nodiscard]] bool HasReturned(const std::string&, int64_t) const override { return false; }
 
  private:
   static constexpr uint64_t kMostKeysAtOnce = 256, kKeysOfFirstPass = 4096;

@@ -70,7 +70,7 @@ class NearestRows final : public RankedKeys {
   }
 
   // It remembers rows by _seq, because keys may be long.
-  [[nodiscard]] bool Gave(const std::string& key, int64_t seq) const override {
+  [[nodiscard]] bool HasReturned(const std::string& key, int64_t seq) const override {
     return seen_.contains(seq) || context_.view.Replaces(key);
   }
 

@@ -44,7 +44,7 @@ class RankedKeys {
   // Called when the scan returns the row of one of the keys.
   virtual Status Accept(const StoredRow& row) = 0;
   // Whether Next has given the row with this key and _seq.
-  [[nodiscard]] virtual bool Gave(const std::string& key, int64_t seq) const = 0;
+  [[nodiscard]] virtual bool HasReturned(const std::string& key, int64_t seq) const = 0;
 };
 
 // Null: this run is faster without the index. `sources`, `scan` and `context` must outlive the

@@ -206,7 +206,7 @@ Result<bool> ScanCursor::NextRanked() {
   }
   while (true) {
     KDB_ASSIGN_OR_RETURN(const bool found, NextInOrder());
-    if (!found || !ranked_->keys->Gave(prefix_ + std::string(key_), row_.view().seq()))
+    if (!found || !ranked_->keys->HasReturned(prefix_ + std::string(key_), row_.view().seq()))
       return found;
   }
 }

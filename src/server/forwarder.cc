@@ -132,7 +132,7 @@ std::unique_ptr<client::HttpClient> Forwarder::Connection(const std::string& lea
   if (leader.empty() || !endpoint.ok()) return nullptr;
   client::Timeouts timeouts;
   timeouts.connect = std::chrono::milliseconds(1000);
-  timeouts.request = timeouts.receive = patience_;
+  timeouts.request = timeouts.receive = wait_limit_;
   return std::make_unique<client::HttpClient>(*endpoint, timeouts);
 }
 
@@ -145,7 +145,7 @@ bool Forwarder::Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyCh
   request->headers += TicketLine(attempt);
   request->client_ended = &reply->client_gone();
   request->extra_wait =
-      std::min(kLongestBatch, patience_ * static_cast<int64_t>(forwarded->statements - 1));
+      std::min(kLongestBatch, wait_limit_ * static_cast<int64_t>(forwarded->statements - 1));
   bool streams = false;
   request->take_piece = [&](client::HttpResponse* partial) {
     if (!std::exchange(streams, true)) {

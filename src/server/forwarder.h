@@ -33,7 +33,7 @@ class Forwarder {
   // `node` outlives it. `patience`: for the leader's answer to one statement. `follows` false: the
   // server is a leader's. It forwards nothing, and keeps requests for the node's next server.
   Forwarder(cluster::Node* node, bool follows, std::chrono::milliseconds patience)
-      : node_(node), follows_(follows), patience_(patience) {}
+      : node_(node), follows_(follows), wait_limit_(patience) {}
 
   // Replies with the leader's answer, or the request itself (Response::requeued) when this node or
   // its next server is to look at it again. 503 FORWARD_FAILED: no leader took it. 500
@@ -60,7 +60,7 @@ class Forwarder {
 
   cluster::Node* const node_;
   const bool follows_;
-  const std::chrono::milliseconds patience_;
+  const std::chrono::milliseconds wait_limit_;
   std::atomic<State> state_ = State::kRuns;
   std::mutex mutex_;
   std::string leader_;                                     // the address that `idle_` connect to

@@ -146,8 +146,8 @@ void IoLoop::ReportFailure(std::string_view what) {
 void IoLoop::Run() {
   while (running_) Guard([this] { Turn(); });
   // What is left in the lists is closed.
-  while (!unread_.empty()) ReadOn();
-  while (!handshakes_.empty()) ShakeHands();
+  while (!unread_.empty()) ContinueReading();
+  while (!handshakes_.empty()) ContinueHandshake();
   while (!dirty_.empty() || !flushing_.empty()) FlushDirty();
   after_dirty_.clear();
   delayed_.clear();
@@ -157,8 +157,8 @@ void IoLoop::Run() {
 void IoLoop::Turn() {
   poller_.AnnounceWait();
   HoldingAnswers([this] { poller_.Wait(MillisToWait()); });
-  ReadOn();
-  ShakeHands();
+  ContinueReading();
+  ContinueHandshake();
   if (woken_.load()) Drain();
   if (const int64_t now = NowMillis(); NextTime() <= now) {
     deadlines_.Expire(now);
@@ -408,7 +408,7 @@ void IoLoop::ReadSoon(Stream* stream) {
   stream->Ref();
 }
 
-void IoLoop::ReadOn() {
+void IoLoop::ContinueReading() {
   if (unread_.empty()) return;
   const Clock& clock = *context_->deps.clock;
   const int64_t until = clock.MonotonicMicros() + kBacklogSliceMicros;
@@ -417,20 +417,20 @@ void IoLoop::ReadOn() {
        done < waiting && (done == 0 || clock.MonotonicMicros() < until); ++done) {
     Stream* const s = unread_[done];
     s->in_read_list_ = false;
-    s->Guard([s] { s->ReadOn(); });
+    s->Guard([s] { s->ContinueReading(); });
     s->Unref();
   }
   unread_.erase(unread_.begin(), unread_.begin() + static_cast<std::ptrdiff_t>(done));
   if (unread_.empty() && unread_.capacity() > kKeptEntries) std::vector<Stream*>().swap(unread_);
 }
 
-void IoLoop::ShakeHandsSoon(Stream* stream) {
+void IoLoop::QueueHandshake(Stream* stream) {
   handshakes_.push_back(stream);
   stream->in_read_list_ = true;
   stream->Ref();
 }
 
-void IoLoop::ShakeHands() {
+void IoLoop::ContinueHandshake() {
   if (handshakes_.empty()) return;
   Stream* const s = handshakes_.front();
   handshakes_.pop_front();

@@ -95,7 +95,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   // Lets the stream take the next step of its TLS handshake after those that asked before it. A
   // step can take a millisecond, so a turn has one, and the requests of others come between two
   // steps.
-  void ShakeHandsSoon(Stream* stream);
+  void QueueHandshake(Stream* stream);
   // Resumes reading in one of the next turns. A stream must not be in this list twice.
   void ReadSoon(Stream* stream);
   [[nodiscard]] static int64_t NowMillis();
@@ -149,8 +149,8 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   [[nodiscard]] bool FanOutWaits() const;
   void NoteRequest();
   void SendHeld();
-  void ReadOn();
-  void ShakeHands();
+  void ContinueReading();
+  void ContinueHandshake();
   void FlushDirty();
   void ReleaseClosed();
 

@@ -15,13 +15,13 @@ std::string LiveTickets::Issue(const std::string& user, std::string token, int64
   std::lock_guard lock(mutex_);
   if (held_.size() >= kMost) {
     std::erase_if(held_, [&](const auto& entry) { return entry.second.until_millis < now_millis; });
-    for (auto own = of_users_.begin(); own != of_users_.end();) {
+    for (auto own = by_user_.begin(); own != by_user_.end();) {
       std::erase_if(own->second, [&](const std::string& t) { return !held_.contains(t); });
-      own = own->second.empty() ? of_users_.erase(own) : std::next(own);
+      own = own->second.empty() ? by_user_.erase(own) : std::next(own);
     }
   }
   if (held_.size() >= kMost) return {};
-  std::deque<std::string>& own = of_users_[user];
+  std::deque<std::string>& own = by_user_[user];
   if (own.size() >= kMostOfAccount) {
     held_.erase(own.front());
     own.pop_front();
@@ -38,9 +38,9 @@ std::string LiveTickets::Redeem(const std::string& ticket, int64_t now_millis) {
   if (found == held_.end()) return {};
   const Held held = std::move(found->second);
   held_.erase(found);
-  const auto own = of_users_.find(held.user);
+  const auto own = by_user_.find(held.user);
   std::erase(own->second, ticket);
-  if (own->second.empty()) of_users_.erase(own);
+  if (own->second.empty()) by_user_.erase(own);
   return held.until_millis >= now_millis ? held.token : std::string();
 }
 

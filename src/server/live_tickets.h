@@ -31,7 +31,7 @@ class LiveTickets {
   };
   std::mutex mutex_;
   std::map<std::string, Held> held_;
-  std::map<std::string, std::deque<std::string>> of_users_;  // tickets, the oldest first
+  std::map<std::string, std::deque<std::string>> by_user_;  // tickets, the oldest first
 };
 
 }  // namespace kalamdb::server

@@ -6,11 +6,7 @@ namespace kalamdb::server {
 
 void AuditLogin(const ServerDeps& deps, std::string action, std::string_view actor,
                 std::string_view user, std::string ip, std::string details) {
-  auth::AuditEntry entry;
-  entry.actor = actor;
-  entry.action = std::move(action);
-  entry.target = fmt::format("user:{}", user);
-  entry.ip_address = std::move(ip);
+  auth::AuditEntry entry = auth::AccountAuditEntry(std::move(action), actor, user, std::move(ip));
   entry.details = std::move(details);
   deps.audit->RecordAsync(std::move(entry), [log = deps.log](const Status& status) {
     if (!status.ok())

@@ -174,7 +174,7 @@ void PostgresConnection::OpenSession(Login* login) {
   access_ = user.oldest_access;
   if (IsAdmin(user.role)) AuditLogin(deps, "LOGIN", user.id, user.id, peer_.ToString());
   if (login->scram)
-    MessageWriter(&loop_->answers(), 'R').Int32(kFinal).Raw(login->scram->Conclusion());
+    MessageWriter(&loop_->answers(), 'R').Int32(kFinal).Raw(login->scram->ServerFinalMessage());
   postgres::StartUp& start = login->start;
   if (const auto ns = deps.catalog->FindNamespace(start.database); ns.ok() && ns->has_value()) {
     start.settings.emplace(start.settings.begin(), "search_path", start.database);

@@ -65,13 +65,17 @@ AddressGuard::Entry* AddressGuard::Find(const IpAddress& address, int64_t now_mi
   return &it->second;
 }
 
-void AddressGuard::MakeRoom(int64_t now_millis) {
+void AddressGuard::EraseExpired(int64_t now_millis) {
   const auto ttl = static_cast<int64_t>(config_.cache_ttl_seconds) * 1000;
   std::erase_if(entries_, [&](const auto& e) {
     return e.second.sockets == 0 && e.second.banned_until <= now_millis &&
            (now_millis - e.second.seen >= ttl ||
             (e.second.violations == 0 && now_millis - e.second.seen >= kFullAgainMillis));
   });
+}
+
+void AddressGuard::MakeRoom(int64_t now_millis) {
+  EraseExpired(now_millis);
   while (!entries_.empty() && entries_.size() >= config_.cache_max_entries) {
     auto oldest = entries_.end();
     for (auto it = entries_.begin(); it != entries_.end(); ++it) {
@@ -132,12 +136,7 @@ size_t AddressGuard::entries() const {
 
 void AddressGuard::Trim(int64_t now_millis) {
   std::lock_guard lock(mutex_);
-  const auto ttl = static_cast<int64_t>(config_.cache_ttl_seconds) * 1000;
-  std::erase_if(entries_, [&](const auto& e) {
-    return e.second.sockets == 0 && e.second.banned_until <= now_millis &&
-           (now_millis - e.second.seen >= ttl ||
-            (e.second.violations == 0 && now_millis - e.second.seen >= kFullAgainMillis));
-  });
+  EraseExpired(now_millis);
   if (entries_.empty()) decltype(entries_)().swap(entries_);
 }
 

@@ -74,6 +74,7 @@ class AddressGuard {
     int64_t seen = 0;
   };
   Entry* Find(const IpAddress& address, int64_t now_millis);
+  void EraseExpired(int64_t now_millis);
   void MakeRoom(int64_t now_millis);
 
   const RateLimitSection config_;

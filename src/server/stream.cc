@@ -95,19 +95,19 @@ void Stream::OnEvents(uint32_t events) {
   if (events & (EPOLLIN | kEnded)) readable_ = true;
   Guard([&] {
     if (blocked_ && (events & (EPOLLOUT | EPOLLHUP | EPOLLERR))) Flush();
-    if (!in_read_list_) ReadOn();  // new bytes give a backlog no better place
+    if (!in_read_list_) ContinueReading();  // new bytes give a backlog no better place
   });
   loop_->SendHeldIfDue();
 }
 
-void Stream::ReadOn() {
+void Stream::ContinueReading() {
   if (std::exchange(yielded_, false) && !closed_) {
-    if (std::exchange(drain_untold_, false) && !blocked_) OnDrained();
+    if (std::exchange(drain_unreported_, false) && !blocked_) OnDrained();
     if (!closed_) OnResume();
     if (in_read_list_) return;
   }
   if (closed_ || !wants_read_ || !readable_) return;
-  if (transport_.shaking_hands()) return loop_->ShakeHandsSoon(this);
+  if (transport_.shaking_hands()) return loop_->QueueHandshake(this);
   Read();
 }
 
@@ -139,7 +139,7 @@ bool Stream::Flush() {
     send_deadline_.reset();
     // The caller may be in the middle of other work, and no further EPOLLOUT will resume this
     // stream. So the loop calls OnDrained and OnResume later.
-    drain_untold_ = true;
+    drain_unreported_ = true;
     Yield();
   }
   if (sent > 0) OnProgress();

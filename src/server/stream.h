@@ -129,7 +129,7 @@ class Stream : private Deadline, private net::Pollable {
   void OnEvents(uint32_t events) final;
   void Expired(DeadlineClass which);
   // Goes on reading if it is wanted and there may be something.
-  void ReadOn();
+  void ContinueReading();
   void Read();
   void SendHeld();
   // Whether it holds memory that live queries wait for, and gives it back too slowly.
@@ -146,7 +146,7 @@ class Stream : private Deadline, private net::Pollable {
   bool readable_ = false;  // recv has not said yet that nothing is there
   bool peer_ended_ = false;
   bool blocked_ = false;
-  bool drain_untold_ = false;  // OnDrained is due
+  bool drain_unreported_ = false;  // OnDrained is due
   bool lingering_ = false;
   bool held_ = false;  // the queue has answers that the loop sends in a moment
   bool in_flush_list_ = false;

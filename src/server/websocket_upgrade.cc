@@ -54,7 +54,7 @@ std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHea
   }
   if (MemoryGuard* const memory = context->deps.memory_guard;
       memory != nullptr &&
-      memory->Look(context->deps.clock->MonotonicMicros()) != MemoryGuard::Room::kPlenty) {
+      memory->Check(context->deps.clock->MonotonicMicros()) != MemoryGuard::Room::kPlenty) {
     return refuse(Response::Text(503, std::string(MemoryGuard::Refusal().message())));
   }
   if (!context->cors.any_origin()) {

@@ -69,7 +69,7 @@ struct RowWrite {
   int64_t expected_seq = 0;
   std::shared_ptr<Mutation> mutation;
   // The whole row that is updated, when that is cold and its table compares rows
-  // (TableInfo::compares_rows): the writer has the header alone.
+  // (TableInfo::needs_old_values): the writer has the header alone.
   std::string replaced;
   // What full-text indexes need of the row before and afterwards (catalog::PrepareWords).
   std::string words = {};

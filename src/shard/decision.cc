@@ -88,7 +88,7 @@ Result<Mutation::Action> DecideWrite(const catalog::TableInfo& table, RowWrite* 
   if ((action == Action::kUpdate || action == Action::kDelete) && !live) {
     return InternalError("a mutation changes a row that is not there");
   }
-  if (action == Action::kUpdate && table.compares_rows() && IsColdHeader(newest->bytes()) &&
+  if (action == Action::kUpdate && table.needs_old_values() && IsColdHeader(newest->bytes()) &&
       w->replaced.empty()) {
     return Retry(table, "a row went to a segment");
   }

@@ -213,7 +213,7 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
     Pending& p = (*taken)[end];
     // Listeners must see this command's change of the catalog after the rows of earlier commands,
     // and before its own rows and those of later commands. So it gets a batch of its own.
-    const bool alone = p.command.meta && applier->ChangesKept(p.command.meta->batch);
+    const bool alone = p.command.meta && applier->TouchesCachedMetadata(p.command.meta->batch);
     if ((alone || p.is_long) && end > begin) break;
     ++end;
     p.first = writer->record().changes();
@@ -249,7 +249,7 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
     if (wrote) {
       commits_fail = false;
       batches.fetch_add(1, std::memory_order_relaxed);
-      applier->Tell(writer->record());
+      applier->NotifyListeners(writer->record());
       if (options.observer != nullptr) {
         options.observer->OnApplied(writer->record());
         options.observer->OnDecided(writer->due(), writer->topic_events());

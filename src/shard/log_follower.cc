@@ -47,7 +47,7 @@ void LogFollower::Run() {
     }
     if (!Write(*record)) return;
     records_.fetch_add(1, std::memory_order_relaxed);
-    applier_.Tell(*record);
+    applier_.NotifyListeners(*record);
     if (options_.observer != nullptr) options_.observer->OnApplied(*record);
   }
 }

@@ -20,17 +20,17 @@ void RecordApplier::AddMetaListener(catalog::MetaListener* listener) {
   listeners_.push_back(listener);
 }
 
-catalog::MetaListener* RecordApplier::KeeperOf(std::string_view key) {
+catalog::MetaListener* RecordApplier::ListenerFor(std::string_view key) {
   const std::lock_guard lock(mutex_);
   const auto keeper = std::find_if(listeners_.begin(), listeners_.end(),
                                    [&](const auto* listener) { return listener->Keeps(key); });
   return keeper == listeners_.end() ? nullptr : *keeper;
 }
 
-bool RecordApplier::ChangesKept(const storage::WriteBatch& writes) {
+bool RecordApplier::TouchesCachedMetadata(const storage::WriteBatch& writes) {
   bool kept = false;
   writes.ForEach([&](const storage::BatchedWrite& w) {
-    kept = kept || (w.family == Family::kMeta && KeeperOf(w.key) != nullptr);
+    kept = kept || (w.family == Family::kMeta && ListenerFor(w.key) != nullptr);
   });
   return kept;
 }
@@ -58,7 +58,7 @@ Status RecordApplier::WriteAgreed(const CommitRecord& record, RecordLog* log) {
 Status RecordApplier::CollectKept(const CommitRecord& record) {
   Status failed;
   record.writes().ForEach([&](const storage::BatchedWrite& w) {
-    if (!failed.ok() || w.family != Family::kMeta || KeeperOf(w.key) == nullptr) return;
+    if (!failed.ok() || w.family != Family::kMeta || ListenerFor(w.key) == nullptr) return;
     KeptRecord& kept = kept_.emplace_back();
     kept.key = w.key;
     if (w.kind == WriteKind::kPut) kept.after = w.value;
@@ -70,18 +70,18 @@ Status RecordApplier::CollectKept(const CommitRecord& record) {
   return failed;
 }
 
-void RecordApplier::Tell(const CommitRecord& record) {
+void RecordApplier::NotifyListeners(const CommitRecord& record) {
   for (const KeptRecord& kept : kept_) {
-    if (catalog::MetaListener* keeper = KeeperOf(kept.key)) {
+    if (catalog::MetaListener* keeper = ListenerFor(kept.key)) {
       keeper->OnRecordChanged({kept.key, kept.before, kept.after});
     }
   }
   kept_.clear();
   // Rows may be of a table that the same commit has made or altered.
-  TellChanges(record);
+  PublishChanges(record);
 }
 
-void RecordApplier::TellChanges(const CommitRecord& record) {
+void RecordApplier::PublishChanges(const CommitRecord& record) {
   if (changes_ == nullptr || catalog_ == nullptr) return;
   for (size_t begin = 0; begin < record.changes();) {
     const std::string_view scope = record.change(begin).scope;

@@ -30,7 +30,7 @@ class RecordApplier {
   void set_change_listener(ChangeListener* listener) { changes_ = listener; }
 
   // Whether `writes` change a record that a listener keeps in memory.
-  [[nodiscard]] bool ChangesKept(const storage::WriteBatch& writes);
+  [[nodiscard]] bool TouchesCachedMetadata(const storage::WriteBatch& writes);
 
   // Writes the record; `sync`: it is on the disk when this returns. Errors are those of
   // HotStore::Write.
@@ -39,7 +39,7 @@ class RecordApplier {
   Status WriteAgreed(const CommitRecord& record, RecordLog* log);
   // Notifies the listeners of the record that was written last. Listeners must not miss a change:
   // an exception here ends the process, and the next start reads the store.
-  void Tell(const CommitRecord& record);
+  void NotifyListeners(const CommitRecord& record);
 
  private:
   struct KeptRecord {
@@ -47,9 +47,9 @@ class RecordApplier {
     std::optional<std::string> before, after;
   };
 
-  [[nodiscard]] catalog::MetaListener* KeeperOf(std::string_view key);
+  [[nodiscard]] catalog::MetaListener* ListenerFor(std::string_view key);
   Status CollectKept(const CommitRecord& record);
-  void TellChanges(const CommitRecord& record);
+  void PublishChanges(const CommitRecord& record);
   void Publish(const CommitRecord& record, size_t begin, size_t end);
 
   storage::HotStore* const store_;

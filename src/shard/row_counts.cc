@@ -177,7 +177,7 @@ Result<RowCount> RowCounts::Count(TableId table, const StopToken* stop) {
   };
   executor_->Submit(std::move(moment));
   taken.get_future().wait();
-  if (snapshot == nullptr) return Status(ErrorCode::kUnavailable, "not enough memory; retry");
+  if (snapshot == nullptr) return NotEnoughMemory();
 
   KDB_ASSIGN_OR_RETURN(const StoredRows found,
                        CountStoredRows(*store_, storage::TablePrefix(table), snapshot.get(), stop));

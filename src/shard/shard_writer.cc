@@ -130,7 +130,7 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
   const catalog::TableInfo& table = *rows->table;
   if (table.stale.load(std::memory_order_acquire))
     return {ErrorCode::kRetry, fmt::format("{}: the table changed", table.qualified())};
-  if (rows->watched != 0 && rows->watched != table.watch.Look()) {
+  if (rows->watched != 0 && rows->watched != table.watch.WatchAndCount()) {
     return {ErrorCode::kConflict,
             fmt::format(
                 "rows of {} were written while its new indexes and constraints were checked; retry",
@@ -191,7 +191,7 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   if (action == Mutation::Action::kInsert) KDB_RETURN_IF_ERROR(reads_.Charge(stored.size()));
   bool moves = false;
   if (to.table->row_security && newest != nullptr) {
-    KDB_ASSIGN_OR_RETURN(moves, MovesOutOfSight(*to.table, *w, *newest));
+    KDB_ASSIGN_OR_RETURN(moves, ChangesPolicyColumn(*to.table, *w, *newest));
   }
   KDB_RETURN_IF_ERROR(Put(to, w, index, KindOfChange(action), newest));
   // A client that missed this change, or the tombstone that it replaces, cannot be told later which
@@ -278,8 +278,8 @@ Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange
   return Status::Ok();
 }
 
-Result<bool> ShardWriter::MovesOutOfSight(const catalog::TableInfo& table, const RowWrite& w,
-                                          const RowView& newest) {
+Result<bool> ShardWriter::ChangesPolicyColumn(const catalog::TableInfo& table, const RowWrite& w,
+                                              const RowView& newest) {
   catalog::StoredRow before(table), after(table);
   KDB_RETURN_IF_ERROR(before.Set(newest.deleted() ? newest.bytes() : RowBefore(w, &newest)));
   KDB_RETURN_IF_ERROR(after.Set(w.row));

@@ -113,8 +113,8 @@ class ShardWriter {
              const RowView* newest);
   // Whether a write changes a column that policies depend on, so that a reader may no longer see
   // the row or its tombstone.
-  static Result<bool> MovesOutOfSight(const catalog::TableInfo& table, const RowWrite& w,
-                                      const RowView& newest);
+  static Result<bool> ChangesPolicyColumn(const catalog::TableInfo& table, const RowWrite& w,
+                                          const RowView& newest);
   // Updates the indexes of a row that becomes w->row, or is deleted.
   Status ChangeIndexes(const Target& to, const RowWrite& w, bool removed, const RowView* newest);
   Status MoveToSegment(const Target& to, RowWrite* w, const RowView* newest);

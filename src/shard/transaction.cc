@@ -167,7 +167,7 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
     row->replaces = newest.seq();
     // It may be cold when the transaction commits, and another row may take the place of a deleted
     // one.
-    if (to.table->compares_rows() && row->replaced.empty()) {
+    if (to.table->needs_old_values() && row->replaced.empty()) {
       row->replaced = IsColdHeader(newest_) ? row->row : newest_;
     }
   }

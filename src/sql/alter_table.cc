@@ -97,6 +97,7 @@ class AlterTableParser {
     }
     alter_.column = std::move(column->spec);
     alter_.nullability_given = column->nullability_given;
+    alter_.without_effect = std::move(column->without_effect);
     return Status::Ok();
   }
 

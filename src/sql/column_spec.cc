@@ -376,8 +376,9 @@ Result<bool> ParseConstraint(TokenCursor* cursor, ParsedColumn* column, bool* id
     if (cursor->dialect() == Dialect::kPostgres) {
       spec.identity = kind;
       KDB_ASSIGN_OR_RETURN(spec.sequence, ParseIdentityOptions(cursor));
-    } else if (cursor->IsSymbol('(') && !cursor->SkipParentheses()) {
-      return cursor->Expected(")");
+    } else if (cursor->IsSymbol('(')) {
+      if (!cursor->SkipParentheses()) return cursor->Expected(")");
+      column->without_effect.emplace_back("the options of IDENTITY");
     }
     *identity = true;
   } else if (cursor->Is("CHECK") && cursor->IsSymbol('(', 1)) {

@@ -50,7 +50,9 @@ class CreateTableParser {
     if (!cursor_.IsSymbol('(')) {
       if (cursor_.AtEnd() || cursor_.Is("AS") || cursor_.Is("LIKE") || cursor_.Is("WITH") ||
           cursor_.Is("USING")) {
-        return InvalidSql("Table must have at least one column");
+        const bool copies = cursor_.Is("AS") || cursor_.Is("LIKE");
+        return InvalidSql(fmt::format("Table must have at least one column{}",
+                                      copies ? ": AS SELECT and LIKE are not supported" : ""));
       }
       return cursor_.Expected("(");
     }
@@ -60,6 +62,7 @@ class CreateTableParser {
       if (Result<std::string> engine = cursor_.Name("an identifier"); !engine.ok()) {
         return engine.status();
       }
+      table_.without_effect.emplace_back("USING");
     }
     TableOptions options;
     if (cursor_.Accept("WITH")) {

@@ -154,6 +154,7 @@ struct CreateView {
 struct DropView {
   TableName name;
   bool if_exists = false;
+  bool cascade = false;  // views that read it are dropped too
 };
 enum class PolicyCommand : uint8_t { kAll, kSelect, kInsert, kUpdate, kDelete };
 struct CreatePolicy {
@@ -251,6 +252,7 @@ struct AlterTable {
   std::string text;        // the comment
   bool cascade = false;    // kDropColumn
   size_t constraints = 0;  // kAddColumn: how many of the next AlterSteps belong to the column
+  std::vector<std::string> without_effect = {};  // clauses that were accepted and ignored
 };
 // An ALTER TABLE with IF EXISTS or with several operations. All take effect, or none.
 struct AlterSteps {

@@ -181,9 +181,14 @@ Status ApplyTableOptions(TableOptions options, CreateTable* table) {
     }
     table->use_user_storage = *options.use_user_storage;
   }
-  // STREAM rows are never flushed: their policy is accepted and has no meaning.
-  if (options.flush_policy && kind != TableKind::kStream)
+  // STREAM rows are never flushed, and leave no tombstones.
+  if (kind == TableKind::kStream) {
+    if (options.flush_policy) table->without_effect.emplace_back("FLUSH_POLICY");
+    if (options.deleted_retention_hours)
+      table->without_effect.emplace_back("DELETED_RETENTION_HOURS");
+  } else if (options.flush_policy) {
     table->flush_policy = *options.flush_policy;
+  }
   if (kind == TableKind::kStream && !options.ttl_seconds) {
     return InvalidSql("STREAM tables must specify 'TTL_SECONDS'");
   }
@@ -199,6 +204,7 @@ Status ApplyTableOptions(TableOptions options, CreateTable* table) {
     if (kind == TableKind::kStream) {
       return InvalidSql("COMPRESSION is only supported for USER and SHARED tables");
     }
+    if (*options.compression != "zstd") table->without_effect.emplace_back("COMPRESSION");
     table->compression = std::move(*options.compression);
   }
   if (kind != TableKind::kStream && (options.eviction_strategy || options.max_stream_size_bytes)) {
@@ -206,7 +212,10 @@ Status ApplyTableOptions(TableOptions options, CreateTable* table) {
         fmt::format("{} is only supported for STREAM tables",
                     options.eviction_strategy ? "EVICTION_STRATEGY" : "MAX_STREAM_SIZE_BYTES"));
   }
-  if (options.eviction_strategy) table->eviction_strategy = std::move(*options.eviction_strategy);
+  if (options.eviction_strategy) {
+    table->without_effect.emplace_back("EVICTION_STRATEGY");
+    table->eviction_strategy = std::move(*options.eviction_strategy);
+  }
   if (options.max_stream_size_bytes) table->max_stream_size_bytes = *options.max_stream_size_bytes;
   return Status::Ok();
 }

@@ -4,6 +4,8 @@
 
 #include <charconv>
 
+#include "base/characters.h"
+
 namespace kalamdb::sql {
 
 namespace {
@@ -75,7 +77,7 @@ Result<TableName> TokenCursor::Table() {
   if (parts.size() > 2) {
     return InvalidSql(
         fmt::format("Invalid table reference '{}'. Expected 'table' or 'namespace.table'",
-                    Between(start, at_).substr(0, kMaxQuotedInError)));
+                    CutAtCharacter(Between(start, at_), kMaxQuotedInError)));
   }
   TableName name;
   name.table = std::move(parts.back());
@@ -112,10 +114,10 @@ bool TokenCursor::AcceptCast() {
   return true;
 }
 
-Result<bool> TokenCursor::RestOfDrop(TableName* name) {
+Result<bool> TokenCursor::RestOfDrop(TableName* name, bool* cascade) {
   KDB_ASSIGN_OR_RETURN(const bool if_exists, AcceptIfExists());
   KDB_ASSIGN_OR_RETURN(*name, Table());
-  AcceptCascade();
+  if (AcceptCascade() && cascade != nullptr) *cascade = true;
   KDB_RETURN_IF_ERROR(ExpectEnd());
   return if_exists;
 }
@@ -220,7 +222,7 @@ Status TokenCursor::Expected(std::string_view what) const {
         .At(tokens_.empty() ? -1 : static_cast<int64_t>(tokens_.back().end()));
   }
   const TextPosition at = PositionOf(text_, token.offset);
-  std::string_view found = Text(token).substr(0, kMaxQuotedInError);
+  std::string_view found = CutAtCharacter(Text(token), kMaxQuotedInError);
   while (!found.empty() && found.size() < Text(token).size() && (found.back() & 0x80) != 0) {
     found.remove_suffix(1);
   }

@@ -55,9 +55,9 @@ class TokenCursor {
   // The operator `::`.
   bool AcceptCast();
   // The end of DROP TYPE, VIEW and INDEX: [IF EXISTS] [namespace.]name [CASCADE | RESTRICT].
-  // Returns whether IF EXISTS was given. CASCADE acts like RESTRICT: an object that is still needed
-  // stays.
-  Result<bool> RestOfDrop(TableName* name);
+  // Returns whether IF EXISTS was given. Without `cascade`, CASCADE acts like RESTRICT: the handler
+  // refuses to drop an object that is still needed.
+  Result<bool> RestOfDrop(TableName* name, bool* cascade = nullptr);
   // A quoted string or name, or the run of characters up to the next blank or bracket, its case
   // kept: user ids, e-mail addresses, job ids. Nothing when there is none.
   std::optional<std::string> BareOrQuoted();

@@ -1,5 +1,5 @@
 // CREATE [OR REPLACE] VIEW [ns.]name [(columns)] AS SELECT ...,
-// and DROP VIEW [IF EXISTS] [ns.]name.
+// and DROP VIEW [IF EXISTS] [ns.]name [CASCADE].
 #include <fmt/format.h>
 
 #include "sql/own_statements.h"
@@ -41,7 +41,7 @@ Result<StatementVariant> ParseCreateView(std::string_view text, Tokens tokens, T
 
 Result<StatementVariant> ParseDropView(TokenCursor cursor) {
   DropView drop;
-  KDB_ASSIGN_OR_RETURN(drop.if_exists, cursor.RestOfDrop(&drop.name));
+  KDB_ASSIGN_OR_RETURN(drop.if_exists, cursor.RestOfDrop(&drop.name, &drop.cascade));
   return StatementVariant(std::move(drop));
 }
 

@@ -504,7 +504,7 @@ Result<Reclaimed> HotStore::Reclaim(const ReclaimRequest& request) {
     }
   }
   if (request.thorough) {
-    // A log ends when there is something in it that is written to a table.
+    // The dummy write makes the flush retire the current write-ahead log.
     WriteBatch batch;
     batch.Delete(Family::kMeta, "");
     KDB_RETURN_IF_ERROR(Write(batch, false));

@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 
+#include "jobs/parameters.h"
 #include "system/dba_stats.h"
 
 namespace kalamdb::system {
@@ -51,7 +52,8 @@ void RegisterTable(jobs::Jobs* jobs, const Clock* clock, std::string_view table,
       Retention(clock, days, fmt::format("rows of {}", table), std::move(remove));
   type.name = "retention";
   type.prefix = "RT";
-  type.parameters = fmt::format("{{\"table_id\":\"{}\",\"retention_hours\":{}}}", table, days * 24);
+  type.parameters =
+      jobs::Parameters().Text("table_id", table).Number("retention_hours", days * 24).Finish();
   jobs->Register(std::move(type));
 }
 
@@ -88,7 +90,7 @@ void RegisterRetention(const SystemSources& sources, shard::CommandExecutor* exe
                 });
   finished.name = "job_cleanup";
   finished.prefix = "JC";
-  finished.parameters = fmt::format("{{\"retention_days\":{}}}", kJobDays);
+  finished.parameters = jobs::Parameters().Number("retention_days", kJobDays).Finish();
   jobs->Register(std::move(finished));
 }
 

@@ -136,13 +136,16 @@ Result<jobs::JobRequest> PrepareCleanup(const storage::HotStore& store,
     const storage::KeyRange all = shard::TopicLog::RangeOf(topic.id);
     change->batch.DeleteRange(all.family, all.begin, all.end);
   }
-  std::string name;
-  AppendJsonString(&name, topic.name);
   jobs::JobRequest request;
   request.type = kTopicCleanup;
-  request.parameters = fmt::format(
-      R"({{"topic_id":{0},"topic_name":{0},"operation":"{1}","id":{2},"offsets":{3},"messages":{4}}})",
-      name, dropped ? "drop_topic" : "clear_topic", topic.id, offsets, messages);
+  request.parameters = jobs::Parameters()
+                           .Text("topic_id", topic.name)
+                           .Text("topic_name", topic.name)
+                           .Text("operation", dropped ? "drop_topic" : "clear_topic")
+                           .Number("id", topic.id)
+                           .Number("offsets", offsets)
+                           .Number("messages", messages)
+                           .Finish();
   return request;
 }
 

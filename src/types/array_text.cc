@@ -32,6 +32,20 @@ bool ParseArrayText(std::string_view text, ArrayElements* elements) {
   return true;
 }
 
+void AppendArrayElement(std::string* out, std::string_view text) {
+  const bool is_null = text.size() == 4 && AsciiLower(text) == "null";
+  if (!text.empty() && !is_null && text.find_first_of("{},\"\\ \t\n\r\v\f") == text.npos) {
+    out->append(text);
+    return;
+  }
+  out->push_back('"');
+  for (const char c : text) {
+    if (c == '"' || c == '\\') out->push_back('\\');
+    out->push_back(c);
+  }
+  out->push_back('"');
+}
+
 Status MalformedArray(std::string_view text) {
   constexpr size_t kLongestShown = 200;
   return ExecutionError(text.size() > kLongestShown

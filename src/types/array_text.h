@@ -19,4 +19,7 @@ bool ParseArrayText(std::string_view text, ArrayElements* elements);
 // The error for such a text.
 Status MalformedArray(std::string_view text);
 
+// Appends an element that is not NULL, in quotes if it needs them.
+void AppendArrayElement(std::string* out, std::string_view text);
+
 }  // namespace kalamdb

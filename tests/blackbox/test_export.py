@@ -1,5 +1,7 @@
 """EXPORT USER DATA: an account takes its rows along."""
+import glob
 import io
+import os
 import unittest
 import urllib.parse
 import zipfile
@@ -69,6 +71,23 @@ class Export(unittest.TestCase):
             ended(self.root, job_of(owner.sql("EXPORT USER DATA")))
             self.assertEqual(boss.get(owner.dicts("SHOW EXPORT")[0]["download_url"])[0], status)
         wait_for(lambda: len(self.root.rows("SELECT 1 FROM system.audit_log WHERE action LIKE 'EXECUTE_AS_USER%'")) == 2)
+
+    def test_an_archive_stays_until_the_next_one_is_complete(self):
+        ann = self.person("ann")
+        self.root.sql("CREATE TABLE app.notes (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
+        ann.sql("INSERT INTO app.notes VALUES (1)")
+        flush(self.root, "app.notes")
+        ended(self.root, job_of(ann.sql("EXPORT USER DATA")))
+        first = ann.dicts("SHOW EXPORT")[0]["download_url"]
+        [segment] = glob.glob(self.server.directory + "/**/*.parquet", recursive=True)
+        os.rename(segment, segment + ".away")
+        job = job_of(ann.sql("EXPORT USER DATA"))
+        wait_for(lambda: self.root.value("SELECT status FROM system.jobs WHERE job_id = '%s'" % job) in ("failed", "retrying"))
+        self.assertEqual(self.archive(ann, first).namelist(), ["app/notes/notes.parquet"])
+        os.rename(segment + ".away", segment)
+        ended(self.root, job)
+        self.assertEqual(ended(self.root, job_of(ann.sql("EXPORT USER DATA")))["status"], "completed")
+        self.assertEqual(len(glob.glob(self.server.directory + "/**/exports/*/*", recursive=True)), 1)
 
     def test_who_has_no_rows_gets_no_archive(self):
         ben = self.person("ben")

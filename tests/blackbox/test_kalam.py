@@ -168,6 +168,13 @@ class TestKalam(ServedCase):
             shell.communicate("\\update-credentials root %s\n" % PASSWORD, 30)
         self.assertEqual(re.findall(r"• (\w+)", self.ok("--list-instances", login=False)), ["local", "other"])
 
+    def test_shells_that_store_their_profiles_at_once_lose_none(self):
+        names = ["p%02d" % i for i in range(16)]
+        shells = [subprocess.Popen(self.command("--instance", name, "--save-credentials", "-c", "SELECT 1"), stdout=subprocess.DEVNULL,
+                                   env=self.environment()) for name in names]
+        self.assertEqual([shell.wait(60) for shell in shells], [0] * len(names))
+        self.assertEqual(re.findall(r"• (\w+)", self.ok("--list-instances", login=False)), names)
+
     def test_an_expired_token_is_renewed_before_it_is_used(self):
         path = os.path.join(self.home, ".kalam", "credentials.toml")
         self.ok("--save-credentials", "-c", "SELECT 1")

@@ -363,6 +363,18 @@ class TestMessages(PgTest):
         self.assertEqual(self.rows("SELECT id, unnest(array_agg(id + 5)) " + two.replace("ORDER", "GROUP BY id ORDER")), [(1, 6), (2, 7)])
         self.assertEqual(self.rows("SELECT generate_series(1, 1000000000) LIMIT 2"), [(1,), (2,)])
         self.assertEqual(self.state("SELECT *, generate_subscripts(ARRAY[7, 8], 1) " + two), "0A000")
+        self.assertEqual(self.rows("SELECT generate_series(1, 3), string_to_table('a,b', ',')"), [(1, "a"), (2, "b"), (3, None)])
+        self.assertEqual(self.state("SELECT generate_subscripts(ARRAY[7, 8], 1), string_to_table('a,b', ',')"), "0A000")
+        self.assertEqual(self.rows("SELECT string_to_table(s, ',') AS w, count(*) FROM (VALUES ('a,b,a')) t(s) GROUP BY w ORDER BY 1"), [("a", 2), ("b", 1)])
+        # GROUP BY takes a column before an output of the same name.
+        self.assertEqual(self.rows("SELECT count(*), generate_series(1, id) AS id " + two.replace("ORDER", "GROUP BY id ORDER")), [(1, 1), (1, 1), (1, 2)])
+        self.assertEqual(self.rows("SELECT unnest(array_agg(5)) AS id FROM (VALUES (1), (2)) t(id) GROUP BY id"), [(5,), (5,)])
+
+    def test_calls_of_current_schema_count_with_their_length(self):
+        self.db.execute("SET search_path = '%s'" % ("a" * 3900))
+        self.addCleanup(self.db.execute, "RESET search_path")
+        with self.assertRaisesRegex(psycopg.Error, "too many"):
+            self.db.execute("SELECT coalesce(%s)" % ", ".join(["current_schema"] * 5000))
 
 
 VALUES = {

@@ -69,6 +69,9 @@ class TestTls(unittest.TestCase):
             shutil.copy(source, target + ".new")
             os.replace(target + ".new", target)
 
+    def test_subscribe_to_names_an_address_with_tls(self):
+        self.assertEqual(self.root.dicts("SUBSCRIBE TO tls.t")[0]["ws_url"], "wss://127.0.0.1:%d/v1/ws" % self.server.port)
+
     def rsa(self):
         pair = [os.path.join(self.directory, name) for name in ("rsa.crt", "rsa.key")]
         openssl("req", "-x509", "-newkey", "rsa:2048", "-nodes", "-days", "2", "-subj", "/CN=localhost",

@@ -274,3 +274,46 @@ query
 SELECT array_agg(id) OVER (), count(*) OVER () FROM (SELECT id FROM prices ORDER BY id DESC) s LIMIT 1
 ----
 [2,1]|2
+
+# Calls that DuckDB would not survive, or could not be interrupted in.
+statement error out of range
+SELECT lag(1, -9223372036854775808) OVER ()
+
+statement error out of range
+SELECT lead(i, -9223372036854775807 - 1, 0) OVER () FROM generate_series(1, 3) g(i)
+
+statement error makes at most 16000000 instants
+SELECT generate_series('2000-01-01'::timestamp, '9000-01-01'::timestamp, interval '1 microsecond')
+
+statement error makes at most 16000000 instants
+SELECT count(*) FROM (SELECT '9000-01-01'::timestamp AS t) s, generate_series(s.t, '2000-01-01', '-1 microsecond')
+
+statement error makes at most 16000000 instants
+SELECT generate_series('2000-01-01'::date + i, '2020-01-01', '1 minute') FROM (SELECT i::int FROM generate_series(1, 100) g(i)) s
+
+query
+SELECT generate_series('2000-01-01'::date, '2000-03-01', '1 month')::text, generate_series(5, 1, -3), generate_series(NULL::timestamp, '2000-01-01', '1 day')
+----
+2000-01-01 00:00:00|5|NULL
+2000-02-01 00:00:00|2|NULL
+2000-03-01 00:00:00|NULL|NULL
+
+statement error a delimiter may have 255 bytes
+SELECT string_to_array(repeat('a', 400000), repeat('a', 200000) || 'b')
+
+statement error reads at most 128 MiB
+SELECT sum(ascii(right(repeat('é', 4000000), i))) FROM generate_series(1, 300) g(i)
+
+statement error reads at most 128 MiB
+SELECT sum(ascii(substr(repeat('é', 400000), 390000 + i, 1))) FROM generate_series(1, 300) g(i)
+
+query
+SELECT json_agg(j ORDER BY j::text) FROM (SELECT '{"a":1}'::json AS j UNION ALL SELECT NULL) s
+----
+[{"a":1},null]
+
+query
+SELECT right(t, n), substr(t, n), count(*) FROM (VALUES ('abc', 1), ('abc', 1), ('abd', 2)) v(t, n) GROUP BY right(t, n), substr(t, n) ORDER BY 1
+----
+bd|bd|1
+c|abc|2

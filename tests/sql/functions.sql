@@ -487,3 +487,12 @@ query
 SELECT count(*) FROM generate_series(DATE '2024-01-01', '2024-01-02 12:00', '12 hours')
 ----
 4
+
+# Doubles beyond the range of DECIMAL are rounded too.
+query
+SELECT round(1e-50::double, 30) = 0, round(1.4e23::double, -23) = 1e23, trunc(1.99e-45::double, 46) = 1.9e-45, round(2.345::double, 2)
+----
+true|true|true|2.35
+
+statement error overflow
+SELECT round(1.7e308::double, -308)

@@ -99,3 +99,33 @@ ALTER TABLE seats OWNER TO CURRENT_USER
 
 statement error Insufficient privileges
 COMMENT ON TABLE seats IS 'mine'
+
+user root
+
+# The answer names every clause that has no effect.
+statement message without effect: the options of IDENTITY, USING, COMPRESSION
+CREATE TABLE clauses (id BIGINT PRIMARY KEY GENERATED ALWAYS AS IDENTITY (START 5)) USING heap WITH (COMPRESSION = 'none')
+
+statement message without effect: COLLATE
+ALTER TABLE clauses ADD name TEXT COLLATE "C"
+
+statement message without effect: FLUSH_POLICY, EVICTION_STRATEGY
+CREATE STREAM TABLE events (n INT) WITH (TTL_SECONDS = 5, FLUSH_POLICY = 'rows:5', EVICTION_STRATEGY = 'hybrid')
+
+statement error AS SELECT and LIKE are not supported
+CREATE TABLE copied AS SELECT * FROM clauses
+
+# More places give a DECIMAL another text.
+statement ok
+CREATE TABLE prices (id INT PRIMARY KEY, d DECIMAL(5, 1) CHECK (length(d::text) < 5)); INSERT INTO prices VALUES (1, 1.5)
+
+statement ok
+ALTER TABLE prices ALTER d TYPE DECIMAL(6, 2)
+
+statement error prices_d_check
+ALTER TABLE prices ALTER d TYPE DECIMAL(7, 3)
+
+query
+SELECT d::text FROM prices
+----
+1.50

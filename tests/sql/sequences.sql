@@ -129,3 +129,8 @@ user root
 
 statement ok
 DROP SEQUENCE dba.{ns}_own
+
+user root
+
+statement ok
+CREATE SEQUENCE explained; EXPLAIN ANALYZE SELECT nextval('explained')

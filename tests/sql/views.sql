@@ -193,3 +193,33 @@ query
 SELECT -id AS id FROM loop1 v ORDER BY v.id LIMIT 1
 ----
 -1
+
+# CASCADE takes the views along that read the dropped name, and no others.
+statement ok
+CREATE TABLE base (id INT PRIMARY KEY); CREATE VIEW one AS SELECT * FROM base; CREATE VIEW two AS SELECT 1 AS x WHERE EXISTS (SELECT * FROM {ns}.one)
+
+statement ok
+CREATE VIEW both_of AS SELECT id FROM one UNION SELECT x FROM two; CREATE VIEW shadow AS WITH one AS (SELECT 5 AS id) SELECT id FROM one
+
+statement ok
+CREATE VIEW beside AS SELECT id FROM base
+
+statement message View {ns}.both_of dropped
+DROP VIEW one CASCADE
+
+statement error not found
+DROP VIEW two
+
+query
+SELECT id FROM shadow UNION ALL SELECT id FROM beside
+----
+5
+
+statement message View {ns}.beside dropped
+DROP TABLE base CASCADE
+
+statement ok
+CREATE VIEW beside AS SELECT id FROM shadow
+
+statement message does not exist
+DROP VIEW IF EXISTS one CASCADE

@@ -13,10 +13,10 @@ TEST(MemoryGuard, HasRoomByWhatTheProcessTakes) {
   ASSERT_GT(used, 0U);
   int shed = 0;
   const auto count = [&shed](bool) { ++shed; };
-  EXPECT_EQ(MemoryGuard(used * 4, count).Look(1), Room::kPlenty);
+  EXPECT_EQ(MemoryGuard(used * 4, count).Check(1), Room::kPlenty);
   EXPECT_EQ(shed, 0);
-  EXPECT_EQ(MemoryGuard(used / 100 * 107, count).Look(1), Room::kLittle);
-  EXPECT_EQ(MemoryGuard(used / 2, count).Look(1), Room::kNone);
+  EXPECT_EQ(MemoryGuard(used / 100 * 107, count).Check(1), Room::kLittle);
+  EXPECT_EQ(MemoryGuard(used / 2, count).Check(1), Room::kNone);
   EXPECT_EQ(shed, 2);
 }
 
@@ -26,7 +26,7 @@ TEST(MemoryGuard, GivesCachesBackOnceASecond) {
     ++trims;
     caches += all ? 1 : 0;
   });
-  for (int64_t micros = 1; micros < 2'000'000; micros += 1000) (void)guard.Look(micros);
+  for (int64_t micros = 1; micros < 2'000'000; micros += 1000) (void)guard.Check(micros);
   EXPECT_GE(trims, 30);
   EXPECT_LE(trims, 40);
   EXPECT_EQ(caches, 2);

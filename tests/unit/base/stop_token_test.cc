@@ -80,9 +80,9 @@ TEST(StopProbe, SeesTheTokenWithinItsNumberOfSteps) {
   StopProbe probe(&token);
   uint32_t steps = 1;
   while (probe.Step().ok()) {
-    ASSERT_LE(++steps, StopProbe::kStepsPerLook);
+    ASSERT_LE(++steps, StopProbe::kStepsPerCheck);
   }
-  EXPECT_EQ(steps, StopProbe::kStepsPerLook);
+  EXPECT_EQ(steps, StopProbe::kStepsPerCheck);
 }
 
 TEST(StopProbe, WithoutATokenNeverEndsALoop) {

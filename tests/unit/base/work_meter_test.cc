@@ -41,10 +41,10 @@ TEST(WorkMeter, SeesTheStopTokenOnceAMillisecondOfWork) {
   StopToken stop;
   stop.WatchServer(&stopping);
   WorkMeter meter(&stop);
-  EXPECT_TRUE(meter.Spend(WorkMeter::kUnitsPerLook * 3));
+  EXPECT_TRUE(meter.Spend(WorkMeter::kUnitsPerCheck * 3));
   stopping = true;
   EXPECT_TRUE(meter.Spend(1)) << "it does not look at every step";
-  EXPECT_FALSE(meter.Spend(WorkMeter::kUnitsPerLook));
+  EXPECT_FALSE(meter.Spend(WorkMeter::kUnitsPerCheck));
   EXPECT_EQ(meter.status().code(), ErrorCode::kUnavailable);
 }
 

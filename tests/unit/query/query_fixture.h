@@ -154,7 +154,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
       meter_.emplace(nullptr, budget_, ErrorCode::kNeedsPool);
       context.work = &*meter_;
     }
-    context.decide_outside = decide_outside_;
+    context.decide_before_submit = decide_before_submit_;
     return context;
   }
 
@@ -195,7 +195,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
     }
     shard::CommandOutcome outcome;
     PreparedDml prepared;
-    decide_outside_ = false;
+    decide_before_submit_ = false;
     for (answer->prepared = 1; answer->prepared <= 8; ++answer->prepared) {
       RunContext context = Context();
       context.sent_back = answer->prepared > 1;
@@ -211,7 +211,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
       if (between_) std::exchange(between_, nullptr)();
       outcome = executor_->Execute(std::move(command));
       if (outcome.status.code() == ErrorCode::kNeedsPool) {
-        decide_outside_ = true;
+        decide_before_submit_ = true;
       } else if (outcome.status.code() != ErrorCode::kRetry) {
         break;
       }
@@ -265,7 +265,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
   uint64_t default_limit_ = 0, max_limit_ = 0;
   uint64_t budget_ = 0;  // of each run's meter; 0: none
   std::optional<WorkMeter> meter_;
-  bool decide_outside_ = false;
+  bool decide_before_submit_ = false;
   std::function<void()> between_;  // runs once, between Prepare and commit
 };
 

@@ -69,7 +69,7 @@ TEST_F(StopTest, ATokenThatSaysNothingChangesNothing) {
 TEST_F(StopTest, AStreamedScanEndsSoonBehindTheRow) {
   ExpectStopped(Select("SELECT id FROM t", 500));
   EXPECT_GE(rows_, 500u);
-  EXPECT_LE(rows_, 500u + WorkMeter::kUnitsPerLook / kUnitsPerRow);
+  EXPECT_LE(rows_, 500u + WorkMeter::kUnitsPerCheck / kUnitsPerRow);
 }
 
 TEST_F(StopTest, WhatFindsNoRowOrSortsOrCountsEndsToo) {
@@ -82,7 +82,7 @@ TEST_F(StopTest, WhatFindsNoRowOrSortsOrCountsEndsToo) {
 
 TEST_F(StopTest, SortedRowsStopBeingEmitted) {
   ExpectStopped(Select("SELECT id FROM t ORDER BY n DESC", 1));
-  EXPECT_LE(rows_, 1u + StopProbe::kStepsPerLook);
+  EXPECT_LE(rows_, 1u + StopProbe::kStepsPerCheck);
 }
 
 TEST_F(StopTest, ASingleLookUpIsNeverStopped) {

@@ -1,0 +1,90 @@
+"""A live query, or its resume, is told when its names have come to mean another table, view or column."""
+import contextlib
+import unittest
+
+from kalamdb import Live, Server
+
+
+class Replaced(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(Server())
+        self.root = self.server.login()
+        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY, n INT); CREATE TABLE other (id INT PRIMARY KEY, n INT); INSERT INTO other VALUES (10, 0)")
+        self.root.sql("INSERT INTO t VALUES (1, 1), (2, 2)")
+
+    def subscribe(self, name="t", options=None):
+        live = self.enterContext(contextlib.closing(Live(self.server, self.root.token)))
+        return live.subscribe("SELECT * FROM default." + name, options)
+
+    def position(self):
+        return self.root.value("SELECT max(_seq) FROM t")
+
+    def first_news(self, position, name="t"):
+        """The code of the first message behind the pages of a resume, or else its type."""
+        subscription = self.subscribe(name, {"from": int(position)})
+        self.root.sql("INSERT INTO t VALUES (99, 2)")
+        message = subscription.early[0] if subscription.early else subscription.next()
+        return message.get("code", message["type"])
+
+    def in_a_transaction(self, *statements):
+        """Commits them after a write of somebody else, and returns the position of that write."""
+        transaction = self.root.post({"sql": statements[0], "transaction": "begin"})[1]["transaction"]
+        for statement in statements[1:]:
+            self.assertEqual(self.root.post({"sql": statement, "transaction": transaction})[0], 200)
+        # Some milliseconds later than the statements.
+        for i in range(3, 40):
+            self.root.sql("INSERT INTO t VALUES (%d, 0)" % i)
+        position = self.position()
+        self.assertEqual(self.root.post({"sql": "COMMIT", "transaction": transaction})[0], 200)
+        return position
+
+    def test_another_table_got_the_name(self):
+        position = self.position()
+        self.root.sql("DROP TABLE t")
+        self.root.sql("ALTER TABLE other RENAME TO t")
+        self.assertEqual(self.first_news(position), "RESUME_TOO_OLD")
+
+    def test_a_transaction_swapped_two_tables(self):
+        position = self.in_a_transaction("ALTER TABLE t RENAME TO former", "ALTER TABLE other RENAME TO t")
+        self.assertEqual(self.first_news(position), "RESUME_TOO_OLD")
+
+    def test_a_transaction_made_the_table_anew(self):
+        position = self.in_a_transaction("DROP TABLE t", "CREATE TABLE t (id INT PRIMARY KEY, n INT)")
+        self.assertEqual(self.first_news(position), "RESUME_TOO_OLD")
+
+    def test_a_transaction_replaced_a_column(self):
+        position = self.in_a_transaction("ALTER TABLE t DROP n", "ALTER TABLE t ADD n INT DEFAULT 7")
+        self.assertEqual(self.first_news(position), "RESUME_TOO_OLD")
+
+    def test_a_transaction_only_added_a_column(self):
+        position = self.in_a_transaction("ALTER TABLE t ADD m INT")
+        self.root.sql("ALTER TABLE t DROP m")
+        self.assertEqual(self.first_news(position), "change")
+
+    def test_a_column_was_replaced_while_others_subscribed(self):
+        position = self.position()
+        others = [self.subscribe() for _ in range(4)]
+        for i in range(20):
+            self.root.sql("INSERT INTO other VALUES (%d, 0)" % (i + 20))
+        self.root.sql("ALTER TABLE t DROP n, ADD n INT DEFAULT 7")
+        for other in others:
+            while other.next().get("code") != "RESUME_TOO_OLD":
+                pass
+        self.assertEqual(self.first_news(position), "RESUME_TOO_OLD")
+
+    def test_a_view_was_redefined(self):
+        self.root.sql("CREATE VIEW v AS SELECT * FROM t WHERE n = 1; CREATE VIEW outer_v AS SELECT * FROM v; CREATE VIEW same AS SELECT * FROM t")
+        running, unconcerned = self.subscribe("outer_v"), self.subscribe("same")
+        self.root.sql("UPDATE t SET n = 5 WHERE id = 2")
+        unconcerned.changes(1)
+        position = self.position()
+        for i in range(20):
+            self.root.sql("INSERT INTO other VALUES (%d, 0)" % (i + 20))
+        self.root.sql("CREATE OR REPLACE VIEW v AS SELECT * FROM t WHERE n = 2; CREATE OR REPLACE VIEW same AS SELECT * FROM t")
+        self.assertEqual(running.next()["code"], "RESUME_TOO_OLD")
+        self.assertEqual(self.first_news(position, "outer_v"), "RESUME_TOO_OLD")
+        self.assertEqual(unconcerned.next()["type"], "change")
+
+
+if __name__ == "__main__":
+    unittest.main()
