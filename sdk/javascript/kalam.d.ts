@@ -22,9 +22,9 @@ export interface ConnectOptions {
   onStatus?: (status: 'online' | 'offline') => void;
 }
 
-export type Value = string | number | boolean | bigint | null | Date | number[] | unknown[];
+export type Value = string | number | boolean | bigint | null | Date | Uint8Array | number[] | unknown[];
 export type Row = Record<string, any>;
-/** Objects and arrays are sent as JSON, which suits JSON and EMBEDDING columns. */
+/** Objects and arrays are sent as JSON, which suits JSON and EMBEDDING columns. A Uint8Array is for BYTES. */
 export type Parameter = string | number | boolean | bigint | null | Date | object;
 
 export interface Column {
@@ -91,6 +91,8 @@ export interface User {
 export class Database {
   /** Who is logged in, once this object asked the server. */
   readonly user: User | null;
+  /** Calls `watcher` when somebody else is logged in, or nobody any more. Returns what ends that. */
+  onUser(watcher: (user: User | null) => void): () => void;
   sql<R = Row>(text: string, args?: Parameter[], options?: SqlOptions): Promise<Rows<R>>;
   /**
    * Calls `show` with all rows of `SELECT ... FROM table [WHERE ...]` now, and with all of them again whenever one changes.

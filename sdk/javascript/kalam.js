@@ -67,6 +67,7 @@ class Database {
   #connection;
   #queries = new Map();  // by id
   #count = 0;
+  #watchers = new Set();
   user = null;
 
   constructor(options) {
@@ -78,6 +79,17 @@ class Database {
 
   // Another tab may have stored a newer one.
   get #refresh() { return this.#options.storage?.getItem(this.#key) ?? this.#token?.refresh; }
+
+  onUser(watcher) {
+    this.#watchers.add(watcher);
+    return () => { this.#watchers.delete(watcher); };
+  }
+
+  #setUser(user) {
+    const changes = user?.id !== this.user?.id;
+    this.user = user;
+    if (changes) for (const watcher of this.#watchers) queueMicrotask(() => watcher(user));
+  }
 
   async login(user, password) {
     return this.#logIn('login', {user, password});
@@ -113,7 +125,8 @@ class Database {
     ++this.#asked;
     ++this.#changes;
     const token = this.#refresh;
-    this.#token = this.user = null;
+    this.#token = null;
+    this.#setUser(null);
     this.#options.storage?.removeItem(this.#key);
     await this.#auth('logout', undefined, token);
   }
@@ -179,7 +192,9 @@ class Database {
   }
 
   async #renew() {
-    const {token, user, password} = this.#options;
+    const {token, password} = this.#options;
+    // After a logout, or the login of somebody else, the password of the options is no longer used.
+    const user = this.#changes && this.user?.id !== this.#options.user ? undefined : this.#options.user;
     if (token) {
       this.#token = {access: await token(), until: Infinity};
       return;
@@ -198,14 +213,18 @@ class Database {
         return this.user && this.user.id !== answer.user.id ? this.#enter(answer) : this.#take(answer);
       } catch (error) {
         if (error.status !== 401 || changed()) throw error;
-        if (user === undefined) throw new KalamError('Not logged in', error.code, 401);
+        if (user === undefined) {
+          this.#token = null;
+          this.#setUser(null);
+          throw new KalamError('Not logged in', error.code, 401);
+        }
       }
     }
     this.#take(await auth('login', {user, password}));
   }
 
   #take({user, access_token: access, refresh_token: refresh, expires_at: until}) {
-    this.user = user;
+    this.#setUser(user);
     this.#token = {access, refresh, until: Date.parse(until)};
     this.#options.storage?.setItem(this.#key, refresh);
   }
@@ -218,6 +237,15 @@ class Database {
   }
 
   #rowsOf({schema = [], rows = [], row_count: count = 0, message}) {
+    // A name that occurs twice becomes id, id_2, as in a live query.
+    const taken = new Set(names(schema)), seen = new Set();
+    schema = schema.map(column => {
+      let {name} = column;
+      if (seen.has(name)) for (let n = 2; taken.has(name); ++n) name = `${column.name}_${n}`;
+      seen.add(column.name);
+      taken.add(name);
+      return {...column, name};
+    });
     const read = schema.map(column => this.reader(column));
     const objects = rows.map(cells => Object.fromEntries(schema.map(({name}, i) => [name, read[i](cells[i])])));
     return Object.defineProperties(objects, {columns: {value: schema}, count: {value: count}, message: {value: message}});

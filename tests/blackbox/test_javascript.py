@@ -56,7 +56,8 @@ class Javascript(unittest.TestCase):
     def test_answers_that_come_late_bring_nothing_back(self):
         self.root.sql("CREATE TABLE js.late (id INT PRIMARY KEY, last_seq_id INT) WITH (TYPE = 'SHARED');"
                       "INSERT INTO js.late (id) VALUES (1), (2), (3), (4), (5)")
-        self.assertEqual(self.run_script("late.mjs"), {"afterRefresh": "reader", "user": "reader", "afterLogout": None, "window": [3, 4], "cell": 7})
+        self.assertEqual(self.run_script("late.mjs"), {"afterRefresh": "reader", "user": "reader", "afterLogout": None, "givenAfterLogout": "Not logged in",
+                                                       "sameNames": {"a": 1, "a_3": 2, "a_2": 3}, "window": [3, 4], "cell": 7})
 
     def test_an_ordered_answer_is_shown_whole_and_in_order(self):
         self.root.sql("CREATE TABLE js.teams (id INT PRIMARY KEY, name TEXT) WITH (TYPE = 'SHARED');"
@@ -86,6 +87,12 @@ class Javascript(unittest.TestCase):
         self.server.start().login().sql("CREATE USER TABLE js.notes (id INT PRIMARY KEY, body TEXT, room TEXT)")
         self.assertEqual(self.run_script("edges.mjs", flags=["--experimental-websocket"]),
                          {"shown": [["three", "edited"], ["edited", "three"]], "afterLogout": "Not logged in", "status": ["online"]})
+
+    def test_the_hook_renders_no_rows_of_another_user_or_query(self):
+        self.root.sql("CREATE USER TABLE js.diary (id INT PRIMARY KEY, room TEXT, body TEXT); INSERT INTO js.diary VALUES (1, 'den', 'of root');"
+                      "EXECUTE AS USER 'reader' (INSERT INTO js.diary VALUES (1, 'den', 'of the reader'))")
+        self.assertEqual(self.run_script("../react/hook.mjs", PACKAGES=npm.install("react")),
+                         ["undefined in den: Not logged in", "root in den: of root", "root in hall: ", "reader in den: of the reader"])
 
     def test_options(self):
         self.root.sql("CREATE USER TABLE js.docs (id INT PRIMARY KEY, doc JSON)")

@@ -30,7 +30,13 @@ delay(text => text.includes('/auth/login'), () => db.logout());
 await db.login('root', password).catch(() => {});
 found.afterLogout = db.user;
 
+const given = connect({url, user: 'reader', password: 'pw-of-the-reader'});
+await given.sql('SELECT 1');
+await given.logout();
+found.givenAfterLogout = await given.sql('SELECT 1').catch(error => error.message);
+
 await db.login('root', password);
+found.sameNames = (await db.sql('SELECT 1::int AS a, 2::int AS a, 3::int AS a_2'))[0];
 const rowsOf = (text, options, enough) => new Promise(done => db.live(text, rows => enough(rows) && done(rows), options));
 delay(text => text.includes('ORDER BY'), async () => {
   await db.sql('DELETE FROM js.late WHERE id = 5; UPDATE js.late SET last_seq_id = 7 WHERE id = 1');

@@ -9,7 +9,7 @@ import {comeBack} from './elsewhere';
 import {Login, Setup} from './entrance';
 import {lazy} from './lazy';
 import {Logs} from './logs';
-import {db, isAdmin, login, needsSetup} from './server';
+import {db, isAdmin, login, messageOf, needsSetup} from './server';
 import {Storage} from './storage';
 import {Tables} from './tables';
 import {Topics} from './topics';
@@ -48,14 +48,18 @@ export function App() {
       await db.token();
       setState('inside');
     };
-    enter().catch(() => setState('login'));
+    enter().catch(error => {
+      if (error.status !== 401) setRefusal(messageOf(error));  // the server cannot tell, and the login may still hold
+      setState('login');
+    });
+    return db.onUser(user => { if (!user) setState('login'); });
   }, []);
   if (state === 'asking') return <main class="entrance"><h1>KalamDB</h1></main>;  // as index.html has it
   if (state === 'setup') return <Setup done={() => setState('login')} />;
   if (state === 'login') return <Login done={() => setState('inside')} refusal={refusal} />;
   const leave = () => {
     login.note(false);
-    db.logout().finally(() => setState('login'));
+    db.logout().catch(error => setRefusal(messageOf(error)));
   };
   return <Router base="/ui"><Frame leave={leave} /></Router>;
 }

@@ -11,6 +11,7 @@ import {db} from './server';
 export interface Editor {
   /** What is selected, or everything. */
   chosen(): string;
+  text(): string;
   write(text: string): void;
   destroy(): void;
 }
@@ -71,6 +72,7 @@ export function createEditor(place: HTMLElement, text: string, run: () => void):
       const {from, to, empty} = view.state.selection.main;
       return empty ? view.state.doc.toString() : view.state.sliceDoc(from, to);
     },
+    text: () => view.state.doc.toString(),
     write(next) {
       if (next) view.dispatch({changes: {from: 0, to: view.state.doc.length, insert: next}});
       view.focus();

@@ -60,7 +60,7 @@ export function shown(column: Pick<Column, 'data_type'>, cell: unknown): string 
 
 /** The other way round: what somebody wrote, as a parameter. The server converts a text, or refuses it. */
 export function written(column: Column, text: string | null): string | number | null {
-  if (text === null || (text === '' && column.data_type !== 'Text')) return null;
+  if (text === null || (text.trim() === '' && column.data_type !== 'Text')) return null;
   const number = isNumeric(column) && column.data_type !== 'BigInt' && typeof column.data_type === 'string';
   return number && !Number.isNaN(Number(text)) ? Number(text) : text;
 }

@@ -12,14 +12,20 @@ interface Outcome {
   millis: number;
 }
 
-/** What was run in this tab of the browser. Statements with passwords are not kept. */
+/** What the user has run in this tab of the browser. Statements with passwords are not kept. */
 const past = {
-  read: (): string[] => JSON.parse(sessionStorage.getItem('statements') ?? '[]'),
+  read: (): string[] => JSON.parse(sessionStorage.getItem(`statements ${db.user?.id}`) ?? '[]'),
   add(text: string) {
     if (/password|credentials|secret|access_key|sas_token/i.test(text)) return;
-    sessionStorage.setItem('statements', JSON.stringify([text, ...past.read().filter(each => each !== text)].slice(0, KEPT)));
+    sessionStorage.setItem(`statements ${db.user?.id}`, JSON.stringify([text, ...past.read().filter(each => each !== text)].slice(0, KEPT)));
   }
 };
+
+/** The text of the editor while another view is open. It may hold a password, so it is not stored. */
+let draft: {user?: string; text: string} | undefined;
+
+/** Without the system columns that came with `*`. */
+const asked = (columns: Column[]) => ['_seq', '_deleted'].every(each => columns.some(({name}) => name === each)) && visible(columns).length > 0 ? visible(columns) : columns;
 
 export function Sql() {
   const place = useRef<HTMLDivElement>(null);
@@ -56,18 +62,25 @@ export function Sql() {
   const follow = async () => {
     const text = editor.current!.chosen().replace(/[\s;]+$/, '');
     clear();
+    const ended = {is: false};
+    stop.current = () => { ended.is = true; };
     try {
       setColumns(visible((await db.sql(/\blimit\s+\d+[^)]*$/i.test(text) ? text : `${text} LIMIT 0`, undefined, {read_only: true})).columns));
     } catch (error) {
       return setProblem(messageOf(error));
     }
-    stop.current = db.live(text, setFollowed, {onError: error => setProblem(messageOf(error))});
+    if (!ended.is) stop.current = db.live(text, setFollowed, {onError: error => setProblem(messageOf(error))});
   };
 
   useEffect(() => {
-    editor.current = createEditor(place.current!, past.read()[0] ?? 'SELECT * FROM information_schema.tables;', () => run());
+    const user = db.user?.id;
+    editor.current = createEditor(place.current!, (draft?.user === user ? draft?.text : null) ?? past.read()[0] ?? 'SELECT * FROM information_schema.tables;', () => run());
     editor.current.write('');  // has the keyboard from now on
-    return () => { stop.current?.(); editor.current?.destroy(); };
+    return () => {
+      stop.current?.();
+      draft = {user, text: editor.current!.text()};
+      editor.current!.destroy();
+    };
   }, []);
 
   return (
@@ -90,7 +103,7 @@ export function Sql() {
       {outcome?.results.map((rows, i) => rows.columns.length === 0 ? <p key={i}>{rows.message ?? `${rows.count} rows`}</p> : (
         <div key={i}>
           <p class="state">{rows.count} rows{rows.length > MOST_SHOWN && `, the first ${MOST_SHOWN} are shown`}</p>
-          <Grid caption={`Result ${i + 1}`} rows={rows.slice(0, MOST_SHOWN)} columns={rows.columns.every(({name}) => name.startsWith('_')) ? rows.columns : visible(rows.columns)} />
+          <Grid caption={`Result ${i + 1}`} rows={rows.slice(0, MOST_SHOWN)} columns={asked(rows.columns)} />
         </div>
       ))}
     </section>

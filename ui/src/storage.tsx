@@ -7,7 +7,7 @@ function Backup() {
   const [directory, setDirectory] = useState('');
   const [message, setMessage] = useState('');
   const [run, busy, problem] = useAction(async () => {
-    setMessage((await db.sql(`BACKUP DATABASE TO ${quote(directory)}`)).message ?? '');
+    setMessage(`${(await db.sql(`BACKUP DATABASE TO ${quote(directory)}`)).message} It has succeeded only when Activity shows its job as completed.`);
   });
   return (
     <section>

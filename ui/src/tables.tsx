@@ -4,7 +4,7 @@ import {Link, useLocation} from 'wouter-preact';
 import type {Change} from '../../sdk/javascript/kalam.js';
 import {FileCell, FileDialog, fileRefOf, type FileRef} from './files';
 import {Dialog, Field, Grid, Problem, useAction, useRows} from './parts';
-import {db, isAdmin, messageOf, name, quote, shown, visible, written, type Column, type Row} from './server';
+import {db, isAdmin, name, quote, shown, visible, written, type Column, type Row} from './server';
 
 const PAGE = 100;
 const isSystem = (schema: string) => schema === 'system' || schema === 'information_schema';
@@ -56,7 +56,7 @@ interface Order {
 
 /** Rows of a window into a table; `fresh` has the keys of those that changed last. */
 function useWindow(from: string, order: Order | null, size: number, keys: string[], live: boolean) {
-  const [state, setState] = useState<{rows: Row[] | null; problem: string}>({rows: null, problem: ''});
+  const [state, setState] = useState<{rows: Row[] | null; refused: boolean}>({rows: null, refused: false});
   const fresh = useRef(new Map<string, string>());
   const keyOf = useCallback((row: Row) => JSON.stringify(keys.length > 0 ? keys.map(key => row[key]) : row._seq), [keys]);
   useEffect(() => {
@@ -66,9 +66,9 @@ function useWindow(from: string, order: Order | null, size: number, keys: string
       // Two classes by turns: the same one again would not light up again.
       const mark = `fresh${++turn % 2}`;
       fresh.current = new Map(turn > 1 ? changes.filter(({type}) => type !== 'delete').map(({row}) => [keyOf(row), mark]) : []);
-      setState({rows: order?.descending ? rows.reverse() : rows, problem: ''});
+      setState({rows: order?.descending ? rows.reverse() : rows, refused: false});
     };
-    const onError = (error: unknown) => setState({rows: null, problem: messageOf(error)});
+    const onError = () => setState({rows: null, refused: true});
     return db.live(`SELECT * FROM ${from}`, show,
                    {onError, orderBy: order?.by, ...(order?.descending ?? false ? {last: size} : {first: size})});
   }, [from, order, size, live, keyOf]);
@@ -77,7 +77,8 @@ function useWindow(from: string, order: Order | null, size: number, keys: string
 
 function Table({schema, table}: {schema: string; table: string}) {
   const full = name(schema, table);
-  const [shape, shapeProblem] = useRows(`SELECT * FROM ${full} LIMIT 0`);
+  const [empty, shapeProblem] = useRows(`SELECT * FROM ${full} LIMIT 0`, 5);
+  const shape = useMemo(() => empty, [JSON.stringify(empty?.columns)]);  // another one only after an ALTER TABLE
   const [draft, setDraft] = useState('');
   const [filter, setFilter] = useState('');
   const [order, setOrder] = useState<Order | null>(null);
@@ -88,9 +89,10 @@ function Table({schema, table}: {schema: string; table: string}) {
   const keys = useMemo(() => (shape?.columns ?? []).filter(({flags}) => flags?.includes('pk')).map(column => column.name), [shape]);
   const [ownerDraft, setOwnerDraft] = useState('');
   const [owner, setOwner] = useState('');
-  const live = !isSystem(schema) && shape !== null && !owner;
+  const follows = !isSystem(schema) && shape !== null && !owner;
   const from = filter ? `${full} WHERE ${filter}` : full;
-  const window = useWindow(from, order, size, keys, live);
+  const window = useWindow(from, order, size, keys, follows);
+  const live = follows && !window.refused;  // a filter with NOW(), for example, is asked for again and again instead
   // System tables send no changes, and neither do rows of others. Each look at those is in the audit log.
   const sorted = order ? ` ORDER BY ${name(order.by)} ${order.descending ? 'DESC' : 'ASC'}` : '';
   const select = `SELECT * FROM ${from}${sorted} LIMIT ${size}`;
@@ -98,7 +100,7 @@ function Table({schema, table}: {schema: string; table: string}) {
   const rows = live ? window.rows : asked;
   const [everybody] = useRows(isAdmin() && !isSystem(schema) ? `SELECT logical_rows FROM system.tables WHERE table_type = 'user' AND namespace_id = ${quote(schema)}
     AND table_name = ${quote(table)}` : null, 10);
-  const problem = shapeProblem || window.problem || askedProblem;
+  const problem = shapeProblem || (live ? '' : askedProblem);
   const [file, setFile] = useState<FileRef | null>(null);
   const place = {schema, table, owner};
   const cell = (column: Column, value: unknown) => {
@@ -158,7 +160,7 @@ function RowDialog({full, columns, keys, row, close}: {full: string; columns: Co
                                    [...values, ...keyValues()], options);
       if (count === 0) throw new Error('No row was changed: it has these values already, is gone, or is not yours to change.');
     }
-    if (!row) await db.sql(`INSERT INTO ${full} (${names.join(', ')}) VALUES (${places.join(', ')})`, values, options);
+    if (!row) await db.sql(`INSERT INTO ${full} ${changed.length > 0 ? `(${names.join(', ')}) VALUES (${places.join(', ')})` : 'DEFAULT VALUES'}`, values, options);
     close();
   });
   const [remove, removing, removeProblem] = useAction(async () => {
@@ -189,7 +191,7 @@ function RowDialog({full, columns, keys, row, close}: {full: string; columns: Co
         ))}
         <Problem text={saveProblem || removeProblem} />
         <p class="buttons">
-          <button disabled={saving || changed.length === 0}>Save</button>
+          <button disabled={saving || (row !== null && changed.length === 0)}>Save</button>
           {row && editable && <button type="button" class="danger" disabled={removing} onClick={remove}>Delete</button>}
           <button type="button" onClick={close}>Cancel</button>
         </p>
