@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "sql/ast.h"
 #include "types/convert.h"
 #include "types/schema.h"
 
@@ -77,11 +78,12 @@ struct CommonTableInfo {
 
 // What is true for one SELECT and everything of its level.
 struct LevelState {
-  bool in_where = false;          // WHERE or ON: `_deleted` named here shows deleted rows
-  bool in_select_list = false;    // set-returning functions are allowed
-  bool aggregates = false;        // one was seen outside a window
-  bool declared_columns = false;  // * leaves out what the server adds to each row
-  size_t window_uses = 0;         // uses of named windows
+  bool in_where = false;                 // WHERE or ON: `_deleted` named here shows deleted rows
+  bool in_select_list = false;           // set-returning functions are allowed
+  bool aggregates = false;               // one was seen outside a window
+  bool declared_columns = false;         // * leaves out what the server adds to each row
+  size_t window_uses = 0;                // uses of named windows
+  std::span<const sql::Window> windows;  // the named ones
   // ORDER BY and HAVING may name an output: expression texts by output name.
   const std::vector<ScopeColumn>* outputs = nullptr;
 };

@@ -4,6 +4,7 @@
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
 #include "binder/expr_binder.h"
+#include "sql/expr_children.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -20,6 +21,18 @@ constexpr int kWindowWeight = 16;
 bool Streams(std::string_view function) {
   return function == "row_number" || function == "rank" || function == "dense_rank" ||
          function == "first_value" || function == "lag" || function == "lead";
+}
+
+// A window that has a frame can be named, but not extended.
+bool ExcludesRows(const sql::Window& window, const Scope& scope) {
+  const auto excludes = [](const sql::Window& w) {
+    return w.exclude != sql::Window::Exclude::kNone;
+  };
+  return excludes(window) ||
+         (scope.level != nullptr &&
+          std::ranges::any_of(scope.level->windows, [&](const sql::Window& named) {
+            return named.name == window.refname && excludes(named);
+          }));
 }
 
 bool CollectsJson(std::string_view aggregate) {
@@ -79,6 +92,14 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   }
   if (function.kind == expr::FunctionKind::kWindow && e.over == nullptr) {
     return InvalidSql(fmt::format("window function '{}' requires an OVER clause", e.name));
+  }
+  // PostgreSQL has neither. DuckDB 1.4.4 divides by zero in the first, and is quadratic in the second.
+  if (function.kind == expr::FunctionKind::kWindow && (e.distinct || !e.order_by.empty())) {
+    return NotImplemented(
+        fmt::format("window function '{}' takes no DISTINCT or ORDER BY in its arguments", e.name));
+  }
+  if (e.over != nullptr && (e.distinct || !e.order_by.empty()) && ExcludesRows(*e.over, scope)) {
+    return NotImplemented("an aggregate with DISTINCT or ORDER BY takes no frame with EXCLUDE");
   }
   if (e.over == nullptr && scope.level != nullptr) {
     if (scope.level->in_where)
@@ -384,6 +405,14 @@ Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, const Sc
       break;
   }
   if (bound.offset == nullptr) return InvalidSql("a frame bound without its offset");
+  // As in PostgreSQL. DuckDB never ends some aggregates over frames that jump back and forth.
+  const auto varies = [](const sql::Expr& n) {
+    return n.kind == sql::ExprKind::kColumn || n.kind == sql::ExprKind::kSubquery ||
+           n.kind == sql::ExprKind::kCall;
+  };
+  if (sql::AnyNode(*bound.offset, varies)) {
+    return InvalidSql("the offset of a frame must not contain columns, subqueries or functions");
+  }
   KDB_ASSIGN_OR_RETURN(Fragment offset, WriteExpr(*bound.offset, scope));
   return offset.sql + (bound.kind == Kind::kPreceding ? " PRECEDING" : " FOLLOWING");
 }

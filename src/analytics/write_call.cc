@@ -373,10 +373,17 @@ Result<std::vector<std::string>> SqlWriter::WriteTexts(const expr::FunctionInfo&
   }
   for (const Fragment& arg : args) texts.push_back(arg.sql);
   if (MayReadWholeText(name, asts) && (!args[0].type || IsTextual(args[0].type->kind))) {
-    // A constant text counts once for each row if the positions differ from row to row.
-    const bool fixed = std::all_of(asts.begin() + 1, asts.end(),
-                                   [](const sql::Expr* position) { return IsConstant(*position); });
-    texts[0] = fmt::format("{}({})", fixed ? kBoundedFunction : kLateFunction, texts[0]);
+    // DuckDB would measure a constant text once, though it cuts it for each row. So the text is made to depend on the positions.
+    std::string_view guard = kBoundedFunction;
+    for (size_t i = 1; i < args.size(); ++i) {
+      if (IsConstant(*asts[i])) continue;
+      if (args[i].sql.size() > kMaxRepeatedBytes) {
+        guard = kLateFunction;
+      } else {
+        texts[0] = fmt::format("(CASE WHEN {} IS NOT NULL THEN {} END)", args[i].sql, texts[0]);
+      }
+    }
+    texts[0] = fmt::format("{}({})", guard, texts[0]);
   }
   return texts;
 }
@@ -392,19 +399,25 @@ std::string SqlWriter::WriteSeriesArray(const Args& args) {
   const bool of_instants = std::ranges::any_of(args, [](const Fragment& arg) {
     return arg.interval || arg.Is(TypeKind::kDate) || (arg.type && IsDateTimeKind(arg.type->kind));
   });
-  if (!of_instants) {
+  const bool of_numbers = std::ranges::any_of(
+      args, [](const Fragment& arg) { return arg.type && IsNumeric(arg.type->kind); });
+  if (!of_instants && (of_numbers || !args[2].text_value)) {
     // Only an integer step excludes DuckDB's series of instants.
     const bool is_number = args[2].type && IsNumeric(args[2].type->kind);
     return fmt::format("generate_series({}, {}, {})", late(args[0].sql), args[1].sql,
                        is_number ? args[2].sql : "CAST(" + args[2].sql + " AS BIGINT)");
   }
+  // A step of months costs more, and the more the further its year is from 1970.
+  constexpr std::string_view kSteps =
+      "(epoch(kdb_x['b']) - epoch(kdb_x['a'])) / nullif(epoch(kdb_x['s']), 0) * "
+      "CASE WHEN abs(epoch(kdb_x['s'])) < 28 * 86400 THEN 1 ELSE "
+      "8 + greatest(abs(epoch(kdb_x['a'])), abs(epoch(kdb_x['b']))) / 1e10 END";
   return fmt::format(
-      "list_transform([struct_pack(a := {}, b := CAST({} AS TIMESTAMP), s := CAST({} AS "
-      "INTERVAL))], "
-      "lambda kdb_x: CASE WHEN {}((epoch(kdb_x['b']) - epoch(kdb_x['a'])) / "
-      "nullif(epoch(kdb_x['s']), 0)) "
-      "IS NOT FALSE THEN generate_series(kdb_x['a'], kdb_x['b'], kdb_x['s']) END)[1]",
-      late("CAST(" + args[0].sql + " AS TIMESTAMP)"), args[1].sql, args[2].sql, kStepsFunction);
+      "list_transform([struct_pack(a := {}, b := CAST({} AS TIMESTAMP), "
+      "s := CAST({} AS INTERVAL))], lambda kdb_x: CASE WHEN {}({}) IS NOT FALSE "
+      "THEN generate_series(kdb_x['a'], kdb_x['b'], kdb_x['s']) END)[1]",
+      late("CAST(" + args[0].sql + " AS TIMESTAMP)"), args[1].sql, args[2].sql, kStepsFunction,
+      kSteps);
 }
 
 bool SqlWriter::Multiplies(std::string_view spelling, const Args& args) {

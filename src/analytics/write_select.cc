@@ -316,6 +316,7 @@ Result<SqlWriter::Query> SqlWriter::WriteValues(const sql::Select& select, const
 Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const Scope& outer,
                                                 Rows rows) {
   LevelState level;
+  level.windows = select.windows;
   level.declared_columns = rows == Rows::kValues || select.distinct ||
                            options_.dialect == sql::Dialect::kPostgres ||
                            (rows == Rows::kResult && options_.declared_columns);

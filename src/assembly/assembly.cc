@@ -18,7 +18,6 @@ constexpr int64_t kStatsPeriodMicros = 30'000'000;
 }  // namespace
 
 Status Assembly::Impl::Open(OpenSockets* sockets) {
-  started_micros = clock.MonotonicMicros();
   KDB_ASSIGN_OR_RETURN(activity, ActivityMonitor::Create());
   KDB_ASSIGN_OR_RETURN(files, ShareOutFiles(RaiseOpenFileLimit(), config));
   KDB_RETURN_IF_ERROR(OpenStore());
@@ -31,6 +30,7 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
   deps.config = &config;
   deps.telemetry = telemetry.get();
   deps.clock = &clock;
+  deps.started_micros = started_micros;
   deps.log = log;
   deps.authenticator = authenticator.get();
   deps.users = users.get();
@@ -106,6 +106,7 @@ Result<std::unique_ptr<Assembly>> Assembly::Open(ServerConfig config, Logger* lo
                                                  cluster::Node* node, Succession* before) {
   auto impl = std::make_unique<Impl>();
   impl->store = std::move(before->store);
+  impl->started_micros = before->started_micros;
   impl->node = node;
   impl->follows = node != nullptr && node->Begin() != cluster::Duty::kLead;
   impl->config = std::move(config);

@@ -15,10 +15,11 @@
 
 namespace kalamdb::server {
 
-// What a cluster node's server hands over to its successor. Empty before the first server.
+// What a cluster node's server hands over to its successor. The first server gets only the time.
 struct Succession {
   std::unique_ptr<storage::HotStore> store;
   OpenSockets sockets;
+  int64_t started_micros = 0;  // of the process, by the monotonic clock
 };
 
 class Assembly {

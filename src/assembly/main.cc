@@ -98,6 +98,7 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
              Logger* log) {
   KDB_RETURN_IF_ERROR(storage::LockDataDirectory(config.storage.data_path));
   SystemClock clock;
+  const int64_t started_micros = clock.MonotonicMicros();
   std::unique_ptr<cluster::Node> node;
   const cluster::NodeOptions membership =
       config.cluster.enabled ? NodeOptionsOf(config) : cluster::NodeOptions();
@@ -107,7 +108,7 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
   } else {
     KDB_RETURN_IF_ERROR(cluster::CheckNotMember(config.storage.data_path));
   }
-  Succession succession;
+  Succession succession{.started_micros = started_micros};
   for (bool ready = false;;) {
     auto server = Assembly::Open(config, log, node.get(), &succession);
     if (!server.ok()) {
@@ -142,7 +143,7 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
       return StorageError("this node had to leave the cluster; the log says why");
     }
     if (next != cluster::Duty::kCopy) continue;
-    succession = {};  // a copy takes long: clients go elsewhere
+    succession = {.started_micros = started_micros};  // a copy takes long: clients go elsewhere
     node.reset();
     KDB_ASSIGN_OR_RETURN(
         node, cluster::EnterAgain(membership, config.storage.data_path, signals, &clock, log));

@@ -22,6 +22,20 @@ Status ChangedByOthers(std::string_view what) {
   return {ErrorCode::kConflict, fmt::format("{} was changed by somebody else since; retry", what)};
 }
 
+// Gives the time `millis` to those versions after `committed` in which a column's name goes or changes its meaning. None of them adds a column, whose DEFAULT NOW() would be that time.
+void DateReplacedColumns(uint32_t committed, int64_t millis, TableInfo* table) {
+  for (uint32_t version = committed + 1; version <= table->schema->version(); ++version) {
+    const Schema& schema = *table->version(version);
+    const auto is_replaced = [&](const Column& former) {
+      const std::optional<size_t> ordinal = schema.Find(former.name);
+      return !ordinal || !ReadsAlike(former.type, schema.column(*ordinal).type);
+    };
+    if (std::ranges::any_of(table->version(version - 1)->columns(), is_replaced)) {
+      table->version_millis[version - 1] = millis;
+    }
+  }
+}
+
 }  // namespace
 
 StagedCatalog::StagedCatalog(Catalog* below, storage::HotStore* store,
@@ -221,17 +235,23 @@ bool StagedCatalog::ReplacesRows(const StagedTable& staged) const {
   if (staged.now == nullptr) return false;
   const TableInfo& table = *staged.now;
   if (staged.empties != 0) return true;
-  if (staged.committed == nullptr || staged.committed->name != table.name) {
-    const auto former = replaced_.find(TableNameKey(table.ns, table.name));
-    if (former != replaced_.end() && former->second) return true;
-  }
-  if (staged.committed == nullptr) return false;
-  return std::ranges::any_of(staged.committed->schema->columns(), [&](const Column& former) {
-    const std::optional<size_t> ordinal = table.schema->Find(former.name);
-    if (!ordinal) return false;
-    const Column& now = table.schema->column(*ordinal);
-    return now.id != former.id || !ComputesAlike(former.type, now.type);
-  });
+  const bool has_new_name = staged.committed == nullptr || staged.committed->name != table.name;
+  return has_new_name && (HadRecord(TableNameKey(table.ns, table.name)) ||
+                          HadRecord(ViewKey(table.ns, table.name)));
+}
+
+bool StagedCatalog::HadRecord(const std::string& key) const {
+  const auto former = replaced_.find(key);
+  return former != replaced_.end() && former->second;
+}
+
+Result<std::string> StagedCatalog::DatedView(const std::string& key, const std::string& record,
+                                             int64_t replaced_millis) const {
+  KDB_ASSIGN_OR_RETURN(ViewInfo view, DecodeView(record));
+  const bool replaces = HadRecord(key) ? *replaced_.find(key)->second != record
+                                       : HadRecord(TableNameKey(view.ns, view.name));
+  if (replaces) view.created_millis = replaced_millis;
+  return EncodeView(view);
 }
 
 Result<MetaChange> StagedCatalog::Combine(int64_t replaced_millis) {
@@ -243,7 +263,10 @@ Result<MetaChange> StagedCatalog::Combine(int64_t replaced_millis) {
   MetaChange change;
   for (const auto& [key, value] : records_) {
     if (IsTableKey(key) && (value || emptied.contains(TableOfKey(key)))) continue;
-    if (value) {
+    if (value && IsViewKey(key)) {
+      KDB_ASSIGN_OR_RETURN(const std::string view, DatedView(key, *value, replaced_millis));
+      change.batch.Put(Family::kMeta, key, view);
+    } else if (value) {
       change.batch.Put(Family::kMeta, key, *value);
     } else if (const auto it = replaced_.find(key); it == replaced_.end() || it->second) {
       change.batch.Delete(Family::kMeta, key);
@@ -255,7 +278,8 @@ Result<MetaChange> StagedCatalog::Combine(int64_t replaced_millis) {
     for (IndexInfo& index : table.indexes) index.building &= !staged.IsNew(index);
     if (staged.committed == nullptr) {
       table.emptied_id = staged.empties;
-      table.replaced_millis = 0;
+    } else {
+      DateReplacedColumns(staged.committed->schema->version(), replaced_millis, &table);
     }
     if (ReplacesRows(staged)) table.replaced_millis = replaced_millis;
     change.batch.Put(Family::kMeta, TableKey(id), EncodeTable(table));

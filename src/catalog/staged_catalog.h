@@ -31,7 +31,7 @@ class StagedCatalog final : public Catalog {
   Status Stage(const MetaChange& change);
   // Combine fails if somebody else changes this record from now on.
   Status RelyOn(const std::string& key);
-  // All records that were staged. The transaction's indexes count as built in them, and tables for which ReplacesRows holds have `replaced_millis`. kConflict: somebody else has changed one of the records, or has made something that does not fit them. The caller holds ddl_lock() until the result is committed.
+  // All records that were staged. The transaction's indexes count as built in them. Tables, views and columns that replace others date from `replaced_millis` (see ReplacesRows). kConflict: somebody else has changed one of the records, or has made something that does not fit them. The caller holds ddl_lock() until the result is committed.
   Result<MetaChange> Combine(int64_t replaced_millis);
   // Deletes the rows and index entries that nobody reads once Combine's records are committed.
   [[nodiscard]] MetaChange Leftovers() const;
@@ -47,7 +47,7 @@ class StagedCatalog final : public Catalog {
     }
   };
   [[nodiscard]] const std::map<TableId, StagedTable>& tables() const { return tables_; }
-  // Whether the name of the table, or of one of its columns, meant something else until the commit.
+  // Whether the name of the table meant other rows until the commit.
   // Clients have read that meanwhile, so the time of the statement does not tell the two apart.
   [[nodiscard]] bool ReplacesRows(const StagedTable& staged) const;
   // Namespaces that have more tables once it is committed.
@@ -59,6 +59,10 @@ class StagedCatalog final : public Catalog {
   Status StageWrite(const storage::BatchedWrite& write);
   Status StageTable(const storage::BatchedWrite& write);
   Status CheckConflicts();
+  // Whether the transaction has changed a committed record with this key.
+  [[nodiscard]] bool HadRecord(const std::string& key) const;
+  Result<std::string> DatedView(const std::string& key, const std::string& record,
+                                int64_t replaced_millis) const;
   // Whether all that the table depends on is there, and is as the table knows it.
   Status CheckDependencies(const TableInfo& table);
   // Whether the namespace is there, and at most one table, view or sequence in it has the name.

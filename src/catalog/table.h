@@ -220,7 +220,7 @@ struct TableInfo {
   std::string created_by;  // the account that may change it, whatever its role; empty: none
   TableId emptied_id = 0;  // the id that it had before TRUNCATE; 0: never emptied
   // Rows that a client saw under this name before this time may be others; 0: never. TRUNCATE and
-  // RENAME set it, and so does a transaction that replaces a table or a column.
+  // RENAME set it, and so does a transaction that gives it the name of another table or view.
   int64_t replaced_millis = 0;
   uint32_t policy_version = 1;  // rises with every change of rights
   std::vector<IndexInfo> indexes;

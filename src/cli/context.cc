@@ -202,6 +202,12 @@ Status WithDiagnostics(const Context& context, const Status& status) {
   if (status.code() != ErrorCode::kUnavailable && status.code() != ErrorCode::kTimeout)
     return status;
   const std::string url = context.endpoint.Url();
+  if (status.message().find(error_words::kForwardFailed) != std::string_view::npos) {
+    return {status.code(),
+            fmt::format("{}\n\nThe node answers, but reaches no leader. A cluster needs a majority "
+                        "of its voters.\n\nTry: curl {}/v1/api/cluster/health",
+                        status.message(), url)};
+  }
   return {status.code(), fmt::format("Connection failed: {}\n\n"
                                      "Possible issues:\n"
                                      "  - the server is not running at {}\n"

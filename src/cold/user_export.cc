@@ -17,6 +17,7 @@
 #include "cold/upload_record.h"
 #include "cold/zip_file.h"
 #include "jobs/parameters.h"
+#include "storage/row_walk.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -84,6 +85,12 @@ Status DeleteFiles(const std::string& data_path, FileReplicas* replicas,
 // when there is nothing. `part` is the temporary file for each of them.
 Result<bool> AddTable(const ExportSource& source, const RowsToWrite& rows, const std::string& part,
                       ZipFile* archive, const StopToken& stop) {
+  // Tables that only others use cost nothing, and cannot fail the export. Flushed rows keep their keys in the store.
+  WorkMeter work(&stop);
+  const std::string prefix = storage::OwnerPrefix(rows.table->id, rows.owner);
+  storage::RowWalk keys(*source.store, storage::RowsWithPrefix(prefix), rows.snapshot, &work);
+  KDB_ASSIGN_OR_RETURN(const bool has_keys, keys.Next());
+  if (!has_keys) return false;
   KDB_ASSIGN_OR_RETURN(const uint64_t written, source.files->Write(rows, part, &stop));
   if (written == 0) return false;
   std::string directory;
@@ -95,9 +102,8 @@ Result<bool> AddTable(const ExportSource& source, const RowsToWrite& rows, const
   AppendPathName(rows.table->name, &name);
   KDB_RETURN_IF_ERROR(archive->Add(name + ".parquet", part, stop));
   const storage::Snapshot* const snapshot = rows.snapshot.get();
-  KDB_RETURN_IF_ERROR(ForEachUpload(
-      *source.store, snapshot, storage::OwnerPrefix(rows.table->id, rows.owner),
-      [&](const Upload& upload) -> Status {
+  KDB_RETURN_IF_ERROR(
+      ForEachUpload(*source.store, snapshot, prefix, [&](const Upload& upload) -> Status {
         KDB_ASSIGN_OR_RETURN(const bool in_use,
                              IsInUse(*source.store, snapshot, source.catalog, upload));
         if (!in_use) return {};
@@ -129,8 +135,9 @@ Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
     auto table = source.catalog->FindTableById(id);
     if (table.code() == ErrorCode::kTableNotFound) continue;  // dropped meanwhile
     KDB_ASSIGN_OR_RETURN(rows.table, std::move(table));
-    KDB_ASSIGN_OR_RETURN(const bool some, AddTable(source, rows, part, &archive, stop));
-    files += some ? 1 : 0;
+    const Result<bool> added = AddTable(source, rows, part, &archive, stop);
+    if (!added.ok()) return added.status().Prefixed(rows.table->qualified() + ": ");
+    files += *added ? 1 : 0;
   }
   KDB_RETURN_IF_ERROR(archive.Finish());
   return files;

@@ -148,12 +148,6 @@ Result<catalog::ReferenceInfo> ResolveReference(const Deps& deps, const Scope& s
   if (table.references.size() >= kMaxReferences) {
     return InvalidOperation(fmt::format("A table may have {} foreign keys", kMaxReferences));
   }
-  // Tools make names of the tables and columns on both sides.
-  constexpr size_t kMaxNameBytes = 512;
-  if (spec.name.size() > kMaxNameBytes) {
-    return InvalidOperation(
-        fmt::format("The name of a FOREIGN KEY may have {} bytes", kMaxNameBytes));
-  }
   const Referred own{columns, ReliableIndexes(deps, table)};
   catalog::ReferenceInfo reference;
   reference.name = spec.name.empty()

@@ -68,6 +68,10 @@ Result<std::string> CreateView(const Deps& deps, const Scope& scope, const sql::
   if (existing && !s.replace) {
     return AlreadyExists(fmt::format("View {}.{} already exists", view.ns, view.name));
   }
+  // Live queries resume across a definition that is only repeated.
+  if (existing && query::VersionOf(*existing) == query::VersionOf(view)) {
+    view.created_millis = existing->created_millis;
+  }
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareView(view));
   KDB_RETURN_IF_ERROR(CheckReading(deps, scope, view, change));
   KDB_RETURN_IF_ERROR(

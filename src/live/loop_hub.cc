@@ -376,7 +376,7 @@ void LoopHub::Follow(const Inbox::TableChange& change) {
   for (const auto& [s, offered] : concerned) {
     const SubscriptionQueryPtr before = s->query;
     // The transaction that emptied the table may have altered it too.
-    if (!KeepsRight(s, *change.current)) continue;
+    if (!MayContinue(s, *change.current)) continue;
     SubscriptionQueryPtr query;
     if (NeedsRebinding(*before, *change.current)) {
       query = BindAnew(s, change.current);
@@ -419,7 +419,7 @@ void LoopHub::Apply(const Inbox::TableChange& change) {
         old.schema->version() > change.current->schema->version()) {
       continue;
     }
-    if (KeepsRight(s, *change.current) && NeedsRebinding(*s->query, *change.current)) {
+    if (MayContinue(s, *change.current) && NeedsRebinding(*s->query, *change.current)) {
       rebinds_.push_back(s);
     }
   }
@@ -465,9 +465,14 @@ void LoopHub::EndRebinding() {
   }
 }
 
-bool LoopHub::KeepsRight(Subscription* s, const catalog::TableInfo& table) {
+bool LoopHub::MayContinue(Subscription* s, const catalog::TableInfo& table) {
   Refusal refusal;
-  if (MaySubscribe(table, s->session->role(), &refusal)) return true;
+  // The statement no longer names this table, and a resume would read another one.
+  if (table.name != s->query->table->name) {
+    refusal = {kResumeTooOld, "The table was renamed; subscribe again"};
+  } else if (MaySubscribe(table, s->session->role(), &refusal)) {
+    return true;
+  }
   s->session->RemoveWithError(*s, refusal.code, refusal.message);
   return false;
 }

@@ -101,7 +101,7 @@ class LoopHub final : public ChangeSink {
   // The subscriptions of a table that was emptied follow it to its new id.
   void Follow(const Inbox::TableChange& change);
   // False: the subscriber may not read this version of the table, and the subscription has ended.
-  bool KeepsRight(Subscription* s, const catalog::TableInfo& table);
+  bool MayContinue(Subscription* s, const catalog::TableInfo& table);
   // Binds the query to this version of the table. Null: that failed, and the subscription has
   // ended.
   SubscriptionQueryPtr BindAnew(Subscription* s, const catalog::TablePtr& table);

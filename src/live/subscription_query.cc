@@ -48,7 +48,7 @@ Refusal OfBinding(const Status& status) {
 }
 
 // A name changes its meaning when another column takes it. In a filter it also does so with another
-// kind of type: '10' < '5'.
+// kind of type ('10' < '5'), and with more decimal places, which change its text.
 uint32_t MeaningVersion(const SubscriptionQuery& query) {
   const catalog::TableInfo& table = *query.table;
   if (table.versions.size() < 2) return 0;
@@ -73,8 +73,7 @@ uint32_t MeaningVersion(const SubscriptionQuery& query) {
       const auto found = uses.find(former.name);
       if (found == uses.end() || former.is_system()) continue;
       const auto& [now, filters] = found->second;
-      if (now->id != former.id || (filters && !ComputesAlike(former.type, now->type)))
-        return version;
+      if (now->id != former.id || (filters && !ReadsAlike(former.type, now->type))) return version;
     }
   }
   return 0;
@@ -194,7 +193,7 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
                             int64_t now_micros, Refusal* refusal) {
   if (!MaySubscribe(*table, who.role, refusal)) return nullptr;
   const Schema& schema = *table->schema;
-  // As the statement calls it, which may be a name that the table had before.
+  // As the statement calls it.
   const sql::TableRef& from = *select.from[0];
   const std::string ns = sql::FoldCase(from.schema), name = sql::FoldCase(from.table),
                     alias = sql::FoldCase(from.alias);

@@ -2,7 +2,6 @@
 #include "query/view.h"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <variant>
 
@@ -194,18 +193,38 @@ Result<sql::SelectPtr> ParseView(const catalog::ViewInfo& view) {
   return Corruption(fmt::format("view {}.{} is damaged", view.ns, view.name));
 }
 
+// Collects the names in FROM clauses that are not those of a WITH query.
 class RelationNames final : public sql::TreeWalk {
  public:
   std::vector<sql::TableName> tables;
-  std::set<std::string> common_tables;
 
  private:
+  struct Level {
+    const std::vector<sql::CommonTable>* with;
+    size_t visible;  // without RECURSIVE a WITH query sees only those before it
+  };
+
+  void EnterSelect(sql::Select* s) override {
+    levels_.push_back({&s->with, s->recursive ? s->with.size() : 0});
+  }
+  void LeaveSelect(sql::Select*) override {
+    levels_.pop_back();
+    // The WITH queries are the first ones that are visited.
+    if (!levels_.empty() && levels_.back().visible < levels_.back().with->size())
+      ++levels_.back().visible;
+  }
   void LeaveTable(sql::TableRef* t) override {
-    if (t->kind == sql::TableRef::Kind::kTable) tables.push_back({t->schema, t->table});
+    const auto defines_it = [&](const Level& level) {
+      return std::any_of(level.with->begin(),
+                         level.with->begin() + static_cast<ptrdiff_t>(level.visible),
+                         [&](const sql::CommonTable& common) { return common.name == t->table; });
+    };
+    if (t->kind != sql::TableRef::Kind::kTable) return;
+    if (t->schema.empty() && std::ranges::any_of(levels_, defines_it)) return;
+    tables.push_back({t->schema, t->table});
   }
-  void LeaveSelect(sql::Select* s) override {
-    for (const sql::CommonTable& table : s->with) common_tables.insert(table.name);
-  }
+
+  std::vector<Level> levels_;
 };
 
 }  // namespace
@@ -214,9 +233,6 @@ Result<std::vector<sql::TableName>> RelationsReadBy(const catalog::ViewInfo& vie
   KDB_ASSIGN_OR_RETURN(sql::StatementVariant query, ParseView(view));
   RelationNames names;
   names.Walk(&query);
-  std::erase_if(names.tables, [&](const sql::TableName& name) {
-    return name.schema.empty() && names.common_tables.contains(name.table);
-  });
   for (sql::TableName& name : names.tables) {
     if (name.schema.empty()) name.schema = view.default_ns;
   }

@@ -24,8 +24,7 @@ struct View {
 Result<std::optional<View>> FindView(const Sources& sources, std::string_view schema,
                                      std::string_view name, std::string_view default_ns);
 
-// The tables and views that the view's query names, each with its namespace. An unqualified name
-// that a WITH clause defines anywhere in the query is left out.
+// The tables and views that the view's query names, each with its namespace.
 Result<std::vector<sql::TableName>> RelationsReadBy(const catalog::ViewInfo& view);
 
 // Tells one definition of a view from another.

@@ -118,7 +118,7 @@ class ClusterHealthRoute final : public LocalRoute {
     if (self) {
       AppendJsonString(body, HostName());
       const int64_t uptime =
-          (x.context->deps.clock->MonotonicMicros() - x.context->started_micros) / 1'000'000;
+          (x.context->deps.clock->MonotonicMicros() - x.context->deps.started_micros) / 1'000'000;
       fmt::format_to(std::back_inserter(*body),
                      R"(,"memory_usage_mb":{},"cpu_usage_percent":null,"uptime_seconds":{},)"
                      R"("uptime_human":"{}d {}h {}m {}s"}})",

@@ -45,6 +45,7 @@ class Router;
 struct ServerDeps {
   const ServerConfig* config = nullptr;
   const Clock* clock = nullptr;
+  int64_t started_micros = 0;  // of the process, by the monotonic clock
   Logger* log = nullptr;
   std::shared_ptr<const Router> router;
   std::shared_ptr<const Router> leader_router;  // null unless this server leads a cluster

@@ -47,7 +47,6 @@ struct ServerContext {
   const std::string temp_directory = config.storage.data_path + "/tmp";
   const std::string healthy_answer;  // of /health; monitors ask often
   std::string api_address;           // host:port, as clients reach it
-  const int64_t started_micros = deps.clock->MonotonicMicros();
 
   std::atomic<bool> shutting_down{false};
   // Set before shutting_down. The next server takes over the HTTP connections, and all requests

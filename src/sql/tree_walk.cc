@@ -37,6 +37,7 @@ void TreeWalk::Walk(ExprPtr* e) {
 void TreeWalk::Walk(SelectPtr* select) {
   if (*select == nullptr || !Descend()) return;
   Select& s = **select;
+  EnterSelect(&s);
   WalkEach(s.with, s.left, s.right, s.values, s.from, s.distinct_on, s.items, s.where, s.group_by,
            s.having, s.windows, s.order_by, s.limit, s.offset);
   LeaveSelect(&s);

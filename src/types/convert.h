@@ -72,5 +72,9 @@ inline bool ComputesAlike(const DataType& from, const DataType& to) {
   const auto both = [&](auto is) { return is(from.kind) && is(to.kind); };
   return from.kind == to.kind || both(IsInteger) || both(IsDateTimeKind);
 }
+// The same, and the values also keep their text: 1.5 does not become 1.50.
+inline bool ReadsAlike(const DataType& from, const DataType& to) {
+  return ComputesAlike(from, to) && (to.kind != TypeKind::kDecimal || from.scale == to.scale);
+}
 
 }  // namespace kalamdb

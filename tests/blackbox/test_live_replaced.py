@@ -56,6 +56,26 @@ class Replaced(unittest.TestCase):
         position = self.in_a_transaction("ALTER TABLE t DROP n", "ALTER TABLE t ADD n INT DEFAULT 7")
         self.assertEqual(self.first_news(position), "RESUME_TOO_OLD")
 
+    def test_a_transaction_dropped_a_column_whose_name_came_back(self):
+        position = self.in_a_transaction("ALTER TABLE t DROP n")
+        self.root.sql("ALTER TABLE t ADD n INT DEFAULT 7")
+        self.assertEqual(self.first_news(position), "RESUME_TOO_OLD")
+
+    def test_a_transaction_redefined_a_view(self):
+        self.root.sql("CREATE VIEW v AS SELECT * FROM t WHERE n = 1")
+        position = self.in_a_transaction("CREATE OR REPLACE VIEW v AS SELECT * FROM t WHERE n = 2")
+        self.assertEqual(self.first_news(position, "v"), "RESUME_TOO_OLD")
+
+    def test_a_transaction_put_a_table_in_the_place_of_a_view(self):
+        self.root.sql("CREATE VIEW v AS SELECT * FROM t")
+        position = self.in_a_transaction("DROP VIEW v", "ALTER TABLE other RENAME TO v")
+        self.assertEqual(self.first_news(position, "v"), "RESUME_TOO_OLD")
+
+    def test_a_subscription_does_not_follow_its_table_to_another_name(self):
+        running = self.subscribe()
+        self.root.sql("ALTER TABLE t RENAME TO former; INSERT INTO former VALUES (3, 3)")
+        self.assertEqual(running.next()["code"], "RESUME_TOO_OLD")
+
     def test_a_transaction_only_added_a_column(self):
         position = self.in_a_transaction("ALTER TABLE t ADD m INT")
         self.root.sql("ALTER TABLE t DROP m")
@@ -84,6 +104,8 @@ class Replaced(unittest.TestCase):
         self.assertEqual(running.next()["code"], "RESUME_TOO_OLD")
         self.assertEqual(self.first_news(position, "outer_v"), "RESUME_TOO_OLD")
         self.assertEqual(unconcerned.next()["type"], "change")
+        self.root.sql("DELETE FROM t WHERE id = 99")
+        self.assertEqual(self.first_news(position, "same"), "change")
 
 
 if __name__ == "__main__":

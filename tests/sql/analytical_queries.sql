@@ -317,3 +317,25 @@ SELECT right(t, n), substr(t, n), count(*) FROM (VALUES ('abc', 1), ('abc', 1), 
 ----
 bd|bd|1
 c|abc|2
+
+query
+SELECT string_agg(DISTINCT substr(t, n), ',' ORDER BY substr(t, n)) FROM (VALUES ('abc', 1), ('abc', 1), ('abd', 2)) v(t, n)
+----
+abc,bd
+
+query
+SELECT count(*) FROM (SELECT generate_series(d, d + INTERVAL '1 day', '12 hours') FROM generate_series(TIMESTAMP '2024-01-01', TIMESTAMP '2024-01-01', INTERVAL '1 day') d) s
+----
+3
+
+statement error takes no DISTINCT or ORDER BY
+SELECT ntile(2 ORDER BY x) OVER (ROWS BETWEEN 1 FOLLOWING AND 1 FOLLOWING) FROM generate_series(1, 1) t(x)
+
+statement error must not contain columns
+SELECT mode(x) OVER (ORDER BY x ROWS BETWEEN x % 9 FOLLOWING AND x % 7 FOLLOWING) FROM generate_series(1, 100) t(x)
+
+statement error no frame with EXCLUDE
+SELECT count(DISTINCT x) OVER w FROM generate_series(1, 100000) t(x) WINDOW w AS (ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING EXCLUDE CURRENT ROW)
+
+statement error makes at most 16000000 instants
+SELECT generate_series(timestamp '2000-01-01', timestamp '200000-12-31', interval '1 month') LIMIT 1

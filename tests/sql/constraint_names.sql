@@ -41,3 +41,6 @@ INSERT INTO i VALUES (1, 1, 1)
 
 statement error both NULL and NOT NULL
 CREATE TABLE twins (id INT PRIMARY KEY, a INT NOT NULL NULL)
+
+statement error Name is too long (513 bytes, max 512)
+CREATE TABLE long_name (id INT PRIMARY KEY, CONSTRAINT ccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccc CHECK (id > 0))

@@ -223,3 +223,9 @@ CREATE VIEW beside AS SELECT id FROM shadow
 
 statement message does not exist
 DROP VIEW IF EXISTS one CASCADE
+
+statement ok
+CREATE TABLE base (id INT PRIMARY KEY); CREATE VIEW twice AS WITH base AS (SELECT * FROM base) SELECT * FROM base
+
+statement message View {ns}.twice dropped
+DROP TABLE base CASCADE
