@@ -64,6 +64,7 @@ class Database {
   #base;
   #token;  // {access, refresh, until}
   #renewing;
+  #leaving;  // the last logout; until it is answered, the cookie would still log in
   #connection;
   #queries = new Map();  // by id
   #count = 0;
@@ -128,7 +129,7 @@ class Database {
     this.#token = null;
     this.#setUser(null);
     this.#options.storage?.removeItem(this.#key);
-    await this.#auth('logout', undefined, token);
+    await (this.#leaving = this.#auth('logout', undefined, token));
   }
 
   close() {
@@ -201,6 +202,7 @@ class Database {
     }
     const changes = this.#changes, changed = () => changes !== this.#changes;
     const auth = async (...request) => {
+      await this.#leaving?.catch(() => {});
       const answer = await this.#auth(...request);
       // A late answer must not bring the former login back.
       if (changed()) throw loggedOut();
@@ -216,7 +218,9 @@ class Database {
         if (user === undefined) {
           this.#token = null;
           this.#setUser(null);
-          throw new KalamError('Not logged in', error.code, 401);
+          const ended = new KalamError('Not logged in', error.code, 401);
+          for (const query of [...this.#queries.values()]) query.fail(ended);
+          throw ended;
         }
       }
     }
@@ -238,11 +242,10 @@ class Database {
 
   #rowsOf({schema = [], rows = [], row_count: count = 0, message}) {
     // A name that occurs twice becomes id, id_2, as in a live query.
-    const taken = new Set(names(schema)), seen = new Set();
+    const taken = new Set();
     schema = schema.map(column => {
       let {name} = column;
-      if (seen.has(name)) for (let n = 2; taken.has(name); ++n) name = `${column.name}_${n}`;
-      seen.add(column.name);
+      for (let n = 2; taken.has(name); ++n) name = `${column.name}_${n}`;
       taken.add(name);
       return {...column, name};
     });

@@ -57,7 +57,7 @@ class Javascript(unittest.TestCase):
         self.root.sql("CREATE TABLE js.late (id INT PRIMARY KEY, last_seq_id INT) WITH (TYPE = 'SHARED');"
                       "INSERT INTO js.late (id) VALUES (1), (2), (3), (4), (5)")
         self.assertEqual(self.run_script("late.mjs"), {"afterRefresh": "reader", "user": "reader", "afterLogout": None, "givenAfterLogout": "Not logged in",
-                                                       "sameNames": {"a": 1, "a_3": 2, "a_2": 3}, "window": [3, 4], "cell": 7})
+                                                       "sameNames": {"a": 1, "a_2": 2, "a_2_2": 3}, "window": [3, 4], "cell": 7})
 
     def test_an_ordered_answer_is_shown_whole_and_in_order(self):
         self.root.sql("CREATE TABLE js.teams (id INT PRIMARY KEY, name TEXT) WITH (TYPE = 'SHARED');"

@@ -52,6 +52,8 @@ export function App() {
       if (error.status !== 401) setRefusal(messageOf(error));  // the server cannot tell, and the login may still hold
       setState('login');
     });
+    // The tabs of a browser share one login.
+    addEventListener('storage', () => { if (db.user && !login.mayBe()) db.logout().catch(() => {}); });
     return db.onUser(user => { if (!user) setState('login'); });
   }, []);
   if (state === 'asking') return <main class="entrance"><h1>KalamDB</h1></main>;  // as index.html has it

@@ -46,15 +46,15 @@ export function useAction(action: () => Promise<unknown>): [(event?: Event) => v
   return [run, busy, problem];
 }
 
-/** [rows, problem, again]: the rows of a statement, asked for anew every so many seconds. */
-export function useRows(sql: string | null, seconds = 0): [Rows | null, string, () => void] {
+/** [rows, problem, again]: the rows of a statement, asked for anew every so many seconds. `readOnly` keeps typed parts of it from writing. */
+export function useRows(sql: string | null, seconds = 0, readOnly = true): [Rows | null, string, () => void] {
   const [rows, setRows] = useState<Rows | null>(null);
   const [problem, setProblem] = useState('');
   const current = useRef(sql);
   current.current = sql;
   const ask = useCallback(() => {
     if (sql === null) return;
-    db.sql(sql).then(answer => {
+    db.sql(sql, undefined, {read_only: readOnly}).then(answer => {
       if (current.current !== sql) return;
       setRows(answer);
       setProblem('');

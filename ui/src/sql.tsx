@@ -36,6 +36,7 @@ export function Sql() {
   const [columns, setColumns] = useState<Column[]>([]);
   const [problem, setProblem] = useState('');
   const [busy, setBusy] = useState(false);
+  const namespace = useRef<string>();  // of the last USE; each run is a request of its own
 
   const clear = () => {
     stop.current?.();
@@ -51,7 +52,8 @@ export function Sql() {
     setBusy(true);
     const begun = performance.now();
     try {
-      const rows = await db.sql(before + text, undefined, {read_only: before !== ''});  // Explain covers only the first statement
+      const rows = await db.sql(before + text, undefined, {namespace: namespace.current, read_only: before !== ''});  // Explain covers only the first statement
+      for (const {message} of rows.results) namespace.current = message?.match(/^Namespace switched to '(.*)'$/)?.[1] ?? namespace.current;
       setOutcome({results: rows.results, millis: performance.now() - begun});
       past.add(text);
     } catch (error) {

@@ -146,11 +146,11 @@ function RowDialog({full, columns, keys, row, close}: {full: string; columns: Co
   const typed = columns.filter(column => !files[column.name] && texts[column.name] !== before[column.name]);
   const changed = [...typed, ...uploaded];
   const condition = (first: number) => keys.map((key, i) => `${name(key)} = $${first + i}`).join(' AND ');
-  const keyValues = () => keys.map(key => {
-    const column = columns.find(each => each.name === key);
-    return column ? written(column, before[key]) : row![key];
-  });
-  const values = typed.map(column => written(column, texts[column.name]));
+  // As texts, which the server converts to exactly the column's type.
+  const keyValues = () => keys.map(key => key in before ? before[key] : row![key]);
+  // A textarea has only one kind of line break.
+  const withItsBreaks = (column: string) => before[column]?.includes('\r\n') ? texts[column]?.replace(/\r?\n/g, '\r\n') ?? null : texts[column];
+  const values = typed.map(column => written(column, withItsBreaks(column.name)));
   const [save, saving, saveProblem] = useAction(async () => {
     const names = changed.map(column => name(column.name));
     const places = [...typed.map((_, i) => `$${i + 1}`), ...uploaded.map((_, i) => `FILE("${i}")`)];

@@ -25,7 +25,7 @@ function Messages({topic}: {topic: string}) {
   const [partitions] = useRows(`SELECT partition_id, next_offset FROM system.topic_partitions WHERE topic_id = ${quote(topic)} ORDER BY partition_id`, 2);
   const end = partitions?.[Number(partition)]?.next_offset;
   const first = /^\d+$/.test(from) ? from : Math.max(0, Number(end) - PAGE);
-  const [messages, problem] = useRows(end === undefined ? null : `CONSUME FROM ${quote(topic)} PARTITION ${partition} FROM ${first} LIMIT ${PAGE}`, 2);
+  const [messages, problem] = useRows(end === undefined ? null : `CONSUME FROM ${quote(topic)} PARTITION ${partition} FROM ${first} LIMIT ${PAGE}`, 2, false);
   const rows = messages?.map(message => ({...message, time: Number(message.timestamp_ms) * 1000, content: payloadOf(message)}));
   return (
     <section>
