@@ -87,7 +87,8 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
   storage::ReclaimRequest request;
   request.thorough = true;
   KDB_ASSIGN_OR_RETURN(request.ranges, eraser.Ranges());
-  KDB_ASSIGN_OR_RETURN(const auto bytes, jobs::GiveBackUnread(&store, std::move(request), context));
+  KDB_ASSIGN_OR_RETURN(const auto bytes,
+                       jobs::ReclaimWhenUnread(&store, std::move(request), context));
   if (!bytes) return jobs::AwaitReaders();
   const std::string_view rows =
       std::string_view(context->progress).substr(context->progress.find(' ') + 1);

@@ -48,6 +48,9 @@ class AnalyticalRun {
     return texts_kept_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= buffer_limit / 4;
   }
 
+  // The first of `n` consecutive values of kdb_position().
+  int64_t TakePositions(int64_t n) { return positions_.fetch_add(n, std::memory_order_relaxed); }
+
   // The first failure of a scan, as it was before DuckDB wrapped it.
   void Fail(const Status& status) {
     std::lock_guard lock(mutex_);
@@ -80,6 +83,7 @@ class AnalyticalRun {
   static constexpr size_t kCopiesInExplanation = 8;
 
   std::atomic<uint64_t> values_kept_{0}, texts_kept_{0};
+  std::atomic<int64_t> positions_{0};
   mutable std::mutex mutex_;
   Status error_;
   Status explanation_;

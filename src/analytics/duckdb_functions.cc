@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <numeric>
 #include <set>
 #include <string>
 #include <utility>
@@ -371,6 +372,16 @@ void Keep(duckdb_function_info info, duckdb_data_chunk input, duckdb_vector outp
   });
 }
 
+void Positions(duckdb_function_info info, duckdb_data_chunk input, duckdb_vector output) {
+  AnswerForRun(info, [&](AnalyticalRun& run) {
+    const DuckDbApi& api = CallbackApi();
+    const idx_t n = api.data_chunk_get_size(input);
+    auto* out = static_cast<int64_t*>(api.vector_get_data(output));
+    std::iota(out, out + n, run.TakePositions(static_cast<int64_t>(n)));
+    return Status::Ok();
+  });
+}
+
 // --- generated ids
 
 IdSource* Ids(duckdb_function_info info) {
@@ -545,6 +556,9 @@ Status RegisterFunctions(DuckDbDatabase* database, duckdb_connection connection)
   keep.Parameter(DUCKDB_TYPE_BIGINT).OfRun(database);
   api.scalar_function_set_volatile(keep.get());
   KDB_RETURN_IF_ERROR(keep.Register(connection));
+  Registration position(api, kPositionFunction.data(), DUCKDB_TYPE_BIGINT, Positions);
+  api.scalar_function_set_volatile(position.OfRun(database).get());
+  KDB_RETURN_IF_ERROR(position.Register(connection));
   Registration average(api, kAverageFunction.data(), DUCKDB_TYPE_VARCHAR, AverageCallback);
   KDB_RETURN_IF_ERROR(average.Anything().Register(connection));
   if (database->ids() == nullptr) return Status::Ok();

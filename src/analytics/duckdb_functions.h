@@ -51,6 +51,9 @@ inline constexpr std::string_view kDelimiterFunction = "kdb_delimiter";
 // kdb_steps(double): true, or an error if the series of one vector have too many steps in total.
 inline constexpr std::string_view kStepsFunction = "kdb_steps";
 
+// kdb_position(): a BIGINT that rises with each row of a run that asks for it.
+inline constexpr std::string_view kPositionFunction = "kdb_position";
+
 // kdb_keep(weight): true for each row whose value an aggregate keeps `weight` times; an error when
 // one run keeps too many values.
 inline constexpr std::string_view kKeepFunction = "kdb_keep";

@@ -82,7 +82,7 @@ struct LevelState {
   bool in_select_list = false;           // set-returning functions are allowed
   bool aggregates = false;               // one was seen outside a window
   bool declared_columns = false;         // * leaves out what the server adds to each row
-  size_t window_uses = 0;                // uses of named windows
+  bool reads_sorted_subquery = false;    // and nothing else
   std::span<const sql::Window> windows;  // the named ones
   // ORDER BY and HAVING may name an output: expression texts by output name.
   const std::vector<ScopeColumn>* outputs = nullptr;

@@ -297,13 +297,11 @@ class SqlWriter {
   Result<Fragment> WriteAggregate(const sql::Expr& e, const expr::FunctionInfo& function,
                                   const Scope& scope);
   Result<std::string> WriteOver(const sql::Expr& call, const Scope& scope);
-  // `streams`: DuckDB computes the function row by row, if the window has no keys.
-  Result<std::string> WriteWindow(const sql::Window& window, const Scope& scope,
-                                  bool streams = false);
   // The ORDER BY of a call of percentile_cont or percentile_disc. It may change `fraction`.
   Result<std::string> WritePercentileOrder(const sql::Expr& call, const Scope& scope,
                                            Fragment* fraction);
   Result<std::string> WriteOrderList(const std::vector<sql::OrderItem>& order, const Scope& scope);
+  Result<std::string> WriteFrame(const sql::Window& window, const Scope& scope);
   Result<std::string> WriteBound(const sql::FrameBound& bound, const Scope& scope);
 
   const query::Sources& sources_;
@@ -344,6 +342,10 @@ std::string DuckDbConstant(const Datum& value, const DataType& type);
 // neither see columns of an outer query nor hold a subquery.
 bool MayName(const sql::Expr& e, const Scope& scope);
 bool CallsRandom(const sql::Expr& e);
+// Of a call with OVER: whether its frame has EXCLUDE.
+bool ExcludesRows(const sql::Expr& call, const Scope& scope);
+// Whether the call is string_agg, or is made of it, over a whole partition.
+bool JoinsWholePartition(const sql::Expr& call, const Scope& scope);
 // A name for a value that is used more than once and is too long to repeat. Where names are not
 // allowed, the value itself is repeated.
 class Naming {

@@ -18,23 +18,6 @@ bool KeepsValues(std::string_view aggregate) {
 // Windows of them, and of DISTINCT ones, keep a sorted tree of all rows, built in one piece.
 constexpr int kWindowWeight = 16;
 
-bool Streams(std::string_view function) {
-  return function == "row_number" || function == "rank" || function == "dense_rank" ||
-         function == "first_value" || function == "lag" || function == "lead";
-}
-
-// A window that has a frame can be named, but not extended.
-bool ExcludesRows(const sql::Window& window, const Scope& scope) {
-  const auto excludes = [](const sql::Window& w) {
-    return w.exclude != sql::Window::Exclude::kNone;
-  };
-  return excludes(window) ||
-         (scope.level != nullptr &&
-          std::ranges::any_of(scope.level->windows, [&](const sql::Window& named) {
-            return named.name == window.refname && excludes(named);
-          }));
-}
-
 bool CollectsJson(std::string_view aggregate) {
   return aggregate == "json_agg" || aggregate == "jsonb_agg" || aggregate == "json_object_agg" ||
          aggregate == "jsonb_object_agg";
@@ -98,7 +81,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     return NotImplemented(
         fmt::format("window function '{}' takes no DISTINCT or ORDER BY in its arguments", e.name));
   }
-  if (e.over != nullptr && (e.distinct || !e.order_by.empty()) && ExcludesRows(*e.over, scope)) {
+  if (e.over != nullptr && (e.distinct || !e.order_by.empty()) && ExcludesRows(e, scope)) {
     return NotImplemented("an aggregate with DISTINCT or ORDER BY takes no frame with EXCLUDE");
   }
   if (e.over == nullptr && scope.level != nullptr) {
@@ -107,6 +90,9 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     scope.level->aggregates = true;
   }
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
+  if (e.name == "mode" && e.over != nullptr && !args.empty() && args[0].Is(TypeKind::kList)) {
+    return NotImplemented("mode of arrays takes no OVER");  // it could not be interrupted
+  }
   const bool shifts = e.name == "lag" || e.name == "lead";
   // An INTEGER, as in PostgreSQL. DuckDB 1.4.4 corrupts its memory if it is the lowest BIGINT.
   if (shifts && args.size() >= 2) args[1].sql = fmt::format("CAST({} AS INTEGER)", args[1].sql);
@@ -173,6 +159,9 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
       ordered = " " + order;
     }
   }
+  // The key that WriteOver adds counts only for a call without an order of its own.
+  if (!ordered.empty() && JoinsWholePartition(e, scope))
+    ordered += fmt::format(", {}()", kPositionFunction);
   std::string inside;
   for (size_t i = 0; i < args.size(); ++i) inside += (i > 0 ? ", " : "") + args[i].sql;
   if (e.distinct) inside = "DISTINCT " + inside;
@@ -325,96 +314,6 @@ Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const
                                 fmt::format("CAST({} AS DOUBLE)", fraction->sql));
   }
   return fmt::format("ORDER BY {}{}", key.sql, item.descending ? " DESC" : "");
-}
-
-Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& scope) {
-  const sql::Window& window = *call.over;
-  const bool only_name = !window.refname.empty() && window.partition_by.empty() &&
-                         window.order_by.empty() && !window.has_frame;
-  KDB_ASSIGN_OR_RETURN(std::string body, WriteWindow(window, scope, Streams(call.name)));
-  return only_name ? body : "(" + body + ")";
-}
-
-Result<std::string> SqlWriter::WriteWindow(const sql::Window& window, const Scope& scope,
-                                           bool streams) {
-  std::string sql;
-  const auto add = [&](std::string_view part) {
-    if (!sql.empty()) sql.push_back(' ');
-    sql += part;
-  };
-  if (!window.refname.empty()) {
-    if (!window.partition_by.empty()) {
-      return InvalidSql(
-          fmt::format("cannot override PARTITION BY clause of window \"{}\"", window.refname));
-    }
-    add(QuoteIdentifier(window.refname));
-    if (scope.level != nullptr) ++scope.level->window_uses;
-  }
-  for (size_t i = 0; i < window.partition_by.size(); ++i) {
-    KDB_ASSIGN_OR_RETURN(const std::string key, WriteKey(*window.partition_by[i], scope));
-    if (i == 0) add("PARTITION BY");
-    sql += (i > 0 ? ", " : " ") + key;
-  }
-  if (!window.order_by.empty()) {
-    KDB_ASSIGN_OR_RETURN(std::string order, WriteOrderList(window.order_by, scope));
-    add(order);
-  }
-  // DuckDB 1.4.4 has a race in a window without keys when one of its inputs is empty, such as a
-  // side of a union or an outer join, or the hot rows of a table. It then fails all running queries
-  // (duckdb#22352). A constant key avoids that, but loses the order of the input.
-  const bool input_has_order = ordered_ || statement_.scans.empty();
-  using Bound = sql::FrameBound::Kind;
-  const bool counts_rows = window.has_frame && window.mode == sql::Window::Mode::kRows &&
-                           (window.start.kind != Bound::kUnboundedPreceding ||
-                            window.end.kind != Bound::kUnboundedFollowing);
-  if (sql.empty() && !streams && !counts_rows && !input_has_order) add("PARTITION BY true");
-  if (!window.has_frame) return sql;
-  add(window.mode == sql::Window::Mode::kRange  ? "RANGE"
-      : window.mode == sql::Window::Mode::kRows ? "ROWS"
-                                                : "GROUPS");
-  KDB_ASSIGN_OR_RETURN(std::string start, WriteBound(window.start, scope));
-  KDB_ASSIGN_OR_RETURN(std::string end, WriteBound(window.end, scope));
-  add(fmt::format("BETWEEN {} AND {}", start, end));
-  switch (window.exclude) {
-    case sql::Window::Exclude::kNone:
-      break;
-    case sql::Window::Exclude::kCurrentRow:
-      add("EXCLUDE CURRENT ROW");
-      break;
-    case sql::Window::Exclude::kGroup:
-      add("EXCLUDE GROUP");
-      break;
-    case sql::Window::Exclude::kTies:
-      add("EXCLUDE TIES");
-      break;
-  }
-  return sql;
-}
-
-Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, const Scope& scope) {
-  using Kind = sql::FrameBound::Kind;
-  switch (bound.kind) {
-    case Kind::kUnboundedPreceding:
-      return std::string("UNBOUNDED PRECEDING");
-    case Kind::kUnboundedFollowing:
-      return std::string("UNBOUNDED FOLLOWING");
-    case Kind::kCurrentRow:
-      return std::string("CURRENT ROW");
-    case Kind::kPreceding:
-    case Kind::kFollowing:
-      break;
-  }
-  if (bound.offset == nullptr) return InvalidSql("a frame bound without its offset");
-  // As in PostgreSQL. DuckDB never ends some aggregates over frames that jump back and forth.
-  const auto varies = [](const sql::Expr& n) {
-    return n.kind == sql::ExprKind::kColumn || n.kind == sql::ExprKind::kSubquery ||
-           n.kind == sql::ExprKind::kCall;
-  };
-  if (sql::AnyNode(*bound.offset, varies)) {
-    return InvalidSql("the offset of a frame must not contain columns, subqueries or functions");
-  }
-  KDB_ASSIGN_OR_RETURN(Fragment offset, WriteExpr(*bound.offset, scope));
-  return offset.sql + (bound.kind == Kind::kPreceding ? " PRECEDING" : " FOLLOWING");
 }
 
 }  // namespace kalamdb::analytics

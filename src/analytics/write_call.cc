@@ -91,7 +91,8 @@ bool IsZeroLiteral(const sql::Expr& e) {
 
 bool IsConstant(const sql::Expr& e) {
   if (e.kind == sql::ExprKind::kLiteral || e.kind == sql::ExprKind::kParam) return true;
-  return (e.kind == sql::ExprKind::kCast || e.kind == sql::ExprKind::kOperator) &&
+  return (e.kind == sql::ExprKind::kCast || e.kind == sql::ExprKind::kOperator ||
+          e.kind == sql::ExprKind::kArray) &&
          std::all_of(e.args.begin(), e.args.end(),
                      [](const sql::ExprPtr& arg) { return arg != nullptr && IsConstant(*arg); });
 }
@@ -377,7 +378,7 @@ Result<std::vector<std::string>> SqlWriter::WriteTexts(const expr::FunctionInfo&
     std::string_view guard = kBoundedFunction;
     for (size_t i = 1; i < args.size(); ++i) {
       if (IsConstant(*asts[i])) continue;
-      if (args[i].sql.size() > kMaxRepeatedBytes) {
+      if (args[i].sql.size() > kMaxRepeatedBytes || CallsRandom(*asts[i])) {
         guard = kLateFunction;
       } else {
         texts[0] = fmt::format("(CASE WHEN {} IS NOT NULL THEN {} END)", args[i].sql, texts[0]);

@@ -100,6 +100,15 @@ std::string NoPosition(const std::string& item) {
   return item.find_first_not_of("()-0123456789") == std::string::npos ? "(0 + " + item + ")" : item;
 }
 
+// Whether the rows come from one sort, and meet no join or group before the windows.
+bool ReadsSortedSubquery(const sql::Select& select) {
+  if (select.from.size() != 1 || select.from[0]->kind != sql::TableRef::Kind::kSubquery)
+    return false;
+  const auto joins = [](const sql::ExprPtr& e) { return e != nullptr && HasSubquery(*e); };
+  return !select.from[0]->subquery->order_by.empty() && select.group_by.empty() &&
+         !joins(select.where) && std::ranges::none_of(select.items, joins, &sql::SelectItem::expr);
+}
+
 }  // namespace
 
 // A recursive query shows only in its second term that the first one needs wider types. The
@@ -317,6 +326,12 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
                                                 Rows rows) {
   LevelState level;
   level.windows = select.windows;
+  level.reads_sorted_subquery = ReadsSortedSubquery(select);
+  std::set<std::string_view> window_names;
+  for (const sql::Window& window : select.windows) {
+    if (window_names.insert(window.name).second) continue;
+    return InvalidSql(fmt::format("window \"{}\" is already defined", window.name));
+  }
   level.declared_columns = rows == Rows::kValues || select.distinct ||
                            options_.dialect == sql::Dialect::kPostgres ||
                            (rows == Rows::kResult && options_.declared_columns);
@@ -382,17 +397,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     KDB_ASSIGN_OR_RETURN(Fragment having, WriteExpr(*select.having, scope));
     query.sql += " HAVING " + having.sql;
   }
-  const auto written = [&] { return expressions_ + query.sql.size() / kBytesPerExpression; };
-  const size_t before_windows = written();
-  for (size_t i = 0; i < select.windows.size(); ++i) {
-    const sql::Window& window = select.windows[i];
-    KDB_ASSIGN_OR_RETURN(std::string body, WriteWindow(window, scope));
-    query.sql += i > 0 ? ", " : " WINDOW ";
-    query.sql += QuoteIdentifier(window.name) + " AS (" + body + ")";
-  }
-  const size_t of_windows = written() - before_windows;
   KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, &scope, query.columns, &query.sql));
-  expressions_ += level.window_uses * of_windows;  // DuckDB copies a window for each use
   KDB_RETURN_IF_ERROR(CheckSize());
   query.sql.insert(behind_groups, DependentGroups(select, scope, items));
   const bool grouped = level.aggregates || !select.group_by.empty() || select.having != nullptr;

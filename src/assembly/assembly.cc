@@ -136,7 +136,7 @@ void Assembly::Impl::Stop() {
   if (executor != nullptr) {
     // What was submitted may still need ids, and is counted.
     const bool done = executor->Execute(shard::Command()).status.ok();
-    if (done && row_counts != nullptr && (node == nullptr || node->MayRead())) {
+    if (done && row_counts != nullptr && (node == nullptr || node->HoldsLeaderLease())) {
       const Status saved = row_counts->Save();
       if (!saved.ok()) log->Warn("shard", "row counts are not saved: {}", saved.message());
     }

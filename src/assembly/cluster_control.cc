@@ -45,7 +45,7 @@ Result<uint64_t> ChangeCluster(cluster::Node* node, storage::HotStore* store,
                                                       : node->HandOver(change.node, 1));
     return uint64_t{0};
   }
-  KDB_ASSIGN_OR_RETURN(const uint64_t position, node->Snapshot(store));
+  KDB_ASSIGN_OR_RETURN(const uint64_t position, node->FlushStore(store));
   if (change.kind == Kind::kSnapshot) return position;
   return node->Purge(change.upto);
 }

@@ -1,6 +1,8 @@
 // The frame codec.
 #include "base/ws_frame.h"
 
+#include <openssl/evp.h>
+
 #include <algorithm>
 #include <cstring>
 
@@ -258,6 +260,19 @@ int MessageReader::FinishFrame(State* s, std::string_view payload, MessageSink* 
   }
   std::string().swap(s->message);
   return 0;
+}
+
+std::string AcceptOf(std::string_view key) {
+  std::string text(key);
+  text += "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+  unsigned char digest[EVP_MAX_MD_SIZE];
+  unsigned digest_size = 0;
+  if (EVP_Digest(text.data(), text.size(), digest, &digest_size, EVP_sha1(), nullptr) != 1)
+    return {};
+  char base64[64];
+  const int n = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(base64), digest,
+                                static_cast<int>(digest_size));
+  return {base64, static_cast<size_t>(n)};
 }
 
 }  // namespace kalamdb::ws

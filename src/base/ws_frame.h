@@ -86,4 +86,7 @@ class MessageReader {
   const Sender sender_;
 };
 
+// The header Sec-WebSocket-Accept for a client's Sec-WebSocket-Key (RFC 6455 4.2.2).
+std::string AcceptOf(std::string_view key);
+
 }  // namespace kalamdb::ws

@@ -3,7 +3,6 @@
 
 #include <fmt/format.h>
 #include <openssl/evp.h>
-#include <openssl/sha.h>
 #include <sys/random.h>
 
 #include <algorithm>
@@ -17,9 +16,6 @@
 namespace kalamdb::client {
 namespace json = boost::json;
 namespace {
-
-// From RFC 6455, 1.3.
-constexpr std::string_view kWebSocketGuid = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
 template <typename T>
 T RandomBytes() {
@@ -35,13 +31,6 @@ std::string Base64(const unsigned char* bytes, size_t size) {
       EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()), bytes, static_cast<int>(size));
   out.resize(static_cast<size_t>(n));
   return out;
-}
-
-std::string AcceptOf(const std::string& key) {
-  const std::string text = key + std::string(kWebSocketGuid);
-  unsigned char digest[SHA_DIGEST_LENGTH];
-  SHA1(reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest);
-  return Base64(digest, sizeof digest);
 }
 
 LiveEvent Closed(const WsMessage& close) {
@@ -132,7 +121,7 @@ Status LiveConnection::Upgrade(const Endpoint& endpoint, std::string_view token,
             fmt::format("Server error ({}): {}", response.status, ErrorText(response.body))};
   }
   const std::string* accept = response.Header("sec-websocket-accept");
-  if (accept == nullptr || *accept != AcceptOf(key)) {
+  if (accept == nullptr || *accept != ws::AcceptOf(key)) {
     return {ErrorCode::kUnavailable, "the server's answer to the WebSocket upgrade is not its own"};
   }
   return Status::Ok();
@@ -179,7 +168,7 @@ Status LiveConnection::Subscribe(std::string_view id, std::string_view sql,
   std::string text =
       fmt::format(R"({{"type":"subscribe","subscription":{{"id":{},"sql":{},"options":)",
                   JsonText(id), JsonText(sql));
-  if (!options.snapshot) {
+  if (!options.snapshot && !options.from) {
     text += "null";
   } else {
     std::string members;

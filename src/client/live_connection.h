@@ -49,7 +49,7 @@ struct LiveEvent {
 };
 
 struct SubscribeOptions {
-  bool snapshot = true;  // false: changes only
+  bool snapshot = true;  // false: changes only, from now or since `from`
   std::optional<int64_t> batch_size;
   std::optional<int64_t> last_rows;
   std::optional<int64_t> from;  // _seq: only rows newer than it

@@ -68,6 +68,7 @@ std::array<std::string, 3> LeadingWords(std::string_view statement) {
 
 // A server that is busy or has no leader has not judged the credentials.
 ErrorCode CodeOfFailedLogin(int http_status) {
+  if (http_status == 429) return ErrorCode::kTooMany;
   return http_status >= 500 ? ErrorCode::kUnavailable : ErrorCode::kUnauthorized;
 }
 
@@ -233,7 +234,8 @@ Result<SqlReply> Session::ExecuteForm(Form form, std::function<void(size_t)> pro
   request.body = std::move(form.body);
   request.progress = std::move(progress);
   Result<SqlReply> reply = PostSql(request);
-  if (!reply.ok() || reply->ok()) return reply;
+  // Other errors quote statements and values, by which anybody could name a server for the token.
+  if (!reply.ok() || reply->ok() || reply->error->code != "NOT_LEADER") return reply;
   std::string leader = LeaderUrl(reply->error->message);
   if (leader.empty()) leader = LeaderUrl(reply->error->details);
   if (leader.empty()) return reply;

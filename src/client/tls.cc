@@ -188,7 +188,7 @@ Status TlsChannel::HandshakeFailure(unsigned long error) const {
         break;
     }
     return {ErrorCode::kExecution,
-            fmt::format("Connection failed: the certificate of {} does not hold: {}{}", host_,
+            fmt::format("Connection failed: the certificate of {} is not valid: {}{}", host_,
                         X509_verify_cert_error_string(verified), hint)};
   }
   const int reason = ERR_GET_REASON(error);

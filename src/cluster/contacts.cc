@@ -22,7 +22,7 @@ const Contacts::Contact* Contacts::Find(uint64_t id) const {
   return contact == contacts_.end() ? nullptr : &contact->second;
 }
 
-bool Contacts::IsAtWork(uint64_t id, int64_t now) const {
+bool Contacts::WasHeardRecently(uint64_t id, int64_t now) const {
   const Contact* const contact = Find(id);
   return contact != nullptr && contact->heard >= 0 && now < contact->heard + kGoneMillis;
 }
@@ -34,7 +34,7 @@ Status Contacts::CheckIdentity(const Peer& peer, int64_t now) const {
                               peer.address, id, address));
   };
   if (peer.id == self_.id) return refuse(self_.id, self_.address);
-  if (IsAtWork(peer.id, now) && Find(peer.id)->address != peer.address) {
+  if (WasHeardRecently(peer.id, now) && Find(peer.id)->address != peer.address) {
     return refuse(peer.id, Find(peer.id)->address);
   }
   for (const Member& member : members_) {

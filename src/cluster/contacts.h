@@ -46,7 +46,7 @@ class Contacts {
   // Null: there was no contact yet.
   [[nodiscard]] const Contact* Find(uint64_t id) const;
   void Forget(uint64_t id) { contacts_.erase(id); }
-  [[nodiscard]] bool IsAtWork(uint64_t id, int64_t now) const;
+  [[nodiscard]] bool WasHeardRecently(uint64_t id, int64_t now) const;
   // Fails if another node of the cluster has this id or this address.
   [[nodiscard]] Status CheckIdentity(const Peer& peer, int64_t now) const;
   // The latest time at which a majority is known to have taken this node for the leader.

@@ -44,6 +44,7 @@ Result<std::unique_ptr<Node>> Node::Start(const NodeOptions& options,
                                           std::unique_ptr<StoredLog> log, const Clock* clock,
                                           Logger* logger) {
   std::unique_ptr<Node> node(new Node(options, std::move(log), clock, logger));
+  if (node->alarm() < 0) return InternalError("cannot create an eventfd: too many open files");
   ConsensusOptions consensus;
   consensus.id = options.id;
   consensus.address = options.address;
@@ -393,7 +394,7 @@ Status Node::Enqueue(std::string_view body, Reply reply) {
   return {};
 }
 
-bool Node::MayRead() const {
+bool Node::HoldsLeaderLease() const {
   const std::lock_guard lock(inbox_mutex_);
   return HasLease();
 }
@@ -437,7 +438,7 @@ int64_t Node::MillisWithoutLeader() const {
 }
 
 bool Node::IsCurrent() const {
-  if (MayRead()) return true;
+  if (HoldsLeaderLease()) return true;
   const std::lock_guard lock(inbox_mutex_);
   return caught_up_ && led_at_ != 0 && Now() < led_at_ + kSilentMillis;
 }

@@ -102,7 +102,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // URL of the leader's API; empty: nobody is known to lead, or this node is not ready to.
   [[nodiscard]] std::string LeaderAddress() const;
   // Whether no other node can have led meanwhile, so that what is read here is the newest.
-  [[nodiscard]] bool MayRead() const;
+  [[nodiscard]] bool HoldsLeaderLease() const;
   // Whether this node receives changes and has all earlier ones, so that its live queries are at
   // most a few heartbeats old.
   [[nodiscard]] bool IsCurrent() const;
@@ -120,7 +120,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // On the leader: moves the vote of node `id` to a standby, and waits until that is done.
   Status Drain(uint64_t id);
   // Writes the store to its disk, and returns the entry that it has reached there.
-  Result<uint64_t> Snapshot(storage::HotStore* store);
+  Result<uint64_t> FlushStore(storage::HotStore* store);
   // Cuts the log up to `upto`, but for entries that the store (OnDurable) or a running node lacks.
   // Returns the last entry that is gone, also from the disk.
   Result<uint64_t> Purge(uint64_t upto);

@@ -21,26 +21,28 @@ constexpr uint64_t kUnsyncedBytes = 64 << 20;
 }  // namespace
 
 void Node::Compact(int64_t now) {
-  const uint64_t old = log_->Behind(kUnsyncedBytes);
+  const uint64_t old = log_->LastIndexBeforeTail(kUnsyncedBytes);
   wants_sync_ = old > durable_ && (duty_ == Duty::kLead || old <= applied_);
   const uint64_t begins = log_->state().base.index;
   // A node that copies again and again must not fill this one's disk.
   if (now < holds_log_until_) {
-    if (const uint64_t cut = log_->Behind(kMostBytes); cut > begins) (void)CutLog(cut, now);
+    if (const uint64_t cut = log_->LastIndexBeforeTail(kMostBytes); cut > begins)
+      (void)CutLog(cut, now);
     return;
   }
   const uint64_t last = replica_->last();
-  const uint64_t too_long = log_->Behind(kKeptBytes);
+  const uint64_t too_long = log_->LastIndexBeforeTail(kKeptBytes);
   const uint64_t wanted = std::max(too_long, last > kKeptEntries ? last - kKeptEntries : 0);
   if (too_long <= begins && wanted < begins + kEntriesPerCut) return;
   const uint64_t cut = SafeCut(wanted, now);
   // A cut costs a sync, so the log does not follow each step of a node that catches up.
-  const bool for_size = (too_long > begins && cut >= too_long) || log_->Behind(kMostBytes) > begins;
+  const bool for_size =
+      (too_long > begins && cut >= too_long) || log_->LastIndexBeforeTail(kMostBytes) > begins;
   if (!for_size && cut < begins + kEntriesPerCut) return;
   (void)CutLog(cut, now);  // the next turn tries again
 }
 
-Result<uint64_t> Node::Snapshot(storage::HotStore* store) {
+Result<uint64_t> Node::FlushStore(storage::HotStore* store) {
   KDB_ASSIGN_OR_RETURN(const uint64_t position, shard::ReadLogPosition(*store));
   KDB_RETURN_IF_ERROR(store->FlushMemtables());
   OnDurable(position);
@@ -82,10 +84,10 @@ Result<bool> Node::WipeLog(uint64_t upto, std::atomic<bool>* stopped) {
 uint64_t Node::SafeCut(uint64_t cut, int64_t now) const {
   const std::lock_guard lock(inbox_mutex_);
   for (const Member& member : contacts_.members()) {
-    if (!contacts_.IsAtWork(member.id, now)) continue;
+    if (!contacts_.WasHeardRecently(member.id, now)) continue;
     if (const uint64_t match = replica_->match(member.id); match != 0) cut = std::min(cut, match);
   }
-  return std::min(std::max(cut, log_->Behind(kMostBytes)), durable_);
+  return std::min(std::max(cut, log_->LastIndexBeforeTail(kMostBytes)), durable_);
 }
 
 Status Node::CutLog(uint64_t cut, int64_t now) {

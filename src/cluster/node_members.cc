@@ -18,7 +18,7 @@ Status NotLeader() { return {ErrorCode::kUnavailable, "this node does not lead t
 Status NoMember(uint64_t id) {
   return NotFound(fmt::format("node {} does not belong to the cluster", id));
 }
-// Without a match a node copies the data, and could not agree to anything.
+// A match index of 0 means that the node is still copying the data.
 bool HasLog(uint64_t match, uint64_t committed) {
   return match != 0 && match + kCaughtUp >= committed;
 }
@@ -102,7 +102,7 @@ void Node::AskToJoin(int64_t now) {
 
 Status Node::Join(const Peer& peer) {
   // A leader that was replaced would give away a log that lacks what others have agreed on.
-  if (!MayRead()) return NotLeader();
+  if (!HoldsLeaderLease()) return NotLeader();
   {
     const std::lock_guard lock(inbox_mutex_);
     KDB_RETURN_IF_ERROR(contacts_.CheckIdentity(peer, Now()));
@@ -194,7 +194,7 @@ Status Node::Remove(uint64_t id) {
   }
   {
     const std::lock_guard inbox(inbox_mutex_);
-    if (id == options_.id || contacts_.IsAtWork(id, Now())) {
+    if (id == options_.id || contacts_.WasHeardRecently(id, Now())) {
       return InvalidOperation(fmt::format(
           "node {} is at work, or just was: it can be removed {} seconds after it has stopped", id,
           Contacts::kGoneMillis / 1000));

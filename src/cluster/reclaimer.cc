@@ -134,7 +134,7 @@ Result<bool> Reclaimer::ReclaimStore(ReclaimOrder order, uint64_t deleted_by) {
   if (order.node == deps_.node->options().id && !order.request.thorough) return true;
   if (deps_.store->IsReadBefore(deleted_by)) return false;
   // After a power loss, a table must not be back without the files that go now.
-  KDB_ASSIGN_OR_RETURN(durable_, deps_.node->Snapshot(deps_.store));
+  KDB_ASSIGN_OR_RETURN(durable_, deps_.node->FlushStore(deps_.store));
   order.request.deleted_by = deleted_by;
   order.request.stopped = &stopped_;
   KDB_ASSIGN_OR_RETURN(const storage::Reclaimed reclaimed, deps_.store->Reclaim(order.request));
@@ -151,11 +151,11 @@ Result<bool> Reclaimer::WipeLog(uint64_t position) {
     // Only a record moves the leader's store past a change of members, so it commits an empty one.
     catalog::MetaChange nothing;
     nothing.batch.Delete(Family::kMeta, "");
-    if (node.MayRead()) KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::move(nothing)));
+    if (node.HoldsLeaderLease()) KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::move(nothing)));
     return false;
   }
   if (durable_ < cut) {
-    KDB_ASSIGN_OR_RETURN(durable_, node.Snapshot(deps_.store));
+    KDB_ASSIGN_OR_RETURN(durable_, node.FlushStore(deps_.store));
   }
   KDB_ASSIGN_OR_RETURN(const bool wiped, node.WipeLog(cut, &stopped_));
   if (!wiped) return false;

@@ -241,7 +241,7 @@ Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
   // The base only rises, so the copy's will be beyond `behind` too.
   const bool ahead = behind && node_->status().base > *behind;
   const Status refusal(ErrorCode::kUnavailable, "this node does not lead the cluster");
-  if (!ahead && !node_->MayRead()) return refusal;
+  if (!ahead && !node_->HoldsLeaderLease()) return refusal;
   const std::lock_guard lock(mutex_);
   const fs::path all = copies_path_;
   const fs::path directory = all / fmt::to_string(++number_);
@@ -249,7 +249,7 @@ Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
   fs::remove_all(all / fmt::to_string(number_ - kKeptCopies), error);
   fs::create_directories(directory, error);
   if (error) return FileError("make", directory, error);
-  // Storages know all nodes by one name (cold::Storages::Claim).
+  // OWNER is copied too, so that all nodes claim storages with one id (cold::Storages::Claim).
   KDB_RETURN_IF_ERROR(ReadOrCreateSecret(data_path_ + "/OWNER").status());
   // In this order: the log goes back to something that the store has.
   node_->HoldLog();
@@ -257,7 +257,8 @@ Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
   KDB_RETURN_IF_ERROR(store_->Checkpoint(directory / "rocksdb"));
   for (const std::string_view part : storage::DataEntriesWith(&storage::DataEntry::copied)) {
     const fs::path from = fs::path(data_path_) / part;
-    if (fs::exists(directory / part, error) || !fs::exists(from, error)) continue;
+    KDB_ASSIGN_OR_RETURN(const bool has_part, cold::FileExists(from));
+    if (!has_part || fs::exists(directory / part, error)) continue;
     if (fs::is_directory(from, error)) {
       KDB_RETURN_IF_ERROR(LinkTree(from, directory / part));
     } else if (fs::copy_file(from, directory / part, error); error) {
@@ -272,7 +273,7 @@ Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
                    fs::relative(entry->path(), all, error).string());
   }
   if (error) return FileError("read", directory, error);
-  if (!ahead && !node_->MayRead()) return refusal;
+  if (!ahead && !node_->HoldsLeaderLease()) return refusal;
   return files;
 }
 
@@ -350,11 +351,13 @@ Status FetchCopy(const NodeOptions& options, const std::string& data_path,
 Status AdoptCopy(const std::string& data_path) {
   const fs::path copy = data_path + "/copy";
   std::error_code error;
-  if (fs::exists(copy / "COMPLETE", error)) {
+  KDB_ASSIGN_OR_RETURN(const bool complete, cold::FileExists(copy / "COMPLETE"));
+  if (complete) {
     // It may have files of accounts that were erased meanwhile.
     fs::remove_all(fs::path(data_path) / "cache", error);
     for (const std::string_view part : storage::DataEntriesWith(&storage::DataEntry::copied)) {
-      if (!fs::exists(copy / part, error)) continue;  // an earlier start has moved it
+      KDB_ASSIGN_OR_RETURN(const bool left, cold::FileExists(copy / part));
+      if (!left) continue;  // an earlier start has moved it
       KDB_RETURN_IF_ERROR(ReplacePart(copy / part, fs::path(data_path) / part));
     }
     KDB_RETURN_IF_ERROR(SyncPath(data_path));

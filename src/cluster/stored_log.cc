@@ -152,7 +152,7 @@ Status StoredLog::Append(uint64_t first, std::span<const LogEntry> entries) {
   return {};
 }
 
-uint64_t StoredLog::Behind(uint64_t bytes) const {
+uint64_t StoredLog::LastIndexBeforeTail(uint64_t bytes) const {
   uint64_t index = 0;
   for (const Mark& mark : marks_) {
     if (written_ - mark.written < bytes) break;

@@ -38,7 +38,7 @@ class StoredLog final : public ReplicaLog {
   // Writes the newest entries from memory to files, and frees the caches. Blocks; thread-safe.
   Status ReleaseMemory();
   // The last entry after which at least `bytes` were written; 0: none.
-  [[nodiscard]] uint64_t Behind(uint64_t bytes) const;
+  [[nodiscard]] uint64_t LastIndexBeforeTail(uint64_t bytes) const;
 
   [[nodiscard]] const ReplicaState& state() const override { return state_; }
   Status SetVote(uint64_t term, uint64_t vote) override;

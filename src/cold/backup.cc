@@ -439,7 +439,8 @@ Result<bool> AdoptRestored(const std::string& data_path) {
   std::error_code error;
   if (!IsRestoreStaged(data_path)) return false;
   const auto move = [&](const fs::path& from, const fs::path& to) -> Status {
-    if (!fs::exists(from, error)) return {};
+    KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(from));
+    if (!exists) return {};
     fs::rename(from, to, error);
     return error ? FileError("move", from, error) : Status();
   };
@@ -458,7 +459,8 @@ Result<bool> AdoptRestored(const std::string& data_path) {
     KDB_RETURN_IF_ERROR(move(data / "exports", before / "exports"));
   }
   for (const std::string_view part : parts) {
-    if (!fs::exists(staged / part, error)) continue;
+    KDB_ASSIGN_OR_RETURN(const bool left, FileExists(staged / part));
+    if (!left) continue;
     KDB_RETURN_IF_ERROR(move(data / part, before / part));
     KDB_RETURN_IF_ERROR(move(staged / part, data / part));
   }
@@ -482,7 +484,8 @@ Result<std::string> KeepData(const std::string& data_path, const std::string& na
   fs::remove_all(fresh, error);
   const auto copy = [&]() -> Status {
     for (const std::string_view part : storage::DataEntriesWith(&storage::DataEntry::restored)) {
-      if (!fs::exists(data / part, error)) continue;
+      KDB_ASSIGN_OR_RETURN(const bool has_part, FileExists(data / part));
+      if (!has_part) continue;
       KDB_RETURN_IF_ERROR(fs::is_directory(data / part, error)
                               ? CopyTree(data / part, fresh / part, StopToken())
                               : CopyFile(data / part, fresh / part));

@@ -96,7 +96,7 @@ Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope
     change.batch.Delete(Family::kMeta, catalog::SegmentKey(scope, old.after));
     change.batch.Put(Family::kMeta, catalog::OldFileKey(old.storage_id, old.path), {});
   }
-  // Stays without any rows too: it holds the place of its number.
+  // An empty segment stays too, so that its file number is not used again.
   change.batch.Put(Family::kMeta, catalog::SegmentKey(scope, segment.after),
                    EncodeSegment(segment));
   for (const int64_t seq : group.superseded) {

@@ -26,7 +26,8 @@ Status DirectoryStore::Get(const std::string& path, const std::string& local_fil
                            uint64_t most_bytes, const StopToken*) {
   const fs::path from = fs::path(base_) / path;
   std::error_code error;
-  if (!fs::exists(from, error)) return NotFound(from.string() + " does not exist");
+  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(from));
+  if (!exists) return NotFound(from.string() + " does not exist");
   if (fs::file_size(from, error) > most_bytes) return StorageError(from.string() + " is too large");
   fs::copy_file(from, local_file, fs::copy_options::overwrite_existing, error);
   return error ? FileError("read", from, error) : Status();
@@ -80,7 +81,8 @@ Result<std::vector<std::string>> DirectoryStore::List(const std::string& directo
   std::vector<std::string> paths;
   const fs::path base = base_;
   std::error_code error;
-  if (!fs::exists(base / directory, error)) return paths;
+  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(base / directory));
+  if (!exists) return paths;
   for (fs::recursive_directory_iterator it(base / directory, error), end; !error && it != end;
        it.increment(error)) {
     if (it->is_regular_file(error)) paths.push_back(it->path().lexically_relative(base));

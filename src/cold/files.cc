@@ -15,6 +15,13 @@ Status FileError(std::string_view doing, const std::filesystem::path& path,
   return StorageError(fmt::format("cannot {} {}: {}", doing, path.string(), error.message()));
 }
 
+Result<bool> FileExists(const std::filesystem::path& path) {
+  std::error_code error;
+  const bool exists = std::filesystem::exists(path, error);
+  if (error) return FileError("look for", path, error);
+  return exists;
+}
+
 Status MakeDirectory(const std::filesystem::path& path) {
   std::error_code error;
   std::filesystem::create_directories(path, error);

@@ -12,6 +12,8 @@ namespace kalamdb::cold {
 // "cannot <doing> <path>: <why>"
 Status FileError(std::string_view doing, const std::filesystem::path& path,
                  const std::error_code& error);
+// An error of the disk is not taken for a missing file.
+Result<bool> FileExists(const std::filesystem::path& path);
 // Also creates missing parent directories.
 Status MakeDirectory(const std::filesystem::path& path);
 // Syncs a file, and its name in each directory from its own up to `base`.

@@ -120,7 +120,8 @@ Result<std::string> FlushJobs::Compact(const catalog::TablePtr& table, const Sto
 Status FlushJobs::AfterFlush(const catalog::TablePtr& table, const Flushed& flushed,
                              jobs::JobContext* context) {
   if (flushed.files == 0) return {};
-  KDB_RETURN_IF_ERROR(jobs::GiveBack(store_, {{table->id, flushed.moved_bytes}}, *context));
+  KDB_RETURN_IF_ERROR(
+      jobs::ReclaimTableSpace(store_, {{table->id, flushed.moved_bytes}}, *context));
   if (max_segments_ == 0) return {};
   KDB_ASSIGN_OR_RETURN(const Compacted done,
                        compactor_.Compact(table, max_segments_, context->stop));

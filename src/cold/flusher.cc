@@ -127,7 +127,7 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
           KDB_ASSIGN_OR_RETURN(const Pending pending,
                                FindPending(snapshot.get(), part.scope, after, enough));
           const int64_t first_millis = SnowflakeMillis(pending.first_seq);
-          const bool waits = pending.rows >= rule.least_rows;  // for its time alone
+          const bool waits = pending.rows >= rule.least_rows;  // only for the interval
           if (pending.rows < rule.rows && !(waits && first_millis < rule.changed_before_millis)) {
             if (waits) {
               flushed.oldest_left_millis = std::min(flushed.oldest_left_millis, first_millis);

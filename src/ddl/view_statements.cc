@@ -8,6 +8,7 @@
 
 #include "catalog/staged_catalog.h"
 #include "ddl/table_access.h"
+#include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
 #include "query/view.h"
 #include "sql/names.h"
@@ -71,6 +72,8 @@ Result<std::string> CreateView(const Deps& deps, const Scope& scope, const sql::
   // Live queries resume across a definition that is only repeated.
   if (existing && query::VersionOf(*existing) == query::VersionOf(view)) {
     view.created_millis = existing->created_millis;
+  } else if (existing) {
+    KDB_ASSIGN_OR_RETURN(view.created_millis, TimeAfterCommit(deps));
   }
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareView(view));
   KDB_RETURN_IF_ERROR(CheckReading(deps, scope, view, change));

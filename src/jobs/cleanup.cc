@@ -56,7 +56,7 @@ Result<JobOutcome> CleanUp(storage::HotStore* store, const SegmentRemover& remov
     }
   }
   request.closed = true;
-  KDB_ASSIGN_OR_RETURN(const auto bytes, GiveBackUnread(store, std::move(request), context));
+  KDB_ASSIGN_OR_RETURN(const auto bytes, ReclaimWhenUnread(store, std::move(request), context));
   if (!bytes) return AwaitReaders();
   for (const TableRange& range : tables) {
     if (remove_segments)

@@ -58,7 +58,7 @@ RecurringType EvictionType(storage::HotStore* store, catalog::Catalog* catalog,
     }
     if (events != 0) {
       outcome.message = fmt::format("Removed {} old events", events);
-      KDB_RETURN_IF_ERROR(GiveBack(store, bytes, context));
+      KDB_RETURN_IF_ERROR(ReclaimTableSpace(store, bytes, context));
     }
     return outcome;
   };

@@ -23,8 +23,8 @@ Result<storage::Reclaimed> Reclaim(storage::HotStore* store, storage::ReclaimReq
   return reclaimed;
 }
 
-Status GiveBack(storage::HotStore* store, const std::map<TableId, uint64_t>& removed,
-                const JobContext& context) {
+Status ReclaimTableSpace(storage::HotStore* store, const std::map<TableId, uint64_t>& removed,
+                         const JobContext& context) {
   // At least this part of a table's files has to be gone.
   constexpr uint64_t kWorthwhilePart = 4;
   storage::ReclaimRequest request;
@@ -41,9 +41,9 @@ Status GiveBack(storage::HotStore* store, const std::map<TableId, uint64_t>& rem
   return {};
 }
 
-Result<std::optional<uint64_t>> GiveBackUnread(storage::HotStore* store,
-                                               storage::ReclaimRequest request,
-                                               JobContext* context) {
+Result<std::optional<uint64_t>> ReclaimWhenUnread(storage::HotStore* store,
+                                                  storage::ReclaimRequest request,
+                                                  JobContext* context) {
   std::string& progress = context->progress;
   if (progress.empty()) progress = std::to_string(store->LastWrite());
   const char* const end =

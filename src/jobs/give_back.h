@@ -18,16 +18,16 @@ Result<storage::Reclaimed> Reclaim(storage::HotStore* store, storage::ReclaimReq
 
 // For tables that still exist. `removed` has the bytes of removed keys and rows, by table. Rewrites
 // the files of tables that lost a large part, and leaves the others to normal compaction.
-Status GiveBack(storage::HotStore* store, const std::map<TableId, uint64_t>& removed,
-                const JobContext& context);
+Status ReclaimTableSpace(storage::HotStore* store, const std::map<TableId, uint64_t>& removed,
+                         const JobContext& context);
 
 // Frees data that must not be found again, as soon as no snapshot needs it. `context->progress`
 // begins with the number of the write after which the data was gone; if it is empty, the newest
 // write is used. Returns nothing while there are still readers; the job then returns
 // AwaitReaders().
-Result<std::optional<uint64_t>> GiveBackUnread(storage::HotStore* store,
-                                               storage::ReclaimRequest request,
-                                               JobContext* context);
+Result<std::optional<uint64_t>> ReclaimWhenUnread(storage::HotStore* store,
+                                                  storage::ReclaimRequest request,
+                                                  JobContext* context);
 JobOutcome AwaitReaders();
 
 }  // namespace kalamdb::jobs

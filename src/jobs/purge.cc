@@ -12,9 +12,9 @@ namespace kalamdb::jobs {
 namespace {
 
 // Gives back what the run left in files, and the queue's own part that it worked off.
-Status GiveBackPurged(storage::HotStore* store, const shard::Purged& purged,
-                      const JobContext& context) {
-  KDB_RETURN_IF_ERROR(GiveBack(store, purged.bytes, context));
+Status ReclaimPurged(storage::HotStore* store, const shard::Purged& purged,
+                     const JobContext& context) {
+  KDB_RETURN_IF_ERROR(ReclaimTableSpace(store, purged.bytes, context));
   storage::ReclaimRequest request;
   request.ranges = {{storage::Family::kSeqs, shard::PurgeQueueBegin(), purged.worked_off}};
   request.deleted_by = store->LastWrite();
@@ -41,7 +41,7 @@ RecurringType PurgeType(storage::HotStore* store, catalog::Catalog* catalog,
     RecurringOutcome outcome;
     if (purged.rows != 0) {
       outcome.message = fmt::format("Removed {} deleted rows for good", purged.rows);
-      KDB_RETURN_IF_ERROR(GiveBackPurged(store, purged, context));
+      KDB_RETURN_IF_ERROR(ReclaimPurged(store, purged, context));
     }
     KDB_ASSIGN_OR_RETURN(const auto next, purger->NextDue());
     if (next) outcome.next_due_millis = *next;

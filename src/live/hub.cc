@@ -116,7 +116,7 @@ Status Hub::Kill(std::string_view live_id) {
       // User ids may hold dashes: compare whole prefixes instead of splitting.
       const std::string prefix = fmt::format("{}-{}-", session->user(), session->connection_id());
       if (!live_id.starts_with(prefix)) continue;
-      session->Remove(live_id.substr(prefix.size()));
+      session->Kill(live_id.substr(prefix.size()));
       return {};
     }
   }

@@ -40,6 +40,8 @@ class LiveSession final : public Session {
   // Ends a subscription, and tells the client unless a successor under its id is on its way.
   void RemoveWithError(Subscription& s, std::string_view code, std::string_view message);
   bool Remove(std::string_view id);
+  // KILL LIVE QUERY: ends it now, and tells the client soon. Any thread that holds the loop's mutex.
+  void Kill(std::string_view id);
   // Lets the lagging subscriptions catch up.
   void CatchUp();
   // The same, as soon as the connection's queue is empty.
@@ -79,7 +81,7 @@ class LiveSession final : public Session {
   // Queues the messages that arrive until HandleWaiting.
   void QueueMessages();
   // A resume must see all that another node has shown the client (docs/decisions/057).
-  void ResumeWhenAllApplied(ClientMessage message);
+  void SubscribeWhenAllApplied(ClientMessage message);
   // Binds a long query on a worker. Messages that arrive meanwhile are queued.
   void BindElsewhere(ClientMessage message);
   // `query` null: refused for `why`, or a subscription to an answer (kNeedsAnswer).

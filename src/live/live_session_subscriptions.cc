@@ -35,10 +35,13 @@ void LiveSession::Subscribe(ClientMessage message) {
                               kMaxLiveSqlBytes));
     return;
   }
-  if (message.options && message.options->from && deps().when_all_applied) {
-    return ResumeWhenAllApplied(std::move(message));
-  }
-  BindAndSubscribe(std::move(message));
+  if (!deps().when_all_applied) return BindAndSubscribe(std::move(message));
+  if (message.options && message.options->from) return SubscribeWhenAllApplied(std::move(message));
+  Refusal refusal;
+  SubscriptionQueryPtr query = Bind(message, &refusal);
+  // The client may have just created what this node does not know yet.
+  if (query == nullptr) return SubscribeWhenAllApplied(std::move(message));
+  FinishSubscribe(std::move(message), std::move(query), refusal);
 }
 
 void LiveSession::BindAndSubscribe(ClientMessage message) {
@@ -53,7 +56,7 @@ void LiveSession::QueueMessages() {
   waiting_->most_bytes = kMostBehindBytes;
 }
 
-void LiveSession::ResumeWhenAllApplied(ClientMessage message) {
+void LiveSession::SubscribeWhenAllApplied(ClientMessage message) {
   QueueMessages();
   waiting_->messages.push_back(std::move(message));
   deps().when_all_applied([this, alive = delivery_.Alive(), loop = loop_->loop()](bool applied) {
@@ -255,6 +258,16 @@ bool LiveSession::Remove(std::string_view id) {
   Detach(s.get());
   loop_->hub()->CountOut(identity_.user);
   return true;
+}
+
+void LiveSession::Kill(std::string_view id) {
+  if (!Remove(id)) return;
+  loop_->loop()->Post([this, alive = delivery_.Alive(), id = std::string(id)] {
+    if (!*alive) return;
+    const std::lock_guard lock(loop_->mutex);
+    if (closing_ || PlaceOf(id) != subscriptions_.end()) return;
+    frames_.Error(id, "SUBSCRIPTION_FAILED", "An administrator has ended this live query");
+  });
 }
 
 void LiveSession::RemoveWithError(Subscription& s, std::string_view code,

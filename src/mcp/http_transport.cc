@@ -256,6 +256,7 @@ class Connection {
     const boost::json::object* user = answer.status == 200 && document.ok() && document->is_object()
                                           ? client::ObjectMember(document->get_object(), "user")
                                           : nullptr;
+    if (answer.status == 429) return {ErrorCode::kTooMany, client::ErrorText(answer.body)};
     if (user == nullptr) {
       const bool refused = answer.status == 401 || answer.status == 403;
       if (answer.status < 500) shared_.throttle.CountRefusal(network);

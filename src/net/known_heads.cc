@@ -12,7 +12,7 @@ constexpr size_t kMostHeads = 4;
 constexpr size_t kLongestHead = 2048;  // bytes of one
 constexpr size_t kMostDigits = 15;
 
-// Nothing when `text` is anything but a few digits.
+// False unless `text` is a few digits.
 bool ReadLength(std::string_view text, uint64_t* length) {
   if (text.size() > kMostDigits) return false;
   const char* const end = text.data() + text.size();

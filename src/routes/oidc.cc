@@ -77,7 +77,7 @@ class ExchangeRoute : public AuthRoute {
 class ExchangeTokenRoute final : public ExchangeRoute {
  public:
   void Handle(Exchange* x) const override {
-    if (!HasJsonContentType(x->head)) return x->Answer(Response::Text(400, "Content type error"));
+    if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
     const Result<CredentialFields> fields = CredentialFields::Parse(x->body, {"token"});
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));
     Result<std::string> token = fields->Required("token", auth::kMaxTokenBytes);
@@ -93,7 +93,7 @@ class ExchangeCodeRoute final : public ExchangeRoute {
     if (!deps.config->auth.oidc.enabled) {
       return x->Answer(AuthError(404, "not_found", "auth.oidc is not enabled"));
     }
-    if (!HasJsonContentType(x->head)) return x->Answer(Response::Text(400, "Content type error"));
+    if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
     const Result<CredentialFields> fields =
         CredentialFields::Parse(x->body, {"code", "code_verifier", "redirect_uri"});
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));

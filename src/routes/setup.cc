@@ -53,7 +53,7 @@ Response SetUp(const ServerDeps& deps, const SetupRequest& request) {
 class SetupRoute final : public AuthRoute {
  public:
   void Handle(Exchange* x) const override {
-    if (!HasJsonContentType(x->head)) return x->Answer(Response::Text(400, "Content type error"));
+    if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
     const Result<CredentialFields> fields = CredentialFields::Parse(
         x->body, {"user", "username", "password", "root_password", "email"});
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));

@@ -61,7 +61,7 @@ class SignupRoute final : public AuthRoute {
     if (allowed == "off") {
       return x->Answer(AuthError(403, "forbidden", "Sign-up is off (auth.signup)"));
     }
-    if (!HasJsonContentType(x->head)) return x->Answer(Response::Text(400, "Content type error"));
+    if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
     const Result<CredentialFields> fields =
         CredentialFields::Parse(x->body, {"user", "username", "password", "email", "ticket"});
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));
@@ -159,7 +159,7 @@ class TicketRoute final : public AuthRoute {
 class ResetRoute final : public AuthRoute {
  public:
   void Handle(Exchange* x) const override {
-    if (!HasJsonContentType(x->head)) return x->Answer(Response::Text(400, "Content type error"));
+    if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
     const Result<CredentialFields> fields =
         CredentialFields::Parse(x->body, {"ticket", "password"});
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));

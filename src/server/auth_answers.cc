@@ -85,11 +85,6 @@ Result<std::string> CredentialFields::Required(std::string_view name, size_t max
   return *value;
 }
 
-bool HasJsonContentType(const net::RequestHead& head) {
-  const std::string_view type = head.value(net::Header::kContentType);
-  return net::EqualsIgnoreCase(net::TrimBlanks(type.substr(0, type.find(';'))), "application/json");
-}
-
 Response AuthError(int status, std::string_view error, std::string_view message) {
   return Response::Json(status, ErrorAndMessage(error, message));
 }

@@ -33,7 +33,6 @@ class CredentialFields {
   std::vector<std::pair<std::string, std::string>> fields_;
 };
 
-bool HasJsonContentType(const net::RequestHead& head);
 Response AuthError(int status, std::string_view error, std::string_view message);
 Response AuthError(auth::AuthFailure failure);
 // The 400 for a new password that the configured policy refuses. `prefix` begins its message.

@@ -121,7 +121,7 @@ std::optional<Response> RefuseEvents(Exchange* exchange, EventRequest* request) 
   // An address that is banned is told nothing about its tokens.
   if (auto refusal = RefuseLive(x.context, x.head, x.client)) return refusal;
   auto refusal = RefuseRequest(exchange, request);
-  if (refusal) CancelUpgrade(x.context, x.client);
+  if (refusal) ReleaseLiveSlot(x.context, x.client);
   return refusal;
 }
 

@@ -71,7 +71,7 @@ void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
     const std::optional<Attempt> attempt =
         request.ticket || !follows_ ? std::nullopt : watch.NextAttempt();
     if (state_ == State::kEnds) break;
-    if (state_ == State::kChanges || node_->MayRead()) {
+    if (state_ == State::kChanges || node_->HoldsLeaderLease()) {
       return reply->Complete(Requeue(std::move(request)));
     }
     if (attempt && Try(*attempt, &request, reply)) return;

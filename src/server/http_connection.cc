@@ -48,11 +48,12 @@ std::shared_ptr<ReplyChannel> Exchange::DeferLong() {
 HttpConnection* HttpConnection::Accept(IoLoop* loop, net::Transport transport,
                                        const IpAddress& peer) {
   ServerContext& context = *loop->context();
-  const bool limited = context.http_connections.Limits(peer) && !context.proxies.Trusted(peer);
+  const bool limited =
+      context.connections_per_address.Limits(peer) && !context.proxies.Trusted(peer);
   uint32_t current = 0;
-  if (limited && !context.http_connections.Open(peer, &current)) {
+  if (limited && !context.connections_per_address.Open(peer, &current)) {
     TurnAway(loop, std::move(transport), peer,
-             TooManyConnections(current, context.http_connections.limit()));
+             TooManyConnections(current, context.connections_per_address.limit()));
     return nullptr;
   }
   auto* connection = new HttpConnection(loop, std::move(transport), peer);  // the loop's reference
@@ -234,7 +235,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
       return refuse(std::move(*refusal));
     }
     if (!whole || head.content_length != 0) {
-      CancelUpgrade(&context, exchange.client);
+      ReleaseLiveSlot(&context, exchange.client);
       return refuse(Response::Empty(400));
     }
     upgrade ? Upgrade(exchange, rest) : FollowQuery(exchange, request);
@@ -289,7 +290,7 @@ void HttpConnection::AskIssuer(const Exchange& exchange) {
 
 net::Transport HttpConnection::HandOver() {
   moved_ = true;
-  if (std::exchange(counted_, false)) loop_->context()->http_connections.Close(peer_);
+  if (std::exchange(counted_, false)) loop_->context()->connections_per_address.Close(peer_);
   return Release();
 }
 
@@ -469,7 +470,7 @@ void HttpConnection::OnClose() {
   EndRequest();
   if (channel_) channel_->Detach();
   channel_.reset();
-  if (std::exchange(counted_, false)) loop_->context()->http_connections.Close(peer_);
+  if (std::exchange(counted_, false)) loop_->context()->connections_per_address.Close(peer_);
 }
 
 void HttpConnection::OnShutdown() {

@@ -127,7 +127,7 @@ class HttpConnection final : public AnsweredStream {
   bool sends_chunks_ = false;              // the answer at hand
   bool moved_ = false;                     // its socket has another owner
   bool admitted_ = false;                  // by cluster::Node::Admit
-  bool counted_ = false;                   // in ServerContext::http_connections
+  bool counted_ = false;                   // in ServerContext::connections_per_address
 };
 
 }  // namespace kalamdb::server

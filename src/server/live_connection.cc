@@ -7,7 +7,7 @@ namespace kalamdb::server {
 
 namespace {
 
-constexpr uint64_t kGivenUpForALine = 10;
+constexpr uint64_t kSlowClientsPerLogLine = 10;
 // A session bounds its own queue far below this; beyond it the connection is beyond help.
 constexpr size_t kMaxQueuedBytes = size_t{128} << 20;
 
@@ -23,7 +23,7 @@ LiveConnection::~LiveConnection() = default;
 
 void LiveConnection::Start(live::SessionRequest request, std::string_view head,
                            const std::function<void()>& go_on) {
-  if (!Open(true)) return CancelUpgrade(loop_->context(), client_);
+  if (!Open(true)) return ReleaseLiveSlot(loop_->context(), client_);
   bool counted = false;  // by the session from now on
   Guard([&] {
     queue_.Append(head);
@@ -33,7 +33,7 @@ void LiveConnection::Start(live::SessionRequest request, std::string_view head,
     session_->OnOpen();
     go_on();
   });
-  if (!counted) CancelUpgrade(loop_->context(), client_);
+  if (!counted) ReleaseLiveSlot(loop_->context(), client_);
 }
 
 void LiveConnection::Send(bool binary, std::string payload) {
@@ -75,7 +75,7 @@ void LiveConnection::EndSession() {
   if (!session_) return;
   const std::unique_ptr<live::Session> session = std::move(session_);
   session->OnClosed();
-  CancelUpgrade(loop_->context(), client_);
+  ReleaseLiveSlot(loop_->context(), client_);
 }
 
 void LiveConnection::FlushTurn() {
@@ -124,7 +124,7 @@ void LiveConnection::OnSendStalled() {
 void LiveConnection::GiveUp() {
   ServerContext& context = *loop_->context();
   // One line for several.
-  if (context.slow_clients_closed++ % kGivenUpForALine == 0) {
+  if (context.slow_clients_closed++ % kSlowClientsPerLogLine == 0) {
     (void)context.deps.chores->TryRun("", [log = context.deps.log, client = client_.ToString(),
                                            user = session_ ? session_->user() : std::string()] {
       log->Warn("live",

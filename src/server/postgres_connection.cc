@@ -52,9 +52,10 @@ class ChannelOutlet final : public postgres::Outlet {
 void PostgresConnection::Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                                bool crowded) {
   ServerContext& context = *loop->context();
-  const bool limited = context.http_connections.Limits(peer) && !context.proxies.Trusted(peer);
+  const bool limited =
+      context.connections_per_address.Limits(peer) && !context.proxies.Trusted(peer);
   uint32_t current = 0;
-  const bool counted = limited && context.http_connections.Open(peer, &current);
+  const bool counted = limited && context.connections_per_address.Open(peer, &current);
   auto* c = new PostgresConnection(loop, std::move(transport), peer);  // the loop's reference
   c->counted_ = counted;
   if (!c->Open()) return;
@@ -170,7 +171,7 @@ std::optional<size_t> PostgresConnection::ReadMessage(std::string_view in) {
 
 std::string_view PostgresConnection::ReasonToDisconnect() const {
   const ServerDeps& deps = loop_->context()->deps;
-  if (deps.cluster != nullptr && !deps.cluster->MayRead()) {
+  if (deps.cluster != nullptr && !deps.cluster->HoldsLeaderLease()) {
     return "this node does not lead the cluster any more";
   }
   const postgres::Account& account = session_->account();
@@ -347,7 +348,7 @@ void PostgresConnection::OnClose() {
     // So that a quiet step gives its memory back.
     if (ActivityMonitor* const activity = loop_->context()->deps.activity) activity->Touch();
   }
-  if (std::exchange(counted_, false)) loop_->context()->http_connections.Close(peer_);
+  if (std::exchange(counted_, false)) loop_->context()->connections_per_address.Close(peer_);
   channels_ = nullptr;
 }
 

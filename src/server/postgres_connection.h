@@ -109,7 +109,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void OnFinished();
 
   Phase phase_ = Phase::kGreeting;
-  bool counted_ = false;          // in ServerContext::http_connections
+  bool counted_ = false;          // in ServerContext::connections_per_address
   uint32_t access_ = 0;           // auth::User::oldest_access at the login
   uint32_t process_ = 0;          // in ServerContext::postgres_sessions; 0: not yet
   int64_t arrived_micros_ = 0;    // for the next SqlRequest, if a worker reads its message

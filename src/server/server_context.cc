@@ -35,7 +35,7 @@ ServerContext::ServerContext(const ServerDeps& d)
       auth_limiter(config.rate_limit.max_auth_requests_per_ip_per_sec),
       signup_limiter(config.rate_limit.max_signups_per_ip_per_hour, std::chrono::hours(1)),
       guard(config.rate_limit),
-      http_connections(config.rate_limit, max_sockets / 4),
+      connections_per_address(config.rate_limit, max_sockets / 4),
       request_memory(
           d.request_memory != nullptr
               ? d.request_memory

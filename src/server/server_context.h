@@ -36,7 +36,7 @@ struct ServerContext {
   // New accounts per hour, by client address.
   KeyedLimiter signup_limiter;
   AddressGuard guard;
-  ConnectionCounts http_connections;
+  ConnectionCounts connections_per_address;
   LiveTickets live_tickets;
   PostgresSessions postgres_sessions{config.postgres.max_session_memory_bytes};
   RequestMemory request_memory;

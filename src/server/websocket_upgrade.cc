@@ -2,8 +2,6 @@
 #include "server/websocket_upgrade.h"
 #include "server/bearer.h"
 
-#include <openssl/evp.h>
-
 #include "server/foreign_page.h"
 #include "server/protection.h"
 #include "server/server_context.h"
@@ -82,28 +80,15 @@ std::optional<Response> RefuseUpgrade(ServerContext* context, const net::Request
                                       const IpAddress& client) {
   if (auto refusal = RefuseLive(context, head, client)) return refusal;
   if (IsWebSocketHead(head)) return std::nullopt;
-  CancelUpgrade(context, client);
+  ReleaseLiveSlot(context, client);
   return Response::Empty(400);
 }
 
-void CancelUpgrade(ServerContext* context, const IpAddress& client) {
+void ReleaseLiveSlot(ServerContext* context, const IpAddress& client) {
   context->websockets.fetch_sub(1);
   if (context->config.rate_limit.enable_connection_protection && !client.loopback()) {
     context->guard.CloseSocket(client);
   }
-}
-
-std::string WebSocketAccept(std::string_view key) {
-  std::string text(key);
-  text += "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-  unsigned char digest[EVP_MAX_MD_SIZE];
-  unsigned digest_size = 0;
-  if (EVP_Digest(text.data(), text.size(), digest, &digest_size, EVP_sha1(), nullptr) != 1)
-    return {};
-  char base64[64];
-  const int n = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(base64), digest,
-                                static_cast<int>(digest_size));
-  return {base64, static_cast<size_t>(n)};
 }
 
 void BeginWebSocket(IoLoop* loop, net::Transport transport, const IpAddress& peer,
@@ -112,7 +97,7 @@ void BeginWebSocket(IoLoop* loop, net::Transport transport, const IpAddress& pee
   std::string handshake =
       "HTTP/1.1 101 Switching Protocols\r\nupgrade: websocket\r\n"
       "connection: Upgrade\r\nsec-websocket-accept: ";
-  handshake += WebSocketAccept(head.value(net::Header::kWebSocketKey));
+  handshake += ws::AcceptOf(head.value(net::Header::kWebSocketKey));
   handshake += "\r\n\r\n";
   live::SessionRequest request;
   request.client_ip = exchange.client.ToString();

@@ -13,16 +13,14 @@
 namespace kalamdb::server {
 
 // The admission checks for every live connection, whatever its protocol. Returns the refusal, or
-// nothing if it is granted. It then counts for the address and the server until CancelUpgrade.
+// nothing if it is granted. It then counts for the address and the server until ReleaseLiveSlot.
 std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHead& head,
                                    const IpAddress& client);
 // The same for a WebSocket.
 std::optional<Response> RefuseUpgrade(ServerContext* context, const net::RequestHead& head,
                                       const IpAddress& client);
 // Releases what a granted upgrade holds.
-void CancelUpgrade(ServerContext* context, const IpAddress& client);
-// Sec-WebSocket-Accept of RFC 6455 4.2.2.
-std::string WebSocketAccept(std::string_view key);
+void ReleaseLiveSlot(ServerContext* context, const IpAddress& client);
 // Answers 101 and makes the connection that goes on with the socket. `rest`: bytes that came behind
 // the head.
 void BeginWebSocket(IoLoop* loop, net::Transport transport, const IpAddress& peer,

@@ -365,7 +365,7 @@ Result<bool> HotStore::Get(Family family, std::string_view key, const Snapshot* 
 }
 
 Iterator HotStore::NewIterator(Family family, std::string_view lower, std::string_view upper,
-                               const Snapshot* snapshot, uint64_t patience) const {
+                               const Snapshot* snapshot, uint64_t max_skipped) const {
   auto impl = std::make_unique<Iterator::Impl>();
   impl->lower = lower;
   impl->upper = upper;
@@ -375,7 +375,7 @@ Iterator HotStore::NewIterator(Family family, std::string_view lower, std::strin
   if (snapshot != nullptr) read.snapshot = snapshot->impl_->snapshot;
   if (!lower.empty()) read.iterate_lower_bound = &impl->lower_slice;
   if (!upper.empty()) read.iterate_upper_bound = &impl->upper_slice;
-  read.max_skippable_internal_keys = patience;
+  read.max_skippable_internal_keys = max_skipped;
   rocksdb::ColumnFamilyHandle* const from = impl_->families.Find(family);
   impl->it.reset(from != nullptr ? impl_->db->NewIterator(read, from)
                                  : rocksdb::NewEmptyIterator());

@@ -68,7 +68,7 @@ class Iterator {
   [[nodiscard]] std::string_view value() const;
   // OK, or why the walk ended early. Check it when Valid() turns false.
   [[nodiscard]] Status status() const;
-  // Whether the walk ended because one move met more deleted entries than `patience` allows.
+  // Whether the walk ended because one move met more deleted entries than `max_skipped` allows.
   [[nodiscard]] bool gave_up() const;
 
  private:
@@ -122,9 +122,9 @@ class HotStore {
   // False without an error: no such key. A null snapshot reads the newest state.
   Result<bool> Get(Family family, std::string_view key, const Snapshot* snapshot,
                    std::string* value, Keep keep = Keep::kNo) const;
-  // `patience`: how many entries that RocksDB has deleted one move may pass; 0: any number.
+  // `max_skipped`: how many entries that RocksDB has deleted one move may pass; 0: any number.
   [[nodiscard]] Iterator NewIterator(Family family, std::string_view lower, std::string_view upper,
-                                     const Snapshot* snapshot, uint64_t patience = 0) const;
+                                     const Snapshot* snapshot, uint64_t max_skipped = 0) const;
   [[nodiscard]] SnapshotPtr GetSnapshot() const;
   // Sets the object that completes cold rows for ReadView; Get and iterators return only their
   // headers. Set it before the first cold row is written. May be null.

@@ -111,9 +111,9 @@ Result<bool> RowWalk::Load() {
   return range_.with_tombstones || !IsTombstone(row_);
 }
 
-Iterator RowWalk::NewIterator(uint64_t patience) const {
+Iterator RowWalk::NewIterator(uint64_t max_skipped) const {
   return store_->NewIterator(range_.through_seqs() ? Family::kSeqs : Family::kRows, range_.lower,
-                             range_.upper, snapshot_.get(), patience);
+                             range_.upper, snapshot_.get(), max_skipped);
 }
 
 void RowWalk::SeekEdge(Iterator* it) const {

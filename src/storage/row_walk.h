@@ -53,7 +53,7 @@ class RowWalk {
   Result<bool> CrossGap();
   // Reads the row of the entry; false when it is dead.
   Result<bool> Load();
-  [[nodiscard]] Iterator NewIterator(uint64_t patience) const;
+  [[nodiscard]] Iterator NewIterator(uint64_t max_skipped) const;
   void SeekEdge(Iterator* it) const;
   void SetEdge(std::string_view key, bool behind_it);
   // Moves the edge to the other end of known ranges; false when there is none here.

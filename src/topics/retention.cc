@@ -110,7 +110,7 @@ jobs::RecurringType RetentionType(storage::HotStore* store, catalog::Catalog* ca
     }
     if (messages == 0) return outcome;
     outcome.message = fmt::format("Removed {} old messages", messages);
-    KDB_RETURN_IF_ERROR(jobs::GiveBack(store, bytes, context));
+    KDB_RETURN_IF_ERROR(jobs::ReclaimTableSpace(store, bytes, context));
     return outcome;
   };
   return type;
@@ -164,7 +164,7 @@ jobs::JobType TopicCleanupType(storage::HotStore* store) {
     request.ranges = {shard::TopicLog::RangeOf(static_cast<TableId>(id))};
     request.closed = operation == "drop_topic";
     KDB_ASSIGN_OR_RETURN(const auto bytes,
-                         jobs::GiveBackUnread(store, std::move(request), &context));
+                         jobs::ReclaimWhenUnread(store, std::move(request), &context));
     if (!bytes) return jobs::AwaitReaders();
     return jobs::JobOutcome::Completed(fmt::format(
         "Cleaned up topic '{}' - {} consumer group offsets deleted, {} messages deleted, {} bytes "

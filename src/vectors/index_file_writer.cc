@@ -54,7 +54,7 @@ class ListMaker {
       KDB_ASSIGN_OR_RETURN(list_of[record], NearestList(record));
       ++ends[list_of[record]];
     }
-    // Each moves from the list's beginning to its end while the sketches are written.
+    // ends[i] is the write position of list i, and afterwards its end.
     std::exclusive_scan(ends, ends + header_.lists, ends, uint32_t{0});
     std::vector<float> vector(layout_.width), scratch(layout_.width);
     for (size_t list = 0; list < header_.lists; ++list) {

@@ -67,6 +67,17 @@ class TestHungStore(ClusterTest):
         changes = (m for m in iter(lambda: live.queue_of("s").get(timeout=30), None) if m["type"] == "change")
         self.assertEqual(next(changes).get("old_values", [{}])[0].get("id"), "5")
 
+    def test_a_follower_that_is_behind_waits_for_a_new_table(self):
+        leader, _, behind = self.serve()
+        self.cluster.hand_to(leader)
+        root = self.at(leader)
+        live = self.enterContext(contextlib.closing(Live(behind, root.token)))
+        with hung_stores([behind], lambda: root.sql("UPDATE t SET n = n + 1 WHERE id = 5")):
+            root.sql("CREATE TABLE new (id INT PRIMARY KEY)")
+            live.send({"type": "subscribe", "subscription": {"id": "s", "sql": "SELECT id FROM default.new"}})
+            own_rows(behind, root.token, "SELECT id FROM default.t")  # by now it has read the message
+        self.assertEqual(live.queue_of("s").get(timeout=30)["type"], "subscription_ack")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -304,13 +304,14 @@ class History(unittest.TestCase):
             flush(self.root, "default.counted")
 
     def test_a_window_over_all_rows_has_a_key_when_no_row_is_hot(self):
-        """Without one, a race in DuckDB fails about one query in two hundred."""
+        """Without one, a race in DuckDB fails about one query in two hundred, or ends the process."""
         self.root.sql("CREATE TABLE paged (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO paged VALUES (1), (2), (3)")
         flush(self.root, "default.paged")
-        query = "SELECT id, count(*) OVER () FROM paged ORDER BY id LIMIT 2"
-        self.assertIn("PARTITION BY", str(self.root.rows("EXPLAIN " + query)))
-        for _ in range(200):
-            self.assertEqual(self.root.rows(query), [[1, "3"], [2, "3"]])
+        for call, values in (("count(*) OVER ()", ["3", "3"]), ("sum(id) OVER (ROWS 1 PRECEDING)", ["1", "3"]), ("lag(id, id - 1) OVER ()", [1, 1])):
+            query = "SELECT id, %s FROM paged ORDER BY id LIMIT 2" % call
+            self.assertIn("kdb_position", str(self.root.rows("EXPLAIN " + query)))
+            for _ in range(200):
+                self.assertEqual(self.root.rows(query), [[1, values[0]], [2, values[1]]])
 
     def test_a_lost_segment_is_an_error_of_what_needs_it(self):
         self.root.sql("CREATE TABLE h.lost (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")

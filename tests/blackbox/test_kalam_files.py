@@ -99,6 +99,12 @@ class TestKalamUploads(ServedCase):
                              ("SELECT file('a', 'b')", "Parse error: Invalid file() syntax: ")):
             self.assertIn("Error: " + message, self.fails("--token", "x", "-c", sql, login=False, url="http://127.0.0.1:1"))
 
+    def test_an_error_that_only_quotes_a_leader_sends_the_token_nowhere(self):
+        server = Script(lambda connection, _: None)
+        self.addCleanup(server.close)
+        self.fails("-c", "INSERT INTO nowhere VALUES ('Leader: %s', file('%s'))" % (server.url, self.write("x", "x")))
+        self.assertEqual(server.connections, 0)
+
     def test_a_leader_elsewhere_is_followed_once(self):
         path = self.write("x", "x")
         text = "Not leader for shard. Leader: Some(\\\"http://127.0.0.1:%d\\\")" % self.server.port

@@ -58,7 +58,7 @@ class TestKalamTls(ServedCase):
         other = Authority(tempfile.mkdtemp(dir=self.directory), "other")
         for env in ({}, self.trusting(other)):
             text = self.fails("-c", "SELECT 1", url="https://localhost:%d" % proxy.port, env=env)
-            self.assertIn("the certificate of localhost does not hold", text)
+            self.assertIn("the certificate of localhost is not valid", text)
             self.assertIn("issuer", text)
             self.assertIn("SSL_CERT_FILE", text)
 
@@ -66,13 +66,13 @@ class TestKalamTls(ServedCase):
         proxy = self.proxy(self.authority.issue("elsewhere", "DNS:elsewhere.example,IP:127.0.0.9"))
         for host in ("localhost", "127.0.0.1"):
             text = self.fails("-c", "SELECT 1", url="https://%s:%d" % (host, proxy.port), env=self.trusting())
-            self.assertIn("the certificate of %s does not hold" % host, text)
+            self.assertIn("the certificate of %s is not valid" % host, text)
             self.assertIn("made out to another name", text)
 
     def test_a_name_is_no_address_and_a_common_name_does_not_count(self):
         proxy = self.proxy(self.authority.issue("localhost", "DNS:127.0.0.1"))
         for host in ("localhost", "127.0.0.1"):
-            self.assertIn("does not hold", self.fails("-c", "SELECT 1", url="https://%s:%d" % (host, proxy.port),
+            self.assertIn("is not valid", self.fails("-c", "SELECT 1", url="https://%s:%d" % (host, proxy.port),
                                                       env=self.trusting()))
 
     def test_nothing_is_sent_to_a_server_that_is_not_trusted(self):
@@ -107,4 +107,4 @@ class TestKalamTls(ServedCase):
         p.send_signal(signal.SIGINT)
         self.assertEqual(p.wait(30), 0)
         self.assertEqual(self.fails("--subscribe", "SELECT * FROM tls.t", "--token", "x", login=False,
-                                    url="https://localhost:%d" % proxy.port).count("does not hold"), 1)
+                                    url="https://localhost:%d" % proxy.port).count("is not valid"), 1)

@@ -262,12 +262,13 @@ class TestLive(unittest.TestCase):
     def test_sessions_are_counted_and_killed(self):
         t = self.table()
         live = Live(self.server, self.ann.token)
-        live.subscribe("SELECT * FROM %s -- marked" % t, sub_id="to-be-killed")
+        killed = live.subscribe("SELECT * FROM %s -- marked" % t, sub_id="to-be-killed")
         rows = self.root.dicts("SELECT * FROM system.live WHERE subscription_id = 'to-be-killed'")
         self.assertEqual((rows[0]["user_id"], rows[0]["query"]), ("ann", "SELECT * FROM %s -- marked" % t))
         message = self.root.sql("KILL LIVE QUERY '%s'" % rows[0]["live_id"])[0]["message"]
         self.assertEqual(message, "Live query killed: " + rows[0]["live_id"])
         self.assertEqual(self.root.rows("SELECT live_id FROM system.live WHERE subscription_id = 'to-be-killed'"), [])
+        self.assertEqual(killed.next()["code"], "SUBSCRIPTION_FAILED")
         self.assertEqual(self.ann.error("KILL LIVE QUERY 'x-y-z'").code, "PERMISSION_DENIED")
         live.close()
 

@@ -66,6 +66,14 @@ class Replaced(unittest.TestCase):
         position = self.in_a_transaction("CREATE OR REPLACE VIEW v AS SELECT * FROM t WHERE n = 2")
         self.assertEqual(self.first_news(position, "v"), "RESUME_TOO_OLD")
 
+    def test_a_position_right_after_a_redefinition_skips_no_row(self):
+        self.root.sql("CREATE VIEW v AS SELECT * FROM t WHERE n = 1")
+        self.in_a_transaction("CREATE OR REPLACE VIEW v AS SELECT * FROM t WHERE n = 2")
+        live = self.enterContext(contextlib.closing(Live(self.server, self.root.token)))
+        live.send({"type": "subscribe", "subscription": {"id": "s", "sql": "SELECT * FROM default.v", "options": {"last_rows": 0}}})
+        position = live.queue_of("s").get(timeout=30)["batch_control"]["last_seq_id"]
+        self.assertGreater(int(self.root.value("INSERT INTO t VALUES (50, 2) RETURNING _seq")), position)
+
     def test_a_transaction_put_a_table_in_the_place_of_a_view(self):
         self.root.sql("CREATE VIEW v AS SELECT * FROM t")
         position = self.in_a_transaction("DROP VIEW v", "ALTER TABLE other RENAME TO v")

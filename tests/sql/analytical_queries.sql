@@ -339,3 +339,23 @@ SELECT count(DISTINCT x) OVER w FROM generate_series(1, 100000) t(x) WINDOW w AS
 
 statement error makes at most 16000000 instants
 SELECT generate_series(timestamp '2000-01-01', timestamp '200000-12-31', interval '1 month') LIMIT 1
+
+query
+SELECT length(string_agg('a', ',') OVER ()), length((json_agg(1) OVER w)::text), length(string_agg('a', ',' ORDER BY x % 1) OVER (PARTITION BY x % 1)),
+  length(string_agg('a', ',') OVER (w ORDER BY x % 1 ROWS BETWEEN UNBOUNDED PRECEDING AND UNBOUNDED FOLLOWING))
+FROM generate_series(1, 2049) x WINDOW w AS (PARTITION BY x % 1) LIMIT 1
+----
+4097|4099|4097|4097
+
+query
+SELECT x, string_agg(x::text, '') OVER (), sum(x) OVER (ROWS greatest(1, 0) PRECEDING), lag(x, x - 1) OVER (), rank() OVER w, cume_dist() OVER w, ntile(2) OVER (), first_value(x) OVER w
+FROM generate_series(1, 3) x WINDOW w AS (ROWS 1 PRECEDING) ORDER BY x
+----
+1|123|1|1|1|1.0|1|1
+2|123|3|1|1|1.0|1|1
+3|123|5|1|1|1.0|2|2
+
+query
+SELECT percentile_cont(ARRAY[0.5]) WITHIN GROUP (ORDER BY x) FILTER (WHERE x > 1) FROM generate_series(1, 3) x
+----
+[2.5]

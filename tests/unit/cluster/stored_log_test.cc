@@ -91,9 +91,9 @@ TEST_F(StoredLogTest, KnowsItsSizeAfterAStart) {
     for (uint64_t index = 2; index <= 31; ++index) ASSERT_TRUE(log->Append(index, entries).ok());
   }
   const auto log = Open();
-  EXPECT_EQ(log->Behind(40 * kMebibyte), 0U);
-  EXPECT_EQ(log->Behind(20 * kMebibyte), 2U);
-  EXPECT_GT(log->Behind(5 * kMebibyte), 10U);
+  EXPECT_EQ(log->LastIndexBeforeTail(40 * kMebibyte), 0U);
+  EXPECT_EQ(log->LastIndexBeforeTail(20 * kMebibyte), 2U);
+  EXPECT_GT(log->LastIndexBeforeTail(5 * kMebibyte), 10U);
 }
 
 TEST_F(StoredLogTest, PowerLossLogDurability) {

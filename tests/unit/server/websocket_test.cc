@@ -96,7 +96,7 @@ class WebSocket : public ServerTest {
 };
 
 TEST_F(WebSocket, TheHandshakeIsThatOfTheStandard) {
-  EXPECT_EQ(WebSocketAccept("dGhlIHNhbXBsZSBub25jZQ=="), "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
+  EXPECT_EQ(ws::AcceptOf("dGhlIHNhbXBsZSBub25jZQ=="), "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=");
   Start();
   Client c(port());
   c.Send(Handshake());
