@@ -106,6 +106,11 @@ Status TranslateError(std::string_view text, std::string_view sql, bool* broken)
   }
   if (kind == "Binder") return InvalidSql(message, ReasonOf(message, kWordsOfBinder));
   if (kind == "Catalog" || kind == "Not implemented") return NotImplemented(std::move(message));
+  // Mistakes of the client that only DuckDB's parser finds. Its other errors are about our SQL.
+  for (const char* words :
+       {"not allowed in window definitions", "multiple ORDER BY clauses", "Non-constant limit"}) {
+    if (kind == "Parser" && message.find(words) != std::string::npos) return InvalidSql(message);
+  }
   if (kind == "Parser" || kind == "Permission" || kind == "Syntax") {
     return InternalError("Analytical engine: " + message);
   }

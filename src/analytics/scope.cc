@@ -75,7 +75,7 @@ Result<ResolvedColumn> ResolveColumn(const Scope& scope, const std::vector<std::
       }
     }
     if (matches > 1) return Ambiguous(path);
-    if (matches == 1) return ResolvedColumn{*found, s == &scope};
+    if (matches == 1) return ResolvedColumn{*found, s == &scope, s->level};
   }
   return UnknownField(scope, path);
 }

@@ -83,6 +83,7 @@ struct LevelState {
   bool aggregates = false;               // one was seen outside a window
   bool declared_columns = false;         // * leaves out what the server adds to each row
   bool reads_sorted_subquery = false;    // and nothing else
+  size_t column_uses = 0;                // of its columns, also by its subqueries
   std::span<const sql::Window> windows;  // the named ones
   // ORDER BY and HAVING may name an output: expression texts by output name.
   const std::vector<ScopeColumn>* outputs = nullptr;
@@ -101,7 +102,8 @@ struct Scope {
 
 struct ResolvedColumn {
   ScopeColumn column;
-  bool local = false;  // of this scope, not of an outer query
+  bool local = false;           // of this scope, not of an outer query
+  LevelState* level = nullptr;  // of the scope that has it
 };
 // path: 1..4 names. Errors: kColumnNotFound `No field named x. Valid fields are t.a, t.b.`;
 // kInvalidSql when ambiguous.

@@ -18,6 +18,28 @@ bool KeepsValues(std::string_view aggregate) {
 // Windows of them, and of DISTINCT ones, keep a sorted tree of all rows, built in one piece.
 constexpr int kWindowWeight = 16;
 
+// How often columns of this query, and of those around it, have been used so far.
+struct ColumnUses {
+  size_t own = 0, outer = 0;
+};
+ColumnUses CountColumnUses(const Scope& scope) {
+  ColumnUses uses;
+  for (const Scope* s = &scope; s != nullptr; s = s->parent) {
+    if (s->level != nullptr)
+      (s->level == scope.level ? uses.own : uses.outer) += s->level->column_uses;
+  }
+  return uses;
+}
+
+// An aggregate that names only columns of an outer query belongs to that query. DuckDB 1.4.4 moves only a plain call there safely. `before`: the uses before the call was written.
+Status CheckLevel(const sql::Expr& call, const Scope& scope, const ColumnUses& before) {
+  const ColumnUses after = CountColumnUses(scope);
+  if (call.over != nullptr || after.own != before.own || after.outer == before.outer) return {};
+  if (call.filter == nullptr && call.order_by.empty() && !HasSubquery(call)) return {};
+  return NotImplemented(
+      "an aggregate over columns of an outer query takes no FILTER, ORDER BY or subquery");
+}
+
 bool CollectsJson(std::string_view aggregate) {
   return aggregate == "json_agg" || aggregate == "jsonb_agg" || aggregate == "json_object_agg" ||
          aggregate == "jsonb_object_agg";
@@ -89,6 +111,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
       return InvalidSql("aggregate functions are not allowed in WHERE", Reason::kGrouping);
     scope.level->aggregates = true;
   }
+  const ColumnUses uses = CountColumnUses(scope);
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
   if (e.name == "mode" && e.over != nullptr && !args.empty() && args[0].Is(TypeKind::kList)) {
     return NotImplemented("mode of arrays takes no OVER");  // it could not be interrupted
@@ -159,6 +182,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
       ordered = " " + order;
     }
   }
+  KDB_RETURN_IF_ERROR(CheckLevel(e, scope, uses));
   // The key that WriteOver adds counts only for a call without an order of its own.
   if (!ordered.empty() && JoinsWholePartition(e, scope))
     ordered += fmt::format(", {}()", kPositionFunction);

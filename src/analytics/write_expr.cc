@@ -312,6 +312,7 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
   }
   if (!resolved.ok()) return resolved.status();
   const ScopeColumn& column = resolved->column;
+  if (resolved->level != nullptr) ++resolved->level->column_uses;
   if (column.scan >= 0 && column.name == kDeletedColumn && level != nullptr && level->in_where) {
     statement_.scans[static_cast<size_t>(column.scan)].spec.include_deleted = true;
   }

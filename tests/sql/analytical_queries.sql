@@ -359,3 +359,14 @@ query
 SELECT percentile_cont(ARRAY[0.5]) WITHIN GROUP (ORDER BY x) FILTER (WHERE x > 1) FROM generate_series(1, 3) x
 ----
 [2.5]
+
+statement error an aggregate over columns of an outer query
+SELECT 1 FROM (VALUES (1)) x(a) WHERE (a, a) NOT IN (SELECT 1, (SELECT max((SELECT y.b)) FILTER (WHERE y.b > 0)) FROM (SELECT x.a AS b) y GROUP BY y.b)
+
+query
+SELECT (SELECT max(x)), (SELECT count(*) FILTER (WHERE y > max_x) FROM generate_series(1, 5) y) FROM generate_series(1, 3) x, (SELECT 3 AS max_x) m GROUP BY max_x
+----
+3|2
+
+statement error not allowed in window definitions
+SELECT rank() OVER (ORDER BY (SELECT rank() OVER ()))
