@@ -343,5 +343,5 @@ class TestMcpAddresses(KalamCase):
             mcp = Address(free_port())
             self.start("mcp", "--http", str(mcp.port), login=False, url="http://127.0.0.1:%d" % server.port).stderr.readline()
             bearer = {"Authorization": "Bearer " + server.login().token}
-            self.assertIn(503, [mcp.request("PUT", "/mcp", headers={**bearer, "X-Forwarded-For": "198.51.100.1"})[0] for _ in range(15)])
+            self.assertIn(429, [mcp.request("PUT", "/mcp", headers={**bearer, "X-Forwarded-For": "198.51.100.1"})[0] for _ in range(15)])
             self.assertEqual(mcp.request("PUT", "/mcp", headers={**bearer, "X-Forwarded-For": "198.51.100.2"})[0], 405)

@@ -10,7 +10,6 @@ A failure prints the seed; the same seed gives the same plan, though not the sam
 """
 import argparse
 import os
-import queue
 import statistics
 import sys
 import threading
@@ -51,21 +50,21 @@ class Killer(threading.Thread):
     def __init__(self, root, random):
         super().__init__(daemon=True)
         self.root, self.random = root, random
-        self.killed = queue.SimpleQueue()
+        self.kills = 0
         self.stop = threading.Event()
         self.failure = None
 
     def run(self):
         try:
             while not self.stop.wait(self.random.random() * 3):
-                rows = self.root.rows("SELECT live_id, subscription_id FROM system.live")
-                for live_id, sub_id in self.random.sample(rows, min(len(rows), self.random.randint(1, 3))):
+                rows = self.root.rows("SELECT live_id FROM system.live")
+                for (live_id,) in self.random.sample(rows, min(len(rows), self.random.randint(1, 3))):
                     try:
                         self.root.sql("KILL LIVE QUERY '%s'" % live_id)
                     except SqlError as e:
                         if "Connection not found" not in e.message:
                             raise
-                    self.killed.put(sub_id)
+                    self.kills += 1
         except Exception:
             self.failure = traceback.format_exc()
 
@@ -132,12 +131,6 @@ class Soak:
             self.clients.append(c)
             self.loop.after(random.random() * 3, c.connect)
 
-    def take_killed(self, killer):
-        while not killer.killed.empty():
-            sub_id = killer.killed.get()
-            counts["kills"] += 1
-            self.clients[int(sub_id[1:].split(".")[0])].killed(sub_id)
-
     def run(self):
         raise_file_limit(4096)
         with self.server:
@@ -173,7 +166,6 @@ class Soak:
         next_sample, samples = begun + seconds - LOAD_SAMPLES_SECONDS, []
         while time.monotonic() < begun + seconds and not writers.stop.is_set():
             self.loop.turn()
-            self.take_killed(killer)
             if self.server.process.poll() is not None:
                 raise Wrong("the server ended: " + self.server.process.stderr.read()[-4000:])
             if time.monotonic() >= next_sample:
@@ -186,7 +178,7 @@ class Soak:
         killer.stop.set()
         killer.join(30)
         failures = writers.finish(self.loop)
-        self.take_killed(killer)
+        counts["kills"] += killer.kills
         if killer.failure:
             failures.append(killer.failure)
         if failures:

@@ -124,7 +124,7 @@ class Subscription:
                 self.start(forget=True)
             elif self.state == self.LOADING:
                 self.wrong("a resume was given up before it was ready", m)
-        elif code in ("NOT_FOUND", "UNAUTHORIZED") or (code == "SUBSCRIPTION_FAILED" and "retry" in m["message"]):
+        elif code in ("NOT_FOUND", "UNAUTHORIZED") or (code == "SUBSCRIPTION_FAILED" and ("retry" in m["message"] or "administrator" in m["message"])):
             if code == "NOT_FOUND":
                 self.resume = None
             if self.state == self.ASKED:
@@ -360,14 +360,6 @@ class Subscriber:
         counts["pauses"] += 1
         self.socket.pause()
         self.loop.after(self.random.choice((0.5, 2, 4, 9)) * (0.5 + self.random.random()), self.socket.go_on)
-
-    def killed(self, sub_id):
-        """A live query of this name was ended on the server, and its client is not told."""
-        s = self.subscriptions[sub_id.split("#")[0]]
-        if s.id == sub_id and self.connected():
-            if s.state != s.ASKED:
-                s.state = s.IDLE
-            s.start()
 
     def leave(self):
         self.leaving = True

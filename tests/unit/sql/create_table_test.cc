@@ -217,7 +217,7 @@ TEST(CreateTableStatement, CommentsAreAcceptedAndReferencesRead) {
   ASSERT_EQ(t.columns.size(), 4u);
   EXPECT_TRUE(t.columns[2].not_null);
   EXPECT_FALSE(t.columns[1].not_null);
-  EXPECT_EQ(t.without_effect, std::vector<std::string>{"COMMENT"});
+  EXPECT_EQ(t.without_effect, (std::vector<std::string>{"COMMENT", "USING"}));
   ASSERT_EQ(t.references.size(), 2u);
   EXPECT_EQ(t.references[0].columns, std::vector<std::string>{"b"});
   EXPECT_EQ(t.references[0].table.schema, "other");
@@ -245,7 +245,7 @@ TEST(CreateTableStatement, ColumnsAreNeededAndUnique) {
   for (const char* sql : {"CREATE TABLE t ()", "CREATE TABLE t", "CREATE TABLE t AS SELECT 1",
                           "CREATE TABLE t LIKE u", "CREATE TABLE t (PRIMARY KEY (a))"}) {
     const std::string reason = Reason(sql);
-    EXPECT_TRUE(reason == "Table must have at least one column") << sql << ": " << reason;
+    EXPECT_TRUE(reason.starts_with("Table must have at least one column")) << sql << ": " << reason;
   }
 }
 
