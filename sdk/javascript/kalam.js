@@ -64,7 +64,7 @@ class Database {
   #base;
   #token;  // {access, refresh, until}
   #renewing;
-  #leaving;  // the last logout; until it is answered, the cookie would still log in
+  #left = false;  // after a logout, even one that has not reached the server, only a login gets a token
   #connection;
   #queries = new Map();  // by id
   #count = 0;
@@ -106,6 +106,7 @@ class Database {
     const answer = await this.#auth(what, body);
     if (turn !== this.#asked) throw loggedOut();
     ++this.#changes;
+    this.#left = false;
     return this.#enter(answer);
   }
 
@@ -127,9 +128,10 @@ class Database {
     ++this.#changes;
     const token = this.#refresh;
     this.#token = null;
+    this.#left = true;
     this.#setUser(null);
     this.#options.storage?.removeItem(this.#key);
-    await (this.#leaving = this.#auth('logout', undefined, token));
+    await this.#auth('logout', undefined, token);
   }
 
   close() {
@@ -194,15 +196,15 @@ class Database {
 
   async #renew() {
     const {token, password} = this.#options;
-    // After a logout, or the login of somebody else, the password of the options is no longer used.
+    // After the login of somebody else, the password of the options is no longer used.
     const user = this.#changes && this.user?.id !== this.#options.user ? undefined : this.#options.user;
     if (token) {
       this.#token = {access: await token(), until: Infinity};
       return;
     }
+    if (this.#left) throw loggedOut();
     const changes = this.#changes, changed = () => changes !== this.#changes;
     const auth = async (...request) => {
-      await this.#leaving?.catch(() => {});
       const answer = await this.#auth(...request);
       // A late answer must not bring the former login back.
       if (changed()) throw loggedOut();

@@ -341,7 +341,8 @@ std::string DuckDbConstant(const Datum& value, const DataType& type);
 // Whether parts of `e` may get names. Only list functions can introduce a name, and their body can
 // neither see columns of an outer query nor hold a subquery.
 bool MayName(const sql::Expr& e, const Scope& scope);
-bool CallsRandom(const sql::Expr& e);
+// Whether a second evaluation would give another number, or have another effect.
+bool IsVolatile(const sql::Expr& e);
 // Of a call with OVER: whether its frame has EXCLUDE.
 bool ExcludesRows(const sql::Expr& call, const Scope& scope);
 // Whether the call is string_agg, or is made of it, over a whole partition.

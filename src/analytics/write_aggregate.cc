@@ -1,4 +1,4 @@
-// Calls of aggregates and window functions, and the windows.
+// Calls of aggregates and window functions.
 #include <utility>
 
 #include "analytics/duckdb_functions.h"
@@ -31,7 +31,8 @@ ColumnUses CountColumnUses(const Scope& scope) {
   return uses;
 }
 
-// An aggregate that names only columns of an outer query belongs to that query. DuckDB 1.4.4 moves only a plain call there safely. `before`: the uses before the call was written.
+// An aggregate that names only columns of an outer query belongs to that query. DuckDB 1.4.4 moves
+// only a plain call there safely. `before`: the uses before the call was written.
 Status CheckLevel(const sql::Expr& call, const Scope& scope, const ColumnUses& before) {
   const ColumnUses after = CountColumnUses(scope);
   if (call.over != nullptr || after.own != before.own || after.outer == before.outer) return {};
@@ -98,7 +99,8 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (function.kind == expr::FunctionKind::kWindow && e.over == nullptr) {
     return InvalidSql(fmt::format("window function '{}' requires an OVER clause", e.name));
   }
-  // PostgreSQL has neither. DuckDB 1.4.4 divides by zero in the first, and is quadratic in the second.
+  // PostgreSQL has neither. DuckDB 1.4.4 divides by zero in the first, and is quadratic in the
+  // second.
   if (function.kind == expr::FunctionKind::kWindow && (e.distinct || !e.order_by.empty())) {
     return NotImplemented(
         fmt::format("window function '{}' takes no DISTINCT or ORDER BY in its arguments", e.name));
@@ -159,7 +161,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     filter = std::move(written.sql);
     // DuckDB also computes the arguments for rows that the filter excludes. A random filter cannot
     // be repeated to prevent that.
-    const bool repeatable = !CallsRandom(*e.filter);
+    const bool repeatable = !IsVolatile(*e.filter);
     for (size_t i = 0; repeatable && i < args.size(); ++i) {
       if (!args[i].column && !IsConstant(*e.args[i])) {
         args[i].sql = fmt::format("(CASE WHEN {} THEN {} END)", filter, args[i].sql);

@@ -374,11 +374,12 @@ Result<std::vector<std::string>> SqlWriter::WriteTexts(const expr::FunctionInfo&
   }
   for (const Fragment& arg : args) texts.push_back(arg.sql);
   if (MayReadWholeText(name, asts) && (!args[0].type || IsTextual(args[0].type->kind))) {
-    // DuckDB would measure a constant text once, though it cuts it for each row. So the text is made to depend on the positions.
+    // DuckDB would measure a constant text once, though it cuts it for each row. So the text is
+    // made to depend on the positions.
     std::string_view guard = kBoundedFunction;
     for (size_t i = 1; i < args.size(); ++i) {
       if (IsConstant(*asts[i])) continue;
-      if (args[i].sql.size() > kMaxRepeatedBytes || CallsRandom(*asts[i])) {
+      if (args[i].sql.size() > kMaxRepeatedBytes || IsVolatile(*asts[i])) {
         guard = kLateFunction;
       } else {
         texts[0] = fmt::format("(CASE WHEN {} IS NOT NULL THEN {} END)", args[i].sql, texts[0]);

@@ -62,9 +62,11 @@ bool MayName(const sql::Expr& e, const Scope& scope) {
   return !HasSubquery(e);
 }
 
-bool CallsRandom(const sql::Expr& e) {
-  return sql::AnyNode(
-      e, [](const sql::Expr& n) { return n.kind == sql::ExprKind::kCall && n.name == "random"; });
+bool IsVolatile(const sql::Expr& e) {
+  return sql::AnyNode(e, [](const sql::Expr& n) {
+    return n.kind == sql::ExprKind::kCall &&
+           (n.name == "random" || n.name == "nextval" || n.name == "setval");
+  });
 }
 
 Naming::Naming(const std::string& value, bool may_name, bool changes) : name_(value) {
@@ -94,7 +96,7 @@ Fragment SqlWriter::WriteJunction(bool conjunction, const sql::Expr& e, const Ar
     } else if (!fails) {
       sql = fmt::format("{} {} {}", one, word, sql);
     } else {
-      const Naming value(one, may_name, CallsRandom(*e.args[i]));
+      const Naming value(one, may_name, IsVolatile(*e.args[i]));
       sql = value.Wrap(fmt::format("({0} {1} (CASE WHEN {0} IS NOT {2} THEN ({3}) END))",
                                    value.name(), word, conjunction ? "FALSE" : "TRUE", sql));
     }

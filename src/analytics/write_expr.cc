@@ -301,6 +301,9 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
       if (SameName(column.name, e.path[0])) output = &column;
     }
     if (output != nullptr) {
+      // It may stand for a column of the outer query.
+      if (scope.parent != nullptr && scope.parent->level != nullptr)
+        ++scope.parent->level->column_uses;
       expressions_ += output->sql.size() / kBytesPerExpression;
       KDB_RETURN_IF_ERROR(CheckSize());
       tainted_ = tainted_ || output->masked;
@@ -530,7 +533,7 @@ Result<Fragment> SqlWriter::WriteCase(const sql::Expr& e, const Scope& scope) {
   KDB_ASSIGN_OR_RETURN(std::optional<DataType> type, CastToCommonType(asts, &results));
   std::string sql = "(CASE ";
   // DuckDB computes the operand for each WHEN.
-  const bool changes = e.operand != nullptr && CallsRandom(*e.operand);
+  const bool changes = e.operand != nullptr && IsVolatile(*e.operand);
   const Naming once(operand, changes && MayName(e, scope), changes);
   if (!operand.empty()) sql += once.name() + " ";
   size_t next = 0;

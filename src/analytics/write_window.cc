@@ -1,7 +1,10 @@
-// Writes OVER clauses, with named windows spelled out. Two faults of DuckDB 1.4 end the process, and this file gives the windows a form that avoids them:
+// Writes OVER clauses, with named windows spelled out. Two faults of DuckDB 1.4 end the process,
+// and this file gives the windows a form that avoids them:
 //
-// - A window without keys has a race when one of its inputs is empty, such as a side of a union or the hot rows of a table (duckdb#22352). Such a window gets a key.
-// - string_agg over a whole partition mixes up the allocators of two threads, unless it has an order. Such a window gets one.
+// - A window without keys has a race when one of its inputs is empty, such as a side of a union or
+//   the hot rows of a table (duckdb#22352). Such a window gets a key.
+// - string_agg over a whole partition mixes up the allocators of two threads, unless it has an
+//   order. Such a window gets one.
 //
 // The added order is kdb_position(), in which the rows arrive.
 #include <fmt/format.h>
@@ -96,7 +99,8 @@ bool Streams(const sql::Expr& call, const sql::Window* frame) {
          frame->end.kind == BoundKind::kCurrentRow;
 }
 
-// As in PostgreSQL, an offset is the same for all rows. DuckDB never ends some aggregates over frames that jump back and forth.
+// As in PostgreSQL, an offset is the same for all rows. DuckDB never ends some aggregates over
+// frames that jump back and forth.
 bool Varies(const sql::Expr& e) {
   if (e.kind != sql::ExprKind::kCall)
     return e.kind == sql::ExprKind::kColumn || e.kind == sql::ExprKind::kSubquery;
@@ -140,6 +144,15 @@ Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& sco
     KDB_ASSIGN_OR_RETURN(const std::string order, WriteOrderList(clauses.order->order_by, scope));
     AddClause(order, &sql);
   }
+  std::string frame;
+  if (clauses.frame != nullptr) {
+    KDB_ASSIGN_OR_RETURN(frame, WriteFrame(*clauses.frame, scope));
+  }
+  if (!call.over->refname.empty()) {
+    // Each use repeats the text of a named window.
+    expressions_ += (sql.size() + frame.size()) / kBytesPerExpression;
+    KDB_RETURN_IF_ERROR(CheckSize());
+  }
   const bool has_one_input = scope.level != nullptr && scope.level->reads_sorted_subquery &&
                              !(call.name == "first_value" &&
                                clauses.frame != nullptr);  // without keys it ignores its frame
@@ -155,10 +168,7 @@ Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& sco
     sql += fmt::format(" {}()", kPositionFunction);
     if (clauses.whole()) return fmt::format("({} {})", sql, kWholePartition);
   }
-  if (clauses.frame != nullptr) {
-    KDB_ASSIGN_OR_RETURN(const std::string frame, WriteFrame(*clauses.frame, scope));
-    AddClause(frame, &sql);
-  }
+  AddClause(frame, &sql);
   return "(" + sql + ")";
 }
 

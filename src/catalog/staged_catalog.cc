@@ -22,7 +22,8 @@ Status ChangedByOthers(std::string_view what) {
   return {ErrorCode::kConflict, fmt::format("{} was changed by somebody else since; retry", what)};
 }
 
-// Gives the time `millis` to those versions after `committed` in which a column's name goes or changes its meaning. None of them adds a column, whose DEFAULT NOW() would be that time.
+// Gives the time `millis` to those versions after `committed` in which a column's name goes or
+// changes its meaning. None of them adds a column, whose DEFAULT NOW() would be that time.
 void DateReplacedColumns(uint32_t committed, int64_t millis, TableInfo* table) {
   for (uint32_t version = committed + 1; version <= table->schema->version(); ++version) {
     const Schema& schema = *table->version(version);

@@ -31,7 +31,10 @@ class StagedCatalog final : public Catalog {
   Status Stage(const MetaChange& change);
   // Combine fails if somebody else changes this record from now on.
   Status RelyOn(const std::string& key);
-  // All records that were staged. The transaction's indexes count as built in them. Tables, views and columns that replace others date from `replaced_millis` (see ReplacesRows). kConflict: somebody else has changed one of the records, or has made something that does not fit them. The caller holds ddl_lock() until the result is committed.
+  // All records that were staged. The transaction's indexes count as built in them. Tables, views
+  // and columns that replace others date from `replaced_millis` (see ReplacesRows). kConflict:
+  // somebody else has changed one of the records, or has made something that does not fit them. The
+  // caller holds ddl_lock() until the result is committed.
   Result<MetaChange> Combine(int64_t replaced_millis);
   // Deletes the rows and index entries that nobody reads once Combine's records are committed.
   [[nodiscard]] MetaChange Leftovers() const;

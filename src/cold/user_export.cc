@@ -85,7 +85,8 @@ Status DeleteFiles(const std::string& data_path, FileReplicas* replicas,
 // when there is nothing. `part` is the temporary file for each of them.
 Result<bool> AddTable(const ExportSource& source, const RowsToWrite& rows, const std::string& part,
                       ZipFile* archive, const StopToken& stop) {
-  // Tables that only others use cost nothing, and cannot fail the export. Flushed rows keep their keys in the store.
+  // Tables that only others use cost nothing, and cannot fail the export. Flushed rows keep their
+  // keys in the store.
   WorkMeter work(&stop);
   const std::string prefix = storage::OwnerPrefix(rows.table->id, rows.owner);
   storage::RowWalk keys(*source.store, storage::RowsWithPrefix(prefix), rows.snapshot, &work);

@@ -40,7 +40,8 @@ class LiveSession final : public Session {
   // Ends a subscription, and tells the client unless a successor under its id is on its way.
   void RemoveWithError(Subscription& s, std::string_view code, std::string_view message);
   bool Remove(std::string_view id);
-  // KILL LIVE QUERY: ends it now, and tells the client soon. Any thread that holds the loop's mutex.
+  // KILL LIVE QUERY: ends it now, and tells the client soon. Any thread that holds the loop's
+  // mutex.
   void Kill(std::string_view id);
   // Lets the lagging subscriptions catch up.
   void CatchUp();

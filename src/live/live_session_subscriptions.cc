@@ -113,8 +113,12 @@ void LiveSession::FinishSubscribe(ClientMessage message, SubscriptionQueryPtr qu
                                   const Refusal& why) {
   const std::string& id = message.subscription_id;
   Refusal refusal = why;
+  const auto has_changed = [&](const query::ViewVersion& view) {
+    return query::CurrentDigest(deps().sources, view) != view.digest;
+  };
   // A DDL statement may have come between binding and now.
-  if (query != nullptr && query->table->stale.load(std::memory_order_acquire)) {
+  if (query != nullptr && (query->table->stale.load(std::memory_order_acquire) ||
+                           std::ranges::any_of(query->views.versions, has_changed))) {
     query = Bind(message, &refusal);
   }
   if (query == nullptr && refusal.code == kTooLongForLoop) return BindElsewhere(std::move(message));

@@ -432,10 +432,7 @@ void LoopHub::EndQueriesOfChangedViews() {
   std::map<std::pair<std::string, std::string>, std::optional<uint64_t>> digests;  // of now
   const auto has_changed = [&](const query::ViewVersion& known) {
     const auto [now, is_new] = digests.try_emplace({known.ns, known.name});
-    if (is_new) {
-      const auto view = deps().sources.catalog->FindView(known.ns, known.name);
-      if (view.ok() && *view) now->second = query::VersionOf(**view).digest;
-    }
+    if (is_new) now->second = query::CurrentDigest(deps().sources, known);
     return now->second != known.digest;
   };
   std::vector<Subscription*> changed;

@@ -245,6 +245,11 @@ ViewVersion VersionOf(const catalog::ViewInfo& view) {
       Fnv1a64(fmt::format("{} ({}) {}", view.default_ns, fmt::join(view.columns, ","), view.text))};
 }
 
+std::optional<uint64_t> CurrentDigest(const Sources& sources, const ViewVersion& view) {
+  const auto found = sources.catalog->FindView(view.ns, view.name);
+  return found.ok() && *found ? std::optional(VersionOf(**found).digest) : std::nullopt;
+}
+
 Result<std::optional<View>> FindView(const Sources& sources, std::string_view schema,
                                      std::string_view name, std::string_view default_ns) {
   KDB_ASSIGN_OR_RETURN(std::optional<catalog::ViewInfo> info,

@@ -34,6 +34,8 @@ struct ViewVersion {
   bool operator==(const ViewVersion&) const = default;
 };
 ViewVersion VersionOf(const catalog::ViewInfo& view);
+// Of the view that has this name now; nothing if none can be read.
+std::optional<uint64_t> CurrentDigest(const Sources& sources, const ViewVersion& view);
 
 // The rewritten form of a query whose only table is a view.
 struct ThroughViews {

@@ -1,5 +1,6 @@
 // Searches within one expression. They visit its children: the arguments, and the operand and ELSE
-// of a CASE. They do not enter subqueries, windows or the clauses of an aggregate; tree_walk.h does.
+// of a CASE. They do not enter subqueries, windows or the clauses of an aggregate; tree_walk.h
+// does.
 #pragma once
 
 #include "sql/ast.h"

@@ -70,7 +70,8 @@ void Claims::Acknowledge(int64_t upto, ConsumerId consumer) {
   const auto named = Find(upto);
   if (upto >= cursor_ || (named != ranges_.end() && named->second.ordered)) return SkipTo(upto + 1);
   if (named != ranges_.end()) {
-    // Only one consumer can acknowledge a message that was delivered once, even if its token has changed.
+    // Only one consumer can acknowledge a message that was delivered once, even if its token has
+    // changed.
     if (consumer == 0 || named->second.deliveries == 1) consumer = named->second.consumer;
     // A former holder may have had only a part of this claim.
     consumer == named->second.consumer ? void(ranges_.erase(named)) : Remove(upto);

@@ -313,6 +313,10 @@ class History(unittest.TestCase):
             for _ in range(200):
                 self.assertEqual(self.root.rows(query), [[1, values[0]], [2, values[1]]])
 
+    def test_each_use_of_a_named_window_counts_with_its_length(self):
+        query = "SELECT %s FROM generate_series(1, 2) x WINDOW w AS (PARTITION BY '%s')" % (", ".join(["count(*) OVER w"] * 1000), "a" * 500_000)
+        self.assertIn("columns and values", self.root.error(query).message)
+
     def test_a_lost_segment_is_an_error_of_what_needs_it(self):
         self.root.sql("CREATE TABLE h.lost (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
         self.root.sql("INSERT INTO h.lost VALUES (1, 'a')")

@@ -134,3 +134,9 @@ user root
 
 statement ok
 CREATE SEQUENCE explained; EXPLAIN ANALYZE SELECT nextval('explained')
+
+query
+SELECT left('abcdef', nextval('explained')::int) FROM generate_series(1, 2)
+----
+ab
+abc

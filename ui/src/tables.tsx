@@ -125,7 +125,7 @@ function Table({schema, table}: {schema: string; table: string}) {
           <span class="state">Every user has rows of their own here. {everybody[0].logical_rows !== null && `All together have ${everybody[0].logical_rows}.`}</span>
         </form>
       )}
-      {rows && !problem && (
+      {rows && (live || !problem) && (
         <Grid caption={`Rows of ${schema}.${table}`} columns={columns} rows={rows} keyOf={live ? window.keyOf : undefined}
               fresh={live ? window.fresh : undefined} order={order ?? undefined} sort={sort} open={live ? setOpen : undefined} cell={cell} />
       )}
