@@ -222,7 +222,12 @@ class TestLeaders(ClusterTest):
         connection = leader.connect()
         connection.connect()
         leader.process.send_signal(signal.SIGSTOP)
-        self.at(other).sql("UPDATE t SET n = 7 WHERE id = 0")
+        try:
+            self.at(other).sql("UPDATE t SET n = 7 WHERE id = 0")
+        except SqlError as error:
+            # The signal takes a moment, in which the leader may accept the write without answering.
+            self.assertEqual(error.code, "OUTCOME_UNKNOWN")
+            self.at(other).sql("UPDATE t SET n = 7 WHERE id = 0")
         connection.request("POST", "/v1/api/sql", json.dumps({"sql": "SELECT n FROM t WHERE id = 0"}),
                            {"Authorization": "Bearer " + self.root.token, "Content-Type": "application/json"})
         leader.process.send_signal(signal.SIGCONT)  # it takes itself for the leader
