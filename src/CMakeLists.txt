@@ -71,7 +71,7 @@ endif()
 kdb_room(catalog DEPS expr storage)
 include(${CMAKE_SOURCE_DIR}/cmake/pg-query-nodes.cmake)
 kdb_room(sql DEPS expr LINK libpg_query.a
-         SELDOM ".*_statements" "alter_.*" column_spec create_table file_placeholders named_type redact storage_ddl table_options)
+         SELDOM ".*_statements" "alter_.*" clone column_spec create_table file_placeholders named_type redact storage_ddl table_options)
 target_sources(kdb_sql PRIVATE $<TARGET_OBJECTS:pg_query_nodes>)
 # The linker must take them before it reaches the library.
 target_link_options(kdb_sql INTERFACE -Wl,--undefined=pg_query__node__init)
@@ -84,7 +84,7 @@ kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libminizip.a libz.a
 kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
          SELDOM external_link issuers key_set "login_.*" "password.*" scram)
 kdb_room(binder DEPS sql shard catalog
-         SELDOM assigned_literals clone_ast expr_text interval_text own_rows parameter_types)
+         SELDOM assigned_literals expr_text interval_text own_rows parameter_types)
 kdb_room(scan DEPS binder cold vectors)
 kdb_room(query DEPS scan SELDOM explanation grouping_plan row_explain view)
 kdb_room(dml DEPS query)
@@ -98,7 +98,7 @@ kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
 set(server_rooms engine auth topics jobs net config)
 if(KDB_ANALYTICS)
   kdb_room(analytics DEPS query SELDOM "write_.*" "duckdb_(database|engine|errors|library)" cold_scan explain interval_arithmetic
-           run_watch scope vector_search)
+           repeated_operands run_watch scope vector_search)
   # The C API's header only: the library is opened at run time, never linked.
   target_include_directories(kdb_analytics SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
   target_link_options(kdb_analytics INTERFACE -Wl,--export-dynamic-symbol=duckdb_je_malloc_conf_2_conf_harder)

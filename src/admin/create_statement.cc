@@ -3,12 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "base/ascii.h"
 #include "catalog/index_key.h"
 #include "expr/identifier.h"
 #include "sql/named_type.h"
+#include "sql/parser.h"
+#include "sql/tree_walk.h"
 #include "types/convert.h"
 #include "types/type_marks.h"
 
@@ -144,6 +147,24 @@ std::string PolicyText(const catalog::TableInfo& table, const catalog::PolicyInf
   return text;
 }
 
+// Whether a query names a table without its namespace.
+bool NamesTableAlone(const std::string& query) {
+  struct Search final : sql::TreeWalk {
+    void EnterSelect(sql::Select* select) override {
+      for (const sql::CommonTable& table : select->with) common.insert(table.name);
+    }
+    void LeaveTable(sql::TableRef* table) override {
+      found |= table->kind == sql::TableRef::Kind::kTable && table->schema.empty() &&
+               !common.contains(table->table);
+    }
+    std::set<std::string> common;
+    bool found = false;
+  } search;
+  Result<sql::Statement> parsed = sql::ParseStatement(query, Role::kSystem);
+  if (parsed.ok()) search.Walk(&parsed->body);
+  return search.found;
+}
+
 }  // namespace
 
 std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
@@ -216,7 +237,10 @@ std::string CreateStatement(const catalog::ViewInfo& view) {
     columns += (columns.empty() ? " (" : ", ") + QuoteIfNeeded(name);
   }
   if (!columns.empty()) columns += ')';
-  return fmt::format("CREATE VIEW {}{} AS {}", QualifiedName(view), columns, view.text);
+  const std::string use = view.default_ns != view.ns && NamesTableAlone(view.text)
+                              ? fmt::format("USE {};\n", QuoteIfNeeded(view.default_ns))
+                              : "";
+  return fmt::format("{}CREATE VIEW {}{} AS {}", use, QualifiedName(view), columns, view.text);
 }
 
 }  // namespace kalamdb::admin

@@ -11,8 +11,8 @@
 #include "cold/segment_remover.h"
 #include "cold/uploads.h"
 #include "cold/user_export.h"
-#include "jobs/give_back.h"
 #include "jobs/parameters.h"
+#include "jobs/reclaim.h"
 #include "shard/owner_eraser.h"
 
 namespace kalamdb::admin {

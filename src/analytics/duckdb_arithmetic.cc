@@ -6,6 +6,7 @@
 #include "analytics/duckdb_database.h"
 #include "analytics/duckdb_functions.h"
 #include "analytics/duckdb_registration.h"
+#include "analytics/duckdb_vector.h"
 #include "analytics/interval_arithmetic.h"
 
 namespace kalamdb::analytics {
@@ -23,9 +24,7 @@ struct Operand {
   Operand(const DuckDbApi& api, duckdb_vector vector)
       : values(static_cast<const T*>(api.vector_get_data(vector))),
         validity(api.vector_get_validity(vector)) {}
-  [[nodiscard]] bool null(idx_t row) const {
-    return validity != nullptr && ((validity[row >> 6] >> (row & 63)) & 1) == 0;
-  }
+  [[nodiscard]] bool null(idx_t row) const { return IsNullRow(validity, row); }
   const T* values;
   const uint64_t* validity;
 };

@@ -4,6 +4,7 @@
 
 #include "analytics/duckdb_functions.h"
 #include "analytics/duckdb_registration.h"
+#include "analytics/duckdb_vector.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -15,10 +16,6 @@ constexpr uint64_t kMaxVectorElements = 256 << 20;
 constexpr uint64_t kMaxDelimiterBytes = 255;
 // Of one vector. DuckDB counts the steps between two instants one by one before it allocates.
 constexpr uint64_t kMaxVectorSteps = 16'000'000;
-
-bool IsNullRow(const uint64_t* validity, idx_t row) {
-  return validity != nullptr && ((validity[row >> 6] >> (row & 63)) & 1) == 0;
-}
 
 class TextLengths {
  public:

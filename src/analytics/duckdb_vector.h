@@ -21,6 +21,11 @@
 
 namespace kalamdb::analytics {
 
+// `validity`: a vector's bitmap, which is null if no row is NULL.
+inline bool IsNullRow(const uint64_t* validity, uint64_t row) {
+  return validity != nullptr && ((validity[row >> 6] >> (row & 63)) & 1) == 0;
+}
+
 // For a type without parameters. Types that DuckDB lacks become text.
 duckdb_type PlainDuckDbType(TypeKind kind);
 // The caller destroys it.
@@ -60,9 +65,7 @@ class VectorReader {
   Result<Datum> Read(uint64_t row, Arena* arena) const;
 
  private:
-  [[nodiscard]] bool IsNull(uint64_t row) const {
-    return validity_ != nullptr && ((validity_[row >> 6] >> (row & 63)) & 1) == 0;
-  }
+  [[nodiscard]] bool IsNull(uint64_t row) const { return IsNullRow(validity_, row); }
   template <typename T>
   [[nodiscard]] T At(uint64_t row) const {
     return static_cast<const T*>(data_)[row];

@@ -157,7 +157,7 @@ Status DuckDbEngine::Impl::Execute(DuckDbDatabase& of, const std::string& sql,
   const auto failure = [&](const char* text) {
     // An interrupted run reports whatever it was interrupted in.
     if (stop != nullptr) KDB_RETURN_IF_ERROR(stop->Check());
-    if (watched.took_too_much()) return QueryMemoryExceeded();
+    if (watched.exceeded_memory()) return QueryMemoryExceeded();
     if (Status cause = run.error(); !cause.ok()) return cause;
     if (text == nullptr) text = "";
     Status cause = run.Explanation(text);

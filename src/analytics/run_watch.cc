@@ -77,7 +77,7 @@ void RunWatch::Loop() {
     for (Run* run : runs_) {
       // Again on each look: an interrupt that comes before the query begins is forgotten.
       const bool over = run->token_ != nullptr && !run->token_->Check().ok();
-      if (!over && !run->took_too_much()) continue;
+      if (!over && !run->exceeded_memory()) continue;
       run->api_.interrupt(run->connection_);
       run->interrupted_.store(true, std::memory_order_relaxed);
     }

@@ -41,7 +41,7 @@ class RunWatch {
     // kUnavailable when the system gives no thread.
     [[nodiscard]] Status status() const;
     // Whether it was interrupted because the runs took too much memory.
-    [[nodiscard]] bool took_too_much() const {
+    [[nodiscard]] bool exceeded_memory() const {
       return over_memory_limit_.load(std::memory_order_relaxed);
     }
     // Set when it is interrupted, for whatever reason.

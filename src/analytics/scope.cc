@@ -56,6 +56,15 @@ const CommonTableInfo* Scope::FindCommonTable(std::string_view name) const {
   return nullptr;
 }
 
+ColumnUses CountColumnUses(const Scope& scope) {
+  ColumnUses uses;
+  for (const Scope* s = &scope; s != nullptr; s = s->parent) {
+    if (s->level != nullptr)
+      (s->level == scope.level ? uses.own : uses.outer) += s->level->column_uses;
+  }
+  return uses;
+}
+
 Result<ResolvedColumn> ResolveColumn(const Scope& scope, const std::vector<std::string>& path) {
   if (path.empty()) return InvalidSql("A column without a name");
   for (const Scope* s = &scope; s != nullptr; s = s->parent) {

@@ -44,6 +44,8 @@ struct ScopeColumn {
   int scan = -1;  // a plain column of that scan
   // _seq or _deleted of a stored table, which differ between rows that are otherwise the same.
   bool system = false;
+  // An output: whether it names columns of its own query, and of a query around it.
+  bool uses_own = false, uses_outer = false;
   ValueShape shape;
 };
 
@@ -99,6 +101,12 @@ struct Scope {
 
   [[nodiscard]] const CommonTableInfo* FindCommonTable(std::string_view name) const;
 };
+
+// How often columns of a query, and of those around it, have been used so far.
+struct ColumnUses {
+  size_t own = 0, outer = 0;
+};
+ColumnUses CountColumnUses(const Scope& scope);
 
 struct ResolvedColumn {
   ScopeColumn column;

@@ -13,7 +13,8 @@
 //   write_subquery.cc   subqueries in expressions
 //   write_cast.cc       types: casts, operands that take the type of what they meet
 //   write_call.cc       functions
-//   write_aggregate.cc  aggregates and windows
+//   write_aggregate.cc  aggregates
+//   write_window.cc     OVER
 #pragma once
 
 #include <deque>
@@ -23,6 +24,7 @@
 #include <string>
 #include <vector>
 
+#include "analytics/repeated_operands.h"
 #include "analytics/scope.h"
 #include "analytics/statement.h"
 #include "expr/expr.h"
@@ -33,9 +35,6 @@
 
 namespace kalamdb::analytics {
 
-// An operand up to this long may be written several times; a longer one goes through a function, so
-// that nesting does not multiply.
-inline constexpr size_t kMaxRepeatedBytes = 256;
 // Of one expression.
 inline constexpr size_t kMaxExpressionBytes = 8 << 20;
 
@@ -222,7 +221,6 @@ class SqlWriter {
   Result<Fragment> WriteParam(const sql::Expr& e);
   Result<Fragment> WriteColumn(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteOperator(const sql::Expr& e, const Scope& scope);
-  Result<Fragment> WriteNamedOperator(std::string_view op, const sql::Expr& e, const Scope& scope);
   static Fragment WriteJunction(bool conjunction, const sql::Expr& e, const Args& args,
                                 const Scope& scope);
   void WidenDecimals(std::string_view op, Args* args);
@@ -232,9 +230,11 @@ class SqlWriter {
   // + - * / of floating point numbers: a result out of range is an error.
   static Fragment WriteFloating(std::string_view op, const Args& args, const DataType& type);
   // Whether one array holds all or any elements of the other.
-  static Fragment WriteOverlap(bool all, const Args& args, bool may_name);
+  static Fragment WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts,
+                               const Args& args, RepeatedOperands operands);
   // x = ANY (array), x < ALL (array)
-  static Fragment WriteAny(std::string_view comparison, const Args& args, bool may_name);
+  static Fragment WriteAny(std::string_view comparison, const sql::Expr& e, const Args& args,
+                           const Scope& scope);
   Result<Fragment> WriteCase(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteSubquery(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteRowQuantified(const sql::Expr& e, std::string_view op, const Query& query,
@@ -285,8 +285,6 @@ class SqlWriter {
   static Fragment WithType(std::string sql, const DataType& type);
   // generate_series as an array, of bounded length.
   static std::string WriteSeriesArray(const Args& args);
-  // Whether one of the arguments occurs more than once in the spelling and is too long for that.
-  static bool Multiplies(std::string_view spelling, const Args& args);
   // The name of an evaluated call, with what DuckDB does not know of the types of its arguments.
   std::string WithMarks(std::string_view name, const std::vector<const sql::Expr*>& asts,
                         const Args& args);
@@ -313,7 +311,7 @@ class SqlWriter {
   AnalyticalStatement statement_;
   std::deque<Relation> relations_;  // scopes point at them
   size_t relations_named_ = 0;
-  bool negates_subquery_ = false;  // the subquery that is written next is the operand of NOT
+  std::set<const sql::Expr*> filters_;  // parts of WHERE and ON for which NULL is as good as false
   // Written so far.
   size_t tables_ = 0, operations_ = 0, expressions_ = 0, with_queries_ = 0;
   bool ordered_ = false;                 // an ORDER BY of a query was seen
@@ -331,36 +329,16 @@ class SqlWriter {
 
 // Whether evaluating `e` can fail. False only if it certainly cannot.
 bool MayFail(const sql::Expr& e);
-bool HasSubquery(const sql::Expr& e);
-// DECIMAL with just the digits of "-1.50".
-DataType SpelledDecimal(std::string_view spelling);
+// The number that `spelling` writes ("-1.50"), as a DECIMAL with just its digits.
+Fragment SpelledFragment(const std::string& spelling);
 // "DECIMAL(10,2)", "VARCHAR", "FLOAT[3]": what DuckDB calls a type of ours.
 std::string DuckDbTypeName(const DataType& type);
 // CAST('2024-02-29' AS DATE): a value that is not null, as a text that DuckDB reads.
 std::string DuckDbConstant(const Datum& value, const DataType& type);
-// Whether parts of `e` may get names. Only list functions can introduce a name, and their body can
-// neither see columns of an outer query nor hold a subquery.
-bool MayName(const sql::Expr& e, const Scope& scope);
-// Whether a second evaluation would give another number, or have another effect.
-bool IsVolatile(const sql::Expr& e);
 // Of a call with OVER: whether its frame has EXCLUDE.
 bool ExcludesRows(const sql::Expr& call, const Scope& scope);
 // Whether the call is string_agg, or is made of it, over a whole partition.
 bool JoinsWholePartition(const sql::Expr& call, const Scope& scope);
-// A name for a value that is used more than once and is too long to repeat. Where names are not
-// allowed, the value itself is repeated.
-class Naming {
- public:
-  // `changes`: each evaluation gives another value, so even a short one gets a name.
-  Naming(const std::string& value, bool may_name, bool changes = false);
-  [[nodiscard]] const std::string& name() const { return name_; }
-  // `sql`, in which the name stands for the value.
-  [[nodiscard]] std::string Wrap(std::string sql) const;
-
- private:
-  std::string value_;  // empty: the name is the value
-  std::string name_;
-};
 bool IsZeroLiteral(const sql::Expr& e);
 // The type of an array that is made of these arrays and elements.
 DataType ListType(const std::vector<Fragment>& args);

@@ -6,8 +6,9 @@
 
 #include "base/ascii.h"
 #include "binder/binder.h"
-#include "binder/clone_ast.h"
 #include "catalog/index_key.h"
+#include "sql/build.h"
+#include "sql/clone.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
@@ -53,28 +54,9 @@ Status CheckSearchedVector(const sql::Expr& e, size_t dimension) {
       Reason::kVectorDimensions);
 }
 
-template <typename... Args>
-sql::ExprPtr SearchNode(sql::ExprKind kind, std::string_view name, Args... args) {
-  auto e = std::make_unique<sql::Expr>();
-  e->kind = kind;
-  e->name = name;
-  (e->args.push_back(std::move(args)), ...);
-  return e;
-}
-sql::ExprPtr SearchNumber(int64_t n) {
-  sql::ExprPtr e = SearchNode(sql::ExprKind::kLiteral, "");
-  e->value = Value(Datum::BigInt(n));
-  return e;
-}
+sql::ExprPtr SearchNumber(int64_t n) { return sql::BuildLiteral(Datum::BigInt(n)); }
 sql::ExprPtr SearchColumn(const std::string& name) {
-  sql::ExprPtr e = SearchNode(sql::ExprKind::kColumn, "");
-  e->path = {"t", name};  // an output may have the same name
-  return e;
-}
-sql::ExprPtr SearchCast(sql::ExprPtr operand, TypeKind to) {
-  sql::ExprPtr e = SearchNode(sql::ExprKind::kCast, "", std::move(operand));
-  e->type = DataType::Of(to);
-  return e;
+  return sql::BuildColumn({"t", name});  // an output may have the same name
 }
 
 // The columns of a key of several have commas between them.
@@ -83,12 +65,11 @@ sql::ExprPtr KeyAsText(const catalog::TableInfo& table) {
   sql::ExprPtr text;
   for (const std::string_view name :
        catalog::ColumnNames(table, table.KeyColumns(primary != nullptr ? primary->number : 0))) {
-    sql::ExprPtr part = SearchCast(SearchColumn(std::string(name)), TypeKind::kText);
+    sql::ExprPtr part =
+        sql::BuildCast(SearchColumn(std::string(name)), DataType::Of(TypeKind::kText));
     if (text != nullptr) {
-      sql::ExprPtr comma = SearchNode(sql::ExprKind::kLiteral, "");
-      comma->value = Value::Text(",");
-      text = SearchNode(sql::ExprKind::kOperator, "||", std::move(text), std::move(comma));
-      part = SearchNode(sql::ExprKind::kOperator, "||", std::move(text), std::move(part));
+      text = sql::BuildOperator("||", std::move(text), sql::BuildLiteral(Datum::Text(",")));
+      part = sql::BuildOperator("||", std::move(text), std::move(part));
     }
     text = std::move(part);
   }
@@ -132,25 +113,26 @@ Result<sql::SelectPtr> ExpandVectorSearch(const sql::Expr& call, const query::So
   select->items.push_back({KeyAsText(*found.table), "row_id"});
   const std::optional<size_t> ordinal = schema.Find(column);
   if (!ordinal || schema.column(*ordinal).type.kind != TypeKind::kEmbedding) {
-    select->items.push_back({SearchCast(SearchNumber(0), TypeKind::kFloat), "score"});
+    select->items.push_back(
+        {sql::BuildCast(SearchNumber(0), DataType::Of(TypeKind::kFloat)), "score"});
     select->limit = SearchNumber(0);
     return select;
   }
   KDB_RETURN_IF_ERROR(CheckSearchedVector(*call.args[2], schema.column(*ordinal).type.dimension));
   const auto distance = [&] {
-    return SearchNode(ExprKind::kCall, NamesOf(metric).function, SearchColumn(column),
-                      query::CloneExpr(*call.args[2]));
+    return sql::BuildNode(ExprKind::kCall, NamesOf(metric).function, SearchColumn(column),
+                          sql::CloneExpr(*call.args[2]));
   };
-  sql::ExprPtr score =
-      metric == VectorMetric::kL2
-          ? SearchNode(ExprKind::kOperator, "-", SearchNumber(0),
-                       SearchNode(ExprKind::kOperator, "*", distance(), distance()))
-          : SearchNode(ExprKind::kOperator, "-", SearchNumber(1), distance());
-  select->items.push_back({SearchCast(std::move(score), TypeKind::kFloat), "score"});
-  select->where = SearchNode(ExprKind::kOperator, "is not null", SearchColumn(column));
+  sql::ExprPtr score = metric == VectorMetric::kL2
+                           ? sql::BuildOperator("-", SearchNumber(0),
+                                                sql::BuildOperator("*", distance(), distance()))
+                           : sql::BuildOperator("-", SearchNumber(1), distance());
+  select->items.push_back(
+      {sql::BuildCast(std::move(score), DataType::Of(TypeKind::kFloat)), "score"});
+  select->where = sql::BuildOperator("is not null", SearchColumn(column));
   select->order_by.emplace_back().expr = distance();
   select->limit =
-      call.args.size() == 4 ? query::CloneExpr(*call.args[3]) : SearchNumber(kDefaultNearest);
+      call.args.size() == 4 ? sql::CloneExpr(*call.args[3]) : SearchNumber(kDefaultNearest);
   return select;
 }
 

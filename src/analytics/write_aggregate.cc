@@ -4,6 +4,7 @@
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
 #include "binder/expr_binder.h"
+#include "binder/written_number.h"
 #include "sql/expr_children.h"
 
 namespace kalamdb::analytics {
@@ -17,19 +18,6 @@ bool KeepsValues(std::string_view aggregate) {
 
 // Windows of them, and of DISTINCT ones, keep a sorted tree of all rows, built in one piece.
 constexpr int kWindowWeight = 16;
-
-// How often columns of this query, and of those around it, have been used so far.
-struct ColumnUses {
-  size_t own = 0, outer = 0;
-};
-ColumnUses CountColumnUses(const Scope& scope) {
-  ColumnUses uses;
-  for (const Scope* s = &scope; s != nullptr; s = s->parent) {
-    if (s->level != nullptr)
-      (s->level == scope.level ? uses.own : uses.outer) += s->level->column_uses;
-  }
-  return uses;
-}
 
 // An aggregate that names only columns of an outer query belongs to that query. DuckDB 1.4.4 moves
 // only a plain call there safely. `before`: the uses before the call was written.
@@ -150,7 +138,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   // with less memory. Two hashes are combined, so that nobody can construct a collision.
   if (e.distinct && e.over == nullptr && e.name == "count" && args.size() == 1 &&
       (args[0].Is(TypeKind::kText) || args[0].Is(TypeKind::kBytes)) &&
-      args[0].sql.size() <= kMaxRepeatedBytes) {
+      MayRepeat(args[0].sql, *e.args[0])) {
     args[0].sql = fmt::format("xor(md5_number({0}), CAST(hash({0}) AS UHUGEINT))", args[0].sql);
   }
   const bool json = CollectsJson(e.name);

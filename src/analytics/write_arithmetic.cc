@@ -114,8 +114,7 @@ Result<Fragment> SqlWriter::WriteArithmetic(std::string_view op, const sql::Expr
   if (op == "%" && IsMinusOne(*asts[1])) args[1].sql = "1";  // the same, and no overflow
   if ((op == "/" || op == "%") && (!IsNumberLiteral(*asts[1]) || IsZeroLiteral(*asts[1]))) {
     std::string& divisor = args[1].sql;
-    const bool shorts =
-        divisor.size() <= kMaxRepeatedBytes && args[0].sql.size() <= kMaxRepeatedBytes;
+    const bool shorts = MayRepeat(divisor, *asts[1]) && MayRepeat(args[0].sql, *asts[0]);
     if (!shorts && type) return WriteEvaluated(op, asts, args);
     if (shorts) {
       divisor = fmt::format(

@@ -5,6 +5,7 @@
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
 #include "binder/expr_binder.h"
+#include "binder/written_number.h"
 #include "expr/user_functions.h"
 #include "types/convert.h"
 #include "types/type_marks.h"
@@ -61,6 +62,12 @@ DataType UsualType(std::string_view name) {
     if (known == name) return DataType::Of(kind);
   }
   return DataType::Of(TypeKind::kText);
+}
+
+// Whether the spelling of a function has this argument (from 0) more than once.
+bool RepeatsArgument(std::string_view spelling, size_t argument) {
+  const std::string placeholder = fmt::format("${}", argument + 1);
+  return spelling.find(placeholder) != spelling.rfind(placeholder);
 }
 
 // Whether a function that cuts a text may have to count all its characters.
@@ -191,28 +198,25 @@ Result<std::optional<Fragment>> SqlWriter::WriteContextCall(const sql::Expr& e) 
   const std::string_view name = e.name;
   const DataType text = DataType::Of(TypeKind::kText);
   using Kind = BoundValue::Kind;
-  const auto is = [&](std::initializer_list<std::string_view> names) {
-    return std::find(names.begin(), names.end(), name) != names.end();
-  };
   const auto instant = [&](std::string_view type, TypeKind kind) {
     // CAST(CAST($1 AS TIMESTAMP) AS DATE): the parameter alone has no type.
     return std::optional(Fragment::Of(
         fmt::format("CAST(CAST({} AS TIMESTAMP) AS {})", Bind({Kind::kNow, 0, {}}), type),
         DataType::Of(kind)));
   };
-  if (is({"now", "current_timestamp", "localtimestamp", "transaction_timestamp",
-          "statement_timestamp"})) {
+  if (IsOneOf(name, {"now", "current_timestamp", "localtimestamp", "transaction_timestamp",
+                     "statement_timestamp"})) {
     std::optional<Fragment> now = instant("TIMESTAMP", TypeKind::kTimestamp);
     now->type = expr::FixedResult(name);
     return now;
   }
-  if (is({"current_date"})) return instant("DATE", TypeKind::kDate);
-  if (is({"current_time", "localtime"})) return instant("TIME", TypeKind::kTime);
+  if (IsOneOf(name, {"current_date"})) return instant("DATE", TypeKind::kDate);
+  if (IsOneOf(name, {"current_time", "localtime"})) return instant("TIME", TypeKind::kTime);
   if (expr::ReturnsUser(name)) {
     return std::optional(
         Fragment::Of(fmt::format("CAST({} AS VARCHAR)", Bind({Kind::kUser, 0, {}})), text));
   }
-  if (is({"current_role", "kdb_current_role"})) {
+  if (IsOneOf(name, {"current_role", "kdb_current_role"})) {
     return std::optional(
         Fragment::Of(fmt::format("CAST({} AS VARCHAR)", Bind({Kind::kRole, 0, {}})), text));
   }
@@ -224,7 +228,7 @@ Result<std::optional<Fragment>> SqlWriter::WriteContextCall(const sql::Expr& e) 
   if (name == "ulid") return generated(kUlidFunction, TypeKind::kText);
   if (name == "current_schema")
     return std::optional(Fragment::Of(QuoteText(options_.default_ns), text));
-  if (is({"current_database", "current_catalog"}))
+  if (IsOneOf(name, {"current_database", "current_catalog"}))
     return std::optional(Fragment::Of("'kalam'", text));
   return std::optional<Fragment>();
 }
@@ -268,13 +272,13 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
   if (e.name == "generate_series") return Fragment::Of("unnest(" + WriteSeriesArray(args) + ")");
   if (e.name == "mod" && args.size() == 2) return WriteArithmetic("%", e, std::move(args));
   if (const std::string rounded = query::RoundedSpelling(e); !rounded.empty()) {
-    args[0] = Fragment::Of("(" + rounded + ")", SpelledDecimal(rounded));
+    args[0] = SpelledFragment(rounded);
     KDB_ASSIGN_OR_RETURN(const Fragment value, WriteEvaluated(e.name, asts, args));
     return Cast(value, DataType::Of(TypeKind::kDouble), false);
   }
   if (const std::string number = e.name == "to_char" ? query::FractionSpelling(*asts[0]) : "";
       !number.empty()) {
-    args[0] = Fragment::Of("(" + number + ")", SpelledDecimal(number));
+    args[0] = SpelledFragment(number);
   }
   if (e.name == "timezone" && !args[1].type) {
     return InvalidSql("AT TIME ZONE needs a known type: cast the time to TIMESTAMP or TIMESTAMPTZ");
@@ -306,18 +310,21 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     if (function.row_engine) return WriteEvaluated(e.name, asts, args);
     return NotImplemented(fmt::format("Function '{}' is not available", e.name));
   }
-  const bool multiplies = Multiplies(spelling, args);
-  if (function.row_engine && multiplies) return WriteEvaluated(e.name, asts, args);
-  // Of functions of arrays the array is the longest argument.
-  size_t longest = 0;
-  for (size_t i = 1; i < texts.size(); ++i) {
-    if (texts[i].size() > texts[longest].size()) longest = i;
+  RepeatedOperands operands(e, scope);
+  for (size_t i = 0; i < texts.size(); ++i) {
+    if (!RepeatsArgument(spelling, i) || MayRepeat(args[i].sql, *asts[i])) continue;
+    if (function.row_engine) return WriteEvaluated(e.name, asts, args);
+    // Beside an array a text must stay a literal, which takes the type of what it meets.
+    if (args[i].text_value && function.array != expr::ArrayArgument::kNone) continue;
+    texts[i] = operands.Add(texts[i], *asts[i]);
   }
-  std::optional<Naming> array;
-  if (multiplies) texts[longest] = array.emplace(texts[longest], MayName(e, scope)).name();
-  KDB_ASSIGN_OR_RETURN(std::string sql, ExpandTemplate(e.name, spelling, texts));
-  if (array) sql = array->Wrap(std::move(sql));
-  if (series && !spelling.starts_with("unnest")) sql = "unnest(" + sql + ")";
+  // A function that gives rows must stay the outermost call.
+  const bool unnests = spelling.starts_with("unnest(");
+  KDB_ASSIGN_OR_RETURN(
+      std::string sql,
+      ExpandTemplate(e.name, unnests ? spelling.substr(sizeof "unnest" - 1) : spelling, texts));
+  sql = operands.Wrap(std::move(sql));
+  if (unnests) sql = "unnest(" + sql + ")";
   if (function.row_engine) {
     std::optional<Result<DataType>> known = RowEngineType(e.name, asts, args);
     if (known && known->ok()) return WithType(std::move(sql), **known);
@@ -379,7 +386,7 @@ Result<std::vector<std::string>> SqlWriter::WriteTexts(const expr::FunctionInfo&
     std::string_view guard = kBoundedFunction;
     for (size_t i = 1; i < args.size(); ++i) {
       if (IsConstant(*asts[i])) continue;
-      if (args[i].sql.size() > kMaxRepeatedBytes || IsVolatile(*asts[i])) {
+      if (!MayRepeat(args[i].sql, *asts[i])) {
         guard = kLateFunction;
       } else {
         texts[0] = fmt::format("(CASE WHEN {} IS NOT NULL THEN {} END)", args[i].sql, texts[0]);
@@ -420,19 +427,6 @@ std::string SqlWriter::WriteSeriesArray(const Args& args) {
       "THEN generate_series(kdb_x['a'], kdb_x['b'], kdb_x['s']) END)[1]",
       late("CAST(" + args[0].sql + " AS TIMESTAMP)"), args[1].sql, args[2].sql, kStepsFunction,
       kSteps);
-}
-
-bool SqlWriter::Multiplies(std::string_view spelling, const Args& args) {
-  for (size_t k = 0; k < args.size() && k < 9; ++k) {
-    if (args[k].sql.size() <= kMaxRepeatedBytes) continue;
-    const std::string placeholder = fmt::format("${}", k + 1);
-    const size_t first = spelling.find(placeholder);
-    if (first != std::string_view::npos &&
-        spelling.find(placeholder, first + 2) != std::string_view::npos) {
-      return true;
-    }
-  }
-  return false;
 }
 
 expr::ExprPtr SqlWriter::Probe(const sql::Expr& ast, const Fragment& arg, size_t i) {

@@ -5,24 +5,14 @@
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
 #include "binder/expr_binder.h"
+#include "binder/written_number.h"
 #include "expr/node.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
 
-DataType SpelledDecimal(std::string_view spelling) {
-  const size_t point = spelling.find('.');
-  const size_t fraction = point == std::string_view::npos ? 0 : spelling.size() - point - 1;
-  const auto digits =
-      std::count_if(spelling.begin(), spelling.end(), [](char c) { return c >= '0' && c <= '9'; });
-  const auto precision = std::clamp<size_t>(static_cast<size_t>(digits), 1, kMaxDecimalPrecision);
-  return DataType::Decimal(static_cast<uint8_t>(precision),
-                           static_cast<uint8_t>(std::min(fraction, precision)));
-}
-
-// The number that `spelling` writes, as a DECIMAL with just its digits.
-static Fragment SpelledFragment(const std::string& spelling) {
-  return Fragment::Of("(" + spelling + ")", SpelledDecimal(spelling));
+Fragment SpelledFragment(const std::string& spelling) {
+  return Fragment::Of("(" + spelling + ")", query::SpelledDecimal(spelling));
 }
 
 std::string DuckDbTypeName(const DataType& type) {
@@ -85,7 +75,7 @@ void SqlWriter::SpellDecimals(const std::vector<const sql::Expr*>& asts, Args* a
     if (std::string spelling = query::FractionSpelling(*asts[i]); !spelling.empty()) {
       arg = SpelledFragment(spelling);
     } else if (asts[i]->kind == sql::ExprKind::kParam && arg.Is(TypeKind::kDouble)) {
-      arg = Cast(arg, DataType::Decimal(kMaxDecimalPrecision, std::max<uint8_t>(scale, 10)), false);
+      arg = Cast(arg, query::DecimalOfParameter(scale), false);
     }
   }
 }

@@ -18,19 +18,34 @@ void SplitAnd(const sql::Expr& e, std::vector<const sql::Expr*>* out) {
 
 }  // namespace
 
-bool HasSubquery(const sql::Expr& e) {
-  return sql::AnyNode(e, [](const sql::Expr& n) { return n.kind == sql::ExprKind::kSubquery; });
-}
-
 bool MayFail(const sql::Expr& e) {
-  static constexpr std::string_view kSafe[] = {
-      "and",         "or",         "not",          "=",           "<>",
-      "!=",          "<",          "<=",           ">",           ">=",
-      "in",          "not in",     "between",      "not between", "is distinct from",
-      "is null",     "is true",    "is false",     "is not null", "is not distinct from",
-      "is not true", "is unknown", "is not false", "coalesce",    "nullif",
-      "like",        "not like",   "ilike",        "not ilike",   "lower",
-      "upper",       "greatest",   "least"};
+  static constexpr std::string_view kSafe[] = {"and",
+                                               "or",
+                                               "not",
+                                               "=",
+                                               "<>",
+                                               "<",
+                                               "<=",
+                                               ">",
+                                               ">=",
+                                               "in",
+                                               "between",
+                                               "is distinct from",
+                                               "is not distinct from",
+                                               "is null",
+                                               "is not null",
+                                               "is true",
+                                               "is not true",
+                                               "is false",
+                                               "is not false",
+                                               "coalesce",
+                                               "nullif",
+                                               "like",
+                                               "ilike",
+                                               "lower",
+                                               "upper",
+                                               "greatest",
+                                               "least"};
   switch (e.kind) {
     case sql::ExprKind::kLiteral:
     case sql::ExprKind::kParam:
@@ -55,38 +70,12 @@ bool MayFail(const sql::Expr& e) {
   return sql::AnyChild(e, MayFail);
 }
 
-bool MayName(const sql::Expr& e, const Scope& scope) {
-  for (const Scope* outer = scope.parent; outer != nullptr; outer = outer->parent) {
-    if (!outer->relations.empty()) return false;
-  }
-  return !HasSubquery(e);
-}
-
-bool IsVolatile(const sql::Expr& e) {
-  return sql::AnyNode(e, [](const sql::Expr& n) {
-    return n.kind == sql::ExprKind::kCall &&
-           (n.name == "random" || n.name == "nextval" || n.name == "setval");
-  });
-}
-
-Naming::Naming(const std::string& value, bool may_name, bool changes) : name_(value) {
-  if (!may_name || (!changes && value.size() <= kMaxRepeatedBytes)) return;
-  value_ = value;
-  // The name contains the length, so a value nested in another never has the same name.
-  name_ = fmt::format("kdb_{}", value.size());
-}
-
-std::string Naming::Wrap(std::string sql) const {
-  if (value_.empty()) return sql;
-  return fmt::format("list_extract(list_transform([{}], lambda {}: {}), 1)", value_, name_, sql);
-}
-
 // AND and OR go from left to right, and no further once the result is settled. DuckDB evaluates all
 // operands, for all rows.
 Fragment SqlWriter::WriteJunction(bool conjunction, const sql::Expr& e, const Args& args,
                                   const Scope& scope) {
   const std::string_view word = conjunction ? "AND" : "OR";
-  const bool may_name = MayName(e, scope);
+  RepeatedOperands operands(e, scope);
   std::string sql;
   bool fails = false;  // what is in `sql`
   for (size_t i = args.size(); i-- > 0;) {
@@ -96,9 +85,9 @@ Fragment SqlWriter::WriteJunction(bool conjunction, const sql::Expr& e, const Ar
     } else if (!fails) {
       sql = fmt::format("{} {} {}", one, word, sql);
     } else {
-      const Naming value(one, may_name, IsVolatile(*e.args[i]));
-      sql = value.Wrap(fmt::format("({0} {1} (CASE WHEN {0} IS NOT {2} THEN ({3}) END))",
-                                   value.name(), word, conjunction ? "FALSE" : "TRUE", sql));
+      const std::string value = operands.Add(one, *e.args[i]);
+      sql = operands.Wrap(fmt::format("({0} {1} (CASE WHEN {0} IS NOT {2} THEN ({3}) END))", value,
+                                      word, conjunction ? "FALSE" : "TRUE", sql));
     }
     fails = fails || MayFail(*e.args[i]);
   }
@@ -124,7 +113,9 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
   std::vector<Conjunct> safe, failing;
   for (const sql::Expr* conjunct : conjuncts) {
     if (PushDown(*conjunct, scope, candidates)) continue;
+    std::set<const sql::Expr*> outer = std::exchange(filters_, sql::FiltersOf(*conjunct));
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*conjunct, scope));
+    filters_ = std::move(outer);
     Conjunct one{std::move(written.sql), {}};
     if (!OfOneRelation(*conjunct, scope, &one.relation)) one.relation.clear();
     const bool fails = MayFail(*conjunct) && !JoinsTwo(*conjunct, scope);

@@ -7,6 +7,7 @@
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
 #include "binder/expr_binder.h"
+#include "binder/written_number.h"
 #include "types/convert.h"
 #include "types/type_marks.h"
 
@@ -184,9 +185,12 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
       const sql::Expr& place = *e.args[1];
       const bool counted = place.kind == sql::ExprKind::kLiteral && !place.value.null() &&
                            IsInteger(place.value.datum().kind) && place.value.datum().i > 0;
-      const std::string index =
-          counted ? args[1].sql
-                  : fmt::format("(CASE WHEN {0} > 0 THEN {0} END)", ForAnything(args[1].sql));
+      std::string index = args[1].sql;
+      if (!counted) {
+        RepeatedOperands operands(place, scope);
+        index = operands.Add(ForAnything(index), place);
+        index = operands.Wrap(fmt::format("(CASE WHEN {0} > 0 THEN {0} END)", index));
+      }
       std::string sql = fmt::format("({})[{}]", args[0].sql, index);
       const bool known =
           args[0].Is(TypeKind::kList) && args[0].type->element().kind != TypeKind::kNull;
@@ -301,9 +305,9 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
       if (SameName(column.name, e.path[0])) output = &column;
     }
     if (output != nullptr) {
-      // It may stand for a column of the outer query.
-      if (scope.parent != nullptr && scope.parent->level != nullptr)
+      if (output->uses_outer && scope.parent != nullptr && scope.parent->level != nullptr)
         ++scope.parent->level->column_uses;
+      if (output->uses_own) ++scope.level->column_uses;
       expressions_ += output->sql.size() / kBytesPerExpression;
       KDB_RETURN_IF_ERROR(CheckSize());
       tainted_ = tainted_ || output->masked;
@@ -330,19 +334,6 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
 
 Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope) {
   std::string_view op = e.name;
-  if (op == "not" && e.args[0]->kind == sql::ExprKind::kSubquery) negates_subquery_ = true;
-  if (op == "!=") op = "<>";
-  for (std::string_view form :
-       {"not in", "not between", "not like", "not ilike", "not similar to"}) {
-    if (op != form) continue;
-    KDB_ASSIGN_OR_RETURN(Fragment positive, WriteNamedOperator(op.substr(4), e, scope));
-    return Fragment::Of("(NOT " + positive.sql + ")", Bool());
-  }
-  return WriteNamedOperator(op, e, scope);
-}
-
-Result<Fragment> SqlWriter::WriteNamedOperator(std::string_view op, const sql::Expr& e,
-                                               const Scope& scope) {
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
   const size_t n = args.size();
   std::vector<const sql::Expr*> asts;
@@ -366,10 +357,9 @@ Result<Fragment> SqlWriter::WriteNamedOperator(std::string_view op, const sql::E
     if (op == "!!") return WriteEvaluated(op, asts, args);
     if (op == "~") return Fragment::Of("(~ " + args[0].sql + ")", args[0].type);
     static constexpr std::pair<std::string_view, std::string_view> kTests[] = {
-        {"is null", "IS NULL"},    {"is not null", "IS NOT NULL"},
-        {"is true", "IS TRUE"},    {"is not true", "IS NOT TRUE"},
-        {"is false", "IS FALSE"},  {"is not false", "IS NOT FALSE"},
-        {"is unknown", "IS NULL"}, {"is not unknown", "IS NOT NULL"}};
+        {"is null", "IS NULL"},   {"is not null", "IS NOT NULL"},
+        {"is true", "IS TRUE"},   {"is not true", "IS NOT TRUE"},
+        {"is false", "IS FALSE"}, {"is not false", "IS NOT FALSE"}};
     for (const auto& [name, word] : kTests) {
       if (op == name) return Fragment::Of(fmt::format("({} {})", args[0].sql, word), Bool());
     }
@@ -405,7 +395,7 @@ Result<Fragment> SqlWriter::WriteNamedOperator(std::string_view op, const sql::E
     if (args[1].type && IsTextual(args[1].type->kind)) {
       KDB_ASSIGN_OR_RETURN(found, WriteEvaluated(any, asts, args));
     } else {
-      found = WriteAny(any.substr(0, any.find(' ')), args, MayName(e, scope));
+      found = WriteAny(any.substr(0, any.find(' ')), e, args, scope);
     }
     return op == "any" ? found : Fragment::Of("(NOT " + found.sql + ")", Bool());
   }
@@ -425,9 +415,9 @@ Result<Fragment> SqlWriter::WriteNamedOperator(std::string_view op, const sql::E
     op = "@>";
   }
   if (op == "@>" && (IsListLike(*asts[0], args[0]) || IsListLike(*asts[1], args[1]))) {
-    return WriteOverlap(/*all=*/true, args, MayName(e, scope));
+    return WriteOverlap(/*all=*/true, asts, args, {e, scope});
   }
-  if (op == "&&") return WriteOverlap(/*all=*/false, args, MayName(e, scope));
+  if (op == "&&") return WriteOverlap(/*all=*/false, asts, args, {e, scope});
   for (std::string_view json : {"->", "->>", "#>", "#>>", "?", "?|", "?&", "@>"}) {
     if (op == json) return WriteEvaluated(op, asts, args);
   }
@@ -444,12 +434,12 @@ Result<Fragment> SqlWriter::WriteNamedOperator(std::string_view op, const sql::E
       // What stands in an array has no type that is known here.
       const bool known = element.type || asts[1 - i]->kind == sql::ExprKind::kIndex;
       if (!known || element.text_value || element.Is(TypeKind::kNull)) continue;
-      const Naming array(list.sql, MayName(e, scope));
-      const std::string longer =
-          i == 0 ? fmt::format("list_append({}, {})", array.name(), element.sql)
-                 : fmt::format("list_prepend({}, {})", element.sql, array.name());
-      return Fragment::Of(array.Wrap(fmt::format("(CASE WHEN kdb_few({}, 8) THEN {} END)",
-                                                 ForAnything(array.name()), longer)),
+      RepeatedOperands operands(e, scope);
+      const std::string array = operands.Add(list.sql, *asts[i]);
+      const std::string longer = i == 0 ? fmt::format("list_append({}, {})", array, element.sql)
+                                        : fmt::format("list_prepend({}, {})", element.sql, array);
+      return Fragment::Of(operands.Wrap(fmt::format("(CASE WHEN kdb_few({}, 8) THEN {} END)",
+                                                    ForAnything(array), longer)),
                           ListType(args));
     }
     const bool lists = IsListLike(*asts[0], args[0]) || IsListLike(*asts[1], args[1]);
@@ -474,32 +464,37 @@ Result<Fragment> SqlWriter::WriteNamedOperator(std::string_view op, const sql::E
   return WriteArithmetic(op, e, std::move(args));
 }
 
-Fragment SqlWriter::WriteOverlap(bool all, const Args& args, bool may_name) {
-  const Naming a(args[0].sql, may_name), b(args[1].sql, may_name);
+Fragment SqlWriter::WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts,
+                                 const Args& args, RepeatedOperands operands) {
+  const std::string a = operands.Add(args[0].sql, *asts[0]);
+  const std::string b = operands.Add(args[1].sql, *asts[1]);
   // DuckDB's list_has_all leaves NULL out, which equals nothing.
   const std::string test =
-      all ? fmt::format("list_has_all({0}, {1}) AND len({1}) = list_count({1})", a.name(), b.name())
-          : fmt::format("list_has_any({}, {})", a.name(), b.name());
+      all ? fmt::format("list_has_all({0}, {1}) AND len({1}) = list_count({1})", a, b)
+          : fmt::format("list_has_any({}, {})", a, b);
   return Fragment::Of(
-      a.Wrap(b.Wrap(fmt::format("(CASE WHEN kdb_few({}, 400) AND kdb_few({}, 400) THEN {} END)",
-                                ForAnything(a.name()), ForAnything(b.name()), test))),
+      operands.Wrap(fmt::format("(CASE WHEN kdb_few({}, 400) AND kdb_few({}, 400) THEN {} END)",
+                                ForAnything(a), ForAnything(b), test)),
       Bool());
 }
 
 // DuckDB would make a table of the elements and join it with the rows. An array without NULL whose
 // least and greatest elements are known answers everything.
-Fragment SqlWriter::WriteAny(std::string_view comparison, const Args& args, bool may_name) {
-  const Naming x(args[0].sql, may_name), array(args[1].sql, may_name);
-  std::string found = fmt::format("{} {} list_{}({})", x.name(), comparison,
-                                  comparison.front() == '>' ? "min" : "max", array.name());
-  if (comparison == "=") found = fmt::format("list_contains({}, {})", array.name(), x.name());
-  if (comparison == "<>") found += fmt::format(" OR {} <> list_min({})", x.name(), array.name());
+Fragment SqlWriter::WriteAny(std::string_view comparison, const sql::Expr& e, const Args& args,
+                             const Scope& scope) {
+  RepeatedOperands operands(e, scope);
+  const std::string x = operands.Add(args[0].sql, *e.args[0]);
+  const std::string array = operands.Add(args[1].sql, *e.args[1]);
+  std::string found = fmt::format("{} {} list_{}({})", x, comparison,
+                                  comparison.front() == '>' ? "min" : "max", array);
+  if (comparison == "=") found = fmt::format("list_contains({}, {})", array, x);
+  if (comparison == "<>") found += fmt::format(" OR {} <> list_min({})", x, array);
   return Fragment::Of(
-      x.Wrap(array.Wrap(fmt::format(
+      operands.Wrap(fmt::format(
           "(CASE WHEN {0} IS NULL OR NOT kdb_few({3}, 4) THEN NULL WHEN len({0}) = 0 THEN false "
           "WHEN {1} THEN true WHEN {2} IS NULL OR list_count({0}) < len({0}) THEN NULL ELSE false "
           "END)",
-          array.name(), found, x.name(), ForAnything(array.name())))),
+          array, found, x, ForAnything(array))),
       Bool());
 }
 
@@ -533,9 +528,9 @@ Result<Fragment> SqlWriter::WriteCase(const sql::Expr& e, const Scope& scope) {
   KDB_ASSIGN_OR_RETURN(std::optional<DataType> type, CastToCommonType(asts, &results));
   std::string sql = "(CASE ";
   // DuckDB computes the operand for each WHEN.
-  const bool changes = e.operand != nullptr && IsVolatile(*e.operand);
-  const Naming once(operand, changes && MayName(e, scope), changes);
-  if (!operand.empty()) sql += once.name() + " ";
+  RepeatedOperands once(e, scope);
+  if (e.operand != nullptr)
+    sql += (IsVolatile(*e.operand) ? once.Add(operand, *e.operand) : operand) + " ";
   size_t next = 0;
   for (size_t i = 0; i + 1 < args.size(); i += 2) {
     sql += fmt::format("WHEN {} THEN {} ", args[i].sql, results[next++].sql);

@@ -14,7 +14,9 @@ Status SqlWriter::WriteItems(const sql::Select& select, Rows rows, Scope& scope,
       KDB_RETURN_IF_ERROR(ExpandStar(*item.expr, scope, items, columns));
       continue;
     }
+    const ColumnUses before = CountColumnUses(scope);
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*item.expr, scope));
+    const ColumnUses after = CountColumnUses(scope);
     ScopeColumn column;
     if (written.column) column = *written.column;
     column.scan = -1;
@@ -28,6 +30,8 @@ Status SqlWriter::WriteItems(const sql::Select& select, Rows rows, Scope& scope,
     column.interval = written.interval;
     column.masked = written.masked;
     column.shape = written.shape;
+    column.uses_own = after.own != before.own;
+    column.uses_outer = after.outer != before.outer;
     columns->push_back(std::move(column));
     items->push_back(std::move(written));
   }

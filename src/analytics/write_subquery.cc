@@ -44,7 +44,6 @@ Result<Fragment> SqlWriter::WriteRowQuantified(const sql::Expr& e, std::string_v
 }
 
 Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope) {
-  const bool negated = std::exchange(negates_subquery_, false);
   std::optional<Fragment> needle;
   if (!e.args.empty() && e.args[0] != nullptr) {
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*e.args[0], scope));
@@ -82,8 +81,7 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
       if (!known) return InvalidSql(fmt::format("Invalid operator '{}' before a subquery", op));
       if (e.args[0]->kind == sql::ExprKind::kRow) {
         // Where it filters rows, NULL is as good as false, and DuckDB can join.
-        const bool filters = scope.level != nullptr && scope.level->in_where && !negated;
-        if (op != "=" || e.sublink != sql::SubLink::kAny || !filters) {
+        if (op != "=" || e.sublink != sql::SubLink::kAny || !filters_.contains(&e)) {
           return WriteRowQuantified(e, op, query, scope);
         }
       }

@@ -13,6 +13,7 @@
 
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
+#include "base/ascii.h"
 #include "sql/expr_children.h"
 
 namespace kalamdb::analytics {
@@ -70,13 +71,9 @@ Result<WindowClauses> ClausesOf(const sql::Window& over, const Scope& scope) {
   }
 }
 
-bool IsAnyOf(std::string_view name, std::initializer_list<std::string_view> names) {
-  return std::ranges::find(names, name) != names.end();
-}
-
 // Functions of the position among peers, which no frame changes.
 bool Ranks(const sql::Expr& call) {
-  return IsAnyOf(call.name, {"row_number", "rank", "dense_rank", "percent_rank", "cume_dist"});
+  return IsOneOf(call.name, {"row_number", "rank", "dense_rank", "percent_rank", "cume_dist"});
 }
 
 // Whether DuckDB certainly computes the call row by row if the window has no keys.
@@ -93,7 +90,7 @@ bool Streams(const sql::Expr& call, const sql::Window* frame) {
   }
   if (frame == nullptr)
     return call.name == "first_value" || (Ranks(call) && call.name != "cume_dist");
-  return IsAnyOf(call.name, {"count", "sum", "avg"}) && call.order_by.empty() &&
+  return IsOneOf(call.name, {"count", "sum", "avg"}) && call.order_by.empty() &&
          frame->mode == sql::Window::Mode::kRows && frame->exclude == sql::Window::Exclude::kNone &&
          frame->start.kind == BoundKind::kUnboundedPreceding &&
          frame->end.kind == BoundKind::kCurrentRow;
@@ -105,8 +102,8 @@ bool Varies(const sql::Expr& e) {
   if (e.kind != sql::ExprKind::kCall)
     return e.kind == sql::ExprKind::kColumn || e.kind == sql::ExprKind::kSubquery;
   const expr::FunctionInfo* const function = expr::FindFunction(e.name);
-  return e.args.empty() || IsAnyOf(e.name, {"nextval", "setval"}) || function == nullptr ||
-         function->kind != expr::FunctionKind::kScalar;
+  return function == nullptr || function->kind != expr::FunctionKind::kScalar ||
+         expr::VolatilityOf(e.name, e.args.size()) == expr::Volatility::kPerRow;
 }
 
 void AddClause(std::string_view clause, std::string* sql) {
@@ -131,7 +128,7 @@ bool JoinsWholePartition(const sql::Expr& call, const Scope& scope) {
 
 Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& scope) {
   KDB_ASSIGN_OR_RETURN(WindowClauses clauses, ClausesOf(*call.over, scope));
-  const bool shifts = IsAnyOf(call.name, {"lag", "lead", "ntile"});
+  const bool shifts = IsOneOf(call.name, {"lag", "lead", "ntile"});
   if (shifts || Ranks(call)) clauses.frame = nullptr;  // they ignore it
   std::string sql;
   if (clauses.partition != nullptr) {

@@ -45,9 +45,9 @@ Ending::~Ending() {
   if (done_ >= 0) close(done_);
 }
 
-void Ending::Watch(std::function<std::string()> what_runs) {
+void Ending::Watch(std::function<std::string()> describe_running) {
   const std::lock_guard lock(mutex_);
-  describe_running_ = std::move(what_runs);
+  describe_running_ = std::move(describe_running);
 }
 
 void Ending::Run() {

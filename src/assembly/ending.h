@@ -28,7 +28,7 @@ class Ending {
 
   // Sets the function that describes what still runs. It is called on this object's thread, and
   // never after the next call of Watch.
-  void Watch(std::function<std::string()> what_runs);
+  void Watch(std::function<std::string()> describe_running);
 
  private:
   void Run();

@@ -1,6 +1,7 @@
 // Characters of ASCII, whatever the locale. Bytes above 0x7F are neither digits nor letters.
 #pragma once
 
+#include <initializer_list>
 #include <string>
 #include <string_view>
 
@@ -21,6 +22,13 @@ inline std::string AsciiUpper(std::string_view text) {
   std::string out(text);
   for (char& c : out) c = AsciiUpper(c);
   return out;
+}
+
+constexpr bool IsOneOf(std::string_view word, std::initializer_list<std::string_view> words) {
+  for (const std::string_view one : words) {
+    if (word == one) return true;
+  }
+  return false;
 }
 
 // Without the spaces, tabs and line breaks at its ends.

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/ascii.h"
+#include "sql/build.h"
 #include "types/convert.h"
 
 namespace kalamdb::query {
@@ -118,12 +119,9 @@ class AssignedLiterals {
     for (sql::Expr* const literal : found_) {
       // It may never be chosen, and then is no error.
       if (DigitsOf(literal->text).whole + scale > precision) continue;
-      sql::Expr cast;
-      cast.kind = sql::ExprKind::kCast;
-      cast.type = DataType::Decimal(static_cast<uint8_t>(precision), static_cast<uint8_t>(scale));
-      cast.location = literal->location;
-      cast.args.push_back(std::make_unique<sql::Expr>(std::move(*literal)));
-      *literal = std::move(cast);
+      *literal = std::move(*sql::BuildCast(
+          std::make_unique<sql::Expr>(std::move(*literal)),
+          DataType::Decimal(static_cast<uint8_t>(precision), static_cast<uint8_t>(scale))));
     }
   }
 

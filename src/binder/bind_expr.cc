@@ -1,11 +1,13 @@
 // Expressions: syntax tree -> bound tree of src/expr.
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "binder/assigned_literals.h"
-#include "binder/clone_ast.h"
 #include "binder/expr_binder.h"
 #include "binder/plan_options.h"
+#include "binder/written_number.h"
 #include "expr/functions.h"
+#include "sql/clone.h"
 #include "sql/expr_children.h"
 #include "types/convert.h"
 
@@ -17,43 +19,20 @@ namespace {
 
 // Operators and functions whose operands are brought to one type.
 bool Unifies(std::string_view name) {
-  static constexpr std::string_view kNames[] = {"=",
-                                                "<>",
-                                                "<",
-                                                "<=",
-                                                ">",
-                                                ">=",
-                                                "+",
-                                                "-",
-                                                "*",
-                                                "/",
-                                                "%",
-                                                "in",
-                                                "between",
-                                                "is distinct from",
-                                                "is not distinct from",
-                                                "coalesce",
-                                                "nullif",
-                                                "greatest",
-                                                "least"};
-  return std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
+  return expr::ResultRuleOf(name).unifies() ||
+         IsOneOf(name, {"=", "<>", "<", "<=", ">", ">=", "+", "-", "*", "/", "%", "in", "between",
+                        "is distinct from", "is not distinct from"});
 }
 
 Result<ExprPtr> DecimalConstant(const std::string& spelling) {
-  size_t point = spelling.find('.');
-  size_t fraction = point == std::string::npos ? 0 : spelling.size() - point - 1;
-  size_t digits =
-      std::count_if(spelling.begin(), spelling.end(), [](char c) { return c >= '0' && c <= '9'; });
+  const DataType type = SpelledDecimal(spelling);
   Int128 unscaled = 0;
-  if (digits > kMaxDecimalPrecision ||
-      !ParseDecimal(spelling, static_cast<uint8_t>(fraction), &unscaled)) {
+  if (std::ranges::count_if(spelling, IsDigit) > kMaxDecimalPrecision ||
+      !ParseDecimal(spelling, type.scale, &unscaled)) {
     return Status(ErrorCode::kExecution, "number '" + spelling + "' is out of range",
                   Reason::kOutOfRange);
   }
-  auto scale = static_cast<uint8_t>(fraction);
-  auto precision = static_cast<uint8_t>(std::max<size_t>(digits, 1));
-  return expr::MakeConstant(Value(Datum::Decimal(unscaled, scale)),
-                            DataType::Decimal(precision, scale));
+  return expr::MakeConstant(Value(Datum::Decimal(unscaled, type.scale)), type);
 }
 
 // Next to a DECIMAL a number with a fraction means exactly what is written, not its nearest double.
@@ -74,9 +53,7 @@ Status UnifyDecimals(const std::vector<const sql::Expr*>& asts, std::vector<Expr
     } else if ((*args)[i]->node() == expr::Node::kParam &&
                (*args)[i]->type().kind == TypeKind::kDouble) {
       // A JSON number that is compared with a DECIMAL: its shortest decimal text is what was meant.
-      uint8_t wide = std::max<uint8_t>(scale, 10);
-      KDB_ASSIGN_OR_RETURN(
-          (*args)[i], expr::MakeCast((*args)[i], DataType::Decimal(kMaxDecimalPrecision, wide)));
+      KDB_ASSIGN_OR_RETURN((*args)[i], expr::MakeCast((*args)[i], DecimalOfParameter(scale)));
     }
   }
   return Status::Ok();
@@ -85,6 +62,14 @@ Status UnifyDecimals(const sql::Expr& ast, std::vector<ExprPtr>* args) {
   std::vector<const sql::Expr*> asts;
   for (const sql::ExprPtr& arg : ast.args) asts.push_back(arg.get());
   return UnifyDecimals(asts, args);
+}
+
+// As a balanced tree, so that many pieces do not nest deeply.
+Result<ExprPtr> Concatenate(std::span<const ExprPtr> pieces) {
+  if (pieces.size() == 1) return pieces[0];
+  KDB_ASSIGN_OR_RETURN(ExprPtr left, Concatenate(pieces.first(pieces.size() / 2)));
+  KDB_ASSIGN_OR_RETURN(ExprPtr right, Concatenate(pieces.subspan(pieces.size() / 2)));
+  return expr::MakeCall("||", {std::move(left), std::move(right)});
 }
 
 // Of a WorkMeter. A pattern is compiled when it is bound, and its repetitions are written out.
@@ -98,32 +83,12 @@ uint64_t UnitsToBind(const sql::Expr& ast) {
 
 }  // namespace
 
-std::string FractionSpelling(const sql::Expr& ast) {
-  if (ast.kind == sql::ExprKind::kOperator && (ast.name == "-" || ast.name == "+") &&
-      ast.args.size() == 1 && ast.args[0]) {
-    std::string inner = FractionSpelling(*ast.args[0]);
-    if (inner.empty() || ast.name == "+") return inner;
-    return inner[0] == '-' ? inner.substr(1) : "-" + inner;
-  }
-  if (ast.kind != sql::ExprKind::kLiteral || ast.text.empty() ||
-      ast.value.datum().kind != TypeKind::kDouble) {
-    return "";
-  }
-  return ast.text.find_first_not_of("+-.0123456789") == std::string::npos ? ast.text : "";
-}
-
 bool ContainsAggregate(const sql::Expr& ast) {
   if (ast.kind == sql::ExprKind::kCall && ast.over == nullptr) {
     const expr::FunctionInfo* function = expr::FindFunction(ast.name);
     if (function != nullptr && function->kind == expr::FunctionKind::kAggregate) return true;
   }
   return sql::AnyChild(ast, ContainsAggregate);
-}
-
-std::string RoundedSpelling(const sql::Expr& ast) {
-  return ast.name == "round" && !ast.args.empty() && ast.args[0] != nullptr
-             ? FractionSpelling(*ast.args[0])
-             : std::string();
 }
 
 Result<std::string> AnyOperator(const sql::Expr& ast) {
@@ -203,7 +168,8 @@ Result<ExprPtr> ExprBinder::Bind(const sql::Expr& ast) {
     return InvalidSql("Expression is nested too deeply");
   }
   if (scope_.work != nullptr && !scope_.work->Spend(UnitsToBind(ast))) return scope_.work->status();
-  Result<ExprPtr> bound = BindNode(ast);
+  ExprPtr key = aggregates_ != nullptr ? aggregates_->FindKey(ast) : nullptr;
+  Result<ExprPtr> bound = key != nullptr ? std::move(key) : BindNode(ast);
   --depth_;
   if (bound.ok() && (*bound)->compiled_bytes() != 0 && scope_.work != nullptr &&
       !scope_.work->Keep((*bound)->compiled_bytes())) {
@@ -371,16 +337,6 @@ Result<ExprPtr> ExprBinder::BindArg(const sql::Expr& call, const sql::Expr& arg)
 
 Result<ExprPtr> ExprBinder::BindOperator(const sql::Expr& ast) {
   std::string_view name = ast.name;
-  if (name == "!=") name = "<>";
-  bool negated = false;
-  for (std::string_view form : {"not in", "not between", "not between symmetric", "not like",
-                                "not ilike", "not similar to"}) {
-    if (name == form) {
-      negated = true;
-      name.remove_prefix(4);
-      break;
-    }
-  }
   if ((name == "+" || name == "-") && ast.args.size() == 2) {
     bool handled = false;
     Result<ExprPtr> shifted = BindIntervalShift(ast, &handled);
@@ -388,10 +344,10 @@ Result<ExprPtr> ExprBinder::BindOperator(const sql::Expr& ast) {
   }
   KDB_ASSIGN_OR_RETURN(std::vector<ExprPtr> args, BindArgs(ast));
   std::string any;
+  const bool negated = name == "all";
   if (name == "any" || name == "all") {
     if (!IsTextual(args.at(1)->type().kind)) return NeedsAnalytics("arrays");
     KDB_ASSIGN_OR_RETURN(any, AnyOperator(ast));
-    negated = name == "all";
     name = any;
   }
   if (Unifies(name)) KDB_RETURN_IF_ERROR(UnifyDecimals(ast, &args));
@@ -399,14 +355,7 @@ Result<ExprPtr> ExprBinder::BindOperator(const sql::Expr& ast) {
     std::swap(args[0], args[1]);
     name = "@>";
   }
-  ExprPtr bound;
-  if (name == "between symmetric" && args.size() == 3) {
-    KDB_ASSIGN_OR_RETURN(ExprPtr up, expr::MakeCall("between", {args[0], args[1], args[2]}));
-    KDB_ASSIGN_OR_RETURN(ExprPtr down, expr::MakeCall("between", {args[0], args[2], args[1]}));
-    KDB_ASSIGN_OR_RETURN(bound, expr::MakeCall("or", {up, down}));
-  } else {
-    KDB_ASSIGN_OR_RETURN(bound, expr::MakeCall(name, std::move(args)));
-  }
+  KDB_ASSIGN_OR_RETURN(ExprPtr bound, expr::MakeCall(name, std::move(args)));
   if (!negated) return bound;
   return expr::MakeCall("not", {bound});
 }
@@ -481,41 +430,22 @@ Result<ExprPtr> ExprBinder::BindCase(const sql::Expr& ast) {
   return once == nullptr ? bound : expr::MakeWithOperand(std::move(once), std::move(bound));
 }
 
-// ARRAY[a, b] -> '[' || a || ',' || b || ']'
+// ARRAY[a, 1, 2] -> '[' || a || ',1,2]'
 Result<ExprPtr> ExprBinder::BindArrayText(const sql::Expr& ast) {
   const DataType text = DataType::Of(TypeKind::kText);
-  bool all_literal = true;
-  std::string literal = "[";
-  for (const sql::ExprPtr& arg : ast.args) {
-    std::string spelling = FractionSpelling(*arg);
-    if (spelling.empty() && arg->kind == sql::ExprKind::kLiteral && !arg->value.null() &&
-        IsInteger(arg->value.datum().kind)) {
-      AppendText(&spelling, arg->value.datum());
-    }
-    if (spelling.empty()) {
-      all_literal = false;
-      break;
-    }
-    if (literal.size() > 1) literal += ',';
-    literal += spelling;
+  std::vector<ExprPtr> pieces;
+  std::string written = "[";
+  for (size_t i = 0; i < ast.args.size(); ++i) {
+    if (i > 0) written += ',';
+    const std::string number = NumberSpelling(*ast.args[i]);
+    written += number;
+    if (!number.empty()) continue;
+    pieces.push_back(expr::MakeConstant(Value::Text(std::exchange(written, {})), text));
+    KDB_ASSIGN_OR_RETURN(ExprPtr element, Bind(*ast.args[i]));
+    KDB_ASSIGN_OR_RETURN(pieces.emplace_back(), expr::MakeCast(std::move(element), text));
   }
-  if (all_literal) {
-    literal += ']';
-    return expr::MakeConstant(Value::Text(std::move(literal)), text);
-  }
-  ExprPtr sum = expr::MakeConstant(Value::Text("["), text);
-  const ExprPtr comma = expr::MakeConstant(Value::Text(","), text);
-  bool first = true;
-  for (const sql::ExprPtr& arg : ast.args) {
-    if (!first) {
-      KDB_ASSIGN_OR_RETURN(sum, expr::MakeCall("||", {sum, comma}));
-    }
-    first = false;
-    KDB_ASSIGN_OR_RETURN(ExprPtr item, Bind(*arg));
-    KDB_ASSIGN_OR_RETURN(item, expr::MakeCast(std::move(item), text));
-    KDB_ASSIGN_OR_RETURN(sum, expr::MakeCall("||", {sum, item}));
-  }
-  return expr::MakeCall("||", {sum, expr::MakeConstant(Value::Text("]"), text)});
+  pieces.push_back(expr::MakeConstant(Value::Text(written + "]"), text));
+  return Concatenate(pieces);
 }
 
 Result<ExprPtr> ExprBinder::BindForColumn(const sql::Expr& ast, const Column& column) {
@@ -528,7 +458,7 @@ Result<ExprPtr> ExprBinder::BindForColumn(const sql::Expr& ast, const Column& co
     KDB_ASSIGN_OR_RETURN(value, BindArrayText(ast));
   } else if (HoldsMoreDigitsThanDouble(column.type) &&
              (!ast.args.empty() || ast.value.datum().kind == TypeKind::kDouble)) {
-    const sql::ExprPtr exact = CloneExpr(ast);
+    const sql::ExprPtr exact = sql::CloneExpr(ast);
     CastAssignedLiterals(exact.get(), column.type);
     KDB_ASSIGN_OR_RETURN(value, Bind(*exact));
   } else {

@@ -48,8 +48,8 @@ std::string LiteralName(const sql::Expr& ast) {
 std::string OperatorName(const sql::Expr& ast) {
   const std::string& op = ast.name;
   auto arg = [&](size_t i) { return DefaultColumnName(*ast.args[i]); };
-  if (op == "in" || op == "not in") {
-    std::string out = arg(0) + (op == "in" ? " IN (" : " NOT IN (");
+  if (op == "in") {
+    std::string out = arg(0) + " IN (";
     for (size_t i = 1; i < ast.args.size(); ++i) out += (i > 1 ? ", " : "") + arg(i);
     return out + ")";
   }

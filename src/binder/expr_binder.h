@@ -12,6 +12,9 @@ class AggregateCollector {
  public:
   virtual ~AggregateCollector() = default;
   virtual Result<expr::ExprPtr> Add(const sql::Expr& call) = 0;
+  // The column of that row if `part` is a key of the groups, else null. The binder asks for each
+  // part of an expression, the outermost first.
+  virtual expr::ExprPtr FindKey(const sql::Expr& /*part*/) { return nullptr; }
 };
 
 class ExprBinder {
@@ -44,12 +47,6 @@ class ExprBinder {
 
 // Whether an aggregate call (not a window) occurs in `ast`, subqueries aside.
 bool ContainsAggregate(const sql::Expr& ast);
-// The spelling of a number with a fraction ("-1.50"); empty if `ast` is no such number or has an
-// exponent.
-std::string FractionSpelling(const sql::Expr& ast);
-// The spelling of the number that a call of ROUND is given, which is then a DECIMAL; empty as
-// above.
-std::string RoundedSpelling(const sql::Expr& ast);
 // For `x op ANY (array)`: "op any". For ALL: the same with the opposite comparison, to be negated.
 Result<std::string> AnyOperator(const sql::Expr& ast);
 // "No field named x. Valid fields are t.a, t.b."

@@ -20,14 +20,6 @@ bool ReadsSystemColumn(const expr::Expr& e, const Schema& schema) {
   });
 }
 
-// Whether the value also depends on the caller or on the time.
-bool DependsOnCaller(const expr::Expr& e) {
-  return !e.deterministic() || expr::HasNode(e, [](const expr::Expr& node) {
-    return node.node() == expr::Node::kCall &&
-           (node.name().starts_with("current_") || node.name().starts_with("kdb_current_"));
-  });
-}
-
 // `owner`: "Index 'name'", or the like.
 Status Bind(const std::string& owner, const BindScope& scope, catalog::IndexTerm* term) {
   KDB_ASSIGN_OR_RETURN(const sql::ExprPtr ast, sql::ParseExpression(term->text));
@@ -40,7 +32,7 @@ Status Bind(const std::string& owner, const BindScope& scope, catalog::IndexTerm
         fmt::format("{} is over ({}): {}", owner, term->text, bound.status().message()),
         bound.status().reason());
   }
-  if (DependsOnCaller(**bound)) {
+  if ((*bound)->volatility() != expr::Volatility::kImmutable) {
     return InvalidSql(
         fmt::format("{} takes functions that must be marked IMMUTABLE: ({}) is not the same for "
                     "everybody at all times",

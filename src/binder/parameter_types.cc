@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "binder/binder.h"
 #include "expr/functions.h"
 #include "sql/lexer.h"
@@ -15,10 +16,6 @@ using sql::ExprKind;
 constexpr DataType kUnknown{};
 // Nested queries are looked at several times. After so many nodes and columns the rest is TEXT.
 constexpr int64_t kMostSteps = 200'000;
-
-bool IsOneOf(std::string_view name, std::initializer_list<std::string_view> names) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
 
 // Whether this argument of the function is a length, a position or the like.
 bool TakesCount(const sql::Expr& call, size_t argument) {

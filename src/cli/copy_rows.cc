@@ -319,7 +319,8 @@ class Batch {
     for (const std::string& column : columns_) {
       names += (names.empty() ? "" : ", ") + QuoteName(column);
     }
-    std::string sql = fmt::format("INSERT INTO {} ({}) VALUES ", table_, names);
+    std::string sql =
+        fmt::format("INSERT INTO {} ({}) OVERRIDING SYSTEM VALUE VALUES ", table_, names);
     for (size_t i = 0; i < count; ++i) sql.append(i == 0 ? "" : ", ").append(rows_[i]);
     return sql;
   }

@@ -1,4 +1,3 @@
-// Rendering by data type; calendar arithmetic by <chrono>.
 #include "client/cell_text.h"
 
 #include <fmt/format.h>
@@ -9,6 +8,7 @@
 
 #include "client/json.h"
 #include "client/text.h"
+#include "types/convert.h"
 
 namespace kalamdb::client {
 namespace {
@@ -87,27 +87,23 @@ TimestampFormat TimestampFormatByName(std::string_view name) {
 }
 
 std::string InstantText(int64_t micros, TimestampFormat format) {
-  using namespace std::chrono;  // NOLINT: calendar types only
   int64_t days = micros / kMicrosPerDay;
   int64_t rest = micros % kMicrosPerDay;
   if (rest < 0) {
     rest += kMicrosPerDay;
     --days;
   }
-  const sys_days date{std::chrono::days(days)};
-  const year_month_day ymd{date};
+  CivilTime date{};
+  CivilDateFromDays(days, &date);
   // There was no year 0: the calendar's year 0 is the year 1 BC.
-  const int year = static_cast<int>(ymd.year());
-  const int year_number = year > 0 ? year : 1 - year;
-  const std::string_view era = year > 0 ? "" : " BC";
-  const unsigned month_number = static_cast<unsigned>(ymd.month());
-  const unsigned day_number = static_cast<unsigned>(ymd.day());
-  const std::string day_text =
-      fmt::format("{:04}-{:02}-{:02}", year_number, month_number, day_number);
+  const int64_t year_number = date.year > 0 ? date.year : 1 - date.year;
+  const std::string_view era = date.year > 0 ? "" : " BC";
+  const std::string day_text = fmt::format("{:04}-{:02}-{:02}", year_number, date.month, date.day);
   const int64_t second = rest / kMicrosPerSecond;
   const std::string clock =
       fmt::format("{:02}:{:02}:{:02}", second / 3600, second / 60 % 60, second % 60);
-  constexpr const char* kDays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
+  constexpr const char* kDays[] = {"Thu", "Fri", "Sat", "Sun",
+                                   "Mon", "Tue", "Wed"};  // from 1970-01-01
   constexpr const char* kMonths[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
                                      "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
   switch (format) {
@@ -127,8 +123,8 @@ std::string InstantText(int64_t micros, TimestampFormat format) {
     case TimestampFormat::kRelative:
       return Relative(micros);
     case TimestampFormat::kRfc2822:
-      return fmt::format("{}, {:02} {} {:04} {} +0000{}", kDays[weekday(date).c_encoding()],
-                         day_number, kMonths[month_number - 1], year_number, clock, era);
+      return fmt::format("{}, {:02} {} {:04} {} +0000{}", kDays[(days % 7 + 7) % 7], date.day,
+                         kMonths[date.month - 1], year_number, clock, era);
     case TimestampFormat::kRfc3339:
       return fmt::format("{}T{}+00:00{}", day_text, clock, era);
   }

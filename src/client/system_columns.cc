@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/ascii.h"
+#include "base/sql_scanner.h"
 
 namespace kalamdb::client {
 namespace {
@@ -50,9 +51,11 @@ bool IsSystemColumn(std::string_view name) {
 }
 
 void HideSystemColumns(std::string_view sql, SqlReply* reply) {
-  const std::string lower = AsciiLower(sql);
-  for (const std::string_view name : kNames) {
-    if (lower.find(name) != std::string::npos) return;
+  for (SqlScanner scanner(sql); !scanner.AtEnd();) {
+    const SqlToken token = scanner.Next();
+    std::string_view name = token.In(sql);
+    if (token.kind == SqlTokenKind::kQuotedName) name = name.substr(1, name.size() - 2);
+    if (IsSystemColumn(AsciiLower(name))) return;
   }
   for (SqlResult& result : reply->results) Hide(&result);
 }

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "jobs/give_back.h"
 #include "jobs/parameters.h"
+#include "jobs/reclaim.h"
 
 namespace kalamdb::cold {
 namespace {

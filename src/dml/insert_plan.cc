@@ -3,13 +3,13 @@
 #include <unordered_set>
 
 #include "binder/assigned_literals.h"
-#include "binder/clone_ast.h"
 #include "binder/expr_binder.h"
 #include "catalog/index_key.h"
 #include "dml/dml_target.h"
 #include "dml/upsert.h"
 #include "query/explanation.h"
 #include "scan/visibility.h"
+#include "sql/clone.h"
 #include "types/convert.h"
 
 namespace kalamdb::query {
@@ -469,7 +469,7 @@ class InsertPlanner {
     PlanOptions options = options_;
     options.default_limit = options.max_limit = 0;
     options.declared_columns = options.outputs_stored = true;
-    const sql::SelectPtr exact = CloneSelect(source);
+    const sql::SelectPtr exact = sql::CloneSelect(source);
     for (const size_t target : plan_->targets_) {
       const DataType& type = plan_->table_->schema->column(target).type;
       CastAssignedLiterals(exact.get(), options.written_into.size(), type);

@@ -10,7 +10,6 @@
 #include <unordered_set>
 
 #include "binder/assigned_literals.h"
-#include "binder/clone_ast.h"
 #include "binder/expr_binder.h"
 #include "dml/dml_target.h"
 #include "dml/keyed_mutation.h"
@@ -18,6 +17,8 @@
 #include "expr/functions.h"
 #include "query/explanation.h"
 #include "scan/visibility.h"
+#include "sql/build.h"
+#include "sql/clone.h"
 #include "types/convert.h"
 
 namespace kalamdb::query {
@@ -495,11 +496,7 @@ class SelectionPlanner {
   }
 
   static sql::SelectItem ColumnItem(const std::string& table, std::string column) {
-    sql::SelectItem item;
-    item.expr = std::make_unique<sql::Expr>();
-    item.expr->kind = sql::ExprKind::kColumn;
-    item.expr->path = {table, std::move(column)};
-    return item;
+    return {sql::BuildColumn({table, std::move(column)}), ""};
   }
 
   // SELECT key, _seq, values ... FROM t WHERE predicate
@@ -515,7 +512,7 @@ class SelectionPlanner {
     const size_t first_value = select.items.size();
     for (size_t i : plan_->selected_) {
       sql::SelectItem item;
-      item.expr = CloneExpr(*(*s.set)[i].value);
+      item.expr = sql::CloneExpr(*(*s.set)[i].value);
       item.alias = fmt::format("set_{}", i);
       select.items.push_back(std::move(item));
     }
@@ -524,8 +521,8 @@ class SelectionPlanner {
     from->table = s.table;
     from->alias = s.alias;
     select.from.push_back(std::move(from));
-    for (const sql::TableRefPtr& other : s.from) select.from.push_back(CloneTable(*other));
-    select.where = CloneExpr(*s.where);
+    for (const sql::TableRefPtr& other : s.from) select.from.push_back(sql::CloneTable(*other));
+    select.where = sql::CloneExpr(*s.where);
     for (size_t i = 0; i < plan_->selected_.size(); ++i) {
       const Column& column = columns.column(plan_->set_[plan_->selected_[i]].ordinal);
       CastAssignedLiterals(&select, first_value + i, column.type);

@@ -4,6 +4,7 @@
 #include "binder/parameter_types.h"
 #include "engine/statement_runner.h"
 #include "engine/statement_traits.h"
+#include "sql/build.h"
 #include "sql/parser.h"
 
 namespace kalamdb::engine {
@@ -74,8 +75,7 @@ Result<Description> DescribeStatement(const EngineDeps& deps, Session* session,
   }
   sql::StatementVariant& body = statement.body;
   if (auto* select = std::get_if<sql::SelectPtr>(&body)) {
-    (*select)->limit = std::make_unique<sql::Expr>();
-    (*select)->limit->value = Datum::BigInt(0);
+    (*select)->limit = sql::BuildLiteral(Datum::BigInt(0));
     (*select)->offset = nullptr;
     (*select)->with_ties = false;
     KDB_ASSIGN_OR_RETURN(described.columns, ColumnsOf(&runner, statement, scope, params, stop));

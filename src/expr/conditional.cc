@@ -45,8 +45,7 @@ class OperandNode final : public Expr {
     node_ = Node::kCall;
     name_ = "operand";
     type_ = type;
-    deterministic_ = false;
-    changes_per_row_ = true;
+    volatility_ = Volatility::kPerRow;
   }
   Datum Eval(EvalFrame& frame) const override { return *frame.operand; }
 };

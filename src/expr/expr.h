@@ -16,6 +16,7 @@
 #include "base/id_source.h"
 #include "base/ids.h"
 #include "base/work_meter.h"
+#include "expr/functions.h"
 #include "types/datum.h"
 
 namespace kalamdb::expr {
@@ -108,13 +109,15 @@ class Expr {
   [[nodiscard]] virtual uint8_t places() const { return 0; }
   // kConstant.
   [[nodiscard]] const Value& constant() const { return constant_; }
-  // Same inputs, same result; false for NOW(), ids and RANDOM() anywhere below. CURRENT_USER is
-  // deterministic for a given frame.
-  [[nodiscard]] bool deterministic() const { return deterministic_; }
+  // The highest of all functions below.
+  [[nodiscard]] Volatility volatility() const { return volatility_; }
+  // The same row and caller always give the same result.
+  [[nodiscard]] bool deterministic() const { return volatility_ <= Volatility::kPerCaller; }
+  [[nodiscard]] bool changes_per_row() const { return volatility_ == Volatility::kPerRow; }
   // Whether a column occurs below.
   [[nodiscard]] bool uses_columns() const { return uses_columns_; }
-  // Whether ids or RANDOM() occur below: each evaluation gives another result, so Fold keeps them.
-  [[nodiscard]] bool changes_per_row() const { return changes_per_row_; }
+  // A statement may evaluate it once for all rows, and so use it as a key or a bound.
+  [[nodiscard]] bool same_for_all_rows() const { return !uses_columns_ && !changes_per_row(); }
   // Levels of nesting, 1 for a leaf.
   [[nodiscard]] int depth() const { return depth_; }
   // Nodes that one evaluation may visit: an operand that is used twice counts twice.
@@ -133,9 +136,8 @@ class Expr {
   std::vector<ExprPtr> args_;
   size_t index_ = 0;
   Value constant_;
-  bool deterministic_ = true;
+  Volatility volatility_ = Volatility::kImmutable;
   bool uses_columns_ = false;
-  bool changes_per_row_ = false;
   int depth_ = 1;
   uint64_t size_ = 1;
   uint64_t bytes_ = kNodeBytes;

@@ -49,8 +49,7 @@ class Folding {
 
  private:
   [[nodiscard]] bool IsSettled(const Expr& e) const {
-    if (e.uses_columns() || e.changes_per_row()) return false;
-    return e.deterministic() || !keep_volatile_;
+    return e.same_for_all_rows() && (e.deterministic() || !keep_volatile_);
   }
   Result<ExprPtr> Evaluate(const Expr& e) {
     Arena arena;

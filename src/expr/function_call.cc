@@ -12,12 +12,17 @@ constexpr size_t kInlineArgs = 6;
 // Work of a call beside the bytes of its arguments.
 constexpr uint64_t kUnitsPerCall = 16;
 
+Volatility OwnVolatility(const Overload& overload) {
+  if ((overload.traits & kPerRow) != 0) return Volatility::kPerRow;
+  if ((overload.traits & kPerStatement) != 0) return Volatility::kPerStatement;
+  return (overload.traits & kPerCaller) != 0 ? Volatility::kPerCaller : Volatility::kImmutable;
+}
+
 class FunctionNode final : public Operation {
  public:
   FunctionNode(const Overload& overload, DataType type, std::vector<ExprPtr> args)
       : Operation(Node::kCall, overload.name, type, std::move(args)), overload_(&overload) {
-    if ((overload.traits & (kStable | kPerRow)) != 0) deterministic_ = false;
-    if ((overload.traits & kPerRow) != 0) changes_per_row_ = true;
+    volatility_ = std::max(volatility_, OwnVolatility(overload));
   }
   Datum Eval(EvalFrame& frame) const override {
     std::array<Datum, kInlineArgs> few;
@@ -247,6 +252,22 @@ bool HasOverload(std::string_view name) {
     for (const Overload& o : list) found = found || o.name == name;
   });
   return found;
+}
+
+Volatility VolatilityOf(std::string_view lower_name, size_t args) {
+  // Only the analytical engine has it. With one argument it counts up to today.
+  if (lower_name == "age" && args == 1) return Volatility::kPerStatement;
+  static const std::vector<const Overload*> changing = [] {
+    std::vector<const Overload*> found;
+    ForEachList([&](std::span<const Overload> list) {
+      for (const Overload& o : list) {
+        if (OwnVolatility(o) != Volatility::kImmutable) found.push_back(&o);
+      }
+    });
+    return found;
+  }();
+  const auto found = std::ranges::find(changing, lower_name, &Overload::name);
+  return found == changing.end() ? Volatility::kImmutable : OwnVolatility(**found);
 }
 
 std::optional<DataType> FixedResult(std::string_view name) {

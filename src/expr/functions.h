@@ -10,6 +10,16 @@
 
 namespace kalamdb::expr {
 
+// What a result depends on beside the arguments. Each level includes those before it.
+enum class Volatility : unsigned char {
+  kImmutable,
+  kPerCaller,     // CURRENT_USER
+  kPerStatement,  // NOW()
+  kPerRow,        // RANDOM(), ids, sequences: each evaluation gives another result
+};
+// Of a call with so many arguments, in both engines.
+Volatility VolatilityOf(std::string_view lower_name, size_t args);
+
 enum class FunctionKind : unsigned char { kScalar, kAggregate, kWindow, kTable };
 
 // Which argument of a function must be an array, and so may not be a text. A literal is left to

@@ -137,9 +137,6 @@ Result<ExprPtr> MakeIs(std::string_view name, std::vector<ExprPtr> args) {
   const bool negated = name.substr(0, 7) == "is not ";
   const std::string_view truth = name.substr(negated ? 7 : 3);
   KDB_RETURN_IF_ERROR(RequireBoolean("IS", &args[0]));
-  if (truth == "unknown") {
-    return ExprPtr(std::make_shared<IsNullNode>(name, !negated, std::move(args)));
-  }
   return ExprPtr(std::make_shared<IsTruthNode>(name, truth == "true", negated, std::move(args)));
 }
 

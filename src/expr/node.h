@@ -33,9 +33,8 @@ class Operation : public Expr {
     for (const ExprPtr& arg : args_) {
       size_ += arg->size();
       bytes_ += arg->bytes();
-      deterministic_ = deterministic_ && arg->deterministic();
+      volatility_ = std::max(volatility_, arg->volatility());
       uses_columns_ = uses_columns_ || arg->uses_columns();
-      changes_per_row_ = changes_per_row_ || arg->changes_per_row();
       deepest = std::max(deepest, arg->depth());
     }
     depth_ = deepest + 1;

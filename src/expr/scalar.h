@@ -59,8 +59,10 @@ using ScalarFn = Datum (*)(const ScalarCall& call, std::span<const Datum> args);
 enum ScalarTraits : unsigned char {
   kPlain = 0,
   kTakesNull = 1,  // sees NULL arguments; otherwise a NULL argument gives NULL
-  kStable = 2,     // NOW(): fixed for the statement, no constant
-  kPerRow = 4,     // another result each time
+  // As the levels of Volatility.
+  kPerCaller = 2,
+  kPerStatement = 4,
+  kPerRow = 8,
 };
 
 // Letters of `params`, one an argument; a '*' at the end repeats the last, also zero times.

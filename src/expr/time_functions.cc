@@ -357,14 +357,14 @@ Datum Overlaps(const ScalarCall& call, Args a) {
 }
 
 constexpr Overload kTimeFunctions[] = {
-    {"now", "", 'z', kStable, Now},
-    {"current_timestamp", "", 'z', kStable, Now},
-    {"localtimestamp", "", 's', kStable, Now},
-    {"transaction_timestamp", "", 'z', kStable, Now},
-    {"statement_timestamp", "", 'z', kStable, Now},
-    {"current_date", "", 'D', kStable, Today},
-    {"current_time", "", 'T', kStable, TimeOfDay},
-    {"localtime", "", 'T', kStable, TimeOfDay},
+    {"now", "", 'z', kPerStatement, Now},
+    {"current_timestamp", "", 'z', kPerStatement, Now},
+    {"localtimestamp", "", 's', kPerStatement, Now},
+    {"transaction_timestamp", "", 'z', kPerStatement, Now},
+    {"statement_timestamp", "", 'z', kPerStatement, Now},
+    {"current_date", "", 'D', kPerStatement, Today},
+    {"current_time", "", 'T', kPerStatement, TimeOfDay},
+    {"localtime", "", 'T', kPerStatement, TimeOfDay},
     {"date_trunc", "ts", '1', kPlain, DateTrunc},
     {"date_trunc", "tD", 'z', kPlain, DateTruncOfDay},
     {"date_part", "ts", 'd', kPlain, DatePart},

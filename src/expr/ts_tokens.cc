@@ -21,12 +21,12 @@ class Tokenizer {
   Tokenizer(std::string_view text, const Visit& visit) : text_(text), visit_(visit) {}
 
   void Run(EvalFrame& frame) {
-    constexpr uint64_t kUnitsPerCheck = 4;
+    constexpr uint64_t kUnitsPerLook = 4;
     // A token is tried in several forms, each of which may look far ahead: every look-ahead is
     // charged to the frame.
     for (size_t at = 0; at < text_.size() && frame.error.ok(); looks_ = 0) {
       at = Next(at);
-      if (!frame.Spend(looks_ * kUnitsPerCheck)) return;
+      if (!frame.Spend(looks_ * kUnitsPerLook)) return;
     }
   }
 

@@ -6,8 +6,8 @@
 #include <boost/json.hpp>
 #include <utility>
 
-#include "jobs/give_back.h"
 #include "jobs/parameters.h"
+#include "jobs/reclaim.h"
 
 namespace kalamdb::jobs {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "jobs/give_back.h"
+#include "jobs/reclaim.h"
 #include "shard/evictor.h"
 
 namespace kalamdb::jobs {

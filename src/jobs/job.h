@@ -31,7 +31,7 @@ struct JobContext {
   // take a flag.
   const StopToken& stop;
   std::atomic<bool>& stopped;
-  ReclaimOnReplicas reclaim_on_replicas = nullptr;  // for give_back.h
+  ReclaimOnReplicas reclaim_on_replicas = nullptr;  // for reclaim.h
 };
 
 // A job that ends with such an error is tried again, with growing pauses.

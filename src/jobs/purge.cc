@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "jobs/give_back.h"
+#include "jobs/reclaim.h"
 #include "shard/purge_queue.h"
 #include "shard/purger.h"
 

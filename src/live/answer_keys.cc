@@ -7,19 +7,13 @@
 
 #include "base/ascii.h"
 #include "binder/binder.h"
-#include "binder/clone_ast.h"
 #include "query/aggregate.h"
+#include "sql/build.h"
+#include "sql/clone.h"
 #include "sql/tree_walk.h"
 
 namespace kalamdb::live {
 namespace {
-
-sql::ExprPtr ColumnNamed(std::vector<std::string> path) {
-  auto column = std::make_unique<sql::Expr>();
-  column->kind = sql::ExprKind::kColumn;
-  column->path = std::move(path);
-  return column;
-}
 
 // Whether one path ends with the other.
 bool SameEnding(const std::vector<std::string>& a, const std::vector<std::string>& b) {
@@ -103,7 +97,7 @@ class KeyFinder {
     [[nodiscard]] sql::ExprPtr ColumnOf(const std::string& name) const {
       std::vector<std::string> path = qualifier;
       path.push_back(name);
-      return ColumnNamed(std::move(path));
+      return sql::BuildColumn(std::move(path));
     }
   };
 
@@ -193,7 +187,7 @@ class KeyFinder {
       if (const std::optional<size_t> output = OutputMeant(*group.expr)) {
         keys_.outputs.push_back(*output);
       } else {
-        AddKey(query::CloneExpr(*group.expr));
+        AddKey(sql::CloneExpr(*group.expr));
       }
     }
   }
@@ -239,12 +233,11 @@ class KeyFinder {
     const bool cut = select_.limit != nullptr || select_.offset != nullptr;
     if (select_.with_ties || (select_.order_by.empty() && !cut)) return;
     for (const size_t output : keys_.outputs) {
-      auto position = std::make_unique<sql::Expr>();
-      position->value = Datum::Int(TypeKind::kInt, static_cast<int64_t>(output + 1));
-      select_.order_by.emplace_back().expr = std::move(position);
+      select_.order_by.emplace_back().expr =
+          sql::BuildLiteral(Datum::Int(TypeKind::kInt, static_cast<int64_t>(output + 1)));
     }
     for (size_t i = select_.items.size() - keys_.added; i < select_.items.size(); ++i) {
-      select_.order_by.emplace_back().expr = ColumnNamed({select_.items[i].alias});
+      select_.order_by.emplace_back().expr = sql::BuildColumn({select_.items[i].alias});
     }
   }
 

@@ -59,14 +59,7 @@ class DependencyWalk final : public sql::TreeWalk {
     const expr::FunctionInfo* function = expr::FindFunction(call.name);
     if (function == nullptr || function->kind != expr::FunctionKind::kScalar) return;
     reads_user |= expr::ReturnsUser(call.name);
-    // AGE(x) counts up to today. The other functions of the clock, and random ones, take no
-    // arguments.
-    bool changes = call.name == "age" && call.args.size() == 1;
-    if (call.args.empty() && function->min_args == 0) {
-      const Result<expr::ExprPtr> bound = expr::MakeCall(call.name, {});
-      changes = !bound.ok() || !(*bound)->deterministic();
-    }
-    if (changes) {
+    if (expr::VolatilityOf(call.name, call.args.size()) > expr::Volatility::kPerCaller) {
       Fail(InvalidSql(fmt::format("the result of {}() changes by itself", call.name)));
     }
   }

@@ -214,23 +214,6 @@ Parsed ParseExecute(TokenCursor* cursor) {
   return Is(std::move(execute));
 }
 
-// WITH may also begin a statement that changes rows.
-bool IsQuery(std::string_view text) {
-  std::vector<Token> tokens;
-  if (TagOfStatement(text) != "SELECT" || !sql::Lex(text, &tokens).ok()) return false;
-  TokenCursor cursor(text, tokens);
-  if (!cursor.Accept("WITH")) return true;
-  while (!cursor.AtEnd() && !cursor.Is("SELECT")) {
-    if (!cursor.IsSymbol('(')) {
-      cursor.Skip();
-    } else if (!cursor.SkipParentheses() || cursor.Is("INSERT") || cursor.Is("UPDATE") ||
-               cursor.Is("DELETE")) {
-      return false;
-    }
-  }
-  return true;
-}
-
 Parsed ParseDeclare(TokenCursor* cursor) {
   DeclareCursor declare;
   KDB_ASSIGN_OR_RETURN(declare.name, ParseName(cursor));
@@ -242,7 +225,7 @@ Parsed ParseDeclare(TokenCursor* cursor) {
   declare.held = !cursor->AcceptAll({"WITHOUT", "HOLD"}) && cursor->AcceptAll({"WITH", "HOLD"});
   KDB_RETURN_IF_ERROR(cursor->Expect("FOR"));
   declare.sql = cursor->Rest();
-  if (!IsQuery(declare.sql)) return cursor->Expected("a query");
+  if (TagOfStatement(declare.sql) != "SELECT") return cursor->Expected("a query");
   return Is(std::move(declare));
 }
 
@@ -358,7 +341,7 @@ Parsed ParseCopy(TokenCursor* cursor) {
     if (!cursor->SkipParentheses()) return cursor->Expected(")");
     if (cursor->position() > begin + 2)
       copy.query = cursor->Between(begin + 1, cursor->position() - 1);
-    if (!IsQuery(copy.query) || !cursor->Is("TO"))
+    if (TagOfStatement(copy.query) != "SELECT" || !cursor->Is("TO"))
       return InvalidSql("Expected: COPY (SELECT ...) TO STDOUT");
   } else {
     KDB_RETURN_IF_ERROR(cursor->Table().status());

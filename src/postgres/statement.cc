@@ -66,6 +66,23 @@ Result<std::vector<Statement>> ReadStatements(std::string_view text) {
   return statements;
 }
 
+// The statement begins right behind the parentheses of a WITH query.
+static std::string TagBehindWith(std::string_view text) {
+  int depth = 0;
+  bool closed = false;
+  for (SqlScanner scanner(text); !scanner.AtEnd();) {
+    const SqlToken token = scanner.Next();
+    if (token.is_blank_or_comment()) continue;
+    if (closed && token.kind == SqlTokenKind::kWord) {
+      std::string verb = AsciiUpper(token.In(text));
+      if (IsAmong(verb, "SELECT INSERT UPDATE DELETE")) return verb;
+    }
+    depth += (token.symbol == '(') - (token.symbol == ')');
+    closed = depth == 0 && token.symbol == ')';
+  }
+  return "SELECT";
+}
+
 std::string TagOfStatement(std::string_view text) {
   std::vector<sql::Token> tokens;
   for (SqlScanner scanner(text); !scanner.AtEnd() && tokens.size() < kTagWithinTokens;) {
@@ -75,7 +92,8 @@ std::string TagOfStatement(std::string_view text) {
   const sql::TokenCursor cursor(text, tokens);
   const auto word = [&](size_t i) { return AsciiUpper(cursor.Text(cursor.Peek(i))); };
   std::string verb = word(0);
-  if (IsAmong(verb, "WITH VALUES TABLE (")) return "SELECT";
+  if (verb == "WITH") return TagBehindWith(text);
+  if (IsAmong(verb, "VALUES TABLE (")) return "SELECT";
   if (verb == "TRUNCATE") return "TRUNCATE TABLE";
   if (!IsAmong(verb, "CREATE ALTER DROP")) return verb;
   size_t i = 1;

@@ -5,11 +5,12 @@
 #include <functional>
 #include <set>
 
-#include "binder/clone_ast.h"
 #include "binder/expr_binder.h"
 #include "postgres/catalog_words.h"
 #include "postgres/values.h"
 #include "postgres/words.h"
+#include "sql/build.h"
+#include "sql/clone.h"
 #include "sql/expr_children.h"
 #include "sql/parser.h"
 #include "sql/tree_walk.h"
@@ -20,6 +21,8 @@ namespace kalamdb::postgres {
 namespace {
 
 using engine::Translator;
+using sql::BuildLiteral;
+using sql::BuildOperator;
 using sql::Expr;
 using sql::ExprKind;
 using sql::ExprPtr;
@@ -27,35 +30,16 @@ using sql::ExprPtr;
 // Bytes that translating may add to a tree: on a worker, and on an I/O thread.
 constexpr size_t kMostAdded = 16 << 20, kMostAddedInline = 32 << 10;
 
-ExprPtr Node(ExprKind kind, std::string_view name = {}, ExprPtr operand = nullptr) {
-  auto e = std::make_unique<Expr>();
-  e->kind = kind;
-  e->name = name;
-  if (operand == nullptr) return e;
-  e->location = operand->location;
-  e->args.push_back(std::move(operand));
-  return e;
-}
-
-ExprPtr Literal(const Datum& value) {
-  ExprPtr e = Node(ExprKind::kLiteral);
-  e->value = value;
-  return e;
-}
-
 // Turns a subscript that counts from 0 into one that counts from 1.
 void CountFromOne(ExprPtr* subscript) {
-  *subscript = Node(ExprKind::kOperator, "+", std::move(*subscript));
-  (*subscript)->args.push_back(Literal(Datum::Int(TypeKind::kInt, 1)));
+  *subscript =
+      BuildOperator("+", std::move(*subscript), BuildLiteral(Datum::Int(TypeKind::kInt, 1)));
 }
 
 ExprPtr CastTo(const DataType& type, ExprPtr operand, int array_depth = 0) {
-  ExprPtr e = Node(ExprKind::kCast, {}, std::move(operand));
-  e->type = type;
   // A NUMERIC whose digits nobody knows: it is NULL.
-  if (type.kind == TypeKind::kDecimal && type.precision == 0) e->type = DataType::Decimal(18, 0);
-  e->array_depth = array_depth;
-  return e;
+  const bool unknown = type.kind == TypeKind::kDecimal && type.precision == 0;
+  return sql::BuildCast(std::move(operand), unknown ? DataType::Decimal(18, 0) : type, array_depth);
 }
 
 // Values of these kinds come as text (values.h).
@@ -165,7 +149,7 @@ class Translation final : public sql::TreeWalk {
       node.kind = ExprKind::kCall;
       node.name = "substr";
       CountFromOne(&node.args[1]);
-      node.args.push_back(Literal(Datum::Int(TypeKind::kInt, 1)));
+      node.args.push_back(BuildLiteral(Datum::Int(TypeKind::kInt, 1)));
       return;
     }
     if (!reads_catalog_ || !IsVector(first)) return;
@@ -247,8 +231,7 @@ class Translation final : public sql::TreeWalk {
     bool groups = false, sees_join = false;
     for (size_t i = 0; i < select->items.size(); ++i) {
       const Expr* const e = select->items[i].expr.get();
-      const size_t own =
-          sql::CountNodes(*e, [](const Expr& node) { return IsCall(node, kRowFunctions); });
+      const size_t own = sql::CountNodes(*e, GivesRows);
       calls += own;
       series +=
           sql::CountNodes(*e, [](const Expr& node) { return IsCall(node, "generate_series"); });
@@ -269,7 +252,7 @@ class Translation final : public sql::TreeWalk {
     std::vector<ExprPtr> arrays;
     EachExpr each([&](ExprPtr* e) {
       Expr& call = **e;
-      if (!IsCall(call, kRowFunctions)) return;
+      if (!GivesRows(call)) return;
       if (call.name == "generate_series") return MoveToFrom(e, select);
       if (IsCall(call, kTextRowFunctions)) {
         if (calls > 1)
@@ -292,18 +275,18 @@ class Translation final : public sql::TreeWalk {
            arrays);
   }
   static constexpr std::string_view kSubscriptFunctions = "generate_subscripts _pg_expandarray";
-  static constexpr std::string_view kRowFunctions =
-      "unnest generate_subscripts generate_series _pg_expandarray string_to_table "
-      "regexp_split_to_table regexp_matches";
   static constexpr std::string_view kTextRowFunctions =
       "string_to_table regexp_split_to_table regexp_matches";
+  static bool GivesRows(const Expr& e) {
+    return IsCall(e, "unnest generate_series") || IsCall(e, kSubscriptFunctions) ||
+           IsCall(e, kTextRowFunctions);
+  }
 
   void MoveToFrom(ExprPtr* call, sql::Select* select) {
     auto table = std::make_unique<sql::TableRef>();
     table->kind = sql::TableRef::Kind::kFunction;
     table->alias = "kdb_step";  // two of them clash: they would not go in step
-    table->function = std::exchange(*call, Node(ExprKind::kColumn));
-    (*call)->path = {table->alias};
+    table->function = std::exchange(*call, sql::BuildColumn({table->alias}));
     select->from.push_back(std::move(table));
   }
 
@@ -380,7 +363,7 @@ class Translation final : public sql::TreeWalk {
   void MakeArray(ExprPtr* e, DataType element) {
     const Datum* constant = ConstantOf(**e);
     if (constant == nullptr) return;
-    ExprPtr array = Literal({});
+    ExprPtr array = BuildLiteral({});
     if (!constant->null) {
       if (constant->kind != TypeKind::kText || !constant->text().starts_with('{')) return;
       const std::string_view text = constant->text();
@@ -392,9 +375,9 @@ class Translation final : public sql::TreeWalk {
         error_ = Status(values.status()).At((*e)->location);
         return;
       }
-      array = Node(ExprKind::kArray);
+      array = sql::BuildNode(ExprKind::kArray);
       for (const Value& value : *values) {
-        ExprPtr item = Literal(value.datum());
+        ExprPtr item = BuildLiteral(value.datum());
         array->args.push_back(NeedsCast(element.kind) ? CastTo(element, std::move(item))
                                                       : std::move(item));
       }
@@ -419,26 +402,28 @@ class Translation final : public sql::TreeWalk {
     while (IsArrayCast(*array) && array->type.kind == kind) array = array->args[0].get();
     if (array->kind != ExprKind::kArray || array->type.kind != kind) return;
     if (array->args.empty()) {
-      *e = Literal(Datum::Bool(!any));
+      // The operand stays: it may be an aggregate, and ORDER BY takes no bare constant.
+      *e = BuildOperator(any ? "and" : "or", BuildLiteral(Datum::Bool(!any)),
+                         BuildOperator("is null", std::move(node.args[0])));
       return;
     }
-    ExprPtr in = Node(ExprKind::kOperator, "in", std::move(node.args[0]));
+    ExprPtr in = BuildOperator("in", std::move(node.args[0]));
     for (ExprPtr& item : array->args) {
       in->args.push_back(std::move(item));
     }
-    *e = any ? std::move(in) : Node(ExprKind::kOperator, "not", std::move(in));
+    *e = any ? std::move(in) : BuildOperator("not", std::move(in));
   }
 
   void TranslateCall(ExprPtr* e) {
     Expr& call = **e;
     if (call.name == "current_schema") {
-      if (Add(settings_.ns().size())) *e = Literal(Datum::Text(settings_.ns()));
+      if (Add(settings_.ns().size())) *e = BuildLiteral(Datum::Text(settings_.ns()));
     } else if (call.name == "pg_backend_pid") {
       use_ = Translator::Use::kOnce;
-      *e = Literal(Datum::Int(TypeKind::kInt, settings_.process()));
+      *e = BuildLiteral(Datum::Int(TypeKind::kInt, settings_.process()));
     } else if (IsCall(call, "current_setting")) {
       TranslateSetting(e);
-    } else if (IsCall(call, kRowFunctions)) {
+    } else if (GivesRows(call)) {
       calls_for_rows_ = true;
     } else if (IsCall(call, sql::kFieldCall)) {
       // Those of _pg_expandarray, which gives an array here.
@@ -476,7 +461,7 @@ class Translation final : public sql::TreeWalk {
         error_ = found.status();
       }
     }
-    *e = CastTo(DataType::Of(TypeKind::kText), Literal(value.datum()));
+    *e = CastTo(DataType::Of(TypeKind::kText), BuildLiteral(value.datum()));
   }
 
   // Puts `definition`, unless that is empty, into the place of `e`; $1, $2 ... are the arguments.
@@ -499,13 +484,13 @@ class Translation final : public sql::TreeWalk {
       const auto i = static_cast<size_t>((*part)->number - 1);
       if (i >= arguments.size())
         error_ = InvalidSql("Invalid function call: too few arguments", Reason::kUndefinedFunction);
-      *part = i < arguments.size() ? Copy(&arguments[i]) : Literal({});
+      *part = i < arguments.size() ? Copy(&arguments[i]) : BuildLiteral({});
     }).Walk(&tree);
     *e = std::move(tree);
   }
 
   ExprPtr Copy(ExprPtr* e) {
-    if (!error_.ok()) return Literal({});
+    if (!error_.ok()) return BuildLiteral({});
     EachExpr([this](ExprPtr* part) {
       const Expr& node = **part;
       const Datum& value = node.value.datum();
@@ -517,7 +502,7 @@ class Translation final : public sql::TreeWalk {
         bytes += 8 * text_bytes_;
       Add(bytes);
     }).Walk(e);
-    return error_.ok() ? query::CloneExpr(**e) : Literal({});
+    return error_.ok() ? sql::CloneExpr(**e) : BuildLiteral({});
   }
 
   // Whether the tree may grow by so many bytes.
@@ -573,7 +558,7 @@ Result<Translator::Use> TranslateStatement(const Settings& settings, const Trans
   ExprPtr* where = nullptr;
   if (auto* update = std::get_if<sql::Update>(&statement->body)) where = &update->where;
   if (auto* del = std::get_if<sql::Delete>(&statement->body)) where = &del->where;
-  if (where != nullptr && *where == nullptr) *where = Literal(Datum::Bool(true));
+  if (where != nullptr && *where == nullptr) *where = BuildLiteral(Datum::Bool(true));
   Translation translation(settings, input, statement->text.size());
   translation.Walk(&statement->body);
   return translation.outcome();

@@ -1,8 +1,6 @@
 // Which grouped queries can be kept row by row, and what their clauses mean for one group.
 #include <algorithm>
 
-#include "binder/clone_ast.h"
-#include "expr/functions.h"
 #include "query/kept_groups.h"
 #include "query/table_select.h"
 #include "scan/row_rules.h"
@@ -23,8 +21,6 @@ std::optional<uint64_t> WrittenCount(const sql::Expr& e) {
   return static_cast<uint64_t>(d.i);
 }
 
-// A key of the group stands in the syntax as an aggregate call whose `number` is its place, from 1.
-// The binder then takes it for a value of the group, and refuses other columns.
 class GroupingPlanner final : public AggregateCollector {
  public:
   GroupingPlanner(const sql::Select& select, const Sources& sources, const PlanOptions& options)
@@ -60,19 +56,20 @@ class GroupingPlanner final : public AggregateCollector {
     return GroupingPlanPtr(std::move(plan_));
   }
 
-  Result<expr::ExprPtr> Add(const sql::Expr& call) override {
-    if (call.number == 0) return aggregates_.Add(call);
-    const auto key = static_cast<size_t>(call.number - 1);
+  Result<expr::ExprPtr> Add(const sql::Expr& call) override { return aggregates_.Add(call); }
+
+  expr::ExprPtr FindKey(const sql::Expr& part) override {
+    const Result<expr::ExprPtr> bound = BindExpr(part, scope_);
+    if (!bound.ok()) return nullptr;
+    const auto found = std::ranges::find(fingerprints_, expr::FingerprintOf(**bound));
+    if (found == fingerprints_.end()) return nullptr;
+    const auto key = static_cast<size_t>(found - fingerprints_.begin());
     return expr::MakeColumn(GroupingPlan::kFirstKey + key, plan_->keys[key]->type());
   }
 
  private:
   Status BindFrom() {
-    if (!select_.with.empty() || select_.distinct || !select_.distinct_on.empty() ||
-        !select_.windows.empty() || select_.with_ties || select_.from.size() != 1) {
-      return NotKept();
-    }
-    if (!IsPlainTable(*select_.from[0])) return NotKept();
+    if (!ReadsPlainTable(select_)) return NotKept();
     KDB_ASSIGN_OR_RETURN(const TableLookup from,
                          BindFromTable(*select_.from[0], sources_, options_, &scope_));
     // Events expire without a change, and it is unknown whether policies allowed a row's former
@@ -107,32 +104,8 @@ class GroupingPlanner final : public AggregateCollector {
     return {};
   }
 
-  void MarkKeys(sql::ExprPtr* e) {
-    if (*e == nullptr) return;
-    if ((*e)->kind == sql::ExprKind::kCall) {
-      const expr::FunctionInfo* function = expr::FindFunction((*e)->name);
-      if (function == nullptr || function->kind != expr::FunctionKind::kScalar) return;
-    }
-    if (const Result<expr::ExprPtr> bound = BindExpr(**e, scope_); bound.ok()) {
-      const auto key =
-          std::find(fingerprints_.begin(), fingerprints_.end(), expr::FingerprintOf(**bound));
-      if (key != fingerprints_.end()) {
-        *e = std::make_unique<sql::Expr>();
-        (*e)->kind = sql::ExprKind::kCall;
-        (*e)->name = "count";
-        (*e)->number = static_cast<int>(key - fingerprints_.begin()) + 1;
-        return;
-      }
-    }
-    for (sql::ExprPtr& arg : (*e)->args) MarkKeys(&arg);
-    MarkKeys(&(*e)->operand);
-    MarkKeys(&(*e)->else_);
-  }
-
   Result<expr::ExprPtr> BindOverGroup(const sql::Expr& ast) {
-    sql::ExprPtr marked = CloneExpr(ast);
-    MarkKeys(&marked);
-    return ExprBinder(scope_, this).Bind(*marked);
+    return ExprBinder(scope_, this).Bind(ast);
   }
 
   Status BindOrder(const sql::OrderItem& item) {

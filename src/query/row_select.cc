@@ -36,10 +36,7 @@ class RowPlanner {
 
  private:
   Status CheckShape() const {
-    if (!select_.with.empty() || select_.set_op != sql::SetOp::kNone || !select_.values.empty() ||
-        select_.distinct || !select_.distinct_on.empty() || !select_.group_by.empty() ||
-        select_.having != nullptr || !select_.windows.empty() || select_.with_ties ||
-        select_.from.size() > 1) {
+    if (HasAnalyticalClause(select_) || HasGrouping(select_) || select_.from.size() > 1) {
       return NeedsAnalytics("more than one table, or grouping");
     }
     if (select_.from.size() == 1 && !IsPlainTable(*select_.from[0])) {

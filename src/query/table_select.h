@@ -16,6 +16,15 @@ namespace kalamdb::query {
 inline bool IsPlainTable(const sql::TableRef& ref) {
   return ref.kind == sql::TableRef::Kind::kTable && ref.column_aliases.empty();
 }
+// Whether it has a clause that only the analytical engine knows, not counting FROM and grouping.
+inline bool HasAnalyticalClause(const sql::Select& s) {
+  return !s.with.empty() || s.set_op != sql::SetOp::kNone || !s.values.empty() || s.distinct ||
+         !s.distinct_on.empty() || !s.windows.empty() || s.with_ties;
+}
+inline bool HasGrouping(const sql::Select& s) { return !s.group_by.empty() || s.having != nullptr; }
+inline bool ReadsPlainTable(const sql::Select& s) {
+  return !HasAnalyticalClause(s) && s.from.size() == 1 && IsPlainTable(*s.from[0]);
+}
 
 // Finds the table, and allows its columns in `scope`. The result and `ref` outlive the scope.
 Result<TableLookup> BindFromTable(const sql::TableRef& ref, const Sources& sources,

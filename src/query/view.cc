@@ -8,7 +8,9 @@
 #include "base/ascii.h"
 #include "base/bytes.h"
 #include "binder/binder.h"
-#include "binder/clone_ast.h"
+#include "query/table_select.h"
+#include "sql/build.h"
+#include "sql/clone.h"
 #include "sql/expr_children.h"
 #include "sql/parser.h"
 #include "sql/tree_walk.h"
@@ -16,12 +18,7 @@
 namespace kalamdb::query {
 namespace {
 
-bool IsPlain(const sql::Select& s) {
-  return s.with.empty() && s.set_op == sql::SetOp::kNone && s.values.empty() && !s.distinct &&
-         s.distinct_on.empty() && s.group_by.empty() && s.having == nullptr && s.windows.empty() &&
-         !s.with_ties && s.from.size() == 1 && s.from[0]->kind == sql::TableRef::Kind::kTable &&
-         s.from[0]->column_aliases.empty();
-}
+bool IsPlain(const sql::Select& s) { return ReadsPlainTable(s) && !HasGrouping(s); }
 
 void ForgetLocations(sql::Expr* e) {
   e->location = -1;
@@ -29,13 +26,6 @@ void ForgetLocations(sql::Expr* e) {
     ForgetLocations(&child);
     return true;
   });
-}
-
-sql::ExprPtr ColumnOf(std::vector<std::string> path) {
-  auto column = std::make_unique<sql::Expr>();
-  column->kind = sql::ExprKind::kColumn;
-  column->path = std::move(path);
-  return column;
 }
 
 // Puts a view's table in the place of the view.
@@ -54,8 +44,8 @@ class Merger {
       if (!NamesOutput(*item.expr) && !Rename(item.expr.get())) return false;
     }
     if (query_.where != nullptr && !Rename(query_.where.get())) return false;
-    if (inner.where != nullptr) AddCondition(CloneExpr(*inner.where));
-    sql::TableRefPtr table = CloneTable(*inner.from[0]);
+    if (inner.where != nullptr) AddCondition(sql::CloneExpr(*inner.where));
+    sql::TableRefPtr table = sql::CloneTable(*inner.from[0]);
     if (table->schema.empty()) table->schema = view_.info.default_ns;
     table->location = -1;
     query_.from[0] = std::move(table);
@@ -153,7 +143,7 @@ class Merger {
     for (const Column& column : columns_) {
       if (std::find(except.begin(), except.end(), column.name) != except.end()) continue;
       items->push_back(
-          {ColumnOf(PathOf(column.table)), column.name == column.table ? "" : column.name});
+          {sql::BuildColumn(PathOf(column.table)), column.name == column.table ? "" : column.name});
     }
     return true;
   }
@@ -169,12 +159,7 @@ class Merger {
   void AddCondition(sql::ExprPtr condition) {
     ForgetLocations(condition.get());
     if (query_.where != nullptr) {
-      auto both = std::make_unique<sql::Expr>();
-      both->kind = sql::ExprKind::kOperator;
-      both->name = "and";
-      both->args.push_back(std::move(condition));
-      both->args.push_back(std::move(query_.where));
-      condition = std::move(both);
+      condition = sql::BuildOperator("and", std::move(condition), std::move(query_.where));
     }
     query_.where = std::move(condition);
   }
@@ -271,7 +256,7 @@ Result<ThroughViews> ReadThroughViews(const Sources& sources, const sql::Select&
     if (depth == kMaxViewDepth) return InvalidSql("Views are nested too deeply");
     through.views.push_back(VersionOf(view->info));
     through.defined_millis = std::max(through.defined_millis, view->info.created_millis);
-    sql::SelectPtr merged = CloneSelect(*query);
+    sql::SelectPtr merged = sql::CloneSelect(*query);
     const bool done = Merger(*view, merged.get()).Merge();
     through.select = done ? std::move(merged) : nullptr;
     if (!done) return through;

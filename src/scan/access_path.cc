@@ -38,10 +38,20 @@ bool SameKeyForm(const DataType& column, const DataType& value) {
   return column.kind == value.kind;
 }
 
-// A bound or key: constant for a run, in the key's form. Anything that differs per evaluation is
-// not.
-bool UsableKey(const DataType& column, const Expr& e) {
-  return !e.uses_columns() && e.deterministic() && SameKeyForm(column, e.type());
+// `e` as a key or bound of the column; null if it cannot be one.
+ExprPtr AsKey(const DataType& column, const ExprPtr& e) {
+  if (!e->same_for_all_rows()) return nullptr;
+  const DataType& type = e->type();
+  if (SameKeyForm(column, type)) return e;
+  if (column.kind != TypeKind::kDecimal) return nullptr;
+  // A number with fewer places gets more, if that cannot overflow.
+  constexpr int kBigIntDigits = 19;
+  const bool exact = IsInteger(type.kind) || (type.kind == TypeKind::kDecimal &&
+                                              type.precision > 0 && type.scale < column.scale);
+  const int whole = IsInteger(type.kind) ? kBigIntDigits : type.precision - type.scale;
+  if (!exact || whole + column.scale > kMaxDecimalPrecision) return nullptr;
+  Result<ExprPtr> wider = expr::MakeCast(e, DataType::Decimal(kMaxDecimalPrecision, column.scale));
+  return wider.ok() ? wider.Take() : nullptr;
 }
 
 struct Comparison {
@@ -180,8 +190,9 @@ class PathChooser {
   }
 
   void AddConjunct(const Expr& e) {
-    if (const std::optional<Comparison> c = AsComparison(e)) {
-      if (!UsableKey(TypeOf(c->column), *c->value)) return;
+    if (std::optional<Comparison> c = AsComparison(e)) {
+      c->value = AsKey(TypeOf(c->column), c->value);
+      if (c->value == nullptr) return;
       Bounds& bounds = Of(c->column);
       if (c->op == "=" && bounds.equal == nullptr) ++equalities_;
       bounds.Add(*c);
@@ -194,15 +205,12 @@ class PathChooser {
       return;
     }
     const std::optional<size_t> subject = Subject(*e.args()[0]);
-    if (!subject) return;
-    const DataType& type = TypeOf(*subject);
-    for (size_t i = 1; i < e.args().size(); ++i) {
-      if (!UsableKey(type, *e.args()[i])) return;
-    }
-    if (e.name() == "between" && e.args().size() == 3) {
-      Of(*subject).Lower(e.args()[1], true);
-      Of(*subject).Upper(e.args()[2], true);
-    }
+    if (!subject || e.name() != "between" || e.args().size() != 3) return;
+    const ExprPtr lower = AsKey(TypeOf(*subject), e.args()[1]);
+    const ExprPtr upper = AsKey(TypeOf(*subject), e.args()[2]);
+    if (lower == nullptr || upper == nullptr) return;
+    Of(*subject).Lower(lower, true);
+    Of(*subject).Upper(upper, true);
   }
 
   // Whether `e` allows listed primary keys only (=, IN, and these joined by OR); appends them.
@@ -211,9 +219,10 @@ class PathChooser {
     if (e.name() == "or") {
       return std::ranges::all_of(e.args(), [&](const ExprPtr& a) { return AddKeys(*a, keys); });
     }
-    const auto add = [&](const ExprPtr& key) {
-      if (keys->size() == kMaxKeys || !UsableKey(TypeOf(*pk_), *key)) return false;
-      keys->push_back(key);
+    const auto add = [&](const ExprPtr& value) {
+      ExprPtr key = AsKey(TypeOf(*pk_), value);
+      if (keys->size() == kMaxKeys || key == nullptr) return false;
+      keys->push_back(std::move(key));
       return true;
     };
     if (e.name() == "in") {

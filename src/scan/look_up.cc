@@ -12,6 +12,7 @@
 #include "expr/functions.h"
 #include "expr/user_functions.h"
 #include "scan/index_range.h"
+#include "sql/expr_children.h"
 
 namespace kalamdb::query {
 
@@ -224,20 +225,10 @@ std::optional<uint32_t> UserColumn(const Schema& schema, const ExprPtr& predicat
   return std::nullopt;
 }
 
-// The operands of ANDs and ORs.
-void AppendDeciding(const sql::Expr& e, std::vector<const sql::Expr*>* deciding) {
-  if (e.kind != sql::ExprKind::kOperator || (e.name != "and" && e.name != "or")) {
-    deciding->push_back(&e);
-    return;
-  }
-  for (const sql::ExprPtr& operand : e.args) AppendDeciding(*operand, deciding);
-}
-
 }  // namespace
 
 void LookUpBinder::CountNullAsFalse(const sql::Expr& condition) {
-  null_is_false_.clear();
-  AppendDeciding(condition, &null_is_false_);
+  null_is_false_ = sql::FiltersOf(condition);
 }
 
 Result<ExprPtr> LookUpBinder::BindSubquery(const sql::Expr& ast, const BindScope& scope) {
@@ -270,7 +261,7 @@ Result<ExprPtr> LookUpBinder::BindSubquery(const sql::Expr& ast, const BindScope
     KDB_ASSIGN_OR_RETURN(ExprPtr test, ExprBinder(scope).Bind(*ast.args[0]));
     KDB_ASSIGN_OR_RETURN(ExprPtr column, ExprBinder(inner).Bind(*select.items[0].expr));
     const ExprPtr value = names.Add(std::move(test));
-    if (std::find(null_is_false_.begin(), null_is_false_.end(), &ast) == null_is_false_.end()) {
+    if (!null_is_false_.contains(&ast)) {
       unknown = scan;
       KDB_ASSIGN_OR_RETURN(ExprPtr nobody_knows, Unknown(column, value));
       KDB_ASSIGN_OR_RETURN(unknown->predicate, Both(scan.predicate, std::move(nobody_knows)));

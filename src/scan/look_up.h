@@ -7,6 +7,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "binder/binder.h"
@@ -76,7 +77,7 @@ class LookUpBinder final : public OuterBinder {
   std::vector<LookedUpTable> tables_;
   std::vector<LookUpNames> names_;
   std::vector<std::string> unindexed_;
-  std::vector<const sql::Expr*> null_is_false_;
+  std::set<const sql::Expr*> null_is_false_;
 };
 
 }  // namespace kalamdb::query

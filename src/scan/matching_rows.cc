@@ -13,8 +13,6 @@
 namespace kalamdb::query {
 namespace {
 
-bool IsOfNoRow(const expr::Expr& e) { return !e.uses_columns() && e.deterministic(); }
-
 // Of a call of TS_RANK: 1 where it begins with weights.
 size_t DocumentArg(const expr::Expr& rank) {
   return IsFullTextType(rank.args()[0]->type()) ? 0 : 1;
@@ -195,7 +193,7 @@ expr::ExprPtr QueryToMatch(const catalog::IndexInfo& index, const expr::Expr& co
   if (condition.node() != expr::Node::kCall || condition.name() != "@@") return nullptr;
   const size_t at = MarkOf(condition.args()[0]->type()) == TypeMark::kTsQuery ? 0 : 1;
   const expr::ExprPtr& query = condition.args()[at];
-  if (!IsOfNoRow(*query)) return nullptr;
+  if (!query->same_for_all_rows()) return nullptr;
   const expr::Expr& searched = *condition.args()[1 - at];
   const expr::Expr& indexed = *index.terms[0].expr;
   if (MarkOf(searched.type()) == TypeMark::kTsVector) {
@@ -217,7 +215,7 @@ bool IsRankOf(const ScanSpec& scan, const expr::Expr& order, const SortKey& key)
   const std::vector<expr::ExprPtr>& args = order.args();
   const size_t document = DocumentArg(order);
   for (size_t i = 0; i < args.size(); ++i) {
-    if (i != document && !IsOfNoRow(*args[i])) return false;
+    if (i != document && !args[i]->same_for_all_rows()) return false;
   }
   return IsSameDocument(*args[document], *scan.table->indexes[scan.path.index].terms[0].expr) &&
          FingerprintOf(*args[document + 1]) == FingerprintOf(*scan.path.keys[0]);

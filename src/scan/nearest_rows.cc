@@ -129,7 +129,7 @@ class NearestRows final : public RankedKeys {
 // The operand of a distance that is the same for all rows; null: there is none.
 const expr::ExprPtr* FixedOperand(const expr::Expr& distance) {
   for (const expr::ExprPtr& operand : distance.args()) {
-    if (!operand->uses_columns() && operand->deterministic()) return &operand;
+    if (operand->same_for_all_rows()) return &operand;
   }
   return nullptr;
 }

@@ -29,7 +29,7 @@ std::shared_ptr<const Ranking> ChooseRanking(const ScanSpec& scan, const expr::E
     return nullptr;
   }
   for (const expr::ExprPtr& count : {limit, offset}) {
-    if (count != nullptr && !count->deterministic()) return nullptr;
+    if (count != nullptr && count->changes_per_row()) return nullptr;
   }
   if (path == AccessPath::Kind::kWords) {
     if (order->node() == expr::Node::kColumn &&

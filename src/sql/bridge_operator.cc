@@ -26,9 +26,8 @@ constexpr std::array kPatterns = {
     PatternOperator{"~~", "like", false}, PatternOperator{"!~~", "like", true},
     PatternOperator{"~~*", "ilike", false}, PatternOperator{"!~~*", "ilike", true}};
 
-template <size_t N>
-bool IsOneOf(const std::array<std::string_view, N>& list, std::string_view name) {
-  return std::find(list.begin(), list.end(), name) != list.end();
+bool IsBinaryOperator(std::string_view name) {
+  return std::ranges::find(kBinary, name) != kBinary.end();
 }
 
 }  // namespace
@@ -87,7 +86,7 @@ ExprPtr Bridge::ToOperator(const PgQuery__AExpr& m) {
 
 ExprPtr Bridge::Quantified(const PgQuery__AExpr& m, std::string_view quantifier, int location) {
   const std::string op = OperatorName({m.name, m.n_name});
-  if (!IsOneOf(kBinary, op))
+  if (!IsBinaryOperator(op))
     Refuse(fmt::format("Unsupported operator '{}'", op), Reason::kUnsupportedSyntax);
   ExprPtr value = ToExpr(m.lexpr);
   ExprPtr array = ToExpr(m.rexpr);
@@ -134,7 +133,7 @@ ExprPtr Bridge::PlainOperator(const PgQuery__AExpr& m, int location) {
     ExprPtr e = MakeOperator(p.name, location, std::move(value), ToExpr(right));
     return p.negated ? Negated(std::move(e)) : std::move(e);
   }
-  if (!IsOneOf(kBinary, op))
+  if (!IsBinaryOperator(op))
     Refuse(fmt::format("Unsupported operator '{}'", op), Reason::kUnsupportedSyntax);
   return Comparison(op, left, right, location);
 }

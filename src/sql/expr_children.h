@@ -3,6 +3,8 @@
 // does.
 #pragma once
 
+#include <set>
+
 #include "sql/ast.h"
 
 namespace kalamdb::sql {
@@ -25,6 +27,16 @@ bool AllChildren(const Expr& e, const Test& test) {
 template <typename Test>
 bool AnyNode(const Expr& e, const Test& test) {
   return test(e) || AnyChild(e, [&](const Expr& child) { return AnyNode(child, test); });
+}
+
+// The operands of the ANDs and ORs of a condition. Where it filters rows, NULL is as good as false
+// for them.
+inline std::set<const Expr*> FiltersOf(const Expr& condition) {
+  if (condition.kind != ExprKind::kOperator || (condition.name != "and" && condition.name != "or"))
+    return {&condition};
+  std::set<const Expr*> filters;
+  for (const ExprPtr& operand : condition.args) filters.merge(FiltersOf(*operand));
+  return filters;
 }
 
 template <typename Test>

@@ -5,8 +5,8 @@
 #include <algorithm>
 
 #include "base/json_text.h"
-#include "jobs/give_back.h"
 #include "jobs/parameters.h"
+#include "jobs/reclaim.h"
 #include "shard/topic_log.h"
 #include "shard/topic_message.h"
 

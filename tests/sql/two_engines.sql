@@ -80,3 +80,59 @@ query
 SELECT count(DISTINCT id) > 9000 FROM many WHERE random() < 0.5
 ----
 true
+
+# Two long operands of one length are still two operands.
+query
+SELECT ARRAY['aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa'] && ARRAY['bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb'], ARRAY[repeat('a', 1)] && ARRAY['a']
+----
+false|true
+
+query
+SELECT ARRAY[100,101,102,103,104,105,106,107,108,109,110,111,112,113,114,115,116,117,118,119,120,121,122,123,124,125,126,127,128,129,130,131,132,133,134,135,136,137,138,139,140,141,142,143,144,145,146,147,148,149,150,151,152,153,154,155,156,157,158,159,160,161,162,163,164,165,166,167,168,169,170] @> ARRAY[200,201,202,203,204,205,206,207,208,209,210,211,212,213,214,215,216,217,218,219,220,221,222,223,224,225,226,227,228,229,230,231,232,233,234,235,236,237,238,239,240,241,242,243,244,245,246,247,248,249,250,251,252,253,254,255,256,257,258,259,260,261,262,263,264,265,266,267,268,269,270], ARRAY[100,101,102,103,104,105,106,107,108,109,110,111,112,113,114,115,116,117,118,119,120,121,122,123,124,125,126,127,128,129,130,131,132,133,134,135,136,137,138,139,140,141,142,143,144,145,146,147,148,149,150,151,152,153,154,155,156,157,158,159,160,161,162,163,164,165,166,167,168,169,170] <@ ARRAY[170,169,168,167,166,165,164,163,162,161,160,159,158,157,156,155,154,153,152,151,150,149,148,147,146,145,144,143,142,141,140,139,138,137,136,135,134,133,132,131,130,129,128,127,126,125,124,123,122,121,120,119,118,117,116,115,114,113,112,111,110,109,108,107,106,105,104,103,102,101,100]
+----
+false|true
+
+# An operand that changes with each evaluation is evaluated once.
+query
+SELECT count(CASE gen_random_uuid()::text < '8' WHEN true THEN 1 WHEN false THEN 2 END),
+       count((ARRAY[7])[floor(random() * 2)::int]) BETWEEN 800 AND 1200,
+       count(*) FILTER (WHERE substr('ab', 1 + floor(random() * 2)::int, 1) IN ('a', 'b')),
+       count(*) FILTER (WHERE floor(random() * 2)::int <> ANY (ARRAY[0, 1])),
+       count(DISTINCT floor(random() * 2)::int::text)
+FROM generate_series(1, 2000) g
+----
+2000|true|2000|2000|2
+
+statement ok
+CREATE SEQUENCE steps
+
+query
+SELECT (ARRAY[10, 20, 30])[nextval('steps')], 100 / nextval('steps'), nextval('steps') = ANY (array_agg(g)),
+       cardinality(string_to_array(nextval('steps')::text, ','))
+FROM generate_series(3, 3) g
+----
+10|50|true|1
+
+query
+SELECT * FROM (SELECT string_to_table(nextval('steps')::text || ',x', ',')) s
+----
+5
+x
+
+# Only as a filter is a NULL of IN as good as false.
+query
+SELECT id FROM t WHERE NOT (false OR (id, k) IN (SELECT 3, 'c')) ORDER BY id
+----
+1
+2
+
+query
+SELECT id FROM t WHERE ((id, k) IN (SELECT 3, 'c')) IS NULL
+----
+3
+
+# The name of an output does not make an aggregate one of the outer query.
+query
+SELECT (SELECT x AS y FROM t i GROUP BY x HAVING max(y) FILTER (WHERE true) > 20) FROM t WHERE id = 1
+----
+25

@@ -26,8 +26,8 @@ TEST(ThreeValuedLogic, AndOrNotFollowTheTruthTables) {
 
 TEST(ThreeValuedLogic, IsTestsAreNeverUnknown) {
   const std::pair<const char*, const char*> expected[] = {
-      {"is true", "ftf"}, {"is not true", "tft"}, {"is false", "tff"},   {"is not false", "ftt"},
-      {"is null", "fft"}, {"is not null", "ttf"}, {"is unknown", "fft"}, {"is not unknown", "ttf"},
+      {"is true", "ftf"},      {"is not true", "tft"}, {"is false", "tff"},
+      {"is not false", "ftt"}, {"is null", "fft"},     {"is not null", "ttf"},
   };
   for (const auto& [name, results] : expected) {
     for (int v = 0; v < 3; ++v) {

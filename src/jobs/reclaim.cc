@@ -1,4 +1,4 @@
-#include "jobs/give_back.h"
+#include "jobs/reclaim.h"
 
 #include <charconv>
 #include <string>

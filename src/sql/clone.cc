@@ -1,24 +1,24 @@
-// See clone_ast.h. Every member of every node of sql/ast.h is copied here.
-#include "binder/clone_ast.h"
+// Every member of every node of sql/ast.h is copied here.
+#include "sql/clone.h"
 
-namespace kalamdb::query {
+namespace kalamdb::sql {
 namespace {
 
-sql::ExprPtr Copy(const sql::ExprPtr& e) { return e == nullptr ? nullptr : CloneExpr(*e); }
-sql::SelectPtr Copy(const sql::SelectPtr& s) { return s == nullptr ? nullptr : CloneSelect(*s); }
+ExprPtr Copy(const ExprPtr& e) { return e == nullptr ? nullptr : CloneExpr(*e); }
+SelectPtr Copy(const SelectPtr& s) { return s == nullptr ? nullptr : CloneSelect(*s); }
 
-std::vector<sql::ExprPtr> Copy(const std::vector<sql::ExprPtr>& list) {
-  std::vector<sql::ExprPtr> copy;
+std::vector<ExprPtr> Copy(const std::vector<ExprPtr>& list) {
+  std::vector<ExprPtr> copy;
   copy.reserve(list.size());
-  for (const sql::ExprPtr& e : list) copy.push_back(Copy(e));
+  for (const ExprPtr& e : list) copy.push_back(Copy(e));
   return copy;
 }
 
-std::vector<sql::OrderItem> Copy(const std::vector<sql::OrderItem>& list) {
-  std::vector<sql::OrderItem> copy;
+std::vector<OrderItem> Copy(const std::vector<OrderItem>& list) {
+  std::vector<OrderItem> copy;
   copy.reserve(list.size());
-  for (const sql::OrderItem& item : list) {
-    sql::OrderItem to;
+  for (const OrderItem& item : list) {
+    OrderItem to;
     to.expr = Copy(item.expr);
     to.descending = item.descending;
     to.nulls = item.nulls;
@@ -27,15 +27,15 @@ std::vector<sql::OrderItem> Copy(const std::vector<sql::OrderItem>& list) {
   return copy;
 }
 
-sql::FrameBound Copy(const sql::FrameBound& bound) {
-  sql::FrameBound copy;
+FrameBound Copy(const FrameBound& bound) {
+  FrameBound copy;
   copy.kind = bound.kind;
   copy.offset = Copy(bound.offset);
   return copy;
 }
 
-sql::Window Copy(const sql::Window& w) {
-  sql::Window copy;
+Window Copy(const Window& w) {
+  Window copy;
   copy.name = w.name;
   copy.refname = w.refname;
   copy.partition_by = Copy(w.partition_by);
@@ -50,8 +50,8 @@ sql::Window Copy(const sql::Window& w) {
 
 }  // namespace
 
-sql::ExprPtr CloneExpr(const sql::Expr& e) {
-  auto copy = std::make_unique<sql::Expr>();
+ExprPtr CloneExpr(const Expr& e) {
+  auto copy = std::make_unique<Expr>();
   copy->kind = e.kind;
   copy->name = e.name;
   copy->text = e.text;
@@ -64,7 +64,7 @@ sql::ExprPtr CloneExpr(const sql::Expr& e) {
   copy->order_by = Copy(e.order_by);
   copy->within_group = e.within_group;
   copy->filter = Copy(e.filter);
-  if (e.over != nullptr) copy->over = std::make_unique<sql::Window>(Copy(*e.over));
+  if (e.over != nullptr) copy->over = std::make_unique<Window>(Copy(*e.over));
   copy->operand = Copy(e.operand);
   copy->else_ = Copy(e.else_);
   copy->type = e.type;
@@ -77,8 +77,8 @@ sql::ExprPtr CloneExpr(const sql::Expr& e) {
   return copy;
 }
 
-sql::TableRefPtr CloneTable(const sql::TableRef& from) {
-  auto copy = std::make_unique<sql::TableRef>();
+TableRefPtr CloneTable(const TableRef& from) {
+  auto copy = std::make_unique<TableRef>();
   copy->kind = from.kind;
   copy->schema = from.schema;
   copy->table = from.table;
@@ -98,10 +98,10 @@ sql::TableRefPtr CloneTable(const sql::TableRef& from) {
   return copy;
 }
 
-sql::SelectPtr CloneSelect(const sql::Select& s) {
-  auto copy = std::make_unique<sql::Select>();
-  for (const sql::CommonTable& with : s.with) {
-    sql::CommonTable to;
+SelectPtr CloneSelect(const Select& s) {
+  auto copy = std::make_unique<Select>();
+  for (const CommonTable& with : s.with) {
+    CommonTable to;
     to.name = with.name;
     to.column_aliases = with.column_aliases;
     to.query = Copy(with.query);
@@ -112,23 +112,23 @@ sql::SelectPtr CloneSelect(const sql::Select& s) {
   copy->set_all = s.set_all;
   copy->left = Copy(s.left);
   copy->right = Copy(s.right);
-  for (const std::vector<sql::ExprPtr>& row : s.values) copy->values.push_back(Copy(row));
+  for (const std::vector<ExprPtr>& row : s.values) copy->values.push_back(Copy(row));
   copy->distinct = s.distinct;
   copy->distinct_on = Copy(s.distinct_on);
-  for (const sql::SelectItem& item : s.items) {
+  for (const SelectItem& item : s.items) {
     copy->items.push_back({Copy(item.expr), item.alias});
   }
-  for (const sql::TableRefPtr& from : s.from) copy->from.push_back(CloneTable(*from));
+  for (const TableRefPtr& from : s.from) copy->from.push_back(CloneTable(*from));
   copy->where = Copy(s.where);
-  for (const sql::GroupItem& item : s.group_by) {
-    sql::GroupItem to;
+  for (const GroupItem& item : s.group_by) {
+    GroupItem to;
     to.kind = item.kind;
     to.expr = Copy(item.expr);
-    for (const std::vector<sql::ExprPtr>& set : item.sets) to.sets.push_back(Copy(set));
+    for (const std::vector<ExprPtr>& set : item.sets) to.sets.push_back(Copy(set));
     copy->group_by.push_back(std::move(to));
   }
   copy->having = Copy(s.having);
-  for (const sql::Window& window : s.windows) copy->windows.push_back(Copy(window));
+  for (const Window& window : s.windows) copy->windows.push_back(Copy(window));
   copy->order_by = Copy(s.order_by);
   copy->limit = Copy(s.limit);
   copy->offset = Copy(s.offset);
@@ -137,4 +137,4 @@ sql::SelectPtr CloneSelect(const sql::Select& s) {
   return copy;
 }
 
-}  // namespace kalamdb::query
+}  // namespace kalamdb::sql

@@ -1,0 +1,53 @@
+#include "analytics/repeated_operands.h"
+
+#include <fmt/format.h>
+
+#include "expr/functions.h"
+#include "sql/expr_children.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+bool SeesOuterQuery(const Scope& scope) {
+  for (const Scope* outer = scope.parent; outer != nullptr; outer = outer->parent) {
+    if (!outer->relations.empty()) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+bool HasSubquery(const sql::Expr& e) {
+  return sql::AnyNode(e, [](const sql::Expr& n) { return n.kind == sql::ExprKind::kSubquery; });
+}
+
+bool IsVolatile(const sql::Expr& e) {
+  return sql::AnyNode(e, [](const sql::Expr& n) {
+    return n.kind == sql::ExprKind::kCall &&
+           expr::VolatilityOf(n.name, n.args.size()) == expr::Volatility::kPerRow;
+  });
+}
+
+bool MayRepeat(const std::string& sql, const sql::Expr& operand) {
+  return sql.size() <= kMaxRepeatedBytes && !IsVolatile(operand);
+}
+
+RepeatedOperands::RepeatedOperands(const sql::Expr& operation, const Scope& scope)
+    : may_name_(!SeesOuterQuery(scope) && !HasSubquery(operation)) {}
+
+std::string RepeatedOperands::Add(const std::string& sql, const sql::Expr& operand) {
+  if (!may_name_ || MayRepeat(sql, operand)) return sql;
+  // The position tells the operands apart, and the length the values that are nested in them. A
+  // counter would not do: GROUP BY recognises an expression by its text.
+  return named_.emplace_back(fmt::format("kdb_{}_{}", named_.size(), sql.size()), sql).first;
+}
+
+std::string RepeatedOperands::Wrap(std::string body) {
+  for (; !named_.empty(); named_.pop_back()) {
+    const auto& [name, value] = named_.back();
+    body = fmt::format("list_extract(list_transform([{}], lambda {}: {}), 1)", value, name, body);
+  }
+  return body;
+}
+
+}  // namespace kalamdb::analytics

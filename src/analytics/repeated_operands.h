@@ -1,0 +1,40 @@
+// DuckDB's SQL for one operation often needs an operand more than once. Writing it twice doubles
+// the text at each level of nesting, and evaluates RANDOM() twice. So such an operand gets a name.
+// Internal to the analytical engine.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "analytics/scope.h"
+#include "sql/ast.h"
+
+namespace kalamdb::analytics {
+
+// An operand up to this long may be written several times.
+inline constexpr size_t kMaxRepeatedBytes = 256;
+
+bool HasSubquery(const sql::Expr& e);
+// Whether a second evaluation would give another value, or have another effect.
+bool IsVolatile(const sql::Expr& e);
+// Whether `sql`, which was written for `operand`, may simply be written again.
+bool MayRepeat(const std::string& sql, const sql::Expr& operand);
+
+// The names of the operands of one operation. Only list functions can introduce a name, and their
+// body can neither see columns of an outer query nor hold a subquery. There, operands are repeated.
+class RepeatedOperands {
+ public:
+  RepeatedOperands(const sql::Expr& operation, const Scope& scope);
+
+  // What stands for `sql`, which was written for `operand`: a name, or `sql` itself.
+  std::string Add(const std::string& sql, const sql::Expr& operand);
+  // Defines the names around `body`, and forgets them.
+  std::string Wrap(std::string body);
+
+ private:
+  const bool may_name_;
+  std::vector<std::pair<std::string, std::string>> named_;  // name and value
+};
+
+}  // namespace kalamdb::analytics
