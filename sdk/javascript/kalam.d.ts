@@ -42,6 +42,10 @@ export interface Rows<R = Row> extends Array<R> {
   /** Rows read or changed. */
   count: number;
   message?: string;
+  /** Ids of the jobs that the statement has started. */
+  jobs: string[];
+  /** What USE has chosen, for `SqlOptions.namespace`. */
+  namespace?: string;
   /** All statements that had something to say. */
   results: Rows[];
   /** For `SqlOptions.transaction`. */
@@ -62,6 +66,8 @@ export interface SqlOptions {
 }
 
 export interface LiveOptions {
+  /** Of table names without one. */
+  namespace?: string;
   /** Values of $1, $2, ... */
   args?: Parameter[];
   /** The column that rows are sorted by, the lowest first unless it is like 'id DESC'; otherwise by the query's ORDER BY, or their key. */

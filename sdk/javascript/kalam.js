@@ -168,7 +168,7 @@ class Database {
 
   live(text, show, options = {}) {
     const id = `q${++this.#count}`;
-    const query = new LiveQuery(this, id, text, show, options, this.#options.namespace);
+    const query = new LiveQuery(this, id, text, show, options, options.namespace ?? this.#options.namespace);
     query.send = message => this.#connection?.send(message);
     query.stop = () => {
       if (!this.#queries.delete(id)) return;
@@ -242,7 +242,7 @@ class Database {
     return answerOf(response, () => response.ok);
   }
 
-  #rowsOf({schema = [], rows = [], row_count: count = 0, message}) {
+  #rowsOf({schema = [], rows = [], row_count: count = 0, message, job_ids, namespace_id}) {
     // A name that occurs twice becomes id, id_2, as in a live query.
     const taken = new Set();
     schema = schema.map(column => {
@@ -253,7 +253,8 @@ class Database {
     });
     const read = schema.map(column => this.reader(column));
     const objects = rows.map(cells => Object.fromEntries(schema.map(({name}, i) => [name, read[i](cells[i])])));
-    return Object.defineProperties(objects, {columns: {value: schema}, count: {value: count}, message: {value: message}});
+    return Object.defineProperties(objects, {columns: {value: schema}, count: {value: count}, message: {value: message},
+      jobs: {value: job_ids ?? []}, namespace: {value: namespace_id}});
   }
 
   /** Makes cells of this column values of the program. */

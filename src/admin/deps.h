@@ -26,6 +26,7 @@ using ddl::CountedAccount;
 using ddl::MakeAuditEntry;
 using ddl::MostWritesOf;
 using ddl::RecordAudit;
+using ddl::Report;
 using ddl::Scope;
 
 // Not owned; all outlive the statements.

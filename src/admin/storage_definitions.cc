@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "admin/handmade_columns.h"
-#include "cold/flush_job.h"
 #include "cold/segment.h"
 #include "cold/storage_health.h"
 #include "cold/storages.h"
@@ -20,8 +19,6 @@ namespace {
 namespace fs = std::filesystem;
 using catalog::StorageInfo;
 
-// How often a waiting statement checks whether it must stop.
-constexpr std::chrono::milliseconds kStopLook(100);
 constexpr std::string_view kFilesystem = "filesystem";
 
 Status NoSuchStorage(std::string_view id) {
@@ -151,8 +148,8 @@ Result<std::string> UseOf(const Deps& deps, const std::string& id) {
 
 }  // namespace
 
-Result<std::string> CreateStorage(const Deps& deps, const Scope& scope, const sql::CreateStorage& s,
-                                  const StopToken& stop) {
+Result<Report> CreateStorage(const Deps& deps, const Scope& scope, const sql::CreateStorage& s,
+                             const StopToken& stop) {
   StorageInfo storage;
   storage.id = storage.name = s.id;
   storage.type = s.type;
@@ -178,11 +175,11 @@ Result<std::string> CreateStorage(const Deps& deps, const Scope& scope, const sq
   storage.created_millis = storage.updated_millis = deps.clock->WallMillis();
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, catalog::Catalog::PrepareStorage(storage),
                                     "CREATE_STORAGE", s.id));
-  return fmt::format("Storage '{}' created successfully", s.id);
+  return Report{fmt::format("Storage '{}' created successfully", s.id)};
 }
 
-Result<std::string> AlterStorage(const Deps& deps, const Scope& scope, const sql::AlterStorage& s,
-                                 const StopToken& stop) {
+Result<Report> AlterStorage(const Deps& deps, const Scope& scope, const sql::AlterStorage& s,
+                            const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(auto storage, deps.sources.catalog->FindStorage(s.id));
   if (!storage) return NoSuchStorage(s.id);
   const int64_t seen_millis = storage->updated_millis;
@@ -198,28 +195,25 @@ Result<std::string> AlterStorage(const Deps& deps, const Scope& scope, const sql
   storage->updated_millis = std::max(deps.clock->WallMillis(), seen_millis + 1);
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, catalog::Catalog::PrepareStorage(*storage),
                                     "ALTER_STORAGE", s.id));
-  return fmt::format("Storage '{}' altered successfully", s.id);
+  return Report{fmt::format("Storage '{}' altered successfully", s.id)};
 }
 
-Result<std::string> DropStorage(const Deps& deps, const Scope& scope, const sql::DropStorage& s,
-                                const StopToken& stop) {
+Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::DropStorage& s,
+                           const StopToken& stop) {
   if (s.id == catalog::kLocalStorage) return InvalidOperation("Storage 'local' cannot be dropped");
   // A running flush may be writing to this storage.
-  std::unique_lock<cold::TurnMutex> working;
-  if (deps.flush_jobs != nullptr) {
-    working = std::unique_lock(*deps.flush_jobs->working(), std::defer_lock);
-    while (!working.try_lock_for(kStopLook)) KDB_RETURN_IF_ERROR(stop.Check());
-  }
+  KDB_ASSIGN_OR_RETURN(const auto lease, deps.jobs->WaitForFiles(stop));
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto storage, deps.sources.catalog->FindStorage(s.id));
-  if (!storage && s.if_exists) return fmt::format("Storage '{}' does not exist (skipped)", s.id);
+  if (!storage && s.if_exists)
+    return Report{fmt::format("Storage '{}' does not exist (skipped)", s.id)};
   if (!storage) return NoSuchStorage(s.id);
   KDB_ASSIGN_OR_RETURN(const std::string use, UseOf(deps, s.id));
   if (!use.empty()) return InvalidOperation(fmt::format("Cannot drop storage '{}': {}", s.id, use));
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, catalog::Catalog::PrepareDropStorage(s.id), "DROP_STORAGE", s.id));
   deps.sources.storages->Release(*storage);
-  return fmt::format("Storage '{}' dropped successfully", s.id);
+  return Report{fmt::format("Storage '{}' dropped successfully", s.id)};
 }
 
 Status CheckStorage(const Deps& deps, const sql::CheckStorage& s, const StopToken& stop,

@@ -10,12 +10,12 @@
 namespace kalamdb::admin {
 
 // Each returns the message of its result. The caller is an admin.
-Result<std::string> CreateStorage(const Deps& deps, const Scope& scope, const sql::CreateStorage& s,
-                                  const StopToken& stop);
-Result<std::string> AlterStorage(const Deps& deps, const Scope& scope, const sql::AlterStorage& s,
-                                 const StopToken& stop);
-Result<std::string> DropStorage(const Deps& deps, const Scope& scope, const sql::DropStorage& s,
-                                const StopToken& stop);
+Result<Report> CreateStorage(const Deps& deps, const Scope& scope, const sql::CreateStorage& s,
+                             const StopToken& stop);
+Result<Report> AlterStorage(const Deps& deps, const Scope& scope, const sql::AlterStorage& s,
+                            const StopToken& stop);
+Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::DropStorage& s,
+                           const StopToken& stop);
 
 Status CheckStorage(const Deps& deps, const sql::CheckStorage& s, const StopToken& stop,
                     query::ResultSink& rows);

@@ -27,6 +27,10 @@ Status CheckAvailable(const Deps& deps) {
 }
 
 // The id of the job; kNotFound: there is nothing to flush.
+Report Started(std::string message, std::vector<std::string> jobs) {
+  return {.message = std::move(message), .job_ids = std::move(jobs), .warns = true};
+}
+
 Result<std::string> SubmitJob(const Deps& deps, StorageWork work, const catalog::TableInfo& table) {
   if (work == StorageWork::kCompact) {
     return deps.jobs->Submit(cold::FlushJobs::CompactionOf(table));
@@ -38,7 +42,7 @@ Result<std::string> SubmitJob(const Deps& deps, StorageWork work, const catalog:
 
 }  // namespace
 
-Result<std::string> FlushOrCompactTable(const Deps& deps, const sql::StorageTable& s) {
+Result<Report> FlushOrCompactTable(const Deps& deps, const sql::StorageTable& s) {
   KDB_RETURN_IF_ERROR(CheckAvailable(deps));
   const std::string name = s.name.schema + "." + s.name.table;
   const auto not_for = [&](std::string_view kind) {
@@ -48,7 +52,7 @@ Result<std::string> FlushOrCompactTable(const Deps& deps, const sql::StorageTabl
   const std::string nothing_pending =
       fmt::format("Storage flush skipped: no pending writes for table '{}'", name);
   if (sql::IsSystemNamespace(s.name.schema)) {
-    if (s.work == StorageWork::kFlush) return nothing_pending;
+    if (s.work == StorageWork::kFlush) return Report{nothing_pending};
     return not_for("SYSTEM");
   }
   const auto table = deps.sources.catalog->FindTable(s.name.schema, s.name.table);
@@ -58,17 +62,19 @@ Result<std::string> FlushOrCompactTable(const Deps& deps, const sql::StorageTabl
   KDB_RETURN_IF_ERROR(table.status());
   if ((*table)->kind == TableKind::kStream) return not_for("STREAM");
   const auto job = SubmitJob(deps, s.work, **table);
-  if (s.work == StorageWork::kFlush && job.code() == ErrorCode::kNotFound) return nothing_pending;
+  if (s.work == StorageWork::kFlush && job.code() == ErrorCode::kNotFound)
+    return Report{nothing_pending};
   if (s.work == StorageWork::kFlush && job.code() == ErrorCode::kIdempotentConflict) {
-    return fmt::format("Storage flush skipped: a flush is already queued or running for table '{}'",
-                       name);
+    return Report{fmt::format(
+        "Storage flush skipped: a flush is already queued or running for table '{}'", name)};
   }
   KDB_RETURN_IF_ERROR(job.status());
-  return fmt::format("Storage {} started for table '{}'. Job ID: {}", NounOf(s.work), name, *job);
+  return Started(
+      fmt::format("Storage {} started for table '{}'. Job ID: {}", NounOf(s.work), name, *job),
+      {*job});
 }
 
-Result<std::string> FlushOrCompactAll(const Deps& deps, const Scope& scope,
-                                      const sql::StorageAll& s) {
+Result<Report> FlushOrCompactAll(const Deps& deps, const Scope& scope, const sql::StorageAll& s) {
   KDB_RETURN_IF_ERROR(CheckAvailable(deps));
   const std::string& ns = s.ns ? *s.ns : scope.ns;
   std::vector<TableId> ids;
@@ -88,24 +94,25 @@ Result<std::string> FlushOrCompactAll(const Deps& deps, const Scope& scope,
     jobs.push_back(job.Take());
   }
   if (jobs.empty() && s.work == StorageWork::kFlush) {
-    return fmt::format("Storage flush skipped: no pending writes in namespace '{}'", ns);
+    return Report{fmt::format("Storage flush skipped: no pending writes in namespace '{}'", ns)};
   }
   if (jobs.empty()) return NotFound(fmt::format("No compactable tables found in namespace {}", ns));
-  return fmt::format("Storage {} started for {} table(s) in namespace '{}'. Job IDs: [{}]",
-                     NounOf(s.work), jobs.size(), ns, fmt::join(jobs, ", "));
+  return Started(fmt::format("Storage {} started for {} table(s) in namespace '{}'. Job IDs: [{}]",
+                             NounOf(s.work), jobs.size(), ns, fmt::join(jobs, ", ")),
+                 jobs);
 }
 
-Result<std::string> BackupDatabase(const Deps& deps, const Scope& scope,
-                                   const sql::BackupDatabase& s) {
+Result<Report> BackupDatabase(const Deps& deps, const Scope& scope, const sql::BackupDatabase& s) {
   KDB_RETURN_IF_ERROR(CheckAvailable(deps));
   KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(cold::BackupTo(s.directory)));
   RecordAudit(deps, MakeAuditEntry(scope, "BACKUP_DATABASE", s.directory, "Job: " + job),
               "a backup");
-  return fmt::format("Database backup started to '{}'. Job ID: {}", s.directory, job);
+  return Started(fmt::format("Database backup started to '{}'. Job ID: {}", s.directory, job),
+                 {job});
 }
 
-Result<std::string> RestoreDatabase(const Deps& deps, const Scope& scope,
-                                    const sql::RestoreDatabase& s) {
+Result<Report> RestoreDatabase(const Deps& deps, const Scope& scope,
+                               const sql::RestoreDatabase& s) {
   KDB_RETURN_IF_ERROR(CheckAvailable(deps));
   KDB_RETURN_IF_ERROR(cold::CheckBackup(s.directory));
   if (deps.sources.storages->in_cluster()) {
@@ -114,20 +121,22 @@ Result<std::string> RestoreDatabase(const Deps& deps, const Scope& scope,
   KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(cold::RestoreFrom(s.directory)));
   RecordAudit(deps, MakeAuditEntry(scope, "RESTORE_DATABASE", s.directory, "Job: " + job),
               "a restore");
-  return fmt::format(
-      "Database restore started from '{}'. Job ID: {}. Server restart required after completion.",
-      s.directory, job);
+  return Started(fmt::format("Database restore started from '{}'. Job ID: {}. Server restart "
+                             "required after completion.",
+                             s.directory, job),
+                 {job});
 }
 
-Result<std::string> ExportUserData(const Deps& deps, const Scope& scope) {
+Result<Report> ExportUserData(const Deps& deps, const Scope& scope) {
   KDB_RETURN_IF_ERROR(CheckAvailable(deps));
   jobs::JobRequest request = cold::ExportOf(scope.user, deps.clock->WallMillis());
   request.account = CountedAccount(scope);
   KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(std::move(request)));
-  return fmt::format(
-      "User data export started. Job ID: {}. Use SHOW EXPORT to check status and get the download "
-      "link.",
-      job);
+  return Started(fmt::format("User data export started. Job ID: {}. Use SHOW EXPORT to check "
+                             "status and get the download "
+                             "link.",
+                             job),
+                 {job});
 }
 
 }  // namespace kalamdb::admin

@@ -9,14 +9,11 @@
 
 namespace kalamdb::admin {
 
-Result<std::string> FlushOrCompactTable(const Deps& deps, const sql::StorageTable& s);
-Result<std::string> FlushOrCompactAll(const Deps& deps, const Scope& scope,
-                                      const sql::StorageAll& s);
+Result<Report> FlushOrCompactTable(const Deps& deps, const sql::StorageTable& s);
+Result<Report> FlushOrCompactAll(const Deps& deps, const Scope& scope, const sql::StorageAll& s);
 
-Result<std::string> BackupDatabase(const Deps& deps, const Scope& scope,
-                                   const sql::BackupDatabase& s);
-Result<std::string> RestoreDatabase(const Deps& deps, const Scope& scope,
-                                    const sql::RestoreDatabase& s);
-Result<std::string> ExportUserData(const Deps& deps, const Scope& scope);
+Result<Report> BackupDatabase(const Deps& deps, const Scope& scope, const sql::BackupDatabase& s);
+Result<Report> RestoreDatabase(const Deps& deps, const Scope& scope, const sql::RestoreDatabase& s);
+Result<Report> ExportUserData(const Deps& deps, const Scope& scope);
 
 }  // namespace kalamdb::admin

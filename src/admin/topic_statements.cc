@@ -68,7 +68,7 @@ Status CommitOffsets(const Deps& deps, shard::Command command) {
 
 }  // namespace
 
-Result<std::string> CreateTopic(const Deps& deps, const Scope& scope, const sql::CreateTopic& s) {
+Result<Report> CreateTopic(const Deps& deps, const Scope& scope, const sql::CreateTopic& s) {
   KDB_RETURN_IF_ERROR(InStatement(topics::CheckName("The name of a topic", s.topic)));
   if (s.partitions > catalog::kMaxPartitions) {
     return InvalidOperation(fmt::format("A topic may have {} partitions", catalog::kMaxPartitions));
@@ -80,7 +80,7 @@ Result<std::string> CreateTopic(const Deps& deps, const Scope& scope, const sql:
   if (!found)
     return NotFound(fmt::format("Namespace '{}' does not exist", ns), Reason::kUndefinedNamespace);
   if (const Result<catalog::TopicInfo> existing = catalog.FindTopic(s.topic); existing.ok()) {
-    if (s.if_not_exists) return fmt::format("Topic '{}' already exists (skipped)", s.topic);
+    if (s.if_not_exists) return Report{fmt::format("Topic '{}' already exists (skipped)", s.topic)};
     return AlreadyExists(fmt::format("Topic '{}' already exists", s.topic));
   } else if (existing.code() != ErrorCode::kNotFound) {
     return existing.status();
@@ -94,10 +94,10 @@ Result<std::string> CreateTopic(const Deps& deps, const Scope& scope, const sql:
   catalog::MetaChange change = catalog::Catalog::PrepareTopic(topic);
   change.batch.Append(id.batch);
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_TOPIC", s.topic));
-  return fmt::format("Created topic '{}' with {} partition(s)", s.topic, s.partitions);
+  return Report{fmt::format("Created topic '{}' with {} partition(s)", s.topic, s.partitions)};
 }
 
-Result<std::string> AlterTopic(const Deps& deps, const Scope& scope, const sql::AlterTopic& s) {
+Result<Report> AlterTopic(const Deps& deps, const Scope& scope, const sql::AlterTopic& s) {
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(catalog::TopicInfo topic, deps.sources.catalog->FindTopic(s.topic));
   KDB_RETURN_IF_ERROR(ApplyOptions(*deps.sources.catalog, s.options, &topic));
@@ -105,11 +105,11 @@ Result<std::string> AlterTopic(const Deps& deps, const Scope& scope, const sql::
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, catalog::Catalog::PrepareTopic(topic), "ALTER_TOPIC", s.topic));
   deps.topic_retention->DueBy(topic.updated_millis);
-  return fmt::format("Altered topic '{}'", s.topic);
+  return Report{fmt::format("Altered topic '{}'", s.topic)};
 }
 
-Result<std::string> ChangeTopicSource(const Deps& deps, const Scope& scope,
-                                      const sql::ChangeTopicSource& s) {
+Result<Report> ChangeTopicSource(const Deps& deps, const Scope& scope,
+                                 const sql::ChangeTopicSource& s) {
   KDB_RETURN_IF_ERROR(
       ddl::CheckNamespace(scope, ddl::NamespaceOf(s.table, scope), s.table.table, "publish"));
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
@@ -152,15 +152,15 @@ Result<std::string> ChangeTopicSource(const Deps& deps, const Scope& scope,
   change.batch.Append(catalog::Catalog::PrepareTopic(topic).batch);
   const std::string done = fmt::format("{} source {}", s.removes ? "Removed" : "Added", source);
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_TOPIC", s.topic, done));
-  return fmt::format("{} {} topic '{}'", done, s.removes ? "from" : "to", s.topic);
+  return Report{fmt::format("{} {} topic '{}'", done, s.removes ? "from" : "to", s.topic)};
 }
 
-Result<std::string> ClearTopic(const Deps& deps, const Scope& scope, const sql::ClearTopic& s) {
+Result<Report> ClearTopic(const Deps& deps, const Scope& scope, const sql::ClearTopic& s) {
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
   Result<catalog::TopicInfo> topic = catalog.FindTopic(s.topic);
   if (s.if_exists && topic.code() == ErrorCode::kNotFound) {
-    return fmt::format("Topic '{}' does not exist (skipped)", s.topic);
+    return Report{fmt::format("Topic '{}' does not exist (skipped)", s.topic)};
   }
   KDB_RETURN_IF_ERROR(topic.status());
   catalog::MetaChange change;
@@ -177,12 +177,13 @@ Result<std::string> ClearTopic(const Deps& deps, const Scope& scope, const sql::
   KDB_ASSIGN_OR_RETURN(const jobs::JobTicket job, deps.jobs->AddTo(&change, std::move(cleanup)));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change),
                                     s.drops ? "DROP_TOPIC" : "CLEAR_TOPIC", s.topic));
-  return s.drops
-             ? fmt::format("Dropped topic '{}' and scheduled cleanup job [{}]", s.topic, job.id())
-             : fmt::format("Scheduled cleanup job [{}] for topic '{}'", job.id(), s.topic);
+  return Report{
+      s.drops ? fmt::format("Dropped topic '{}' and scheduled cleanup job [{}]", s.topic, job.id())
+              : fmt::format("Scheduled cleanup job [{}] for topic '{}'", job.id(), s.topic),
+      {job.id()}};
 }
 
-Result<std::string> ResetGroup(const Deps& deps, const Scope& scope, const sql::ResetGroup& s) {
+Result<Report> ResetGroup(const Deps& deps, const Scope& scope, const sql::ResetGroup& s) {
   KDB_RETURN_IF_ERROR(CheckGroupName(s.group));
   Result<shard::TopicWrite> write =
       deps.topics->PrepareReset(s.topic, s.group, s.partition, s.next);
@@ -194,10 +195,10 @@ Result<std::string> ResetGroup(const Deps& deps, const Scope& scope, const sql::
   deps.audit->AddTo(&command.meta.emplace(),
                     MakeAuditEntry(scope, "RESET_CONSUMER_GROUP", s.topic, done));
   KDB_RETURN_IF_ERROR(CommitOffsets(deps, std::move(command)));
-  return done;
+  return Report{done};
 }
 
-Result<std::string> DropGroup(const Deps& deps, const Scope& scope, const sql::DropGroup& s) {
+Result<Report> DropGroup(const Deps& deps, const Scope& scope, const sql::DropGroup& s) {
   KDB_RETURN_IF_ERROR(CheckGroupName(s.group));
   KDB_ASSIGN_OR_RETURN(const catalog::TopicInfo topic, deps.sources.catalog->FindTopic(s.topic));
   shard::Command command;
@@ -208,7 +209,7 @@ Result<std::string> DropGroup(const Deps& deps, const Scope& scope, const sql::D
   deps.audit->AddTo(&command.meta.emplace(),
                     MakeAuditEntry(scope, "DROP_CONSUMER_GROUP", s.topic, s.group));
   KDB_RETURN_IF_ERROR(CommitOffsets(deps, std::move(command)));
-  return fmt::format("Topic '{}' has no group '{}' any more", s.topic, s.group);
+  return Report{fmt::format("Topic '{}' has no group '{}' any more", s.topic, s.group)};
 }
 
 std::vector<query::ResultColumn> ConsumeColumns() {

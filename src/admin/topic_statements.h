@@ -11,13 +11,13 @@
 namespace kalamdb::admin {
 
 // The parser has checked the role for these. Each returns the message of its result.
-Result<std::string> CreateTopic(const Deps& deps, const Scope& scope, const sql::CreateTopic& s);
-Result<std::string> AlterTopic(const Deps& deps, const Scope& scope, const sql::AlterTopic& s);
-Result<std::string> ChangeTopicSource(const Deps& deps, const Scope& scope,
-                                      const sql::ChangeTopicSource& s);
-Result<std::string> ClearTopic(const Deps& deps, const Scope& scope, const sql::ClearTopic& s);
-Result<std::string> ResetGroup(const Deps& deps, const Scope& scope, const sql::ResetGroup& s);
-Result<std::string> DropGroup(const Deps& deps, const Scope& scope, const sql::DropGroup& s);
+Result<Report> CreateTopic(const Deps& deps, const Scope& scope, const sql::CreateTopic& s);
+Result<Report> AlterTopic(const Deps& deps, const Scope& scope, const sql::AlterTopic& s);
+Result<Report> ChangeTopicSource(const Deps& deps, const Scope& scope,
+                                 const sql::ChangeTopicSource& s);
+Result<Report> ClearTopic(const Deps& deps, const Scope& scope, const sql::ClearTopic& s);
+Result<Report> ResetGroup(const Deps& deps, const Scope& scope, const sql::ResetGroup& s);
+Result<Report> DropGroup(const Deps& deps, const Scope& scope, const sql::DropGroup& s);
 
 Status Consume(const Deps& deps, const Scope& scope, const sql::Consume& s,
                query::ResultSink& rows);

@@ -55,16 +55,19 @@ Result<size_t> EraseRows(const Deps& deps, shard::OwnerEraser* eraser,
 }
 
 // A query that still reads the files fails. That is acceptable, because the account is gone.
-Status EraseFiles(const Deps& deps, const shard::OwnerEraser& eraser,
-                  std::unique_lock<cold::TurnMutex>* working, const StopToken& stop) {
+// False: as Uploads::RemoveParts.
+Result<bool> EraseFiles(const Deps& deps, const shard::OwnerEraser& eraser,
+                        const jobs::JobContext& context) {
   KDB_ASSIGN_OR_RETURN(const std::vector<std::string> scopes, eraser.Scopes());
-  if (deps.uploads != nullptr)
-    KDB_RETURN_IF_ERROR(deps.uploads->RemoveParts(scopes, working, stop));
+  if (deps.uploads != nullptr) {
+    Result<bool> done = deps.uploads->RemoveParts(scopes, context.files, context.stop);
+    if (!done.ok() || !*done) return done;
+  }
   for (const std::string& scope : scopes) {
     KDB_RETURN_IF_ERROR(cold::RemoveSegments(*deps.sources.store, deps.sources.storages,
                                              deps.executor, scope, storage::PrefixEnd(scope)));
   }
-  return {};
+  return true;
 }
 
 Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
@@ -74,14 +77,15 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
   // The progress holds the store's last write after the erasure, and the number of rows.
   if (context->progress.empty()) {
     // No flush writes those rows meanwhile, and no backup looks for their files.
-    std::unique_lock<cold::TurnMutex> working;
-    if (deps.flush_jobs != nullptr) working = std::unique_lock(*deps.flush_jobs->working());
+    if (!context->files->TryTake()) return jobs::JobOutcome::AwaitFiles();
     KDB_ASSIGN_OR_RETURN(const size_t rows, EraseRows(deps, &eraser, *context));
     KDB_RETURN_IF_ERROR(cold::RemoveExport(deps.config->storage.data_path,
                                            deps.sources.storages->replicas(), user));
     KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
     // This comes last, because a storage may be unreachable.
-    KDB_RETURN_IF_ERROR(EraseFiles(deps, eraser, &working, context->stop));
+    KDB_ASSIGN_OR_RETURN(const bool erased, EraseFiles(deps, eraser, *context));
+    if (!erased) return jobs::JobOutcome::AwaitFiles();
+    context->files->Release();
     context->progress = fmt::format("{} {}", store.LastWrite(), rows);
   }
   storage::ReclaimRequest request;

@@ -103,7 +103,7 @@ Result<uint32_t> CheckFormerPassword(const Deps& deps, const sql::AlterUser& s) 
 
 }  // namespace
 
-Result<std::string> CreateUser(const Deps& deps, const Scope& scope, const sql::CreateUser& s) {
+Result<Report> CreateUser(const Deps& deps, const Scope& scope, const sql::CreateUser& s) {
   KDB_RETURN_IF_ERROR(CheckUserId(s.user));
   if (s.role == Role::kSystem && scope.role != Role::kSystem)
     return Unauthorized("DBA cannot grant System role");
@@ -129,10 +129,10 @@ Result<std::string> CreateUser(const Deps& deps, const Scope& scope, const sql::
   KDB_RETURN_IF_ERROR(deps.users->Create(
       std::move(user), [&] { return CheckActor(deps, scope); },
       Audited(deps, scope, "CREATE_USER", s.user, fmt::format("Role: {}", RoleName(s.role)))));
-  return fmt::format("User '{}' created", s.user);
+  return Report{fmt::format("User '{}' created", s.user)};
 }
 
-Result<std::string> AlterUser(const Deps& deps, const Scope& scope, const sql::AlterUser& s) {
+Result<Report> AlterUser(const Deps& deps, const Scope& scope, const sql::AlterUser& s) {
   using Change = sql::AlterUser::Change;
   const bool self = s.user == scope.user && !scope.impersonating();
   const bool own_matter = s.change != Change::kRole && s.change != Change::kStorage;
@@ -194,10 +194,10 @@ Result<std::string> AlterUser(const Deps& deps, const Scope& scope, const sql::A
   catalog::MetaChange with =
       Audited(deps, scope, "ALTER_USER", s.user, "Modification: " + ModificationOf(s));
   KDB_RETURN_IF_ERROR(deps.users->Change(s.user, change, &with));
-  return fmt::format("User '{}' updated", s.user);
+  return Report{fmt::format("User '{}' updated", s.user)};
 }
 
-Result<std::string> DropUser(const Deps& deps, const Scope& scope, const sql::DropUser& s) {
+Result<Report> DropUser(const Deps& deps, const Scope& scope, const sql::DropUser& s) {
   if (s.user == auth::kRootUser) return Unauthorized("'root' cannot be dropped");
   if (s.user == scope.actor) return Unauthorized("An account cannot drop itself");
   // The account, the job and the audit entry are one commit.
@@ -229,12 +229,13 @@ Result<std::string> DropUser(const Deps& deps, const Scope& scope, const sql::Dr
     }
   }
   if (dropped.code() == ErrorCode::kNotFound && s.if_exists) {
-    return fmt::format("User '{}' does not exist (skipped)", s.user);
+    return Report{fmt::format("User '{}' does not exist (skipped)", s.user)};
   }
   KDB_RETURN_IF_ERROR(dropped);
-  if (!erasure) return fmt::format("User '{}' dropped (soft delete)", s.user);
-  return fmt::format("User '{}' dropped; what it owned is being erased. Cleanup job: {}", s.user,
-                     erasure->id());
+  if (!erasure) return Report{fmt::format("User '{}' dropped (soft delete)", s.user)};
+  return Report{fmt::format("User '{}' dropped; what it owned is being erased. Cleanup job: {}",
+                            s.user, erasure->id()),
+                {erasure->id()}};
 }
 
 }  // namespace kalamdb::admin

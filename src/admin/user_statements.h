@@ -9,8 +9,8 @@
 
 namespace kalamdb::admin {
 
-Result<std::string> CreateUser(const Deps& deps, const Scope& scope, const sql::CreateUser& s);
-Result<std::string> AlterUser(const Deps& deps, const Scope& scope, const sql::AlterUser& s);
-Result<std::string> DropUser(const Deps& deps, const Scope& scope, const sql::DropUser& s);
+Result<Report> CreateUser(const Deps& deps, const Scope& scope, const sql::CreateUser& s);
+Result<Report> AlterUser(const Deps& deps, const Scope& scope, const sql::AlterUser& s);
+Result<Report> DropUser(const Deps& deps, const Scope& scope, const sql::DropUser& s);
 
 }  // namespace kalamdb::admin

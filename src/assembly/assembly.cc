@@ -135,7 +135,9 @@ void Assembly::Impl::Stop() {
   stops = "commits";
   if (executor != nullptr) {
     // What was submitted may still need ids, and is counted.
-    const bool done = executor->Execute(shard::Command()).status.ok();
+    shard::Command barrier;
+    barrier.is_barrier = true;
+    const bool done = executor->Execute(std::move(barrier)).status.ok();
     if (done && row_counts != nullptr && (node == nullptr || node->HoldsLeaderLease())) {
       const Status saved = row_counts->Save();
       if (!saved.ok()) log->Warn("shard", "row counts are not saved: {}", saved.message());

@@ -50,10 +50,11 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
   s.costs = &costs;
   s.running = &running;
   s.transactions = [this](const std::function<bool(const system::TransactionRow&)>& visit) {
-    transactions->ForEach([&](const engine::TransactionBook::Info& t) {
-      return visit({t.id, t.owner, t.lasting ? "SqlSession" : "SqlBatch", t.state, t.age_millis,
-                    t.idle_millis, t.rows, t.bytes, t.tables, t.snapshot_seq});
-    });
+    for (const engine::TransactionBook::Info& t : transactions->List()) {
+      if (!visit({t.id, t.owner, t.lasting ? "SqlSession" : "SqlBatch", t.state, t.age_millis,
+                  t.idle_millis, t.rows, t.bytes, t.tables, t.snapshot_seq}))
+        break;
+    }
   };
   s.writer = [this] {
     const shard::Pipeline::Stats stats = executor->stats();

@@ -19,14 +19,6 @@
 
 namespace kalamdb::server {
 
-#if KDB_ANALYTICS
-namespace {
-
-constexpr int kSegmentBitsOfTerm = 24;
-
-}  // namespace
-#endif
-
 cold::Storages::StorageOfUser Assembly::Impl::StorageOfUser() {
   return [this](const std::string& id) -> Result<std::string> {
     KDB_ASSIGN_OR_RETURN(const auth::UserPtr user, users->Find(id));
@@ -77,14 +69,16 @@ Status Assembly::Impl::OpenJobs() {
                        &clock, executor->shards(), StorageOfUser(),
                        config.files.max_files_per_folder},
       jobs.get());
-  const auto remove_files = [this](TableId first, TableId last, const StopToken& stop) {
-    std::unique_lock<cold::TurnMutex> working;
-    if (flush_jobs != nullptr) working = std::unique_lock(*flush_jobs->working());
+  const auto remove_files = [this](TableId first, TableId last,
+                                   const jobs::JobContext& job) -> Result<bool> {
     std::vector<std::string> tables;
     for (TableId id = first; id <= last; ++id) tables.push_back(storage::TablePrefix(id));
-    KDB_RETURN_IF_ERROR(uploads->RemoveParts(tables, &working, stop));
-    return cold::RemoveSegments(*store, storages.get(), executor.get(), storage::TablePrefix(first),
-                                storage::TablePrefix(last + 1));
+    KDB_ASSIGN_OR_RETURN(const bool done, uploads->RemoveParts(tables, job.files, job.stop));
+    if (!done) return false;
+    KDB_RETURN_IF_ERROR(cold::RemoveSegments(*store, storages.get(), executor.get(),
+                                             storage::TablePrefix(first),
+                                             storage::TablePrefix(last + 1)));
+    return true;
   };
   jobs->Register(jobs::CleanupType(store.get(), remove_files));
   purge = jobs->Register(
@@ -226,19 +220,17 @@ void Assembly::Impl::OpenAnalytics() {
   flush_deps.storage_of_user = StorageOfUser();
   flush_deps.first_number = cold::FirstSegmentNumber(config.storage.data_path);
   if (node != nullptr) {
-    // A former leader may still write files, so each term has its own file names.
-    flush_deps.first_number =
-        std::max(flush_deps.first_number, node->leads_in() << kSegmentBitsOfTerm);
+    std::string random(6, '\0');
+    RandomBytes(random.data(), random.size());
+    flush_deps.writer = HexEncode(random);
   }
   auto segment_jobs = std::make_unique<cold::FlushJobs>(flush_deps, config.flush.max_segments);
   segment_jobs->Register(jobs.get(), catalog.get());
   cold::RegisterBackupJobs(
-      jobs.get(), {store.get(), catalog.get(), storages.get(), &clock, config.storage.data_path},
-      segment_jobs->working());
+      jobs.get(), {store.get(), catalog.get(), storages.get(), &clock, config.storage.data_path});
   cold::RegisterExportJobs(jobs.get(),
                            {store.get(), catalog.get(), segment_files.get(), &clock,
-                            config.storage.data_path, file_replicas.get(), storages.get()},
-                           segment_jobs->working());
+                            config.storage.data_path, file_replicas.get(), storages.get()});
   flush_jobs = std::move(segment_jobs);
 #endif
 }

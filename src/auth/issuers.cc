@@ -131,8 +131,13 @@ Result<Issuers::PublishedPtr> Issuers::Get(Issuer* issuer, std::string_view key_
     if (due) {
       issuer->asked = true;
       lock.unlock();
-      Result<Published> fetched =
-          Fetch(issuer->trusted.url, known ? kShortAnswerSeconds : kAnswerSeconds);
+      Result<Published> fetched = [&]() -> Result<Published> {
+        try {
+          return Fetch(issuer->trusted.url, known ? kShortAnswerSeconds : kAnswerSeconds);
+        } catch (const std::exception& e) {  // others wait for this answer
+          return InternalError(e.what());
+        }
+      }();
       lock.lock();
       issuer->asked = false;
       const int64_t end = clock_->MonotonicMicros();

@@ -7,6 +7,7 @@
 #include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "catalog/prepared_tables.h"
+#include "catalog/ready_moments.h"
 #include "catalog/records.h"
 #include "catalog/schema_interner.h"
 #include "catalog/table_cache.h"
@@ -72,25 +73,11 @@ struct Catalog::Impl {
 
   PreparedTables prepared{kMaxTableRecordBytes};
 
-  // IndexInfo::ready_moment of the indexes that became ready since the process began.
-  mutable std::mutex ready_mutex;
-  std::map<std::pair<TableId, uint32_t>, uint64_t> ready_moments;
-
-  void ForgetReadyMoments(TableId dropped) {
-    const std::lock_guard lock(ready_mutex);
-    ready_moments.erase(ready_moments.lower_bound({dropped, 0}),
-                        ready_moments.upper_bound({dropped, UINT32_MAX}));
-  }
+  ReadyMoments ready_moments;
 
   // Sets what a record does not hold.
   Status Complete(TableInfo* table) const {
-    {
-      const std::lock_guard lock(ready_mutex);
-      for (IndexInfo& index : table->indexes) {
-        const auto at = ready_moments.find({table->id, index.number});
-        if (at != ready_moments.end()) index.ready_moment = at->second;
-      }
-    }
+    ready_moments.CopyInto(table);
     const bool has_terms = !std::ranges::all_of(table->indexes, &IndexInfo::plain) ||
                            std::ranges::any_of(table->routes, [](const RouteInfo& r) {
                              return !r.filter.text.empty();
@@ -220,7 +207,7 @@ void Catalog::OnRecordChanged(const MetaRecordChange& change) {
     return;
   }
   const TableId id = TableOfKey(change.key);
-  if (!change.after) impl_->ForgetReadyMoments(id);
+  if (!change.after) impl_->ready_moments.Forget(id);
   if (!change.after && std::exchange(impl_->emptied, 0) == id) return;  // told with its successor
   TablePtr old = impl_->cache.Find(id);
   if (old == nullptr && change.before) old = impl_->Decode(id, *change.before);
@@ -252,9 +239,7 @@ bool Catalog::NoteNewIndexes(const TableInfo& old, const TableInfo& current) {
 }
 
 void Catalog::NoteIndexReady(TableId id, uint32_t index) {
-  const uint64_t moment = impl_->store->GetSnapshot()->moment().sequence;
-  const std::lock_guard lock(impl_->ready_mutex);
-  impl_->ready_moments[{id, index}] = moment;
+  impl_->ready_moments.Note(id, index, impl_->store->GetSnapshot()->moment().sequence);
 }
 
 Result<TablePtr> Catalog::FindTable(std::string_view ns, std::string_view name) {

@@ -13,7 +13,6 @@
 #include "cli/upload.h"
 #include "client/error_place.h"
 #include "client/json.h"
-#include "client/namespace_switch.h"
 #include "client/system_columns.h"
 #include "client/text.h"
 
@@ -164,7 +163,9 @@ Result<client::SqlReply> Execute(Context* context, std::string_view sql) {
     reply->error->message += " (--user NAME logs in)";
   }
   if (reply.ok() && reply->ok()) {
-    if (auto name = client::NamespaceSwitchIn(sql)) context->namespace_id = std::move(*name);
+    for (const client::SqlResult& result : reply->results) {
+      if (!result.namespace_id.empty()) context->namespace_id = result.namespace_id;
+    }
     // The other formats are read by programs.
     if (context->output.format() == client::OutputFormat::kTable)
       client::HideSystemColumns(sql, &*reply);

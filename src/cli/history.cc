@@ -4,7 +4,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -48,14 +47,12 @@ class LockedFile {
     for (int i = 0; i < kMaxReopens; ++i) {
       fd_ = open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
       if (fd_ < 0) return;
-      int rc = 0;
-      while ((rc = flock(fd_, LOCK_EX)) != 0 && errno == EINTR) {
-      }
+      const bool locked = LockExclusively(fd_);
       struct stat mine {};
       struct stat there {};
       fstat(fd_, &mine);
-      // On a file system without locks (rc != 0) the file is used unlocked.
-      if (rc != 0 || (stat(path.c_str(), &there) == 0 && there.st_ino == mine.st_ino &&
+      // On a file system without locks the file is used unlocked.
+      if (!locked || (stat(path.c_str(), &there) == 0 && there.st_ino == mine.st_ino &&
                       there.st_dev == mine.st_dev)) {
         if ((mine.st_mode & 077) != 0) fchmod(fd_, 0600);
         return;

@@ -11,19 +11,6 @@
 namespace kalamdb::cli {
 namespace {
 
-// Of "... Job ID: a" and "... Job IDs: [a, b]".
-std::vector<std::string> JobsNamedIn(std::string_view message) {
-  constexpr std::string_view kBetween = "[], ";
-  std::vector<std::string> ids;
-  size_t at = message.find(' ', message.find(':', message.rfind(". Job ID")));
-  while ((at = message.find_first_not_of(kBetween, at)) != std::string_view::npos) {
-    const size_t end = std::min(message.find_first_of(kBetween, at), message.size());
-    ids.emplace_back(message.substr(at, end - at));
-    at = end;
-  }
-  return ids;
-}
-
 Status AwaitJob(Context* context, const std::string& id) {
   constexpr int kLongestPauseMillis = 1000;
   InterruptSignal interrupt;
@@ -71,9 +58,9 @@ Result<bool> AwaitOpenJobs(Context* context, std::string_view type) {
 Status RunAndAwaitJobs(Context* context, std::string_view sql) {
   KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, Execute(context, sql));
   KDB_RETURN_IF_ERROR(context->output.Print(reply));
-  const std::vector<std::string> ids =
-      JobsNamedIn(reply.results.empty() ? "" : reply.results[0].message);
-  for (const std::string& id : ids) KDB_RETURN_IF_ERROR(AwaitJob(context, id));
+  for (const client::SqlResult& result : reply.results) {
+    for (const std::string& id : result.job_ids) KDB_RETURN_IF_ERROR(AwaitJob(context, id));
+  }
   return {};
 }
 

@@ -82,13 +82,19 @@ Status WriteFilePrivately(const std::string& path, std::string_view text) {
   return status;
 }
 
+bool LockExclusively(int fd) {
+  while (flock(fd, LOCK_EX) != 0) {
+    if (errno != EINTR) return false;
+  }
+  return true;
+}
+
 DirectoryLock::DirectoryLock(const std::string& path) {
   std::error_code error;
   const std::filesystem::path directory = std::filesystem::absolute(path, error).parent_path();
   std::filesystem::create_directories(directory, error);
   fd_ = open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  while (fd_ >= 0 && flock(fd_, LOCK_EX) != 0 && errno == EINTR) {
-  }
+  if (fd_ >= 0) LockExclusively(fd_);
 }
 
 DirectoryLock::~DirectoryLock() {

@@ -22,6 +22,8 @@ bool FileExists(const std::string& path);
 Result<std::string> ReadFile(const std::string& path);
 // Replaces the file as a whole, mode 0600; makes missing directories.
 Status WriteFilePrivately(const std::string& path, std::string_view text);
+// Waits for an exclusive lock on an open file. False: its file system has no locks.
+bool LockExclusively(int fd);
 // Keeps other shells from changing the file `path` meanwhile. It locks the directory, because the
 // file is replaced by each change. On a file system without locks it does nothing.
 class DirectoryLock {

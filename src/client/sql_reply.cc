@@ -39,6 +39,12 @@ SqlResult ReadResult(json::object fields) {
   }
   result.row_count = IntMember(fields, "row_count");
   result.message = StringMember(fields, "message");
+  if (const json::array* ids = ArrayMember(fields, "job_ids")) {
+    for (const json::value& id : *ids) {
+      if (id.is_string()) result.job_ids.emplace_back(id.get_string());
+    }
+  }
+  result.namespace_id = StringMember(fields, "namespace_id");
   result.as_user = StringMember(fields, "as_user");
   result.fields = std::move(fields);
   return result;

@@ -25,6 +25,8 @@ struct SqlResult {
   std::vector<ReplyColumn> columns;  // empty for statements without rows
   int64_t row_count = 0;             // rows returned or affected
   std::string message;
+  std::vector<std::string> job_ids;  // of the jobs that the statement has started
+  std::string namespace_id;          // the one that USE has chosen
   std::string as_user;
   boost::json::object fields;  // everything as the server sent it
 

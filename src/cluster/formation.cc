@@ -18,19 +18,17 @@ constexpr uint64_t kFirstTerm = 1;
 constexpr char kMemberMark[] = "/MEMBER";
 constexpr char kStorageMark[] = "/storage/.member";
 
-bool IsThere(const std::string& path) {
-  std::error_code error;
-  return std::filesystem::exists(path, error);
-}
-
 // The directory alone may be a mount point, or the place of the server's log files.
-bool HasStoredLog(const std::string& data_path) { return IsThere(data_path + "/log/CURRENT"); }
+Result<bool> HasStoredLog(const std::string& data_path) {
+  return cold::FileExists(data_path + "/log/CURRENT");
+}
 
 Status MarkAsMember(const std::string& data_path) {
   KDB_RETURN_IF_ERROR(cold::MakeDirectory(data_path + "/storage"));
   for (const char* const mark : {kStorageMark, kMemberMark}) {
     const std::filesystem::path path = data_path + mark;
-    if (IsThere(path)) continue;
+    KDB_ASSIGN_OR_RETURN(const bool is_there, cold::FileExists(path));
+    if (is_there) continue;
     if (!std::ofstream(path))
       return cold::FileError("write", path, {errno, std::generic_category()});
     KDB_RETURN_IF_ERROR(SyncPath(path.parent_path()));
@@ -63,10 +61,14 @@ Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const std::string
 Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, const std::string& data_path,
                                     bool first, int interrupt_fd, const Clock* clock, Logger* log) {
   KDB_RETURN_IF_ERROR(AdoptCopy(data_path));
-  const bool was_member = IsThere(data_path + kMemberMark);
-  if (HasStoredLog(data_path)) {
-    if (!was_member || IsThere(data_path + kStorageMark))
-      return Open(options, data_path, clock, log);
+  const auto has = [&](std::string_view file) {
+    return cold::FileExists(data_path + std::string(file));
+  };
+  KDB_ASSIGN_OR_RETURN(const bool was_member, has(kMemberMark));
+  KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data_path));
+  if (has_log) {
+    KDB_ASSIGN_OR_RETURN(const bool has_files, has(kStorageMark));
+    if (!was_member || has_files) return Open(options, data_path, clock, log);
     // A copy is not taken unasked: the disk may only be unmounted.
     return InvalidOperation(
         fmt::format("the files of {0}/storage are missing. Put them back, or empty {0} so that "
@@ -74,8 +76,8 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, const std::strin
                     data_path, kMemberMark));
   }
   // In a directory that was emptied, rocksdb/ may have stayed as a mount point.
-  const bool has_data = IsThere(data_path + "/rocksdb/CURRENT") ||
-                        (IsThere(data_path + "/rocksdb") && IsThere(data_path + "/FORMAT"));
+  KDB_ASSIGN_OR_RETURN(const bool has_format, has("/FORMAT"));
+  KDB_ASSIGN_OR_RETURN(const bool has_data, has(has_format ? "/rocksdb" : "/rocksdb/CURRENT"));
   if (!first && !has_data) {
     KDB_RETURN_IF_ERROR(cold::MakeDirectory(data_path));
     KDB_RETURN_IF_ERROR(FetchCopy(options, data_path, {}, interrupt_fd, log));
@@ -99,7 +101,8 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, const std::strin
 }
 
 Status CheckNotMember(const std::string& data_path) {
-  if (!HasStoredLog(data_path)) return {};
+  KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data_path));
+  if (!has_log) return {};
   return InvalidOperation(fmt::format(
       "{0} belongs to a member of a cluster, and the configuration has no [cluster] section. Put "
       "the section back, or move {0}/log away to leave the cluster for good",

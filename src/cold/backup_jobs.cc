@@ -12,7 +12,6 @@ namespace {
 
 constexpr std::string_view kBackup = "backup";
 constexpr std::string_view kRestore = "restore";
-constexpr int64_t kLookAgainMillis = 100;
 
 jobs::JobRequest RequestFor(std::string_view type, std::string_view directory) {
   std::string parameters = jobs::Parameters().Text("backup_path", directory).Finish();
@@ -28,14 +27,13 @@ Result<std::string> DirectoryOf(const jobs::JobContext& context) {
 jobs::JobRequest BackupTo(std::string_view directory) { return RequestFor(kBackup, directory); }
 jobs::JobRequest RestoreFrom(std::string_view directory) { return RequestFor(kRestore, directory); }
 
-void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source, TurnMutex* working) {
+void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source) {
   jobs::JobType backup;
   backup.name = kBackup;
   backup.prefix = "BK";
   backup.run = [=](jobs::JobContext& context) -> Result<jobs::JobOutcome> {
     KDB_ASSIGN_OR_RETURN(const std::string directory, DirectoryOf(context));
-    const std::unique_lock lock(*working, std::try_to_lock);
-    if (!lock.owns_lock()) return jobs::JobOutcome::Again(kLookAgainMillis);
+    if (!context.files->TryTake()) return jobs::JobOutcome::AwaitFiles();
     KDB_ASSIGN_OR_RETURN(const uint64_t position, shard::ReadLogPosition(*source.store));
     KDB_ASSIGN_OR_RETURN(const uint64_t bytes, WriteBackup(source, directory, context.stop));
     std::string message = fmt::format("Backup completed: '{}' ({:.2f} MB)", directory,
@@ -53,8 +51,7 @@ void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source, TurnMutex*
   restore.prefix = "RS";
   restore.run = [=](jobs::JobContext& context) -> Result<jobs::JobOutcome> {
     KDB_ASSIGN_OR_RETURN(const std::string directory, DirectoryOf(context));
-    const std::unique_lock lock(*working, std::try_to_lock);
-    if (!lock.owns_lock()) return jobs::JobOutcome::Again(kLookAgainMillis);
+    if (!context.files->TryTake()) return jobs::JobOutcome::AwaitFiles();
     KDB_RETURN_IF_ERROR(
         StageBackup(directory, source.data_path, source.clock->WallMillis() / 1000, context.stop));
     return jobs::JobOutcome::Completed(fmt::format(
@@ -63,21 +60,16 @@ void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source, TurnMutex*
   restore.resumes = false;
   jobs->Register(std::move(restore));
   // Called at each start.
-  jobs::RecurringType give_back;
-  give_back.name = kRestore;
-  give_back.prefix = "RS";
-  give_back.parameters = "{\"storages\":true}";
-  give_back.run = [=](jobs::JobContext& context) -> Result<jobs::RecurringOutcome> {
-    jobs::RecurringOutcome outcome;
-    const std::unique_lock lock(*working, std::try_to_lock);
-    if (lock.owns_lock()) {
-      KDB_RETURN_IF_ERROR(source.storages->ReturnRestored(&context.stop));
-    } else {
-      outcome.next_due_millis = source.clock->WallMillis() + kLookAgainMillis;
-    }
-    return outcome;
+  jobs::RecurringType return_files;
+  return_files.name = kRestore;
+  return_files.prefix = "RS";
+  return_files.parameters = "{\"storages\":true}";
+  return_files.run = [=](jobs::JobContext& context) -> Result<jobs::RecurringOutcome> {
+    if (!context.files->TryTake()) return jobs::RecurringOutcome::AwaitFiles();
+    KDB_RETURN_IF_ERROR(source.storages->ReturnRestored(&context.stop));
+    return jobs::RecurringOutcome();
   };
-  jobs->Register(std::move(give_back));
+  jobs->Register(std::move(return_files));
 }
 
 }  // namespace kalamdb::cold

@@ -4,7 +4,6 @@
 #include <string>
 
 #include "cold/backup.h"
-#include "cold/turn_mutex.h"
 #include "jobs/job.h"
 #include "jobs/jobs.h"
 
@@ -13,7 +12,6 @@ namespace kalamdb::cold {
 jobs::JobRequest BackupTo(std::string_view directory);
 jobs::JobRequest RestoreFrom(std::string_view directory);
 
-// `working` is held by whoever changes segments; it outlives the jobs.
-void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source, TurnMutex* working);
+void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source);
 
 }  // namespace kalamdb::cold

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kFlush = "flush";
 constexpr std::string_view kCompact = "compact";
-// The pause before a job checks again whether another job has ended.
+// The pause after a table was altered under a job, and between two runs that give way to others.
 constexpr int64_t kPauseMillis = 100;
 // The pause before the next check of a file that somebody still reads.
 constexpr int64_t kReaderPauseMillis = 1000;
@@ -87,8 +87,7 @@ Result<jobs::JobOutcome> FlushJobs::Run(catalog::Catalog* catalog, jobs::JobCont
                                         const Work& work) {
   KDB_ASSIGN_OR_RETURN(const uint64_t id, jobs::NumberParameter(context->parameters, "id"));
   const auto table_id = static_cast<TableId>(id);
-  const std::unique_lock lock(working_, std::try_to_lock);
-  if (!lock.owns_lock()) return jobs::JobOutcome::Again(kPauseMillis);
+  if (!context->files->TryTake()) return jobs::JobOutcome::AwaitFiles();
   const auto table = catalog->FindTableById(table_id);
   if (table.code() == ErrorCode::kTableNotFound) {
     return jobs::JobOutcome::Skipped("The table was dropped");
@@ -155,12 +154,8 @@ Status FlushJobs::FlushDue(const catalog::TablePtr& table, jobs::JobContext* con
 
 Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
                                                  jobs::JobContext* context) {
+  if (!context->files->TryTake()) return jobs::RecurringOutcome::AwaitFiles();
   jobs::RecurringOutcome outcome;
-  const std::unique_lock lock(working_, std::try_to_lock);
-  if (!lock.owns_lock()) {
-    outcome.next_due_millis = clock_->WallMillis() + kPauseMillis;
-    return outcome;
-  }
   std::vector<TableId> ids;
   KDB_RETURN_IF_ERROR(catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
     const bool flushes = table.options.flush_rows != 0 || table.options.flush_interval_seconds != 0;
@@ -173,7 +168,7 @@ Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
   Flushed all;
   for (const TableId id : ids) {
     // Yield between two tables when an explicit flush, an export or a backup is waiting.
-    if (all.files != 0 && working_.wanted()) {
+    if (all.files != 0 && context->files->wanted()) {
       outcome.next_due_millis =
           std::min(outcome.next_due_millis, clock_->WallMillis() + 2 * kPauseMillis);
       break;

@@ -4,14 +4,12 @@
 #pragma once
 
 #include <functional>
-#include <mutex>
 #include <string>
 
 #include "catalog/table.h"
 #include "cold/compactor.h"
 #include "cold/file_collector.h"
 #include "cold/flusher.h"
-#include "cold/turn_mutex.h"
 #include "jobs/job.h"
 #include "jobs/jobs.h"
 
@@ -38,8 +36,6 @@ class FlushJobs {
   static jobs::JobRequest CompactionOf(const catalog::TableInfo& table);
   [[nodiscard]] const Flusher& flusher() const { return flusher_; }
 
-  // Held by whoever changes segments.
-  [[nodiscard]] TurnMutex* working() { return &working_; }
   // Registers the types of jobs; they use this object, which outlives them.
   void Register(jobs::Jobs* jobs, catalog::Catalog* catalog);
   // Rows of a table with a flush policy will be due at that time, Unix ms. Any thread, after
@@ -64,10 +60,10 @@ class FlushJobs {
   storage::HotStore* const store_;
   const Clock* const clock_;
   const size_t max_segments_;
+  // The jobs::FileLease guards these three.
   Flusher flusher_;
   Compactor compactor_;
   FileCollector collector_;
-  TurnMutex working_;     // guards flusher_, compactor_ and collector_
   TableId last_due_ = 0;  // where the recurring work resumes after it has yielded
   jobs::RecurringWork* recurring_ = nullptr;
 };

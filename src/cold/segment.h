@@ -37,6 +37,8 @@ struct Segment {
   int64_t created_millis = 0;
   std::string storage_id;
   std::string path;  // below the storage's base directory
+
+  [[nodiscard]] std::string directory() const { return path.substr(0, path.rfind('/')); }
 };
 
 std::string EncodeSegment(const Segment& segment);

@@ -52,6 +52,8 @@ std::string SegmentDirectory(const catalog::StorageInfo& storage, const catalog:
   return path + "@" + std::to_string(table.id);
 }
 
-std::string SegmentFileName(uint64_t number) { return fmt::format("batch-{}.parquet", number); }
+std::string SegmentFileName(uint64_t number, std::string_view writer) {
+  return fmt::format("batch-{}{}{}.parquet", number, writer.empty() ? "" : "-", writer);
+}
 
 }  // namespace kalamdb::cold

@@ -16,7 +16,7 @@ std::string SegmentDirectory(const catalog::StorageInfo& storage, const catalog:
 // Appends a name to a path, escaping the characters that are special to a file system. Different
 // names never give the same result. A long name is split into nested directories.
 void AppendPathName(std::string_view name, std::string* path);
-// "batch-7.parquet"
-std::string SegmentFileName(uint64_t number);
+// "batch-7.parquet", or "batch-7-<writer>.parquet".
+std::string SegmentFileName(uint64_t number, std::string_view writer);
 
 }  // namespace kalamdb::cold

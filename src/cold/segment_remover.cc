@@ -24,7 +24,7 @@ Status RemoveSegments(const storage::HotStore& store, Storages* storages,
   for (it.SeekToFirst(); it.Valid(); it.Next()) {
     KDB_ASSIGN_OR_RETURN(const Segment segment, DecodeSegment(it.key(), it.value()));
     number = std::max(number, segment.number + 1);
-    std::string directory = segment.path.substr(0, segment.path.rfind('/'));
+    const std::string directory = segment.directory();
     if (!removed.emplace(segment.storage_id, directory).second) continue;
     KDB_RETURN_IF_ERROR(storages->RemoveAll(segment.storage_id, directory));
   }

@@ -23,9 +23,15 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
   s.schema_version = rows.table->schema->version();
   s.created_millis = deps.clock->WallMillis();
   s.storage_id = storage.id;
-  s.path =
-      SegmentDirectory(storage, *rows.table, rows.owner, deps.shards.Of(*rows.table, rows.owner)) +
-      "/" + SegmentFileName(number);
+  // A part keeps its directory when its table is renamed, so one manifest names all its files.
+  KDB_ASSIGN_OR_RETURN(
+      const std::optional<Segment> last,
+      LastSegment(*deps.store, nullptr, storage::OwnerPrefix(rows.table->id, rows.owner)));
+  s.path = last && last->storage_id == storage.id
+               ? last->directory()
+               : SegmentDirectory(storage, *rows.table, rows.owner,
+                                  deps.shards.Of(*rows.table, rows.owner));
+  s.path += "/" + SegmentFileName(number, deps.writer);
   KDB_ASSIGN_OR_RETURN(const std::string path, deps.storages->NewFile(storage, s.path));
   std::error_code error;
   const Result<uint64_t> written = deps.files->Write(rows, path, &stop);
@@ -68,9 +74,12 @@ Status WriteManifestOf(const FlushDeps& deps, const catalog::TableInfo& table,
                                        return true;
                                      }));
   if (segments.empty()) return {};
-  const Segment& last = segments.back();
-  return deps.storages->WriteText(last.storage_id,
-                                  last.path.substr(0, last.path.rfind('/') + 1) + kManifestName,
+  const Segment last = segments.back();
+  // A manifest can name only files that lie beside it.
+  std::erase_if(segments, [&](const Segment& s) {
+    return s.storage_id != last.storage_id || s.directory() != last.directory();
+  });
+  return deps.storages->WriteText(last.storage_id, last.directory() + "/" + kManifestName,
                                   ManifestJson(table, owner, segments));
 }
 

@@ -32,6 +32,9 @@ struct FlushDeps {
   std::function<Result<std::string>(const std::string& user)> storage_of_user;
   // The lowest number for new files: no name is used again after a restore.
   uint64_t first_number = 0;
+  // Part of each file name in a cluster, where a former leader may still write files. It is random,
+  // because terms begin anew after a restore.
+  std::string writer;
 };
 
 // A point read looks at one row group of up to 32 768 rows, and at the index of all in the file.

@@ -116,16 +116,16 @@ Status Uploads::Remove(const Upload& upload, catalog::MetaChange* change) const 
   return Commit(change, false);
 }
 
-Status Uploads::RemoveParts(std::span<const std::string> prefixes,
-                            std::unique_lock<TurnMutex>* working, const StopToken& stop) {
-  if (working->mutex() != nullptr) working->unlock();
-  for (const std::string& prefix : prefixes) KDB_RETURN_IF_ERROR(RemoveFiles(prefix, stop));
-  if (working->mutex() != nullptr) working->lock();
+Result<bool> Uploads::RemoveParts(std::span<const std::string> prefixes, jobs::FileLease* lease,
+                                  const StopToken& stop) {
+  for (const std::string& prefix : prefixes) KDB_RETURN_IF_ERROR(RemoveFiles(prefix, lease, stop));
+  if (!lease->TryTake()) return false;
   for (const std::string& prefix : prefixes) KDB_RETURN_IF_ERROR(RemoveRest(prefix, stop));
-  return {};
+  return true;
 }
 
-Status Uploads::RemoveFiles(std::string_view prefix, const StopToken& stop) {
+Status Uploads::RemoveFiles(std::string_view prefix, jobs::FileLease* lease,
+                            const StopToken& stop) {
   catalog::MetaChange change;
   std::string scope;
   KDB_RETURN_IF_ERROR(
@@ -133,7 +133,9 @@ Status Uploads::RemoveFiles(std::string_view prefix, const StopToken& stop) {
         KDB_RETURN_IF_ERROR(stop.Check());
         if (IsHeld(upload.key.id)) return {};
         const bool first = std::exchange(scope, upload.scope()) != upload.scope();
-        return first ? Status() : Remove(upload, &change);
+        if (first) return {};
+        lease->Release();  // only here, so that a second call keeps it
+        return Remove(upload, &change);
       }));
   return Commit(&change, true);
 }

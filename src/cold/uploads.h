@@ -15,7 +15,6 @@
 
 #include "base/id_source.h"
 #include "cold/storages.h"
-#include "cold/turn_mutex.h"
 #include "cold/upload_record.h"
 #include "jobs/jobs.h"
 #include "shard/executor.h"
@@ -59,11 +58,11 @@ class Uploads {
   void CollectSoon();
   // Cleans up after tables or an account that are gone: deletes the files and directories of the
   // parts whose scope begins with one of `prefixes`. It may be called again after a failure.
-  // `working` holds FlushJobs::working, if there are flushes: so a backup that began earlier has
-  // ended, and later ones do not copy these files. The lock is released during the slow part of the
-  // work, and is held again on success.
-  Status RemoveParts(std::span<const std::string> prefixes, std::unique_lock<TurnMutex>* working,
-                     const StopToken& stop);
+  // The caller holds `lease`: so a backup that began earlier has ended, and later ones do not copy
+  // these files. The lease is released for the slow part of the work. False: another job has taken
+  // it meanwhile, so await it and call this again.
+  Result<bool> RemoveParts(std::span<const std::string> prefixes, jobs::FileLease* lease,
+                           const StopToken& stop);
 
  private:
   // A note, and the file that no row named when it was read.
@@ -80,10 +79,10 @@ class Uploads {
     Status failed;
   };
 
-  // Does the slow work and needs no lock. It deletes all files but the first of each part, by which
+  // Does the slow work, without the lease. It deletes all files but the first of each part, by which
   // RemoveRest finds the part's directory.
-  Status RemoveFiles(std::string_view prefix, const StopToken& stop);
-  // Deletes the remaining files and their directories. It needs the lock: segments lie there too.
+  Status RemoveFiles(std::string_view prefix, jobs::FileLease* lease, const StopToken& stop);
+  // Deletes the remaining files and their directories. It needs the lease: segments lie there too.
   Status RemoveRest(std::string_view prefix, const StopToken& stop);
   Result<uint64_t> NextNumber(std::string_view scope) const;
   [[nodiscard]] bool IsHeld(int64_t id);

@@ -26,7 +26,6 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kExport = "user_export";
 constexpr std::string_view kPrefix = "UE";
-constexpr int64_t kExportsLookAgainMillis = 100;
 constexpr std::chrono::hours kKept(7 * 24);
 
 std::string ExportsOf(const std::string& data_path, std::string_view user) {
@@ -207,7 +206,7 @@ jobs::JobRequest ExportOf(std::string_view user, int64_t unix_millis) {
   return {kExport, std::move(parameters), fmt::format("user_export:{}", user)};
 }
 
-void RegisterExportJobs(jobs::Jobs* jobs, const ExportSource& source, TurnMutex* working) {
+void RegisterExportJobs(jobs::Jobs* jobs, const ExportSource& source) {
   jobs::RecurringType cleanup;
   cleanup.name = kExport;
   cleanup.prefix = kPrefix;
@@ -225,8 +224,7 @@ void RegisterExportJobs(jobs::Jobs* jobs, const ExportSource& source, TurnMutex*
     ExportOfUser exported;
     KDB_ASSIGN_OR_RETURN(exported.user, jobs::TextParameter(context.parameters, "user_id"));
     KDB_ASSIGN_OR_RETURN(exported.id, jobs::TextParameter(context.parameters, "export_id"));
-    const std::unique_lock lock(*working, std::try_to_lock);
-    if (!lock.owns_lock()) return jobs::JobOutcome::Again(kExportsLookAgainMillis);
+    if (!context.files->TryTake()) return jobs::JobOutcome::AwaitFiles();
     KDB_ASSIGN_OR_RETURN(std::string message, Export(source, exported, context.stop));
     old_ones->DueBy(source.clock->WallMillis() +
                     std::chrono::duration_cast<std::chrono::milliseconds>(kKept).count());

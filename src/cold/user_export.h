@@ -11,7 +11,6 @@
 #include "catalog/catalog.h"
 #include "cold/file_replicas.h"
 #include "cold/segment_files.h"
-#include "cold/turn_mutex.h"
 #include "jobs/job.h"
 #include "jobs/job_record.h"
 #include "jobs/jobs.h"
@@ -33,8 +32,7 @@ struct ExportSource {
 };
 
 jobs::JobRequest ExportOf(std::string_view user, int64_t unix_millis);
-// `working` is held by whoever changes segments or erases accounts; it outlives the jobs.
-void RegisterExportJobs(jobs::Jobs* jobs, const ExportSource& source, TurnMutex* working);
+void RegisterExportJobs(jobs::Jobs* jobs, const ExportSource& source);
 
 struct ExportOfUser {
   std::string user, id;

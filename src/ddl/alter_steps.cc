@@ -90,21 +90,21 @@ bool RescalesUnderChecks(const Deps& deps, const Scope& scope, const sql::AlterT
 
 // Changes the type, and tests the existing rows if the new one can break a rule: VARCHAR(n) with a
 // new or shorter length, or a DECIMAL with more places, which has another text in a CHECK.
-Result<std::string> RetypeAndTestRows(const Deps& deps, const Scope& scope,
-                                      const sql::AlterTable& s, const StopToken& stop) {
+Result<Report> RetypeAndTestRows(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
+                                 const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr before, FindToAlter(deps, scope, s.name));
-  KDB_ASSIGN_OR_RETURN(std::string message, AlterDefinition(deps, scope, s, stop));
+  KDB_ASSIGN_OR_RETURN(Report report, AlterDefinition(deps, scope, s, stop));
   const std::optional<size_t> ordinal = before->schema->Find(s.column.name);
-  if (!ordinal) return message;
+  if (!ordinal) return report;
   const Column& former = before->schema->column(*ordinal);
   const uint32_t length = s.column.max_length;
   const bool shortens = length != 0 && (former.max_length == 0 || length < former.max_length);
   const bool rescales =
       former.type.kind == TypeKind::kDecimal && former.type.scale < s.column.type.scale;
-  if (!shortens && !rescales) return message;
+  if (!shortens && !rescales) return report;
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
   KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, *table), *table, stop));
-  return message;
+  return report;
 }
 
 // ADD COLUMN IF NOT EXISTS of a column that is there adds none of its constraints either.
@@ -129,8 +129,8 @@ struct StepRunner {
 
 }  // namespace
 
-Result<std::string> AlterTable(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
-                               const StopToken& stop) {
+Result<Report> AlterTable(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
+                          const StopToken& stop) {
   const bool drops = s.op == sql::AlterTable::Op::kDropColumn &&
                      (s.cascade || scope.dialect == sql::Dialect::kPostgres);
   const bool modifies = s.op == sql::AlterTable::Op::kModifyColumn;
@@ -138,7 +138,7 @@ Result<std::string> AlterTable(const Deps& deps, const Scope& scope, const sql::
       modifies && (s.column.max_length != 0 || RescalesUnderChecks(deps, scope, s));
   const bool retypes = tests_rows || (modifies && IdentityOf(deps, scope, s));
   if (!drops && !retypes) return AlterDefinition(deps, scope, s, stop);
-  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
     KDB_RETURN_IF_ERROR(drops ? DropDependents(staged, scope, s)
                               : RetypeIdentity(staged, scope, s));
     if (tests_rows) return RetypeAndTestRows(staged, scope, s, stop);
@@ -146,25 +146,26 @@ Result<std::string> AlterTable(const Deps& deps, const Scope& scope, const sql::
   });
 }
 
-Result<std::string> AlterSteps(const Deps& deps, const Scope& scope, const sql::AlterSteps& s,
-                               const StopToken& stop) {
+Result<Report> AlterSteps(const Deps& deps, const Scope& scope, const sql::AlterSteps& s,
+                          const StopToken& stop) {
   const std::string_view ns = NamespaceOf(s.table, scope);
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.table.table, "alter"));
   if (s.if_exists && FindToAlter(deps, scope, s.table).code() == ErrorCode::kNotFound) {
-    return fmt::format("Table {}.{} does not exist (skipped)", ns, s.table.table);
+    return Report{fmt::format("Table {}.{} does not exist (skipped)", ns, s.table.table)};
   }
   if (s.steps.size() == 1) return std::visit(StepRunner{deps, scope, stop}, s.steps[0]);
-  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
-    std::vector<std::string> messages;
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
+    Report all;
     for (size_t next = 0; next < s.steps.size();) {
       KDB_RETURN_IF_ERROR(stop.Check());
       const sql::AlterSteps::Step& step = s.steps[next];
       next += 1 + StepsSkippedBy(staged, scope, step);
       const StepRunner run{staged, scope, stop};
-      KDB_ASSIGN_OR_RETURN(messages.emplace_back(), std::visit(run, step));
+      KDB_ASSIGN_OR_RETURN(const Report one, std::visit(run, step));
+      all.Add(one);
     }
-    return fmt::format("{}", fmt::join(messages, "; "));
+    return all;
   });
 }
 

@@ -49,9 +49,8 @@ class Alteration {
 
   // `checks`: of the new column's type. `change`: what the rows that are there have still to be
   // looked at for.
-  Result<std::string> ChangeColumn(const sql::AlterTable& s,
-                                   const std::vector<sql::CheckSpec>& checks, ColumnChange* change,
-                                   PendingValidation* validation) {
+  Result<Report> ChangeColumn(const sql::AlterTable& s, const std::vector<sql::CheckSpec>& checks,
+                              ColumnChange* change, PendingValidation* validation) {
     KDB_ASSIGN_OR_RETURN(*change, ChangeColumns(*table_, s, scope_.dialect));
     if (!change->changes) {
       change->rows = ColumnChange::Rows::kAny;
@@ -81,7 +80,7 @@ class Alteration {
     return Altered(change->what);
   }
 
-  Result<std::string> SetAccessLevel(AccessLevel level) {
+  Result<Report> SetAccessLevel(AccessLevel level) {
     if (table_->kind != TableKind::kShared)
       return InvalidOperation("ACCESS LEVEL can only be set on SHARED tables");
     if (level == AccessLevel::kDba && !IsAdmin(scope_.role)) {
@@ -95,7 +94,7 @@ class Alteration {
     return Altered(what);
   }
 
-  Result<std::string> Rename(const std::string& name) {
+  Result<Report> Rename(const std::string& name) {
     const std::string what = fmt::format("RENAME TO {}", name);
     if (name == table_->name) return Unchanged(what);
     if (std::string reason = sql::BadTableNameReason(name, scope_.dialect); !reason.empty()) {
@@ -107,12 +106,12 @@ class Alteration {
     KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps_.sources.catalog->PrepareRenameTable(
                                                          table_, name, now + 1, &renamed));
     KDB_RETURN_IF_ERROR(CheckRules(*renamed));
-    std::string answer = Altered(what);
+    Report report = Altered(what);
     KDB_RETURN_IF_ERROR(CommitWithAudit(what, std::move(change)));
-    return answer;
+    return report;
   }
 
-  Result<std::string> Comment(const std::string& text) {
+  Result<Report> Comment(const std::string& text) {
     next_.comment = text;
     catalog::TablePtr changed;
     KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
@@ -160,13 +159,13 @@ class Alteration {
     return CheckRuleBytes(fresh);
   }
 
-  [[nodiscard]] std::string Altered(std::string_view what) const {
-    return fmt::format("Table {} altered successfully: {} (version {})", table_->qualified(), what,
-                       table_->schema->version());
+  [[nodiscard]] Report Altered(std::string_view what) const {
+    return {fmt::format("Table {} altered successfully: {} (version {})", table_->qualified(), what,
+                        table_->schema->version())};
   }
-  [[nodiscard]] std::string Unchanged(std::string_view what) const {
-    return fmt::format("Table {} unchanged: {} (version {} - no changes needed)",
-                       table_->qualified(), what, table_->schema->version());
+  [[nodiscard]] Report Unchanged(std::string_view what) const {
+    return {fmt::format("Table {} unchanged: {} (version {} - no changes needed)",
+                        table_->qualified(), what, table_->schema->version())};
   }
 
   // The next version of the table, which is table_ afterwards. `with` is part of the same commit.
@@ -225,8 +224,8 @@ Status LookAhead(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
 
 }  // namespace
 
-Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope,
-                                    const sql::AlterTable& given, const StopToken& stop) {
+Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::AlterTable& given,
+                               const StopToken& stop) {
   sql::AlterTable s = given;
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   const std::string ns(NamespaceOf(s.name, scope));
@@ -236,7 +235,7 @@ Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope,
   KDB_RETURN_IF_ERROR(LookAhead(deps, scope, s, stop));
   catalog::TablePtr before;
   ColumnChange change;
-  std::string answer;
+  Report report;
   PendingValidation validation(deps);
   {
     const std::lock_guard lock(deps.sources.catalog->ddl_lock());
@@ -249,10 +248,10 @@ Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope,
     if (s.op == Op::kSetAccessLevel) return alteration.SetAccessLevel(s.access_level);
     if (s.op == Op::kRenameTable) return alteration.Rename(s.new_name);
     if (s.op == Op::kCommentOnTable) return alteration.Comment(s.text);
-    KDB_ASSIGN_OR_RETURN(answer, alteration.ChangeColumn(s, checks, &change, &validation));
+    KDB_ASSIGN_OR_RETURN(report, alteration.ChangeColumn(s, checks, &change, &validation));
   }
   KDB_RETURN_IF_ERROR(validation.Finish(scope, CheckRows(deps, *before, change, stop)));
-  return answer + IgnoredClauses(s.without_effect);
+  return WithIgnoredClauses(std::move(report), s.without_effect);
 }
 
 Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,

@@ -45,8 +45,8 @@ Status GiveType(const Deps& deps, const sql::TableName& name, const std::string&
 
 }  // namespace
 
-Result<std::string> ChangeOwner(const Deps& deps, const Scope& scope, const sql::ChangeOwner& s,
-                                const StopToken& stop) {
+Result<Report> ChangeOwner(const Deps& deps, const Scope& scope, const sql::ChangeOwner& s,
+                           const StopToken& stop) {
   using Of = sql::ChangeOwner::Of;
   if (!IsAdmin(scope.role)) return Unauthorized("OWNER TO requires DBA or System role");
   const std::string& user = s.user.empty() ? scope.user : s.user;
@@ -60,19 +60,20 @@ Result<std::string> ChangeOwner(const Deps& deps, const Scope& scope, const sql:
     if (!ns)
       return NotFound(fmt::format("Namespace '{}' not found", s.name.table),
                       Reason::kUndefinedNamespace);
-    if (IsAdmin(account->role)) return std::string("Namespaces belong to all administrators");
+    if (IsAdmin(account->role))
+      return Report{std::string("Namespaces belong to all administrators")};
     return NotImplemented(
         fmt::format("Namespaces belong to the administrators, and '{}' is none", user));
   }
   const sql::TableName name{std::string(NamespaceOf(s.name, scope)), s.name.table};
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, name.schema, name.table, "alter"));
-  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
     const std::lock_guard lock(staged.sources.catalog->ddl_lock());
     KDB_RETURN_IF_ERROR(s.of == Of::kType ? GiveType(staged, name, user)
                                           : GiveRelation(staged, scope, name, user));
     const std::string target = name.schema + "." + name.table;
     KDB_RETURN_IF_ERROR(CommitAudited(staged, scope, {}, "CHANGE_OWNER", target, "Owner: " + user));
-    return fmt::format("{} belongs to {}", target, user);
+    return Report{fmt::format("{} belongs to {}", target, user)};
   });
 }
 

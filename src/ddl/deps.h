@@ -12,6 +12,7 @@
 #include "binder/statement_scope.h"
 #include "catalog/catalog.h"
 #include "config/config.h"
+#include "ddl/report.h"
 #include "jobs/jobs.h"
 #include "query/analytics.h"
 #include "shard/executor.h"

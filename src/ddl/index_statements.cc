@@ -272,8 +272,8 @@ Status CheckRowSizes(const Deps& deps, const Scope& scope, const sql::CreateInde
   return query::ScanAllOwners(RowsToJudge(deps, *table), *table, stop, check);
 }
 
-Result<std::string> MakeIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
-                              const StopToken& stop) {
+Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
+                         const StopToken& stop) {
   const std::string ns(NamespaceOf(s.table, scope));
   std::string name, job, created;
   const auto failure = std::make_shared<Status>();
@@ -287,10 +287,10 @@ Result<std::string> MakeIndex(const Deps& deps, const Scope& scope, const sql::C
     }
     if (const auto* const there = vector ? table->VectorIndexOf(s.index.columns[0]) : nullptr) {
       KDB_RETURN_IF_ERROR(ChangeMetric(deps, scope, table, *there, s.index.metric));
-      return CreatedMessage(*table, s.index, there->name);
+      return Report{CreatedMessage(*table, s.index, there->name)};
     }
     if (s.if_not_exists && table->FindIndex(s.index.name) != nullptr) {
-      return fmt::format("Index {}.{} already exists (skipped)", ns, s.index.name);
+      return Report{fmt::format("Index {}.{} already exists (skipped)", ns, s.index.name)};
     }
     if (s.index.primary &&
         (table->PrimaryIndex() != nullptr || !table->schema->Find(kRowIdColumn))) {
@@ -335,7 +335,7 @@ Result<std::string> MakeIndex(const Deps& deps, const Scope& scope, const sql::C
       lock.unlock();
       // COMMIT enters the committed rows.
       KDB_RETURN_IF_ERROR(deps.transaction_tables->Follow(change, &stop));
-      return created;
+      return Report{created};
     }
     jobs::JobRequest request = JobFor(*changed, made);
     request.account = CountedAccount(scope);
@@ -350,7 +350,7 @@ Result<std::string> MakeIndex(const Deps& deps, const Scope& scope, const sql::C
     std::string message = fmt::format("Index {}.{} is being built. Job ID: {}", ns, name, job);
     // PostgreSQL's clients read no message of a success, and would rely on the index.
     if (scope.dialect == sql::Dialect::kPostgres) return Status(ErrorCode::kTimeout, message);
-    return message;
+    return Report{.message = message, .job_ids = {job}, .warns = true};
   }
   if (done->status == jobs::JobStatus::kFailed) {
     return InvalidOperation(MessageFor(*failure, scope.role), failure->reason());
@@ -358,12 +358,12 @@ Result<std::string> MakeIndex(const Deps& deps, const Scope& scope, const sql::C
   if (done->status == jobs::JobStatus::kCancelled) {
     return InvalidOperation(fmt::format("Job {} was killed; DROP INDEX {}.{}", job, ns, name));
   }
-  return created;
+  return Report{created};
 }
 
 // The columns become NOT NULL before, and nullable again when the key cannot be made.
-Result<std::string> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
-                                  const StopToken& stop) {
+Result<Report> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
+                             const StopToken& stop) {
   std::vector<std::string> nullable;
   {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
@@ -383,8 +383,7 @@ Result<std::string> AddPrimaryKey(const Deps& deps, const Scope& scope, const sq
     return {};
   };
   const Status ready = alter(sql::AlterTable::Op::kSetNotNull);
-  Result<std::string> made =
-      ready.ok() ? MakeIndex(deps, scope, s, stop) : Result<std::string>(ready);
+  Result<Report> made = ready.ok() ? MakeIndex(deps, scope, s, stop) : Result<Report>(ready);
   // After a timeout the job still builds the key, and this undo fails. The client gets the timeout.
   if (!made.ok()) (void)alter(sql::AlterTable::Op::kDropNotNull);
   return made;
@@ -436,15 +435,15 @@ Status CheckIndexesOfNewTable(const catalog::TableInfo& table) {
   return CheckIndexCount(table.indexes.size());
 }
 
-Result<std::string> CreateIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
-                                const StopToken& stop) {
+Result<Report> CreateIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
+                           const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, NamespaceOf(s.table, scope), s.table.table, "alter"));
   KDB_RETURN_IF_ERROR(CheckRowSizes(deps, scope, s, stop));
   return s.index.primary ? AddPrimaryKey(deps, scope, s, stop) : MakeIndex(deps, scope, s, stop);
 }
 
-Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s) {
+Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s) {
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   const std::string ns = s.schema.empty() ? scope.ns : s.schema;
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.name, "alter"));
@@ -459,7 +458,7 @@ Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::D
         KDB_RETURN_IF_ERROR(
             DropIndex(deps, scope, {ns, s.table, index->name, /*if_exists=*/true}).status());
       }
-      return fmt::format("Vector index disabled on {}.{}", table->qualified(), s.name);
+      return Report{fmt::format("Vector index disabled on {}.{}", table->qualified(), s.name)};
     }
   }
   catalog::Catalog& catalog = *deps.sources.catalog;
@@ -472,10 +471,11 @@ Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::D
     if (!dropped) {
       KDB_ASSIGN_OR_RETURN(dropped, DropReference(deps, scope, table, s.name));
     }
-    if (dropped) return fmt::format("Constraint {}.{} dropped successfully", s.table, s.name);
+    if (dropped)
+      return Report{fmt::format("Constraint {}.{} dropped successfully", s.table, s.name)};
   }
   if (table == nullptr || table->FindIndex(s.name) == nullptr) {
-    if (s.if_exists) return fmt::format("Index {}.{} does not exist (skipped)", ns, s.name);
+    if (s.if_exists) return Report{fmt::format("Index {}.{} does not exist (skipped)", ns, s.name)};
     return NotFound(fmt::format("Index '{}' not found in namespace '{}'", s.name, ns));
   }
   KDB_RETURN_IF_ERROR(CheckMayAlter(deps, scope, *table));
@@ -492,7 +492,7 @@ Result<std::string> DropIndex(const Deps& deps, const Scope& scope, const sql::D
                        PrepareDropIndex(deps, table, *table->FindIndex(s.name), &rebuild));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_INDEX", ns + "." + s.name,
                                     fmt::format("Table: {}", table->qualified())));
-  return fmt::format("Index {}.{} dropped successfully", ns, s.name);
+  return Report{fmt::format("Index {}.{} dropped successfully", ns, s.name)};
 }
 
 jobs::JobType IndexType(const Deps& deps) {

@@ -67,13 +67,13 @@ Result<std::string> ContentsOf(const Deps& deps, const std::string& ns) {
 
 }  // namespace
 
-Result<std::string> CreateNamespace(const Deps& deps, const Scope& scope,
-                                    const sql::CreateNamespace& s) {
+Result<Report> CreateNamespace(const Deps& deps, const Scope& scope,
+                               const sql::CreateNamespace& s) {
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
   // A name that exists is told so even when it could not be created today (`default`, `dba`).
   KDB_ASSIGN_OR_RETURN(const auto found, deps.sources.catalog->FindNamespace(s.name));
   if (found) {
-    if (s.if_not_exists) return fmt::format("Namespace '{}' already exists", s.name);
+    if (s.if_not_exists) return Report{fmt::format("Namespace '{}' already exists", s.name)};
     return AlreadyExists(fmt::format("Namespace '{}' already exists", s.name),
                          Reason::kDuplicateNamespace);
   }
@@ -86,11 +86,10 @@ Result<std::string> CreateNamespace(const Deps& deps, const Scope& scope,
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareCreateNamespace(info));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_NAMESPACE", s.name));
-  return fmt::format("Namespace '{}' created successfully", s.name);
+  return Report{fmt::format("Namespace '{}' created successfully", s.name)};
 }
 
-Result<std::string> AlterNamespace(const Deps& deps, const Scope& scope,
-                                   const sql::AlterNamespace& s) {
+Result<Report> AlterNamespace(const Deps& deps, const Scope& scope, const sql::AlterNamespace& s) {
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(auto found, deps.sources.catalog->FindNamespace(s.name));
   if (!found || sql::IsSystemNamespace(s.name))
@@ -111,11 +110,10 @@ Result<std::string> AlterNamespace(const Deps& deps, const Scope& scope,
                        deps.sources.catalog->PrepareAlterNamespace(*found));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_NAMESPACE", s.name,
                                     found->options_json));
-  return fmt::format("Namespace '{}' altered successfully", s.name);
+  return Report{fmt::format("Namespace '{}' altered successfully", s.name)};
 }
 
-Result<std::string> DropNamespace(const Deps& deps, const Scope& scope,
-                                  const sql::DropNamespace& s) {
+Result<Report> DropNamespace(const Deps& deps, const Scope& scope, const sql::DropNamespace& s) {
   if (s.name == "default" || s.name == sql::kDbaNamespace || sql::IsSystemNamespace(s.name)) {
     return InvalidOperation(
         fmt::format("Namespace '{}' is reserved and cannot be dropped", s.name));
@@ -123,7 +121,7 @@ Result<std::string> DropNamespace(const Deps& deps, const Scope& scope,
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto found, deps.sources.catalog->FindNamespace(s.name));
   if (!found) {
-    if (s.if_exists) return fmt::format("Namespace '{}' does not exist", s.name);
+    if (s.if_exists) return Report{fmt::format("Namespace '{}' does not exist", s.name)};
     return NotFound(fmt::format("Namespace '{}' not found", s.name), Reason::kUndefinedNamespace);
   }
   if (!s.cascade) {
@@ -149,8 +147,12 @@ Result<std::string> DropNamespace(const Deps& deps, const Scope& scope,
   if (cleanup) details += fmt::format(", Cleanup Job: {}", cleanup->id());
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, std::move(change), "DROP_NAMESPACE", s.name, details));
-  if (cleanup) ReleaseJob(deps, std::move(*cleanup));
-  return fmt::format("Namespace '{}' dropped successfully", s.name);
+  Report report{fmt::format("Namespace '{}' dropped successfully", s.name)};
+  if (cleanup) {
+    report.job_ids = {cleanup->id()};
+    ReleaseJob(deps, std::move(*cleanup));
+  }
+  return report;
 }
 
 }  // namespace kalamdb::ddl

@@ -240,8 +240,8 @@ Status ProveReference(const Deps& deps, TableId id, const catalog::ReferenceInfo
 }
 
 // Outside of a transaction the rows are scanned twice (constraint_validation.h).
-Result<std::string> AddReference(const Deps& deps, const Scope& scope, const sql::AddReference& s,
-                                 const StopToken& stop) {
+Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::AddReference& s,
+                            const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, NamespaceOf(s.table, scope), s.table.table, "alter"));
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
@@ -262,7 +262,8 @@ Result<std::string> AddReference(const Deps& deps, const Scope& scope, const sql
   const Status late =
       proves_now ? ProveReference(deps, changed->id, changed->references.back(), stop) : Status();
   KDB_RETURN_IF_ERROR(validation.Finish(scope, late));
-  return fmt::format("Constraint {} of {} created successfully", planned.name, table->qualified());
+  return Report{
+      fmt::format("Constraint {} of {} created successfully", planned.name, table->qualified())};
 }
 
 Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, const TableInfo& table) {

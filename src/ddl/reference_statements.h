@@ -14,8 +14,8 @@ Status AddReferences(const Deps& deps, const Scope& scope, const sql::CreateTabl
                      const std::vector<Column>& columns, catalog::TableInfo* table);
 
 // ALTER TABLE ... ADD FOREIGN KEY. In a transaction, COMMIT checks the existing rows.
-Result<std::string> AddReference(const Deps& deps, const Scope& scope, const sql::AddReference& s,
-                                 const StopToken& stop);
+Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::AddReference& s,
+                            const StopToken& stop);
 
 // Makes the writer check that the rows which the table's committed rows refer to exist.
 Status ProveReference(const Deps& deps, TableId id, const catalog::ReferenceInfo& reference,

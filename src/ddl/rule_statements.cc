@@ -166,7 +166,7 @@ Status CheckRuleBytes(const catalog::TableInfo& table) {
                   kMaxRuleBytes));
 }
 
-Result<std::string> CreatePolicy(const Deps& deps, const Scope& scope, const sql::CreatePolicy& s) {
+Result<Report> CreatePolicy(const Deps& deps, const Scope& scope, const sql::CreatePolicy& s) {
   KDB_RETURN_IF_ERROR(CheckText(s.using_text));
   KDB_RETURN_IF_ERROR(CheckText(s.check_text));
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
@@ -194,11 +194,11 @@ Result<std::string> CreatePolicy(const Deps& deps, const Scope& scope, const sql
       table->row_security ? ""
                           : ". From now on users and services see and write only what a policy of "
                             "the table allows";
-  return fmt::format("Policy {} of {} created successfully{}{}", s.name, table->qualified(), first,
-                     hint);
+  return Report{fmt::format("Policy {} of {} created successfully{}{}", s.name, table->qualified(),
+                            first, hint)};
 }
 
-Result<std::string> AlterPolicy(const Deps& deps, const Scope& scope, const sql::AlterPolicy& s) {
+Result<Report> AlterPolicy(const Deps& deps, const Scope& scope, const sql::AlterPolicy& s) {
   KDB_RETURN_IF_ERROR(CheckText(s.using_text));
   KDB_RETURN_IF_ERROR(CheckText(s.check_text));
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
@@ -230,17 +230,19 @@ Result<std::string> AlterPolicy(const Deps& deps, const Scope& scope, const sql:
   std::string hint;
   KDB_RETURN_IF_ERROR(
       Commit(deps, scope, table, std::move(wanted), kAlterPolicy, s.name, &hint).status());
-  return fmt::format("Policy {} of {} altered successfully{}", s.name, table->qualified(), hint);
+  return Report{
+      fmt::format("Policy {} of {} altered successfully{}", s.name, table->qualified(), hint)};
 }
 
-Result<std::string> DropPolicy(const Deps& deps, const Scope& scope, const sql::DropPolicy& s) {
+Result<Report> DropPolicy(const Deps& deps, const Scope& scope, const sql::DropPolicy& s) {
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindForPolicy(deps, scope, s.table));
   catalog::TableInfo wanted = *table;
   const auto policy = FindRule(wanted.policies, s.name);
   if (policy == wanted.policies.end()) {
     if (s.if_exists) {
-      return fmt::format("Policy {} of {} does not exist (skipped)", s.name, table->qualified());
+      return Report{
+          fmt::format("Policy {} of {} does not exist (skipped)", s.name, table->qualified())};
     }
     return NotFound(fmt::format("Policy '{}' of {} not found", s.name, table->qualified()));
   }
@@ -248,9 +250,9 @@ Result<std::string> DropPolicy(const Deps& deps, const Scope& scope, const sql::
   const bool last = wanted.policies.empty();
   KDB_RETURN_IF_ERROR(
       Commit(deps, scope, table, std::move(wanted), kDropPolicy, s.name, nullptr).status());
-  return fmt::format(
-      "Policy {} of {} dropped successfully{}", s.name, table->qualified(),
-      last ? ". No policy is left: users and services see nothing of the table" : "");
+  return Report{
+      fmt::format("Policy {} of {} dropped successfully{}", s.name, table->qualified(),
+                  last ? ". No policy is left: users and services see nothing of the table" : "")};
 }
 
 bool LooksInto(const Deps& deps, const catalog::TableInfo& table,
@@ -316,8 +318,8 @@ Status NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& s
 }
 
 // The rows are scanned twice, with nothing locked (constraint_validation.h).
-Result<std::string> AddCheck(const Deps& deps, const Scope& scope, const sql::AddCheck& s,
-                             const StopToken& stop) {
+Result<Report> AddCheck(const Deps& deps, const Scope& scope, const sql::AddCheck& s,
+                        const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckText(s.check.text));
   std::string name;
   const auto with_check = [&](const catalog::TableInfo& table) -> Result<catalog::TableInfo> {
@@ -343,7 +345,8 @@ Result<std::string> AddCheck(const Deps& deps, const Scope& scope, const sql::Ad
   }
   KDB_RETURN_IF_ERROR(validation.Finish(
       scope, CheckExistingRows(deps.sources, RowsToJudge(deps, *changed), *changed, stop)));
-  return fmt::format("Constraint {} of {} created successfully", name, changed->qualified());
+  return Report{
+      fmt::format("Constraint {} of {} created successfully", name, changed->qualified())};
 }
 
 Result<bool> DropCheck(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,

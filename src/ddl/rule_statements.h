@@ -9,11 +9,11 @@
 
 namespace kalamdb::ddl {
 
-Result<std::string> CreatePolicy(const Deps& deps, const Scope& scope, const sql::CreatePolicy& s);
-Result<std::string> AlterPolicy(const Deps& deps, const Scope& scope, const sql::AlterPolicy& s);
-Result<std::string> DropPolicy(const Deps& deps, const Scope& scope, const sql::DropPolicy& s);
-Result<std::string> AddCheck(const Deps& deps, const Scope& scope, const sql::AddCheck& s,
-                             const StopToken& stop);
+Result<Report> CreatePolicy(const Deps& deps, const Scope& scope, const sql::CreatePolicy& s);
+Result<Report> AlterPolicy(const Deps& deps, const Scope& scope, const sql::AlterPolicy& s);
+Result<Report> DropPolicy(const Deps& deps, const Scope& scope, const sql::DropPolicy& s);
+Result<Report> AddCheck(const Deps& deps, const Scope& scope, const sql::AddCheck& s,
+                        const StopToken& stop);
 // Drops the check and returns whether it existed. The caller holds the catalog's lock.
 Result<bool> DropCheck(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                        const std::string& name);

@@ -188,9 +188,9 @@ Status DropWithOwner(const Deps& deps, const SequenceInfo& sequence, TableId tab
   return {};
 }
 
-std::string NoSequenceSkipped(const sql::TableName& name, const Scope& scope) {
-  return fmt::format("Sequence {}.{} does not exist (skipped)", NamespaceOf(name, scope),
-                     name.table);
+Report NoSequenceSkipped(const sql::TableName& name, const Scope& scope) {
+  return {
+      fmt::format("Sequence {}.{} does not exist (skipped)", NamespaceOf(name, scope), name.table)};
 }
 
 }  // namespace
@@ -207,15 +207,15 @@ Status ChangeSequence(const Deps& deps, SequenceInfo sequence,
   return RenewCopies(deps, sequence, /*disown=*/false);
 }
 
-Result<std::string> CreateSequence(const Deps& deps, const Scope& scope,
-                                   const sql::CreateSequence& s, const StopToken& stop) {
+Result<Report> CreateSequence(const Deps& deps, const Scope& scope, const sql::CreateSequence& s,
+                              const StopToken& stop) {
   const SequenceInfo sequence{std::string(NamespaceOf(s.name, scope)), s.name.table, scope.user};
   KDB_RETURN_IF_ERROR(CheckMayDefineSequences(scope));
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, sequence.ns, sequence.name, "create"));
   if (std::string reason = sql::BadTableNameReason(sequence.name, scope.dialect); !reason.empty()) {
     return InvalidOperation(std::move(reason));
   }
-  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
     catalog::Catalog& catalog = *staged.sources.catalog;
     const std::lock_guard lock(catalog.ddl_lock());
     KDB_ASSIGN_OR_RETURN(const auto ns, catalog.FindNamespace(sequence.ns));
@@ -224,30 +224,30 @@ Result<std::string> CreateSequence(const Deps& deps, const Scope& scope,
                       Reason::kUndefinedNamespace);
     const Status free = catalog.CheckFree(sequence.ns, sequence.name);
     if (free.code() == ErrorCode::kAlreadyExists && s.if_not_exists) {
-      return fmt::format("{} (skipped)", free.message());
+      return Report{fmt::format("{} (skipped)", free.message())};
     }
     KDB_RETURN_IF_ERROR(free);
     KDB_RETURN_IF_ERROR(DefineSequence(staged, scope, sequence, s.options, "CREATE_SEQUENCE"));
-    return fmt::format("Sequence {} created successfully", sequence.qualified());
+    return Report{fmt::format("Sequence {} created successfully", sequence.qualified())};
   });
 }
 
-Result<std::string> AlterSequence(const Deps& deps, const Scope& scope, const sql::AlterSequence& s,
-                                  const StopToken& stop) {
-  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+Result<Report> AlterSequence(const Deps& deps, const Scope& scope, const sql::AlterSequence& s,
+                             const StopToken& stop) {
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
     const std::lock_guard lock(staged.sources.catalog->ddl_lock());
     const auto found = FindForScope(staged, scope, s.name, SequenceUse::kChange);
     if (found.code() == ErrorCode::kNotFound && s.if_exists)
       return NoSequenceSkipped(s.name, scope);
     KDB_RETURN_IF_ERROR(found.status());
     KDB_RETURN_IF_ERROR(DefineSequence(staged, scope, *found, s.options, "ALTER_SEQUENCE"));
-    return fmt::format("Sequence {} altered successfully", found->qualified());
+    return Report{fmt::format("Sequence {} altered successfully", found->qualified())};
   });
 }
 
-Result<std::string> DropSequence(const Deps& deps, const Scope& scope, const sql::DropSequence& s,
-                                 const StopToken& stop) {
-  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+Result<Report> DropSequence(const Deps& deps, const Scope& scope, const sql::DropSequence& s,
+                            const StopToken& stop) {
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
     KDB_RETURN_IF_ERROR(staged.transaction_tables->RelyOn(
         catalog::SequenceKey(NamespaceOf(s.name, scope), s.name.table)));
     const auto found = FindForScope(staged, scope, s.name, SequenceUse::kChange);
@@ -269,7 +269,7 @@ Result<std::string> DropSequence(const Deps& deps, const Scope& scope, const sql
     catalog::MetaChange change = catalog::Catalog::PrepareDropSequence(*found);
     KDB_RETURN_IF_ERROR(
         CommitAudited(staged, scope, std::move(change), "DROP_SEQUENCE", found->qualified()));
-    return fmt::format("Sequence {} dropped successfully", found->qualified());
+    return Report{fmt::format("Sequence {} dropped successfully", found->qualified())};
   });
 }
 

@@ -8,12 +8,12 @@
 
 namespace kalamdb::ddl {
 
-Result<std::string> CreateSequence(const Deps& deps, const Scope& scope,
-                                   const sql::CreateSequence& s, const StopToken& stop);
-Result<std::string> AlterSequence(const Deps& deps, const Scope& scope, const sql::AlterSequence& s,
-                                  const StopToken& stop);
-Result<std::string> DropSequence(const Deps& deps, const Scope& scope, const sql::DropSequence& s,
-                                 const StopToken& stop);
+Result<Report> CreateSequence(const Deps& deps, const Scope& scope, const sql::CreateSequence& s,
+                              const StopToken& stop);
+Result<Report> AlterSequence(const Deps& deps, const Scope& scope, const sql::AlterSequence& s,
+                             const StopToken& stop);
+Result<Report> DropSequence(const Deps& deps, const Scope& scope, const sql::DropSequence& s,
+                            const StopToken& stop);
 
 // All that follows needs the catalog's lock.
 

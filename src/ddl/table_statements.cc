@@ -46,12 +46,14 @@ std::string CreatedMessage(TableKind kind, std::string_view ns, std::string_view
 
 }  // namespace
 
-std::string IgnoredClauses(const std::vector<std::string>& clauses) {
-  return clauses.empty() ? "" : fmt::format(" (without effect: {})", fmt::join(clauses, ", "));
+Report WithIgnoredClauses(Report report, const std::vector<std::string>& clauses) {
+  if (clauses.empty()) return report;
+  report.message += fmt::format(" (without effect: {})", fmt::join(clauses, ", "));
+  report.warns = true;
+  return report;
 }
 
-Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
-                                const sql::CreateTable& given) {
+Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::CreateTable& given) {
   sql::CreateTable s = given;
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   const std::string ns(NamespaceOf(s.name, scope));
@@ -90,7 +92,8 @@ Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
   if (auto existing = catalog.FindTable(ns, name); existing.ok()) {
     // The answer must not reveal the kind of a table that the caller may not read.
     const bool readable = query::CheckRead({*existing, nullptr}, scope.role).ok();
-    if (s.if_not_exists) return CreatedMessage(readable ? (*existing)->kind : kind, ns, name);
+    if (s.if_not_exists)
+      return Report{CreatedMessage(readable ? (*existing)->kind : kind, ns, name)};
     return AlreadyExists(fmt::format("Table {}.{} already exists", ns, name));
   } else if (existing.code() != ErrorCode::kTableNotFound) {
     return existing.status();
@@ -160,7 +163,7 @@ Result<std::string> CreateTable(const Deps& deps, const Scope& scope,
   if (!s.widened.empty()) {
     message += fmt::format(" (BIGINT, as generated ids need it: {})", fmt::join(s.widened, ", "));
   }
-  return message + IgnoredClauses(s.without_effect);
+  return WithIgnoredClauses({message}, s.without_effect);
 }
 
 namespace {
@@ -182,14 +185,14 @@ Result<catalog::TablePtr> FindToDrop(const Deps& deps, const Scope& scope,
                   Reason::kUndefinedTable);
 }
 
-Result<std::string> DropOneTable(const Deps& deps, const Scope& scope, const sql::TableName& name,
-                                 bool if_exists) {
+Result<Report> DropOneTable(const Deps& deps, const Scope& scope, const sql::TableName& name,
+                            bool if_exists) {
   catalog::Catalog& catalog = *deps.sources.catalog;
   std::lock_guard lock(catalog.ddl_lock());
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToDrop(deps, scope, name, if_exists));
   if (table == nullptr) {
-    return fmt::format("Table {}.{} does not exist (skipped)", NamespaceOf(name, scope),
-                       name.table);
+    return Report{
+        fmt::format("Table {}.{} does not exist (skipped)", NamespaceOf(name, scope), name.table)};
   }
   KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps, *table, nullptr));
   KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
@@ -204,7 +207,9 @@ Result<std::string> DropOneTable(const Deps& deps, const Scope& scope, const sql
       CommitAudited(deps, scope, std::move(change), "DROP_TABLE", table->qualified(),
                     fmt::format("Type: {}, Cleanup Job: {}", TableKindTitle(table->kind), job)));
   ReleaseJob(deps, std::move(cleanup));
-  return fmt::format("Table {} dropped successfully. Cleanup job: {}", table->qualified(), job);
+  return Report{
+      fmt::format("Table {} dropped successfully. Cleanup job: {}", table->qualified(), job),
+      {job}};
 }
 
 // Drops the FOREIGN KEYs between the tables and, with CASCADE, those of other tables to them.
@@ -229,23 +234,24 @@ Status DropReferencesTo(const Deps& deps, const Scope& scope, const sql::DropTab
 
 }  // namespace
 
-Result<std::string> DropTable(const Deps& deps, const Scope& scope, const sql::DropTable& s,
-                              const StopToken& stop) {
+Result<Report> DropTable(const Deps& deps, const Scope& scope, const sql::DropTable& s,
+                         const StopToken& stop) {
   if (s.names.size() == 1 && !s.cascade) return DropOneTable(deps, scope, s.names[0], s.if_exists);
-  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
     KDB_RETURN_IF_ERROR(DropReferencesTo(staged, scope, s));
-    std::vector<std::string> messages;
+    Report all;
     std::vector<sql::TableName> dropped;
     for (const sql::TableName& name : s.names) {
       KDB_RETURN_IF_ERROR(stop.Check());
       const auto table = staged.sources.catalog->FindTable(NamespaceOf(name, scope), name.table);
-      KDB_ASSIGN_OR_RETURN(messages.emplace_back(), DropOneTable(staged, scope, name, s.if_exists));
+      KDB_ASSIGN_OR_RETURN(const Report one, DropOneTable(staged, scope, name, s.if_exists));
+      all.Add(one);
       if (table.ok()) dropped.push_back({(*table)->ns, (*table)->name});
     }
     if (s.cascade && !dropped.empty()) {
-      KDB_RETURN_IF_ERROR(DropViewsOver(staged, scope, std::move(dropped), stop, &messages));
+      KDB_RETURN_IF_ERROR(DropViewsOver(staged, scope, std::move(dropped), stop, &all));
     }
-    return fmt::format("{}", fmt::join(messages, "; "));
+    return all;
   });
 }
 

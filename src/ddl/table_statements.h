@@ -10,28 +10,25 @@
 
 namespace kalamdb::ddl {
 
-Result<std::string> CreateNamespace(const Deps& deps, const Scope& scope,
-                                    const sql::CreateNamespace& s);
-Result<std::string> AlterNamespace(const Deps& deps, const Scope& scope,
-                                   const sql::AlterNamespace& s);
-Result<std::string> DropNamespace(const Deps& deps, const Scope& scope,
-                                  const sql::DropNamespace& s);
-Result<std::string> CreateTable(const Deps& deps, const Scope& scope, const sql::CreateTable& s);
-Result<std::string> AlterTable(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
-                               const StopToken& stop);
-Result<std::string> DropTable(const Deps& deps, const Scope& scope, const sql::DropTable& s,
-                              const StopToken& stop);
-Result<std::string> TruncateTable(const Deps& deps, const Scope& scope, const sql::TruncateTable& s,
-                                  const StopToken& stop);
+Result<Report> CreateNamespace(const Deps& deps, const Scope& scope, const sql::CreateNamespace& s);
+Result<Report> AlterNamespace(const Deps& deps, const Scope& scope, const sql::AlterNamespace& s);
+Result<Report> DropNamespace(const Deps& deps, const Scope& scope, const sql::DropNamespace& s);
+Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::CreateTable& s);
+Result<Report> AlterTable(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
+                          const StopToken& stop);
+Result<Report> DropTable(const Deps& deps, const Scope& scope, const sql::DropTable& s,
+                         const StopToken& stop);
+Result<Report> TruncateTable(const Deps& deps, const Scope& scope, const sql::TruncateTable& s,
+                             const StopToken& stop);
 
-Result<std::string> AlterSteps(const Deps& deps, const Scope& scope, const sql::AlterSteps& s,
-                               const StopToken& stop);
-Result<std::string> ChangeOwner(const Deps& deps, const Scope& scope, const sql::ChangeOwner& s,
-                                const StopToken& stop);
+Result<Report> AlterSteps(const Deps& deps, const Scope& scope, const sql::AlterSteps& s,
+                          const StopToken& stop);
+Result<Report> ChangeOwner(const Deps& deps, const Scope& scope, const sql::ChangeOwner& s,
+                           const StopToken& stop);
 
 // Applies only the operation itself. AlterTable also handles what depends on the column.
-Result<std::string> AlterDefinition(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
-                                    const StopToken& stop);
+Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
+                               const StopToken& stop);
 
 // DROP COLUMN or DROP NOT NULL of this table, whatever `s` calls it. With the catalog's lock held.
 Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
@@ -45,7 +42,7 @@ Result<int64_t> NewestTime(const Deps& deps);
 Result<int64_t> TimeAfterCommit(const Deps& deps);
 Status CorrectReplacedTime(const Deps& deps, TableId table, int64_t guessed_millis);
 
-// The end of a message that names the clauses without effect; empty if there are none.
-std::string IgnoredClauses(const std::vector<std::string>& clauses);
+// Names the clauses without effect, if there are any.
+Report WithIgnoredClauses(Report report, const std::vector<std::string>& clauses);
 
 }  // namespace kalamdb::ddl

@@ -255,16 +255,16 @@ Status TransactionTables::Finish(int64_t replaced_millis) {
   return leftovers.batch.empty() ? Status() : deps_.executor->Execute(std::move(leftovers));
 }
 
-Result<std::string> Atomically(const Deps& deps, const Scope& scope, const StopToken& stop,
-                               const DdlSteps& steps) {
+Result<Report> Atomically(const Deps& deps, const Scope& scope, const StopToken& stop,
+                          const DdlSteps& steps) {
   if (deps.transaction_tables != nullptr) return steps(deps);
   for (int attempt = 1;; ++attempt) {
     KDB_RETURN_IF_ERROR(stop.Check());
     shard::Transaction no_rows(deps.sources.store, shard::ShardMap(), 0, nullptr);
     TransactionTables tables(deps, &no_rows, deps.sources.memory);
-    KDB_ASSIGN_OR_RETURN(std::string message, steps(tables.deps()));
+    KDB_ASSIGN_OR_RETURN(Report report, steps(tables.deps()));
     const Status outcome = tables.Commit(scope, stop);
-    if (outcome.ok()) return message;
+    if (outcome.ok()) return report;
     if (outcome.code() != ErrorCode::kConflict && outcome.code() != ErrorCode::kRetry)
       return outcome;
     if (attempt == kMaxDdlAttempts)

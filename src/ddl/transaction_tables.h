@@ -82,9 +82,9 @@ class TransactionTables final : public shard::CommandExecutor {
 
 // Runs multi-step DDL in the open transaction, or else in a new one. `steps` may be called again
 // after a conflict.
-using DdlSteps = std::function<Result<std::string>(const Deps& staged)>;
-Result<std::string> Atomically(const Deps& deps, const Scope& scope, const StopToken& stop,
-                               const DdlSteps& steps);
+using DdlSteps = std::function<Result<Report>(const Deps& staged)>;
+Result<Report> Atomically(const Deps& deps, const Scope& scope, const StopToken& stop,
+                          const DdlSteps& steps);
 
 // Starts the job of a submitted change: now, or when the transaction has committed.
 void ReleaseJob(const Deps& deps, jobs::JobTicket job);

@@ -57,8 +57,7 @@ Status RedirectReferences(const Deps& deps, const catalog::TableInfo& emptied) {
 }
 
 // In a transaction, whose COMMIT sets the time.
-Result<std::string> EmptyTable(const Deps& deps, const Scope& scope, TableId id,
-                               bool restart_identity) {
+Result<Report> EmptyTable(const Deps& deps, const Scope& scope, TableId id, bool restart_identity) {
   catalog::Catalog& catalog = *deps.sources.catalog;
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
   catalog::TablePtr emptied;
@@ -81,7 +80,9 @@ Result<std::string> EmptyTable(const Deps& deps, const Scope& scope, TableId id,
       KDB_RETURN_IF_ERROR(ChangeSequence(deps, its.sequence, restart));
     }
   }
-  return fmt::format("Table {} truncated successfully. Cleanup job: {}", table->qualified(), job);
+  return Report{
+      fmt::format("Table {} truncated successfully. Cleanup job: {}", table->qualified(), job),
+      {job}};
 }
 
 }  // namespace
@@ -106,17 +107,17 @@ Status CorrectReplacedTime(const Deps& deps, TableId id, int64_t guessed_millis)
   return ReplaceTable(deps, table, std::move(wanted));
 }
 
-Result<std::string> TruncateTable(const Deps& deps, const Scope& scope, const sql::TruncateTable& s,
-                                  const StopToken& stop) {
-  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+Result<Report> TruncateTable(const Deps& deps, const Scope& scope, const sql::TruncateTable& s,
+                             const StopToken& stop) {
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
     const std::lock_guard lock(staged.sources.catalog->ddl_lock());
     KDB_ASSIGN_OR_RETURN(const std::vector<TableId> ids, TablesToEmpty(staged, scope, s));
-    std::vector<std::string> messages;
+    Report all;
     for (const TableId id : ids) {
-      KDB_ASSIGN_OR_RETURN(messages.emplace_back(),
-                           EmptyTable(staged, scope, id, s.restart_identity));
+      KDB_ASSIGN_OR_RETURN(const Report one, EmptyTable(staged, scope, id, s.restart_identity));
+      all.Add(one);
     }
-    return fmt::format("{}", fmt::join(messages, "; "));
+    return all;
   });
 }
 

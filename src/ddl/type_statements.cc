@@ -75,7 +75,7 @@ Status AddLabel(const sql::AlterType& s, std::vector<std::string>* labels) {
 
 }  // namespace
 
-Result<std::string> CreateType(const Deps& deps, const Scope& scope, const sql::CreateType& s) {
+Result<Report> CreateType(const Deps& deps, const Scope& scope, const sql::CreateType& s) {
   catalog::TypeInfo type;
   type.ns = NamespaceOf(s.name, scope);
   type.name = s.name.table;
@@ -103,10 +103,10 @@ Result<std::string> CreateType(const Deps& deps, const Scope& scope, const sql::
   catalog::MetaChange change = catalog::Catalog::PrepareType(type);
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, std::move(change), "CREATE_TYPE", type.ns + "." + type.name));
-  return fmt::format("Type {}.{} created successfully", type.ns, type.name);
+  return Report{fmt::format("Type {}.{} created successfully", type.ns, type.name)};
 }
 
-Result<std::string> AlterType(const Deps& deps, const Scope& scope, const sql::AlterType& s) {
+Result<Report> AlterType(const Deps& deps, const Scope& scope, const sql::AlterType& s) {
   const std::string ns(NamespaceOf(s.name, scope));
   KDB_RETURN_IF_ERROR(CheckMayDefine(scope, ns, s.name.table, "alter"));
   catalog::Catalog& catalog = *deps.sources.catalog;
@@ -117,7 +117,8 @@ Result<std::string> AlterType(const Deps& deps, const Scope& scope, const sql::A
   KDB_ASSIGN_OR_RETURN(sql::NamedType known, sql::ParseNamedType(type.definition));
   if (known.labels.empty()) return InvalidOperation(fmt::format("{} is not an enum", qualified));
   if (std::find(known.labels.begin(), known.labels.end(), s.value) != known.labels.end()) {
-    if (s.if_not_exists) return fmt::format("Type {} has '{}' (skipped)", qualified, s.value);
+    if (s.if_not_exists)
+      return Report{fmt::format("Type {} has '{}' (skipped)", qualified, s.value)};
     return AlreadyExists(fmt::format("enum label \"{}\" already exists", s.value));
   }
   KDB_RETURN_IF_ERROR(AddLabel(s, &known.labels));
@@ -142,17 +143,17 @@ Result<std::string> AlterType(const Deps& deps, const Scope& scope, const sql::A
   }
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_TYPE", qualified,
                                     fmt::format("Add value: {}", s.value)));
-  return fmt::format("Type {} altered successfully", qualified);
+  return Report{fmt::format("Type {} altered successfully", qualified)};
 }
 
-Result<std::string> DropType(const Deps& deps, const Scope& scope, const sql::DropType& s) {
+Result<Report> DropType(const Deps& deps, const Scope& scope, const sql::DropType& s) {
   const std::string ns(NamespaceOf(s.name, scope));
   KDB_RETURN_IF_ERROR(CheckMayDefine(scope, ns, s.name.table, "drop"));
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
   const Result<catalog::TypeInfo> type = FindType(deps, ns, s.name.table);
   if (type.code() == ErrorCode::kNotFound && s.if_exists) {
-    return fmt::format("Type {}.{} does not exist (skipped)", ns, s.name.table);
+    return Report{fmt::format("Type {}.{} does not exist (skipped)", ns, s.name.table)};
   }
   KDB_RETURN_IF_ERROR(type.status());
   KDB_RETURN_IF_ERROR(CheckOwnsType(scope, *type));
@@ -166,7 +167,7 @@ Result<std::string> DropType(const Deps& deps, const Scope& scope, const sql::Dr
   }
   catalog::MetaChange change = catalog::Catalog::PrepareDropType(*type);
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_TYPE", qualified));
-  return fmt::format("Type {} dropped successfully", qualified);
+  return Report{fmt::format("Type {} dropped successfully", qualified)};
 }
 
 Status ResolveType(const Deps& deps, const Scope& scope, const std::string& table,

@@ -9,10 +9,10 @@
 
 namespace kalamdb::ddl {
 
-Result<std::string> CreateType(const Deps& deps, const Scope& scope, const sql::CreateType& s);
+Result<Report> CreateType(const Deps& deps, const Scope& scope, const sql::CreateType& s);
 // Tables that have columns of the type take the new label in the same commit.
-Result<std::string> AlterType(const Deps& deps, const Scope& scope, const sql::AlterType& s);
-Result<std::string> DropType(const Deps& deps, const Scope& scope, const sql::DropType& s);
+Result<Report> AlterType(const Deps& deps, const Scope& scope, const sql::AlterType& s);
+Result<Report> DropType(const Deps& deps, const Scope& scope, const sql::DropType& s);
 
 // If a column of `table` has a named type, replaces that type with its definition and adds its
 // condition to `checks`. The caller converts the column's own default to the type (FitDefault), and

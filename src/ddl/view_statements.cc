@@ -31,24 +31,25 @@ Status CheckReading(const Deps& deps, const Scope& scope, const catalog::ViewInf
   return query::PlanView(view, sources, deps.analytics, {.reader = scope.role}).status();
 }
 
-Result<std::string> DropOneView(const Deps& deps, const Scope& scope, const sql::DropView& s) {
+Result<Report> DropOneView(const Deps& deps, const Scope& scope, const sql::DropView& s) {
   const std::string ns(NamespaceOf(s.name, scope));
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.name.table, "drop"));
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto view, deps.sources.catalog->FindView(ns, s.name.table));
   if (!view) {
-    if (s.if_exists) return fmt::format("View {}.{} does not exist (skipped)", ns, s.name.table);
+    if (s.if_exists)
+      return Report{fmt::format("View {}.{} does not exist (skipped)", ns, s.name.table)};
     return NotFound(fmt::format("View '{}' not found in namespace '{}'", s.name.table, ns));
   }
   catalog::MetaChange change = catalog::Catalog::PrepareDropView(*view);
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, std::move(change), "DROP_VIEW", ns + "." + s.name.table));
-  return fmt::format("View {}.{} dropped successfully", ns, s.name.table);
+  return Report{fmt::format("View {}.{} dropped successfully", ns, s.name.table)};
 }
 
 }  // namespace
 
-Result<std::string> CreateView(const Deps& deps, const Scope& scope, const sql::CreateView& s) {
+Result<Report> CreateView(const Deps& deps, const Scope& scope, const sql::CreateView& s) {
   catalog::ViewInfo view;
   view.ns = NamespaceOf(s.name, scope);
   view.name = s.name.table;
@@ -79,25 +80,26 @@ Result<std::string> CreateView(const Deps& deps, const Scope& scope, const sql::
   KDB_RETURN_IF_ERROR(CheckReading(deps, scope, view, change));
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, std::move(change), "CREATE_VIEW", view.ns + "." + view.name));
-  return fmt::format("View {}.{} created successfully", view.ns, view.name);
+  return Report{fmt::format("View {}.{} created successfully", view.ns, view.name)};
 }
 
-Result<std::string> DropView(const Deps& deps, const Scope& scope, const sql::DropView& s,
-                             const StopToken& stop) {
+Result<Report> DropView(const Deps& deps, const Scope& scope, const sql::DropView& s,
+                        const StopToken& stop) {
   if (!s.cascade) return DropOneView(deps, scope, s);
-  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<std::string> {
+  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
     KDB_ASSIGN_OR_RETURN(const auto view, staged.sources.catalog->FindView(
                                               NamespaceOf(s.name, scope), s.name.table));
-    std::vector<std::string> messages;
-    KDB_ASSIGN_OR_RETURN(messages.emplace_back(), DropOneView(staged, scope, s));
+    Report all;
+    KDB_ASSIGN_OR_RETURN(const Report one, DropOneView(staged, scope, s));
+    all.Add(one);
     if (view)
-      KDB_RETURN_IF_ERROR(DropViewsOver(staged, scope, {{view->ns, view->name}}, stop, &messages));
-    return fmt::format("{}", fmt::join(messages, "; "));
+      KDB_RETURN_IF_ERROR(DropViewsOver(staged, scope, {{view->ns, view->name}}, stop, &all));
+    return all;
   });
 }
 
 Status DropViewsOver(const Deps& deps, const Scope& scope, std::vector<sql::TableName> dropped,
-                     const StopToken& stop, std::vector<std::string>* messages) {
+                     const StopToken& stop, Report* report) {
   if (!IsAdmin(scope.role)) return {};
   KDB_ASSIGN_OR_RETURN(const auto views, deps.sources.catalog->ListViews());
   std::map<std::pair<std::string, std::string>, std::vector<sql::TableName>> readers;
@@ -116,9 +118,10 @@ Status DropViewsOver(const Deps& deps, const Scope& scope, std::vector<sql::Tabl
     dropped.pop_back();
     if (of_it.empty()) continue;
     for (const sql::TableName& name : of_it.mapped()) {
-      Result<std::string> message = DropOneView(deps, scope, {name});
-      if (message.code() == ErrorCode::kNotFound) continue;  // it read two of them
-      KDB_ASSIGN_OR_RETURN(messages->emplace_back(), std::move(message));
+      Result<Report> one = DropOneView(deps, scope, {name});
+      if (one.code() == ErrorCode::kNotFound) continue;  // it read two of them
+      KDB_RETURN_IF_ERROR(one.status());
+      report->Add(*one);
       dropped.push_back(name);
     }
   }

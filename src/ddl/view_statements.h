@@ -9,13 +9,13 @@
 
 namespace kalamdb::ddl {
 
-Result<std::string> CreateView(const Deps& deps, const Scope& scope, const sql::CreateView& s);
-Result<std::string> DropView(const Deps& deps, const Scope& scope, const sql::DropView& s,
-                             const StopToken& stop);
+Result<Report> CreateView(const Deps& deps, const Scope& scope, const sql::CreateView& s);
+Result<Report> DropView(const Deps& deps, const Scope& scope, const sql::DropView& s,
+                        const StopToken& stop);
 
 // For CASCADE: drops the views that read one of the `dropped` relations, directly or through other
 // views, and adds a message for each. Only an administrator drops views: for others they stay.
 Status DropViewsOver(const Deps& deps, const Scope& scope, std::vector<sql::TableName> dropped,
-                     const StopToken& stop, std::vector<std::string>* messages);
+                     const StopToken& stop, Report* report);
 
 }  // namespace kalamdb::ddl

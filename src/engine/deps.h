@@ -21,6 +21,7 @@ class TransactionBook;
 using ddl::MakeAuditEntry;
 using ddl::MostWritesOf;
 using ddl::RecordAudit;
+using ddl::Report;
 using ddl::Scope;
 
 // The rooms below, as the engine calls them. Not owned; all outlive the engine.

@@ -149,10 +149,10 @@ bool Engine::TryInHeldTransaction(const CallPtr& call, const InlineLimits& limit
 }
 
 void Engine::EndInline(const CallPtr& call) {
-  const auto answer = [call](const Result<std::string>& message) {
-    if (!message.ok()) return call->Fail(message.status(), true, 1, call->request.sql);
+  const auto answer = [call](const Result<Report>& report) {
+    if (!report.ok()) return call->Fail(report.status(), true, 1, call->request.sql);
     call->answer->Start(Pace::kAtOnce, nullptr);
-    call->answer->Message(*message, call->request.user);
+    call->answer->Message(*report, call->request.user);
     call->End();
   };
   if (IsOnly(call->request.sql, "ROLLBACK")) {

@@ -178,7 +178,7 @@ void RequestRun::EndAtOnce(const Status& outcome) {
     call_.ForgetTables();
     return run_elsewhere_();
   }
-  const Result<std::string> committed = EndCommit(&call_.session, committing_, outcome);
+  const Result<Report> committed = EndCommit(&call_.session, committing_, outcome);
   const size_t last = count() - 1;
   if (!committed.ok()) return Fail(committed.status(), !call_.request.atomic, last);
   if (!call_.request.atomic) call_.answer->Message(*committed, call_.session.caller.user);
@@ -347,7 +347,7 @@ bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
   }
   if (std::holds_alternative<sql::UseNamespace>(statement.body)) call_.session.caller.ns = scope.ns;
   if (result->kind == StatementResult::Kind::kMessage) {
-    call_.answer->Message(result->message, scope.user);
+    call_.answer->Message(result->report, scope.user);
   } else if (result->kind == StatementResult::Kind::kChanged && single) {
     call_.answer->Changed(result->changed, result->count, scope.user);
     return true;

@@ -56,7 +56,7 @@ struct StatementResult {
   enum class Kind : uint8_t { kRows, kMessage, kChanged } kind = Kind::kMessage;
   query::DmlKind changed = query::DmlKind::kInsert;  // kChanged
   uint64_t count = 0;                                // rows
-  std::string message;                               // kMessage
+  ddl::Report report;                                // kMessage
 };
 
 }  // namespace kalamdb::engine

@@ -37,11 +37,11 @@ struct Overloaded : Ts... {
 template <typename... Ts>
 Overloaded(Ts...) -> Overloaded<Ts...>;
 
-Result<StatementResult> Message(Result<std::string> text) {
-  KDB_RETURN_IF_ERROR(text.status());
+Result<StatementResult> Message(Result<Report> report) {
+  KDB_RETURN_IF_ERROR(report.status());
   StatementResult r;
   r.kind = StatementResult::Kind::kMessage;
-  r.message = std::move(*text);
+  r.report = report.Take();
   return r;
 }
 
@@ -291,7 +291,8 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
                               Reason::kUndefinedNamespace);
             }
             scope->ns = s.name;
-            return Message(fmt::format("Namespace switched to '{}'", s.name));
+            return Message(Report{.message = fmt::format("Namespace switched to '{}'", s.name),
+                                  .namespace_id = s.name});
           },
           [&](const sql::CreateTable& s) { return Message(ddl::CreateTable(d, *scope, s)); },
           [&](const sql::CreateIndex& s) { return Message(ddl::CreateIndex(d, *scope, s, stop)); },
@@ -363,7 +364,7 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
           [&](const sql::AlterUser& s) { return Message(admin::AlterUser(d, *scope, s)); },
           [&](const sql::DropUser& s) { return Message(admin::DropUser(d, *scope, s)); },
           [&](const sql::Begin& s) {
-            Result<std::string> begun = BeginTransaction(deps_, &session_, false);
+            Result<Report> begun = BeginTransaction(deps_, &session_, false);
             if (begun.ok()) session_.transaction->read_only = s.read_only;
             return Message(std::move(begun));
           },
@@ -382,12 +383,12 @@ Result<StatementResult> StatementRunner::Run(const sql::Statement& statement, Sc
             if (!d.kill_live_query) return NotImplemented("this build has no live queries");
             KDB_RETURN_IF_ERROR(d.kill_live_query(s.live_id));
             RecordAudit(d, MakeAuditEntry(*scope, "KILL_LIVE_QUERY", s.live_id), "KILL LIVE QUERY");
-            return Message(fmt::format("Live query killed: {}", s.live_id));
+            return Message(Report{fmt::format("Live query killed: {}", s.live_id)});
           },
           [&](const sql::KillJob& s) -> Result<StatementResult> {
             KDB_RETURN_IF_ERROR(d.jobs->Kill(s.job_id));
             RecordAudit(d, MakeAuditEntry(*scope, "KILL_JOB", s.job_id), "KILL JOB");
-            return Message(fmt::format("Job {} killed: cancelled", s.job_id));
+            return Message(Report{fmt::format("Job {} killed: cancelled", s.job_id)});
           },
           [&](const sql::ClusterChange& s) {
             return Rows(admin::ChangeCluster(d, *scope, s, rows), rows);

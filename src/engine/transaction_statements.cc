@@ -49,11 +49,11 @@ Status CheckMayCommit(const OpenTransaction& t) {
 
 }  // namespace
 
-std::string TransactionStarted(std::string_view id) {
-  return fmt::format("Transaction started ({})", id);
+Report TransactionStarted(std::string_view id) {
+  return {fmt::format("Transaction started ({})", id)};
 }
 
-Result<std::string> BeginTransaction(const EngineDeps& deps, Session* session, bool lasting) {
+Result<Report> BeginTransaction(const EngineDeps& deps, Session* session, bool lasting) {
   if (session->transaction) {
     return Status(ErrorCode::kConflict,
                   fmt::format("request owner '{}' already has an active transaction '{}'",
@@ -66,8 +66,7 @@ Result<std::string> BeginTransaction(const EngineDeps& deps, Session* session, b
   return TransactionStarted(session->transaction->id);
 }
 
-Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session,
-                                      const StopToken& stop) {
+Result<Report> CommitTransaction(const EngineDeps& deps, Session* session, const StopToken& stop) {
   Status outcome;
   if (session->transaction && session->transaction->ddl != nullptr) {
     outcome = CheckMayCommit(*session->transaction);
@@ -94,7 +93,7 @@ Result<shard::Command> BeginCommit(const EngineDeps& deps, Session* session) {
   return refused;
 }
 
-Result<std::string> EndCommit(Session* session, std::string_view id, const Status& outcome) {
+Result<Report> EndCommit(Session* session, std::string_view id, const Status& outcome) {
   if (outcome.code() == ErrorCode::kRetry) {
     return Status(ErrorCode::kConflict,
                   fmt::format("{} since the transaction began; retry", outcome.message()));
@@ -106,48 +105,48 @@ Result<std::string> EndCommit(Session* session, std::string_view id, const Statu
   }
   KDB_RETURN_IF_ERROR(outcome);
   session->took_effect = true;
-  return fmt::format("Transaction committed ({})", id);
+  return Report{fmt::format("Transaction committed ({})", id)};
 }
 
-Result<std::string> RollbackTransaction(Session* session) {
+Result<Report> RollbackTransaction(Session* session) {
   if (!session->transaction) return NoTransaction("ROLLBACK");
-  std::string message = fmt::format("Transaction rolled back ({})", session->transaction->id);
+  Report report{fmt::format("Transaction rolled back ({})", session->transaction->id)};
   session->transaction.End();
-  return message;
+  return report;
 }
 
-Result<std::string> SetSavepoint(Session* session, const sql::SetSavepoint& s) {
+Result<Report> SetSavepoint(Session* session, const sql::SetSavepoint& s) {
   if (!session->transaction) return NoTransaction("SAVEPOINT");
   KDB_RETURN_IF_ERROR(session->transaction->work->SetSavepoint(s.name));
-  return fmt::format("Savepoint set ({})", s.name);
+  return Report{fmt::format("Savepoint set ({})", s.name)};
 }
 
-Result<std::string> RollbackToSavepoint(Session* session, const sql::RollbackTo& s) {
+Result<Report> RollbackToSavepoint(Session* session, const sql::RollbackTo& s) {
   if (!session->transaction) return NoTransaction("ROLLBACK TO SAVEPOINT");
   KDB_RETURN_IF_ERROR(session->transaction->work->RollbackTo(s.name));
   session->transaction->failed = false;
-  return fmt::format("Rolled back to savepoint ({})", s.name);
+  return Report{fmt::format("Rolled back to savepoint ({})", s.name)};
 }
 
-Result<std::string> ReleaseSavepoint(Session* session, const sql::ReleaseSavepoint& s) {
+Result<Report> ReleaseSavepoint(Session* session, const sql::ReleaseSavepoint& s) {
   if (!session->transaction) return NoTransaction("RELEASE SAVEPOINT");
   KDB_RETURN_IF_ERROR(session->transaction->work->ReleaseSavepoint(s.name));
-  return fmt::format("Savepoint released ({})", s.name);
+  return Report{fmt::format("Savepoint released ({})", s.name)};
 }
 
-Result<std::string> KillTransaction(const EngineDeps& deps, const Scope& scope,
-                                    const sql::KillTransaction& s) {
+Result<Report> KillTransaction(const EngineDeps& deps, const Scope& scope,
+                               const sql::KillTransaction& s) {
   KDB_RETURN_IF_ERROR(deps.transactions->Kill(s.id, scope.actor, IsAdmin(scope.role)));
   RecordAudit(deps, MakeAuditEntry(scope, "KILL_TRANSACTION", s.id), "KILL TRANSACTION");
-  return fmt::format("Transaction killed ({})", s.id);
+  return Report{fmt::format("Transaction killed ({})", s.id)};
 }
 
-Result<std::string> KillStatement(const EngineDeps& deps, const Scope& scope,
-                                  const sql::KillStatement& s) {
+Result<Report> KillStatement(const EngineDeps& deps, const Scope& scope,
+                             const sql::KillStatement& s) {
   if (deps.running == nullptr) return NotFound("No statement is listed");
   KDB_RETURN_IF_ERROR(deps.running->Kill(s.id, scope.actor, IsAdmin(scope.role)));
   RecordAudit(deps, MakeAuditEntry(scope, "KILL_STATEMENT", s.id), "KILL STATEMENT");
-  return fmt::format("Statement is asked to end ({})", s.id);
+  return Report{fmt::format("Statement is asked to end ({})", s.id)};
 }
 
 Status CheckTransaction(const Session& session, const sql::Statement& statement) {

@@ -11,26 +11,25 @@
 namespace kalamdb::engine {
 
 // `lasting`: the transaction stays open after this request.
-Result<std::string> BeginTransaction(const EngineDeps& deps, Session* session, bool lasting);
+Result<Report> BeginTransaction(const EngineDeps& deps, Session* session, bool lasting);
 // The transaction is over, whatever it returns. kConflict: somebody else committed first. Worker
 // threads only.
-Result<std::string> CommitTransaction(const EngineDeps& deps, Session* session,
-                                      const StopToken& stop);
+Result<Report> CommitTransaction(const EngineDeps& deps, Session* session, const StopToken& stop);
 // CommitTransaction in two steps, for threads that must not wait. BeginCommit returns the command
 // for the writer; its error ends the transaction. EndCommit reports the outcome, after the owner
 // has ended the transaction `id`. An empty commit is kOk.
 Result<shard::Command> BeginCommit(const EngineDeps& deps, Session* session);
 // What BEGIN answers.
-std::string TransactionStarted(std::string_view id);
-Result<std::string> EndCommit(Session* session, std::string_view id, const Status& outcome);
-Result<std::string> RollbackTransaction(Session* session);
-Result<std::string> SetSavepoint(Session* session, const sql::SetSavepoint& s);
-Result<std::string> RollbackToSavepoint(Session* session, const sql::RollbackTo& s);
-Result<std::string> ReleaseSavepoint(Session* session, const sql::ReleaseSavepoint& s);
-Result<std::string> KillTransaction(const EngineDeps& deps, const Scope& scope,
-                                    const sql::KillTransaction& s);
-Result<std::string> KillStatement(const EngineDeps& deps, const Scope& scope,
-                                  const sql::KillStatement& s);
+Report TransactionStarted(std::string_view id);
+Result<Report> EndCommit(Session* session, std::string_view id, const Status& outcome);
+Result<Report> RollbackTransaction(Session* session);
+Result<Report> SetSavepoint(Session* session, const sql::SetSavepoint& s);
+Result<Report> RollbackToSavepoint(Session* session, const sql::RollbackTo& s);
+Result<Report> ReleaseSavepoint(Session* session, const sql::ReleaseSavepoint& s);
+Result<Report> KillTransaction(const EngineDeps& deps, const Scope& scope,
+                               const sql::KillTransaction& s);
+Result<Report> KillStatement(const EngineDeps& deps, const Scope& scope,
+                             const sql::KillStatement& s);
 
 // Whether the open transaction, if there is one, accepts the statement. Statements that end or
 // repair a transaction are always accepted.

@@ -182,7 +182,8 @@ jobs::RecurringType TransactionTimeouts(TransactionBook* book) {
   return type;
 }
 
-void TransactionBook::ForEach(const std::function<bool(const Info&)>& visit) const {
+std::vector<TransactionBook::Info> TransactionBook::List() const {
+  std::vector<Info> all;
   const int64_t now = deps_.clock->MonotonicMicros();
   const std::lock_guard lock(mutex_);
   for (const auto& [id, t] : open_) {
@@ -192,11 +193,10 @@ void TransactionBook::ForEach(const std::function<bool(const Info&)>& visit) con
       const Result<int64_t> read = t->work->SnapshotSeq();
       snapshot_seq = read.ok() ? *read : 0;
     }
-    if (!visit({id, t->owner, t->lasting, StateOf(*t), (now - t->begun_micros) / 1000, idle / 1000,
-                t->rows, t->bytes, t->tables, snapshot_seq})) {
-      return;
-    }
+    all.push_back({id, t->owner, t->lasting, StateOf(*t), (now - t->begun_micros) / 1000,
+                   idle / 1000, t->rows, t->bytes, t->tables, snapshot_seq});
   }
+  return all;
 }
 
 }  // namespace kalamdb::engine

@@ -114,14 +114,15 @@ class TransactionBook {
   Expired ExpireIdle();
 
   struct Info {
-    std::string_view id, owner;
+    std::string id, owner;
     bool lasting;
     std::string_view state;  // as system.transactions names it
     int64_t age_millis, idle_millis;
     size_t rows, bytes, tables;
     int64_t snapshot_seq;
   };
-  void ForEach(const std::function<bool(const Info&)>& visit) const;
+  // A copy, so that a slow reader does not hold the lock.
+  [[nodiscard]] std::vector<Info> List() const;
 
  private:
   [[nodiscard]] int64_t timeout_micros() const {

@@ -407,6 +407,10 @@ Datum ContainsJson(const ScalarCall& call, Args a) {
       parser.reset(&memory);
       boost::system::error_code bad;
       parser.write(a[i].text(), bad);
+      if (bad && i == 1 && Trim(a[i].text()).starts_with('{')) {
+        return call.Fail(
+            "@> takes JSON here. To compare arrays, cast them: tags::text[] @> ARRAY['a']");
+      }
       if (bad) return call.Null();
       documents[i] = parser.release();
     }

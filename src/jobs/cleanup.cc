@@ -56,18 +56,24 @@ Result<JobOutcome> CleanUp(storage::HotStore* store, const SegmentRemover& remov
     }
   }
   request.closed = true;
-  KDB_ASSIGN_OR_RETURN(const auto bytes, ReclaimWhenUnread(store, std::move(request), context));
-  if (!bytes) return AwaitReaders();
+  // Once the store is done, the progress also holds the bytes that were freed there.
+  std::string& progress = context->progress;
+  if (progress.find(' ') == std::string::npos) {
+    KDB_ASSIGN_OR_RETURN(const auto bytes, ReclaimWhenUnread(store, std::move(request), context));
+    if (!bytes) return AwaitReaders();
+    progress += fmt::format(" {}", *bytes);
+  }
+  if (!context->files->TryTake()) return JobOutcome::AwaitFiles();
   for (const TableRange& range : tables) {
-    if (remove_segments)
-      KDB_RETURN_IF_ERROR(remove_segments(range.first, range.last, context->stop));
+    KDB_ASSIGN_OR_RETURN(const bool done, remove_segments(range.first, range.last, *context));
+    if (!done) return JobOutcome::AwaitFiles();
   }
   const boost::json::value* target = parameters.get_object().if_contains("table_id");
   if (target == nullptr) target = parameters.get_object().if_contains("namespace_id");
   return JobOutcome::Completed(fmt::format(
       "Cleaned up {} successfully - {} bytes freed",
       target != nullptr && target->is_string() ? std::string_view(target->get_string()) : "tables",
-      *bytes));
+      progress.substr(progress.find(' ') + 1)));
 }
 
 }  // namespace

@@ -20,8 +20,10 @@ JobRequest CleanupOfTable(std::string_view operation, const catalog::TableInfo& 
 // Likewise for all tables of a dropped namespace; at least one.
 JobRequest CleanupOfNamespace(std::string_view ns, std::vector<TableId> tables);
 
-// Deletes what the tables with ids from `first` to `last` have in files. May be empty.
-using SegmentRemover = std::function<Status(TableId first, TableId last, const StopToken& stop)>;
+// Deletes what the tables with ids from `first` to `last` have in files. It is called with the
+// job's FileLease. False: it has lost the lease, and is called again.
+using SegmentRemover =
+    std::function<Result<bool>(TableId first, TableId last, const JobContext& job)>;
 JobType CleanupType(storage::HotStore* store, SegmentRemover remove_segments);
 
 }  // namespace kalamdb::jobs

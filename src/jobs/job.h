@@ -10,6 +10,7 @@
 
 #include "base/status.h"
 #include "base/stop_token.h"
+#include "jobs/file_lease.h"
 
 namespace kalamdb::storage {
 struct ReclaimRequest;
@@ -32,6 +33,7 @@ struct JobContext {
   const StopToken& stop;
   std::atomic<bool>& stopped;
   ReclaimOnReplicas reclaim_on_replicas = nullptr;  // for reclaim.h
+  FileLease* files = nullptr;
 };
 
 // A job that ends with such an error is tried again, with growing pauses.
@@ -54,6 +56,8 @@ struct JobOutcome {
   // The job has to wait for something: call its handler again. This is no failure, and may happen
   // as often as it has to.
   static JobOutcome Again(int64_t pause_millis) { return {Kind::kAgain, {}, pause_millis}; }
+  // After FileLease::TryTake has failed.
+  static JobOutcome AwaitFiles() { return Again(0); }
 };
 
 struct JobType {
@@ -75,6 +79,9 @@ struct RecurringOutcome {
   std::string message;               // what was done; empty: there was nothing to do
   int64_t next_due_millis = kNever;  // Unix
   Status failed;                     // why a part of the work was not done
+
+  // After FileLease::TryTake has failed.
+  static RecurringOutcome AwaitFiles() { return {{}, 0, {}}; }
 };
 
 // Work that comes back: it does what is due now and says when the next is. It is called at the

@@ -9,6 +9,8 @@
 
 namespace kalamdb::jobs {
 
+constexpr std::chrono::milliseconds kStopCheckInterval(50);
+
 JobTicket::~JobTicket() {
   if (jobs_ != nullptr) jobs_->impl_->Committed(id_);
 }
@@ -118,17 +120,29 @@ Result<std::string> Jobs::Submit(JobRequest request) {
 }
 
 Result<std::optional<JobRecord>> Jobs::Wait(std::string_view id, const StopToken& stop) {
-  constexpr auto kLook = std::chrono::milliseconds(50);  // at the token
   const std::string order = JobBook::OrderOf(id);
   {
     std::unique_lock lock(impl_->mutex);
     while (impl_->open.contains(order)) {
       if (!stop.Check().ok()) return std::optional<JobRecord>();
-      impl_->ended.wait_for(lock, kLook);
+      impl_->ended.wait_for(lock, kStopCheckInterval);
     }
   }
   KDB_ASSIGN_OR_RETURN(JobRecord job, impl_->book.FindFinished(id));
   return std::optional(std::move(job));
+}
+
+Result<std::unique_ptr<FileLease>> Jobs::WaitForFiles(const StopToken& stop) {
+  Impl& s = *impl_;
+  std::unique_lock lock(s.mutex);
+  Status stopped;
+  ++s.statements_waiting;
+  while (s.files_taken && (stopped = stop.Check()).ok()) s.ended.wait_for(lock, kStopCheckInterval);
+  --s.statements_waiting;
+  KDB_RETURN_IF_ERROR(stopped);
+  std::unique_ptr<FileLease> lease = std::make_unique<Impl::Lease>(&s, true, nullptr);
+  s.files_taken = true;
+  return lease;
 }
 
 Status Jobs::Kill(std::string_view id) {

@@ -114,6 +114,10 @@ class Jobs {
   // has finished. Waits for the commit.
   Status Kill(std::string_view id);
 
+  // The lease for a statement, which gets it before the jobs that wait. Blocks until then, or
+  // until `stop` says otherwise.
+  Result<std::unique_ptr<FileLease>> WaitForFiles(const StopToken& stop);
+
   // All jobs, finished ones first, each in the order of creation.
   Status ForEach(const std::function<bool(const JobRecord&)>& visit) const;
   [[nodiscard]] Result<JobCounts> Count() const;

@@ -65,7 +65,7 @@ void Jobs::Impl::Dispatch() {
       const int64_t round = work.type.round_millis;
       const int64_t rounded = (soon + round - 1) / round * round;
       wait_micros = std::min(wait_micros, (rounded - now_millis) * 1000);
-    } else if (running < deps.max_concurrent) {
+    } else if (running < deps.max_concurrent && (!work.needs_files || FilesAreFree())) {
       Begin(&work);
       if (!work.running) wait_micros = std::min(wait_micros, kBlockedPauseMillis * 1000);
     }
@@ -82,7 +82,8 @@ void Jobs::Impl::Dispatch() {
   };
   for (const auto& [order, entry] : open) {
     if (entry->state != Entry::State::kWaiting) continue;
-    if (entry->due_micros <= now && running < deps.max_concurrent && has_share(entry->account)) {
+    if (entry->due_micros <= now && running < deps.max_concurrent && has_share(entry->account) &&
+        (!entry->needs_files || FilesAreFree())) {
       Launch(entry);
       if (entry->state == Entry::State::kRunning && !entry->account.empty())
         accounts.insert(entry->account);
@@ -97,6 +98,7 @@ void Jobs::Impl::Dispatch() {
 void Jobs::Impl::Begin(Recurring* work) {
   auto entry = std::make_shared<Entry>();
   entry->recurring = work;
+  entry->needs_files = std::exchange(work->needs_files, false);
   JobRecord& job = entry->record;
   job.id = NextId(work->type.prefix);
   job.type = work->type.name;
@@ -121,25 +123,49 @@ void Jobs::Impl::Launch(const EntryPtr& entry) {
   if (deps.run_on_worker(entry->recurring != nullptr ? entry->recurring->type.name
                          : entry->type != nullptr    ? entry->type->name
                                                      : "job",
-                         [this, entry] { Run(entry); })) {
+                         [this, entry, files = entry->needs_files] { Run(entry, files); })) {
+    files_taken |= std::exchange(entry->needs_files, false);
     return;
   }
   --running;
   Pause(entry.get(), kBlockedPauseMillis);
 }
 
-void Jobs::Impl::Run(const EntryPtr& entry) {
-  if (entry->recurring != nullptr) {
-    RunRecurring(entry);
-    return;
-  }
+bool Jobs::Impl::Lease::TryTake() {
+  if (held_) return true;
+  const std::lock_guard lock(jobs_->mutex);
+  held_ = jobs_->FilesAreFree();
+  jobs_->files_taken |= held_;
+  if (refused_ != nullptr) *refused_ = !held_;
+  return held_;
+}
+
+void Jobs::Impl::Lease::Release() {
+  if (!std::exchange(held_, false)) return;
+  const std::lock_guard lock(jobs_->mutex);
+  jobs_->files_taken = false;
+  jobs_->ended.notify_all();
+  jobs_->Dispatch();
+}
+
+bool Jobs::Impl::Lease::wanted() const {
+  const std::lock_guard lock(jobs_->mutex);
+  return jobs_->statements_waiting != 0 ||
+         std::ranges::any_of(jobs_->recurring, &Recurring::needs_files) ||
+         std::ranges::any_of(jobs_->open, [](const auto& job) { return job.second->needs_files; });
+}
+
+void Jobs::Impl::Run(const EntryPtr& entry, bool has_files) {
+  if (entry->recurring != nullptr) return RunRecurring(entry, has_files);
   int64_t pause_millis = 0;
-  JobRecord record = Work(entry.get(), &pause_millis);
+  Lease files(this, has_files, &entry->needs_files);
+  JobRecord record = Work(entry.get(), &files, &pause_millis);
+  files.Release();
   RecordOutcome(entry, std::move(record), pause_millis);
 }
 
 // Calls the handler. Returns the record afterwards: finished, or to be run again after a pause.
-JobRecord Jobs::Impl::Work(Entry* entry, int64_t* pause_millis) {
+JobRecord Jobs::Impl::Work(Entry* entry, Lease* files, int64_t* pause_millis) {
   JobRecord job;
   {
     const std::lock_guard lock(mutex);
@@ -169,8 +195,8 @@ JobRecord Jobs::Impl::Work(Entry* entry, int64_t* pause_millis) {
   }
   StopToken stop;
   stop.WatchServer(&entry->stopped);
-  JobContext context{job.id, job.parameters, job.progress,
-                     stop,   entry->stopped, deps.reclaim_on_replicas};
+  JobContext context{job.id,         job.parameters,           job.progress, stop,
+                     entry->stopped, deps.reclaim_on_replicas, files};
   const Result<JobOutcome> outcome = CallHandler(entry->type->run, &context);
   job.progress = std::move(context.progress);
   if (outcome.ok()) {
@@ -182,7 +208,7 @@ JobRecord Jobs::Impl::Work(Entry* entry, int64_t* pause_millis) {
         finish(JobStatus::kSkipped, outcome->message);
         break;
       case JobOutcome::Kind::kAgain:
-        *pause_millis = std::max<int64_t>(1, outcome->pause_millis);
+        *pause_millis = outcome->pause_millis;
         break;
     }
   } else if (IsTransient(outcome.code()) && job.retries < job.max_retries) {
@@ -240,13 +266,16 @@ void Jobs::Impl::RecordOutcome(const EntryPtr& entry, JobRecord record, int64_t 
   Dispatch();
 }
 
-void Jobs::Impl::RunRecurring(const EntryPtr& entry) {
+void Jobs::Impl::RunRecurring(const EntryPtr& entry, bool has_files) {
   Recurring& work = *entry->recurring;
   JobRecord job = entry->record;  // nobody else changes it
   StopToken stop;
   stop.WatchServer(&entry->stopped);
-  JobContext context{job.id, job.parameters, {}, stop, entry->stopped, deps.reclaim_on_replicas};
+  Lease files(this, has_files, &work.needs_files);
+  JobContext context{job.id,         job.parameters,           {},    stop,
+                     entry->stopped, deps.reclaim_on_replicas, &files};
   const Result<RecurringOutcome> outcome = CallHandler(work.type.run, &context);
+  files.Release();
 
   const std::lock_guard change(changing);
   const int64_t now = deps.clock->WallMillis();

@@ -40,6 +40,7 @@ struct Jobs::Impl {
     bool killed = false;               // under `changing`
     bool saved_as_running = false;     // its stored record says so; only its run reads this
     std::atomic<bool> stopped{false};  // asked to end
+    bool needs_files = false;          // the next run begins with the FileLease; under `mutex`
   };
   using EntryPtr = std::shared_ptr<Entry>;
 
@@ -55,7 +56,24 @@ struct Jobs::Impl {
     const RecurringType type;
     std::atomic<int64_t> due_millis{0};
     bool running = false;
-    JobRecord last;  // the row that it left last; its runs are one at a time
+    bool needs_files = false;  // as in Entry
+    JobRecord last;            // the row that it left last; its runs are one at a time
+  };
+
+  class Lease final : public FileLease {
+   public:
+    // `held`: `files_taken` was set for it. `refused`: a failed TryTake sets this flag.
+    Lease(Impl* jobs, bool held, bool* refused) : jobs_(jobs), held_(held), refused_(refused) {}
+    Lease(const Lease&) = delete;
+    ~Lease() override { Release(); }
+    bool TryTake() override;
+    void Release() override;
+    [[nodiscard]] bool wanted() const override;
+
+   private:
+    Impl* const jobs_;
+    bool held_;
+    bool* const refused_;
   };
 
   explicit Impl(const JobsDeps& d) : deps(d), book(d.store, d.executor) {}
@@ -73,22 +91,25 @@ struct Jobs::Impl {
   uint32_t running = 0;
   bool started = false;
   bool stopping = false;
-  std::condition_variable ended;  // an entry left `open`
+  std::condition_variable ended;  // an entry left `open`, or the lease became free
+  bool files_taken = false;
+  size_t statements_waiting = 0;  // for the lease
 
   [[nodiscard]] const JobType* FindType(std::string_view name) const;
   std::string NextId(std::string_view prefix);
 
-  // These four under `mutex`.
+  // These under `mutex`.
+  [[nodiscard]] bool FilesAreFree() const { return !files_taken && statements_waiting == 0; }
   void Dispatch();
   void Begin(Recurring* work);
   void Launch(const EntryPtr& entry);
   void Pause(Entry* entry, int64_t millis) const;
 
   // These on worker threads.
-  void Run(const EntryPtr& entry);
-  JobRecord Work(Entry* entry, int64_t* pause_millis);
+  void Run(const EntryPtr& entry, bool has_files);
+  JobRecord Work(Entry* entry, Lease* files, int64_t* pause_millis);
   void RecordOutcome(const EntryPtr& entry, JobRecord record, int64_t pause_millis);
-  void RunRecurring(const EntryPtr& entry);
+  void RunRecurring(const EntryPtr& entry, bool has_files);
 
   void Committed(const std::string& id);
 };

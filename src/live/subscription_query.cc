@@ -189,7 +189,7 @@ void FindEquality(SubscriptionQuery* query) {
 
 // What `select`, a statement over one table, means for this version of the table.
 SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TablePtr& table,
-                            const sql::Select& select, ViewPath views, const Subscriber& who,
+                            const sql::Select& select, query::ViewPath views, const Subscriber& who,
                             int64_t now_micros, Refusal* refusal) {
   if (!MaySubscribe(*table, who.role, refusal)) return nullptr;
   const Schema& schema = *table->schema;
@@ -318,7 +318,8 @@ namespace {
 
 // Null: refused. What it says of a view is said of the view's own table.
 sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sql,
-                              std::string_view default_ns, ViewPath* views, Refusal* refusal) {
+                              std::string_view default_ns, query::ViewPath* views,
+                              Refusal* refusal) {
   MemoryClaim memory(sources.syntax_memory);
   auto parsed = sql::ParseSubscription(sql, &memory);
   if (!parsed.ok()) {
@@ -343,7 +344,7 @@ sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sq
                 fmt::format("Execution error: {}", through.status().message())};
     return nullptr;
   }
-  *views = {std::move(through->views), through->defined_millis};
+  *views = std::move(through->views);
   if (views->versions.empty()) return parsed.Take();
   if (through->select == nullptr || !sql::ChoosesRows(*through->select)) {
     *refusal = {kNeedsAnswer, {}};
@@ -357,7 +358,7 @@ sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sq
 SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string_view sql,
                                       const Subscriber& who, int64_t now_micros, Refusal* refusal) {
   if (who.on_loop && sql.size() > kLoopSqlBytes) return Refuse(refusal, kTooLongForLoop, {});
-  ViewPath views;
+  query::ViewPath views;
   const sql::SelectPtr parsed = ParseOverTable(sources, sql, who.default_ns, &views, refusal);
   if (parsed == nullptr) return nullptr;
   const sql::Select& select = *parsed;
@@ -389,9 +390,9 @@ SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string
 
 SubscriptionQueryPtr RebindSubscription(const query::Sources& sources,
                                         const catalog::TablePtr& table, std::string_view sql,
-                                        const ViewPath& views, const Subscriber& who,
+                                        const query::ViewPath& views, const Subscriber& who,
                                         int64_t now_micros, Refusal* refusal) {
-  ViewPath now;
+  query::ViewPath now;
   const sql::SelectPtr parsed = ParseOverTable(sources, sql, who.default_ns, &now, refusal);
   if (parsed == nullptr && refusal->code != kNeedsAnswer) return nullptr;
   bool is_same = parsed != nullptr && now.versions == views.versions;

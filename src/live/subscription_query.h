@@ -25,12 +25,6 @@ struct Guard {
   std::vector<query::LookedUpTable> looked_up;  // by the policies
 };
 
-// The views through which a statement reads its table (query::ThroughViews).
-struct ViewPath {
-  std::vector<query::ViewVersion> versions;  // empty: it names the table itself
-  int64_t defined_millis = 0;
-};
-
 struct SubscriptionQuery {
   catalog::TablePtr table;
   std::string owner;     // the subscriber for USER and STREAM tables, empty for SHARED
@@ -38,7 +32,7 @@ struct SubscriptionQuery {
   std::shared_ptr<const MemoryClaim> memory;  // of a large filter
   bool all_columns = false;                   // SELECT *
   std::vector<uint16_t> columns;  // projected ordinals; for * all in order, system columns included
-  ViewPath views;
+  query::ViewPath views;
   std::string default_ns;      // as the subscriber gave it
   bool masks_secrets = false;  // the subscriber may not read credentials: they show as "***"
   std::shared_ptr<const Guard> guard;  // null: no policy applies
@@ -102,7 +96,7 @@ SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string
 // something else.
 SubscriptionQueryPtr RebindSubscription(const query::Sources& sources,
                                         const catalog::TablePtr& table, std::string_view sql,
-                                        const ViewPath& views, const Subscriber& who,
+                                        const query::ViewPath& views, const Subscriber& who,
                                         int64_t now_micros, Refusal* refusal);
 // Whether `who` may (still) subscribe to `table`.
 bool MaySubscribe(const catalog::TableInfo& table, Role role, Refusal* refusal);

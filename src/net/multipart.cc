@@ -37,7 +37,9 @@ std::optional<std::string> Parameter(std::string_view header, std::string_view n
     if (at < header.size() && header[at] == '"') {
       for (++at; at < header.size() && header[at] != '"'; ++at) {
         if (header[at] == '\\' && at + 1 < header.size()) ++at;
-        value += header[at];
+        const bool quote = header.substr(at).starts_with("%22");  // as browsers write it
+        value += quote ? '"' : header[at];
+        if (quote) at += 2;
       }
       if (at >= header.size()) return std::nullopt;
       at = header.find(';', at);

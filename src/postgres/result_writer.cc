@@ -144,12 +144,9 @@ void ResultWriter::Changed(query::DmlKind kind, uint64_t rows, std::string_view 
                      rows));
 }
 
-void ResultWriter::Message(std::string_view text, std::string_view /*as_user*/) {
-  const auto says = [&](std::string_view part) {
-    return text.find(part) != std::string_view::npos;
-  };
-  if (options_.tells_message || says("without effect") || says("Job ID")) {
-    AppendError(&body_, {.severity = "NOTICE", .state = kSuccess, .message = text});
+void ResultWriter::Message(const ddl::Report& report, std::string_view /*as_user*/) {
+  if (options_.tells_message || report.warns) {
+    AppendError(&body_, {.severity = "NOTICE", .state = kSuccess, .message = report.message});
   }
   Complete(options_.tag);
 }

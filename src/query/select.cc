@@ -15,7 +15,7 @@ Result<SelectPlanPtr> PlanForRows(const sql::Select& select, const Sources& sour
   if (plan.code() != ErrorCode::kTableNotFound) return plan;
   KDB_ASSIGN_OR_RETURN(const ThroughViews through,
                        ReadThroughViews(sources, select, options.default_ns));
-  if (through.views.empty()) return plan;
+  if (through.views.versions.empty()) return plan;
   if (through.select != nullptr) plan = PlanRowSelect(*through.select, sources, options);
   // The analytical planner's error names the columns of the view, not of its table.
   const bool unknown = plan.code() == ErrorCode::kColumnNotFound;

@@ -254,8 +254,9 @@ Result<ThroughViews> ReadThroughViews(const Sources& sources, const sql::Select&
                          FindView(sources, from.schema, from.table, default_ns));
     if (!view) return through;
     if (depth == kMaxViewDepth) return InvalidSql("Views are nested too deeply");
-    through.views.push_back(VersionOf(view->info));
-    through.defined_millis = std::max(through.defined_millis, view->info.created_millis);
+    through.views.versions.push_back(VersionOf(view->info));
+    through.views.defined_millis =
+        std::max(through.views.defined_millis, view->info.created_millis);
     sql::SelectPtr merged = sql::CloneSelect(*query);
     const bool done = Merger(*view, merged.get()).Merge();
     through.select = done ? std::move(merged) : nullptr;

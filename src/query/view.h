@@ -38,9 +38,12 @@ ViewVersion VersionOf(const catalog::ViewInfo& view);
 std::optional<uint64_t> CurrentDigest(const Sources& sources, const ViewVersion& view);
 
 // The rewritten form of a query whose only table is a view.
+struct ViewPath {
+  std::vector<ViewVersion> versions;  // the outermost first; empty: the query names no view
+  int64_t defined_millis = 0;         // when the last of them was created or replaced
+};
 struct ThroughViews {
-  std::vector<ViewVersion> views;  // the outermost first; empty: the query names no view
-  int64_t defined_millis = 0;      // when the last of them was created or replaced
+  ViewPath views;
   // The same query over the view's own table; null: the view, or the query, does more than choose
   // rows and columns of one table. Locations are those of the query, or -1.
   sql::SelectPtr select;

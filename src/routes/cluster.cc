@@ -46,7 +46,8 @@ class NodeRoute : public Route {
   template <typename Make>
   static void AnswerFromWorker(Exchange* x, Make make) {
     const std::shared_ptr<ReplyChannel> channel = x->Defer();
-    const bool taken = x->context->deps.downloads->TryRun("cluster", [channel, make] {
+    constexpr const char* kQueue = "/cluster";  // the other queues are accounts, none with a slash
+    const bool taken = x->context->deps.downloads->TryRun(kQueue, [channel, make] {
       const ChannelReply guard(channel);
       const Result<std::string> body = make();
       channel->Complete(body.ok() ? Response{200, kBytesType, *body, {}}

@@ -110,9 +110,9 @@ void JsonAnswer::Changed(query::DmlKind kind, uint64_t rows, std::string_view as
   AppendChangedResult(&body(), PastTense(kind), rows, as_user);
 }
 
-void JsonAnswer::Message(std::string_view text, std::string_view as_user) {
+void JsonAnswer::Message(const ddl::Report& report, std::string_view as_user) {
   BeginResult(kMessageAnswerBytes);
-  AppendMessageResult(&body(), text, as_user);
+  AppendMessageResult(&body(), report, as_user);
 }
 
 void JsonAnswer::End(const engine::Ending& ending) {

@@ -74,9 +74,18 @@ void AppendChangedResult(std::string* body, std::string_view verb, uint64_t rows
   EndResult(body, as_user);
 }
 
-void AppendMessageResult(std::string* body, std::string_view message, std::string_view as_user) {
+void AppendMessageResult(std::string* body, const ddl::Report& report, std::string_view as_user) {
   body->append("{\"row_count\":0,\"message\":");
-  AppendJsonString(body, message);
+  AppendJsonString(body, report.message);
+  for (size_t i = 0; i < report.job_ids.size(); ++i) {
+    body->append(i == 0 ? ",\"job_ids\":[" : ",");
+    AppendJsonString(body, report.job_ids[i]);
+  }
+  if (!report.job_ids.empty()) body->push_back(']');
+  if (!report.namespace_id.empty()) {
+    body->append(",\"namespace_id\":");
+    AppendJsonString(body, report.namespace_id);
+  }
   EndResult(body, as_user);
 }
 

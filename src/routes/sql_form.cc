@@ -76,7 +76,8 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
   Status BeginPart(const net::FormPart& part) override {
     if (part.name.starts_with(kFilePart)) return BeginFile(part);
     if (part.name == "transaction") return NotImplemented("A form cannot be part of a transaction");
-    if (part.name == "read_only") return NotImplemented("A form cannot be read_only");
+    if (part.name == "read_only" || part.name == "atomic")
+      return NotImplemented(fmt::format("A form cannot be {}", part.name));
     if (part.name == "sql") field_ = &fields_.sql;
     if (part.name == "params") field_ = &fields_.params.emplace();
     if (part.name == "namespace_id") field_ = &fields_.ns.emplace();

@@ -148,6 +148,8 @@ struct Command {
   // The command fails with kNeedsPool if the rows that it changes have more bytes than this. 0: no
   // bound.
   size_t most_changed_bytes = 0;
+  // It runs after all that were submitted earlier. Otherwise it may overtake long ones.
+  bool is_barrier = false;
 
   [[nodiscard]] bool empty() const { return rows.empty() && topics.empty() && !meta; }
 };

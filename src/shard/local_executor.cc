@@ -125,7 +125,7 @@ struct LocalExecutor::Impl {
 void LocalExecutor::Impl::Submit(Command&& command) {
   const size_t bytes = BytesOf(command);
   const bool oversized = bytes > options.max_queued_bytes;
-  const bool is_long = IsLong(command);
+  const bool is_long = command.is_barrier || IsLong(command);
   bool wake_up = false;
   const char* refusal = kQueueFull;
   {

@@ -176,6 +176,8 @@ WireError WireErrorOf(ErrorCode code) {
       return {429, "RATE_LIMIT_EXCEEDED"};
     case ErrorCode::kUnavailable:
       return {503, "INTERNAL_ERROR"};
+    case ErrorCode::kOutcomeUnknown:
+      return {500, "OUTCOME_UNKNOWN"};
     default:
       return {500, "INTERNAL_ERROR"};
   }

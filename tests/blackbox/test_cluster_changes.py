@@ -311,6 +311,11 @@ class TestHistory(ClusterTest):
         self.assertEqual([row["v"] for row in own_rows(second, self.root.token, "SELECT * FROM default.big")], [v for _, v in wanted])
         first.kill()
         self.assertEqual(self.at(away).rows("SELECT id, v FROM big ORDER BY id"), wanted)
+        # Each leader has names of its own, whatever its term.
+        self.at(away).sql("INSERT INTO big (id, v) VALUES (1000, 'new')")
+        flush(self.at(away), "default.big")
+        marks = lambda: {name.rsplit("-", 1)[1] for name in files(away) or () if name.endswith(".parquet")}  # noqa: E731
+        until(lambda: len(marks()) == 2 and all(len(mark) == len("0123456789ab.parquet") for mark in marks()), "two marks")
         self.at(away).sql("DROP TABLE big")
         until(lambda: files(second) == files(away) == {}, "the files are gone")
 

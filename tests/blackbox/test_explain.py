@@ -19,6 +19,11 @@ PLANS = (
     ("SELECT * FROM n.t ORDER BY id DESC", ["whole table, backwards"], ["Sort", "Limit"]),
     ("SELECT COUNT(*), MAX(n) FROM n.own", ["Aggregate all rows", "owner scan", "Rows looked at: 2"], []),
     ("SELECT user_id FROM system.users WHERE role = 'dba'", ["Scan system.users: computed", "Filter: role = 'dba'"], []),
+    ("SELECT * FROM n.sales WHERE at > now() - INTERVAL '1 hour'", ["by_time"], ["whole table"]),
+    ("DELETE FROM n.sales WHERE at BETWEEN current_date AND now()", ["by_time"], ["whole table"]),
+    ("SELECT * FROM n.sales WHERE price = 5", ["key look-up"], []),
+    ("SELECT * FROM n.sales WHERE price IN (5, 5.5)", ["2 key look-ups"], []),
+    ("SELECT * FROM n.t WHERE id = (random() * 9)::int", ["whole table"], []),
     ("SELECT 1", ["without a table"], ["Scan"]),
     ("UPDATE n.t SET n = 0 WHERE id = 1", ["Update n.t, decided in the writer", "key look-up"], []),
     ("DELETE FROM n.t WHERE n = 1", ["Delete from n.t", "whole table"], ["decided in the writer"]),
@@ -34,6 +39,7 @@ class TestExplain(unittest.TestCase):
         cls.root = cls.server.login()
         cls.root.sql("CREATE NAMESPACE n; CREATE TABLE n.t (id INT PRIMARY KEY, n INT, v TEXT) WITH (TYPE = 'SHARED');"
                      "CREATE TABLE n.own (id INT PRIMARY KEY, n INT) WITH (TYPE = 'USER');"
+                     "CREATE TABLE n.sales (price DECIMAL(10, 2) PRIMARY KEY, at TIMESTAMP); CREATE INDEX by_time ON n.sales (at);"
                      "INSERT INTO n.own (id, n) VALUES (1, 1), (2, 2); CREATE USER 'ann' WITH PASSWORD 'pw' ROLE user;"
                      "INSERT INTO n.t (id, n) VALUES " + ", ".join("(%d, %d)" % (i, i % 7) for i in range(50)))
 

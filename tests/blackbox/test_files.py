@@ -106,6 +106,17 @@ class Transfers(FilesCase):
             self.assertEqual(download(self.ann, t, first[1])[2], b"\r\n--b0undar")
         self.holds(t, 6)
 
+    def test_a_form_refuses_the_fields_that_it_cannot_honour(self):
+        for field in ("atomic", "read_only", "transaction"):
+            with self.assertRaisesRegex(SqlError, "A form cannot be"):
+                post_form(self.ann, part("sql", "SELECT 1") + part(field, "true") + END)
+
+    def test_a_quote_in_a_name_arrives_as_browsers_write_it(self):
+        self.table("quoted")
+        form = part("sql", "INSERT INTO app.quoted VALUES (1, FILE('a'))") + part("file:a", b"x")
+        post_form(self.ann, form.replace(b'name="file:a"', b'name="file:a"; filename="5%22 disk%20.txt"') + END)
+        self.assertIn(json.dumps('5" disk%20.txt'), self.ann.value("SELECT f::text FROM app.quoted"))
+
     def test_a_download_resumes(self):
         t = self.table("ranges")
         ref = insert(self.ann, t, 1, LARGE)

@@ -386,6 +386,28 @@ class History(unittest.TestCase):
         self.assertEqual(ended(self.root, cleanup)["status"], "completed")
         self.assertEqual(self.root.rows("EXECUTE AS USER '%s' (SELECT v FROM h.again)" % number), [["mine"]])
 
+    def test_a_renamed_table_keeps_its_directory_and_leaves_nothing_behind(self):
+        self.root.sql("CREATE TABLE h.former (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO h.former VALUES (1)")
+        flush(self.root, "h.former")
+        self.root.sql("ALTER TABLE h.former RENAME TO latter; INSERT INTO h.latter VALUES (2)")
+        flush(self.root, "h.latter")
+        folder, = {os.path.dirname(path) for path in segments(self.server) if "/former/" in path or "/latter/" in path}
+        with open(folder + "/manifest.json") as f:
+            named = [segment["path"] for segment in json.load(f)["segments"]]
+        self.assertEqual(sorted(named + ["manifest.json"]), sorted(os.listdir(folder)))
+        compact(self.root, "h.latter")
+        ended(self.root, job_of(self.root.sql("DROP TABLE h.latter")))
+        self.assertFalse(os.path.exists(folder))
+
+    def test_results_name_their_jobs_and_their_namespace(self):
+        self.root.sql("CREATE TABLE h.one (id INT PRIMARY KEY); CREATE TABLE h.two (id INT PRIMARY KEY); CREATE VIEW h.v AS SELECT * FROM h.one")
+        used, made, shown, qualified, dropped = self.root.sql(
+            "USE h; CREATE VIEW default.far AS SELECT id FROM one; SHOW CREATE TABLE default.far; SHOW CREATE TABLE h.v; DROP TABLE one, two CASCADE")
+        self.assertEqual((used["namespace_id"], "job_ids" in made), ("h", False))
+        self.assertRegex(shown["rows"][0][1], "^USE h;\\nCREATE VIEW")
+        self.assertRegex(qualified["rows"][0][1], "^CREATE VIEW")
+        self.assertEqual([ended(self.root, job)["status"] for job in dropped["job_ids"]], ["completed"] * 2)
+
     def test_large_rows_are_flushed_and_read(self):
         self.root.sql("CREATE TABLE h.large (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
         for first in range(0, 9000, 150):

@@ -35,6 +35,16 @@ class TestCopy(ServedCase):
             self.assertEqual(self.ok("-c", "\\copy default.copy FROM '~/%s';" % name), "3 rows copied\n")
             self.assertEqual(self.rows("copy"), self.rows("origin"), name)
 
+    def test_identities_and_far_dates_come_back(self):
+        self.root.sql("CREATE TABLE order_seq (id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, d DATE);"
+                      "INSERT INTO order_seq (d) VALUES (make_date(40000, 1, 1))")
+        path = os.path.join(self.home, "far.csv")
+        self.ok("-c", "\\copy order_seq TO " + path)
+        with open(path) as f:
+            self.assertEqual(f.read().split(), ["id,d", "1,40000-01-01"])
+        self.root.sql("DELETE FROM order_seq")
+        self.assertEqual(self.ok("-c", "\\copy order_seq FROM " + path), "1 row copied\n")
+
     def test_long_numbers_of_json_keep_their_digits(self):
         row = '{"id": 1, "s": "a,\\"]", "d": 12345678901234567.89, "j": {"n": [123456789012345678901234, "a b"]}}'
         for name, text in (("long.jsonl", row), ("long.json", "[%s]" % row)):

@@ -346,10 +346,18 @@ class TestMessages(PgTest):
                            "DELETE FROM t RETURNING *": "id n", 'SELECT "Id", 1, 2, abs(n), 1::int, n::text FROM t': "Id ?column? ?column? abs int4 n"}.items():
             self.assertEqual(" ".join(column.name for column in self.db.execute(sql).description), names, sql)
 
+    def test_the_tag_is_that_of_the_statement_behind_with(self):
+        self.db.execute("CREATE TABLE tagged (id INT PRIMARY KEY)")
+        done = self.db.execute("WITH w (a) AS (SELECT (1)), v AS (SELECT 2) INSERT INTO tagged SELECT a FROM w RETURNING id")
+        self.assertEqual(done.statusmessage, "INSERT 0 1")
+        self.assertEqual(self.db.execute("WITH w AS (SELECT 1) SELECT (2) update FROM w").statusmessage, "SELECT 1")
+
     def test_arrays_as_parameters(self):
         for keys in ([1, 3], [2], [], list(range(3, 5000))):
             for mark in ("%t", "%b"):
                 self.assertEqual(self.rows("SELECT id FROM t WHERE id = ANY (" + mark + ")", [keys]), [(k,) for k in keys if k < 4])
+        self.assertEqual(self.rows("SELECT id FROM t ORDER BY id = ANY (%s) DESC, id LIMIT 1", [[]]), [(1,)])
+        self.assertEqual(self.rows("SELECT count(*) = ANY ('{}'), max(id) <> ALL ('{}') FROM t"), [(False, True)])
         self.assertEqual(self.rows("SELECT * FROM unnest(%s::int[], %s::text[]) ORDER BY 1", [[1, 2], ["a"]]), [(1, "a"), (2, None)])
         self.assertEqual(self.rows("SELECT unnest('{b,a}'::text[]) AS x ORDER BY x"), [("a",), ("b",)])
         # Functions that give rows come after *, windows and aggregates.

@@ -55,6 +55,19 @@ class Transactions(unittest.TestCase):
                           "Inserted 2 row(s)", "Updated 1 row(s)"])
         self.assertEqual(self.ids(), [1, 2])
 
+    def test_a_slow_reader_of_the_list_of_transactions_holds_up_none(self):
+        opened = [self.open() for _ in range(4)]
+        slow = self.server.connect()
+        self.addCleanup(slow.close)
+        slow.request("POST", "/v1/api/sql", json.dumps({"sql": "SELECT repeat('x', 8000000) FROM system.transactions"}),
+                     {"Authorization": "Bearer " + self.root.token, "Content-Type": "application/json"})
+        answer = slow.getresponse()
+        for transaction in opened:
+            status = self.server.request("POST", "/v1/api/sql", {"sql": "ROLLBACK", "transaction": transaction},
+                                         {"Authorization": "Bearer " + self.root.token}, timeout=10)[0]
+            self.assertEqual(status, 200)
+        self.assertEqual(json.load(answer)["results"][0]["row_count"], 4)
+
     def test_a_long_batch_is_checked_whole_before_it_runs(self):
         inserts = ["INSERT INTO t.a (id) VALUES (%d)" % i for i in range(300)]
         for last, error in (("SELEC 1", "SELEC"), ("CALL p()", "not supported")):

@@ -78,3 +78,7 @@ query
 SELECT CURRENT_USER(), CURRENT_ROLE()
 ----
 root|system
+
+# A column of an array type is a text, for which @> is that of JSON.
+statement error To compare arrays, cast them
+SELECT '["a"]' @> '{a}'

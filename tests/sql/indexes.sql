@@ -336,3 +336,34 @@ query
 SELECT id FROM t WHERE mail = 'm1'
 ----
 1
+
+# Keys and bounds that the statement computes, or that have fewer places than their column.
+statement ok
+CREATE TABLE sales (price DECIMAL(10, 2) PRIMARY KEY, at TIMESTAMP) WITH (TYPE = 'USER')
+
+statement ok
+CREATE INDEX ON sales (at)
+
+statement count 4
+INSERT INTO sales VALUES (0.05, now() - INTERVAL '2 hours'), (5, now() - INTERVAL '1 minute'), (5.5, now() + INTERVAL '1 day'), (-5, NULL)
+
+query
+SELECT price FROM sales WHERE at > now() - INTERVAL '1 hour' AND at <= now()
+----
+5.00
+
+query
+SELECT price FROM sales WHERE price IN (5, 5.5, -5, 9223372036854775807) ORDER BY price
+----
+-5.00
+5.00
+5.50
+
+query
+SELECT price FROM sales WHERE price > 0 AND price <= 5.0 ORDER BY price
+----
+0.05
+5.00
+
+statement count 1
+DELETE FROM sales WHERE price = 5

@@ -53,7 +53,7 @@ export function Sql() {
     const begun = performance.now();
     try {
       const rows = await db.sql(before + text, undefined, {namespace: namespace.current, read_only: before !== ''});  // Explain covers only the first statement
-      for (const {message} of rows.results) namespace.current = message?.match(/^Namespace switched to '(.*)'$/)?.[1] ?? namespace.current;
+      for (const result of rows.results) namespace.current = result.namespace ?? namespace.current;
       setOutcome({results: rows.results, millis: performance.now() - begun});
       past.add(text);
     } catch (error) {
@@ -67,11 +67,11 @@ export function Sql() {
     const ended = {is: false};
     stop.current = () => { ended.is = true; };
     try {
-      setColumns(visible((await db.sql(/\blimit\s+\d+[^)]*$/i.test(text) ? text : `${text} LIMIT 0`, undefined, {read_only: true})).columns));
+      setColumns(visible((await db.sql(/\blimit\s+\d+[^)]*$/i.test(text) ? text : `${text} LIMIT 0`, undefined, {namespace: namespace.current, read_only: true})).columns));
     } catch (error) {
       return setProblem(messageOf(error));
     }
-    if (!ended.is) stop.current = db.live(text, setFollowed, {onError: error => setProblem(messageOf(error))});
+    if (!ended.is) stop.current = db.live(text, setFollowed, {namespace: namespace.current, onError: error => setProblem(messageOf(error))});
   };
 
   useEffect(() => {

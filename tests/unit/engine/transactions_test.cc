@@ -30,11 +30,7 @@ class TransactionBookTest : public ::testing::Test {
     book_->Leave(t);
     return t->id;
   }
-  size_t Open() {
-    size_t n = 0;
-    book_->ForEach([&](const TransactionBook::Info&) { return ++n != 0; });
-    return n;
-  }
+  size_t Open() { return book_->List().size(); }
 
   TempDir dir_;
   ManualClock clock_{1'750'000'000'000'000};

@@ -90,6 +90,62 @@ class JobsTest : public shard::ShardFixture {
 
 Result<JobOutcome> Succeed(JobContext&) { return JobOutcome::Completed("done"); }
 
+TEST_F(JobsTest, JobsThatWaitForFilesTakeNoThreadAndGetThemInOrder) {
+  OpenJobs();
+  std::vector<std::string> order;
+  std::vector<bool> wanted;
+  Register("files", [&](JobContext& context) -> Result<JobOutcome> {
+    if (!context.files->TryTake()) return JobOutcome::AwaitFiles();
+    order.push_back(context.id);
+    wanted.push_back(context.files->wanted());
+    return Succeed(context);
+  });
+  Register("other", Succeed);
+  jobs_->Start();
+  auto statement = jobs_->WaitForFiles(StopToken());
+  ASSERT_TRUE(statement.ok());
+  const std::string first = Submit("files"), killed = Submit("files"), last = Submit("files");
+  const std::string other = Submit("other");
+  RunWorkers();
+  EXPECT_EQ(All()[other].status, JobStatus::kCompleted);
+  EXPECT_EQ(timer_, -1);
+  EXPECT_TRUE(jobs_->Kill(killed).ok());
+
+  std::atomic<bool> ends{true};
+  StopToken stopped;
+  stopped.WatchServer(&ends);
+  EXPECT_FALSE(jobs_->WaitForFiles(stopped).ok());
+  EXPECT_TRUE(order.empty());
+
+  statement->reset();
+  EXPECT_EQ(workers_.size(), 1u);
+  RunWorkers();
+  EXPECT_EQ(order, (std::vector{first, last}));
+  EXPECT_EQ(wanted, (std::vector{true, false}));
+}
+
+TEST_F(JobsTest, RecurringWorkWaitsForFilesWithoutATimer) {
+  OpenJobs();
+  int runs = 0;
+  RecurringType type;
+  type.name = "files";
+  type.prefix = "TT";
+  type.run = [&](JobContext& context) -> Result<RecurringOutcome> {
+    if (!context.files->TryTake()) return RecurringOutcome::AwaitFiles();
+    ++runs;
+    return RecurringOutcome();
+  };
+  jobs_->Register(std::move(type));
+  auto statement = jobs_->WaitForFiles(StopToken());
+  jobs_->Start();
+  RunWorkers();
+  EXPECT_EQ(std::pair(runs, timer_), std::pair(0, int64_t{-1}));
+  statement->reset();
+  RunWorkers();
+  EXPECT_EQ(runs, 1);
+  EXPECT_TRUE(jobs_->WaitForFiles(StopToken()).ok());
+}
+
 TEST_F(JobsTest, AJobIsPartOfTheCommitThatAsksForIt) {
   OpenJobs();
   Register("work", Succeed);

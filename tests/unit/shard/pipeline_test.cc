@@ -291,6 +291,21 @@ TEST_F(Pipeline, SmallCommandsDoNotWaitForAllTheLargeOnes) {
   EXPECT_LT(small.Wait().last_seq, second.Wait().last_seq);
 }
 
+TEST_F(Pipeline, ABarrierWaitsForTheLargeCommandsToo) {
+  HeldExecutor held(executor_.get());
+  const std::string text(200'000, 'x');
+  const uint64_t before = executor_->stats().rows;
+  Submitted first = Submit(table_, "u", {Insert(*table_, 1, text)});
+  Submitted second = Submit(table_, "u", {Insert(*table_, 2, text)});
+  std::promise<uint64_t> rows;
+  Command barrier;
+  barrier.is_barrier = true;
+  barrier.done = [&](const CommandOutcome&) { rows.set_value(executor_->stats().rows); };
+  executor_->Submit(std::move(barrier));
+  held.Release();
+  EXPECT_EQ(rows.get_future().get(), before + 2);
+}
+
 TEST_F(Pipeline, ClosingFinishesWhatWasSubmitted) {
   std::vector<Submitted> all;
   {
