@@ -3,15 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 #include <vector>
 
 #include "base/ascii.h"
+#include "binder/definition_text.h"
 #include "catalog/index_key.h"
 #include "expr/identifier.h"
+#include "query/view.h"
 #include "sql/named_type.h"
-#include "sql/parser.h"
-#include "sql/tree_walk.h"
 #include "types/convert.h"
 #include "types/type_marks.h"
 
@@ -55,7 +54,8 @@ std::vector<std::string> OptionTexts(const catalog::TableInfo& table) {
   if (table.kind == TableKind::kShared) {
     out.push_back(fmt::format("ACCESS_LEVEL = '{}'", AsciiUpper(AccessLevelName(o.access_level))));
   }
-  if (o.ttl_seconds != 0) out.push_back(fmt::format("TTL_SECONDS = {}", o.ttl_seconds));
+  if (table.kind == TableKind::kStream)
+    out.push_back(fmt::format("TTL_SECONDS = {}", o.ttl_seconds));
   if (o.eviction_strategy != usual.eviction_strategy) {
     out.push_back(fmt::format("EVICTION_STRATEGY = '{}'", o.eviction_strategy));
   }
@@ -79,12 +79,6 @@ std::vector<std::string> OptionTexts(const catalog::TableInfo& table) {
     out.push_back(fmt::format("COMPRESSION = '{}'", o.compression));
   }
   return out;
-}
-
-std::string NamesOf(const catalog::TableInfo& table, const std::vector<uint32_t>& columns) {
-  std::vector<std::string> names;
-  for (const auto name : catalog::ColumnNames(table, columns)) names.push_back(QuoteIfNeeded(name));
-  return fmt::format("{}", fmt::join(names, ", "));
 }
 
 std::string PartsOf(const catalog::TableInfo& table, const catalog::IndexInfo& index) {
@@ -111,7 +105,7 @@ std::string_view ActionText(OnDelete action) {
 void AddSequenceTexts(const catalog::TableInfo& table, const catalog::ColumnSequence& its,
                       std::string* before, std::vector<std::string>* later) {
   const catalog::SequenceInfo& s = its.sequence;
-  const std::string column = NamesOf(table, {its.column});
+  const std::string column = query::ColumnsText(table, {its.column});
   const std::string options = fmt::format("START {} INCREMENT {} MINVALUE {} MAXVALUE {}", s.start,
                                           s.increment, s.min, s.max);
   if (its.identity != Identity::kNone) {
@@ -147,22 +141,12 @@ std::string PolicyText(const catalog::TableInfo& table, const catalog::PolicyInf
   return text;
 }
 
-// Whether a query names a table without its namespace.
-bool NamesTableAlone(const std::string& query) {
-  struct Search final : sql::TreeWalk {
-    void EnterSelect(sql::Select* select) override {
-      for (const sql::CommonTable& table : select->with) common.insert(table.name);
-    }
-    void LeaveTable(sql::TableRef* table) override {
-      found |= table->kind == sql::TableRef::Kind::kTable && table->schema.empty() &&
-               !common.contains(table->table);
-    }
-    std::set<std::string> common;
-    bool found = false;
-  } search;
-  Result<sql::Statement> parsed = sql::ParseStatement(query, Role::kSystem);
-  if (parsed.ok()) search.Walk(&parsed->body);
-  return search.found;
+// Whether its query names a table without a namespace.
+bool NeedsNamespace(catalog::ViewInfo view) {
+  view.default_ns.clear();
+  const auto read = query::RelationsReadBy(view);
+  return read.ok() &&
+         std::ranges::any_of(*read, [](const auto& name) { return name.schema.empty(); });
 }
 
 }  // namespace
@@ -177,10 +161,10 @@ std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
     const auto other = r.table == 0 ? nullptr : find(r.table);
     const catalog::TableInfo* const referred = r.table == 0 ? &table : other.get();
     if (referred == nullptr) continue;
-    lines.push_back(
-        fmt::format("  CONSTRAINT {} FOREIGN KEY ({}) REFERENCES {} ({}){}", QuoteIfNeeded(r.name),
-                    NamesOf(table, r.columns), QualifiedName(*referred),
-                    NamesOf(*referred, referred->KeyColumns(r.key)), ActionText(r.on_delete)));
+    lines.push_back(fmt::format(
+        "  CONSTRAINT {} FOREIGN KEY ({}) REFERENCES {} ({}){}", QuoteIfNeeded(r.name),
+        query::ColumnsText(table, r.columns), QualifiedName(*referred),
+        query::ColumnsText(*referred, referred->KeyColumns(r.key)), ActionText(r.on_delete)));
   }
   std::vector<std::string> later;
   for (const catalog::IndexInfo& index : table.indexes) {
@@ -209,9 +193,8 @@ std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
                                 condition.empty() ? "" : " WHERE " + condition));
   }
   for (const catalog::CheckInfo& check : table.checks) {
-    lines.push_back(fmt::format(
-        "  CONSTRAINT {} CHECK ({})", QuoteIfNeeded(check.name),
-        check.column.empty() ? check.text : sql::ConditionOn(check.text, check.column)));
+    lines.push_back(fmt::format("  CONSTRAINT {} CHECK ({})", QuoteIfNeeded(check.name),
+                                query::CheckText(check)));
   }
   for (const catalog::PolicyInfo& policy : table.policies) {
     if (with_policies) later.push_back(PolicyText(table, policy));
@@ -237,9 +220,8 @@ std::string CreateStatement(const catalog::ViewInfo& view) {
     columns += (columns.empty() ? " (" : ", ") + QuoteIfNeeded(name);
   }
   if (!columns.empty()) columns += ')';
-  const std::string use = view.default_ns != view.ns && NamesTableAlone(view.text)
-                              ? fmt::format("USE {};\n", QuoteIfNeeded(view.default_ns))
-                              : "";
+  const std::string use =
+      NeedsNamespace(view) ? fmt::format("USE {};\n", QuoteIfNeeded(view.default_ns)) : "";
   return fmt::format("{}CREATE VIEW {}{} AS {}", use, QualifiedName(view), columns, view.text);
 }
 

@@ -26,11 +26,11 @@ Status CheckAvailable(const Deps& deps) {
   return NotImplemented("this build has no analytical engine, which writes segments");
 }
 
-// The id of the job; kNotFound: there is nothing to flush.
 Report Started(std::string message, std::vector<std::string> jobs) {
   return {.message = std::move(message), .job_ids = std::move(jobs), .warns = true};
 }
 
+// The id of the job; kNotFound: there is nothing to flush.
 Result<std::string> SubmitJob(const Deps& deps, StorageWork work, const catalog::TableInfo& table) {
   if (work == StorageWork::kCompact) {
     return deps.jobs->Submit(cold::FlushJobs::CompactionOf(table));

@@ -19,6 +19,7 @@ namespace kalamdb::admin {
 namespace {
 
 constexpr std::string_view kErasure = "user_cleanup";
+constexpr std::string_view kFilesLeft = "files ";
 // With pauses of up to ten minutes, this lasts over a week. Nobody would notice if the job gave up.
 constexpr int kRetries = 2000;
 
@@ -74,19 +75,27 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
                                    jobs::JobContext* context) {
   storage::HotStore& store = *deps.sources.store;
   shard::OwnerEraser eraser(&store, deps.sources.catalog, deps.executor, user);
-  // The progress holds the store's last write after the erasure, and the number of rows.
-  if (context->progress.empty()) {
+  // The progress holds the store's last write after the erasure, and the number of rows. While the
+  // job waits to erase the last files, kFilesLeft stands in the place of the write.
+  std::string& progress = context->progress;
+  const bool files_left = progress.starts_with(kFilesLeft);
+  if (progress.empty() || files_left) {
     // No flush writes those rows meanwhile, and no backup looks for their files.
     if (!context->files->TryTake()) return jobs::JobOutcome::AwaitFiles();
-    KDB_ASSIGN_OR_RETURN(const size_t rows, EraseRows(deps, &eraser, *context));
-    KDB_RETURN_IF_ERROR(cold::RemoveExport(deps.config->storage.data_path,
-                                           deps.sources.storages->replicas(), user));
-    KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
+    std::string rows = files_left ? progress.substr(kFilesLeft.size()) : "";
+    if (!files_left) {
+      KDB_ASSIGN_OR_RETURN(const size_t erased, EraseRows(deps, &eraser, *context));
+      rows = std::to_string(erased);
+      KDB_RETURN_IF_ERROR(cold::RemoveExport(deps.config->storage.data_path,
+                                             deps.sources.storages->replicas(), user));
+      KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
+    }
     // This comes last, because a storage may be unreachable.
-    KDB_ASSIGN_OR_RETURN(const bool erased, EraseFiles(deps, eraser, *context));
-    if (!erased) return jobs::JobOutcome::AwaitFiles();
+    KDB_ASSIGN_OR_RETURN(const bool done, EraseFiles(deps, eraser, *context));
+    progress = done ? fmt::format("{} {}", store.LastWrite(), rows)
+                    : fmt::format("{}{}", kFilesLeft, rows);
+    if (!done) return jobs::JobOutcome::AwaitFiles();
     context->files->Release();
-    context->progress = fmt::format("{} {}", store.LastWrite(), rows);
   }
   storage::ReclaimRequest request;
   request.thorough = true;

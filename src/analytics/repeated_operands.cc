@@ -32,11 +32,8 @@ bool MayRepeat(const std::string& sql, const sql::Expr& operand) {
   return sql.size() <= kMaxRepeatedBytes && !IsVolatile(operand);
 }
 
-RepeatedOperands::RepeatedOperands(const sql::Expr& operation, const Scope& scope)
-    : may_name_(!SeesOuterQuery(scope) && !HasSubquery(operation)) {}
-
 std::string RepeatedOperands::Add(const std::string& sql, const sql::Expr& operand) {
-  if (!may_name_ || MayRepeat(sql, operand)) return sql;
+  if (MayRepeat(sql, operand) || SeesOuterQuery(scope_) || HasSubquery(operation_)) return sql;
   // The position tells the operands apart, and the length the values that are nested in them. A
   // counter would not do: GROUP BY recognises an expression by its text.
   return named_.emplace_back(fmt::format("kdb_{}_{}", named_.size(), sql.size()), sql).first;

@@ -25,7 +25,8 @@ bool MayRepeat(const std::string& sql, const sql::Expr& operand);
 // body can neither see columns of an outer query nor hold a subquery. There, operands are repeated.
 class RepeatedOperands {
  public:
-  RepeatedOperands(const sql::Expr& operation, const Scope& scope);
+  RepeatedOperands(const sql::Expr& operation, const Scope& scope)
+      : operation_(operation), scope_(scope) {}
 
   // What stands for `sql`, which was written for `operand`: a name, or `sql` itself.
   std::string Add(const std::string& sql, const sql::Expr& operand);
@@ -33,7 +34,8 @@ class RepeatedOperands {
   std::string Wrap(std::string body);
 
  private:
-  const bool may_name_;
+  const sql::Expr& operation_;
+  const Scope& scope_;
   std::vector<std::pair<std::string, std::string>> named_;  // name and value
 };
 

@@ -281,7 +281,7 @@ class SqlWriter {
   Result<std::vector<std::string>> WriteTexts(const expr::FunctionInfo& function,
                                               const std::vector<const sql::Expr*>& asts,
                                               const Args& args);
-  static Result<Fragment> WriteExtremeInterval(bool greatest, const Args& args);
+  static Result<Fragment> WriteExtremeInterval(const sql::Expr& call, const Args& args);
   static Fragment WithType(std::string sql, const DataType& type);
   // generate_series as an array, of bounded length.
   static std::string WriteSeriesArray(const Args& args);

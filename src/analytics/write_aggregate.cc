@@ -322,8 +322,7 @@ Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const
   const bool number = fraction->type && IsNumeric(fraction->type->kind);
   const bool may_be_zero =
       text || written.kind != sql::ExprKind::kLiteral || IsZeroLiteral(written);
-  if (item.descending && may_be_zero && (text || number) &&
-      fraction->sql.size() <= kMaxRepeatedBytes) {
+  if (item.descending && may_be_zero && (text || number) && MayRepeat(fraction->sql, written)) {
     fraction->sql = fmt::format("coalesce(nullif({0}, 0), {0} * 0 + 1e-300)",
                                 fmt::format("CAST({} AS DOUBLE)", fraction->sql));
   }

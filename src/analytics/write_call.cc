@@ -303,7 +303,7 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
                         DataType::Of(TypeKind::kText));
   }
   if ((e.name == "greatest" || e.name == "least") && AllIntervals(args)) {
-    return WriteExtremeInterval(e.name == "greatest", args);
+    return WriteExtremeInterval(e, args);
   }
   const std::string_view spelling = expr::DuckdbSpelling(function, static_cast<int>(args.size()));
   if (spelling.empty()) {
@@ -341,10 +341,11 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
 
 // DuckDB's GREATEST compares months, days and time of an interval one after the other; its
 // operators do as PostgreSQL does, unless the parts of an interval have different signs.
-Result<Fragment> SqlWriter::WriteExtremeInterval(bool greatest, const Args& args) {
+Result<Fragment> SqlWriter::WriteExtremeInterval(const sql::Expr& call, const Args& args) {
+  const bool greatest = call.name == "greatest";
   std::string best = args[0].sql;
   for (size_t i = 1; i < args.size(); ++i) {
-    if (best.size() > kMaxRepeatedBytes || args[i].sql.size() > kMaxRepeatedBytes) {
+    if (!MayRepeat(best, *call.args[0]) || !MayRepeat(args[i].sql, *call.args[i])) {
       // This names each argument once, but may choose another of two equal intervals.
       std::string list;
       for (const Fragment& arg : args) {

@@ -82,6 +82,11 @@ LoginResult Authenticator::Login(const LoginAttempt& attempt) {
     if (attempt.password.empty()) return fail(AuthFailure::kSetupRequired);
     if (!attempt.local) return fail(AuthFailure::kRemoteDenied);
   }
+  // A shell without credentials tries this at each start. It must not lock root out.
+  if (user != nullptr && user->id == kRootUser && attempt.local && attempt.proof == nullptr &&
+      attempt.password.empty() && !impl_->Compare("", std::string(BcryptPart(HashOf(user))))) {
+    return fail(AuthFailure::kInvalid);
+  }
   const LoginThrottle::Attempt asked = impl_->AttemptOf(attempt, user);
   bool right = false;
   {

@@ -98,34 +98,6 @@ void PrintGroupActions(const Table& table) {
   print(failures, kMaxFailedGroups);
 }
 
-void PrintJoin(const Table& table) {
-  for (size_t i = 0; i < table.rows(); ++i) {
-    PrintLine(fmt::format("Cluster join completed: node {} (rpc {}, api {})",
-                          table.Text(i, "node_id"), table.Text(i, "rpc_addr"),
-                          table.Text(i, "api_addr")));
-    PrintLine(fmt::format("Rebalance requested: {}",
-                          table.True(i, "rebalance_requested") ? "yes" : "no"));
-  }
-}
-
-void PrintClear(const Table& table) {
-  for (size_t i = 0; i < table.rows(); ++i) {
-    PrintLine(fmt::format("Cluster clear completed: {}/{} snapshots cleared ({} of {} bytes)",
-                          table.Text(i, "snapshots_cleared"),
-                          table.Text(i, "total_snapshots_found"),
-                          table.Text(i, "cleared_size_bytes"), table.Text(i, "total_size_bytes")));
-    std::string directory = table.Text(i, "snapshots_dir");
-    if (!directory.empty() && !table.True(i, "snapshots_dir_exists")) {
-      directory += " (does not exist)";
-    }
-    PrintIf("Snapshots directory", directory);
-    if (const std::string errors = table.Text(i, "error_count"); errors != "0") {
-      PrintIf("Errors", errors);
-    }
-    PrintIf("Error", table.Text(i, "error"));
-  }
-}
-
 // Sends a statement and tells what its rows say, as far as they are known.
 Status RunAction(Context* context, std::string_view sql) {
   KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, Execute(context, sql));
@@ -134,10 +106,6 @@ Status RunAction(Context* context, std::string_view sql) {
     KDB_RETURN_IF_ERROR(context->output.Print(reply));
   } else if (table.Has("success") && table.Has("group_id")) {
     PrintGroupActions(table);
-  } else if (table.Has("rebalance_requested")) {
-    PrintJoin(table);
-  } else if (table.Has("snapshots_cleared")) {
-    PrintClear(table);
   } else {
     KDB_RETURN_IF_ERROR(context->output.Print(reply));
   }

@@ -26,18 +26,39 @@ Status Store(Context* context) {
                             CredentialFrom(context->session->tokens(), context->endpoint.Url()));
 }
 
+// Stored tokens go only to the machine that they are from, and not without TLS if it had TLS.
+bool MaySend(const Credential& credential, const client::Endpoint& to) {
+  const Result<client::Endpoint> from = client::ParseServerUrl(credential.server_url);
+  if (!from.ok()) return true;  // the profile names no server
+  if (from->IsLoopback() && to.IsLoopback()) return true;
+  return AsciiLower(from->host) == AsciiLower(to.host) && (to.tls || !from->tls);
+}
+
+// Several shells share what is stored. A refresh token that one of them has used must not be sent
+// by another, or the server takes it for stolen.
+void ShareRenewals(Context* context) {
+  context->session->BeforeRefresh([context](client::Tokens* tokens) {
+    const auto store = CredentialStore::Load(context->store.path());
+    const Credential* stored = store.ok() ? store->Find(context->options.instance) : nullptr;
+    if (stored == nullptr || stored->user != tokens->user || !stored->CanRefresh() ||
+        !MaySend(*stored, context->endpoint)) {
+      return;
+    }
+    *tokens = TokensFrom(*stored);
+  });
+  context->session->OnRefresh([context](const client::Tokens&) {
+    if (const Status status = Store(context); !status.ok()) Warn(status.message());
+  });
+}
+
+Status SaveLogin(Context* context) {
+  ShareRenewals(context);
+  return Store(context);
+}
+
 Status LogInWithOptions(Context* context, bool may_ask) {
   const Options& options = context->options;
-  const char* const from_environment = std::getenv("KALAMDB_PASSWORD");
-  std::string password = options.password.value_or(from_environment ? from_environment : "");
-  if (options.password_file) {
-    KDB_ASSIGN_OR_RETURN(const std::string text, ReadFile(ExpandHome(*options.password_file)));
-    password = text.substr(0, text.find_first_of("\r\n"));
-  } else if (!options.password && from_environment == nullptr && may_ask) {
-    const std::optional<std::string> typed = AskPassword("Password: ");
-    if (!typed) return {ErrorCode::kInvalidInput, "Configuration error: no password was given"};
-    password = *typed;
-  }
+  KDB_ASSIGN_OR_RETURN(const std::string password, PasswordOf(options, may_ask));
   const Status status = context->session->Login(*options.user, password);
   if (context->session->setup_required()) {
     if (may_ask) return RunSetupWizard(context);
@@ -45,15 +66,7 @@ Status LogInWithOptions(Context* context, bool may_ask) {
   }
   if (!status.ok()) return ConfigurationError(WithDiagnostics(*context, status));
   context->user = *options.user;
-  return options.save_credentials ? Store(context) : Status::Ok();
-}
-
-// Stored tokens go only to the machine that they are from, and not without TLS if it had TLS.
-bool MaySend(const Credential& credential, const client::Endpoint& to) {
-  const Result<client::Endpoint> from = client::ParseServerUrl(credential.server_url);
-  if (!from.ok()) return true;  // the profile names no server
-  if (from->IsLoopback() && to.IsLoopback()) return true;
-  return AsciiLower(from->host) == AsciiLower(to.host) && (to.tls || !from->tls);
+  return options.save_credentials ? SaveLogin(context) : Status::Ok();
 }
 
 // *usable tells whether the stored credentials log in.
@@ -95,13 +108,17 @@ Status AskForLogin(Context* context) {
   if (!needs_setup.ok() && needs_setup.code() != ErrorCode::kUnavailable) {
     return WithDiagnostics(*context, needs_setup.status());
   }
-  const Status probe = session.Login("root", "");
-  if (session.setup_required()) return RunSetupWizard(context);
-  if (probe.ok()) {
-    context->user = "root";
-    return Status::Ok();
+  if (needs_setup.ok() && *needs_setup) return RunSetupWizard(context);
+  // From another machine this would count as a wrong password.
+  if (context->endpoint.IsLoopback()) {
+    const Status probe = session.Login("root", "");
+    if (session.setup_required()) return RunSetupWizard(context);
+    if (probe.ok()) {
+      context->user = "root";
+      return Status::Ok();
+    }
+    if (probe.code() != ErrorCode::kUnauthorized) return WithDiagnostics(*context, probe);
   }
-  if (probe.code() != ErrorCode::kUnauthorized) return WithDiagnostics(*context, probe);
   PrintLine("No authentication credentials found.");
   PrintLine(
       fmt::format("Please enter your credentials to connect to: {}", context->endpoint.Url()));
@@ -113,10 +130,22 @@ Status AskForLogin(Context* context) {
   }
   context->user = *user;
   const std::optional<std::string> save = AskLine("Save credentials for future use? (y/N): ");
-  return save && AsciiLower(*save).rfind('y', 0) == 0 ? Store(context) : Status::Ok();
+  return save && AsciiLower(*save).rfind('y', 0) == 0 ? SaveLogin(context) : Status::Ok();
 }
 
 }  // namespace
+
+Result<std::string> PasswordOf(const Options& options, bool may_ask) {
+  if (options.password_file) {
+    KDB_ASSIGN_OR_RETURN(const std::string text, ReadFile(ExpandHome(*options.password_file)));
+    return text.substr(0, text.find_first_of("\r\n"));
+  }
+  if (options.password) return *options.password;
+  if (const char* const given = std::getenv("KALAMDB_PASSWORD")) return std::string(given);
+  const std::optional<std::string> typed = may_ask ? AskPassword("Password: ") : std::string();
+  if (typed) return *typed;
+  return Status(ErrorCode::kInvalidInput, "Configuration error: no password was given");
+}
 
 Result<client::Endpoint> ChooseEndpoint(const Options& options, const CredentialStore& store) {
   if (options.url) return client::ParseServerUrl(*options.url);
@@ -155,19 +184,7 @@ Status Authenticate(Context* context, Credentials which) {
     bool usable = false;
     KDB_RETURN_IF_ERROR(UseStored(context, credential, &usable));
     if (usable) {
-      // Several shells share what is stored.
-      context->session->BeforeRefresh([context](client::Tokens* tokens) {
-        const auto store = CredentialStore::Load(context->store.path());
-        const Credential* stored = store.ok() ? store->Find(context->options.instance) : nullptr;
-        if (stored == nullptr || stored->user != tokens->user || !stored->CanRefresh() ||
-            !MaySend(*stored, context->endpoint)) {
-          return;
-        }
-        *tokens = TokensFrom(*stored);
-      });
-      context->session->OnRefresh([context](const client::Tokens&) {
-        if (const Status status = Store(context); !status.ok()) Warn(status.message());
-      });
+      ShareRenewals(context);
       return Status::Ok();
     }
     context->user = "anonymous";
@@ -247,7 +264,7 @@ Status RunSetupWizard(Context* context) {
   KDB_RETURN_IF_ERROR(ConfigurationError(context->session->Login(user, *password)));
   context->user = user;
   PrintLine(fmt::format("The server is set up; logged in as {}.", user));
-  return Store(context);
+  return SaveLogin(context);
 }
 
 }  // namespace kalamdb::cli

@@ -21,6 +21,9 @@ enum class Credentials {
 // then fail with the server's own words.
 Status Authenticate(Context* context, Credentials which = Credentials::kAny);
 
+// From --password-file, --password or KALAMDB_PASSWORD; else asked for, or empty.
+Result<std::string> PasswordOf(const Options& options, bool may_ask);
+
 // Checks the connection with a query. Fails when the server cannot be reached or refuses the
 // credentials. A lack of rights is not an error.
 Status Probe(Context* context);

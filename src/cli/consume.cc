@@ -69,8 +69,8 @@ class Consumer {
     const Status status = Loop();
     // What follows is waited for, with the request's timeout.
     context_->session->SetInterrupt(-1);
-    Finish();
-    return status;
+    const bool acknowledged = Finish();
+    return status.ok() && !acknowledged ? Output::Reported() : status;
   }
 
  private:
@@ -207,7 +207,9 @@ class Consumer {
     }
   }
 
-  void Finish() {
+  // False: the last acknowledgement has failed.
+  bool Finish() {
+    bool acknowledged = true;
     const Output& output = context_->output;
     if (!options_.group.empty()) {
       std::string line = "Committing offsets... ";
@@ -217,6 +219,7 @@ class Consumer {
         line += fmt::format("✓ Committed offset: {}", *last_offset_);
       } else {
         line += fmt::format("✗ Failed: {}", status.message());
+        acknowledged = false;
       }
       output.PrintNote(line);
     }
@@ -224,6 +227,7 @@ class Consumer {
     output.PrintNote(fmt::format("Consumed {} message(s). Last offset: {}. Duration: {:.2f}s",
                                  consumed_, last_offset_ ? std::to_string(*last_offset_) : "none",
                                  took));
+    return acknowledged;
   }
 
   Context* context_;

@@ -56,14 +56,13 @@ Status LogInAndStore(Context* context, std::string_view user, std::string_view p
 Status Update(Context* context) {
   const Options& options = context->options;
   std::optional<std::string> user = options.user;
-  std::optional<std::string> password = options.password;
   if (!user && InputIsTerminal()) user = AskLine("User: ");
-  if (!password && InputIsTerminal()) password = AskPassword("Password: ");
   if (!user) {
     return {ErrorCode::kInvalidInput,
             "Configuration error: --update-credentials needs --user and --password"};
   }
-  KDB_RETURN_IF_ERROR(LogInAndStore(context, *user, password.value_or("")));
+  KDB_ASSIGN_OR_RETURN(const std::string password, PasswordOf(options, InputIsTerminal()));
+  KDB_RETURN_IF_ERROR(LogInAndStore(context, *user, password));
   const Credential* c = context->store.Find(options.instance);
   PrintLine(fmt::format("Successfully logged in and saved credentials for instance '{}'",
                         options.instance));

@@ -486,7 +486,7 @@ void LookAtServer(Context* context, Report* report) {
         "server's machine, without --url.");
   }
   LookAtLeader(context, report);
-  // A guess at root's password would count as a failed login, and lock root out in the end.
+  // A guess at root's password would stand in the audit log as a failed login.
   const Status login =
       Authenticate(context, context->options.user ? Credentials::kAny : Credentials::kGivenOnly);
   if (!login.ok()) {

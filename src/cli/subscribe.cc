@@ -219,7 +219,7 @@ class Follower {
     }
     Note("Subscription ended by server");
     *stopped = true;
-    if (closed.code == "1000" || closed.code == "1001") return Status::Ok();
+    if (last.ok() && (closed.code == "1000" || closed.code == "1001")) return Status::Ok();
     return {ErrorCode::kUnavailable, fmt::format("Subscription error: the connection ended ({})",
                                                  last.ok() ? why : last.message())};
   }
@@ -247,6 +247,7 @@ class Follower {
       case Kind::kAck:
         if (!established_ && banner_) Note(fmt::format("Subscription established (ID: {})", id_));
         if (established_ && event.replaces) printer_.PrintReload();
+        is_answer_ = event.replaces;
         established_ = true;
         acknowledged_ = true;
         break;
@@ -265,9 +266,13 @@ class Follower {
       default:
         break;
     }
+    if (IsRepeat(event)) return Status::Ok();
     printer_.Print(event);
-    Remember(event.rows);
-    Remember(event.old_values);
+    if (is_answer_) return Status::Ok();
+    if (event.kind == Kind::kBatch) Remember(event.last_seq);
+    for (const boost::json::array* rows : {&event.rows, &event.old_values}) {
+      for (const boost::json::value& row : *rows) Remember(client::SeqOf(row));
+    }
     return Status::Ok();
   }
 
@@ -280,15 +285,17 @@ class Follower {
     return live_->Subscribe(id_, sql_, options_);
   }
 
-  void Remember(const boost::json::array& rows) {
-    for (const boost::json::value& row : rows) {
-      if (!row.is_object()) continue;
-      const std::string_view text = client::StringMember(row.get_object(), "_seq");
-      int64_t seq = 0;
-      const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seq);
-      if (text.empty() || error != std::errc() || end != text.data() + text.size()) continue;
-      last_seq_ = std::max(last_seq_.value_or(seq), seq);
-    }
+  void Remember(int64_t seq) {
+    if (seq > last_seq_.value_or(0)) last_seq_ = seq;
+  }
+
+  // A resume sends a changed row in its page, and once more as an update.
+  [[nodiscard]] bool IsRepeat(const LiveEvent& event) const {
+    return event.kind == Kind::kUpdate && last_seq_ &&
+           std::ranges::all_of(event.rows, [&](const boost::json::value& row) {
+             const int64_t seq = client::SeqOf(row);
+             return seq != 0 && seq <= *last_seq_;
+           });
   }
 
   Context* context_;
@@ -301,6 +308,7 @@ class Follower {
   std::unique_ptr<LiveConnection> live_;
   bool established_ = false;   // the server has acknowledged it at least once
   bool acknowledged_ = false;  // on this connection
+  bool is_answer_ = false;     // of a query that joins, groups or orders: it cannot be resumed
   bool complete_ = false;      // the snapshot has arrived as a whole
   client::Clock::time_point progress_;
   std::optional<int64_t> last_seq_;

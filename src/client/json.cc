@@ -3,10 +3,9 @@
 
 #include <fmt/format.h>
 
-#include <boost/json/parse.hpp>
-
 #include "base/json_text.h"
 #include "types/json_member.h"
+#include "types/json_tree.h"
 
 namespace kalamdb::client {
 namespace json = boost::json;
@@ -87,12 +86,9 @@ const json::value* Member(const json::object& object, std::string_view name) {
 }  // namespace
 
 Result<json::value> ParseJson(std::string_view text) {
-  json::parse_options options;
-  options.max_depth = kMaxDepth;
-  json::error_code error;
-  json::value value = json::parse(json::string_view(text.data(), text.size()), error, {}, options);
-  if (error) return Status(ErrorCode::kInvalidInput, "no valid JSON: " + error.message());
-  return value;
+  Result<json::value> value = ParseJsonTree(text, kMaxDepth);
+  if (value.ok()) return value;
+  return Status(value.code(), fmt::format("no valid JSON: {}", value.status().message()));
 }
 
 std::vector<std::string> WrittenValues(std::string_view container) {

@@ -345,4 +345,11 @@ void LiveConnection::Close() {
   socket_.Close();
 }
 
+int64_t SeqOf(const boost::json::value& row) {
+  const std::string_view text = row.is_object() ? StringMember(row.get_object(), "_seq") : "";
+  int64_t seq = 0;
+  std::from_chars(text.data(), text.data() + text.size(), seq);
+  return seq;
+}
+
 }  // namespace kalamdb::client

@@ -48,6 +48,9 @@ struct LiveEvent {
   std::string message;
 };
 
+// The _seq of a row of an event; 0: it has none.
+int64_t SeqOf(const boost::json::value& row);
+
 struct SubscribeOptions {
   bool snapshot = true;  // false: changes only, from now or since `from`
   std::optional<int64_t> batch_size;

@@ -96,7 +96,10 @@ Result<Socket> Socket::Connect(const Endpoint& endpoint, std::chrono::millisecon
                                 timeout.count() / 1000.0));
   int error = EADDRNOTAVAIL;
   for (const addrinfo* a = list; a != nullptr; a = a->ai_next) {
-    const int fd = ConnectOne(*a, deadline, interrupt_fd, &error);
+    // An address that drops packets leaves half of the time to the next ones.
+    const Deadline own =
+        a->ai_next == nullptr ? deadline : deadline - (deadline - Clock::now()) / 2;
+    const int fd = ConnectOne(*a, own, interrupt_fd, &error);
     if (fd < 0) continue;
     Socket socket(fd);
     if (endpoint.tls) {

@@ -482,11 +482,6 @@ void Node::OnServing() {
   served_ == epoch_ ? store_watch_.OnServing() : store_watch_.OnOpening(Now());
 }
 
-uint64_t Node::leads_in() const {
-  const std::lock_guard lock(mutex_);
-  return leads_in_;
-}
-
 void Node::ReleaseMemory() {
   PeerLinks::Unused closed;  // their threads are waited for outside the lock
   {

@@ -95,8 +95,6 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   void OnServing();
   bool WaitForStep(std::chrono::milliseconds most) { return store_watch_.WaitForStep(most); }
   [[nodiscard]] bool StoreHangs() const { return store_watch_.Hangs(Now()); }
-  // The latest term that this node has led.
-  [[nodiscard]] uint64_t leads_in() const;
   [[nodiscard]] const NodeOptions& options() const { return options_; }
   [[nodiscard]] NodeStatus status() const;
   // URL of the leader's API; empty: nobody is known to lead, or this node is not ready to.

@@ -247,8 +247,10 @@ Status CheckCluster(ServerConfig* config) {
     return Refuse(problem + "zone has at most 64 ASCII characters, and no blank");
   }
   if (c.api_addr.empty()) {
+    const std::string& host = config->server.host;
+    const bool bare_v6 = host.find(':') != std::string::npos && !host.starts_with('[');
     c.api_addr = fmt::format("{}://{}:{}", config->server.tls_cert.empty() ? "http" : "https",
-                             config->server.host, config->server.port);
+                             bare_v6 ? "[" + host + "]" : host, config->server.port);
   }
   KDB_RETURN_IF_ERROR(CheckNodeAddress("api_addr", c.api_addr, c.allow_http));
   std::set<uint64_t> ids = {c.node_id};

@@ -296,6 +296,15 @@ class Change {
   }
 
   Status SetDefault(Column* column) {
+    // Some defaults need a type: CURRENT_DATE a DATE, and generated ids a BIGINT.
+    sql::ColumnSpec wanted = s_.column;
+    if (wanted.type.kind == TypeKind::kNull) wanted.type = column->type;
+    (void)sql::WidenForIds(&wanted);
+    if (wanted.type != column->type) {
+      return {ErrorCode::kInvalidSchemaEvolution,
+              fmt::format("This default needs a column of type {}, and '{}' is {}",
+                          SqlTypeName(wanted.type), column->name, SqlTypeName(column->type))};
+    }
     column->default_value = s_.column.default_value;
     KDB_RETURN_IF_ERROR(FitDefault(column));
     out_.what = fmt::format("ALTER COLUMN {} SET DEFAULT {}", column->name,

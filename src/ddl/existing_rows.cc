@@ -55,7 +55,7 @@ Status CheckExistingRows(const query::Sources& sources, const storage::ReadView&
       const Column& column = table.schema->column(ordinal);
       if (tests_nulls && !column.nullable && row.Column(ordinal).null) return HasNullRows(column);
     }
-    if (rules != nullptr) KDB_RETURN_IF_ERROR(rules->Check(table, frame, row));
+    if (rules != nullptr) KDB_RETURN_IF_ERROR(rules->Check(table, frame, row, /*is_stored=*/true));
     return true;
   };
   return query::ScanAllOwners(rows, table, stop, check);

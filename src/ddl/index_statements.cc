@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "base/characters.h"
 #include "base/withheld_errors.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
@@ -49,7 +50,15 @@ std::string DefaultName(const std::string& table, const sql::IndexSpec& spec) {
     return fmt::format("{}_{}_vector", table, spec.columns[0]);
   std::vector<std::string> columns = spec.columns;
   std::replace(columns.begin(), columns.end(), std::string(), std::string("expr"));
-  return fmt::format("{}_{}_{}", table, fmt::join(columns, "_"), spec.unique ? "key" : "idx");
+  // SHOW CREATE TABLE writes the name, so it must be one that a statement may give.
+  constexpr size_t kLongestStem = sql::kMaxNameLength - sizeof "_key99" + 1;
+  const std::string stem = fmt::format("{}_{}", table, fmt::join(columns, "_"));
+  return fmt::format("{}_{}", CutAtCharacter(stem, kLongestStem), spec.unique ? "key" : "idx");
+}
+
+bool IsFaultOfRows(ErrorCode code) {
+  return !jobs::IsTransient(code) && code != ErrorCode::kNotFound &&
+         code != ErrorCode::kCorruption && code != ErrorCode::kInternal;
 }
 
 // Checks what was given and finds a name for what was not. `others`: indexes made along with it.
@@ -204,10 +213,9 @@ Result<jobs::JobOutcome> RunIndexJob(const Deps& deps, jobs::JobContext* context
     if (rows.code() == ErrorCode::kTableNotFound) {
       return jobs::JobOutcome::Skipped("The table was emptied or dropped");
     }
-    // A job that was stopped begins again. Otherwise the rows violate the index.
-    const bool stopped = !context->stop.Check().ok();
-    if (!stopped &&
-        (rows.code() == ErrorCode::kAlreadyExists || rows.code() == ErrorCode::kExecution)) {
+    // A job that was stopped begins again. If the rows are at fault, the index goes, because it
+    // would refuse further rows.
+    if (context->stop.Check().ok() && IsFaultOfRows(rows.code())) {
       KDB_RETURN_IF_ERROR(EndBuilding(deps, id, index->number, /*built=*/false));
     }
     return rows.status();

@@ -89,9 +89,7 @@ Result<Report> DropView(const Deps& deps, const Scope& scope, const sql::DropVie
   return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
     KDB_ASSIGN_OR_RETURN(const auto view, staged.sources.catalog->FindView(
                                               NamespaceOf(s.name, scope), s.name.table));
-    Report all;
-    KDB_ASSIGN_OR_RETURN(const Report one, DropOneView(staged, scope, s));
-    all.Add(one);
+    KDB_ASSIGN_OR_RETURN(Report all, DropOneView(staged, scope, s));
     if (view)
       KDB_RETURN_IF_ERROR(DropViewsOver(staged, scope, {{view->ns, view->name}}, stop, &all));
     return all;

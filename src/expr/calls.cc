@@ -107,6 +107,14 @@ static_assert(std::is_sorted(std::begin(kConstructs), std::end(kConstructs),
                                return a.name < b.name;
                              }));
 
+// A literal like '{a,b}'.
+bool IsWrittenArray(const ExprPtr& e) {
+  if (!IsConstant(*e) || !IsUntyped(*e) || e->constant().null()) return false;
+  const std::string_view text = e->constant().datum().text();
+  std::string_view json;
+  return text.starts_with('{') && text.ends_with('}') && !ParseJson(text, &json);
+}
+
 }  // namespace
 
 Status CheckSize(std::span<const ExprPtr> args) {
@@ -164,6 +172,10 @@ Result<ExprPtr> MakeCall(std::string_view name, std::vector<ExprPtr> args) {
     return MakeRegexFunction("substring", std::move(args));
   }
   if (name == "||" && JoinsJson(args)) return MakeFunction("{||}", std::move(args));
+  if (name == "@>" && std::ranges::any_of(args, IsWrittenArray)) {
+    return InvalidSql(
+        "@> takes JSON here. To compare arrays, cast them: tags::text[] @> ARRAY['a']");
+  }
   const Construct* end = std::end(kConstructs);
   const Construct* found =
       std::lower_bound(std::begin(kConstructs), end, name,

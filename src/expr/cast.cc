@@ -102,8 +102,8 @@ DataType CommonNumeric(const DataType& a, const DataType& b) {
 
 // The number of a request is the decimal that was written; a DOUBLE that was computed is not.
 ExprPtr AsWritten(ExprPtr arg, const DataType& to) {
-  const bool written = to.kind == TypeKind::kDecimal && arg->node() == Node::kParam &&
-                       arg->type().kind == TypeKind::kDouble;
+  const bool written =
+      to.kind == TypeKind::kDecimal && arg->from_client() && arg->type().kind == TypeKind::kDouble;
   if (!written) return arg;
   return std::make_shared<ShortestDecimalNode>(std::vector<ExprPtr>{std::move(arg)});
 }

@@ -107,6 +107,8 @@ class Expr {
   [[nodiscard]] size_t index() const { return index_; }
   // kParam: see PlacesOfValue.
   [[nodiscard]] virtual uint8_t places() const { return 0; }
+  // A kParam that a client wrote. If it is a DOUBLE, it means its decimal digits.
+  [[nodiscard]] virtual bool from_client() const { return false; }
   // kConstant.
   [[nodiscard]] const Value& constant() const { return constant_; }
   // The highest of all functions below.
@@ -148,6 +150,8 @@ ExprPtr MakeConstant(Value value, DataType type);
 ExprPtr MakeColumn(size_t ordinal, DataType type);
 ExprPtr MakeExcluded(size_t ordinal, DataType type);
 ExprPtr MakeParam(size_t index, DataType type, uint8_t places = 0);
+// A parameter that another row gives, as in the look-up of a policy.
+ExprPtr MakeOuterValue(size_t index, DataType type);
 // The decimal places of a text that is a number; else 0. Beside its kind, this is all that a plan
 // takes from the value of a parameter.
 uint8_t PlacesOfValue(const Datum& value);

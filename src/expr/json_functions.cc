@@ -398,7 +398,7 @@ class Containment {
 
 Datum ContainsJson(const ScalarCall& call, Args a) {
   json::parse_options options;
-  options.max_depth = 64;
+  options.max_depth = kMaxJsonDepth;
   try {
     BoundedMemory memory(call.frame.arena->budget());
     json::value documents[2] = {json::value(&memory), json::value(&memory)};
@@ -407,10 +407,6 @@ Datum ContainsJson(const ScalarCall& call, Args a) {
       parser.reset(&memory);
       boost::system::error_code bad;
       parser.write(a[i].text(), bad);
-      if (bad && i == 1 && Trim(a[i].text()).starts_with('{')) {
-        return call.Fail(
-            "@> takes JSON here. To compare arrays, cast them: tags::text[] @> ARRAY['a']");
-      }
       if (bad) return call.Null();
       documents[i] = parser.release();
     }

@@ -37,7 +37,8 @@ class ColumnNode final : public Expr {
 
 class ParamNode final : public Expr {
  public:
-  ParamNode(size_t index, DataType type, uint8_t places) : places_(places) {
+  ParamNode(size_t index, DataType type, uint8_t places, bool from_client)
+      : places_(places), from_client_(from_client) {
     node_ = Node::kParam;
     type_ = type;
     index_ = index;
@@ -67,9 +68,11 @@ class ParamNode final : public Expr {
     return *cast;
   }
   [[nodiscard]] uint8_t places() const override { return places_; }
+  [[nodiscard]] bool from_client() const override { return from_client_; }
 
  private:
   const uint8_t places_;
+  bool from_client_;
 };
 
 }  // namespace
@@ -84,7 +87,13 @@ ExprPtr MakeExcluded(size_t ordinal, DataType type) {
   return std::make_shared<ColumnNode>(Node::kExcluded, ordinal, type);
 }
 ExprPtr MakeParam(size_t index, DataType type, uint8_t places) {
-  return std::make_shared<ParamNode>(index, type, places);
+  return std::make_shared<ParamNode>(index, type, places, true);
+}
+
+ExprPtr MakeOuterValue(size_t index, DataType type) {
+  // The text is not known yet. Beside a DECIMAL it must not be rounded to another number.
+  constexpr uint8_t kPlacesOfText = 18;
+  return std::make_shared<ParamNode>(index, type, IsTextual(type.kind) ? kPlacesOfText : 0, false);
 }
 
 }  // namespace kalamdb::expr

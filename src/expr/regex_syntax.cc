@@ -318,6 +318,8 @@ class Translator {
     const size_t n = CharBytes(p_);
     const std::string_view c = p_.substr(0, n);
     if (!escape.empty() && c == escape) {
+      // As in PostgreSQL, a letter behind it means what it does in a regular expression.
+      if (n == 1 && p_.size() > 1 && IsLetter(p_[1])) return Escape();
       p_.remove_prefix(n);
       if (p_.empty()) return BadRegex("the pattern ends with its escape character");
       TakeLiteral(CharBytes(p_));

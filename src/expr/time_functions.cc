@@ -241,6 +241,13 @@ Datum ToTimestamp(const ScalarCall& call, Args a) {
 Datum Same(const ScalarCall& call, Args a) { return call.Int(a[0].i); }
 Datum DateOf(const ScalarCall& call, Args a) { return call.Int(FloorDiv(a[0].i, kDay)); }
 
+// The day that is written, whatever the offset behind its time.
+Datum DateOfText(const ScalarCall& call, Args a) {
+  const Result<Datum> date = CastDatum(a[0], call.type, call.frame.arena);
+  if (!date.ok()) call.frame.Fail(date.status());
+  return date.ok() ? *date : call.Null();
+}
+
 // False where there is no such day between kFirstDay and `last`.
 bool DayOf(int64_t year, int64_t month, int64_t day, int64_t last, int64_t* days) {
   constexpr int64_t kFarYear = 6'000'000;
@@ -377,6 +384,7 @@ constexpr Overload kTimeFunctions[] = {
     {"to_date", "s", 'D', kPlain, DateOf},
     {"to_date", "tt", 'D', kPlain, TimeByPattern},
     {"date", "s", 'D', kPlain, DateOf},
+    {"date", "j", 'D', kPlain, DateOfText},
     {"make_date", "iii", 'D', kPlain, MakeDate},
     {"make_time", "iid", 'T', kPlain, MakeTime},
     {"make_timestamp", "iiiiid", 's', kPlain, MakeTimestamp},

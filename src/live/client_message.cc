@@ -10,6 +10,7 @@
 #include "base/msgpack.h"
 #include "sql/names.h"
 #include "topics/wire.h"
+#include "types/json_tree.h"
 
 namespace kalamdb::live {
 
@@ -132,11 +133,8 @@ bool HasTooManyValues(std::string_view text) {
 
 Result<json::value> ReadJson(std::string_view text) {
   if (HasTooManyValues(text)) return Malformed("too many values");
-  boost::system::error_code error;
-  json::parse_options limits;
-  limits.max_depth = kMaxDepth;
-  json::value v = json::parse(text, error, {}, limits);
-  if (error) return Malformed(error.message());
+  Result<json::value> v = ParseJsonTree(text, kMaxDepth);
+  if (!v.ok()) return Malformed(std::string(v.status().message()));
   return v;
 }
 

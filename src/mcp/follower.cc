@@ -3,7 +3,6 @@
 #include "mcp/follower.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/error_words.h"
 #include "client/cell_text.h"
@@ -23,13 +22,6 @@ constexpr std::string_view kWhatIsFollowed =
     "Only the rows of one table can be followed: SELECT columns FROM namespace.table [WHERE ...], "
     "without joins, aggregates, GROUP BY, ORDER BY or LIMIT. Follow the table, and run this query "
     "again when it has changed.";
-
-int64_t SeqOf(const json::object& row) {
-  const std::string_view text = client::StringMember(row, "_seq");
-  int64_t seq = 0;
-  std::from_chars(text.data(), text.data() + text.size(), seq);
-  return seq;
-}
 
 }  // namespace
 
@@ -159,8 +151,8 @@ void Follower::OnChange(const client::LiveEvent& event) {
     if (phase_ == Phase::kPages) {
       // The _seq of these deletes is made up: only their page has a position.
       page_.push_back(Change(deleted, *row));
-    } else if (deleted || SeqOf(*row) > received_) {  // a resume sends some rows twice
-      received_ = std::max(received_, SeqOf(*row));
+    } else if (deleted || client::SeqOf(value) > received_) {  // a resume sends some rows twice
+      received_ = std::max(received_, client::SeqOf(value));
       Step& step = steps_.emplace_back();
       step.changes.push_back(Change(deleted, *row));
       step.position = received_;

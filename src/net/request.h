@@ -12,8 +12,8 @@ namespace kalamdb::net {
 enum class Method : uint8_t { kGet, kPost, kOptions, kHead, kOther };
 std::string_view MethodName(Method method);
 
-// The header fields that the server reads. If a field is repeated, the first counts. For fields
-// that proxies write the last counts, because it comes from the nearest proxy.
+// The header fields that the server reads. If a field is repeated, the first counts. Of those that
+// name the client's address the last counts, because it comes from the nearest proxy.
 enum class Header : uint8_t {
   kHost,
   kAuthorization,

@@ -12,6 +12,8 @@
 #include "sql/lexer.h"
 #include "types/array_text.h"
 #include "types/convert.h"
+#include "types/json_syntax.h"
+#include "types/json_tree.h"
 #include "types/type_marks.h"
 
 namespace kalamdb::postgres {
@@ -113,11 +115,8 @@ class ListMembers {
  public:
   ListMembers(const Datum& list, const DataType& type) : element_(type.element()) {
     if (element_.kind == TypeKind::kNull) element_ = DataType::Of(TypeKind::kText);
-    boost::json::error_code error;
-    const std::string_view json = list.text();
-    boost::json::value parsed =
-        boost::json::parse(boost::json::string_view(json.data(), json.size()), error);
-    if (!error && parsed.is_array()) members_ = std::move(parsed.get_array());
+    Result<boost::json::value> parsed = ParseJsonTree(list.text(), kMaxJsonDepth);
+    if (parsed.ok() && parsed->is_array()) members_ = std::move(parsed->get_array());
   }
   [[nodiscard]] const DataType& element() const { return element_; }
   [[nodiscard]] size_t size() const { return members_.size(); }

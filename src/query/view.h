@@ -37,11 +37,12 @@ ViewVersion VersionOf(const catalog::ViewInfo& view);
 // Of the view that has this name now; nothing if none can be read.
 std::optional<uint64_t> CurrentDigest(const Sources& sources, const ViewVersion& view);
 
-// The rewritten form of a query whose only table is a view.
+// The views through which a query reads its table.
 struct ViewPath {
   std::vector<ViewVersion> versions;  // the outermost first; empty: the query names no view
   int64_t defined_millis = 0;         // when the last of them was created or replaced
 };
+// The rewritten form of a query whose only table is a view.
 struct ThroughViews {
   ViewPath views;
   // The same query over the view's own table; null: the view, or the query, does more than choose

@@ -69,7 +69,6 @@ class ExportRoute final : public Route {
     if (!taken) {
       Response busy = Response::Json(
           503, R"({"error":"Too many downloads at once; try again","code":"INTERNAL_ERROR"})");
-      busy.headers = kRetrySoon;
       channel->Complete(std::move(busy));
     }
   }

@@ -108,9 +108,7 @@ struct Download {
     engine::Failure failure;
     failure.status = status;
     const ErrorReply reply = MakeErrorReply(failure, reader.role);
-    Response response = Response::Json(reply.http_status, ErrorBody(reply, 0));
-    if (reply.http_status == 503) response.headers = kRetrySoon;
-    return response;
+    return Response::Json(reply.http_status, ErrorBody(reply, 0));
   }
 };
 
@@ -143,7 +141,6 @@ class FileRoute final : public Route {
     if (head.has(net::Header::kIfRange)) download.if_range = head.value(net::Header::kIfRange);
     Response busy =
         EnvelopeError(*x, 503, "INTERNAL_ERROR", "Too many downloads at once; try again");
-    busy.headers = kRetrySoon;
     const auto channel = x->DeferLong();
     const auto guard = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
     const bool taken = deps.downloads->TryRun(

@@ -166,11 +166,9 @@ class ForwardRoute final : public Route {
 
 Response NotLeader(const Exchange& exchange) {
   const std::string leader = exchange.context->deps.cluster->LeaderAddress();
-  Response response = EnvelopeError(
+  return EnvelopeError(
       exchange, 503, "NOT_LEADER",
       "Not leader for shard. " + (leader.empty() ? "Leader unknown" : "Leader: " + leader));
-  response.headers = kRetrySoon;
-  return response;
 }
 
 void AddForwardRoutes(Router* router) {

@@ -22,7 +22,6 @@ class LiveTicketRoute final : public Route {
     if (ticket.empty()) {
       Response busy =
           EnvelopeError(*x, 503, "INTERNAL_ERROR", "Too many tickets wait for their use");
-      busy.headers = kRetrySoon;
       return x->Answer(std::move(busy));
     }
     x->Answer(Response::Json(200, fmt::format(R"({{"ticket":"{}","expires_in":{}}})", ticket,

@@ -39,7 +39,6 @@ class SqlRoute final : public Route {
     const size_t limit = LimitBody(*x->context, head, kMaxFormBytes);
     if (!head.chunked && head.content_length <= std::min(limit, kMostFormCollected)) return nullptr;
     Response busy = RefuseBody(*x, BodyFault::kNoMemory);
-    busy.headers = kRetrySoon;
     return std::make_shared<BodyStream>(
         MakeSqlFormReader(x->context, head.value(net::Header::kContentType), CallerOf(*x),
                           x->started_micros, limit, x->token_expires_seconds),
@@ -140,7 +139,6 @@ class SqlRoute final : public Route {
     const int64_t took = asked.context->deps.clock->MonotonicMicros() - asked.started_micros;
     Response response =
         Response::Json(status, ErrorBody(reply, static_cast<double>(took) / 1000.0));
-    if (status == 503) response.headers = kRetrySoon;
     asked.channel->Complete(std::move(response));
   }
 

@@ -4,7 +4,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <set>
 
+#include "base/ascii.h"
 #include "base/descriptors.h"
 #include "base/id_source.h"
 #include "base/json_text.h"
@@ -78,10 +80,12 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
     if (part.name == "transaction") return NotImplemented("A form cannot be part of a transaction");
     if (part.name == "read_only" || part.name == "atomic")
       return NotImplemented(fmt::format("A form cannot be {}", part.name));
-    if (part.name == "sql") field_ = &fields_.sql;
-    if (part.name == "params") field_ = &fields_.params.emplace();
-    if (part.name == "namespace_id") field_ = &fields_.ns.emplace();
-    if (field_ != nullptr) field_->clear();
+    if (!IsOneOf(part.name, {"sql", "params", "namespace_id"})) return {};
+    if (!seen_fields_.insert(part.name).second)
+      return {ErrorCode::kInvalidInput, fmt::format("duplicate field `{}`", part.name)};
+    field_ = part.name == "sql"      ? &fields_.sql
+             : part.name == "params" ? &fields_.params.emplace()
+                                     : &fields_.ns.emplace();
     return {};
   }
 
@@ -230,10 +234,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
     if (status.code() == ErrorCode::kTableNotFound) reply.code = "TABLE_NOT_FOUND";
     if (!fault_code_.empty()) reply.code = fault_code_;
     const int64_t took = deps.clock->MonotonicMicros() - started_micros_;
-    Response response =
-        Response::Json(reply.http_status, ErrorBody(reply, static_cast<double>(took) / 1000.0));
-    if (reply.http_status == 503) response.headers = kRetrySoon;
-    return response;
+    return Response::Json(reply.http_status, ErrorBody(reply, static_cast<double>(took) / 1000.0));
   }
 
   ServerContext* const context_;
@@ -253,6 +254,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
   std::string_view fault_code_;
   // The current part is written to one of these. If both are null, it is skipped.
   std::string* field_ = nullptr;
+  std::set<std::string> seen_fields_;
   cold::StagedFile* file_ = nullptr;
   std::optional<Sha256Stream> hash_;  // of file_
   std::string first_bytes_;           // of file_

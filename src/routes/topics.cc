@@ -18,7 +18,7 @@ Response TopicError(const Status& status) {
   AppendJsonString(&body, status.message());
   body += fmt::format(R"(,"code":"{}"}})", error.code);
   Response response = Response::Json(error.http_status, std::move(body));
-  if (error.http_status == 429 || error.http_status == 503) response.headers = kRetrySoon;
+  if (error.http_status == 429) response.headers = kRetrySoon;
   return response;
 }
 

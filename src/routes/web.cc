@@ -77,7 +77,6 @@ class AssetRoute final : public WebRoute {
         });
     if (taken) return;
     Response busy = Response::Empty(503);
-    busy.headers = kRetrySoon;
     channel->Complete(std::move(busy));
   }
 };

@@ -38,20 +38,26 @@ bool SameKeyForm(const DataType& column, const DataType& value) {
   return column.kind == value.kind;
 }
 
+// The type of the column's keys, if values of `value` can be cast to it without loss.
+std::optional<DataType> WiderKey(const DataType& column, const DataType& value) {
+  if (IsDateTimeKind(column.kind) && value.kind == TypeKind::kDate) return column;
+  const bool exact = IsInteger(value.kind) || (value.kind == TypeKind::kDecimal &&
+                                               value.precision > 0 && value.scale < column.scale);
+  constexpr int kBigIntDigits = 19;
+  const int whole = IsInteger(value.kind) ? kBigIntDigits : value.precision - value.scale;
+  if (column.kind != TypeKind::kDecimal || !exact || whole + column.scale > kMaxDecimalPrecision)
+    return std::nullopt;
+  return DataType::Decimal(kMaxDecimalPrecision, column.scale);
+}
+
 // `e` as a key or bound of the column; null if it cannot be one.
 ExprPtr AsKey(const DataType& column, const ExprPtr& e) {
   if (!e->same_for_all_rows()) return nullptr;
-  const DataType& type = e->type();
-  if (SameKeyForm(column, type)) return e;
-  if (column.kind != TypeKind::kDecimal) return nullptr;
-  // A number with fewer places gets more, if that cannot overflow.
-  constexpr int kBigIntDigits = 19;
-  const bool exact = IsInteger(type.kind) || (type.kind == TypeKind::kDecimal &&
-                                              type.precision > 0 && type.scale < column.scale);
-  const int whole = IsInteger(type.kind) ? kBigIntDigits : type.precision - type.scale;
-  if (!exact || whole + column.scale > kMaxDecimalPrecision) return nullptr;
-  Result<ExprPtr> wider = expr::MakeCast(e, DataType::Decimal(kMaxDecimalPrecision, column.scale));
-  return wider.ok() ? wider.Take() : nullptr;
+  if (SameKeyForm(column, e->type())) return e;
+  const std::optional<DataType> wider = WiderKey(column, e->type());
+  if (!wider) return nullptr;
+  Result<ExprPtr> cast = expr::MakeCast(e, *wider);
+  return cast.ok() ? cast.Take() : nullptr;
 }
 
 struct Comparison {
@@ -77,14 +83,27 @@ struct Bounds {
   bool lower_inclusive = true, upper_inclusive = true;
 
   void Lower(const ExprPtr& bound, bool inclusive) {
-    if (lower != nullptr) return;
-    lower = bound;
-    lower_inclusive = inclusive;
+    Tighten("greatest", bound, inclusive, &lower, &lower_inclusive);
   }
   void Upper(const ExprPtr& bound, bool inclusive) {
-    if (upper != nullptr) return;
-    upper = bound;
-    upper_inclusive = inclusive;
+    Tighten("least", bound, inclusive, &upper, &upper_inclusive);
+  }
+  // Which of two bounds is the tighter one is known only when the statement runs. If one of them
+  // includes its value, both do: the predicate still tests each row.
+  static void Tighten(std::string_view tighter, const ExprPtr& bound, bool inclusive, ExprPtr* side,
+                      bool* side_inclusive) {
+    if (*side == nullptr) {
+      *side = bound;
+      *side_inclusive = inclusive;
+      return;
+    }
+    Result<ExprPtr> both = expr::MakeCall(tighter, {*side, bound});
+    if (!both.ok() || (*both)->type().kind != (*side)->type().kind ||
+        !SameKeyForm((*side)->type(), (*both)->type())) {
+      return;
+    }
+    *side = both.Take();
+    *side_inclusive = *side_inclusive || inclusive;
   }
   void Add(const Comparison& c) {
     if (c.op == "=" && equal == nullptr) equal = c.value;

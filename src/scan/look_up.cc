@@ -183,7 +183,7 @@ class OuterNames final : public OuterBinder {
   ExprPtr Add(ExprPtr e) {
     const DataType type = e->type();
     values.push_back(std::move(e));
-    return expr::MakeParam(values.size() - 1, type);
+    return expr::MakeOuterValue(values.size() - 1, type);
   }
 
   std::vector<ExprPtr> values;

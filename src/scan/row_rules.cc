@@ -186,13 +186,14 @@ Result<std::shared_ptr<const RowRules>> RowRules::Of(const Sources& sources,
 }
 
 Status RowRules::Check(const catalog::TableInfo& table, expr::EvalFrame& frame,
-                       const expr::ColumnSource& row) const {
+                       const expr::ColumnSource& row, bool is_stored) const {
   for (const size_t ordinal : with_lengths_) {
     KDB_RETURN_IF_ERROR(CheckTextLength(table.schema->column(ordinal), row.Column(ordinal)));
   }
   const expr::ColumnSource* const before = std::exchange(frame.row, &row);
   Status failed;
   for (const Condition& check : checks_) {
+    if (is_stored && check.expr->volatility() != expr::Volatility::kImmutable) continue;
     const Datum d = expr::EvalPaid(*check.expr, frame);
     if (!frame.error.ok()) {
       failed = std::exchange(frame.error, Status());

@@ -38,9 +38,10 @@ class RowRules final : public catalog::TableExtension {
   [[nodiscard]] std::vector<uint32_t> PolicyColumns(const Schema& schema) const;
   // Names of the checks that read a column.
   [[nodiscard]] std::vector<std::string> ChecksThatRead(size_t ordinal) const;
-  // kConstraintViolation for a row that fails a check.
+  // kConstraintViolation for a row that fails a check. `is_stored`: nobody writes the row now, so
+  // checks that ask who does are left out.
   Status Check(const catalog::TableInfo& table, expr::EvalFrame& frame,
-               const expr::ColumnSource& row) const;
+               const expr::ColumnSource& row, bool is_stored = false) const;
 
  private:
   friend class RowGate;

@@ -68,7 +68,6 @@ Response RefuseToken(const Exchange& exchange, auth::AuthFailure failure) {
     case AuthFailure::kIssuerGone: {
       Response busy = EnvelopeError(exchange, 503, "AUTHENTICATION_ERROR",
                                     "The issuer of the token cannot be asked; try again");
-      busy.headers = kRetrySoon;
       return busy;
     }
     case AuthFailure::kBackend:

@@ -23,9 +23,7 @@ Response Refusal(int status, std::string_view code, std::string_view message) {
   reply.http_status = status;
   reply.code = code;
   reply.message = message;
-  Response response = Response::Json(status, ErrorBody(reply, 0));
-  if (status == 503) response.headers = kRetrySoon;
-  return response;
+  return Response::Json(status, ErrorBody(reply, 0));
 }
 
 Response HeadOf(const client::HttpResponse& answer) {

@@ -1,6 +1,7 @@
 // Parsing, dispatching and answering on one HTTP connection.
 #include "server/http_connection.h"
 
+#include "base/ascii.h"
 #include "server/input_turn.h"
 #include "server/protection.h"
 #include "server/router.h"
@@ -203,6 +204,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   answered_ = false;
   answer_.keep_alive = head.keep_alive;
   answer_.http10 = head.http10;
+  answer_.head_only = head.method == net::Method::kHead;
   if (context.deps.telemetry != nullptr && !from_node) {
     answer_.span = context.deps.telemetry->Begin(net::MethodName(head.method), head.path(),
                                                  head.value(net::Header::kTraceParent));
@@ -295,6 +297,7 @@ net::Transport HttpConnection::HandOver() {
 }
 
 void HttpConnection::Upgrade(const Exchange& exchange, std::string_view rest) {
+  RecordStatus(101);
   BeginWebSocket(loop_, HandOver(), peer_, exchange, rest);
 }
 
@@ -302,6 +305,7 @@ void HttpConnection::FollowQuery(const Exchange& exchange, const EventRequest& r
   // The end of the connection ends the answer, as HTTP/1.0 has it.
   answer_.http10 = true;
   answer_.keep_alive = false;
+  RecordStatus(200);
   EventStream::Heads heads;
   WriteHead(&heads.events, 200, "text/event-stream",
             "cache-control: no-store\r\nx-accel-buffering: no\r\n", 0, true);
@@ -342,6 +346,7 @@ void HttpConnection::OnStreamBegin(const Response& response) {
   if (answered_ || closed() || !channel_) return;
   answer_ = std::move(channel_->answer());
   if (answer_.http10) answer_.keep_alive = false;
+  RecordStatus(response.status);
   std::string head;
   WriteHead(&head, response.status, response.content_type, response.headers,
             response.length.value_or(0), !response.length);
@@ -366,11 +371,14 @@ void HttpConnection::OnStreamChunks(std::vector<std::string> chunks, bool end, b
   }
 }
 
+void HttpConnection::RecordStatus(int status) {
+  loop_->context()->CountResponse(status);
+  if (answer_.span != nullptr) answer_.span->status = status;
+}
+
 void HttpConnection::WriteHead(std::string* out, int status, std::string_view content_type,
                                std::string_view headers, size_t content_length, bool streaming) {
   if (loop_->context()->ends()) answer_.keep_alive = false;
-  loop_->context()->CountResponse(status);
-  if (answer_.span != nullptr) answer_.span->status = status;
   AppendStatusLine(out, status);
   if (!content_type.empty()) {
     out->append("content-type: ").append(content_type).append("\r\n");
@@ -388,6 +396,8 @@ void HttpConnection::WriteHead(std::string* out, int status, std::string_view co
     out->append("access-control-allow-origin: ").append(answer_.allowed_origin).append("\r\n");
   }
   out->append(headers);
+  if (status == 503 && AsciiLower(headers).find("retry-after:") == std::string::npos)
+    out->append(kRetrySoon);
   if (!answer_.keep_alive) {
     out->append("connection: close\r\n");
   } else if (answer_.http10) {
@@ -398,8 +408,10 @@ void HttpConnection::WriteHead(std::string* out, int status, std::string_view co
 
 void HttpConnection::Write(Response&& response) {
   std::string& out = loop_->answers();
+  RecordStatus(response.status);
   WriteHead(&out, response.status, response.content_type, response.headers, response.body.size(),
             false);
+  if (answer_.head_only) return;
   if (response.body.size() < kLargeBody) {
     out += response.body;
     return;

@@ -110,6 +110,8 @@ class HttpConnection final : public AnsweredStream {
   void GiveUp(Response response);
   // The refusal of the request that is being received, or nothing if it may go on.
   std::optional<Response> CheckArrival();
+  // For the metrics and the trace; once for each request.
+  void RecordStatus(int status);
   void WriteHead(std::string* out, int status, std::string_view content_type,
                  std::string_view headers, size_t content_length, bool streaming);
   void Write(Response&& response);

@@ -2,7 +2,8 @@
 #include "server/json_visit.h"
 
 #include <boost/json/basic_parser_impl.hpp>
-#include <charconv>
+
+#include "types/json_tree.h"
 
 namespace kalamdb::server {
 
@@ -120,12 +121,7 @@ struct Handler {
   bool on_double(double d, string_view s, error_code& ec) {
     JsonItem item;
     item.kind = JsonItem::Kind::kDouble;
-    item.real = d;
-    // The document lies in one piece, so `s` is the whole number; Boost's own value can be off by
-    // one unit.
-    double exact = 0;
-    const auto [end, err] = std::from_chars(s.data(), s.data() + s.size(), exact);
-    if (err == std::errc() && end == s.data() + s.size()) item.real = exact;
+    item.real = ExactDouble(s, d);  // the document lies in one piece, so `s` is the whole number
     return Show(item, ec);
   }
   bool on_bool(bool b, error_code& ec) {

@@ -1,6 +1,8 @@
 // Token buckets and the address guard.
 #include "server/rate_limiter.h"
 
+#include <algorithm>
+
 namespace kalamdb::server {
 
 namespace {
@@ -68,7 +70,7 @@ AddressGuard::Entry* AddressGuard::Find(const IpAddress& address, int64_t now_mi
 void AddressGuard::EraseExpired(int64_t now_millis) {
   const auto ttl = static_cast<int64_t>(config_.cache_ttl_seconds) * 1000;
   std::erase_if(entries_, [&](const auto& e) {
-    return e.second.sockets == 0 && e.second.banned_until <= now_millis &&
+    return e.second.banned_until <= now_millis &&
            (now_millis - e.second.seen >= ttl ||
             (e.second.violations == 0 && now_millis - e.second.seen >= kFullAgainMillis));
   });
@@ -76,15 +78,11 @@ void AddressGuard::EraseExpired(int64_t now_millis) {
 
 void AddressGuard::MakeRoom(int64_t now_millis) {
   EraseExpired(now_millis);
-  while (!entries_.empty() && entries_.size() >= config_.cache_max_entries) {
-    auto oldest = entries_.end();
-    for (auto it = entries_.begin(); it != entries_.end(); ++it) {
-      if (it->second.sockets != 0) continue;  // their number is bounded by max_connections
-      if (oldest == entries_.end() || it->second.seen < oldest->second.seen) oldest = it;
-    }
-    if (oldest == entries_.end()) return;
-    entries_.erase(oldest);
-  }
+  if (entries_.empty() || entries_.size() < config_.cache_max_entries) return;
+  // Bans are forgotten last.
+  entries_.erase(std::ranges::min_element(entries_, {}, [&](const auto& e) {
+    return std::pair(e.second.banned_until > now_millis, e.second.seen);
+  }));
 }
 
 AddressGuard::Verdict AddressGuard::OnRequest(const IpAddress& address, int64_t now_millis) {
@@ -114,21 +112,6 @@ int64_t AddressGuard::BanSeconds(const IpAddress& address, int64_t now_millis) {
              : std::max<int64_t>(0, (it->second.banned_until - now_millis + 999) / 1000);
 }
 
-bool AddressGuard::OpenSocket(const IpAddress& address, int64_t now_millis, uint32_t* current) {
-  std::lock_guard lock(mutex_);
-  Entry* e = Find(address, now_millis);
-  *current = e->sockets;
-  if (e->sockets >= config_.max_connections_per_ip) return false;
-  ++e->sockets;
-  return true;
-}
-
-void AddressGuard::CloseSocket(const IpAddress& address) {
-  std::lock_guard lock(mutex_);
-  const auto it = entries_.find(address.Network());
-  if (it != entries_.end() && it->second.sockets > 0) --it->second.sockets;
-}
-
 size_t AddressGuard::entries() const {
   std::lock_guard lock(mutex_);
   return entries_.size();
@@ -145,18 +128,18 @@ bool ConnectionCounts::Limits(const IpAddress& peer) const {
          (!peer.loopback() || config_.limit_loopback_connections);
 }
 
-bool ConnectionCounts::Open(const IpAddress& peer, uint32_t* current) {
+bool OpenCounts::Open(const IpAddress& address, size_t limit, uint32_t* current) {
   std::lock_guard lock(mutex_);
-  uint32_t& count = counts_[peer.Network()];
-  *current = count;
-  if (count >= limit_) return false;
-  ++count;
+  const auto it = counts_.find(address.Network());
+  *current = it == counts_.end() ? 0 : it->second;
+  if (*current >= limit) return false;
+  ++counts_[address.Network()];
   return true;
 }
 
-void ConnectionCounts::Close(const IpAddress& peer) {
+void OpenCounts::Close(const IpAddress& address) {
   std::lock_guard lock(mutex_);
-  const auto it = counts_.find(peer.Network());
+  const auto it = counts_.find(address.Network());
   if (it != counts_.end() && --it->second == 0) counts_.erase(it);
 }
 

@@ -50,6 +50,19 @@ class KeyedLimiter {
   size_t sweep_at_ = 64;
 };
 
+// How many connections each address has open. Thread-safe. It holds only addresses that have one,
+// so the limit on all connections bounds it.
+class OpenCounts {
+ public:
+  // False when the address has `limit` already; `current` is what it has then.
+  bool Open(const IpAddress& address, size_t limit, uint32_t* current);
+  void Close(const IpAddress& address);
+
+ private:
+  std::mutex mutex_;
+  std::unordered_map<IpAddress, uint32_t, IpAddressHash> counts_;
+};
+
 // Connection protection: requests per second and open WebSockets of one address, and the bans that
 // follow. Thread-safe. Loopback is exempt; callers need not ask for it.
 class AddressGuard {
@@ -60,8 +73,10 @@ class AddressGuard {
   // How long the address stays banned, rounded up; 0: it is not.
   [[nodiscard]] int64_t BanSeconds(const IpAddress& address, int64_t now_millis);
   // False when the address has its share already; `current` is what it has then.
-  bool OpenSocket(const IpAddress& address, int64_t now_millis, uint32_t* current);
-  void CloseSocket(const IpAddress& address);
+  bool OpenSocket(const IpAddress& address, uint32_t* current) {
+    return sockets_.Open(address, config_.max_connections_per_ip, current);
+  }
+  void CloseSocket(const IpAddress& address) { sockets_.Close(address); }
   [[nodiscard]] size_t entries() const;
   void Trim(int64_t now_millis);
 
@@ -69,7 +84,6 @@ class AddressGuard {
   struct Entry {
     TokenBucket bucket;
     uint32_t violations = 0;
-    uint32_t sockets = 0;
     int64_t banned_until = 0;
     int64_t seen = 0;
   };
@@ -80,10 +94,10 @@ class AddressGuard {
   const RateLimitSection config_;
   mutable std::mutex mutex_;
   std::unordered_map<IpAddress, Entry, IpAddressHash> entries_;
+  OpenCounts sockets_;
 };
 
-// Open connections of one address that are no WebSockets. Thread-safe; holds the addresses that
-// have one.
+// Open connections of one address that are no WebSockets. Thread-safe.
 class ConnectionCounts {
  public:
   // `most`: of one address, whatever the configuration says.
@@ -93,14 +107,13 @@ class ConnectionCounts {
   // Whether connections of `peer` are limited at all.
   [[nodiscard]] bool Limits(const IpAddress& peer) const;
   // False when the address has its share already; `current` is what it has then.
-  bool Open(const IpAddress& peer, uint32_t* current);
-  void Close(const IpAddress& peer);
+  bool Open(const IpAddress& peer, uint32_t* current) { return open_.Open(peer, limit_, current); }
+  void Close(const IpAddress& peer) { open_.Close(peer); }
 
  private:
   const RateLimitSection config_;
   const size_t limit_;
-  std::mutex mutex_;
-  std::unordered_map<IpAddress, uint32_t, IpAddressHash> counts_;
+  OpenCounts open_;
 };
 
 }  // namespace kalamdb::server

@@ -122,7 +122,7 @@ class ChannelReply final : public Reply {
   ChannelReply& operator=(const ChannelReply&) = delete;
   void Complete(int http_status, std::string body) override {
     Response response = Response::Json(http_status, std::move(body));
-    if (http_status == 429 || http_status == 503) response.headers = kRetrySoon;
+    if (http_status == 429) response.headers = kRetrySoon;
     channel_->Complete(std::move(response));
   }
   bool Begin(int http_status) override { return channel_->Begin(Response::Json(http_status, {})); }

@@ -14,7 +14,7 @@ namespace kalamdb::server {
 inline constexpr std::string_view kJsonType = "application/json";
 inline constexpr std::string_view kTextType = "text/plain; charset=utf-8";
 
-// Of answers that refuse because too much is waiting.
+// Of answers that refuse because too much is waiting. Every 503 gets it when it is written.
 inline constexpr std::string_view kRetrySoon = "retry-after: 1\r\n";
 
 // What became of a token whose issuer had to be asked.
@@ -49,6 +49,7 @@ struct AnswerContext {
   std::unique_ptr<Telemetry::Span> span;  // null: nobody traces requests
   bool keep_alive = true;
   bool http10 = false;
+  bool head_only = false;      // the answer to HEAD has no body
   std::string allowed_origin;  // of Access-Control-Allow-Origin; empty: no such header
 };
 

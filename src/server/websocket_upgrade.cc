@@ -37,7 +37,7 @@ std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHea
       return refuse(AddressBanned(ban));
     }
     uint32_t current = 0;
-    if (!context->guard.OpenSocket(client, now, &current)) {
+    if (!context->guard.OpenSocket(client, &current)) {
       return refuse(TooManyConnections(current, config.rate_limit.max_connections_per_ip));
     }
     counted = true;

@@ -247,6 +247,7 @@ class AlterTableParser {
       KDB_ASSIGN_OR_RETURN(alter_.if_exists, cursor_.AcceptIfExists());
     } else if (cursor_.AcceptAll({"SET", "DEFAULT"})) {
       alter_.op = Op::kSetDefault;
+      if (cursor_.Is("CURRENT_DATE")) alter_.column.type = DataType::Of(TypeKind::kDate);
       Result<ColumnDefault> value = ParseDefault(&cursor_, alter_.column);
       if (!value.ok()) return value.status();
       alter_.column.default_value = std::move(*value);

@@ -76,6 +76,9 @@ Status TakeOption(std::string_view key, const std::string& value, TableOptions* 
     }
     options->storage_id = value;
   } else if (IsWord(key, "USE_USER_STORAGE")) {
+    if (!IsWord(value, "TRUE") && !IsWord(value, "FALSE"))
+      return InvalidSql(
+          fmt::format("Invalid USE_USER_STORAGE '{}'. Supported: TRUE, FALSE", value));
     options->use_user_storage = IsWord(value, "TRUE");
   } else if (IsWord(key, "FLUSH_POLICY")) {
     Result<FlushPolicy> policy = ParseFlushPolicy(value);

@@ -31,9 +31,12 @@ class StatsRow {
     }
   }
   void Set(std::string_view column, const Datum& value) {
-    if (const std::optional<size_t> ordinal = schema_.Find(column)) {
-      slots_[static_cast<size_t>(schema_.slot(*ordinal))] = value;
-    }
+    const std::optional<size_t> ordinal = schema_.Find(column);
+    if (!ordinal) return;
+    // Its type may have been altered.
+    const Result<Datum> fitted =
+        CoerceForColumn(value, schema_.column(*ordinal).type, column, &arena_);
+    if (fitted.ok()) slots_[static_cast<size_t>(schema_.slot(*ordinal))] = *fitted;
   }
   [[nodiscard]] std::string Encode() const {
     std::string out;
@@ -43,6 +46,7 @@ class StatsRow {
 
  private:
   const Schema& schema_;
+  Arena arena_;
   std::vector<Datum> slots_;
 };
 

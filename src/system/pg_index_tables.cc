@@ -4,6 +4,7 @@
 #include <map>
 
 #include "binder/binder.h"
+#include "binder/definition_text.h"
 #include "catalog/index_key.h"
 #include "scan/row_rules.h"
 #include "system/pg_relations.h"
@@ -35,10 +36,22 @@ constexpr ColumnSpec kPgIndexColumns[] = {{"indexrelid", B},
                                           {"indcollation", T},
                                           {"indclass", T}};
 
+std::string NameText(const catalog::TableInfo& table) {
+  return expr::QuoteIfNeeded(table.ns) + "." + expr::QuoteIfNeeded(table.name);
+}
+
+std::string PartsText(const PgIndex& index) {
+  std::vector<std::string> parts = index.parts;
+  for (size_t i = 0; i < parts.size(); ++i) {
+    if (index.columns[i] != 0) parts[i] = expr::QuoteIfNeeded(parts[i]);
+  }
+  return fmt::format("{}", fmt::join(parts, ", "));
+}
+
 std::string IndexDefinition(const catalog::TableInfo& table, const PgIndex& index) {
   return fmt::format("CREATE {}INDEX {} ON {} USING {} ({}){}", index.unique ? "UNIQUE " : "",
-                     index.name, table.qualified(), index.method == kGinOid ? "gin" : "btree",
-                     fmt::join(index.parts, ", "),
+                     expr::QuoteIfNeeded(index.name), NameText(table),
+                     index.method == kGinOid ? "gin" : "btree", PartsText(index),
                      index.condition.empty() ? "" : " WHERE (" + index.condition + ")");
 }
 
@@ -152,10 +165,10 @@ PgConstraint Referring(const catalog::TableInfo& table, const catalog::Reference
     c.on_delete = "n";
     action = " ON DELETE SET NULL";
   }
-  c.definition = fmt::format("FOREIGN KEY ({}) REFERENCES {}({}){}",
-                             fmt::join(catalog::ColumnNames(table, reference.columns), ", "),
-                             referred.ns == "public" ? referred.name : referred.qualified(),
-                             fmt::join(catalog::ColumnNames(referred, key), ", "), action);
+  c.definition = fmt::format(
+      "FOREIGN KEY ({}) REFERENCES {}({}){}", query::ColumnsText(table, reference.columns),
+      referred.ns == "public" ? expr::QuoteIfNeeded(referred.name) : NameText(referred),
+      query::ColumnsText(referred, key), action);
   return c;
 }
 
@@ -190,8 +203,8 @@ Status FillPgConstraints(const ScanContext& context, RowWriter& rows) {
       c.type = index.primary ? "p" : "u";
       c.index = index.oid;
       c.columns = index.columns;
-      c.definition = fmt::format("{} ({})", index.primary ? "PRIMARY KEY" : "UNIQUE",
-                                 fmt::join(index.parts, ", "));
+      c.definition =
+          fmt::format("{} ({})", index.primary ? "PRIMARY KEY" : "UNIQUE", PartsText(index));
       if (!emit(r, c)) return false;
     }
     auto checked = ColumnsOfChecks(*r.table);
@@ -201,7 +214,7 @@ Status FillPgConstraints(const ScanContext& context, RowWriter& rows) {
       c.name = check.name;
       c.type = "c";
       c.columns = std::move(checked[check.name]);
-      c.definition = fmt::format("CHECK (({}))", check.text);
+      c.definition = fmt::format("CHECK (({}))", query::CheckText(check));
       if (!emit(r, c)) return false;
     }
     for (const catalog::ReferenceInfo& reference : r.table->references) {

@@ -54,7 +54,7 @@ struct PgIndex {
   std::string name;
   bool unique = false, primary = false, ready = true;
   std::vector<size_t> columns;     // positions in the table, from 1; 0: an expression
-  std::vector<std::string> parts;  // as SQL has them
+  std::vector<std::string> parts;  // names of columns, and expressions in parentheses
   std::string condition;
   int64_t method = kBtreeOid;
   bool constraint = false;  // made by UNIQUE or PRIMARY KEY

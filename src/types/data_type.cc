@@ -1,5 +1,6 @@
 // Names of the data types.
 #include "types/data_type.h"
+#include "base/ascii.h"
 #include "types/type_marks.h"
 
 #include <fmt/format.h>
@@ -91,15 +92,15 @@ const Spelling* FindSpelling(std::string_view name) {
   return at != std::end(kSpellings) && at->name == name ? at : nullptr;
 }
 
-// Families of which every member is text.
+// Names that other databases have for a text.
 bool IsTextSpelling(std::string_view name) {
-  return name.starts_with("character") || name.starts_with("struct") || name.ends_with("text") ||
-         name.ends_with("string");
+  return IsOneOf(name, {"character", "character varying", "citext", "fixedstring", "longtext",
+                        "mediumtext", "ntext", "string", "struct", "text", "tinytext"});
 }
 
 // Known to SQL, but without a type of ours.
 bool IsForeign(std::string_view name) {
-  return name.starts_with("interval") || name.find("unsigned") != std::string_view::npos;
+  return name == "interval" || name == "unsigned" || name.ends_with(" unsigned");
 }
 
 Status Unsupported(std::string_view name, const TypeArgs& args) {

@@ -23,6 +23,7 @@ PLANS = (
     ("DELETE FROM n.sales WHERE at BETWEEN current_date AND now()", ["by_time"], ["whole table"]),
     ("SELECT * FROM n.sales WHERE price = 5", ["key look-up"], []),
     ("SELECT * FROM n.sales WHERE price IN (5, 5.5)", ["2 key look-ups"], []),
+    ("SELECT * FROM n.t WHERE id >= 2 AND id >= 40 AND id < 45 AND id < 99", ["Rows looked at: 5"], []),
     ("SELECT * FROM n.t WHERE id = (random() * 9)::int", ["whole table"], []),
     ("SELECT 1", ["without a table"], ["Scan"]),
     ("UPDATE n.t SET n = 0 WHERE id = 1", ["Update n.t, decided in the writer", "key look-up"], []),

@@ -111,6 +111,10 @@ class Transfers(FilesCase):
             with self.assertRaisesRegex(SqlError, "A form cannot be"):
                 post_form(self.ann, part("sql", "SELECT 1") + part(field, "true") + END)
 
+    def test_a_form_refuses_a_field_that_comes_twice(self):
+        with self.assertRaisesRegex(SqlError, "duplicate field `sql`"):
+            post_form(self.ann, part("sql", "SELECT 1") + part("sql", "SELECT 2") + END)
+
     def test_a_quote_in_a_name_arrives_as_browsers_write_it(self):
         self.table("quoted")
         form = part("sql", "INSERT INTO app.quoted VALUES (1, FILE('a'))") + part("file:a", b"x")

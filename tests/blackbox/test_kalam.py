@@ -189,6 +189,15 @@ class TestKalam(ServedCase):
         with open(path) as f:
             self.assertNotIn("2020-01-01", f.read())
 
+    def test_credentials_are_updated_with_the_password_of_a_file(self):
+        self.ok("--update-credentials", "--user", "root", "--password-file", self.write("password", PASSWORD + "\n"), login=False)
+        self.assertEqual(self.ok("--csv", "-c", "SELECT 1 AS a", login=False), "a\n1\n")
+
+    def test_starts_without_credentials_do_not_lock_root_out(self):
+        for _ in range(15):
+            self.kalam("-c", "SELECT 1", login=False)
+        self.ok("-c", "SELECT 1")
+
     def test_shells_share_the_stored_tokens(self):
         path = os.path.join(self.home, ".kalam", "credentials.toml")
         self.ok("--save-credentials", "-c", "SELECT 1")
@@ -366,6 +375,29 @@ class TestKalamSubscribe(ServedCase):
         self.assertEqual(p.wait(30), 0)
         seen += [int(n) for n in re.findall(r"row (\d+);", p.stdout.read())]
         self.assertEqual(seen, list(range(40)))
+
+    def test_what_changes_during_a_break_comes_once(self):
+        self.root.sql("CREATE TABLE s.b (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED'); INSERT INTO s.b VALUES (1, 'old')")
+        self.configure("[connection]\nmax_reconnect_attempts = 0\nmax_reconnect_delay_ms = 200\n")
+        p = self.follow("SELECT * FROM s.b OPTIONS (last_rows=0)")
+        self.line(p, "(complete)")
+        p.send_signal(signal.SIGSTOP)
+        self.server.kill()
+        self.server.start()
+        self.root.sql("UPDATE s.b SET v = 'missed;' WHERE id = 1")
+        p.send_signal(signal.SIGCONT)
+        self.line(p, "missed;")
+        self.root.sql("INSERT INTO s.b VALUES (2, 'next;')")
+        self.assertIn("next;", self.line(p, ";"))
+
+    def test_a_server_that_stays_away_is_an_error(self):
+        self.root.sql("CREATE TABLE s.away (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
+        self.configure("[connection]\nmax_reconnect_attempts = 2\nmax_reconnect_delay_ms = 200\n")
+        p = self.follow("SELECT * FROM s.away")
+        self.line(p, "(complete)")
+        self.server.stop()
+        self.addCleanup(self.server.start)
+        self.assertEqual(p.wait(30), 1)
 
     def test_options_bound_the_snapshot(self):
         self.root.sql("CREATE TABLE s.o (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")

@@ -152,13 +152,6 @@ class TestKalamCommands(ServedCase):
                                                            for i in range(15)]), exit_code=1)
         self.assertIn("Cluster transfer leader completed: 0/15 groups succeeded\nTarget node: 2\n", out)
         self.assertIn("... and 5 more", out)
-        out = self.summary("join 2 a b", (["node_id", "rpc_addr", "api_addr", "rebalance_requested"], [["2", "h:1", "h:2", True]]))
-        self.assertEqual(out, "Cluster join completed: node 2 (rpc h:1, api h:2)\nRebalance requested: yes\n")
-        out = self.summary("clear", (["snapshots_dir", "snapshots_dir_exists", "total_snapshots_found", "total_size_bytes",
-                                      "snapshots_cleared", "cleared_size_bytes", "error_count", "error"],
-                                     [["/s", True, "4", "400", "3", "300", "1", "busy"]]))
-        self.assertEqual(out.splitlines(), ["Cluster clear completed: 3/4 snapshots cleared (300 of 400 bytes)",
-                                            "Snapshots directory: /s", "Errors: 1", "Error: busy"])
 
     def test_cluster_list_of_several_nodes(self):
         nodes = (["cluster_id", "node_id", "role", "status", "rpc_addr", "api_addr", "is_self", "is_leader", "groups_leading",

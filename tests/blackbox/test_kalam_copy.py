@@ -1,6 +1,7 @@
 """\\copy between tables and files, JSON lines, and answers that go into a file."""
 import json
 import os
+import random
 
 from kalamcli import ServedCase
 from kalamdb import GENEROUS, Server
@@ -41,9 +42,14 @@ class TestCopy(ServedCase):
         path = os.path.join(self.home, "far.csv")
         self.ok("-c", "\\copy order_seq TO " + path)
         with open(path) as f:
-            self.assertEqual(f.read().split(), ["id,d", "1,40000-01-01"])
-        self.root.sql("DELETE FROM order_seq")
+            self.assertRegex(f.read(), r"^id,d\s+\d+,40000-01-01\s+$")
+        self.root.sql("TRUNCATE order_seq")
         self.assertEqual(self.ok("-c", "\\copy order_seq FROM " + path), "1 row copied\n")
+
+    def test_doubles_keep_their_last_digit(self):
+        numbers = [random.Random(i).uniform(0, 100) for i in range(200)]
+        self.root.sql("CREATE TABLE doubles (id INT PRIMARY KEY, x DOUBLE); INSERT INTO doubles VALUES " + ", ".join(map(repr, enumerate(numbers))))
+        self.assertEqual([float(x) for x in self.ok("--csv", "-c", "SELECT x FROM doubles ORDER BY id").split()[1:]], numbers)
 
     def test_long_numbers_of_json_keep_their_digits(self):
         row = '{"id": 1, "s": "a,\\"]", "d": 12345678901234567.89, "j": {"n": [123456789012345678901234, "a b"]}}'

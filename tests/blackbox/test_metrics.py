@@ -2,7 +2,7 @@
 import json
 import unittest
 
-from kalamdb import GENEROUS, PASSWORD, Server, SqlError
+from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError
 from prometheus_client.parser import text_string_to_metric_families
 
 
@@ -42,6 +42,17 @@ class TestMetrics(unittest.TestCase):
         self.assertEqual(grown(seconds + "_bucket", "+Inf", "select"), 5)
         self.assertGreater(grown(seconds + "_sum", "insert"), 0)
         self.assertEqual(grown("kalamdb_http_responses_total", "400"), 1)
+
+    def test_live_connections_are_counted_once(self):
+        self.root.sql("CREATE TABLE followed (id INT PRIMARY KEY)")
+        before = self.samples()
+        events = self.server.connect()
+        events.request("GET", "/v1/api/live?sql=SELECT+id+FROM+default.followed", headers={"Authorization": "Bearer " + self.root.token})
+        self.assertEqual(events.getresponse().status, 200)
+        events.close()
+        Live(self.server, self.root.token).close()
+        after = self.samples()
+        self.assertEqual([after.get(key, 0) - before.get(key, 0) for key in (("kalamdb_http_responses_total", s) for s in ("101", "400"))], [1, 0])
 
     def test_who_may_ask(self):
         self.root.sql("CREATE USER 'ann' WITH PASSWORD '%s' ROLE user" % PASSWORD)

@@ -352,6 +352,16 @@ class TestMessages(PgTest):
         self.assertEqual(done.statusmessage, "INSERT 0 1")
         self.assertEqual(self.db.execute("WITH w AS (SELECT 1) SELECT (2) update FROM w").statusmessage, "SELECT 1")
 
+    def test_doubles_keep_their_digits_in_arrays_and_domains(self):
+        self.assertEqual(self.rows("SELECT ARRAY[94.52706955539223::float8]"), [([94.52706955539223],)])
+        self.db.execute("CREATE DOMAIN wide AS FLOAT; CREATE TABLE widths (w wide); INSERT INTO widths VALUES (16777217)")
+        self.assertEqual(self.rows("SELECT w FROM widths"), [(16777217,)])
+
+    def test_the_catalog_prints_definitions_that_can_be_run(self):
+        self.db.execute("CREATE TYPE mood AS ENUM ('ok'); CREATE TABLE moods (\"order\" INT CONSTRAINT once UNIQUE, m mood)")
+        self.assertEqual(self.rows("SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname IN ('once', 'moods_m_check') ORDER BY conname"),
+                         [("""CHECK (("m" IN ('ok')))""",), ('UNIQUE ("order")',)])
+
     def test_arrays_as_parameters(self):
         for keys in ([1, 3], [2], [], list(range(3, 5000))):
             for mark in ("%t", "%b"):

@@ -13,6 +13,8 @@ DEFINITIONS = {
              "CREATE POLICY write ON n.ruled FOR INSERT WITH CHECK (n < 10)",
     "odd": """(id INT PRIMARY KEY, "check" INT CONSTRAINT "my check" CHECK ("check" > 0), "unique" REAL DEFAULT 'NaN', z DOUBLE DEFAULT '-0',
               i DOUBLE DEFAULT '-Infinity') WITH (TYPE = 'SHARED'); CREATE INDEX by_check ON n.odd ("check"); CREATE UNIQUE INDEX again ON n.odd (id)""",
+    "t" * 40: "(id INT PRIMARY KEY, %s TEXT UNIQUE)" % ("c" * 30),
+    "endless": "(id TEXT) WITH (TYPE = 'STREAM', TTL_SECONDS = 0)",
     "events": "(id TEXT, v JSON) WITH (TYPE = 'STREAM', TTL_SECONDS = 60, EVICTION_STRATEGY = 'hybrid', MAX_STREAM_SIZE_BYTES = 1000000)",
 }
 

@@ -280,3 +280,27 @@ query
 SELECT t.comment, s.table_comment FROM system.tables t JOIN system.schemas s USING (namespace_id, table_name) WHERE namespace_id = '{ns}' AND table_name = 'described' AND s.is_latest
 ----
 what it is for|what it is for
+
+user root
+
+statement ok
+CREATE TABLE signed (id INT PRIMARY KEY, who TEXT CHECK (who = CURRENT_USER), day DATE, at TIMESTAMP, n INT); INSERT INTO signed (id, who) VALUES (1, 'root')
+
+# A check that asks who writes says nothing about stored rows.
+statement ok
+ALTER TABLE signed ADD CHECK (id > 0)
+
+statement error CHECK constraint violation
+INSERT INTO signed (id, who) VALUES (2, 'other')
+
+statement ok
+ALTER TABLE signed ALTER COLUMN day SET DEFAULT CURRENT_DATE
+
+statement error needs a column of type DATE
+ALTER TABLE signed ALTER COLUMN at SET DEFAULT CURRENT_DATE
+
+statement error needs a column of type BIGINT
+ALTER TABLE signed ALTER COLUMN n SET DEFAULT SNOWFLAKE_ID()
+
+statement error Invalid USE_USER_STORAGE
+CREATE TABLE elsewhere (id INT PRIMARY KEY) WITH (TYPE = 'USER', USE_USER_STORAGE = 'yes')

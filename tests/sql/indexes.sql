@@ -367,3 +367,18 @@ SELECT price FROM sales WHERE price > 0 AND price <= 5.0 ORDER BY price
 
 statement count 1
 DELETE FROM sales WHERE price = 5
+
+query
+SELECT price FROM sales WHERE price >= -5 AND price > 0.05 AND price < 9 AND price <= 5.5 AND at > current_date - 2
+----
+5.50
+
+# An index whose expression fails for a row is not left behind, whatever the error is.
+statement ok
+CREATE TABLE weeks (id INT PRIMARY KEY, w TEXT); INSERT INTO weeks VALUES (1, '12')
+
+statement error IW
+CREATE INDEX by_week ON weeks (to_date(w, 'IW'))
+
+statement count 1
+INSERT INTO weeks VALUES (2, '13')

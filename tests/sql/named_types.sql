@@ -165,3 +165,15 @@ DROP NAMESPACE {ns}_types
 
 statement ok
 DROP NAMESPACE {ns}_types CASCADE
+
+# Names that only begin or end like those of texts are free.
+user root
+
+statement ok
+CREATE TYPE context AS ENUM ('a'); CREATE TYPE interval_unit AS ENUM ('b'); CREATE TABLE framed (c context, u interval_unit)
+
+statement error CHECK constraint violation
+INSERT INTO framed VALUES ('b', 'b')
+
+statement error Unsupported custom data type
+CREATE TABLE unframed (c user_context)

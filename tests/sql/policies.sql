@@ -255,3 +255,24 @@ CREATE POLICY p ON guarded USING (EXISTS (SELECT CASE max(level) WHEN 1 THEN 1 E
 
 statement error needs a boolean expression, not INT
 INSERT INTO levels VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET level = 2 WHERE levels.level
+
+# A value of the row is compared as its column is, and not rounded to a key.
+user root
+
+statement ok
+CREATE TABLE grades (id DECIMAL(10, 0) PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO grades VALUES (15), (2)
+
+statement ok
+CREATE TABLE marks (id INT PRIMARY KEY, x DOUBLE, s TEXT) WITH (TYPE = 'SHARED');
+INSERT INTO marks VALUES (1, 1.5, '1.5'), (2, 15, '0'), (3, 0, '2'), (4, 2.00000000001, '0')
+
+statement ok
+CREATE POLICY graded ON marks USING (x IN (SELECT id FROM grades) OR s IN (SELECT id FROM grades) OR EXISTS (SELECT 1 FROM grades g WHERE g.id = marks.x))
+
+user alice
+
+query
+SELECT id FROM marks ORDER BY id
+----
+2
+3

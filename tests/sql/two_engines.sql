@@ -136,3 +136,8 @@ query
 SELECT (SELECT x AS y FROM t i GROUP BY x HAVING max(y) FILTER (WHERE true) > 20) FROM t WHERE id = 1
 ----
 25
+
+query
+SELECT count(*) FROM generate_series(1, 500) WHERE greatest(random() * INTERVAL '1 day', INTERVAL '12 hours') < INTERVAL '12 hours'
+----
+0

@@ -148,7 +148,7 @@ CREATE VIEW bad AS SELECT id FROM missing
 query
 SHOW CREATE TABLE short
 ----
-short|CREATE VIEW {ns}.short (key, amount) AS SELECT id, n FROM t WHERE n IS NOT NULL
+short|USE {ns};↵CREATE VIEW {ns}.short (key, amount) AS SELECT id, n FROM t WHERE n IS NOT NULL
 
 query
 SELECT table_name, definition FROM information_schema.views WHERE table_schema = '{ns}' AND table_name = 'large'

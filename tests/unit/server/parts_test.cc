@@ -84,7 +84,9 @@ TEST(AddressGuard, IsBoundedAndKeepsTheBanned) {
     IpAddress a;
     a.family = 4;
     a.bytes = {10, static_cast<unsigned char>(i >> 8), static_cast<unsigned char>(i), 1};
-    (void)guard.OnRequest(a, 1000 + i * 20);
+    (void)guard.OnRequest(a, 1000 + i / 100);
+    uint32_t current = 0;
+    EXPECT_TRUE(guard.OpenSocket(a, &current));
   }
   EXPECT_LE(guard.entries(), 100U);
   EXPECT_GT(guard.BanSeconds(bad, 201'000), 0);
@@ -102,10 +104,10 @@ TEST(AddressGuard, CountsAnIpv6NetworkAsOneAddress) {
   EXPECT_GT(guard.BanSeconds(at(99), 1000), 0);
   EXPECT_EQ(guard.BanSeconds(*IpAddress::Parse("2001:db8:1:2::1"), 1000), 0);
   uint32_t current = 0;
-  EXPECT_TRUE(guard.OpenSocket(at(1), 1000, &current));
-  EXPECT_FALSE(guard.OpenSocket(at(2), 1000, &current));
+  EXPECT_TRUE(guard.OpenSocket(at(1), &current));
+  EXPECT_FALSE(guard.OpenSocket(at(2), &current));
   guard.CloseSocket(at(3));
-  EXPECT_TRUE(guard.OpenSocket(at(2), 1000, &current));
+  EXPECT_TRUE(guard.OpenSocket(at(2), &current));
 }
 
 net::RequestHead Parsed(const std::string& text) {
