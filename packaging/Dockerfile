@@ -8,7 +8,7 @@ FROM debian:12-slim
 COPY --from=build /packages/*.deb /tmp/
 RUN apt-get update && apt-get install -y --no-install-recommends /tmp/*.deb ca-certificates libcurl4 libstemmer0d tzdata \
     && rm -rf /tmp/*.deb /var/lib/apt/lists/* \
-    && install -d -o kalamdb /var/lib/kalamdb /var/log/kalamdb
+    && install -d -m 700 -o kalamdb /var/lib/kalamdb /var/log/kalamdb
 USER kalamdb
 VOLUME /var/lib/kalamdb
 EXPOSE 8080

@@ -23,8 +23,7 @@ if [ ! -e "$deps/complete" ]; then
   rm -r "$deps/apt"
   touch "$deps/complete"
 fi
-scripts/fetch-duckdb.sh
-scripts/fetch-stop-words.sh
+scripts/fetch.sh
 if [ ! -f build/arm64/build.ninja ]; then
   cmake --preset arm64 >build/arm64.cmake.log 2>&1 || { cat build/arm64.cmake.log; exit 1; }
 fi

@@ -4,9 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 preset=$1
 shift
-scripts/fetch-duckdb.sh
-scripts/fetch-raft.sh
-scripts/fetch-stop-words.sh
+scripts/fetch.sh
 if [ ! -f "build/$preset/build.ninja" ]; then
   cmake --preset "$preset" >"build/$preset.cmake.log" 2>&1 || { cat "build/$preset.cmake.log"; exit 1; }
 fi

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Puts DuckDB's shared library and C header into build/deps/duckdb: two npm packages, pinned by version and digest, of which one
-# file each is taken. No install script of theirs runs.
+# Puts DuckDB's shared library and C header into build/deps/duckdb: two npm packages, pinned by version and digest, of which only
+# these files and the licence are taken. No install script of theirs runs.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 dest=build/deps/duckdb
@@ -13,7 +13,7 @@ bindings="@duckdb/node-bindings-linux-$arch@1.4.4-r.3"
 header=duckdb@1.4.4
 header_digest=5bb967dcbcd517670ba5f169f238fb9d6787e53752c60ebe24386169d76941ed
 stamp="$bindings $header"
-[ "$(cat "$dest/version" 2>/dev/null)" = "$stamp" ] && exit 0
+[ "$(cat "$dest/version" 2>/dev/null)" = "$stamp" ] && [ -f "$dest/LICENSE" ] && exit 0
 mkdir -p "$dest"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -29,6 +29,7 @@ pack() {  # pack SPEC SHA256 MEMBER: the member of the package's archive on stan
 }
 pack "$header" "$header_digest" package/src/duckdb/src/include/duckdb.h > "$work/duckdb.h"
 pack "$bindings" "$digest" package/libduckdb.so > "$work/libduckdb.so"
+tar -xzOf "$work"/duckdb-node-bindings-*.tgz package/LICENSE > "$dest/LICENSE"
 mv "$work/duckdb.h" "$dest/duckdb.h"
 mv "$work/libduckdb.so" "$dest/libduckdb.so"
 echo "$stamp" > "$dest/version"

@@ -40,7 +40,7 @@ async function answerOf(response, isGood) {
 function parameter(value) {
   if (value instanceof Blob || value instanceof ArrayBuffer || value instanceof DataView) throw new TypeError('Bytes go into {files}, or into args as a Uint8Array');
   if (value instanceof Uint8Array) return `\\x${Array.from(value, byte => byte.toString(16).padStart(2, 0)).join('')}`;
-  return value instanceof Date ? value.toISOString() : typeof value === 'bigint' ? `${value}`
+  return value instanceof Date ? value.toISOString() : typeof value === 'bigint' || typeof value === 'number' && !isFinite(value) ? `${value}`
     : ArrayBuffer.isView(value) ? `[${value.join()}]` : Object(value) === value ? JSON.stringify(value) : value;
 }
 
@@ -431,7 +431,8 @@ class EventSocket {
   }
 }
 
-const isLater = (a, b) => a.length > b.length || (a.length === b.length && a > b);  // of two _seq
+// Of two _seq. A row that was read from a view has none, and counts as the oldest.
+const isLater = (a = '', b = '') => a.length > b.length || (a.length === b.length && a > b);
 // A text begins with an escape, and keeps no blank and no sign: where its place is misjudged, it is a syntax error and never SQL.
 const escaped = char => `\\u${char.charCodeAt().toString(16).padStart(4, 0)}`;
 const quoted = value => typeof value === 'boolean' || value === null ? `${value}`
@@ -594,22 +595,23 @@ class LiveQuery {
     const missed = this.#missed = [];
     const order = names(this.#order).map(name => `"${name}" ${this.#options.last ? 'DESC' : 'ASC'}`).join(', ') || '_seq';
     const all = this.#text.replace(/^\s*select\s[^]*?\sfrom\s/i, 'SELECT * FROM ');
+    const ask = sql => this.#db.ask(sql, undefined, {namespace: this.#namespace});
     try {
       if (!this.#hiddenKeys && !keysOf(this.#schema).length) {
-        const {results: [{schema}]} = await this.#db.ask(`${all} LIMIT 0`);
+        const {results: [{schema}]} = await ask(`${all} LIMIT 0`);
         if (this.#missed !== missed || this.stopped) return;
         this.#hiddenKeys = keysOf(schema);
         this.#complete = false;
         return this.#describe(this.#schema);
       }
-      const {results: [{schema, rows}]} = await this.#db.ask(`${all} ORDER BY ${order} LIMIT ${this.#size}`);
+      const {results: [{schema, rows}]} = await ask(`${all} ORDER BY ${order} LIMIT ${this.#size}`);
       if (this.#missed !== missed || this.stopped) return;
       const told = this.#changes;  // what follows is no news
       this.#changes = [];
       this.#missed = undefined;
       this.#rows = new Map();
       for (const cells of rows) this.#put(Object.fromEntries(schema.map(({name}, i) => [name, cells[i]])));
-      this.#more = rows.length === this.#size;
+      this.#more = this.#rows.size === this.#size;  // events with one key are one row
       for (const message of missed) this.#apply(message);
       this.#changes = told;
       this.#complete = true;

@@ -21,6 +21,8 @@ constexpr const char* kGroup = "meta";
 
 }  // namespace
 
+std::vector<query::ResultColumn> ClusterChangeColumns() { return HandmadeColumns(kColumns); }
+
 Status ChangeCluster(const Deps& deps, const Scope& scope, const sql::ClusterChange& change,
                      query::ResultSink& rows) {
   if (!deps.change_cluster) {
@@ -40,7 +42,7 @@ Status ChangeCluster(const Deps& deps, const Scope& scope, const sql::ClusterCha
   const auto index = [&](Kind kind) {
     return number(done.ok() && change.kind == kind ? *done : 0);
   };
-  KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
+  KDB_RETURN_IF_ERROR(rows.Begin(ClusterChangeColumns()));
   const Datum cells[] = {Datum::Text(change.action),
                          Datum::Text(kGroup),
                          Datum::Bool(done.ok()),

@@ -350,6 +350,13 @@ Status DescribeColumns(const Deps& deps, const Scope& scope, const sql::Describe
   }
   return {};
 }
+std::vector<query::ResultColumn> SubscribeColumns() {
+  static constexpr HandmadeColumn kColumns[] = {{"status", TypeKind::kText},
+                                                {"ws_url", TypeKind::kText},
+                                                {"subscription", TypeKind::kJson},
+                                                {"message", TypeKind::kText}};
+  return HandmadeColumns(kColumns);
+}
 
 Status SubscribeTo(const Deps& deps, const Scope& scope, const sql::SubscribeTo& s,
                    query::ResultSink& rows) {
@@ -361,11 +368,7 @@ Status SubscribeTo(const Deps& deps, const Scope& scope, const sql::SubscribeTo&
   AppendJsonString(&subscription, s.query);
   if (!s.options_json.empty()) subscription += ",\"options\":" + s.options_json;
   subscription += '}';
-  static constexpr HandmadeColumn kColumns[] = {{"status", TypeKind::kText},
-                                                {"ws_url", TypeKind::kText},
-                                                {"subscription", TypeKind::kJson},
-                                                {"message", TypeKind::kText}};
-  KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
+  KDB_RETURN_IF_ERROR(rows.Begin(SubscribeColumns()));
   // The one cell of the wire that is an object and not a string.
   const Datum cells[] = {
       Datum::Text("active"), Datum::Text(url), Datum::Bytes(TypeKind::kList, subscription),

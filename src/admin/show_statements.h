@@ -30,5 +30,6 @@ Status DescribeColumns(const Deps& deps, const Scope& scope, const sql::Describe
                        query::ResultSink& rows);
 Status SubscribeTo(const Deps& deps, const Scope& scope, const sql::SubscribeTo& s,
                    query::ResultSink& rows);
+std::vector<query::ResultColumn> SubscribeColumns();
 
 }  // namespace kalamdb::admin

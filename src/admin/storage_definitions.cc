@@ -215,6 +215,16 @@ Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::Drop
   deps.sources.storages->Release(*storage);
   return Report{fmt::format("Storage '{}' dropped successfully", s.id)};
 }
+std::vector<query::ResultColumn> StorageCheckColumns() {
+  static constexpr HandmadeColumn kColumns[] = {
+      {"storage_id", TypeKind::kText},    {"status", TypeKind::kText},
+      {"readable", TypeKind::kBoolean},   {"writable", TypeKind::kBoolean},
+      {"listable", TypeKind::kBoolean},   {"deletable", TypeKind::kBoolean},
+      {"latency_ms", TypeKind::kBigInt},  {"total_bytes", TypeKind::kBigInt},
+      {"used_bytes", TypeKind::kBigInt},  {"error", TypeKind::kText},
+      {"tested_at", TypeKind::kTimestamp}};
+  return HandmadeColumns(kColumns);
+}
 
 Status CheckStorage(const Deps& deps, const sql::CheckStorage& s, const StopToken& stop,
                     query::ResultSink& rows) {
@@ -238,14 +248,7 @@ Status CheckStorage(const Deps& deps, const sql::CheckStorage& s, const StopToke
     return sized && !unknown ? Datum::BigInt(static_cast<int64_t>(bytes))
                              : Datum::Null(TypeKind::kBigInt);
   };
-  static constexpr HandmadeColumn kColumns[] = {
-      {"storage_id", TypeKind::kText},    {"status", TypeKind::kText},
-      {"readable", TypeKind::kBoolean},   {"writable", TypeKind::kBoolean},
-      {"listable", TypeKind::kBoolean},   {"deletable", TypeKind::kBoolean},
-      {"latency_ms", TypeKind::kBigInt},  {"total_bytes", TypeKind::kBigInt},
-      {"used_bytes", TypeKind::kBigInt},  {"error", TypeKind::kText},
-      {"tested_at", TypeKind::kTimestamp}};
-  KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
+  KDB_RETURN_IF_ERROR(rows.Begin(StorageCheckColumns()));
   const std::vector<Datum> row = {
       Datum::Text(s.id),
       Datum::Text(health.status()),

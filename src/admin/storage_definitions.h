@@ -19,5 +19,6 @@ Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::Drop
 
 Status CheckStorage(const Deps& deps, const sql::CheckStorage& s, const StopToken& stop,
                     query::ResultSink& rows);
+std::vector<query::ResultColumn> StorageCheckColumns();
 
 }  // namespace kalamdb::admin

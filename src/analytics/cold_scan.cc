@@ -73,6 +73,17 @@ Result<std::optional<std::string>> ColumnsOf(const catalog::TableInfo& table,
   return std::optional<std::string>(std::move(columns));
 }
 
+// Rows below it do not pass the scan's predicate.
+int64_t LeastSeq(const query::ScanSpec& spec, const query::Sources& sources,
+                 const query::RunContext& context) {
+  if (spec.path.kind != query::AccessPath::Kind::kSeqRange || spec.path.lower == nullptr) return 0;
+  Arena arena;
+  expr::EvalFrame frame = query::MakeFrame(sources, context, &arena);
+  const Datum bound = spec.path.lower->Eval(frame);  // the scan reports its errors
+  if (bound.null) return 0;
+  return spec.path.lower_inclusive || bound.i == INT64_MAX ? bound.i : bound.i + 1;
+}
+
 // One run's view of one table.
 class ColdTable {
  public:
@@ -83,12 +94,12 @@ class ColdTable {
     query::AppendVisiblePrefix(table, context, &scope_);
   }
 
-  // False: the run sees no rows in segments.
-  Result<bool> Find() {
+  // False: the run sees no rows in segments whose _seq is at least `least_seq`.
+  Result<bool> Find(int64_t least_seq) {
     KDB_RETURN_IF_ERROR(cold::ForEachSegment(
         *sources_.store, context_.view.snapshot(), scope_,
         [&](std::string_view, const cold::Segment& segment) -> Result<bool> {
-          if (segment.rows == 0) return true;
+          if (segment.rows == 0 || segment.until < least_seq) return true;
           KDB_ASSIGN_OR_RETURN(
               cold::LocalFile file,
               sources_.storages->Fetch(segment, query::StopOf(sources_, context_)));
@@ -185,7 +196,7 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
     if (few) return as_it_is;
   }
   ColdTable cold(sources, context, *table, &statement->files);
-  KDB_ASSIGN_OR_RETURN(const bool found, cold.Find());
+  KDB_ASSIGN_OR_RETURN(const bool found, cold.Find(LeastSeq((*scans)[n].spec, sources, context)));
   if (!found) return as_it_is;
   if (!(*scans)[n].cold) return Status(ErrorCode::kRetry, "rows went to segments");
   // Deleted rows are everywhere between the others.

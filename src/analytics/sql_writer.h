@@ -88,6 +88,8 @@ struct Fragment {
 
 // Whether it is the same for all rows, as far as its form shows it.
 bool IsConstant(const sql::Expr& e);
+// Whether it names a column or holds a subquery, and so may differ from row to row.
+bool NamesColumns(const sql::Expr& e);
 // Refuses a text where an array belongs: DuckDB would take its characters for the elements. A
 // column that was declared as an array is such a text.
 Status CheckIsNoText(const Fragment& array);

@@ -148,10 +148,10 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*e.filter, scope));
     filter = std::move(written.sql);
     // DuckDB also computes the arguments for rows that the filter excludes. A random filter cannot
-    // be repeated to prevent that.
-    const bool repeatable = !IsVolatile(*e.filter);
+    // be repeated to prevent that, and with DISTINCT the arguments must equal the keys of ORDER BY.
+    const bool repeatable = !IsVolatile(*e.filter) && (!e.distinct || e.order_by.empty());
     for (size_t i = 0; repeatable && i < args.size(); ++i) {
-      if (!args[i].column && !IsConstant(*e.args[i])) {
+      if (!args[i].column && (NamesColumns(*e.args[i]) || IsVolatile(*e.args[i]))) {
         args[i].sql = fmt::format("(CASE WHEN {} THEN {} END)", filter, args[i].sql);
       }
     }

@@ -7,6 +7,7 @@
 #include "binder/expr_binder.h"
 #include "binder/written_number.h"
 #include "expr/user_functions.h"
+#include "sql/expr_children.h"
 #include "types/convert.h"
 #include "types/type_marks.h"
 
@@ -102,6 +103,12 @@ bool IsConstant(const sql::Expr& e) {
           e.kind == sql::ExprKind::kArray) &&
          std::all_of(e.args.begin(), e.args.end(),
                      [](const sql::ExprPtr& arg) { return arg != nullptr && IsConstant(*arg); });
+}
+
+bool NamesColumns(const sql::Expr& e) {
+  return sql::AnyNode(e, [](const sql::Expr& n) {
+    return n.kind == sql::ExprKind::kColumn || n.kind == sql::ExprKind::kSubquery;
+  });
 }
 
 bool AllIntervals(const std::vector<Fragment>& args) {

@@ -31,14 +31,6 @@ Result<const ScopeColumn*> JoinColumn(const std::vector<ScopeColumn>& columns,
   return found;
 }
 
-// Whether an expression of a table function names columns: it then runs once for each row before
-// it.
-bool NamesColumns(const sql::Expr& e) {
-  return sql::AnyNode(e, [](const sql::Expr& n) {
-    return n.kind == sql::ExprKind::kColumn || n.kind == sql::ExprKind::kSubquery;
-  });
-}
-
 }  // namespace
 
 std::string SqlWriter::UniqueName(std::string_view wanted) {

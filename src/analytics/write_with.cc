@@ -91,13 +91,17 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
   }
   CommonTableInfo info{name, first.columns, {1, 1}};
   KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, table.name, &info.columns));
-  scope->common_tables.emplace(table.name, std::make_shared<CommonTableInfo>(std::move(info)));
+  const auto registered = std::make_shared<CommonTableInfo>(std::move(info));
+  scope->common_tables.emplace(table.name, registered);
   KDB_ASSIGN_OR_RETURN(Query second, WriteQuery(*body.right, scope, Rows::kValues));
   if (second.columns.size() != first.columns.size()) {
     return InvalidSql("each UNION query must have the same number of columns");
   }
   for (size_t i = 0; i < first.columns.size(); ++i) {
-    first.columns[i].masked |= second.columns[i].masked;
+    if (second.columns[i].masked && !first.columns[i].masked) {
+      // Further rounds may carry the value into any column.
+      for (ScopeColumn& column : registered->columns) column.masked = true;
+    }
     const std::optional<DataType>& kept = first.columns[i].type;
     const std::optional<DataType>& next = second.columns[i].type;
     if (!kept || !next) continue;

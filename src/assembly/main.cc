@@ -69,21 +69,26 @@ bool IsReadable(int fd) {
 // anew, or -1. Returns whether that is so.
 bool WaitForSignal(Assembly& server, int signals, int duties, Logger* log) {
   bool asleep = false;
+  SystemClock clock;
+  const auto now = [&] { return clock.MonotonicMicros() / 1000; };
+  int64_t next_tick = now() + kWatchMillis;  // frequent jobs do not put it off
   while (true) {
     pollfd fds[4] = {{signals, POLLIN, 0},
                      {server.activity().event_fd(), POLLIN, 0},
                      {server.job_alarm(), POLLIN, 0},
                      {duties, POLLIN, 0}};
-    int timeout = asleep ? -1 : kWatchMillis;
+    const int timeout = asleep ? -1 : static_cast<int>(std::max<int64_t>(next_tick - now(), 0));
     const int n = poll(fds, 4, timeout);
     if (n < 0) continue;
     if ((fds[0].revents & POLLIN) != 0) return false;
     if ((fds[3].revents & POLLIN) != 0) return true;
-    if (n > 0) asleep = false;
+    const bool ticks = !asleep && (n == 0 || now() >= next_tick);
+    if (ticks || asleep) next_tick = now() + kWatchMillis;
+    asleep = false;
     if ((fds[1].revents & POLLIN) != 0) server.activity().Drain();
     try {
       if ((fds[2].revents & POLLIN) != 0) server.BeginDueJobs();
-      if (n == 0 && server.Tick() && server.activity().FallAsleepIfQuiet()) {
+      if (ticks && server.Tick() && server.activity().FallAsleepIfQuiet()) {
         asleep = true;
         server.BecomeQuiet();
       }

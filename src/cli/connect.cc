@@ -153,8 +153,8 @@ Result<client::Endpoint> ChooseEndpoint(const Options& options, const Credential
     const uint16_t port = options.port == 0 ? client::kDefaultPort : options.port;
     const bool bare_v6 =
         options.host->find(':') != std::string::npos && options.host->front() != '[';
-    return client::ParseServerUrl(bare_v6 ? fmt::format("http://[{}]:{}", *options.host, port)
-                                          : fmt::format("http://{}:{}", *options.host, port));
+    return client::ParseServerUrl(bare_v6 ? fmt::format("[{}]:{}", *options.host, port)
+                                          : fmt::format("{}:{}", *options.host, port));
   }
   if (const Credential* stored = store.Find(options.instance);
       stored != nullptr && stored->server_url.rfind("http", 0) == 0) {

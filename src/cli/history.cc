@@ -16,8 +16,8 @@
 #include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/descriptors.h"
+#include "base/json_text.h"
 #include "cli/user_files.h"
-#include "client/display_width.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -119,24 +119,11 @@ std::string FileText(const std::vector<std::string>& entries) {
   return text;
 }
 
-bool IsUtf8(std::string_view text) {
-  while (!text.empty()) {
-    const client::Character c = client::FirstCharacter(text);
-    if (c.bytes == 1 && static_cast<unsigned char>(text[0]) >= 0x80) return false;
-    text.remove_prefix(c.bytes);
-  }
-  return true;
-}
-
 // Empty if the entry is not base64 of UTF-8 text.
 std::string DecodeEntry(std::string base64) {
-  if (base64.find_first_of("-_") != std::string::npos) return {};
-  while (!base64.empty() && base64.back() == '=') base64.pop_back();
-  std::replace(base64.begin(), base64.end(), '+', '-');
-  std::replace(base64.begin(), base64.end(), '/', '_');
-  std::string text;
-  if (!Base64UrlDecode(base64, &text) || !IsUtf8(text)) return {};
-  return text;
+  while (base64.size() % 4 != 0) base64 += '=';
+  std::optional<std::string> text = Base64Decode(base64);
+  return text && IsValidUtf8(*text) ? std::move(*text) : std::string();
 }
 
 }  // namespace
@@ -180,17 +167,15 @@ std::vector<std::string> ReadHistory(std::string_view file, size_t limit) {
 }
 
 std::string HistoryRecord(std::string_view text) {
-  std::string base64 = Base64UrlEncode(text);
-  std::replace(base64.begin(), base64.end(), '-', '+');
-  std::replace(base64.begin(), base64.end(), '_', '/');
-  while (base64.size() % 4 != 0) base64 += '=';
-  return fmt::format("{}\n{}\n", base64, kSeparator);
+  return fmt::format("{}\n{}\n", Base64Encode(text), kSeparator);
 }
 
 History::History(std::string path, size_t limit) : path_(std::move(path)), limit_(limit) {
   // A link is followed, so that rewriting does not replace it.
   std::error_code error;
   if (const auto target = std::filesystem::canonical(path_, error); !error) path_ = target;
+  // A link to /dev/null asks for no file. Rewriting would replace the device.
+  if (std::filesystem::is_other(path_, error)) path_.clear();
   if (limit_ == 0 || !FileExists(path_)) return;
   const LockedFile file(path_);
   if (!file.is_open()) return;
@@ -205,6 +190,7 @@ Status History::Add(std::string_view text) {
   if (!entries_.empty() && entries_.back() == text) return Status::Ok();
   entries_.emplace_back(text);
   if (entries_.size() > limit_) entries_.erase(entries_.begin());
+  if (path_.empty()) return Status::Ok();
   std::error_code error;
   std::filesystem::create_directories(std::filesystem::path(path_).parent_path(), error);
   const LockedFile file(path_);
@@ -229,6 +215,7 @@ Status History::MoveToEnd(size_t index) {
     entries->push_back(text);
   };
   move(&entries_);
+  if (path_.empty()) return Status::Ok();
   const LockedFile file(path_);
   if (!file.is_open()) return Failed(path_);
   std::vector<std::string> all = ReadHistory(file.Read(), limit_);

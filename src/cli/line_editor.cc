@@ -91,7 +91,7 @@ class LineEditor::Editing {
   void NeedsDrawing() { dirty_ = true; }
 
  private:
-  enum class Event { kInput, kInterrupt, kTimeout };
+  enum class Event { kInput, kInterrupt, kTimeout, kRedraw };
 
   [[nodiscard]] std::string_view Text() const {
     return {rl_line_buffer, static_cast<size_t>(std::max(rl_end, 0))};
@@ -259,7 +259,7 @@ LineEditor::Editing::Event LineEditor::Editing::Wait(int timeout_ms) {
         }
         dirty_ = true;
       }
-      return Event::kTimeout;
+      return Event::kRedraw;
     }
     if (entries[0].revents != 0) return Event::kInput;
   }
@@ -447,7 +447,8 @@ int LineEditor::Editing::Paste() {
   while (!ended) {
     int waiting = 0;
     if (ioctl(STDIN_FILENO, FIONREAD, &waiting) != 0 || waiting <= 0) {
-      if (Wait(kPasteSilenceMs) == Event::kInput && InputIsWaiting()) continue;
+      const Event event = Wait(kPasteSilenceMs);
+      if (event == Event::kRedraw || (event == Event::kInput && InputIsWaiting())) continue;
       break;
     }
     // Byte by byte: what follows the end belongs to the keys.
@@ -487,7 +488,7 @@ void LineEditor::Editing::RunMenu() {
     std::optional<KeyPress> key;
     if (event == Event::kInterrupt) {
       state = HistoryMenu::State::kCancelled;
-    } else if (event == Event::kTimeout) {
+    } else if (event != Event::kInput) {
       key = decoder.Flush();
     } else {
       char byte = 0;

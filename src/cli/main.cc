@@ -61,7 +61,7 @@ Status Run(Context* context) {
   if (options.mcp.wanted) return RunMcp(context);
   if (options.consume) return RunConsume(context, options.consumer);
   std::optional<client::ScriptReader> script;
-  if (options.file && !options.subscribe) {
+  if (options.file) {
     // Open the script first, so that an unreadable file fails without contacting the server.
     KDB_ASSIGN_OR_RETURN(script, client::ScriptReader::Open(*options.file));
   }

@@ -199,7 +199,7 @@ Status As(Context* context, std::string_view rest) {
   const std::string_view user = WithoutQuotes(TakeWord(&rest));
   const std::string_view sql = WithoutSemicolon(rest);
   if (user.empty() || sql.empty()) return ParseError("\\as requires a user and a SQL statement");
-  return RunSql(context, fmt::format("EXECUTE AS USER {} ({})", client::QuoteLiteral(user), sql));
+  return RunSql(context, fmt::format("EXECUTE AS USER {} ({}\n)", client::QuoteLiteral(user), sql));
 }
 
 Status Format(Context* context, std::string_view rest) {
@@ -272,9 +272,13 @@ Status DeleteCredentials(Context* context, std::string_view) {
 
 Status Cluster(Context* context, std::string_view rest) { return RunClusterCommand(context, rest); }
 
+// What may follow a command.
+enum class Takes : uint8_t { kNothing, kLine, kSql };
+
 struct Command {
   std::string_view name;
   Status (*run)(Context*, std::string_view rest);
+  Takes takes = Takes::kNothing;
 };
 
 constexpr std::array kCommands = {
@@ -290,39 +294,39 @@ constexpr std::array kCommands = {
     Command{"stats", Stats},
     Command{"metrics", Stats},
     Command{"health", Health},
-    Command{"dt", Tables},
-    Command{"tables", Tables},
+    Command{"dt", Tables, Takes::kLine},
+    Command{"tables", Tables, Takes::kLine},
     Command{"l", Namespaces},
     Command{"dn", Namespaces},
     Command{"dp", Policies},
     Command{"du", Accounts},
-    Command{"x", Expanded},
-    Command{"i", Include},
-    Command{"d", DescribeColumns},
-    Command{"d+", DescribeEverything},
-    Command{"describe", DescribeColumns},
-    Command{"copy", CopyRows},
-    Command{"o", WriteAnswersTo},
-    Command{"timing", Timing},
+    Command{"x", Expanded, Takes::kLine},
+    Command{"i", Include, Takes::kLine},
+    Command{"d", DescribeColumns, Takes::kLine},
+    Command{"d+", DescribeEverything, Takes::kLine},
+    Command{"describe", DescribeColumns, Takes::kLine},
+    Command{"copy", CopyRows, Takes::kSql},
+    Command{"o", WriteAnswersTo, Takes::kLine},
+    Command{"timing", Timing, Takes::kLine},
     Command{"e", Edit},
     Command{"edit", Edit},
-    Command{"as", As},
-    Command{"format", Format},
+    Command{"as", As, Takes::kSql},
+    Command{"format", Format, Takes::kLine},
     Command{"refresh-tables", Refresh},
     Command{"refresh", Refresh},
     Command{"flush", Flush},
-    Command{"backup", Backup},
-    Command{"subscribe", Subscribe},
-    Command{"watch", Subscribe},
-    Command{"live", Subscribe},
-    Command{"unsubscribe", Unsubscribe},
-    Command{"unwatch", Unsubscribe},
-    Command{"consume", Consume},
+    Command{"backup", Backup, Takes::kLine},
+    Command{"subscribe", Subscribe, Takes::kSql},
+    Command{"watch", Subscribe, Takes::kSql},
+    Command{"live", Subscribe, Takes::kSql},
+    Command{"unsubscribe", Unsubscribe, Takes::kLine},
+    Command{"unwatch", Unsubscribe, Takes::kLine},
+    Command{"consume", Consume, Takes::kLine},
     Command{"show-credentials", ShowCredentials},
     Command{"credentials", ShowCredentials},
-    Command{"update-credentials", UpdateCredentials},
+    Command{"update-credentials", UpdateCredentials, Takes::kLine},
     Command{"delete-credentials", DeleteCredentials},
-    Command{"cluster", Cluster},
+    Command{"cluster", Cluster, Takes::kLine},
 };
 
 }  // namespace
@@ -361,6 +365,13 @@ Result<AfterCommand> RunMetaCommand(Context* context, std::string_view line) {
   while (!name.empty() && name.back() == ';') name.remove_suffix(1);
   for (const Command& command : kCommands) {
     if (command.name != name) continue;
+    // Pasted lines, or a name that the command would not heed.
+    const std::string_view given = WithoutSemicolon(rest);
+    if (command.takes == Takes::kNothing && !given.empty())
+      return ParseError(fmt::format("\\{} takes no argument", name));
+    if (command.takes == Takes::kLine && !given.empty() &&
+        Trim(line).find('\n') != std::string_view::npos)
+      return ParseError(fmt::format("\\{} takes one line", name));
     KDB_RETURN_IF_ERROR(command.run(context, rest));
     return command.run == Quit ? AfterCommand::kQuit : AfterCommand::kContinue;
   }

@@ -108,7 +108,7 @@ std::optional<Options> ParseOptions(int argc, char** argv, int* exit_code) {
       ->group("Connection");
   app.add_option("--token", options.token, "bearer token, no login")->group("Connection");
   app.add_option("--user", options.user, "user to log in as")->group("Connection");
-  std::vector<std::string> password;
+  std::string password;
   CLI::Option* password_option =
       app.add_option("--password", password, "password; without a value it is asked for")
           ->expected(0, 1)
@@ -254,15 +254,22 @@ std::optional<Options> ParseOptions(int argc, char** argv, int* exit_code) {
     *exit_code = code == 0 ? 0 : 2;
     return std::nullopt;
   }
-  if (*file && *command) {
-    std::fputs("Error: Configuration error: Cannot specify both --file and --command\n", stderr);
+  const bool other_mode = options.subscribe || options.unsubscribe || options.list_subscriptions ||
+                          options.consume || options.init_agent;
+  const char* const conflict =
+      *file && *command                                    ? "both --file and --command"
+      : (*file || *command) && other_mode                  ? "--file or --command with another mode"
+      : options.url && (options.host || options.port != 0) ? "--url with --host or --port"
+                                                           : nullptr;
+  if (conflict != nullptr) {
+    std::fputs(fmt::format("Error: Configuration error: Cannot specify {}\n", conflict).c_str(),
+               stderr);
     *exit_code = 1;
     return std::nullopt;
   }
   if (*password_option) {
-    // CLI11 gives "{}" or an empty text for an option that came without a value.
-    options.password_asked = password.empty() || password[0].empty() || password[0] == "{}";
-    if (!options.password_asked) options.password = password[0];
+    options.password_asked = password.empty();
+    if (!options.password_asked) options.password = password;
   }
   options.doctor = doctor->parsed();
   options.mcp.wanted = mcp->parsed();

@@ -72,7 +72,7 @@ Status Output::Print(const client::SqlReply& reply, const std::string& user) con
                         details.size() > kMostShown ? " ..." : "");
   }
   if (!reply.error->excerpt.empty()) text += reply.error->excerpt + "\n";
-  Write(stdout, text);
+  Write(format_ == client::OutputFormat::kCsv ? stderr : stdout, text);
   return Reported();
 }
 

@@ -70,7 +70,7 @@ struct NodeStatus {
     uint64_t applied = 0;  // the leader knows it of all nodes, the others of themselves
     std::string_view role = "leader", status = "active";  // as system.cluster shows them
   };
-  std::vector<Other> members;  // this node among them
+  std::vector<Other> members;  // includes this node
 };
 
 // Thread-safe.
@@ -286,7 +286,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   std::map<uint64_t, std::string> joining_;
   uint64_t term_ = 0, leader_ = 0;
   NodeStatus published_;      // without times
-  bool may_lead_ = false;     // Duty::kLead, and nobody else was asked to
+  bool may_lead_ = false;     // it leads, and has not begun to hand over
   bool caught_up_ = false;    // with what the leader has told
   int64_t led_at_ = 0;        // when a leader was last heard of; 0: never
   int64_t due_ = 0;           // when Work has to run without an arrival

@@ -75,7 +75,7 @@ class Reclaimer final : public catalog::MetaListener {
   bool running_ = false;          // under mutex_
 
   std::map<std::string, Progress> orders_;  // by key; belongs to Run
-  uint64_t durable_ = 0;                    // the last result of Node::Snapshot; belongs to Run
+  uint64_t durable_ = 0;                    // the last result of Node::FlushStore; belongs to Run
 };
 
 }  // namespace kalamdb::cluster

@@ -177,6 +177,10 @@ Status ResolveType(const Deps& deps, const Scope& scope, const std::string& tabl
   const sql::TableName name = std::exchange(column->type_name, {});
   const std::string ns(NamespaceOf(name, scope));
   const Result<catalog::TypeInfo> type = FindType(deps, ns, name.table);
+  if (type.code() == ErrorCode::kNotFound && name.schema.empty() && ResemblesText(name.table)) {
+    column->type = DataType::Of(TypeKind::kText);
+    return {};
+  }
   if (type.code() == ErrorCode::kNotFound) {
     return InvalidSql(fmt::format("Unsupported custom data type '{}{}{}'", name.schema,
                                   name.schema.empty() ? "" : ".", name.table),

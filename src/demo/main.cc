@@ -20,7 +20,7 @@ namespace {
 void ShowMemory(client::Session* root, std::string_view when, Report* report) {
   const Result<client::SqlReply> reply = root->Query(
       "SELECT metric_name, metric_value FROM system.stats WHERE metric_name IN "
-      "('memory_rss_bytes', 'memory_anonymous_bytes', 'memory_physical_footprint_bytes')");
+      "('memory_rss_bytes', 'memory_physical_footprint_bytes')");
   if (!reply.ok()) {
     report->Failed("the server's memory", reply.status());
     return;

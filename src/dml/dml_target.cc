@@ -214,8 +214,9 @@ expr::EvalFrame WriterContext::Frame(Arena* arena) const {
   frame.role = role;
   frame.now_micros = now_micros;
   frame.ids = ids;
+  frame.sequences = sequences;
   frame.arena = arena;
-  frame.work = &work;
+  frame.work = run_work != nullptr ? run_work : &writer_work;
   return frame;
 }
 

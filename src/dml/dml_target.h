@@ -75,9 +75,11 @@ struct WriterContext {
   Role role = Role::kUser;
   int64_t now_micros = 0;
   IdSource* ids = nullptr;
+  // With decide_before_submit the run's own thread decides, so it lends these. Else they are null.
+  const expr::SequenceSource* sequences = nullptr;
+  WorkMeter* run_work = nullptr;
   std::shared_ptr<const RowRules> rules;
-  // Fails with kNeedsPool; with decide_before_submit only the statement's end stops it.
-  mutable WorkMeter work;
+  mutable WorkMeter writer_work;  // the bound on the writer's thread; fails with kNeedsPool
 
   WriterContext(catalog::TablePtr t, std::shared_ptr<const RowRules> its_rules,
                 const Sources& sources, const RunContext& context, size_t found_rows = 0)
@@ -87,11 +89,11 @@ struct WriterContext {
         role(context.role),
         now_micros(context.now_micros),
         ids(sources.ids),
+        sequences(context.decide_before_submit ? context.sequences : nullptr),
+        run_work(context.decide_before_submit ? context.work : nullptr),
         rules(std::move(its_rules)),
-        work(context.decide_before_submit
-                 ? WorkMeter(StopOf(sources, context))
-                 : WorkMeter(nullptr, kWriterUnits + found_rows * kWriterUnitsPerFoundRow,
-                             ErrorCode::kNeedsPool, "too much work to write")) {}
+        writer_work(nullptr, kWriterUnits + found_rows * kWriterUnitsPerFoundRow,
+                    ErrorCode::kNeedsPool, "too much work to write") {}
   [[nodiscard]] expr::EvalFrame Frame(Arena* arena) const;
 };
 

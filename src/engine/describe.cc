@@ -1,5 +1,8 @@
 #include "engine/describe.h"
 
+#include "admin/cluster_statements.h"
+#include "admin/show_statements.h"
+#include "admin/storage_definitions.h"
 #include "admin/topic_statements.h"
 #include "binder/parameter_types.h"
 #include "engine/statement_runner.h"
@@ -95,6 +98,12 @@ Result<Description> DescribeStatement(const EngineDeps& deps, Session* session,
     described.columns = admin::ConsumeColumns();
   } else if (std::holds_alternative<sql::Ack>(body)) {
     described.columns = admin::AckColumns();
+  } else if (std::holds_alternative<sql::CheckStorage>(body)) {
+    described.columns = admin::StorageCheckColumns();
+  } else if (std::holds_alternative<sql::ClusterChange>(body)) {
+    described.columns = admin::ClusterChangeColumns();
+  } else if (std::holds_alternative<sql::SubscribeTo>(body)) {
+    described.columns = admin::SubscribeColumns();
   } else if (TraitsOf(statement).only_shows) {
     KDB_ASSIGN_OR_RETURN(described.columns, ColumnsOf(&runner, statement, scope, params, stop));
   }

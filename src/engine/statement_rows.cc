@@ -33,6 +33,13 @@ Status StatementRows::Begin(const std::vector<query::ResultColumn>& columns) {
     const query::ResultColumn& c = columns[i];
     if (c.masked || IsSecretColumn(c.name)) masked_.push_back(i);
   }
+  const auto is_text = [&](size_t i) { return columns[i].type == DataType::Of(TypeKind::kText); };
+  if (!std::ranges::all_of(masked_, is_text)) {
+    // The mask is a text, which clients could not read as a number or as JSON.
+    std::vector<query::ResultColumn> announced = columns;
+    for (const size_t i : masked_) announced[i].type = DataType::Of(TypeKind::kText);
+    return answer_->Begin(announced);
+  }
   // A plan may learn its columns only when it runs, and then passes another list.
   const bool cached = encoded_columns_ != nullptr && &encoded_columns_->columns() == &columns;
   return cached ? answer_->BeginCached(encoded_columns_) : answer_->Begin(columns);

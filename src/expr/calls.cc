@@ -172,7 +172,8 @@ Result<ExprPtr> MakeCall(std::string_view name, std::vector<ExprPtr> args) {
     return MakeRegexFunction("substring", std::move(args));
   }
   if (name == "||" && JoinsJson(args)) return MakeFunction("{||}", std::move(args));
-  if (name == "@>" && std::ranges::any_of(args, IsWrittenArray)) {
+  if (name == "@>" && std::ranges::any_of(args, IsWrittenArray) &&
+      std::ranges::any_of(args, &Expr::uses_columns)) {
     return InvalidSql(
         "@> takes JSON here. To compare arrays, cast them: tags::text[] @> ARRAY['a']");
   }

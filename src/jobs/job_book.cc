@@ -118,8 +118,9 @@ Result<JobRecord> JobBook::FindFinished(std::string_view id) const {
 Status JobBook::ForEachFinished(const std::function<bool(const JobRecord&)>& visit) const {
   storage::Iterator it = Walk(*store_, catalog::FinishedJobKey(""));
   for (it.SeekToFirst(); it.Valid(); it.Next()) {
-    KDB_ASSIGN_OR_RETURN(const JobRecord job, DecodeJob(IdOf(it.key()), it.value()));
-    if (!visit(job)) return {};
+    // One damaged record must not hide the others.
+    const Result<JobRecord> job = DecodeJob(IdOf(it.key()), it.value());
+    if (job.ok() && !visit(*job)) return {};
   }
   return it.status();
 }

@@ -17,7 +17,11 @@ struct SnapshotOptions {
   std::optional<uint32_t> last_rows;
   std::optional<int64_t> from;
 
-  [[nodiscard]] uint32_t page_rows() const { return batch_size.value_or(1000); }
+  // 0 asks for an empty snapshot, but must not make a resume skip changes.
+  [[nodiscard]] uint32_t page_rows() const {
+    constexpr uint32_t kUsualRows = 1000;
+    return from && batch_size == 0u ? kUsualRows : batch_size.value_or(kUsualRows);
+  }
 };
 
 struct ClientMessage {

@@ -76,7 +76,9 @@ void LiveSession::OnActivity() {
 
 void LiveSession::OnAuthTimeout() {
   std::lock_guard lock(loop_->mutex);
-  frames_.Text(AuthError("Authentication timeout - no auth message received within 3 seconds"));
+  frames_.Text(
+      AuthError(fmt::format("Authentication timeout - no auth message received within {} seconds",
+                            deps().config->websocket.auth_timeout_secs)));
   closing_ = true;
   outbox()->Close(1008, "Authentication timeout");
 }
@@ -145,6 +147,14 @@ void LiveSession::OnText(std::string_view text) {
     return;
   }
   Handle(message.Take());
+}
+
+void LiveSession::Unsubscribe(std::string id) {
+  std::lock_guard lock(loop_->mutex);
+  ClientMessage message;
+  message.type = ClientMessage::Type::kUnsubscribe;
+  message.subscription_id = std::move(id);
+  if (!closing_) Handle(std::move(message));
 }
 
 void LiveSession::OnBinary(std::string_view bytes) {

@@ -25,6 +25,7 @@ class LiveSession final : public Session {
   void OnOpen() override;
   void OnText(std::string_view message) override;
   void OnBinary(std::string_view message) override;
+  void Unsubscribe(std::string id) override;
   void OnTooLarge() override;
   void OnActivity() override;
   [[nodiscard]] bool auth_started() const override { return auth_started_; }

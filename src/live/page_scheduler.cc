@@ -95,7 +95,10 @@ void PageScheduler::ReadOnWorker(const SubscriptionPtr& s, PageRequest request,
 
 void PageScheduler::OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page,
                            PagePurpose purpose) {
-  if (page.code() == ErrorCode::kRetry) return StartLater(s, std::move(request), {}, purpose);
+  // The columns may have changed while a worker read the page.
+  const bool outdated = purpose != PagePurpose::kEmptied && request.query != s->query;
+  if (outdated || page.code() == ErrorCode::kRetry)
+    return StartLater(s, std::move(request), {}, purpose);
   if (page.ok() && page->lacks_memory) return AwaitMemory({s, std::move(request), purpose});
   delivery_.FinishPage(s, std::move(page), purpose);
 }

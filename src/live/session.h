@@ -94,6 +94,8 @@ class Session {
   // Views end with the call.
   virtual void OnText(std::string_view message) = 0;
   virtual void OnBinary(std::string_view message) = 0;
+  // For a connection that does not speak in messages. It does not count against their rate.
+  virtual void Unsubscribe(std::string id) = 0;
   // A message of more than security.max_ws_message_size bytes came and was skipped.
   virtual void OnTooLarge() = 0;
   // Bytes came from the client, whatever they are; before the calls above. For system.live's

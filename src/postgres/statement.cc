@@ -27,7 +27,7 @@ bool Statement::joins_blocks() const {
   return own != nullptr ||
          IsAmong(verb,
                  "SELECT INSERT UPDATE DELETE EXECUTE SHOW DESC DESCRIBE EXPLAIN COMMENT CONSUME "
-                 "ACK") ||
+                 "ACK SUBSCRIBE") ||
          (IsAmong(object, "TABLE INDEX VIEW TYPE DOMAIN SEQUENCE SCHEMA NAMESPACE") &&
           tag != "ALTER NAMESPACE");
 }

@@ -130,6 +130,8 @@ class RowPlanner {
     KDB_ASSIGN_OR_RETURN(ExprPtr output, FindOrderOutput(ast, plan_->columns_, [this](size_t i) {
                            return plan_->outputs_[i].expr;
                          }));
+    // The sorter would compute it once for the order and once for the answer.
+    if (output != nullptr && output->changes_per_row()) return NeedsAnalytics("this order");
     if (output != nullptr) return output;
     return ExprBinder(scope_).Bind(ast);
   }

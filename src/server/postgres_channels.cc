@@ -73,9 +73,9 @@ void PostgresChannels::Unlisten(const std::string& channel) {
   names_.erase(channel);
   const auto found = Find(channel);
   if (found == queries_.end()) return;
-  const std::string message = R"({"type":"unsubscribe","subscription_id":")" + found->first + "\"}";
+  std::string id = found->first;
   queries_.erase(found);
-  live_->OnText(message);
+  live_->Unsubscribe(std::move(id));
 }
 
 void PostgresChannels::Offer(const std::string& channel,

@@ -49,7 +49,7 @@ Status IndexEntries::Change(const catalog::TableInfo& table, const IndexedRow& r
       }
       continue;
     }
-    // An owner is erased all the same: OwnerEraser takes the entries.
+    // An index that cannot be bound does not stop an erasure: OwnerEraser deletes its entries.
     if (row.owner_is_erased && !index.CheckBound().ok()) continue;
     std::optional<catalog::IndexEntry> old_entry, new_entry;
     if (!row.before.empty()) {

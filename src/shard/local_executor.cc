@@ -27,7 +27,7 @@ constexpr size_t kReturnedBytes = 2048;
 constexpr int64_t kHarmlessMillis = 1000;
 constexpr int64_t kLeapMillis = 60'000;
 size_t BytesOf(const RowWrite& write) {
-  return write.row.size() + write.words.size() +
+  return write.row.size() + write.replaced.size() + write.words.size() +
          (write.mutation == nullptr ? 0 : write.mutation->bytes());
 }
 

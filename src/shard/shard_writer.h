@@ -44,8 +44,10 @@ class ShardWriter {
 
   // Of all commands since Clear.
   [[nodiscard]] const CommitRecord& record() const { return record_; }
-  // The size of the record's writes, without some counters; 0: no command changed anything.
-  [[nodiscard]] size_t bytes() const { return record_.writes().bytes() + topics_.bytes(); }
+  // The size of the record with its old rows, without some counters; 0: no command changed anything.
+  [[nodiscard]] size_t bytes() const {
+    return record_.writes().bytes() + record_.mark().old_rows + topics_.bytes();
+  }
   // The record after Finish, for a caller that has to add to it.
   [[nodiscard]] CommitRecord* finished() { return &record_; }
   // The write of a command that caused a change in the record.

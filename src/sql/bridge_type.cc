@@ -4,6 +4,7 @@
 #include <array>
 #include <optional>
 
+#include "base/ascii.h"
 #include "sql/bridge.h"
 #include "sql/lexer.h"
 #include "sql/type_name.h"
@@ -182,7 +183,10 @@ ExprPtr Bridge::ToCast(const PgQuery__TypeCast& m) {
       return read;
     }
   }
-  if (dialect_ == Dialect::kPostgres && !names.empty() && names.back().starts_with("reg")) {
+  if (dialect_ == Dialect::kPostgres && !names.empty() &&
+      IsOneOf(names.back(),
+              {"regclass", "regcollation", "regconfig", "regdictionary", "regnamespace", "regoper",
+               "regoperator", "regproc", "regprocedure", "regrole", "regtype"})) {
     return MakeSyntaxCall(kReferenceCastCall, names.back(), ToExpr(arg));
   }
   // Dumps write the label of an enum as 'open'::public.state. A text takes the type that it meets.

@@ -268,7 +268,7 @@ Result<ParsedType> ParseColumnType(TokenCursor* cursor) {
                       Reason::kUnsupportedSyntax);
   }
   Result<DataType> type = ResolveTypeSpelling(name, *args, cursor->dialect());
-  if (!type.ok() && args->empty() && !IsSqlTypeName(name)) {
+  if ((!type.ok() || ResemblesText(name)) && args->empty() && !IsSqlTypeName(name)) {
     return CustomType(cursor, {"", std::move(name)});
   }
   if (!type.ok()) return type.status();

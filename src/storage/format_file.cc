@@ -51,7 +51,8 @@ std::string Summary(std::string_view text) {
 
 Status LockDataDirectory(const std::string& directory) {
   std::error_code ec;
-  fs::create_directories(directory, ec);
+  // It holds every user's rows. A directory that the operator has made keeps its mode.
+  if (fs::create_directories(directory, ec)) fs::permissions(directory, fs::perms::owner_all, ec);
   if (ec) return StorageError(fmt::format("cannot create {}: {}", directory, ec.message()));
   const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return ErrnoError("open", directory);

@@ -232,7 +232,7 @@ void Broker::Work() {
       } else if (*batch) {
         p.done(std::move(**batch));
       }
-    } catch (const std::bad_alloc&) {
+    } catch (const std::exception&) {
       // What `done` holds tells its client when it ends. A claim expires by itself.
     }
   }

@@ -250,6 +250,11 @@ std::string SqlTypeName(const DataType& type) {
   return "UNKNOWN";
 }
 
+bool ResemblesText(std::string_view name) {
+  return !IsTextSpelling(name) && (name.starts_with("character") || name.starts_with("struct") ||
+                                   name.ends_with("text") || name.ends_with("string"));
+}
+
 bool IsSqlTypeName(std::string_view name) {
   return IsForeign(name) || FindSpelling(name) != nullptr || IsTextSpelling(name);
 }
@@ -258,7 +263,7 @@ Result<DataType> ResolveSqlType(std::string_view name, const TypeArgs& args) {
   if (IsForeign(name)) return Unsupported(name, args);
   const Spelling* spelling = FindSpelling(name);
   if (spelling == nullptr) {
-    if (IsTextSpelling(name)) return DataType::Of(TypeKind::kText);
+    if (IsTextSpelling(name) || ResemblesText(name)) return DataType::Of(TypeKind::kText);
     return InvalidSql(fmt::format("Unsupported custom data type '{}'", name),
                       Reason::kUnsupportedSyntax);
   }

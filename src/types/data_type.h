@@ -114,6 +114,8 @@ struct TypeArgs {
 Result<DataType> ResolveSqlType(std::string_view name, const TypeArgs& args);
 // Whether the dialect knows the name as a type, even as an unsupported one.
 bool IsSqlTypeName(std::string_view name);
+// Whether it is an unknown name like "mystring". That means TEXT, unless a named type has it.
+bool ResemblesText(std::string_view name);
 // SERIAL family: the column gets DEFAULT SNOWFLAKE_ID().
 bool IsSerialTypeName(std::string_view name);
 

@@ -408,6 +408,20 @@ class History(unittest.TestCase):
         self.assertRegex(qualified["rows"][0][1], "^CREATE VIEW")
         self.assertEqual([ended(self.root, job)["status"] for job in dropped["job_ids"]], ["completed"] * 2)
 
+    def test_a_query_for_newer_rows_needs_no_older_file(self):
+        self.root.sql("CREATE TABLE h.since (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
+        files = []
+        for i in range(3):
+            self.root.sql("INSERT INTO h.since VALUES (%d)" % i)
+            flush(self.root, "h.since")
+            files += [path for path in segments(self.server) if "/since/" in path and path not in files]
+        seqs = [int(row[0]) for row in self.root.rows("SELECT _seq FROM h.since ORDER BY id")]
+        self.root.sql("INSERT INTO h.since VALUES (3)")
+        os.remove(files[0])
+        ids = lambda condition: self.root.rows("SELECT DISTINCT id FROM h.since WHERE _seq %s ORDER BY id" % condition)  # noqa: E731
+        self.assertEqual([ids(">= %d" % seqs[1]), ids("> %d" % seqs[1]), ids("> %d" % seqs[2])], [[[1], [2], [3]], [[2], [3]], [[3]]])
+        self.root.sql("DROP TABLE h.since")
+
     def test_large_rows_are_flushed_and_read(self):
         self.root.sql("CREATE TABLE h.large (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
         for first in range(0, 9000, 150):

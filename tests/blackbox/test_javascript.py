@@ -94,6 +94,12 @@ class Javascript(unittest.TestCase):
         self.assertEqual(self.run_script("../react/hook.mjs", PACKAGES=npm.install("react")),
                          ["undefined in den: Not logged in", "root in den: of root", "root in hall: ", "reader in den: of the reader"])
 
+    def test_windows_of_every_source(self):
+        self.root.sql("CREATE USER TABLE js.tasks (id INT PRIMARY KEY, title TEXT, weight DOUBLE); CREATE VIEW js.titles AS SELECT id, title FROM js.tasks;"
+                      "CREATE TABLE js.ticks (k TEXT PRIMARY KEY, title TEXT) WITH (TYPE = 'STREAM', TTL_SECONDS = 600)")
+        self.assertEqual(self.run_script("windows.mjs", flags=["--experimental-websocket"]),
+                         {"elsewhere": ["a"], "view": ["b"], "events": ["new"], "weight": "-Infinity", "settles": True})
+
     def test_options(self):
         self.root.sql("CREATE USER TABLE js.docs (id INT PRIMARY KEY, doc JSON)")
         for flags in ([], ["--experimental-websocket"]):

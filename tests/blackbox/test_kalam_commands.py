@@ -142,6 +142,15 @@ class TestKalamCommands(ServedCase):
         self.assertEqual(r.returncode, exit_code, r.stdout + r.stderr)
         return r.stdout
 
+    def test_nothing_that_was_typed_is_dropped_silently(self):
+        self.assertIn("takes no argument", self.fails("-c", "\\delete-credentials prod"))
+        self.assertIn("takes one line", self.fails("-c", "\\o out.txt\nSELECT 1;"))
+        self.assertIn("with another mode", self.fails("--list-subscriptions", "-c", "SELECT 1"))
+        self.assertIn("--url with --host or --port", self.fails("-p", "1", "-c", "SELECT 1"))
+        self.assertEqual(self.ok("--csv", "-c", "\\as root SELECT 1 AS a -- note"), "a\n1\n")
+        self.root.sql("CREATE USER bracket WITH PASSWORD '[a,b-Password-1]' ROLE user")
+        self.ok("--user", "bracket", "--password", "[a,b-Password-1]", "-c", "SELECT 1", login=False)
+
     def test_cluster_actions_are_summed_up(self):
         columns = ["action", "group_id", "success", "error", "snapshot_index", "target_node_id", "upto", "snapshots_dir"]
         out = self.summary("snapshot", (columns, [["snapshot", "meta", True, None, "42", None, None, "/data/snapshots"],

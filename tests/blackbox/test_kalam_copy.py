@@ -44,7 +44,7 @@ class TestCopy(ServedCase):
         with open(path) as f:
             self.assertRegex(f.read(), r"^id,d\s+\d+,40000-01-01\s+$")
         self.root.sql("TRUNCATE order_seq")
-        self.assertEqual(self.ok("-c", "\\copy order_seq FROM " + path), "1 row copied\n")
+        self.assertEqual(self.ok("-c", "\\copy order_seq FROM " + path), "1 rows copied\n")
 
     def test_doubles_keep_their_last_digit(self):
         numbers = [random.Random(i).uniform(0, 100) for i in range(200)]

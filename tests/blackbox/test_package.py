@@ -40,7 +40,10 @@ class Package(unittest.TestCase):
         with open(self.system + "/lib/systemd/system/kalamdb.service") as unit:
             settings = dict(re.findall(r"^(\w+)=(.*)$", unit.read(), re.M))
         for directory in ("/var/lib/" + settings["StateDirectory"], "/var/log/" + settings["LogsDirectory"]):
-            self.run_in("install", "-d", "-o", settings["User"], directory)  # as systemd does it
+            self.run_in("install", "-d", "-m", settings["StateDirectoryMode"], "-o", settings["User"], directory)  # as systemd does it
+        for private in ("/etc/kalamdb/server.toml", "/var/lib/kalamdb"):
+            self.assertEqual(os.stat(self.system + private).st_mode & 0o007, 0, private)
+        self.assertLessEqual({"libreadline", "librocksdb", "duckdb", "raft"}, set(os.listdir(self.system + "/usr/share/doc/kalamdb/notices")))
         port = free_port()
         url = "http://127.0.0.1:%d" % port
         server = subprocess.Popen(["chroot", "--userspec=" + settings["User"], self.system, *settings["ExecStart"].split()],

@@ -11,7 +11,7 @@ import threading
 import unittest
 import uuid
 
-from kalamdb import PASSWORD, Server
+from kalamdb import GENEROUS, PASSWORD, Server
 from pgwire import SYNC, PgServer, PgTest, Wire, bind, execute, message, parse, psycopg
 from test_jobs import wait_for
 from tlsproxy import Authority
@@ -361,6 +361,30 @@ class TestMessages(PgTest):
         self.db.execute("CREATE TYPE mood AS ENUM ('ok'); CREATE TABLE moods (\"order\" INT CONSTRAINT once UNIQUE, m mood)")
         self.assertEqual(self.rows("SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname IN ('once', 'moods_m_check') ORDER BY conname"),
                          [("""CHECK (("m" IN ('ok')))""",), ('UNIQUE ("order")',)])
+
+    def test_a_masked_column_is_a_text(self):
+        self.db.execute("CREATE TABLE vault (id INT PRIMARY KEY, credentials JSONB) WITH (TYPE = 'USER')")
+        ann = self.session("ann")
+        self.assertEqual(ann.execute("INSERT INTO vault VALUES (1, '{}') RETURNING *", binary=True).fetchall(), [(1, "***")])
+        for binary in (False, True):
+            self.assertEqual(ann.execute("SELECT * FROM vault WHERE id = %s", [1], binary=binary, prepare=True).fetchall(), [(1, "***")])
+
+    def test_statements_of_operators_are_described_with_their_rows(self):
+        for i, (sql, first) in enumerate({b"STORAGE CHECK local": b"storage_id", b"CLUSTER SNAPSHOT": b"action", b"SUBSCRIBE TO t": b"status"}.items()):
+            self.db.pgconn.prepare(b"s%d" % i, sql)
+            self.assertEqual(self.db.pgconn.describe_prepared(b"s%d" % i).fname(0), first)
+
+    def test_unlisten_ends_each_query_however_fast_it_comes(self):
+        queries = ['"SELECT * FROM public.t WHERE id = %d"' % i for i in range(40)]
+        with PgServer(extra=GENEROUS.replace("max_messages_per_sec = 1000000", "max_messages_per_sec = 50")) as server, server.pg() as db:
+            db.execute("CREATE TABLE t (id INT PRIMARY KEY)")
+            for verb in ("LISTEN", "UNLISTEN"):
+                for query in queries:
+                    db.execute("%s %s" % (verb, query))
+            self.assertEqual(db.execute("SELECT count(*) FROM system.live").fetchall(), [(0,)])
+
+    def test_a_type_may_begin_with_reg(self):
+        self.assertEqual(self.rows("SELECT 'north'::public.region"), [("north",)])
 
     def test_arrays_as_parameters(self):
         for keys in ([1, 3], [2], [], list(range(3, 5000))):

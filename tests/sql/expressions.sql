@@ -81,7 +81,7 @@ root|system
 
 # A column of an array type is a text, for which @> is that of JSON.
 statement error To compare arrays, cast them
-SELECT '["a"]' @> '{a}'
+SELECT tags @> '{a}' FROM (VALUES ('["a"]'::text)) v (tags)
 
 query
 SELECT (repeat('[', 300) || '1' || repeat(']', 300))::json @> '[]', date('2024-01-01 23:00-05') = DATE '2024-01-01', '1' SIMILAR TO '\d', 'd' SIMILAR TO '#d' ESCAPE '#'

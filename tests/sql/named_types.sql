@@ -175,5 +175,5 @@ CREATE TYPE context AS ENUM ('a'); CREATE TYPE interval_unit AS ENUM ('b'); CREA
 statement error CHECK constraint violation
 INSERT INTO framed VALUES ('b', 'b')
 
-statement error Unsupported custom data type
-CREATE TABLE unframed (c user_context)
+statement ok
+CREATE TABLE unframed (c user_context DEFAULT 'any text')

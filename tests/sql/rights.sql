@@ -196,3 +196,15 @@ CREATE SEQUENCE dba.taken
 
 statement error must be owner of type
 DROP TYPE of_root
+
+user root
+
+statement ok
+CREATE TABLE logins (id INT PRIMARY KEY, password_hash TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC'); INSERT INTO logins VALUES (1, 'hash')
+
+user alice
+
+query
+WITH RECURSIVE r (x) AS (SELECT NULL::text UNION SELECT password_hash FROM logins) SELECT max(x) FROM r
+----
+***

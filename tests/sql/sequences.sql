@@ -140,3 +140,13 @@ SELECT left('abcdef', nextval('explained')::int) FROM generate_series(1, 2)
 ----
 ab
 abc
+
+user root
+
+statement ok
+CREATE SEQUENCE turns; CREATE TABLE visits (id INT PRIMARY KEY, turn BIGINT); INSERT INTO visits VALUES (1, 0)
+
+query
+INSERT INTO visits VALUES (1, 0) ON CONFLICT (id) DO UPDATE SET turn = nextval('turns') RETURNING turn
+----
+1

@@ -141,3 +141,27 @@ query
 SELECT count(*) FROM generate_series(1, 500) WHERE greatest(random() * INTERVAL '1 day', INTERVAL '12 hours') < INTERVAL '12 hours'
 ----
 0
+
+statement ok
+CREATE SEQUENCE ranks
+
+query
+SELECT nextval('ranks') AS n FROM t ORDER BY n DESC
+----
+3
+2
+1
+
+query
+SELECT string_agg(k, chr(45) ORDER BY id) FILTER (WHERE x > 0), array_agg(DISTINCT upper(k) ORDER BY upper(k)) FILTER (WHERE x < 20) FROM t
+----
+a-b|["A","B"]
+
+# Segments below a bound of _seq are left out, and no others.
+statement ok
+INSERT INTO t VALUES (4, 0, 0, 'd')
+
+query
+SELECT count(*), (SELECT count(*) FROM t WHERE _seq >= 1) FROM t WHERE _seq > 9223372036854775806
+----
+0|4

@@ -43,7 +43,8 @@ export const isNumeric = ({data_type: type}: Column) =>
 
 function isoTime(micros: number) {
   const millis = Math.floor(micros / 1000), rest = micros - millis * 1000;
-  const text = new Date(millis).toISOString().replace('T', ' ').slice(0, -1);
+  const text = new Date(millis).toJSON()?.replace('T', ' ').slice(0, -1);
+  if (!text) return String(micros);  // beyond the years that a Date holds
   return rest > 0 ? text + String(rest).padStart(3, '0') : text.replace(/\.000$/, '');
 }
 
@@ -52,7 +53,7 @@ export function shown(column: Pick<Column, 'data_type'>, cell: unknown): string 
   if (cell === null || cell === undefined) return '';
   const type = column.data_type;
   if (typeof cell === 'number' && (type === 'Timestamp' || type === 'DateTime')) return isoTime(cell);
-  if (typeof cell === 'number' && type === 'Date') return new Date(cell * 864e5).toISOString().slice(0, 10);
+  if (typeof cell === 'number' && type === 'Date') return new Date(cell * 864e5).toJSON()?.split('T')[0] ?? String(cell);
   if (typeof cell === 'number' && type === 'Time') return isoTime(cell).slice(11);
   if (type === 'Bytes') return `\\x${Array.from(cell as Uint8Array, byte => byte.toString(16).padStart(2, '0')).join('')}`;
   return typeof cell === 'object' ? JSON.stringify(cell) : String(cell);

@@ -54,6 +54,18 @@ TEST_F(HistoryFile, HoldsBase64BetweenSeparatorsForItsOwnerOnly) {
   EXPECT_EQ(History(path_, 10).entries(), (Entries{"SELECT 1;", "SELECT\n  '日本';"}));
 }
 
+TEST_F(HistoryFile, LeavesADeviceOrAPipeAlone) {
+  std::filesystem::create_directories(directory_ + "/.kalam");
+  ASSERT_EQ(mkfifo(path_.c_str(), 0644), 0);
+  const mode_t before = Mode();
+  History history(path_, 10);
+  EXPECT_TRUE(history.Add("SELECT 1").ok());
+  EXPECT_TRUE(history.MoveToEnd(0).ok());
+  EXPECT_EQ(history.entries(), Entries{"SELECT 1"});
+  EXPECT_TRUE(std::filesystem::is_fifo(path_));
+  EXPECT_EQ(Mode(), before);
+}
+
 TEST_F(HistoryFile, IsMadePrivateWhenItIsNot) {
   Write("");
   ASSERT_EQ(chmod(path_.c_str(), 0644), 0);

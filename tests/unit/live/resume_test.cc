@@ -107,6 +107,16 @@ TEST_F(ResumeTest, RowsThatWereThereBeforeComeOnceMoreAsUpdates) {
   EXPECT_EQ(Short(messages[2]), "update 1");
 }
 
+TEST_F(ResumeTest, PagesOfNoRowsDoNotSkipWhatWasMissed) {
+  Change("INSERT INTO t (id) VALUES (1)");
+  const int64_t seen = Boundary();
+  Change("INSERT INTO t (id) VALUES (2)");
+  const Texts messages =
+      Subscribe("s", "SELECT id FROM app.t", fmt::format(R"({{"from":{},"batch_size":0}})", seen));
+  ASSERT_EQ(messages.size(), 2u);
+  EXPECT_NE(messages[1].find(R"("id":2)"), std::string::npos) << messages[1];
+}
+
 TEST_F(ResumeTest, WhoAsksForNoPageGetsThemAll) {
   Change("INSERT INTO t (id) VALUES (1), (2), (3), (4), (5)");
   Texts messages = Subscribe("s", "SELECT id FROM app.t", R"({"batch_size":2})");

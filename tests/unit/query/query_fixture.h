@@ -195,7 +195,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
     }
     shard::CommandOutcome outcome;
     PreparedDml prepared;
-    decide_before_submit_ = false;
+    decide_before_submit_ = in_transaction_;
     for (answer->prepared = 1; answer->prepared <= 8; ++answer->prepared) {
       RunContext context = Context();
       context.sent_back = answer->prepared > 1;
@@ -266,6 +266,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
   uint64_t budget_ = 0;  // of each run's meter; 0: none
   std::optional<WorkMeter> meter_;
   bool decide_before_submit_ = false;
+  bool in_transaction_ = false;    // mutations are decided as a transaction decides them
   std::function<void()> between_;  // runs once, between Prepare and commit
 };
 

@@ -86,6 +86,18 @@ TEST_F(WorkTest, TheWriterEvaluatesOnlyWhatIsSoonDone) {
   EXPECT_EQ(cheap.prepared, 1) << "decided in the writer";
 }
 
+TEST_F(WorkTest, AThreadWithABudgetPaysForTheMutationsThatItDecides) {
+  in_transaction_ = true;
+  const std::string e = "length(repeat(t.v, 4000000))";
+  for (const std::string& text :
+       {"UPDATE t SET n = " + e + " WHERE id = 1", "DELETE FROM t WHERE id = 1 AND " + e + " = 0",
+        "INSERT INTO t (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET n = " + e}) {
+    EXPECT_EQ(Inline(text), ErrorCode::kNeedsPool) << text;
+    EXPECT_TRUE(Run(text).status.ok()) << text;
+  }
+  EXPECT_EQ(Inline("UPDATE t SET n = n + 1 WHERE id = 1"), ErrorCode::kOk);
+}
+
 TEST_F(WorkTest, WhatWasDecidedOutsideHoldsForThatVersionOnly) {
   int calls = 0;
   // Before the writer refuses, before the decided write, and never again.

@@ -129,6 +129,7 @@ class FakeSession final : public live::Session {
   ~FakeSession() override { --*open_; }
   [[nodiscard]] const std::string& user() const override { return user_; }
   [[nodiscard]] Role role() const override { return Role::kUser; }
+  void Unsubscribe(std::string) override {}
   void OnOpen() override {
     auth_ = !request_.bearer_token.empty();
     if (request_.bearer_token == "bad") return outbox_->Close(1008, "Authentication failed");

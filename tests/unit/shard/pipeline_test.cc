@@ -1,4 +1,6 @@
 // Batches, order, publication, bounds and recovery of the commit pipeline.
+#include <future>
+
 #include "../storage/unsynced_env.h"
 #include "base/snowflake.h"
 #include "shard_fixture.h"
@@ -278,6 +280,23 @@ TEST_F(Pipeline, ALongQueueIsCutIntoBatches) {
   for (Submitted& s : all) EXPECT_TRUE(s.Wait().status.ok());
   EXPECT_GE(executor_->stats().batches, batches + 3);
   EXPECT_LE(executor_->stats().batches, batches + 6);
+}
+
+TEST_F(Pipeline, OldRowsCountForTheSizeOfABatch) {
+  options_.max_batch_bytes = 20'000;
+  Open();
+  const TablePtr table = *catalog_->FindTable("default", "t");
+  const std::string text(10'000, 'x');
+  std::vector<int64_t> seqs;
+  for (int i = 0; i < 8; ++i)
+    seqs.push_back(Execute(table, "u", {Insert(*table, i, text)}).last_seq);
+  const uint64_t batches = executor_->stats().batches;
+  HeldExecutor held(executor_.get());
+  std::vector<Submitted> all;
+  for (int i = 0; i < 8; ++i) all.push_back(Submit(table, "u", {Update(*table, i, "", seqs[i])}));
+  held.Release();
+  for (Submitted& s : all) EXPECT_TRUE(s.Wait().status.ok());
+  EXPECT_GE(executor_->stats().batches, batches + 4);
 }
 
 TEST_F(Pipeline, SmallCommandsDoNotWaitForAllTheLargeOnes) {
