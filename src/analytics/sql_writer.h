@@ -90,6 +90,9 @@ struct Fragment {
 bool IsConstant(const sql::Expr& e);
 // Whether it names a column or holds a subquery, and so may differ from row to row.
 bool NamesColumns(const sql::Expr& e);
+// DuckDB also computes an aggregate's operands for the rows that its filter excludes. This gives
+// `sql` in a form that is computed only where `filter` holds. An empty filter changes nothing.
+std::string Guarded(std::string_view filter, std::string sql, const sql::Expr& written);
 // Refuses a text where an array belongs: DuckDB would take its characters for the elements. A
 // column that was declared as an array is such a text.
 Status CheckIsNoText(const Fragment& array);
@@ -299,8 +302,10 @@ class SqlWriter {
   Result<std::string> WriteOver(const sql::Expr& call, const Scope& scope);
   // The ORDER BY of a call of percentile_cont or percentile_disc. It may change `fraction`.
   Result<std::string> WritePercentileOrder(const sql::Expr& call, const Scope& scope,
-                                           Fragment* fraction);
-  Result<std::string> WriteOrderList(const std::vector<sql::OrderItem>& order, const Scope& scope);
+                                           std::string_view guard, Fragment* fraction);
+  // `guard`: see Guarded.
+  Result<std::string> WriteOrderList(const std::vector<sql::OrderItem>& order, const Scope& scope,
+                                     std::string_view guard = {});
   Result<std::string> WriteFrame(const sql::Window& window, const Scope& scope);
   Result<std::string> WriteBound(const sql::FrameBound& bound, const Scope& scope);
 

@@ -59,6 +59,13 @@ std::string SumOfIntervals(std::string_view value, std::string_view behind) {
 
 }  // namespace
 
+std::string Guarded(std::string_view filter, std::string sql, const sql::Expr& written) {
+  const bool varies =
+      NamesColumns(written) || IsVolatile(written) || query::ContainsAggregate(written);
+  if (filter.empty() || !varies) return sql;
+  return fmt::format("(CASE WHEN {} THEN {} END)", filter, sql);
+}
+
 void SqlWriter::WriteJsonArguments(Args* args) {
   const DataType text = DataType::Of(TypeKind::kText);
   const auto as_json = [&](const Fragment& arg) {
@@ -143,17 +150,15 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   }
   const bool json = CollectsJson(e.name);
   if (json) WriteJsonArguments(&args);
-  std::string filter;
+  std::string filter, guard;
   if (e.filter != nullptr) {
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*e.filter, scope));
     filter = std::move(written.sql);
-    // DuckDB also computes the arguments for rows that the filter excludes. A random filter cannot
-    // be repeated to prevent that, and with DISTINCT the arguments must equal the keys of ORDER BY.
-    const bool repeatable = !IsVolatile(*e.filter) && (!e.distinct || e.order_by.empty());
-    for (size_t i = 0; repeatable && i < args.size(); ++i) {
-      if (!args[i].column && (NamesColumns(*e.args[i]) || IsVolatile(*e.args[i]))) {
-        args[i].sql = fmt::format("(CASE WHEN {} THEN {} END)", filter, args[i].sql);
-      }
+    // A random filter cannot be repeated, and with DISTINCT the arguments must equal the keys of
+    // ORDER BY.
+    if (!IsVolatile(*e.filter) && (!e.distinct || e.order_by.empty())) guard = filter;
+    for (size_t i = 0; i < args.size(); ++i) {
+      if (!args[i].column) args[i].sql = Guarded(guard, std::move(args[i].sql), *e.args[i]);
     }
   }
   // No delimiter is an empty one.
@@ -164,8 +169,9 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (!e.order_by.empty()) {
     const bool percentile = e.name.starts_with("percentile_") && e.within_group &&
                             e.order_by.size() == 1 && args.size() == 1;
-    KDB_ASSIGN_OR_RETURN(std::string order, percentile ? WritePercentileOrder(e, scope, &args[0])
-                                                       : WriteOrderList(e.order_by, scope));
+    KDB_ASSIGN_OR_RETURN(std::string order, percentile
+                                                ? WritePercentileOrder(e, scope, guard, &args[0])
+                                                : WriteOrderList(e.order_by, scope, guard));
     if (e.within_group) {
       behind += " WITHIN GROUP (" + order + ")";
     } else {
@@ -309,7 +315,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
 }
 
 Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const Scope& scope,
-                                                    Fragment* fraction) {
+                                                    std::string_view guard, Fragment* fraction) {
   const sql::OrderItem& item = call.order_by[0];
   KDB_ASSIGN_OR_RETURN(Fragment key, WriteExpr(*item.expr, scope));
   // DuckDB cuts a value between two decimals to their scale.
@@ -326,7 +332,8 @@ Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const
     fraction->sql = fmt::format("coalesce(nullif({0}, 0), {0} * 0 + 1e-300)",
                                 fmt::format("CAST({} AS DOUBLE)", fraction->sql));
   }
-  return fmt::format("ORDER BY {}{}", key.sql, item.descending ? " DESC" : "");
+  return fmt::format("ORDER BY {}{}", Guarded(guard, std::move(key.sql), *item.expr),
+                     item.descending ? " DESC" : "");
 }
 
 }  // namespace kalamdb::analytics

@@ -318,6 +318,8 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     return NotImplemented(fmt::format("Function '{}' is not available", e.name));
   }
   RepeatedOperands operands(e, scope);
+  // DuckDB's own NULLIF repeats it.
+  if (e.name == "nullif" && IsVolatile(*asts[0])) texts[0] = operands.Add(texts[0], *asts[0]);
   for (size_t i = 0; i < texts.size(); ++i) {
     if (!RepeatsArgument(spelling, i) || MayRepeat(args[i].sql, *asts[i])) continue;
     if (function.row_engine) return WriteEvaluated(e.name, asts, args);

@@ -343,9 +343,12 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
   if (op == "in" && n >= 2) {
     KDB_RETURN_IF_ERROR(Align("=", asts, &args));
     if (TooManyDigits(args)) return WriteEvaluated(op, asts, args);
+    // DuckDB makes a comparison for each element.
+    RepeatedOperands operands(e, scope);
+    if (IsVolatile(*asts[0])) args[0].sql = operands.Add(args[0].sql, *asts[0]);
     std::string sql = "(" + args[0].sql + " IN (";
     for (size_t i = 1; i < n; ++i) sql += (i > 1 ? ", " : "") + args[i].sql;
-    return Fragment::Of(sql + "))", Bool());
+    return Fragment::Of(operands.Wrap(sql + "))"), Bool());
   }
   if (n == 1) {
     if (op == "not") return Fragment::Of("(NOT " + args[0].sql + ")", Bool());

@@ -519,12 +519,12 @@ Status SqlWriter::WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* 
 }
 
 Result<std::string> SqlWriter::WriteOrderList(const std::vector<sql::OrderItem>& order,
-                                              const Scope& scope) {
+                                              const Scope& scope, std::string_view guard) {
   std::string sql;
   for (size_t i = 0; i < order.size(); ++i) {
     KDB_ASSIGN_OR_RETURN(const std::string key, WriteKey(*order[i].expr, scope));
     sql += i > 0 ? ", " : "ORDER BY ";
-    sql += key + Direction(order[i]);
+    sql += Guarded(guard, key, *order[i].expr) + Direction(order[i]);
   }
   return sql;
 }

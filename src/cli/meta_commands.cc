@@ -203,7 +203,7 @@ Status As(Context* context, std::string_view rest) {
 }
 
 Status Format(Context* context, std::string_view rest) {
-  const std::string_view name = TakeWord(&rest);
+  const std::string_view name = WithoutSemicolon(rest);
   if (name.empty()) return ParseError("\\format requires: table, json, jsonl, or csv");
   const std::optional<client::OutputFormat> format = client::OutputFormatByName(name);
   if (!format) {
@@ -365,9 +365,12 @@ Result<AfterCommand> RunMetaCommand(Context* context, std::string_view line) {
   while (!name.empty() && name.back() == ';') name.remove_suffix(1);
   for (const Command& command : kCommands) {
     if (command.name != name) continue;
+    // Whatever follows it, no further statement may run.
+    if (command.run == Quit) rest = {};
     // Pasted lines, or a name that the command would not heed.
     const std::string_view given = WithoutSemicolon(rest);
-    if (command.takes == Takes::kNothing && !given.empty())
+    const bool comment = given.starts_with("--") && given.find('\n') == std::string_view::npos;
+    if (command.takes == Takes::kNothing && !given.empty() && !comment)
       return ParseError(fmt::format("\\{} takes no argument", name));
     if (command.takes == Takes::kLine && !given.empty() &&
         Trim(line).find('\n') != std::string_view::npos)

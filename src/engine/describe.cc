@@ -88,7 +88,7 @@ Result<Description> DescribeStatement(const EngineDeps& deps, Session* session,
     WorkMeter work(&stop);
     KDB_ASSIGN_OR_RETURN(const query::DmlPlanPtr plan,
                          runner.PlanDml(statement, runner.OptionsFor(scope, params, &work)));
-    described.columns = plan->columns();
+    described.columns = AnnouncedColumns(plan->columns(), scope.role);
   } else if (const auto* explain = std::get_if<sql::Explain>(&body)) {
     sql::Statement brief;
     brief.body = sql::Explain{false, explain->query};

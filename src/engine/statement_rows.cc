@@ -25,21 +25,24 @@ size_t EncodedBytes(std::span<const Datum> cells, Answer::Growth growth) {
   return bytes;
 }
 
+bool IsMasked(const query::ResultColumn& c) { return c.masked || IsSecretColumn(c.name); }
+
 }  // namespace
+
+std::vector<query::ResultColumn> AnnouncedColumns(std::vector<query::ResultColumn> columns,
+                                                  Role reader) {
+  for (query::ResultColumn& column : columns) {
+    if (!IsAdmin(reader) && IsMasked(column)) column.type = DataType::Of(TypeKind::kText);
+  }
+  return columns;
+}
 
 Status StatementRows::Begin(const std::vector<query::ResultColumn>& columns) {
   begun_ = true;
-  for (size_t i = 0; masks_ && i < columns.size(); ++i) {
-    const query::ResultColumn& c = columns[i];
-    if (c.masked || IsSecretColumn(c.name)) masked_.push_back(i);
+  for (size_t i = 0; !IsAdmin(reader_) && i < columns.size(); ++i) {
+    if (IsMasked(columns[i])) masked_.push_back(i);
   }
-  const auto is_text = [&](size_t i) { return columns[i].type == DataType::Of(TypeKind::kText); };
-  if (!std::ranges::all_of(masked_, is_text)) {
-    // The mask is a text, which clients could not read as a number or as JSON.
-    std::vector<query::ResultColumn> announced = columns;
-    for (const size_t i : masked_) announced[i].type = DataType::Of(TypeKind::kText);
-    return answer_->Begin(announced);
-  }
+  if (!masked_.empty()) return answer_->Begin(AnnouncedColumns(columns, reader_));
   // A plan may learn its columns only when it runs, and then passes another list.
   const bool cached = encoded_columns_ != nullptr && &encoded_columns_->columns() == &columns;
   return cached ? answer_->BeginCached(encoded_columns_) : answer_->Begin(columns);

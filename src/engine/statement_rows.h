@@ -14,12 +14,17 @@
 
 namespace kalamdb::engine {
 
+// The columns as `reader` gets them. A masked one is a TEXT: clients could not read the mask as a
+// number or as JSON.
+std::vector<query::ResultColumn> AnnouncedColumns(std::vector<query::ResultColumn> columns,
+                                                  Role reader);
+
 // Counts the rows, limits their size, and hides credentials from roles that may not read them.
 class StatementRows final : public query::ResultSink {
  public:
   // For a statement that runs as `reader`. `at_once`: see Pace::kAtOnce.
   StatementRows(Answer* answer, Role reader, bool at_once = false)
-      : answer_(answer), masks_(!IsAdmin(reader)), at_once_(at_once) {}
+      : answer_(answer), reader_(reader), at_once_(at_once) {}
 
   // For a statement on a worker, whose rows may be long. Both outlive this.
   void CountLongRows(LongRows* long_rows, const std::string* account) {
@@ -43,7 +48,7 @@ class StatementRows final : public query::ResultSink {
   LongRows* long_rows_ = nullptr;
   const std::string* account_ = nullptr;
   EncodedColumns* encoded_columns_ = nullptr;
-  const bool masks_;
+  const Role reader_;
   const bool at_once_;
   bool begun_ = false;
   uint64_t rows_ = 0;

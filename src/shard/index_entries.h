@@ -30,8 +30,8 @@ struct IndexedRow {
   std::string_view key;  // primary key part; has to stay until the overlay is cleared
   // Whole rows, not headers of cold ones; empty: there is none, or it is deleted.
   std::string_view before, after;
-  int64_t before_seq =
-      0;  // of the stored row; `before` may be a statement's copy with another _seq
+  // Of the stored row. `before` may be a statement's copy with another _seq.
+  int64_t before_seq = 0;
   // For full-text indexes: RowWrite::words. If words are missing, the command is sent back; the
   // statement then decides outside the writer and supplies them.
   std::string_view words = {};

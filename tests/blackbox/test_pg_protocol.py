@@ -368,6 +368,10 @@ class TestMessages(PgTest):
         self.assertEqual(ann.execute("INSERT INTO vault VALUES (1, '{}') RETURNING *", binary=True).fetchall(), [(1, "***")])
         for binary in (False, True):
             self.assertEqual(ann.execute("SELECT * FROM vault WHERE id = %s", [1], binary=binary, prepare=True).fetchall(), [(1, "***")])
+        # The description of a statement agrees with its answer.
+        ann.pgconn.prepare(b"again", b"INSERT INTO vault VALUES (2, '{}') RETURNING *")
+        self.assertEqual(ann.pgconn.describe_prepared(b"again").ftype(1), psycopg.postgres.types["text"].oid)
+        self.assertEqual(ann.pgconn.exec_prepared(b"again", []).get_value(0, 1), b"***")
 
     def test_statements_of_operators_are_described_with_their_rows(self):
         for i, (sql, first) in enumerate({b"STORAGE CHECK local": b"storage_id", b"CLUSTER SNAPSHOT": b"action", b"SUBSCRIBE TO t": b"status"}.items()):

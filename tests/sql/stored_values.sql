@@ -121,3 +121,23 @@ CREATE TABLE pairs (id INT PRIMARY KEY, a INT, b INT, UNIQUE (a, b))
 
 statement error must be the columns
 INSERT INTO pairs VALUES (1, 1, 1) ON CONFLICT (a, a) DO NOTHING
+
+# DuckDB expands IN and NULLIF itself.
+query
+SELECT count(*) FILTER (WHERE floor(random() * 2) IN (0, 1)), count(*) FILTER (WHERE floor(random() * 2)::int = ANY (ARRAY[0, 1])),
+  count(*) FILTER (WHERE nullif(floor(random() * 2), 0) = 0) FROM generate_series(1, 200)
+----
+200|200|0
+
+# A filter keeps the rows that it excludes from all operands of its aggregate.
+query
+SELECT array_agg(g ORDER BY 6 / g) FILTER (WHERE g <> 0), percentile_disc(0.5) WITHIN GROUP (ORDER BY 6 / g) FILTER (WHERE g <> 0)
+FROM generate_series(0, 3) s(g)
+----
+["3","2","1"]|3
+
+query
+SELECT sum(6 / (count(*) - 1)) FILTER (WHERE count(*) > 1) OVER () FROM generate_series(1, 3) s(g) GROUP BY g % 2
+----
+6
+6
