@@ -62,11 +62,11 @@ class RowTerms {
   // A condition without text holds for every row.
   Result<bool> Holds(const IndexTerm& condition);
 
- private:
   // Of a WorkMeter, for all expressions together: some 20 microseconds, for which every other write
   // waits, and what a long row takes to be read.
   static constexpr uint64_t kUnits = 16 << 10;
 
+ private:
   Arena arena_;
   WorkMeter work_;
   expr::EvalFrame frame_;

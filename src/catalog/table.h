@@ -283,11 +283,15 @@ struct TableInfo {
     return 1 + indexes.size() + references.size() + referrers.size() + messages_per_row() +
            file_columns();
   }
+  // Ordered indexes with an expression or a condition.
+  [[nodiscard]] size_t computed_indexes() const {
+    return static_cast<size_t>(std::ranges::count_if(indexes, [](const IndexInfo& i) {
+      return i.method == IndexMethod::kOrdered && !i.plain();
+    }));
+  }
   // The bytes that the writer may read to compute the index expressions of a row of this size.
   [[nodiscard]] size_t ComputedBytes(size_t row_bytes) const {
-    return row_bytes * static_cast<size_t>(std::ranges::count_if(indexes, [](const IndexInfo& i) {
-             return i.method == IndexMethod::kOrdered && !i.plain();
-           }));
+    return row_bytes * computed_indexes();
   }
   [[nodiscard]] size_t file_columns() const {
     if (!schema->has_files()) return 0;

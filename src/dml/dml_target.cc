@@ -318,7 +318,10 @@ Status WriteMemory::AddComputed(const catalog::TableInfo& table, size_t row_byte
   KDB_RETURN_IF_ERROR(catalog::CheckComputedBytes(table, row_bytes, fresh, max_writes_));
   writes_ += both / catalog::kComputedBytesOfWrite;
   KDB_RETURN_IF_ERROR(Check());
-  const bool paid = work_ == nullptr || work_->Spend(both * catalog::kUnitsPerComputedByte);
+  const uint64_t units = both * catalog::kUnitsPerComputedByte + table.computed_indexes() *
+                                                                     (old == nullptr ? 1 : 2) *
+                                                                     catalog::RowTerms::kUnits;
+  const bool paid = work_ == nullptr || work_->Spend(units);
   return paid ? Status() : work_->status();
 }
 
@@ -375,7 +378,8 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
       if (writes[i].op != shard::WriteOp::kMutate) continue;
       storage::ColdRow& row = newest.emplace_back();
       row.key.append(prefix).append(writes[i].key);
-      KDB_ASSIGN_OR_RETURN(const bool found, context.view.GetHeader(row.key, &row.row));
+      KDB_ASSIGN_OR_RETURN(const bool found,
+                           context.view.GetHeader(row.key, &row.row, context.work));
       if (!found) row.row.clear();
       bytes += row.row.size();
       if (bytes > kBytesTogether) end = i + 1;

@@ -288,7 +288,8 @@ class InsertPlan::Builder final : public ResultSink {
     if (!frame_.Spend(kUnitsPerRow)) return std::move(frame_.error);
     std::string stored_key, row;
     AppendVisiblePrefix(*plan_.table_, context_, &stored_key);
-    KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(stored_key.append(key), &row));
+    KDB_ASSIGN_OR_RETURN(const bool found,
+                         context_.view.GetHeader(stored_key.append(key), &row, context_.work));
     return found && !IsTombstone(row);
   }
 
@@ -300,7 +301,7 @@ class InsertPlan::Builder final : public ResultSink {
     const size_t prefix = key.size();
     while (true) {
       KDB_RETURN_IF_ERROR(AppendKey(value, &key));
-      KDB_ASSIGN_OR_RETURN(const bool taken, context_.view.GetHeader(key, &row));
+      KDB_ASSIGN_OR_RETURN(const bool taken, context_.view.GetHeader(key, &row, context_.work));
       if (!taken) return {};
       if (!frame_.Spend(kUnitsPerRow)) return std::move(frame_.error);
       KDB_ASSIGN_OR_RETURN(value, DefaultOf(schema_.column(ordinal)));

@@ -36,7 +36,8 @@ class Cascade {
     for (const shard::RowWrite& write : command.writes) {
       storage::ColdRow& row = rows.emplace_back();
       row.key.append(prefix).append(write.key);
-      KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(row.key, &row.row));
+      KDB_ASSIGN_OR_RETURN(const bool found,
+                           context_.view.GetHeader(row.key, &row.row, context_.work));
       if (!found) return {ErrorCode::kRetry, "a row was deleted"};
       if (rows.size() == kTogether) KDB_RETURN_IF_ERROR(read());
     }

@@ -199,7 +199,7 @@ class RowSelectionPlan::SelectedRows final : public ResultSink {
       KDB_RETURN_IF_ERROR(AppendKey(value, &key));
     }
     if (plan_.joined_ && !seen_.insert(key).second) return Status::Ok();
-    KDB_ASSIGN_OR_RETURN(bool found, context_.view.GetHeader(key, &value_));
+    KDB_ASSIGN_OR_RETURN(bool found, context_.view.GetHeader(key, &value_, context_.work));
     if (!found) return Status::Ok();
     if (!IsColdHeader(value_)) return Add(key, value_, cells[1].i, cells.subspan(2));
     cold_.push_back({std::move(key), std::move(value_)});
@@ -286,7 +286,11 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
                        RowRules::Of(sources_, *table_));
   // Policies and ON DELETE read other tables, which the writer cannot do.
   const bool acts = kind_ == DmlKind::kDelete && HasReferentialActions(*table_);
-  if ((PoliciesApply(*table_, context.role) || acts) && !context.decide_before_submit) {
+  // The writer does not count against max_writes, so it decides only what stays below it.
+  const size_t keys = keyed_ && context.max_writes != 0 ? scan_.path.keys.size() : 0;
+  const bool counts = keys > 1 && (keys * table_->writes_per_row() > context.max_writes ||
+                                   table_->computed_indexes() != 0);
+  if ((PoliciesApply(*table_, context.role) || acts || counts) && !context.decide_before_submit) {
     RunContext outside = context;
     outside.decide_before_submit = true;
     return Prepare(outside);

@@ -282,7 +282,7 @@ bool Engine::RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t unit
     if (IsLong(prepared->rows) ||
         !std::ranges::all_of(plan.table()->indexes, &catalog::IndexInfo::plain))
       return false;
-    const shard::CommandOutcome staged = transaction->work->Write(std::move(prepared->rows));
+    const shard::CommandOutcome staged = transaction->work->Write(std::move(prepared->rows), &work);
     if (staged.status.ok()) AnswerDml(call, *prepared, staged);
     return staged.status.ok();
   }

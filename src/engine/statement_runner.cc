@@ -165,10 +165,10 @@ Result<StatementResult> StatementRunner::RunSelect(const sql::Select& select, co
   }
 }
 
-shard::CommandOutcome StatementRunner::Write(std::vector<shard::RowCommand> rows) {
+shard::CommandOutcome StatementRunner::Write(std::vector<shard::RowCommand> rows, WorkMeter* work) {
   if (session_.transaction) {
     OpenTransaction& t = *session_.transaction;
-    shard::CommandOutcome outcome = t.work->Write(std::move(rows));
+    shard::CommandOutcome outcome = t.work->Write(std::move(rows), work);
     if (outcome.status.code() == ErrorCode::kLimit) {
       t.end = OpenTransaction::End::kKilled;
       outcome.status = InvalidOperation(
@@ -224,7 +224,7 @@ Result<StatementResult> StatementRunner::RunDml(const sql::Statement& statement,
     if (!prepared->rows.empty()) {
       if (budget_ == nullptr) KDB_RETURN_IF_ERROR(ddl::CheckActor(deps_, scope));
       KDB_RETURN_IF_ERROR(stop.Check());  // the last chance: from here on it is done and answered
-      outcome = Write(std::move(prepared->rows));
+      outcome = Write(std::move(prepared->rows), work);
       if (outcome.status.code() == ErrorCode::kRetry) {
         WorkerPool::AwaitShare();
         last = outcome.status;

@@ -64,7 +64,7 @@ class StatementRunner {
                                  std::span<const Value> params, StatementRows& rows,
                                  const StopToken& stop);
   // Stages the rows in the open transaction, or else sends them to the writer.
-  shard::CommandOutcome Write(std::vector<shard::RowCommand> rows);
+  shard::CommandOutcome Write(std::vector<shard::RowCommand> rows, WorkMeter* work);
 
   const EngineDeps& deps_;
   Session& session_;

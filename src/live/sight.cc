@@ -14,6 +14,7 @@ namespace {
 
 // Changes of one table that are looked at for a client that was away; with more it loads anew.
 constexpr int kMaxChanges = 1000;
+constexpr size_t kMaxChangedBytes = 1 << 20;
 
 // The user that a row concerns; none: it may concern everybody.
 std::optional<std::string> UserOf(const catalog::TableInfo& table, uint32_t column,
@@ -69,12 +70,14 @@ Result<bool> ChangedSince(const query::LookedUpTable& of, const Guard& guard, in
       store.NewIterator(storage::Family::kSeqs, begin, storage::PrefixEnd(scope), &snapshot);
   std::string row;
   int seen = 0;
+  size_t bytes = 0;
   for (it.SeekToFirst(); it.Valid(); it.Next()) {
-    if (!of.user_column || ++seen > kMaxChanges) return true;
+    if (!of.user_column || ++seen > kMaxChanges || bytes > kMaxChangedBytes) return true;
     KDB_ASSIGN_OR_RETURN(
         const bool found,
         store.Get(storage::Family::kRows, scope + std::string(it.value()), &snapshot, &row));
     if (!found || !WasNeverAbout(table, *of.user_column, row, guard.user)) return true;
+    bytes += row.size();
   }
   KDB_RETURN_IF_ERROR(it.status());
   return false;

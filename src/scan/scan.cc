@@ -61,7 +61,7 @@ Status LookUp(const Sources& sources, const ScanSpec& spec, const RunContext& co
   KDB_ASSIGN_OR_RETURN(const bool found, context.view.Get(buffers->key, &buffers->value, frame.work,
                                                           storage::Keep::kYes));
   if (!found) return Status::Ok();
-  if (!frame.Spend(kUnitsPerRow + buffers->value.size())) return frame.error;
+  if (!frame.Spend(kUnitsPerRow)) return frame.error;
   StoredRow row(table);
   KDB_RETURN_IF_ERROR(row.Set(buffers->value));
   if (!Visibility(table, context, spec.include_deleted).Sees(row.view())) return Status::Ok();

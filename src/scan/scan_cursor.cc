@@ -242,7 +242,8 @@ Result<bool> ScanCursor::NextKey() {
       key = &keys_[next_key_++];
       const bool one_row = by_key_ && keys_.size() == 1;
       const storage::Keep keep = one_row ? storage::Keep::kYes : storage::Keep::kNo;
-      KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(*key, &value_, keep));
+      // Accept pays for it.
+      KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(*key, &value_, nullptr, keep));
       if (!found && spec_->path.kind == AccessPath::Kind::kIndex) {
         return Corruption("a row named by an index is missing");
       }
@@ -267,7 +268,7 @@ Status ScanCursor::ReadTogether(const std::string& first) {
   together_.push_back({first, std::move(value_)});
   while (together_.size() < kTogether && next_key_ < keys_.size()) {
     const std::string& key = keys_[next_key_++];
-    KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(key, &value_));
+    KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(key, &value_, frame_.work));
     if (found) together_.push_back({key, std::move(value_)});
   }
   return context_.view.Complete(together_, frame_.work);

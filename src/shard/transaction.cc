@@ -58,12 +58,12 @@ Transaction::Transaction(const storage::HotStore* store, const ShardMap& shards,
       memory_(ClaimOfTransaction(memory)),
       last_seqs_(static_cast<size_t>(shards.Count())) {}
 
-CommandOutcome Transaction::Write(std::vector<RowCommand> rows) {
+CommandOutcome Transaction::Write(std::vector<RowCommand> rows, WorkMeter* work) {
   CommandOutcome outcome;
   const size_t mark = staged_.mark();
   try {
     for (size_t i = 0; i < rows.size() && outcome.status.ok(); ++i) {
-      outcome.status = WritePart(&rows[i], &outcome);
+      outcome.status = WritePart(&rows[i], work, &outcome);
     }
   } catch (const std::exception& e) {
     outcome.status = Status(ErrorCode::kUnavailable,
@@ -86,7 +86,7 @@ Status Transaction::Write(TopicWrite write) {
   return {};
 }
 
-Status Transaction::WritePart(RowCommand* part, CommandOutcome* outcome) {
+Status Transaction::WritePart(RowCommand* part, WorkMeter* work, CommandOutcome* outcome) {
   const catalog::TableInfo& table = *part->table;
   if (table.stale.load(std::memory_order_acquire)) {
     return {ErrorCode::kRetry, fmt::format("{}: the table changed", table.qualified())};
@@ -103,7 +103,7 @@ Status Transaction::WritePart(RowCommand* part, CommandOutcome* outcome) {
   const Target to{&table, part->owner, known->first, last_seq, part->duplicates_retry};
   claims_.clear();
   for (RowWrite& w : part->writes) {
-    KDB_ASSIGN_OR_RETURN(const storage::StagedRow* const written, WriteRow(to, &w, outcome));
+    KDB_ASSIGN_OR_RETURN(const storage::StagedRow* const written, WriteRow(to, &w, work, outcome));
     if (part->want_rows) outcome->rows.push_back(written == nullptr ? "" : written->row);
   }
   return claims_.empty() ? Status() : CheckUnique(to);
@@ -118,12 +118,12 @@ Result<int64_t*> Transaction::LastSeq(const catalog::TableInfo& table, std::stri
 }
 
 Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWrite* w,
-                                                        CommandOutcome* outcome) {
+                                                        WorkMeter* work, CommandOutcome* outcome) {
   key_.assign(to.scope).append(w->key);
   // Only the writer checks whether a generated key is taken, when it commits.
   bool found = false;
   if (w->op != WriteOp::kInsertGenerated || staged_.Find(key_) != nullptr) {
-    KDB_ASSIGN_OR_RETURN(found, view().GetHeader(key_, &newest_));
+    KDB_ASSIGN_OR_RETURN(found, view().GetHeader(key_, &newest_, work));
   }
   RowView newest;
   if (found) {
@@ -256,8 +256,7 @@ Status Transaction::CheckUnique(const Target& to) const {
 Result<bool> Transaction::IsTaken(const Target& to, const std::string& entry,
                                   const std::string& row_key) const {
   for (auto [at, end] = staged_.by_entry().equal_range(entry); at != end; ++at) {
-    const storage::StagedRow& own = *at->second;
-    if (own.key != row_key && staged_.Find(own.key) == &own) return true;
+    if (at->second->key != row_key) return true;
   }
   std::string holder;
   KDB_ASSIGN_OR_RETURN(const bool found,

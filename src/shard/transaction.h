@@ -51,8 +51,8 @@ class Transaction {
 
   // Does all of `rows` or nothing, and answers as the writer does; nothing in it may be for a
   // STREAM table. kRetry: the table changed, or a generated key was there already. kLimit: beyond
-  // `max_bytes`.
-  CommandOutcome Write(std::vector<RowCommand> rows);
+  // `max_bytes`. `work` pays for the rows that it reads.
+  CommandOutcome Write(std::vector<RowCommand> rows, WorkMeter* work = nullptr);
 
   // Topic writes are committed with the rows. kInvalidOperation: there are too many.
   static constexpr size_t kMaxTopicWrites = 1000;
@@ -103,9 +103,9 @@ class Transaction {
     bool on_conflict = false;  // the statement has ON CONFLICT for a unique index
   };
 
-  Status WritePart(RowCommand* part, CommandOutcome* outcome);
+  Status WritePart(RowCommand* part, WorkMeter* work, CommandOutcome* outcome);
   // What was staged for `w`; null: it changes nothing.
-  Result<const storage::StagedRow*> WriteRow(const Target& to, RowWrite* w,
+  Result<const storage::StagedRow*> WriteRow(const Target& to, RowWrite* w, WorkMeter* work,
                                              CommandOutcome* outcome);
   Status Keep(const storage::StagedRowPtr& row);
   // Stages the rows of a part again, with entries for the indexes behind `last_entered`.

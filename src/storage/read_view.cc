@@ -22,10 +22,9 @@ Status ReadView::Complete(std::span<ColdRow> rows, WorkMeter* work) const {
 Result<bool> ReadView::FindByEntry(const std::string& entry, std::string_view scope,
                                    std::string* key, Keep keep) const {
   if (staged_ != nullptr) {
-    for (auto [at, end] = staged_->by_entry().equal_range(entry); at != end; ++at) {
-      const StagedRow& own = *at->second;
-      if (staged_->Find(own.key) != &own) continue;
-      key->assign(own.key, scope.size());
+    const StagedRows::Order& entries = staged_->by_entry();
+    if (const auto own = entries.find(entry); own != entries.end()) {
+      key->assign(own->second->key, scope.size());
       return true;
     }
   }
@@ -38,10 +37,8 @@ Result<bool> ReadView::FindByEntry(const std::string& entry, std::string_view sc
 bool ReadView::HasOwnEntry(std::string_view lower, std::string_view upper) const {
   if (staged_ == nullptr) return false;
   const StagedRows::Order& entries = staged_->by_entry();
-  for (auto at = entries.lower_bound(lower); at != entries.end() && at->first < upper; ++at) {
-    if (staged_->Find(at->second->key) == at->second.get()) return true;
-  }
-  return false;
+  const auto first = entries.lower_bound(lower);
+  return first != entries.end() && first->first < upper;
 }
 
 ViewWalk::ViewWalk(const ReadView& view, RowRange range, WorkMeter* work)
@@ -102,7 +99,6 @@ void ViewWalk::MoveOwn() {
   while (own.next == nullptr && own.begin != own.end) {
     const auto& [entry, row] = own.range.reverse ? *std::prev(own.end) : *own.begin;
     own.range.reverse ? --own.end : ++own.begin;
-    if (own.range.by_index && own.staged->Find(row->key) != row.get()) continue;
     if (!own.range.with_tombstones && IsTombstone(row->row)) continue;
     own.next = row.get();
     own.next_entry = entry;

@@ -26,12 +26,13 @@ class ReadView {
                     const StagedRows* staged = nullptr)
       : store_(store), snapshot_(std::move(snapshot)), staged_(staged) {}
 
-  // The newest version of a row, deleted or not; false: there is none. `key` is one of kRows. A
+  // The newest version of a row, deleted or not; false: there is none. `key` is one of kRows. `work`
+  // pays for the bytes of a hot row, and may be null. A
   // cold row is read from its segment, unless `work` has a budget: then the call fails with the
   // status of `work`.
   Result<bool> Get(std::string_view key, std::string* row, WorkMeter* work,
                    Keep keep = Keep::kNo) const {
-    KDB_ASSIGN_OR_RETURN(const bool found, GetHeader(key, row, keep));
+    KDB_ASSIGN_OR_RETURN(const bool found, GetHeader(key, row, work, keep));
     if (!found || !IsColdHeader(*row)) return found;
     ColdRow cold{std::string(key), std::move(*row)};
     KDB_RETURN_IF_ERROR(Complete({&cold, 1}, work));
@@ -39,14 +40,16 @@ class ReadView {
     return true;
   }
   // Like Get, but returns only the header of a cold row, which shows its version.
-  Result<bool> GetHeader(std::string_view key, std::string* row, Keep keep = Keep::kNo) const {
-    if (staged_ != nullptr) {
-      if (const StagedRow* own = staged_->Find(key)) {
-        *row = own->row;
-        return true;
-      }
+  Result<bool> GetHeader(std::string_view key, std::string* row, WorkMeter* work,
+                         Keep keep = Keep::kNo) const {
+    if (const StagedRow* own = staged_ == nullptr ? nullptr : staged_->Find(key)) {
+      *row = own->row;
+    } else {
+      Result<bool> found = store_->Get(Family::kRows, key, snapshot_.get(), row, keep);
+      if (!found.ok() || !*found) return found;
     }
-    return store_->Get(Family::kRows, key, snapshot_.get(), row, keep);
+    if (work != nullptr && !work->Spend(row->size())) return work->status();
+    return true;
   }
   // Finds the row that an entry of a unique index leads to. `key` gets the part of the row's key
   // after `scope`, the OwnerPrefix of the row.

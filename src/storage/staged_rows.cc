@@ -1,6 +1,5 @@
 #include "storage/staged_rows.h"
 
-#include <iterator>
 #include <utility>
 
 namespace kalamdb::storage {
@@ -23,21 +22,27 @@ void StagedRows::Replace(const StagedRow& old, const StagedRowPtr& row) {
   by_seq_.insert(std::move(by_seq));
 }
 
-void StagedRows::RemoveEntries(const StagedRow& row) {
-  for (const std::string& entry : row.entries) {
-    for (auto [at, end] = by_entry_.equal_range(entry); at != end;) {
-      at = at->second.get() == &row ? by_entry_.erase(at) : std::next(at);
-    }
+StagedRows::Order::node_type StagedRows::ExtractEntry(const std::string& entry,
+                                                      const StagedRow& row) {
+  // Rows share an entry only until their statement is refused, and then the newest goes first.
+  for (auto at = by_entry_.upper_bound(entry); at != by_entry_.begin() && (--at)->first == entry;) {
+    if (at->second.get() == &row) return by_entry_.extract(at);
   }
+  return {};
 }
 
 void StagedRows::Put(const StagedRowPtr& row) {
   const auto found = by_key_.find(row->key);
   const StagedRowPtr before = found == by_key_.end() ? nullptr : found->second;
-  changes_.push_back({before, row});
+  Change change{before, row, {}};
+  if (before != nullptr) change.entries.reserve(before->entries.size());
+  changes_.push_back(std::move(change));
   bytes_ += row->bytes();
   if (before != nullptr) {
     Replace(*before, row);
+    for (const std::string& entry : before->entries) {
+      changes_.back().entries.push_back(ExtractEntry(entry, *before));
+    }
   } else {
     by_key_.emplace(row->key, row);
     by_seq_.emplace(row->seq_key, row);
@@ -47,10 +52,11 @@ void StagedRows::Put(const StagedRowPtr& row) {
 
 void StagedRows::Rollback(size_t mark) {
   while (changes_.size() > mark) {
-    const Change change = std::move(changes_.back());
+    Change change = std::move(changes_.back());
     changes_.pop_back();
     bytes_ -= change.after->bytes();
-    RemoveEntries(*change.after);
+    for (const std::string& entry : change.after->entries) ExtractEntry(entry, *change.after);
+    for (Order::node_type& entry : change.entries) by_entry_.insert(std::move(entry));
     if (change.before != nullptr) {
       Replace(*change.after, change.before);
     } else {
@@ -62,9 +68,7 @@ void StagedRows::Rollback(size_t mark) {
 
 void StagedRows::ForgetHistory() {
   for (const Change& change : changes_) {
-    if (change.before == nullptr) continue;
-    bytes_ -= change.before->bytes();
-    RemoveEntries(*change.before);
+    if (change.before != nullptr) bytes_ -= change.before->bytes();
   }
   changes_.clear();
 }

@@ -51,7 +51,7 @@ class StagedRows {
 
   [[nodiscard]] const Order& by_key() const { return by_key_; }
   [[nodiscard]] const Order& by_seq() const { return by_seq_; }
-  // By StagedRow::entries. Some of these rows may not be staged any more: Find tells.
+  // By StagedRow::entries.
   [[nodiscard]] const Order& by_entry() const { return by_entry_; }
   [[nodiscard]] size_t size() const { return by_key_.size(); }
   // The size of all rows, including those that Rollback may bring back.
@@ -67,12 +67,14 @@ class StagedRows {
   struct Change {
     StagedRowPtr before;  // null: the key was not staged
     StagedRowPtr after;
+    std::vector<Order::node_type> entries;  // of `before`; Rollback needs no memory to restore them
   };
 
   // `old` is staged.
   void Replace(const StagedRow& old, const StagedRowPtr& row);
 
-  void RemoveEntries(const StagedRow& row);
+  // Empty if Put failed before it added the entry.
+  Order::node_type ExtractEntry(const std::string& entry, const StagedRow& row);
 
   Order by_key_, by_seq_, by_entry_;  // their keys are views into the rows
   std::vector<Change> changes_;

@@ -76,6 +76,15 @@ class TestLongValues(unittest.TestCase):
         self.assertTrue(self.ann.value("SELECT $1::tsvector @@ $2::tsquery", [document, " & ".join(["a:*"] * 100)]))
         self.assertLess(self.peak_mib() - before, 30)
 
+    def test_rows_that_are_named_by_their_keys_count_as_others_do(self):
+        self.start("[execution]\nmax_user_writes = 10\n")
+        self.ann.sql("CREATE USER TABLE m.few (id INT PRIMARY KEY, n INT); CREATE INDEX ON m.few (n)")
+        for i in range(6):
+            self.ann.sql("INSERT INTO m.few VALUES ($1, 0)", [i])
+        for change in ("UPDATE m.few SET n = 1", "DELETE FROM m.few"):
+            self.assertIn("execution.max_user_writes", self.ann.error(change + " WHERE id IN (0, 1, 2, 3, 4, 5)").message)
+        self.assertEqual(len(self.ann.rows("DELETE FROM m.few WHERE id IN (0, 1, 12, 13, 14, 15) RETURNING id")), 2)
+
     def test_each_posting_and_each_file_counts_with_the_key_that_it_repeats(self):
         self.start("[execution]\nmax_write_bytes = 1500000\n")
         self.ann.sql("CREATE USER TABLE m.texts (id TEXT PRIMARY KEY, body TEXT); CREATE INDEX ON m.texts USING GIN (to_tsvector(body))")

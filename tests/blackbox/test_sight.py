@@ -114,12 +114,15 @@ class TestSight(unittest.TestCase):
                 self.assertEqual(stayed.next()["code"], RELOAD)
 
     def test_changes_of_rows_whose_key_is_somebody_else_disturb_no_resume(self):
-        self.root.sql("CREATE TABLE r.staff (who TEXT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED'); INSERT INTO r.staff VALUES ('ann', 0), ('bob', 0);"
+        self.root.sql("CREATE TABLE r.staff (who TEXT PRIMARY KEY, n INT, note TEXT) WITH (TYPE = 'SHARED'); INSERT INTO r.staff (who) VALUES ('ann'), ('bob');"
                       "CREATE TABLE r.memos (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED'); INSERT INTO r.memos VALUES (0, 0);"
                       "CREATE POLICY read ON r.memos FOR SELECT TO user USING (EXISTS (SELECT 1 FROM r.staff WHERE who = CURRENT_USER()))")
         seen = self.behind_policies("memos")
         self.root.sql("UPDATE r.staff SET n = 1 WHERE who = 'bob'; DELETE FROM r.staff WHERE who = 'bob'")
         self.assertFalse(self.told_at_resume("memos", seen))
+        # An I/O thread looks at the changes, and gives up when they are large.
+        self.root.sql("INSERT INTO r.staff SELECT 'new' || i, 0, repeat('x', 600000) FROM generate_series(1, 3) s(i)")
+        self.assertTrue(self.told_at_resume("memos", seen))
 
     def test_a_row_that_passes_to_somebody_else(self):
         self.root.sql("CREATE TABLE r.cards (id INT PRIMARY KEY, who TEXT, n INT) WITH (TYPE = 'SHARED'); INSERT INTO r.cards VALUES (0, 'ann', 0);"

@@ -98,6 +98,15 @@ TEST_F(WorkTest, AThreadWithABudgetPaysForTheMutationsThatItDecides) {
   EXPECT_EQ(Inline("UPDATE t SET n = n + 1 WHERE id = 1"), ErrorCode::kOk);
 }
 
+TEST_F(WorkTest, ARowThatIsReadCostsItsBytesAlsoIfNothingIsDoneToIt) {
+  Change("UPDATE t SET v = repeat('x', 2000000)");
+  Change("DELETE FROM t WHERE id = 2");
+  in_transaction_ = true;
+  EXPECT_EQ(Inline("INSERT INTO t (id) VALUES (1) ON CONFLICT DO NOTHING"), ErrorCode::kNeedsPool);
+  EXPECT_EQ(Inline("DELETE FROM t WHERE id = 2"), ErrorCode::kNeedsPool);
+  EXPECT_EQ(Inline("DELETE FROM t WHERE id = 3"), ErrorCode::kOk);
+}
+
 TEST_F(WorkTest, WhatWasDecidedOutsideHoldsForThatVersionOnly) {
   int calls = 0;
   // Before the writer refuses, before the decided write, and never again.

@@ -107,6 +107,36 @@ class ReadViewTest : public ::testing::Test {
   StagedRows staged_;
 };
 
+// Otherwise each look-up and each step of a rollback would walk all versions.
+TEST(StagedRows, ListsTheEntriesOfTheNewestVersionsOnly) {
+  StagedRows staged;
+  const auto put = [&](const std::string& key, std::vector<std::string> entries) {
+    auto row = std::make_shared<StagedRow>();
+    row->key = key;
+    row->seq_key = fmt::format("{}", staged.mark());
+    row->entries = std::move(entries);
+    staged.Put(row);
+  };
+  const auto listed = [&] {
+    std::string text;
+    for (const auto& [entry, row] : staged.by_entry())
+      text += fmt::format("{}{} ", entry, row->seq_key);
+    return text;
+  };
+  put("k", {"a", "b"});
+  const size_t mark = staged.mark();
+  put("k", {"a", "c"});
+  put("other", {"a"});
+  EXPECT_EQ(listed(), "a1 a2 c1 ");
+  put("k", {});
+  EXPECT_EQ(listed(), "a2 ");
+  staged.Rollback(mark);
+  EXPECT_EQ(listed(), "a0 b0 ");
+  put("k", {"b"});
+  staged.ForgetHistory();
+  EXPECT_EQ(listed(), "b1 ");
+}
+
 TEST_F(ReadViewTest, EveryWalkShowsBothAsOne) {
   std::mt19937 random(11);
   const auto key = [&] { return fmt::format("k{:02}", random() % 40); };
