@@ -358,6 +358,12 @@ std::shared_ptr<const MemoryClaim> WriteMemory::Keep() {
 
 Status DecideMutations(const Sources& sources, const RunContext& context, DmlKind kind,
                        shard::RowCommand* command, WriteMemory* memory) {
+  if (command->writes.size() > 1 && context.view.snapshot() == nullptr) {
+    // Nobody checks the rows again that it leaves alone, so it must not see half of a commit.
+    RunContext fixed = context;
+    fixed.view = context.view.Fixed();
+    return DecideMutations(sources, fixed, kind, command, memory);
+  }
   constexpr size_t kMostTogether = 256, kBytesTogether = 8 << 20;
   size_t together = 4;
   std::string prefix;

@@ -288,8 +288,7 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
   const bool acts = kind_ == DmlKind::kDelete && HasReferentialActions(*table_);
   // The writer does not count against max_writes, so it decides only what stays below it.
   const size_t keys = keyed_ && context.max_writes != 0 ? scan_.path.keys.size() : 0;
-  const bool counts = keys > 1 && (keys * table_->writes_per_row() > context.max_writes ||
-                                   table_->computed_indexes() != 0);
+  const bool counts = keys > 1 && keys * table_->writes_per_row() > context.max_writes;
   if ((PoliciesApply(*table_, context.role) || acts || counts) && !context.decide_before_submit) {
     RunContext outside = context;
     outside.decide_before_submit = true;

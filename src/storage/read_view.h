@@ -27,9 +27,8 @@ class ReadView {
       : store_(store), snapshot_(std::move(snapshot)), staged_(staged) {}
 
   // The newest version of a row, deleted or not; false: there is none. `key` is one of kRows. `work`
-  // pays for the bytes of a hot row, and may be null. A
-  // cold row is read from its segment, unless `work` has a budget: then the call fails with the
-  // status of `work`.
+  // pays for the bytes of a hot row, and may be null. A cold row is read from its segment, unless
+  // `work` has a budget: then the call fails with the status of `work`.
   Result<bool> Get(std::string_view key, std::string* row, WorkMeter* work,
                    Keep keep = Keep::kNo) const {
     KDB_ASSIGN_OR_RETURN(const bool found, GetHeader(key, row, work, keep));

@@ -1,4 +1,5 @@
 """What a live query shows of tables with policies, of views, and of tables without a key of one column."""
+import concurrent.futures
 import unittest
 
 from clusters import until
@@ -135,6 +136,22 @@ class TestSight(unittest.TestCase):
                 seen = self.behind_policies("cards")
                 self.root.sql(change)
                 self.assertTrue(self.told_at_resume("cards", seen))
+
+    def test_a_write_by_keys_under_a_policy_sees_whole_commits(self):
+        self.root.sql("CREATE TABLE r.pair (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED'); INSERT INTO r.pair VALUES (1, 0), (2, 0);"
+                      "CREATE POLICY everything ON r.pair FOR ALL TO user USING (id > 0) WITH CHECK (id > 0)")
+
+        def flip(n):
+            client, counts = self.ann.clone(), set()
+            for _ in range(400):
+                try:
+                    counts.add(len(client.rows("UPDATE r.pair SET n = $1 WHERE id IN (1, 2) AND n <> $1 RETURNING id", [n % 2])))
+                except SqlError as e:
+                    self.assertIn("rows kept changing", e.message)
+            return counts
+
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            self.assertEqual(set().union(*pool.map(flip, range(8))), {0, 2})
 
     def test_other_policies_mean_other_rows(self):
         self.root.sql("CREATE TABLE r.news (id BIGINT PRIMARY KEY, open BOOLEAN) WITH (TYPE = 'SHARED')")

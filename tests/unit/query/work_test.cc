@@ -99,7 +99,7 @@ TEST_F(WorkTest, AThreadWithABudgetPaysForTheMutationsThatItDecides) {
 }
 
 TEST_F(WorkTest, ARowThatIsReadCostsItsBytesAlsoIfNothingIsDoneToIt) {
-  Change("UPDATE t SET v = repeat('x', 2000000)");
+  Change("UPDATE t SET v = repeat('x', 2000000) WHERE id > 0");
   Change("DELETE FROM t WHERE id = 2");
   in_transaction_ = true;
   EXPECT_EQ(Inline("INSERT INTO t (id) VALUES (1) ON CONFLICT DO NOTHING"), ErrorCode::kNeedsPool);
