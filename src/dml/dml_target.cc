@@ -318,9 +318,9 @@ Status WriteMemory::AddComputed(const catalog::TableInfo& table, size_t row_byte
   KDB_RETURN_IF_ERROR(catalog::CheckComputedBytes(table, row_bytes, fresh, max_writes_));
   writes_ += both / catalog::kComputedBytesOfWrite;
   KDB_RETURN_IF_ERROR(Check());
-  const uint64_t units = both * catalog::kUnitsPerComputedByte + table.computed_indexes() *
-                                                                     (old == nullptr ? 1 : 2) *
-                                                                     catalog::RowTerms::kUnits;
+  const size_t entries = table.computed_indexes() * (old == nullptr ? 1 : 2);
+  const uint64_t units =
+      both * catalog::kUnitsPerComputedByte + entries * catalog::RowTerms::kUnits;
   const bool paid = work_ == nullptr || work_->Spend(units);
   return paid ? Status() : work_->status();
 }
@@ -359,7 +359,7 @@ std::shared_ptr<const MemoryClaim> WriteMemory::Keep() {
 Status DecideMutations(const Sources& sources, const RunContext& context, DmlKind kind,
                        shard::RowCommand* command, WriteMemory* memory) {
   if (command->writes.size() > 1 && context.view.snapshot() == nullptr) {
-    // Nobody checks the rows again that it leaves alone, so it must not see half of a commit.
+    // The writer does not check the rows that stay unchanged, so all must be read at one moment.
     RunContext fixed = context;
     fixed.view = context.view.Fixed();
     return DecideMutations(sources, fixed, kind, command, memory);
