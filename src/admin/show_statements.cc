@@ -8,6 +8,7 @@
 #include "admin/create_statement.h"
 #include "admin/handmade_columns.h"
 #include "base/id_source.h"
+#include "base/ip_address.h"
 #include "base/json_text.h"
 #include "base/percent.h"
 #include "binder/binder.h"
@@ -106,9 +107,10 @@ Result<query::TableLookup> FindShown(const Deps& deps, const Scope& scope,
 std::string WebSocketUrl(const ServerSection& server) {
   // http://host -> ws://host, https://host -> wss://host
   if (!server.public_origin.empty()) return "ws" + server.public_origin.substr(4) + "/v1/ws";
-  std::string host = server.host == "0.0.0.0" || server.host == "::" ? "localhost" : server.host;
-  if (host.find(':') != std::string::npos) host = "[" + host + "]";
-  return fmt::format("{}://{}:{}/v1/ws", server.tls_cert.empty() ? "ws" : "wss", host, server.port);
+  const std::string host =
+      server.host == "0.0.0.0" || server.host == "::" ? "localhost" : server.host;
+  return fmt::format("{}://{}/v1/ws", server.tls_cert.empty() ? "ws" : "wss",
+                     HostAndPort(host, server.port));
 }
 
 }  // namespace

@@ -24,7 +24,8 @@ inline std::string AsciiUpper(std::string_view text) {
   return out;
 }
 
-constexpr bool IsOneOf(std::string_view word, std::initializer_list<std::string_view> words) {
+template <typename Words = std::initializer_list<std::string_view>>
+constexpr bool IsOneOf(std::string_view word, const Words& words) {
   for (const std::string_view one : words) {
     if (word == one) return true;
   }

@@ -2,6 +2,7 @@
 #include "base/ip_address.h"
 
 #include <arpa/inet.h>
+#include <fmt/format.h>
 #include <netinet/in.h>
 
 #include <algorithm>
@@ -77,6 +78,11 @@ std::string IpAddress::ToString() const {
   char buffer[INET6_ADDRSTRLEN];
   return inet_ntop(AF_INET6, bytes.data(), buffer, sizeof buffer) ? std::string(buffer)
                                                                   : std::string();
+}
+
+std::string HostAndPort(std::string_view host, uint16_t port) {
+  const bool bare_v6 = host.find(':') != std::string_view::npos && !host.starts_with('[');
+  return bare_v6 ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
 }
 
 bool IsLoopbackHost(std::string_view host) {

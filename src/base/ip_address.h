@@ -30,6 +30,9 @@ struct IpAddress {
 // Whether the host of a URL or of a listener is this machine: "localhost" or a loopback address.
 bool IsLoopbackHost(std::string_view host);
 
+// "host:port" as a URL has it: an IPv6 address gets brackets, unless it has them.
+std::string HostAndPort(std::string_view host, uint16_t port);
+
 struct IpAddressHash {
   size_t operator()(const IpAddress& a) const;
 };

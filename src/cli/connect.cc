@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
+#include "base/ip_address.h"
 #include "cli/terminal.h"
 #include "cli/user_files.h"
 
@@ -151,10 +152,7 @@ Result<client::Endpoint> ChooseEndpoint(const Options& options, const Credential
   if (options.url) return client::ParseServerUrl(*options.url);
   if (options.host) {
     const uint16_t port = options.port == 0 ? client::kDefaultPort : options.port;
-    const bool bare_v6 =
-        options.host->find(':') != std::string::npos && options.host->front() != '[';
-    return client::ParseServerUrl(bare_v6 ? fmt::format("[{}]:{}", *options.host, port)
-                                          : fmt::format("{}:{}", *options.host, port));
+    return client::ParseServerUrl(HostAndPort(*options.host, port));
   }
   if (const Credential* stored = store.Find(options.instance);
       stored != nullptr && stored->server_url.rfind("http", 0) == 0) {

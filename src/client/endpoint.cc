@@ -26,10 +26,7 @@ bool IsHostByte(char c) {
 
 }  // namespace
 
-std::string Endpoint::Authority() const {
-  if (host.find(':') != std::string::npos) return fmt::format("[{}]:{}", host, port);
-  return fmt::format("{}:{}", host, port);
-}
+std::string Endpoint::Authority() const { return HostAndPort(host, port); }
 
 std::string Endpoint::Url() const {
   return fmt::format("{}://{}{}", tls ? "https" : "http", Authority(), prefix);

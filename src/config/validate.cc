@@ -5,6 +5,7 @@
 #include <array>
 #include <set>
 
+#include "base/ascii.h"
 #include "base/ip_address.h"
 #include "config/ip_range.h"
 #include "config/raw_config.h"
@@ -26,11 +27,6 @@ constexpr std::string_view kPlaceholderSecrets[] = {
 constexpr size_t kMinSecretBytes = 32;
 
 Status Refuse(std::string reason) { return {ErrorCode::kInvalidInput, std::move(reason)}; }
-
-template <size_t N>
-bool IsOneOf(std::string_view word, const std::string_view (&words)[N]) {
-  return std::find(std::begin(words), std::end(words), word) != std::end(words);
-}
 
 Status CheckServer(ServerSection* server) {
   if (server->port == 0) return Refuse("Server port cannot be 0");
@@ -247,10 +243,8 @@ Status CheckCluster(ServerConfig* config) {
     return Refuse(problem + "zone has at most 64 ASCII characters, and no blank");
   }
   if (c.api_addr.empty()) {
-    const std::string& host = config->server.host;
-    const bool bare_v6 = host.find(':') != std::string::npos && !host.starts_with('[');
-    c.api_addr = fmt::format("{}://{}:{}", config->server.tls_cert.empty() ? "http" : "https",
-                             bare_v6 ? "[" + host + "]" : host, config->server.port);
+    c.api_addr = fmt::format("{}://{}", config->server.tls_cert.empty() ? "http" : "https",
+                             HostAndPort(config->server.host, config->server.port));
   }
   KDB_RETURN_IF_ERROR(CheckNodeAddress("api_addr", c.api_addr, c.allow_http));
   std::set<uint64_t> ids = {c.node_id};

@@ -3,6 +3,7 @@
 
 #include <charconv>
 
+#include "sql/expr_children.h"
 #include "sql/own_statements.h"
 #include "sql/parser.h"
 #include "sql/query_parser.h"
@@ -39,21 +40,11 @@ bool IsPlainItem(const SelectItem& item, const TableRef& table) {
          (item.alias.empty() || FoldCase(item.alias) == column);
 }
 
-// Subqueries cannot be evaluated on one row; walks without recursion since predicates may be deep.
-bool HasSubquery(const Expr& root) {
-  std::vector<const Expr*> open = {&root};
-  while (!open.empty()) {
-    const Expr* e = open.back();
-    open.pop_back();
-    if (e->kind == ExprKind::kSubquery || e->over) return true;
-    for (const ExprPtr& arg : e->args) {
-      if (arg) open.push_back(arg.get());
-    }
-    for (const ExprPtr* child : {&e->operand, &e->else_, &e->filter}) {
-      if (*child) open.push_back(child->get());
-    }
-  }
-  return false;
+// Subqueries and window functions cannot be evaluated on one row.
+bool NeedsOtherRows(const Expr& root) {
+  return AnyNode(root, [](const Expr& e) {
+    return e.kind == ExprKind::kSubquery || e.over || (e.filter && NeedsOtherRows(*e.filter));
+  });
 }
 
 // Where the OPTIONS clause begins among tokens: outside parentheses, the last thing in the
@@ -130,7 +121,7 @@ bool ChoosesRows(const Select& select) {
   for (const SelectItem& item : select.items) {
     if (!IsPlainItem(item, table)) return false;
   }
-  return !select.where || !HasSubquery(*select.where);
+  return !select.where || !NeedsOtherRows(*select.where);
 }
 
 Result<SelectPtr> ParseSubscriptionQuery(std::string_view text, Tokens tokens, TableName* name) {

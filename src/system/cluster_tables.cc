@@ -2,6 +2,7 @@
 // node that leads its three groups; a cluster has one group, as the node that is asked sees it.
 #include <fmt/format.h>
 
+#include "base/ip_address.h"
 #include "base/process_memory.h"
 #include "system/table_families.h"
 
@@ -76,9 +77,7 @@ Status FillCluster(const ScanContext& context, RowWriter& rows) {
   const auto mib = [](uint64_t bytes) { return static_cast<int64_t>(bytes >> 20); };
   std::string address = "127.0.0.1:0";
   if (sources.config != nullptr) {
-    const std::string& host = sources.config->server.host;
-    const bool bare_v6 = host.find(':') != std::string::npos && !host.starts_with('[');
-    address = fmt::format("{}:{}", bare_v6 ? "[" + host + "]" : host, sources.config->server.port);
+    address = HostAndPort(sources.config->server.host, sources.config->server.port);
   }
   rows.Owned(ClusterId(machine))
       .Number(sources.node_id)
