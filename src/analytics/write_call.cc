@@ -173,12 +173,8 @@ Result<std::string> ExpandTemplate(std::string_view function, std::string_view s
 }
 
 Status SqlWriter::CheckArguments(const sql::Expr& call, const expr::FunctionInfo& function) {
-  const int n = static_cast<int>(call.args.size());
   const bool star = call.star && call.name == "count";
-  if (!star && (n < function.min_args || (function.max_args >= 0 && n > function.max_args))) {
-    return WrongArguments(call);
-  }
-  return Status::Ok();
+  return star || function.TakesCount(call.args.size()) ? Status::Ok() : WrongArguments(call);
 }
 
 Result<Fragment> SqlWriter::WriteCall(const sql::Expr& e, const Scope& scope) {

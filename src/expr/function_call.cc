@@ -107,13 +107,10 @@ char Letter(std::string_view params, size_t i) {
   if (i < fixed) return params[i];
   return repeats ? params[fixed - 1] : '\0';
 }
-bool TakesCount(std::string_view params, size_t n) {
-  const bool repeats = !params.empty() && params.back() == '*';
-  return repeats ? n + 1 >= params.size() - 1 : n == params.size();
-}
 
 int TotalDistance(const Overload& overload, std::span<const ExprPtr> args) {
-  if (!TakesCount(overload.params, args.size())) return -1;
+  const int count = static_cast<int>(args.size());
+  if (overload.repeats() ? count < overload.min_args() : count != overload.min_args()) return -1;
   int total = 0;
   for (size_t i = 0; i < args.size(); ++i) {
     const int d = Distance(Letter(overload.params, i), *args[i]);
@@ -217,12 +214,8 @@ DataType ResultType(const Overload& overload, std::span<const ExprPtr> args) {
 }
 
 template <typename Visit>
-void ForEachList(Visit visit) {
-  for (const auto list :
-       {TextFunctions(), PaddingFunctions(), EncodingFunctions(), MathFunctions(), TimeFunctions(),
-        JsonFunctions(), JsonBuildFunctions(), ContextFunctions(), FullTextFunctions()}) {
-    visit(list);
-  }
+void ForEachOverload(Visit visit) {
+  for (const std::span<const Overload> list : OverloadLists()) std::ranges::for_each(list, visit);
 }
 
 std::string SignatureText(std::string_view name, std::span<const ExprPtr> args) {
@@ -234,10 +227,6 @@ std::string SignatureText(std::string_view name, std::span<const ExprPtr> args) 
   return out + ")";
 }
 
-bool IsOperatorName(std::string_view name) {
-  return !name.empty() && !(name[0] >= 'a' && name[0] <= 'z') && name[0] != '_';
-}
-
 }  // namespace
 
 bool TakesJson(std::string_view name) {
@@ -246,23 +235,13 @@ bool TakesJson(std::string_view name) {
   return std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
 }
 
-bool HasOverload(std::string_view name) {
-  bool found = false;
-  ForEachList([&](std::span<const Overload> list) {
-    for (const Overload& o : list) found = found || o.name == name;
-  });
-  return found;
-}
-
 Volatility VolatilityOf(std::string_view lower_name, size_t args) {
   // Only the analytical engine has it. With one argument it counts up to today.
   if (lower_name == "age" && args == 1) return Volatility::kPerStatement;
   static const std::vector<const Overload*> changing = [] {
     std::vector<const Overload*> found;
-    ForEachList([&](std::span<const Overload> list) {
-      for (const Overload& o : list) {
-        if (OwnVolatility(o) != Volatility::kImmutable) found.push_back(&o);
-      }
+    ForEachOverload([&](const Overload& o) {
+      if (OwnVolatility(o) != Volatility::kImmutable) found.push_back(&o);
     });
     return found;
   }();
@@ -273,13 +252,11 @@ Volatility VolatilityOf(std::string_view lower_name, size_t args) {
 std::optional<DataType> FixedResult(std::string_view name) {
   char result = '\0';
   bool fixed = true;
-  ForEachList([&](std::span<const Overload> list) {
-    for (const Overload& o : list) {
-      if (o.name != name) continue;
-      fixed =
-          fixed && (result == '\0' || result == o.result) && o.result != '?' && !IsDigit(o.result);
-      result = o.result;
-    }
+  ForEachOverload([&](const Overload& o) {
+    if (o.name != name) return;
+    fixed =
+        fixed && (result == '\0' || result == o.result) && o.result != '?' && !IsDigit(o.result);
+    result = o.result;
   });
   if (result == '\0' || !fixed) return std::nullopt;
   Overload any{};
@@ -295,8 +272,7 @@ Result<ExprPtr> MakeFunction(std::string_view name, std::vector<ExprPtr> args) {
     if (info->kind != FunctionKind::kScalar) {
       return NeedsAnalytics(fmt::format("{} is no function of one row", name));
     }
-    const int n = static_cast<int>(args.size());
-    if (n < info->min_args || (info->max_args >= 0 && n > info->max_args)) {
+    if (!info->TakesCount(args.size())) {
       return InvalidSql(fmt::format("function {} does not exist", SignatureText(name, args)),
                         Reason::kUndefinedFunction);
     }
@@ -304,14 +280,12 @@ Result<ExprPtr> MakeFunction(std::string_view name, std::vector<ExprPtr> args) {
   }
   const Overload* best = nullptr;
   int best_distance = 0;
-  ForEachList([&](std::span<const Overload> list) {
-    for (const Overload& o : list) {
-      if (o.name != name) continue;
-      const int d = TotalDistance(o, args);
-      if (d >= 0 && (best == nullptr || d < best_distance)) {
-        best = &o;
-        best_distance = d;
-      }
+  ForEachOverload([&](const Overload& o) {
+    if (o.name != name) return;
+    const int d = TotalDistance(o, args);
+    if (d >= 0 && (best == nullptr || d < best_distance)) {
+      best = &o;
+      best_distance = d;
     }
   });
   if (best == nullptr) {

@@ -3,8 +3,9 @@
 #pragma once
 
 #include <optional>
-#include <span>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "types/data_type.h"
 
@@ -58,6 +59,11 @@ struct FunctionInfo {
   std::string_view duckdb;
   ResultRule result = {};
   ArrayArgument array = ArrayArgument::kNone;
+
+  [[nodiscard]] bool TakesCount(size_t args) const {
+    return std::cmp_greater_equal(args, min_args) &&
+           (max_args < 0 || std::cmp_less_equal(args, max_args));
+  }
 };
 
 // DuckDB's spelling for a call with `args` arguments: FunctionInfo::duckdb, unless the number of
@@ -79,6 +85,6 @@ bool TakesJson(std::string_view name);
 // Null: no such function; the text of the error is "Invalid function 'x'."
 const FunctionInfo* FindFunction(std::string_view lower_name);
 ResultRule ResultRuleOf(std::string_view lower_name);
-std::span<const FunctionInfo> AllFunctions();
+std::vector<FunctionInfo> AllFunctions();  // sorted by name
 
 }  // namespace kalamdb::expr

@@ -447,10 +447,10 @@ constexpr Overload kJsonFunctions[] = {
     {"json_typeof", "j", 't', kPlain, TypeOf},
     {"jsonb_typeof", "j", 't', kPlain, TypeOf},
     {"json_valid", "t", 'o', kPlain, Valid},
-    {"json_extract_path", "jt*", 'j', kPlain, ExtractPath},
-    {"jsonb_extract_path", "jt*", 'j', kPlain, ExtractPath},
-    {"json_extract_path_text", "jt*", 't', kPlain, ExtractPathText},
-    {"jsonb_extract_path_text", "jt*", 't', kPlain, ExtractPathText},
+    {"json_extract_path", "jtt*", 'j', kPlain, ExtractPath},
+    {"jsonb_extract_path", "jtt*", 'j', kPlain, ExtractPath},
+    {"json_extract_path_text", "jtt*", 't', kPlain, ExtractPathText},
+    {"jsonb_extract_path_text", "jtt*", 't', kPlain, ExtractPathText},
 };
 
 }  // namespace

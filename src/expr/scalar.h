@@ -3,9 +3,11 @@
 // The bytes of the arguments are paid for before a function is called, those of its result when
 // they are made (Allocate, Copy). A function whose work or memory can grow faster than both asks
 // for more while it goes on: frame.Spend.
-// The lists of all topics together are what MakeFunction chooses from. Private to src/expr.
+// The lists of all topics together are what MakeFunction chooses from. An entry in one of them is all that a
+// new function needs (function_table.cc). Private to src/expr.
 #pragma once
 
+#include <array>
 #include <span>
 #include <string_view>
 
@@ -81,6 +83,12 @@ struct Overload {
   unsigned char traits;
   ScalarFn fn;
   DataType (*result_type)(std::span<const ExprPtr> args) = nullptr;
+
+  [[nodiscard]] bool repeats() const { return params.ends_with('*'); }
+  [[nodiscard]] int min_args() const {
+    return static_cast<int>(params.size()) - (repeats() ? 2 : 0);
+  }
+  [[nodiscard]] int max_args() const { return repeats() ? -1 : min_args(); }  // -1: any number
 };
 
 std::span<const Overload> TextFunctions();
@@ -93,7 +101,15 @@ std::span<const Overload> JsonBuildFunctions();
 std::span<const Overload> ContextFunctions();
 std::span<const Overload> FullTextFunctions();
 
-// All of them under one name are implemented by constructs of their own or by overloads.
-bool HasOverload(std::string_view name);
+inline auto OverloadLists() {
+  return std::array{TextFunctions(),      PaddingFunctions(), EncodingFunctions(),
+                    MathFunctions(),      TimeFunctions(),    JsonFunctions(),
+                    JsonBuildFunctions(), ContextFunctions(), FullTextFunctions()};
+}
+
+// Operators, and overloads that only our own code calls, do not begin like an identifier.
+inline bool IsOperatorName(std::string_view name) {
+  return !name.empty() && !(name[0] >= 'a' && name[0] <= 'z') && name[0] != '_';
+}
 
 }  // namespace kalamdb::expr

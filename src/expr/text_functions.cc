@@ -313,8 +313,8 @@ constexpr Overload kTextFunctions[] = {
     {"overlay", "tti", 't', kPlain, OverlayFor},
     {"overlay", "ttii", 't', kPlain, OverlayFor},
     {"split_part", "tti", 't', kPlain, SplitPart},
-    {"concat", "a*", 't', kTakesNull, Concat},
-    {"concat_ws", "ta*", 't', kTakesNull, ConcatWs},
+    {"concat", "aa*", 't', kTakesNull, Concat},
+    {"concat_ws", "taa*", 't', kTakesNull, ConcatWs},
     {"||", "tt", 't', kPlain, Join},
     {"||", "bb", 'b', kPlain, Join},
 };

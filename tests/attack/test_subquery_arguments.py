@@ -1,13 +1,11 @@
 """A scalar subquery or a parameter as argument of any function, wherever one may stand: an answer or an error."""
-import os
-import re
 import unittest
 
-from kalamdb import ROOT, Server, SqlError
+from kalamdb import Server, SqlError
 
 MEASURES = False
 
-TABLE = os.path.join(ROOT, "src", "expr", "function_table.cc")
+MOST_ARGUMENTS = 7
 PLACES = {
     "select": "SELECT {}",
     "where": "SELECT id FROM a.t WHERE {} IS NOT NULL",
@@ -30,15 +28,24 @@ JOINS = ["SELECT count(*) FROM a.t x, a.t y WHERE $1 < CAST({} AS TEXT)",
          "SELECT x.id, {} FROM a.t x JOIN a.t y ON x.v <> y.v OR x.id = y.id ORDER BY 2"]
 
 
-def functions():
-    """Name, least and greatest number of arguments of every function that the server knows."""
-    with open(TABLE) as f:
-        found = re.findall(r'\{"(\w+)", k(\w+), (\d+), (-?\d+), (?:true|false),', f.read())
-    return [(name, int(least), int(most)) for name, _, least, most in found]
+def functions(user):
+    """Name, least and greatest number of arguments of every function that the server knows. -1: any number."""
+    def takes(name, count):
+        try:
+            user.sql("SELECT %s(%s) FROM a.t x, a.t y WHERE false" % (name, ", ".join(["NULL"] * count)))
+        except SqlError as e:
+            return "wrong number of arguments" not in str(e)
+        return True
+
+    found = []
+    for name, in user.rows("SELECT routine_name FROM information_schema.routines"):
+        counts = [count for count in range(MOST_ARGUMENTS + 2) if takes(name, count)]
+        found.append((name, counts[0], -1 if counts[-1] > MOST_ARGUMENTS else counts[-1]))
+    return found
 
 
-def expressions(arguments=ARGUMENTS):
-    for name, least, most in functions():
+def expressions(known, arguments=ARGUMENTS):
+    for name, least, most in known:
         for count in sorted({max(least, 1), least + 2 if most < 0 else most}):
             for argument in arguments:
                 if count > 0:
@@ -60,6 +67,7 @@ class TestSubqueryArguments(unittest.TestCase):
                  "WITH (TYPE = 'USER'); CREATE USER 'u' WITH PASSWORD 'pw' ROLE user")
         cls.user = cls.server.login("u", "pw")
         cls.user.sql("INSERT INTO a.t (id, n, v) VALUES (1, 1, 'one')")
+        cls.functions = functions(cls.user)
 
     @classmethod
     def tearDownClass(cls):
@@ -81,10 +89,10 @@ class TestSubqueryArguments(unittest.TestCase):
         self.assertGreater(answers, 500)
 
     def test_every_function_answers_or_refuses(self):
-        self.ask((form.format(expression), None) for expression in expressions() for form in PLACES.values())
+        self.ask((form.format(expression), None) for expression in expressions(self.functions) for form in PLACES.values())
 
     def test_every_function_answers_or_refuses_with_parameters(self):
-        self.ask((form.format(expression), [value]) for expression in expressions(["$1"]) for form in JOINS
+        self.ask((form.format(expression), [value]) for expression in expressions(self.functions, ["$1"]) for form in JOINS
                  for value in ("b", "2", 2))
 
     def test_the_value_of_the_subquery_counts(self):

@@ -15,6 +15,23 @@ const std::set<std::string_view> kConstructs = {"coalesce",      "nullif",      
                                                 "regexp_substr", "cosine_distance", "dot_distance",
                                                 "l2_distance",   "regexp_instr",    "timezone"};
 
+bool HasOverload(std::string_view name) {
+  return std::ranges::any_of(OverloadLists(), [&](std::span<const Overload> list) {
+    return std::ranges::find(list, name, &Overload::name) != list.end();
+  });
+}
+
+TEST(FunctionTable, OverloadsAloneDefineAFunction) {
+  const auto counts = [](std::string_view name) {
+    const FunctionInfo* f = FindFunction(name);
+    return f == nullptr ? std::pair(0, 0) : std::pair(f->min_args, f->max_args);
+  };
+  EXPECT_EQ(counts("initcap"), std::pair(1, 1));
+  EXPECT_EQ(counts("lpad"), std::pair(2, 3));
+  EXPECT_EQ(counts("concat_ws"), std::pair(2, -1));
+  EXPECT_EQ(FindFunction(".decimal"), nullptr);
+}
+
 TEST(FunctionTable, SaysRowEngineExactlyWhereThereIsCode) {
   for (const FunctionInfo& f : AllFunctions()) {
     if (f.kind != FunctionKind::kScalar) {
@@ -28,7 +45,8 @@ TEST(FunctionTable, SaysRowEngineExactlyWhereThereIsCode) {
 
 TEST(FunctionTable, FindsEveryNameAndNoOther) {
   for (const FunctionInfo& f : AllFunctions()) {
-    EXPECT_EQ(FindFunction(f.name), &f);
+    ASSERT_NE(FindFunction(f.name), nullptr) << f.name;
+    EXPECT_EQ(FindFunction(f.name)->duckdb, f.duckdb);
     EXPECT_TRUE(f.max_args < 0 || f.min_args <= f.max_args) << f.name;
     for (const char c : f.name)
       EXPECT_TRUE(c == '_' || std::isdigit(c) || std::islower(c)) << f.name;
