@@ -1,9 +1,9 @@
-// A table from names to what they do; most of it is SQL.
+// The commands, and the table of their names and help lines. Most commands send SQL.
 #include "cli/meta_commands.h"
 
 #include <fmt/format.h>
 
-#include <array>
+#include <span>
 
 #include "cli/cluster_commands.h"
 #include "cli/command_words.h"
@@ -39,9 +39,7 @@ Status Quit(Context* context, std::string_view) {
   return Status::Ok();
 }
 
-Status Help(Context* context, std::string_view) {
-  return context->output.WriteAnswer(fmt::format("{}\n", HelpText()));
-}
+Status Help(Context* context, std::string_view);
 
 void PrintRow(std::string_view name, std::string_view value) {
   PrintLine(fmt::format("  {:<15}{}", fmt::format("{}:", name), value));
@@ -273,67 +271,177 @@ Status DeleteCredentials(Context* context, std::string_view) {
 Status Cluster(Context* context, std::string_view rest) { return RunClusterCommand(context, rest); }
 
 // What may follow a command.
-enum class Takes : uint8_t { kNothing, kLine, kSql };
+enum class Takes : uint8_t {
+  kNothing,
+  kLine,
+  kSql,
+  kAnything,  // and ignores it
+};
 
 struct Command {
-  std::string_view name;
+  std::string_view names;  // separated by blanks
   Status (*run)(Context*, std::string_view rest);
-  Takes takes = Takes::kNothing;
+  Takes takes;
+  std::string_view help;  // lines; a tab separates the usage from its explanation
+  AfterCommand after = AfterCommand::kContinue;
 };
 
-constexpr std::array kCommands = {
-    Command{"quit", Quit},
-    Command{"q", Quit},
-    Command{"help", Help},
-    Command{"?", Help},
-    Command{"info", Info},
-    Command{"session", Info},
-    Command{"history", ShowHistory},
-    Command{"h", ShowHistory},
-    Command{"sessions", Sessions},
-    Command{"stats", Stats},
-    Command{"metrics", Stats},
-    Command{"health", Health},
-    Command{"dt", Tables, Takes::kLine},
-    Command{"tables", Tables, Takes::kLine},
-    Command{"l", Namespaces},
-    Command{"dn", Namespaces},
-    Command{"dp", Policies},
-    Command{"du", Accounts},
-    Command{"x", Expanded, Takes::kLine},
-    Command{"i", Include, Takes::kLine},
-    Command{"d", DescribeColumns, Takes::kLine},
-    Command{"d+", DescribeEverything, Takes::kLine},
-    Command{"describe", DescribeColumns, Takes::kLine},
-    Command{"copy", CopyRows, Takes::kSql},
-    Command{"o", WriteAnswersTo, Takes::kLine},
-    Command{"timing", Timing, Takes::kLine},
-    Command{"e", Edit},
-    Command{"edit", Edit},
-    Command{"as", As, Takes::kSql},
-    Command{"format", Format, Takes::kLine},
-    Command{"refresh-tables", Refresh},
-    Command{"refresh", Refresh},
-    Command{"flush", Flush},
-    Command{"backup", Backup, Takes::kLine},
-    Command{"subscribe", Subscribe, Takes::kSql},
-    Command{"watch", Subscribe, Takes::kSql},
-    Command{"live", Subscribe, Takes::kSql},
-    Command{"unsubscribe", Unsubscribe, Takes::kLine},
-    Command{"unwatch", Unsubscribe, Takes::kLine},
-    Command{"consume", Consume, Takes::kLine},
-    Command{"show-credentials", ShowCredentials},
-    Command{"credentials", ShowCredentials},
-    Command{"update-credentials", UpdateCredentials, Takes::kLine},
-    Command{"delete-credentials", DeleteCredentials},
-    Command{"cluster", Cluster, Takes::kLine},
+using enum Takes;
+
+constexpr Command kBasics[] = {
+    {"help ?", Help, kNothing, "\\help, \\?\tthis text"},
+    {"quit q", Quit, kAnything,
+     "\\quit, \\q\tleave; exit, quit and help work without the backslash", AfterCommand::kQuit},
+    {"history h", ShowHistory, kNothing, "\\history, \\h\tearlier statements"},
 };
+
+constexpr Command kMetaCommands[] = {
+    {"dt tables", Tables, kLine,
+     "\\dt, \\tables [PATTERN]\ttables; * stands for any part of a name"},
+    {"d describe", DescribeColumns, kLine, "\\d T, \\describe T\tcolumns of a table (T or ns.T)"},
+    {"d+", DescribeEverything, kLine, "\\d+ T\teverything about a table"},
+    {"l dn", Namespaces, kNothing, "\\l, \\dn\tnamespaces"},
+    {"dp", Policies, kNothing, "\\dp\tpolicies (for administrators)"},
+    {"du", Accounts, kNothing, "\\du\taccounts (for administrators)"},
+    {"x", Expanded, kLine, "\\x [on|off]\teach row as a list of its columns"},
+    {"i", Include, kLine, "\\i FILE\trun the statements of a file"},
+    {"o", WriteAnswersTo, kLine,
+     "\\o [FILE]\twrite answers into a file, and to the terminal again"},
+    {"e edit", Edit, kNothing, "\\e, \\edit\tedit the last statement in VISUAL or EDITOR"},
+    {"copy", CopyRows, kSql,
+     "\\copy T FROM FILE\tput the rows of a file (csv, json, jsonl) into a table\n"
+     "\\copy T|(SELECT ...) TO FILE\twrite rows into a file"},
+    {"timing", Timing, kLine, "\\timing [on|off]\thow long statements take"},
+    {"format", Format, kLine, "\\format table|json|jsonl|csv\toutput format"},
+    {"info session", Info, kNothing, "\\info, \\session\tthis session"},
+    {"sessions", Sessions, kNothing, "\\sessions\tsessions of the server (for administrators)"},
+    {"stats metrics", Stats, kNothing,
+     "\\stats, \\metrics\tfigures of the server (for administrators)"},
+    {"health", Health, kNothing, "\\health\thealth of the server"},
+    {"flush", Flush, kNothing, "\\flush\tflush the tables of the namespace to cold storage"},
+    {"backup", Backup, kLine,
+     "\\backup DIRECTORY\tback up the database on the server, and wait for the outcome"},
+    {"as", As, kSql, "\\as USER SQL\trun SQL as another user"},
+    {"refresh-tables refresh", Refresh, kNothing,
+     "\\refresh-tables, \\refresh\tread table names again"},
+};
+
+constexpr Command kLiveCommands[] = {
+    {"subscribe watch live", Subscribe, kSql,
+     "\\subscribe SQL, \\watch, \\live\tfollow a live query; Ctrl+C ends it\n"
+     "  ... OPTIONS (last_rows=N)\tbegin with the newest N rows\n"
+     "  ... OPTIONS (batch_size=N)\trows in a batch of the snapshot"},
+    {"unsubscribe unwatch", Unsubscribe, kLine,
+     "\\unsubscribe, \\unwatch\t(a live query ends with Ctrl+C)"},
+};
+
+constexpr Command kClusterCommands[] = {
+    {"cluster", Cluster, kLine,
+     "\\cluster list\tnodes\n"
+     "\\cluster list groups\traft groups\n"
+     "\\cluster snapshot | purge N | trigger-election | transfer-leader N | rebalance | stepdown\n"
+     "\\cluster clear | join ID RPC API | drain N | remove N"},
+};
+
+constexpr Command kCredentialCommands[] = {
+    {"show-credentials credentials", ShowCredentials, kNothing,
+     "\\show-credentials\twhat is stored for this instance; also \\credentials"},
+    {"update-credentials", UpdateCredentials, kLine,
+     "\\update-credentials USER PW\tlog in and store the tokens"},
+    {"delete-credentials", DeleteCredentials, kNothing, "\\delete-credentials\tforget them"},
+};
+
+constexpr Command kTopicCommands[] = {
+    {"consume", Consume, kLine,
+     "\\consume TOPIC\tread messages of a topic until Ctrl+C\n"
+     "  --group G\tremember what has been read\n"
+     "  --from earliest|latest|N\twhere a new group begins (latest)\n"
+     "  --partition N\tonly this partition\n"
+     "  --limit N, --timeout S\tend after N messages, S seconds"},
+};
+
+// A part of the help text, with the commands that it describes.
+struct Section {
+  std::string_view title;
+  std::span<const Command> commands;
+  std::string_view first_lines = {};  // as Command::help
+};
+
+constexpr Section kSections[] = {
+    {"Basics", kBasics,
+     "statement;\trun SQL; it may go over several lines\n"
+     "  ... file('path'[, 'mime'])\tsend a file along"},
+    {"Meta Commands", kMetaCommands},
+    {"Live Queries", kLiveCommands},
+    {"Cluster Commands (for administrators)", kClusterCommands},
+    {"Credentials", kCredentialCommands},
+    {"Topic Consumption", kTopicCommands},
+    {"Examples",
+     {},
+     "CREATE NAMESPACE app;\n"
+     "CREATE TABLE app.notes (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), body TEXT) WITH (TYPE "
+     "= 'USER');\n"
+     "INSERT INTO app.notes (body) VALUES ('hello');\n"
+     "SELECT * FROM app.notes;\n"
+     "\\live SELECT * FROM app.notes"},
+};
+
+void AppendHelp(std::string_view lines, std::string* text) {
+  while (!lines.empty()) {
+    const std::string_view line = lines.substr(0, lines.find('\n'));
+    lines.remove_prefix(std::min(line.size() + 1, lines.size()));
+    const size_t tab = line.find('\t');
+    *text += tab == line.npos
+                 ? fmt::format("  {}\n", line)
+                 : fmt::format("  {:<29} {}\n", line.substr(0, tab), line.substr(tab + 1));
+  }
+}
+
+Status Help(Context* context, std::string_view) {
+  std::string text;
+  for (const Section& section : kSections) {
+    text += fmt::format("{}{}\n", text.empty() ? "" : "\n", section.title);
+    AppendHelp(section.first_lines, &text);
+    for (const Command& command : section.commands) AppendHelp(command.help, &text);
+  }
+  return context->output.WriteAnswer(text);
+}
+
+// Calls `visit` with each name of each command.
+template <typename Visit>
+void ForEachName(Visit visit) {
+  for (const Section& section : kSections) {
+    for (const Command& command : section.commands) {
+      for (std::string_view rest = command.names; !rest.empty();) visit(TakeWord(&rest), command);
+    }
+  }
+}
+
+// A comment begins with "--" as a word of its own, outside quotes. So "--group" is an argument.
+std::string_view WithoutComment(std::string_view line) {
+  const auto blank = [&](size_t i) {
+    return i >= line.size() || line[i] == ' ' || line[i] == '\t';
+  };
+  char quote = '\0';
+  for (size_t i = 0; i < line.size(); ++i) {
+    const bool begins_word = i == 0 || blank(i - 1);
+    if (quote != '\0') {
+      if (line[i] == quote) quote = '\0';
+    } else if (begins_word && (line[i] == '\'' || line[i] == '"')) {
+      quote = line[i];
+    } else if (begins_word && line.substr(i).starts_with("--") && blank(i + 2)) {
+      return Trim(line.substr(0, i));
+    }
+  }
+  return line;
+}
 
 }  // namespace
 
 std::vector<std::string> ShellCommands() {
   std::vector<std::string> names;
-  for (const Command& command : kCommands) names.push_back(fmt::format("\\{}", command.name));
+  ForEachName(
+      [&](std::string_view name, const Command&) { names.push_back(fmt::format("\\{}", name)); });
   return names;
 }
 
@@ -363,23 +471,24 @@ Result<AfterCommand> RunMetaCommand(Context* context, std::string_view line) {
   std::string_view name = TakeWord(&rest).substr(1);
   // "\dt;" means "\dt".
   while (!name.empty() && name.back() == ';') name.remove_suffix(1);
-  for (const Command& command : kCommands) {
-    if (command.name != name) continue;
-    // Whatever follows it, no further statement may run.
-    if (command.run == Quit) rest = {};
-    // Pasted lines, or a name that the command would not heed.
-    const std::string_view given = WithoutSemicolon(rest);
-    const bool comment = given.starts_with("--") && given.find('\n') == std::string_view::npos;
-    if (command.takes == Takes::kNothing && !given.empty() && !comment)
-      return ParseError(fmt::format("\\{} takes no argument", name));
-    if (command.takes == Takes::kLine && !given.empty() &&
-        Trim(line).find('\n') != std::string_view::npos)
-      return ParseError(fmt::format("\\{} takes one line", name));
-    KDB_RETURN_IF_ERROR(command.run(context, rest));
-    return command.run == Quit ? AfterCommand::kQuit : AfterCommand::kContinue;
+  const Command* command = nullptr;
+  ForEachName([&](std::string_view known, const Command& its) {
+    if (known == name) command = &its;
+  });
+  if (command == nullptr) {
+    std::fputs(fmt::format("Unknown command: \\{}. Type \\help for help.\n", name).c_str(), stderr);
+    return Output::Reported();
   }
-  std::fputs(fmt::format("Unknown command: \\{}. Type \\help for help.\n", name).c_str(), stderr);
-  return Output::Reported();
+  if (command->takes == kNothing || command->takes == kLine) {
+    // The command would ignore pasted lines, or a name that it does not expect.
+    if (!WithoutSemicolon(rest).empty() && Trim(line).find('\n') != std::string_view::npos)
+      return ParseError(fmt::format("\\{} takes one line", name));
+    rest = WithoutComment(rest);
+    if (command->takes == kNothing && !WithoutSemicolon(rest).empty() && !rest.starts_with("--"))
+      return ParseError(fmt::format("\\{} takes no argument", name));
+  }
+  KDB_RETURN_IF_ERROR(command->run(context, rest));
+  return command->after;
 }
 
 }  // namespace kalamdb::cli

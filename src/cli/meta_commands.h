@@ -23,6 +23,5 @@ Result<AfterCommand> RunMetaCommand(Context* context, std::string_view line);
 
 // All names of commands, with their backslash.
 std::vector<std::string> ShellCommands();
-std::string_view HelpText();
 
 }  // namespace kalamdb::cli

@@ -145,6 +145,8 @@ class TestKalamCommands(ServedCase):
     def test_nothing_that_was_typed_is_dropped_silently(self):
         self.assertIn("takes no argument", self.fails("-c", "\\delete-credentials prod"))
         self.assertIn("Meta Commands", self.ok("-c", "\\help -- a comment is no argument"))
+        self.assertIn("requires a directory", self.fails("-c", "\\backup -- to where?"))
+        self.ok("-c", "\\format csv -- for the script")
         self.assertEqual(self.ok("-c", "\\q now"), "Goodbye!\n")
         self.assertIn("takes one line", self.fails("-c", "\\o out.txt\nSELECT 1;"))
         self.assertIn("with another mode", self.fails("--list-subscriptions", "-c", "SELECT 1"))
