@@ -1,29 +1,13 @@
-// Batches, order, publication, bounds and recovery of the commit pipeline.
+// Batches, order, publication and bounds of the commit pipeline.
 #include <future>
 
-#include "../storage/unsynced_env.h"
 #include "base/snowflake.h"
-#include "shard_fixture.h"
+#include "pipeline_fixture.h"
 
 namespace kalamdb::shard {
 namespace {
 
-class Pipeline : public ShardFixture {
- protected:
-  void SetUp() override {
-    listener_ = &recorder_;
-    Open();
-    table_ = Create("t");
-  }
-  void TearDown() override {
-    table_.reset();
-    Close();
-  }
-  RecordingListener recorder_;
-  TablePtr table_;
-};
-
-TEST_F(Pipeline, CommandsOfOneBatchSeeThoseBeforeThem) {
+TEST_F(PipelineTest, CommandsOfOneBatchSeeThoseBeforeThem) {
   const uint64_t batches = executor_->stats().batches;
   HeldExecutor held(executor_.get());
   const auto append = [&](std::string v) {
@@ -57,7 +41,7 @@ TEST_F(Pipeline, CommandsOfOneBatchSeeThoseBeforeThem) {
   EXPECT_EQ(Seqs(*table_, "u").size(), 1u);
 }
 
-TEST_F(Pipeline, ACommandThatFailsLeavesNothingToThoseBehindIt) {
+TEST_F(PipelineTest, ACommandThatFailsLeavesNothingToThoseBehindIt) {
   HeldExecutor held(executor_.get());
   Submitted a = Submit(table_, "u", {Insert(*table_, 1, "a")});
   Submitted b = Submit(table_, "u", {Insert(*table_, 2, "b"), Insert(*table_, 1, "b")});
@@ -71,7 +55,7 @@ TEST_F(Pipeline, ACommandThatFailsLeavesNothingToThoseBehindIt) {
   EXPECT_EQ(executor_->stats().conflicts, 1u);
 }
 
-TEST_F(Pipeline, ACommandMayBoundTheRowsThatItGetsBack) {
+TEST_F(PipelineTest, ACommandMayBoundTheRowsThatItGetsBack) {
   const int64_t seq = Execute(table_, "u", {Insert(*table_, 1, std::string(1000, 'a'))}).last_seq;
   const auto remove = [&](size_t most) {
     Command command = CommandOf(table_, "u", {Delete(1, seq)});
@@ -83,7 +67,7 @@ TEST_F(Pipeline, ACommandMayBoundTheRowsThatItGetsBack) {
   EXPECT_EQ(remove(2000).deleted, 1u);
 }
 
-TEST_F(Pipeline, AMetaChangeCountsForEveryCommandBehindIt) {
+TEST_F(PipelineTest, AMetaChangeCountsForEveryCommandBehindIt) {
   HeldExecutor held(executor_.get());
   TablePtr altered;
   Submitted before = Submit(table_, "u", {Insert(*table_, 1, "a")});
@@ -98,7 +82,7 @@ TEST_F(Pipeline, AMetaChangeCountsForEveryCommandBehindIt) {
   EXPECT_EQ(*catalog_->FindTable("default", "t"), altered);
 }
 
-TEST_F(Pipeline, ChangesAreToldInOrderOfCommitWithBothVersions) {
+TEST_F(PipelineTest, ChangesAreToldInOrderOfCommitWithBothVersions) {
   const int64_t first = Execute(table_, "u", {Insert(*table_, 1, "a")}).last_seq;
   HeldExecutor held(executor_.get());
   Submitted update = Submit(table_, "u", {Update(*table_, 1, "b", first)});
@@ -133,7 +117,7 @@ TEST_F(Pipeline, ChangesAreToldInOrderOfCommitWithBothVersions) {
   EXPECT_GT(sets[3]->committed_micros, 0);
 }
 
-TEST_F(Pipeline, NothingIsBuiltForATableThatNobodyWatches) {
+TEST_F(PipelineTest, NothingIsBuiltForATableThatNobodyWatches) {
   recorder_.set_unwanted(table_->id);
   ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, 1, "a")}).status.ok());
   EXPECT_TRUE(recorder_.sets().empty());
@@ -153,7 +137,7 @@ class ForgetfulListener final : public ChangeListener {
   std::string texts;
 };
 
-TEST_F(Pipeline, OldVersionsOutliveTheChangesThatMadeThem) {
+TEST_F(PipelineTest, OldVersionsOutliveTheChangesThatMadeThem) {
   ForgetfulListener forgetful;
   executor_->set_listener(&forgetful);
   HeldExecutor held(executor_.get());
@@ -173,7 +157,7 @@ TEST_F(Pipeline, OldVersionsOutliveTheChangesThatMadeThem) {
   executor_->set_listener(nullptr);
 }
 
-TEST_F(Pipeline, AStreamDeleteTellsTheEventThatIsGone) {
+TEST_F(PipelineTest, AStreamDeleteTellsTheEventThatIsGone) {
   const TablePtr stream = Create("events", TableKind::kStream);
   const int64_t seq = Execute(stream, "u", {Event(*stream, "a")}).last_seq;
   RowWrite remove;
@@ -192,7 +176,7 @@ TEST_F(Pipeline, AStreamDeleteTellsTheEventThatIsGone) {
 }
 
 // As the audit log does with each statement that runs as another user.
-TEST_F(Pipeline, RecordsWithoutAnEffectInMemoryShareABatch) {
+TEST_F(PipelineTest, RecordsWithoutAnEffectInMemoryShareABatch) {
   const uint64_t before = executor_->stats().batches;
   HeldExecutor held(executor_.get());
   std::vector<Submitted> all;
@@ -207,7 +191,7 @@ TEST_F(Pipeline, RecordsWithoutAnEffectInMemoryShareABatch) {
   EXPECT_LE(executor_->stats().batches, before + 2);  // one may be of what held the executor
 }
 
-TEST_F(Pipeline, AFullQueueRefusesAndStillAnswersEveryCommandOnce) {
+TEST_F(PipelineTest, AFullQueueRefusesAndStillAnswersEveryCommandOnce) {
   options_.max_queued_commands = 4;
   Open();
   const TablePtr table = *catalog_->FindTable("default", "t");
@@ -224,7 +208,7 @@ TEST_F(Pipeline, AFullQueueRefusesAndStillAnswersEveryCommandOnce) {
   for (Submitted& s : all) EXPECT_EQ(s.calls(), 1);
 }
 
-TEST_F(Pipeline, QueuedBytesAreBoundedButForOneCommand) {
+TEST_F(PipelineTest, QueuedBytesAreBoundedButForOneCommand) {
   options_.max_queued_bytes = 1000;
   Open();
   const TablePtr table = *catalog_->FindTable("default", "t");
@@ -240,7 +224,7 @@ TEST_F(Pipeline, QueuedBytesAreBoundedButForOneCommand) {
 }
 
 // What is being committed counts as what waits does.
-TEST_F(Pipeline, BytesCountUntilTheirCommandIsAnswered) {
+TEST_F(PipelineTest, BytesCountUntilTheirCommandIsAnswered) {
   options_.max_queued_bytes = 4000;
   Open();
   const TablePtr table = *catalog_->FindTable("default", "t");
@@ -267,7 +251,7 @@ TEST_F(Pipeline, BytesCountUntilTheirCommandIsAnswered) {
   EXPECT_TRUE(Execute(table, "u", {Insert(*table, 5, large)}).status.ok());
 }
 
-TEST_F(Pipeline, ALongQueueIsCutIntoBatches) {
+TEST_F(PipelineTest, ALongQueueIsCutIntoBatches) {
   options_.max_batch_bytes = 2000;
   Open();
   const TablePtr table = *catalog_->FindTable("default", "t");
@@ -282,7 +266,7 @@ TEST_F(Pipeline, ALongQueueIsCutIntoBatches) {
   EXPECT_LE(executor_->stats().batches, batches + 6);
 }
 
-TEST_F(Pipeline, OldRowsCountForTheSizeOfABatch) {
+TEST_F(PipelineTest, OldRowsCountForTheSizeOfABatch) {
   options_.max_batch_bytes = 20'000;
   Open();
   const TablePtr table = *catalog_->FindTable("default", "t");
@@ -299,7 +283,7 @@ TEST_F(Pipeline, OldRowsCountForTheSizeOfABatch) {
   EXPECT_GE(executor_->stats().batches, batches + 4);
 }
 
-TEST_F(Pipeline, SmallCommandsDoNotWaitForAllTheLargeOnes) {
+TEST_F(PipelineTest, SmallCommandsDoNotWaitForAllTheLargeOnes) {
   HeldExecutor held(executor_.get());
   const std::string text(200'000, 'x');
   Submitted first = Submit(table_, "u", {Insert(*table_, 1, text)});
@@ -310,7 +294,7 @@ TEST_F(Pipeline, SmallCommandsDoNotWaitForAllTheLargeOnes) {
   EXPECT_LT(small.Wait().last_seq, second.Wait().last_seq);
 }
 
-TEST_F(Pipeline, ABarrierWaitsForTheLargeCommandsToo) {
+TEST_F(PipelineTest, ABarrierWaitsForTheLargeCommandsToo) {
   HeldExecutor held(executor_.get());
   const std::string text(200'000, 'x');
   const uint64_t before = executor_->stats().rows;
@@ -325,7 +309,7 @@ TEST_F(Pipeline, ABarrierWaitsForTheLargeCommandsToo) {
   EXPECT_EQ(rows.get_future().get(), before + 2);
 }
 
-TEST_F(Pipeline, ClosingFinishesWhatWasSubmitted) {
+TEST_F(PipelineTest, ClosingFinishesWhatWasSubmitted) {
   std::vector<Submitted> all;
   {
     HeldExecutor held(executor_.get());
@@ -339,7 +323,7 @@ TEST_F(Pipeline, ClosingFinishesWhatWasSubmitted) {
   EXPECT_NE(Stored(*table_, "u", 99), "");
 }
 
-TEST_F(Pipeline, StoppedItFinishesWhatWasSubmittedAndRefusesTheRest) {
+TEST_F(PipelineTest, StoppedItFinishesWhatWasSubmittedAndRefusesTheRest) {
   std::vector<Submitted> all;
   {
     HeldExecutor held(executor_.get());
@@ -355,7 +339,7 @@ TEST_F(Pipeline, StoppedItFinishesWhatWasSubmittedAndRefusesTheRest) {
   executor_->Stop();
 }
 
-TEST_F(Pipeline, ASnapshotKnowsUpToWhichVersionItSees) {
+TEST_F(PipelineTest, ASnapshotKnowsUpToWhichVersionItSees) {
   const int64_t first = Execute(table_, "u", {Insert(*table_, 1, "a")}).last_seq;
   const storage::SnapshotPtr snapshot = store_->GetSnapshot();
   const int64_t second = Execute(table_, "u", {Insert(*table_, 2, "a")}).last_seq;
@@ -365,197 +349,7 @@ TEST_F(Pipeline, ASnapshotKnowsUpToWhichVersionItSees) {
   EXPECT_EQ(Boundary(*shared, ""), 0);
 }
 
-class ClockTest : public Pipeline {
- protected:
-  void SetUp() override {
-    clock_ = &manual_;
-    Pipeline::SetUp();
-  }
-  ManualClock manual_{1'750'000'000'000'000};
-};
-
-TEST_F(ClockTest, VersionsGoOnWhenTheClockWentBackBetweenTwoRuns) {
-  const int64_t before = Execute(table_, "u", {Insert(*table_, 1, "a")}).last_seq;
-  EXPECT_EQ(SnowflakeMillis(before), 1'750'000'000'000);
-  table_.reset();
-  manual_.SetWall(1'750'000'000'000'000 - 3'600'000'000);
-  Open();
-  table_ = *catalog_->FindTable("default", "t");
-  const CommandOutcome after = Execute(table_, "u", {Insert(*table_, 2, "b")});
-  ASSERT_TRUE(after.status.ok());
-  EXPECT_GT(after.last_seq, before);
-  EXPECT_EQ(executor_->stats().clock_regressions, 1u);
-  EXPECT_EQ(Seqs(*table_, "u").rbegin()->second, KeyOf(2));
-}
-
-TEST_F(ClockTest, AStepBackIsCountedOnce) {
-  int64_t id = 0;
-  for (const int64_t seconds : {0, -7200, -7199, -7198, -7200}) {
-    manual_.SetWall(1'750'000'000'000'000 + seconds * 1'000'000);
-    ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, ++id, "a")}).status.ok());
-  }
-  EXPECT_EQ(executor_->stats().clock_regressions, 2u);
-}
-
-TEST_F(ClockTest, AJumpAheadIsToldFromTimeThatPasses) {
-  constexpr int64_t kHour = 3'600'000'000;
-  ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, 1, "a")}).status.ok());
-  manual_.Advance(kHour);
-  ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, 2, "a")}).status.ok());
-  EXPECT_EQ(executor_->stats().clock_leaps, 0u);
-  manual_.SetWall(manual_.WallMicros() + kHour);
-  ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, 3, "a")}).status.ok());
-  EXPECT_EQ(executor_->stats().clock_leaps, 1u);
-}
-
-TEST_F(ClockTest, ThousandsOfVersionsInOneMillisecondRise) {
-  int64_t last = 0;
-  for (int round = 0; round < 3; ++round) {
-    std::vector<RowWrite> writes;
-    for (int i = 0; i < 3000; ++i) writes.push_back(Insert(*table_, round * 3000 + i, "a"));
-    const CommandOutcome o = Execute(table_, "u", std::move(writes));
-    ASSERT_TRUE(o.status.ok());
-    for (const std::string& row : o.rows) {
-      ASSERT_GT(View(row).seq(), last);
-      last = View(row).seq();
-    }
-  }
-}
-
-class DurabilityTest : public Pipeline {
- protected:
-  void SetUp() override {
-    store_options_.env = unsynced_.env.get();
-    Pipeline::SetUp();
-  }
-  UnsyncedEnv unsynced_;
-};
-
-TEST_F(DurabilityTest, OnlyEventsAreAnsweredBeforeTheSync) {
-  const TablePtr stream = Create("events", TableKind::kStream);
-  uint64_t syncs = unsynced_.fs->syncs();
-  ASSERT_TRUE(Execute(stream, "u", {Event(*stream, "a")}).status.ok());
-  EXPECT_EQ(unsynced_.fs->syncs(), syncs);
-  ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, 1, "a")}).status.ok());
-  EXPECT_EQ(unsynced_.fs->syncs(), syncs + 1);
-
-  syncs = unsynced_.fs->syncs();
-  HeldExecutor held(executor_.get());
-  Submitted event = Submit(stream, "u", {Event(*stream, "b")});
-  Submitted row = Submit(table_, "u", {Insert(*table_, 2, "a")});
-  Submitted late = Submit(stream, "u", {Event(*stream, "c")});
-  held.Release();
-  EXPECT_TRUE(event.Wait().status.ok() && row.Wait().status.ok() && late.Wait().status.ok());
-  EXPECT_EQ(unsynced_.fs->syncs(), syncs + 1);
-}
-
-TEST_F(DurabilityTest, AFailedCommitIsToldToEveryCommandOfTheBatch) {
-  HeldExecutor held(executor_.get());
-  Submitted a = Submit(table_, "u", {Insert(*table_, 1, "a")});
-  Submitted duplicate = Submit(table_, "u", {Insert(*table_, 1, "b")});
-  unsynced_.fs->Crash();
-  held.Release();
-  EXPECT_EQ(a.Wait().status.code(), ErrorCode::kOutcomeUnknown);
-  EXPECT_EQ(duplicate.Wait().status.code(), ErrorCode::kUnavailable);  // it wrote nothing
-  EXPECT_EQ(a.Wait().inserted, 0u);
-  EXPECT_TRUE(recorder_.sets().empty());
-}
-
-TEST_F(DurabilityTest, AWriteWhoseSyncFailedIsDoneAgainAndToldOnce) {
-  ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, 1, "before")}).status.ok());
-  unsynced_.fs->FailSyncs(1);
-  const CommandOutcome outcome = Execute(table_, "u", {Insert(*table_, 2, "again")});
-  ASSERT_TRUE(outcome.status.ok()) << outcome.status.message();
-  EXPECT_EQ(recorder_.sets().size(), 2u);
-  EXPECT_EQ(Boundary(*table_, "u"), outcome.last_seq);
-  table_.reset();
-  Close();
-  unsynced_.fs->LosePower(nullptr);
-  Open();
-  table_ = *catalog_->FindTable("default", "t");
-  EXPECT_EQ(TextOf(Stored(*table_, "u", 1)), "before");
-  EXPECT_EQ(TextOf(Stored(*table_, "u", 2)), "again");
-  EXPECT_EQ(Seqs(*table_, "u").size(), 2u);
-}
-
-// The disk fails for good in the middle of a commit: whoever waited is told that nobody knows,
-// nobody reads the row, and subscribers hear nothing. A restart may find it, and then whole.
-TEST_F(DurabilityTest, AnUnknownOutcomeIsToldAsSuchAndReadByNobody) {
-  replica_.reset();  // it hears of what was committed, and a restart may find more
-  for (const bool restart : {false, true}) {
-    const int64_t id = restart ? 2 : 1;
-    const size_t told = recorder_.sets().size();
-    unsynced_.fs->FailSyncs(INT32_MAX);
-    EXPECT_EQ(Execute(table_, "u", {Insert(*table_, id, "x")}).status.code(),
-              ErrorCode::kOutcomeUnknown);
-    EXPECT_EQ(Execute(table_, "u", {Insert(*table_, 9, "x")}).status.code(),
-              ErrorCode::kUnavailable);
-    EXPECT_EQ(Stored(*table_, "u", id), "");
-    EXPECT_EQ(recorder_.sets().size(), told);
-    unsynced_.fs->FailSyncs(0);
-    if (restart) {
-      table_.reset();
-      Close();  // the page cache survives a restart of the process
-      Open();
-      table_ = *catalog_->FindTable("default", "t");
-      const std::string row = Stored(*table_, "u", id);
-      EXPECT_EQ(Seqs(*table_, "u").size(), row.empty() ? 1u : 2u);
-      EXPECT_EQ(Boundary(*table_, "u") >= (row.empty() ? 0 : View(row).seq()), true);
-    } else {
-      const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(20);
-      Status status;
-      do {
-        status = Execute(table_, "u", {Insert(*table_, id, "y")}).status;
-        ASSERT_LT(std::chrono::steady_clock::now(), until) << status.message();
-      } while (!status.ok());
-      EXPECT_EQ(TextOf(Stored(*table_, "u", id)), "y");
-    }
-  }
-}
-
-TEST_F(Pipeline, ACommandWithoutMemoryIsAnsweredAndTheOthersGoOn) {
-  HeldExecutor held(executor_.get());
-  Submitted before = Submit(table_, "u", {Insert(*table_, 1, "a")});
-  Submitted fails =
-      Submit(table_, "u",
-             {Insert(*table_, 2, "b"), Mutate(3, MakeMutation([](const RowView*, std::string*) {
-                                                throw std::bad_alloc();
-                                                return Result(Mutation::Action::kNothing);
-                                              }))});
-  Submitted after = Submit(table_, "u", {Insert(*table_, 4, "d")});
-  Command deaf = CommandOf(table_, "u", {Insert(*table_, 5, "e")});
-  deaf.done = [](CommandOutcome) { throw std::bad_alloc(); };
-  executor_->Submit(std::move(deaf));
-  held.Release();
-  EXPECT_TRUE(before.Wait().status.ok());
-  EXPECT_EQ(fails.Wait().status.code(), ErrorCode::kUnavailable);
-  EXPECT_TRUE(after.Wait().status.ok());
-  ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, 6, "f")}).status.ok());
-  EXPECT_EQ(Stored(*table_, "u", 2), "");
-  EXPECT_NE(Stored(*table_, "u", 5), "");
-  EXPECT_EQ(Seqs(*table_, "u").size(), 4u);
-}
-
-class ListenerWithoutMemory final : public ChangeListener {
- public:
-  bool Wants(TableId, std::string_view) override { return true; }
-  void OnCommit(const ChangeSetPtr&) override { throw std::bad_alloc(); }
-  void OnLost(TableId, std::string_view owner) override { lost += owner; }
-  std::string lost;
-};
-
-TEST_F(Pipeline, AListenerLearnsThatItMissedAChange) {
-  ListenerWithoutMemory listener;
-  executor_->set_listener(&listener);
-  EXPECT_TRUE(Execute(table_, "u", {Insert(*table_, 1, "a")}).status.ok());
-  EXPECT_TRUE(Execute(table_, "v", {Insert(*table_, 1, "a")}).status.ok());
-  EXPECT_EQ(listener.lost, "uv");
-  executor_->set_listener(nullptr);
-}
-
-// Many threads on the same owners: the order of versions is the order of commits and of what
-// listeners are told.
-TEST_F(Pipeline, ConcurrentSubmittersKeepOneOrder) {
+TEST_F(PipelineTest, ConcurrentSubmittersKeepOneOrder) {
   constexpr int kThreads = 4, kCommands = 500;
   const TablePtr shared = Create("s", TableKind::kShared);
   std::vector<std::thread> threads;
@@ -600,7 +394,7 @@ TEST_F(Pipeline, ConcurrentSubmittersKeepOneOrder) {
 }
 
 // Increments by many threads, each a mutation on one row: none is lost and none is sent back.
-TEST_F(Pipeline, ConcurrentMutationsOfOneRowAllCount) {
+TEST_F(PipelineTest, ConcurrentMutationsOfOneRowAllCount) {
   ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, 1, "0")}).status.ok());
   std::vector<std::thread> threads;
   for (int t = 0; t < 4; ++t) {
