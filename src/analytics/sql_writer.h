@@ -297,6 +297,8 @@ class SqlWriter {
   Result<Fragment> WriteDatePart(const std::vector<const sql::Expr*>& asts, const Args& args);
   // Key and value of the JSON aggregates as JSON texts, by our own TO_JSON.
   void WriteJsonArguments(Args* args);
+  Result<Args> WriteAggregateArguments(const sql::Expr& e, const expr::FunctionInfo& function,
+                                       const Scope& scope);
   Result<Fragment> WriteAggregate(const sql::Expr& e, const expr::FunctionInfo& function,
                                   const Scope& scope);
   Result<std::string> WriteOver(const sql::Expr& call, const Scope& scope);

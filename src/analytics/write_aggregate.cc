@@ -1,6 +1,7 @@
 // Calls of aggregates and window functions.
 #include <utility>
 
+#include "analytics/aggregate_spelling.h"
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
 #include "binder/expr_binder.h"
@@ -29,40 +30,32 @@ Status CheckLevel(const sql::Expr& call, const Scope& scope, const ColumnUses& b
       "an aggregate over columns of an outer query takes no FILTER, ORDER BY or subquery");
 }
 
-bool CollectsJson(std::string_view aggregate) {
-  return aggregate == "json_agg" || aggregate == "jsonb_agg" || aggregate == "json_object_agg" ||
-         aggregate == "jsonb_object_agg";
-}
-
-// The parenthesis that closes the one at `open`.
-size_t Closing(std::string_view text, size_t open) {
-  int depth = 0;
-  bool quoted = false;
-  for (size_t i = open; i < text.size(); ++i) {
-    if (text[i] == '\'') quoted = !quoted;
-    if (quoted) continue;
-    if (text[i] == '(') ++depth;
-    if (text[i] == ')' && --depth == 0) return i;
+Status CheckClauses(const sql::Expr& e, const expr::FunctionInfo& function, const Scope& scope) {
+  if (function.duckdb.empty()) {
+    return NotImplemented(fmt::format("Function '{}' is not available", e.name));
   }
-  return std::string_view::npos;
-}
-
-// DuckDB has no such sum. PostgreSQL adds up months, days and microseconds, each by themselves.
-std::string SumOfIntervals(std::string_view value, std::string_view behind) {
-  return fmt::format(
-      "(to_months(CAST(sum(year({0}) * 12 + month({0})){1} AS INTEGER)) + "
-      "to_days(CAST(sum(day({0})){1} AS INTEGER)) + "
-      "to_microseconds(CAST(sum((hour({0}) * 60 + minute({0})) * 60000000 + microsecond({0})){1} "
-      "AS BIGINT)))",
-      value, behind);
+  if (function.kind == expr::FunctionKind::kWindow && e.over == nullptr) {
+    return InvalidSql(fmt::format("window function '{}' requires an OVER clause", e.name));
+  }
+  // PostgreSQL has neither. DuckDB 1.4.4 divides by zero in the first, and is quadratic in the
+  // second.
+  if (function.kind == expr::FunctionKind::kWindow && (e.distinct || !e.order_by.empty())) {
+    return NotImplemented(
+        fmt::format("window function '{}' takes no DISTINCT or ORDER BY in its arguments", e.name));
+  }
+  if (e.over != nullptr && (e.distinct || !e.order_by.empty()) && ExcludesRows(e, scope)) {
+    return NotImplemented("an aggregate with DISTINCT or ORDER BY takes no frame with EXCLUDE");
+  }
+  return {};
 }
 
 }  // namespace
 
 std::string Guarded(std::string_view filter, std::string sql, const sql::Expr& written) {
-  const bool varies =
-      NamesColumns(written) || IsVolatile(written) || query::ContainsAggregate(written);
-  if (filter.empty() || !varies) return sql;
+  if (filter.empty()) return sql;
+  if (!NamesColumns(written) && !IsVolatile(written) && !query::ContainsAggregate(written)) {
+    return sql;
+  }
   return fmt::format("(CASE WHEN {} THEN {} END)", filter, sql);
 }
 
@@ -84,31 +77,9 @@ void SqlWriter::WriteJsonArguments(Args* args) {
                      text);
 }
 
-// name([DISTINCT] args [ORDER BY ...]) [WITHIN GROUP (...)] [FILTER (...)] [OVER ...]. A spelling
-// may wrap the call that takes the arguments: what modifies the aggregate stays with that one.
-Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::FunctionInfo& function,
-                                           const Scope& scope) {
-  if (function.duckdb.empty()) {
-    return NotImplemented(fmt::format("Function '{}' is not available", e.name));
-  }
-  if (function.kind == expr::FunctionKind::kWindow && e.over == nullptr) {
-    return InvalidSql(fmt::format("window function '{}' requires an OVER clause", e.name));
-  }
-  // PostgreSQL has neither. DuckDB 1.4.4 divides by zero in the first, and is quadratic in the
-  // second.
-  if (function.kind == expr::FunctionKind::kWindow && (e.distinct || !e.order_by.empty())) {
-    return NotImplemented(
-        fmt::format("window function '{}' takes no DISTINCT or ORDER BY in its arguments", e.name));
-  }
-  if (e.over != nullptr && (e.distinct || !e.order_by.empty()) && ExcludesRows(e, scope)) {
-    return NotImplemented("an aggregate with DISTINCT or ORDER BY takes no frame with EXCLUDE");
-  }
-  if (e.over == nullptr && scope.level != nullptr) {
-    if (scope.level->in_where)
-      return InvalidSql("aggregate functions are not allowed in WHERE", Reason::kGrouping);
-    scope.level->aggregates = true;
-  }
-  const ColumnUses uses = CountColumnUses(scope);
+Result<SqlWriter::Args> SqlWriter::WriteAggregateArguments(const sql::Expr& e,
+                                                           const expr::FunctionInfo& function,
+                                                           const Scope& scope) {
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
   if (e.name == "mode" && e.over != nullptr && !args.empty() && args[0].Is(TypeKind::kList)) {
     return NotImplemented("mode of arrays takes no OVER");  // it could not be interrupted
@@ -148,17 +119,32 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
       MayRepeat(args[0].sql, *e.args[0])) {
     args[0].sql = fmt::format("xor(md5_number({0}), CAST(hash({0}) AS UHUGEINT))", args[0].sql);
   }
-  const bool json = CollectsJson(e.name);
-  if (json) WriteJsonArguments(&args);
+  if (CollectsJson(e.name)) WriteJsonArguments(&args);
+  return args;
+}
+
+// name([DISTINCT] args [ORDER BY ...]) [WITHIN GROUP (...)] [FILTER (...)] [OVER ...]
+Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::FunctionInfo& function,
+                                           const Scope& scope) {
+  KDB_RETURN_IF_ERROR(CheckClauses(e, function, scope));
+  if (e.over == nullptr && scope.level != nullptr) {
+    if (scope.level->in_where)
+      return InvalidSql("aggregate functions are not allowed in WHERE", Reason::kGrouping);
+    scope.level->aggregates = true;
+  }
+  const ColumnUses uses = CountColumnUses(scope);
+  KDB_ASSIGN_OR_RETURN(Args args, WriteAggregateArguments(e, function, scope));
   std::string filter, guard;
   if (e.filter != nullptr) {
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*e.filter, scope));
     filter = std::move(written.sql);
-    // A random filter cannot be repeated, and with DISTINCT the arguments must equal the keys of
-    // ORDER BY.
-    if (!IsVolatile(*e.filter) && (!e.distinct || e.order_by.empty())) guard = filter;
+    // With DISTINCT, the keys of ORDER BY must equal the arguments. So columns get the guard too,
+    // as keys do, and it may hold no subquery, which DuckDB finds equal to nothing.
+    const bool keyed = e.distinct && !e.order_by.empty();
+    if (!IsVolatile(*e.filter) && !(keyed && HasSubquery(*e.filter))) guard = filter;
     for (size_t i = 0; i < args.size(); ++i) {
-      if (!args[i].column) args[i].sql = Guarded(guard, std::move(args[i].sql), *e.args[i]);
+      if (keyed || !args[i].column)
+        args[i].sql = Guarded(guard, std::move(args[i].sql), *e.args[i]);
     }
   }
   // No delimiter is an empty one.
@@ -182,10 +168,6 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   // The key that WriteOver adds counts only for a call without an order of its own.
   if (!ordered.empty() && JoinsWholePartition(e, scope))
     ordered += fmt::format(", {}()", kPositionFunction);
-  std::string inside;
-  for (size_t i = 0; i < args.size(); ++i) inside += (i > 0 ? ", " : "") + args[i].sql;
-  if (e.distinct) inside = "DISTINCT " + inside;
-  inside += ordered;
   if (KeepsValues(e.name)) {
     filter += fmt::format("{}{}({})", filter.empty() ? "" : " AND ", kKeepFunction,
                           e.over != nullptr ? kWindowWeight : 1);
@@ -195,123 +177,8 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     KDB_ASSIGN_OR_RETURN(std::string over, WriteOver(e, scope));
     behind += " OVER " + over;
   }
-
-  std::optional<DataType> type;
-  if (function.result.of_argument() && !args.empty()) type = args[0].type;
-  if (json) type = DataType::Of(TypeKind::kJson);
-  if (!type) type = function.result.type();
-  if (type && type->kind == TypeKind::kList) type = ListType(args);
-  if (e.name == "avg" && args.size() == 1 && args[0].type &&
-      (IsInteger(args[0].type->kind) || IsFloating(args[0].type->kind))) {
-    type = DataType::Of(TypeKind::kDouble);
-  }
-  if (e.name == "count") {
-    tainted_ = false;  // a count reveals nothing about the values
-    if (e.star) inside = "*";
-    return Fragment::Of("count(" + inside + ")" + behind, DataType::Of(TypeKind::kBigInt));
-  }
-  if (e.name == "sum" && args.size() == 1 && args[0].interval) {
-    if (e.distinct) return NotImplemented("sum(DISTINCT ...) does not take intervals");
-    return Fragment::Interval(SumOfIntervals(args[0].sql, behind));
-  }
-  if (e.name == "sum" && args.size() == 1 && args[0].type) {
-    const DataType& arg = *args[0].type;
-    if (IsInteger(arg.kind)) type = DataType::Of(TypeKind::kBigInt);
-    if (arg.kind == TypeKind::kFloat) {
-      return Fragment::Of(fmt::format("CAST(sum({}){} AS FLOAT)", inside, behind), arg);
-    }
-    if (arg.kind == TypeKind::kDecimal && arg.precision > 0) {
-      const int grown = std::min<int>(arg.precision + 10, kMaxDecimalPrecision);
-      type = DataType::Decimal(static_cast<uint8_t>(grown), arg.scale);
-      return Fragment::Of(fmt::format("CAST(sum({}){} AS DECIMAL({},{}))", inside, behind,
-                                      type->precision, type->scale),
-                          type);
-    }
-  }
-  if (e.name == "median" && args.size() == 1 && args[0].Is(TypeKind::kDecimal) &&
-      args[0].type->scale < kMaxDecimalPrecision) {
-    // DuckDB's goes through doubles, and cuts the result to the scale. -0.5 counts from the top.
-    const auto middle = [&](std::string_view fraction) {
-      return fmt::format("CAST(quantile_disc({}, {}){} AS DECIMAL({},{}))", inside, fraction,
-                         behind, kMaxDecimalPrecision, args[0].type->scale);
-    };
-    return Fragment::Of(fmt::format("(({} + {}) * 0.5)", middle("0.5"), middle("-0.5")),
-                        DataType::Decimal(kMaxDecimalPrecision, args[0].type->scale + 1));
-  }
-  if (e.name == "corr" || e.name == "regr_slope" || e.name == "regr_intercept") {
-    // Where all values are the same DuckDB divides by zero, and PostgreSQL says NULL.
-    const auto varies = [&](size_t i) {
-      return fmt::format(
-          "min(CASE WHEN {1} IS NOT NULL THEN {0} END){2} < max(CASE WHEN {1} IS NOT NULL THEN {0} "
-          "END){2}",
-          args[i].sql, args[1 - i].sql, behind);
-    };
-    return Fragment::Of(
-        fmt::format("(CASE WHEN {}{} THEN {}({}){} END)", varies(1),
-                    e.name == "corr" ? " AND " + varies(0) : "", function.duckdb, inside, behind),
-        DataType::Of(TypeKind::kDouble));
-  }
-  const bool spread = e.name.starts_with("stddev") || e.name.starts_with("var");
-  if (spread && args[0].type && IsFloating(args[0].type->kind)) {
-    // For a NaN or infinity DuckDB gives an error or no value; the result must be NaN.
-    const std::string_view distinct = e.distinct ? "DISTINCT " : "";
-    // A sample of one value has no spread, whatever the value is.
-    const std::string several =
-        function.duckdb.ends_with("_samp")
-            ? fmt::format(" AND count({}{}){} > 1", distinct, args[0].sql, behind)
-            : "";
-    return Fragment::Of(
-        fmt::format("(CASE WHEN bool_or(NOT isfinite({0})){1}{4} THEN CAST('NaN' AS DOUBLE) ELSE "
-                    "{2}({3}CASE WHEN isfinite({0}) THEN {0} END){1} END)",
-                    args[0].sql, behind, function.duckdb, distinct, several),
-        DataType::Of(TypeKind::kDouble));
-  }
-  if (e.name == "avg" && args.size() == 1 && args[0].type &&
-      args[0].type->kind == TypeKind::kDecimal && args[0].type->precision > 0) {
-    // DuckDB averages decimals through doubles; the exact quotient is ours.
-    const DataType& arg = *args[0].type;
-    const auto scale =
-        static_cast<uint8_t>(std::min<int>(arg.scale + kAverageDigits, kMaxDecimalPrecision));
-    const DataType result = DataType::Decimal(
-        static_cast<uint8_t>(std::min<int>(arg.precision + kAverageDigits, kMaxDecimalPrecision)),
-        scale);
-    return Fragment::Of(
-        fmt::format("CAST({0}(sum({1}){2}, count({1}){2}) AS DECIMAL({3},{4}))", kAverageFunction,
-                    inside, behind, result.precision, result.scale),
-        result);
-  }
-  const std::string_view spelling = function.duckdb;
-  const size_t first = spelling.find('$');
-  if (first == std::string_view::npos && spelling.find('(') == std::string_view::npos) {
-    Fragment call = Fragment::Of(fmt::format("{}({}){}", spelling, inside, behind), type);
-    call.interval =
-        !args.empty() && args[0].interval && (function.result.of_argument() || e.name == "avg");
-    return call;
-  }
-  const size_t open = spelling.rfind('(', first);
-  const size_t close = open == std::string_view::npos ? open : Closing(spelling, open);
-  const bool one_call =
-      close != std::string_view::npos && spelling.find('$', close) == std::string_view::npos;
-  std::vector<std::string> texts;
-  for (const Fragment& arg : args) texts.push_back(arg.sql);
-  if (!one_call) {
-    if (!behind.empty() || e.distinct || !e.order_by.empty()) {
-      return NotImplemented(
-          fmt::format("'{}' does not take DISTINCT, ORDER BY, FILTER or OVER", e.name));
-    }
-    KDB_ASSIGN_OR_RETURN(std::string sql, ExpandTemplate(e.name, spelling, texts));
-    return Fragment::Of(std::move(sql), type);
-  }
-  KDB_ASSIGN_OR_RETURN(
-      std::string call_args,
-      ExpandTemplate(e.name, fmt::format("({})", spelling.substr(open + 1, close - open - 1)),
-                     texts));
-  call_args = call_args.substr(1, call_args.size() - 2);
-  if (e.distinct) call_args = "DISTINCT " + call_args;
-  call_args += ordered;
-  return Fragment::Of(fmt::format("{}{}){}{}", spelling.substr(0, open + 1), call_args, behind,
-                                  spelling.substr(close + 1)),
-                      type);
+  if (e.name == "count") tainted_ = false;  // a count reveals nothing about the values
+  return SpellAggregate({e, function, std::move(args), std::move(ordered), std::move(behind)});
 }
 
 Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const Scope& scope,

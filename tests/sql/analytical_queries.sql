@@ -360,6 +360,15 @@ SELECT percentile_cont(ARRAY[0.5]) WITHIN GROUP (ORDER BY x) FILTER (WHERE x > 1
 ----
 [2.5]
 
+# A filter keeps rows from the operands, also with DISTINCT and ORDER BY.
+query
+SELECT array_agg(DISTINCT t::int ORDER BY t::int DESC) FILTER (WHERE x <> 0), array_agg(DISTINCT x ORDER BY x) FILTER (WHERE x > 1),
+  string_agg(DISTINCT CAST(x AS TEXT), ',' ORDER BY CAST(x AS TEXT)) FILTER (WHERE CAST(x AS TEXT) <> '2'),
+  array_agg(DISTINCT x ORDER BY x) FILTER (WHERE x > (SELECT 2))
+FROM (VALUES (0, 'none'), (1, '2'), (2, '6'), (3, '3')) v(x, t)
+----
+[6,3,2]|[2,3]|0,1,3|[3]
+
 statement error an aggregate over columns of an outer query
 SELECT 1 FROM (VALUES (1)) x(a) WHERE (a, a) NOT IN (SELECT 1, (SELECT max((SELECT y.b)) FILTER (WHERE y.b > 0)) FROM (SELECT x.a AS b) y GROUP BY y.b)
 

@@ -1,0 +1,207 @@
+#include "analytics/aggregate_spelling.h"
+
+#include "analytics/duckdb_functions.h"
+#include "base/ascii.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+// The parenthesis that closes the one at `open`.
+size_t Closing(std::string_view text, size_t open) {
+  int depth = 0;
+  bool quoted = false;
+  for (size_t i = open; i < text.size(); ++i) {
+    if (text[i] == '\'') quoted = !quoted;
+    if (quoted) continue;
+    if (text[i] == '(') ++depth;
+    if (text[i] == ')' && --depth == 0) return i;
+  }
+  return std::string_view::npos;
+}
+
+// DuckDB has no such sum. PostgreSQL adds up months, days and microseconds, each by themselves.
+std::string SumOfIntervals(std::string_view value, std::string_view behind) {
+  return fmt::format(
+      "(to_months(CAST(sum(year({0}) * 12 + month({0})){1} AS INTEGER)) + "
+      "to_days(CAST(sum(day({0})){1} AS INTEGER)) + "
+      "to_microseconds(CAST(sum((hour({0}) * 60 + minute({0})) * 60000000 + microsecond({0})){1} "
+      "AS BIGINT)))",
+      value, behind);
+}
+
+// What stands between the parentheses of the call.
+std::string Inside(const AggregateCall& call, std::string_view args) {
+  return fmt::format("{}{}{}", call.written.distinct ? "DISTINCT " : "", args, call.ordered);
+}
+
+std::string Inside(const AggregateCall& call) {
+  std::string args;
+  for (const Fragment& arg : call.args) args += (args.empty() ? "" : ", ") + arg.sql;
+  return Inside(call, args);
+}
+
+bool IsDecimalWithDigits(const Fragment& value) {
+  return value.Is(TypeKind::kDecimal) && value.type->precision > 0;
+}
+
+std::optional<DataType> AggregateType(const AggregateCall& call) {
+  const expr::ResultRule& rule = call.function.result;
+  if (CollectsJson(call.function.name)) return DataType::Of(TypeKind::kJson);
+  std::optional<DataType> type;
+  if (rule.of_argument() && !call.args.empty()) type = call.args[0].type;
+  if (!type) type = rule.type();
+  if (type && type->kind == TypeKind::kList) return ListType(call.args);
+  return type;
+}
+
+// A spelling may wrap the call that takes the arguments. The clauses stay with that inner call.
+Result<Fragment> SpellByTable(const AggregateCall& call, std::optional<DataType> type) {
+  const std::string_view name = call.function.name, spelling = call.function.duckdb;
+  const size_t first = spelling.find('$');
+  if (first == std::string_view::npos && spelling.find('(') == std::string_view::npos) {
+    Fragment plain =
+        Fragment::Of(fmt::format("{}({}){}", spelling, Inside(call), call.behind), type);
+    plain.interval = !call.args.empty() && call.args[0].interval &&
+                     (call.function.result.of_argument() || name == "avg");
+    return plain;
+  }
+  const size_t open = spelling.rfind('(', first);
+  const size_t close = open == std::string_view::npos ? open : Closing(spelling, open);
+  const bool one_call =
+      close != std::string_view::npos && spelling.find('$', close) == std::string_view::npos;
+  std::vector<std::string> texts;
+  for (const Fragment& arg : call.args) texts.push_back(arg.sql);
+  if (!one_call) {
+    if (!call.behind.empty() || call.written.distinct || !call.written.order_by.empty()) {
+      return NotImplemented(
+          fmt::format("'{}' does not take DISTINCT, ORDER BY, FILTER or OVER", name));
+    }
+    KDB_ASSIGN_OR_RETURN(std::string sql, ExpandTemplate(name, spelling, texts));
+    return Fragment::Of(std::move(sql), type);
+  }
+  KDB_ASSIGN_OR_RETURN(const std::string args,
+                       ExpandTemplate(name, spelling.substr(open, close - open + 1), texts));
+  return Fragment::Of(fmt::format("{}({}){}{}", spelling.substr(0, open),
+                                  Inside(call, args.substr(1, args.size() - 2)), call.behind,
+                                  spelling.substr(close + 1)),
+                      type);
+}
+
+Result<Fragment> SpellUsual(const AggregateCall& call) {
+  return SpellByTable(call, AggregateType(call));
+}
+
+Result<Fragment> SpellCount(const AggregateCall& call) {
+  return Fragment::Of(
+      fmt::format("count({}){}", call.written.star ? "*" : Inside(call), call.behind),
+      DataType::Of(TypeKind::kBigInt));
+}
+
+Result<Fragment> SpellSum(const AggregateCall& call) {
+  const Fragment& value = call.args[0];
+  if (value.interval) {
+    if (call.written.distinct) return NotImplemented("sum(DISTINCT ...) does not take intervals");
+    return Fragment::Interval(SumOfIntervals(value.sql, call.behind));
+  }
+  if (value.type && IsInteger(value.type->kind)) {
+    return SpellByTable(call, DataType::Of(TypeKind::kBigInt));
+  }
+  if (!value.Is(TypeKind::kFloat) && !IsDecimalWithDigits(value)) return SpellUsual(call);
+  const std::string sum = fmt::format("sum({}){}", Inside(call), call.behind);
+  if (value.Is(TypeKind::kFloat)) return Fragment::Of("CAST(" + sum + " AS FLOAT)", value.type);
+  const int grown = std::min<int>(value.type->precision + 10, kMaxDecimalPrecision);
+  return Fragment::Of(fmt::format("CAST({} AS DECIMAL({},{}))", sum, grown, value.type->scale),
+                      DataType::Decimal(static_cast<uint8_t>(grown), value.type->scale));
+}
+
+Result<Fragment> SpellAverage(const AggregateCall& call) {
+  const Fragment& value = call.args[0];
+  if (value.type && (IsInteger(value.type->kind) || IsFloating(value.type->kind))) {
+    return SpellByTable(call, DataType::Of(TypeKind::kDouble));
+  }
+  if (!IsDecimalWithDigits(value)) return SpellUsual(call);
+  // DuckDB averages decimals through doubles; the exact quotient is ours.
+  const auto widened = [](int digits) {
+    return static_cast<uint8_t>(std::min<int>(digits + kAverageDigits, kMaxDecimalPrecision));
+  };
+  const DataType result =
+      DataType::Decimal(widened(value.type->precision), widened(value.type->scale));
+  return Fragment::Of(
+      fmt::format("CAST({0}(sum({1}){2}, count({1}){2}) AS DECIMAL({3},{4}))", kAverageFunction,
+                  Inside(call), call.behind, result.precision, result.scale),
+      result);
+}
+
+Result<Fragment> SpellMedian(const AggregateCall& call) {
+  const Fragment& value = call.args[0];
+  if (!value.Is(TypeKind::kDecimal) || value.type->scale >= kMaxDecimalPrecision) {
+    return SpellUsual(call);
+  }
+  // DuckDB's goes through doubles, and cuts the result to the scale. -0.5 counts from the top.
+  const auto middle = [&](std::string_view fraction) {
+    return fmt::format("CAST(quantile_disc({}, {}){} AS DECIMAL({},{}))", Inside(call), fraction,
+                       call.behind, kMaxDecimalPrecision, value.type->scale);
+  };
+  return Fragment::Of(fmt::format("(({} + {}) * 0.5)", middle("0.5"), middle("-0.5")),
+                      DataType::Decimal(kMaxDecimalPrecision, value.type->scale + 1));
+}
+
+// Where all values are the same DuckDB divides by zero, and PostgreSQL says NULL.
+Result<Fragment> SpellRegression(const AggregateCall& call) {
+  const auto varies = [&](size_t i) {
+    return fmt::format(
+        "min(CASE WHEN {1} IS NOT NULL THEN {0} END){2} < max(CASE WHEN {1} IS NOT NULL THEN {0} "
+        "END){2}",
+        call.args[i].sql, call.args[1 - i].sql, call.behind);
+  };
+  return Fragment::Of(fmt::format("(CASE WHEN {}{} THEN {}({}){} END)", varies(1),
+                                  call.function.name == "corr" ? " AND " + varies(0) : "",
+                                  call.function.duckdb, Inside(call), call.behind),
+                      DataType::Of(TypeKind::kDouble));
+}
+
+// For a NaN or infinity DuckDB gives an error or no value; the result must be NaN.
+Result<Fragment> SpellSpread(const AggregateCall& call) {
+  const Fragment& value = call.args[0];
+  if (!value.type || !IsFloating(value.type->kind)) return SpellUsual(call);
+  const std::string_view distinct = call.written.distinct ? "DISTINCT " : "";
+  // A sample of one value has no spread, whatever the value is.
+  const std::string several =
+      call.function.duckdb.ends_with("_samp")
+          ? fmt::format(" AND count({}{}){} > 1", distinct, value.sql, call.behind)
+          : "";
+  return Fragment::Of(
+      fmt::format("(CASE WHEN bool_or(NOT isfinite({0})){1}{4} THEN CAST('NaN' AS DOUBLE) ELSE "
+                  "{2}({3}CASE WHEN isfinite({0}) THEN {0} END){1} END)",
+                  value.sql, call.behind, call.function.duckdb, distinct, several),
+      DataType::Of(TypeKind::kDouble));
+}
+
+// By DuckDB's name, which aliases share. The number of arguments has been checked.
+constexpr std::pair<std::string_view, Result<Fragment> (*)(const AggregateCall&)> kOwnSpellings[] =
+    {{"avg", SpellAverage},
+     {"corr", SpellRegression},
+     {"count", SpellCount},
+     {"median", SpellMedian},
+     {"regr_intercept", SpellRegression},
+     {"regr_slope", SpellRegression},
+     {"stddev_pop", SpellSpread},
+     {"stddev_samp", SpellSpread},
+     {"sum", SpellSum},
+     {"var_pop", SpellSpread},
+     {"var_samp", SpellSpread}};
+
+}  // namespace
+
+bool CollectsJson(std::string_view aggregate) {
+  return IsOneOf(aggregate, {"json_agg", "jsonb_agg", "json_object_agg", "jsonb_object_agg"});
+}
+
+Result<Fragment> SpellAggregate(const AggregateCall& call) {
+  for (const auto& [name, spell] : kOwnSpellings) {
+    if (name == call.function.duckdb) return spell(call);
+  }
+  return SpellUsual(call);
+}
+
+}  // namespace kalamdb::analytics
