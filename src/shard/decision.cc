@@ -103,12 +103,16 @@ Status WritesTooMuch(uint64_t most) {
   return InvalidOperation(fmt::format("The statement writes more than {} bytes", most));
 }
 
+bool MayWriteHiddenRows(const catalog::TableInfo& table) {
+  return ReachesHiddenRows(table, OnDelete::kCascade) ||
+         ReachesHiddenRows(table, OnDelete::kSetNull);
+}
+
 Status ChangedSinceBegin(const catalog::TableInfo& table, std::string_view row) {
-  const bool hidden =
-      ReachesHiddenRows(table, OnDelete::kCascade) || ReachesHiddenRows(table, OnDelete::kSetNull);
   return {ErrorCode::kConflict,
           fmt::format("{} of {} changed since the transaction began; retry",
-                      hidden ? "a row" : fmt::format("row '{}'", KeyOf(table, row).value),
+                      MayWriteHiddenRows(table) ? "a row"
+                                                : fmt::format("row '{}'", KeyOf(table, row).value),
                       table.qualified())};
 }
 

@@ -22,6 +22,10 @@ Result<Mutation::Action> DecideWrite(const catalog::TableInfo& table, RowWrite* 
 // The error for exceeding execution.max_write_bytes.
 Status WritesTooMuch(uint64_t most);
 
+// Whether a DELETE in another table may change rows of this one that its sender may not read. An
+// error of such a write must not quote the row.
+bool MayWriteHiddenRows(const catalog::TableInfo& table);
+
 // A transaction wrote `row`, and somebody else committed another version of it first.
 Status ChangedSinceBegin(const catalog::TableInfo& table, std::string_view row);
 

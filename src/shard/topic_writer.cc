@@ -94,7 +94,8 @@ Status TopicWriter::Publish(const Change& change) {
     if (!passes.ok()) {
       return InvalidOperation(
           fmt::format("The filter of topic '{}' fails on a row of {}: {}", route.topic,
-                      table.qualified(), passes.status().message()),
+                      table.qualified(),
+                      MayWriteHiddenRows(table) ? "..." : passes.status().message()),
           passes.status().reason());
     }
     if (!*passes) continue;

@@ -176,3 +176,18 @@ query
 SELECT COUNT(*) FROM items
 ----
 2
+
+# The error of a route's filter quotes no row that a cascade reaches in a hidden table.
+user root
+
+statement ok
+CREATE TABLE halls (id INT PRIMARY KEY) WITH (TYPE = 'SHARED');
+CREATE POLICY anybody ON halls USING (true);
+CREATE TABLE remarks (id INT PRIMARY KEY, hall INT REFERENCES halls ON DELETE CASCADE, body TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'DBA');
+INSERT INTO halls VALUES (1); INSERT INTO remarks VALUES (1, 1, 'secret');
+CREATE TOPIC {ns}.removed; ALTER TOPIC {ns}.removed ADD SOURCE remarks ON DELETE WHERE body::int > 0
+
+user alice
+
+statement error .remarks: ...
+DELETE FROM halls WHERE id = 1
