@@ -8,6 +8,7 @@
 
 #include "analytics/scope.h"
 #include "analytics/sql_writer.h"
+#include "base/ascii.h"
 #include "catalog/meta_keys.h"
 #include "cold/segment.h"
 #include "scan/index_range.h"
@@ -19,6 +20,8 @@ namespace kalamdb::analytics {
 namespace {
 
 constexpr std::string_view kScanCall = "kdb_scan(";
+// Bounds of PlainComparisons, whose SQL is repeated for each read of files.
+constexpr size_t kMaxComparisons = 16, kMaxComparedBytes = 256;
 
 // Whether every value of `from` is written the same way as one of `to`, and DuckDB converts it so.
 bool Widens(const DataType& from, const DataType& to) {
@@ -84,6 +87,47 @@ int64_t LeastSeq(const query::ScanSpec& spec, const query::Sources& sources,
   return spec.path.lower_inclusive || bound.i == INT64_MAX ? bound.i : bound.i + 1;
 }
 
+// The conjuncts of a predicate that compare a column with a value, as DuckDB's SQL over the columns
+// of the table. The values are computed here, so that nothing in this SQL can fail.
+std::vector<std::string> PlainComparisons(const query::ScanSpec& spec,
+                                          const query::Sources& sources,
+                                          const query::RunContext& context) {
+  std::vector<std::string> found;
+  if (spec.predicate == nullptr) return found;
+  const auto add = [&](const expr::Expr& column, std::string_view op, const expr::Expr& value) {
+    if (column.node() != expr::Node::kColumn || !value.same_for_all_rows()) return;
+    const DataType& type = column.type();
+    const bool integers = IsInteger(type.kind) && IsInteger(value.type().kind);
+    if (!integers && type != value.type()) return;
+    if (!integers && !IsDateTimeKind(type.kind) && type.kind != TypeKind::kDate &&
+        type.kind != TypeKind::kUuid && type != DataType::Of(TypeKind::kText)) {
+      return;
+    }
+    Arena arena;
+    expr::EvalFrame frame = query::MakeFrame(sources, context, &arena);
+    const Datum d = value.Eval(frame);  // the statement reports its errors
+    if (d.null || (d.has_bytes() && d.text().size() > kMaxComparedBytes)) return;
+    if (const std::optional<std::string> constant = Constant(d, value.type())) {
+      found.push_back(fmt::format("{} {} {}",
+                                  QuoteIdentifier(spec.table->schema->column(column.index()).name),
+                                  op, *constant));
+    }
+  };
+  std::vector<expr::ExprPtr> conjuncts;
+  expr::SplitConjuncts(spec.predicate, &conjuncts);
+  for (const expr::ExprPtr& e : conjuncts) {
+    if (e->node() != expr::Node::kCall || found.size() >= kMaxComparisons) continue;
+    const std::vector<expr::ExprPtr>& args = e->args();
+    if (e->name() == "between") {
+      add(*args[0], ">=", *args[1]);
+      add(*args[0], "<=", *args[2]);
+    } else if (IsOneOf(e->name(), {"=", "<", "<=", ">", ">="})) {
+      add(*args[0], e->name(), *args[1]);
+    }
+  }
+  return found;
+}
+
 // One run's view of one table.
 class ColdTable {
  public:
@@ -118,8 +162,10 @@ class ColdTable {
   [[nodiscard]] int64_t until() const { return until_; }
 
   // The rows in segments, but for those whose _seq kdb_scan(superseded) gives; 0: there are none.
-  // Nothing when only our own scan can read them.
-  Result<std::optional<std::string>> Select(std::optional<size_t> superseded) const {
+  // Nothing when only our own scan can read them. The statement rejects every row that fails one of
+  // `comparisons`.
+  Result<std::optional<std::string>> Select(std::optional<size_t> superseded,
+                                            const std::vector<std::string>& comparisons) const {
     // Versions whose columns are read alike are read together: each read takes some megabytes.
     struct Files {
       std::string paths;
@@ -140,16 +186,22 @@ class ColdTable {
     for (const auto& [read, files] : reads) {
       const auto& [columns, until] = read;
       // Each of them may have columns that the others lack.
-      sql += fmt::format(
-          " UNION ALL SELECT {} FROM read_parquet([{}], hive_partitioning = false{}) AS f", columns,
-          files.paths, files.versions > 1 ? ", union_by_name = true" : "");
+      std::string rows =
+          fmt::format("SELECT {} FROM read_parquet([{}], hive_partitioning = false{}) AS f",
+                      columns, files.paths, files.versions > 1 ? ", union_by_name = true" : "");
       if (superseded) {
-        sql += fmt::format(" ANTI JOIN kdb_scan({}) AS s ON f.\"{}\" = s.\"{}\"", *superseded,
-                           kSeqColumn, kSeqColumn);
+        rows += fmt::format(" ANTI JOIN kdb_scan({0}) AS s ON f.\"{1}\" = s.\"{1}\"", *superseded,
+                            kSeqColumn);
       }
-      if (until != kAll) {
-        sql += fmt::format(" WHERE f.\"{}\" <= {}", kSeqColumn, until);
+      if (until != kAll) rows += fmt::format(" WHERE f.\"{}\" <= {}", kSeqColumn, until);
+      // DuckDB would test the statement's conditions on the files' rows first, and an error would
+      // tell of a deleted row. It moves no condition past an OFFSET. So only the plain comparisons
+      // reach the files, where they skip row groups.
+      if (superseded || until != kAll) {
+        rows = fmt::format("(SELECT * FROM ({}){}{} OFFSET 0)", rows,
+                           comparisons.empty() ? "" : " WHERE ", fmt::join(comparisons, " AND "));
       }
+      sql += " UNION ALL " + rows;
     }
     return std::optional<std::string>(std::move(sql));
   }
@@ -205,7 +257,8 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   KDB_ASSIGN_OR_RETURN(std::vector<int64_t> superseded, cold.Superseded());
   std::optional<size_t> excluded;
   if (!superseded.empty()) excluded = scans->size();
-  KDB_ASSIGN_OR_RETURN(const std::optional<std::string> rest, cold.Select(excluded));
+  KDB_ASSIGN_OR_RETURN(const std::optional<std::string> rest,
+                       cold.Select(excluded, PlainComparisons((*scans)[n].spec, sources, context)));
   if (!rest) return as_it_is;
   if (excluded) {
     scans->emplace_back().numbers =

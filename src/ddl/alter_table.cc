@@ -37,7 +37,8 @@ Status CheckRows(const Deps& deps, const catalog::TableInfo& table, const Column
         if (row.view().schema_version() > table.schema->version()) return true;
         return Status(ErrorCode::kInvalidSchemaEvolution,
                       "a column that is NOT NULL without a default, or whose default differs from "
-                      "row to row or is a FILE, can be added to an empty table only");
+                      "row to row, is a FILE or brings the added defaults above 16 KiB, can be "
+                      "added to an empty table only");
       });
 }
 

@@ -37,6 +37,30 @@ bool DiffersByRow(const ColumnDefault& value) {
          value.function != ColumnDefault::Function::kNow;
 }
 
+// Rows show the defaults of added columns without storing them, but flushes and exports write them
+// out. Without a bound, a few statements would turn small rows into hours of such work.
+constexpr size_t kMaxAddedDefaultBytes = 16 << 10;
+
+size_t DefaultBytes(const Column& column) {
+  if (column.default_value.kind != ColumnDefault::Kind::kLiteral) return 0;
+  const Datum& value = column.default_value.literal.datum();
+  return !value.null && value.has_bytes() ? value.text().size() : 0;
+}
+
+// What a row of the table's first version shows in the columns that were added since.
+size_t AddedDefaultBytes(const catalog::TableInfo& table) {
+  size_t bytes = 0;
+  uint32_t last_id = 0;  // an added column has a higher id than all before it
+  for (const SchemaPtr& schema : table.versions) {
+    const uint32_t before = last_id;
+    for (const Column& c : schema->columns()) {
+      last_id = std::max(last_id, c.id);
+      if (before != 0 && c.id > before && table.schema->FindById(c.id)) bytes += DefaultBytes(c);
+    }
+  }
+  return bytes;
+}
+
 class Change {
  public:
   Change(const catalog::TableInfo& table, const sql::AlterTable& s, sql::Dialect dialect)
@@ -94,6 +118,10 @@ class Change {
     column.nullable = !spec.not_null;
     column.default_value = spec.default_value;
     KDB_RETURN_IF_ERROR(FitDefault(&column));
+    if (const size_t bytes = DefaultBytes(column);
+        bytes != 0 && bytes + AddedDefaultBytes(table_) > kMaxAddedDefaultBytes) {
+      out_.rows = ColumnChange::Rows::kNone;
+    }
     // Behind the last column of the table's own.
     const auto system = std::find_if(out_.columns.begin(), out_.columns.end(),
                                      [](const Column& c) { return c.is_system(); });

@@ -449,6 +449,41 @@ class History(unittest.TestCase):
                 flush(self.root, table)
                 for form, before, after in zip(asked, hot, ask()):
                     self.assertEqual(after, before, form)
+                # A superseded row changes how the file is read.
+                self.root.sql("UPDATE %s SET x = x WHERE id = 1" % table)
+                for form, before, after in zip(asked, hot, ask()):
+                    self.assertEqual(after, before, form)
+
+    def test_no_expression_meets_a_former_row_in_a_file(self):
+        self.root.sql("CREATE TABLE h.former (id INT PRIMARY KEY, body TEXT, at TIMESTAMP) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC')")
+        self.root.sql("INSERT INTO h.former VALUES (1, '1', '2026-01-01'), (2, 'deleted', '2026-01-02'), (3, 'replaced', '2026-01-03'), "
+                      "(4, '4', '2026-01-04')")
+        flush(self.root, "h.former")
+        self.root.sql("DELETE FROM h.former WHERE id = 2; UPDATE h.former SET body = '3' WHERE id = 3")
+        ann = self.server.login("ann", "pw-of-the-account")
+        for source, count in [
+                ("h.former WHERE body::int > 0", 3),
+                ("h.former WHERE id BETWEEN 2 AND 4 AND at > '2026-01-01' AND body >= '3' AND body::int > 0", 2),
+                ("h.former WHERE CASE WHEN body = 'deleted' THEN 1 / (id - id) ELSE 1 END = 1", 3),
+                ("(SELECT body::int AS n FROM h.former) t WHERE n > 1", 2),
+                ("h.former a JOIN (VALUES (1), (4)) b(n) ON a.body::int = b.n", 2),
+                ("h.former a JOIN h.former b ON a.body::int < b.body::int", 3),
+                ("(SELECT body FROM h.former GROUP BY body HAVING body::int > 0) t", 3),
+                ("h.former WHERE body::int IN (SELECT id FROM h.former)", 3)]:
+            self.assertEqual(int(ann.value("SELECT count(*) FROM " + source)), count, source)
+        plan = self.root.rows("EXPLAIN SELECT count(*) FROM h.former WHERE id >= 3 AND body::int > 0")[-1][1]
+        self.assertIn("id>=3", plan[plan.index("READ_PARQUET"):], "a plain comparison reaches the file")
+
+    def test_added_defaults_cannot_make_a_flush_endless(self):
+        self.root.sql("CREATE TABLE h.wide (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO h.wide VALUES (1)")
+        add = "ALTER TABLE h.wide ADD %s TEXT DEFAULT '" + "x" * 10_000 + "'"
+        self.root.sql(add % "a")
+        self.root.sql("ALTER TABLE h.wide ALTER a DROP DEFAULT")  # the row still shows it
+        self.assertIn("empty table only", self.root.error(add % "b").message)
+        self.root.sql("ALTER TABLE h.wide DROP a")
+        self.root.sql(add % "b")
+        self.root.sql("DELETE FROM h.wide WHERE id = 1")
+        self.root.sql(add % "c")
 
     def test_defaults_of_long_ago_hold_for_rows_in_files(self):
         self.root.sql("CREATE TABLE h.ides (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
