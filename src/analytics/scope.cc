@@ -3,6 +3,7 @@
 
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
+#include "binder/expr_binder.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -28,8 +29,10 @@ Status UnknownField(const Scope& scope, const std::vector<std::string>& path) {
   std::string message = fmt::format("No field named {}.", fmt::join(path, "."));
   std::string fields;
   size_t named = 0;
+  bool is_table = false;
   for (const Scope* s = &scope; s != nullptr; s = s->parent) {
     for (const Relation* relation : s->relations) {
+      is_table = is_table || Qualifies(*relation, path, path.size());
       for (const ScopeColumn& column : relation->columns) {
         if (++named > kMaxNamedFields) break;
         if (!fields.empty()) fields += ", ";
@@ -38,6 +41,7 @@ Status UnknownField(const Scope& scope, const std::vector<std::string>& path) {
     }
   }
   if (!fields.empty()) message += " Valid fields are " + fields + ".";
+  if (is_table) message += query::kWholeRowHint;
   return {ErrorCode::kColumnNotFound, std::move(message)};
 }
 

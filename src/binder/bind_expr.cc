@@ -139,6 +139,7 @@ Status UnknownColumn(std::string_view written, const BindScope& scope) {
       message += column.name;
     }
     message += '.';
+    if (written == qualifier) message += kWholeRowHint;
   }
   return {ErrorCode::kColumnNotFound, std::move(message)};
 }

@@ -49,6 +49,9 @@ class ExprBinder {
 bool ContainsAggregate(const sql::Expr& ast);
 // For `x op ANY (array)`: "op any". For ALL: the same with the opposite comparison, to be negated.
 Result<std::string> AnyOperator(const sql::Expr& ast);
+// Follows the error for an unknown column whose name is that of a table in the statement.
+inline constexpr std::string_view kWholeRowHint =
+    " A table is no value: name its columns, as in json_build_object('id', t.id).";
 // "No field named x. Valid fields are t.a, t.b."
 Status UnknownColumn(std::string_view written, const BindScope& scope);
 // Microseconds of an INTERVAL literal without months and years; false when it has some or is

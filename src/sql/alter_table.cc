@@ -51,6 +51,12 @@ class AlterTableParser {
     if (cursor_.Accept("ADD")) return ParseAdd();
     if (cursor_.Accept("DROP")) return ParseDrop();
     if (cursor_.Accept("MODIFY")) return ParseModify();
+    if (cursor_.AcceptAll({"ENABLE", "ROW", "LEVEL", "SECURITY"})) {
+      return InvalidSql(
+          fmt::format("{}: the first CREATE POLICY on a table enables row level security",
+                      UnsupportedOperation().message()),
+          Reason::kUnsupportedSyntax);
+    }
     if (cursor_.Accept("ALTER")) return ParseAlterColumn();
     if (cursor_.Accept("RENAME")) return ParseRename();
     if (cursor_.Accept("SET")) return ParseSet();
@@ -259,6 +265,7 @@ class AlterTableParser {
 
   // No row is rewritten, so that USING can only say what happens without it.
   Status ParseUsing() {
+    const bool in_parentheses = cursor_.AcceptSymbol('(');
     const Result<std::string> name = cursor_.Name("a column name");
     bool plain = name.ok() && *name == alter_.column.name;
     if (plain && cursor_.AcceptCast()) {
@@ -266,6 +273,7 @@ class AlterTableParser {
       plain = type.type == alter_.column.type &&
               (type.max_length == 0 || type.max_length == alter_.column.max_length);
     }
+    if (plain && in_parentheses) plain = cursor_.AcceptSymbol(')');
     if (plain && (cursor_.AtEnd() || cursor_.IsSymbol(','))) return {};
     return NotImplemented(
         "USING takes the column itself, cast to its new type; compute other values into a new "

@@ -59,6 +59,12 @@ ALTER TABLE t ADD COLUMN must INT NOT NULL
 statement error empty table only
 ALTER TABLE t ADD COLUMN own BIGINT DEFAULT SNOWFLAKE_ID()
 
+statement error A table is no value
+SELECT to_jsonb(t) FROM t
+
+statement error A table is no value
+SELECT json_agg(u) FROM (SELECT 1 AS a) u
+
 statement error reserved system column name
 ALTER TABLE t ADD COLUMN _seq INT
 

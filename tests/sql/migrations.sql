@@ -49,6 +49,12 @@ UPDATE seats SET a = 2 WHERE id = 1
 statement message unchanged
 ALTER TABLE seats ADD COLUMN IF NOT EXISTS a INT UNIQUE
 
+statement ok
+ALTER TABLE seats ALTER next TYPE BIGINT USING (next::bigint)
+
+statement error USING takes the column itself
+ALTER TABLE seats ALTER a TYPE BIGINT USING (a::bigint) + 1
+
 statement error USING takes the column itself
 ALTER TABLE seats ALTER a TYPE BIGINT USING a + 1
 

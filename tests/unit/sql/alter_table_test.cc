@@ -186,7 +186,9 @@ TEST(PolicyStatement, Forms) {
 }
 
 TEST(AlterTableStatement, OtherOperationsAndTrailingTextAreRefused) {
-  EXPECT_EQ(Error("ENABLE ROW LEVEL SECURITY"), "Unsupported ALTER TABLE operation");
+  EXPECT_EQ(Error("ENABLE ROW LEVEL SECURITY"),
+            "Unsupported ALTER TABLE operation: the first CREATE POLICY on a table enables row "
+            "level security");
   EXPECT_TRUE(Error("DROP COLUMN a b").starts_with("sql parser error: Expected: end of statement"));
   EXPECT_EQ(ErrorText("ALTER TABLE a.b.c DROP d"),
             "Invalid table reference 'a.b.c'. Expected 'table' or 'namespace.table'");
