@@ -59,6 +59,9 @@ class MatchingRows final : public RankedKeys {
     if (!frame_.error.ok()) return frame_.error;
     return keys->empty() ? Step::kDone : Step::kKeys;
   }
+  bool StillNeeds(const std::string&) override {
+    return !ranked_ || !ties_by_key_ || accepted_ < wanted_;
+  }
   Status Accept(const StoredRow&) override {
     if (given_ > 0) ++accepted_;  // those before are the transaction's own, whose rank is not known
     return {};

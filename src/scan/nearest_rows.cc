@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <cstring>
+#include <deque>
 #include <queue>
 #include <unordered_set>
 #include <utility>
@@ -38,6 +39,8 @@ class NearestRows final : public RankedKeys {
         frame_(MakeFrame(sources, context, &arena_)) {}
 
   Result<Step> Next(std::vector<std::string>* keys) override {
+    if (done_) return Step::kDone;
+    given_.clear();
     if (asked_ == 0) {
       // The index knows nothing of what the transaction has written.
       context_.view.ForEachOwnKey(scope_, [&](std::string_view key) { keys->emplace_back(key); });
@@ -57,6 +60,16 @@ class NearestRows final : public RankedKeys {
       }
     }
     return Step::kKeys;
+  }
+
+  bool StillNeeds(const std::string& key) override {
+    // The scan skips keys whose row is gone. The transaction's own keys come alone, without a bound.
+    while (!given_.empty() && given_.front().key != key) given_.pop_front();
+    if (!given_.empty() && distances_.size() == wanted_ &&
+        given_.front().bound > distances_.top()) {
+      done_ = true;
+    }
+    return !done_;
   }
 
   Status Accept(const StoredRow& row) override {
@@ -100,7 +113,10 @@ class NearestRows final : public RankedKeys {
       storage::AppendSeqKey(&entry, seq);
       KDB_ASSIGN_OR_RETURN(const bool found, sources_.store->Get(storage::Family::kSeqs, entry,
                                                                  context_.view.snapshot(), &key));
-      if (found && !context_.view.Replaces(scope_ + key)) keys->push_back(scope_ + key);
+      if (found && !context_.view.Replaces(scope_ + key)) {
+        keys->push_back(scope_ + key);
+        given_.push_back({keys->back(), bound});
+      }
       if (!found && ++gone_ % kManyGone == 0 && 2 * gone_ > seen_.size()) {
         sources_.vectors->Rebuild(part_);
       }
@@ -123,6 +139,12 @@ class NearestRows final : public RankedKeys {
   size_t next_ = 0;
   std::unordered_set<int64_t> seen_;
   size_t gone_ = 0;
+  struct Given {
+    std::string key;
+    double bound;  // its row is not nearer than this
+  };
+  std::deque<Given> given_;                // the keys of the last step that the scan has not passed
+  bool done_ = false;                      // a key was needless, and so are all later ones
   std::priority_queue<double> distances_;  // the smallest of the rows that the scan gave out
 };
 

@@ -41,6 +41,10 @@ class RankedKeys {
   };
   // Appends keys of kRows. None comes twice.
   virtual Result<Step> Next(std::vector<std::string>* keys) = 0;
+  // Asked before the row of a key is looked at, in the order of the keys. False: the rows before it
+  // have made it needless. How many keys come together depends on hidden rows, so without this an
+  // expression that fails on a needless row would tell of them.
+  virtual bool StillNeeds(const std::string& key) = 0;
   // Called when the scan returns the row of one of the keys.
   virtual Status Accept(const StoredRow& row) = 0;
   // Whether Next has given the row with this key and _seq.

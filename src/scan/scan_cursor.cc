@@ -254,6 +254,7 @@ Result<bool> ScanCursor::NextKey() {
       }
       row = value_;
     }
+    if (ranked_ != nullptr && !ranked_->keys->StillNeeds(*key)) continue;
     KDB_ASSIGN_OR_RETURN(const bool seen, Accept(row));
     if (!seen) continue;
     key_ = std::string_view(*key).substr(prefix_.size());

@@ -276,3 +276,33 @@ SELECT id FROM marks ORDER BY id
 ----
 2
 3
+
+# A ranked search looks at the same visible rows, whatever hidden rows lie between them.
+user root
+
+statement ok
+CREATE TABLE found (id INT PRIMARY KEY, who TEXT DEFAULT CURRENT_USER, body TEXT, e EMBEDDING(2)) WITH (TYPE = 'SHARED');
+CREATE POLICY own ON found USING (who = CURRENT_USER);
+CREATE INDEX found_words ON found USING GIN (to_tsvector('simple', body));
+ALTER TABLE found CREATE VECTOR INDEX e USING L2;
+INSERT INTO found (id, body, e) VALUES (500, 'secret', '[3, 0]')
+
+user alice
+
+statement ok
+INSERT INTO found (id, body, e) VALUES (101, 'mine', '[0, 0]'), (102, 'mine', '[10, 0]'), (103, 'mine', '[1000, 0]'), (104, 'mine', '[2000, 0]'), (105, 'mine', '[3000, 0]')
+
+query
+SELECT id FROM found WHERE to_tsvector('simple', body) @@ to_tsquery('simple', 'mine | secret') AND 1 / (id - 101) >= 0 AND id + 0 = 102 ORDER BY id DESC LIMIT 1
+----
+102
+
+query
+SELECT id FROM found WHERE to_tsvector('simple', body) @@ to_tsquery('simple', 'mine | other') AND 1 / (id - 101) >= 0 AND id + 0 = 102 ORDER BY id DESC LIMIT 1
+----
+102
+
+query
+SELECT id FROM found WHERE 1 / (103 - id) = 1 ORDER BY l2_distance(e, '[0, 0]') LIMIT 1
+----
+102
