@@ -199,7 +199,13 @@ Status FillChunk(ScanState& state, duckdb_data_chunk chunk) {
       for (size_t i = 0; i < writers.size(); ++i) {
         if (state.columns[i] >= state.schema->size()) continue;
         const Datum value = row.Column(state.columns[i]);
-        if (value.has_bytes()) bytes += value.text().size();
+        // A NULL takes the room of all dimensions too.
+        const DataType& type = state.schema->column(state.columns[i]).type;
+        if (type.kind == TypeKind::kEmbedding) {
+          bytes += type.dimension * sizeof(float);
+        } else if (value.has_bytes()) {
+          bytes += value.text().size();
+        }
         writers[i].Write(n, value);
       }
     } else {

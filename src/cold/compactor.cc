@@ -23,7 +23,11 @@ Result<Compacted> Compactor::Compact(const catalog::TablePtr& table, size_t max_
                                      }));
   Compacted compacted;
   for (const std::string& scope : scopes) {
-    KDB_RETURN_IF_ERROR(CompactPart(table, scope, max_segments, stop, &compacted));
+    if (max_segments != 0 && oversized_.PausedUntil(scope) > deps_.clock->WallMillis()) continue;
+    Status merged = CompactPart(table, scope, max_segments, stop, &compacted);
+    if (EndsWork(merged, stop)) return merged;
+    oversized_.Record(scope, merged, deps_.clock->WallMillis());
+    if (compacted.first_failure.ok()) compacted.first_failure = std::move(merged);
   }
   return compacted;
 }

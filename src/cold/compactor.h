@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "catalog/table.h"
+#include "cold/oversized_parts.h"
 #include "cold/segment_writer.h"
 
 namespace kalamdb::cold {
@@ -18,6 +19,7 @@ namespace kalamdb::cold {
 struct Compacted {
   size_t before = 0, after = 0;  // number of segments before and after the merges
   uint64_t dropped_rows = 0;     // that had been changed or deleted
+  Status first_failure;          // of a part; the other parts are done
 };
 
 class Compactor {
@@ -25,7 +27,7 @@ class Compactor {
   explicit Compactor(const FlushDeps& deps) : deps_(deps) {}
 
   // Parts with no more than `max_segments` are left alone, and so are single segments. 0: every
-  // part is made as small as it gets. Nobody flushes the table meanwhile.
+  // part is made as small as it gets, also one that OversizedParts has paused. Nobody flushes the table meanwhile. kRetry: the table was altered.
   Result<Compacted> Compact(const catalog::TablePtr& table, size_t max_segments,
                             const StopToken& stop);
 
@@ -46,6 +48,7 @@ class Compactor {
                const StopToken& stop, Compacted* compacted);
 
   const FlushDeps deps_;
+  OversizedParts oversized_;
 };
 
 }  // namespace kalamdb::cold

@@ -111,6 +111,7 @@ Result<std::string> FlushJobs::Flush(const catalog::TablePtr& table, jobs::JobCo
 Result<std::string> FlushJobs::Compact(const catalog::TablePtr& table, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const Compacted done, compactor_.Compact(table, 0, stop));
   if (done.before != 0) recurring_->DueBy(clock_->WallMillis());
+  KDB_RETURN_IF_ERROR(done.first_failure);
   return fmt::format(
       "Compaction completed for {}:{} ({} segments became {}, {} former rows dropped)", table->ns,
       table->name, done.before, done.after, done.dropped_rows);
@@ -125,7 +126,7 @@ Status FlushJobs::AfterFlush(const catalog::TablePtr& table, const Flushed& flus
   KDB_ASSIGN_OR_RETURN(const Compacted done,
                        compactor_.Compact(table, max_segments_, context->stop));
   if (done.before != 0) recurring_->DueBy(clock_->WallMillis());
-  return {};
+  return done.first_failure;
 }
 
 Status FlushJobs::FlushDue(const catalog::TablePtr& table, jobs::JobContext* context, Flushed* all,
@@ -137,14 +138,16 @@ Status FlushJobs::FlushDue(const catalog::TablePtr& table, jobs::JobContext* con
   rule.rows = options.flush_rows != 0 ? options.flush_rows : UINT64_MAX;
   rule.changed_before_millis = interval_millis != 0 ? now - interval_millis + 1 : 0;
   rule.least_rows = table->owned() ? kLeastRowsOfOwner : 1;
+  rule.automatic = true;
   const auto flushed = flusher_.Flush(table, rule, context->stop);
   if (flushed.code() == ErrorCode::kRetry) {
-    *next_due_millis = now + kPauseMillis;
+    *next_due_millis = std::min(*next_due_millis, now + kPauseMillis);
     return {};
   }
   KDB_RETURN_IF_ERROR(flushed.status());
   all->rows += flushed->rows;
   all->files += flushed->files;
+  *next_due_millis = std::min(*next_due_millis, flushed->paused_until_millis);
   if (interval_millis != 0 && flushed->oldest_left_millis != INT64_MAX) {
     *next_due_millis = std::min(*next_due_millis, flushed->oldest_left_millis + interval_millis);
   }
@@ -168,7 +171,8 @@ Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
   Flushed all;
   for (const TableId id : ids) {
     // Yield between two tables when an explicit flush, an export or a backup is waiting.
-    if (all.files != 0 && context->files->wanted()) {
+    const bool has_worked = all.files != 0 || !outcome.failed.ok();
+    if (has_worked && context->files->wanted()) {
       outcome.next_due_millis =
           std::min(outcome.next_due_millis, clock_->WallMillis() + 2 * kPauseMillis);
       break;

@@ -25,11 +25,6 @@ using storage::Family;
 constexpr size_t kFilesPerRound = 256;
 constexpr uint64_t kRowsPerRound = kRowsPerSegment;
 
-// Whether nothing more can be flushed, whatever its storage.
-bool EndsFlush(const Status& failure, const StopToken& stop) {
-  return failure.code() == ErrorCode::kRetry || (!failure.ok() && !stop.Check().ok());
-}
-
 void Skip(std::string_view owner, const Status& failure, Flushed* flushed) {
   if (flushed->failed_parts++ != 0) return;
   const std::string whose = owner.empty() ? "" : fmt::format("Failed to flush user {}: ", owner);
@@ -134,9 +129,15 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
             }
             return true;
           }
+          if (const int64_t until = oversized_.PausedUntil(part.scope);
+              rule.automatic && until > deps_.clock->WallMillis()) {
+            flushed.paused_until_millis = std::min(flushed.paused_until_millis, until);
+            return true;
+          }
           position = storage::PrefixEnd(part.scope);
           Result<std::vector<NewSegment>> files = WritePart(table, part, after, snapshot, stop);
-          if (EndsFlush(files.status(), stop)) return files.status();
+          if (EndsWork(files.status(), stop)) return files.status();
+          oversized_.Record(part.scope, files.status(), deps_.clock->WallMillis());
           if (!files.ok()) {
             Skip(part.owner, files.status(), &flushed);
             return true;
@@ -199,7 +200,7 @@ Status Flusher::Save(std::vector<NewSegment>* written, const StopToken& stop, Fl
   }
   for (const auto& [storage_id, files] : by_storage) {
     const Status saved = deps_.storages->Save(files, &stop);
-    if (EndsFlush(saved, stop)) return saved;
+    if (EndsWork(saved, stop)) return saved;
     if (saved.ok()) continue;
     std::erase_if(*written, [&, &id = storage_id](const NewSegment& file) {
       if (file.segment.storage_id != id) return false;

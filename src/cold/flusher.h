@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/stop_token.h"
+#include "cold/oversized_parts.h"
 #include "cold/segment_writer.h"
 #include "storage/hot_store.h"
 
@@ -24,6 +25,7 @@ struct FlushRule {
   uint64_t rows = 1;
   int64_t changed_before_millis = 0;  // Unix
   uint64_t least_rows = 1;
+  bool automatic = false;  // the pauses of OversizedParts apply
 };
 
 struct Flushed {
@@ -33,6 +35,8 @@ struct Flushed {
   // The time of the oldest change whose flush interval has not passed, Unix ms; INT64_MAX: there is
   // none.
   int64_t oldest_left_millis = INT64_MAX;
+  // When the first pause of a part that is due ends, Unix ms; INT64_MAX: there is none.
+  int64_t paused_until_millis = INT64_MAX;
   // Parts whose storage failed. Their rows stay in the store; the other parts are done.
   size_t failed_parts = 0;
   Status first_failure;
@@ -91,6 +95,7 @@ class Flusher {
               size_t* named);
 
   const FlushDeps deps_;
+  OversizedParts oversized_;
 };
 
 }  // namespace kalamdb::cold

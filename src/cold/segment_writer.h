@@ -51,4 +51,9 @@ Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snap
 Status WriteManifestOf(const FlushDeps& deps, const catalog::TableInfo& table,
                        std::string_view scope, std::string_view owner);
 
+// Whether the failure of one part also ends the work on all other parts of the table.
+inline bool EndsWork(const Status& failure, const StopToken& stop) {
+  return failure.code() == ErrorCode::kRetry || (!failure.ok() && !stop.Check().ok());
+}
+
 }  // namespace kalamdb::cold
