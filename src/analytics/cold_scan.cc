@@ -158,6 +158,11 @@ class ColdTable {
     return until_ != 0;
   }
 
+  // Whether a file has rows behind the end of its segment, which do not count.
+  [[nodiscard]] bool HasPartialFiles() const {
+    return std::ranges::any_of(files_, [](const auto& files) { return files.first.until != kAll; });
+  }
+
   // Every row behind it is in the store.
   [[nodiscard]] int64_t until() const { return until_; }
 
@@ -194,13 +199,8 @@ class ColdTable {
                             kSeqColumn);
       }
       if (until != kAll) rows += fmt::format(" WHERE f.\"{}\" <= {}", kSeqColumn, until);
-      // DuckDB would test the statement's conditions on the files' rows first, and an error would
-      // tell of a deleted row. It moves no condition past an OFFSET. So only the plain comparisons
-      // reach the files, where they skip row groups.
-      if (superseded || until != kAll) {
-        rows = fmt::format("(SELECT * FROM ({}){}{} OFFSET 0)", rows,
-                           comparisons.empty() ? "" : " WHERE ", fmt::join(comparisons, " AND "));
-      }
+      if (!comparisons.empty())
+        rows = fmt::format("SELECT * FROM ({}) WHERE {}", rows, fmt::join(comparisons, " AND "));
       sql += " UNION ALL " + rows;
     }
     return std::optional<std::string>(std::move(sql));
@@ -257,8 +257,13 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   KDB_ASSIGN_OR_RETURN(std::vector<int64_t> superseded, cold.Superseded());
   std::optional<size_t> excluded;
   if (!superseded.empty()) excluded = scans->size();
-  KDB_ASSIGN_OR_RETURN(const std::optional<std::string> rest,
-                       cold.Select(excluded, PlainComparisons((*scans)[n].spec, sources, context)));
+  // The files hold rows that the reader may not see. DuckDB would test the statement's conditions on them, or
+  // simplify the conditions by the files' statistics, and an error would then tell of a deleted
+  // row. DuckDB moves no condition past an OFFSET, and the union with our scan has no statistics. Only the plain comparisons go to the files, where they skip row groups.
+  const bool fenced = excluded || cold.HasPartialFiles();
+  std::vector<std::string> comparisons;
+  if (fenced) comparisons = PlainComparisons((*scans)[n].spec, sources, context);
+  KDB_ASSIGN_OR_RETURN(const std::optional<std::string> rest, cold.Select(excluded, comparisons));
   if (!rest) return as_it_is;
   if (excluded) {
     scans->emplace_back().numbers =
@@ -275,8 +280,8 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   for (const Column& column : table->schema->columns()) {
     columns += (columns.empty() ? "" : ", ") + QuoteIdentifier(column.name);
   }
-  return std::optional<std::string>(
-      fmt::format("(SELECT {} FROM kdb_scan({}){})", columns, n, *rest));
+  return std::optional<std::string>(fmt::format("(SELECT {} FROM kdb_scan({}){}{})", columns, n,
+                                                *rest, fenced ? " OFFSET 0" : ""));
 }
 
 }  // namespace

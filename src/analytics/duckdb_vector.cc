@@ -23,12 +23,8 @@ Int128 ToInt128(const duckdb_hugeint& h) {
                              h.lower);
 }
 
+// What DuckDB calls infinity is the highest or lowest number, and stays that: a row may hold it.
 Datum Timestamp(int64_t value, int64_t micros_per_unit) {
-  // The infinities have no form on the wire.
-  if (value == std::numeric_limits<int64_t>::max() ||
-      value == -std::numeric_limits<int64_t>::max()) {
-    return Datum::Null(TypeKind::kTimestamp);
-  }
   int64_t micros = 0;
   if (__builtin_mul_overflow(value, micros_per_unit, &micros))
     return Datum::Null(TypeKind::kTimestamp);

@@ -138,13 +138,11 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (e.filter != nullptr) {
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*e.filter, scope));
     filter = std::move(written.sql);
-    // With DISTINCT, the keys of ORDER BY must equal the arguments. So columns get the guard too,
-    // as keys do, and it may hold no subquery, which DuckDB finds equal to nothing.
-    const bool keyed = e.distinct && !e.order_by.empty();
-    if (!IsVolatile(*e.filter) && !(keyed && HasSubquery(*e.filter))) guard = filter;
+    // A random filter cannot be repeated. With DISTINCT the arguments must equal the keys of
+    // ORDER BY, and DuckDB finds two copies of some filters unequal.
+    if (!IsVolatile(*e.filter) && (!e.distinct || e.order_by.empty())) guard = filter;
     for (size_t i = 0; i < args.size(); ++i) {
-      if (keyed || !args[i].column)
-        args[i].sql = Guarded(guard, std::move(args[i].sql), *e.args[i]);
+      if (!args[i].column) args[i].sql = Guarded(guard, std::move(args[i].sql), *e.args[i]);
     }
   }
   // No delimiter is an empty one.

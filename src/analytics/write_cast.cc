@@ -50,6 +50,15 @@ std::string DuckDbTypeName(const DataType& type) {
 }
 
 std::string DuckDbConstant(const Datum& value, const DataType& type) {
+  // DuckDB reads no text for the extreme instants. It stores its infinities as these two numbers.
+  constexpr int64_t kLastText = 9'000'000'000'000'000'000;
+  if (IsDateTimeKind(type.kind) && (value.i > kLastText || value.i < -kLastText)) {
+    const std::string instant = value.i == INT64_MAX ? "'infinity'"
+                                : value.i == -INT64_MAX
+                                    ? "'-infinity'"
+                                    : fmt::format("make_timestamp(CAST('{}' AS BIGINT))", value.i);
+    return fmt::format("CAST({} AS {})", instant, DuckDbTypeName(type));
+  }
   std::string text;
   AppendText(&text, value);
   constexpr std::string_view kEra = " BC";

@@ -183,7 +183,7 @@ constexpr FunctionInfo kFunctions[] = {
     {"regr_avgx", kAggregate, 2, 2, false, "regr_avgx"},
     {"regr_avgy", kAggregate, 2, 2, false, "regr_avgy"},
     {"regr_count", kAggregate, 2, 2, false,
-     "count(CASE WHEN $1 IS NOT NULL AND $2 IS NOT NULL THEN true END)", TypeKind::kBigInt},
+     "count(CASE WHEN $1 IS NOT NULL AND $2 IS NOT NULL THEN row($1, $2) END)", TypeKind::kBigInt},
     {"regr_intercept", kAggregate, 2, 2, false, "regr_intercept"},
     {"regr_r2", kAggregate, 2, 2, false, "regr_r2"},
     {"regr_slope", kAggregate, 2, 2, false, "regr_slope"},

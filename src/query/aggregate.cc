@@ -70,7 +70,8 @@ Result<ExprPtr> AggregateBinder::Add(const sql::Expr& call) {
   }
   if (call.filter != nullptr) {
     KDB_ASSIGN_OR_RETURN(bound.filter, binder.Bind(*call.filter));
-    if (bound.filter->type().kind != TypeKind::kBoolean) {
+    const TypeKind kind = bound.filter->type().kind;
+    if (kind != TypeKind::kBoolean && kind != TypeKind::kNull) {
       return InvalidSql("FILTER needs a boolean expression");
     }
   }

@@ -353,6 +353,23 @@ class History(unittest.TestCase):
         self.assertIn("became 1", compact(self.root, "h.damaged"))
         self.assertEqual(self.root.rows("SELECT v FROM h.damaged ORDER BY id"), [["v%d" % i] for i in range(4)])
 
+    def test_one_owner_s_damaged_segment_does_not_stop_the_merges_of_others(self):
+        self.root.sql("CREATE TABLE h.shared_fate (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
+        for i in range(2):
+            for name in ("ann", "bob"):
+                self.server.login(name, "pw-of-the-account").sql("INSERT INTO h.shared_fate VALUES (%d)" % i)
+            flush(self.root, "h.shared_fate")
+        os.truncate(next(p for p in segments(self.server) if "/shared_fate/" in p and "/ann/" in p), 10)
+        self.assertEqual(ended(self.root, job_of(self.root.sql("STORAGE COMPACT TABLE h.shared_fate")))["status"], "failed")
+        manifests = self.root.rows("SELECT scope, manifest_json FROM system.manifest WHERE table_name = 'shared_fate'")
+        self.assertEqual({owner: len(json.loads(text)["segments"]) for owner, text in manifests}, {"ann": 2, "bob": 1})
+        self.root.sql("DROP TABLE h.shared_fate")
+
+    def test_many_rows_without_their_large_vector_are_flushed(self):
+        self.root.sql("CREATE TABLE h.sparse (id INT PRIMARY KEY, e EMBEDDING(8192)) WITH (TYPE = 'SHARED')")
+        self.root.sql("INSERT INTO h.sparse (id) SELECT g FROM generate_series(1, 2000) g(g)")
+        self.assertIn("2000 rows", flush(self.root, "h.sparse"))
+
     def test_accounts_are_erased_while_their_rows_are_flushed(self):
         self.root.sql("CREATE TABLE h.leaving (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")
         for turn in range(5):
@@ -471,6 +488,10 @@ class History(unittest.TestCase):
                 ("(SELECT body FROM h.former GROUP BY body HAVING body::int > 0) t", 3),
                 ("h.former WHERE body::int IN (SELECT id FROM h.former)", 3)]:
             self.assertEqual(int(ann.value("SELECT count(*) FROM " + source)), count, source)
+        # The file's statistics would make these conditions true without a look at the rows.
+        self.root.sql("DELETE FROM h.former WHERE id = 4")
+        for most in (3, 4):
+            ann.error("SELECT count(*) FROM h.former WHERE (CAST(body || 'x' AS INT) > 0 OR id <= %d) IS TRUE" % most)
         plan = self.root.rows("EXPLAIN SELECT count(*) FROM h.former WHERE id >= 3 AND body::int > 0")[-1][1]
         self.assertIn("id>=3", plan[plan.index("READ_PARQUET"):], "a plain comparison reaches the file")
 

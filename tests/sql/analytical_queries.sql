@@ -360,14 +360,32 @@ SELECT percentile_cont(ARRAY[0.5]) WITHIN GROUP (ORDER BY x) FILTER (WHERE x > 1
 ----
 [2.5]
 
-# A filter keeps rows from the operands, also with DISTINCT and ORDER BY.
 query
-SELECT array_agg(DISTINCT t::int ORDER BY t::int DESC) FILTER (WHERE x <> 0), array_agg(DISTINCT x ORDER BY x) FILTER (WHERE x > 1),
-  string_agg(DISTINCT CAST(x AS TEXT), ',' ORDER BY CAST(x AS TEXT)) FILTER (WHERE CAST(x AS TEXT) <> '2'),
-  array_agg(DISTINCT x ORDER BY x) FILTER (WHERE x > (SELECT 2))
-FROM (VALUES (0, 'none'), (1, '2'), (2, '6'), (3, '3')) v(x, t)
+SELECT array_agg(DISTINCT x ORDER BY x DESC) FILTER (WHERE 6 / x > 2), array_agg(DISTINCT x ORDER BY x) FILTER (WHERE x > (SELECT 2)),
+  regr_count(DISTINCT x % 2, 1), count(*) FILTER (WHERE NULL)
+FROM generate_series(1, 3) x
 ----
-[6,3,2]|[2,3]|0,1,3|[3]
+["2","1"]|["3"]|2|0
+
+# The highest and lowest instants stand for "never" and "always".
+statement ok
+CREATE TABLE ends (id INT PRIMARY KEY, at TIMESTAMP NOT NULL);
+INSERT INTO ends VALUES (1, 9223372036854775807), (2, -9223372036854775807), (3, 5), (4, 6)
+
+statement ok
+DELETE FROM ends WHERE id = 4
+
+query
+SELECT DISTINCT at FROM ends WHERE at BETWEEN -9223372036854775807 AND 9223372036854775807 ORDER BY at
+----
+-9223372036854775807
+5
+9223372036854775807
+
+query
+SELECT count(*), count(*) FILTER (WHERE NULL) FROM ends WHERE at < 9223372036854775807 AND at > -9223372036854775806
+----
+1|0
 
 statement error an aggregate over columns of an outer query
 SELECT 1 FROM (VALUES (1)) x(a) WHERE (a, a) NOT IN (SELECT 1, (SELECT max((SELECT y.b)) FILTER (WHERE y.b > 0)) FROM (SELECT x.a AS b) y GROUP BY y.b)
