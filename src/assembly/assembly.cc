@@ -69,13 +69,14 @@ Status Assembly::Impl::Open(OpenSockets* sockets) {
   deps.max_sockets = files.sockets;
   deps.router = node == nullptr ? MakeRouter() : MakeNodeRouter();
   if (node != nullptr) {
-    deps.cluster = node;
+    deps.cluster = &node->gate();
+    deps.store_hangs = [this] { return node->StoreHangs(); };
     if (!follows) deps.leader_router = MakeRouter();
     deps.copy = copy.get();
     deps.forwards = &workers->forwards;
     deps.follows = follows;
     forwarder = std::make_unique<Forwarder>(
-        node, follows,
+        &node->gate(), std::bind_front(&cluster::Node::Outcome, node), follows,
         std::chrono::seconds(config.execution.handler_timeout_seconds == 0
                                  ? 3600
                                  : config.execution.handler_timeout_seconds + 5));
@@ -138,7 +139,7 @@ void Assembly::Impl::Stop() {
     shard::Command barrier;
     barrier.is_barrier = true;
     const bool done = executor->Execute(std::move(barrier)).status.ok();
-    if (done && row_counts != nullptr && (node == nullptr || node->HoldsLeaderLease())) {
+    if (done && row_counts != nullptr && (node == nullptr || node->gate().HoldsLeaderLease())) {
       const Status saved = row_counts->Save();
       if (!saved.ok()) log->Warn("shard", "row counts are not saved: {}", saved.message());
     }

@@ -18,10 +18,10 @@ cluster::NodeOptions NodeOptionsOf(const ServerConfig& config) {
   return o;
 }
 
-system::ClusterState ClusterStateOf(const cluster::Node& node) {
-  const cluster::NodeStatus status = node.status();
+system::ClusterState ClusterStateOf(const cluster::Gate& gate) {
+  const cluster::NodeStatus status = gate.status();
   system::ClusterState out;
-  out.id = node.options().cluster_id;
+  out.id = gate.options().cluster_id;
   out.term = static_cast<int64_t>(status.term);
   out.leader = static_cast<int64_t>(status.leader);
   out.last = static_cast<int64_t>(status.last);

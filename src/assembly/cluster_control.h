@@ -9,7 +9,7 @@
 namespace kalamdb::server {
 
 cluster::NodeOptions NodeOptionsOf(const ServerConfig& config);
-system::ClusterState ClusterStateOf(const cluster::Node& node);
+system::ClusterState ClusterStateOf(const cluster::Gate& gate);
 // See admin::Deps::change_cluster.
 Result<uint64_t> ChangeCluster(cluster::Node* node, storage::HotStore* store,
                                const sql::ClusterChange& change);

@@ -23,7 +23,7 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
   s.build.git_commit = kGitCommit;
   if (node != nullptr) {
     s.node_id = static_cast<int64_t>(node->options().id);
-    s.cluster = [this] { return ClusterStateOf(*node); };
+    s.cluster = [this] { return ClusterStateOf(node->gate()); };
   }
   s.build.parts = {{"analytics", KDB_ANALYTICS != 0}, {"live", KDB_LIVE != 0}};
 #if KDB_LIVE

@@ -15,6 +15,13 @@ inline bool IsTrailing(uint64_t before, uint64_t after, uint64_t committed) {
   return before < after && after <= committed && committed - after < Consensus::kMaxInFlight;
 }
 
+// On the leader: whether a follower is near enough to vote. A match of 0 means that it is still
+// copying the data.
+inline bool HasLog(uint64_t match, uint64_t committed) {
+  constexpr uint64_t kMostMissing = 100;
+  return match != 0 && match + kMostMissing >= committed;
+}
+
 // On a follower: whether it has applied enough of the log to serve live queries.
 // While clients write without a pause, a follower never has the newest entry. So it has caught up
 // once it reaches an entry that was the newest a moment ago. Not thread-safe.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/status.h"
@@ -34,6 +35,8 @@ class Contacts {
     Progress progress;  // as it has told this node as its leader
   };
 
+  using Joining = std::map<uint64_t, std::string>;  // addresses, by id
+
   explicit Contacts(Peer self) : self_(std::move(self)) {}
 
   void SetMembers(std::vector<Member> members) { members_ = std::move(members); }
@@ -45,7 +48,13 @@ class Contacts {
   Contact& operator[](uint64_t id) { return contacts_[id]; }
   // Null: there was no contact yet.
   [[nodiscard]] const Contact* Find(uint64_t id) const;
-  void Forget(uint64_t id) { contacts_.erase(id); }
+  void Forget(uint64_t id) {
+    contacts_.erase(id);
+    joining_.erase(id);
+  }
+  // The node wants to be a member at this address.
+  void AddJoining(const Peer& peer) { joining_[peer.id] = peer.address; }
+  [[nodiscard]] Joining TakeJoining() { return std::exchange(joining_, {}); }
   [[nodiscard]] bool WasHeardRecently(uint64_t id, int64_t now) const;
   // Fails if another node of the cluster has this id or this address.
   [[nodiscard]] Status CheckIdentity(const Peer& peer, int64_t now) const;
@@ -56,6 +65,7 @@ class Contacts {
   const Peer self_;
   std::vector<Member> members_;
   std::map<uint64_t, Contact> contacts_;
+  Joining joining_;
 };
 
 }  // namespace kalamdb::cluster

@@ -1,4 +1,4 @@
-// When and how far a node cuts its log.
+// The part of a node that cuts its log; log_retention.h decides when and how far.
 #include <algorithm>
 
 #include "cluster/node.h"
@@ -6,40 +6,16 @@
 namespace kalamdb::cluster {
 namespace {
 
-// Entries that stay for nodes that were away; a node that was away for longer takes a copy of the
-// data.
-constexpr uint64_t kKeptEntries = 50'000;
-constexpr uint64_t kEntriesPerCut = 5'000;
-constexpr uint64_t kKeptBytes = 1ULL << 30;
-// A node that catches up holds the log back until the log has this size.
-constexpr uint64_t kMostBytes = 8 * kKeptBytes;
-constexpr int64_t kHoldMillis = 60'000;
 constexpr int64_t kNewLeaderMillis = 3'000;
-// The limit for entries that the store has not synced.
-constexpr uint64_t kUnsyncedBytes = 64 << 20;
 
 }  // namespace
 
 void Node::Compact(int64_t now) {
-  const uint64_t old = log_->LastIndexBeforeTail(kUnsyncedBytes);
-  wants_sync_ = old > durable_ && (duty_ == Duty::kLead || old <= applied_);
-  const uint64_t begins = log_->state().base.index;
-  // A node that copies again and again must not fill this one's disk.
-  if (now < holds_log_until_) {
-    if (const uint64_t cut = log_->LastIndexBeforeTail(kMostBytes); cut > begins)
-      (void)CutLog(cut, now);
-    return;
+  const LogExtent log = ExtentOf(*log_, replica_->last());
+  retention_.UpdateWantsSync(log, duties_.duty() == Duty::kLead ? UINT64_MAX : applied_);
+  if (const auto cut = retention_.DueCut(log, now, [this, now] { return SlowestMatch(now); })) {
+    (void)CutLog(*cut, now);  // the next turn tries again
   }
-  const uint64_t last = replica_->last();
-  const uint64_t too_long = log_->LastIndexBeforeTail(kKeptBytes);
-  const uint64_t wanted = std::max(too_long, last > kKeptEntries ? last - kKeptEntries : 0);
-  if (too_long <= begins && wanted < begins + kEntriesPerCut) return;
-  const uint64_t cut = SafeCut(wanted, now);
-  // A cut costs a sync, so the log does not follow each step of a node that catches up.
-  const bool for_size =
-      (too_long > begins && cut >= too_long) || log_->LastIndexBeforeTail(kMostBytes) > begins;
-  if (!for_size && cut < begins + kEntriesPerCut) return;
-  (void)CutLog(cut, now);  // the next turn tries again
 }
 
 Result<uint64_t> Node::FlushStore(storage::HotStore* store) {
@@ -68,10 +44,10 @@ Result<bool> Node::WipeLog(uint64_t upto, std::atomic<bool>* stopped) {
   {
     const std::lock_guard lock(mutex_);
     // After a start, the store is ahead of what the replica knows to be committed.
-    if (duty_ == Duty::kEnd || HoldsLog() || committed_ < upto) return false;
+    if (duties_.duty() == Duty::kEnd || HoldsLog() || committed_ < upto) return false;
     // A new leader does not know yet which entries the others lack.
     if (replica_->role() == Consensus::Role::kLeader &&
-        (duty_ != Duty::kLead || Now() < leads_since_ + kNewLeaderMillis))
+        (duties_.duty() != Duty::kLead || Now() < membership_.leads_since() + kNewLeaderMillis))
       return false;
     KDB_RETURN_IF_ERROR(CutLog(upto, Now()));
     Publish();
@@ -81,24 +57,25 @@ Result<bool> Node::WipeLog(uint64_t upto, std::atomic<bool>* stopped) {
   return true;
 }
 
-uint64_t Node::SafeCut(uint64_t cut, int64_t now) const {
-  const std::lock_guard lock(inbox_mutex_);
-  for (const Member& member : contacts_.members()) {
-    if (!contacts_.WasHeardRecently(member.id, now)) continue;
-    if (const uint64_t match = replica_->match(member.id); match != 0) cut = std::min(cut, match);
-  }
-  return std::min(std::max(cut, log_->LastIndexBeforeTail(kMostBytes)), durable_);
+uint64_t Node::SlowestMatch(int64_t now) {
+  return gate_.WithContacts([&](const Contacts& contacts) {
+    uint64_t slowest = UINT64_MAX;
+    for (const Member& member : contacts.members()) {
+      const uint64_t match = replica_->match(member.id);
+      if (match != 0 && contacts.WasHeardRecently(member.id, now))
+        slowest = std::min(slowest, match);
+    }
+    return slowest;
+  });
 }
 
 Status Node::CutLog(uint64_t cut, int64_t now) {
-  cut = SafeCut(cut, now);
+  cut = retention_.SafeCut(ExtentOf(*log_, replica_->last()), cut, SlowestMatch(now));
   if (cut <= log_->state().base.index) return {};
   KDB_ASSIGN_OR_RETURN(const LogBase base, replica_->BaseAt(cut));
   const Status done = replica_->OnBase(base, now);
   (void)KeepRunningAfter(done);
   return done;
 }
-
-void Node::HoldLog() { holds_log_until_ = Now() + kHoldMillis; }
 
 }  // namespace kalamdb::cluster

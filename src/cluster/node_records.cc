@@ -1,6 +1,4 @@
 // The part of a node that its server uses to commit records, and to apply those of the leader.
-#include <algorithm>
-
 #include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "cluster/file_entry.h"
@@ -30,7 +28,7 @@ Status Node::Open(storage::HotStore* store) {
     const std::lock_guard lock(mutex_);
     KDB_RETURN_IF_ERROR(log_->Bind(store, catalog::CounterKey(shard::kLogPosition),
                                    catalog::EncodeCounter(kFirstIndex)));
-    if (!Serves(Duty::kLead)) return {};
+    if (!duties_.Serves(Duty::kLead)) return {};
   }
   KDB_ASSIGN_OR_RETURN(uint64_t position, shard::ReadLogPosition(*store));
   for (;;) {
@@ -56,10 +54,7 @@ Status Node::Agree(shard::CommitRecord* record) {
   SetBusy(false);
   std::unique_lock lock(mutex_);
   PutPosition(replica_->last() + 1, record);
-  {
-    const std::lock_guard inbox(inbox_mutex_);
-    marks_.AddTo(record);
-  }
+  gate_.MarkTickets(record);
   const Status agreed = Commit(record->Serialize(), &lock);
   SetBusy(true);
   return agreed;
@@ -67,13 +62,15 @@ Status Node::Agree(shard::CommitRecord* record) {
 
 Status Node::AgreeOnFiles(std::string entry) {
   std::unique_lock lock(mutex_);
-  {
-    const std::lock_guard inbox(inbox_mutex_);
-    for (const Member& member : contacts_.members()) {
-      if (contacts_[member.id].version != 1) continue;
-      return InvalidOperation(
-          fmt::format("node {} is too old to take files from the log: upgrade it", member.id));
+  const uint64_t old = gate_.WithContacts([](Contacts& contacts) -> uint64_t {
+    for (const Member& member : contacts.members()) {
+      if (contacts[member.id].version == 1) return member.id;
     }
+    return 0;
+  });
+  if (old != 0) {
+    return InvalidOperation(
+        fmt::format("node {} is too old to take files from the log: upgrade it", old));
   }
   return Commit(std::move(entry), &lock);
 }
@@ -86,17 +83,17 @@ bool Node::IsCommitted(uint64_t index, uint64_t term) const {
 }
 
 Status Node::Commit(std::string data, std::unique_lock<std::mutex>* lock) {
-  if (!Serves(Duty::kLead) || replica_->term() != leads_in_) {
+  const uint64_t term = replica_->term();
+  if (!duties_.MayPropose(term)) {
     return {ErrorCode::kUnavailable, "another node of the cluster leads; retry"};
   }
-  const uint64_t term = leads_in_;
   const Result<uint64_t> index = replica_->Propose(EntryKind::kRecord, std::move(data), Now());
   if (index.code() == ErrorCode::kUnavailable) return index.status();
   if (!KeepRunningAfter(index.status())) {
     return {ErrorCode::kOutcomeUnknown, "the log of the cluster failed on this node"};
   }
   changed_.wait(*lock, [&] {
-    return committed_ >= *index || !Serves(Duty::kLead) || replica_->term() != term;
+    return committed_ >= *index || !duties_.Serves(Duty::kLead) || replica_->term() != term;
   });
   if (IsCommitted(*index, term)) return {};
   return {ErrorCode::kOutcomeUnknown,
@@ -108,9 +105,10 @@ Result<std::string> Node::Next(uint64_t* position) {
   for (;;) {
     applied_ = *position;
     read_barrier_.OnApplied(applied_);
-    changed_.wait(lock,
-                  [&] { return committed_ > *position || interrupted_ || !Serves(Duty::kFollow); });
-    if (interrupted_ || !Serves(Duty::kFollow)) {
+    changed_.wait(lock, [&] {
+      return committed_ > *position || interrupted_ || !duties_.Serves(Duty::kFollow);
+    });
+    if (interrupted_ || !duties_.Serves(Duty::kFollow)) {
       return Status(ErrorCode::kUnavailable, "this server does not follow any more");
     }
     KDB_RETURN_IF_ERROR(CheckPosition(*position));
@@ -155,17 +153,16 @@ void Node::SetBusy(bool busy) { busy ? store_watch_.BeginStep(Now()) : store_wat
 
 void Node::OnDurable(uint64_t position) {
   const std::lock_guard lock(mutex_);
-  durable_ = std::max(durable_, position);
-  wants_sync_ = false;
+  retention_.OnDurable(position);
 }
 
 void Node::OnBehind() {
   const std::lock_guard lock(mutex_);
-  if (duty_ == Duty::kFollow) return SetDuty(Duty::kCopy);
+  if (duties_.duty() == Duty::kFollow) return SetDuty(Duty::kCopy);
   if (const uint64_t successor = Successor(); successor != 0) {
     (void)Transfer(successor);
   }
-  SetDuty(duty_);
+  SetDuty(duties_.duty());
 }
 
 }  // namespace kalamdb::cluster

@@ -151,7 +151,8 @@ Result<bool> Reclaimer::WipeLog(uint64_t position) {
     // Only a record moves the leader's store past a change of members, so it commits an empty one.
     catalog::MetaChange nothing;
     nothing.batch.Delete(Family::kMeta, "");
-    if (node.HoldsLeaderLease()) KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::move(nothing)));
+    if (node.gate().HoldsLeaderLease())
+      KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::move(nothing)));
     return false;
   }
   if (durable_ < cut) {

@@ -14,6 +14,7 @@
 #include "base/secret_file.h"
 #include "client/http_client.h"
 #include "cluster/file_entry.h"
+#include "cluster/node.h"
 #include "cluster/peer_link.h"
 #include "cold/files.h"
 #include "storage/data_directory.h"
@@ -239,9 +240,8 @@ Result<std::string> FindLeader(const NodeOptions& options, const ReplicaState& b
 
 Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
   // The base only rises, so the copy's will be beyond `behind` too.
-  const bool ahead = behind && node_->status().base > *behind;
-  const Status refusal(ErrorCode::kUnavailable, "this node does not lead the cluster");
-  if (!ahead && !node_->HoldsLeaderLease()) return refusal;
+  const bool ahead = behind && node_->gate().status().base > *behind;
+  if (!ahead && !node_->gate().HoldsLeaderLease()) return NotLeader();
   const std::lock_guard lock(mutex_);
   const fs::path all = copies_path_;
   const fs::path directory = all / fmt::to_string(++number_);
@@ -273,7 +273,7 @@ Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
                    fs::relative(entry->path(), all, error).string());
   }
   if (error) return FileError("read", directory, error);
-  if (!ahead && !node_->HoldsLeaderLease()) return refusal;
+  if (!ahead && !node_->gate().HoldsLeaderLease()) return NotLeader();
   return files;
 }
 

@@ -14,12 +14,16 @@
 #include <string>
 #include <string_view>
 
+#include "base/clock.h"
 #include "base/logging.h"
 #include "base/status.h"
-#include "cluster/node.h"
+#include "cluster/node_options.h"
+#include "cluster/replica_log.h"
 #include "storage/hot_store.h"
 
 namespace kalamdb::cluster {
+
+class Node;
 
 // An I/O thread sends each piece, and other requests wait meanwhile.
 inline constexpr size_t kMaxCopiedPiece = 512 << 10;

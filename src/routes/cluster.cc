@@ -2,6 +2,8 @@
 #include <charconv>
 
 #include "base/percent.h"
+#include "cluster/gate.h"
+#include "cluster/peer_link.h"
 #include "cluster/store_copy.h"
 #include "routes/routers.h"
 #include "server/protection.h"
@@ -21,15 +23,15 @@ class NodeRoute : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override {
     if (!IsFromNode(*x->context, x->head)) return Response::Empty(401);
-    cluster::Node* const node = x->context->deps.cluster;
+    cluster::Gate* const gate = x->context->deps.cluster;
     const std::optional<std::string> text =
         QueryParameter(x->head.query(), cluster::kHistoryParameter);
     int64_t history = 0;
     if (!text ||
-        (ParseInt64(*text, &history) && node->SharesHistory(static_cast<uint64_t>(history)))) {
+        (ParseInt64(*text, &history) && static_cast<uint64_t>(history) == gate->history())) {
       return std::nullopt;
     }
-    node->OnForeignMember();
+    gate->OnForeignMember();
     return Response::Text(cluster::kForeignHistory,
                           "its data is that of another cluster with the same name");
   }
@@ -62,12 +64,12 @@ class MessagesRoute final : public NodeRoute {
   [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return kMostMessages; }
   void Handle(Exchange* x) const override {
     const std::string_view body = x->body;
-    cluster::Node* const node = x->context->deps.cluster;
+    cluster::Gate* const gate = x->context->deps.cluster;
     const std::shared_ptr<ReplyChannel> channel = x->Defer();
     const auto reply = std::make_shared<ChannelReply>(channel);  // answers if nobody does
-    const Status taken = node->Receive(body, [reply, channel, node](std::string answer) {
+    const Status taken = gate->Receive(body, [reply, channel, gate](std::string answer) {
       channel->Complete({200, kBytesType, std::move(answer),
-                         fmt::format("{}: {}\r\n", cluster::kTraitsHeader, node->traits())});
+                         fmt::format("{}: {}\r\n", cluster::kTraitsHeader, gate->traits())});
     });
     if (taken.ok()) return;
     channel->Complete(Response::Empty(taken.code() == ErrorCode::kUnavailable ? 503 : 400));

@@ -1,5 +1,5 @@
 // What a follower does with the requests that only the leader can answer.
-#include "cluster/node.h"
+#include "cluster/gate.h"
 #include "routes/auth_route.h"
 #include "routes/routers.h"
 #include "routes/setup.h"

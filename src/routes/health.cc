@@ -3,7 +3,7 @@
 
 #include "base/json_text.h"
 #include "base/process_memory.h"
-#include "cluster/node.h"
+#include "cluster/gate.h"
 #include "routes/routers.h"
 #include "server/server_context.h"
 
@@ -24,7 +24,7 @@ class LocalRoute : public Route {
   // recover, because no client may be sending writes.
   static std::string WriteProblem(const Exchange& x) {
     const ServerDeps& deps = x.context->deps;
-    if (deps.cluster != nullptr && deps.cluster->StoreHangs()) return "its store does not answer";
+    if (deps.store_hangs && deps.store_hangs()) return "its store does not answer";
     std::string problem = deps.store == nullptr ? std::string() : deps.store->WriteProblem();
     if (!problem.empty() && deps.recover_store) deps.recover_store();
     return problem;

@@ -55,13 +55,13 @@ Response Requeue(ForwardedRequest request) {
 
 void Forwarder::Stop(bool has_successor) {
   state_ = has_successor ? State::kChanges : State::kEnds;
-  node_->watch().Interrupt();
+  gate_->watch().Interrupt();
 }
 
 Response Forwarder::Failed() { return Refusal(503, "FORWARD_FAILED", error_words::kForwardFailed); }
 
 void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
-  cluster::LeaderWatch& watch = node_->watch();
+  cluster::LeaderWatch& watch = gate_->watch();
   for (;;) {
     const uint64_t version = watch.version();
     if (request.ticket && !watch.LeadsHere(request.ticket->term)) break;
@@ -69,13 +69,13 @@ void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
     const std::optional<Attempt> attempt =
         request.ticket || !follows_ ? std::nullopt : watch.NextAttempt();
     if (state_ == State::kEnds) break;
-    if (state_ == State::kChanges || node_->HoldsLeaderLease()) {
+    if (state_ == State::kChanges || gate_->HoldsLeaderLease()) {
       return reply->Complete(Requeue(std::move(request)));
     }
     if (attempt && Try(*attempt, &request, reply)) return;
     if (watch.version() != version && attempt) continue;
     if (std::chrono::steady_clock::now() > request.arrived + kLeaderWait ||
-        node_->MillisWithoutLeader() > kLeaderWait.count()) {
+        gate_->MillisWithoutLeader() > kLeaderWait.count()) {
       break;
     }
     watch.WaitForChange(version, kLookAgain);
@@ -84,7 +84,7 @@ void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
 }
 
 bool Forwarder::LeaderRefuses(std::string_view token) {
-  const std::optional<Attempt> attempt = node_->watch().NextAttempt();
+  const std::optional<Attempt> attempt = gate_->watch().NextAttempt();
   if (!attempt || state_ != State::kRuns) return false;
   const std::unique_ptr<client::HttpClient> http = Connection(attempt->address);
   if (http == nullptr) return false;
@@ -99,19 +99,19 @@ bool Forwarder::LeaderRefuses(std::string_view token) {
 
 std::string Forwarder::TicketLine(const Attempt& attempt) const {
   return fmt::format("X-KalamDB-Ticket: {}\r\n",
-                     cluster::TicketHeader(attempt.ticket, node_->options().key));
+                     cluster::TicketHeader(attempt.ticket, gate_->options().key));
 }
 
 bool Forwarder::HadNoEffect(const Attempt& attempt) {
   const auto deadline = std::chrono::steady_clock::now() + kLeaderWait;
   for (;;) {
-    const uint64_t version = node_->watch().version();
+    const uint64_t version = gate_->watch().version();
     const bool last = state_ != State::kRuns || std::chrono::steady_clock::now() > deadline;
-    const cluster::TicketOutcome outcome = node_->Outcome(attempt);
+    const cluster::TicketOutcome outcome = outcome_(attempt);
     if (last || outcome != cluster::TicketOutcome::kOpen) {
       return outcome == cluster::TicketOutcome::kNoEffect;
     }
-    node_->watch().WaitForChange(version, kLookAgain);
+    gate_->watch().WaitForChange(version, kLookAgain);
   }
 }
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "client/http_client.h"
-#include "cluster/node.h"
+#include "cluster/gate.h"
 #include "server/reply_channel.h"
 
 namespace kalamdb::server {
@@ -30,10 +30,14 @@ struct ForwardedRequest {
 // Keeps connections to the leader. Thread-safe; Ask blocks for as long as the statement runs.
 class Forwarder {
  public:
-  // `node` outlives it. `patience`: for the leader's answer to one statement. `follows` false: the
+  using Attempt = cluster::LeaderWatch::Attempt;
+  // Reads from the log what became of an attempt; may block.
+  using Outcome = std::function<cluster::TicketOutcome(const Attempt&)>;
+
+  // `gate` outlives it. `patience`: for the leader's answer to one statement. `follows` false: the
   // server is a leader's. It forwards nothing, and keeps requests for the node's next server.
-  Forwarder(cluster::Node* node, bool follows, std::chrono::milliseconds patience)
-      : node_(node), follows_(follows), wait_limit_(patience) {}
+  Forwarder(cluster::Gate* gate, Outcome outcome, bool follows, std::chrono::milliseconds patience)
+      : gate_(gate), outcome_(std::move(outcome)), follows_(follows), wait_limit_(patience) {}
 
   // Replies with the leader's answer, or the request itself (Response::requeued) when this node or
   // its next server is to look at it again. 503 FORWARD_FAILED: no leader took it. 500
@@ -48,7 +52,6 @@ class Forwarder {
 
  private:
   enum class State : uint8_t { kRuns, kChanges, kEnds };
-  using Attempt = cluster::LeaderWatch::Attempt;
 
   // False: the request has had no effect, and may be sent again.
   bool Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyChannel* reply);
@@ -58,7 +61,8 @@ class Forwarder {
   // Null: `leader` is not a valid address.
   std::unique_ptr<client::HttpClient> Connection(const std::string& leader);
 
-  cluster::Node* const node_;
+  cluster::Gate* const gate_;
+  const Outcome outcome_;
   const bool follows_;
   const std::chrono::milliseconds wait_limit_;
   std::atomic<State> state_ = State::kRuns;

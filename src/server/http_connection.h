@@ -128,7 +128,7 @@ class HttpConnection final : public AnsweredStream {
   bool unread_ = false;                    // ... and bytes of the client may lie unread: linger
   bool sends_chunks_ = false;              // the answer at hand
   bool moved_ = false;                     // its socket has another owner
-  bool admitted_ = false;                  // by cluster::Node::Admit
+  bool admitted_ = false;                  // by cluster::Gate::Admit
   bool counted_ = false;                   // in ServerContext::connections_per_address
 };
 

@@ -18,6 +18,7 @@
 #include "base/send_memory.h"
 #include "base/status.h"
 #include "catalog/catalog.h"
+#include "cluster/gate.h"
 #include "cluster/store_copy.h"
 #include "config/config.h"
 #include "engine/sql_service.h"
@@ -66,7 +67,8 @@ struct ServerDeps {
   topics::Broker* topics = nullptr;
   live::SessionFactory* sessions = nullptr;
   // In a cluster; null: this server is alone.
-  cluster::Node* cluster = nullptr;
+  cluster::Gate* cluster = nullptr;
+  std::function<bool()> store_hangs;
   cluster::CopySource* copy = nullptr;  // for nodes that join
   bool follows = false;                 // another node decides
   Forwarder* forwarder = nullptr;

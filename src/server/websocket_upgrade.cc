@@ -46,8 +46,8 @@ std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHea
     }
   }
   if (context->shutting_down.load()) return refuse(Response::Text(503, "Server is shutting down"));
-  const cluster::Node* const node = context->deps.cluster;
-  if (node != nullptr && !node->IsCurrent()) {
+  const cluster::Gate* const gate = context->deps.cluster;
+  if (gate != nullptr && !gate->IsCurrent()) {
     return refuse(Response::Text(503, "This node does not know the newest data; ask another one"));
   }
   if (MemoryGuard* const memory = context->deps.memory_guard;

@@ -124,6 +124,11 @@ Simulator::Node* Simulator::leader() {
   return found;
 }
 
+const Consensus* Simulator::leading() {
+  const Node* const node = leader();
+  return node == nullptr ? nullptr : node->replica.get();
+}
+
 // As a server does that finds itself left behind: its data and its log become those of the leader.
 void Simulator::CopyFromLeader(Node* node) {
   Node* const from = leader();

@@ -64,6 +64,8 @@ class Simulator {
   // Whether every node knows all of it.
   [[nodiscard]] bool settled() const;
   [[nodiscard]] int copies() const { return copies_; }
+  // The replica of the newest leader; null: nobody leads.
+  [[nodiscard]] const Consensus* leading();
   // How far each node is, in words.
   [[nodiscard]] std::string Describe() const;
 

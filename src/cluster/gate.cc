@@ -1,0 +1,247 @@
+#include "cluster/gate.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+namespace kalamdb::cluster {
+namespace {
+
+// A node that hears nothing from the leader for this long is no longer current.
+constexpr int64_t kSilentMillis = 3'000;
+// A node that is silent for longer is shown as offline.
+constexpr int64_t kAwayMillis = 2'000;
+// What a node understands: 1 commit records, 2 also files (file_entry.h) and tickets.
+constexpr unsigned kLogVersion = 2;
+// The others send again and again while the disk of the log hangs.
+constexpr size_t kMostArrivals = 256;
+
+}  // namespace
+
+Status NotLeader() { return {ErrorCode::kUnavailable, "this node does not lead the cluster"}; }
+
+Gate::Gate(const NodeOptions* options, uint64_t history, const Clock* clock, Wakeup* wakeup,
+           ReadBarrier* read_barrier)
+    : options_(*options),
+      history_(history),
+      clock_(clock),
+      started_(Now()),
+      wakeup_(wakeup),
+      read_barrier_(read_barrier),
+      watch_(options->id, static_cast<uint64_t>(clock->WallMicros())),
+      contacts_({options->id, options->address}) {}
+
+bool Gate::HoldsLeaderLease() const {
+  const std::lock_guard lock(mutex_);
+  return HasLease();
+}
+
+bool Gate::HasLease() const {
+  // No node that accepted this leader at that time votes for another one so soon. The margin of a
+  // tenth is for clocks that run at different speeds.
+  return published_.leads &&
+         Now() < contacts_.QuorumContact(Now()) + options_.election_millis * 9 / 10;
+}
+
+bool Gate::Admit(const std::optional<Ticket>& ticket) {
+  const std::lock_guard lock(mutex_);
+  if (!HasLease() || (ticket && ticket->term != published_.term)) return false;
+  if (ticket) marks_.Take(*ticket);
+  ++admitted_;
+  return true;
+}
+
+void Gate::Release() {
+  const std::lock_guard lock(mutex_);
+  --admitted_;
+  released_.notify_all();
+}
+
+void Gate::WaitForReleases(size_t requests, std::chrono::milliseconds most) {
+  std::unique_lock lock(mutex_);
+  released_.wait_for(lock, most, [&] { return admitted_ <= requests; });
+}
+
+void Gate::MarkTickets(shard::CommitRecord* record) const {
+  const std::lock_guard lock(mutex_);
+  marks_.AddTo(record);
+}
+
+bool Gate::IsCurrent() const {
+  if (HoldsLeaderLease()) return true;
+  const std::lock_guard lock(mutex_);
+  return caught_up_ && led_at_ != 0 && Now() < led_at_ + kSilentMillis;
+}
+
+std::string Gate::LeaderAddress() const {
+  const std::lock_guard lock(mutex_);
+  if (published_.leader == options_.id && !published_.leads) return {};
+  return contacts_.AddressOf(published_.leader);
+}
+
+int64_t Gate::MillisWithoutLeader() const {
+  const std::lock_guard lock(mutex_);
+  return Now() - std::max(led_at_, started_);
+}
+
+NodeStatus Gate::status() const {
+  const std::lock_guard lock(mutex_);
+  NodeStatus out = published_;
+  const int64_t now = Now();
+  if (out.leads) out.millis_since_quorum = now - contacts_.QuorumContact(now);
+  const bool enough_voters =
+      std::ranges::count(contacts_.members(), true, &Member::votes) >= options_.voters;
+  for (NodeStatus::Other& other : out.members) {
+    const Contacts::Contact* const contact = contacts_.Find(other.member.id);
+    const bool heard =
+        other.member.id == options_.id ||
+        (contact != nullptr && contact->heard >= 0 && now <= contact->heard + kAwayMillis);
+    const bool leads = other.member.id == out.leader;
+    other.role = leads ? "leader" : other.member.votes ? "follower" : "learner";
+    if (!heard) {
+      // Followers hear from the leader alone.
+      other.status = out.leader == options_.id || out.leader == 0 || leads ? "offline" : "unknown";
+    } else {
+      // Only the leader knows how far the others are.
+      const bool known = out.leader == options_.id && !leads;
+      const bool lags =
+          known && (!HasLog(other.match, out.committed) || contact->progress.stalled());
+      const bool stands_by = enough_voters && HasLog(other.match, out.committed);
+      other.status = !lags && (other.member.votes || stands_by) ? "active" : "catching_up";
+    }
+  }
+  return out;
+}
+
+void Gate::OnForeignMember() {
+  met_foreign_member_ = true;
+  wakeup_->Wake();
+}
+
+std::string Gate::traits() const { return fmt::format("{} {}", kLogVersion, options_.zone); }
+
+Status Gate::Receive(std::string_view body, Reply reply) {
+  KDB_RETURN_IF_ERROR(Enqueue(body, std::move(reply)));
+  wakeup_->Wake();
+  return {};
+}
+
+Status Gate::ReceiveAnswer(uint64_t id, std::string_view traits, std::string_view body) {
+  {
+    const std::lock_guard lock(mutex_);
+    Contacts::Contact& contact = contacts_[id];
+    contact.version = 1;  // a node of version 1 sends no traits
+    std::from_chars(traits.data(), traits.data() + traits.size(), contact.version);
+    const size_t blank = traits.find(' ');
+    contact.zone = blank == std::string_view::npos ? "" : traits.substr(blank + 1);
+  }
+  return Enqueue(body, nullptr);
+}
+
+Status Gate::Enqueue(std::string_view body, Reply reply) {
+  KDB_ASSIGN_OR_RETURN(Envelope envelope, DecodeEnvelope(body));
+  const Peer sender{envelope.from, envelope.address};
+  if (sender.id == options_.id) return {ErrorCode::kInvalidInput, "no messages of another node"};
+  const std::lock_guard lock(mutex_);
+  KDB_RETURN_IF_ERROR(contacts_.CheckIdentity(sender, Now()));
+  if (arrived_.size() >= kMostArrivals) return {ErrorCode::kUnavailable, "this node is behind"};
+  if (published_.leads && !contacts_.IsMember(sender)) contacts_.AddJoining(sender);
+  Contacts::Contact& contact = contacts_[sender.id];
+  contact.address = sender.address;
+  contact.heard = Now();
+  if (!envelope.follows()) contact.committed = envelope.reached;
+  if (envelope.leader == sender.id) read_barrier_->OnLeader(envelope.confirms, envelope.reached);
+  if (envelope.term == published_.term && envelope.leader == options_.id) {
+    contact.confirms = std::max(contact.confirms, envelope.confirms);
+  }
+  arrived_.push_back({std::move(envelope), std::move(reply)});
+  return {};
+}
+
+Status Gate::Join(const Peer& peer) {
+  // A leader that was replaced would give away a log that lacks what others have agreed on.
+  if (!HoldsLeaderLease()) return NotLeader();
+  {
+    const std::lock_guard lock(mutex_);
+    KDB_RETURN_IF_ERROR(contacts_.CheckIdentity(peer, Now()));
+    contacts_.AddJoining(peer);
+  }
+  wakeup_->Wake();
+  return {};
+}
+
+std::string Gate::Wrap(uint64_t to, std::vector<std::string> messages) {
+  Envelope envelope;
+  envelope.from = options_.id;
+  envelope.address = options_.address;
+  envelope.messages = std::move(messages);
+  {
+    const std::lock_guard lock(mutex_);
+    envelope.term = published_.term;
+    envelope.leader = published_.leader;
+    envelope.reached = envelope.follows() ? published_.applied : published_.committed;
+    envelope.stamp = Now();
+    // A leader without a lease may not know all commits.
+    if (published_.leader != options_.id || HasLease()) envelope.confirms = contacts_[to].stamp;
+  }
+  return EncodeEnvelope(envelope);
+}
+
+std::vector<Gate::Arrival> Gate::TakeArrivals() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(arrived_, {});
+}
+
+void Gate::OnHandled(const Envelope& envelope, uint64_t committed, uint64_t match, int64_t now) {
+  const std::lock_guard lock(mutex_);
+  Contacts::Contact& contact = contacts_[envelope.from];
+  contact.stamp = envelope.stamp;
+  published_.committed = committed;  // Wrap sends it with this stamp; see ReadBarrier
+  if (envelope.leader == options_.id) {
+    // A node on a slow link cannot apply what it has not got.
+    contact.progress.Update(envelope.reached, std::min(committed, match), now);
+  }
+}
+
+void Gate::Publish(NodeStatus status, uint64_t applied, bool served) {
+  std::vector<Member> members;
+  members.reserve(status.members.size());
+  for (const NodeStatus::Other& other : status.members) members.push_back(other.member);
+  const uint64_t leader = status.leader;
+
+  const std::lock_guard lock(mutex_);
+  contacts_.SetMembers(std::move(members));
+  watch_.Update({status.term, leader, contacts_.AddressOf(leader), status.leads}, status.committed);
+  if (leader == options_.id) {
+    led_at_ = Now();
+  } else if (const Contacts::Contact* const contact = contacts_.Find(leader); contact != nullptr) {
+    led_at_ = std::max(led_at_, contact->heard);
+    caught_up_ = catch_up_.Update(applied, contact->committed, Now());
+  }
+  if (!served) caught_up_ = false;  // the server of a former duty applies nothing
+  for (NodeStatus::Other& other : status.members) {
+    if (other.member.id == options_.id) {
+      other.match = status.last;
+      other.applied = status.applied;
+    } else {
+      Progress& progress = contacts_[other.member.id].progress;
+      if (leader != options_.id) progress = {};
+      other.applied = progress.applied();
+    }
+  }
+  published_ = std::move(status);
+}
+
+void Gate::Close() {
+  const std::lock_guard lock(mutex_);
+  published_.leads = false;
+}
+
+void Gate::OnNewServer() {
+  const std::lock_guard lock(mutex_);
+  catch_up_ = {};
+  caught_up_ = false;
+}
+
+}  // namespace kalamdb::cluster

@@ -1,0 +1,24 @@
+// Who a node is, and where it finds the others.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "cluster/contacts.h"
+
+namespace kalamdb::cluster {
+
+struct NodeOptions {
+  std::string cluster_id;
+  uint64_t id = 0;
+  std::string address;  // URL of this node's API, as others reach it
+  std::vector<Peer> peers;
+  unsigned election_millis = 500, heartbeat_millis = 100;
+  std::string key;  // what nodes show each other
+  std::string zone;
+  unsigned voters = 3;
+  std::string data_path;
+};
+
+}  // namespace kalamdb::cluster
