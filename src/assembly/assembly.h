@@ -1,5 +1,10 @@
-// The server put together: opens the rooms in the order of their dependencies, and closes them in
-// reverse.
+// The server put together, from five layers. Each sees only those below it.
+//
+//   network_layer.h  I/O threads, routes, forwarding, telemetry
+//   sql_layer.h      the engines, transactions, live queries, system tables
+//   service_layer.h  accounts, jobs, uploads, topics
+//   data_layer.h     the store, the catalog, the commit thread
+//   runtime.h        settings, workers, budgets
 #pragma once
 
 #include <memory>

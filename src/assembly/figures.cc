@@ -1,29 +1,31 @@
 // Tells the system tables where the figures of each part are.
-#include "assembly/parts.h"
+#include "assembly/cluster_control.h"
+#include "assembly/sql_layer.h"
 #include "assembly/version.h"
 #include "query/view.h"
+#include "server/http_server.h"
 
 namespace kalamdb::server {
 
-system::SystemSources Assembly::Impl::MakeSystemSources() {
+system::SystemSources SqlLayer::MakeSystemSources() {
   system::SystemSources s;
-  s.store = store.get();
-  s.catalog = catalog.get();
-  s.users = users.get();
-  s.audit = audit.get();
-  s.jobs = jobs.get();
-  s.topics = broker.get();
-  s.row_counts = row_counts.get();
-  s.config = &config;
-  s.clock = &clock;
-  s.started_monotonic_micros = started_micros;
+  s.store = data_.store.get();
+  s.catalog = data_.catalog.get();
+  s.users = services_.users.get();
+  s.audit = services_.audit.get();
+  s.jobs = services_.jobs.get();
+  s.topics = services_.broker.get();
+  s.row_counts = data_.row_counts.get();
+  s.config = &runtime_.config;
+  s.clock = &runtime_.clock;
+  s.started_monotonic_micros = runtime_.started_micros;
   s.build.version = kVersion;
   s.build.date = BuildDate();
   s.build.git_branch = kGitBranch;
   s.build.git_commit = kGitCommit;
-  if (node != nullptr) {
-    s.node_id = static_cast<int64_t>(node->options().id);
-    s.cluster = [this] { return ClusterStateOf(node->gate()); };
+  if (runtime_.node != nullptr) {
+    s.node_id = static_cast<int64_t>(runtime_.node->options().id);
+    s.cluster = [this] { return ClusterStateOf(runtime_.node->gate()); };
   }
   s.build.parts = {{"analytics", KDB_ANALYTICS != 0}, {"live", KDB_LIVE != 0}};
 #if KDB_LIVE
@@ -46,7 +48,7 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
     return {};
   };
 #endif
-  s.vectors = vector_files.get();
+  s.vectors = data_.vector_files.get();
   s.costs = &costs;
   s.running = &running;
   s.transactions = [this](const std::function<bool(const system::TransactionRow&)>& visit) {
@@ -57,13 +59,13 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
     }
   };
   s.writer = [this] {
-    const shard::Pipeline::Stats stats = executor->stats();
+    const shard::Pipeline::Stats stats = data_.executor->stats();
     return system::WriterCounters{stats.batches,           stats.rows,        stats.conflicts,
                                   stats.clock_regressions, stats.clock_leaps, stats.queued_bytes};
   };
   s.connections = [this] {
     system::ConnectionCounters c;
-    if (const HttpServer* server = serving.load(); server != nullptr) {
+    if (const HttpServer* server = runtime_.serving.load(); server != nullptr) {
       const ServerStats stats = server->stats();
       c.connections = stats.connections;
       c.connections_peak = stats.connections_peak;
@@ -86,20 +88,20 @@ system::SystemSources Assembly::Impl::MakeSystemSources() {
     return c;
   };
   s.memory_parts = [this](const system::SystemSources::AddMemory& add) {
-    add("accounts", "tokens", authenticator->memory_bytes());
+    add("accounts", "tokens", services_.authenticator->memory_bytes());
     if (engine != nullptr) add("statements", "plans", engine->cache().bytes());
-    add("statements", "at_work", statement_memory->taken());
-    add("requests", "bodies", request_memory->taken());
-    if (const HttpServer* server = serving.load(); server != nullptr) {
+    add("statements", "at_work", runtime_.statement_memory->taken());
+    add("requests", "bodies", runtime_.request_memory->taken());
+    if (const HttpServer* server = runtime_.serving.load(); server != nullptr) {
       add("requests", "connections", server->stats().connection_bytes);
     }
-    add("topics", "consumers", broker->memory_bytes());
-    add("writes", "queue", executor->stats().queued_bytes);
+    add("topics", "consumers", services_.broker->memory_bytes());
+    add("writes", "queue", data_.executor->stats().queued_bytes);
 #if KDB_LIVE
     const live::HubCounters live = hub->counters();
     add("live", "subscriptions", live.memory_bytes);
     add("live", "answers", live.answer_bytes);
-    add("live", "unsent", send_memory->used());
+    add("live", "unsent", runtime_.send_memory->used());
 #endif
     if (analytics != nullptr) add("analytics", "duckdb", analytics->memory_bytes());
   };

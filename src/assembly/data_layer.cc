@@ -1,0 +1,233 @@
+#include "assembly/data_layer.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+
+#include <unistd.h>
+
+#include "binder/index_terms.h"
+#include "catalog/counter_record.h"
+#include "catalog/meta_keys.h"
+#include "cluster/file_entry.h"
+#include "cold/backup_jobs.h"
+#include "cold/storage_presence.h"
+#include "shard/local_executor.h"
+#include "storage/format_file.h"
+
+namespace kalamdb::server {
+
+namespace {
+
+constexpr std::string_view kSnowflakeCounter = "snowflake";
+constexpr std::string_view kRestoredCounter = "restored";
+
+Status MakeDirectories(const std::string& path) {
+  std::error_code error;
+  std::filesystem::create_directories(path, error);
+  if (error) return StorageError(fmt::format("cannot create {}: {}", path, error.message()));
+  return {};
+}
+
+// What an earlier run left of spilled queries and batches.
+void CleanTemporary(const std::string& path) {
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(path, error))
+    std::filesystem::remove_all(entry, error);
+}
+
+storage::StoreOptions StoreOptionsOf(const ServerConfig& config) {
+  const RocksDbSection& r = config.storage.rocksdb;
+  storage::StoreOptions o;
+  o.sync_writes = r.sync_writes;
+  o.block_cache_bytes = r.block_cache_size;
+  o.key_cache_bytes = config.storage.key_cache_bytes;
+  o.max_background_jobs = r.max_background_jobs;
+  static_assert(std::extent_v<decltype(config.memory.write_buffer_bytes)> == storage::kFamilies);
+  std::copy(std::begin(config.memory.write_buffer_bytes),
+            std::end(config.memory.write_buffer_bytes), std::begin(o.write_buffer_bytes));
+  o.accept_lost_writes = r.accept_lost_writes;
+  return o;
+}
+
+}  // namespace
+
+shard::RetentionRules DataLayer::RetentionRules() const {
+  shard::RetentionRules rules;
+  rules.default_retention_hours = runtime_.config.retention.default_deleted_retention_hours;
+  rules.flush_check_millis =
+      static_cast<int64_t>(runtime_.config.flush.check_interval_seconds) * 1000;
+  rules.eviction_interval_millis =
+      static_cast<int64_t>(runtime_.config.stream.eviction_interval_seconds) * 1000;
+  return rules;
+}
+
+Status DataLayer::OpenFiles() {
+  const std::string& data = runtime_.config.storage.data_path;
+  if (runtime_.node != nullptr && cold::IsRestoreStaged(data)) {
+    return InvalidOperation(
+        "a backup waits to take the place of the data: start once without [cluster]");
+  }
+  KDB_ASSIGN_OR_RETURN(restored, cold::AdoptRestored(data));
+  if (restored)
+    runtime_.log->Warn("storage", "a backup was restored; what was there is in before-restore/");
+  KDB_RETURN_IF_ERROR(MakeDirectories(data + "/tmp"));
+  // A member of a cluster copies what it lacks.
+  if (runtime_.node == nullptr) KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data));
+  if (access((data + "/FORMAT").c_str(), F_OK) != 0) {
+    runtime_.log->Info("storage", "there is no database in {}: a new, empty one begins", data);
+  }
+  const shard::ShardMap shards;
+  KDB_RETURN_IF_ERROR(
+      storage::CheckOrCreateFormat(data, shards.user_shards, [&](int earlier) -> Status {
+        KDB_ASSIGN_OR_RETURN(
+            const std::string kept,
+            cold::KeepData(data, fmt::format("before-format-{}", storage::kFormatVersion)));
+        runtime_.log->Warn("storage",
+                           "the data was of format {} and becomes {}; what was there is in {}/",
+                           earlier, storage::kFormatVersion, kept);
+        return {};
+      }));
+  storage::StoreOptions options = StoreOptionsOf(runtime_.config);
+  options.max_open_files = runtime_.files.store;
+  options.log = runtime_.log;
+  auto opened = storage::HotStore::Open(data + "/rocksdb", options);
+  if (opened.code() == ErrorCode::kCorruption) {
+    return Corruption(
+        fmt::format("{}. Restore the data directory from a backup, or start once with "
+                    "--accept-lost-writes to go on without what is lost",
+                    opened.status().message()));
+  }
+  KDB_RETURN_IF_ERROR(opened.status());
+  store = opened.Take();
+  KDB_RETURN_IF_ERROR(cold::CheckLocalStorageIsThere(*store, data + "/storage"));
+  return MakeDirectories(data + "/storage");  // last: see CheckStoreIsThere
+}
+
+Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObserver* observer) {
+  const std::string& data = runtime_.config.storage.data_path;
+  store = std::move(kept);
+  if (store == nullptr) KDB_RETURN_IF_ERROR(OpenFiles());
+  const shard::ShardMap shards;
+  CleanTemporary(data + "/tmp");
+  if (runtime_.node != nullptr) KDB_RETURN_IF_ERROR(runtime_.node->Open(store.get()));
+  catalog =
+      std::make_unique<catalog::Catalog>(store.get(), runtime_.config.memory.table_cache_bytes);
+  catalog->set_term_binder(query::BindIndexTerms);
+  cold::StorageOptions storage_options;
+  storage_options.data_path = data;
+  storage_options.store = store.get();
+  if (runtime_.node != nullptr) {
+    file_replicas = std::make_unique<cluster::FileEntryWriter>(
+        data, [this](std::string entry) { return runtime_.node->AgreeOnFiles(std::move(entry)); });
+  }
+  storage_options.replicas = file_replicas.get();
+  storage_options.shared_directories = runtime_.config.cluster.shared_directories;
+  storage_options.cache_bytes = runtime_.config.storage.remote_cache_bytes;
+  storage_options.connect_seconds = runtime_.config.storage.connect_timeout_secs;
+  storage_options.stall_seconds = runtime_.config.storage.request_timeout_secs;
+  storages = std::make_unique<cold::Storages>(catalog.get(), storage_options);
+  // Within the store's directory: a restore or a copy from another node then takes them away.
+  vector_files = std::make_unique<vectors::IndexFiles>(
+      vectors::IndexFilesDeps{
+          store.get(), data + "/rocksdb/vectors",
+          runtime_.node == nullptr && runtime_.config.storage.rocksdb.sync_writes, &runtime_.clock,
+          runtime_.log, &runtime_.server_stop,
+          [this](std::function<void()> run) {
+            return runtime_.workers->jobs.TryRun("vectors", std::move(run));
+          }},
+      runtime_.config.storage.rocksdb.accept_lost_writes);
+  shard::PipelineOptions pipeline;
+  pipeline.shards = shards;
+  pipeline.catalog = catalog.get();
+  pipeline.retention = RetentionRules();
+  pipeline.max_queued_bytes = runtime_.config.memory.write_queue_bytes;
+  pipeline.max_added_bytes = runtime_.config.execution.max_write_bytes;
+  pipeline.log = runtime_.node;
+  if (runtime_.node != nullptr)
+    pipeline.worker_id = static_cast<int>(runtime_.config.cluster.node_id);
+  pipeline.observer = observer;
+  if (runtime_.follows) {
+    KDB_ASSIGN_OR_RETURN(auto opened, shard::LogFollower::Open(store.get(), &runtime_.clock,
+                                                               runtime_.log, pipeline));
+    follower_ = opened.get();
+    executor = std::move(opened);
+  } else {
+    KDB_ASSIGN_OR_RETURN(
+        executor, shard::LocalExecutor::Open(store.get(), &runtime_.clock, runtime_.log, pipeline));
+    KDB_ASSIGN_OR_RETURN(catalog::MetaChange first_records,
+                         catalog->PrepareFirstRecords(
+                             {data + "/storage", runtime_.config.storage.shared_tables_template,
+                              runtime_.config.storage.user_tables_template},
+                             runtime_.clock.WallMillis()));
+    shard::Command seed;
+    seed.meta = std::move(first_records);
+    KDB_RETURN_IF_ERROR(executor->Execute(std::move(seed)).status);
+  }
+  counters = std::make_unique<shard::Counters>(store.get(), executor.get());
+  KDB_ASSIGN_OR_RETURN(row_counts, shard::RowCounts::Open(store.get(), executor.get(), shards));
+  if (restored) KDB_RETURN_IF_ERROR(WriteCounter(kRestoredCounter, runtime_.clock.WallMillis()));
+  KDB_ASSIGN_OR_RETURN(restored_millis,
+                       catalog::ReadCounter(*store, catalog::CounterKey(kRestoredCounter)));
+  KDB_ASSIGN_OR_RETURN(int64_t mark,
+                       catalog::ReadCounter(*store, catalog::CounterKey(kSnowflakeCounter)));
+  // Before the restore, the server may have issued ids that the backup does not know.
+  if (restored)
+    mark = std::max(mark, SnowflakeFloor(runtime_.clock.WallMillis() + IdSource::kMostAheadMillis));
+  ids = std::make_unique<IdSource>(&runtime_.clock, pipeline.worker_id, mark,
+                                   [this](int64_t next) { ReserveIds(next); });
+  return {};
+}
+
+void DataLayer::StartFollowing() {
+  if (follower_ != nullptr) follower_->Start();
+}
+
+void DataLayer::StopCommits() {
+  if (executor == nullptr) return;
+  // What was submitted may still need ids, and is counted.
+  shard::Command barrier;
+  barrier.is_barrier = true;
+  const bool done = executor->Execute(std::move(barrier)).status.ok();
+  if (done && row_counts != nullptr &&
+      (runtime_.node == nullptr || runtime_.node->gate().HoldsLeaderLease())) {
+    const Status saved = row_counts->Save();
+    if (!saved.ok()) runtime_.log->Warn("shard", "row counts are not saved: {}", saved.message());
+  }
+  if (done && counters != nullptr) {
+    const Status returned = counters->ReturnReserves();
+    if (!returned.ok())
+      runtime_.log->Info("shard", "sequences will have gaps: {}", returned.message());
+  }
+  if (done && ids != nullptr) ids->ReturnReserve();
+  executor->Stop();
+}
+
+// The first commits of a start come before Open has ended.
+void DataLayer::OnApplied(const shard::CommitRecord& record) {
+  if (row_counts != nullptr) row_counts->Add(record);
+  if (record.changes_meta()) vector_files->OnCommit(record.writes());
+  if (runtime_.follows) runtime_.activity->Touch();  // otherwise requests do
+}
+
+Status DataLayer::WriteCounter(std::string_view name, int64_t number) {
+  catalog::MetaChange change;
+  change.batch.Put(storage::Family::kMeta, catalog::CounterKey(name),
+                   catalog::EncodeCounter(number));
+  return executor->Execute(std::move(change));
+}
+
+void DataLayer::ReserveIds(int64_t mark) {
+  shard::Command command;
+  command.meta.emplace().batch.Put(storage::Family::kMeta, catalog::CounterKey(kSnowflakeCounter),
+                                   catalog::EncodeCounter(mark));
+  command.done = [this](const shard::CommandOutcome& outcome) {
+    if (outcome.status.ok()) return;
+    runtime_.log->Repeated(LogLevel::kError, "ids", "cannot reserve ids: {}",
+                           outcome.status.message());
+    ids->ReserveFailed();
+  };
+  executor->Submit(std::move(command));
+}
+
+}  // namespace kalamdb::server

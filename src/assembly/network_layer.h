@@ -1,0 +1,34 @@
+// The top layer of a server: the I/O threads with their routes, and what they send to other hosts.
+#pragma once
+
+#include <memory>
+
+#include "assembly/sql_layer.h"
+#include "server/forwarder.h"
+#include "server/http_server.h"
+#include "server/telemetry.h"
+
+namespace kalamdb::server {
+
+class NetworkLayer {
+ public:
+  NetworkLayer(Runtime* runtime, DataLayer* data, ServiceLayer* services, SqlLayer* sql)
+      : runtime_(*runtime), data_(*data), services_(*services), sql_(*sql) {}
+
+  // Serves from now on. `sockets`: those that the node's previous server has left open.
+  Status Open(OpenSockets* sockets);
+  // `kept` gets the sockets for the node's next server; null: there is none.
+  void Stop(OpenSockets* kept);
+
+  std::unique_ptr<Telemetry> telemetry;  // null: not configured
+  std::unique_ptr<Forwarder> forwarder;  // null: this server is alone
+  std::unique_ptr<HttpServer> http;
+
+ private:
+  Runtime& runtime_;
+  DataLayer& data_;
+  ServiceLayer& services_;
+  SqlLayer& sql_;
+};
+
+}  // namespace kalamdb::server

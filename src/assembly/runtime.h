@@ -1,0 +1,49 @@
+// The lowest layer of a server: its settings, threads and budgets. It knows nothing of the data.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+
+#include "base/activity.h"
+#include "base/clock.h"
+#include "base/memory_budget.h"
+#include "base/memory_guard.h"
+#include "base/send_memory.h"
+#include "base/stop_token.h"
+#include "cluster/node.h"
+#include "config/config.h"
+#include "engine/workers.h"
+#include "server/file_budget.h"
+
+namespace kalamdb::server {
+
+class HttpServer;
+
+struct Runtime {
+  // `shed_caches` runs on a worker when memory gets short.
+  Status Open(std::function<void()> shed_caches);
+  // Calls on an I/O thread.
+  void CallAfter(int64_t millis, std::function<void()> call);
+
+  ServerConfig config;
+  Logger* const log;
+  cluster::Node* const node;     // null: this server is alone
+  const bool follows;            // another node decides
+  const int64_t started_micros;  // of the process
+  SystemClock clock;
+  std::unique_ptr<ActivityMonitor> activity;
+  std::atomic<bool> stopping{false};
+  StopToken server_stop;  // of reads that nobody gave a token
+  FileBudget files;
+  std::unique_ptr<engine::Workers> workers;
+  std::unique_ptr<MemoryGuard> memory_guard;  // null: the process has no budget
+  std::unique_ptr<MemoryBudget> statement_memory;
+  std::unique_ptr<MemoryBudget> filter_memory;
+  std::shared_ptr<MemoryBudget> request_memory;
+  std::unique_ptr<SendMemory> send_memory;
+  // The I/O threads, which NetworkLayer owns. Null until they serve.
+  std::atomic<HttpServer*> serving{nullptr};
+};
+
+}  // namespace kalamdb::server

@@ -1,0 +1,174 @@
+#include "assembly/service_layer.h"
+
+#include "base/secret_file.h"
+#include "cold/backup.h"
+#include "cold/segment_remover.h"
+#include "jobs/cleanup.h"
+#include "jobs/eviction.h"
+#include "jobs/purge.h"
+#include "system/dba_tables.h"
+#include "topics/retention.h"
+
+namespace kalamdb::server {
+
+cold::Storages::StorageOfUser ServiceLayer::StorageOfUser() {
+  return [this](const std::string& id) -> Result<std::string> {
+    KDB_ASSIGN_OR_RETURN(const auth::UserPtr user, users->Find(id));
+    return user == nullptr ? std::string() : user->storage_id;
+  };
+}
+
+void ServiceLayer::OpenReclaimer() {
+  cluster::ReclaimerDeps d{runtime_.node,        copy.get(),      data_.store.get(),
+                           data_.executor.get(), &runtime_.clock, runtime_.log};
+  d.storages = data_.storages.get();
+  d.erasure_delay_millis = int64_t{runtime_.config.cluster.erasure_delay_secs} * 1000;
+  d.run_on_worker = [this](std::function<void()> run) {
+    runtime_.activity->Touch();  // so that a quiet step follows
+    return runtime_.workers->jobs.TryRun("system", std::move(run));
+  };
+  d.call_after = std::bind_front(&Runtime::CallAfter, &runtime_);
+  reclaimer = std::make_unique<cluster::Reclaimer>(std::move(d));
+}
+
+Status ServiceLayer::OpenJobs() {
+  KDB_ASSIGN_OR_RETURN(job_alarm, Alarm::Create());
+  jobs::JobsDeps d;
+  d.store = data_.store.get();
+  d.executor = data_.executor.get();
+  d.clock = &runtime_.clock;
+  d.log = runtime_.log;
+  d.run_on_worker = [this](std::string_view what, std::function<void()> run) {
+    engine::Job job;
+    job.account = "system";
+    job.what = what;
+    job.run = std::move(run);
+    return runtime_.workers->jobs.Submit(std::move(job)) == engine::WorkerPool::Admission::kTaken;
+  };
+  d.set_timer = [this](int64_t micros) { job_alarm->Set(micros); };
+  if (reclaimer != nullptr)
+    d.reclaim_on_replicas = std::bind_front(&cluster::Reclaimer::Order, reclaimer.get());
+  d.max_concurrent = runtime_.config.jobs.max_concurrent;
+  d.max_retries = runtime_.config.jobs.max_retries;
+  d.retry_backoff_ms = runtime_.config.jobs.retry_backoff_ms;
+  KDB_ASSIGN_OR_RETURN(jobs, jobs::Jobs::Open(d));
+  uploads = std::make_unique<cold::Uploads>(
+      cold::UploadDeps{data_.store.get(), data_.catalog.get(), data_.storages.get(),
+                       data_.executor.get(), data_.ids.get(), &runtime_.clock,
+                       data_.executor->shards(), StorageOfUser(),
+                       runtime_.config.files.max_files_per_folder},
+      jobs.get());
+  const auto remove_files = [this](TableId first, TableId last,
+                                   const jobs::JobContext& job) -> Result<bool> {
+    std::vector<std::string> tables;
+    for (TableId id = first; id <= last; ++id) tables.push_back(storage::TablePrefix(id));
+    KDB_ASSIGN_OR_RETURN(const bool done, uploads->RemoveParts(tables, job.files, job.stop));
+    if (!done) return false;
+    KDB_RETURN_IF_ERROR(cold::RemoveSegments(*data_.store, data_.storages.get(),
+                                             data_.executor.get(), storage::TablePrefix(first),
+                                             storage::TablePrefix(last + 1)));
+    return true;
+  };
+  jobs->Register(jobs::CleanupType(data_.store.get(), remove_files));
+  purge_ =
+      jobs->Register(jobs::PurgeType(data_.store.get(), data_.catalog.get(), data_.executor.get(),
+                                     &runtime_.clock, data_.RetentionRules()));
+  if (runtime_.config.stream.eviction_interval_seconds != 0) {
+    eviction_ = jobs->Register(jobs::EvictionType(
+        data_.store.get(), data_.catalog.get(), data_.executor.get(), &runtime_.clock,
+        static_cast<int64_t>(runtime_.config.stream.eviction_interval_seconds) * 1000));
+  }
+  return {};
+}
+
+void ServiceLayer::OpenTopics() {
+  topics::BrokerDeps d;
+  d.store = data_.store.get();
+  d.catalog = data_.catalog.get();
+  d.executor = data_.executor.get();
+  d.clock = &runtime_.clock;
+  d.visibility_millis = static_cast<int64_t>(runtime_.config.topics.visibility_timeout_secs) * 1000;
+  d.run_on_worker = [this](std::function<void()> run) {
+    return runtime_.workers->topics.TryRun("", std::move(run));
+  };
+  d.call_after = std::bind_front(&Runtime::CallAfter, &runtime_);
+  broker = std::make_unique<topics::Broker>(std::move(d));
+  data_.executor->AddMetaListener(broker.get());
+  jobs->Register(topics::TopicCleanupType(data_.store.get()));
+  topic_retention = jobs->Register(
+      topics::RetentionType(data_.store.get(), data_.catalog.get(), data_.executor.get(),
+                            &runtime_.clock, runtime_.config.topics.retention_check_millis()));
+}
+
+Status ServiceLayer::Open() {
+  users = std::make_unique<auth::Users>(data_.store.get(), data_.executor.get(), &runtime_.clock,
+                                        runtime_.config.memory.account_cache_bytes);
+  audit =
+      std::make_unique<auth::AuditLog>(data_.store.get(), data_.executor.get(), &runtime_.clock);
+  if (runtime_.node != nullptr) {
+    copy = std::make_unique<cluster::CopySource>(runtime_.node, data_.store.get(),
+                                                 runtime_.config.storage.data_path);
+    OpenReclaimer();
+  }
+  KDB_RETURN_IF_ERROR(OpenJobs());
+  OpenTopics();
+  if (runtime_.config.auth.jwt_secret.empty()) {
+    KDB_ASSIGN_OR_RETURN(runtime_.config.auth.jwt_secret,
+                         ReadOrCreateSecret(runtime_.config.storage.data_path + "/signing-key"));
+  }
+  authenticator = std::make_unique<auth::Authenticator>(
+      runtime_.config.auth, users.get(), &runtime_.clock,
+      [this](std::function<void()> run) {
+        return runtime_.workers->admin.TryRun("", std::move(run));
+      },
+      runtime_.config.rate_limit.max_auth_requests_per_ip_per_sec, runtime_.log);
+  authenticator->set_audit(audit.get());
+  authenticator->issuers().set_stopping(&runtime_.stopping);
+  return {};
+}
+
+Status ServiceLayer::EnsureRecords() {
+  KDB_RETURN_IF_ERROR(authenticator->EnsureRoot(runtime_.config.auth.root_password));
+  KDB_RETURN_IF_ERROR(users->LinkOldAccounts());
+  if (data_.restored) {
+    // The entry of the statement went away with the former data.
+    catalog::MetaChange change;
+    audit->AddTo(&change, {.actor = "system",
+                           .action = "RESTORE_DATABASE",
+                           .target = runtime_.config.storage.data_path,
+                           .details = "The backup took effect"});
+    KDB_RETURN_IF_ERROR(data_.executor->Execute(std::move(change)));
+  }
+  KDB_RETURN_IF_ERROR(system::EnsureDbaTables(data_.catalog.get(), data_.executor.get(),
+                                              runtime_.clock.WallMillis()));
+  if (runtime_.config.postgres.port == 0) return {};
+  return system::EnsurePublicNamespace(data_.catalog.get(), data_.executor.get(),
+                                       runtime_.clock.WallMillis());
+}
+
+void ServiceLayer::StartWork() {
+  if (reclaimer != nullptr) reclaimer->Start();
+  if (data_.restored) {
+    // If this fails, the next start acts as after another restore, but keeps the data.
+    const Status finished = cold::FinishRestore(runtime_.config.storage.data_path);
+    if (!finished.ok()) runtime_.log->Warn("storage", "{}", finished.message());
+  }
+  if (!runtime_.follows) jobs->Start(data_.restored);
+}
+
+void ServiceLayer::OnDecided(const shard::DueWork& due,
+                             std::span<const shard::TopicEvent> topic_events) {
+  if (!topic_events.empty()) {
+    broker->OnCommit(topic_events);
+    topic_retention->DueBy(runtime_.clock.WallMillis() +
+                           runtime_.config.topics.retention_check_millis());
+  }
+  const auto schedule = [](jobs::RecurringWork* work, int64_t millis) {
+    if (work != nullptr && millis != shard::kNeverDue) work->DueBy(millis);
+  };
+  schedule(purge_, due.purge_millis);
+  schedule(eviction_, due.eviction_millis);
+  if (due.releases_files && uploads != nullptr) uploads->CollectSoon();
+}
+
+}  // namespace kalamdb::server

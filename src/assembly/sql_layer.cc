@@ -1,0 +1,195 @@
+#include "assembly/sql_layer.h"
+
+#include "admin/user_erasure.h"
+#include "analytics/parquet_files.h"
+#include "assembly/cluster_control.h"
+#include "cold/backup_jobs.h"
+#include "cold/user_export.h"
+#include "ddl/constraint_validation.h"
+#include "ddl/index_statements.h"
+#include "net/client_address.h"
+#include "system/retention.h"
+
+namespace kalamdb::server {
+
+engine::EngineDeps SqlLayer::MakeEngineDeps() {
+  engine::EngineDeps d;
+  d.config = &runtime_.config;
+  d.clock = &runtime_.clock;
+  d.log = runtime_.log;
+  d.sources = sources;
+  d.analytics = analytics.get();
+  d.executor = data_.executor.get();
+  d.row_counts = data_.row_counts.get();
+  d.users = services_.users.get();
+  d.authenticator = services_.authenticator.get();
+  d.audit = services_.audit.get();
+  d.jobs = services_.jobs.get();
+  d.flush_jobs = flush_jobs.get();
+  d.uploads = services_.uploads.get();
+  d.topics = services_.broker.get();
+  d.topic_retention = services_.topic_retention;
+  d.transactions = transactions.get();
+  d.workers = runtime_.workers.get();
+  d.metrics = &metrics;
+  d.costs = &costs;
+  d.running = &running;
+  d.memory_guard = runtime_.memory_guard.get();
+  d.activity = runtime_.activity.get();
+  d.stopping = &runtime_.stopping;
+#if KDB_LIVE
+  d.kill_live_query = [this](std::string_view id) { return hub->Kill(id); };
+#endif
+  if (runtime_.node != nullptr) {
+    d.change_cluster = [this](const sql::ClusterChange& change) {
+      return ChangeCluster(runtime_.node, data_.store.get(), change);
+    };
+  }
+  return d;
+}
+
+void SqlLayer::OpenLive() {
+#if KDB_LIVE
+  live::HubDeps hub_deps;
+  hub_deps.config = &runtime_.config;
+  hub_deps.clock = &runtime_.clock;
+  hub_deps.log = runtime_.log;
+  hub_deps.sources = sources;
+  hub_deps.send_memory = runtime_.send_memory.get();
+  hub_deps.shards = data_.executor->shards();
+  hub_deps.restored_millis = data_.restored_millis;
+  hub_deps.authenticator = services_.authenticator.get();
+  if (!runtime_.follows) hub_deps.topics = services_.broker.get();
+  if (runtime_.node != nullptr) {
+    hub_deps.when_all_applied = [this](std::function<void(bool)> f) {
+      if (runtime_.follows)
+        return runtime_.node->WhenAllApplied(std::bind_front(std::move(f), true));
+      // A follower may have applied the record that the commit thread is still writing here.
+      shard::Command nothing;
+      nothing.done = [f = std::move(f)](const shard::CommandOutcome& o) { f(o.status.ok()); };
+      data_.executor->Submit(std::move(nothing));
+    };
+  }
+  hub_deps.run_blocking = [this](const std::string& user, std::function<void()> run) {
+    return runtime_.workers->pages.TryRun(user, std::move(run));
+  };
+  hub_deps.run_answer = [this](const std::string& queue, std::function<void()> run) {
+    return runtime_.workers->answers.TryRun(queue, std::move(run));
+  };
+  hub_deps.analytics = [this] { return analytics.get(); };
+  hub_deps.run_for_issuer = [this](const std::string& client, std::function<void()> run) {
+    const std::optional<IpAddress> address = IpAddress::Parse(client);
+    return runtime_.workers->identities.TryRun(address ? address->Network().ToString() : client,
+                                               std::move(run));
+  };
+  hub_deps.when_worker_free = [this](std::function<void()> f) {
+    return runtime_.workers->pages.WhenRoom(std::move(f));
+  };
+  hub_deps.on_activity = [this] { runtime_.activity->Touch(); };
+  hub = std::make_unique<live::Hub>(hub_deps);
+  data_.executor->set_listener(hub.get());
+  data_.catalog->set_on_view_changed([this] { hub->OnViewChanged(); });
+  services_.users->set_on_rights_changed(
+      [this](std::string_view user) { hub->OnRightsChanged(user); });
+#endif
+}
+
+void SqlLayer::OpenAnalytics() {
+#if KDB_ANALYTICS
+  analytics::AnalyticsOptions analytics_options;
+  analytics_options.memory_limit_bytes = runtime_.config.datafusion.memory_limit;
+  analytics_options.beside_limit_bytes = runtime_.config.memory.beside_analytics_bytes;
+  analytics_options.spill_prefix = runtime_.config.storage.data_path + "/tmp/spill";
+  analytics_options.threads = static_cast<int>(runtime_.config.datafusion.query_parallelism);
+  analytics_options.memory_elsewhere = [this] {
+    return runtime_.statement_memory->taken() +
+           kParsedSizeFactor * runtime_.request_memory->taken() + data_.store->MemtableBytes();
+  };
+  analytics_options.directories = data_.storages->Directories();
+  analytics_options.directories.push_back(runtime_.config.storage.data_path + "/exports");
+  auto duckdb = std::make_unique<analytics::DuckDbEngine>(sources, analytics_options);
+  segment_files = std::make_unique<analytics::ParquetFiles>(duckdb.get(), &sources);
+  analytics = std::move(duckdb);
+  segment_reader = std::make_unique<cold::SegmentReader>(data_.store.get(), data_.catalog.get(),
+                                                         data_.storages.get(), segment_files.get());
+  data_.store->set_cold_rows(segment_reader.get());
+  cold::FlushDeps flush_deps;
+  flush_deps.store = data_.store.get();
+  flush_deps.catalog = data_.catalog.get();
+  flush_deps.executor = data_.executor.get();
+  flush_deps.storages = data_.storages.get();
+  flush_deps.files = segment_files.get();
+  flush_deps.reader = segment_reader.get();
+  flush_deps.clock = &runtime_.clock;
+  flush_deps.shards = data_.executor->shards();
+  flush_deps.storage_of_user = services_.StorageOfUser();
+  flush_deps.first_number = cold::FirstSegmentNumber(runtime_.config.storage.data_path);
+  if (runtime_.node != nullptr) flush_deps.writer = RandomHex32().substr(0, 12);
+  auto segment_jobs =
+      std::make_unique<cold::FlushJobs>(flush_deps, runtime_.config.flush.max_segments);
+  segment_jobs->Register(services_.jobs.get(), data_.catalog.get());
+  cold::RegisterBackupJobs(services_.jobs.get(),
+                           {data_.store.get(), data_.catalog.get(), data_.storages.get(),
+                            &runtime_.clock, runtime_.config.storage.data_path});
+  cold::RegisterExportJobs(
+      services_.jobs.get(),
+      {data_.store.get(), data_.catalog.get(), segment_files.get(), &runtime_.clock,
+       runtime_.config.storage.data_path, data_.file_replicas.get(), data_.storages.get()});
+  flush_jobs = std::move(segment_jobs);
+#endif
+}
+
+void SqlLayer::Open() {
+  sources.store = data_.store.get();
+  sources.catalog = data_.catalog.get();
+  sources.storages = data_.storages.get();
+  sources.ids = data_.ids.get();
+  sources.clock = &runtime_.clock;
+  sources.counters = data_.counters.get();
+  sources.vectors = data_.vector_files.get();
+  sources.stop = &runtime_.server_stop;
+  sources.memory = runtime_.statement_memory.get();
+  if (runtime_.memory_guard != nullptr) sources.syntax_memory = sources.memory;
+  sources.filter_memory = runtime_.filter_memory.get();
+
+  engine::TransactionDeps transaction_deps;
+  transaction_deps.config = &runtime_.config;
+  transaction_deps.clock = &runtime_.clock;
+  transaction_deps.store = data_.store.get();
+  transaction_deps.shards = data_.executor->shards();
+  transaction_deps.ids = data_.ids.get();
+  transaction_deps.memory = runtime_.statement_memory.get();
+  transaction_deps.expire_by = [this](int64_t unix_millis) {
+    transaction_timeouts_->DueBy(unix_millis);
+  };
+  transactions = std::make_unique<engine::TransactionBook>(transaction_deps);
+  transaction_timeouts_ = services_.jobs->Register(engine::TransactionTimeouts(transactions.get()));
+
+  OpenLive();
+  data_.catalog->set_on_table_changed(
+      [this](const catalog::TableInfo& old, const catalog::TablePtr& current) {
+        if (current == nullptr || current->id != old.id) data_.row_counts->Forget(old.id);
+        if (old.schema->has_files()) services_.uploads->CollectSoon();  // such a column may be gone
+#if KDB_LIVE
+        hub->OnTableChanged(old, current);
+#endif
+      });
+
+  system_tables = std::make_unique<system::SystemTables>(MakeSystemSources());
+  sources.virtual_tables = system_tables.get();
+  system::RegisterRetention(system_tables->sources(), data_.executor.get(), services_.jobs.get());
+  OpenAnalytics();
+  engine = std::make_unique<engine::Engine>(MakeEngineDeps());
+  file_service = std::make_unique<engine::FileService>(MakeEngineDeps());
+  services_.jobs->Register(admin::ErasureType(MakeEngineDeps()));
+  services_.jobs->Register(ddl::IndexType(MakeEngineDeps()));
+  services_.jobs->Register(ddl::ValidationType(MakeEngineDeps()));
+}
+
+void SqlLayer::OnDecided(const shard::DueWork& due) {
+  if (flush_jobs != nullptr && due.flush_millis != shard::kNeverDue) {
+    flush_jobs->DueBy(due.flush_millis);
+  }
+}
+
+}  // namespace kalamdb::server
