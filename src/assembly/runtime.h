@@ -23,7 +23,7 @@ class HttpServer;
 struct Runtime {
   // `shed_caches` runs on a worker when memory gets short.
   Status Open(std::function<void()> shed_caches);
-  // Calls on an I/O thread.
+  // `call` runs later on an I/O thread. Blocks until these threads have started.
   void CallAfter(int64_t millis, std::function<void()> call);
 
   ServerConfig config;
@@ -36,12 +36,12 @@ struct Runtime {
   std::atomic<bool> stopping{false};
   StopToken server_stop;  // of reads that nobody gave a token
   FileBudget files;
-  std::unique_ptr<engine::Workers> workers;
   std::unique_ptr<MemoryGuard> memory_guard;  // null: the process has no budget
   std::unique_ptr<MemoryBudget> statement_memory;
   std::unique_ptr<MemoryBudget> filter_memory;
   std::shared_ptr<MemoryBudget> request_memory;
   std::unique_ptr<SendMemory> send_memory;
+  std::unique_ptr<engine::Workers> workers;  // they end first, because their jobs use the above
   // The I/O threads, which NetworkLayer owns. Null until they serve.
   std::atomic<HttpServer*> serving{nullptr};
 };

@@ -90,12 +90,12 @@ class Gate {
   // As Receive, for the answer of node `id`. It wakes nobody: the caller sees to the arrival.
   Status ReceiveAnswer(uint64_t id, std::string_view traits, std::string_view body);
 
-  // --- the node, under its own lock
+  // --- the node, while it holds the node's lock
   std::vector<Arrival> TakeArrivals();
   // The replica has worked on the envelope. `match`: of its sender.
   void OnHandled(const Envelope& envelope, uint64_t committed, uint64_t match, int64_t now);
   bool TakeForeignMember() { return met_foreign_member_.exchange(false); }
-  // `status` lacks what only the gate knows: times, words, and what the others have applied.
+  // `status` lacks what only the gate knows: millis_since_quorum, and role, status and applied of the members.
   // `applied`: by the server that follows. `served`: see Duties::IsServed.
   void Publish(NodeStatus status, uint64_t applied, bool served);
   // Admits nothing more, until Publish says that the node leads.
@@ -132,7 +132,7 @@ class Gate {
   mutable std::mutex mutex_;
   std::condition_variable released_;
   // --- under mutex_
-  NodeStatus published_;  // without times and words
+  NodeStatus published_;  // see Publish for what it lacks
   Contacts contacts_;
   std::vector<Arrival> arrived_;
   size_t admitted_ = 0;  // requests between Admit and Release

@@ -10,7 +10,7 @@
 //   duties.h         what the server is to do, and when a leader may propose and admit
 //   membership.h     who belongs to the cluster, votes, and leads next
 //   log_retention.h  when and how far the log is cut
-//   gate.h           which requests and messages get in; all that I/O threads see of the node
+//   gate.h           which requests and messages get in; I/O threads use it
 #pragma once
 
 #include <atomic>
@@ -70,11 +70,12 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // The server of the last Begin takes requests.
   void OnServing();
   bool WaitForStep(std::chrono::milliseconds most) { return store_watch_.WaitForStep(most); }
+  // I/O threads call these two, so they must not take mutex_.
   [[nodiscard]] bool StoreHangs() const { return store_watch_.Hangs(Now()); }
   // On a follower: calls `done` once the store has all that the cluster has committed by now. It
   // runs on any thread, and must not block. Interrupt drops it.
   void WhenAllApplied(std::function<void()> done);
-  // Of a request that was forwarded and got no answer. It waits for the log.
+  // What became of a forwarded request that got no answer. It takes mutex_.
   [[nodiscard]] TicketOutcome Outcome(const LeaderWatch::Attempt& attempt);
   // On the leader: as Agree, for an entry of file_entry.h.
   Status AgreeOnFiles(std::string entry);
@@ -197,7 +198,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   PeerLinks links_;
   Duties duties_;
   Membership membership_;
-  LogRetention retention_;
+  LogRetention retention_;  // Hold, IsHeld and wants_sync need no lock
   uint64_t committed_ = 0;
   uint64_t applied_ = 0;    // by the server that follows
   uint64_t answering_ = 0;  // whose request is being answered, with `answer_`

@@ -63,7 +63,7 @@ bool Node::YieldIfHung(int64_t now) {
 
 Status Node::Transfer(uint64_t to) {
   duties_.OnTransfer();
-  Publish();
+  Publish();  // the lease must end before the request leaves
   return replica_->Transfer(to, Now());
 }
 

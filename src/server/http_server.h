@@ -68,7 +68,7 @@ struct ServerDeps {
   live::SessionFactory* sessions = nullptr;
   // In a cluster; null: this server is alone.
   cluster::Gate* cluster = nullptr;
-  std::function<bool()> store_hangs;
+  std::function<bool()> store_hangs;    // runs on I/O threads
   cluster::CopySource* copy = nullptr;  // for nodes that join
   bool follows = false;                 // another node decides
   Forwarder* forwarder = nullptr;

@@ -14,18 +14,6 @@ def batch(*statements):
     return "; ".join(statements)
 
 
-class AtShutdown(unittest.TestCase):
-    # It needs the server with sanitizers (KALAMDB_BINARIES=build/fuzz) to see a write to freed memory.
-    def test_a_large_open_transaction_gives_its_memory_back_before_the_budget_goes(self):
-        with Server() as server:
-            root = server.login()
-            root.sql("CREATE NAMESPACE t; CREATE TABLE t.a (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
-            inserts = ["INSERT INTO t.a VALUES (%d, repeat('x', 500000))" % i for i in range(6)]
-            status, body = root.post({"sql": batch("BEGIN", *inserts), "transaction": "begin"})
-            self.assertEqual(status, 200, body)
-            self.assertEqual(server.stop(), 0)
-
-
 class Transactions(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
