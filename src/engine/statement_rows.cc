@@ -8,6 +8,8 @@ namespace {
 // No wire has a greater Answer::Growth.
 constexpr size_t kMostGrowth = 8;
 
+constexpr DataType kMaskType = {.kind = TypeKind::kText};
+
 // About the most that a wire makes of the texts and binary values in a row.
 size_t EncodedBytes(std::span<const Datum> cells, Answer::Growth growth) {
   size_t bytes = 0;
@@ -32,17 +34,20 @@ bool IsMasked(const query::ResultColumn& c) { return c.masked || IsSecretColumn(
 std::vector<query::ResultColumn> AnnouncedColumns(std::vector<query::ResultColumn> columns,
                                                   Role reader) {
   for (query::ResultColumn& column : columns) {
-    if (!IsAdmin(reader) && IsMasked(column)) column.type = DataType::Of(TypeKind::kText);
+    if (!IsAdmin(reader) && IsMasked(column)) column.type = kMaskType;
   }
   return columns;
 }
 
 Status StatementRows::Begin(const std::vector<query::ResultColumn>& columns) {
   begun_ = true;
+  bool retyped = false;
   for (size_t i = 0; !IsAdmin(reader_) && i < columns.size(); ++i) {
-    if (IsMasked(columns[i])) masked_.push_back(i);
+    if (!IsMasked(columns[i])) continue;
+    masked_.push_back(i);
+    retyped = retyped || columns[i].type != kMaskType;
   }
-  if (!masked_.empty()) return answer_->Begin(AnnouncedColumns(columns, reader_));
+  if (retyped) return answer_->Begin(AnnouncedColumns(columns, reader_));
   // A plan may learn its columns only when it runs, and then passes another list.
   const bool cached = encoded_columns_ != nullptr && &encoded_columns_->columns() == &columns;
   return cached ? answer_->BeginCached(encoded_columns_) : answer_->Begin(columns);

@@ -9,7 +9,14 @@ namespace {
 class Collected final : public Answer {
  public:
   void Start(Pace, StopToken*) override {}
-  Status Begin(const std::vector<query::ResultColumn>&) override { return {}; }
+  Status Begin(const std::vector<query::ResultColumn>& begun) override {
+    columns = begun;
+    return {};
+  }
+  Status BeginCached(EncodedColumns* encoded) override {
+    cached = true;
+    return Begin(encoded->columns());
+  }
   Status Row(std::span<const Datum> cells) override {
     std::string row;
     for (const Datum& cell : cells) row += cell.null ? "NULL " : std::string(cell.text()) + " ";
@@ -21,6 +28,8 @@ class Collected final : public Answer {
   void Message(const ddl::Report&, std::string_view) override {}
   void End(const Ending&) override {}
   void Fail(const Failure&, const Ending&) override {}
+  std::vector<query::ResultColumn> columns;
+  bool cached = false;
   std::vector<std::string> rows;
   std::string ended_as;
 };
@@ -48,6 +57,24 @@ TEST(StatementRows, MaskByOriginAndByNameButNotNulls) {
     EXPECT_EQ(answer.rows[0], role == Role::kDba ? "1 s1 s2 " : "1 *** *** ");
     EXPECT_EQ(answer.rows[1], "2 NULL NULL ");
     EXPECT_EQ(answer.ended_as, "ann");
+  }
+}
+
+TEST(StatementRows, UseTheEncodedColumnsUnlessAMaskChangesAType) {
+  for (const TypeKind kind : {TypeKind::kText, TypeKind::kBigInt}) {
+    std::vector<query::ResultColumn> columns = Columns();
+    columns[1].type = DataType::Of(TypeKind::kText);
+    columns[2].type = DataType::Of(kind);
+    EncodedColumns encoded(columns);
+    Collected answer;
+    StatementRows rows(&answer, Role::kUser);
+    rows.set_encoded_columns(&encoded);
+    ASSERT_TRUE(rows.Begin(columns).ok());
+    const Datum row[] = {Datum::Text("1"), Datum::Text("s1"), Datum::Text("s2")};
+    ASSERT_TRUE(rows.Row(row).ok());
+    EXPECT_EQ(answer.cached, kind == TypeKind::kText);
+    EXPECT_EQ(answer.columns[2].type.kind, TypeKind::kText);
+    EXPECT_EQ(answer.rows[0], "1 *** *** ");
   }
 }
 
