@@ -227,6 +227,7 @@ void Session::Submit(engine::SqlRequest request, ResultWriter::Options options, 
   request.user = account_.user;
   request.role = options.reader = account_.role;
   if (block_ != nullptr) {
+    block_->queried = true;
     // The first statement begins what BEGIN has announced, and sees what is there then.
     if (block_->keeper == nullptr)
       block_->keeper = std::make_shared<TransactionKeeper>(engine_, account_.user, account_.role);

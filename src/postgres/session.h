@@ -121,6 +121,7 @@ class Session {
     };
     bool implicit = false;  // opened by a script, a pipeline or a COPY, and ends with it
     bool failed = false;
+    bool queried = false;         // it is too late to make it READ WRITE
     uint64_t last_portal = 0;     // of those from before it
     SettingsPtr before, lasting;  // the settings after ROLLBACK, and after COMMIT
     std::vector<Mark> savepoints;

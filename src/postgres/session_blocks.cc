@@ -82,18 +82,26 @@ bool Session::Change(const SetSetting& change) {
     Fail(now.ok() ? later.status() : now.status());
     return false;
   }
+  if (block_ != nullptr && settings_->read_only() != (*now)->read_only()) {
+    if (name != "transaction_read_only") {
+      // Defaults are for the next transaction.
+      auto kept = std::make_shared<Settings>(**now);
+      kept->set_read_only(settings_->read_only());
+      now = SettingsPtr(std::move(kept));
+    } else if (settings_->read_only() && block_->queried) {
+      Fail({.state = kTransactionOpen,
+            .message = "transaction read-write mode must be set before any query"});
+      return false;
+    }
+  }
   if (change.value) WarnIfIgnored(change.name, *change.value);
   if (block_ == nullptr && local) {
     Warn(kNoTransaction, "this setting holds within a transaction block only");
     return true;
   }
   if (block_ != nullptr && !local) block_->lasting = later.Take();
-  // Defaults are for the next transaction.
-  const bool read_only = settings_->read_only();
-  const bool keeps_mode = block_ != nullptr && name != "transaction_read_only";
   Adopt(now.Take());
-  return !keeps_mode || read_only == settings_->read_only() ||
-         Change({"transaction_read_only", read_only ? "on" : "off"});
+  return true;
 }
 
 bool Session::Send(Notify notification) {

@@ -82,6 +82,8 @@ void Session::Run(const SessionCalls& s, const PortalPtr& portal) {
   }
   std::vector<std::string> row;
   for (const SessionCalls::Call& call : s.calls) {
+    if (block_ == nullptr && call.function == "set_config") OpenBlock(/*implicit=*/true);
+    if (block_ != nullptr) block_->queried = true;
     const auto argument = [&](size_t i) { return TextOf(call.arguments[i], portal->values); };
     if (call.function == "pg_notify") {
       if (!Send({argument(0), argument(1)})) return;
@@ -92,7 +94,6 @@ void Session::Run(const SessionCalls& s, const PortalPtr& portal) {
       bool local = false;
       if (argument(0).empty() || !ParseBool(argument(2), &local))
         return Fail(InvalidSql("set_config takes a name, a value and a boolean"));
-      if (block_ == nullptr) OpenBlock(/*implicit=*/true);
       if (!Change({argument(0), argument(1), local})) return;
     }
     Result<std::string> value = settings_->Get(argument(0));

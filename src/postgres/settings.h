@@ -36,6 +36,7 @@ class Settings final : public engine::Translator {
   // Of unqualified names: the first of search_path.
   [[nodiscard]] const std::string& ns() const { return ns_; }
   [[nodiscard]] bool read_only() const { return read_only_; }
+  void set_read_only(bool read_only) { read_only_ = read_only; }
   [[nodiscard]] uint32_t timeout_millis() const { return timeout_millis_; }
   [[nodiscard]] bool copies_in_parts() const { return *Get("copy_in_parts") == "on"; }
 

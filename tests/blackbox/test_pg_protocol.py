@@ -253,6 +253,17 @@ class TestMessages(PgTest):
             self.assertEqual(self.state("DELETE FROM t WHERE id = 9"), "25006")
             self.db.execute("ROLLBACK")
 
+    def test_read_only_is_given_up_before_the_first_query_or_not_at_all(self):
+        for sql in ("SELECT 1; SET TRANSACTION READ WRITE", "SELECT 1; SET transaction_read_only = off", "SELECT 1; BEGIN READ WRITE",
+                    "SAVEPOINT s; SET TRANSACTION READ WRITE", "SELECT set_config('transaction_read_only', 'off', true)"):
+            self.db.execute("BEGIN READ ONLY")
+            self.assertEqual(self.state(sql), "25001", sql)
+            self.db.execute("ROLLBACK")
+        for begin in ("BEGIN READ ONLY; SHOW timezone; SET TRANSACTION READ WRITE", "BEGIN; SELECT 1; SET TRANSACTION READ WRITE",
+                      "BEGIN; SELECT 1; SET default_transaction_read_only = on"):
+            self.db.execute(begin)
+            self.db.execute("DELETE FROM t WHERE id = 9; ROLLBACK")
+
     def test_an_argument_of_set_config_is_short(self):
         with self.assertRaisesRegex(psycopg.Error, "may have 32768 bytes"):
             self.db.execute("SELECT set_config('a.b', 'x', %s)", ["false" + " " * 100_000])
