@@ -18,6 +18,14 @@ std::string TextOf(const Argument& argument, const std::vector<Value>& values) {
   return text;
 }
 
+// Of a 'D' message. They point into it.
+std::vector<Bind::Value> CellsOf(std::string_view message) {
+  MessageReader in(message.substr(1 + sizeof(int32_t)));
+  std::vector<Bind::Value> cells(static_cast<size_t>(in.Int16()));
+  for (Bind::Value& cell : cells) cell = in.Field();
+  return cells;
+}
+
 }  // namespace
 
 Session::Columns Session::ColumnsOf(const SessionStatement& statement) const {
@@ -123,13 +131,38 @@ void Session::Run(const ExecutePrepared& s, const PortalPtr& portal) {
     return Fail(
         NotImplemented("EXECUTE runs queries and changes of rows, and cannot be prepared itself"));
   }
-  Bind bind;
-  for (const Argument& value : s.values) bind.values.emplace_back(value.text);
-  const Result<PortalPtr> bound = BindValues(prepared, bind);
-  if (!bound.ok()) return Fail(bound.status());
-  (*bound)->owes = portal->owes;
-  (*bound)->formats = portal->formats;
-  RunInEngine(*bound);
+  // `portal` owns `s`.
+  const auto run = [this, &s, portal, prepared](const std::vector<Bind::Value>& computed) {
+    Bind bind;
+    for (const Argument& value : s.values) {
+      bind.values.push_back(value.parameter == 0 ? Bind::Value(value.text)
+                                                 : computed[value.parameter - 1]);
+    }
+    const Result<PortalPtr> bound = BindValues(prepared, bind);
+    if (!bound.ok()) return Fail(bound.status());
+    (*bound)->owes = portal->owes;
+    (*bound)->formats = portal->formats;
+    RunInEngine(*bound);
+  };
+  if (s.query.empty()) return run({});
+  // The engine computes them, so that a cast means what it means in every other statement.
+  engine::SqlRequest request;
+  request.sql = s.query;
+  ResultWriter::Options options;
+  options.format = std::make_unique<RowMessages>(std::vector<int16_t>(), /*describes=*/false);
+  options.keeps_in = account_.memory;
+  Submit(std::move(request), std::move(options), [this, &s, run](Outcome& outcome) {
+    const auto expected = std::ranges::max(s.values, {}, &Argument::parameter).parameter;
+    if (outcome.rows != 1 || outcome.kept->columns.size() != expected)
+      return Fail(InvalidSql("each argument of EXECUTE must be one value"));
+    // This thread reads them.
+    constexpr size_t kMostComputedBytes = 32 << 10;
+    if (outcome.kept->messages.size() > kMostComputedBytes) {
+      return Fail(LimitExceeded(
+          fmt::format("the arguments of EXECUTE may have {} bytes", kMostComputedBytes)));
+    }
+    run(CellsOf(outcome.kept->messages));
+  });
 }
 
 void Session::Run(const Deallocate& s, const PortalPtr& portal) {

@@ -115,19 +115,26 @@ Parsed ParseShow(TokenCursor* cursor) {
   return Is(ShowSetting{std::move(name)});
 }
 
+// Nothing: no constant stands there, and the cursor has not moved.
+std::optional<Argument> ParseConstant(TokenCursor* cursor) {
+  if (cursor->Accept("NULL")) return Argument{};
+  const bool is_constant = cursor->Peek().kind == TokenKind::kString || cursor->Is("TRUE") ||
+                           cursor->Is("FALSE") ||
+                           cursor->Peek(cursor->IsSymbol('-') ? 1 : 0).kind == TokenKind::kNumber;
+  if (!is_constant) return std::nullopt;
+  return Argument{ValueOf(cursor)};
+}
+
 // (constant or $n, ...); casts are passed over. Nothing: something else stands there.
 std::optional<std::vector<Argument>> ParseArguments(TokenCursor* cursor) {
   std::vector<Argument> arguments;
   if (!cursor->AcceptSymbol('(')) return std::nullopt;
   do {
-    const TokenKind kind = cursor->Peek(cursor->IsSymbol('-') ? 1 : 0).kind;
-    Argument& argument = arguments.emplace_back();
     if (cursor->Peek().kind == TokenKind::kParam) {
-      argument.parameter = ParameterNumber(ValueOf(cursor));
-    } else if (kind == TokenKind::kString || kind == TokenKind::kNumber || cursor->Is("TRUE") ||
-               cursor->Is("FALSE")) {
-      argument.text = ValueOf(cursor);
-    } else if (!cursor->Accept("NULL")) {
+      arguments.push_back({.parameter = ParameterNumber(ValueOf(cursor))});
+    } else if (std::optional<Argument> constant = ParseConstant(cursor)) {
+      arguments.push_back(std::move(*constant));
+    } else {
       return std::nullopt;
     }
     if (cursor->AcceptCast()) cursor->Skip();
@@ -202,14 +209,41 @@ Parsed ParsePrepare(TokenCursor* cursor) {
   return Is(std::move(prepare));
 }
 
+// Moves to the comma or the parenthesis that ends an argument of EXECUTE.
+Status SkipExpression(TokenCursor* cursor) {
+  for (int depth = 0; !cursor->AtEnd(); cursor->Skip()) {
+    if (cursor->Peek().kind == TokenKind::kParam)
+      return NotImplemented("the arguments of EXECUTE cannot have parameters");
+    const bool closes = cursor->IsSymbol(')') || cursor->IsSymbol(']');
+    if (depth == 0 && (closes || cursor->IsSymbol(','))) break;
+    depth += (cursor->IsSymbol('(') || cursor->IsSymbol('[')) - closes;
+  }
+  return {};
+}
+
 Parsed ParseExecute(TokenCursor* cursor) {
   ExecutePrepared execute;
   KDB_ASSIGN_OR_RETURN(execute.name, ParseName(cursor));
   if (cursor->AtEnd()) return Is(std::move(execute));
-  std::optional<std::vector<Argument>> values = ParseArguments(cursor);
-  if (!values || std::ranges::any_of(*values, &Argument::parameter))
-    return NotImplemented(fmt::format("EXECUTE takes up to {} constants", kMostListed));
-  execute.values = std::move(*values);
+  KDB_RETURN_IF_ERROR(cursor->ExpectSymbol('('));
+  size_t computed = 0;
+  do {
+    if (execute.values.size() == kMostListed)
+      return NotImplemented(fmt::format("EXECUTE takes up to {} arguments", kMostListed));
+    const size_t begin = cursor->position();
+    std::optional<Argument> constant = ParseConstant(cursor);
+    const size_t behind_constant = cursor->position();
+    KDB_RETURN_IF_ERROR(SkipExpression(cursor));
+    if (cursor->position() == begin) return cursor->Expected("a value");
+    if (cursor->position() == behind_constant) {
+      execute.values.push_back(std::move(*constant));
+      continue;
+    }
+    execute.query += fmt::format("{} ({})", computed == 0 ? "SELECT" : ",",
+                                 cursor->Between(begin, cursor->position()));
+    execute.values.push_back({.parameter = ++computed});
+  } while (cursor->AcceptSymbol(','));
+  KDB_RETURN_IF_ERROR(cursor->ExpectSymbol(')'));
   KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
   return Is(std::move(execute));
 }

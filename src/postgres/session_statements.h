@@ -55,7 +55,8 @@ struct PrepareStatement {
 };
 struct ExecutePrepared {
   std::string name;
-  std::vector<Argument> values;
+  std::vector<Argument> values;  // $n stands for column n of `query`
+  std::string query;             // computes the values that are not constants; empty: all are
 };
 struct Deallocate {
   std::string name;  // empty: all

@@ -348,6 +348,17 @@ class TestMessages(PgTest):
     def test_prepare_in_sql(self):
         self.assertEqual(self.server.psql("-qAt", "-c", "PREPARE p (int) AS SELECT id + $1 FROM t WHERE id = $2; EXECUTE p (-5, 2)"), "-3\n")
 
+    def test_execute_computes_its_arguments(self):
+        def executed(types, arguments):
+            return self.server.psql("-qAt", "-c", "PREPARE p %s AS SELECT $1, $2; EXECUTE p (%s)" % (types, arguments)).strip()
+        self.assertEqual(executed("(text, text)", "1.7::int, '007'::int"), "2|7")
+        self.assertEqual(executed("(text, text)", "'007', '2024-05-06 07:08:09'::date"), "007|2024-05-06")
+        self.assertEqual(executed("(numeric, text)", "1.256::numeric(5, 2), NULL::int"), "1.26|")
+        self.assertEqual(executed("(int, text)", "CAST('4' AS int) + 1, concat('a', ',')"), "5|a,")
+        self.db.execute("PREPARE p (text) AS SELECT $1")
+        for arguments, state in {"'x'::int": "22P02", "1,": "42601", "repeat('x', 40000)": "54000"}.items():
+            self.assertEqual(self.state("EXECUTE p (%s)" % arguments), state, arguments)
+
     def test_the_dialect_is_that_of_the_wire(self):
         same = "UPDATE public.t SET n = n WHERE id = 1"
         self.assertEqual((self.root.sql(same)[0]["row_count"], self.db.execute(same).rowcount), (0, 1))
