@@ -93,7 +93,7 @@ kdb_room(system DEPS query auth topics jobs config
 kdb_room(ddl DEPS dml auth jobs config
          SELDOM ".*_(statements|access)" "(alter|change|column|constraint|transaction|truncate)_.*" deps)
 kdb_room(admin DEPS ddl system topics SELDOM ".*")
-kdb_room(engine DEPS admin SELDOM describe explain file_service)
+kdb_room(engine DEPS admin SELDOM describe explain file_service statement_actions)
 kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
 set(server_rooms engine auth topics jobs net config)
 if(KDB_ANALYTICS)

@@ -9,6 +9,7 @@
 #include "cold/flush_job.h"
 #include "engine/engine.h"
 #include "engine/file_service.h"
+#include "engine/transactions.h"
 #include "system/system_tables.h"
 
 #if KDB_ANALYTICS

@@ -1,10 +1,17 @@
 #include "engine/call.h"
 
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
 #include <utility>
 
 #include "base/characters.h"
+#include "base/sql_scanner.h"
+#include "engine/execute_as.h"
 #include "engine/explain.h"
 #include "engine/transaction_statements.h"
+#include "sql/lexer.h"
 #include "sql/parser.h"
 #include "sql/redact.h"
 
@@ -15,48 +22,91 @@ constexpr size_t kShownSqlBytes = 1000;
 // Longer requests, with their parameters, are not planned again for system.slow_statements.
 constexpr size_t kPlannedBytes = 16 << 10;
 
+// Bytes that the key of a cached plan usually has beside its text.
+constexpr size_t kKeyBesideText = 48;
+
+// Whether the request is one short statement that ends a transaction, or rolls a part of it back.
+bool OnlyEndsTransaction(Call* call) {
+  constexpr size_t kLongest = 256;
+  if (call->request.sql.size() > kLongest) return false;
+  const Result<std::vector<std::string_view>>& statements = call->Texts();
+  if (!statements.ok() || statements->size() != 1) return false;
+  const std::string_view statement = statements->front();
+  const std::string_view word = SqlScanner(statement).Next().In(statement);
+  return std::ranges::any_of(std::array{"COMMIT", "END", "ROLLBACK", "ABORT"},
+                             [word](std::string_view end) { return sql::IsWord(word, end); });
+}
+
 }  // namespace
 
-Scope CallerOf(const SqlRequest& request) {
-  return {.user = request.user,
-          .role = request.role,
-          .actor = request.user,
-          .actor_role = request.role,
-          .actor_access = request.oldest_access,
-          .ns = request.ns.empty() ? "default" : request.ns,
-          .client_ip = request.client_ip,
-          .dialect = request.dialect,
-          .upload_table = request.upload_table};
-}
-
-Session SessionOf(const SqlRequest& request) {
-  return {.caller = CallerOf(request),
-          .translator = request.translator.get(),
-          .declared = request.declared};
-}
-
-Call::Call(const EngineDeps& d, LongRows* l, SqlRequest&& r, AnswerPtr a)
+Call::Call(const EngineDeps& d, StatementCache* c, LongRows* l, SqlRequest&& r, AnswerPtr a)
     : deps(d),
+      cache(c),
       long_rows(l),
       request(std::move(r)),
       answer(std::move(a)),
       started_micros(d.clock->MonotonicMicros()),
-      session(SessionOf(request)) {}
+      session(request) {}
+
+bool Call::HasRoom(int64_t now_micros, MemoryGuard::Room least) {
+  if (deps.memory_guard == nullptr || deps.memory_guard->Check(now_micros) <= least) return true;
+  // The end of a transaction gives memory back.
+  if (!request.transaction.empty() && OnlyEndsTransaction(this)) return true;
+  Refuse(MemoryGuard::Refusal());
+  return false;
+}
 
 const Result<std::vector<std::string_view>>& Call::Texts() {
   if (!texts_) texts_ = sql::SplitBatch(request.sql);
   return *texts_;
 }
 
-Result<sql::Statement> Call::Parse(std::string_view text, bool must_be_short, MemoryClaim* memory) {
-  Result<sql::Statement> statement =
-      sql::ParseStatement(text, request.role, request.dialect, memory);
-  if (!statement.ok() || request.translator == nullptr) return statement;
-  KDB_ASSIGN_OR_RETURN(const Translator::Use use,
-                       request.translator->Translate(
-                           {request.params, request.declared, must_be_short}, &*statement));
-  if (use == Translator::Use::kOnce) cache_key.clear();
+Result<sql::Statement> Call::Parse(size_t i, bool must_be_short, MemoryClaim* memory) {
+  const std::string_view text = (*Texts())[i];
+  Translator::Use use = Translator::Use::kAgain;
+  Result<sql::Statement> statement = ParseAndTranslate(
+      deps, request, text, {request.params, request.declared, must_be_short}, memory, &use);
+  if (use == Translator::Use::kOnce) KeepNoPlan();
+  if (statement.ok()) statement->offset = static_cast<size_t>(text.data() - request.sql.data());
   return statement;
+}
+
+bool Call::Impersonate(const std::string& target, size_t i) {
+  Result<Scope> scope = ImpersonatedScope(deps, session.caller, target);
+  if (scope.ok()) {
+    session.impersonated = std::make_unique<const Scope>(scope.Take());
+  } else {
+    FailAt(i, scope.status(), /*running=*/false);
+  }
+  return scope.ok();
+}
+
+CachedStatementPtr Call::FindPlan() {
+  cache_key_.reserve(request.sql.size() + kKeyBesideText);
+  cache_key_ += static_cast<char>(request.dialect);
+  AppendVarint(&cache_key_, request.declared.size());
+  for (const DataType& type : request.declared) {
+    cache_key_ += {static_cast<char>(type.kind), static_cast<char>(type.precision),
+                   static_cast<char>(type.scale)};
+  }
+  StatementCache::AppendKey(&cache_key_, request.sql, request.ns, request.params);
+  // Keeps plans that use an older version of a view from being found.
+  AppendVarint(&cache_key_, deps.sources.catalog->views_version());
+  CachedStatementPtr plan = cache->Find(cache_key_, started_micros);
+  if (plan != nullptr) KeepNoPlan();
+  return plan;
+}
+
+CachedStatementPtr Call::KeepPlan(CachedStatement plan) {
+  std::string key = std::exchange(cache_key_, {});
+  // Texts with their values spelled out seldom come twice.
+  const bool keeps =
+      !key.empty() && (plan.traits.kind != StatementKind::kInsert || request.has_params);
+  if (keeps && plan.select && !plan.select->analytical())
+    plan.encoded_columns = std::make_shared<EncodedColumns>(plan.select->columns());
+  auto shared = std::make_shared<const CachedStatement>(std::move(plan));
+  if (keeps) cache->Insert(std::move(key), shared, started_micros);
+  return shared;
 }
 
 Status Call::AttachTransaction() {
@@ -102,7 +152,7 @@ Ending Call::MakeEnding(ErrorCode outcome) {
   if (deps.costs != nullptr) {
     const bool failed = outcome != ErrorCode::kOk;
     const int64_t worked = micros - waited_micros;
-    if (queued_micros == 0 && planned != nullptr) NoteTables(*planned, worked, failed);
+    if (queued_micros == 0 && findings.plan != nullptr) NoteTables(*findings.plan, worked, failed);
     deps.costs->Charge(request.user, {1, failed ? 1U : 0U, worked, worked}, table_costs_);
   }
   return {static_cast<double>(micros) / 1000.0, open_transaction_};
@@ -124,18 +174,16 @@ void Call::NoteTables(const CachedStatement& statement, int64_t micros, bool fai
   };
   if (statement.dml) {
     note(*statement.dml->table());
-  } else if (statement.select) {
+  } else {
     statement.select->ForEachTable(note);
   }
 }
 
-void Call::KeepPlan(StatementCache* cache, CachedStatementPtr plan) {
-  // Texts with their values spelled out seldom come twice.
-  const bool again =
-      plan->select ||
-      (plan->dml && (plan->dml->kind() != query::DmlKind::kInsert || request.has_params));
-  if (again && !cache_key.empty())
-    cache->Insert(std::exchange(cache_key, {}), std::move(plan), started_micros);
+void Call::FailAt(size_t i, Status status, bool running) {
+  const Result<std::vector<std::string_view>>& texts = Texts();
+  const std::string_view text = texts.ok() ? (*texts)[i] : std::string_view(request.sql);
+  const auto offset = static_cast<size_t>(text.data() - request.sql.data());
+  Fail(std::move(status).Shifted(offset), running, i + 1, text);
 }
 
 void Call::Fail(const Status& status, bool running, size_t number, std::string_view text) {

@@ -1,7 +1,6 @@
-// One request from its arrival to its answer.
+// One request from its arrival to its answer: what it keeps when it changes threads, and the rules
+// for a request as a whole. Every request ends in End or Fail, which count it and charge its cost.
 #pragma once
-
-#include <fmt/format.h>
 
 #include <cstdint>
 #include <exception>
@@ -18,23 +17,17 @@
 #include "engine/session.h"
 #include "engine/sql_service.h"
 #include "engine/statement_cache.h"
+#include "engine/statement_runner.h"
 
 namespace kalamdb::engine {
 
-Scope CallerOf(const SqlRequest& request);
-// `request` must outlive the session.
-Session SessionOf(const SqlRequest& request);
-
 // Several threads share a call, but only one works on it at a time.
 struct Call {
-  Call(const EngineDeps& d, LongRows* l, SqlRequest&& r, AnswerPtr a);
+  Call(const EngineDeps& d, StatementCache* c, LongRows* l, SqlRequest&& r, AnswerPtr a);
 
   const EngineDeps& deps;
+  StatementCache* const cache;
   LongRows* const long_rows;
-  [[nodiscard]] bool read_only() const {
-    return request.read_only || (session.transaction && session.transaction->read_only);
-  }
-
   const SqlRequest request;
   const AnswerPtr answer;
   const int64_t started_micros;
@@ -51,28 +44,32 @@ struct Call {
   // The token of the current statement. The answer may use it for its waits until the call ends.
   std::optional<StopToken> stop;
 
+  // Whether the process has at least `least` memory left. If not, fails the call.
+  bool HasRoom(int64_t now_micros, MemoryGuard::Room least);
   // The statements of the request. The first call splits the text with sql::SplitBatch.
   const Result<std::vector<std::string_view>>& Texts();
-  // One of them, parsed and translated. `must_be_short`: see Translator. `memory`: see
-  // sql::ParseStatement.
-  Result<sql::Statement> Parse(std::string_view text, bool must_be_short,
-                               MemoryClaim* memory = nullptr);
+  // Statement `i` of them, from 0. `must_be_short`: see Translator. `memory`: see sql::ParseStatement.
+  Result<sql::Statement> Parse(size_t i, bool must_be_short, MemoryClaim* memory = nullptr);
+  // Lets statement `i` run as the target of its EXECUTE AS USER, if it has one. A statement that
+  // moves to a worker is audited only once. False: the call has failed.
+  bool RunAs(const std::optional<std::string>& target, size_t i) {
+    return !target || session.impersonated != nullptr || Impersonate(*target, i);
+  }
   // Takes the multi-request transaction that the request names, or begins one if the request asks
   // for it.
   Status AttachTransaction();
   // Undoes AttachTransaction, if no statement has run.
   void DetachTransaction();
 
-  // --- what is known of its only statement before it moves to a worker
-  // The scope of an EXECUTE AS USER that was already allowed and audited.
-  std::unique_ptr<const Scope> impersonated;
-  [[nodiscard]] const Scope& runs_as() const {
-    return impersonated ? *impersonated : session.caller;
-  }
-  CachedStatementPtr planned;         // null: not planned yet
-  std::string cache_key;              // the key for caching its plan; empty: do not cache
-  bool needs_analytics = false;       // the row engine has declined it
-  bool decide_before_submit = false;  // the writer has refused to evaluate its expressions
+  // What an I/O thread has found out about its only statement.
+  Findings findings;
+  // Looks the request up in the cache; null: it has no plan there.
+  CachedStatementPtr FindPlan();
+  // Caches the plan of the only statement if FindPlan has missed it and the text is likely to come
+  // again. Returns the plan in any case.
+  CachedStatementPtr KeepPlan(CachedStatement plan);
+  // The plan that a worker makes is not to be cached.
+  void KeepNoPlan() { cache_key_.clear(); }
 
   // On an I/O thread: submits the command without waiting. `then` runs on this thread afterwards,
   // as a step of the call, and finds the outcome in `committed`. It must keep the call alive.
@@ -86,16 +83,17 @@ struct Call {
 
   // The answer is complete.
   void End();
-  // `text`: the statement that failed, if there is one.
-  void Fail(const Status& status, bool running, size_t number, std::string_view text);
+  // Fails the request before any of its statements is looked at.
+  void Refuse(const Status& status) { Fail(status, /*running=*/false, 1, ""); }
+  // Fails it at statement `i`, from 0. The position of `status` counts from that statement.
+  // `running`: see Failure.
+  void FailAt(size_t i, Status status, bool running = true);
   // Replaces `stop` for a statement whose time limit counts from `since` (monotonic), when it began
   // to wait for its turn. `for_client`: also stop when the client has gone.
   void Limit(int64_t since, bool for_client);
 
   // Records the cost of a statement once for each of its tables. It is charged when the call ends.
   void NoteTables(const CachedStatement& statement, int64_t micros, bool failed);
-  // Caches the plan of the only statement under `cache_key`, if the text is likely to come again.
-  void KeepPlan(StatementCache* cache, CachedStatementPtr plan);
   // For a statement that starts again on another thread.
   void ForgetTables() { table_costs_.clear(); }
 
@@ -113,6 +111,8 @@ struct Call {
   }
 
  private:
+  bool Impersonate(const std::string& target, size_t i);
+  void Fail(const Status& status, bool running, size_t number, std::string_view text);
   void Submit(shard::Command&& command);
   // Fails in the middle of a statement. An answer that is already complete ignores the failure; a
   // stream that has begun is cut off when the call is destroyed.
@@ -126,6 +126,7 @@ struct Call {
   void ReportIfSlow(double took_millis) const;
 
   std::optional<Result<std::vector<std::string_view>>> texts_;
+  std::string cache_key_;               // for KeepPlan; empty: the plan is not to be cached
   std::function<void()> after_commit_;  // keeps this call alive until the commit thread answers
   std::string open_transaction_;        // for Ending
   std::vector<std::pair<TableId, system::Cost>> table_costs_;

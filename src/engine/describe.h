@@ -4,8 +4,7 @@
 #include <vector>
 
 #include "binder/context.h"
-#include "engine/session.h"
-#include "engine/sql_service.h"
+#include "engine/statement_steps.h"
 #include "sql/statement.h"
 
 namespace kalamdb::engine {
@@ -20,8 +19,6 @@ Value NullParameter(const DataType& type);
 
 // Nothing is changed, and no more is read than DuckDB needs to know its types.
 // Worker threads only.
-Result<Description> DescribeStatement(const EngineDeps& deps, Session* session,
-                                      const sql::Statement& statement, const Scope& scope,
-                                      const SqlRequest& request, const StopToken& stop);
+Result<Description> DescribeStatement(const StatementSteps& steps, const sql::Statement& written);
 
 }  // namespace kalamdb::engine

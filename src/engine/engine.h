@@ -1,9 +1,11 @@
-// The server's SqlService: chooses the thread of a request, and runs short requests inline.
+// The server's SqlService. It admits a request, and lets the I/O thread that received it try it
+// (inline_run.h) before a worker gets it (request_run.h). Both take its statements through the same
+// steps (statement_steps.h).
 #pragma once
 
-#include "engine/call.h"
 #include "engine/deps.h"
 #include "engine/inline_pace.h"
+#include "engine/long_rows.h"
 #include "engine/sql_service.h"
 #include "engine/statement_cache.h"
 
@@ -17,23 +19,6 @@ class Engine final : public SqlService {
   [[nodiscard]] StatementCache& cache() { return cache_; }
 
  private:
-  // Whether the process has at least `least` memory left. If not, fails the call.
-  bool HasRoom(const CallPtr& call, int64_t now_micros, MemoryGuard::Room least);
-  // Returns false when the request has to move to a worker thread. I/O threads.
-  bool TryInline(const CallPtr& call, const InlineLimits& limits);
-  bool TryTransaction(const CallPtr& call, const InlineLimits& limits);  // likewise
-  // Likewise for a request of a transaction over several requests.
-  bool TryInOpenTransaction(const CallPtr& call, const InlineLimits& limits);
-  bool TryInHeldTransaction(const CallPtr& call,
-                            const InlineLimits& limits);  // once the call holds it
-  void EndInline(const CallPtr& call);                    // its COMMIT or ROLLBACK
-  Status PlanInline(Call* call, uint64_t units);
-  bool RunInlineSelect(Call* call, const Scope& scope, uint64_t units);
-  bool RunInlineDml(const CallPtr& call, const Scope& scope, uint64_t units);
-  void AnswerDml(const CallPtr& call, const query::PreparedDml& prepared,
-                 const shard::CommandOutcome& outcome);
-  void MoveToWorker(const CallPtr& call);
-
   const EngineDeps deps_;
   StatementCache cache_;
   LongRows long_rows_;

@@ -1,7 +1,6 @@
-// EXECUTE AS USER: who may act for whom.
-#include <fmt/format.h>
+#include "engine/execute_as.h"
 
-#include "engine/statement_runner.h"
+#include <fmt/format.h>
 
 namespace kalamdb::engine {
 
@@ -68,27 +67,6 @@ Result<Scope> ImpersonatedScope(const EngineDeps& deps, const Scope& actor,
 Result<Scope> ImpersonatedScopeAhead(const EngineDeps& deps, const Scope& actor,
                                      const std::string& target) {
   return Impersonate(deps, actor, target, /*audits_success=*/false);
-}
-
-Status CheckParams(const ServerConfig& config, std::span<const Value> params,
-                   sql::Dialect dialect) {
-  const uint32_t max_count = config.execution.max_parameters;
-  // PostgreSQL's protocol has a bound of its own, up to which its clients go.
-  if (params.size() > max_count && dialect != sql::Dialect::kPostgres) {
-    return {ErrorCode::kParameterBinding,
-            fmt::format("Parameter count exceeded: maximum {} parameters allowed, got {}",
-                        max_count, params.size())};
-  }
-  for (size_t i = 0; i < params.size(); ++i) {
-    const Datum& d = params[i].datum();
-    if (d.has_bytes() && d.s.size > config.execution.max_parameter_size_bytes) {
-      return {
-          ErrorCode::kParameterBinding,
-          fmt::format("Parameter size exceeded: parameter at index {} is {} bytes (max {} bytes)",
-                      i, d.s.size, config.execution.max_parameter_size_bytes)};
-    }
-  }
-  return {};
 }
 
 }  // namespace kalamdb::engine

@@ -25,18 +25,19 @@ class CountedRows final : public query::ResultSink {
   uint64_t count = 0;
 };
 
-// Plans a SELECT for the engine of `options`, explains it, and runs it if that is wanted.
-Result<PlanParts> ExplainSelect(const EngineDeps& deps, const sql::Select& select,
-                                const query::RunContext& context, const query::PlanOptions& options,
-                                bool analyze) {
-  KDB_ASSIGN_OR_RETURN(const query::SelectPlanPtr plan,
-                       query::PlanSelect(select, deps.sources, deps.analytics, options));
+// Plans the statement for the engine of `options`, explains it, and runs it if that is wanted.
+Result<PlanParts> ExplainPlan(const StatementSteps& steps, const sql::Statement& statement,
+                              const query::RunContext& context, const query::PlanOptions& options,
+                              bool analyze) {
+  const EngineDeps& deps = steps.deps();
+  KDB_ASSIGN_OR_RETURN(const CachedStatement plan, steps.Plan(statement, options));
   query::Explanation explanation(deps.sources, context, deps.row_counts, analyze);
-  KDB_RETURN_IF_ERROR(plan->Explain(&explanation));
+  KDB_RETURN_IF_ERROR(plan.select ? plan.select->Explain(&explanation)
+                                  : plan.dml->Explain(&explanation));
   if (analyze && !explanation.ran) {
     CountedRows rows;
     const int64_t begun = deps.clock->MonotonicMicros();
-    KDB_RETURN_IF_ERROR(plan->Run(context, rows, nullptr));
+    KDB_RETURN_IF_ERROR(plan.select->Run(context, rows, nullptr));
     const auto took = static_cast<double>(deps.clock->MonotonicMicros() - begun);
     explanation.AddPart("metrics",
                         fmt::format("Rows answered: {}\nTime: {:.3f} ms", rows.count, took / 1000));
@@ -44,56 +45,34 @@ Result<PlanParts> ExplainSelect(const EngineDeps& deps, const sql::Select& selec
   return explanation.Take();
 }
 
-Result<PlanParts> ExplainWrite(const EngineDeps& deps, const StatementRunner& runner,
-                               const sql::Statement& statement, const query::RunContext& context,
-                               const query::PlanOptions& options) {
-  KDB_ASSIGN_OR_RETURN(const query::DmlPlanPtr plan, runner.PlanDml(statement, options));
-  query::Explanation explanation(deps.sources, context, deps.row_counts, false);
-  KDB_RETURN_IF_ERROR(plan->Explain(&explanation));
-  return explanation.Take();
-}
-
-// How `text` would run as `scope`.
-Result<PlanParts> PartsOf(const EngineDeps& deps, const StatementRunner& runner, const Scope& scope,
-                          std::string_view text, std::span<const Value> params,
-                          const StopToken& stop, bool analyze) {
-  KDB_ASSIGN_OR_RETURN(sql::Statement statement,
-                       sql::ParseStatement(text, scope.role, scope.dialect));
-  if (const Session& session = runner.session(); session.translator != nullptr) {
-    KDB_RETURN_IF_ERROR(
-        session.translator->Translate({params, session.declared}, &statement).status());
-  }
-  const auto* select = std::get_if<sql::SelectPtr>(&statement.body);
-  if (select == nullptr && analyze) {
+// How `text` would run.
+Result<PlanParts> PartsOf(const StatementSteps& steps, std::string_view text, bool analyze) {
+  const SqlRequest& request = steps.session().request;
+  MemoryClaim memory(steps.deps().sources.syntax_memory);
+  KDB_ASSIGN_OR_RETURN(
+      const sql::Statement statement,
+      ParseAndTranslate(steps.deps(), request, text, {steps.params(), request.declared}, &memory));
+  const bool selects = std::holds_alternative<sql::SelectPtr>(statement.body);
+  if (!selects && analyze) {
     return InvalidOperation(
         "EXPLAIN ANALYZE runs the statement, and is for SELECT only; EXPLAIN alone changes "
         "nothing");
   }
-  WorkMeter work(&stop);
-  query::RunContext context = runner.ContextFor(scope, params, &work);
-  context.stop = &stop;
-  const query::Sequences sequences = runner.SequencesFor(scope);
-  context.sequences = &sequences;
+  query::RunContext context = steps.Context();
   context.view = context.view.Fixed();
-  query::PlanOptions options = runner.OptionsFor(scope, params, &work);
-
-  Result<PlanParts> parts = select != nullptr
-                                ? ExplainSelect(deps, **select, context, options, analyze)
-                                : ExplainWrite(deps, runner, statement, context, options);
+  query::PlanOptions options = steps.Options();
+  Result<PlanParts> parts = ExplainPlan(steps, statement, context, options, analyze);
   // The sort outgrew the row engine, as it does when the statement itself runs.
-  if (select != nullptr && query::FallBackToAnalytics(parts.code(), &options)) {
-    parts = ExplainSelect(deps, **select, context, options, analyze);
+  if (selects && query::FallBackToAnalytics(parts.code(), &options)) {
+    parts = ExplainPlan(steps, statement, context, options, analyze);
   }
   return parts;
 }
 
 }  // namespace
 
-Status Explain(const EngineDeps& deps, const StatementRunner& runner, const Scope& scope,
-               const sql::Explain& s, std::span<const Value> params, const StopToken& stop,
-               StatementRows& rows) {
-  KDB_ASSIGN_OR_RETURN(const PlanParts parts,
-                       PartsOf(deps, runner, scope, s.query, params, stop, s.analyze));
+Status Explain(const StatementSteps& steps, const sql::Explain& s, StatementRows& rows) {
+  KDB_ASSIGN_OR_RETURN(const PlanParts parts, PartsOf(steps, s.query, s.analyze));
   static constexpr admin::HandmadeColumn kColumns[] = {{"plan_type", TypeKind::kText},
                                                        {"plan", TypeKind::kText}};
   KDB_RETURN_IF_ERROR(rows.Begin(admin::HandmadeColumns(kColumns)));
@@ -108,13 +87,13 @@ std::string PlanOf(const EngineDeps& deps, const SqlRequest& request) {
   constexpr uint64_t kMostSeconds = 2;
   const Result<std::vector<std::string_view>> texts = sql::SplitBatch(request.sql);
   if (!texts.ok() || texts->size() != 1) return {};
-  Session session = SessionOf(request);
-  const StatementRunner runner(deps, &session);
+  Session session(request);
   StopToken stop;
   stop.LimitTime(deps.clock, kMostSeconds);
   stop.WatchServer(deps.stopping);
-  const Result<PlanParts> parts =
-      PartsOf(deps, runner, session.caller, texts->front(), request.params, stop, false);
+  WorkMeter work(&stop);
+  const StatementSteps steps(deps, &session, request.params, &work);
+  const Result<PlanParts> parts = PartsOf(steps, texts->front(), /*analyze=*/false);
   std::string plan;
   if (!parts.ok()) return plan;
   for (const query::Explanation::Part& part : *parts) {

@@ -4,9 +4,9 @@
 
 #include "binder/binder.h"
 #include "cold/checksum.h"
-#include "engine/call.h"
-#include "engine/dml_steps.h"
-#include "engine/statement_runner.h"
+#include "engine/execute_as.h"
+#include "engine/session.h"
+#include "engine/statement_steps.h"
 #include "scan/file_rights.h"
 #include "sql/parser.h"
 

@@ -2,29 +2,50 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <optional>
+#include <utility>
 
-#include "base/process_memory.h"
-#include "dml/dml_target.h"
+#include "engine/change_counts.h"
 #include "engine/describe.h"
-#include "engine/dml_steps.h"
-#include "engine/statement_traits.h"
+#include "engine/statement_runner.h"
 #include "engine/transaction_statements.h"
-#include "scan/row_rules.h"
-#include "sql/parser.h"
 
 namespace kalamdb::engine {
 
 namespace {
 
-// Statements of a transaction on an I/O thread. Each costs some microseconds, however little it
-// does.
-constexpr size_t kMostAtOnce = 16;
 // A batch keeps the trees of its first so many bytes. A tree takes up to 350 times its text.
 constexpr size_t kKeptBatchBytes = 2 << 10;
 
-}  // namespace
+class RequestRun {
+ public:
+  explicit RequestRun(Call* call) : call_(*call) {}
+  // Answers the call.
+  void Run();
+
+ private:
+  [[nodiscard]] size_t count() const { return call_.Texts()->size(); }  // of statements
+  // Where these return false, the request has failed and is answered.
+  //
+  // Parses all statements, so that none runs when one is wrong.
+  bool ParseAll();
+  bool RunNumber(size_t i);
+  bool RunParsed(size_t i, const sql::Statement& statement);
+  // Apply the request's transaction options, before its first statement and after its last.
+  Status EnterTransaction();
+  Status LeaveTransaction();
+  // Each of these two writes the result of a statement into the answer.
+  Status RunAndAnswer(const StatementSteps& steps, const sql::Statement& statement);
+  Status DescribeAndAnswer(const StatementSteps& steps, const sql::Statement& statement);
+
+  Call& call_;
+  MemoryClaim syntax_memory_{call_.deps.sources.syntax_memory};  // of the largest statement
+  // The first statements of the batch. The others are parsed again when their turn comes.
+  std::vector<sql::Statement> statements_;
+  bool controls_transaction_ = false;  // one of them is BEGIN, COMMIT or ROLLBACK
+  bool reads_ = true;                  // its only effect is its answer
+  ChangeCounts counts_;                // of a batch
+};
 
 void RequestRun::Run() {
   const uint64_t seconds = call_.deps.config->execution.handler_timeout_seconds;
@@ -32,216 +53,61 @@ void RequestRun::Run() {
   call_.waited_micros = now - call_.queued_micros;
   if (seconds > 0 && now - call_.limited_since() > static_cast<int64_t>(seconds) * 1'000'000) {
     // The client has given up by now, and running the statement would only add to the load.
-    call_.Fail(
+    return call_.Refuse(
         Status(ErrorCode::kUnavailable, fmt::format("the statement waited for its turn longer than "
                                                     "execution.handler_timeout_seconds ({}); retry",
-                                                    seconds)),
-        false, 1, "");
-    return;
+                                                    seconds)));
   }
   if (system::RunningStatements* running = call_.deps.running; running != nullptr) {
     call_.listed = running->Begin(call_.request.user, call_.session.caller.ns, call_.request.sql);
   }
   if (!ParseAll()) return;
   if (count() == 1) call_.kind = TraitsOf(statements_[0]).kind;
-  if (Status bad = EnterTransaction(); !bad.ok()) return Fail(bad, false, 0);
+  if (Status bad = EnterTransaction(); !bad.ok()) return call_.Refuse(bad);
   if (count() > 1) call_.answer->Start(Pace::kTogether, nullptr);
   for (size_t i = 0; i < count(); ++i) {
-    if (!RunStatement(i)) return;
+    if (!RunNumber(i)) return;
   }
-  if (Status bad = LeaveTransaction(); !bad.ok()) return Fail(bad, false, count() - 1);
-  Finish();
-}
-
-// Whether the statements are BEGIN, a few that read and write rows, and COMMIT. An atomic request
-// needs no BEGIN and COMMIT.
-bool RequestRun::ParseShortTransaction() {
-  const SqlRequest& request = call_.request;
-  const Result<std::vector<std::string_view>>& texts = call_.Texts();
-  if (!texts.ok() || texts->size() < 2 || texts->size() > kMostAtOnce) return false;
-  for (const std::string_view text : *texts) {
-    Result<sql::Statement> parsed = ParseOne(text, /*must_be_short=*/true);
-    if (!parsed.ok()) return false;
-    const sql::Statement& s = statements_.emplace_back(parsed.Take());
-    bool fits = false;
-    if (!request.atomic && statements_.size() == 1) {
-      const auto* const begin = std::get_if<sql::Begin>(&s.body);
-      fits = begin != nullptr && !begin->read_only;
-    } else if (!request.atomic && statements_.size() == count()) {
-      fits = std::holds_alternative<sql::Commit>(s.body);
-    } else {
-      fits = !s.execute_as && TraitsOf(s).kind != StatementKind::kOther;
-    }
-    if (!fits) return false;
-  }
-  return !request.has_params;
-}
-
-std::span<const sql::Statement> RequestRun::Inner() const {
-  const std::span<const sql::Statement> all = statements_;
-  return call_.request.atomic ? all : all.subspan(1, all.size() - 2);
-}
-
-bool RequestRun::OnlyInserts() const {
-  return std::ranges::all_of(Inner(), [](const sql::Statement& s) {
-    const auto* insert = std::get_if<sql::Insert>(&s.body);
-    return insert != nullptr && insert->source != nullptr && !insert->source->values.empty() &&
-           !insert->on_conflict && insert->returning.empty();
-  });
-}
-
-bool RequestRun::PrepareInserts(WorkMeter* budget, std::vector<shard::RowCommand>* writes) {
-  if (!CheckAccount(call_.deps.users, call_.request).ok()) return false;
-  call_.answer->Start(Pace::kAtOnce, nullptr);
-  committing_ = call_.deps.transactions->NewId();
-  if (!call_.request.atomic) {
-    call_.answer->Message(TransactionStarted(committing_), call_.session.caller.user);
-  }
-  const Scope& scope = call_.session.caller;
-  const StatementRunner runner(call_.deps, &call_.session, budget);
-  query::PlanOptions options = runner.OptionsFor(scope, {}, budget);
-  options.engine = query::EngineChoice::kRowOnly;
-  const ServerConfig& config = *call_.deps.config;
-  size_t bytes = 0;
-  for (const sql::Statement& statement : Inner()) {
-    const int64_t begun = call_.deps.clock->MonotonicMicros();
-    const Result<query::DmlPlanPtr> plan = runner.PlanDml(statement, options);
-    if (!plan.ok() || !CheckWriteTarget(scope, *(*plan)->table(), /*in_transaction=*/true).ok())
-      return false;
-    // A policy may look for rows that the block has written itself. Nothing else here reads any:
-    // the row engine takes no subquery among values, and keys and references are the writer's.
-    if (query::PoliciesApply(*(*plan)->table(), scope.role)) return false;
-    Result<query::PreparedDml> prepared =
-        PrepareDml(**plan, scope, call_.session, runner.ContextFor(scope, {}, budget));
-    if (!prepared.ok()) return false;
-    for (shard::RowCommand& part : prepared->rows) {
-      staged_[static_cast<size_t>(query::DmlKind::kInsert)] += part.writes.size();
-      for (const shard::RowWrite& w : part.writes) bytes += w.key.size() + w.row.size();
-      writes->push_back(std::move(part));
-    }
-    // A transaction counts slightly more bytes than this, so stay well below its limit.
-    if (bytes > std::min(config.max_transaction_buffer_bytes, config.execution.max_write_bytes) / 2)
-      return false;
-    CachedStatement planned;
-    planned.dml = *plan;
-    call_.NoteTables(planned, call_.deps.clock->MonotonicMicros() - begun, false);
-  }
-  return query::CheckWriteCount(MostWritesOf(call_.deps, call_.session.caller), *writes).ok();
-}
-
-bool RequestRun::RunToCommit(WorkMeter* budget, std::vector<shard::RowCommand>* writes) {
-  if (!EnterTransaction().ok()) return false;
-  // Discard what PrepareInserts has left.
-  writes->clear();
-  staged_ = {};
-  call_.ForgetTables();
-  call_.answer->Start(Pace::kAtOnce, nullptr);
-  budget_ = budget;
-  const size_t end = count() - (call_.request.atomic ? 0 : 1);
-  size_t i = 0;
-  while (i < end && RunStatement(i)) ++i;
-  budget_ = nullptr;
-  bool ran = i == end;
-  if (ran) {
-    committing_ = call_.session.transaction->id;
-    Result<shard::Command> command = BeginCommit(call_.deps, &call_.session);
-    ran = command.ok();
-    if (ran) *writes = std::move(command->rows);
-  }
-  // Free the transaction's memory here, not on the writer's thread.
-  call_.session.transaction.End();
-  return ran;
-}
-
-bool RequestRun::TryAtOnce(uint64_t units, std::function<void()> run_elsewhere) {
-  if (!ParseShortTransaction()) return false;
-  WorkMeter budget(nullptr, units, ErrorCode::kNeedsPool);
-  call_.queued_micros = call_.started_micros;
-  shard::Command command;
-  const bool inserts = OnlyInserts() && PrepareInserts(&budget, &command.rows);
-  if (!inserts && !RunToCommit(&budget, &command.rows)) {
-    call_.ForgetTables();
-    return false;
-  }
-  // After a refusal, running the statements one by one finds the faulty one and its message.
-  if (inserts) run_elsewhere_ = std::move(run_elsewhere);
-  call_.Commit(std::move(command),
-               [self = shared_from_this()] { self->EndAtOnce(self->call_.committed.status); });
-  return true;
-}
-
-void RequestRun::EndAtOnce(const Status& outcome) {
-  // A failure of the server itself would happen on a worker too, so it is not retried.
-  const bool refused =
-      !outcome.ok() && !IsOurFault(outcome.code()) && outcome.code() != ErrorCode::kUnavailable;
-  if (refused && run_elsewhere_) {
-    call_.ForgetTables();
-    return run_elsewhere_();
-  }
-  const Result<Report> committed = EndCommit(&call_.session, committing_, outcome);
-  const size_t last = count() - 1;
-  if (!committed.ok()) return Fail(committed.status(), !call_.request.atomic, last);
-  if (!call_.request.atomic) call_.answer->Message(*committed, call_.session.caller.user);
-  CountAsCommitted();
-  Finish();
-}
-
-void RequestRun::Finish() {
-  for (size_t k = 0; k < changed_.size(); ++k) {
-    if (changed_[k] == 0) continue;
-    call_.answer->Changed(static_cast<query::DmlKind>(k), changed_[k], call_.session.caller.actor);
-  }
+  if (Status bad = LeaveTransaction(); !bad.ok())
+    return call_.FailAt(count() - 1, bad, /*running=*/false);
+  counts_.WriteTo(call_.answer.get(), call_.request.user);
   call_.End();
 }
 
 bool RequestRun::ParseAll() {
   const SqlRequest& request = call_.request;
-  const auto refuse = [this](const Status& status) {
-    call_.Fail(status, false, 1, call_.request.sql);
+  const auto refuse = [this](size_t i, const Status& status) {
+    call_.FailAt(i, status, /*running=*/false);
     return false;
   };
   const Result<std::vector<std::string_view>>& texts = call_.Texts();
-  if (!texts.ok()) return refuse(texts.status());
+  if (!texts.ok()) return refuse(0, texts.status());
   if (count() > 1 && request.has_params) {
     return refuse(
-        {ErrorCode::kParamsWithBatch, "Parameters not supported with multi-statement batches"});
+        0, {ErrorCode::kParamsWithBatch, "Parameters not supported with multi-statement batches"});
   }
-  std::optional<std::pair<size_t, Status>>
-      unsupported;  // the first one; syntax errors go before it
+  // The first one. A syntax error goes before it.
+  std::optional<std::pair<size_t, Status>> unsupported;
   for (size_t i = 0; i < count(); ++i) {
-    const std::string_view text = TextOf(i);
-    Result<sql::Statement> statement = ParseOne(text, /*must_be_short=*/false);
-    if (!statement.ok()) return refuse(statement.status());
+    Result<sql::Statement> statement = call_.Parse(i, /*must_be_short=*/false, &syntax_memory_);
+    if (!statement.ok()) return refuse(i, statement.status());
+    const StatementTraits traits = TraitsOf(*statement);
     if (request.has_params && request.dialect != sql::Dialect::kPostgres &&
-        !TraitsOf(*statement).takes_parameters) {
-      return refuse(
-          {ErrorCode::kParameterBinding, "Parameters not supported for DDL and admin statements"});
+        !traits.takes_parameters) {
+      return refuse(i, {ErrorCode::kParameterBinding,
+                        "Parameters not supported for DDL and admin statements"});
     }
+    reads_ = reads_ && traits.kind == StatementKind::kSelect;
+    controls_transaction_ = controls_transaction_ || traits.controls_transaction;
     if (const auto* s = std::get_if<sql::Unsupported>(&statement->body); s && !unsupported) {
       unsupported.emplace(i, NotImplemented(fmt::format("{} is not supported yet", s->what)));
     }
-    if (i == 0 || statement->offset + text.size() <= kKeptBatchBytes) {
+    if (i == 0 || statement->offset + (*texts)[i].size() <= kKeptBatchBytes) {
       statements_.push_back(statement.Take());
     }
   }
-  if (unsupported) Fail(unsupported->second, true, unsupported->first);
+  if (unsupported) call_.FailAt(unsupported->first, unsupported->second);
   return !unsupported;
-}
-
-Result<sql::Statement> RequestRun::ParseOne(std::string_view text, bool must_be_short) {
-  const auto offset = static_cast<size_t>(text.data() - call_.request.sql.data());
-  std::unique_lock long_text(call_.deps.workers->long_texts, std::defer_lock);
-  if (text.size() > Workers::kLongText) long_text.lock();
-  Result<sql::Statement> statement = call_.Parse(text, must_be_short, &syntax_memory_);
-  if (long_text.owns_lock()) ReturnFreeHeap();
-  if (!statement.ok()) return Status(statement.status()).Shifted(offset);
-  statement->offset = offset;
-  const sql::StatementVariant& body = statement->body;
-  reads_ = reads_ && std::holds_alternative<sql::SelectPtr>(body);
-  controls_transaction_ = controls_transaction_ || std::holds_alternative<sql::Begin>(body) ||
-                          std::holds_alternative<sql::Commit>(body) ||
-                          std::holds_alternative<sql::Rollback>(body);
-  return statement;
 }
 
 Status RequestRun::EnterTransaction() {
@@ -269,133 +135,105 @@ Status RequestRun::LeaveTransaction() {
         "Request completed with an open explicit transaction; rolled back automatically",
         Reason::kActiveTransaction);
   }
-  CountAsCommitted();
+  counts_.KeepStaged();
   return {};
 }
 
-void RequestRun::CountAsCommitted() {
-  for (size_t k = 0; k < changed_.size(); ++k) changed_[k] += std::exchange(staged_[k], 0);
-}
-
-Status CheckAccount(auth::Users* users, const SqlRequest& request) {
-  return users->CheckStillAdmits(request.user, request.role, request.oldest_access);
-}
-
-bool RequestRun::RunStatement(size_t i) {
+bool RequestRun::RunNumber(size_t i) {
   if (i < statements_.size()) return RunParsed(i, statements_[i]);
-  const Result<sql::Statement> statement = ParseOne(TextOf(i), /*must_be_short=*/false);
-  if (!statement.ok()) Fail(statement.status(), true, i);
+  const Result<sql::Statement> statement = call_.Parse(i, /*must_be_short=*/false, &syntax_memory_);
+  if (!statement.ok()) call_.FailAt(i, statement.status());
   return statement.ok() && RunParsed(i, *statement);
 }
 
 bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
-  const bool single = count() == 1;
+  Session& session = call_.session;
   if (i > 0) WorkerPool::AwaitShare();
+  // The account may have changed while the request waited or ran.
   if (Status bad = CheckAccount(call_.deps.users, call_.request); !bad.ok()) {
-    Fail(bad, true, i);
+    call_.FailAt(i, bad);
     return false;
   }
   // Only a request that reads ends when its client leaves: writes are carried out.
   call_.Limit(i == 0 ? call_.limited_since() : call_.deps.clock->MonotonicMicros(), reads_);
-  StopToken& stop = *call_.stop;
-  if (i == 0 && call_.request.begins_transaction &&
-      std::holds_alternative<sql::Begin>(statement.body)) {
-    call_.session.transaction->read_only = std::get<sql::Begin>(statement.body).read_only;
-    if (single) call_.answer->Start(Pace::kTogether, nullptr);
-    call_.answer->Message(TransactionStarted(call_.session.transaction->id),
-                          call_.session.caller.user);
+  const auto* const begin = std::get_if<sql::Begin>(&statement.body);
+  if (i == 0 && begin != nullptr && call_.request.begins_transaction) {
+    session.transaction->read_only = begin->read_only;
+    if (count() == 1) call_.answer->Start(Pace::kTogether, nullptr);
+    call_.answer->Message(TransactionStarted(session.transaction->id), session.caller.user);
     return true;  // the request has already begun the transaction
   }
-  Scope scope = call_.session.caller;
-  if (call_.impersonated) {
-    scope = *call_.impersonated;
-  } else if (statement.execute_as) {
-    auto impersonated = ImpersonatedScope(call_.deps, scope, *statement.execute_as);
-    if (!impersonated.ok()) {
-      Fail(impersonated.status(), false, i);
-      return false;
-    }
-    scope = std::move(*impersonated);
-  }
-  if (call_.request.describes) return Describe(statement, scope);
-  if (call_.read_only() && !TraitsOf(statement).changes_nothing) {
-    Fail(InvalidOperation("a read-only transaction cannot change anything",
-                          Reason::kReadOnlyTransaction),
-         true, i);
-    return false;
-  }
-  if (single) call_.answer->Start(Pace::kStreamed, reads_ ? &stop : nullptr);
+  if (!call_.RunAs(statement.execute_as, i)) return false;
+  WorkMeter work(&*call_.stop);
+  const StatementSteps steps(call_.deps, &session, call_.request.params, &work);
+  const Status status = call_.request.describes ? DescribeAndAnswer(steps, statement)
+                                                : RunAndAnswer(steps, statement);
+  session.impersonated = nullptr;
+  if (!status.ok()) call_.FailAt(i, status);
+  return status.ok();
+}
+
+Status RequestRun::RunAndAnswer(const StatementSteps& steps, const sql::Statement& statement) {
+  const bool single = count() == 1;
+  const Scope& scope = steps.scope();
+  if (single) call_.answer->Start(Pace::kStreamed, reads_ ? &*call_.stop : nullptr);
   StatementRows rows(call_.answer.get(), scope.role);
   rows.CountLongRows(call_.long_rows, &call_.request.user);
-  StatementRunner runner(call_.deps, &call_.session, budget_);
-  if (call_.read_only()) runner.SetReadOnly();
-  if (single) runner.BeginWith(call_);  // what is known of its only statement
-  bool truncated = false;
+  Findings findings = call_.findings;
   const int64_t begun = call_.deps.clock->MonotonicMicros();
-  const Result<StatementResult> result =
-      runner.Run(statement, &scope, call_.request.params, rows, &truncated, stop);
-  call_.NoteTables(runner.planned(statement), call_.deps.clock->MonotonicMicros() - begun,
-                   !result.ok());
-  const TransactionLease& open = call_.session.transaction;
-  if (single && result.ok() && !call_.cache_key.empty() && !(open && open->ddl != nullptr)) {
-    call_.KeepPlan(cache_, std::make_shared<const CachedStatement>(runner.planned(statement)));
+  const Result<StatementResult> result = RunStatement(steps, statement, &findings, rows);
+  const TransactionLease& transaction = call_.session.transaction;
+  if (findings.plan != nullptr) {
+    call_.NoteTables(*findings.plan, call_.deps.clock->MonotonicMicros() - begun, !result.ok());
+    // Other requests do not see the tables of a transaction.
+    if (single && result.ok() && !(transaction && transaction->ddl != nullptr))
+      call_.KeepPlan(*findings.plan);
   }
-  rows.End(scope.user, truncated);
-  if (!result.ok()) {
-    Fail(Status(result.status()).Shifted(statement.offset), true, i);
-    return false;
+  rows.End(scope.user);
+  KDB_RETURN_IF_ERROR(result.status());
+  if (const auto* report = std::get_if<Report>(&*result))
+    call_.answer->Message(*report, scope.user);
+  if (!single) {
+    counts_.Add(statement, *result, static_cast<bool>(transaction));
+  } else if (const auto* changed = std::get_if<RowsChanged>(&*result)) {
+    call_.answer->Changed(changed->kind, changed->count, scope.user);
   }
-  if (std::holds_alternative<sql::UseNamespace>(statement.body)) call_.session.caller.ns = scope.ns;
-  if (result->kind == StatementResult::Kind::kMessage) {
-    call_.answer->Message(result->report, scope.user);
-  } else if (result->kind == StatementResult::Kind::kChanged && single) {
-    call_.answer->Changed(result->changed, result->count, scope.user);
-    return true;
-  }
-  Count(statement, *result);
-  return true;
+  return {};
 }
 
-bool RequestRun::Describe(const sql::Statement& statement, const Scope& scope) {
+Status RequestRun::DescribeAndAnswer(const StatementSteps& steps, const sql::Statement& statement) {
   call_.answer->Start(Pace::kTogether, nullptr);
-  Result<Description> description =
-      DescribeStatement(call_.deps, &call_.session, statement, scope, call_.request, *call_.stop);
-  if (!description.ok()) {
-    Fail(Status(description.status()).Shifted(statement.offset), true, 0);
-    return false;
-  }
-  call_.answer->Takes(std::move(description->parameters));
-  if (!description->columns.empty()) (void)call_.answer->Begin(description->columns);
-  return true;
+  KDB_ASSIGN_OR_RETURN(Description description, DescribeStatement(steps, statement));
+  call_.answer->Takes(std::move(description.parameters));
+  if (!description.columns.empty()) (void)call_.answer->Begin(description.columns);
+  return {};
 }
 
-void RequestRun::Count(const sql::Statement& statement, const StatementResult& result) {
-  if (result.kind == StatementResult::Kind::kChanged) {
-    Counts& counts = call_.session.transaction ? staged_ : changed_;
-    counts[static_cast<size_t>(result.changed)] += result.count;
-  } else if (std::holds_alternative<sql::Commit>(statement.body)) {
-    CountAsCommitted();
-    savepoints_.clear();
-  } else if (std::holds_alternative<sql::Rollback>(statement.body)) {
-    staged_ = {};
-    savepoints_.clear();
-  } else if (const auto* set = std::get_if<sql::SetSavepoint>(&statement.body)) {
-    savepoints_.emplace_back(set->name, staged_);
-  } else if (const auto* back = std::get_if<sql::RollbackTo>(&statement.body)) {
-    const auto found = std::find_if(savepoints_.rbegin(), savepoints_.rend(),
-                                    [&](const auto& s) { return s.first == back->name; });
-    staged_ = found == savepoints_.rend() ? Counts{} : found->second;
-    savepoints_.erase(found.base(), savepoints_.end());
-  } else if (const auto* release = std::get_if<sql::ReleaseSavepoint>(&statement.body)) {
-    const auto found = std::find_if(savepoints_.rbegin(), savepoints_.rend(),
-                                    [&](const auto& s) { return s.first == release->name; });
-    if (found != savepoints_.rend()) savepoints_.erase(found.base() - 1, savepoints_.end());
-  }
-}
+}  // namespace
 
-void RequestRun::Fail(const Status& status, bool running, size_t i) {
-  if (budget_ != nullptr) return;  // a worker finds the same error again, and reports it
-  call_.Fail(status, running, i + 1, i < statements_.size() ? statements_[i].text : TextOf(i));
+void RunOnWorker(const CallPtr& call) {
+  call->queued_micros = call->deps.clock->MonotonicMicros();
+  if (!call->HasRoom(call->queued_micros, MemoryGuard::Room::kPlenty)) return;
+  Workers& workers = *call->deps.workers;
+  WorkerPool& pool = IsAdmin(call->request.role) ? workers.admin : workers.statements;
+  Job job;
+  job.account = call->request.user;
+  job.run = [call] { call->Guard([&] { RequestRun(call.get()).Run(); }); };
+  job.bytes = call->request.sql.size() + sizeof(Call);
+  for (const Value& param : call->request.params) {
+    job.bytes += sizeof(Value) + (param.datum().has_bytes() ? param.datum().text().size() : 0);
+  }
+  job.what = call->request.sql;
+  switch (pool.Submit(std::move(job))) {
+    case WorkerPool::Admission::kTaken:
+      break;
+    case WorkerPool::Admission::kAccountFull:
+      call->Refuse({ErrorCode::kTooMany,
+                    "Too many statements of this account are waiting. Please slow down."});
+      break;
+    case WorkerPool::Admission::kFull:
+      call->Refuse({ErrorCode::kUnavailable, "too many statements are waiting; retry"});
+  }
 }
 
 }  // namespace kalamdb::engine

@@ -17,14 +17,16 @@
 
 #include "dml/dml.h"
 #include "engine/encoded_columns.h"
+#include "engine/statement_traits.h"
 #include "query/select.h"
 
 namespace kalamdb::engine {
 
 struct CachedStatement {
+  StatementTraits traits;
   // Exactly one of the two is set.
-  query::SelectPlanPtr select;
-  query::DmlPlanPtr dml;
+  query::SelectPlanPtr select = nullptr;
+  query::DmlPlanPtr dml = nullptr;
   std::optional<std::string> execute_as;
   std::shared_ptr<EncodedColumns> encoded_columns = nullptr;  // of `select`; may be null
   [[nodiscard]] bool stale() const { return select ? select->stale() : dml && dml->stale(); }

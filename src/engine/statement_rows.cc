@@ -8,6 +8,7 @@ namespace {
 // No wire has a greater Answer::Growth.
 constexpr size_t kMostGrowth = 8;
 
+// Clients could not read the mask as a number or as JSON.
 constexpr DataType kMaskType = {.kind = TypeKind::kText};
 
 // About the most that a wire makes of the texts and binary values in a row.
@@ -31,14 +32,6 @@ bool IsMasked(const query::ResultColumn& c) { return c.masked || IsSecretColumn(
 
 }  // namespace
 
-std::vector<query::ResultColumn> AnnouncedColumns(std::vector<query::ResultColumn> columns,
-                                                  Role reader) {
-  for (query::ResultColumn& column : columns) {
-    if (!IsAdmin(reader) && IsMasked(column)) column.type = kMaskType;
-  }
-  return columns;
-}
-
 Status StatementRows::Begin(const std::vector<query::ResultColumn>& columns) {
   begun_ = true;
   bool retyped = false;
@@ -47,7 +40,11 @@ Status StatementRows::Begin(const std::vector<query::ResultColumn>& columns) {
     masked_.push_back(i);
     retyped = retyped || columns[i].type != kMaskType;
   }
-  if (retyped) return answer_->Begin(AnnouncedColumns(columns, reader_));
+  if (retyped) {
+    std::vector<query::ResultColumn> announced = columns;
+    for (const size_t i : masked_) announced[i].type = kMaskType;
+    return answer_->Begin(announced);
+  }
   // A plan may learn its columns only when it runs, and then passes another list.
   const bool cached = encoded_columns_ != nullptr && &encoded_columns_->columns() == &columns;
   return cached ? answer_->BeginCached(encoded_columns_) : answer_->Begin(columns);
@@ -67,7 +64,6 @@ Status StatementRows::Row(std::span<const Datum> cells) {
 }
 
 Status StatementRows::Show(std::span<const Datum> cells) {
-  ++rows_;
   if (masked_.empty()) return answer_->Row(cells);
   shown_.assign(cells.begin(), cells.end());
   for (const size_t i : masked_) {
@@ -76,8 +72,8 @@ Status StatementRows::Show(std::span<const Datum> cells) {
   return answer_->Row(shown_);
 }
 
-void StatementRows::End(std::string_view as_user, bool truncated) {
-  if (begun_) answer_->EndRows(as_user, truncated);
+void StatementRows::End(std::string_view as_user) {
+  if (begun_) answer_->EndRows(as_user, truncated_);
 }
 
 }  // namespace kalamdb::engine

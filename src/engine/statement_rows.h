@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 #include "base/ids.h"
@@ -14,12 +15,7 @@
 
 namespace kalamdb::engine {
 
-// The columns as `reader` gets them. A masked one is a TEXT: clients could not read the mask as a
-// number or as JSON.
-std::vector<query::ResultColumn> AnnouncedColumns(std::vector<query::ResultColumn> columns,
-                                                  Role reader);
-
-// Counts the rows, limits their size, and hides credentials from roles that may not read them.
+// Limits the size of rows, and hides credentials from roles that may not read them.
 class StatementRows final : public query::ResultSink {
  public:
   // For a statement that runs as `reader`. `at_once`: see Pace::kAtOnce.
@@ -37,8 +33,9 @@ class StatementRows final : public query::ResultSink {
   Status Begin(const std::vector<query::ResultColumn>& columns) override;
   Status Row(std::span<const Datum> cells) override;
   // If Begin was called, call this once, however the statement ended.
-  void End(std::string_view as_user, bool truncated);
-  [[nodiscard]] uint64_t rows() const { return rows_; }
+  void End(std::string_view as_user);
+  // For SelectPlan::Run.
+  [[nodiscard]] bool* truncated() { return &truncated_; }
   [[nodiscard]] bool begun() const { return begun_; }
 
  private:
@@ -51,17 +48,17 @@ class StatementRows final : public query::ResultSink {
   const Role reader_;
   const bool at_once_;
   bool begun_ = false;
-  uint64_t rows_ = 0;
+  bool truncated_ = false;
   std::vector<size_t> masked_;  // columns
   std::vector<Datum> shown_;    // a row with masked columns
 };
 
-// What a statement reports beside its rows.
-struct StatementResult {
-  enum class Kind : uint8_t { kRows, kMessage, kChanged } kind = Kind::kMessage;
-  query::DmlKind changed = query::DmlKind::kInsert;  // kChanged
-  uint64_t count = 0;                                // rows
-  ddl::Report report;                                // kMessage
+// What a statement reports beside its rows: nothing more, a count, or a message.
+struct RowsGiven {};
+struct RowsChanged {
+  query::DmlKind kind;
+  uint64_t count;
 };
+using StatementResult = std::variant<RowsGiven, RowsChanged, ddl::Report>;
 
 }  // namespace kalamdb::engine

@@ -32,12 +32,15 @@ constexpr StatementTraits TraitsOfType(const S&) {
   } else if constexpr (kIsOneOf<S, sql::DescribeTable, sql::ShowCreateTable, sql::ShowTables,
                                 sql::ShowNamespaces, sql::ShowStorages, sql::ShowManifest,
                                 sql::ShowExport, sql::ShowStats, sql::ShowColumns,
-                                sql::DescribeColumns, sql::ShowAll>) {
-    return {.only_shows = true, .changes_nothing = true, .fits_transactions = true};
-  } else if constexpr (kIsOneOf<S, sql::SetSavepoint, sql::ReleaseSavepoint, sql::UseNamespace>) {
+                                sql::DescribeColumns, sql::ShowAll, sql::SetSavepoint,
+                                sql::ReleaseSavepoint, sql::UseNamespace>) {
     return {.changes_nothing = true, .fits_transactions = true};
-  } else if constexpr (kIsOneOf<S, sql::Commit, sql::Rollback, sql::RollbackTo>) {
-    return {.changes_nothing = true};
+  } else if constexpr (kIsOneOf<S, sql::Begin>) {
+    return {.controls_transaction = true};
+  } else if constexpr (kIsOneOf<S, sql::Commit, sql::Rollback>) {
+    return {.changes_nothing = true, .controls_transaction = true};
+  } else if constexpr (kIsOneOf<S, sql::RollbackTo>) {
+    return {.changes_nothing = true, .repairs_transaction = true};
   } else if constexpr (kIsOneOf<S, sql::SetOption, sql::SubscribeTo, sql::Consume, sql::Ack,
                                 sql::Unsupported>) {
     return {.fits_transactions = true};
@@ -50,13 +53,13 @@ constexpr StatementTraits TraitsOfType(const S&) {
     return {.changes_tables = true};
   } else {
     static_assert(
-        kIsOneOf<S, sql::Begin, sql::AlterNamespace, sql::CreatePolicy, sql::AlterPolicy,
-                 sql::DropPolicy, sql::CreateUser, sql::AlterUser, sql::DropUser,
-                 sql::KillTransaction, sql::KillStatement, sql::KillLiveQuery, sql::KillJob,
-                 sql::ClusterChange, sql::CreateStorage, sql::AlterStorage, sql::DropStorage,
-                 sql::CheckStorage, sql::StorageTable, sql::StorageAll, sql::BackupDatabase,
-                 sql::RestoreDatabase, sql::ExportUserData, sql::CreateTopic, sql::AlterTopic,
-                 sql::ChangeTopicSource, sql::ClearTopic, sql::ResetGroup, sql::DropGroup>,
+        kIsOneOf<S, sql::AlterNamespace, sql::CreatePolicy, sql::AlterPolicy, sql::DropPolicy,
+                 sql::CreateUser, sql::AlterUser, sql::DropUser, sql::KillTransaction,
+                 sql::KillStatement, sql::KillLiveQuery, sql::KillJob, sql::ClusterChange,
+                 sql::CreateStorage, sql::AlterStorage, sql::DropStorage, sql::CheckStorage,
+                 sql::StorageTable, sql::StorageAll, sql::BackupDatabase, sql::RestoreDatabase,
+                 sql::ExportUserData, sql::CreateTopic, sql::AlterTopic, sql::ChangeTopicSource,
+                 sql::ClearTopic, sql::ResetGroup, sql::DropGroup>,
         "say what the new statement may do");
     return {};
   }

@@ -9,14 +9,19 @@ namespace kalamdb::engine {
 struct StatementTraits {
   StatementKind kind = StatementKind::kOther;
   bool takes_parameters = false;
-  // The statement returns rows that are not stored anywhere, and does nothing else.
-  bool only_shows = false;
   // A read-only transaction may run it.
   bool changes_nothing = false;
   // Allowed in every transaction; a rollback undoes its changes to rows.
   bool fits_transactions = false;
   // DDL that is allowed in a multi-request transaction.
   bool changes_tables = false;
+  // BEGIN, COMMIT and ROLLBACK, which judge the state of the transaction themselves.
+  bool controls_transaction = false;
+  // A transaction may run it after one of its statements has failed.
+  bool repairs_transaction = false;
+
+  // It is a SELECT, INSERT, UPDATE or DELETE.
+  [[nodiscard]] bool has_plan() const { return kind != StatementKind::kOther; }
 };
 
 StatementTraits TraitsOf(const sql::Statement& statement);

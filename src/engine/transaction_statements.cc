@@ -2,24 +2,15 @@
 
 #include <fmt/format.h>
 
-#include <mutex>
-#include <type_traits>
 #include <utility>
-#include <variant>
 
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "dml/dml_target.h"
-#include "engine/statement_traits.h"
 
 namespace kalamdb::engine {
 
 namespace {
-
-template <typename... Statements>
-bool IsOneOf(const sql::StatementVariant& body) {
-  return (std::holds_alternative<Statements>(body) || ...);
-}
 
 Status NoTransaction(std::string_view statement) {
   return InvalidOperation(fmt::format("{} requires an active explicit SQL transaction", statement));
@@ -86,11 +77,16 @@ Result<shard::Command> BeginCommit(const EngineDeps& deps, Session* session) {
   Status refused = CheckMayCommit(t);
   if (refused.ok()) {
     shard::Command writes = t.work->TakeWrites();
-    refused = query::CheckWriteCount(MostWritesOf(deps, session->caller), writes.rows);
+    refused = CheckTransactionWrites(deps, *session, writes);
     if (refused.ok()) return writes;
   }
   session->transaction.End();
   return refused;
+}
+
+Status CheckTransactionWrites(const EngineDeps& deps, const Session& session,
+                              const shard::Command& writes) {
+  return query::CheckWriteCount(MostWritesOf(deps, session.caller), writes.rows);
 }
 
 Result<Report> EndCommit(Session* session, std::string_view id, const Status& outcome) {
@@ -149,18 +145,15 @@ Result<Report> KillStatement(const EngineDeps& deps, const Scope& scope,
   return Report{fmt::format("Statement is asked to end ({})", s.id)};
 }
 
-Status CheckTransaction(const Session& session, const sql::Statement& statement) {
-  const sql::StatementVariant& body = statement.body;
-  if (!session.transaction || IsOneOf<sql::Begin, sql::Commit, sql::Rollback>(body)) return {};
-  const OpenTransaction& t = *session.transaction;
+Status CheckTransaction(const OpenTransaction& t, const StatementTraits& traits) {
+  if (traits.controls_transaction) return {};
   KDB_RETURN_IF_ERROR(Lost(t, "go on with"));
-  if (IsOneOf<sql::RollbackTo>(body)) return {};
+  if (traits.repairs_transaction) return {};
   if (t.failed) {
     return InvalidOperation(fmt::format(
         "a statement of transaction '{}' has failed: ROLLBACK it, or go back to a savepoint",
         t.id));
   }
-  const StatementTraits traits = TraitsOf(statement);
   if (traits.fits_transactions || (t.lasting && traits.changes_tables)) return {};
   return InvalidOperation(fmt::format("DDL is not allowed inside explicit transaction '{}'", t.id),
                           Reason::kActiveTransaction);

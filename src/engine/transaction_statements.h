@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "engine/session.h"
+#include "engine/statement_traits.h"
 #include "shard/command.h"
 #include "sql/statement.h"
 
@@ -12,6 +13,8 @@ namespace kalamdb::engine {
 
 // `lasting`: the transaction stays open after this request.
 Result<Report> BeginTransaction(const EngineDeps& deps, Session* session, bool lasting);
+// What BEGIN answers.
+Report TransactionStarted(std::string_view id);
 // The transaction is over, whatever it returns. kConflict: somebody else committed first. Worker
 // threads only.
 Result<Report> CommitTransaction(const EngineDeps& deps, Session* session, const StopToken& stop);
@@ -19,8 +22,6 @@ Result<Report> CommitTransaction(const EngineDeps& deps, Session* session, const
 // for the writer; its error ends the transaction. EndCommit reports the outcome, after the owner
 // has ended the transaction `id`. An empty commit is kOk.
 Result<shard::Command> BeginCommit(const EngineDeps& deps, Session* session);
-// What BEGIN answers.
-Report TransactionStarted(std::string_view id);
 Result<Report> EndCommit(Session* session, std::string_view id, const Status& outcome);
 Result<Report> RollbackTransaction(Session* session);
 Result<Report> SetSavepoint(Session* session, const sql::SetSavepoint& s);
@@ -31,8 +32,10 @@ Result<Report> KillTransaction(const EngineDeps& deps, const Scope& scope,
 Result<Report> KillStatement(const EngineDeps& deps, const Scope& scope,
                              const sql::KillStatement& s);
 
-// Whether the open transaction, if there is one, accepts the statement. Statements that end or
-// repair a transaction are always accepted.
-Status CheckTransaction(const Session& session, const sql::Statement& statement);
+// Whether the transaction accepts a statement of this kind.
+Status CheckTransaction(const OpenTransaction& t, const StatementTraits& traits);
+// Whether one transaction of the caller may write so much. BeginCommit checks this.
+Status CheckTransactionWrites(const EngineDeps& deps, const Session& session,
+                              const shard::Command& writes);
 
 }  // namespace kalamdb::engine

@@ -400,6 +400,21 @@ class TestMessages(PgTest):
             self.db.pgconn.prepare(b"s%d" % i, sql)
             self.assertEqual(self.db.pgconn.describe_prepared(b"s%d" % i).fname(0), first)
 
+    def test_a_description_has_the_columns_of_the_answer_and_no_effect(self):
+        self.db.execute("CREATE TOPIC public.described")
+        offsets = "SELECT count(*) FROM system.topic_offsets WHERE group_id = 'described'"
+        for sql in (b"ACK public.described GROUP 'described' UPTO OFFSET 0", b"CONSUME FROM public.described", b"SHOW NAMESPACES",
+                    b"EXPLAIN ANALYZE SELECT 1", b"CREATE TABLE described (id INT)"):
+            self.db.pgconn.prepare(b"", sql)
+            told = self.db.pgconn.describe_prepared(b"")
+            self.assertEqual(told.status, psycopg.pq.ExecStatus.COMMAND_OK, sql)
+            if sql.startswith(b"ACK"):
+                self.assertEqual((told.nfields > 0, self.value(offsets)), (True, 0))
+                continue
+            given = self.db.pgconn.exec_(sql)
+            self.assertEqual(given.error_message, b"", sql)
+            self.assertEqual(*[[(r.fname(i), r.ftype(i)) for i in range(r.nfields)] for r in (told, given)])
+
     def test_unlisten_ends_each_query_however_fast_it_comes(self):
         queries = ['"SELECT * FROM public.t WHERE id = %d"' % i for i in range(40)]
         with PgServer(extra=GENEROUS.replace("max_messages_per_sec = 1000000", "max_messages_per_sec = 50")) as server, server.pg() as db:

@@ -356,6 +356,41 @@ class Short(unittest.TestCase):
                 self.assertEqual(ann.rows("SELECT v FROM default.s"), [["there"]])
 
 
+class EveryWay(unittest.TestCase):
+    """A statement is answered alike on an I/O thread and on a worker, which gets every long text."""
+
+    def test_errors_and_limits(self):
+        with Server(extra=GENEROUS + "\n[execution]\nmax_user_writes = 4\n") as server:
+            root = server.login()
+            root.sql("CREATE TABLE default.s (id INT PRIMARY KEY, credentials TEXT) WITH (TYPE = 'USER'); "
+                     "CREATE USER ann WITH PASSWORD 'a password of ann' ROLE user")
+            ann = server.login("ann", "a password of ann")
+
+            def answer(who, sql, **fields):
+                bodies = [who.post({"sql": sql + blanks, **fields})[1] for blanks in ("", " " * 20_000)]
+                for body in bodies:
+                    if "transaction" in body:
+                        who.post({"sql": "ROLLBACK", "transaction": body["transaction"]})
+                short, long = [body.get("error") or [r["rows"] for r in body["results"] if r.get("rows")] for body in bodies]
+                self.assertEqual(short, long, (sql, fields))
+                return json.dumps(short)
+
+            three, others = "INSERT INTO s (id) VALUES (2), (3), (4)", "INSERT INTO s (id) VALUES (5), (6), (7)"
+            for who in (root, ann):
+                who.sql("INSERT INTO s VALUES (1, 'secret')")
+            for fields in ({}, {"transaction": "begin"}):
+                self.assertIn("Statement 1 failed", answer(root, " INSERT INTO s (id) VALUES (1);", **fields))
+                self.assertIn("read-only", answer(root, "DELETE FROM s WHERE id = 1", read_only=True, **fields))
+                self.assertIn("***", answer(root, "EXECUTE AS USER 'ann' (SELECT credentials FROM s WHERE id = 1)", **fields))
+                self.assertIn("not authorized", answer(ann, "EXECUTE AS USER 'root' (SELECT 1)", **fields))
+                self.assertIn("max_user_writes", answer(ann, three + ", (5), (6), (7)", **fields))
+            self.assertIn("***", answer(ann, batch("BEGIN", "SELECT credentials FROM s", "COMMIT")))
+            self.assertIn("max_user_writes", answer(ann, batch("BEGIN", three, others, "COMMIT")))
+            self.assertIn("max_user_writes", answer(ann, batch(three, "SELECT 1", others), atomic=True))
+            self.assertIn("read-only", answer(ann, batch(three, "SELECT 1"), atomic=True, read_only=True))
+            self.assertEqual(ann.rows("SELECT id FROM s"), [[1]])
+
+
 class Tables(unittest.TestCase):
     """DDL in transactions over several requests."""
     @classmethod

@@ -53,7 +53,7 @@ TEST(StatementRows, MaskByOriginAndByNameButNotNulls) {
     ASSERT_TRUE(rows.Begin(Columns()).ok());
     ASSERT_TRUE(rows.Row(full).ok());
     ASSERT_TRUE(rows.Row(nulls).ok());
-    rows.End("ann", false);
+    rows.End("ann");
     EXPECT_EQ(answer.rows[0], role == Role::kDba ? "1 s1 s2 " : "1 *** *** ");
     EXPECT_EQ(answer.rows[1], "2 NULL NULL ");
     EXPECT_EQ(answer.ended_as, "ann");
@@ -86,12 +86,11 @@ TEST(StatementRows, TheAnswerMayStopThem) {
   EXPECT_TRUE(rows.Row(row).ok());
   EXPECT_TRUE(rows.Row(row).ok());
   EXPECT_EQ(rows.Row(row).code(), ErrorCode::kUnavailable);
-  EXPECT_EQ(rows.rows(), 3u);
 }
 
 TEST(StatementRows, AResultThatNeverBeganHasNoEnd) {
   Collected answer;
-  StatementRows(&answer, Role::kDba).End("ann", false);
+  StatementRows(&answer, Role::kDba).End("ann");
   EXPECT_EQ(answer.ended_as, "");
 }
 
