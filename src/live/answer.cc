@@ -153,8 +153,10 @@ Status AnswerBuilder::Begin(const std::vector<query::ResultColumn>& columns) {
     }
     const bool key = keys.kind == AnswerKeys::Kind::kDistinct ||
                      answer_->columns.size() + keys.added >= columns.size();
-    answer_->columns.push_back({std::move(name), c.type, key});
-    masked_.push_back(masks_ && (c.masked || IsSecretColumn(c.name)));
+    const bool masked = masks_ && (c.masked || IsSecretColumn(c.name));
+    answer_->columns.push_back(
+        {std::move(name), masked ? DataType::Of(TypeKind::kText) : c.type, key});
+    masked_.push_back(masked);
   }
   for (const size_t output : keys.outputs) answer_->columns.at(output).key = true;
   return {};

@@ -54,7 +54,9 @@ bool SameProjection(const SubscriptionQuery& a, const SubscriptionQuery& b) {
   for (size_t i = 0; i < a.columns.size(); ++i) {
     const Column& x = a.table->schema->column(a.columns[i]);
     const Column& y = b.table->schema->column(b.columns[i]);
-    if (x.name != y.name || x.type != y.type || x.nullable != y.nullable) return false;
+    if (x.name != y.name || a.ShownType(x) != b.ShownType(y) || x.nullable != y.nullable) {
+      return false;
+    }
   }
   return true;
 }

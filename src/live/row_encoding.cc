@@ -10,13 +10,13 @@ class RowMap {
  public:
   RowMap(Writer* writer, const SubscriptionQuery& query)
       : writer_(writer),
-        masks_(query.masks_secrets),
+        query_(query),
         // The key and _seq may stand beside the projection.
         begun_(writer->BeginOpenMap(query.columns.size() + 2)) {}
   void Cell(std::string_view name, const Datum& value) {
     ++cells_;
     writer_->Key(name);
-    if (masks_ && !value.null && IsSecretColumn(name)) {
+    if (query_.Masks(name) && !value.null) {
       writer_->Text("***");
     } else {
       writer_->Cell(value);
@@ -27,7 +27,7 @@ class RowMap {
 
  private:
   Writer* const writer_;
-  const bool masks_;
+  const SubscriptionQuery& query_;
   const size_t begun_;
   size_t cells_ = 0;
 };

@@ -81,7 +81,7 @@ void WriteSchema(Writer& writer, const SubscriptionQuery& query) {
   writer.BeginArray(query.columns.size());
   for (size_t i = 0; i < query.columns.size(); ++i) {
     const Column& c = schema.column(query.columns[i]);
-    WriteColumn(writer, i, c.name, c.type,
+    WriteColumn(writer, i, c.name, query.ShownType(c),
                 c.primary_key ? all : all.subspan(1, c.nullable ? 0 : 1));
   }
   writer.EndArray();

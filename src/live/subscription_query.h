@@ -44,6 +44,14 @@ struct SubscriptionQuery {
   // none.
   int equality_column = -1;
   Value equality_value;
+  // Whether the subscriber gets "***" for the values of this column.
+  [[nodiscard]] bool Masks(std::string_view column) const {
+    return masks_secrets && IsSecretColumn(column);
+  }
+  // The type of the cells that the subscriber gets of a column.
+  [[nodiscard]] DataType ShownType(const Column& column) const {
+    return Masks(column.name) ? DataType::Of(TypeKind::kText) : column.type;
+  }
   // Whether old values are hidden from the subscriber. If the policies read other tables, it is no
   // longer known whether they allowed those values at the time.
   [[nodiscard]] bool hides_old_values() const {

@@ -56,6 +56,20 @@ class LiveAnswers : public LiveTest {
   }
 };
 
+TEST_F(LiveAnswers, AMaskedColumnIsAnnouncedAsTextForRowsAndForAnswers) {
+  Create(
+      "CREATE TABLE app.k (id INT PRIMARY KEY, credentials BIGINT) WITH (TYPE = 'SHARED', "
+      "ACCESS_LEVEL = 'PUBLIC')");
+  for (const auto& [role, type] : {std::pair{Role::kService, "Text"}, {Role::kDba, "BigInt"}}) {
+    Connect(role);
+    const std::string column = fmt::format(R"("name":"credentials","data_type":"{}")", type);
+    for (const char* sql : {"SELECT * FROM app.k", "SELECT * FROM app.k ORDER BY id"}) {
+      Ask("a", sql);
+      EXPECT_TRUE(Have(Arrived(), {column, "initial_data_batch"})) << sql;
+    }
+  }
+}
+
 TEST_F(LiveAnswers, ManyCommitsAndSubscribersMakeOneRun) {
   Ask("a", kCounts);
   Ask("b", kCounts);
