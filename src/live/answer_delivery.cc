@@ -107,8 +107,7 @@ void AnswerDelivery::BeginWhole(Subscription& s, AnswerPtr answer) {
   if (acknowledged && !place.replaces) return RequestReload(s);
   session_->Accept(place.subscription.lock());
   if (s.options == nullptr && !place.replaces) {
-    return frames_->Message(AnswerAckMessage(s.serialization, s.id,
-                                             {0, false, "ready", std::nullopt}, answer->columns));
+    return frames_->Message(AnswerAckMessage(s.serialization, s.id, {}, answer->columns));
   }
   place.paged = std::move(answer);
   place.next_row = 0;
@@ -132,9 +131,6 @@ void AnswerDelivery::SendPage(Subscription& s) {
   BatchControl control;
   control.batch_num = s.batch_num++;
   control.has_more = place.next_row < answer.rows.size();
-  control.status = !control.has_more        ? "ready"
-                   : control.batch_num == 0 ? "loading"
-                                            : "loading_batch";
   control.last_seq = answer.seq;
   if (control.batch_num == 0) {
     frames_->Message(AnswerAckMessage(s.serialization, s.id, control, answer.columns));

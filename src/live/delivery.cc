@@ -81,9 +81,8 @@ void Delivery::Begin(const SubscriptionPtr& s) {
   }
   s->boundary = s->delivered = *boundary;
   if (!s->options) {
-    s->ready = true;
     session_->Accept(s);
-    SendAck(*s, {0, false, "ready", std::nullopt});
+    SendAck(*s, {});
     s->state = Subscription::State::kLive;
     return;
   }
@@ -117,7 +116,7 @@ void Delivery::Begin(const SubscriptionPtr& s) {
     page.last_rows = s->options->last_rows;
   }
   s->delivered = page.after;
-  pages_.Start(s, std::move(page), snapshot, PagePurpose::kFirst);
+  pages_.Start(s, std::move(page), snapshot);
 }
 
 void Delivery::NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_seq) {
@@ -129,12 +128,13 @@ void Delivery::NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_se
     page.after = std::max(page.after, *s->options->from);
     page.known_until = s->options->from;
   }
+  page.purpose = PagePurpose::kNext;
   ++s->batch_num;
-  pages_.Start(s, std::move(page), deps().sources.store->GetSnapshot(), PagePurpose::kNext);
+  pages_.Start(s, std::move(page), deps().sources.store->GetSnapshot());
 }
 
 void Delivery::OnRequest(const SubscriptionPtr& s, std::optional<int64_t> last_seq) {
-  if (s->ready || s->reading || last_seq.value_or(s->delivered) != s->delivered) return;
+  if (s->ready() || s->reading || last_seq.value_or(s->delivered) != s->delivered) return;
   NextPage(s, last_seq);
 }
 
@@ -142,7 +142,7 @@ void Delivery::ExpectRequest(const SubscriptionPtr& s) {
   auto go_on = [this, s, sent = s->batch_num, alive = Alive(), loop = hub()] {
     if (!*alive) return;
     std::lock_guard lock(loop->mutex);
-    if (!Attached(*s) || s->reading || s->ready || s->batch_num != sent) return;
+    if (!Attached(*s) || s->reading || s->ready() || s->batch_num != sent) return;
     s->unasked = true;
     NextPage(s, s->delivered);
   };
@@ -186,17 +186,19 @@ void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, PagePurpo
   // RESUME_TOO_OLD goes out before any row that would move the client's resume position.
   s->resume_too_old |= page->too_many_deletes || page->horizon != 0;
   s->told_horizon = std::max(s->told_horizon, page->horizon);
-  s->ready = !page->has_more || page->rest_one_by_one || s->resume_too_old;
+  if (!page->has_more || page->rest_one_by_one || s->resume_too_old) {
+    s->state = Subscription::State::kRepeating;
+  }
   s->replaces |= page->holds_known;
   s->first_row = page->first_row;
   s->delivered = page->has_more ? page->last_seq.value_or(s->delivered) : s->boundary;
-  SendPage(*s, *page, s->ready, purpose);
+  SendPage(*s, *page);
   // A row that left the filter before the boundary and changes again before its page is read is in
   // no page, and that change is no event of this filter. Storage knows of it afterwards. Events do
   // not change.
   const bool may_leave = s->options->from && s->query->table->kind != TableKind::kStream;
-  if (page->has_more && (s->ready || may_leave)) FallBehind(*s, s->boundary);
-  if (!s->ready) {
+  if (page->has_more && (s->ready() || may_leave)) FallBehind(*s, s->boundary);
+  if (!s->ready()) {
     ExpectRequest(s);
   } else if (s->replaces) {
     Repeat(s, *s->options->from);
@@ -205,17 +207,16 @@ void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, PagePurpo
   }
 }
 
-void Delivery::SendPage(Subscription& s, const Page& page, bool last, PagePurpose purpose) {
+void Delivery::SendPage(Subscription& s, const Page& page) {
   BatchControl control;
   control.batch_num = s.batch_num;
-  control.has_more = !last;
-  control.status = last ? "ready" : purpose == PagePurpose::kFirst ? "loading" : "loading_batch";
+  control.has_more = !s.ready();
   control.last_seq = page.last_seq;
   if (s.options->last_rows == 0u && !s.options->from) {
     // The client has no row whose _seq it could resume from.
     control.last_seq = PositionAtBoundary(s, deps().restored_millis, deps().clock->WallMillis());
   }
-  if (purpose == PagePurpose::kFirst) SendAck(s, control);
+  if (s.batch_num == 0) SendAck(s, control);
   // Deletes of a resume stand before the batch: clients drop what comes for older rows once a
   // snapshot is ready.
   for (const PageRow& row : page.rows) {
@@ -227,7 +228,7 @@ void Delivery::SendPage(Subscription& s, const Page& page, bool last, PagePurpos
   }
   frames()->Message(BatchMessage(s.serialization, s.id, page, control));
   // Before the snapshot is ready, a client would take this error for the end of the subscription.
-  if (s.resume_too_old && last) {
+  if (s.resume_too_old && s.ready()) {
     s.resume_too_old = false;
     RequestReload(s, kMuchWasDeleted);
   }
@@ -239,7 +240,7 @@ void Delivery::RequestReload(const Subscription& s, std::string_view why) {
 
 void Delivery::RequestReload(Subscription& s) {
   // Before the snapshot is ready, a client would take this error for the end of the subscription.
-  if (!s.ready) {
+  if (!s.ready()) {
     s.resume_too_old = true;
   } else {
     RequestReload(s, "You may see other rows of the table than before; reload");
@@ -260,8 +261,8 @@ void Delivery::Repeat(const SubscriptionPtr& s, int64_t after) {
   page.boundary = s->delivered;
   page.limit = kCatchUpRows;
   page.known_until = s->options->from;
-  page.one_by_one = page.known_only = true;
-  pages_.Start(s, std::move(page), deps().sources.store->GetSnapshot(), PagePurpose::kRepeat);
+  page.purpose = PagePurpose::kRepeat;
+  pages_.Start(s, std::move(page), deps().sources.store->GetSnapshot());
 }
 
 void Delivery::FinishRepeat(const SubscriptionPtr& s, const Page& page) {
@@ -283,42 +284,34 @@ void Delivery::SendColumns(const Subscription& s) {
 
 void Delivery::GoLive(Subscription& s) {
   const std::vector<HeldChanges::Change> held = s.held.Take();
-  if (s.overflowed) {
-    s.overflowed = false;
-    hub()->CountFallBehind();
-    s.state = Subscription::State::kLagging;
-    outbox()->NotifyWhenDrained();
-    return;
-  }
+  if (s.missed) return BeginLagging(s);
   s.state = Subscription::State::kLive;
   for (const HeldChanges::Change& change : held) Deliver(s, change.seq, change.body);
 }
 
 // ---- changes
 
+void Delivery::BeginLagging(Subscription& s) {
+  s.state = Subscription::State::kLagging;
+  hub()->CountFallBehind();
+  outbox()->NotifyWhenDrained();
+}
+
 void Delivery::FallBehind(Subscription& s, int64_t offered) {
-  switch (s.state) {
-    case Subscription::State::kSnapshot:
-      s.overflowed = true;
-      s.held.Clear();
-      return;
-    case Subscription::State::kLagging:
-      s.missed = true;
-      return;
-    case Subscription::State::kLive:
-      s.state = Subscription::State::kLagging;
-      // Changes that were processed and did not concern the subscription are not read again.
-      s.delivered = std::max(s.delivered, offered);
-      hub()->CountFallBehind();
-      outbox()->NotifyWhenDrained();
-  }
+  s.missed = true;
+  s.held.Clear();
+  if (s.state != Subscription::State::kLive) return;
+  // Changes that were processed and did not concern the subscription are not read again.
+  s.delivered = std::max(s.delivered, offered);
+  BeginLagging(s);
 }
 
 void Delivery::Deliver(Subscription& s, int64_t seq, const SharedBytes& body) {
   if (session_->closing() || seq <= s.boundary) return;
   switch (s.state) {
     case Subscription::State::kSnapshot:
-      if (s.overflowed) return;
+    case Subscription::State::kRepeating:
+      if (s.missed) return;
       s.held.Add(seq, body);
       if (s.held.bytes() >
           deps().send_memory->Allowance(deps().config->websocket.max_snapshot_buffer_bytes)) {
@@ -370,12 +363,12 @@ void Delivery::CatchUp(const SubscriptionPtr& s) {
   page.known_until = s->delivered;
   page.boundary = *boundary;
   page.limit = kCatchUpRows;
-  page.one_by_one = true;
+  page.purpose = PagePurpose::kCatchUp;
   // What commits while a worker reads the page lies behind this boundary: it is missed, and caught
   // up by another round.
   s->boundary = *boundary;
   s->missed = false;
-  pages_.Start(s, std::move(page), snapshot, PagePurpose::kCatchUp);
+  pages_.Start(s, std::move(page), snapshot);
 }
 
 void Delivery::FinishCatchUp(Subscription& s, const Page& page) {

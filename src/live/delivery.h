@@ -1,7 +1,7 @@
 // What reaches the subscriptions of one connection, in order: the pages of a snapshot, then changes
 // as they are committed, and from storage what a connection that reads too slowly has missed.
 //
-//   kSnapshot --last page sent--> kLive --queue full--> kLagging --caught up--> kLive
+//   kSnapshot --last page--> kRepeating --> kLive --queue full--> kLagging --caught up--> kLive
 //
 // An application may add the rows of a resume next to the older versions that it holds. So rows
 // that existed before are sent again after the last page, as updates.
@@ -76,11 +76,12 @@ class Delivery {
   void ReadEmptied(const SubscriptionPtr& s);
   void FinishEmptied(Subscription& s, const Result<Page>& page);
   void SendAck(const Subscription& s, const BatchControl& control);
-  void SendPage(Subscription& s, const Page& page, bool last, PagePurpose purpose);
+  void SendPage(Subscription& s, const Page& page);
   void SendRow(Subscription& s, const PageRow& row);
   // Tells the client to reload, because it may hold deleted rows for which no event will come.
   void RequestReload(const Subscription& s, std::string_view why);
   void GoLive(Subscription& s);
+  void BeginLagging(Subscription& s);
   [[nodiscard]] Result<int64_t> Boundary(const Subscription& s,
                                          const storage::Snapshot& snapshot) const;
   // Whether the subscription still belongs to an open connection.

@@ -15,9 +15,9 @@ void Delivery::Empty(Subscription& s, SubscriptionQueryPtr before, storage::Snap
 
 void Delivery::ReadEmptied(const SubscriptionPtr& s) {
   PageRequest page;
-  page.emptied = true;
+  page.purpose = PagePurpose::kEmptied;
   page.known_until = s->delivered;
-  pages_.Start(s, std::move(page), s->emptied->rows, PagePurpose::kEmptied);
+  pages_.Start(s, std::move(page), s->emptied->rows);
 }
 
 // No page of the new table is sent before the client is told that the old rows are gone, because

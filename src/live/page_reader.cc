@@ -125,20 +125,23 @@ Result<Page> ReadEmptied(const query::Sources& sources, PageRequest request,
 
 Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
                       const storage::SnapshotPtr& snapshot, int64_t now_micros, WorkMeter* work) {
-  if (request.emptied) return ReadEmptied(sources, request, snapshot, now_micros, work);
+  if (request.purpose == PagePurpose::kEmptied) {
+    return ReadEmptied(sources, request, snapshot, now_micros, work);
+  }
   Page page;
   page.charge = SendMemory::Charge(request.memory);
   page.has_more = page.rest_one_by_one = request.postponed;
   if (request.postponed) return page;
   const SubscriptionQuery& q = *request.query;
+  const bool known_only = request.purpose == PagePurpose::kRepeat;
   const bool reports_deletes =
-      request.known_until.has_value() && !request.known_only && q.table->kind != TableKind::kStream;
+      request.known_until.has_value() && !known_only && q.table->kind != TableKind::kStream;
   const uint64_t limit = request.last_rows ? *request.last_rows : request.limit;
   if (limit == 0 || request.after >= request.boundary) return page;
 
   if (reports_deletes) {
     KDB_ASSIGN_OR_RETURN(page.horizon, UnreportedHorizon(sources, request, snapshot));
-    if (page.horizon != 0 && !request.one_by_one) {
+    if (page.horizon != 0 && !request.one_by_one()) {
       page.last_seq = request.after;
       page.has_more = page.rest_one_by_one = true;
       return page;
@@ -154,7 +157,7 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
     // Events never change, so a client never holds an outdated version.
     const bool known = request.known_until && q.table->kind != TableKind::kStream &&
                        row.view().insert_seq() <= *request.known_until;
-    if (request.known_only && !known) return true;
+    if (known_only && !known) return true;
     bool matches = !row.view().deleted();
     if (matches) {
       KDB_ASSIGN_OR_RETURN(matches, PassesOwnFilter(q, row, &arena, work));
@@ -179,7 +182,7 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
     PageRow out;
     if (!matches) {
       int64_t shown = seq;
-      if (!request.one_by_one) {
+      if (!request.one_by_one()) {
         shown = *request.known_until + deletes + 1;
         page.too_many_deletes = deletes == kMaxResumeDeletes;
         if (page.too_many_deletes || (page.first_row != 0 && shown >= page.first_row)) {
@@ -193,7 +196,7 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
     } else {
       if (page.first_row == 0) page.first_row = seq;
       page.holds_known |= known;
-      if (known && request.one_by_one) {
+      if (known && request.one_by_one()) {
         AppendUpdatedRow(&out.encoded, request.serialization, q, row);
         AppendReplacedValues(&out.replaced, request.serialization, q, row, row);
       } else {

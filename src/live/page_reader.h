@@ -17,7 +17,19 @@
 
 namespace kalamdb::live {
 
+// Why a page is read.
+enum class PagePurpose : uint8_t {
+  kFirst,    // of a snapshot or a resume; it goes out with the acknowledgement
+  kNext,     // a later one of those
+  kRepeat,   // behind the last page of a resume: only rows that the client may hold, as updates
+  kCatchUp,  // what a lagging subscription has missed
+  // The table was truncated after the snapshot. One page reports the rows that the client may hold
+  // as deleted; only the newest if there are too many. Only `known_until` applies.
+  kEmptied,
+};
+
 struct PageRequest {
+  PagePurpose purpose = PagePurpose::kFirst;
   SubscriptionQueryPtr query;
   Serialization serialization = Serialization::kJson;  // of the rows
   int64_t after = 0;                                   // exclusive lower bound of _seq
@@ -27,21 +39,24 @@ struct PageRequest {
   // The client may hold rows that were first inserted at or before this _seq: those that are gone
   // or no longer match are reported. None: a plain snapshot.
   std::optional<int64_t> known_until;
-  // True: every row is sent on its own, in order and under its own _seq, as an update if the client
-  // may hold it. False: the deletes come first.
-  bool one_by_one = false;
-  bool known_only = false;  // only rows that the client may hold
   // The client was told to load anew because deletes up to this _seq may be forgotten.
   int64_t told_horizon = 0;
   // The page is empty and the last one; all rows are sent one by one afterwards.
   bool postponed = false;
-  // The table was truncated after the snapshot. One page reports the rows that the client may hold
-  // as deleted; only the newest if there are too many. Only `known_until` applies.
-  bool emptied = false;
   // How many deletes the earlier pages reported, and the _seq of their first row (0: none).
   uint32_t deletes = 0;
   int64_t first_row = 0;
   SendMemory* memory = nullptr;  // counts the page; null: nothing does
+
+  // True: every row is sent on its own, in order and under its own _seq, as an update if the client
+  // may hold it. False: the deletes come first.
+  [[nodiscard]] bool one_by_one() const {
+    return purpose == PagePurpose::kRepeat || purpose == PagePurpose::kCatchUp;
+  }
+  // Whether it is for a lagging subscription. No client waits for such a page.
+  [[nodiscard]] bool catches_up() const {
+    return purpose == PagePurpose::kCatchUp || purpose == PagePurpose::kEmptied;
+  }
 };
 
 struct PageRow {

@@ -11,8 +11,6 @@ constexpr uint64_t kInlinePageUnits = 1 << 20;
 // For one connection. The pages of these reads enter its queue even if that is full by then.
 constexpr size_t kMaxReadsOnWorkers = 4;
 
-bool CatchesUp(PagePurpose p) { return p == PagePurpose::kCatchUp || p == PagePurpose::kEmptied; }
-
 // For worker threads, where no caller catches the exceptions of libraries.
 Result<Page> ReadPageAnyway(const query::Sources& sources, const PageRequest& request,
                             const storage::SnapshotPtr& snapshot, int64_t now_micros,
@@ -31,21 +29,22 @@ Result<Page> ReadPageAnyway(const query::Sources& sources, const PageRequest& re
 }  // namespace
 
 void PageScheduler::Start(const SubscriptionPtr& s, PageRequest request,
-                          storage::SnapshotPtr snapshot, PagePurpose purpose) {
+                          storage::SnapshotPtr snapshot) {
+  const PagePurpose purpose = request.purpose;
   if (s->emptied != nullptr && purpose != PagePurpose::kEmptied) {
     delivery_.PageBehindEmptied(s, purpose);
     return;
   }
   // A client that asks for pages and does not read them gets no further ones.
-  if (!CatchesUp(purpose) && delivery_.QueueFull()) {
-    Wait({s, std::move(request), purpose});
+  if (!request.catches_up() && delivery_.QueueFull()) {
+    Wait({s, std::move(request)});
     delivery_.outbox()->NotifyWhenDrained();
     return;
   }
   // Checked after the snapshot was taken: the snapshot can hold a row of a newer table version only
   // if the flag is set.
   if (s->query->table->stale.load(std::memory_order_acquire)) {
-    return StartLater(s, std::move(request), std::move(snapshot), purpose);
+    return StartLater(s, std::move(request), std::move(snapshot));
   }
   request.query = purpose == PagePurpose::kEmptied ? s->emptied->query : s->query;
   request.serialization = s->serialization;
@@ -58,72 +57,72 @@ void PageScheduler::Start(const SubscriptionPtr& s, PageRequest request,
     auto page = ReadPage(delivery_.deps().sources, request, snapshot,
                          delivery_.deps().clock->WallMicros(), &work);
     if (page.code() != ErrorCode::kNeedsPool) {
-      return OnPage(s, std::move(request), std::move(page), purpose);
+      return OnPage(s, std::move(request), std::move(page));
     }
   }
-  if (WorkersFull()) return Wait({s, std::move(request), purpose});
-  ReadOnWorker(s, std::move(request), std::move(snapshot), purpose);
+  if (WorkersFull()) return Wait({s, std::move(request)});
+  ReadOnWorker(s, request, std::move(snapshot));
 }
 
-void PageScheduler::ReadOnWorker(const SubscriptionPtr& s, PageRequest request,
-                                 storage::SnapshotPtr snapshot, PagePurpose purpose) {
+void PageScheduler::ReadOnWorker(const SubscriptionPtr& s, const PageRequest& request,
+                                 storage::SnapshotPtr snapshot) {
   s->reading = true;
   ++reads().on_workers;
   // The worker knows the sources only; the session may be gone before it ends.
   const bool queued = delivery_.deps().run_blocking(
       delivery_.session_->user(),
-      [this, s, request = std::move(request), purpose, snapshot,
-       now = delivery_.deps().clock->WallMicros(), alive = delivery_.Alive(),
-       loop = delivery_.hub(), sources = delivery_.deps().sources, clock = delivery_.deps().clock,
+      [this, s, request, snapshot, now = delivery_.deps().clock->WallMicros(),
+       alive = delivery_.Alive(), loop = delivery_.hub(), sources = delivery_.deps().sources,
+       clock = delivery_.deps().clock,
        seconds = delivery_.deps().config->execution.handler_timeout_seconds] {
         auto result = std::make_shared<Result<Page>>(
             ReadPageAnyway(sources, request, snapshot, now, clock, seconds));
-        loop->loop()->Post([this, s, request, purpose, alive, loop, result] {
+        loop->loop()->Post([this, s, request, alive, loop, result] {
           if (!*alive) return;
           std::lock_guard lock(loop->mutex);
           EndRead(*s);
-          if (delivery_.Attached(*s)) OnPage(s, request, std::move(*result), purpose);
+          if (delivery_.Attached(*s)) OnPage(s, request, std::move(*result));
         });
       });
   if (queued) return;
   EndRead(*s);
   // No client waits for the reply to a catch-up, so it restarts once a worker is free.
-  if (CatchesUp(purpose) && delivery_.hub()->AwaitWorker()) return;
+  if (request.catches_up() && delivery_.hub()->AwaitWorker()) return;
   delivery_.FailPage(s, Status(ErrorCode::kUnavailable, "too many reads are waiting; retry"),
-                     purpose);
+                     request.purpose);
 }
 
-void PageScheduler::OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page,
-                           PagePurpose purpose) {
+void PageScheduler::OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page) {
   // The columns may have changed while a worker read the page.
-  const bool outdated = purpose != PagePurpose::kEmptied && request.query != s->query;
-  if (outdated || page.code() == ErrorCode::kRetry)
-    return StartLater(s, std::move(request), {}, purpose);
-  if (page.ok() && page->lacks_memory) return AwaitMemory({s, std::move(request), purpose});
-  delivery_.FinishPage(s, std::move(page), purpose);
+  const bool outdated = request.purpose != PagePurpose::kEmptied && request.query != s->query;
+  if (outdated || page.code() == ErrorCode::kRetry) return StartLater(s, std::move(request), {});
+  if (page.ok() && page->lacks_memory) return AwaitMemory({s, std::move(request)});
+  delivery_.FinishPage(s, std::move(page), request.purpose);
 }
 
 // The DDL statement waits in the loop's inbox, and what it does to this subscription comes first.
 void PageScheduler::StartLater(const SubscriptionPtr& s, PageRequest request,
-                               storage::SnapshotPtr snapshot, PagePurpose purpose) {
+                               storage::SnapshotPtr snapshot) {
   s->reading = true;
   delivery_.hub()->loop()->Post([this, s, request = std::move(request),
-                                 snapshot = std::move(snapshot), purpose, alive = delivery_.Alive(),
+                                 snapshot = std::move(snapshot), alive = delivery_.Alive(),
                                  loop = delivery_.hub()]() mutable {
     if (!*alive) return;
     std::lock_guard lock(loop->mutex);
     s->reading = false;
     if (!delivery_.Attached(*s)) return;
-    snapshot == nullptr ? StartAnew(s, std::move(request), purpose)
-                        : Start(s, std::move(request), std::move(snapshot), purpose);
+    snapshot == nullptr ? StartAnew(s, std::move(request))
+                        : Start(s, std::move(request), std::move(snapshot));
   });
 }
 
 // Reads with a new snapshot. Rows may have left the filter since the former one; see
 // Delivery::FinishPage.
-void PageScheduler::StartAnew(const SubscriptionPtr& s, PageRequest request, PagePurpose purpose) {
-  if (purpose == PagePurpose::kFirst && s->options->from) delivery_.FallBehind(*s, s->boundary);
-  Start(s, std::move(request), delivery_.deps().sources.store->GetSnapshot(), purpose);
+void PageScheduler::StartAnew(const SubscriptionPtr& s, PageRequest request) {
+  if (request.purpose == PagePurpose::kFirst && s->options->from) {
+    delivery_.FallBehind(*s, s->boundary);
+  }
+  Start(s, std::move(request), delivery_.deps().sources.store->GetSnapshot());
 }
 
 void PageScheduler::EndRead(Subscription& s) {
@@ -155,8 +154,8 @@ void PageScheduler::StartFirstOf(std::list<WaitingPage>* list) {
   ReleaseIdleReads();
   page.s->reading = false;
   if (!delivery_.Attached(*page.s)) return;
-  CatchesUp(page.purpose) ? delivery_.CatchUp(page.s)
-                          : StartAnew(page.s, std::move(page.request), page.purpose);
+  page.request.catches_up() ? delivery_.CatchUp(page.s)
+                            : StartAnew(page.s, std::move(page.request));
 }
 
 void PageScheduler::OnMemory() {

@@ -15,9 +15,6 @@ namespace kalamdb::live {
 
 class Delivery;
 
-// Why a page is read.
-enum class PagePurpose : uint8_t { kFirst, kNext, kRepeat, kCatchUp, kEmptied };
-
 class PageScheduler {
  public:
   using SubscriptionPtr = std::shared_ptr<Subscription>;
@@ -26,8 +23,7 @@ class PageScheduler {
 
   // Reads the page, now or later, and hands it to Delivery::FinishPage. A subscription has at most
   // one page under way.
-  void Start(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
-             PagePurpose purpose);
+  void Start(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot);
   // Starts the pages that wait, as far as the queue and the workers have room.
   void StartWaiting();
   // Starts the first of the pages that wait for SendMemory.
@@ -37,7 +33,6 @@ class PageScheduler {
   struct WaitingPage {
     SubscriptionPtr s;  // its `reading` is set
     PageRequest request;
-    PagePurpose purpose;
   };
 
   struct Reads {
@@ -46,16 +41,14 @@ class PageScheduler {
     std::list<WaitingPage> awaiting_memory;
   };
 
-  void ReadOnWorker(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
-                    PagePurpose purpose);
+  void ReadOnWorker(const SubscriptionPtr& s, const PageRequest& request,
+                    storage::SnapshotPtr snapshot);
   void EndRead(Subscription& s);
   // Goes on with what was read for `request`.
-  void OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page,
-              PagePurpose purpose);
+  void OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page);
   // Like Start, but after this turn of the loop. Takes a new snapshot if `snapshot` is null.
-  void StartLater(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot,
-                  PagePurpose purpose);
-  void StartAnew(const SubscriptionPtr& s, PageRequest request, PagePurpose purpose);
+  void StartLater(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot);
+  void StartAnew(const SubscriptionPtr& s, PageRequest request);
   // StartWaiting starts the page anew.
   void Wait(WaitingPage page);
   // Likewise for OnMemory.

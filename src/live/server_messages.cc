@@ -17,7 +17,7 @@ void WriteBatchControl(Writer& writer, const BatchControl& control) {
   writer.Key("has_more");
   writer.Bool(control.has_more);
   writer.Key("status");
-  writer.Text(control.status);
+  writer.Text(!control.has_more ? "ready" : control.batch_num == 0 ? "loading" : "loading_batch");
   writer.Key("last_seq_id");
   if (control.last_seq) {
     writer.Integer(*control.last_seq);

@@ -22,10 +22,10 @@ std::string ErrorMessage(std::string_view subscription_id, std::string_view code
 
 // ---- whole messages
 
+// The default is that of a subscription without pages.
 struct BatchControl {
   uint32_t batch_num = 0;
   bool has_more = false;
-  std::string_view status;  // loading, loading_batch, ready
   std::optional<int64_t> last_seq;
 };
 

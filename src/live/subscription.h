@@ -18,7 +18,8 @@ struct AnswerPlace;
 
 struct Subscription {
   enum class State : uint8_t {
-    kSnapshot,  // changes are held until the last page was sent
+    kSnapshot,   // changes are held until the last page was sent
+    kRepeating,  // it was sent; changes are still held while a resume sends rows again as updates
     kLive,
     kLagging,  // the connection's queue was full: changes are dropped here and read from storage
                // later
@@ -26,6 +27,9 @@ struct Subscription {
 
   Subscription();
   ~Subscription();
+
+  // Whether the last page was sent.
+  [[nodiscard]] bool ready() const { return state != State::kSnapshot; }
 
   std::string id;  // the client's, verbatim
   // One of the two is set. With `answer` the state stays kSnapshot (answer_delivery.h).
@@ -37,13 +41,11 @@ struct Subscription {
   State state = State::kSnapshot;
   Serialization serialization = Serialization::kJson;  // the connection's
   bool reading : 1 = false;                            // a page is being read, or waits for that
-  bool overflowed : 1 = false;          // too many changes were held: it catches up instead
   bool predecessor_failed : 1 = false;  // the one that it replaces; cleared when it is acknowledged
-  bool missed : 1 = false;              // a change was dropped since the last catching up began
-  bool resume_too_old : 1 = false;      // deletes are not reported: told once the snapshot is ready
-  bool ready : 1 = false;               // the last page was sent
-  bool costly : 1 = false;              // its pages are for a worker from the beginning
-  bool unasked : 1 = false;             // a page was sent that the client had not asked for
+  bool missed : 1 = false;          // a change was dropped since the snapshot or catching up began
+  bool resume_too_old : 1 = false;  // deletes are not reported: told once the snapshot is ready
+  bool costly : 1 = false;          // its pages are for a worker from the beginning
+  bool unasked : 1 = false;         // a page was sent that the client had not asked for
   // A resume sent rows that the client may hold in an older version. They are sent again as
   // updates, which remove the older versions.
   bool replaces : 1 = false;
@@ -57,7 +59,7 @@ struct Subscription {
   int64_t told_horizon = 0;  // see PageRequest
   int64_t first_row = 0;     // _seq of the first row in the pages; 0: none yet
 
-  HeldChanges held;  // while state is kSnapshot
+  HeldChanges held;  // until it is live
 
   // After a TRUNCATE: the rows that the client may hold. Kept until it is told that they are gone.
   struct Emptied {
