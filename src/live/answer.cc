@@ -86,9 +86,9 @@ struct Difference {
 };
 
 // Each message has a _seq of its own, because clients drop what is not above the last one.
-std::vector<std::string> DifferenceBodies(const std::vector<Difference>& differences,
-                                          int64_t snapshot_seq, Answer* next) {
-  std::vector<std::string> bodies;
+std::vector<DifferenceBody> DifferenceBodies(const std::vector<Difference>& differences,
+                                             int64_t snapshot_seq, Answer* next) {
+  std::vector<DifferenceBody> bodies;
   for (auto d = differences.begin(); d != differences.end();) {
     const ChangeType type = d->type;
     next->seq = std::max(snapshot_seq, next->seq + 1);
@@ -104,8 +104,8 @@ std::vector<std::string> DifferenceBodies(const std::vector<Difference>& differe
         bytes += old_values.emplace_back(next->Encode(*d->before, seq)).size();
       }
     }
-    bodies.push_back(
-        ChangeBodyOfRows(next->serialization, type, rows, old_values, d != differences.end()));
+    bodies.push_back({next->seq, ChangeBodyOfRows(next->serialization, type, rows, old_values,
+                                                  d != differences.end())});
   }
   return bodies;
 }
@@ -231,8 +231,8 @@ void BeginAnswer(int64_t snapshot_seq, int64_t last_seq, Answer* next) {
   if (next->query->ordered) NumberInOrder(&next->rows);
 }
 
-std::vector<std::string> ContinueAnswer(const Answer& previous, int64_t snapshot_seq,
-                                        Answer* next) {
+std::vector<DifferenceBody> ContinueAnswer(const Answer& previous, int64_t snapshot_seq,
+                                           Answer* next) {
   std::unordered_map<std::string_view, const AnswerRow*> left(previous.rows.size());
   for (const AnswerRow& row : previous.rows) left.emplace(row.key, &row);
   std::vector<const AnswerRow*> former;

@@ -60,8 +60,13 @@ class AnswerBuilder final : public query::ResultSink {
 // Numbers the rows of `next`, which was read at `snapshot_seq` and has no predecessor that its
 // subscribers could build on. `last_seq`: the highest that they have seen.
 void BeginAnswer(int64_t snapshot_seq, int64_t last_seq, Answer* next);
+struct DifferenceBody {
+  int64_t seq;
+  std::string bytes;
+};
 // The same for a successor with the same columns. Returns the bodies of the messages that turn
 // `previous` into `next`: none if they are equal.
-std::vector<std::string> ContinueAnswer(const Answer& previous, int64_t snapshot_seq, Answer* next);
+std::vector<DifferenceBody> ContinueAnswer(const Answer& previous, int64_t snapshot_seq,
+                                           Answer* next);
 
 }  // namespace kalamdb::live

@@ -1,8 +1,6 @@
 // Subscribers, the commits that make an answer due, its runs, and who pays for its memory.
 #include "live/answer_book.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "base/withheld_errors.h"
@@ -56,28 +54,20 @@ void CountDown(std::map<Key, size_t>* counts, const Key& key) {
   if (found != counts->end() && --found->second == 0) counts->erase(found);
 }
 
-AnswerNews NewsOfFailure(const Status& why, Role reader) {
-  const auto ended = [&](std::string_view code, std::string_view words) {
-    AnswerNews news;
-    news.kind = AnswerNews::Kind::kFailed;
-    news.code = code;
-    news.message = fmt::format(
-        "{}: {}", words,
-        why.code() == ErrorCode::kTableNotFound ? why.message() : MessageFor(why, reader));
-    return news;
-  };
+Refusal RefusalOfRun(const Status& why, Role reader) {
+  const std::string_view message = MessageFor(why, reader);
   switch (why.code()) {
     case ErrorCode::kTableNotFound:
-      return ended("NOT_FOUND", "Not found: Table not found");
+      return Refusal::NoTable(why.message());
     case ErrorCode::kPermissionDenied:
-      return ended("UNAUTHORIZED", "Permission denied");
+      return Refusal::Denied(message);
     case ErrorCode::kInvalidSql:
-      return ended("INVALID_SQL", "Invalid SQL");
+      return Refusal::InvalidSql(message);
     case ErrorCode::kInvalidOperation:
     case ErrorCode::kNotImplemented:
-      return ended("UNSUPPORTED", "Invalid operation");
+      return Refusal::Unsupported(message);
     default:
-      return ended("SUBSCRIPTION_FAILED", "Execution error");
+      return Refusal::Failed(message);
   }
 }
 
@@ -144,7 +134,8 @@ void AnswerBook::Publish(const SharedAnswer& shared, AnswerNews news) {
 }
 
 void AnswerBook::Fail(SharedAnswer& shared, const Status& why) {
-  Publish(shared, NewsOfFailure(why, shared.question.role));
+  Publish(shared,
+          {.kind = AnswerNews::Kind::kFailed, .failure = RefusalOfRun(why, shared.question.role)});
   End(shared);
 }
 
@@ -464,8 +455,8 @@ void AnswerBook::Finish(SharedAnswer& shared, AnswerRunner::Outcome outcome) {
     AnswerNews news;
     news.kind = outcome.anew ? AnswerNews::Kind::kAnew : AnswerNews::Kind::kDifferences;
     news.number = outcome.answer->number;
-    for (std::string& body : outcome.differences) {
-      news.bodies.push_back(deps_.send_memory->Share(std::move(body)));
+    for (DifferenceBody& body : outcome.differences) {
+      news.changes.push_back({body.seq, deps_.send_memory->Share(std::move(body.bytes))});
     }
     Publish(shared, std::move(news));
   }

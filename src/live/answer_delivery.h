@@ -43,6 +43,8 @@ class AnswerDelivery {
   void Take(Subscription& s, const AnswerNews& news);
   // The client asks for the next page.
   void NextPage(Subscription& s);
+  // Sends the next page without a request.
+  void PushPage(Subscription& s);
   // Sends what is due, as far as the connection takes it. LiveSession::Accept is called before the
   // first acknowledgement.
   void ContinueDelivery(Subscription& s);
@@ -52,16 +54,14 @@ class AnswerDelivery {
   void SendPage(Subscription& s);
   void EndPages(AnswerPlace& place);
   void ExpectRequest(Subscription& s);
-  void SendHeld(Subscription& s);
   // Drops the differences that are held, and sends the whole answer later.
   void NeedWhole(Subscription& s);
   void RequestReload(const Subscription& s);
-  [[nodiscard]] bool QueueFull() const;
   // Whether a page is due that begins with a large row, while the SendMemory is full.
   [[nodiscard]] bool PageLacksMemory(const AnswerPlace& place) const;
 
   LiveSession* const session_;
-  LoopHub* const loop_;
+  LoopHub* const hub_;
   Outbox* const outbox_;
   FrameWriter* const frames_;
 };

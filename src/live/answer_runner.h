@@ -39,7 +39,7 @@ class AnswerRunner {
   struct Outcome {
     AnswerPtr answer;   // null: the previous one still holds
     bool anew = false;  // it has other columns, or is the first
-    std::vector<std::string> differences;
+    std::vector<DifferenceBody> differences;
     std::optional<int64_t> expires_millis;  // when an event leaves one of its tables, Unix time
   };
   // `previous` may be null. kRetry: bind again.

@@ -5,10 +5,8 @@
 #include <boost/json.hpp>
 #include <charconv>
 
-#include "base/ascii.h"
 #include "base/json_text.h"
 #include "base/msgpack.h"
-#include "sql/names.h"
 #include "topics/wire.h"
 #include "types/json_tree.h"
 
@@ -69,7 +67,7 @@ Result<std::optional<SnapshotOptions>> ParseOptions(const json::object& subscrip
   const json::object& o = v->as_object();
   SnapshotOptions out;
   KDB_ASSIGN_OR_RETURN(const auto batch, Count(o, "batch_size", UINT64_MAX));
-  if (batch) out.batch_size = static_cast<uint32_t>(std::min<uint64_t>(*batch, UINT32_MAX));
+  if (batch) out.SetBatchSize(*batch);
   KDB_ASSIGN_OR_RETURN(const auto last, Count(o, "last_rows", UINT32_MAX));
   if (last) out.last_rows = static_cast<uint32_t>(*last);
   KDB_ASSIGN_OR_RETURN(out.from, Sequence(o, "from"));
@@ -84,16 +82,23 @@ bool IsSet(const json::object& o, std::string_view name) {
   return v != nullptr && v->is_bool() && v->get_bool();
 }
 
-Result<std::string> ParseNamespace(const json::object& subscription) {
-  const json::value* v = subscription.if_contains("namespace");
-  if (v == nullptr || v->is_null()) return std::string();
-  if (!v->is_string() || v->get_string().size() > sql::kMaxNameLength) {
+Result<ClientMessage> ParseSubscribe(const json::object& message) {
+  const json::value* v = message.if_contains("subscription");
+  if (v == nullptr || !v->is_object()) return Malformed("missing field `subscription`");
+  const json::object& o = v->as_object();
+  SubscribeRequest out;
+  KDB_ASSIGN_OR_RETURN(out.id, RequiredText(o, "id"));
+  KDB_ASSIGN_OR_RETURN(out.sql, RequiredText(o, "sql"));
+  KDB_ASSIGN_OR_RETURN(out.options, ParseOptions(o));
+  const json::value* ns = o.if_contains("namespace");
+  if (ns != nullptr && !ns->is_null() && !(ns->is_string() && out.SetNamespace(ns->get_string()))) {
     return Malformed("field `namespace` must be the name of a namespace");
   }
-  return AsciiLower({v->get_string().data(), v->get_string().size()});
+  out.replaces = IsSet(o, "replaces");
+  return ClientMessage(std::move(out));
 }
 
-Status ParseProtocol(const json::object& o, ClientMessage* out) {
+Status ParseProtocol(const json::object& o, Encoding* out) {
   const json::value* v = o.if_contains("protocol");
   if (v == nullptr || v->is_null()) return {};
   if (!v->is_object()) return Malformed("field `protocol` must be an object");
@@ -111,6 +116,42 @@ Status ParseProtocol(const json::object& o, ClientMessage* out) {
     out->gzip = c->as_string() == "gzip";
   }
   return {};
+}
+
+Result<ClientMessage> ParseAuthenticate(const json::object& o) {
+  KDB_ASSIGN_OR_RETURN(const std::string method, RequiredText(o, "method"));
+  if (method != "jwt")
+    return Malformed(fmt::format("unknown variant `{}`, expected `jwt`", method));
+  AuthRequest out;
+  KDB_ASSIGN_OR_RETURN(out.token, RequiredText(o, "token"));
+  KDB_RETURN_IF_ERROR(ParseProtocol(o, &out.encoding));
+  return ClientMessage(std::move(out));
+}
+
+Status ParseFields(const json::object&, UnsubscribeRequest*) { return {}; }
+
+Status ParseFields(const json::object& o, NextBatchRequest* out) {
+  KDB_ASSIGN_OR_RETURN(out->last_seq, Sequence(o, "last_seq_id"));
+  return {};
+}
+
+Status ParseFields(const json::object& o, ConsumeRequest* out) {
+  KDB_ASSIGN_OR_RETURN(out->fetch, topics::ParseFetch(o));
+  if (!o.contains("partition_id")) out->fetch.partition.reset();
+  return {};
+}
+
+Status ParseFields(const json::object& o, TopicAckRequest* out) {
+  return topics::ParseAcknowledgedOffset(o, &out->ack);
+}
+
+// A message that names a subscription or a consumer.
+template <class Request>
+Result<ClientMessage> ParseWithId(const json::object& o) {
+  Request out;
+  KDB_ASSIGN_OR_RETURN(out.id, RequiredText(o, "subscription_id"));
+  KDB_RETURN_IF_ERROR(ParseFields(o, &out));
+  return ClientMessage(std::move(out));
 }
 
 // Counts commas and brackets outside of texts: at least as many as there are values.
@@ -209,46 +250,26 @@ Result<ClientMessage> ParseClientMessage(Serialization serialization, std::strin
   if (!v.is_object()) return Malformed("expected an object");
   const json::object& o = v.as_object();
   KDB_ASSIGN_OR_RETURN(const std::string type, RequiredText(o, "type"));
-  ClientMessage m;
-  if (type == "ping") {
-    m.type = ClientMessage::Type::kPing;
-    m.wants_reply = IsSet(o, "reply");
-  } else if (type == "authenticate") {
-    m.type = ClientMessage::Type::kAuthenticate;
-    KDB_ASSIGN_OR_RETURN(const std::string method, RequiredText(o, "method"));
-    if (method != "jwt")
-      return Malformed(fmt::format("unknown variant `{}`, expected `jwt`", method));
-    KDB_ASSIGN_OR_RETURN(m.token, RequiredText(o, "token"));
-    KDB_RETURN_IF_ERROR(ParseProtocol(o, &m));
-  } else if (type == "subscribe") {
-    m.type = ClientMessage::Type::kSubscribe;
-    const json::value* s = o.if_contains("subscription");
-    if (s == nullptr || !s->is_object()) return Malformed("missing field `subscription`");
-    KDB_ASSIGN_OR_RETURN(m.subscription_id, RequiredText(s->as_object(), "id"));
-    KDB_ASSIGN_OR_RETURN(m.sql, RequiredText(s->as_object(), "sql"));
-    KDB_ASSIGN_OR_RETURN(m.options, ParseOptions(s->as_object()));
-    KDB_ASSIGN_OR_RETURN(m.default_ns, ParseNamespace(s->as_object()));
-    m.replaces = IsSet(s->as_object(), "replaces");
-  } else if (type == "next_batch") {
-    m.type = ClientMessage::Type::kNextBatch;
-    KDB_ASSIGN_OR_RETURN(m.subscription_id, RequiredText(o, "subscription_id"));
-    KDB_ASSIGN_OR_RETURN(m.last_seq, Sequence(o, "last_seq_id"));
-  } else if (type == "unsubscribe") {
-    m.type = ClientMessage::Type::kUnsubscribe;
-    KDB_ASSIGN_OR_RETURN(m.subscription_id, RequiredText(o, "subscription_id"));
-  } else if (type == "consume") {
-    m.type = ClientMessage::Type::kConsume;
-    KDB_ASSIGN_OR_RETURN(m.subscription_id, RequiredText(o, "subscription_id"));
-    KDB_ASSIGN_OR_RETURN(m.fetch, topics::ParseFetch(o));
-    if (!o.contains("partition_id")) m.fetch->partition.reset();
-  } else if (type == "topic_ack") {
-    m.type = ClientMessage::Type::kTopicAck;
-    KDB_ASSIGN_OR_RETURN(m.subscription_id, RequiredText(o, "subscription_id"));
-    KDB_RETURN_IF_ERROR(topics::ParseAcknowledgedOffset(o, &m.ack.emplace()));
-  } else {
-    return Malformed("unknown `type`");
-  }
-  return m;
+  if (type == "ping") return ClientMessage(PingRequest{IsSet(o, "reply")});
+  if (type == "authenticate") return ParseAuthenticate(o);
+  if (type == "subscribe") return ParseSubscribe(o);
+  if (type == "next_batch") return ParseWithId<NextBatchRequest>(o);
+  if (type == "unsubscribe") return ParseWithId<UnsubscribeRequest>(o);
+  if (type == "consume") return ParseWithId<ConsumeRequest>(o);
+  if (type == "topic_ack") return ParseWithId<TopicAckRequest>(o);
+  return Malformed("unknown `type`");
+}
+
+size_t TextBytes(const ClientMessage& message) {
+  return std::visit(
+      [](const auto& request) {
+        size_t bytes = 0;
+        if constexpr (requires { request.token; }) bytes += request.token.size();
+        if constexpr (requires { request.id; }) bytes += request.id.size();
+        if constexpr (requires { request.sql; }) bytes += request.sql.size();
+        return bytes;
+      },
+      message);
 }
 
 std::string OptionsJson(const SnapshotOptions& options) {

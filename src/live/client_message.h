@@ -5,50 +5,41 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <variant>
 
 #include "base/status.h"
-#include "live/wire_writer.h"
+#include "live/protocol.h"
 #include "topics/requests.h"
 
 namespace kalamdb::live {
 
-struct SnapshotOptions {
-  std::optional<uint32_t> batch_size;
-  std::optional<uint32_t> last_rows;
-  std::optional<int64_t> from;
-
-  // 0 asks for an empty snapshot, but must not make a resume skip changes.
-  [[nodiscard]] uint32_t page_rows() const {
-    constexpr uint32_t kUsualRows = 1000;
-    return from && batch_size == 0u ? kUsualRows : batch_size.value_or(kUsualRows);
-  }
+struct PingRequest {
+  bool wants_reply = false;
 };
-
-struct ClientMessage {
-  enum class Type : uint8_t {
-    kAuthenticate,
-    kSubscribe,
-    kNextBatch,
-    kUnsubscribe,
-    kConsume,
-    kTopicAck,
-    kPing
-  } type = Type::kPing;
-  bool wants_reply = false;  // kPing
-  // kAuthenticate
+struct AuthRequest {
   std::string token;
-  Serialization serialization = Serialization::kJson;
-  bool gzip = false;  // a client that does not say so may not expect it
-  // all that concern a subscription or a consumer
-  std::string subscription_id;
-  std::string sql;
-  std::string default_ns;  // kSubscribe: of table names without one; lower case, may be empty
-  bool replaces = false;   // kSubscribe: see AnswerPlace
-  std::optional<SnapshotOptions> options;      // none: changes only
-  std::optional<int64_t> last_seq;             // kNextBatch
-  std::optional<topics::Fetch> fetch;          // kConsume
-  std::optional<topics::Acknowledgement> ack;  // kTopicAck: partition and offset
+  Encoding encoding;  // without gzip unless the client says so: it may not expect that
 };
+struct NextBatchRequest {
+  std::string id;
+  std::optional<int64_t> last_seq;
+};
+struct UnsubscribeRequest {
+  std::string id;  // of a subscription or a consumer
+};
+struct ConsumeRequest {
+  std::string id;
+  topics::Fetch fetch;
+};
+struct TopicAckRequest {
+  std::string id;
+  topics::Acknowledgement ack;  // partition and offset
+};
+using ClientMessage = std::variant<PingRequest, AuthRequest, SubscribeRequest, NextBatchRequest,
+                                   UnsubscribeRequest, ConsumeRequest, TopicAckRequest>;
+
+// Of its token, id and SQL.
+size_t TextBytes(const ClientMessage& message);
 
 // Accepts any bytes. For JSON, the reason of the Close frame is "Invalid message: " and the error's
 // message, which says what is wrong.

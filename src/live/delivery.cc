@@ -1,7 +1,5 @@
 #include "live/delivery.h"
 
-#include <fmt/format.h>
-
 #include "base/id_source.h"
 #include "base/snowflake.h"
 #include "base/withheld_errors.h"
@@ -41,27 +39,9 @@ int64_t PositionAtBoundary(const Subscription& s, int64_t restored_millis, int64
 
 }  // namespace
 
-LoopHub* Delivery::hub() const { return session_->loop_; }
-Outbox* Delivery::outbox() const { return frames()->outbox(); }
-FrameWriter* Delivery::frames() const { return &session_->frames_; }
-
-Delivery::~Delivery() {
-  if (alive_) *alive_ = false;
-}
-
-std::shared_ptr<bool> Delivery::Alive() {
-  if (!alive_) alive_ = std::make_shared<bool>(true);
-  return alive_;
-}
-
-bool Delivery::Attached(const Subscription& s) const {
-  return s.session == session_ && !session_->closing();
-}
-
-bool Delivery::QueueFull() const {
-  return outbox()->queued_bytes() >
-         deps().send_memory->Allowance(deps().config->websocket.max_queued_bytes);
-}
+LoopHub* Delivery::hub() const { return session_->hub(); }
+Outbox* Delivery::outbox() const { return session_->outbox(); }
+FrameWriter* Delivery::frames() const { return &session_->frames(); }
 
 Result<int64_t> Delivery::Boundary(const Subscription& s, const storage::Snapshot& snapshot) const {
   return shard::SnapshotBoundary(*deps().sources.store, deps().shards, snapshot, *s.query->table,
@@ -82,7 +62,7 @@ void Delivery::Begin(const SubscriptionPtr& s) {
   s->boundary = s->delivered = *boundary;
   if (!s->options) {
     session_->Accept(s);
-    SendAck(*s, {});
+    frames()->Ack(s->id, {}, *s->query);
     s->state = Subscription::State::kLive;
     return;
   }
@@ -138,34 +118,23 @@ void Delivery::OnRequest(const SubscriptionPtr& s, std::optional<int64_t> last_s
   NextPage(s, last_seq);
 }
 
-void Delivery::ExpectRequest(const SubscriptionPtr& s) {
-  auto go_on = [this, s, sent = s->batch_num, alive = Alive(), loop = hub()] {
-    if (!*alive) return;
-    std::lock_guard lock(loop->mutex);
-    if (!Attached(*s) || s->reading || s->ready() || s->batch_num != sent) return;
-    s->unasked = true;
-    NextPage(s, s->delivered);
-  };
-  if (s->unasked) {
-    hub()->loop()->PostFlushed(std::move(go_on));
-  } else {
-    hub()->loop()->PostAfter(kRequestPauseMillis, std::move(go_on));
-  }
+void Delivery::PushPage(const SubscriptionPtr& s) {
+  if (s->ready() || s->reading) return;
+  s->unasked = true;
+  NextPage(s, s->delivered);
 }
 
 void Delivery::FailPage(const SubscriptionPtr& s, const Status& status, PagePurpose purpose) {
-  const std::string text = fmt::format("Execution error: {}", MessageFor(status, session_->role()));
-  if (purpose == PagePurpose::kNext && !s->unasked) {
-    frames()->Error(s->id, "BATCH_FETCH_FAILED", text);
-  } else {
-    // After a temporary failure the client may subscribe again.
-    const bool temporary = status.code() == ErrorCode::kUnavailable;
-    session_->RemoveWithError(*s, temporary ? "BATCH_FETCH_FAILED" : "SUBSCRIPTION_FAILED", text);
-  }
+  // The client may ask for the page again, or subscribe again after a temporary failure.
+  const bool asked = purpose == PagePurpose::kNext && !s->unasked;
+  const bool may_pass = asked || status.code() == ErrorCode::kUnavailable;
+  const Refusal refusal = Refusal::Failed(MessageFor(status, session_->role()),
+                                          may_pass ? kBatchFetchFailed : kSubscriptionFailed);
+  asked ? frames()->Error(s->id, refusal) : session_->RemoveWithError(*s, refusal);
 }
 
 void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, PagePurpose purpose) {
-  if (!Attached(*s)) return;  // removed or replaced meanwhile
+  if (!s->attached()) return;  // removed or replaced meanwhile
   if (purpose == PagePurpose::kEmptied) {
     FinishEmptied(*s, page);
     return;
@@ -199,7 +168,7 @@ void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, PagePurpo
   const bool may_leave = s->options->from && s->query->table->kind != TableKind::kStream;
   if (page->has_more && (s->ready() || may_leave)) FallBehind(*s, s->boundary);
   if (!s->ready()) {
-    ExpectRequest(s);
+    session_->PushPageLater(s);
   } else if (s->replaces) {
     Repeat(s, *s->options->from);
   } else {
@@ -216,26 +185,23 @@ void Delivery::SendPage(Subscription& s, const Page& page) {
     // The client has no row whose _seq it could resume from.
     control.last_seq = PositionAtBoundary(s, deps().restored_millis, deps().clock->WallMillis());
   }
-  if (s.batch_num == 0) SendAck(s, control);
+  if (s.batch_num == 0) frames()->Ack(s.id, control, *s.query);
   // Deletes of a resume stand before the batch: clients drop what comes for older rows once a
   // snapshot is ready.
   for (const PageRow& row : page.rows) {
     if (!row.is_delete) continue;
     ++s.deletes_reported;
     SendMemory& memory = *deps().send_memory;
-    frames()->Change(
-        s.id, memory.Share(ChangeBody(s.serialization, ChangeType::kDelete, row.encoded)), memory);
+    frames()->Change(s.id, row.seq,
+                     memory.Share(ChangeBody(s.serialization, ChangeType::kDelete, row.encoded)),
+                     memory);
   }
-  frames()->Message(BatchMessage(s.serialization, s.id, page, control));
+  frames()->Batch(s.id, page, control);
   // Before the snapshot is ready, a client would take this error for the end of the subscription.
   if (s.resume_too_old && s.ready()) {
     s.resume_too_old = false;
-    RequestReload(s, kMuchWasDeleted);
+    frames()->AskToReload(s.id, kMuchWasDeleted);
   }
-}
-
-void Delivery::RequestReload(const Subscription& s, std::string_view why) {
-  frames()->AskToReload(s.id, why);
 }
 
 void Delivery::RequestReload(Subscription& s) {
@@ -243,7 +209,7 @@ void Delivery::RequestReload(Subscription& s) {
   if (!s.ready()) {
     s.resume_too_old = true;
   } else {
-    RequestReload(s, "You may see other rows of the table than before; reload");
+    frames()->AskToReload(s.id, "You may see other rows of the table than before; reload");
   }
 }
 
@@ -251,8 +217,9 @@ void Delivery::SendRow(Subscription& s, const PageRow& row) {
   const ChangeType type = row.is_delete          ? ChangeType::kDelete
                           : row.replaced.empty() ? ChangeType::kInsert
                                                  : ChangeType::kUpdate;
-  SendChange(
-      s, deps().send_memory->Share(ChangeBody(s.serialization, type, row.encoded, row.replaced)));
+  session_->SendChange(
+      s, row.seq,
+      deps().send_memory->Share(ChangeBody(s.serialization, type, row.encoded, row.replaced)));
 }
 
 void Delivery::Repeat(const SubscriptionPtr& s, int64_t after) {
@@ -274,19 +241,13 @@ void Delivery::FinishRepeat(const SubscriptionPtr& s, const Page& page) {
   }
 }
 
-void Delivery::SendAck(const Subscription& s, const BatchControl& control) {
-  frames()->Message(AckMessage(s.serialization, s.id, control, *s.query));
-}
-
-void Delivery::SendColumns(const Subscription& s) {
-  frames()->Message(ColumnsMessage(s.serialization, s.id, *s.query));
-}
+void Delivery::SendColumns(const Subscription& s) { frames()->Columns(s.id, *s.query); }
 
 void Delivery::GoLive(Subscription& s) {
-  const std::vector<HeldChanges::Change> held = s.held.Take();
+  const std::vector<EncodedChange> held = s.held.Take();
   if (s.missed) return BeginLagging(s);
   s.state = Subscription::State::kLive;
-  for (const HeldChanges::Change& change : held) Deliver(s, change.seq, change.body);
+  for (const EncodedChange& change : held) Deliver(s, change.seq, change.body);
 }
 
 // ---- changes
@@ -307,7 +268,7 @@ void Delivery::FallBehind(Subscription& s, int64_t offered) {
 }
 
 void Delivery::Deliver(Subscription& s, int64_t seq, const SharedBytes& body) {
-  if (session_->closing() || seq <= s.boundary) return;
+  if (seq <= s.boundary) return;
   switch (s.state) {
     case Subscription::State::kSnapshot:
     case Subscription::State::kRepeating:
@@ -322,26 +283,20 @@ void Delivery::Deliver(Subscription& s, int64_t seq, const SharedBytes& body) {
       s.missed = true;
       return;
     case Subscription::State::kLive:
-      if (QueueFull()) {
+      if (session_->QueueFull()) {
         FallBehind(s, seq - 1);
         return;
       }
       outbox()->NoteCommit(hub()->current_commit_micros());
-      SendChange(s, body);
+      session_->SendChange(s, seq, body);
       s.delivered = seq;
   }
-}
-
-void Delivery::SendChange(Subscription& s, const SharedBytes& body) {
-  ++s.changes;
-  s.last_update_millis = deps().clock->WallMillis();
-  frames()->Change(s.id, body, *deps().send_memory);
 }
 
 // ---- catching up
 
 void Delivery::CatchUp(const SubscriptionPtr& s) {
-  if (QueueFull()) {
+  if (session_->QueueFull()) {
     outbox()->NotifyWhenDrained();
     return;
   }
@@ -374,7 +329,7 @@ void Delivery::CatchUp(const SubscriptionPtr& s) {
 void Delivery::FinishCatchUp(Subscription& s, const Page& page) {
   if (page.horizon > s.told_horizon) {
     s.told_horizon = page.horizon;
-    RequestReload(s, kMuchWasDeleted);
+    frames()->AskToReload(s.id, kMuchWasDeleted);
   }
   for (const PageRow& row : page.rows) SendRow(s, row);
   s.delivered = page.has_more ? page.last_seq.value_or(s.delivered) : s.boundary;

@@ -18,15 +18,11 @@
 
 namespace kalamdb::live {
 
-// Clients that ask for pages do so within a round trip.
-inline constexpr int64_t kRequestPauseMillis = 250;
-
 class Delivery {
  public:
   using SubscriptionPtr = std::shared_ptr<Subscription>;
 
-  explicit Delivery(LiveSession* session) : session_(session) {}
-  ~Delivery();
+  explicit Delivery(LiveSession* session) : session_(session), pages_(session) {}
 
   // Acknowledges a subscription that is already registered, with the first page if it has a
   // snapshot. Calls LiveSession::Accept before the acknowledgement, or RemoveWithError on failure.
@@ -35,6 +31,8 @@ class Delivery {
   // any page but the next is ignored: that page was sent without a request, or the request was
   // meant for an earlier subscription with the same id.
   void OnRequest(const SubscriptionPtr& s, std::optional<int64_t> last_seq);
+  // Sends the next page without a request, unless one is under way or the last was sent.
+  void PushPage(const SubscriptionPtr& s);
   void Deliver(Subscription& s, int64_t seq, const SharedBytes& body);
   // Changes for the subscription were dropped, so it catches up from storage. Changes up to
   // `offered` were processed, whether they concerned it or not.
@@ -52,40 +50,28 @@ class Delivery {
   // other rows.
   void RequestReload(Subscription& s);
   [[nodiscard]] PageScheduler& pages() { return pages_; }
-  // Sends the change in any state of the subscription.
-  void SendChange(Subscription& s, const SharedBytes& body);
-  [[nodiscard]] bool QueueFull() const;
 
-  // A flag that tells posted calls and worker jobs whether the session still exists.
-  std::shared_ptr<bool> Alive();
-
- private:
-  friend class PageScheduler;
-
-  // The page behind `last_seq`; none: from the beginning.
-  void NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_seq);
+  // --- What becomes of the pages that the PageScheduler was asked for.
   void FinishPage(const SubscriptionPtr& s, Result<Page> page, PagePurpose purpose);
   void FailPage(const SubscriptionPtr& s, const Status& status, PagePurpose purpose);
-  // A client that does not ask for the next page gets it after a pause, and later pages at once.
-  void ExpectRequest(const SubscriptionPtr& s);
+  // The page was not read, because the table was emptied.
+  void PageBehindEmptied(const SubscriptionPtr& s, PagePurpose purpose);
+
+ private:
+  // The page behind `last_seq`; none: from the beginning.
+  void NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_seq);
   // The rows up to the boundary that the client may hold in an older version, from `after` on.
   void Repeat(const SubscriptionPtr& s, int64_t after);
   void FinishRepeat(const SubscriptionPtr& s, const Page& page);
   void FinishCatchUp(Subscription& s, const Page& page);
-  void PageBehindEmptied(const SubscriptionPtr& s, PagePurpose purpose);
   void ReadEmptied(const SubscriptionPtr& s);
   void FinishEmptied(Subscription& s, const Result<Page>& page);
-  void SendAck(const Subscription& s, const BatchControl& control);
   void SendPage(Subscription& s, const Page& page);
   void SendRow(Subscription& s, const PageRow& row);
-  // Tells the client to reload, because it may hold deleted rows for which no event will come.
-  void RequestReload(const Subscription& s, std::string_view why);
   void GoLive(Subscription& s);
   void BeginLagging(Subscription& s);
   [[nodiscard]] Result<int64_t> Boundary(const Subscription& s,
                                          const storage::Snapshot& snapshot) const;
-  // Whether the subscription still belongs to an open connection.
-  [[nodiscard]] bool Attached(const Subscription& s) const;
   [[nodiscard]] const HubDeps& deps() const { return hub()->deps(); }
   // The session's.
   [[nodiscard]] LoopHub* hub() const;
@@ -93,8 +79,7 @@ class Delivery {
   [[nodiscard]] FrameWriter* frames() const;
 
   LiveSession* const session_;
-  std::shared_ptr<bool> alive_;  // null until somebody asks
-  PageScheduler pages_{this};
+  PageScheduler pages_;
 };
 
 }  // namespace kalamdb::live

@@ -1,5 +1,7 @@
 #include "live/frame_writer.h"
 
+#include <algorithm>
+
 #include "live/gzip.h"
 
 namespace kalamdb::live {
@@ -9,40 +11,60 @@ namespace {
 constexpr size_t kMaxCompressed = 64 << 10;
 }  // namespace
 
-void FrameWriter::Message(std::string message) {
-  if (gzip_ && message.size() <= kMaxCompressed) {
-    std::string packed;
-    if (GzipIfSmaller(message, &packed)) {
-      outbox_->Send(true, std::move(packed));
-      return;
-    }
-  }
-  outbox_->Send(serialization_ == Serialization::kMsgpack, std::move(message));
+void FrameWriter::SendWhole(Kind kind, std::string_view id, int64_t seq, std::string bytes) {
+  std::string smaller;
+  const bool compressed =
+      compresses() && bytes.size() <= kMaxCompressed && GzipIfSmaller(bytes, &smaller);
+  outbox_->Send({.kind = kind,
+                 .subscription_id = id,
+                 .seq = seq,
+                 .binary = compressed || packs(),
+                 .head = std::move(compressed ? smaller : bytes)});
 }
 
-void FrameWriter::Change(std::string_view subscription_id, const SharedBytes& body,
+void FrameWriter::Ack(std::string_view id, const BatchControl& control,
+                      const SubscriptionQuery& query) {
+  SendWhole(Kind::kAck, id, 0, AckMessage(serialization(), id, control, query));
+}
+
+void FrameWriter::Ack(std::string_view id, const BatchControl& control,
+                      const std::vector<AnswerColumn>& columns) {
+  SendWhole(Kind::kAck, id, 0, AnswerAckMessage(serialization(), id, control, columns));
+}
+
+void FrameWriter::Columns(std::string_view id, const SubscriptionQuery& query) {
+  SendWhole(Kind::kColumns, id, 0, ColumnsMessage(serialization(), id, query));
+}
+
+void FrameWriter::Batch(std::string_view id, const Page& page, const BatchControl& control) {
+  int64_t seq = 0;
+  for (const PageRow& row : page.rows) {
+    if (!row.is_delete) seq = std::max(seq, row.seq);
+  }
+  SendWhole(Kind::kPage, id, seq, BatchMessage(serialization(), id, page, control));
+}
+
+void FrameWriter::Change(std::string_view id, int64_t seq, const SharedBytes& body,
                          const SendMemory& memory) {
-  std::string head = ChangeHead(serialization_, subscription_id);
-  std::string tail = ChangeTail(serialization_, subscription_id);
-  const size_t size = head.size() + body->size() + tail.size();
-  if (gzip_ && size >= kGzipThreshold && size <= memory.Allowance(kMaxCompressed)) {
-    Message(head + *body + tail);
-  } else if (serialization_ == Serialization::kMsgpack) {
-    outbox_->SendSharedBinary(std::move(head), body, std::move(tail));
-  } else {
-    outbox_->SendShared(std::move(head), body, std::move(tail));
+  ServerMessage message{.kind = Kind::kChange,
+                        .subscription_id = id,
+                        .seq = seq,
+                        .binary = packs(),
+                        .head = ChangeHead(serialization(), id),
+                        .body = body,
+                        .tail = ChangeTail(serialization(), id)};
+  const size_t size = message.head.size() + body->size() + message.tail.size();
+  if (compresses() && size >= kGzipThreshold && size <= memory.Allowance(kMaxCompressed)) {
+    return SendWhole(Kind::kChange, id, seq, message.head + *body + message.tail);
   }
+  outbox_->Send(std::move(message));
 }
 
-void FrameWriter::Error(std::string_view subscription_id, std::string_view code,
-                        std::string_view message) {
-  outbox_->SendError({subscription_id, code, message},
-                     ErrorMessage(subscription_id, code, message));
-}
-
-void FrameWriter::AskToReload(std::string_view subscription_id, std::string_view why) {
-  outbox_->SendError({subscription_id, kResumeTooOld, why, /*only_warns=*/true},
-                     ErrorMessage(subscription_id, kResumeTooOld, why));
+void FrameWriter::SendError(Kind kind, std::string_view id, const Refusal& refusal) {
+  outbox_->Send({.kind = kind,
+                 .subscription_id = id,
+                 .error = &refusal,
+                 .head = ErrorMessage(id, refusal.code, refusal.message)});
 }
 
 }  // namespace kalamdb::live

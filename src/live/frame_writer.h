@@ -1,9 +1,10 @@
-// Turns messages of the protocol into frames of the form that a connection negotiated.
+// Writes the messages of one connection in the form that it negotiated, and hands them to its
+// Outbox.
 #pragma once
 
-#include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/send_memory.h"
 #include "live/server_messages.h"
@@ -11,35 +12,47 @@
 
 namespace kalamdb::live {
 
-using SharedBytes = std::shared_ptr<const std::string>;
-
 class FrameWriter {
  public:
-  explicit FrameWriter(Outbox* outbox) : outbox_(outbox) {}
+  FrameWriter(Outbox* outbox, bool may_compress) : outbox_(outbox), may_compress_(may_compress) {}
 
   // Holds for every message from here on.
-  void Negotiate(Serialization serialization, bool gzip) {
-    serialization_ = serialization;
-    gzip_ = gzip;
-  }
-  [[nodiscard]] Serialization serialization() const { return serialization_; }
+  void Negotiate(Encoding encoding) { encoding_ = encoding; }
+  [[nodiscard]] Encoding encoding() const { return encoding_; }
+  [[nodiscard]] Serialization serialization() const { return encoding_.serialization; }
   [[nodiscard]] Outbox* outbox() const { return outbox_; }
 
-  // A message of this connection's serialization.
-  void Message(std::string message);
+  // --- In the negotiated form; `id` is that of the subscription.
+  void Ack(std::string_view id, const BatchControl& control, const SubscriptionQuery& query);
+  void Ack(std::string_view id, const BatchControl& control,
+           const std::vector<AnswerColumn>& columns);
+  void Columns(std::string_view id, const SubscriptionQuery& query);
+  // The page's rows without its deletes.
+  void Batch(std::string_view id, const Page& page, const BatchControl& control);
   // `body` as ChangeSink gets it. Compression copies it for this connection, so it is left out when
   // `memory` has no room for that.
-  void Change(std::string_view subscription_id, const SharedBytes& body, const SendMemory& memory);
-  // Plain JSON text, whatever was negotiated: answers to authentication, and errors.
-  void Text(std::string json) { outbox_->Send(false, std::move(json)); }
-  void Error(std::string_view subscription_id, std::string_view code, std::string_view message);
+  void Change(std::string_view id, int64_t seq, const SharedBytes& body, const SendMemory& memory);
+
+  // --- Plain JSON text, whatever was negotiated.
+  void Text(std::string json) { outbox_->Send({.head = std::move(json)}); }
+  void Error(std::string_view id, const Refusal& refusal) { SendError(Kind::kError, id, refusal); }
   // The error RESUME_TOO_OLD, for a subscription that goes on.
-  void AskToReload(std::string_view subscription_id, std::string_view why);
+  void AskToReload(std::string_view id, std::string_view why) {
+    SendError(Kind::kReload, id, {kResumeTooOld, std::string(why)});
+  }
 
  private:
+  using Kind = ServerMessage::Kind;
+
+  [[nodiscard]] bool compresses() const { return encoding_.gzip && may_compress_; }
+  [[nodiscard]] bool packs() const { return serialization() == Serialization::kMsgpack; }
+  // `bytes` are a whole message in this connection's serialization.
+  void SendWhole(Kind kind, std::string_view id, int64_t seq, std::string bytes);
+  void SendError(Kind kind, std::string_view id, const Refusal& refusal);
+
   Outbox* const outbox_;
-  Serialization serialization_ = Serialization::kJson;
-  bool gzip_ = false;
+  Encoding encoding_;
+  const bool may_compress_;
 };
 
 }  // namespace kalamdb::live

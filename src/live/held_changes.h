@@ -7,35 +7,36 @@
 #include <utility>
 #include <vector>
 
+#include "live/protocol.h"
+
 namespace kalamdb::live {
 
-using SharedBytes = std::shared_ptr<const std::string>;
+// A change without what names its receiver (server_messages.h).
+struct EncodedChange {
+  int64_t seq;
+  SharedBytes body;  // shared with other subscriptions
+};
 
 // One pointer while it is empty, as it is for nearly all subscriptions.
 class HeldChanges {
  public:
-  struct Change {
-    int64_t seq;
-    SharedBytes body;  // shared with other subscriptions
-  };
-
   void Add(int64_t seq, SharedBytes body) {
     if (state_ == nullptr) state_ = std::make_unique<State>();
     state_->changes.push_back({seq, std::move(body)});
-    state_->bytes += state_->changes.back().body->size() + sizeof(Change);
+    state_->bytes += state_->changes.back().body->size() + sizeof(EncodedChange);
   }
   [[nodiscard]] size_t bytes() const { return state_ == nullptr ? 0 : state_->bytes; }
   [[nodiscard]] bool empty() const { return bytes() == 0; }
   void Clear() { state_.reset(); }
   // All of them, in the order of Add; none is held afterwards.
-  [[nodiscard]] std::vector<Change> Take() {
+  [[nodiscard]] std::vector<EncodedChange> Take() {
     const std::unique_ptr<State> state = std::move(state_);
-    return state == nullptr ? std::vector<Change>() : std::move(state->changes);
+    return state == nullptr ? std::vector<EncodedChange>() : std::move(state->changes);
   }
 
  private:
   struct State {
-    std::vector<Change> changes;
+    std::vector<EncodedChange> changes;
     size_t bytes = 0;
   };
   std::unique_ptr<State> state_;

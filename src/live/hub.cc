@@ -114,7 +114,7 @@ Status Hub::Kill(std::string_view live_id) {
     std::lock_guard lock(loop->mutex);
     for (LiveSession* session : loop->sessions()) {
       // User ids may hold dashes: compare whole prefixes instead of splitting.
-      const std::string prefix = fmt::format("{}-{}-", session->user(), session->connection_id());
+      const std::string prefix = session->LiveIdPrefix();
       if (!live_id.starts_with(prefix)) continue;
       session->Kill(live_id.substr(prefix.size()));
       return {};

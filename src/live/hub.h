@@ -113,7 +113,6 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
 
  private:
   friend class LoopHub;
-  friend class LiveSession;
 
   LoopHub* OfLoop(Loop* loop);
   // The pointers stay valid. Callers may lock the loops, which loops_mutex_ would not allow.

@@ -6,7 +6,7 @@ namespace {
 
 size_t BytesOfNews(const AnswerNews& news) {
   size_t bytes = 0;
-  for (const auto& body : news.bodies) bytes += body->size();
+  for (const EncodedChange& change : news.changes) bytes += change.body->size();
   return bytes;
 }
 
@@ -36,7 +36,7 @@ bool Inbox::Push(Item item) {
     const size_t bytes = BytesOfNews(**news);
     if (bytes > 0 && bytes_ + bytes > max_bytes_ && bytes_ > 0) {
       *news = std::make_shared<const AnswerNews>(
-          AnswerNews{(*news)->answer, AnswerNews::Kind::kAnew, (*news)->number, {}, {}, {}});
+          AnswerNews{(*news)->answer, AnswerNews::Kind::kAnew, (*news)->number});
     } else {
       bytes_ += bytes;
     }

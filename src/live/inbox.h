@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "catalog/table.h"
+#include "live/held_changes.h"
 #include "shard/change_set.h"
 #include "storage/hot_store.h"
 
@@ -34,17 +35,16 @@ size_t BytesOf(const shard::ChangeSet& set);
 // What a run has to say to the subscribers of an answer (answer_book.h).
 struct AnswerNews {
   enum class Kind : uint8_t {
-    kDifferences,  // `bodies` lead to the answer `number` from the one before
+    kDifferences,  // `changes` lead to the answer `number` from the one before
     kAnew,         // there are no differences: send the whole answer
     kPersonal,     // each account has to ask for itself
-    kFailed,       // with `code` and `message`
+    kFailed,       // with `failure`
   };
   uint64_t answer = 0;  // AnswerBook::IdOf
   Kind kind = Kind::kDifferences;
   uint64_t number = 0;
-  std::vector<std::shared_ptr<const std::string>> bodies;
-  std::string_view code;
-  std::string message;
+  std::vector<EncodedChange> changes;
+  Refusal failure;
 };
 using AnswerNewsPtr = std::shared_ptr<const AnswerNews>;
 

@@ -4,11 +4,9 @@
 
 #include <algorithm>
 
-#include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/id_source.h"
 #include "base/inflate.h"
-#include "base/percent.h"
 
 namespace kalamdb::live {
 
@@ -21,29 +19,39 @@ constexpr size_t kBytesPerToken = 16 << 10;
 // Of a message that came compressed.
 constexpr size_t kMaxInflatedBytes = 256 << 10;
 
-// In lower case; empty when it is not there.
-std::string Option(std::string_view query, std::string_view name) {
-  return AsciiLower(QueryParameter(query, name).value_or(""));
-}
+// What a client may send while its session waits: for the issuer of its token, and later.
+struct WaitBound {
+  size_t messages, bytes;
+};
+constexpr WaitBound kBehindAuthentication{16, 16 << 10}, kBehindSubscription{1000, 2 << 20};
 
 }  // namespace
 
-LiveSession::LiveSession(LoopHub* loop, Outbox* outbox, SessionRequest request)
-    : loop_(loop),
-      frames_(outbox),
+LiveSession::LiveSession(LoopHub* hub, Outbox* outbox, SessionRequest request)
+    : hub_(hub),
+      frames_(outbox, request.may_compress),
       delivery_(this),
       request_(std::make_unique<SessionRequest>(std::move(request))),
-      tokens_(loop->deps().config->rate_limit.max_messages_per_sec) {
-  compress_ = Option(request_->query, "compress") != "false";
+      tokens_(hub->deps().config->rate_limit.max_messages_per_sec) {
   tokens_micros_ = deps().clock->MonotonicMicros();
   last_activity_millis_ = deps().clock->WallMillis();
   RandomBytes(connection_id_.data(), connection_id_.size());
-  loop_->Add(this);
+  hub_->Add(this);
 }
 
-LiveSession::~LiveSession() = default;  // OnClosed has run: the loop knows this session no more
+// OnClosed has run: the hub knows this session no more.
+LiveSession::~LiveSession() {
+  if (self_ != nullptr) *self_ = nullptr;
+}
 
-const HubDeps& LiveSession::deps() const { return loop_->deps(); }
+SessionLink LiveSession::Link() {
+  if (self_ == nullptr) self_ = std::make_shared<LiveSession*>(this);
+  return {hub_->loop(), self_};
+}
+
+std::string LiveSession::LiveIdPrefix() const {
+  return fmt::format("{}-{}-", identity_.user, connection_id());
+}
 
 std::string LiveSession::connection_id() const {
   return HexEncode({connection_id_.data(), connection_id_.size()});
@@ -52,17 +60,14 @@ std::string LiveSession::connection_id() const {
 // ---- the connection
 
 void LiveSession::OnOpen() {
-  std::lock_guard lock(loop_->mutex);
+  std::lock_guard lock(hub_->mutex);
   if (!request_->identity.user.empty()) {
-    auth_started_ = true;
-    return FinishAuthentication({.identity = request_->identity, .expires_seconds = INT64_MAX},
-                                Serialization::kJson, /*gzip=*/false);
+    FinishAuthentication(
+        {.identity = request_->identity, .expires_seconds = request_->expires_seconds},
+        request_->encoding);
+  } else if (!request_->bearer_token.empty()) {
+    Handle(AuthRequest{std::move(request_->bearer_token), request_->encoding});
   }
-  if (request_->bearer_token.empty()) return;
-  Authenticate(request_->bearer_token,
-               Option(request_->query, "serialization") == "msgpack" ? Serialization::kMsgpack
-                                                                     : Serialization::kJson,
-               Option(request_->query, "compression") != "none");
 }
 
 void LiveSession::OnActivity() {
@@ -70,48 +75,56 @@ void LiveSession::OnActivity() {
   last_activity_millis_ = now;
   // A connected client sends something every few seconds, so no timer is needed.
   if (now / 1000 <= ends_seconds_) return;
-  std::lock_guard lock(loop_->mutex);
+  std::lock_guard lock(hub_->mutex);
   EndForRights();
 }
 
 void LiveSession::OnAuthTimeout() {
-  std::lock_guard lock(loop_->mutex);
+  std::lock_guard lock(hub_->mutex);
   frames_.Text(
       AuthError(fmt::format("Authentication timeout - no auth message received within {} seconds",
                             deps().config->websocket.auth_timeout_secs)));
-  closing_ = true;
-  outbox()->Close(1008, "Authentication timeout");
+  End(1008, "Authentication timeout");
 }
 
 void LiveSession::OnClosed() {
-  std::lock_guard lock(loop_->mutex);
-  while (!subscriptions_.empty()) Remove(subscriptions_.back()->id);
-  consumers_.reset();
-  loop_->Remove(this);
-  closing_ = true;
+  std::lock_guard lock(hub_->mutex);
+  DropAll();
+  hub_->Remove(this);
+  phase_ = Phase::kClosing;
 }
 
 void LiveSession::End(int code, std::string_view reason) {
-  if (closing_) return;
-  while (!subscriptions_.empty()) Remove(subscriptions_.back()->id);
-  consumers_.reset();
+  if (closing()) return;
+  DropAll();
   outbox()->Close(code, reason);
-  closing_ = true;
+  phase_ = Phase::kClosing;
 }
 
-bool LiveSession::TakeMessageTokens(size_t bytes) {
+void LiveSession::DropAll() {
+  while (!subscriptions_.empty()) Remove(subscriptions_.back()->id);
+  consumers_.reset();
+}
+
+bool LiveSession::QueueFull() const {
+  return outbox()->queued_bytes() >
+         deps().send_memory->Allowance(deps().config->websocket.max_queued_bytes);
+}
+
+// ---- messages
+
+bool LiveSession::Admit(size_t bytes, std::string_view id) {
+  if (closing()) return false;
   const double rate = deps().config->rate_limit.max_messages_per_sec;
   const int64_t now = deps().clock->MonotonicMicros();
   tokens_ = std::min(rate, tokens_ + static_cast<double>(now - tokens_micros_) * rate / 1e6);
   tokens_micros_ = now;
   const double cost = std::min(rate, 1 + static_cast<double>(bytes / kBytesPerToken));
   if (tokens_ < cost) {
-    frames_.Error("rate_limit", "RATE_LIMIT_EXCEEDED",
-                  fmt::format("Too many messages: rate_limit.max_messages_per_sec is {}", rate));
-    if (++refusals_ == kMostRefusals) {
-      closing_ = true;
-      outbox()->Close(1008, "Too many messages");
-    }
+    frames_.Error(id,
+                  {"RATE_LIMIT_EXCEEDED",
+                   fmt::format("Too many messages: rate_limit.max_messages_per_sec is {}", rate)});
+    if (++refusals_ == kMostRefusals) End(1008, "Too many messages");
     return false;
   }
   if (refusals_ > 0) --refusals_;
@@ -120,48 +133,47 @@ bool LiveSession::TakeMessageTokens(size_t bytes) {
 }
 
 void LiveSession::OnTooLarge() {
-  std::lock_guard lock(loop_->mutex);
-  if (closing_ || !TakeMessageTokens(0)) return;
-  if (!authenticated_ && waiting_ != nullptr) return CloseImpatient();
+  std::lock_guard lock(hub_->mutex);
+  if (!Admit(0)) return;
+  if (phase_ == Phase::kAskingIssuer) return EndImpatient();
   RefuseLargeMessage();
 }
 
-void LiveSession::CloseImpatient() {
-  closing_ = true;
-  outbox()->Close(1008, "Too many messages before the one at hand was answered");
+void LiveSession::EndImpatient() {
+  End(1008, "Too many messages before the one at hand was answered");
 }
 
 void LiveSession::RefuseLargeMessage() {
-  frames_.Error("protocol", "MESSAGE_TOO_LARGE",
-                fmt::format("Message exceeds maximum size of {} bytes",
-                            deps().config->security.max_ws_message_size));
+  frames_.Error("protocol",
+                {"MESSAGE_TOO_LARGE", fmt::format("Message exceeds maximum size of {} bytes",
+                                                  deps().config->security.max_ws_message_size)});
 }
 
 void LiveSession::OnText(std::string_view text) {
-  std::lock_guard lock(loop_->mutex);
-  if (closing_ || !TakeMessageTokens(text.size())) return;
+  std::lock_guard lock(hub_->mutex);
+  if (!Admit(text.size())) return;
   auto message = ParseClientMessage(Serialization::kJson, text);
   if (!message.ok()) {
-    closing_ = true;
-    outbox()->Close(1011, fmt::format("Invalid message: {}", message.status().message()));
-    return;
+    return End(1011, fmt::format("Invalid message: {}", message.status().message()));
   }
-  Handle(message.Take());
+  Take(message.Take());
+}
+
+void LiveSession::Subscribe(SubscribeRequest request) {
+  std::lock_guard lock(hub_->mutex);
+  if (Admit(request.sql.size(), request.id)) Take(std::move(request));
 }
 
 void LiveSession::Unsubscribe(std::string id) {
-  std::lock_guard lock(loop_->mutex);
-  ClientMessage message;
-  message.type = ClientMessage::Type::kUnsubscribe;
-  message.subscription_id = std::move(id);
-  if (!closing_) Handle(std::move(message));
+  std::lock_guard lock(hub_->mutex);
+  if (!closing()) Take(UnsubscribeRequest{std::move(id)});
 }
 
 void LiveSession::OnBinary(std::string_view bytes) {
-  std::lock_guard lock(loop_->mutex);
-  if (closing_ || !TakeMessageTokens(bytes.size())) return;
-  const auto refuse = [&](std::string_view why) {
-    frames_.Error("protocol", "UNSUPPORTED_DATA", why);
+  std::lock_guard lock(hub_->mutex);
+  if (!Admit(bytes.size())) return;
+  const auto refuse = [&](std::string why) {
+    frames_.Error("protocol", {"UNSUPPORTED_DATA", std::move(why)});
   };
   if (frames_.serialization() != Serialization::kMsgpack) return refuse("Binary not supported");
   std::string plain;
@@ -186,151 +198,111 @@ void LiveSession::OnBinary(std::string_view bytes) {
   if (!message.ok()) {
     return refuse(fmt::format("Invalid MessagePack: {}", message.status().message()));
   }
-  Handle(message.Take());
+  Take(message.Take());
 }
 
-void LiveSession::Handle(ClientMessage message) {
+void LiveSession::Take(ClientMessage message) {
   // Heartbeats are no work: ten thousand quiet clients must not keep the server from its quiet
   // step.
-  if (message.type != ClientMessage::Type::kPing && deps().on_activity) deps().on_activity();
-  if (waiting_ != nullptr && message.type != ClientMessage::Type::kPing) {
-    waiting_->bytes += message.sql.size() + message.subscription_id.size() + message.token.size();
-    if (waiting_->messages.size() < waiting_->most && waiting_->bytes <= waiting_->most_bytes) {
-      waiting_->messages.push_back(std::move(message));
-    } else {
-      CloseImpatient();
-    }
-    return;
+  const bool is_work = !std::holds_alternative<PingRequest>(message);
+  if (is_work && deps().on_activity) deps().on_activity();
+  if (!is_work || waiting_ == nullptr) {
+    return std::visit([this](auto& request) { Handle(std::move(request)); }, message);
   }
-  switch (message.type) {
-    case ClientMessage::Type::kPing:
-      if (message.wants_reply) frames_.Text(R"({"type":"pong"})");
-      break;
-    case ClientMessage::Type::kAuthenticate:
-      Authenticate(message.token, message.serialization, message.gzip);
-      break;
-    case ClientMessage::Type::kSubscribe:
-      if (!authenticated_) {
-        frames_.Error("subscribe", "AUTH_REQUIRED", "Authentication required before subscribing");
-      } else {
-        Subscribe(std::move(message));
-      }
-      break;
-    case ClientMessage::Type::kNextBatch:
-      if (authenticated_) NextBatch(message);
-      break;
-    case ClientMessage::Type::kConsume:
-    case ClientMessage::Type::kTopicAck:
-      HandleConsumer(std::move(message));
-      break;
-    case ClientMessage::Type::kUnsubscribe:
-      if (consumers_ != nullptr && consumers_->End(message.subscription_id)) break;
-      if (authenticated_ && !Remove(message.subscription_id)) {
-        // The full form of the id, as system.live shows it.
-        const std::string prefix = fmt::format("{}-{}-", identity_.user, connection_id());
-        if (message.subscription_id.starts_with(prefix))
-          Remove(std::string_view(message.subscription_id).substr(prefix.size()));
-      }
-      break;
+  const WaitBound& most = authenticated() ? kBehindSubscription : kBehindAuthentication;
+  waiting_->bytes += TextBytes(message);
+  if (waiting_->messages.size() >= most.messages || waiting_->bytes > most.bytes) {
+    return EndImpatient();
   }
+  waiting_->messages.push_back(std::move(message));
 }
 
-void LiveSession::HandleConsumer(ClientMessage message) {
-  const std::string& id = message.subscription_id;
-  if (!authenticated_) {
-    return frames_.Error(id, "AUTH_REQUIRED", "Authentication required before consuming");
-  }
-  if (!topics::MayConsume(identity_.role)) {
-    return frames_.Error(id, "FORBIDDEN",
-                         "Topic consumption requires service, dba, or system role");
-  }
-  if (consumers_ == nullptr) {
-    consumers_ = std::make_unique<TopicConsumers>(&deps(), loop_->loop(), outbox(), &frames_);
-  }
-  if (message.fetch) return consumers_->Begin(id, std::move(*message.fetch));
-  consumers_->Acknowledge(id, std::move(*message.ack));
+void LiveSession::Handle(const PingRequest& request) {
+  if (request.wants_reply) frames_.Text(R"({"type":"pong"})");
 }
 
-void LiveSession::Authenticate(std::string_view token, Serialization serialization, bool gzip) {
-  auth_started_ = true;
-  if (authenticated_) {
-    // Idempotent: says again who this is.
-    frames_.Text(
-        AuthSuccess(identity_.user, RoleName(identity_.role), frames_.serialization(), gzip_));
-    return;
+void LiveSession::Handle(const UnsubscribeRequest& request) {
+  if (consumers_ != nullptr && consumers_->End(request.id)) return;
+  if (!authenticated() || Remove(request.id)) return;
+  const std::string prefix = LiveIdPrefix();
+  if (request.id.starts_with(prefix)) Remove(std::string_view(request.id).substr(prefix.size()));
+}
+
+// ---- topics
+
+void LiveSession::Handle(ConsumeRequest request) {
+  if (auto* consumers = ConsumersFor(request.id))
+    consumers->Begin(request.id, std::move(request.fetch));
+}
+
+void LiveSession::Handle(TopicAckRequest request) {
+  if (auto* consumers = ConsumersFor(request.id))
+    consumers->Acknowledge(request.id, std::move(request.ack));
+}
+
+TopicConsumers* LiveSession::ConsumersFor(std::string_view id) {
+  if (!authenticated()) {
+    frames_.Error(id, {"AUTH_REQUIRED", "Authentication required before consuming"});
+  } else if (!topics::MayConsume(identity_.role)) {
+    frames_.Error(id, {"FORBIDDEN", "Topic consumption requires service, dba, or system role"});
+  } else if (consumers_ == nullptr) {
+    consumers_ = std::make_unique<TopicConsumers>(&deps(), hub_->loop(), &frames_);
   }
+  return consumers_.get();
+}
+
+// ---- authentication
+
+void LiveSession::Handle(const AuthRequest& request) {
+  if (authenticated()) return SayWhoThisIs();
   if (!outbox()->AllowAuthAttempt()) {
     frames_.Text(AuthError("Too many authentication attempts. Please retry shortly."));
-    closing_ = true;
-    outbox()->Close(1008, "Authentication failed");
-    return;
+    return EndForRights();
   }
-  const auth::TokenCheck check = deps().authenticator->CheckAccessToken(token);
-  if (check.failure == auth::AuthFailure::kForeign) return AskIssuer(token, serialization, gzip);
-  FinishAuthentication(check, serialization, gzip);
+  const auth::TokenCheck check = deps().authenticator->CheckAccessToken(request.token);
+  if (check.failure == auth::AuthFailure::kForeign) return AskIssuer(request);
+  FinishAuthentication(check, request.encoding);
 }
 
-void LiveSession::AskIssuer(std::string_view token, Serialization serialization, bool gzip) {
-  waiting_ = std::make_unique<Waiting>();
-  waiting_->serialization = serialization;
-  waiting_->gzip = gzip;
+void LiveSession::AskIssuer(const AuthRequest& request) {
+  phase_ = Phase::kAskingIssuer;
+  BeginWait();
+  const auto finish = [this, encoding = request.encoding](const auth::TokenCheck& check) {
+    EndWait([&] { FinishAuthentication(check, encoding); });
+  };
   const bool taken = deps().run_for_issuer(
-      request_->client_ip, [this, alive = delivery_.Alive(), token = std::string(token),
-                            loop = loop_->loop(), authenticator = deps().authenticator] {
+      request_->client_ip,
+      [finish, link = Link(), token = request.token, authenticator = deps().authenticator] {
         auth::TokenCheck check;
         try {
           check = authenticator->CheckForeignToken(token);
         } catch (const std::exception&) {
           check.failure = auth::AuthFailure::kIssuerGone;  // no memory to ask it
         }
-        loop->Post([this, alive, check] {
-          if (*alive) OnIssuerAnswer(check);
-        });
+        link.Post([finish, check] { finish(check); });
       });
-  if (taken) return;
-  auth::TokenCheck busy;
-  busy.failure = auth::AuthFailure::kIssuerGone;
-  waiting_.reset();
-  FinishAuthentication(busy, serialization, gzip);
+  if (!taken) finish({.failure = auth::AuthFailure::kIssuerGone});
 }
 
-void LiveSession::OnIssuerAnswer(const auth::TokenCheck& check) {
-  std::lock_guard lock(loop_->mutex);
-  const std::unique_ptr<Waiting> waited = std::move(waiting_);
-  if (closing_) return;
-  FinishAuthentication(check, waited->serialization, waited->gzip);
-  HandleWaiting(waited.get());
-}
-
-void LiveSession::HandleWaiting(Waiting* waited) {
-  for (ClientMessage& message : waited->messages) {
-    // One of these messages may have started a new wait.
-    if (!closing_) Handle(std::move(message));
-  }
-}
-
-void LiveSession::FinishAuthentication(const auth::TokenCheck& check, Serialization serialization,
-                                       bool gzip) {
+void LiveSession::FinishAuthentication(const auth::TokenCheck& check, Encoding encoding) {
   if (check.failure == auth::AuthFailure::kIssuerGone) {
-    closing_ = true;
-    outbox()->Close(1013, "The issuer of the token cannot be asked; try again");
-    return;
+    return End(1013, "The issuer of the token cannot be asked; try again");
   }
   // The account may have changed since the check. That closed only sessions that had a user.
   if (!check.ok() || !deps().authenticator->StillAdmits(check.identity)) {
     frames_.Text(AuthError("Invalid credentials"));
-    closing_ = true;
-    outbox()->Close(1008, "Authentication failed");
-    return;
+    return EndForRights();
   }
   identity_ = check.identity;
   ends_seconds_ = check.expires_seconds;
-  authenticated_ = true;
-  frames_.Text(AuthSuccess(identity_.user, RoleName(identity_.role), serialization, gzip));
-  gzip_ = gzip;
-  // From the next message on.
-  frames_.Negotiate(serialization, gzip && compress_);
+  phase_ = Phase::kAuthenticated;
+  frames_.Negotiate(encoding);
   request_.reset();
+  SayWhoThisIs();
+}
+
+void LiveSession::SayWhoThisIs() {
+  frames_.Text(AuthSuccess(identity_.user, RoleName(identity_.role), frames_.encoding()));
 }
 
 }  // namespace kalamdb::live

@@ -1,15 +1,22 @@
-// One connection's live protocol.
+// One connection's live protocol: it authenticates the client, takes its requests in order, and
+// owns its subscriptions. Delivery and AnswerDelivery send what those receive.
+//
+//   kAnonymous --token--> (kAskingIssuer) --> kAuthenticated      any of them --End--> kClosing
+//
+// A session that is closing has no subscriptions.
 #pragma once
 
 #include <array>
 #include <atomic>
 #include <forward_list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "live/answer_delivery.h"
+#include "live/client_message.h"
 #include "live/delivery.h"
 #include "live/frame_writer.h"
 #include "live/loop_hub.h"
@@ -17,123 +24,151 @@
 
 namespace kalamdb::live {
 
+// The way back into a session from another thread or a later turn. It may outlive the session.
+class SessionLink {
+ public:
+  SessionLink(Loop* loop, std::shared_ptr<LiveSession*> session)
+      : loop_(loop), session_(std::move(session)) {}
+
+  // Any thread. Runs `step` on the session's loop with the loop's mutex held, unless the session is
+  // closing or gone by then.
+  template <class Step>
+  void Post(Step step) const;
+
+ private:
+  Loop* loop_;
+  std::shared_ptr<LiveSession*> session_;  // holds null once it is gone
+};
+
 class LiveSession final : public Session {
  public:
-  LiveSession(LoopHub* loop, Outbox* outbox, SessionRequest request);
+  using SubscriptionPtr = std::shared_ptr<Subscription>;
+
+  LiveSession(LoopHub* hub, Outbox* outbox, SessionRequest request);
   ~LiveSession() override;
 
+  // --- Session: each call takes the loop's mutex.
   void OnOpen() override;
   void OnText(std::string_view message) override;
   void OnBinary(std::string_view message) override;
+  void Subscribe(SubscribeRequest request) override;
   void Unsubscribe(std::string id) override;
   void OnTooLarge() override;
   void OnActivity() override;
-  [[nodiscard]] bool auth_started() const override { return auth_started_; }
   void OnAuthTimeout() override;
   void OnDrained() override;
   void OnClosed() override;
+  [[nodiscard]] bool auth_started() const override { return phase_ != Phase::kAnonymous; }
+  [[nodiscard]] const std::string& user() const override { return identity_.user; }
+  [[nodiscard]] Role role() const override { return identity_.role; }
 
-  // --- With the loop's mutex held.
+  // --- For the hubs, with the loop's mutex held.
   [[nodiscard]] Delivery& delivery() { return delivery_; }
   [[nodiscard]] AnswerDelivery answers() { return AnswerDelivery(this); }
-  // The subscription exists from here on, in place of the one that had its id.
-  void Accept(const std::shared_ptr<Subscription>& s);
+  [[nodiscard]] SessionPlace& place() { return place_; }
   // Ends a subscription, and tells the client unless a successor under its id is on its way.
-  void RemoveWithError(Subscription& s, std::string_view code, std::string_view message);
-  bool Remove(std::string_view id);
-  // KILL LIVE QUERY: ends it now, and tells the client soon. Any thread that holds the loop's
-  // mutex.
+  void RemoveWithError(Subscription& s, const Refusal& why);
+  // KILL LIVE QUERY: ends it now, and tells the client soon. Any thread.
   void Kill(std::string_view id);
-  // Lets the lagging subscriptions catch up.
-  void CatchUp();
-  // The same, as soon as the connection's queue is empty.
+  // Lets the lagging subscriptions catch up as soon as the connection's queue is empty.
   void CatchUpSoon();
   // See LoopHub::AwaitMemory.
   void OnMemory();
-  [[nodiscard]] bool closing() const { return closing_; }
-  void EndForRights() { End(1008, "Authentication failed"); }
   // Drops all subscriptions and closes the connection with this WebSocket code.
   void End(int code, std::string_view reason);
-  [[nodiscard]] const std::string& user() const override { return identity_.user; }
-  [[nodiscard]] Role role() const override { return identity_.role; }
-  [[nodiscard]] std::string connection_id() const;  // 32 hexadecimal digits
+  void EndForRights() { End(1008, "Authentication failed"); }
+  [[nodiscard]] bool closing() const { return phase_ == Phase::kClosing; }
+  // system.live shows the id of a subscription behind this.
+  [[nodiscard]] std::string LiveIdPrefix() const;
   [[nodiscard]] LiveInfo Info(const Subscription& s) const;
-  [[nodiscard]] const std::vector<std::shared_ptr<Subscription>>& subscriptions() const {
-    return subscriptions_;
-  }
+  [[nodiscard]] const std::vector<SubscriptionPtr>& subscriptions() const { return subscriptions_; }
+
+  // --- What holds for rows and answers alike, with the loop's mutex held.
+  // The subscription exists from here on, in place of the one that had its id.
+  void Accept(const SubscriptionPtr& s);
+  // Sends the change in any state of the subscription.
+  void SendChange(Subscription& s, int64_t seq, const SharedBytes& body);
+  // A page was sent that is not the last. A client that does not ask for the next one gets it after
+  // a pause, and later pages at once.
+  void PushPageLater(const SubscriptionPtr& s);
+  // Whether so much waits for the socket that subscriptions must not queue more.
+  [[nodiscard]] bool QueueFull() const;
+  [[nodiscard]] SessionLink Link();
+  [[nodiscard]] LoopHub* hub() const { return hub_; }
+  [[nodiscard]] const HubDeps& deps() const { return hub_->deps(); }
+  [[nodiscard]] FrameWriter& frames() { return frames_; }
+  [[nodiscard]] Outbox* outbox() const { return frames_.outbox(); }
 
  private:
-  using SubscriptionPtr = std::shared_ptr<Subscription>;
+  enum class Phase : uint8_t { kAnonymous, kAskingIssuer, kAuthenticated, kClosing };
   using Subscriptions = std::vector<SubscriptionPtr>;  // a hundred at most: found one by one
   using Place = Subscriptions::iterator;
 
-  // Charges a message to the rate limit. A long message counts as several.
-  bool TakeMessageTokens(size_t bytes);
-  void RefuseLargeMessage();
-  void CloseImpatient();
-  void Authenticate(std::string_view token, Serialization serialization, bool gzip);
-  // Asks the issuer of the client's token. Messages that arrive meanwhile are queued.
-  void AskIssuer(std::string_view token, Serialization serialization, bool gzip);
-  void OnIssuerAnswer(const auth::TokenCheck& check);
-  void FinishAuthentication(const auth::TokenCheck& check, Serialization serialization, bool gzip);
-  void Handle(ClientMessage message);
-  void Subscribe(ClientMessage message);
-  [[nodiscard]] SubscriptionQueryPtr Bind(const ClientMessage& message, Refusal* refusal) const;
-  void BindAndSubscribe(ClientMessage message);
-  // Queues the messages that arrive until HandleWaiting.
-  void QueueMessages();
-  // A resume must see all that another node has shown the client (docs/decisions/057).
-  void SubscribeWhenAllApplied(ClientMessage message);
-  // Binds a long query on a worker. Messages that arrive meanwhile are queued.
-  void BindElsewhere(ClientMessage message);
-  // `query` null: refused for `why`, or a subscription to an answer (kNeedsAnswer).
-  void FinishSubscribe(ClientMessage message, SubscriptionQueryPtr query, const Refusal& why);
-  void NextBatch(const ClientMessage& message);
-  void HandleConsumer(ClientMessage message);
+  // Messages that arrive while another thread works on an earlier one.
+  struct Waiting {
+    std::vector<ClientMessage> messages;
+    size_t bytes = 0;  // of their texts
+  };
 
+  // Charges a message to the rate limit; a long one counts as several. False: the session is
+  // closing, or has refused the message under `id`.
+  bool Admit(size_t bytes, std::string_view id = "rate_limit");
+  void RefuseLargeMessage();
+  // Handles the message, or queues it while the session waits.
+  void Take(ClientMessage message);
+  void BeginWait() { waiting_ = std::make_unique<Waiting>(); }
+  // Runs `step`, for which the session has waited, and then takes the queued messages.
+  template <class Step>
+  void EndWait(const Step& step);
+  void EndImpatient();
+  void DropAll();
+
+  void Handle(const PingRequest& request);
+  void Handle(const AuthRequest& request);
+  void Handle(SubscribeRequest request);
+  void Handle(const NextBatchRequest& request);
+  void Handle(const UnsubscribeRequest& request);
+  void Handle(ConsumeRequest request);
+  void Handle(TopicAckRequest request);
+  // Null: the client may not consume, and was told so under `id`.
+  TopicConsumers* ConsumersFor(std::string_view id);
+
+  [[nodiscard]] bool authenticated() const { return phase_ == Phase::kAuthenticated; }
+  void AskIssuer(const AuthRequest& request);
+  void FinishAuthentication(const auth::TokenCheck& check, Encoding encoding);
+  void SayWhoThisIs();
+  [[nodiscard]] std::string connection_id() const;  // 32 hexadecimal digits
+
+  [[nodiscard]] Binding Bind(const SubscribeRequest& request) const;
+  // A resume must see all that another node has shown the client (docs/decisions/057).
+  void SubscribeWhenAllApplied(SubscribeRequest request);
+  void BindOnWorker(SubscribeRequest request);
+  void FinishSubscribe(SubscribeRequest request, Binding binding);
+  // Returns nothing if the connection may have this subscription. `replaces`: one has its id.
+  [[nodiscard]] std::optional<Refusal> Refuse(const SubscribeRequest& request,
+                                              const Binding& binding, bool replaces) const;
   // The text bytes of all subscriptions except those with this id.
   [[nodiscard]] size_t TextBytesBeside(std::string_view id) const;
   Place PlaceOf(std::string_view id);
   [[nodiscard]] SubscriptionPtr SuccessorOf(std::string_view id) const;  // null: none
   void DropSuccessor(std::string_view id);
+  bool Remove(std::string_view id);
   void Detach(Subscription* s);
-  [[nodiscard]] const HubDeps& deps() const;
-  [[nodiscard]] Outbox* outbox() const { return frames_.outbox(); }
-
-  // Messages that arrive while another thread works on an earlier message.
-  struct Waiting {
-    std::vector<ClientMessage> messages;
-    size_t bytes = 0;  // of their texts
-    size_t most = 16, most_bytes = 16 << 10;
-    // The options of the authentication, if the session waits for one.
-    Serialization serialization = Serialization::kJson;
-    bool gzip = false;
-  };
-  void HandleWaiting(Waiting* waited);
-
-  friend class AnswerDelivery;
-  friend class Delivery;
-  friend class PageScheduler;
-  friend class LoopHub;
 
   // Every subscriber pays for these members: tests/blackbox/test_memory.py has the bound.
-  LoopHub* const loop_;
+  LoopHub* const hub_;
   FrameWriter frames_;
   Delivery delivery_;
+  std::shared_ptr<LiveSession*> self_;  // for its links; null until the first
   auth::Identity identity_;
   std::array<char, 16> connection_id_;
   std::unique_ptr<SessionRequest> request_;  // until authenticated
-  // Set while the session waits for the token's issuer, or for a worker that binds a long query.
+  // Set while the session waits for the token's issuer, the cluster, or a worker that binds.
   std::unique_ptr<Waiting> waiting_;
   std::unique_ptr<TopicConsumers> consumers_;  // null until the first
-  bool authenticated_ = false;
-  bool auth_started_ = false;
-  bool compress_ = true;  // false: ?compress=false
-  bool gzip_ = false;     // negotiated, whatever compress_ says
-  bool closing_ = false;
-  bool awaits_memory_ = false;  // in the loop's list
+  SessionPlace place_;
+  Phase phase_ = Phase::kAnonymous;
   uint16_t refusals_ = 0;
-  uint32_t place_ = 0;  // among the loop's sessions
   float tokens_;
   int64_t tokens_micros_ = 0;
   std::atomic<int64_t> last_activity_millis_{0};  // read by threads that list
@@ -143,5 +178,25 @@ class LiveSession final : public Session {
   // most one per id.
   std::forward_list<SubscriptionPtr> successors_;
 };
+
+template <class Step>
+void SessionLink::Post(Step step) const {
+  loop_->Post([link = session_, step = std::move(step)]() mutable {
+    LiveSession* const session = *link;
+    if (session == nullptr) return;
+    const std::lock_guard lock(session->hub()->mutex);
+    if (!session->closing()) step();
+  });
+}
+
+template <class Step>
+void LiveSession::EndWait(const Step& step) {
+  const std::unique_ptr<Waiting> waited = std::move(waiting_);
+  step();
+  // The step, or one of these messages, may have begun a new wait.
+  for (ClientMessage& message : waited->messages) {
+    if (!closing()) Take(std::move(message));
+  }
+}
 
 }  // namespace kalamdb::live

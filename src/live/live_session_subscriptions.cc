@@ -14,161 +14,138 @@ namespace {
 constexpr size_t kMaxSubscriptionsPerConnection = 100;
 // Of ids and SQL that one connection's subscriptions keep.
 constexpr size_t kMaxTextBytesPerConnection = 1 << 20;
-// What a client may send behind a subscription that waits.
-constexpr size_t kMostBehind = 1000;
-constexpr size_t kMostBehindBytes = 2 << 20;
 // Of a subscription's SQL. An I/O thread parses it again when its table is altered.
 constexpr size_t kMaxLiveSqlBytes = 32 << 10;
+// Clients that ask for pages do so within a round trip.
+constexpr int64_t kRequestPauseMillis = 250;
+
+// Whether a DDL statement has come since the query was bound.
+bool IsOutdated(const SubscriptionQuery& query, const query::Sources& sources) {
+  return query.table->stale.load(std::memory_order_acquire) ||
+         std::ranges::any_of(query.views.versions, [&](const query::ViewVersion& view) {
+           return query::CurrentDigest(sources, view) != view.digest;
+         });
+}
+
+bool WaitsToCatchUp(const std::shared_ptr<Subscription>& s) {
+  return s->state == Subscription::State::kLagging && !s->reading;
+}
 
 }  // namespace
 
-void LiveSession::Subscribe(ClientMessage message) {
-  const std::string& id = message.subscription_id;
-  if (IsBlank(id)) {
-    frames_.Error("invalid_subscription", "INVALID_SUBSCRIPTION_ID",
-                  "Subscription ID cannot be empty");
-    return;
+// ---- beginning
+
+void LiveSession::Handle(SubscribeRequest request) {
+  if (!authenticated()) {
+    return frames_.Error("subscribe",
+                         {"AUTH_REQUIRED", "Authentication required before subscribing"});
   }
-  if (message.sql.size() > kMaxLiveSqlBytes) {
-    frames_.Error(id, "UNSUPPORTED",
-                  fmt::format("Invalid operation: the SQL of a subscription may have {} bytes",
-                              kMaxLiveSqlBytes));
-    return;
+  if (IsBlank(request.id)) {
+    return frames_.Error("invalid_subscription",
+                         {"INVALID_SUBSCRIPTION_ID", "Subscription ID cannot be empty"});
   }
-  if (!deps().when_all_applied) return BindAndSubscribe(std::move(message));
-  if (message.options && message.options->from) return SubscribeWhenAllApplied(std::move(message));
-  Refusal refusal;
-  SubscriptionQueryPtr query = Bind(message, &refusal);
+  if (request.sql.size() > kMaxLiveSqlBytes) {
+    return frames_.Error(
+        request.id, Refusal::Unsupported(fmt::format("the SQL of a subscription may have {} bytes",
+                                                     kMaxLiveSqlBytes)));
+  }
+  const bool in_cluster = deps().when_all_applied != nullptr;
+  if (in_cluster && request.resumes()) return SubscribeWhenAllApplied(std::move(request));
+  Binding binding = Bind(request);
   // The client may have just created what this node does not know yet.
-  if (query == nullptr) return SubscribeWhenAllApplied(std::move(message));
-  FinishSubscribe(std::move(message), std::move(query), refusal);
+  if (in_cluster && binding.kind != Binding::Kind::kRows) {
+    return SubscribeWhenAllApplied(std::move(request));
+  }
+  FinishSubscribe(std::move(request), std::move(binding));
 }
 
-void LiveSession::BindAndSubscribe(ClientMessage message) {
-  Refusal refusal;
-  SubscriptionQueryPtr query = Bind(message, &refusal);
-  FinishSubscribe(std::move(message), std::move(query), refusal);
-}
-
-void LiveSession::QueueMessages() {
-  waiting_ = std::make_unique<Waiting>();
-  waiting_->most = kMostBehind;
-  waiting_->most_bytes = kMostBehindBytes;
-}
-
-void LiveSession::SubscribeWhenAllApplied(ClientMessage message) {
-  QueueMessages();
-  waiting_->messages.push_back(std::move(message));
-  deps().when_all_applied([this, alive = delivery_.Alive(), loop = loop_->loop()](bool applied) {
-    loop->Post([this, alive, applied] {
-      if (!*alive) return;
-      const std::lock_guard lock(loop_->mutex);
-      const std::unique_ptr<Waiting> waited = std::move(waiting_);
-      // Clients resume by themselves after a closed connection, but not after an error.
-      if (!applied && !std::exchange(closing_, true)) outbox()->Close(1013, "Try again");
-      if (!closing_) BindAndSubscribe(std::move(waited->messages.front()));
-      waited->messages.erase(waited->messages.begin());
-      HandleWaiting(waited.get());
-    });
-  });
-}
-
-SubscriptionQueryPtr LiveSession::Bind(const ClientMessage& message, Refusal* refusal) const {
-  return BindSubscription(deps().sources, message.sql,
-                          {identity_.user, identity_.role, /*on_loop=*/true, message.default_ns},
-                          deps().clock->WallMicros(), refusal);
-}
-
-void LiveSession::BindElsewhere(ClientMessage message) {
-  QueueMessages();
-  auto shared = std::make_shared<ClientMessage>(std::move(message));
-  const bool taken = deps().run_blocking(
-      identity_.user,
-      [this, shared, alive = delivery_.Alive(), loop = loop_->loop(), sources = deps().sources,
-       user = identity_.user, role = identity_.role, now = deps().clock->WallMicros()] {
-        auto refusal = std::make_shared<Refusal>();
-        SubscriptionQueryPtr query;
-        try {
-          query = BindSubscription(sources, shared->sql,
-                                   {user, role, /*on_loop=*/false, shared->default_ns}, now,
-                                   refusal.get());
-        } catch (const std::exception&) {
-          *refusal = {"SUBSCRIPTION_FAILED", "not enough memory; retry"};
-        }
-        loop->Post([this, alive, shared, query, refusal] {
-          if (!*alive) return;
-          const std::lock_guard lock(loop_->mutex);
-          const std::unique_ptr<Waiting> waited = std::move(waiting_);
-          if (!closing_) FinishSubscribe(std::move(*shared), query, *refusal);
-          HandleWaiting(waited.get());
+void LiveSession::SubscribeWhenAllApplied(SubscribeRequest request) {
+  BeginWait();
+  deps().when_all_applied(
+      [this, link = Link(), request = std::move(request)](bool applied) mutable {
+        link.Post([this, applied, request = std::move(request)]() mutable {
+          // Clients resume by themselves after a closed connection, but not after an error.
+          if (!applied) return End(1013, "Try again");
+          Binding binding = Bind(request);
+          EndWait([&] { FinishSubscribe(std::move(request), std::move(binding)); });
         });
       });
-  if (taken) return;
-  waiting_.reset();
-  FinishSubscribe(std::move(*shared), nullptr,
-                  {"SUBSCRIPTION_FAILED", "too many reads are waiting; retry"});
 }
 
-void LiveSession::FinishSubscribe(ClientMessage message, SubscriptionQueryPtr query,
-                                  const Refusal& why) {
-  const std::string& id = message.subscription_id;
-  Refusal refusal = why;
-  const auto has_changed = [&](const query::ViewVersion& view) {
-    return query::CurrentDigest(deps().sources, view) != view.digest;
+Binding LiveSession::Bind(const SubscribeRequest& request) const {
+  return BindSubscription(deps().sources, request.sql,
+                          {identity_.user, identity_.role, /*on_loop=*/true, request.default_ns},
+                          deps().clock->WallMicros());
+}
+
+void LiveSession::BindOnWorker(SubscribeRequest request) {
+  BeginWait();
+  const auto shared = std::make_shared<SubscribeRequest>(std::move(request));
+  const auto finish = [this, shared](const Binding& binding) {
+    EndWait([&] { FinishSubscribe(std::move(*shared), binding); });
   };
-  // A DDL statement may have come between binding and now.
-  if (query != nullptr && (query->table->stale.load(std::memory_order_acquire) ||
-                           std::ranges::any_of(query->views.versions, has_changed))) {
-    query = Bind(message, &refusal);
+  const bool taken = deps().run_blocking(identity_.user, [finish, shared, link = Link(),
+                                                          sources = deps().sources, who = identity_,
+                                                          now = deps().clock->WallMicros()] {
+    Binding binding = Binding::Kind::kRefused;
+    try {
+      binding = BindSubscription(sources, shared->sql,
+                                 {who.user, who.role, /*on_loop=*/false, shared->default_ns}, now);
+    } catch (const std::exception&) {
+      binding = Refusal{kSubscriptionFailed, "not enough memory; retry"};
+    }
+    link.Post([finish, binding = std::move(binding)] { finish(binding); });
+  });
+  if (!taken) finish(Refusal{kSubscriptionFailed, "too many reads are waiting; retry"});
+}
+
+std::optional<Refusal> LiveSession::Refuse(const SubscribeRequest& request, const Binding& binding,
+                                           bool replaces) const {
+  const SnapshotOptions options = request.options.value_or(SnapshotOptions());
+  if (options.last_rows && *options.last_rows > options.page_rows()) {
+    return Refusal{"UNSUPPORTED", fmt::format("last_rows ({}) cannot exceed batch_size ({}); "
+                                              "paginated last_rows replay is not supported",
+                                              *options.last_rows, options.page_rows())};
   }
-  if (query == nullptr && refusal.code == kTooLongForLoop) return BindElsewhere(std::move(message));
-  const bool replaces = PlaceOf(id) != subscriptions_.end();
-  if (!replaces && !loop_->hub()->CountIn(identity_.user)) {
-    frames_.Error(id, "SUBSCRIPTION_LIMIT_EXCEEDED",
-                  fmt::format("Maximum subscriptions reached: "
-                              "rate_limit.max_subscriptions_per_user is {}",
-                              deps().config->rate_limit.max_subscriptions_per_user));
-    return;
-  }
-  const auto refuse = [&](std::string_view code, std::string_view text) {
-    if (!replaces) loop_->hub()->CountOut(identity_.user);
-    frames_.Error(id, code, text);
-  };
-  if (message.options && message.options->last_rows &&
-      *message.options->last_rows > message.options->page_rows()) {
-    refuse("UNSUPPORTED", fmt::format("last_rows ({}) cannot exceed batch_size ({}); paginated "
-                                      "last_rows replay is not supported",
-                                      *message.options->last_rows, message.options->page_rows()));
-    return;
-  }
-  const bool needs_answer = query == nullptr && refusal.code == kNeedsAnswer;
-  if (query == nullptr && !needs_answer) {
-    refuse(refusal.code, refusal.message);
-    return;
-  }
-  if (needs_answer && message.options && message.options->last_rows) {
-    refuse("UNSUPPORTED", fmt::format("Invalid operation: {}; use ORDER BY and LIMIT",
-                                      error_words::kLastRowsOfAnswer));
-    return;
+  if (binding.kind == Binding::Kind::kRefused) return binding.refusal;
+  if (binding.kind == Binding::Kind::kAnswer && options.last_rows) {
+    return Refusal::Unsupported(
+        fmt::format("{}; use ORDER BY and LIMIT", error_words::kLastRowsOfAnswer));
   }
   if (!replaces && subscriptions_.size() >= kMaxSubscriptionsPerConnection) {
-    refuse("UNSUPPORTED",
-           fmt::format("Invalid operation: Maximum subscriptions ({}) per connection exceeded",
-                       kMaxSubscriptionsPerConnection));
-    return;
+    return Refusal::Unsupported(fmt::format("Maximum subscriptions ({}) per connection exceeded",
+                                            kMaxSubscriptionsPerConnection));
   }
-  if (TextBytesBeside(id) + id.size() + message.sql.size() > kMaxTextBytesPerConnection) {
-    refuse("UNSUPPORTED",
-           fmt::format("Invalid operation: the subscriptions of one connection may hold {} bytes "
-                       "of ids and SQL",
-                       kMaxTextBytesPerConnection));
-    return;
+  if (TextBytesBeside(request.id) + request.id.size() + request.sql.size() >
+      kMaxTextBytesPerConnection) {
+    return Refusal::Unsupported(
+        fmt::format("the subscriptions of one connection may hold {} bytes of ids and SQL",
+                    kMaxTextBytesPerConnection));
+  }
+  return std::nullopt;
+}
+
+void LiveSession::FinishSubscribe(SubscribeRequest request, Binding binding) {
+  const std::string& id = request.id;
+  if (binding.query != nullptr && IsOutdated(*binding.query, deps().sources))
+    binding = Bind(request);
+  if (binding.kind == Binding::Kind::kTooLongForLoop) return BindOnWorker(std::move(request));
+  const bool replaces = PlaceOf(id) != subscriptions_.end();
+  if (!replaces && !hub_->CountIn(identity_.user)) {
+    return frames_.Error(id, {kSubscriptionLimit,
+                              fmt::format("Maximum subscriptions reached: "
+                                          "rate_limit.max_subscriptions_per_user is {}",
+                                          deps().config->rate_limit.max_subscriptions_per_user)});
+  }
+  if (const std::optional<Refusal> refusal = Refuse(request, binding, replaces)) {
+    if (!replaces) hub_->CountOut(identity_.user);
+    return frames_.Error(id, *refusal);
   }
   auto s = std::make_shared<Subscription>();
   s->id = id;
-  s->query = std::move(query);
-  s->sql = std::make_shared<const std::string>(std::move(message.sql));
-  if (message.options) s->options = std::make_unique<SnapshotOptions>(*message.options);
+  s->query = std::move(binding.query);
+  s->sql = std::make_shared<const std::string>(std::move(request.sql));
+  if (request.options) s->options = std::make_unique<SnapshotOptions>(*request.options);
   s->session = this;
   s->serialization = frames_.serialization();
   s->created_millis = s->last_update_millis = deps().clock->WallMillis();
@@ -179,15 +156,15 @@ void LiveSession::FinishSubscribe(ClientMessage message, SubscriptionQueryPtr qu
   } else {
     subscriptions_.push_back(s);
   }
-  if (needs_answer) {
+  if (binding.kind == Binding::Kind::kAnswer) {
     s->answer = std::make_unique<AnswerPlace>();
     s->answer->subscription = s;
-    s->answer->default_ns = std::move(message.default_ns);
-    s->answer->replaces = message.replaces;
+    s->answer->default_ns = std::move(request.default_ns);
+    s->answer->replaces = request.replaces;
     answers().Join(*s, /*user=*/"");
     return answers().ContinueDelivery(*s);
   }
-  loop_->Register(s.get());
+  hub_->Register(s.get());
   delivery_.Begin(s);
 }
 
@@ -229,27 +206,54 @@ void LiveSession::Accept(const SubscriptionPtr& s) {
   place = s;
 }
 
-void LiveSession::NextBatch(const ClientMessage& message) {
-  const Place found = PlaceOf(message.subscription_id);
+// ---- pages and changes
+
+void LiveSession::Handle(const NextBatchRequest& request) {
+  if (!authenticated()) return;
+  const std::string& id = request.id;
+  const Place found = PlaceOf(id);
   if (found == subscriptions_.end()) {
-    frames_.Error(message.subscription_id, "BATCH_FETCH_FAILED",
-                  fmt::format("Not found: Subscription not found: {}", message.subscription_id));
-    return;
+    return frames_.Error(
+        id, {kBatchFetchFailed, fmt::format("Not found: Subscription not found: {}", id)});
   }
   const SubscriptionPtr s = *found;
   if (s->answer != nullptr) return answers().NextPage(*s);
   if (!s->options) {
-    frames_.Error(
-        s->id, "BATCH_FETCH_FAILED",
-        fmt::format("Invalid operation: Subscription {} was created without initial data loading",
-                    s->id));
-    return;
+    return frames_.Error(
+        id,
+        {kBatchFetchFailed,
+         fmt::format("Invalid operation: Subscription {} was created without initial data loading",
+                     id)});
   }
-  delivery_.OnRequest(s, message.last_seq);
+  delivery_.OnRequest(s, request.last_seq);
 }
 
+void LiveSession::PushPageLater(const SubscriptionPtr& s) {
+  auto push = [weak = std::weak_ptr<Subscription>(s), sent = s->batch_num, hub = hub_] {
+    const std::lock_guard lock(hub->mutex);
+    const SubscriptionPtr waiting = weak.lock();
+    if (waiting == nullptr || !waiting->attached() || waiting->batch_num != sent) return;
+    LiveSession& session = *waiting->session;
+    waiting->answer != nullptr ? session.answers().PushPage(*waiting)
+                               : session.delivery().PushPage(waiting);
+  };
+  if (s->unasked) {
+    hub_->loop()->PostFlushed(std::move(push));
+  } else {
+    hub_->loop()->PostAfter(kRequestPauseMillis, std::move(push));
+  }
+}
+
+void LiveSession::SendChange(Subscription& s, int64_t seq, const SharedBytes& body) {
+  ++s.changes;
+  s.last_update_millis = deps().clock->WallMillis();
+  frames_.Change(s.id, seq, body, *deps().send_memory);
+}
+
+// ---- ending
+
 void LiveSession::Detach(Subscription* s) {
-  s->answer != nullptr ? answers().Leave(*s) : loop_->Unregister(s);
+  s->answer != nullptr ? answers().Leave(*s) : hub_->Unregister(s);
   s->session = nullptr;
 }
 
@@ -260,22 +264,19 @@ bool LiveSession::Remove(std::string_view id) {
   const SubscriptionPtr s = *found;  // `id` may be its own
   subscriptions_.erase(found);
   Detach(s.get());
-  loop_->hub()->CountOut(identity_.user);
+  hub_->CountOut(identity_.user);
   return true;
 }
 
 void LiveSession::Kill(std::string_view id) {
   if (!Remove(id)) return;
-  loop_->loop()->Post([this, alive = delivery_.Alive(), id = std::string(id)] {
-    if (!*alive) return;
-    const std::lock_guard lock(loop_->mutex);
-    if (closing_ || PlaceOf(id) != subscriptions_.end()) return;
-    frames_.Error(id, "SUBSCRIPTION_FAILED", "An administrator has ended this live query");
+  Link().Post([this, id = std::string(id)] {
+    if (PlaceOf(id) != subscriptions_.end()) return;
+    frames_.Error(id, {kSubscriptionFailed, "An administrator has ended this live query"});
   });
 }
 
-void LiveSession::RemoveWithError(Subscription& s, std::string_view code,
-                                  std::string_view message) {
+void LiveSession::RemoveWithError(Subscription& s, const Refusal& why) {
   const std::string id = s.id;  // outlives the subscription
   const bool both_failed = s.predecessor_failed;
   const SubscriptionPtr successor = SuccessorOf(id);
@@ -289,48 +290,40 @@ void LiveSession::RemoveWithError(Subscription& s, std::string_view code,
     successor->predecessor_failed = true;
     return;
   }
-  frames_.Error(id, code, message);
+  frames_.Error(id, why);
   // Without this, the client would assume that the former subscription is still active.
   if (both_failed) {
-    frames_.Error(id, "SUBSCRIPTION_FAILED", "The former subscription with this id has ended too");
+    frames_.Error(id, {kSubscriptionFailed, "The former subscription with this id has ended too"});
   }
 }
 
+// ---- going on after a full queue
+
 void LiveSession::OnDrained() {
-  std::lock_guard lock(loop_->mutex);
-  if (closing_) return;
+  std::lock_guard lock(hub_->mutex);
+  if (closing()) return;
   if (consumers_ != nullptr) consumers_->OnDrained();
   delivery_.pages().StartWaiting();
-  CatchUp();
-  Subscriptions to_answers;  // a copy, because ContinueDelivery may remove some
+  Subscriptions lagging;  // a copy, because CatchUp may remove some
+  std::ranges::copy_if(subscriptions_, std::back_inserter(lagging), WaitsToCatchUp);
+  for (const SubscriptionPtr& s : lagging) delivery_.CatchUp(s);
+  Subscriptions to_answers;  // likewise
   const auto has_answer = [](const SubscriptionPtr& s) { return s->answer != nullptr; };
   std::ranges::copy_if(subscriptions_, std::back_inserter(to_answers), has_answer);
   std::ranges::copy_if(successors_, std::back_inserter(to_answers), has_answer);
   for (const SubscriptionPtr& s : to_answers) {
-    if (s->session != nullptr) answers().ContinueDelivery(*s);
+    if (s->attached()) answers().ContinueDelivery(*s);
   }
 }
 
 void LiveSession::OnMemory() {
-  if (closing_) return;
+  if (closing()) return;
   delivery_.pages().OnMemory();
   outbox()->NotifyWhenDrained();  // answers go on from there
 }
 
-void LiveSession::CatchUp() {
-  if (closing_) return;
-  std::vector<SubscriptionPtr> lagging;
-  for (const SubscriptionPtr& s : subscriptions_) {
-    if (s->state == Subscription::State::kLagging && !s->reading) lagging.push_back(s);
-  }
-  for (const SubscriptionPtr& s : lagging) delivery_.CatchUp(s);
-}
-
 void LiveSession::CatchUpSoon() {
-  for (const SubscriptionPtr& s : subscriptions_) {
-    if (s->state == Subscription::State::kLagging && !s->reading)
-      return outbox()->NotifyWhenDrained();
-  }
+  if (std::ranges::any_of(subscriptions_, WaitsToCatchUp)) outbox()->NotifyWhenDrained();
 }
 
 LiveInfo LiveSession::Info(const Subscription& s) const {

@@ -1,7 +1,5 @@
 #include "live/loop_hub.h"
 
-#include <fmt/format.h>
-
 #include <map>
 
 #include "base/withheld_errors.h"
@@ -174,9 +172,8 @@ void LoopHub::Distribute() {
     // The feed may be gone after this.
     for (const FilterFailure& f : failures) {
       LiveSession* const session = f.subscription->session;
-      session->RemoveWithError(
-          *f.subscription, "SUBSCRIPTION_FAILED",
-          fmt::format("Execution error: {}", MessageFor(f.why, session->role())));
+      session->RemoveWithError(*f.subscription,
+                               Refusal::Failed(MessageFor(f.why, session->role())));
     }
     if (failed.code() != ErrorCode::kCorruption && next_change_ < current_->changes.size()) {
       return;
@@ -230,8 +227,8 @@ bool LoopHub::AwaitWorker() {
 }
 
 void LoopHub::AwaitMemory(LiveSession* session) {
-  if (!session->awaits_memory_) awaiting_memory_.push_back(session);
-  session->awaits_memory_ = true;
+  if (!session->place().awaits_memory) awaiting_memory_.push_back(session);
+  session->place().awaits_memory = true;
   PollMemorySoon();
 }
 
@@ -254,22 +251,22 @@ void LoopHub::PollMemory() {
   for (size_t i = 0; i < kSessionsPerPoll && !awaiting_memory_.empty() && !memory().full(); ++i) {
     LiveSession* const session = awaiting_memory_.front();
     awaiting_memory_.erase(awaiting_memory_.begin());
-    session->awaits_memory_ = false;
+    session->place().awaits_memory = false;
     session->OnMemory();
   }
 }
 
 void LoopHub::Add(LiveSession* session) {
-  session->place_ = sessions_.size();
+  session->place().index = sessions_.size();
   sessions_.push_back(session);
   ++hub_->sessions_;
 }
 
 void LoopHub::Remove(LiveSession* session) {
-  if (session->awaits_memory_) std::erase(awaiting_memory_, session);
+  if (session->place().awaits_memory) std::erase(awaiting_memory_, session);
   LiveSession* const last = sessions_.back();
-  sessions_[session->place_] = last;
-  last->place_ = session->place_;
+  sessions_[session->place().index] = last;
+  last->place().index = session->place().index;
   sessions_.pop_back();
   if (sessions_.empty()) std::vector<LiveSession*>().swap(sessions_);
   --hub_->sessions_;
@@ -347,9 +344,9 @@ void LoopHub::Apply(const AnswerNews& news) {
   std::vector<std::shared_ptr<Subscription>> concerned;
   for (Subscription* s : askers->second) concerned.push_back(s->answer->subscription.lock());
   size_t bytes = 0;
-  for (const SharedBytes& body : news.bodies) bytes += body->size() + kBytesPerMessage;
+  for (const EncodedChange& change : news.changes) bytes += change.body->size() + kBytesPerMessage;
   for (const auto& s : concerned) {
-    if (s->session == nullptr) continue;
+    if (!s->attached()) continue;
     unflushed_bytes_ += bytes;
     s->session->answers().Take(*s, news);
   }
@@ -411,8 +408,7 @@ void LoopHub::Apply(const Inbox::TableChange& change) {
   for (Subscription* s : concerned) {
     const catalog::TableInfo& old = *s->query->table;
     if (change.current == nullptr) {
-      s->session->RemoveWithError(
-          *s, "NOT_FOUND", fmt::format("Not found: Table not found: {}.{}", old.ns, old.name));
+      s->session->RemoveWithError(*s, Refusal::NoTable(old.ns + "." + old.name));
       continue;
     }
     // A subscription that began after the statement is already bound to this version or a newer
@@ -443,7 +439,7 @@ void LoopHub::EndQueriesOfChangedViews() {
       if (std::ranges::any_of(s->query->views.versions, has_changed)) changed.push_back(s);
     }
   }
-  for (Subscription* s : changed) s->session->RemoveWithError(*s, kResumeTooOld, kViewChanged);
+  for (Subscription* s : changed) s->session->RemoveWithError(*s, ViewChanged());
 }
 
 void LoopHub::RebindSome() {
@@ -465,25 +461,22 @@ void LoopHub::EndRebinding() {
 }
 
 bool LoopHub::MayContinue(Subscription* s, const catalog::TableInfo& table) {
-  Refusal refusal;
-  // The statement no longer names this table, and a resume would read another one.
-  if (table.name != s->query->table->name) {
-    refusal = {kResumeTooOld, "The table was renamed; subscribe again"};
-  } else if (MaySubscribe(table, s->session->role(), &refusal)) {
-    return true;
-  }
-  s->session->RemoveWithError(*s, refusal.code, refusal.message);
-  return false;
+  // After a rename the statement no longer names this table, and a resume would read another one.
+  const std::optional<Refusal> refusal =
+      table.name != s->query->table->name
+          ? Refusal{kResumeTooOld, "The table was renamed; subscribe again"}
+          : RefuseSubscriber(table, s->session->role());
+  if (refusal) s->session->RemoveWithError(*s, *refusal);
+  return !refusal;
 }
 
 SubscriptionQueryPtr LoopHub::BindAnew(Subscription* s, const catalog::TablePtr& table) {
-  Refusal refusal;
-  SubscriptionQueryPtr query = RebindSubscription(
+  const Binding binding = RebindSubscription(
       deps().sources, table, *s->sql, s->query->views,
       {s->session->user(), s->session->role(), /*on_loop=*/false, s->query->default_ns},
-      deps().clock->WallMicros(), &refusal);
-  if (query == nullptr) s->session->RemoveWithError(*s, refusal.code, refusal.message);
-  return query;
+      deps().clock->WallMicros());
+  if (binding.query == nullptr) s->session->RemoveWithError(*s, binding.refusal);
+  return binding.query;
 }
 
 void LoopHub::Rebind(Subscription* s, const catalog::TablePtr& table) {

@@ -20,6 +20,12 @@ namespace kalamdb::live {
 
 class LiveSession;
 
+// What a LoopHub notes about one of its sessions. The session holds it, and only the hub uses it.
+struct SessionPlace {
+  uint32_t index = 0;          // in its list of sessions
+  bool awaits_memory = false;  // it is in the list of those
+};
+
 class LoopHub final : public ChangeSink {
  public:
   LoopHub(Hub* hub, Loop* loop);
@@ -56,7 +62,10 @@ class LoopHub final : public ChangeSink {
   // turn.
   void AwaitMemory(LiveSession* session);
 
-  Hub* hub() const { return hub_; }
+  // Counts a subscription of the user, over all loops. False: the user is at the limit.
+  bool CountIn(const std::string& user) { return hub_->CountIn(user); }
+  void CountOut(const std::string& user) { hub_->CountOut(user); }
+
   [[nodiscard]] const HubDeps& deps() const;
   AnswerBook& answers() const { return *hub_->answers_; }
   Loop* loop() const { return loop_; }

@@ -101,9 +101,9 @@ Result<Page> ReadEmptied(const query::Sources& sources, PageRequest request,
     PageRow& out = page.rows.emplace_back();
     out.is_delete = true;
     // Clients ignore what is older than the last that they saw.
-    const int64_t shown =
-        known_until + kMaxResumeDeletes + 1 - static_cast<int64_t>(page.rows.size());
-    AppendKeyAndSeq(&out.encoded, request.serialization, q, row, stream ? seq : shown);
+    out.seq =
+        stream ? seq : known_until + kMaxResumeDeletes + 1 - static_cast<int64_t>(page.rows.size());
+    AppendKeyAndSeq(&out.encoded, request.serialization, q, row, out.seq);
     return true;
   };
   const Status scanned =
@@ -180,19 +180,19 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
       return true;
     }
     PageRow out;
+    out.seq = seq;
     if (!matches) {
-      int64_t shown = seq;
       if (!request.one_by_one()) {
-        shown = *request.known_until + deletes + 1;
+        out.seq = *request.known_until + deletes + 1;
         page.too_many_deletes = deletes == kMaxResumeDeletes;
-        if (page.too_many_deletes || (page.first_row != 0 && shown >= page.first_row)) {
+        if (page.too_many_deletes || (page.first_row != 0 && out.seq >= page.first_row)) {
           page.has_more = page.rest_one_by_one = true;
           return false;
         }
         ++deletes;
       }
       out.is_delete = true;
-      AppendKeyAndSeq(&out.encoded, request.serialization, q, row, shown);
+      AppendKeyAndSeq(&out.encoded, request.serialization, q, row, out.seq);
     } else {
       if (page.first_row == 0) page.first_row = seq;
       page.holds_known |= known;

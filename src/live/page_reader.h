@@ -61,6 +61,7 @@ struct PageRequest {
 
 struct PageRow {
   bool is_delete = false;
+  int64_t seq = 0;       // as the client sees it in `encoded`
   std::string encoded;   // the row's map; for a delete its key and _seq
   std::string replaced;  // of an update: what it replaces, as a map; otherwise empty
 };

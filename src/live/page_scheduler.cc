@@ -32,13 +32,13 @@ void PageScheduler::Start(const SubscriptionPtr& s, PageRequest request,
                           storage::SnapshotPtr snapshot) {
   const PagePurpose purpose = request.purpose;
   if (s->emptied != nullptr && purpose != PagePurpose::kEmptied) {
-    delivery_.PageBehindEmptied(s, purpose);
+    session_.delivery().PageBehindEmptied(s, purpose);
     return;
   }
   // A client that asks for pages and does not read them gets no further ones.
-  if (!request.catches_up() && delivery_.QueueFull()) {
+  if (!request.catches_up() && session_.QueueFull()) {
     Wait({s, std::move(request)});
-    delivery_.outbox()->NotifyWhenDrained();
+    session_.outbox()->NotifyWhenDrained();
     return;
   }
   // Checked after the snapshot was taken: the snapshot can hold a row of a newer table version only
@@ -51,11 +51,11 @@ void PageScheduler::Start(const SubscriptionPtr& s, PageRequest request,
   request.deletes = s->deletes_reported;
   request.first_row = s->first_row;
   request.told_horizon = s->told_horizon;
-  request.memory = delivery_.deps().send_memory;
+  request.memory = session_.deps().send_memory;
   if (!s->costly) {
     WorkMeter work(nullptr, kInlinePageUnits, ErrorCode::kNeedsPool);
-    auto page = ReadPage(delivery_.deps().sources, request, snapshot,
-                         delivery_.deps().clock->WallMicros(), &work);
+    auto page = ReadPage(session_.deps().sources, request, snapshot,
+                         session_.deps().clock->WallMicros(), &work);
     if (page.code() != ErrorCode::kNeedsPool) {
       return OnPage(s, std::move(request), std::move(page));
     }
@@ -69,27 +69,24 @@ void PageScheduler::ReadOnWorker(const SubscriptionPtr& s, const PageRequest& re
   s->reading = true;
   ++reads().on_workers;
   // The worker knows the sources only; the session may be gone before it ends.
-  const bool queued = delivery_.deps().run_blocking(
-      delivery_.session_->user(),
-      [this, s, request, snapshot, now = delivery_.deps().clock->WallMicros(),
-       alive = delivery_.Alive(), loop = delivery_.hub(), sources = delivery_.deps().sources,
-       clock = delivery_.deps().clock,
-       seconds = delivery_.deps().config->execution.handler_timeout_seconds] {
+  const HubDeps& deps = session_.deps();
+  const bool queued = deps.run_blocking(
+      session_.user(), [this, s, request, snapshot, link = session_.Link(),
+                        now = deps.clock->WallMicros(), sources = deps.sources, clock = deps.clock,
+                        seconds = deps.config->execution.handler_timeout_seconds] {
         auto result = std::make_shared<Result<Page>>(
             ReadPageAnyway(sources, request, snapshot, now, clock, seconds));
-        loop->loop()->Post([this, s, request, alive, loop, result] {
-          if (!*alive) return;
-          std::lock_guard lock(loop->mutex);
+        link.Post([this, s, request, result] {
           EndRead(*s);
-          if (delivery_.Attached(*s)) OnPage(s, request, std::move(*result));
+          if (s->attached()) OnPage(s, request, std::move(*result));
         });
       });
   if (queued) return;
   EndRead(*s);
   // No client waits for the reply to a catch-up, so it restarts once a worker is free.
-  if (request.catches_up() && delivery_.hub()->AwaitWorker()) return;
-  delivery_.FailPage(s, Status(ErrorCode::kUnavailable, "too many reads are waiting; retry"),
-                     request.purpose);
+  if (request.catches_up() && session_.hub()->AwaitWorker()) return;
+  session_.delivery().FailPage(
+      s, Status(ErrorCode::kUnavailable, "too many reads are waiting; retry"), request.purpose);
 }
 
 void PageScheduler::OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page) {
@@ -97,45 +94,41 @@ void PageScheduler::OnPage(const SubscriptionPtr& s, PageRequest request, Result
   const bool outdated = request.purpose != PagePurpose::kEmptied && request.query != s->query;
   if (outdated || page.code() == ErrorCode::kRetry) return StartLater(s, std::move(request), {});
   if (page.ok() && page->lacks_memory) return AwaitMemory({s, std::move(request)});
-  delivery_.FinishPage(s, std::move(page), request.purpose);
+  session_.delivery().FinishPage(s, std::move(page), request.purpose);
 }
 
 // The DDL statement waits in the loop's inbox, and what it does to this subscription comes first.
 void PageScheduler::StartLater(const SubscriptionPtr& s, PageRequest request,
                                storage::SnapshotPtr snapshot) {
   s->reading = true;
-  delivery_.hub()->loop()->Post([this, s, request = std::move(request),
-                                 snapshot = std::move(snapshot), alive = delivery_.Alive(),
-                                 loop = delivery_.hub()]() mutable {
-    if (!*alive) return;
-    std::lock_guard lock(loop->mutex);
-    s->reading = false;
-    if (!delivery_.Attached(*s)) return;
-    snapshot == nullptr ? StartAnew(s, std::move(request))
-                        : Start(s, std::move(request), std::move(snapshot));
-  });
+  session_.Link().Post(
+      [this, s, request = std::move(request), snapshot = std::move(snapshot)]() mutable {
+        s->reading = false;
+        if (!s->attached()) return;
+        snapshot == nullptr ? StartAnew(s, std::move(request))
+                            : Start(s, std::move(request), std::move(snapshot));
+      });
 }
 
 // Reads with a new snapshot. Rows may have left the filter since the former one; see
 // Delivery::FinishPage.
 void PageScheduler::StartAnew(const SubscriptionPtr& s, PageRequest request) {
   if (request.purpose == PagePurpose::kFirst && s->options->from) {
-    delivery_.FallBehind(*s, s->boundary);
+    session_.delivery().FallBehind(*s, s->boundary);
   }
-  Start(s, std::move(request), delivery_.deps().sources.store->GetSnapshot());
+  Start(s, std::move(request), session_.deps().sources.store->GetSnapshot());
 }
 
 void PageScheduler::EndRead(Subscription& s) {
   s.reading = false;
   --reads_->on_workers;
-  if (!reads_->waiting.empty() && !delivery_.session_->closing())
-    delivery_.outbox()->NotifyWhenDrained();
+  if (!reads_->waiting.empty()) session_.outbox()->NotifyWhenDrained();
   ReleaseIdleReads();
 }
 
 void PageScheduler::Park(WaitingPage page, std::list<WaitingPage>* list) {
   page.s->reading = true;
-  std::erase_if(*list, [this](const WaitingPage& w) { return !delivery_.Attached(*w.s); });
+  std::erase_if(*list, [](const WaitingPage& w) { return !w.s->attached(); });
   list->push_back(std::move(page));
 }
 
@@ -143,9 +136,9 @@ void PageScheduler::Wait(WaitingPage page) { Park(std::move(page), &reads().wait
 
 void PageScheduler::AwaitMemory(WaitingPage page) {
   // Its held changes could be what fills the memory, and then no subscription could ever continue.
-  delivery_.FallBehind(*page.s, page.s->boundary);
+  session_.delivery().FallBehind(*page.s, page.s->boundary);
   Park(std::move(page), &reads().awaiting_memory);
-  delivery_.hub()->AwaitMemory(delivery_.session_);
+  session_.hub()->AwaitMemory(&session_);
 }
 
 void PageScheduler::StartFirstOf(std::list<WaitingPage>* list) {
@@ -153,14 +146,14 @@ void PageScheduler::StartFirstOf(std::list<WaitingPage>* list) {
   list->pop_front();
   ReleaseIdleReads();
   page.s->reading = false;
-  if (!delivery_.Attached(*page.s)) return;
-  page.request.catches_up() ? delivery_.CatchUp(page.s)
+  if (!page.s->attached()) return;
+  page.request.catches_up() ? session_.delivery().CatchUp(page.s)
                             : StartAnew(page.s, std::move(page.request));
 }
 
 void PageScheduler::OnMemory() {
   if (!reads_ || reads_->awaiting_memory.empty()) return;
-  if (reads_->awaiting_memory.size() > 1) delivery_.hub()->AwaitMemory(delivery_.session_);
+  if (reads_->awaiting_memory.size() > 1) session_.hub()->AwaitMemory(&session_);
   StartFirstOf(&reads_->awaiting_memory);
 }
 
@@ -181,7 +174,7 @@ void PageScheduler::ReleaseIdleReads() {
 
 void PageScheduler::StartWaiting() {
   while (reads_ && !reads_->waiting.empty() && !WorkersFull()) {
-    if (delivery_.QueueFull()) return delivery_.outbox()->NotifyWhenDrained();
+    if (session_.QueueFull()) return session_.outbox()->NotifyWhenDrained();
     StartFirstOf(&reads_->waiting);
   }
 }

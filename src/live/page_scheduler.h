@@ -13,13 +13,13 @@
 
 namespace kalamdb::live {
 
-class Delivery;
+class LiveSession;
 
 class PageScheduler {
  public:
   using SubscriptionPtr = std::shared_ptr<Subscription>;
 
-  explicit PageScheduler(Delivery* delivery) : delivery_(*delivery) {}
+  explicit PageScheduler(LiveSession* session) : session_(*session) {}
 
   // Reads the page, now or later, and hands it to Delivery::FinishPage. A subscription has at most
   // one page under way.
@@ -59,7 +59,7 @@ class PageScheduler {
   Reads& reads();
   void ReleaseIdleReads();
 
-  Delivery& delivery_;
+  LiveSession& session_;
   std::unique_ptr<Reads> reads_;  // null: no page waits or is on a worker
 };
 

@@ -105,14 +105,13 @@ std::string_view NameOf(ChangeType type) {
 
 }  // namespace
 
-std::string AuthSuccess(std::string_view user, std::string_view role, Serialization serialization,
-                        bool gzip) {
+std::string AuthSuccess(std::string_view user, std::string_view role, Encoding encoding) {
   std::string out = R"({"type":"auth_success","user":)";
   AppendJsonString(&out, user);
   fmt::format_to(std::back_inserter(out),
                  R"(,"role":"{}","protocol":{{"serialization":"{}","compression":"{}"}}}})", role,
-                 serialization == Serialization::kMsgpack ? "msgpack" : "json",
-                 gzip ? "gzip" : "none");
+                 encoding.serialization == Serialization::kMsgpack ? "msgpack" : "json",
+                 encoding.gzip ? "gzip" : "none");
   return out;
 }
 

@@ -14,8 +14,7 @@ namespace kalamdb::live {
 
 // ---- JSON whatever was negotiated
 
-std::string AuthSuccess(std::string_view user, std::string_view role, Serialization serialization,
-                        bool gzip);
+std::string AuthSuccess(std::string_view user, std::string_view role, Encoding encoding);
 std::string AuthError(std::string_view message);
 std::string ErrorMessage(std::string_view subscription_id, std::string_view code,
                          std::string_view message);

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "live/client_message.h"
 #include "live/held_changes.h"
+#include "live/protocol.h"
 #include "live/subscription_query.h"
 #include "storage/hot_store.h"
 
@@ -28,6 +28,8 @@ struct Subscription {
   Subscription();
   ~Subscription();
 
+  // False once it was removed or replaced, or its session has closed.
+  [[nodiscard]] bool attached() const { return session != nullptr; }
   // Whether the last page was sent.
   [[nodiscard]] bool ready() const { return state != State::kSnapshot; }
 

@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <unordered_map>
+#include <variant>
 
 #include "base/bytes.h"
 #include "binder/binder.h"
 #include "live/row_encoding.h"
-#include "live/session.h"
 #include "query/view.h"
 #include "scan/row_rules.h"
 #include "sql/lexer.h"
@@ -27,23 +27,18 @@ constexpr size_t kLoopSqlBytes = 1 << 10;
 // Of a bound filter: some two thousand comparisons, or more values in one IN.
 constexpr size_t kMaxFilterBytes = 512 << 10;
 
-SubscriptionQueryPtr Refuse(Refusal* refusal, std::string_view code, std::string message) {
-  *refusal = {code, std::move(message)};
-  return nullptr;
-}
-
-// Maps an error of binding to a refusal. A query that single rows cannot decide needs an answer;
-// wrong names or types count as failed execution.
-Refusal OfBinding(const Status& status) {
+// A query that single rows cannot decide needs an answer; wrong names or types count as failed
+// execution.
+Binding OfBindError(const Status& status) {
   switch (status.code()) {
     case ErrorCode::kNeedsAnalytics:
-      return {kNeedsAnswer, {}};
+      return Binding::Kind::kAnswer;
     case ErrorCode::kNeedsPool:
-      return {kTooLongForLoop, {}};
+      return Binding::Kind::kTooLongForLoop;
     case ErrorCode::kInvalidSql:
-      return {"INVALID_SQL", fmt::format("Invalid SQL: {}", status.message())};
+      return Refusal::InvalidSql(status.message());
     default:
-      return {"SUBSCRIPTION_FAILED", fmt::format("Execution error: {}", status.message())};
+      return Refusal::Failed(status.message());
   }
 }
 
@@ -79,23 +74,18 @@ uint32_t MeaningVersion(const SubscriptionQuery& query) {
   return 0;
 }
 
-bool BindFilter(const sql::Select& select, const query::BindScope& scope, const Subscriber& who,
-                int64_t now_micros, SubscriptionQuery* query, Refusal* refusal) {
-  if (select.where == nullptr) return true;
+Status BindFilter(const sql::Select& select, const query::BindScope& scope, const Subscriber& who,
+                  int64_t now_micros, SubscriptionQuery* query) {
+  if (select.where == nullptr) return {};
   WorkMeter work(nullptr, who.on_loop ? kLoopBindUnits : kBindUnits,
                  who.on_loop ? ErrorCode::kNeedsPool : ErrorCode::kLimit,
                  "the filter of the subscription takes too much work");
   query::BindScope metered = scope;
   metered.work = &work;
-  auto bound = query::BindExpr(*select.where, metered);
-  if (!bound.ok()) {
-    *refusal = OfBinding(bound.status());
-    return false;
-  }
-  const TypeKind kind = (*bound)->type().kind;
+  KDB_ASSIGN_OR_RETURN(const expr::ExprPtr bound, query::BindExpr(*select.where, metered));
+  const TypeKind kind = bound->type().kind;
   if (kind != TypeKind::kBoolean && kind != TypeKind::kNull) {
-    *refusal = {"SUBSCRIPTION_FAILED", "Execution error: the filter is not a boolean expression"};
-    return false;
+    return ExecutionError("the filter is not a boolean expression");
   }
   Arena arena;
   expr::EvalFrame frame;
@@ -104,27 +94,18 @@ bool BindFilter(const sql::Select& select, const query::BindScope& scope, const 
   frame.now_micros = now_micros;
   frame.arena = &arena;
   frame.work = &work;
-  auto folded = expr::Fold(*bound, frame, /*keep_volatile=*/true);
-  if (!folded.ok()) {
-    *refusal = OfBinding(folded.status());
-    return false;
-  }
-  if (!(*folded)->deterministic()) {
-    *refusal = {"INVALID_SQL",
-                "Invalid SQL: the filter calls a function whose result changes by itself"};
-    return false;
+  KDB_ASSIGN_OR_RETURN(query->filter, expr::Fold(bound, frame, /*keep_volatile=*/true));
+  if (!query->filter->deterministic()) {
+    return InvalidSql("the filter calls a function whose result changes by itself");
   }
   // It is kept as long as the subscription is.
-  if ((*folded)->bytes() > kMaxFilterBytes) {
-    *refusal = {"INVALID_SQL", "Invalid SQL: the filter of the subscription is too large"};
-    return false;
+  if (query->filter->bytes() > kMaxFilterBytes) {
+    return InvalidSql("the filter of the subscription is too large");
   }
-  query->filter = *folded;
-  return true;
+  return {};
 }
 
-bool BindProjection(const sql::Select& select, const Schema& schema, SubscriptionQuery* query,
-                    Refusal* refusal) {
+Status BindProjection(const sql::Select& select, const Schema& schema, SubscriptionQuery* query) {
   for (const sql::SelectItem& item : select.items) {
     if (item.expr->kind == sql::ExprKind::kStar) query->all_columns = true;
   }
@@ -136,21 +117,14 @@ bool BindProjection(const sql::Select& select, const Schema& schema, Subscriptio
     if (e.kind == sql::ExprKind::kStar) continue;
     const std::string name = sql::FoldCase(e.path.back());
     const auto ordinal = schema.Find(name);
-    if (!ordinal) {
-      *refusal = {"SUBSCRIPTION_FAILED", fmt::format("Execution error: No field named {}", name)};
-      return false;
-    }
+    if (!ordinal) return ExecutionError(fmt::format("No field named {}", name));
     if (query->all_columns) continue;  // * mixed with columns equals *
     for (uint16_t c : query->columns) {
-      if (c == *ordinal) {
-        *refusal = {"SUBSCRIPTION_FAILED",
-                    fmt::format("Execution error: column {} is projected twice", name)};
-        return false;
-      }
+      if (c == *ordinal) return ExecutionError(fmt::format("column {} is projected twice", name));
     }
     query->columns.push_back(static_cast<uint16_t>(*ordinal));
   }
-  return true;
+  return {};
 }
 
 // Small filters are free, so that other accounts' large ones cannot keep them out.
@@ -188,10 +162,10 @@ void FindEquality(SubscriptionQuery* query) {
 }
 
 // What `select`, a statement over one table, means for this version of the table.
-SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TablePtr& table,
-                            const sql::Select& select, query::ViewPath views, const Subscriber& who,
-                            int64_t now_micros, Refusal* refusal) {
-  if (!MaySubscribe(*table, who.role, refusal)) return nullptr;
+Binding BindTo(const query::Sources& sources, const catalog::TablePtr& table,
+               const sql::Select& select, query::ViewPath views, const Subscriber& who,
+               int64_t now_micros) {
+  if (const auto refusal = RefuseSubscriber(*table, who.role)) return *refusal;
   const Schema& schema = *table->schema;
   // As the statement calls it.
   const sql::TableRef& from = *select.from[0];
@@ -209,12 +183,13 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
   scope.table = name;
   scope.alias = alias;
   scope.default_ns = who.default_ns;
-  if (!BindProjection(select, schema, query.get(), refusal)) return nullptr;
-  if (!BindFilter(select, scope, who, now_micros, query.get(), refusal)) return nullptr;
+  Status bound = BindProjection(select, schema, query.get());
+  if (bound.ok()) bound = BindFilter(select, scope, who, now_micros, query.get());
+  if (!bound.ok()) return OfBindError(bound);
   if (!ClaimFilterMemory(sources.filter_memory, query.get())) {
-    return Refuse(
-        refusal, "SUBSCRIPTION_LIMIT_EXCEEDED",
-        "The filters of all live queries take too much memory (memory.budget); use a shorter one");
+    return Refusal{
+        kSubscriptionLimit,
+        "The filters of all live queries take too much memory (memory.budget); use a shorter one"};
   }
   FindEquality(query.get());
   query->meaning_version = MeaningVersion(*query);
@@ -250,7 +225,7 @@ SubscriptionQueryPtr BindTo(const query::Sources& sources, const catalog::TableP
   AppendVarint(&query->fingerprint, query->columns.size());
   for (uint16_t c : query->columns) AppendVarint(&query->fingerprint, c);
   if (query->filter != nullptr) expr::AppendFingerprint(*query->filter, &query->fingerprint);
-  return query;
+  return SubscriptionQueryPtr(std::move(query));
 }
 
 // Evaluates the subscriber's filter. Call it only for a row that MaySee allows: an error of the
@@ -300,112 +275,86 @@ Result<bool> PassesFilterInline(const SubscriptionQuery& query, const query::Sto
   return seen ? Passes(query, row, arena, &work) : seen;
 }
 
-bool MaySubscribe(const catalog::TableInfo& table, Role role, Refusal* refusal) {
-  if (!IsLoggedIn(role)) {
-    *refusal = {"UNAUTHORIZED", "Permission denied: anonymous sessions cannot subscribe"};
-    return false;
-  }
-  if (query::MayRead(table, role)) return true;
-  *refusal = {
-      "UNAUTHORIZED",
-      fmt::format("Permission denied: Cannot subscribe to shared table '{}:{}': access level "
-                  "'{}' requires elevated privileges.",
-                  table.ns, table.name, AccessLevelName(table.options.access_level))};
-  return false;
+std::optional<Refusal> RefuseSubscriber(const catalog::TableInfo& table, Role role) {
+  if (!IsLoggedIn(role)) return Refusal::Denied("anonymous sessions cannot subscribe");
+  if (query::MayRead(table, role)) return std::nullopt;
+  return Refusal::Denied(fmt::format(
+      "Cannot subscribe to shared table '{}:{}': access level '{}' requires elevated privileges.",
+      table.ns, table.name, AccessLevelName(table.options.access_level)));
 }
 
 namespace {
 
-// Null: refused. What it says of a view is said of the view's own table.
-sql::SelectPtr ParseOverTable(const query::Sources& sources, std::string_view sql,
-                              std::string_view default_ns, query::ViewPath* views,
-                              Refusal* refusal) {
+// The statement as one that chooses rows of a table, or else what it is. What it says of a view is
+// said of the view's own table.
+std::variant<sql::SelectPtr, Binding> ParseOverTable(const query::Sources& sources,
+                                                     std::string_view sql,
+                                                     std::string_view default_ns,
+                                                     query::ViewPath* views) {
   MemoryClaim memory(sources.syntax_memory);
   auto parsed = sql::ParseSubscription(sql, &memory);
-  if (!parsed.ok()) {
-    *refusal = {"INVALID_SQL", fmt::format("Invalid SQL: {}", parsed.status().message())};
-    return nullptr;
-  }
-  if (!sql::ChoosesRows(**parsed)) {
-    *refusal = {kNeedsAnswer, {}};
-    return nullptr;
-  }
+  if (!parsed.ok()) return Binding(Refusal::InvalidSql(parsed.status().message()));
+  if (!sql::ChoosesRows(**parsed)) return Binding(Binding::Kind::kAnswer);
   sql::TableRef& from = *(*parsed)->from[0];
   if (from.schema.empty()) from.schema = default_ns;
   if (from.schema.empty()) {
-    *refusal = {
-        "INVALID_SQL",
-        fmt::format("Invalid SQL: Query must use namespace.table format, got '{}'", from.table)};
-    return nullptr;
+    return Binding(Refusal::InvalidSql(
+        fmt::format("Query must use namespace.table format, got '{}'", from.table)));
   }
   Result<query::ThroughViews> through = query::ReadThroughViews(sources, **parsed, "");
-  if (!through.ok()) {
-    *refusal = {"SUBSCRIPTION_FAILED",
-                fmt::format("Execution error: {}", through.status().message())};
-    return nullptr;
-  }
+  if (!through.ok()) return Binding(Refusal::Failed(through.status().message()));
   *views = std::move(through->views);
   if (views->versions.empty()) return parsed.Take();
   if (through->select == nullptr || !sql::ChoosesRows(*through->select)) {
-    *refusal = {kNeedsAnswer, {}};
-    return nullptr;
+    return Binding(Binding::Kind::kAnswer);
   }
   return std::move(through->select);
 }
 
 }  // namespace
 
-SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string_view sql,
-                                      const Subscriber& who, int64_t now_micros, Refusal* refusal) {
-  if (who.on_loop && sql.size() > kLoopSqlBytes) return Refuse(refusal, kTooLongForLoop, {});
+Binding BindSubscription(const query::Sources& sources, std::string_view sql, const Subscriber& who,
+                         int64_t now_micros) {
+  if (who.on_loop && sql.size() > kLoopSqlBytes) return Binding::Kind::kTooLongForLoop;
   query::ViewPath views;
-  const sql::SelectPtr parsed = ParseOverTable(sources, sql, who.default_ns, &views, refusal);
-  if (parsed == nullptr) return nullptr;
-  const sql::Select& select = *parsed;
+  const auto parsed = ParseOverTable(sources, sql, who.default_ns, &views);
+  if (const auto* other = std::get_if<Binding>(&parsed)) return *other;
+  const sql::Select& select = *std::get<sql::SelectPtr>(parsed);
   const sql::TableRef& from = *select.from[0];
   const std::string ns = sql::FoldCase(from.schema), name = sql::FoldCase(from.table);
   if (sql::IsSystemNamespace(ns)) {
     if (!IsAdmin(who.role)) {
-      return Refuse(refusal, "UNAUTHORIZED",
-                    fmt::format("Permission denied: Cannot subscribe to system table '{}:{}': "
-                                "insufficient privileges. Only "
-                                "DBA and system roles can subscribe to system tables.",
-                                ns, name));
+      return Refusal::Denied(
+          fmt::format("Cannot subscribe to system table '{}:{}': insufficient privileges. Only "
+                      "DBA and system roles can subscribe to system tables.",
+                      ns, name));
     }
-    return Refuse(
-        refusal, "UNSUPPORTED",
-        fmt::format("Invalid operation: system table '{}:{}' has no change events", ns, name));
+    return Refusal::Unsupported(fmt::format("system table '{}:{}' has no change events", ns, name));
   }
   auto table = sources.catalog->FindTable(ns, name);
-  if (!table.ok()) {
-    if (table.code() == ErrorCode::kTableNotFound) {
-      return Refuse(refusal, "NOT_FOUND",
-                    fmt::format("Not found: Table not found: {}.{}", ns, name));
-    }
-    return Refuse(refusal, "SUBSCRIPTION_FAILED",
-                  fmt::format("Execution error: {}", table.status().message()));
-  }
-  return BindTo(sources, *table, select, std::move(views), who, now_micros, refusal);
+  if (table.code() == ErrorCode::kTableNotFound) return Refusal::NoTable(ns + "." + name);
+  if (!table.ok()) return Refusal::Failed(table.status().message());
+  return BindTo(sources, *table, select, std::move(views), who, now_micros);
 }
 
-SubscriptionQueryPtr RebindSubscription(const query::Sources& sources,
-                                        const catalog::TablePtr& table, std::string_view sql,
-                                        const query::ViewPath& views, const Subscriber& who,
-                                        int64_t now_micros, Refusal* refusal) {
+Binding RebindSubscription(const query::Sources& sources, const catalog::TablePtr& table,
+                           std::string_view sql, const query::ViewPath& views,
+                           const Subscriber& who, int64_t now_micros) {
   query::ViewPath now;
-  const sql::SelectPtr parsed = ParseOverTable(sources, sql, who.default_ns, &now, refusal);
-  if (parsed == nullptr && refusal->code != kNeedsAnswer) return nullptr;
-  bool is_same = parsed != nullptr && now.versions == views.versions;
-  if (is_same && !now.versions.empty()) {
-    const auto read = sources.catalog->FindTable(parsed->from[0]->schema, parsed->from[0]->table);
-    is_same = read.ok() && (*read)->id == table->id;
+  const auto parsed = ParseOverTable(sources, sql, who.default_ns, &now);
+  if (const auto* other = std::get_if<Binding>(&parsed)) {
+    return other->kind == Binding::Kind::kRefused ? other->refusal : ViewChanged();
   }
-  if (!is_same) return Refuse(refusal, kResumeTooOld, std::string(kViewChanged));
-  SubscriptionQueryPtr query = BindTo(sources, table, *parsed, views, who, now_micros, refusal);
-  if (query == nullptr && refusal->code == kNeedsAnswer) {
-    return Refuse(refusal, kResumeTooOld, "The table was changed since; subscribe again");
+  const sql::Select& select = *std::get<sql::SelectPtr>(parsed);
+  if (now.versions != views.versions) return ViewChanged();
+  if (!now.versions.empty()) {
+    const auto read = sources.catalog->FindTable(select.from[0]->schema, select.from[0]->table);
+    if (!read.ok() || (*read)->id != table->id) return ViewChanged();
   }
-  return query;
+  Binding binding = BindTo(sources, table, select, views, who, now_micros);
+  if (binding.kind == Binding::Kind::kRows || binding.kind == Binding::Kind::kRefused)
+    return binding;
+  return Refusal{kResumeTooOld, "The table was changed since; subscribe again"};
 }
 
 }  // namespace kalamdb::live

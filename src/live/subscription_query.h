@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "binder/context.h"
 #include "catalog/table.h"
 #include "expr/expr.h"
+#include "live/protocol.h"
 #include "query/view.h"
 #include "scan/look_up.h"
 #include "scan/scan.h"
@@ -60,13 +62,9 @@ struct SubscriptionQuery {
 };
 using SubscriptionQueryPtr = std::shared_ptr<const SubscriptionQuery>;
 
-inline constexpr std::string_view kViewChanged = "The view was changed since; subscribe again";
-
-// Why a subscription was refused: a code of the protocol and a complete message.
-struct Refusal {
-  std::string_view code;
-  std::string message;
-};
+inline Refusal ViewChanged() {
+  return {kResumeTooOld, "The view was changed since; subscribe again"};
+}
 
 // What a filter may cost for one row (base/work_meter.h). Filters run where rows are handed to all
 // subscribers, so each is bounded for itself; reading a text of a MiB once or twice is within it.
@@ -91,22 +89,33 @@ struct Subscriber {
   bool on_loop = false;              // others wait while its query is bound
   std::string_view default_ns = {};  // of a table name without one; empty: there is none
 };
-// The code of a refusal that no client sees: the query takes more work than `on_loop` allows.
-inline constexpr std::string_view kTooLongForLoop = "TOO_LONG_FOR_LOOP";
-// Also internal: the result does not follow from single rows, so the AnswerBook handles the query.
-inline constexpr std::string_view kNeedsAnswer = "NEEDS_ANSWER";
 
-// Null, with `refusal` filled in, when the text is no subscription that this subscriber may have.
-SubscriptionQueryPtr BindSubscription(const query::Sources& sources, std::string_view sql,
-                                      const Subscriber& who, int64_t now_micros, Refusal* refusal);
+// What the SQL of a subscription turns out to be.
+struct Binding {
+  enum class Kind : uint8_t {
+    kRows,            // `query` chooses rows of one table
+    kAnswer,          // the result does not follow from single rows, so the AnswerBook handles it
+    kTooLongForLoop,  // it takes more work than `on_loop` allows
+    kRefused,         // for `refusal`
+  };
+  Binding(Kind what) : kind(what) {}  // NOLINT: implicit by design, as the next two
+  Binding(SubscriptionQueryPtr bound) : kind(Kind::kRows), query(std::move(bound)) {}  // NOLINT
+  Binding(Refusal why) : kind(Kind::kRefused), refusal(std::move(why)) {}              // NOLINT
+
+  Kind kind;
+  SubscriptionQueryPtr query;
+  Refusal refusal;
+};
+
+Binding BindSubscription(const query::Sources& sources, std::string_view sql, const Subscriber& who,
+                         int64_t now_micros);
 // Binds the subscription again after its table got other columns. `table` is the new version, and
-// `views` are those of the old query. Refused with RESUME_TOO_OLD if the statement now means
-// something else.
-SubscriptionQueryPtr RebindSubscription(const query::Sources& sources,
-                                        const catalog::TablePtr& table, std::string_view sql,
-                                        const query::ViewPath& views, const Subscriber& who,
-                                        int64_t now_micros, Refusal* refusal);
-// Whether `who` may (still) subscribe to `table`.
-bool MaySubscribe(const catalog::TableInfo& table, Role role, Refusal* refusal);
+// `views` are those of the old query. kRows or kRefused; with RESUME_TOO_OLD if the statement now
+// means something else.
+Binding RebindSubscription(const query::Sources& sources, const catalog::TablePtr& table,
+                           std::string_view sql, const query::ViewPath& views,
+                           const Subscriber& who, int64_t now_micros);
+// Returns nothing if the role may (still) subscribe to `table`.
+std::optional<Refusal> RefuseSubscriber(const catalog::TableInfo& table, Role role);
 
 }  // namespace kalamdb::live

@@ -39,7 +39,7 @@ TopicConsumers::~TopicConsumers() {
 }
 
 void TopicConsumers::Refuse(std::string_view id, const Status& status) {
-  frames_->Error(id, topics::WireErrorOf(status.code()).code, status.message());
+  frames_->Error(id, {topics::WireErrorOf(status.code()).code, std::string(status.message())});
 }
 
 void TopicConsumers::Begin(const std::string& id, topics::Fetch fetch) {
@@ -49,7 +49,7 @@ void TopicConsumers::Begin(const std::string& id, topics::Fetch fetch) {
     return Refuse(id, {ErrorCode::kInvalidInput, "a consumer needs a group, and a limit above 0"});
   }
   if (deps_->topics == nullptr) {
-    return frames_->Error(id, "NOT_LEADER", "Only the leader of the cluster pushes messages");
+    return frames_->Error(id, {"NOT_LEADER", "Only the leader of the cluster pushes messages"});
   }
   End(id);
   if (consumers_.size() >= kMaxConsumers) {
@@ -108,7 +108,7 @@ void TopicConsumers::OnFetched(const ConsumerPtr& consumer, Result<std::string> 
   if (deps_->on_activity) deps_->on_activity();
   frames_->Text(message.Take());
   consumer->awaits_drain = true;
-  outbox_->NotifyWhenDrained();
+  frames_->outbox()->NotifyWhenDrained();
 }
 
 void TopicConsumers::OnDrained() {

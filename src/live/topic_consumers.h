@@ -19,8 +19,8 @@ class TopicConsumers {
   static constexpr size_t kMaxConsumers = 100;
 
   // All outlive it.
-  TopicConsumers(const HubDeps* deps, Loop* loop, Outbox* outbox, FrameWriter* frames)
-      : deps_(deps), loop_(loop), outbox_(outbox), frames_(frames) {}
+  TopicConsumers(const HubDeps* deps, Loop* loop, FrameWriter* frames)
+      : deps_(deps), loop_(loop), frames_(frames) {}
   ~TopicConsumers();
 
   // Takes the place of a consumer with the same id.
@@ -47,7 +47,6 @@ class TopicConsumers {
 
   const HubDeps* const deps_;
   Loop* const loop_;
-  Outbox* const outbox_;
   FrameWriter* const frames_;
   std::map<std::string, ConsumerPtr> consumers_;
 };

@@ -10,13 +10,11 @@
 
 #include "base/json_text.h"
 #include "base/msgpack.h"
+#include "live/protocol.h"
 #include "types/json_cell.h"
 #include "types/msgpack_cell.h"
 
 namespace kalamdb::live {
-
-enum class Serialization : uint8_t { kJson, kMsgpack };
-inline constexpr size_t kSerializations = 2;
 
 class JsonWriter {
  public:

@@ -4,7 +4,6 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#include <algorithm>
 #include <charconv>
 
 #include "base/json_text.h"
@@ -32,16 +31,13 @@ std::string TokenOf(const Exchange& x) {
   return std::string(FindCookie(x.head.value(net::Header::kCookie), kAccessCookie).value_or(""));
 }
 
-bool IsNumber(std::string_view text) {
-  return !text.empty() && text.size() < 20 &&
-         std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
-}
-
-// 0: there is none.
-int64_t LeadingNumber(std::string_view text) {
-  int64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
+// Leaves `out` unset for an empty text. False: the text is no number that `out` can hold.
+template <class Number>
+bool ReadOption(std::string_view text, std::optional<Number>* out) {
+  if (text.empty()) return true;
+  const char* const last = text.data() + text.size();
+  const auto [end, error] = std::from_chars(text.data(), last, out->emplace());
+  return text.front() != '-' && error == std::errc() && end == last;
 }
 
 // A client that reconnects automatically sends its last position in a header.
@@ -50,68 +46,45 @@ std::string PositionOf(const net::RequestHead& head) {
   return from.empty() ? QueryParameter(head.query(), "from").value_or("") : from;
 }
 
-// The message that subscribes; empty when a parameter is wrong.
-std::string SubscribeMessage(const net::RequestHead& head) {
-  const auto sql = QueryParameter(head.query(), "sql");
-  if (!sql || !IsValidUtf8(*sql)) return {};
-  std::string message = R"({"type":"subscribe","subscription":{"id":)";
-  const std::string id = QueryParameter(head.query(), "id").value_or("live");
-  if (!IsValidUtf8(id)) return {};
-  AppendJsonString(&message, id);
-  message += R"(,"sql":)";
-  AppendJsonString(&message, *sql);
-  if (const auto ns = QueryParameter(head.query(), "namespace")) {
-    if (!IsValidUtf8(*ns)) return {};
-    message += R"(,"namespace":)";
-    AppendJsonString(&message, *ns);
+// False: a parameter is wrong.
+bool ReadSubscription(const net::RequestHead& head, live::SubscribeRequest* out) {
+  const auto parameter = [&](std::string_view name) { return QueryParameter(head.query(), name); };
+  std::optional<std::string> sql = parameter("sql");
+  if (!sql) return false;
+  out->sql = std::move(*sql);
+  out->id = parameter("id").value_or("live");
+  out->replaces = parameter("replaces") == "true";
+  const std::string ns = parameter("namespace").value_or("");
+  if (!IsValidUtf8(out->sql) || !IsValidUtf8(out->id) || !IsValidUtf8(ns) ||
+      !out->SetNamespace(ns)) {
+    return false;
   }
-  if (QueryParameter(head.query(), "replaces") == "true") message += R"(,"replaces":true)";
   const std::string from = PositionOf(head);
-  if (QueryParameter(head.query(), "snapshot") != "false" || !from.empty()) {
-    std::string options;
-    const auto add = [&](std::string_view name, const std::string& value) {
-      if (!value.empty())
-        options += fmt::format("{}\"{}\":{}", options.empty() ? "" : ",", name, value);
-      return value.empty() || IsNumber(value);
-    };
-    if (!add("from", from)) return {};
-    for (const char* name : {"batch_size", "last_rows"}) {
-      if (!add(name, QueryParameter(head.query(), name).value_or(""))) return {};
-    }
-    message += ",\"options\":{" + options + "}";
-  }
-  return message + "}}";
-}
-
-// The highest _seq of a message's rows: "_seq":"384...". Quotes within values are escaped.
-int64_t HighestSeq(std::string_view json) {
-  constexpr std::string_view kName = "\"_seq\":\"";
-  int64_t highest = 0;
-  for (size_t at = json.find(kName); at != json.npos; at = json.find(kName, at)) {
-    at += kName.size();
-    highest = std::max(highest, LeadingNumber(json.substr(at)));
-  }
-  return highest;
+  if (parameter("snapshot") == "false" && from.empty()) return true;
+  live::SnapshotOptions& options = out->options.emplace();
+  std::optional<uint64_t> batch_size;
+  if (!ReadOption(parameter("batch_size").value_or(""), &batch_size)) return false;
+  if (batch_size) options.SetBatchSize(*batch_size);
+  return ReadOption(from, &options.from) &&
+         ReadOption(parameter("last_rows").value_or(""), &options.last_rows);
 }
 
 std::optional<Response> RefuseRequest(Exchange* exchange, EventRequest* request) {
   const Exchange& x = *exchange;
-  request->subscribe = SubscribeMessage(x.head);
-  if (request->subscribe.empty()) {
+  if (!ReadSubscription(x.head, &request->subscription)) {
     return EnvelopeError(
         x, 400, "INVALID_INPUT",
         "Expected: ?sql=SELECT..., and perhaps id, namespace, batch_size, last_rows, from, "
         "snapshot=false, replaces=true");
   }
-  request->from = LeadingNumber(PositionOf(x.head));
   // Tickets are good once.
-  request->token = x.issuer_answer != nullptr ? x.issuer_answer->token : TokenOf(x);
-  if (request->token.empty()) {
+  const std::string token = x.issuer_answer != nullptr ? x.issuer_answer->token : TokenOf(x);
+  if (token.empty()) {
     return EnvelopeError(x, 401, "MISSING_AUTHORIZATION", "Authentication required");
   }
-  const auth::TokenCheck check = exchange->CheckToken(request->token);
-  if (check.ok()) return std::nullopt;
-  return RefuseToken(x, check.failure);
+  request->client = exchange->CheckToken(token);
+  if (request->client.ok()) return std::nullopt;
+  return RefuseToken(x, request->client.failure);
 }
 
 }  // namespace
@@ -129,14 +102,13 @@ void EventStream::Begin(IoLoop* loop, net::Transport transport, const IpAddress&
                         const Exchange& exchange, const EventRequest& request, Heads heads) {
   live::SessionRequest session;
   session.client_ip = exchange.client.ToString();
-  session.bearer_token = request.token;
-  session.query = "compression=none";
+  session.identity = request.client.identity;
+  session.expires_seconds = request.client.expires_seconds;
   // The loop's reference.
   auto* c = new EventStream(loop, std::move(transport), peer, exchange.client, std::move(heads));
   c->Start(std::move(session), {}, [&] {
-    c->subscribed_ = true;
-    c->position_ = request.from;
-    if (c->session_) c->session_->OnText(request.subscribe);
+    if (request.subscription.resumes()) c->position_ = *request.subscription.options->from;
+    if (c->session_) c->session_->Subscribe(request.subscription);
     if (c->phase_ == Phase::kOpen) c->ArmRead(DeadlineClass::kSocketIdle);
     c->WaitForInput();
   });
@@ -149,30 +121,19 @@ EventStream::EventStream(IoLoop* loop, net::Transport transport, const IpAddress
   ::setsockopt(fd(), IPPROTO_TCP, TCP_USER_TIMEOUT, &kUnconfirmedMillis, sizeof kUnconfirmedMillis);
 }
 
-void EventStream::SendError(const live::SessionError& error, std::string json) {
-  if (!subscribed_ || closed() || phase_ != Phase::kOpen) return;
+void EventStream::Queue(live::ServerMessage&& message) {
+  using Kind = live::ServerMessage::Kind;
+  if (message.kind == Kind::kOther) return;  // for WebSockets
+  if (message.kind == Kind::kError) phase_ = Phase::kEnded;
   if (const std::unique_ptr<Heads> heads = std::move(heads_)) {
-    queue_.Append(heads->refusal);
-    queue_.AppendOwned(std::move(json));
-    loop_->FlushSoon(this);
-  } else {
-    Send(false, std::move(json));
-    if (error.only_warns) return;
+    const bool refused = message.kind == Kind::kError;
+    queue_.Append(refused ? heads->refusal : heads->events);
+    if (refused) return QueueBytes(std::move(message));
   }
-  phase_ = Phase::kEnded;
-}
-
-void EventStream::Queue(Message message) {
-  if (!subscribed_) return;
-  if (const std::unique_ptr<Heads> heads = std::move(heads_)) queue_.Append(heads->events);
-  const int64_t seq = std::max({HighestSeq(message.head), HighestSeq(message.tail),
-                                message.body ? HighestSeq(*message.body) : 0});
   std::string end = "\n\n";
-  if (seq > position_) end = fmt::format("\nid: {}\n\n", position_ = seq);
+  if (message.seq > position_) end = fmt::format("\nid: {}\n\n", position_ = message.seq);
   queue_.Append("data: ");
-  queue_.AppendOwned(std::move(message.head));
-  if (message.body) queue_.AppendShared(std::move(message.body));
-  if (!message.tail.empty()) queue_.AppendOwned(std::move(message.tail));
+  QueueBytes(std::move(message));
   queue_.Append(end);
 }
 

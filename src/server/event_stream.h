@@ -12,9 +12,8 @@
 namespace kalamdb::server {
 
 struct EventRequest {
-  std::string token;      // access token
-  std::string subscribe;  // message to the session
-  int64_t from = 0;       // the client's position; 0: it has none
+  auth::TokenCheck client;
+  live::SubscribeRequest subscription;
 };
 
 // Returns the refusal, or nothing if the request is granted and counted, as RefuseUpgrade does.
@@ -35,8 +34,7 @@ class EventStream final : public LiveConnection {
               const IpAddress& client, Heads heads);
 
   // --- LiveConnection
-  void SendError(const live::SessionError& error, std::string json) override;
-  void Queue(Message message) override;
+  void Queue(live::ServerMessage&& message) override;
   Phase QueueEnd(int code, std::string_view reason) override;
   void WaitForInput() override;
 
@@ -47,7 +45,6 @@ class EventStream final : public LiveConnection {
   std::unique_ptr<Heads> heads_;  // until one of them was sent
   // The highest _seq that the client has. Rows that a resume repeats must not lower it.
   int64_t position_ = 0;
-  bool subscribed_ = false;  // what the session says before that is for WebSockets
 };
 
 }  // namespace kalamdb::server

@@ -36,21 +36,13 @@ void LiveConnection::Start(live::SessionRequest request, std::string_view head,
   if (!counted) ReleaseLiveSlot(loop_->context(), client_);
 }
 
-void LiveConnection::Send(bool binary, std::string payload) {
-  SendMessage({binary, std::move(payload), nullptr, {}});
+void LiveConnection::QueueBytes(live::ServerMessage&& message) {
+  queue_.AppendOwned(std::move(message.head));
+  if (message.body) queue_.AppendShared(std::move(message.body));
+  if (!message.tail.empty()) queue_.AppendOwned(std::move(message.tail));
 }
 
-void LiveConnection::SendShared(std::string head, std::shared_ptr<const std::string> body,
-                                std::string tail) {
-  SendMessage({false, std::move(head), std::move(body), std::move(tail)});
-}
-
-void LiveConnection::SendSharedBinary(std::string head, std::shared_ptr<const std::string> body,
-                                      std::string tail) {
-  SendMessage({true, std::move(head), std::move(body), std::move(tail)});
-}
-
-void LiveConnection::SendMessage(Message message) {
+void LiveConnection::Send(live::ServerMessage&& message) {
   if (closed() || phase_ != Phase::kOpen) return;
   Queue(std::move(message));
   queue_.ChargeTo(loop_->context()->deps.send_memory);

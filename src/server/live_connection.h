@@ -16,11 +16,7 @@ namespace kalamdb::server {
 class LiveConnection : public Stream, public live::Outbox {
  public:
   // --- live::Outbox
-  void Send(bool binary, std::string payload) final;
-  void SendShared(std::string head, std::shared_ptr<const std::string> body,
-                  std::string tail) final;
-  void SendSharedBinary(std::string head, std::shared_ptr<const std::string> body,
-                        std::string tail) final;
+  void Send(live::ServerMessage&& message) final;
   void NoteCommit(int64_t committed_micros) final;
   void Close(int code, std::string_view reason) final;
   [[nodiscard]] size_t queued_bytes() const final { return queue_.bytes(); }
@@ -31,12 +27,6 @@ class LiveConnection : public Stream, public live::Outbox {
  protected:
   // kOpen -> kClosing (the client is told, and has to answer) -> kEnded (nothing more is said).
   enum class Phase : uint8_t { kOpen, kClosing, kEnded };
-  struct Message {
-    bool binary = false;
-    std::string head;
-    std::shared_ptr<const std::string> body;  // may be null
-    std::string tail;
-  };
 
   LiveConnection(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                  const IpAddress& client);
@@ -46,11 +36,12 @@ class LiveConnection : public Stream, public live::Outbox {
   void Start(live::SessionRequest request, std::string_view head,
              const std::function<void()>& go_on);
 
-  virtual void Queue(Message message) = 0;
+  virtual void Queue(live::ServerMessage&& message) = 0;
   // Tells the client that the connection ends. Returns the next phase.
   virtual Phase QueueEnd(int code, std::string_view reason) = 0;
   virtual void WaitForInput() = 0;
 
+  void QueueBytes(live::ServerMessage&& message);
   void EndSession();
 
   std::unique_ptr<live::Session> session_;
@@ -64,7 +55,6 @@ class LiveConnection : public Stream, public live::Outbox {
   void OnClose() final;
   void OnShutdown() final;
 
-  void SendMessage(Message message);
   // The client does not read.
   void GiveUp();
 

@@ -1,6 +1,5 @@
 #include "server/postgres_channels.h"
 
-#include "base/json_text.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -12,15 +11,6 @@ constexpr size_t kChannelBesideName = 128;  // bytes
 // Unlike changes, notifications cannot be read from storage later, so a client this far behind is
 // disconnected.
 constexpr size_t kMostUnreadBytes = 2 << 20;
-
-// Quotes within values are escaped, and ids are numbers.
-std::string_view SubscriptionOf(std::string_view json) {
-  constexpr std::string_view kName = R"("subscription_id":")";
-  const size_t at = json.find(kName);
-  if (at == std::string_view::npos) return {};
-  json.remove_prefix(at + kName.size());
-  return json.substr(0, json.find('"'));
-}
 
 }  // namespace
 
@@ -59,9 +49,7 @@ void PostgresChannels::Follow(const std::string& query, MemoryShare memory) {
   outcome_.reset();
   asked_ = std::to_string(++last_id_);
   queries_.emplace(asked_, Followed{std::make_shared<const std::string>(query), std::move(memory)});
-  std::string message = R"({"type":"subscribe","subscription":{"id":")" + asked_ + R"(","sql":)";
-  AppendJsonString(&message, query);
-  live_->OnText(message + "}}");
+  live_->Subscribe({.id = asked_, .sql = query});
 }
 
 PostgresChannels::Queries::iterator PostgresChannels::Find(const std::string& query) {
@@ -87,44 +75,42 @@ void PostgresChannels::Offer(const std::string& channel,
   loop_->FlushSoon(stream_);
 }
 
-void PostgresChannels::SendError(const live::SessionError& error, std::string json) {
-  const std::string id(error.subscription_id);
-  if (asked_.empty() || (id != asked_ && id != "rate_limit")) {
-    Send(false, std::move(json));
-    if (!error.only_warns) queries_.erase(id);
-    return;
-  }
-  std::string message(error.message);
-  outcome_ = error.code == "UNAUTHORIZED" ? PermissionDenied(std::move(message))
-                                          : InvalidOperation(std::move(message));
-  queries_.erase(std::exchange(asked_, {}));
+void PostgresChannels::Send(live::ServerMessage&& message) {
+  using Kind = live::ServerMessage::Kind;
+  const auto found = queries_.find(message.subscription_id);
+  if (found == queries_.end() || message.kind == Kind::kPage || !end_reason_.empty()) return;
   loop_->FlushSoon(stream_);
+  const bool ended = message.kind == Kind::kError;
+  if (found->first == asked_) {
+    FinishListen(message.error);
+  } else {
+    QueueNotification(found->second.query, std::move(message));
+  }
+  if (ended) queries_.erase(found);
 }
 
-void PostgresChannels::SendShared(std::string head, std::shared_ptr<const std::string> body,
-                                  std::string tail) {
-  if (!end_reason_.empty()) return;
-  loop_->FlushSoon(stream_);
-  const std::string_view id = SubscriptionOf(head);
-  if (!asked_.empty() && id == asked_) {
-    outcome_ = Status();
-    return asked_.clear();
-  }
-  const auto found = queries_.find(id);
-  if (found == queries_.end() || head.starts_with(R"({"type":"initial_data_batch")")) return;
-  const std::shared_ptr<const std::string> query = found->second.query;
-  // 'A' | length | process (none) | channel, 0 | payload, 0
-  head.insert(head.begin(), '\0');
-  tail += '\0';
+void PostgresChannels::FinishListen(const live::Refusal* error) {
+  asked_.clear();
+  outcome_ = error == nullptr                     ? Status()
+             : error->code == live::kUnauthorized ? PermissionDenied(error->message)
+                                                  : InvalidOperation(error->message);
+}
+
+// 'A' | length | process (none) | channel, 0 | payload, 0
+void PostgresChannels::QueueNotification(const live::SharedBytes& channel,
+                                         live::ServerMessage&& message) {
+  message.head.insert(message.head.begin(), '\0');
+  message.tail += '\0';
+  const size_t payload =
+      message.head.size() + (message.body ? message.body->size() : 0) + message.tail.size();
   std::string front = "A";
-  AppendBigEndian32(&front, static_cast<uint32_t>(8 + query->size() + head.size() +
-                                                  (body ? body->size() : 0) + tail.size()));
+  AppendBigEndian32(&front, static_cast<uint32_t>(8 + channel->size() + payload));
   AppendBigEndian32(&front, 0);
   out().Append(front);
-  out().AppendShared(query);
-  out().AppendOwned(std::move(head));
-  if (body) out().AppendShared(std::move(body));
-  out().Append(tail);
+  out().AppendShared(channel);
+  out().AppendOwned(std::move(message.head));
+  if (message.body) out().AppendShared(std::move(message.body));
+  out().Append(message.tail);
   out().ChargeTo(loop_->context()->deps.send_memory);
 }
 

@@ -46,22 +46,16 @@ class PostgresChannels final : private live::Outbox {
 
  private:
   // --- live::Outbox
-  void Send(bool /*binary*/, std::string payload) override {
-    SendShared(std::move(payload), nullptr, {});
-  }
-  void SendError(const live::SessionError& error, std::string json) override;
-  void SendShared(std::string head, std::shared_ptr<const std::string> body,
-                  std::string tail) override;
-  void SendSharedBinary(std::string head, std::shared_ptr<const std::string> body,
-                        std::string tail) override {
-    SendShared(std::move(head), std::move(body), std::move(tail));
-  }
+  void Send(live::ServerMessage&& message) override;
   void Close(int code, std::string_view reason) override;
   [[nodiscard]] size_t queued_bytes() const override { return queue_.bytes() + held_.bytes(); }
   void NotifyWhenDrained() override;
 
   net::OutputQueue& out() { return holds_back_ ? held_ : queue_; }
   void Follow(const std::string& query, MemoryShare memory);
+  // `error`: null if the query of the LISTEN is followed now.
+  void FinishListen(const live::Refusal* error);
+  void QueueNotification(const live::SharedBytes& channel, live::ServerMessage&& message);
 
   struct Followed {
     std::shared_ptr<const std::string> query;

@@ -1,7 +1,9 @@
 // Admission and handshake of WebSocket upgrades, in the order that the protocol prescribes.
 #include "server/websocket_upgrade.h"
-#include "server/bearer.h"
 
+#include "base/ascii.h"
+#include "base/percent.h"
+#include "server/bearer.h"
 #include "server/foreign_page.h"
 #include "server/protection.h"
 #include "server/server_context.h"
@@ -101,7 +103,13 @@ void BeginWebSocket(IoLoop* loop, net::Transport transport, const IpAddress& pee
   handshake += "\r\n\r\n";
   live::SessionRequest request;
   request.client_ip = exchange.client.ToString();
-  request.query = head.query();
+  const auto says = [&](std::string_view name, std::string_view value) {
+    return AsciiLower(QueryParameter(head.query(), name).value_or("")) == value;
+  };
+  if (says("serialization", "msgpack"))
+    request.encoding.serialization = live::Serialization::kMsgpack;
+  request.encoding.gzip = !says("compression", "none");
+  request.may_compress = !says("compress", "false");
   if (const auto token = BearerToken(head.value(net::Header::kAuthorization))) {
     request.bearer_token = *token;
   }

@@ -138,15 +138,13 @@ bool WsConnection::OnPeerClose(int code, std::string_view reason) {
   return false;
 }
 
-void WsConnection::Queue(Message message) {
+void WsConnection::Queue(live::ServerMessage&& message) {
   std::string header;
   ws::AppendFrameHeader(
       &header, message.binary ? ws::Opcode::kBinary : ws::Opcode::kText,
       message.head.size() + (message.body ? message.body->size() : 0) + message.tail.size());
   queue_.Append(header);
-  queue_.AppendOwned(std::move(message.head));
-  if (message.body) queue_.AppendShared(std::move(message.body));
-  if (!message.tail.empty()) queue_.AppendOwned(std::move(message.tail));
+  QueueBytes(std::move(message));
 }
 
 void WsConnection::QueueFrame(ws::Opcode opcode, std::string_view payload) {

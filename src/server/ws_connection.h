@@ -25,7 +25,7 @@ class WsConnection final : public LiveConnection, private ws::MessageSink {
                const IpAddress& client);
 
   // --- LiveConnection
-  void Queue(Message message) override;
+  void Queue(live::ServerMessage&& message) override;
   Phase QueueEnd(int code, std::string_view reason) override;
   void WaitForInput() override;
 

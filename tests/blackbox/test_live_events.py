@@ -32,6 +32,16 @@ class TestEvents(unittest.TestCase):
         self.root.sql("""INSERT INTO t VALUES (2, '{"_seq":"999999999999999999"}')""")
         self.assertEqual(self.ids(self.seq(1), "999999999999999999"), [self.seq(2)])
 
+    def test_wrong_parameters_and_queries_are_refused(self):
+        rows = "sql=SELECT+*+FROM+default.t&"
+        for query, code in [(rows + wrong, b"INVALID_INPUT") for wrong in ("from=-1", "from=1x", "from=" + "9" * 19, "last_rows=4294967296", "namespace=" + "n" * 65)] + [
+                ("sql=SELECT+*+FROM+nowhere&namespace=Default", b"Table not found: default.nowhere")]:
+            with contextlib.closing(self.server.connect(timeout=10)) as connection:
+                connection.request("GET", "/v1/api/live?" + query, headers={"Authorization": "Bearer " + self.root.token})
+                response = connection.getresponse()
+                self.assertEqual(response.status, 400, query)
+                self.assertIn(code, response.read())
+
     def test_the_stream_ends_with_a_subscription_that_cannot_follow_its_view(self):
         self.root.sql("CREATE TABLE other (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); CREATE VIEW v AS SELECT id FROM t")
         with contextlib.closing(self.server.connect(timeout=10)) as connection:

@@ -21,9 +21,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     return 0;
   }
   // Nothing that the message did not hold.
-  if (message->token.size() + message->subscription_id.size() + message->sql.size() > size * 2)
-    std::abort();
-  if (message->options) (void)live::OptionsJson(*message->options);
-  if (message->type == ClientMessage::Type::kSubscribe) (void)sql::ParseSubscription(message->sql);
+  if (live::TextBytes(*message) > size * 2) std::abort();
+  if (const auto* request = std::get_if<live::SubscribeRequest>(&*message)) {
+    if (request->options) (void)live::OptionsJson(*request->options);
+    (void)sql::ParseSubscription(request->sql);
+  }
   return 0;
 }

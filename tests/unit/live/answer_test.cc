@@ -70,6 +70,28 @@ TEST_F(LiveAnswers, AMaskedColumnIsAnnouncedAsTextForRowsAndForAnswers) {
   }
 }
 
+TEST_F(LiveAnswers, AConnectionLearnsKindSubscriptionAndPositionOfEachMessage) {
+  using Kind = ServerMessage::Kind;
+  std::map<std::string, std::vector<Kind>> kinds;
+  outbox_.on_send = [&](const ServerMessage& m) {
+    kinds[std::string(m.subscription_id)].push_back(m.kind);
+    const std::string& json = outbox_.messages.back();
+    const size_t at = json.rfind(R"("_seq":")", json.find(R"(],"old_values")"));
+    EXPECT_EQ(m.seq, at == json.npos ? 0 : std::atoll(json.c_str() + at + 8)) << json;
+  };
+  Insert(1, "x");
+  session_->Subscribe({.id = "rows", .sql = "SELECT * FROM app.t", .options = SnapshotOptions()});
+  session_->Subscribe({.id = "groups", .sql = kCounts, .replaces = true});
+  session_->Subscribe({.id = "none", .sql = "SELECT * FROM app.nowhere"});
+  Arrived();
+  Insert(2, "x");
+  Arrived();
+  const std::vector<Kind> followed = {Kind::kAck, Kind::kPage, Kind::kChange};
+  EXPECT_EQ(kinds["rows"], followed);
+  EXPECT_EQ(kinds["groups"], followed);
+  EXPECT_EQ(kinds["none"], std::vector<Kind>{Kind::kError});
+}
+
 TEST_F(LiveAnswers, ManyCommitsAndSubscribersMakeOneRun) {
   Ask("a", kCounts);
   Ask("b", kCounts);

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
+#include <tuple>
 
 #include "live/wire_writer.h"
 
@@ -55,56 +56,59 @@ Result<ClientMessage> ParseMsgpack(std::string_view bytes) {
   return ParseClientMessage(Serialization::kMsgpack, bytes);
 }
 
+auto Fields(const AuthRequest& m) {
+  return std::tuple(m.token, m.encoding.serialization, m.encoding.gzip);
+}
+auto Fields(const NextBatchRequest& m) { return std::tuple(m.id, m.last_seq); }
+auto Fields(const SubscribeRequest& m) {
+  return std::tuple(m.id, m.sql, m.options ? OptionsJson(*m.options) : "");
+}
+
 // A message in either serialization.
-ClientMessage Parse(std::string_view text) {
+template <class Request = SubscribeRequest>
+Request Parse(std::string_view text) {
   Result<ClientMessage> message = ParseJson(text);
   EXPECT_TRUE(message.ok()) << text << ": " << message.status().message();
   if (!message.ok()) return {};
   Result<ClientMessage> packed = ParseMsgpack(Packed(text));
   EXPECT_TRUE(packed.ok()) << text << ": " << packed.status().message();
   if (!packed.ok()) return {};
-  EXPECT_EQ(packed->type, message->type) << text;
-  EXPECT_EQ(packed->token, message->token) << text;
-  EXPECT_EQ(packed->serialization, message->serialization) << text;
-  EXPECT_EQ(packed->gzip, message->gzip) << text;
-  EXPECT_EQ(packed->subscription_id, message->subscription_id) << text;
-  EXPECT_EQ(packed->sql, message->sql) << text;
-  EXPECT_EQ(packed->last_seq, message->last_seq) << text;
-  EXPECT_EQ(packed->options.has_value(), message->options.has_value()) << text;
-  if (packed->options && message->options) {
-    EXPECT_EQ(OptionsJson(*packed->options), OptionsJson(*message->options)) << text;
-  }
-  return message.Take();
+  EXPECT_EQ(Fields(std::get<Request>(*packed)), Fields(std::get<Request>(*message))) << text;
+  return std::get<Request>(*message);
 }
 
 TEST(ClientMessages, TellNoOptionsFromEmptyOnes) {
   const std::string head = R"({"type":"subscribe","subscription":{"id":" a ","sql":"S")";
   EXPECT_FALSE(Parse(head + "}}").options);
   EXPECT_FALSE(Parse(head + R"(,"options":null}})").options);
-  const ClientMessage m = Parse(head + R"(,"options":{}}})");
+  const SubscribeRequest m = Parse(head + R"(,"options":{}}})");
   ASSERT_TRUE(m.options);
   EXPECT_EQ(m.options->page_rows(), 1000u);
   EXPECT_FALSE(m.options->batch_size);
-  EXPECT_EQ(m.subscription_id, " a ");
+  EXPECT_EQ(m.id, " a ");
 }
 
 TEST(ClientMessages, KeepSequenceIdsBeyondWhatADoubleHolds) {
-  const ClientMessage m = Parse(
+  const SubscribeRequest m = Parse(
       R"({"type":"subscribe","subscription":{"id":"a","sql":"S","options":{"from_seq_id":7312345678901234567}}})");
   EXPECT_EQ(m.options->from, 7312345678901234567);
   EXPECT_EQ(
-      Parse(R"({"type":"next_batch","subscription_id":"a","last_seq_id":"7312345678901234567"})")
+      Parse<NextBatchRequest>(
+          R"({"type":"next_batch","subscription_id":"a","last_seq_id":"7312345678901234567"})")
           .last_seq,
       7312345678901234567);
-  EXPECT_FALSE(Parse(R"({"type":"next_batch","subscription_id":"a","last_seq_id":null})").last_seq);
+  EXPECT_FALSE(
+      Parse<NextBatchRequest>(R"({"type":"next_batch","subscription_id":"a","last_seq_id":null})")
+          .last_seq);
 }
 
 TEST(ClientMessages, TakeMissingProtocolMembersAsTheDefaults) {
-  EXPECT_FALSE(Parse(R"({"type":"authenticate","method":"jwt","token":"t"})").gzip);
   EXPECT_FALSE(
-      Parse(
+      Parse<AuthRequest>(R"({"type":"authenticate","method":"jwt","token":"t"})").encoding.gzip);
+  EXPECT_FALSE(
+      Parse<AuthRequest>(
           R"({"type":"authenticate","method":"jwt","token":"t","protocol":{"compression":"none"}})")
-          .gzip);
+          .encoding.gzip);
 }
 
 TEST(ClientMessages, RefuseWhatIsNone) {

@@ -56,11 +56,11 @@ class FeedTest : public query::QueryTest {
 
   Subscription* Add(const std::string& id, const std::string& sql, Role role = Role::kUser) {
     auto s = std::make_unique<Subscription>();
-    Refusal refusal;
     s->id = id;
     s->sql = std::make_shared<const std::string>(sql);
-    s->query = BindSubscription(sources_, sql, {"ann", role}, clock_.WallMicros(), &refusal);
-    EXPECT_NE(s->query, nullptr) << refusal.message;
+    const Binding bound = BindSubscription(sources_, sql, {"ann", role}, clock_.WallMicros());
+    s->query = bound.query;
+    EXPECT_NE(s->query, nullptr) << bound.refusal.message;
     feed_.Add(s.get());
     subscriptions_.push_back(std::move(s));
     return subscriptions_.back().get();
@@ -217,14 +217,13 @@ TEST_F(FeedTest, AFilterThatIsTooMuchWorkForARowFailsOnTheWorkerToo) {
 }
 
 TEST_F(FeedTest, AFilterThatIsTooMuchWorkToBindIsRefused) {
-  Refusal refusal;
   const auto bind = [&](const std::string& filter) {
     return BindSubscription(sources_, "SELECT id FROM app.t WHERE " + filter, {"ann", Role::kUser},
-                            clock_.WallMicros(), &refusal);
+                            clock_.WallMicros());
   };
-  EXPECT_EQ(bind("room = repeat('a', 16000000)"), nullptr);
-  EXPECT_EQ(refusal.message, "Execution error: the filter of the subscription takes too much work");
-  EXPECT_NE(bind("room = '" + std::string(70'000, 'a') + "'"), nullptr);
+  EXPECT_EQ(bind("room = repeat('a', 16000000)").refusal.message,
+            "Execution error: the filter of the subscription takes too much work");
+  EXPECT_NE(bind("room = '" + std::string(70'000, 'a') + "'").query, nullptr);
 }
 
 TEST_F(FeedTest, ANewVersionOfTheTableReachesEverySubscriberOfAShape) {

@@ -60,17 +60,10 @@ class ManualLoop final : public Loop {
 
 class RecordingOutbox final : public Outbox {
  public:
-  void Send(bool binary, std::string payload) override {
-    opcodes.push_back(binary ? 'b' : 't');
-    messages.push_back(std::move(payload));
-  }
-  void SendShared(std::string head, std::shared_ptr<const std::string> body,
-                  std::string tail) override {
-    Send(false, head + *body + tail);
-  }
-  void SendSharedBinary(std::string head, std::shared_ptr<const std::string> body,
-                        std::string tail) override {
-    Send(true, head + *body + tail);
+  void Send(ServerMessage&& m) override {
+    opcodes.push_back(m.binary ? 'b' : 't');
+    messages.push_back(m.head + (m.body ? *m.body : "") + m.tail);
+    if (on_send) on_send(m);
   }
   void Close(int code, std::string_view reason) override {
     closed = code;
@@ -94,7 +87,8 @@ class RecordingOutbox final : public Outbox {
   bool wants_drained = false;
   int closed = 0;
   std::string close_reason;
-  std::function<void()> on_change;  // a change is sent; may be empty
+  std::function<void()> on_change;                    // a change is sent; may be empty
+  std::function<void(const ServerMessage&)> on_send;  // may be empty
 };
 
 class LiveTest : public query::QueryTest {
@@ -155,7 +149,8 @@ class LiveTest : public query::QueryTest {
     ASSERT_TRUE(users_->Create(user).ok());
     SessionRequest request;
     request.bearer_token = authenticator_->Issue(user).access;
-    request.query = "compress=false";
+    request.encoding.gzip = true;
+    request.may_compress = false;
     session_ = hub_->NewSession(&loop_, &outbox_, std::move(request));
     session_->OnOpen();
     ASSERT_NE(outbox_.Take().at(0).find("auth_success"), std::string::npos);

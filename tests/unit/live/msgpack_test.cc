@@ -10,6 +10,9 @@ namespace {
 
 namespace json = boost::json;
 
+constexpr Encoding kPacked{Serialization::kMsgpack, false};
+constexpr Encoding kPackedGzip{Serialization::kMsgpack, true};
+
 struct Peer {
   RecordingOutbox outbox;
   std::unique_ptr<Session> session;
@@ -23,12 +26,10 @@ class MsgpackTest : public LiveTest {
   }
 
   // Of the user that the fixture made; not authenticated without a token.
-  Peer* Open(const std::string& query, bool with_token = true) {
+  Peer* Open(SessionRequest request, bool with_token = true) {
     peers_.push_back(std::make_unique<Peer>());
     Peer* peer = peers_.back().get();
-    SessionRequest request;
     if (with_token) request.bearer_token = Token();
-    request.query = query;
     peer->session = hub_->NewSession(&loop_, &peer->outbox, std::move(request));
     peer->session->OnOpen();
     return peer;
@@ -40,8 +41,8 @@ class MsgpackTest : public LiveTest {
     return authenticator_->Issue(user).access;
   }
   // A connection whose auth_success was read.
-  Peer* OpenPacked(const std::string& query = "serialization=msgpack&compress=false") {
-    Peer* peer = Open(query);
+  Peer* OpenPacked(SessionRequest request = {.encoding = kPackedGzip, .may_compress = false}) {
+    Peer* peer = Open(std::move(request));
     EXPECT_NE(peer->outbox.Take().at(0).find(R"("serialization":"msgpack")"), std::string::npos);
     return peer;
   }
@@ -116,7 +117,7 @@ TEST_F(MsgpackTest, EveryMessageSaysWhatItsJsonSays) {
       "CREATE TABLE app.every (id INT PRIMARY KEY, b BOOLEAN, s SMALLINT, big BIGINT NOT NULL, "
       "f FLOAT, d DOUBLE, num DECIMAL(10, 2), t TEXT, at TIMESTAMP, dt DATETIME, da DATE, ti TIME, "
       "j JSON, bin BYTES, u UUID, e EMBEDDING(3)) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC')");
-  plain_ = Open("compress=false");
+  plain_ = Open({});
   plain_->outbox.Take();
   packed_ = OpenPacked();
   const char* kRow =
@@ -181,16 +182,16 @@ TEST_F(MsgpackTest, OneEncodingServesEveryConnectionOfItsSerialization) {
 }
 
 TEST_F(MsgpackTest, IsAskedForInTheUrlOrInTheFirstMessage) {
-  Peer* peer = Open("serialization=MsgPack&compression=none");
+  Peer* peer = Open({.encoding = kPacked});
   EXPECT_EQ(peer->outbox.opcodes, "t");
   EXPECT_NE(peer->outbox.Take().at(0).find(
                 R"("protocol":{"serialization":"msgpack","compression":"none"})"),
             std::string::npos);
-  peer = Open("serialization=cbor");
+  peer = Open({});
   EXPECT_NE(peer->outbox.Take().at(0).find(R"("serialization":"json")"), std::string::npos);
 
   // With the first message the URL says nothing.
-  peer = Open("serialization=msgpack", false);
+  peer = Open({.encoding = kPackedGzip}, false);
   SayPacked(peer, R"({"type":"ping"})");
   EXPECT_NE(peer->outbox.Take().at(0).find("Binary not supported"), std::string::npos);
   Say(peer, fmt::format(R"({{"type":"authenticate","method":"jwt","token":"{}","protocol":
@@ -212,8 +213,8 @@ TEST_F(MsgpackTest, LargeMessagesAreCompressedWhereThatWasNegotiated) {
   Change("INSERT INTO t (id, v) VALUES (1, repeat('x', 2000))");
   const std::string subscribe =
       R"({"type":"subscribe","subscription":{"id":"s","sql":"SELECT * FROM app.t","options":{}}})";
-  Peer* plain = OpenPacked("serialization=msgpack&compression=none");
-  Peer* gzip = OpenPacked("serialization=msgpack");
+  Peer* plain = OpenPacked({.encoding = kPacked});
+  Peer* gzip = OpenPacked({.encoding = kPackedGzip});
   for (Peer* peer : {plain, gzip}) Say(peer, subscribe);
   Change("INSERT INTO t (id, v) VALUES (2, repeat('y', 2000))");
   Change("INSERT INTO t (id) VALUES (3)");
@@ -311,7 +312,7 @@ TEST_F(MsgpackTest, BytesThatAreNoMessageAreToldAndTheConnectionStays) {
 }
 
 TEST_F(MsgpackTest, ErrorsAreJsonTextHoweverLong) {
-  Peer* peer = OpenPacked("serialization=msgpack");
+  Peer* peer = OpenPacked({.encoding = kPackedGzip});
   Say(peer,
       fmt::format(R"({{"type":"next_batch","subscription_id":"{}"}})", std::string(900, 'x')));
   EXPECT_EQ(peer->outbox.opcodes, "t");

@@ -14,10 +14,10 @@ class PageReader : public query::QueryTest {
 
   PageRequest Ask(const std::string& sql, int64_t after = 0) {
     PageRequest request;
-    Refusal refusal;
-    request.query =
-        BindSubscription(sources_, sql, {"ann", Role::kUser}, clock_.WallMicros(), &refusal);
-    EXPECT_NE(request.query, nullptr) << refusal.message;
+    const Binding bound =
+        BindSubscription(sources_, sql, {"ann", Role::kUser}, clock_.WallMicros());
+    request.query = bound.query;
+    EXPECT_NE(request.query, nullptr) << bound.refusal.message;
     request.after = after;
     request.boundary = Boundary();
     return request;

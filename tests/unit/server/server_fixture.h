@@ -110,10 +110,10 @@ class FakeSql final : public engine::SqlService {
   bool stream_done_ = false;
 };
 
-// Echoes messages. The bearer token "bad" is refused. Commands: "auth" begins authentication,
-// "attempt" takes an authentication attempt, "close C R" closes with code C and reason R, "flood N"
-// sends N messages of 1000 bytes, "shared N" one message with a shared middle of N bytes, "call"
-// calls what the test gave.
+// Echoes messages. The bearer token "bad" is refused, and "nobody" names no user. Commands: "auth"
+// begins authentication, "attempt" takes an authentication attempt, "close C R" closes with code C
+// and reason R, "flood N" sends N messages of 1000 bytes, "shared N" one message with a shared
+// middle of N bytes, "call" calls what the test gave.
 class FakeSession final : public live::Session {
  public:
   FakeSession(live::Loop* loop, live::Outbox* outbox, live::SessionRequest request,
@@ -123,61 +123,69 @@ class FakeSession final : public live::Session {
         request_(std::move(request)),
         open_(open),
         on_call_(std::move(on_call)),
-        user_(request_.query == "nobody" ? "" : "somebody") {
+        user_(request_.bearer_token == "nobody" ? "" : "somebody") {
     ++*open_;
   }
   ~FakeSession() override { --*open_; }
   [[nodiscard]] const std::string& user() const override { return user_; }
   [[nodiscard]] Role role() const override { return Role::kUser; }
+  void Subscribe(live::SubscribeRequest) override {}
   void Unsubscribe(std::string) override {}
   void OnOpen() override {
     auth_ = !request_.bearer_token.empty();
     if (request_.bearer_token == "bad") return outbox_->Close(1008, "Authentication failed");
-    if (auth_) outbox_->Send(false, "hello " + request_.bearer_token + " " + request_.query);
+    if (!auth_ || user_.empty()) return;
+    const bool packed = request_.encoding.serialization == live::Serialization::kMsgpack;
+    Say(fmt::format("hello {} {}{}{}", request_.bearer_token, packed ? "msgpack" : "json",
+                    request_.encoding.gzip ? " gzip" : "",
+                    request_.may_compress ? "" : " uncompressed"));
   }
   void OnText(std::string_view message) override {
     if (message == "auth") auth_ = true;
     if (message == "attempt") {
-      return outbox_->Send(false, outbox_->AllowAuthAttempt() ? "allowed" : "refused");
+      return Say(outbox_->AllowAuthAttempt() ? "allowed" : "refused");
     }
     if (message.starts_with("close ")) {
       return outbox_->Close(std::stoi(std::string(message.substr(6, 4))), message.substr(11));
     }
     if (message.starts_with("flood ")) {
       const int n = std::stoi(std::string(message.substr(6)));
-      for (int i = 0; i < n; ++i) outbox_->Send(false, std::string(1000, 'f'));
+      for (int i = 0; i < n; ++i) Say(std::string(1000, 'f'));
       return;
     }
     if (message.starts_with("shared ")) {
       const auto n = std::stoul(std::string(message.substr(7)));
       auto body = std::make_shared<const std::string>(n, 's');
-      outbox_->SendShared("<", body, ">");
-      return outbox_->SendSharedBinary("(", body, ")");
+      outbox_->Send({.head = "<", .body = body, .tail = ">"});
+      return outbox_->Send({.binary = true, .head = "(", .body = body, .tail = ")"});
     }
     if (message == "call") {
       if (on_call_) on_call_(outbox_);
       return;
     }
     if (message.starts_with("flushed ")) {
-      outbox_->Send(false, std::string(std::stoul(std::string(message.substr(8))), 'f'));
-      loop_->PostFlushed(
-          [this] { outbox_->Send(false, outbox_->queued_bytes() == 0 ? "written" : "queued"); });
+      Say(std::string(std::stoul(std::string(message.substr(8))), 'f'));
+      loop_->PostFlushed([this] { Say(outbox_->queued_bytes() == 0 ? "written" : "queued"); });
       return;
     }
-    outbox_->Send(false, std::string(message));
+    Say(std::string(message));
   }
-  void OnBinary(std::string_view message) override { outbox_->Send(true, std::string(message)); }
-  void OnTooLarge() override { outbox_->Send(false, "too large"); }
+  void OnBinary(std::string_view message) override {
+    outbox_->Send({.binary = true, .head = std::string(message)});
+  }
+  void OnTooLarge() override { Say("too large"); }
   void OnActivity() override {}
   [[nodiscard]] bool auth_started() const override { return auth_; }
   void OnAuthTimeout() override {
-    outbox_->Send(false, "auth timeout");
+    Say("auth timeout");
     outbox_->Close(1008, "Authentication timeout");
   }
-  void OnDrained() override { outbox_->Send(false, "drained"); }
+  void OnDrained() override { Say("drained"); }
   void OnClosed() override {}
 
  private:
+  void Say(std::string text) { outbox_->Send({.head = std::move(text)}); }
+
   live::Loop* const loop_;
   live::Outbox* const outbox_;
   const live::SessionRequest request_;

@@ -2,6 +2,7 @@
 #include <boost/beast/core/buffers_to_string.hpp>
 #include <boost/beast/websocket.hpp>
 
+#include "base/ws_frame.h"
 #include "server/websocket_upgrade.h"
 #include "server_fixture.h"
 
@@ -119,7 +120,7 @@ TEST_F(WebSocket, MessagesOfEveryLengthClassComeBack) {
 
 TEST_F(WebSocket, WhoIsUnknownSendsShortMessages) {
   Start();
-  auto ws = Connect("/v1/ws?nobody");
+  auto ws = Connect("/v1/ws", "nobody");
   EXPECT_EQ(Echo(ws.get(), std::string(16 << 10, 'x')), std::string(16 << 10, 'x'));
   EXPECT_EQ(Echo(ws.get(), std::string((16 << 10) + 1, 'x')), "too large");
 }
@@ -260,7 +261,11 @@ TEST_F(WebSocket, WhatWaitsForTheFlushRunsWhenTheSocketHasIt) {
 TEST_F(WebSocket, TheSessionLearnsTokenAndQueryOfTheUpgrade) {
   Start();
   auto ws = Connect("/v1/ws?compress=false&serialization=msgpack", "abc");
-  EXPECT_EQ(Read(ws.get()), "hello abc compress=false&serialization=msgpack");
+  EXPECT_EQ(Read(ws.get()), "hello abc msgpack gzip uncompressed");
+  ws = Connect("/v1/ws?serialization=MsgPack&compression=none", "abc");
+  EXPECT_EQ(Read(ws.get()), "hello abc msgpack");
+  ws = Connect("/v1/ws?serialization=cbor", "abc");
+  EXPECT_EQ(Read(ws.get()), "hello abc json gzip");
 }
 
 TEST_F(WebSocket, AClientThatIsRefusedAtOnceCannotStay) {
@@ -375,7 +380,7 @@ TEST_F(WebSocket, AClientThatWasNotReadFromIsReadAgainWhoeverEmptiesTheQueue) {
   const auto fill = [&](auto self) -> void {
     server_->loop(0)->Post([&, self] {
       if (outbox->queued_bytes() > 1000) return full.set_value();
-      outbox->Send(false, std::string(2000, 'f'));
+      outbox->Send({.head = std::string(2000, 'f')});
       self(self);
     });
   };
@@ -392,7 +397,7 @@ TEST_F(WebSocket, AClientThatWasNotReadFromIsReadAgainWhoeverEmptiesTheQueue) {
       char bytes[65536];
       while (::recv(c.socket().native_handle(), bytes, sizeof bytes, MSG_DONTWAIT) > 0) {
       }
-      outbox->Send(false, "x");
+      outbox->Send({.head = "x"});
       server_->loop(0)->PostFlushed([&] {
         empty = outbox->queued_bytes() == 0;
         turn.set_value();
