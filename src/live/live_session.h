@@ -140,8 +140,9 @@ class LiveSession final : public Session {
   [[nodiscard]] std::string connection_id() const;  // 32 hexadecimal digits
 
   [[nodiscard]] Binding Bind(const SubscribeRequest& request) const;
-  // A resume must see all that another node has shown the client (docs/decisions/057).
-  void SubscribeWhenAllApplied(SubscribeRequest request);
+  // Goes on when this node has all that another one may have shown the client (docs/decisions/057).
+  // It binds the query then, unless `known` has the result.
+  void SubscribeWhenAllApplied(SubscribeRequest request, std::optional<Binding> known);
   void BindOnWorker(SubscribeRequest request);
   void FinishSubscribe(SubscribeRequest request, Binding binding);
   // Returns nothing if the connection may have this subscription. `replaces`: one has its id.

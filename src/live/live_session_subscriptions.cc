@@ -50,29 +50,36 @@ void LiveSession::Handle(SubscribeRequest request) {
                                                      kMaxLiveSqlBytes)));
   }
   const bool in_cluster = deps().when_all_applied != nullptr;
-  if (in_cluster && request.resumes()) return SubscribeWhenAllApplied(std::move(request));
+  if (in_cluster && request.resumes())
+    return SubscribeWhenAllApplied(std::move(request), std::nullopt);
   Binding binding = Bind(request);
-  // The client may have just created what this node does not know yet.
-  if (in_cluster && binding.kind != Binding::Kind::kRows) {
-    return SubscribeWhenAllApplied(std::move(request));
+  using Kind = Binding::Kind;
+  if (!in_cluster || binding.kind == Kind::kRows ||
+      (binding.kind == Kind::kRefused && binding.by_text)) {
+    return FinishSubscribe(std::move(request), std::move(binding));
   }
-  FinishSubscribe(std::move(request), std::move(binding));
+  // The client may have just created what this node does not know yet. A result that rests on the
+  // catalog is void after the wait. A worker binds a long query only then.
+  const bool holds = binding.by_text || binding.kind == Kind::kTooLongForLoop;
+  SubscribeWhenAllApplied(std::move(request),
+                          holds ? std::optional(std::move(binding)) : std::nullopt);
 }
 
-void LiveSession::SubscribeWhenAllApplied(SubscribeRequest request) {
+void LiveSession::SubscribeWhenAllApplied(SubscribeRequest request, std::optional<Binding> known) {
   BeginWait();
-  deps().when_all_applied(
-      [this, link = Link(), request = std::move(request)](bool applied) mutable {
-        link.Post([this, applied, request = std::move(request)]() mutable {
-          // Clients resume by themselves after a closed connection, but not after an error.
-          if (!applied) return End(1013, "Try again");
-          Binding binding = Bind(request);
-          EndWait([&] { FinishSubscribe(std::move(request), std::move(binding)); });
-        });
-      });
+  auto go_on = [this, request = std::move(request), known = std::move(known)]() mutable {
+    Binding binding = known ? std::move(*known) : Bind(request);
+    EndWait([&] { FinishSubscribe(std::move(request), std::move(binding)); });
+  };
+  deps().when_all_applied([this, link = Link(), go_on = std::move(go_on)](bool applied) mutable {
+    if (applied) return link.Post(std::move(go_on));
+    // Clients resume by themselves after a closed connection, but not after an error.
+    link.Post([this] { End(1013, "Try again"); });
+  });
 }
 
 Binding LiveSession::Bind(const SubscribeRequest& request) const {
+  hub_->CountBinding();
   return BindSubscription(deps().sources, request.sql,
                           {identity_.user, identity_.role, /*on_loop=*/true, request.default_ns},
                           deps().clock->WallMicros());

@@ -285,6 +285,11 @@ std::optional<Refusal> RefuseSubscriber(const catalog::TableInfo& table, Role ro
 
 namespace {
 
+Binding ByText(Binding binding) {
+  binding.by_text = true;
+  return binding;
+}
+
 // The statement as one that chooses rows of a table, or else what it is. What it says of a view is
 // said of the view's own table.
 std::variant<sql::SelectPtr, Binding> ParseOverTable(const query::Sources& sources,
@@ -293,12 +298,12 @@ std::variant<sql::SelectPtr, Binding> ParseOverTable(const query::Sources& sourc
                                                      query::ViewPath* views) {
   MemoryClaim memory(sources.syntax_memory);
   auto parsed = sql::ParseSubscription(sql, &memory);
-  if (!parsed.ok()) return Binding(Refusal::InvalidSql(parsed.status().message()));
-  if (!sql::ChoosesRows(**parsed)) return Binding(Binding::Kind::kAnswer);
+  if (!parsed.ok()) return ByText(Refusal::InvalidSql(parsed.status().message()));
+  if (!sql::ChoosesRows(**parsed)) return ByText(Binding::Kind::kAnswer);
   sql::TableRef& from = *(*parsed)->from[0];
   if (from.schema.empty()) from.schema = default_ns;
   if (from.schema.empty()) {
-    return Binding(Refusal::InvalidSql(
+    return ByText(Refusal::InvalidSql(
         fmt::format("Query must use namespace.table format, got '{}'", from.table)));
   }
   Result<query::ThroughViews> through = query::ReadThroughViews(sources, **parsed, "");

@@ -105,6 +105,8 @@ struct Binding {
   Kind kind;
   SubscriptionQueryPtr query;
   Refusal refusal;
+  // The text alone has decided, so no change of the catalog leads to another result.
+  bool by_text = false;
 };
 
 Binding BindSubscription(const query::Sources& sources, std::string_view sql, const Subscriber& who,

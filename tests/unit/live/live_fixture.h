@@ -93,7 +93,7 @@ class RecordingOutbox final : public Outbox {
 
 class LiveTest : public query::QueryTest {
  protected:
-  LiveTest() {
+  explicit LiveTest(bool in_cluster = false) {
     config_.auth.jwt_secret = "a-secret-of-the-tests-that-is-long-enough";
     config_.auth.bcrypt_cost = 4;
     config_.rate_limit.max_messages_per_sec = 1'000'000;
@@ -123,6 +123,11 @@ class LiveTest : public query::QueryTest {
       when_free_.push_back(std::move(f));
       return true;
     };
+    if (in_cluster) {
+      deps.when_all_applied = [this](std::function<void(bool)> f) {
+        when_applied_.push_back(std::move(f));
+      };
+    }
     hub_ = std::make_unique<Hub>(deps);
     executor_->set_listener(hub_.get());
     catalog_->set_on_table_changed(
@@ -226,6 +231,7 @@ class LiveTest : public query::QueryTest {
   bool workers_full_ = false;
   int refused_jobs_ = 0;
   std::vector<std::function<void()>> when_free_;
+  std::vector<std::function<void(bool)>> when_applied_;
   ManualLoop loop_;
   RecordingOutbox outbox_;
   std::unique_ptr<Hub> hub_;
