@@ -19,7 +19,7 @@ Result<catalog::SequenceInfo> FindSequence(const catalog::Catalog& catalog, std:
                                            std::string_view name, std::string_view user, Role role,
                                            SequenceUse use);
 
-// For one statement on a worker thread, and for DuckDB's threads that work for it.
+// For one statement, and for DuckDB's threads that work for it.
 class Sequences final : public expr::SequenceSource {
  public:
   // Both outlive it. `ns` is the namespace of names that have none. `read_only`: Next and Set are

@@ -83,7 +83,7 @@ struct Call {
 
   // The answer is complete.
   void End();
-  // Fails the request before any of its statements is looked at.
+  // Fails the request before any of its statements has run.
   void Refuse(const Status& status) { Fail(status, /*running=*/false, 1, ""); }
   // Fails it at statement `i`, from 0. The position of `status` counts from that statement.
   // `running`: see Failure.

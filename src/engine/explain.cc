@@ -48,10 +48,10 @@ Result<PlanParts> ExplainPlan(const StatementSteps& steps, const sql::Statement&
 // How `text` would run.
 Result<PlanParts> PartsOf(const StatementSteps& steps, std::string_view text, bool analyze) {
   const SqlRequest& request = steps.session().request;
-  MemoryClaim memory(steps.deps().sources.syntax_memory);
+  // The EXPLAIN around it has claimed the memory for these tokens.
   KDB_ASSIGN_OR_RETURN(
       const sql::Statement statement,
-      ParseAndTranslate(steps.deps(), request, text, {steps.params(), request.declared}, &memory));
+      ParseAndTranslate(steps.deps(), request, text, {steps.params(), request.declared}, nullptr));
   const bool selects = std::holds_alternative<sql::SelectPtr>(statement.body);
   if (!selects && analyze) {
     return InvalidOperation(

@@ -15,7 +15,7 @@ namespace kalamdb::engine {
 
 namespace {
 
-// Rows that an I/O thread may stage, commit for a transaction, or answer for RETURNING.
+// Rows that an I/O thread may stage or answer for one statement, or take along at a lone COMMIT.
 constexpr size_t kInlineRows = 64;
 // The bytes of those that it stages or answers.
 constexpr size_t kInlineRowBytes = 128 << 10;
@@ -100,8 +100,9 @@ void AnswerWrite(Call* call, const query::PreparedDml& prepared,
   const Scope& scope = steps.scope();
   call->answer->Start(prepared.returning() ? Pace::kTogether : Pace::kAtOnce, nullptr);
   StatementRows rows(call->answer.get(), scope.role);
-  const Result<StatementResult> result = steps.Finish(
-      prepared, outcome, prepared.returning() ? steps.Context() : query::RunContext(), rows);
+  query::RunContext context = prepared.returning() ? steps.Context() : query::RunContext();
+  context.sequences = nullptr;  // without a budget, nextval would wait for the disk here
+  const Result<StatementResult> result = steps.Finish(prepared, outcome, context, rows);
   if (!result.ok()) return call->FailAt(0, result.status());
   rows.End(scope.user);
   if (const auto* changed = std::get_if<RowsChanged>(&*result))

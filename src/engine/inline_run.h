@@ -1,7 +1,7 @@
 // Runs a short request on the I/O thread that received it: one statement with a plan, the end of a
 // transaction, or a whole transaction (docs/decisions/004-inline-and-workers.md).
 //
-// Each step (statement_steps.h) is tried once, within a budget, and the commit is asynchronous. This
+// Each step (statement_steps.h) runs within a budget, and the commit is asynchronous. This
 // file decides only what is short. It refuses nothing itself.
 #pragma once
 

@@ -1,11 +1,11 @@
-// The steps of one statement, each with its rules. Every statement takes them, on any thread and in
+// The steps of one statement, each with its rules. They are the same on any thread and in
 // any kind of transaction:
 //
 //   Admit -> Plan -> Read                                             SELECT
 //                 -> Prepare -> Stage, or the commit thread -> Finish  INSERT, UPDATE, DELETE
 //         -> statement_actions.h                                      all others
 //
-// A step is tried once, and never waits for a commit. Its callers differ only in what they do when
+// The steps of SELECT and DML never wait for a commit, and do not repeat themselves. Its callers differ only in what they do when
 // it cannot finish: an I/O thread leaves the request to a worker (inline_run.h), and a worker tries
 // again (statement_runner.h). So a rule for all statements belongs here, and not into a caller.
 #pragma once
@@ -36,7 +36,7 @@ class StatementSteps {
   StatementSteps& operator=(const StatementSteps&) = delete;
 
   // Whether a statement of this kind may run now, with these parameters. A cached plan needs it as
-  // much as a new one. Context and the steps that take a context may be called only afterwards.
+  // much as a new one. Call it before Read and Prepare.
   Status Admit(const StatementTraits& traits) const;
 
   [[nodiscard]] query::PlanOptions Options() const;
@@ -44,7 +44,7 @@ class StatementSteps {
   Result<CachedStatement> Plan(const sql::Statement& statement,
                                const query::PlanOptions& options) const;
 
-  // Fixes the statement's time, so all attempts and steps of a statement use copies of one context.
+  // Fixes the statement's time, so all attempts of a statement use copies of one context.
   [[nodiscard]] query::RunContext Context() const;
   // Runs a SELECT. The caller ends `rows`. Errors: those of SelectPlan::Run.
   Status Read(const CachedStatement& plan, query::RunContext context, StatementRows& rows) const;

@@ -47,7 +47,7 @@ class LiveSession final : public Session {
   LiveSession(LoopHub* hub, Outbox* outbox, SessionRequest request);
   ~LiveSession() override;
 
-  // --- Session: each call takes the loop's mutex.
+  // --- Session. Calls that change the session take the loop's mutex.
   void OnOpen() override;
   void OnText(std::string_view message) override;
   void OnBinary(std::string_view message) override;

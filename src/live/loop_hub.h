@@ -23,7 +23,7 @@ class LiveSession;
 // What a LoopHub notes about one of its sessions. The session holds it, and only the hub uses it.
 struct SessionPlace {
   uint32_t index = 0;          // in its list of sessions
-  bool awaits_memory = false;  // it is in the list of those
+  bool awaits_memory = false;  // the hub lists it as waiting for memory
 };
 
 class LoopHub final : public ChangeSink {

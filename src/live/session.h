@@ -78,8 +78,8 @@ struct SessionRequest {
   std::string bearer_token;  // for the session to check; may be empty
   auth::Identity identity;   // set if the connection has authenticated its client already
   int64_t expires_seconds = INT64_MAX;  // of `identity`, Unix time
-  Encoding encoding;                    // for a client with one of these two
-  bool may_compress = true;             // false: whatever is negotiated
+  Encoding encoding;                    // applies if `bearer_token` or `identity` is set
+  bool may_compress = true;             // false: never, even if the client asks for it
 };
 
 // Implemented by the hub. The server is given none when it is built without live queries.

@@ -19,7 +19,7 @@ struct AnswerPlace;
 struct Subscription {
   enum class State : uint8_t {
     kSnapshot,   // changes are held until the last page was sent
-    kRepeating,  // it was sent; changes are still held while a resume sends rows again as updates
+    kRepeating,  // after the last page, changes are held while a resume repeats rows as updates
     kLive,
     kLagging,  // the connection's queue was full: changes are dropped here and read from storage
                // later

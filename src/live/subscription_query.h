@@ -105,7 +105,7 @@ struct Binding {
   Kind kind;
   SubscriptionQueryPtr query;
   Refusal refusal;
-  // The text alone has decided, so no change of the catalog leads to another result.
+  // The catalog was not asked, so no change of it leads to another result.
   bool by_text = false;
 };
 

@@ -161,7 +161,14 @@ void Session::Run(const ExecutePrepared& s, const PortalPtr& portal) {
       return Fail(LimitExceeded(
           fmt::format("the arguments of EXECUTE may have {} bytes", kMostComputedBytes)));
     }
-    run(CellsOf(outcome.kept->messages));
+    std::vector<Bind::Value> cells = CellsOf(outcome.kept->messages);
+    for (size_t i = 0; i < cells.size(); ++i) {
+      // A result shows t and f, but a cast to text gives the words.
+      if (cells[i] && outcome.kept->columns[i].type.kind == TypeKind::kBoolean) {
+        cells[i] = *cells[i] == "t" ? "true" : "false";
+      }
+    }
+    run(cells);
   });
 }
 
