@@ -241,7 +241,7 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   const catalog::TablePtr table = (*scans)[n].lookup.table;
   if (table == nullptr || table->kind == TableKind::kStream) return as_it_is;
   // DuckDB knows nothing of policies.
-  if (query::PoliciesApply(*table, context.role)) return as_it_is;
+  if (query::PoliciesApply(*table, context)) return as_it_is;
   if ((*scans)[n].spec.FetchesByKey()) return as_it_is;
   if ((*scans)[n].spec.path.kind == query::AccessPath::Kind::kIndex) {
     KDB_ASSIGN_OR_RETURN(const bool few, query::LeadsToFew(sources, (*scans)[n].spec, context));
@@ -257,9 +257,10 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   KDB_ASSIGN_OR_RETURN(std::vector<int64_t> superseded, cold.Superseded());
   std::optional<size_t> excluded;
   if (!superseded.empty()) excluded = scans->size();
-  // The files hold rows that the reader may not see. DuckDB would test the statement's conditions on them, or
-  // simplify the conditions by the files' statistics, and an error would then tell of a deleted
-  // row. DuckDB moves no condition past an OFFSET, and the union with our scan has no statistics. Only the plain comparisons go to the files, where they skip row groups.
+  // The files hold rows that the reader may not see. DuckDB would test the statement's conditions
+  // on them, or simplify the conditions by the files' statistics, and an error would then tell of a
+  // deleted row. DuckDB moves no condition past an OFFSET, and the union with our scan has no
+  // statistics. Only the plain comparisons go to the files, where they skip row groups.
   const bool fenced = excluded || cold.HasPartialFiles();
   std::vector<std::string> comparisons;
   if (fenced) comparisons = PlainComparisons((*scans)[n].spec, sources, context);

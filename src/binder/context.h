@@ -61,7 +61,9 @@ inline constexpr size_t kRowActions = 4;
 // Bound when a statement runs, never part of a cached plan.
 struct RunContext {
   std::string_view user;    // effective user: owner of USER and STREAM rows
-  Role role = Role::kUser;  // effective role
+  Role role = Role::kUser;  // effective role; expressions see it as CURRENT_ROLE
+  // The run works for a rule and not for the account: a policy's look-up, or a cascade.
+  bool skips_policies = false;
   std::span<const Value> params;
   int64_t now_micros = 0;
   storage::ReadView view;  // of all rows that the run reads
@@ -121,6 +123,9 @@ struct ResultColumn {
   // Comes from a credentials or password_hash column, whatever it is called here.
   bool masked = false;
   std::string wire_type;  // JSON of data_type; empty: what AppendWireType writes for the type
+
+  // Whether only administrators see its values. Others get kMaskedText, and a column of type TEXT.
+  [[nodiscard]] bool secret() const { return masked || IsSecretColumn(name); }
 };
 
 // Takes a result. Methods return an error to stop the query (client gone, limit reached).

@@ -373,7 +373,7 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
   std::vector<storage::ColdRow> newest;  // of the mutations among the writes at hand
   const catalog::TableInfo& table = *command->table;
   std::optional<RowGate> gate;
-  if (PoliciesApply(table, context.role)) gate.emplace(sources, table, context);
+  if (PoliciesApply(table, context)) gate.emplace(sources, table, context);
   const bool insert = kind == DmlKind::kInsert;
   StoredRow old(table), fresh(table);
   for (size_t begin = 0, end = 0; begin < writes.size(); begin = end) {

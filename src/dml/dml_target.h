@@ -43,6 +43,13 @@ struct BoundAssignment {
   size_t ordinal = 0;
   expr::ExprPtr value;
 };
+// Approximate memory use.
+inline size_t BytesOf(const std::vector<BoundAssignment>& assignments) {
+  size_t bytes = 0;
+  for (const BoundAssignment& item : assignments)
+    bytes += sizeof item + (item.value ? item.value->bytes() : 0);
+  return bytes;
+}
 // Whether SET may assign to the column, after the assignments `earlier`.
 Status CheckAssignable(const catalog::TableInfo& table, size_t ordinal,
                        const std::vector<BoundAssignment>& earlier);
@@ -158,6 +165,11 @@ class ReturningList {
       const BindScope& scope, sql::Dialect dialect);
   [[nodiscard]] const std::vector<ResultColumn>& columns() const { return columns_; }
   [[nodiscard]] bool computes() const { return computes_; }
+  [[nodiscard]] size_t memory_bytes() const {
+    size_t bytes = columns_.size() * sizeof(ResultColumn);
+    for (const expr::ExprPtr& output : outputs_) bytes += output->bytes();
+    return bytes;
+  }
   Status Emit(const RunContext& context, const std::vector<std::string>& stored,
               ResultSink& sink) const;
 

@@ -80,8 +80,7 @@ class InsertPlan::Builder final : public ResultSink {
         frame_(MakeFrame(plan.sources_, context, &arena_)),
         slots_(schema_.stored().size()),
         given_(schema_.stored().size()) {
-    if (PoliciesApply(*plan.table_, context.role))
-      gate_.emplace(plan.sources_, *plan.table_, context);
+    if (PoliciesApply(*plan.table_, context)) gate_.emplace(plan.sources_, *plan.table_, context);
     if (plan.conflict_ != nullptr && !stream_) {
       writer_ = std::make_shared<WriterContext>(plan.table_, rules, plan.sources_, context);
       upsert_ = MakeUpsert(writer_, plan.conflict_);
@@ -337,7 +336,7 @@ Result<PreparedDml> InsertPlan::Prepare(const RunContext& context) const {
   KDB_RETURN_IF_ERROR(CheckWrite(*table_, context.role));
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<const RowRules> rules,
                        RowRules::Of(sources_, *table_));
-  if (PoliciesApply(*table_, context.role)) {
+  if (PoliciesApply(*table_, context)) {
     if (rules == nullptr) return RowGate::Violation(*table_);
     // Policies read other tables, which the writer cannot do.
     if (conflict_ != nullptr && !context.decide_before_submit) {
@@ -400,6 +399,10 @@ class InsertPlanner {
       for (const ExprPtr& e : row) bytes += sizeof(ExprPtr) + (e ? e->bytes() : 0);
     }
     if (plan_->source_ != nullptr) bytes += plan_->source_->memory_bytes();
+    if (const BoundConflict* const conflict = plan_->conflict_.get()) {
+      bytes += BytesOf(conflict->set) + (conflict->where ? conflict->where->bytes() : 0);
+    }
+    if (plan_->returning_ != nullptr) bytes += plan_->returning_->memory_bytes();
     plan_->memory_ = bytes;
     return DmlPlanPtr(std::move(plan_));
   }

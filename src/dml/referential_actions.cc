@@ -16,7 +16,7 @@ class Cascade {
  public:
   Cascade(const Sources& sources, const RunContext& context, WriteMemory* memory)
       : sources_(sources), context_(context), memory_(memory) {
-    context_.role = Role::kSystem;  // policies say what accounts may do, not what follows from it
+    context_.skips_policies = true;  // policies say what accounts may do, not what follows from it
   }
 
   // Takes the rows of the statement itself.

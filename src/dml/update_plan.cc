@@ -98,8 +98,7 @@ class RowSelectionPlan::Builder {
         memory_(*memory),
         frame_(MakeFrame(plan.sources_, context, &arena_)),
         values_(plan.set_.size()) {
-    if (PoliciesApply(*plan.table_, context.role))
-      gate_.emplace(plan.sources_, *plan.table_, context);
+    if (PoliciesApply(*plan.table_, context)) gate_.emplace(plan.sources_, *plan.table_, context);
   }
 
   // `selected`: values that the selection computed, uncoerced.
@@ -289,7 +288,7 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
   // The writer does not count against max_writes, so it decides only what stays below it.
   const size_t keys = keyed_ && context.max_writes != 0 ? scan_.path.keys.size() : 0;
   const bool counts = keys > 1 && keys * table_->writes_per_row() > context.max_writes;
-  if ((PoliciesApply(*table_, context.role) || acts || counts) && !context.decide_before_submit) {
+  if ((PoliciesApply(*table_, context) || acts || counts) && !context.decide_before_submit) {
     RunContext outside = context;
     outside.decide_before_submit = true;
     return Prepare(outside);
@@ -418,8 +417,8 @@ class SelectionPlanner {
                       plan_->scan_.path.keys.size() <= kMaxKeyedWrites;
     }
     size_t bytes = sizeof(RowSelectionPlan) + plan_->table_->memory_bytes();
-    for (const BoundAssignment& item : plan_->set_)
-      bytes += sizeof item + (item.value ? item.value->bytes() : 0);
+    bytes += BytesOf(plan_->set_);
+    if (plan_->returning_ != nullptr) bytes += plan_->returning_->memory_bytes();
     if (plan_->scan_.predicate != nullptr) bytes += plan_->scan_.predicate->bytes();
     if (plan_->selection_ != nullptr) bytes += plan_->selection_->memory_bytes();
     plan_->memory_ = bytes;

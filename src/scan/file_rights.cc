@@ -15,7 +15,7 @@ Result<bool> MayReadFile(const Sources& sources, const catalog::TableInfo& table
   WorkMeter unbounded(StopOf(sources, context));
   if (committed.work == nullptr) committed.work = &unbounded;
   std::optional<RowGate> gate;
-  if (PoliciesApply(table, context.role)) gate.emplace(sources, table, committed);
+  if (PoliciesApply(table, context)) gate.emplace(sources, table, committed);
   const std::string scope = upload.scope();
   const auto shows_it = [&](const shard::FileReference& reference) -> Result<bool> {
     if (!committed.work->Spend(kUnitsPerRow)) return committed.work->status();

@@ -90,7 +90,7 @@ class LookUpExpr final : public expr::Expr {
   Result<bool> Find(const ScanSpec& scan, const RunContext& context, std::span<const Value> values,
                     WorkMeter* work) const {
     RunContext inner = context;
-    inner.role = Role::kSystem;
+    inner.skips_policies = true;
     inner.params = values;
     inner.work = work;
     if (scan.path.kind == AccessPath::Kind::kIndex && scan.path.exact) {

@@ -38,7 +38,7 @@ class MatchingRows final : public RankedKeys {
     if (!frame_.Spend(kUnitsPerRow * own_.size())) return frame_.error;
     // Ranking can fail, and an error must not reveal a row that a policy hides.
     ranked_ =
-        scan.ranking != nullptr && (scan.ranking->by_key() || !PoliciesApply(table, context_.role));
+        scan.ranking != nullptr && (scan.ranking->by_key() || !PoliciesApply(table, context_));
     if (ranked_) {
       KDB_ASSIGN_OR_RETURN(ranked_, ReadRanking(*scan.ranking));
     }

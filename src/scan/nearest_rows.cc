@@ -63,7 +63,8 @@ class NearestRows final : public RankedKeys {
   }
 
   bool StillNeeds(const std::string& key) override {
-    // The scan skips keys whose row is gone. The transaction's own keys come alone, without a bound.
+    // The scan skips keys whose row is gone. The transaction's own keys come alone, without a
+    // bound.
     while (!given_.empty() && given_.front().key != key) given_.pop_front();
     if (!given_.empty() && distances_.size() == wanted_ &&
         given_.front().bound > distances_.top()) {

@@ -16,6 +16,9 @@ namespace kalamdb::query {
 inline bool PoliciesApply(const catalog::TableInfo& table, Role role) {
   return table.row_security && !IsAdmin(role);
 }
+inline bool PoliciesApply(const catalog::TableInfo& table, const RunContext& context) {
+  return !context.skips_policies && PoliciesApply(table, context.role);
+}
 
 class RowRules final : public catalog::TableExtension {
  public:

@@ -65,7 +65,7 @@ Status LookUp(const Sources& sources, const ScanSpec& spec, const RunContext& co
   StoredRow row(table);
   KDB_RETURN_IF_ERROR(row.Set(buffers->value));
   if (!Visibility(table, context, spec.include_deleted).Sees(row.view())) return Status::Ok();
-  if (PoliciesApply(table, context.role)) {
+  if (PoliciesApply(table, context)) {
     KDB_ASSIGN_OR_RETURN(const bool seen, RowGate(sources, table, context).Sees(spec.action, row));
     if (!seen) return Status::Ok();
   }

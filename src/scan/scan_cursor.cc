@@ -24,7 +24,7 @@ ScanCursor::ScanCursor(const Sources& sources, const ScanSpec& spec, const RunCo
       frame_(MakeFrame(sources, context_, &arena_)),
       visibility_(*spec.table, context, spec.include_deleted) {
   if (context_.work == nullptr) frame_.work = context_.work = &own_work_;
-  if (PoliciesApply(*spec.table, context.role)) {
+  if (PoliciesApply(*spec.table, context)) {
     gate_ = std::make_unique<RowGate>(sources, *spec.table, context_);
   }
   AppendVisiblePrefix(*spec.table, context, &prefix_);

@@ -306,3 +306,26 @@ query
 SELECT id FROM found WHERE 1 / (103 - id) = 1 ORDER BY l2_distance(e, '[0, 0]') LIMIT 1
 ----
 102
+
+# A look-up sees all rows of its table, but the role in it is still the caller's.
+user root
+
+statement ok
+CREATE TABLE papers (id INT PRIMARY KEY) WITH (TYPE = 'SHARED');
+CREATE TABLE readers (id INT PRIMARY KEY, paper INT, role_name TEXT) WITH (TYPE = 'SHARED');
+CREATE POLICY nobody ON readers USING (false);
+CREATE POLICY by_role ON papers USING (EXISTS (SELECT 1 FROM readers r WHERE r.paper = papers.id AND r.role_name = CURRENT_ROLE));
+INSERT INTO papers VALUES (1), (2); INSERT INTO readers VALUES (1, 1, 'user'), (2, 2, 'system')
+
+user alice
+
+query
+SELECT id FROM papers
+----
+1
+
+statement ok
+INSERT INTO papers VALUES (1) ON CONFLICT DO NOTHING
+
+statement count 0
+DELETE FROM papers WHERE id = 2
