@@ -140,7 +140,7 @@ Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& row
     std::vector<Datum> shown(cells.begin(), cells.end());
     // A configuration may hold secrets under any name, and a directory is a path on the server.
     for (const size_t hidden : {config, directory}) {
-      if (!IsAdmin(scope.role) && !shown[hidden].null) shown[hidden] = Datum::Text("***");
+      if (!IsAdmin(scope.role) && !shown[hidden].null) shown[hidden] = Datum::Text(kMaskedText);
     }
     return rows.Row(shown);
   });

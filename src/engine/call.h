@@ -48,7 +48,8 @@ struct Call {
   bool HasRoom(int64_t now_micros, MemoryGuard::Room least);
   // The statements of the request. The first call splits the text with sql::SplitBatch.
   const Result<std::vector<std::string_view>>& Texts();
-  // Statement `i` of them, from 0. `must_be_short`: see Translator. `memory`: see sql::ParseStatement.
+  // Statement `i` of them, from 0. `must_be_short`: see Translator. `memory`: see
+  // sql::ParseStatement.
   Result<sql::Statement> Parse(size_t i, bool must_be_short, MemoryClaim* memory = nullptr);
   // Lets statement `i` run as the target of its EXECUTE AS USER, if it has one. A statement that
   // moves to a worker is audited only once. False: the call has failed.

@@ -29,7 +29,8 @@ class ColumnsOnly final : public Answer {
   std::vector<query::ResultColumn> columns_;
 };
 
-// Begins `rows` as the statement would. It first rewrites the statement so that no row is read or changed.
+// Begins `rows` as the statement would. It first rewrites the statement so that no row is read or
+// changed.
 Status BeginRowsOf(const StatementSteps& steps, sql::Statement statement, StatementRows& rows) {
   if (auto* select = std::get_if<sql::SelectPtr>(&statement.body)) {
     // DuckDB knows the types only when it runs.

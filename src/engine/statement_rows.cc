@@ -28,15 +28,13 @@ size_t EncodedBytes(std::span<const Datum> cells, Answer::Growth growth) {
   return bytes;
 }
 
-bool IsMasked(const query::ResultColumn& c) { return c.masked || IsSecretColumn(c.name); }
-
 }  // namespace
 
 Status StatementRows::Begin(const std::vector<query::ResultColumn>& columns) {
   begun_ = true;
   bool retyped = false;
   for (size_t i = 0; !IsAdmin(reader_) && i < columns.size(); ++i) {
-    if (!IsMasked(columns[i])) continue;
+    if (!columns[i].secret()) continue;
     masked_.push_back(i);
     retyped = retyped || columns[i].type != kMaskType;
   }
@@ -67,7 +65,7 @@ Status StatementRows::Show(std::span<const Datum> cells) {
   if (masked_.empty()) return answer_->Row(cells);
   shown_.assign(cells.begin(), cells.end());
   for (const size_t i : masked_) {
-    if (!shown_[i].null) shown_[i] = Datum::Text("***");
+    if (!shown_[i].null) shown_[i] = Datum::Text(kMaskedText);
   }
   return answer_->Row(shown_);
 }

@@ -153,7 +153,7 @@ Status AnswerBuilder::Begin(const std::vector<query::ResultColumn>& columns) {
     }
     const bool key = keys.kind == AnswerKeys::Kind::kDistinct ||
                      answer_->columns.size() + keys.added >= columns.size();
-    const bool masked = masks_ && (c.masked || IsSecretColumn(c.name));
+    const bool masked = masks_ && c.secret();
     answer_->columns.push_back(
         {std::move(name), masked ? DataType::Of(TypeKind::kText) : c.type, key});
     masked_.push_back(masked);
@@ -166,7 +166,7 @@ Status AnswerBuilder::Row(std::span<const Datum> cells) {
   if (answer_->rows.size() == kMaxAnswerRows) return AnswerTooLarge();
   AnswerRow& row = answer_->rows.emplace_back();
   for (size_t i = 0; i < cells.size(); ++i) {
-    Datum cell = masked_[i] && !cells[i].null ? Datum::Text("***") : cells[i];
+    Datum cell = masked_[i] && !cells[i].null ? Datum::Text(kMaskedText) : cells[i];
     if (answer_->columns[i].key) cell = query::ShownKey(cell);
     if (bytes_ + row.cells.size() + (cell.has_bytes() ? cell.text().size() : 0) > kMaxAnswerBytes) {
       return AnswerTooLarge();

@@ -58,7 +58,9 @@ void LiveSession::Handle(SubscribeRequest request) {
       (binding.kind == Kind::kRefused && binding.by_text)) {
     return FinishSubscribe(std::move(request), std::move(binding));
   }
-  // The client may have just created what this node does not know yet. So it waits, and then discards a result that depended on the catalog. A long query is first bound after the wait, by a worker.
+  // The client may have just created what this node does not know yet. So it waits, and then
+  // discards a result that depended on the catalog. A long query is first bound after the wait, by
+  // a worker.
   const bool holds = binding.by_text || binding.kind == Kind::kTooLongForLoop;
   SubscribeWhenAllApplied(std::move(request),
                           holds ? std::optional(std::move(binding)) : std::nullopt);

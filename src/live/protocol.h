@@ -63,7 +63,7 @@ struct SubscribeRequest {
 inline constexpr std::string_view kUnauthorized = "UNAUTHORIZED";
 inline constexpr std::string_view kResumeTooOld = "RESUME_TOO_OLD";  // load the rows anew
 inline constexpr std::string_view kSubscriptionFailed = "SUBSCRIPTION_FAILED";
-inline constexpr std::string_view kBatchFetchFailed = "BATCH_FETCH_FAILED";  // may pass
+inline constexpr std::string_view kBatchFetchFailed = "BATCH_FETCH_FAILED";  // temporary
 inline constexpr std::string_view kSubscriptionLimit = "SUBSCRIPTION_LIMIT_EXCEEDED";
 
 // What a message of the type "error" says.

@@ -17,7 +17,7 @@ class RowMap {
     ++cells_;
     writer_->Key(name);
     if (query_.Masks(name) && !value.null) {
-      writer_->Text("***");
+      writer_->Text(kMaskedText);
     } else {
       writer_->Cell(value);
     }

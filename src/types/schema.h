@@ -18,7 +18,8 @@ inline constexpr std::string_view kDeletedColumn = "_deleted";
 // The storage key of a table that declares no primary key, or one of several columns.
 inline constexpr std::string_view kRowIdColumn = "_row_id";
 
-// Whether only administrators see the values of columns with this name; others get "***".
+inline constexpr std::string_view kMaskedText = "***";
+// Whether only administrators see the values of columns with this name; others get kMaskedText.
 inline bool IsSecretColumn(std::string_view lower_name) {
   return lower_name == "credentials" || lower_name == "password_hash";
 }
