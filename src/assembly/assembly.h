@@ -1,4 +1,5 @@
-// The server put together, from five layers. Each is built from those below it, and destroyed before them.
+// The server put together, from five layers. Each is built from those below it, and destroyed
+// before them.
 //
 //   network_layer.h  I/O threads, routes, forwarding, telemetry
 //   sql_layer.h      the engines, transactions, live queries, system tables

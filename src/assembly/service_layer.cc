@@ -38,6 +38,7 @@ Status ServiceLayer::OpenJobs() {
   d.executor = data_.executor.get();
   d.clock = &runtime_.clock;
   d.log = runtime_.log;
+  if (runtime_.node != nullptr) d.node_id = static_cast<int64_t>(runtime_.node->options().id);
   d.run_on_worker = [this](std::string_view what, std::function<void()> run) {
     engine::Job job;
     job.account = "system";

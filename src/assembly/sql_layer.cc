@@ -112,6 +112,7 @@ void SqlLayer::OpenAnalytics() {
   analytics = std::move(duckdb);
   segment_reader = std::make_unique<cold::SegmentReader>(data_.store.get(), data_.catalog.get(),
                                                          data_.storages.get(), segment_files.get());
+  if (runtime_.follows) segment_reader->NoteSegments();  // the leader may commit one at any time
   data_.store->set_cold_rows(segment_reader.get());
   cold::FlushDeps flush_deps;
   flush_deps.store = data_.store.get();

@@ -9,7 +9,7 @@
 //   'q' counter id, 8 bytes big-endian     -> how far a sequence has counted (shard/counters.h)
 //   'P' topic name                         -> its definition (topic.h)
 //   'U' user id                            -> auth's user record
-//   'E' digest of an identity elsewhere    -> id of the user whose it is; stays when he goes
+//   'E' digest of an identity elsewhere    -> id of its account; stays when that is dropped
 //   'G' storage id                         -> StorageRecord
 //   'A' audit id                           -> audit record
 //   'H' owner's part of a table (storage::OwnerPrefix)
@@ -33,7 +33,8 @@
 //                                          -> nothing: a dropped FILE column still holds files
 //   'W' position in a cluster's log, 8 bytes big-endian
 //                                          -> an order to reclaim space (cluster/reclaim_order.h)
-//   'C' counter name                       -> 8 bytes little-endian; "tickets": cluster/ticket.h
+//   'C' counter name                       -> 8 bytes little-endian; "segment_number": a varint;
+//                                             "tickets": cluster/ticket.h
 //   'R' table id, 4 bytes big-endian       -> saved row count (shard/row_counts.h)
 //
 // Counters: "table_id" the highest table id ever used, "snowflake" the high-water mark of

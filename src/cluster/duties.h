@@ -37,8 +37,8 @@ class Duties {
     barrier_ = index;
     barrier_term_ = term;
   }
-  // Call it before another node is asked to lead. The others may elect it in spite of this node's lease, even
-  // much later. Only a new entry that a majority has makes the lease good again.
+  // Call it before another node is asked to lead. The others may elect it in spite of this node's
+  // lease, even much later. Only a new entry that a majority has makes the lease good again.
   void OnTransfer() { barrier_term_ = 0; }
   [[nodiscard]] bool IsPastBarrier(uint64_t term, uint64_t committed) const {
     return barrier_term_ == term && committed >= barrier_;

@@ -95,8 +95,8 @@ class Gate {
   // The replica has worked on the envelope. `match`: of its sender.
   void OnHandled(const Envelope& envelope, uint64_t committed, uint64_t match, int64_t now);
   bool TakeForeignMember() { return met_foreign_member_.exchange(false); }
-  // `status` lacks what only the gate knows: millis_since_quorum, and role, status and applied of the members.
-  // `applied`: by the server that follows. `served`: see Duties::IsServed.
+  // `status` lacks what only the gate knows: millis_since_quorum, and role, status and applied of
+  // the members. `applied`: by the server that follows. `served`: see Duties::IsServed.
   void Publish(NodeStatus status, uint64_t applied, bool served);
   // Admits nothing more, until Publish says that the node leads.
   void Close();

@@ -35,9 +35,11 @@ Status LinkTree(const std::string& from, const std::string& to) {
   std::error_code error;
   fs::create_directories(to, error);
   if (error) return FileError("make", to, error);
-  fs::recursive_directory_iterator entry(from, error);
+  // Somebody may have moved a part to another disk.
+  fs::recursive_directory_iterator entry(from, fs::directory_options::follow_directory_symlink,
+                                         error);
   for (; !error && entry != fs::recursive_directory_iterator(); entry.increment(error)) {
-    const fs::path target = fs::path(to) / fs::relative(entry->path(), from, error);
+    const fs::path target = fs::path(to) / entry->path().lexically_relative(from);
     if (entry->is_directory(error)) {
       fs::create_directories(target, error);
     } else if (fs::create_hard_link(entry->path(), target, error); error) {

@@ -70,7 +70,7 @@ Status CopyTree(const fs::path& from, const fs::path& to, const StopToken& stop)
        it.increment(error)) {
     KDB_RETURN_IF_ERROR(stop.Check());
     if (it->is_directory()) continue;
-    KDB_RETURN_IF_ERROR(CopyFile(it->path(), to / fs::relative(it->path(), from)));
+    KDB_RETURN_IF_ERROR(CopyFile(it->path(), to / it->path().lexically_relative(from)));
   }
   return error ? FileError("read", from, error) : Status();
 }

@@ -1,13 +1,19 @@
-// Notices at the start that the directory of the storage 'local' is lost.
+// Tells a storage whose directory is lost, or not mounted, from one that was never used.
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "storage/hot_store.h"
 
 namespace kalamdb::cold {
 
-// Fails if `directory` does not exist, although the store names files in it.
+// Whether the store names a segment or an uploaded file in this storage. It may read all their
+// records.
+Result<bool> NamesFilesIn(const storage::HotStore& store, std::string_view storage_id);
+
+// For the storage 'local', at the start. Fails if `directory` does not exist, although the store
+// names files in it.
 Status CheckLocalStorageIsThere(const storage::HotStore& store, const std::string& directory);
 
 }  // namespace kalamdb::cold

@@ -14,6 +14,7 @@
 #include "cold/directory_store.h"
 #include "cold/files.h"
 #include "cold/storage_health.h"
+#include "cold/storage_presence.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -377,14 +378,12 @@ Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
     const fs::path name = entry.path().filename();
     if (name != "lost+found" && name != kHealthDirectory) return {};
   }
-  return ForEachSegment(
-      *options_.store, nullptr, "", [&](std::string_view, const Segment& segment) -> Result<bool> {
-        if (segment.storage_id != storage.id) return true;
-        return StorageError(
-            fmt::format("the directory of the storage '{}' is empty: mount it "
-                        "again. If its files are lost for good, create an empty file {} there",
-                        storage.id, kOwnerMark));
-      });
+  KDB_ASSIGN_OR_RETURN(const bool needed, NamesFilesIn(*options_.store, storage.id));
+  if (!needed) return {};
+  return StorageError(
+      fmt::format("the directory of the storage '{}' is empty: mount it "
+                  "again. If its files are lost for good, create an empty file {} there",
+                  storage.id, kOwnerMark));
 }
 
 Result<std::shared_ptr<FileStore>> Storages::OpenOwn(const catalog::StorageInfo& storage) {

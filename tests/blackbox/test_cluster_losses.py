@@ -9,6 +9,7 @@ import unittest
 from clusters import Cluster, until
 from test_cluster_changes import ClusterTest, files
 from test_history import flush
+from test_jobs import ended, job_of
 
 MEASURES = True  # a busy machine causes elections that nobody has planned
 WAITS = True
@@ -63,6 +64,22 @@ class TestLosses(ClusterTest):
         self.assertRaisesRegex(RuntimeError, "its log is gone", nodes[2].start)
         os.mkdir(log)  # a disk that is not mounted
         self.assertRaisesRegex(RuntimeError, "its log is gone", nodes[2].start)
+
+    def test_a_copy_has_the_files_that_the_leader_keeps_behind_a_link(self):
+        first, second, _ = self.serve()
+        self.cluster.hand_to(first)
+        flush(self.root, "default.t")
+        os.rename(first.directory + "/data/storage/default", first.directory + "/disk")
+        os.symlink(first.directory + "/disk", first.directory + "/data/storage/default")
+        second.kill()
+        shutil.rmtree(second.directory + "/data")
+        second.start()
+        self.cluster.settle()
+        self.cluster.hand_to(second)
+        client = self.at(second)
+        self.assertEqual(int(client.value("SELECT sum(id) FROM t")), 190)
+        job = ended(client, job_of(client.sql("STORAGE COMPACT TABLE default.t")))
+        self.assertEqual(int(job["node_id"]), 2)
 
     def test_a_member_without_its_files_is_refused_and_copies_them_to_its_other_disk(self):
         first, second, _ = self.serve()

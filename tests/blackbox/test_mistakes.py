@@ -5,9 +5,10 @@ import shutil
 import tempfile
 import unittest
 
-from kalamdb import PASSWORD, Server
+from kalamdb import PASSWORD, Server, SqlError
 from test_history import flush
 from test_jobs import ended, job_of
+from uploads import insert
 
 
 def files_of(directory):
@@ -90,6 +91,16 @@ class TestStorages(MistakeTest):
         shutil.move(aside, self.elsewhere)
         flush(self.root, "default.u")
         self.assertEqual(self.ids("u"), [1, 2])
+
+    def test_nor_to_one_that_holds_only_uploaded_files(self):
+        disk = self.server.directory + "/disk"
+        self.root.sql("CREATE STORAGE pictures TYPE filesystem PATH '%s'" % disk)
+        self.root.sql("CREATE TABLE p (id INT PRIMARY KEY, f FILE) WITH (STORAGE_ID = 'pictures')")
+        insert(self.root, "default.p", 1)
+        shutil.move(disk, disk + ".aside")
+        os.mkdir(disk)
+        self.assertRaisesRegex(SqlError, "mount it again", insert, self.root, "default.p", 2)
+        self.assertEqual(os.listdir(disk), [])
 
     def test_the_local_storage_of_another_server_is_refused(self):
         with Server() as other:
