@@ -209,14 +209,16 @@ Result<CopyReader::Row> CopyReader::SplitCsv(std::string_view line) const {
 }
 
 void CopyMessages::Begin(std::string* out, const std::vector<query::ResultColumn>& columns) {
-  types_.clear();
-  for (const query::ResultColumn& column : columns) types_.push_back(column.type);
   headed_ = false;
   AppendCopyResponse(out, 'H', format_, columns.size());
-  if (!format_.header) return;
-  std::vector<Datum> names;
-  for (const query::ResultColumn& column : columns) names.push_back(Datum::Text(column.name));
-  (void)Row(out, names);  // texts cannot fail
+  if (format_.header) {
+    types_.assign(columns.size(), DataType::Of(TypeKind::kText));
+    std::vector<Datum> names;
+    for (const query::ResultColumn& column : columns) names.push_back(Datum::Text(column.name));
+    (void)Row(out, names);  // texts cannot fail
+  }
+  types_.clear();
+  for (const query::ResultColumn& column : columns) types_.push_back(column.type);
 }
 
 void CopyMessages::AppendBinaryHeading(MessageWriter* message) {

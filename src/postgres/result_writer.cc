@@ -19,7 +19,14 @@ constexpr size_t kStreamChunkBytes = 64 << 10;
 constexpr size_t kUsualBytes = 256;
 
 // asyncpg asks the catalog about array types, and requires two types in the answer that we lack.
-WireType AnnouncedType(const query::ResultColumn& column) {
+bool AnswersAsyncpg(const std::vector<query::ResultColumn>& columns) {
+  const auto has = [&](std::string_view name) {
+    return std::ranges::find(columns, name, &query::ResultColumn::name) != columns.end();
+  };
+  return has("attrtypoids") && has("elemdelim");
+}
+
+WireType TypeForAsyncpg(const query::ResultColumn& column) {
   if (column.type.kind == TypeKind::kList && column.name == "attrtypoids") return {kOidArrayOid};
   if (column.type.kind == TypeKind::kText && column.name == "elemdelim") return {kCharOid, 1};
   return WireTypeOf(column.type);
@@ -29,10 +36,11 @@ WireType AnnouncedType(const query::ResultColumn& column) {
 
 void AppendRowDescription(std::string* out, const std::vector<query::ResultColumn>& columns,
                           const std::vector<int16_t>& formats) {
+  const bool for_asyncpg = AnswersAsyncpg(columns);
   MessageWriter message(out, 'T');
   message.Int16(static_cast<int>(columns.size()));
   for (size_t i = 0; i < columns.size(); ++i) {
-    const WireType type = AnnouncedType(columns[i]);
+    const WireType type = for_asyncpg ? TypeForAsyncpg(columns[i]) : WireTypeOf(columns[i].type);
     message.Text(columns[i].name).Int32(0).Int16(0);  // of no table with an id
     message.Int32(type.oid).Int16(type.size).Int32(type.modifier);
     message.Int16(IsBinary(formats, i) ? 1 : 0);

@@ -501,6 +501,10 @@ class TestValues(PgTest):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
         self.assertEqual(self.server.psql("-Atc", "TABLE copied"), "2024-01-01|2024-01-01 00:30:00|2023-12-31 19:30:00+00\n")
+        self.assertEqual(self.server.psql("-c", "COPY copied TO STDOUT (FORMAT csv, HEADER)").splitlines()[0], "d,t,z")
+
+    def test_the_name_of_a_column_does_not_change_its_type(self):
+        self.assertEqual(self.db.execute("SELECT 'hello' AS elemdelim").description[0].type_code, 25)
 
     def test_lines_of_copy_end_in_one_of_three_ways(self):
         self.db.execute("CREATE TABLE lines (v TEXT)")
