@@ -3,8 +3,8 @@
 // The bytes of the arguments are paid for before a function is called, those of its result when
 // they are made (Allocate, Copy). A function whose work or memory can grow faster than both asks
 // for more while it goes on: frame.Spend.
-// The lists of all topics together are what MakeFunction chooses from. An entry in one of them is all that a
-// new function needs (function_table.cc). Private to src/expr.
+// The lists of all topics together are what MakeFunction chooses from. An entry in one of them is
+// all that a new function needs (function_table.cc). Private to src/expr.
 #pragma once
 
 #include <array>

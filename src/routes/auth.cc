@@ -124,6 +124,7 @@ std::optional<Response> RequireAccessToken(Exchange* exchange) {
   auth::TokenCheck check = exchange->CheckToken(token);
   if (check.ok()) {
     exchange->identity = std::move(check.identity);
+    exchange->token_expires_seconds = check.expires_seconds;
     return std::nullopt;
   }
   const bool named = check.failure == AuthFailure::kEmptySubject ||

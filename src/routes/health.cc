@@ -5,6 +5,7 @@
 #include "base/process_memory.h"
 #include "cluster/gate.h"
 #include "routes/routers.h"
+#include "server/foreign_page.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -51,7 +52,7 @@ class HealthRoute final : public LocalRoute {
 class ClusterHealthRoute final : public LocalRoute {
  public:
   void Handle(Exchange* x) const override {
-    if (!x->local) {
+    if (!x->local || IsFromForeignPage(*x, /*any_host=*/true)) {
       return x->Answer(
           Response::Json(403, R"({"error":"Access denied. Cluster health is localhost-only."})"));
     }

@@ -56,7 +56,8 @@ class SqlRoute final : public Route {
     }
     return EnvelopeError(x, 400, "INVALID_INPUT",
                          fault == BodyFault::kTooLarge
-                             ? fmt::format("Request body exceeds {} bytes", body_limit(x.head))
+                             ? fmt::format("Request body exceeds {} bytes",
+                                           LimitBody(*x.context, x.head, body_limit(x.head)))
                              : std::string("Content-Encoding is not understood"));
   }
 

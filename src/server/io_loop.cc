@@ -21,7 +21,7 @@ namespace kalamdb::server {
 
 namespace {
 
-// Of a turn, for streams that have more input than one read or one InputTurn takes.
+// How long a turn serves streams that have more input than one read or one InputTurn takes.
 constexpr int64_t kBacklogSliceMicros = 1000;
 // Deadlines are met late by up to this, so that one wake-up serves many.
 constexpr int64_t kTimerGridMillis = 32;

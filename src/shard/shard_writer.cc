@@ -15,7 +15,8 @@ namespace {
 
 using storage::Family;
 
-Status NotEnoughMemory(const std::exception& e) {
+Status FailureOf(const std::exception& e) {
+  if (dynamic_cast<const std::bad_alloc*>(&e) == nullptr) return InternalError(e.what());
   return {ErrorCode::kUnavailable, fmt::format("not enough memory for this write ({})", e.what())};
 }
 
@@ -82,7 +83,7 @@ Status ShardWriter::Add(Command* command) {
       status = Status(ErrorCode::kNeedsPool, "");
     }
   } catch (const std::exception& e) {
-    status = NotEnoughMemory(e);
+    status = FailureOf(e);
   }
   if (!status.ok()) {
     // A shard stays marked as written: its counter may then be stored without a row of it, which is
@@ -431,7 +432,7 @@ Status ShardWriter::Finish() {
     given_keys_.AddTo(&record_.writes());
     topics_.Finish();
   } catch (const std::exception& e) {
-    return NotEnoughMemory(e);
+    return FailureOf(e);
   }
   return Status::Ok();
 }

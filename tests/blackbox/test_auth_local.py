@@ -66,6 +66,9 @@ class TestWithoutRootPassword(unittest.TestCase):
             weak = dict(SETUP, password="short")
             self.assertEqual(self.server.request("POST", "/v1/api/auth/setup", weak, headers)[0], 400, headers)
 
+    def test_pages_from_elsewhere_learn_no_names_of_machines(self):
+        self.assertEqual(self.server.request("GET", "/v1/api/cluster/health", headers={"Origin": "https://evil.example"})[0], 403)
+
     def test_a_request_that_others_may_read_otherwise_is_refused(self):
         for head in ("GET /health HTTP/1.1\nHost: localhost\nHost: evil\n\n",
                      "GET /health HTTP/1.1\nHost:\n localhost\n\n",
