@@ -52,8 +52,7 @@ Result<PlanParts> PartsOf(const StatementSteps& steps, std::string_view text, bo
   KDB_ASSIGN_OR_RETURN(
       const sql::Statement statement,
       ParseAndTranslate(steps.deps(), request, text, {steps.params(), request.declared}, nullptr));
-  const bool selects = std::holds_alternative<sql::SelectPtr>(statement.body);
-  if (!selects && analyze) {
+  if (analyze && !std::holds_alternative<sql::SelectPtr>(statement.body)) {
     return InvalidOperation(
         "EXPLAIN ANALYZE runs the statement, and is for SELECT only; EXPLAIN alone changes "
         "nothing");
@@ -61,12 +60,12 @@ Result<PlanParts> PartsOf(const StatementSteps& steps, std::string_view text, bo
   query::RunContext context = steps.Context();
   context.view = context.view.Fixed();
   query::PlanOptions options = steps.Options();
-  Result<PlanParts> parts = ExplainPlan(steps, statement, context, options, analyze);
-  // The sort outgrew the row engine, as it does when the statement itself runs.
-  if (selects && query::FallBackToAnalytics(parts.code(), &options)) {
-    parts = ExplainPlan(steps, statement, context, options, analyze);
+  for (query::EngineFallback fallback;;) {
+    Result<PlanParts> parts = ExplainPlan(steps, statement, context, options, analyze);
+    if (parts.ok()) return parts;
+    Status failed = parts.status();
+    if (!fallback.TryNext(&failed, &options, &context)) return failed;
   }
-  return parts;
 }
 
 }  // namespace

@@ -34,6 +34,9 @@ class Attempts {
 
  private:
   Status PlanIfNeeded();
+  // Whether a table has changed since planning, or another engine is to try. If not, `outcome` is
+  // that of the statement.
+  bool NeedsAnotherPlan(Status* outcome);
   // Stages the rows in the open transaction, or else commits them.
   shard::CommandOutcome Store(std::vector<shard::RowCommand> rows);
 
@@ -42,52 +45,46 @@ class Attempts {
   CachedStatementPtr& plan_;
   query::PlanOptions options_;
   query::RunContext context_;
+  query::EngineFallback fallback_;
+  bool must_plan_ =
+      false;  // `plan_` stays until then, so that its tables are charged for a failure
 };
 
 Status Attempts::PlanIfNeeded() {
-  if (plan_ != nullptr && !plan_->stale()) return {};
+  if (plan_ != nullptr && !must_plan_ && !plan_->stale()) return {};
   KDB_ASSIGN_OR_RETURN(CachedStatement plan, steps_.Plan(statement_, options_));
   plan_ = std::make_shared<const CachedStatement>(std::move(plan));
+  must_plan_ = false;
   return {};
+}
+
+bool Attempts::NeedsAnotherPlan(Status* outcome) {
+  must_plan_ =
+      outcome->code() == ErrorCode::kRetry || fallback_.TryNext(outcome, &options_, &context_);
+  return must_plan_;
 }
 
 Status Attempts::Select(StatementRows& rows) {
   for (int attempt = 0;; ++attempt) {
-    KDB_RETURN_IF_ERROR(PlanIfNeeded());
-    Status status = steps_.Read(*plan_, context_, rows);
+    Status status = PlanIfNeeded();
+    if (status.ok()) status = steps_.Read(*plan_, context_, rows);
     if (rows.begun()) return status;  // the client may have rows already
-    // A table changed between planning and running, or a sort outgrew the row engine. The
-    // analytical one spills to disk.
-    if ((status.code() == ErrorCode::kRetry && attempt < kMaxAttempts) ||
-        query::FallBackToAnalytics(status.code(), &options_)) {
-      plan_ = nullptr;
-      continue;
-    }
-    if (status.reason() != Reason::kQueryMemory) return status;
-    // DuckDB sorts segments to give their rows in the order of keys, which needs more memory than a
-    // small limit has. The row engine is slower, and needs none for that.
-    options_.engine = query::EngineChoice::kRowOnly;
-    context_.walks_segments = true;
-    const Result<CachedStatement> walk = steps_.Plan(statement_, options_);
-    Status walked = walk.ok() ? steps_.Read(*walk, context_, rows) : walk.status();
-    return rows.begun() ? walked : status;
+    if (status.code() == ErrorCode::kRetry && attempt >= kMaxAttempts) return status;
+    if (!NeedsAnotherPlan(&status)) return status;
   }
 }
 
 Result<StatementResult> Attempts::Write(StatementRows& rows) {
   Status last;
   for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
-    KDB_RETURN_IF_ERROR(PlanIfNeeded());
     context_.sent_back = attempt > 0;
-    Result<query::PreparedDml> prepared = steps_.Prepare(*plan_->dml, context_);
-    // A table changed, or the SELECT of an INSERT ... SELECT outgrew the row engine.
-    if (prepared.code() == ErrorCode::kRetry ||
-        query::FallBackToAnalytics(prepared.code(), &options_)) {
+    last = PlanIfNeeded();
+    Result<query::PreparedDml> prepared = last.ok() ? steps_.Prepare(*plan_->dml, context_) : last;
+    if (!prepared.ok()) {
       last = prepared.status();
-      plan_ = nullptr;
-      continue;
+      if (NeedsAnotherPlan(&last)) continue;
+      return last;
     }
-    KDB_RETURN_IF_ERROR(prepared.status());
     const shard::CommandOutcome outcome = Store(std::move(prepared->rows));
     if (outcome.status.ok()) return steps_.Finish(*prepared, outcome, context_, rows);
     last = outcome.status;

@@ -9,7 +9,7 @@ namespace kalamdb::engine {
 
 // What the attempts at a statement have found out so far, on an I/O thread or on a worker.
 struct Findings {
-  CachedStatementPtr plan;            // null: it has none yet, or the last one no longer fits
+  CachedStatementPtr plan;            // null: it has none yet
   bool needs_analytics = false;       // the row engine has declined it
   bool decide_before_submit = false;  // the writer has refused to evaluate its expressions
 };

@@ -119,16 +119,20 @@ bool AnswerRunner::ApplyToGroups(const Committed& committed, const query::RunCon
   return true;
 }
 
-Status AnswerRunner::RunPlan(const query::RunContext& context, AnswerBuilder* builder) {
-  *builder = AnswerBuilder(query_, question_);
-  bool truncated = false;
-  const Status ran = plan_->Run(context, *builder, &truncated);
+Status AnswerRunner::RunPlan(query::RunContext context, AnswerBuilder* builder) {
+  const auto run = [&](const query::SelectPlan& plan) {
+    *builder = AnswerBuilder(query_, question_);
+    bool truncated = false;
+    return plan.Run(context, *builder, &truncated);
+  };
+  Status ran = run(*plan_);
   query::PlanOptions options = query_->options;
-  if (!query::FallBackToAnalytics(ran.code(), &options)) return ran;
-  KDB_ASSIGN_OR_RETURN(const query::SelectPlanPtr other,
-                       query::PlanSelect(*query_->select, deps_.sources, analytics(), options));
-  *builder = AnswerBuilder(query_, question_);
-  return other->Run(context, *builder, &truncated);
+  for (query::EngineFallback fallback; fallback.TryNext(&ran, &options, &context);) {
+    const Result<query::SelectPlanPtr> other =
+        query::PlanSelect(*query_->select, deps_.sources, analytics(), options);
+    ran = other.ok() ? run(**other) : other.status();
+  }
+  return ran;
 }
 
 Result<std::optional<int64_t>> AnswerRunner::NextExpiry(const query::RunContext& context) const {

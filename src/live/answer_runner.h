@@ -53,7 +53,7 @@ class AnswerRunner {
   // False: the groups have to be read anew.
   bool ApplyToGroups(const Committed& committed, const query::RunContext& context);
   Status TakeSnapshot(query::RunContext* context);
-  Status RunPlan(const query::RunContext& context, AnswerBuilder* builder);
+  Status RunPlan(query::RunContext context, AnswerBuilder* builder);
   Result<std::optional<int64_t>> NextExpiry(const query::RunContext& context) const;
   [[nodiscard]] query::AnalyticalEngine* analytics() const;
 

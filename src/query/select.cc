@@ -24,9 +24,21 @@ Result<SelectPlanPtr> PlanForRows(const sql::Select& select, const Sources& sour
 
 }  // namespace
 
-bool FallBackToAnalytics(ErrorCode outcome, PlanOptions* options) {
-  if (outcome != ErrorCode::kNeedsAnalytics || options->engine != EngineChoice::kAuto) return false;
-  options->engine = EngineChoice::kAnalyticsOnly;
+bool EngineFallback::TryNext(Status* outcome, PlanOptions* options, RunContext* context) {
+  const bool declined = outcome->code() == ErrorCode::kNeedsAnalytics;
+  if (!out_of_memory_.ok()) {
+    // Any other error, such as a timeout, is the true reason why the statement ends.
+    if (declined) *outcome = out_of_memory_;
+    return false;
+  }
+  if (declined && options->engine == EngineChoice::kAuto) {
+    options->engine = EngineChoice::kAnalyticsOnly;
+    return true;
+  }
+  if (outcome->reason() != Reason::kQueryMemory) return false;
+  out_of_memory_ = *outcome;
+  options->engine = EngineChoice::kRowOnly;
+  context->walks_segments = true;
   return true;
 }
 

@@ -22,7 +22,7 @@ class SelectPlan {
   // Rights are checked against context.role each time. kRetry: a table changed since planning, plan
   // again. kNeedsPool (only when context.work has a budget): drop what was emitted and run it on
   // a worker thread without one. kNeedsAnalytics: nothing was emitted; a sort or DISTINCT outgrew
-  // the row engine's memory, see FallBackToAnalytics. `truncated` is set when a configured
+  // the row engine's memory, see EngineFallback. `truncated` is set when a configured
   // limit cut the result.
   virtual Status Run(const RunContext& context, ResultSink& sink, bool* truncated) const = 0;
   [[nodiscard]] virtual const std::vector<ResultColumn>& columns()
@@ -43,9 +43,22 @@ class SelectPlan {
 };
 using SelectPlanPtr = std::shared_ptr<const SelectPlan>;
 
-// Call it with the outcome of a run. True: the run outgrew the row engine, and `options` now ask
-// for the analytical one. The caller then plans and runs the statement again.
-bool FallBackToAnalytics(ErrorCode outcome, PlanOptions* options);
+// The order in which one statement on a worker tries the engines:
+//
+//   1. the one that PlanSelect chooses;
+//   2. the analytical engine, if the run outgrew the row engine. It spills to disk;
+//   3. the row engine, if the analytical one ran out of memory. DuckDB sorts segments to give their
+//      rows in the order of keys. The row engine is slower, but needs no memory for that.
+class EngineFallback {
+ public:
+  // Call it with the outcome of planning and running, unless rows have left that cannot be taken
+  // back. True: plan and run again, with `options` and `context` as they are now. False: `outcome`
+  // is now that of the statement.
+  bool TryNext(Status* outcome, PlanOptions* options, RunContext* context);
+
+ private:
+  Status out_of_memory_;  // the error that led to step 3
+};
 
 // `analytics` may be null (minimal build): what needs it is then refused with kNotImplemented.
 Result<SelectPlanPtr> PlanSelect(const sql::Select& select, const Sources& sources,

@@ -81,6 +81,7 @@ class TestExplain(unittest.TestCase):
         ended(self.root, job_of(self.root.sql("STORAGE FLUSH TABLE n.old")))
         self.assertIn("Analytical engine", self.explain("SELECT SUM(n) FROM n.old")["physical_plan"])
         self.assertIn("Row engine", self.explain("SELECT n FROM n.old WHERE id = 1")["physical_plan"])
+        self.assertIn("Analytical engine", self.explain("INSERT INTO n.t (id) SELECT SUM(n) FROM n.old")["physical_plan"])
 
     def test_analyze_runs_what_only_reads(self):
         self.assertIn("Rows answered: 3\n", self.explain("ANALYZE SELECT * FROM n.t LIMIT 3")["metrics"])
