@@ -95,13 +95,14 @@ bool PlanOnlyStatement(Call* call, const InlineLimits& limits) {
 // Answers a write whose rows were committed or staged.
 void AnswerWrite(Call* call, const query::PreparedDml& prepared,
                  const shard::CommandOutcome& outcome) {
-  WorkMeter unbounded(nullptr);  // see HasShortAnswer
-  const StatementSteps steps(call->deps, &call->session, call->request.params, &unbounded);
+  // The answer is short (HasShortAnswer) and cannot move to a worker, so it never uses this budget
+  // up. The meter has one because that forbids waiting.
+  WorkMeter budget(nullptr, UINT64_MAX / 2, ErrorCode::kInternal, "the answer would have to wait");
+  const StatementSteps steps(call->deps, &call->session, call->request.params, &budget);
   const Scope& scope = steps.scope();
   call->answer->Start(prepared.returning() ? Pace::kTogether : Pace::kAtOnce, nullptr);
   StatementRows rows(call->answer.get(), scope.role);
-  query::RunContext context = prepared.returning() ? steps.Context() : query::RunContext();
-  context.sequences = nullptr;  // without a budget, nextval would wait for the disk here
+  const query::RunContext context = prepared.returning() ? steps.Context() : query::RunContext();
   const Result<StatementResult> result = steps.Finish(prepared, outcome, context, rows);
   if (!result.ok()) return call->FailAt(0, result.status());
   rows.End(scope.user);

@@ -5,10 +5,12 @@
 //                 -> Prepare -> Stage, or the commit thread -> Finish  INSERT, UPDATE, DELETE
 //         -> statement_actions.h                                      all others
 //
-// The steps of SELECT and DML never wait for a commit, and do not repeat themselves. Its callers
-// differ only in what they do when it cannot finish: an I/O thread leaves the request to a worker
-// (inline_run.h), and a worker tries again (statement_runner.h). So a rule for all statements
-// belongs here, and not into a caller.
+// The steps of SELECT and DML do not commit the statement's rows, and do not repeat themselves. They
+// wait, as for a segment or for the commit of a sequence, only if their meter has no budget.
+//
+// Callers differ only in what they do when a step cannot finish: an I/O thread leaves the request to
+// a worker (inline_run.h), and a worker tries again (statement_runner.h). So a rule for all
+// statements belongs here, and not into a caller.
 #pragma once
 
 #include <span>
