@@ -88,6 +88,7 @@ CachedStatementPtr Call::FindPlan() {
   for (const DataType& type : request.declared) {
     cache_key_ += {static_cast<char>(type.kind), static_cast<char>(type.precision),
                    static_cast<char>(type.scale)};
+    AppendVarint(&cache_key_, type.dimension);
   }
   StatementCache::AppendKey(&cache_key_, request.sql, request.ns, request.params);
   // Keeps plans that use an older version of a view from being found.
