@@ -223,7 +223,7 @@ void Call::BreakOff(Status status) {
                                 "failed: {}",
                                 status.message()));
   }
-  Fail(status, true, 1, "");
+  Fail(status, /*running=*/true, current + 1, "");
 }
 
 void Call::Limit(int64_t since, bool for_client) {

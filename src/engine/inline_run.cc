@@ -300,7 +300,9 @@ Status ShortTransaction::RunEach(const Run& run) {
   if (!call.request.atomic) call.answer->Message(TransactionStarted(id_), session_.caller.user);
   const StatementSteps steps(call.deps, &session_, {}, &budget_);
   const query::PlanOptions options = steps.Options();
+  uint32_t next = call.request.atomic ? 0 : 1;  // after BEGIN
   for (const sql::Statement& statement : statements_) {
+    call.current = next++;
     const int64_t begun = call.deps.clock->MonotonicMicros();
     KDB_RETURN_IF_ERROR(steps.Admit(TraitsOf(statement)));
     KDB_ASSIGN_OR_RETURN(const CachedStatement plan, steps.Plan(statement, options));
@@ -363,24 +365,25 @@ Status ShortTransaction::StageAll() {
 }
 
 void ShortTransaction::Commit(bool collected) {
-  call_->Commit(std::move(writes_), [call = call_, id = std::move(id_), counts = std::move(counts_),
-                                     collected] {
-    const Status& outcome = call->committed.status;
-    // The writer knows no statements, so a worker runs them one by one to find the faulty one. A
-    // failure of the server itself would happen there too.
-    if (collected && !outcome.ok() && !IsOurFault(outcome.code()) &&
-        outcome.code() != ErrorCode::kUnavailable) {
-      call->ForgetTables();
-      return RunOnWorker(call);
-    }
-    const bool enclosed = !call->request.atomic;
-    const Result<Report> committed = EndCommit(&call->session, id, outcome);
-    if (!committed.ok())
-      return call->FailAt(call->Texts()->size() - 1, committed.status(), /*running=*/enclosed);
-    if (enclosed) call->answer->Message(*committed, call->request.user);
-    counts.WriteTo(call->answer.get(), call->request.user);
-    call->End();
-  });
+  call_->current = static_cast<uint32_t>(call_->Texts()->size() - 1);
+  call_->Commit(std::move(writes_),
+                [call = call_, id = std::move(id_), counts = std::move(counts_), collected] {
+                  const Status& outcome = call->committed.status;
+                  // The writer knows no statements, so a worker runs them one by one to find the faulty one. A
+                  // failure of the server itself would happen there too.
+                  if (collected && !outcome.ok() && !IsOurFault(outcome.code()) &&
+                      outcome.code() != ErrorCode::kUnavailable) {
+                    call->ForgetTables();
+                    return RunOnWorker(call);
+                  }
+                  const bool enclosed = !call->request.atomic;
+                  const Result<Report> committed = EndCommit(&call->session, id, outcome);
+                  if (!committed.ok())
+                    return call->FailAt(call->current, committed.status(), /*running=*/enclosed);
+                  if (enclosed) call->answer->Message(*committed, call->request.user);
+                  counts.WriteTo(call->answer.get(), call->request.user);
+                  call->End();
+                });
 }
 
 }  // namespace

@@ -89,6 +89,7 @@ bool RequestRun::ParseAll() {
   // The first one. A syntax error goes before it.
   std::optional<std::pair<size_t, Status>> unsupported;
   for (size_t i = 0; i < count(); ++i) {
+    call_.current = static_cast<uint32_t>(i);
     Result<sql::Statement> statement = call_.Parse(i, /*must_be_short=*/false, &syntax_memory_);
     if (!statement.ok()) return refuse(i, statement.status());
     const StatementTraits traits = TraitsOf(*statement);
@@ -140,6 +141,7 @@ Status RequestRun::LeaveTransaction() {
 }
 
 bool RequestRun::RunNumber(size_t i) {
+  call_.current = static_cast<uint32_t>(i);
   if (i < statements_.size()) return RunParsed(i, statements_[i]);
   const Result<sql::Statement> statement = call_.Parse(i, /*must_be_short=*/false, &syntax_memory_);
   if (!statement.ok()) call_.FailAt(i, statement.status());

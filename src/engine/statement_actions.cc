@@ -247,7 +247,10 @@ Result<StatementResult> RunAction(const StatementSteps& steps, const sql::Statem
       t.ddl = std::make_unique<TransactionDdl>(steps.deps(), t.work.get(), t.memory.get());
     t.work->SealSavepoints();
   }
-  session.took_effect = session.took_effect || !traits.fits_transactions;
+  // An exception may come after the action's commit, so this is noted ahead.
+  const bool may_commit = std::holds_alternative<sql::Commit>(statement.body) ||
+                          !(traits.fits_transactions || traits.changes_nothing);
+  session.took_effect = session.took_effect || may_commit;
   const Actions actions{steps, statement, rows};
   return std::visit([&](const auto& s) { return ResultOf(actions(s)); }, statement.body);
 }
