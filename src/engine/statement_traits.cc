@@ -35,9 +35,7 @@ constexpr StatementTraits TraitsOfType(const S&) {
                                 sql::DescribeColumns, sql::ShowAll, sql::SetSavepoint,
                                 sql::ReleaseSavepoint, sql::UseNamespace>) {
     return {.changes_nothing = true, .fits_transactions = true};
-  } else if constexpr (kIsOneOf<S, sql::Begin>) {
-    return {.controls_transaction = true};
-  } else if constexpr (kIsOneOf<S, sql::Commit, sql::Rollback>) {
+  } else if constexpr (kIsOneOf<S, sql::Begin, sql::Commit, sql::Rollback>) {
     return {.changes_nothing = true, .controls_transaction = true};
   } else if constexpr (kIsOneOf<S, sql::RollbackTo>) {
     return {.changes_nothing = true, .repairs_transaction = true};

@@ -38,6 +38,18 @@ Status CheckMayCommit(const OpenTransaction& t) {
       "transaction '{}' was rolled back, because one of its statements had failed", t.id));
 }
 
+// For a transaction that has changes, which earlier requests have made. PostgreSQL commits what a
+// transaction has written before it became read-only.
+Status CheckMayCommitChanges(const Session& session) {
+  const SqlRequest& request = session.request;
+  if (!request.read_only || request.dialect == sql::Dialect::kPostgres) return {};
+  return InvalidOperation(
+      fmt::format(
+          "transaction '{}' was rolled back, because a read-only request cannot commit changes",
+          session.transaction->id),
+      Reason::kReadOnlyTransaction);
+}
+
 }  // namespace
 
 Report TransactionStarted(std::string_view id) {
@@ -61,6 +73,7 @@ Result<Report> CommitTransaction(const EngineDeps& deps, Session* session, const
   Status outcome;
   if (session->transaction && session->transaction->ddl != nullptr) {
     outcome = CheckMayCommit(*session->transaction);
+    if (outcome.ok()) outcome = CheckMayCommitChanges(*session);
     if (outcome.ok()) outcome = session->transaction->ddl->tables.Commit(session->caller, stop);
   } else {
     KDB_ASSIGN_OR_RETURN(shard::Command command, BeginCommit(deps, session));
@@ -77,7 +90,8 @@ Result<shard::Command> BeginCommit(const EngineDeps& deps, Session* session) {
   Status refused = CheckMayCommit(t);
   if (refused.ok()) {
     shard::Command writes = t.work->TakeWrites();
-    refused = CheckTransactionWrites(deps, *session, writes);
+    if (!writes.empty()) refused = CheckMayCommitChanges(*session);
+    if (refused.ok()) refused = CheckTransactionWrites(deps, *session, writes);
     if (refused.ok()) return writes;
   }
   session->transaction.End();
