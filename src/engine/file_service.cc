@@ -42,11 +42,10 @@ Result<FileService::Target> FileService::FindTarget(
                                                     [](const auto&) { return std::string(); }));
   KDB_ASSIGN_OR_RETURN(const std::vector<std::string_view> texts, sql::SplitBatch(text));
   if (texts.size() != 1) return BadFileRequest("File uploads require a single SQL statement");
-  std::unique_lock long_text(deps_.workers->long_texts, std::defer_lock);
-  if (text.size() > Workers::kLongText) long_text.lock();
   MemoryClaim memory(deps_.sources.syntax_memory);
-  KDB_ASSIGN_OR_RETURN(const sql::Statement statement,
-                       sql::ParseStatement(texts[0], request.role, sql::Dialect::kKalam, &memory));
+  KDB_ASSIGN_OR_RETURN(
+      const sql::Statement statement,
+      ParseAndTranslate(deps_, request, texts[0], {request.params, request.declared}, &memory));
   sql::TableName name;
   if (const auto* insert = std::get_if<sql::Insert>(&statement.body)) {
     name = {insert->schema, insert->table};
