@@ -225,7 +225,8 @@ Status AnalyticalPlan::BindValues(const DuckDbApi& api, duckdb_prepared_statemen
       case BoundValue::Kind::kParam:
         if (value.param >= context.params.size()) {
           return Status(ErrorCode::kParameterBinding,
-                        fmt::format("No value found for placeholder with id ${}", value.param + 1));
+                        fmt::format("No value found for placeholder with id ${}", value.param + 1),
+                        Reason::kUndefinedParameter);
         }
         bind_datum(context.params[value.param].datum());
         break;

@@ -277,11 +277,13 @@ Result<Fragment> SqlWriter::WriteParam(const sql::Expr& e) {
   if (options_.params.empty()) {
     return Status(
         ErrorCode::kParameterBinding,
-        fmt::format("Placeholder '${}' was not provided a value for execution.", e.number));
+        fmt::format("Placeholder '${}' was not provided a value for execution.", e.number),
+        Reason::kUndefinedParameter);
   }
   if (index >= options_.params.size()) {
     return Status(ErrorCode::kParameterBinding,
-                  fmt::format("No value found for placeholder with id ${}", e.number));
+                  fmt::format("No value found for placeholder with id ${}", e.number),
+                  Reason::kUndefinedParameter);
   }
   const DataType type = DataType::Of(options_.params[index].datum().kind);
   // A plan is made for kinds of values, and NULL is one.

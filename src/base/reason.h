@@ -20,6 +20,7 @@ enum class Reason : unsigned char {
   kUndefinedTable,
   kUndefinedNamespace,
   kUndefinedSavepoint,
+  kUndefinedParameter,  // a placeholder without a value
   kDuplicateNamespace,
   // --- constraints
   kUniqueViolation,

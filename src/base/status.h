@@ -50,7 +50,7 @@ enum class ErrorCode : unsigned char {
   kOutcomeUnknown,  // the disk failed in the middle of a commit: what was written may come back
   kCorruption,
   kInternal,
-  // --- never reaches a client
+  // --- the caller tries again. A client sees only kRetry, as a conflict, when attempts run out
   kRetry,           // the command was prepared against something that changed: prepare it again
   kNeedsAnalytics,  // the row engine cannot answer this; the analytical engine can
   kNeedsPool,       // too slow or too large for this thread: run it again on a worker

@@ -249,11 +249,13 @@ Result<ExprPtr> ExprBinder::BindParam(const sql::Expr& ast) {
   if (scope_.params.empty()) {
     return Status(
         ErrorCode::kParameterBinding,
-        fmt::format("Placeholder '${}' was not provided a value for execution.", ast.number));
+        fmt::format("Placeholder '${}' was not provided a value for execution.", ast.number),
+        Reason::kUndefinedParameter);
   }
   if (index >= scope_.params.size()) {
     return Status(ErrorCode::kParameterBinding,
-                  fmt::format("No value found for placeholder with id ${}", ast.number));
+                  fmt::format("No value found for placeholder with id ${}", ast.number),
+                  Reason::kUndefinedParameter);
   }
   const Datum& value = scope_.params[index].datum();
   return expr::MakeParam(index, DataType::Of(value.kind), expr::PlacesOfValue(value));

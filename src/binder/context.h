@@ -34,8 +34,9 @@ namespace kalamdb::query {
 struct Sources {
   storage::HotStore* store = nullptr;
   catalog::Catalog* catalog = nullptr;
-  cold::Storages* storages = nullptr;       // null where nothing is in segments
-  VirtualTables* virtual_tables = nullptr;  // system.*, information_schema.*; null in some tests
+  cold::Storages* storages = nullptr;  // null where nothing is in segments
+  // system.*, information_schema.*; null for live queries, and in some tests.
+  VirtualTables* virtual_tables = nullptr;
   IdSource* ids = nullptr;
   const Clock* clock = nullptr;  // for the policies of live queries; statements bring their time
   // The budget for everything that statements compute and are about to write; null: no bound.

@@ -46,8 +46,8 @@ class ParamNode final : public Expr {
   Datum Eval(EvalFrame& frame) const override {
     if (index_ >= frame.params.size()) {
       frame.Fail({ErrorCode::kParameterBinding,
-                  fmt::format("Parameter binding error: No value found for placeholder with id ${}",
-                              index_ + 1)});
+                  fmt::format("No value found for placeholder with id ${}", index_ + 1),
+                  Reason::kUndefinedParameter});
       return Datum::Null(type_.kind);
     }
     const Datum d = frame.params[index_].datum();

@@ -31,6 +31,8 @@ std::string_view StateOfReason(Reason reason) {
       return "42P01";
     case Reason::kUndefinedNamespace:
       return "3F000";
+    case Reason::kUndefinedParameter:
+      return "42P02";
     case Reason::kUndefinedSavepoint:
       return "3B001";
     case Reason::kDuplicateNamespace:

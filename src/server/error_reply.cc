@@ -115,9 +115,7 @@ ErrorReply MakeErrorReply(const engine::Failure& failure, Role role) {
   } else if (status.code() == ErrorCode::kUnauthorized) {
     reply.message = c.prefix;
   }
-  if (status.code() == ErrorCode::kParameterBinding && !status.message().starts_with("Parameter")) {
-    reply.message += "Parameter binding error: ";
-  }
+  if (status.reason() == Reason::kUndefinedParameter) reply.message += "Parameter binding error: ";
   reply.message += status.message();
   return reply;
 }
