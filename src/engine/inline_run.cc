@@ -366,24 +366,24 @@ Status ShortTransaction::StageAll() {
 
 void ShortTransaction::Commit(bool collected) {
   call_->current = static_cast<uint32_t>(call_->Texts()->size() - 1);
-  call_->Commit(std::move(writes_),
-                [call = call_, id = std::move(id_), counts = std::move(counts_), collected] {
-                  const Status& outcome = call->committed.status;
-                  // The writer knows no statements, so a worker runs them one by one to find the faulty one. A
-                  // failure of the server itself would happen there too.
-                  if (collected && !outcome.ok() && !IsOurFault(outcome.code()) &&
-                      outcome.code() != ErrorCode::kUnavailable) {
-                    call->ForgetTables();
-                    return RunOnWorker(call);
-                  }
-                  const bool enclosed = !call->request.atomic;
-                  const Result<Report> committed = EndCommit(&call->session, id, outcome);
-                  if (!committed.ok())
-                    return call->FailAt(call->current, committed.status(), /*running=*/enclosed);
-                  if (enclosed) call->answer->Message(*committed, call->request.user);
-                  counts.WriteTo(call->answer.get(), call->request.user);
-                  call->End();
-                });
+  auto answer = [call = call_, id = std::move(id_), counts = std::move(counts_), collected] {
+    const Status& outcome = call->committed.status;
+    // The writer knows no statements, so a worker runs them one by one to find the
+    // faulty one. A failure of the server itself would happen there too.
+    if (collected && !outcome.ok() && !IsOurFault(outcome.code()) &&
+        outcome.code() != ErrorCode::kUnavailable) {
+      call->ForgetTables();
+      return RunOnWorker(call);
+    }
+    const bool enclosed = !call->request.atomic;
+    const Result<Report> committed = EndCommit(&call->session, id, outcome);
+    if (!committed.ok())
+      return call->FailAt(call->current, committed.status(), /*running=*/enclosed);
+    if (enclosed) call->answer->Message(*committed, call->request.user);
+    counts.WriteTo(call->answer.get(), call->request.user);
+    call->End();
+  };
+  call_->Commit(std::move(writes_), std::move(answer));
 }
 
 }  // namespace

@@ -46,8 +46,8 @@ class Attempts {
   query::PlanOptions options_;
   query::RunContext context_;
   query::EngineFallback fallback_;
-  bool must_plan_ =
-      false;  // `plan_` stays until then, so that its tables are charged for a failure
+  // `plan_` stays until the new one is made, so that its tables are charged for a failure.
+  bool must_plan_ = false;
 };
 
 Status Attempts::PlanIfNeeded() {

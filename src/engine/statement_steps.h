@@ -5,11 +5,11 @@
 //                 -> Prepare -> Stage, or the commit thread -> Finish  INSERT, UPDATE, DELETE
 //         -> statement_actions.h                                      all others
 //
-// The steps of SELECT and DML do not commit the statement's rows, and do not repeat themselves. They
-// wait, as for a segment or for the commit of a sequence, only if their meter has no budget.
+// The steps of SELECT and DML do not commit the statement's rows, and do not repeat themselves.
+// They wait, as for a segment or for the commit of a sequence, only if their meter has no budget.
 //
-// Callers differ only in what they do when a step cannot finish: an I/O thread leaves the request to
-// a worker (inline_run.h), and a worker tries again (statement_runner.h). So a rule for all
+// Callers differ only in what they do when a step cannot finish: an I/O thread leaves the request
+// to a worker (inline_run.h), and a worker tries again (statement_runner.h). So a rule for all
 // statements belongs here, and not into a caller.
 #pragma once
 

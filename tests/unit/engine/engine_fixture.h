@@ -1,5 +1,5 @@
-// An engine over a real store, catalog, commit thread and workers. The thread of the test is its I/O
-// thread.
+// An engine over a real store, catalog, commit thread and workers. The thread of the test is its
+// I/O thread.
 #pragma once
 
 #include <condition_variable>
