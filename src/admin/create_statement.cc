@@ -169,7 +169,9 @@ std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
   std::vector<std::string> later;
   for (const catalog::IndexInfo& index : table.indexes) {
     // It comes with its constraint.
-    const auto is_its = [&](const catalog::ReferenceInfo& r) { return r.name == index.name; };
+    const auto is_its = [&](const catalog::ReferenceInfo& r) {
+      return r.name == index.name && !index.unique;
+    };
     if (std::any_of(table.references.begin(), table.references.end(), is_its)) continue;
     const std::string parts = PartsOf(table, index);
     if (index.method == IndexMethod::kVector) {

@@ -35,10 +35,9 @@ Status CheckRows(const Deps& deps, const catalog::TableInfo& table, const Column
       rows, table, stop, [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
         // A row that was written after the change has its own value.
         if (row.view().schema_version() > table.schema->version()) return true;
-        return Status(ErrorCode::kInvalidSchemaEvolution,
-                      "a column that is NOT NULL without a default, or whose default differs from "
-                      "row to row, is a FILE or brings the added defaults above 16 KiB, can be "
-                      "added to an empty table only");
+        return Status(
+            ErrorCode::kInvalidSchemaEvolution,
+            fmt::format("a column that {} can be added to an empty table only", change.why_none));
       });
 }
 

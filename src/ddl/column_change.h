@@ -25,7 +25,8 @@ struct ColumnChange {
     kNotNull  // none may have NULL in the column `not_null`
   };
   Rows rows = Rows::kAny;
-  size_t not_null = 0;  // ordinal in the current schema
+  std::string_view why_none;  // completes "a column that ..."
+  size_t not_null = 0;        // ordinal in the current schema
 };
 
 // Brings the default to the column's type.

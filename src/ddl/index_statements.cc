@@ -280,6 +280,11 @@ Status CheckRowSizes(const Deps& deps, const Scope& scope, const sql::CreateInde
   return query::ScanAllOwners(RowsToJudge(deps, *table), *table, stop, check);
 }
 
+Status CheckHasNoPrimaryKey(const catalog::TableInfo& table) {
+  if (table.PrimaryIndex() == nullptr && table.schema->Find(kRowIdColumn)) return {};
+  return InvalidOperation(fmt::format("{} has a PRIMARY KEY already", table.qualified()));
+}
+
 Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                          const StopToken& stop) {
   const std::string ns(NamespaceOf(s.table, scope));
@@ -300,10 +305,7 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     if (s.if_not_exists && table->FindIndex(s.index.name) != nullptr) {
       return Report{fmt::format("Index {}.{} already exists (skipped)", ns, s.index.name)};
     }
-    if (s.index.primary &&
-        (table->PrimaryIndex() != nullptr || !table->schema->Find(kRowIdColumn))) {
-      return InvalidOperation(fmt::format("{} has a PRIMARY KEY already", table->qualified()));
-    }
+    if (s.index.primary) KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
     catalog::IndexInfo index;
     index.primary = s.index.primary;
     index.method = s.index.method;
@@ -322,6 +324,7 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     index.building = HasRowsToEnter(deps, *table);
     catalog::TableInfo wanted = *table;
     wanted.indexes.push_back(std::move(index));
+    KDB_RETURN_IF_ERROR(CheckNameIsUnique(wanted, wanted.indexes.back().name));
     KDB_RETURN_IF_ERROR(CheckIndexCount(wanted.indexes.size()));
     if (std::ranges::count(wanted.indexes, IndexMethod::kText, &catalog::IndexInfo::method) >
         kMaxTextIndexes) {
@@ -375,6 +378,7 @@ Result<Report> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::Cr
   std::vector<std::string> nullable;
   {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
+    KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
     for (const std::string& name : s.index.columns) {
       const std::optional<size_t> ordinal = table->schema->Find(name);
       if (ordinal && table->schema->column(*ordinal).nullable) nullable.push_back(name);

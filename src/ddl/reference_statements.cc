@@ -125,7 +125,7 @@ Status FindKey(const sql::ReferenceSpec& spec, const Referred& own, const Referr
 // The table of another name that `spec` refers to.
 Result<catalog::TablePtr> FindReferred(const Deps& deps, const Scope& scope,
                                        const sql::ReferenceSpec& spec, TableKind kind) {
-  // It holds on to that table and its rows.
+  // A reference prevents deletes in that table, so it takes the right to alter it.
   KDB_ASSIGN_OR_RETURN(catalog::TablePtr other, FindToAlter(deps, scope, spec.table));
   if (other->referrers.size() >= kMaxReferences) {
     return InvalidOperation(
@@ -180,6 +180,12 @@ Result<catalog::ReferenceInfo> ResolveReference(const Deps& deps, const Scope& s
   return reference;
 }
 
+Result<TableInfo> WithReference(TableInfo table, const catalog::ReferenceInfo& reference) {
+  table.references.push_back(reference);
+  KDB_RETURN_IF_ERROR(CheckNameIsUnique(table, reference.name));
+  return table;
+}
+
 // The table has the index that the reference needs. Gives the table with the reference as its last.
 Result<catalog::TablePtr> CommitReference(const Deps& deps, const Scope& scope,
                                           const sql::AddReference& s,
@@ -194,8 +200,7 @@ Result<catalog::TablePtr> CommitReference(const Deps& deps, const Scope& scope,
     return InvalidOperation(fmt::format(
         "Index {} is not built yet; add the FOREIGN KEY again when it is", reference.name));
   }
-  TableInfo wanted = *table;
-  wanted.references.push_back(reference);
+  KDB_ASSIGN_OR_RETURN(TableInfo wanted, WithReference(*table, reference));
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareChangeRules(table, std::move(wanted), &changed));
@@ -248,6 +253,7 @@ Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::Add
   KDB_ASSIGN_OR_RETURN(
       const catalog::ReferenceInfo planned,
       ResolveReference(deps, scope, s.reference, table->schema->columns(), *table));
+  KDB_RETURN_IF_ERROR(WithReference(*table, planned).status());  // before its index is made
   const bool proves_now = deps.transaction_tables == nullptr;
   if (proves_now) KDB_RETURN_IF_ERROR(ProveReference(deps, table->id, planned, stop));
   if (planned.entries == 0) {

@@ -297,6 +297,18 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
   return refusal;
 }
 
+Status CheckNameIsUnique(const catalog::TableInfo& table, const std::string& name) {
+  const auto reference = std::ranges::find(table.references, name, &catalog::ReferenceInfo::name);
+  const bool is_reference = reference != table.references.end();
+  const catalog::IndexInfo* const index = table.FindIndex(name);
+  const bool serves = is_reference && index != nullptr && !index->unique && index->plain() &&
+                      index->columns == reference->columns;
+  const auto meanings = std::ranges::count(table.checks, name, &catalog::CheckInfo::name) +
+                        (is_reference ? 1 : 0) + (index != nullptr && !serves ? 1 : 0);
+  if (meanings <= 1) return {};
+  return AlreadyExists(fmt::format("Constraint '{}' of {} already exists", name, table.name));
+}
+
 Status NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& specs,
                   std::vector<catalog::CheckInfo>* checks) {
   for (const sql::CheckSpec& spec : specs) {
@@ -326,6 +338,7 @@ Result<Report> AddCheck(const Deps& deps, const Scope& scope, const sql::AddChec
     catalog::TableInfo wanted = table;
     KDB_RETURN_IF_ERROR(NameChecks(table.name, {s.check}, &wanted.checks));
     name = wanted.checks.back().name;
+    KDB_RETURN_IF_ERROR(CheckNameIsUnique(wanted, name));
     KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
     return wanted;
   };

@@ -30,6 +30,9 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
 // Bounds the checks and policies of a table: their conditions are compiled on threads that others
 // wait for, and stay in memory with the table.
 Status CheckRuleBytes(const catalog::TableInfo& table);
+// Fails if `name` stands for two things among the checks, foreign keys and indexes of `table`,
+// because DROP finds them by name. Only the index that serves a foreign key may have its name.
+Status CheckNameIsUnique(const catalog::TableInfo& table, const std::string& name);
 // Adds `specs` to `checks`. Those without a name get the one that PostgreSQL gives them.
 // kAlreadyExists: a given name is taken.
 Status NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& specs,

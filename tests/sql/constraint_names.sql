@@ -44,3 +44,38 @@ CREATE TABLE twins (id INT PRIMARY KEY, a INT NOT NULL NULL)
 
 statement error Name is too long (513 bytes, max 512)
 CREATE TABLE long_name (id INT PRIMARY KEY, CONSTRAINT ccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccccc CHECK (id > 0))
+
+# A name stands for one thing of a table, because DROP finds it by that name.
+statement ok
+CREATE TABLE named (id INT PRIMARY KEY, a INT, b INT, CONSTRAINT n_check CHECK (a > 0), CONSTRAINT n_key FOREIGN KEY (b) REFERENCES parents);
+CREATE UNIQUE INDEX n_index ON named (a)
+
+statement error Constraint 'n_key' of named already exists
+ALTER TABLE named ADD CONSTRAINT n_key CHECK (a < 9)
+
+statement error Constraint 'n_index' of named already exists
+ALTER TABLE named ADD CONSTRAINT n_index CHECK (a < 9)
+
+statement error Constraint 'n_check' of named already exists
+ALTER TABLE named ADD CONSTRAINT n_check FOREIGN KEY (a) REFERENCES parents
+
+statement error Constraint 'n_index' of named already exists
+ALTER TABLE named ADD CONSTRAINT n_index FOREIGN KEY (a) REFERENCES parents
+
+statement error Constraint 'n_check' of named already exists
+CREATE INDEX n_check ON named (b)
+
+statement error Constraint 'k' of twins already exists
+CREATE TABLE twins (id INT PRIMARY KEY, p INT, CONSTRAINT k CHECK (id > 0), CONSTRAINT k FOREIGN KEY (p) REFERENCES parents)
+
+# A second primary key is refused before anything changes.
+statement ok
+CREATE TABLE keyed (id INT PRIMARY KEY, n INT)
+
+statement error has a PRIMARY KEY already
+ALTER TABLE keyed ADD PRIMARY KEY (n)
+
+query
+SELECT count(*) FROM system.schemas WHERE namespace_id = '{ns}' AND table_name = 'keyed'
+----
+1
