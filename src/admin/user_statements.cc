@@ -147,7 +147,7 @@ Result<Report> AlterUser(const Deps& deps, const Scope& scope, const sql::AlterU
   }
   std::string hash;
   std::optional<uint32_t> proven_generation;
-  if (s.change == Change::kPassword && !IsAdmin(scope.role)) {
+  if (s.change == Change::kPassword && (!IsAdmin(scope.role) || s.former)) {
     KDB_ASSIGN_OR_RETURN(proven_generation, CheckFormerPassword(deps, s));
   }
   if (s.change == Change::kPassword) {

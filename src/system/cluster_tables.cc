@@ -63,7 +63,7 @@ Status FillMembers(const SystemSources& sources, RowWriter& rows) {
         .Number(cluster.base)
         .Null()
         .Number(cluster.last - m.match);
-    for (int i = 0; i < 9; ++i) rows.Null();  // each node knows that of itself
+    for (int i = 0; i < 9; ++i) rows.Null();  // a node knows these figures only of itself
     if (!rows.Emit()) break;
   }
   return {};

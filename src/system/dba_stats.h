@@ -14,7 +14,7 @@ namespace kalamdb::system {
 // only.
 Status RecordStatsSnapshot(const SystemSources& sources, shard::CommandExecutor* executor);
 
-// Removes rows that were sampled before `before_millis` (Unix), in commits of at most 1000 rows,
+// Removes rows that were sampled before `before_millis` (Unix), in small commits,
 // without leaving tombstones. Returns how many were removed.
 Result<size_t> PruneStats(const SystemSources& sources, shard::CommandExecutor* executor,
                           int64_t before_millis, const StopToken& stop);

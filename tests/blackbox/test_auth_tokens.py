@@ -111,6 +111,7 @@ class TestTokens(unittest.TestCase):
             return status, json.loads(body).get("error", {}).get("message", "")
         self.assertEqual(alter("'taken'")[0], 403)
         self.assertEqual(alter("'taken' REPLACE 'guess'"), (403, "Statement 1 failed: Unauthorized: The old password is wrong"))
+        self.assertIn("old password is wrong", self.server.login().error("ALTER USER 'owner' SET PASSWORD 'taken' REPLACE 'guess'").message)
         self.assertEqual(alter("'new' REPLACE 'pw'")[0], 200)
         self.assertEqual([self.server.request("POST", "/v1/api/auth/login", {"user": "owner", "password": p})[0] for p in ("taken", "pw", "new")],
                          [401, 401, 200])
