@@ -21,13 +21,18 @@ Result<Compacted> Compactor::Compact(const catalog::TablePtr& table, size_t max_
                                        }
                                        return true;
                                      }));
+  // So many failures that are not for lack of memory mean that the storage or the disk fails.
+  constexpr size_t kMostFailures = 3;
+  size_t failures = 0;
   Compacted compacted;
   for (const std::string& scope : scopes) {
     if (max_segments != 0 && oversized_.PausedUntil(scope) > deps_.clock->WallMillis()) continue;
     Status merged = CompactPart(table, scope, max_segments, stop, &compacted);
     if (EndsWork(merged, stop)) return merged;
     oversized_.Record(scope, merged, deps_.clock->WallMillis());
+    if (!merged.ok() && merged.code() != ErrorCode::kLimit) ++failures;
     if (compacted.first_failure.ok()) compacted.first_failure = std::move(merged);
+    if (failures == kMostFailures) break;
   }
   return compacted;
 }

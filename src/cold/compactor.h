@@ -19,7 +19,7 @@ namespace kalamdb::cold {
 struct Compacted {
   size_t before = 0, after = 0;  // number of segments before and after the merges
   uint64_t dropped_rows = 0;     // that had been changed or deleted
-  Status first_failure;          // of a part; the other parts are done
+  Status first_failure;          // of a part; other parts may be done
 };
 
 class Compactor {

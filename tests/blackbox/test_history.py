@@ -518,6 +518,24 @@ class History(unittest.TestCase):
                 self.assertEqual(self.root.rows(form % where), wanted, form % where)
 
 
+class OversizedRows(unittest.TestCase):
+    def test_their_automatic_flush_pauses_while_others_go_on(self):
+        with Server(extra=GENEROUS + "[flush]\ncheck_interval_seconds = 1\n") as server:
+            root = server.login()
+
+            def last_run():
+                return root.rows("SELECT status, message FROM system.jobs WHERE job_type = 'flush' AND finished_at IS NOT NULL "
+                                 "ORDER BY finished_at DESC LIMIT 1")
+            for name, columns in (("wide", ", a EMBEDDING(8192), b EMBEDDING(8192), c EMBEDDING(8192)"), ("narrow", "")):
+                root.sql("CREATE TABLE %s (id INT PRIMARY KEY%s) WITH (TYPE = 'SHARED', FLUSH_POLICY = 'rows:1')" % (name, columns))
+            root.sql("INSERT INTO wide (id) VALUES (1)")
+            (failed,) = wait_for(last_run, 30)
+            self.assertEqual(failed[0], "failed")
+            root.sql("INSERT INTO narrow VALUES (1)")
+            wait_for(lambda: root.rows("SELECT 1 FROM system.manifest WHERE table_name = 'narrow'"), 30)
+            wait_for(lambda: last_run()[0][0] == "completed", 30)  # it has not tried `wide` again
+
+
 class Restarts(unittest.TestCase):
     def test_a_changed_bit_is_an_error_and_no_wrong_row(self):
         with Server() as server:
