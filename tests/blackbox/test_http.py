@@ -153,10 +153,12 @@ class TestHttp(unittest.TestCase):
         self.root.sql("CREATE TABLE default.wide (id INT PRIMARY KEY, v TEXT)")
         self.root.sql("INSERT INTO wide VALUES (1, repeat(chr(1), 1200000)), (2, repeat('b', 200000))")
         self.assertEqual(self.root.rows("DELETE FROM wide WHERE id >= 2 RETURNING v"), [["b" * 200_000]])
-        for i in range(16):
-            self.root.sql("ALTER TABLE wide ADD COLUMN c%d TEXT DEFAULT '%s'" % (i, "\1" * 16_000))
-        sizes = lambda rows: [[len(cell) for cell in row[1:18]] for row in rows]  # noqa: E731
-        self.assertEqual(sizes(self.root.rows("DELETE FROM wide WHERE id >= 0 RETURNING *")), [[1_200_000] + [16_000] * 16])
+        # Short rows that show a long default.
+        self.root.sql("INSERT INTO wide SELECT i, '' FROM generate_series(2, 16) g(i)")
+        self.root.sql("ALTER TABLE wide ADD COLUMN c TEXT DEFAULT '%s'" % ("\1" * 16_000))
+        sizes = lambda rows: [[len(cell) for cell in row[1:3]] for row in rows]  # noqa: E731
+        self.assertEqual(sizes(self.root.rows("DELETE FROM wide WHERE id >= 2 RETURNING *")), [[0, 16_000]] * 15)
+        self.assertEqual(sizes(self.root.rows("DELETE FROM wide WHERE id >= 0 RETURNING *")), [[1_200_000, 16_000]])
         self.assertEqual(self.root.rows("SELECT id FROM wide"), [])
 
     def test_bad_heads_are_refused(self):
