@@ -248,7 +248,8 @@ Status Users::CheckStillAdmits(std::string_view id, Role role,
   KDB_ASSIGN_OR_RETURN(const AccountState account, FindState(id));
   if (!account.exists || account.StillAdmits(role, oldest_access.value_or(account.oldest_access)))
     return {};
-  return Unauthorized("the account was changed while the request ran");
+  return {ErrorCode::kUnauthorized, "the account was changed while the request ran",
+          Reason::kAccountChanged};
 }
 
 Status Users::AddCreation(User* user, catalog::MetaChange* with) {

@@ -60,6 +60,7 @@ enum class Reason : unsigned char {
   kSubqueryRows,  // more than one where a value is expected
   kReadOnlyTransaction,
   kActiveTransaction,
+  kAccountChanged,   // the token would no longer be accepted
   kRowTooExpensive,  // for the expression of an index or a route
   kQueryMemory,      // the analytical engine has reached its limit
 };

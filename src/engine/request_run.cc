@@ -153,7 +153,7 @@ bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
   if (i > 0) WorkerPool::AwaitShare();
   // The account may have changed while the request waited or ran.
   if (Status bad = CheckAccount(call_.deps.users, call_.request); !bad.ok()) {
-    call_.FailAt(i, bad);
+    call_.FailAt(i, bad, /*running=*/i > 0);
     return false;
   }
   // Only a request that reads ends when its client leaves: writes are carried out.

@@ -91,6 +91,7 @@ std::string_view StateOfReason(Reason reason) {
     case Reason::kActiveTransaction:
       return "25001";
     case Reason::kNone:
+    case Reason::kAccountChanged:
     case Reason::kVectorDimensions:
     case Reason::kVectorSearchArguments:
     case Reason::kQueryMemory:

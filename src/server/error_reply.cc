@@ -98,6 +98,13 @@ ErrorReply MakeErrorReply(const engine::Failure& failure, Role role) {
   const Status& status = failure.status;
   const ErrorClass c = ClassOf(status.code());
   ErrorReply reply;
+  // Nothing has run, so the client may get a new token and send the request again.
+  if (status.reason() == Reason::kAccountChanged && !failure.running) {
+    reply.http_status = 401;
+    reply.code = "INVALID_CREDENTIALS";
+    reply.message = "Invalid credentials";
+    return reply;
+  }
   reply.http_status = c.http_status;
   reply.code = c.code;
   if (const std::string_view instead = WithheldAs(status, role); !instead.empty()) {

@@ -209,7 +209,7 @@ class Transfers(FilesCase):
             wait_for(lambda: staged(self.server))
             self.root.sql("DROP USER 'eve'")
             s.sendall(body[-100:])
-            self.assertRegex(s.recv(1000), b"^HTTP/1.1 403")
+            self.assertRegex(s.recv(1000), b"^HTTP/1.1 401")
         self.holds(t, 0)
 
     def test_revoking_the_tokens_stops_an_upload(self):
@@ -223,7 +223,7 @@ class Transfers(FilesCase):
                 status = self.server.request("POST", "/v1/api/auth/logout/everywhere", headers={"Authorization": "Bearer " + client.token})[0]
                 self.assertLess(status, 300)
                 s.sendall(rest)
-                self.assertRegex(s.recv(1000), b"^HTTP/1.1 403")
+                self.assertRegex(s.recv(1000), b"^HTTP/1.1 401")
             self.holds(t, 0)
             insert(self.server.login(name), t, 1)
             self.root.sql("TRUNCATE " + t)

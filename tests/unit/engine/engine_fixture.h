@@ -18,6 +18,7 @@ namespace kalamdb::engine {
 struct Reply {
   Status status;
   size_t failed_statement = 0;       // from 1
+  bool running = false;              // see Failure
   std::vector<std::string> results;  // rows, counts, and the first two words of messages
   std::string transaction;           // that stays open
   bool on_worker = false;
@@ -49,7 +50,8 @@ class AwaitedAnswer final : public Answer {
     changed_.notify_one();
   }
   void Fail(const Failure& failure, const Ending& ending) override {
-    reply_ = {.status = failure.status, .failed_statement = failure.number};
+    reply_ = {
+        .status = failure.status, .failed_statement = failure.number, .running = failure.running};
     End(ending);
   }
   void End(const Ending& ending) override {
@@ -130,6 +132,8 @@ class EngineFixture : public query::QueryTest {
   Reply AskWorker(const std::string& sql, SqlRequest request = {}) {
     return Ask(sql + std::string(20'000, ' '), std::move(request));
   }
+
+  auth::Users& users() { return users_; }
 
   RefusingExecutor commits_{executor_.get()};
 

@@ -7,6 +7,16 @@ namespace {
 
 using EngineTest = EngineFixture;
 
+TEST_F(EngineTest, ARequestWhoseAccountChangedWhileItWaitedHasNotRun) {
+  auth::User demoted;
+  demoted.id = user_;
+  demoted.role = Role::kUser;
+  ASSERT_TRUE(users().Create(std::move(demoted)).ok());
+  const Reply reply = AskWorker("SELECT n FROM t");
+  EXPECT_EQ(reply.status.reason(), Reason::kAccountChanged);
+  EXPECT_FALSE(reply.running);
+}
+
 TEST_F(EngineTest, AnIoThreadAndAWorkerGiveTheSameAnswers) {
   const struct {
     const char* sql;

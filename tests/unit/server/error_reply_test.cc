@@ -36,6 +36,11 @@ TEST(ErrorReply, HidesFromUsersWhatTellsOfOthers) {
       {ErrorCode::kExecution, "Column x is bad", kRunning, 400, "SQL_EXECUTION_ERROR",
        "Statement 2 failed: Execution error: Column x is bad",
        "Statement 2 failed: Execution error: Column x is bad", Reason::kIndexValueTooLong},
+      {ErrorCode::kUnauthorized, "changed", kPreflight, 401, "INVALID_CREDENTIALS",
+       "Invalid credentials", "Invalid credentials", Reason::kAccountChanged},
+      {ErrorCode::kUnauthorized, "changed", kRunning, 403, "PERMISSION_DENIED",
+       "Statement 2 failed: Unauthorized: changed", "Statement 2 failed: Unauthorized: changed",
+       Reason::kAccountChanged},
       // The words of a message decide nothing: they may come from a row.
       {ErrorCode::kExecution, "Column 42", kRunning, 400, "SQL_EXECUTION_ERROR",
        "SQL statement failed", "Statement 2 failed: Execution error: Column 42"},
