@@ -29,12 +29,13 @@ add_custom_command(OUTPUT ${web}/assets.S ${web}/assets.inc COMMAND ${CMAKE_SOUR
 add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
 
 # No fuzz target tests a parser of these rooms. Without the fuzzer's counters they compile faster, and their unit tests run faster.
-set(KDB_ROOMS_WITHOUT_FUZZING config vectors jobs binder scan query dml analytics system ddl admin engine assembly cli)
+set(KDB_ROOMS_WITHOUT_FUZZING config workers vectors jobs binder scan query dml analytics system ddl admin engine assembly cli)
 
 kdb_room(base LINK libz.a libcrypto.a)
 # It asks OpenSSL for an older interface than its neighbours.
 set_source_files_properties(base/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 kdb_room(config DEPS base LINK libssl.a libcrypto.a SELDOM ".*")
+kdb_room(workers DEPS config SELDOM workers)
 kdb_room(types DEPS base LINK libboost_json.a)
 # libstemmer's header only: the library is opened at run time.
 kdb_room(expr DEPS types LINK libpcre2-8.a libabsl_time.a libabsl_time_zone.a libabsl_strings.a libabsl_int128.a
@@ -93,7 +94,7 @@ kdb_room(system DEPS query auth topics jobs config
 kdb_room(ddl DEPS dml auth jobs config
          SELDOM ".*_(statements|access)" "(alter|change|column|constraint|transaction|truncate)_.*" deps)
 kdb_room(admin DEPS ddl system topics SELDOM ".*")
-kdb_room(engine DEPS admin SELDOM describe explain file_service statement_actions)
+kdb_room(engine DEPS admin workers SELDOM describe explain file_service statement_actions)
 kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
 set(server_rooms engine auth topics jobs net config)
 if(KDB_ANALYTICS)

@@ -2,7 +2,9 @@
 #include "assembly/assembly.h"
 
 #include "assembly/network_layer.h"
+#include "base/characters.h"
 #include "base/process_memory.h"
+#include "sql/redact.h"
 #include "system/dba_stats.h"
 
 namespace kalamdb::server {
@@ -115,7 +117,13 @@ void Assembly::StopForNext(Succession* next) {
 }
 
 std::string Assembly::Unfinished() const {
-  const std::string statements = impl_->runtime.workers->Unfinished();
+  constexpr size_t kLoggedTextBytes = 300;
+  std::string statements;
+  for (const workers::RunningJob& job : impl_->runtime.workers->Unfinished()) {
+    statements +=
+        fmt::format("{}{} for {} s: {}", statements.empty() ? "" : "; ", job.account, job.seconds,
+                    sql::RedactSecrets(CutAtCharacter(job.what, kLoggedTextBytes)));
+  }
   return statements.empty() ? impl_->stops.load() : statements;
 }
 

@@ -3,6 +3,7 @@
 #include "base/process_memory.h"
 #include "server/http_server.h"
 #include "server/io_loop.h"
+#include "topics/broker.h"
 
 namespace kalamdb::server {
 
@@ -10,7 +11,7 @@ Status Runtime::Open(std::function<void()> shed_caches) {
   KDB_ASSIGN_OR_RETURN(activity, ActivityMonitor::Create());
   KDB_ASSIGN_OR_RETURN(files, ShareOutFiles(RaiseOpenFileLimit(), config));
   server_stop.WatchServer(&stopping);
-  workers = std::make_unique<engine::Workers>(config, log);
+  workers = std::make_unique<workers::Workers>(config, topics::Broker::kWorkers, log);
   if (config.memory.budget != 0) {
     memory_guard = std::make_unique<MemoryGuard>(
         config.memory.budget, [this, shed = std::move(shed_caches)](bool caches) {

@@ -13,8 +13,8 @@
 #include "base/stop_token.h"
 #include "cluster/node.h"
 #include "config/config.h"
-#include "engine/workers.h"
 #include "server/file_budget.h"
+#include "workers/workers.h"
 
 namespace kalamdb::server {
 
@@ -41,7 +41,7 @@ struct Runtime {
   std::unique_ptr<MemoryBudget> filter_memory;
   std::shared_ptr<MemoryBudget> request_memory;
   std::unique_ptr<SendMemory> send_memory;
-  std::unique_ptr<engine::Workers> workers;  // they end first, because their jobs use the above
+  std::unique_ptr<workers::Workers> workers;  // they end first, because their jobs use the above
   // The I/O threads, which NetworkLayer owns. Null until they serve.
   std::atomic<HttpServer*> serving{nullptr};
 };

@@ -40,11 +40,11 @@ Status ServiceLayer::OpenJobs() {
   d.log = runtime_.log;
   if (runtime_.node != nullptr) d.node_id = static_cast<int64_t>(runtime_.node->options().id);
   d.run_on_worker = [this](std::string_view what, std::function<void()> run) {
-    engine::Job job;
+    workers::Job job;
     job.account = "system";
     job.what = what;
     job.run = std::move(run);
-    return runtime_.workers->jobs.Submit(std::move(job)) == engine::WorkerPool::Admission::kTaken;
+    return runtime_.workers->jobs.Submit(std::move(job)) == workers::WorkerPool::Admission::kTaken;
   };
   d.set_timer = [this](int64_t micros) { job_alarm->Set(micros); };
   if (reclaimer != nullptr)

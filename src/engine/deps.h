@@ -10,9 +10,10 @@
 #include "base/activity.h"
 #include "base/memory_guard.h"
 #include "engine/statement_metrics.h"
-#include "engine/workers.h"
+#include "shard/executor.h"
 #include "system/cost_book.h"
 #include "system/running_statements.h"
+#include "workers/workers.h"
 
 namespace kalamdb::engine {
 
@@ -24,12 +25,18 @@ using ddl::RecordAudit;
 using ddl::Report;
 using ddl::Scope;
 
+// Executes the command while the job of this thread is paused.
+inline Status CommitPaused(shard::CommandExecutor* executor, shard::Command command) {
+  const workers::WorkerPool::Pause pause(workers::kPausedByCommits);
+  return executor->Execute(std::move(command)).status;
+}
+
 // The rooms below, as the engine calls them. Not owned; all outlive the engine.
 struct EngineDeps : admin::Deps {
   EngineDeps() { commit = CommitPaused; }
 
   TransactionBook* transactions = nullptr;
-  Workers* workers = nullptr;
+  workers::Workers* workers = nullptr;
   StatementMetrics* metrics = nullptr;           // null: nobody counts
   system::RunningStatements* running = nullptr;  // null: they are not listed
   system::CostBook* costs = nullptr;             // likewise

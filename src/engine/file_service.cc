@@ -78,7 +78,7 @@ Result<cold::Uploads::Hold> FileService::Store(SqlRequest* request,
   for (auto& [name, file] : *files) all.push_back(&file);
   StopToken stop;
   stop.Join(deps_.sources.stop);
-  const WorkerPool::Pause pause(kPausedByStorages);
+  const workers::WorkerPool::Pause pause(workers::kPausedByStorages);
   const catalog::TableInfo& table = *target.table;
   KDB_ASSIGN_OR_RETURN(
       cold::Uploads::Hold hold,

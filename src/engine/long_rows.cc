@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "engine/workers.h"
+#include "workers/workers.h"
 
 namespace kalamdb::engine {
 
@@ -19,7 +19,7 @@ Status LongRows::Send(const std::string& account, uint64_t bytes,
   const uint64_t counted = std::min(bytes, share());
   if (!Take(account, counted, {})) {
     constexpr std::chrono::milliseconds kPatience{1000}, kPatienceInTurn{20};
-    const WorkerPool::Pause pause(kPausedByClients);
+    const workers::WorkerPool::Pause pause(workers::kPausedByClients);
     // A statement that could not pause blocks a worker while it waits, so it waits only briefly.
     if (!Take(account, counted, pause.paused() ? kPatience : kPatienceInTurn)) {
       return {ErrorCode::kUnavailable, "too many long rows are on their way to clients"};

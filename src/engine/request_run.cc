@@ -150,7 +150,7 @@ bool RequestRun::RunNumber(size_t i) {
 
 bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
   Session& session = call_.session;
-  if (i > 0) WorkerPool::AwaitShare();
+  if (i > 0) workers::WorkerPool::AwaitShare();
   // The account may have changed while the request waited or ran.
   if (Status bad = CheckAccount(call_.deps.users, call_.request); !bad.ok()) {
     call_.FailAt(i, bad, /*running=*/i > 0);
@@ -216,9 +216,9 @@ Status RequestRun::DescribeAndAnswer(const StatementSteps& steps, const sql::Sta
 void RunOnWorker(const CallPtr& call) {
   call->queued_micros = call->deps.clock->MonotonicMicros();
   if (!call->HasRoom(call->queued_micros, MemoryGuard::Room::kPlenty)) return;
-  Workers& workers = *call->deps.workers;
-  WorkerPool& pool = IsAdmin(call->request.role) ? workers.admin : workers.statements;
-  Job job;
+  workers::Workers& workers = *call->deps.workers;
+  workers::WorkerPool& pool = IsAdmin(call->request.role) ? workers.admin : workers.statements;
+  workers::Job job;
   job.account = call->request.user;
   job.run = [call] { call->Guard([&] { RequestRun(call.get()).Run(); }); };
   job.bytes = call->request.sql.size() + sizeof(Call);
@@ -227,13 +227,13 @@ void RunOnWorker(const CallPtr& call) {
   }
   job.what = call->request.sql;
   switch (pool.Submit(std::move(job))) {
-    case WorkerPool::Admission::kTaken:
+    case workers::WorkerPool::Admission::kTaken:
       break;
-    case WorkerPool::Admission::kAccountFull:
+    case workers::WorkerPool::Admission::kAccountFull:
       call->Refuse({ErrorCode::kTooMany,
                     "Too many statements of this account are waiting. Please slow down."});
       break;
-    case WorkerPool::Admission::kFull:
+    case workers::WorkerPool::Admission::kFull:
       call->Refuse({ErrorCode::kUnavailable, "too many statements are waiting; retry"});
   }
 }

@@ -23,7 +23,7 @@ Result<sql::Statement> ParseAndTranslate(const EngineDeps& deps, const SqlReques
                                          std::string_view text, const Translator::Input& input,
                                          MemoryClaim* memory, Translator::Use* use) {
   std::unique_lock long_text(deps.workers->long_texts, std::defer_lock);
-  if (text.size() > Workers::kLongText) long_text.lock();
+  if (text.size() > workers::Workers::kLongText) long_text.lock();
   Result<sql::Statement> statement =
       sql::ParseStatement(text, request.role, request.dialect, memory);
   if (statement.ok() && request.translator != nullptr) {

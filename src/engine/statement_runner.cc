@@ -89,7 +89,7 @@ Result<StatementResult> Attempts::Write(StatementRows& rows) {
     if (outcome.status.ok()) return steps_.Finish(*prepared, outcome, context_, rows);
     last = outcome.status;
     if (last.code() == ErrorCode::kRetry) {
-      WorkerPool::AwaitShare();
+      workers::WorkerPool::AwaitShare();
     } else if (last.code() == ErrorCode::kNeedsPool && !context_.decide_before_submit) {
       context_.decide_before_submit = true;
     } else {
@@ -112,7 +112,7 @@ shard::CommandOutcome Attempts::Store(std::vector<shard::RowCommand> rows) {
   command.rows = std::move(rows);
   shard::CommandOutcome outcome;
   {
-    const WorkerPool::Pause pause(kPausedByCommits);
+    const workers::WorkerPool::Pause pause(workers::kPausedByCommits);
     outcome = deps.executor->Execute(std::move(command));
   }
   if (outcome.status.ok()) {

@@ -100,7 +100,7 @@ class LogoutRoute final : public AuthRoute {
     // The answer waits for the disk, so that a crash does not bring the token back. A logout still
     // succeeds when the disk is full or no thread is free; it is then written later.
     const std::shared_ptr<ReplyChannel> channel = x->Defer();
-    engine::WorkerPool* const pool =
+    workers::WorkerPool* const pool =
         deps.known_passwords != nullptr ? deps.known_passwords : deps.passwords;
     const bool taken = pool->TryRun(users[0]->id, [&deps, channel, users, secure] {
       const ChannelReply guard(channel);

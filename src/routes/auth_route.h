@@ -55,10 +55,11 @@ class AuthRoute : public Route {
   // in the refusal when too many wait. Null `pool`: the one that checks passwords of unknown
   // clients.
   static void AnswerFromWorker(Exchange* exchange, std::string_view what,
-                               std::function<Response()> work, engine::WorkerPool* pool = nullptr) {
-    using Admission = engine::WorkerPool::Admission;
+                               std::function<Response()> work,
+                               workers::WorkerPool* pool = nullptr) {
+    using Admission = workers::WorkerPool::Admission;
     std::shared_ptr<ReplyChannel> channel = exchange->Defer();
-    engine::Job job;
+    workers::Job job;
     job.account = exchange->network();
     job.run = [channel, work = std::move(work)] {
       const ChannelReply guard(channel);  // answers should this end with an exception

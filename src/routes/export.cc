@@ -4,11 +4,11 @@
 #include "base/percent.h"
 #include "cold/user_export.h"
 #include "engine/file_service.h"
-#include "engine/workers.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
 #include "server/reply_channel.h"
 #include "server/server_context.h"
+#include "workers/workers.h"
 
 namespace kalamdb::server {
 
@@ -52,7 +52,7 @@ class ExportRoute final : public Route {
     if (*user != x->identity.user && !IsAdmin(x->identity.role))
       return x->Answer(Response(refusal));
     const engine::FileService* const files = x->context->deps.files;
-    engine::WorkerPool* const downloads = x->context->deps.downloads;
+    workers::WorkerPool* const downloads = x->context->deps.downloads;
     const auto channel = x->DeferLong();
     const auto reply = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
     const std::string path = cold::ExportPath(x->context->config.storage.data_path, {*user, *id});

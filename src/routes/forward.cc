@@ -90,7 +90,7 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
   }
 
   const ServerDeps& deps;
-  engine::WorkerPool* const pool;
+  workers::WorkerPool* const pool;
   const std::string share;
   ForwardedRequest request;
   const int64_t wait_until;

@@ -1,12 +1,12 @@
 // /metrics and /metrics/memory: what operators and their tools ask. They need the token of an
 // administrator, or to come from this machine.
 #include "base/heap_profile.h"
-#include "engine/worker_pool.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
 #include "server/foreign_page.h"
 #include "server/reply_channel.h"
 #include "server/server_context.h"
+#include "workers/worker_pool.h"
 
 namespace kalamdb::server {
 

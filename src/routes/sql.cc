@@ -86,11 +86,11 @@ class SqlRoute final : public Route {
     if (!packed && !form && body.size() <= kReadAtOnce) return Read(std::move(asked), body);
     // Unpacking and reading a long body would hold up the thread's other connections.
     const ServerDeps& deps = asked.context->deps;
-    engine::WorkerPool* const workers = form ? deps.uploads : deps.bodies;
+    workers::WorkerPool* const workers = form ? deps.uploads : deps.bodies;
     // The time that files take to be stored is not the statement's.
     if (!form) asked.request.arrived_micros = deps.clock->MonotonicMicros();
     const auto shared = std::make_shared<PendingSqlRequest>(std::move(asked));
-    engine::Job job;
+    workers::Job job;
     job.account = shared->request.user;
     job.bytes = body.size();
     job.what = "reading a request";
@@ -102,7 +102,7 @@ class SqlRoute final : public Route {
         channel->Abandon();
       }
     };
-    if (workers->Submit(std::move(job)) != engine::WorkerPool::Admission::kTaken) {
+    if (workers->Submit(std::move(job)) != workers::WorkerPool::Admission::kTaken) {
       Refuse(*shared, 503, "INTERNAL_ERROR", kNoRequestMemory);
     }
   }

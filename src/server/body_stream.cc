@@ -4,7 +4,7 @@
 
 namespace kalamdb::server {
 
-BodyStream::BodyStream(std::unique_ptr<BodyReader> reader, engine::WorkerPool* workers,
+BodyStream::BodyStream(std::unique_ptr<BodyReader> reader, workers::WorkerPool* workers,
                        std::string account, MemoryShare memory, Response busy)
     : reader_(std::move(reader)),
       workers_(workers),
@@ -69,11 +69,11 @@ void BodyStream::Cancel() noexcept {
 }
 
 bool BodyStream::Submit() {
-  engine::Job job;
+  workers::Job job;
   job.account = account_;
   job.what = "reading a request";
   job.run = [self = shared_from_this()] { self->Work(); };
-  return workers_->Submit(std::move(job)) == engine::WorkerPool::Admission::kTaken;
+  return workers_->Submit(std::move(job)) == workers::WorkerPool::Admission::kTaken;
 }
 
 bool BodyStream::Schedule() {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "base/memory_share.h"
-#include "engine/worker_pool.h"
 #include "server/reply_channel.h"
+#include "workers/worker_pool.h"
 
 namespace kalamdb::server {
 
@@ -34,7 +34,7 @@ class BodyStream final : public std::enable_shared_from_this<BodyStream> {
 
   // `workers` outlives the loop. `memory`: an empty share. `busy`: the answer when no memory or
   // no worker is to be had.
-  BodyStream(std::unique_ptr<BodyReader> reader, engine::WorkerPool* workers, std::string account,
+  BodyStream(std::unique_ptr<BodyReader> reader, workers::WorkerPool* workers, std::string account,
              MemoryShare memory, Response busy);
   ~BodyStream();
 
@@ -59,7 +59,7 @@ class BodyStream final : public std::enable_shared_from_this<BodyStream> {
   void Wake();
 
   std::unique_ptr<BodyReader> reader_;  // of the worker; null once it is done
-  engine::WorkerPool* const workers_;
+  workers::WorkerPool* const workers_;
   const std::string account_;
   const Response busy_;
   std::shared_ptr<IoLoop> loop_;

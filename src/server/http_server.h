@@ -22,10 +22,10 @@
 #include "cluster/store_copy.h"
 #include "config/config.h"
 #include "engine/sql_service.h"
-#include "engine/worker_pool.h"
 #include "live/session.h"
 #include "server/open_sockets.h"
 #include "storage/hot_store.h"
+#include "workers/worker_pool.h"
 
 namespace kalamdb::engine {
 class FileService;
@@ -54,14 +54,14 @@ struct ServerDeps {
   auth::Users* users = nullptr;
   catalog::Catalog* catalog = nullptr;  // of the namespaces that PostgreSQL's clients name
   auth::AuditLog* audit = nullptr;
-  engine::WorkerPool* passwords = nullptr;  // where they are checked
+  workers::WorkerPool* passwords = nullptr;  // where they are checked
   // Likewise for clients at addresses that their accounts know; null: the same.
-  engine::WorkerPool* known_passwords = nullptr;
-  engine::WorkerPool* identities = nullptr;  // what waits for other issuers of tokens
-  engine::WorkerPool* chores = nullptr;      // what waits for the disk
-  engine::WorkerPool* bodies = nullptr;      // what takes long to read, by account
-  engine::WorkerPool* downloads = nullptr;   // what waits for clients; null: there are none
-  engine::WorkerPool* uploads = nullptr;     // where forms are read, by account
+  workers::WorkerPool* known_passwords = nullptr;
+  workers::WorkerPool* identities = nullptr;  // what waits for other issuers of tokens
+  workers::WorkerPool* chores = nullptr;      // what waits for the disk
+  workers::WorkerPool* bodies = nullptr;      // what takes long to read, by account
+  workers::WorkerPool* downloads = nullptr;   // what waits for clients; null: there are none
+  workers::WorkerPool* uploads = nullptr;     // where forms are read, by account
   engine::SqlService* sql = nullptr;
   const engine::FileService* files = nullptr;  // null: there are none
   topics::Broker* topics = nullptr;
@@ -72,7 +72,7 @@ struct ServerDeps {
   cluster::CopySource* copy = nullptr;  // for nodes that join
   bool follows = false;                 // another node decides
   Forwarder* forwarder = nullptr;
-  engine::WorkerPool* forwards = nullptr;        // where it waits for the leader
+  workers::WorkerPool* forwards = nullptr;       // where it waits for the leader
   Telemetry* telemetry = nullptr;                // may be null
   ActivityMonitor* activity = nullptr;           // may be null; touched by every request
   storage::HotStore* store = nullptr;            // may be null; what /health looks at

@@ -232,13 +232,13 @@ void PostgresConnection::Compute(size_t bytes, std::function<void()> work) {
   session_->OnFinished({ErrorCode::kUnavailable, "too many long messages are waiting; retry"});
 }
 
-bool PostgresConnection::RunOn(engine::WorkerPool* pool, engine::Job job) {
+bool PostgresConnection::RunOn(workers::WorkerPool* pool, workers::Job job) {
   job.run = [run = std::move(job.run), channel = Defer()] {
     ChannelOutlet outlet(channel);  // ends the connection should `run` throw
     run();
     outlet.Complete({});
   };
-  if (pool->Submit(std::move(job)) == engine::WorkerPool::Admission::kTaken) return true;
+  if (pool->Submit(std::move(job)) == workers::WorkerPool::Admission::kTaken) return true;
   std::exchange(channel_, nullptr)->Detach();
   return false;
 }

@@ -9,10 +9,10 @@
 
 #include "auth/authenticator.h"
 #include "base/memory_share.h"
-#include "engine/worker_pool.h"
 #include "postgres/session.h"
 #include "server/postgres_channels.h"
 #include "server/reply_channel.h"
+#include "workers/worker_pool.h"
 
 namespace kalamdb::server {
 
@@ -104,7 +104,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void Refuse(std::string_view state, std::string_view message, std::string_view hint = {});
   std::shared_ptr<ReplyChannel> Defer();
   // Runs `job` on `pool`, and then OnFinished here. False: the pool is full.
-  bool RunOn(engine::WorkerPool* pool, engine::Job job);
+  bool RunOn(workers::WorkerPool* pool, workers::Job job);
   // What was computed has gone to the client.
   void OnFinished();
 

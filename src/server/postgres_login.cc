@@ -132,7 +132,7 @@ void PostgresConnection::Compare() {
   }
   phase_ = Phase::kChecking;
   DisarmRead();
-  engine::WorkerPool* const pool =
+  workers::WorkerPool* const pool =
       ahead.known && deps.known_passwords != nullptr ? deps.known_passwords : deps.passwords;
   const auto compare = [work = login_, &deps, ip = peer_.ToString()] {
     work->result = deps.authenticator->Login(work->attempt);

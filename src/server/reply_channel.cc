@@ -4,7 +4,7 @@
 #include <chrono>
 #include <optional>
 
-#include "engine/workers.h"
+#include "workers/workers.h"
 
 namespace kalamdb::server {
 
@@ -79,8 +79,8 @@ bool ReplyChannel::Queue(std::string chunk, StopToken* stop) {
              s.chunk_bytes + s.unsent <= kStreamBound;
     };
     // A client that does not read costs its account nothing but the memory of the answer.
-    std::optional<engine::WorkerPool::Pause> pause;
-    if (!may_go_on()) pause.emplace(engine::kPausedByClients);
+    std::optional<workers::WorkerPool::Pause> pause;
+    if (!may_go_on()) pause.emplace(workers::kPausedByClients);
     if (stop == nullptr) s.room.wait(lock, may_go_on);
     if (stop != nullptr && !may_go_on()) {
       // A client that reads at this rate uses none of the statement's time. For a slower client,

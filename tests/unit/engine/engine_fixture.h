@@ -163,7 +163,7 @@ class EngineFixture : public query::QueryTest {
   ServerConfig config_;
   MemoryBudget memory_{96 << 20};
   auth::Users users_{store_.get(), executor_.get(), &clock_};
-  Workers workers_{config_, log_.get()};
+  workers::Workers workers_{config_, 1, log_.get()};
   std::optional<TransactionBook> transactions_;
   std::optional<Engine> engine_;
 };

@@ -1,5 +1,5 @@
 // Jobs run once, within the bounds, shared between accounts, and end with the pool.
-#include "engine/worker_pool.h"
+#include "workers/worker_pool.h"
 
 #include <gtest/gtest.h>
 #include <sys/resource.h>
@@ -11,7 +11,7 @@
 #include <stdexcept>
 #include <thread>
 
-namespace kalamdb::engine {
+namespace kalamdb::workers {
 namespace {
 
 using Admission = WorkerPool::Admission;
@@ -306,4 +306,4 @@ TEST(WorkerPool, StoppingFinishesWhatRunsAndDropsWhatWaits) {
 }
 
 }  // namespace
-}  // namespace kalamdb::engine
+}  // namespace kalamdb::workers

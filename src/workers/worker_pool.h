@@ -14,7 +14,7 @@
 
 #include "base/logging.h"
 
-namespace kalamdb::engine {
+namespace kalamdb::workers {
 
 struct PoolOptions {
   const char* name = "worker";  // of its threads, at most 15 bytes
@@ -94,4 +94,4 @@ class WorkerPool {
   std::shared_ptr<Impl> impl_;
 };
 
-}  // namespace kalamdb::engine
+}  // namespace kalamdb::workers

@@ -4,21 +4,20 @@
 
 #include <array>
 #include <mutex>
-#include <string>
+#include <vector>
 
 #include "config/config.h"
-#include "engine/worker_pool.h"
-#include "shard/executor.h"
+#include "workers/worker_pool.h"
 
-namespace kalamdb::engine {
+namespace kalamdb::workers {
 
 struct Workers {
-  // `log` outlives it.
-  Workers(const ServerConfig& config, Logger* log);
+  // `topic_readers`: how many threads read for consumers. `log` outlives it.
+  Workers(const ServerConfig& config, int topic_readers, Logger* log);
   // Ends all pools; see WorkerPool::Stop.
   void Stop();
-  // Statements that run, for the log: whose, for how long, and their text without secrets.
-  [[nodiscard]] std::string Unfinished() const;
+  // The jobs that can hold up a shutdown. Their texts may contain secrets.
+  [[nodiscard]] std::vector<RunningJob> Unfinished() const;
   // Of all pools, idle ones included.
   [[nodiscard]] int threads();
 
@@ -51,7 +50,4 @@ inline constexpr int kPausedByCommits = 14;
 // The same for jobs that wait for a storage to take their uploads.
 inline constexpr int kPausedByStorages = 4;
 
-// Executes the command while the job of this thread is paused.
-Status CommitPaused(shard::CommandExecutor* executor, shard::Command command);
-
-}  // namespace kalamdb::engine
+}  // namespace kalamdb::workers

@@ -1,4 +1,4 @@
-#include "engine/worker_pool.h"
+#include "workers/worker_pool.h"
 
 #include <pthread.h>
 #include <unistd.h>
@@ -14,7 +14,7 @@
 
 #include "base/thread_priority.h"
 
-namespace kalamdb::engine {
+namespace kalamdb::workers {
 
 namespace {
 // How long a worker waits for another job before it ends.
@@ -302,4 +302,4 @@ std::vector<RunningJob> WorkerPool::Running() const {
   return out;
 }
 
-}  // namespace kalamdb::engine
+}  // namespace kalamdb::workers

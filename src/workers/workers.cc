@@ -1,15 +1,10 @@
-#include "engine/workers.h"
-
-#include <fmt/format.h>
+#include "workers/workers.h"
 
 #include <algorithm>
+#include <iterator>
 #include <thread>
 
-#include "base/characters.h"
-#include "sql/redact.h"
-#include "topics/broker.h"
-
-namespace kalamdb::engine {
+namespace kalamdb::workers {
 
 namespace {
 
@@ -36,7 +31,6 @@ constexpr size_t kQueuedOfAccount = 256;
 // Passwords that wait to be checked. At about 200 ms each, a later client would have given up.
 constexpr size_t kQueuedPasswords = 64;
 constexpr size_t kQueuedPasswordsOfAddress = 32;
-constexpr size_t kLoggedTextBytes = 300;
 
 int Cores() { return static_cast<int>(std::max(1U, std::thread::hardware_concurrency())); }
 
@@ -123,9 +117,9 @@ PoolOptions ForwardPool(Logger* log) {
   return o;
 }
 
-PoolOptions TopicPool(Logger* log) {
+PoolOptions TopicPool(int readers, Logger* log) {
   PoolOptions o = Pool("topics", kStatementNiceness, log);
-  o.max_threads = topics::Broker::kWorkers;
+  o.max_threads = readers;
   return o;
 }
 
@@ -137,7 +131,7 @@ PoolOptions JobPool(const ServerConfig& config, Logger* log) {
 
 }  // namespace
 
-Workers::Workers(const ServerConfig& config, Logger* log)
+Workers::Workers(const ServerConfig& config, int topic_readers, Logger* log)
     : statements(StatementPool(config, log)),
       admin(AdminPool(config, log)),
       passwords(PasswordPool("passwords", log)),
@@ -148,7 +142,7 @@ Workers::Workers(const ServerConfig& config, Logger* log)
       downloads(DownloadPool(log)),
       uploads(UploadPool(log)),
       forwards(ForwardPool(log)),
-      topics(TopicPool(log)),
+      topics(TopicPool(topic_readers, log)),
       jobs(JobPool(config, log)) {}
 
 std::array<WorkerPool*, 12> Workers::All() {
@@ -166,21 +160,12 @@ int Workers::threads() {
   return n;
 }
 
-std::string Workers::Unfinished() const {
-  std::string out;
+std::vector<RunningJob> Workers::Unfinished() const {
+  std::vector<RunningJob> all;
   for (const WorkerPool* pool : {&statements, &admin, &jobs, &identities}) {
-    for (const RunningJob& job : pool->Running()) {
-      fmt::format_to(std::back_inserter(out), "{}{} for {} s: {}", out.empty() ? "" : "; ",
-                     job.account, job.seconds,
-                     sql::RedactSecrets(CutAtCharacter(job.what, kLoggedTextBytes)));
-    }
+    std::ranges::move(pool->Running(), std::back_inserter(all));
   }
-  return out;
+  return all;
 }
 
-Status CommitPaused(shard::CommandExecutor* executor, shard::Command command) {
-  const WorkerPool::Pause pause(kPausedByCommits);
-  return executor->Execute(std::move(command)).status;
-}
-
-}  // namespace kalamdb::engine
+}  // namespace kalamdb::workers
