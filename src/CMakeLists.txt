@@ -29,7 +29,7 @@ add_custom_command(OUTPUT ${web}/assets.S ${web}/assets.inc COMMAND ${CMAKE_SOUR
 add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
 
 # No fuzz target tests a parser of these rooms. Without the fuzzer's counters they compile faster, and their unit tests run faster.
-set(KDB_ROOMS_WITHOUT_FUZZING config workers vectors jobs binder scan query dml analytics system ddl admin engine assembly cli)
+set(KDB_ROOMS_WITHOUT_FUZZING config workers vectors jobs backup binder scan query dml analytics system ddl admin engine assembly cli)
 
 kdb_room(base LINK libz.a libcrypto.a)
 # It asks OpenSSL for an older interface than its neighbours.
@@ -79,9 +79,9 @@ target_link_options(kdb_sql INTERFACE -Wl,--undefined=pg_query__node__init)
 kdb_room(shard DEPS catalog)
 kdb_room(jobs DEPS shard catalog SELDOM ".*")
 kdb_room(topics DEPS jobs shard catalog SELDOM retention)
-kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libminizip.a libz.a
-         SELDOM "backup.*" bucket_settings "file_.*" flush_job ".*_store" object_answer "segment_(paths|remover)" "storage.*"
-         "upload.*" user_export zip_file)
+kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libz.a
+         SELDOM bucket_settings "file_.*" flush_job ".*_store" object_answer "segment_(paths|remover)" "storage.*" "upload.*")
+kdb_room(backup DEPS cold LINK libminizip.a libz.a SELDOM ".*")
 kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
          SELDOM external_link issuers key_set "login_.*" "password.*" scram)
 kdb_room(binder DEPS sql shard catalog
@@ -93,7 +93,7 @@ kdb_room(system DEPS query auth topics jobs config
          SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
 kdb_room(ddl DEPS dml auth jobs config
          SELDOM ".*_(statements|access)" "(alter|change|column|constraint|transaction|truncate)_.*" deps)
-kdb_room(admin DEPS ddl system topics SELDOM ".*")
+kdb_room(admin DEPS ddl system topics backup SELDOM ".*")
 kdb_room(engine DEPS admin workers SELDOM describe explain file_service statement_actions)
 kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
 set(server_rooms engine auth topics jobs net config)

@@ -7,13 +7,13 @@
 
 #include "admin/create_statement.h"
 #include "admin/handmade_columns.h"
+#include "backup/user_export.h"
 #include "base/id_source.h"
 #include "base/ip_address.h"
 #include "base/json_text.h"
 #include "base/percent.h"
 #include "binder/binder.h"
 #include "cold/segment.h"
-#include "cold/user_export.h"
 #include "ddl/table_access.h"
 #include "scan/row_rules.h"
 #include "shard/table_stats.h"
@@ -172,16 +172,17 @@ Status ShowExport(const Deps& deps, const Scope& scope, query::ResultSink& rows)
                                                 {"download_url", TypeKind::kText}};
   std::deque<jobs::JobRecord> newest;
   KDB_RETURN_IF_ERROR(deps.jobs->ForEach([&](const jobs::JobRecord& job) {
-    const auto exported = cold::ExportOfJob(job);
+    const auto exported = backup::ExportOfJob(job);
     if (exported && exported->user == scope.user) newest.push_front(job);
     if (newest.size() > kMostShown) newest.pop_back();
     return true;
   }));
   KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
   for (const jobs::JobRecord& job : newest) {
-    const auto exported = cold::ExportOfJob(job);
+    const auto exported = backup::ExportOfJob(job);
     std::string url;
-    if (!cold::ExportPath(deps.config->storage.data_path, *exported).empty()) {
+    if (!backup::ExportPath(storage::DataDirectory(deps.config->storage.data_path), *exported)
+             .empty()) {
       url = deps.config->server.public_origin + "/v1/exports/";
       AppendPercentEncoded(exported->user, false, &url);
       url += '/';

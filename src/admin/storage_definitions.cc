@@ -12,11 +12,13 @@
 #include "cold/storages.h"
 #include "cold/upload_record.h"
 #include "config/storage_template.h"
+#include "storage/data_directory.h"
 
 namespace kalamdb::admin {
 namespace {
 
 namespace fs = std::filesystem;
+namespace part = storage::part;
 using catalog::StorageInfo;
 
 constexpr std::string_view kFilesystem = "filesystem";
@@ -80,7 +82,8 @@ Status TakeDirectory(const Deps& deps, StorageInfo* storage) {
   }
   std::error_code error;
   for (fs::path above = directory; above.has_relative_path(); above = above.parent_path()) {
-    if (fs::exists(above / "FORMAT", error) && fs::exists(above / "rocksdb", error)) {
+    if (fs::exists(above / part::kFormat.name, error) &&
+        fs::exists(above / part::kStore.name, error)) {
       return InvalidOperation(
           fmt::format("'{}' is in the data directory of another server", given));
     }
@@ -93,8 +96,9 @@ Status TakeDirectory(const Deps& deps, StorageInfo* storage) {
 }
 
 std::string ScratchFile(const Deps& deps, std::string_view storage_id) {
-  return fmt::format("{}/tmp/storage-{}-{}", deps.config->storage.data_path, storage_id,
-                     deps.clock->MonotonicMicros());
+  return storage::DataDirectory(deps.config->storage.data_path)
+      .Path(part::kTemporary,
+            fmt::format("storage-{}-{}", storage_id, deps.clock->MonotonicMicros()));
 }
 
 Status TryOut(const Deps& deps, const StorageInfo& storage, const StopToken& stop) {

@@ -4,9 +4,10 @@
 
 #include <vector>
 
-#include "cold/backup_jobs.h"
+#include "backup/backup_jobs.h"
+#include "backup/restore.h"
+#include "backup/user_export.h"
 #include "cold/flush_job.h"
-#include "cold/user_export.h"
 #include "sql/names.h"
 
 namespace kalamdb::admin {
@@ -104,7 +105,7 @@ Result<Report> FlushOrCompactAll(const Deps& deps, const Scope& scope, const sql
 
 Result<Report> BackupDatabase(const Deps& deps, const Scope& scope, const sql::BackupDatabase& s) {
   KDB_RETURN_IF_ERROR(CheckAvailable(deps));
-  KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(cold::BackupTo(s.directory)));
+  KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(backup::BackupTo(s.directory)));
   RecordAudit(deps, MakeAuditEntry(scope, "BACKUP_DATABASE", s.directory, "Job: " + job),
               "a backup");
   return Started(fmt::format("Database backup started to '{}'. Job ID: {}", s.directory, job),
@@ -114,11 +115,11 @@ Result<Report> BackupDatabase(const Deps& deps, const Scope& scope, const sql::B
 Result<Report> RestoreDatabase(const Deps& deps, const Scope& scope,
                                const sql::RestoreDatabase& s) {
   KDB_RETURN_IF_ERROR(CheckAvailable(deps));
-  KDB_RETURN_IF_ERROR(cold::CheckBackup(s.directory));
+  KDB_RETURN_IF_ERROR(backup::CheckBackup(s.directory));
   if (deps.sources.storages->in_cluster()) {
     return NotImplemented("RESTORE DATABASE is for a server without a cluster");
   }
-  KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(cold::RestoreFrom(s.directory)));
+  KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(backup::RestoreFrom(s.directory)));
   RecordAudit(deps, MakeAuditEntry(scope, "RESTORE_DATABASE", s.directory, "Job: " + job),
               "a restore");
   return Started(fmt::format("Database restore started from '{}'. Job ID: {}. Server restart "
@@ -129,7 +130,7 @@ Result<Report> RestoreDatabase(const Deps& deps, const Scope& scope,
 
 Result<Report> ExportUserData(const Deps& deps, const Scope& scope) {
   KDB_RETURN_IF_ERROR(CheckAvailable(deps));
-  jobs::JobRequest request = cold::ExportOf(scope.user, deps.clock->WallMillis());
+  jobs::JobRequest request = backup::ExportOf(scope.user, deps.clock->WallMillis());
   request.account = CountedAccount(scope);
   KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(std::move(request)));
   return Started(fmt::format("User data export started. Job ID: {}. Use SHOW EXPORT to check "

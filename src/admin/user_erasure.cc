@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include "backup/user_export.h"
 #include "cold/flush_job.h"
 #include "cold/segment_remover.h"
 #include "cold/uploads.h"
-#include "cold/user_export.h"
 #include "jobs/parameters.h"
 #include "jobs/reclaim.h"
 #include "shard/owner_eraser.h"
@@ -86,8 +86,9 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
     if (!files_left) {
       KDB_ASSIGN_OR_RETURN(const size_t erased, EraseRows(deps, &eraser, *context));
       rows = std::to_string(erased);
-      KDB_RETURN_IF_ERROR(cold::RemoveExport(deps.config->storage.data_path,
-                                             deps.sources.storages->replicas(), user));
+      KDB_RETURN_IF_ERROR(
+          backup::RemoveExport(storage::DataDirectory(deps.config->storage.data_path),
+                               deps.sources.storages->replicas(), user));
       KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
     }
     // This comes last, because a storage may be unreachable.

@@ -14,7 +14,7 @@ cluster::NodeOptions NodeOptionsOf(const ServerConfig& config) {
   o.key = cluster::ClusterKey(config.auth.jwt_secret, config.cluster.cluster_id);
   o.zone = config.cluster.zone;
   o.voters = config.cluster.voters;
-  o.data_path = config.storage.data_path;
+  o.data = storage::DataDirectory(config.storage.data_path);
   return o;
 }
 

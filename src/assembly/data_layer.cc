@@ -6,11 +6,12 @@
 
 #include <unistd.h>
 
+#include "backup/restore.h"
+#include "base/local_files.h"
 #include "binder/index_terms.h"
 #include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "cluster/file_entry.h"
-#include "cold/backup_jobs.h"
 #include "cold/storage_presence.h"
 #include "shard/local_executor.h"
 #include "storage/format_file.h"
@@ -21,13 +22,6 @@ namespace {
 
 constexpr std::string_view kSnowflakeCounter = "snowflake";
 constexpr std::string_view kRestoredCounter = "restored";
-
-Status MakeDirectories(const std::string& path) {
-  std::error_code error;
-  std::filesystem::create_directories(path, error);
-  if (error) return StorageError(fmt::format("cannot create {}: {}", path, error.message()));
-  return {};
-}
 
 // What an earlier run left of spilled queries and batches.
 void CleanTemporary(const std::string& path) {
@@ -63,26 +57,27 @@ shard::RetentionRules DataLayer::RetentionRules() const {
 }
 
 Status DataLayer::OpenFiles() {
-  const std::string& data = runtime_.config.storage.data_path;
-  if (runtime_.node != nullptr && cold::IsRestoreStaged(data)) {
+  const storage::DataDirectory& data = runtime_.data;
+  if (runtime_.node != nullptr && backup::IsRestoreStaged(data)) {
     return InvalidOperation(
         "a backup waits to take the place of the data: start once without [cluster]");
   }
-  KDB_ASSIGN_OR_RETURN(restored, cold::AdoptRestored(data));
+  KDB_ASSIGN_OR_RETURN(restored, backup::AdoptRestored(data));
   if (restored)
     runtime_.log->Warn("storage", "a backup was restored; what was there is in before-restore/");
-  KDB_RETURN_IF_ERROR(MakeDirectories(data + "/tmp"));
+  KDB_RETURN_IF_ERROR(MakeDirectory(data.Path(storage::part::kTemporary)));
   // A member of a cluster copies what it lacks.
   if (runtime_.node == nullptr) KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data));
-  if (access((data + "/FORMAT").c_str(), F_OK) != 0) {
-    runtime_.log->Info("storage", "there is no database in {}: a new, empty one begins", data);
+  if (access(data.Path(storage::part::kFormat).c_str(), F_OK) != 0) {
+    runtime_.log->Info("storage", "there is no database in {}: a new, empty one begins",
+                       data.root());
   }
   const shard::ShardMap shards;
   KDB_RETURN_IF_ERROR(
       storage::CheckOrCreateFormat(data, shards.user_shards, [&](int earlier) -> Status {
         KDB_ASSIGN_OR_RETURN(
             const std::string kept,
-            cold::KeepData(data, fmt::format("before-format-{}", storage::kFormatVersion)));
+            backup::KeepData(data, fmt::format("before-format-{}", storage::kFormatVersion)));
         runtime_.log->Warn("storage",
                            "the data was of format {} and becomes {}; what was there is in {}/",
                            earlier, storage::kFormatVersion, kept);
@@ -91,7 +86,7 @@ Status DataLayer::OpenFiles() {
   storage::StoreOptions options = StoreOptionsOf(runtime_.config);
   options.max_open_files = runtime_.files.store;
   options.log = runtime_.log;
-  auto opened = storage::HotStore::Open(data + "/rocksdb", options);
+  auto opened = storage::HotStore::Open(data.Path(storage::part::kStore), options);
   if (opened.code() == ErrorCode::kCorruption) {
     return Corruption(
         fmt::format("{}. Restore the data directory from a backup, or start once with "
@@ -100,26 +95,28 @@ Status DataLayer::OpenFiles() {
   }
   KDB_RETURN_IF_ERROR(opened.status());
   store = opened.Take();
-  KDB_RETURN_IF_ERROR(cold::CheckLocalStorageIsThere(*store, data + "/storage"));
-  return MakeDirectories(data + "/storage");  // last: see CheckStoreIsThere
+  KDB_RETURN_IF_ERROR(
+      cold::CheckLocalStorageIsThere(*store, data.Path(storage::part::kLocalStorage)));
+  return MakeDirectory(data.Path(storage::part::kLocalStorage));  // last: see CheckStoreIsThere
 }
 
 Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObserver* observer) {
-  const std::string& data = runtime_.config.storage.data_path;
+  const storage::DataDirectory& data = runtime_.data;
   store = std::move(kept);
   if (store == nullptr) KDB_RETURN_IF_ERROR(OpenFiles());
   const shard::ShardMap shards;
-  CleanTemporary(data + "/tmp");
+  CleanTemporary(data.Path(storage::part::kTemporary));
   if (runtime_.node != nullptr) KDB_RETURN_IF_ERROR(runtime_.node->Open(store.get()));
   catalog =
       std::make_unique<catalog::Catalog>(store.get(), runtime_.config.memory.table_cache_bytes);
   catalog->set_term_binder(query::BindIndexTerms);
   cold::StorageOptions storage_options;
-  storage_options.data_path = data;
+  storage_options.data = data;
   storage_options.store = store.get();
   if (runtime_.node != nullptr) {
     file_replicas = std::make_unique<cluster::FileEntryWriter>(
-        data, [this](std::string entry) { return runtime_.node->AgreeOnFiles(std::move(entry)); });
+        data.root(),
+        [this](std::string entry) { return runtime_.node->AgreeOnFiles(std::move(entry)); });
   }
   storage_options.replicas = file_replicas.get();
   storage_options.shared_directories = runtime_.config.cluster.shared_directories;
@@ -130,7 +127,7 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   // Within the store's directory: a restore or a copy from another node then takes them away.
   vector_files = std::make_unique<vectors::IndexFiles>(
       vectors::IndexFilesDeps{
-          store.get(), data + "/rocksdb/vectors",
+          store.get(), data.Path(storage::part::kStore, "vectors"),
           runtime_.node == nullptr && runtime_.config.storage.rocksdb.sync_writes, &runtime_.clock,
           runtime_.log, &runtime_.server_stop,
           [this](std::function<void()> run) {
@@ -155,11 +152,12 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   } else {
     KDB_ASSIGN_OR_RETURN(
         executor, shard::LocalExecutor::Open(store.get(), &runtime_.clock, runtime_.log, pipeline));
-    KDB_ASSIGN_OR_RETURN(catalog::MetaChange first_records,
-                         catalog->PrepareFirstRecords(
-                             {data + "/storage", runtime_.config.storage.shared_tables_template,
-                              runtime_.config.storage.user_tables_template},
-                             runtime_.clock.WallMillis()));
+    KDB_ASSIGN_OR_RETURN(
+        catalog::MetaChange first_records,
+        catalog->PrepareFirstRecords({data.Path(storage::part::kLocalStorage),
+                                      runtime_.config.storage.shared_tables_template,
+                                      runtime_.config.storage.user_tables_template},
+                                     runtime_.clock.WallMillis()));
     shard::Command seed;
     seed.meta = std::move(first_records);
     KDB_RETURN_IF_ERROR(executor->Execute(std::move(seed)).status);

@@ -108,10 +108,10 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
   const cluster::NodeOptions membership =
       config.cluster.enabled ? NodeOptionsOf(config) : cluster::NodeOptions();
   if (config.cluster.enabled) {
-    KDB_ASSIGN_OR_RETURN(node, cluster::Enter(membership, config.storage.data_path,
-                                              options.first_node, signals, &clock, log));
+    KDB_ASSIGN_OR_RETURN(node,
+                         cluster::Enter(membership, options.first_node, signals, &clock, log));
   } else {
-    KDB_RETURN_IF_ERROR(cluster::CheckNotMember(config.storage.data_path));
+    KDB_RETURN_IF_ERROR(cluster::CheckNotMember(storage::DataDirectory(config.storage.data_path)));
   }
   Succession succession{.started_micros = started_micros};
   for (bool ready = false;;) {
@@ -150,8 +150,7 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
     if (next != cluster::Duty::kCopy) continue;
     succession = {.started_micros = started_micros};  // a copy takes long: clients go elsewhere
     node.reset();
-    KDB_ASSIGN_OR_RETURN(
-        node, cluster::EnterAgain(membership, config.storage.data_path, signals, &clock, log));
+    KDB_ASSIGN_OR_RETURN(node, cluster::EnterAgain(membership, signals, &clock, log));
   }
 }
 

@@ -14,6 +14,7 @@
 #include "cluster/node.h"
 #include "config/config.h"
 #include "server/file_budget.h"
+#include "storage/data_directory.h"
 #include "workers/workers.h"
 
 namespace kalamdb::server {
@@ -31,6 +32,7 @@ struct Runtime {
   cluster::Node* const node;     // null: this server is alone
   const bool follows;            // another node decides
   const int64_t started_micros;  // of the process
+  const storage::DataDirectory data{config.storage.data_path};
   SystemClock clock;
   std::unique_ptr<ActivityMonitor> activity;
   std::atomic<bool> stopping{false};

@@ -1,7 +1,7 @@
 #include "assembly/service_layer.h"
 
+#include "backup/restore.h"
 #include "base/secret_file.h"
-#include "cold/backup.h"
 #include "cold/segment_remover.h"
 #include "jobs/cleanup.h"
 #include "jobs/eviction.h"
@@ -107,15 +107,14 @@ Status ServiceLayer::Open() {
   audit =
       std::make_unique<auth::AuditLog>(data_.store.get(), data_.executor.get(), &runtime_.clock);
   if (runtime_.node != nullptr) {
-    copy = std::make_unique<cluster::CopySource>(runtime_.node, data_.store.get(),
-                                                 runtime_.config.storage.data_path);
+    copy = std::make_unique<cluster::CopySource>(runtime_.node, data_.store.get(), runtime_.data);
     OpenReclaimer();
   }
   KDB_RETURN_IF_ERROR(OpenJobs());
   OpenTopics();
   if (runtime_.config.auth.jwt_secret.empty()) {
     KDB_ASSIGN_OR_RETURN(runtime_.config.auth.jwt_secret,
-                         ReadOrCreateSecret(runtime_.config.storage.data_path + "/signing-key"));
+                         ReadOrCreateSecret(runtime_.data.Path(storage::part::kSigningKey)));
   }
   authenticator = std::make_unique<auth::Authenticator>(
       runtime_.config.auth, users.get(), &runtime_.clock,
@@ -136,7 +135,7 @@ Status ServiceLayer::EnsureRecords() {
     catalog::MetaChange change;
     audit->AddTo(&change, {.actor = "system",
                            .action = "RESTORE_DATABASE",
-                           .target = runtime_.config.storage.data_path,
+                           .target = runtime_.data.root(),
                            .details = "The backup took effect"});
     KDB_RETURN_IF_ERROR(data_.executor->Execute(std::move(change)));
   }
@@ -151,7 +150,7 @@ void ServiceLayer::StartWork() {
   if (reclaimer != nullptr) reclaimer->Start();
   if (data_.restored) {
     // If this fails, the next start acts as after another restore, but keeps the data.
-    const Status finished = cold::FinishRestore(runtime_.config.storage.data_path);
+    const Status finished = backup::FinishRestore(runtime_.data);
     if (!finished.ok()) runtime_.log->Warn("storage", "{}", finished.message());
   }
   if (!runtime_.follows) jobs->Start(data_.restored);

@@ -3,8 +3,9 @@
 #include "admin/user_erasure.h"
 #include "analytics/parquet_files.h"
 #include "assembly/cluster_control.h"
-#include "cold/backup_jobs.h"
-#include "cold/user_export.h"
+#include "backup/backup_jobs.h"
+#include "backup/restore.h"
+#include "backup/user_export.h"
 #include "ddl/constraint_validation.h"
 #include "ddl/index_statements.h"
 #include "net/client_address.h"
@@ -99,14 +100,14 @@ void SqlLayer::OpenAnalytics() {
   analytics::AnalyticsOptions analytics_options;
   analytics_options.memory_limit_bytes = runtime_.config.datafusion.memory_limit;
   analytics_options.beside_limit_bytes = runtime_.config.memory.beside_analytics_bytes;
-  analytics_options.spill_prefix = runtime_.config.storage.data_path + "/tmp/spill";
+  analytics_options.spill_prefix = runtime_.data.Path(storage::part::kTemporary, "spill");
   analytics_options.threads = static_cast<int>(runtime_.config.datafusion.query_parallelism);
   analytics_options.memory_elsewhere = [this] {
     return runtime_.statement_memory->taken() +
            kParsedSizeFactor * runtime_.request_memory->taken() + data_.store->MemtableBytes();
   };
   analytics_options.directories = data_.storages->Directories();
-  analytics_options.directories.push_back(runtime_.config.storage.data_path + "/exports");
+  analytics_options.directories.push_back(runtime_.data.Path(storage::part::kExports));
   auto duckdb = std::make_unique<analytics::DuckDbEngine>(sources, analytics_options);
   segment_files = std::make_unique<analytics::ParquetFiles>(duckdb.get(), &sources);
   analytics = std::move(duckdb);
@@ -124,18 +125,18 @@ void SqlLayer::OpenAnalytics() {
   flush_deps.clock = &runtime_.clock;
   flush_deps.shards = data_.executor->shards();
   flush_deps.storage_of_user = services_.StorageOfUser();
-  flush_deps.first_number = cold::FirstSegmentNumber(runtime_.config.storage.data_path);
+  flush_deps.first_number = backup::FirstSegmentNumber(runtime_.data);
   if (runtime_.node != nullptr) flush_deps.writer = RandomHex32().substr(0, 12);
   auto segment_jobs =
       std::make_unique<cold::FlushJobs>(flush_deps, runtime_.config.flush.max_segments);
   segment_jobs->Register(services_.jobs.get(), data_.catalog.get());
-  cold::RegisterBackupJobs(services_.jobs.get(),
-                           {data_.store.get(), data_.catalog.get(), data_.storages.get(),
-                            &runtime_.clock, runtime_.config.storage.data_path});
-  cold::RegisterExportJobs(
+  backup::RegisterBackupJobs(services_.jobs.get(),
+                             {data_.store.get(), data_.catalog.get(), data_.storages.get(),
+                              &runtime_.clock, runtime_.data});
+  backup::RegisterExportJobs(
       services_.jobs.get(),
-      {data_.store.get(), data_.catalog.get(), segment_files.get(), &runtime_.clock,
-       runtime_.config.storage.data_path, data_.file_replicas.get(), data_.storages.get()});
+      {data_.store.get(), data_.catalog.get(), segment_files.get(), &runtime_.clock, runtime_.data,
+       data_.file_replicas.get(), data_.storages.get()});
   flush_jobs = std::move(segment_jobs);
 #endif
 }

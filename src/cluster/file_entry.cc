@@ -9,8 +9,9 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/local_files.h"
 #include "cold/directory_store.h"
-#include "cold/files.h"
+#include "storage/data_directory.h"
 
 namespace kalamdb::cluster {
 namespace {
@@ -20,8 +21,11 @@ constexpr char kFileEntry = '\xF1';
 constexpr size_t kFileEntryBytes = 256 << 10;
 
 bool IsReplicatedPath(std::string_view path) {
-  return (path.starts_with("storage/") || path.starts_with("exports/")) &&
-         IsInside(path.substr(path.find('/') + 1));
+  const size_t slash = path.find('/');
+  const std::string_view top = path.substr(0, slash);
+  return slash != std::string_view::npos &&
+         (top == storage::part::kLocalStorage.name || top == storage::part::kExports.name) &&
+         IsInside(path.substr(slash + 1));
 }
 
 Status AppendChange(std::string* entry, const FileChange& change) {
@@ -38,12 +42,12 @@ Status AppendChange(std::string* entry, const FileChange& change) {
 
 // Sets `new_names` when the caller has to sync the file system, which it does once for many files.
 Status WritePiece(const std::filesystem::path& path, const FileChange& change, bool* new_names) {
-  KDB_RETURN_IF_ERROR(cold::MakeDirectory(path.parent_path()));
+  KDB_RETURN_IF_ERROR(MakeDirectory(path.parent_path()));
   std::error_code error;
   // The file before may share its bytes with a backup.
   if (change.offset == 0) std::filesystem::remove(path, error);
   const bool exists = !error && std::filesystem::exists(path, error);
-  if (error) return cold::FileError("replace", path, error);
+  if (error) return FileError("replace", path, error);
   const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
   errno = fd < 0 ? errno : ENOSPC;  // of a short write
   const bool durable = change.kind == FileChange::Kind::kWriteDurably;
@@ -55,7 +59,7 @@ Status WritePiece(const std::filesystem::path& path, const FileChange& change, b
   error.assign(errno, std::generic_category());
   if (fd >= 0) close(fd);
   if (durable && !exists) *new_names = true;
-  return written ? Status() : cold::FileError("write", path, error);
+  return written ? Status() : FileError("write", path, error);
 }
 
 }  // namespace
@@ -97,7 +101,7 @@ Status ApplyFileEntry(std::string_view entry, const std::string& data_path) {
                             ? cold::DirectoryStore(top).RemoveAll(below, nullptr)
                             : WritePiece(top / below, change, &new_names));
   }
-  return new_names ? cold::SyncFileSystem(top) : Status();
+  return new_names ? SyncFileSystem(top) : Status();
 }
 
 Status FileEntryWriter::Copy(std::span<const std::string> paths, bool durable,
@@ -109,7 +113,7 @@ Status FileEntryWriter::Copy(std::span<const std::string> paths, bool durable,
     for (uint64_t offset = 0; !file.eof(); offset += piece.size()) {
       file.read(piece.data(), static_cast<std::streamsize>(piece.size()));
       if (file.bad() || (!file && !file.eof())) {
-        return cold::FileError("read", path, {errno, std::generic_category()});
+        return FileError("read", path, {errno, std::generic_category()});
       }
       const std::string_view bytes(piece.data(), static_cast<size_t>(file.gcount()));
       KDB_RETURN_IF_ERROR(AppendChange(&entry, {kind, path, offset, bytes}));

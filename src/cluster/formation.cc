@@ -5,32 +5,31 @@
 #include <random>
 
 #include "base/durable_file.h"
+#include "base/local_files.h"
 #include "cluster/store_copy.h"
-#include "cold/files.h"
 #include "storage/format_file.h"
 
 namespace kalamdb::cluster {
 namespace {
 
+namespace part = storage::part;
+
 constexpr uint64_t kFirstTerm = 1;
-// Empty files that show a loss. The first says that the data directory is, or was, a member's. The
-// second is gone when the files of the storage `local` are.
-constexpr char kMemberMark[] = "/MEMBER";
-constexpr char kStorageMark[] = "/storage/.member";
+// An empty file in the storage `local`, whose absence shows that the files there are lost.
+constexpr std::string_view kStorageMark = ".member";
 
 // The directory alone may be a mount point, or the place of the server's log files.
-Result<bool> HasStoredLog(const std::string& data_path) {
-  return cold::FileExists(data_path + "/log/CURRENT");
+Result<bool> HasStoredLog(const storage::DataDirectory& data) {
+  return FileExists(data.Path(part::kLog, "CURRENT"));
 }
 
-Status MarkAsMember(const std::string& data_path) {
-  KDB_RETURN_IF_ERROR(cold::MakeDirectory(data_path + "/storage"));
-  for (const char* const mark : {kStorageMark, kMemberMark}) {
-    const std::filesystem::path path = data_path + mark;
-    KDB_ASSIGN_OR_RETURN(const bool is_there, cold::FileExists(path));
+Status MarkAsMember(const storage::DataDirectory& data) {
+  KDB_RETURN_IF_ERROR(MakeDirectory(data.Path(part::kLocalStorage)));
+  for (const std::filesystem::path path :
+       {data.Path(part::kLocalStorage, kStorageMark), data.Path(part::kMember)}) {
+    KDB_ASSIGN_OR_RETURN(const bool is_there, FileExists(path));
     if (is_there) continue;
-    if (!std::ofstream(path))
-      return cold::FileError("write", path, {errno, std::generic_category()});
+    if (!std::ofstream(path)) return FileError("write", path, {errno, std::generic_category()});
     KDB_RETURN_IF_ERROR(SyncPath(path.parent_path()));
   }
   return {};
@@ -41,9 +40,9 @@ uint64_t DrawHistory() {
   return std::uniform_int_distribution<uint64_t>(1, INT64_MAX)(random);
 }
 
-Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const std::string& data_path,
-                                   const Clock* clock, Logger* log) {
-  KDB_ASSIGN_OR_RETURN(std::unique_ptr<StoredLog> stored, StoredLog::Open(data_path + "/log", log));
+Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const Clock* clock, Logger* log) {
+  KDB_ASSIGN_OR_RETURN(std::unique_ptr<StoredLog> stored,
+                       StoredLog::Open(options.data.Path(part::kLog), log));
   if (stored->state().term == 0) {
     LogBase base;
     base.index = base.members_index = kFirstIndex;
@@ -52,73 +51,74 @@ Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const std::string
     KDB_RETURN_IF_ERROR(stored->Begin(base, kFirstTerm, options.id, DrawHistory()));
     log->Info("cluster", "node {} is the first of cluster '{}'", options.id, options.cluster_id);
   }
-  KDB_RETURN_IF_ERROR(MarkAsMember(data_path));
+  KDB_RETURN_IF_ERROR(MarkAsMember(options.data));
   return Node::Start(options, std::move(stored), clock, log);
 }
 
 }  // namespace
 
-Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, const std::string& data_path,
-                                    bool first, int interrupt_fd, const Clock* clock, Logger* log) {
-  KDB_RETURN_IF_ERROR(AdoptCopy(data_path));
-  const auto has = [&](std::string_view file) {
-    return cold::FileExists(data_path + std::string(file));
-  };
-  KDB_ASSIGN_OR_RETURN(const bool was_member, has(kMemberMark));
-  KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data_path));
+Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int interrupt_fd,
+                                    const Clock* clock, Logger* log) {
+  const storage::DataDirectory& data = options.data;
+  KDB_RETURN_IF_ERROR(AdoptCopy(data));
+  KDB_ASSIGN_OR_RETURN(const bool was_member, FileExists(data.Path(part::kMember)));
+  KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data));
   if (has_log) {
-    KDB_ASSIGN_OR_RETURN(const bool has_files, has(kStorageMark));
-    if (!was_member || has_files) return Open(options, data_path, clock, log);
+    KDB_ASSIGN_OR_RETURN(const bool has_files,
+                         FileExists(data.Path(part::kLocalStorage, kStorageMark)));
+    if (!was_member || has_files) return Open(options, clock, log);
     // A copy is not taken unasked: the disk may only be unmounted.
     return InvalidOperation(
         fmt::format("the files of {0}/storage are missing. Put them back, or empty {0} so that "
-                    "this node copies the data of the others. To go on without them, delete {0}{1}",
-                    data_path, kMemberMark));
+                    "this node copies the data of the others. To go on without them, delete {1}",
+                    data.root(), data.Path(part::kMember)));
   }
   // In a directory that was emptied, rocksdb/ may have stayed as a mount point.
-  KDB_ASSIGN_OR_RETURN(const bool has_format, has("/FORMAT"));
-  KDB_ASSIGN_OR_RETURN(const bool has_data, has(has_format ? "/rocksdb" : "/rocksdb/CURRENT"));
+  KDB_ASSIGN_OR_RETURN(const bool has_format, FileExists(data.Path(part::kFormat)));
+  KDB_ASSIGN_OR_RETURN(
+      const bool has_data,
+      FileExists(has_format ? data.Path(part::kStore) : data.Path(part::kStore, "CURRENT")));
   if (!first && !has_data) {
-    KDB_RETURN_IF_ERROR(cold::MakeDirectory(data_path));
-    KDB_RETURN_IF_ERROR(FetchCopy(options, data_path, {}, interrupt_fd, log));
-    KDB_RETURN_IF_ERROR(AdoptCopy(data_path));
-    return Open(options, data_path, clock, log);
+    KDB_RETURN_IF_ERROR(MakeDirectory(data.root()));
+    KDB_RETURN_IF_ERROR(FetchCopy(options, {}, interrupt_fd, log));
+    KDB_RETURN_IF_ERROR(AdoptCopy(options.data));
+    return Open(options, clock, log);
   }
   if (const Result<std::string> leader = FindLeader(options, {}, interrupt_fd); leader.ok()) {
     return InvalidOperation(
         fmt::format("the cluster '{}' is at work at {}, and this server has data of its own: move "
                     "{} away to join it",
-                    options.cluster_id, *leader, data_path));
+                    options.cluster_id, *leader, data.root()));
   }
   if (was_member && !first) {
     return InvalidOperation(fmt::format(
         "{0} belonged to a member of a cluster, and its log is gone. To join that cluster again, "
         "move {0} away. To begin a new cluster with this data, start once with --first-node",
-        data_path));
+        data.root()));
   }
-  KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data_path));
-  return Open(options, data_path, clock, log);
+  KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data));
+  return Open(options, clock, log);
 }
 
-Status CheckNotMember(const std::string& data_path) {
-  KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data_path));
+Status CheckNotMember(const storage::DataDirectory& data) {
+  KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data));
   if (!has_log) return {};
   return InvalidOperation(fmt::format(
       "{0} belongs to a member of a cluster, and the configuration has no [cluster] section. Put "
       "the section back, or move {0}/log away to leave the cluster for good",
-      data_path));
+      data.root()));
 }
 
-Result<std::unique_ptr<Node>> EnterAgain(const NodeOptions& options, const std::string& data_path,
-                                         int interrupt_fd, const Clock* clock, Logger* log) {
+Result<std::unique_ptr<Node>> EnterAgain(const NodeOptions& options, int interrupt_fd,
+                                         const Clock* clock, Logger* log) {
   ReplicaState before;
   {
-    KDB_ASSIGN_OR_RETURN(const auto stored, StoredLog::Open(data_path + "/log", log));
+    KDB_ASSIGN_OR_RETURN(const auto stored, StoredLog::Open(options.data.Path(part::kLog), log));
     before = stored->state();
   }
-  KDB_RETURN_IF_ERROR(FetchCopy(options, data_path, before, interrupt_fd, log));
-  KDB_RETURN_IF_ERROR(AdoptCopy(data_path));
-  return Open(options, data_path, clock, log);
+  KDB_RETURN_IF_ERROR(FetchCopy(options, before, interrupt_fd, log));
+  KDB_RETURN_IF_ERROR(AdoptCopy(options.data));
+  return Open(options, clock, log);
 }
 
 }  // namespace kalamdb::cluster

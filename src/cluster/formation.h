@@ -13,14 +13,14 @@ namespace kalamdb::cluster {
 // copies its data, and a member that has lost its log or its files is refused, unless `first` says
 // that the cluster is new. So no loss starts a second cluster. kInvalidOperation when
 // `interrupt_fd` becomes readable meanwhile.
-Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, const std::string& data_path,
-                                    bool first, int interrupt_fd, const Clock* clock, Logger* log);
+Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int interrupt_fd,
+                                    const Clock* clock, Logger* log);
 // For a server without a cluster. kInvalidOperation if its data belongs to a member of one: what it
 // wrote alone would be in no log, and the member would return with data that differs from the
 // others'.
-Status CheckNotMember(const std::string& data_path);
+Status CheckNotMember(const storage::DataDirectory& data);
 // The same as Enter for a node whose duty is Duty::kCopy, and which has ended.
-Result<std::unique_ptr<Node>> EnterAgain(const NodeOptions& options, const std::string& data_path,
-                                         int interrupt_fd, const Clock* clock, Logger* log);
+Result<std::unique_ptr<Node>> EnterAgain(const NodeOptions& options, int interrupt_fd,
+                                         const Clock* clock, Logger* log);
 
 }  // namespace kalamdb::cluster

@@ -152,7 +152,7 @@ void Node::UpdateDuty(int64_t now) {
                    "this node has begun a cluster '{}' of its own, but other nodes have the data "
                    "of an earlier one. To join them, move {} away and start without --first-node. "
                    "To replace them, stop them and empty their data directories",
-                   options_.cluster_id, options_.data_path);
+                   options_.cluster_id, options_.data.root());
     return SetDuty(Duty::kEnd);
   }
   if (duties_.duty() == Duty::kCopy) return;  // the copy replaces this node

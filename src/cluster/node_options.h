@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "cluster/contacts.h"
+#include "storage/data_directory.h"
 
 namespace kalamdb::cluster {
 
@@ -18,7 +19,7 @@ struct NodeOptions {
   std::string key;  // what nodes show each other
   std::string zone;
   unsigned voters = 3;
-  std::string data_path;
+  storage::DataDirectory data;
 };
 
 }  // namespace kalamdb::cluster

@@ -10,46 +10,29 @@
 
 #include "base/descriptors.h"
 #include "base/durable_file.h"
+#include "base/local_files.h"
 #include "base/percent.h"
 #include "base/secret_file.h"
 #include "client/http_client.h"
 #include "cluster/file_entry.h"
 #include "cluster/node.h"
 #include "cluster/peer_link.h"
-#include "cold/files.h"
 #include "storage/data_directory.h"
 
 namespace kalamdb::cluster {
 namespace {
 
 namespace fs = std::filesystem;
+namespace part = storage::part;
 using std::chrono::milliseconds;
 
 constexpr int kRetryMillis = 300;
 // Enough copies for nodes that join at the same time, and for one that has given up.
 constexpr uint64_t kKeptCopies = 4;
 
-using cold::FileError;
-
-Status LinkTree(const std::string& from, const std::string& to) {
-  std::error_code error;
-  fs::create_directories(to, error);
-  if (error) return FileError("make", to, error);
-  // Somebody may have moved a part to another disk.
-  fs::recursive_directory_iterator entry(from, fs::directory_options::follow_directory_symlink,
-                                         error);
-  for (; !error && entry != fs::recursive_directory_iterator(); entry.increment(error)) {
-    const fs::path target = fs::path(to) / entry->path().lexically_relative(from);
-    if (entry->is_directory(error)) {
-      fs::create_directories(target, error);
-    } else if (fs::create_hard_link(entry->path(), target, error); error) {
-      fs::copy_file(entry->path(), target, error);
-    }
-    if (error == std::errc::no_such_file_or_directory) error.clear();  // deleted meanwhile
-    if (error) return FileError("copy", entry->path(), error);
-  }
-  return error ? FileError("read", from, error) : Status();
-}
+// The files below a directory of the data are replaced, never changed, so links to them are copies.
+constexpr CopyRules kLinks = {.never_changes = [](const fs::path&) { return true; },
+                              .skips_deleted = true};
 
 // Afterwards `from` is gone. A call that was interrupted can be repeated.
 Status ReplacePart(const fs::path& from, const fs::path& to) {
@@ -66,8 +49,8 @@ Status ReplacePart(const fs::path& from, const fs::path& to) {
     if (!error) entry.increment(error);
   }
   if (error) return FileError("empty", to, error);
-  KDB_RETURN_IF_ERROR(LinkTree(from, to));
-  KDB_RETURN_IF_ERROR(cold::SyncFileSystem(to));
+  KDB_RETURN_IF_ERROR(CopyTree(from, to, kLinks));
+  KDB_RETURN_IF_ERROR(SyncFileSystem(to));
   fs::rename(from, from.string() + ".moved", error);
   return error ? FileError("move", from, error) : Status();
 }
@@ -252,20 +235,16 @@ Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
   fs::create_directories(directory, error);
   if (error) return FileError("make", directory, error);
   // OWNER is copied too, so that all nodes claim storages with one id (cold::Storages::Claim).
-  KDB_RETURN_IF_ERROR(ReadOrCreateSecret(data_path_ + "/OWNER").status());
+  KDB_RETURN_IF_ERROR(ReadOrCreateSecret(data_.Path(part::kOwner)).status());
   // In this order: the log goes back to something that the store has.
   node_->HoldLog();
-  KDB_RETURN_IF_ERROR(node_->CheckpointLog(directory / "log"));
-  KDB_RETURN_IF_ERROR(store_->Checkpoint(directory / "rocksdb"));
-  for (const std::string_view part : storage::DataEntriesWith(&storage::DataEntry::copied)) {
-    const fs::path from = fs::path(data_path_) / part;
-    KDB_ASSIGN_OR_RETURN(const bool has_part, cold::FileExists(from));
-    if (!has_part || fs::exists(directory / part, error)) continue;
-    if (fs::is_directory(from, error)) {
-      KDB_RETURN_IF_ERROR(LinkTree(from, directory / part));
-    } else if (fs::copy_file(from, directory / part, error); error) {
-      return FileError("copy", from, error);
-    }
+  const storage::DataDirectory copy(directory);
+  KDB_RETURN_IF_ERROR(node_->CheckpointLog(copy.Path(part::kLog)));
+  KDB_RETURN_IF_ERROR(store_->Checkpoint(copy.Path(part::kStore)));
+  for (const storage::DataPart& one : part::AllWith(&storage::DataPart::copied)) {
+    KDB_ASSIGN_OR_RETURN(const bool has_part, FileExists(data_.Path(one)));
+    if (!has_part || fs::exists(copy.Path(one), error)) continue;
+    KDB_RETURN_IF_ERROR(CopyTree(data_.Path(one), copy.Path(one), kLinks));
   }
   std::string files;
   fs::recursive_directory_iterator entry(directory, error);
@@ -308,12 +287,12 @@ Result<std::string> CopySource::Read(std::string_view name, uint64_t from) const
   return piece;
 }
 
-Status FetchCopy(const NodeOptions& options, const std::string& data_path,
-                 const ReplicaState& before, int interrupt_fd, Logger* log) {
-  const std::string directory = data_path + "/copy";
+Status FetchCopy(const NodeOptions& options, const ReplicaState& before, int interrupt_fd,
+                 Logger* log) {
+  const storage::DataDirectory copy(options.data.Path(part::kStagedCopy));
   std::string said;
   for (;;) {
-    Fetch fetch(options, before, directory, interrupt_fd);
+    Fetch fetch(options, before, copy.root(), interrupt_fd);
     Status fetched = fetch.FromLeader();
     // Without this member there may be no majority, and so no leader. A node without a log does not
     // know which entries it has acknowledged.
@@ -334,7 +313,7 @@ Status FetchCopy(const NodeOptions& options, const std::string& data_path,
     }
   }
   {
-    KDB_ASSIGN_OR_RETURN(const auto copied, StoredLog::Open(directory + "/log", log));
+    KDB_ASSIGN_OR_RETURN(const auto copied, StoredLog::Open(copy.Path(part::kLog), log));
     const ReplicaState& state = copied->state();
     // This node's vote in this term must stay valid. The other node had its own vote.
     if (before.term > state.term || (before.term == state.term && before.vote != 0)) {
@@ -342,29 +321,29 @@ Status FetchCopy(const NodeOptions& options, const std::string& data_path,
     }
   }
   // They take the place of this node's files also when the leader has none.
-  for (const char* part : {"/storage", "/exports"})
-    KDB_RETURN_IF_ERROR(cold::MakeDirectory(directory + part));
-  const File complete(directory + "/COMPLETE");
+  for (const storage::DataPart& one : {part::kLocalStorage, part::kExports})
+    KDB_RETURN_IF_ERROR(MakeDirectory(copy.Path(one)));
+  const File complete(copy.CompleteMark());
   if (complete.fd < 0 || fsync(complete.fd) != 0) return StorageError("cannot finish the copy");
   log->Info("cluster", "has copied the data of another node");
-  return SyncPath(directory);
+  return SyncPath(copy.root());
 }
 
-Status AdoptCopy(const std::string& data_path) {
-  const fs::path copy = data_path + "/copy";
+Status AdoptCopy(const storage::DataDirectory& data) {
+  const storage::DataDirectory copy(data.Path(part::kStagedCopy));
   std::error_code error;
-  KDB_ASSIGN_OR_RETURN(const bool complete, cold::FileExists(copy / "COMPLETE"));
+  KDB_ASSIGN_OR_RETURN(const bool complete, FileExists(copy.CompleteMark()));
   if (complete) {
     // It may have files of accounts that were erased meanwhile.
-    fs::remove_all(fs::path(data_path) / "cache", error);
-    for (const std::string_view part : storage::DataEntriesWith(&storage::DataEntry::copied)) {
-      KDB_ASSIGN_OR_RETURN(const bool left, cold::FileExists(copy / part));
+    fs::remove_all(data.Path(part::kCache), error);
+    for (const storage::DataPart& one : part::AllWith(&storage::DataPart::copied)) {
+      KDB_ASSIGN_OR_RETURN(const bool left, FileExists(copy.Path(one)));
       if (!left) continue;  // an earlier start has moved it
-      KDB_RETURN_IF_ERROR(ReplacePart(copy / part, fs::path(data_path) / part));
+      KDB_RETURN_IF_ERROR(ReplacePart(copy.Path(one), data.Path(one)));
     }
-    KDB_RETURN_IF_ERROR(SyncPath(data_path));
+    KDB_RETURN_IF_ERROR(SyncPath(data.root()));
   }
-  fs::remove_all(copy, error);
+  fs::remove_all(copy.root(), error);
   return {};
 }
 

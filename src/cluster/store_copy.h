@@ -31,9 +31,9 @@ inline constexpr size_t kMaxCopiedPiece = 512 << 10;
 // The side of the node that gives the copy. Thread-safe; all calls block.
 class CopySource {
  public:
-  // `data_path`: of this server; the copy is made below its tmp/.
-  CopySource(Node* node, storage::HotStore* store, std::string data_path)
-      : node_(node), store_(store), data_path_(std::move(data_path)) {}
+  // `data`: of this server; the copy is made below its tmp/.
+  CopySource(Node* node, storage::HotStore* store, storage::DataDirectory data)
+      : node_(node), store_(store), data_(std::move(data)) {}
   // Makes a copy and returns a line for each file: size, blank, name. The name begins with the
   // copy's number. Only the leader makes copies, unless this node has cut its own log beyond
   // `behind`, the last entry of the asking member's log
@@ -49,8 +49,8 @@ class CopySource {
  private:
   Node* const node_;
   storage::HotStore* const store_;
-  const std::string data_path_;
-  const std::string copies_path_ = data_path_ + "/tmp/cluster-copy";
+  const storage::DataDirectory data_;
+  const std::string copies_path_ = data_.Path(storage::part::kTemporary, "cluster-copy");
   std::mutex mutex_;
   // Of the last copy. It starts from the clock, so that a node which still reads a copy of an
   // earlier server never gets the files of a new one.
@@ -62,13 +62,13 @@ class CopySource {
 Result<std::string> FindLeader(const NodeOptions& options, const ReplicaState& before,
                                int interrupt_fd);
 
-// Asks the other nodes until one leads, joins it, and fetches a copy into `data_path`. Waits for
+// Asks the other nodes until one leads, joins it, and fetches a copy into `options.data`. Waits for
 // that; kInvalidOperation when `interrupt_fd` becomes readable. `before` is the state of this
 // node's log, which may be unused. When no leader gives a copy, a node that has a log also copies
 // from any node that is far enough ahead.
-Status FetchCopy(const NodeOptions& options, const std::string& data_path,
-                 const ReplicaState& before, int interrupt_fd, Logger* log);
+Status FetchCopy(const NodeOptions& options, const ReplicaState& before, int interrupt_fd,
+                 Logger* log);
 // Before the store is opened: puts a copy that is complete into the place of the data.
-Status AdoptCopy(const std::string& data_path);
+Status AdoptCopy(const storage::DataDirectory& data);
 
 }  // namespace kalamdb::cluster

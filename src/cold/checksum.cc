@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "cold/files.h"
+#include "base/local_files.h"
 
 namespace kalamdb::cold {
 

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "cold/files.h"
+#include "base/local_files.h"
 
 namespace kalamdb::cold {
 

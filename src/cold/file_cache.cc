@@ -5,7 +5,7 @@
 #include <chrono>
 #include <filesystem>
 
-#include "cold/files.h"
+#include "base/local_files.h"
 
 namespace kalamdb::cold {
 namespace {

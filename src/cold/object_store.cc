@@ -6,9 +6,9 @@
 #include <filesystem>
 
 #include "base/json_text.h"
+#include "base/local_files.h"
 #include "base/percent.h"
 #include "base/web_client.h"
-#include "cold/files.h"
 #include "cold/object_answer.h"
 
 namespace kalamdb::cold {

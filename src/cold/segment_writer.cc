@@ -4,9 +4,9 @@
 #include <filesystem>
 
 #include "base/bytes.h"
+#include "base/local_files.h"
 #include "catalog/meta_keys.h"
 #include "cold/checksum.h"
-#include "cold/files.h"
 #include "cold/manifest.h"
 #include "cold/segment_paths.h"
 

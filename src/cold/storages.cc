@@ -8,11 +8,11 @@
 #include <set>
 #include <utility>
 
+#include "base/local_files.h"
 #include "base/secret_file.h"
 #include "cold/bucket_settings.h"
 #include "cold/checksum.h"
 #include "cold/directory_store.h"
-#include "cold/files.h"
 #include "cold/storage_health.h"
 #include "cold/storage_presence.h"
 
@@ -20,6 +20,7 @@ namespace kalamdb::cold {
 namespace {
 
 namespace fs = std::filesystem;
+namespace part = storage::part;
 
 constexpr std::string_view kFilesystem = "filesystem";
 // In restored/: every file there is in its storage again.
@@ -42,7 +43,9 @@ std::string FirstLine(const std::string& path) {
   return line;
 }
 
-std::string ReplicaPath(const std::string& path) { return "storage/" + path; }
+std::string ReplicaPath(const std::string& path) {
+  return fmt::format("{}/{}", part::kLocalStorage.name, path);
+}
 
 std::string CacheName(const std::string& storage_id, const std::string& path) {
   return storage_id + "/" + path;
@@ -55,15 +58,12 @@ bool InDirectory(const catalog::StorageInfo& storage) { return storage.type == k
 Storages::Storages(catalog::Catalog* catalog, StorageOptions options)
     : catalog_(catalog),
       options_(std::move(options)),
-      cache_(options_.data_path + "/cache", options_.cache_bytes),
-      restored_(KeepRestored(options_.data_path + "/restored")) {}
+      cache_(options_.data.Path(part::kCache), options_.cache_bytes),
+      restored_(KeepRestored(options_.data.Path(part::kRestoredFiles))) {}
 
 std::vector<std::string> Storages::Directories() const {
-  std::vector<std::string> directories;
-  for (const char* name : {"/storage", "/mounts", "/cache", "/restored"}) {
-    directories.push_back(options_.data_path + name);
-  }
-  return directories;
+  return {options_.data.Path(part::kLocalStorage), options_.data.Path(part::kMounts),
+          options_.data.Path(part::kCache), options_.data.Path(part::kRestoredFiles)};
 }
 
 Result<catalog::StorageInfo> Storages::Find(std::string_view id) const {
@@ -115,13 +115,13 @@ Result<std::shared_ptr<FileStore>> Storages::OpenKnown(const catalog::StorageInf
 
 Result<std::string> Storages::MountOf(const catalog::StorageInfo& storage) {
   if (IsReplicated(storage.id))
-    return options_.data_path + "/storage";  // the record has the leader's
+    return options_.data.Path(part::kLocalStorage);  // the record has the leader's
   if (storage.id == catalog::kLocalStorage) return storage.base_directory;
-  const std::string link = options_.data_path + "/mounts/" + storage.id;
+  const std::string link = options_.data.Path(part::kMounts, storage.id);
   std::lock_guard lock(mutex_);
   std::string& leads_to = mounts_[storage.id];
   if (leads_to == storage.base_directory) return link;
-  KDB_RETURN_IF_ERROR(MakeDirectory(options_.data_path + "/mounts"));
+  KDB_RETURN_IF_ERROR(MakeDirectory(options_.data.Path(part::kMounts)));
   std::error_code error;
   fs::remove(link, error);
   fs::create_directory_symlink(storage.base_directory, link, error);
@@ -131,7 +131,7 @@ Result<std::string> Storages::MountOf(const catalog::StorageInfo& storage) {
 }
 
 std::string Storages::RestoredPath(const std::string& storage_id, const std::string& path) const {
-  return options_.data_path + "/restored/" + storage_id + "/" + path;
+  return options_.data.Path(part::kRestoredFiles, storage_id + "/" + path);
 }
 
 Status Storages::Damaged(const Segment& segment) {
@@ -346,13 +346,13 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
 }
 
 // It is kept beside the database and not in it: a copy of the database elsewhere is another server.
-std::string Storages::OwnerPath() const { return options_.data_path + "/OWNER"; }
+std::string Storages::OwnerPath() const { return options_.data.Path(part::kOwner); }
 
 Status Storages::Claim(const catalog::StorageInfo& storage) {
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, Open(storage));
   std::lock_guard lock(claiming_);
   KDB_ASSIGN_OR_RETURN(const std::string mine, ReadOrCreateSecret(OwnerPath()));
-  const std::string scratch = options_.data_path + "/OWNER." + storage.id;
+  const std::string scratch = OwnerPath() + "." + storage.id;
   std::string theirs;
   const Status read = files->Get(kOwnerMark, scratch, kOwnerBytes, nullptr);
   if (read.ok()) theirs = FirstLine(scratch);
@@ -415,11 +415,11 @@ void Storages::Release(const catalog::StorageInfo& storage) {
   opened_.erase(storage.id);
   mounts_.erase(storage.id);
   std::error_code error;
-  fs::remove(options_.data_path + "/mounts/" + storage.id, error);
+  fs::remove(options_.data.Path(part::kMounts, storage.id), error);
 }
 
 Status Storages::ReturnRestored(const StopToken* stop) {
-  const fs::path all = options_.data_path + "/restored";
+  const fs::path all = options_.data.Path(part::kRestoredFiles);
   std::error_code error;
   if (!restored_ || fs::exists(all / kReturned, error)) return {};
   for (const auto& of_storage : fs::directory_iterator(all, error)) {

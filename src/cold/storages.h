@@ -19,6 +19,7 @@
 #include "cold/file_replicas.h"
 #include "cold/file_store.h"
 #include "cold/segment.h"
+#include "storage/data_directory.h"
 
 namespace kalamdb {
 struct CurlLibrary;
@@ -30,7 +31,7 @@ namespace kalamdb::cold {
 bool InDirectory(const catalog::StorageInfo& storage);
 
 struct StorageOptions {
-  std::string data_path;
+  storage::DataDirectory data;
   // Names the segments. It outlives the storages, and may be null.
   const storage::HotStore* store = nullptr;
   uint64_t cache_bytes = 1 << 30;

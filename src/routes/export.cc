@@ -1,8 +1,8 @@
 // GET /v1/exports/{account}/{export}: the archive of EXPORT USER DATA.
 #include <cstdio>
 
+#include "backup/user_export.h"
 #include "base/percent.h"
-#include "cold/user_export.h"
 #include "engine/file_service.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
@@ -55,7 +55,8 @@ class ExportRoute final : public Route {
     workers::WorkerPool* const downloads = x->context->deps.downloads;
     const auto channel = x->DeferLong();
     const auto reply = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
-    const std::string path = cold::ExportPath(x->context->config.storage.data_path, {*user, *id});
+    const std::string path = backup::ExportPath(
+        storage::DataDirectory(x->context->config.storage.data_path), {*user, *id});
     const bool taken =
         downloads != nullptr && files != nullptr &&
         downloads->TryRun(x->identity.user, [channel, reply, path, name = *id, files,

@@ -16,6 +16,7 @@
 #include "server/postgres_sessions.h"
 #include "server/rate_limiter.h"
 #include "server/request_memory.h"
+#include "storage/data_directory.h"
 
 namespace kalamdb::server {
 
@@ -44,7 +45,8 @@ struct ServerContext {
   const std::shared_ptr<MemoryBudget> node_memory;
   const std::shared_ptr<StagingBudget> staging;  // uploads may outlive the server
   std::unique_ptr<net::TlsEndpoint> tls;         // null: connections are not encrypted
-  const std::string temp_directory = config.storage.data_path + "/tmp";
+  const std::string temp_directory =
+      storage::DataDirectory(config.storage.data_path).Path(storage::part::kTemporary);
   const std::string healthy_answer;  // of /health; monitors ask often
   std::string api_address;           // host:port, as clients reach it
 

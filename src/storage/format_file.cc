@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "base/durable_file.h"
+#include "base/local_files.h"
 
 namespace kalamdb::storage {
 namespace {
@@ -65,14 +66,17 @@ Status LockDataDirectory(const std::string& directory) {
       fmt::format("data directory '{}' is in use by another process", directory));
 }
 
-Status CheckStoreIsThere(const std::string& directory) {
+Status CheckStoreIsThere(const DataDirectory& data) {
   std::error_code ec;
-  const auto has = [&](const char* part) { return fs::exists(fs::path(directory) / part, ec); };
-  if (!has("FORMAT") || !has("storage") || has("rocksdb/CURRENT")) return {};
+  if (!fs::exists(data.Path(part::kFormat), ec) ||
+      !fs::exists(data.Path(part::kLocalStorage), ec) ||
+      fs::exists(data.Path(part::kStore, "CURRENT"), ec)) {
+    return {};
+  }
   return InvalidOperation(
       fmt::format("the store {0}/rocksdb or its file CURRENT is missing. Put it back, or move {0} "
                   "away to begin with an empty database",
-                  directory));
+                  data.root()));
 }
 
 Status CheckHasCurrent(const std::string& store) {
@@ -90,17 +94,17 @@ Status CheckHasCurrent(const std::string& store) {
   return {};
 }
 
-Status CheckOrCreateFormat(const std::string& directory, int user_shards,
+Status CheckOrCreateFormat(const DataDirectory& data, int user_shards,
                            const std::function<Status(int earlier)>& before_change) {
+  const std::string& directory = data.root();
+  KDB_RETURN_IF_ERROR(MakeDirectory(directory));
   std::error_code ec;
-  fs::create_directories(directory, ec);
-  if (ec) return StorageError(fmt::format("create '{}': {}", directory, ec.message()));
-  const std::string path = (fs::path(directory) / "FORMAT").string();
+  const std::string path = data.Path(part::kFormat);
   const std::string expected = Expected(user_shards);
 
   if (!fs::exists(path, ec) && !ec) {
     // The directory alone may be a mount point.
-    const fs::path store = fs::path(directory) / "rocksdb";
+    const fs::path store = data.Path(part::kStore);
     if (fs::exists(store / "CURRENT", ec) || !CheckHasCurrent(store).ok()) {
       return InvalidOperation(fmt::format(
           "data directory '{}' holds a store but no FORMAT file: it was not made by this program",

@@ -14,6 +14,7 @@
 #include <string>
 
 #include "base/status.h"
+#include "storage/data_directory.h"
 
 namespace kalamdb::storage {
 
@@ -26,13 +27,13 @@ inline constexpr std::string_view kOwnerHashName = "fnv1a64";
 // format is upgraded, `before_change` is called with that format; an error from it prevents the
 // upgrade. kInvalidOperation, with what was found and what is needed, when this program must not
 // touch the directory; kStorage when it cannot be read or written.
-Status CheckOrCreateFormat(const std::string& directory, int user_shards,
+Status CheckOrCreateFormat(const DataDirectory& data, int user_shards,
                            const std::function<Status(int earlier)>& before_change);
 
 // kInvalidOperation if the directory has had a store, and has none now. An empty one would hide the
 // loss, and its flushes would overwrite the files of the real one. The sign is storage/, which the
 // first start makes after the store.
-Status CheckStoreIsThere(const std::string& directory);
+Status CheckStoreIsThere(const DataDirectory& data);
 // kInvalidOperation if the directory of a store has data, but no file CURRENT. RocksDB would make a
 // new store, and then delete the files that it does not know.
 Status CheckHasCurrent(const std::string& store);

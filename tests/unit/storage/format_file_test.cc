@@ -17,7 +17,8 @@ void Overwrite(const std::string& directory, std::string_view text) {
 }
 
 Status Check(const std::string& directory, int user_shards) {
-  return CheckOrCreateFormat(directory, user_shards, [](int) { return Status::Ok(); });
+  return CheckOrCreateFormat(DataDirectory(directory), user_shards,
+                             [](int) { return Status::Ok(); });
 }
 
 TEST(FormatFile, IsMadeOnFirstStartAndAcceptedLater) {
@@ -68,7 +69,7 @@ TEST(FormatFile, NothingChangesUnlessWhatIsThereCouldBeKept) {
     return StorageError("no room");
   };
   for (int i = 0; i < 2; ++i) {
-    EXPECT_EQ(CheckOrCreateFormat(dir.path(), 8, refuse).message(), "no room");
+    EXPECT_EQ(CheckOrCreateFormat(DataDirectory(dir.path()), 8, refuse).message(), "no room");
     EXPECT_EQ(std::exchange(earlier, 0), 2);
   }
 }

@@ -6,8 +6,9 @@
 #include <system_error>
 
 #include "base/status.h"
+#include "base/stop_token.h"
 
-namespace kalamdb::cold {
+namespace kalamdb {
 
 // "cannot <doing> <path>: <why>"
 Status FileError(std::string_view doing, const std::filesystem::path& path,
@@ -22,4 +23,17 @@ Status SyncFile(const std::filesystem::path& base, const std::filesystem::path& 
 // call is cheaper than one for each file.
 Status SyncFileSystem(const std::filesystem::path& path);
 
-}  // namespace kalamdb::cold
+struct CopyRules {
+  // Whether a file never changes. Its copy is then a hard link, where the file system allows one.
+  bool (*never_changes)(const std::filesystem::path& file) = nullptr;
+  // The source is in use: a file that is deleted during the copy is left out.
+  bool skips_deleted = false;
+  const StopToken* stop = nullptr;  // checked before each file; may be null
+};
+// Copies a file, or a directory with all that is below it, and creates missing parent directories.
+// Follows symbolic links to directories, because an operator may have moved a part to another disk.
+// Syncs nothing.
+Status CopyTree(const std::filesystem::path& from, const std::filesystem::path& to,
+                const CopyRules& rules);
+
+}  // namespace kalamdb

@@ -1,4 +1,4 @@
-#include "cold/user_export.h"
+#include "backup/user_export.h"
 
 #include <fmt/format.h>
 
@@ -10,16 +10,16 @@
 #include <utility>
 #include <vector>
 
+#include "backup/zip_file.h"
+#include "base/local_files.h"
 #include "cold/checksum.h"
-#include "cold/files.h"
 #include "cold/segment_paths.h"
 #include "cold/storages.h"
 #include "cold/upload_record.h"
-#include "cold/zip_file.h"
 #include "jobs/parameters.h"
 #include "storage/row_walk.h"
 
-namespace kalamdb::cold {
+namespace kalamdb::backup {
 namespace {
 
 namespace fs = std::filesystem;
@@ -28,9 +28,9 @@ constexpr std::string_view kExport = "user_export";
 constexpr std::string_view kPrefix = "UE";
 constexpr std::chrono::hours kKept(7 * 24);
 
-std::string ExportsOf(const std::string& data_path, std::string_view user) {
-  std::string path = data_path + "/exports/";
-  AppendPathName(user, &path);
+std::string ExportsOf(const storage::DataDirectory& data, std::string_view user) {
+  std::string path = data.Path(storage::part::kExports, "");
+  cold::AppendPathName(user, &path);
   return path;
 }
 
@@ -68,11 +68,11 @@ std::vector<fs::path> FilesBelow(const std::string& directory) {
   return files;
 }
 
-Status DeleteFiles(const std::string& data_path, FileReplicas* replicas,
+Status DeleteFiles(const storage::DataDirectory& data, cold::FileReplicas* replicas,
                    const std::vector<fs::path>& files) {
   for (const fs::path& file : files) {
     if (replicas != nullptr)
-      KDB_RETURN_IF_ERROR(replicas->Remove(file.lexically_relative(data_path)));
+      KDB_RETURN_IF_ERROR(replicas->Remove(file.lexically_relative(data.root())));
     std::error_code error;
     fs::remove(file, error);
     if (error) return FileError("delete", file, error);
@@ -81,9 +81,9 @@ Status DeleteFiles(const std::string& data_path, FileReplicas* replicas,
 }
 
 // Puts what `user` has in one table into the archive: rows, and their uploaded files. Returns false
-// when there is nothing. `part` is the temporary file for each of them.
-Result<bool> AddTable(const ExportSource& source, const RowsToWrite& rows, const std::string& part,
-                      ZipFile* archive, const StopToken& stop) {
+// when there is nothing. `scratch` is the temporary file for each of them.
+Result<bool> AddTable(const ExportSource& source, const cold::RowsToWrite& rows,
+                      const std::string& scratch, ZipFile* archive, const StopToken& stop) {
   // Tables that only others use cost nothing, and cannot fail the export. Flushed rows keep their
   // keys in the store.
   WorkMeter work(&stop);
@@ -91,26 +91,26 @@ Result<bool> AddTable(const ExportSource& source, const RowsToWrite& rows, const
   storage::RowWalk keys(*source.store, storage::RowsWithPrefix(prefix), rows.snapshot, &work);
   KDB_ASSIGN_OR_RETURN(const bool has_keys, keys.Next());
   if (!has_keys) return false;
-  KDB_ASSIGN_OR_RETURN(const uint64_t written, source.files->Write(rows, part, &stop));
+  KDB_ASSIGN_OR_RETURN(const uint64_t written, source.files->Write(rows, scratch, &stop));
   if (written == 0) return false;
   std::string directory;
   for (const std::string* word : {&rows.table->ns, &rows.table->name}) {
-    AppendPathName(*word, &directory);
+    cold::AppendPathName(*word, &directory);
     directory += '/';
   }
   std::string name = directory;
-  AppendPathName(rows.table->name, &name);
-  KDB_RETURN_IF_ERROR(archive->Add(name + ".parquet", part, stop));
+  cold::AppendPathName(rows.table->name, &name);
+  KDB_RETURN_IF_ERROR(archive->Add(name + ".parquet", scratch, stop));
   const storage::Snapshot* const snapshot = rows.snapshot.get();
-  KDB_RETURN_IF_ERROR(
-      ForEachUpload(*source.store, snapshot, prefix, [&](const Upload& upload) -> Status {
+  KDB_RETURN_IF_ERROR(cold::ForEachUpload(
+      *source.store, snapshot, prefix, [&](const cold::Upload& upload) -> Status {
         KDB_ASSIGN_OR_RETURN(const bool in_use,
-                             IsInUse(*source.store, snapshot, source.catalog, upload));
+                             cold::IsInUse(*source.store, snapshot, source.catalog, upload));
         if (!in_use) return {};
         KDB_ASSIGN_OR_RETURN(
             const std::string file,
-            source.storages->Locate(upload.storage_id, upload.path, upload.size, part, &stop));
-        KDB_RETURN_IF_ERROR(CheckUploadFile(upload, file));
+            source.storages->Locate(upload.storage_id, upload.path, upload.size, scratch, &stop));
+        KDB_RETURN_IF_ERROR(cold::CheckUploadFile(upload, file));
         return archive->Add(directory + std::string(upload.name()), file, stop);
       }));
   return true;
@@ -118,7 +118,7 @@ Result<bool> AddTable(const ExportSource& source, const RowsToWrite& rows, const
 
 // The number of tables in it.
 Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
-                            const std::string& path, const std::string& part,
+                            const std::string& path, const std::string& scratch,
                             const StopToken& stop) {
   std::vector<TableId> ids;
   KDB_RETURN_IF_ERROR(source.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
@@ -126,7 +126,7 @@ Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
     return true;
   }));
   KDB_ASSIGN_OR_RETURN(ZipFile archive, ZipFile::Create(path));
-  RowsToWrite rows;
+  cold::RowsToWrite rows;
   rows.owner = user;
   rows.snapshot = source.store->GetSnapshot();
   rows.until = std::numeric_limits<int64_t>::max();
@@ -135,7 +135,7 @@ Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
     auto table = source.catalog->FindTableById(id);
     if (table.code() == ErrorCode::kTableNotFound) continue;  // dropped meanwhile
     KDB_ASSIGN_OR_RETURN(rows.table, std::move(table));
-    const Result<bool> added = AddTable(source, rows, part, &archive, stop);
+    const Result<bool> added = AddTable(source, rows, scratch, &archive, stop);
     if (!added.ok()) return added.status().Prefixed(rows.table->qualified() + ": ");
     files += *added ? 1 : 0;
   }
@@ -146,35 +146,35 @@ Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
 // Returns the job's message. The former archive stays until the new one is complete.
 Result<std::string> Export(const ExportSource& source, const ExportOfUser& exported,
                            const StopToken& stop) {
-  const std::string directory = ExportsOf(source.data_path, exported.user);
+  const std::string directory = ExportsOf(source.data, exported.user);
   KDB_RETURN_IF_ERROR(MakeDirectory(directory));
-  const std::string part = directory + "/archive.part";
+  const std::string scratch = directory + "/archive.part";
   const std::string rows = directory + "/rows.part";
   // An interrupted export may have left them, also on a former leader.
-  KDB_RETURN_IF_ERROR(DeleteFiles(source.data_path, source.replicas, {part, rows}));
+  KDB_RETURN_IF_ERROR(DeleteFiles(source.data, source.replicas, {scratch, rows}));
   std::vector<fs::path> former = FilesBelow(directory);
-  const Result<size_t> files = WriteArchive(source, exported.user, part, rows, stop);
+  const Result<size_t> files = WriteArchive(source, exported.user, scratch, rows, stop);
   if (!files.ok()) {
-    (void)DeleteFiles(source.data_path, nullptr, {part, rows});  // or else they expire
+    (void)DeleteFiles(source.data, nullptr, {scratch, rows});  // or else they expire
     return files.status();
   }
   if (*files == 0) {
-    KDB_RETURN_IF_ERROR(RemoveExport(source.data_path, source.replicas, exported.user));
+    KDB_RETURN_IF_ERROR(RemoveExport(source.data, source.replicas, exported.user));
     return std::string("No data found for this user in any table");
   }
   const std::string path = directory + "/" + FileNameOf(exported);
   std::error_code error;
-  const uint64_t bytes = fs::file_size(part, error);
+  const uint64_t bytes = fs::file_size(scratch, error);
   if (!error) fs::remove(rows, error);
-  if (!error) fs::rename(part, path, error);
+  if (!error) fs::rename(scratch, path, error);
   if (error) return FileError("write", path, error);
   KDB_RETURN_IF_ERROR(SyncFileSystem(directory));
   if (source.replicas != nullptr) {
-    const std::string name = fs::path(path).lexically_relative(source.data_path);
+    const std::string name = fs::path(path).lexically_relative(source.data.root());
     KDB_RETURN_IF_ERROR(source.replicas->Copy({&name, 1}, true, &stop));
   }
   std::erase(former, fs::path(path));  // a repeated job writes the same name
-  KDB_RETURN_IF_ERROR(DeleteFiles(source.data_path, source.replicas, former));
+  KDB_RETURN_IF_ERROR(DeleteFiles(source.data, source.replicas, former));
   return fmt::format("Exported {} Parquet files ({} bytes) to {}.zip", *files, bytes, exported.id);
 }
 
@@ -182,12 +182,12 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
 Result<int64_t> DeleteOldExports(const ExportSource& source) {
   int64_t next = jobs::kNever;
   const int64_t now = source.clock->WallMillis();
-  for (const fs::path& file : FilesBelow(source.data_path + "/exports")) {
+  for (const fs::path& file : FilesBelow(source.data.Path(storage::part::kExports))) {
     std::error_code error;
     const auto age = fs::file_time_type::clock::now() - fs::last_write_time(file, error);
     if (error) continue;  // somebody else deleted it
     if (age >= kKept) {
-      KDB_RETURN_IF_ERROR(DeleteFiles(source.data_path, source.replicas, {file}));
+      KDB_RETURN_IF_ERROR(DeleteFiles(source.data, source.replicas, {file}));
     } else {
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(kKept - age);
       next = std::min<int64_t>(next, now + left.count());
@@ -241,21 +241,22 @@ std::optional<ExportOfUser> ExportOfJob(const jobs::JobRecord& job) {
   return ExportOfUser{user.Take(), id.Take()};
 }
 
-std::string ExportPath(const std::string& data_path, const ExportOfUser& exported) {
+std::string ExportPath(const storage::DataDirectory& data, const ExportOfUser& exported) {
   const std::string name = FileNameOf(exported);
   if (name.empty()) return {};
-  std::string path = ExportsOf(data_path, exported.user) + "/" + name;
+  std::string path = ExportsOf(data, exported.user) + "/" + name;
   std::error_code error;
   return fs::is_regular_file(path, error) ? path : std::string();
 }
 
-Status RemoveExport(const std::string& data_path, FileReplicas* replicas, std::string_view user) {
-  const fs::path directory = ExportsOf(data_path, user);
+Status RemoveExport(const storage::DataDirectory& data, cold::FileReplicas* replicas,
+                    std::string_view user) {
+  const fs::path directory = ExportsOf(data, user);
   const std::vector<fs::path> files = FilesBelow(directory);
   // The whole directory, for a former leader may have left half an archive in it.
   if (replicas != nullptr && !files.empty())
-    KDB_RETURN_IF_ERROR(replicas->Remove(directory.lexically_relative(data_path)));
-  return DeleteFiles(data_path, nullptr, files);
+    KDB_RETURN_IF_ERROR(replicas->Remove(directory.lexically_relative(data.root())));
+  return DeleteFiles(data, nullptr, files);
 }
 
-}  // namespace kalamdb::cold
+}  // namespace kalamdb::backup

@@ -1,13 +1,14 @@
-#include "cold/backup_jobs.h"
+#include "backup/backup_jobs.h"
 
 #include <fmt/format.h>
 
 #include <utility>
 
+#include "backup/restore.h"
 #include "jobs/parameters.h"
 #include "shard/record_log.h"
 
-namespace kalamdb::cold {
+namespace kalamdb::backup {
 namespace {
 
 constexpr std::string_view kBackup = "backup";
@@ -53,7 +54,7 @@ void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source) {
     KDB_ASSIGN_OR_RETURN(const std::string directory, DirectoryOf(context));
     if (!context.files->TryTake()) return jobs::JobOutcome::AwaitFiles();
     KDB_RETURN_IF_ERROR(
-        StageBackup(directory, source.data_path, source.clock->WallMillis() / 1000, context.stop));
+        StageBackup(directory, source.data, source.clock->WallMillis() / 1000, context.stop));
     return jobs::JobOutcome::Completed(fmt::format(
         "Restore staged from '{}'. Restart server to activate restored data.", directory));
   };
@@ -72,4 +73,4 @@ void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source) {
   jobs->Register(std::move(return_files));
 }
 
-}  // namespace kalamdb::cold
+}  // namespace kalamdb::backup

@@ -1,4 +1,4 @@
-#include "cold/zip_file.h"
+#include "backup/zip_file.h"
 
 #include <fmt/format.h>
 #include <minizip/zip.h>
@@ -8,9 +8,9 @@
 #include <filesystem>
 #include <vector>
 
-#include "cold/files.h"
+#include "base/local_files.h"
 
-namespace kalamdb::cold {
+namespace kalamdb::backup {
 namespace {
 
 constexpr size_t kPieceBytes = 256 << 10;
@@ -67,4 +67,4 @@ Status ZipFile::Finish() {
              : StorageError(fmt::format("cannot write {}", path_));
 }
 
-}  // namespace kalamdb::cold
+}  // namespace kalamdb::backup

@@ -3,15 +3,15 @@
 
 #include <string>
 
-#include "cold/backup.h"
+#include "backup/backup.h"
 #include "jobs/job.h"
 #include "jobs/jobs.h"
 
-namespace kalamdb::cold {
+namespace kalamdb::backup {
 
 jobs::JobRequest BackupTo(std::string_view directory);
 jobs::JobRequest RestoreFrom(std::string_view directory);
 
 void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source);
 
-}  // namespace kalamdb::cold
+}  // namespace kalamdb::backup

@@ -11,24 +11,24 @@
 #include "catalog/catalog.h"
 #include "cold/file_replicas.h"
 #include "cold/segment_files.h"
+#include "cold/storages.h"
 #include "jobs/job.h"
 #include "jobs/job_record.h"
 #include "jobs/jobs.h"
+#include "storage/data_directory.h"
 #include "storage/hot_store.h"
 
-namespace kalamdb::cold {
-
-class Storages;
+namespace kalamdb::backup {
 
 // Not owned; all outlive the jobs.
 struct ExportSource {
   storage::HotStore* store = nullptr;
   catalog::Catalog* catalog = nullptr;
-  SegmentFiles* files = nullptr;
+  cold::SegmentFiles* files = nullptr;
   const Clock* clock = nullptr;
-  std::string data_path;
-  FileReplicas* replicas = nullptr;  // null: this server is alone
-  Storages* storages = nullptr;
+  storage::DataDirectory data;
+  cold::FileReplicas* replicas = nullptr;  // null: this server is alone
+  cold::Storages* storages = nullptr;
 };
 
 jobs::JobRequest ExportOf(std::string_view user, int64_t unix_millis);
@@ -41,8 +41,9 @@ struct ExportOfUser {
 std::optional<ExportOfUser> ExportOfJob(const jobs::JobRecord& job);
 
 // The archive; empty when there is none (any more). `id` may be any text.
-std::string ExportPath(const std::string& data_path, const ExportOfUser& exported);
+std::string ExportPath(const storage::DataDirectory& data, const ExportOfUser& exported);
 // Deletes the archive of an account.
-Status RemoveExport(const std::string& data_path, FileReplicas* replicas, std::string_view user);
+Status RemoveExport(const storage::DataDirectory& data, cold::FileReplicas* replicas,
+                    std::string_view user);
 
-}  // namespace kalamdb::cold
+}  // namespace kalamdb::backup

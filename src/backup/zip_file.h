@@ -7,7 +7,7 @@
 #include "base/status.h"
 #include "base/stop_token.h"
 
-namespace kalamdb::cold {
+namespace kalamdb::backup {
 
 // An unfinished archive is invalid, and the caller must delete its file.
 class ZipFile {
@@ -28,4 +28,4 @@ class ZipFile {
   std::string path_;
 };
 
-}  // namespace kalamdb::cold
+}  // namespace kalamdb::backup

@@ -1,0 +1,204 @@
+#include "backup/backup.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "backup/backup_format.h"
+#include "base/bytes.h"
+#include "base/local_files.h"
+#include "base/secret_file.h"
+#include "cold/checksum.h"
+#include "cold/segment.h"
+#include "cold/upload_record.h"
+#include "storage/data_directory.h"
+#include "storage/table_file.h"
+
+namespace kalamdb::backup {
+namespace {
+
+namespace fs = std::filesystem;
+namespace part = storage::part;
+
+class Backup {
+ public:
+  Backup(const BackupSource& source, fs::path directory, const StopToken& stop)
+      : source_(source), directory_(std::move(directory)), stop_(stop) {}
+
+  Result<uint64_t> Write() {
+    KDB_RETURN_IF_ERROR(CheckPlace());
+    KDB_RETURN_IF_ERROR(MakeDirectory(directory_));
+    KDB_ASSIGN_OR_RETURN(const std::vector<uint64_t> copies, ListCopies());
+    KDB_ASSIGN_OR_RETURN(const std::string owner,
+                         ReadOrCreateSecret(source_.data.Path(part::kOwner)));
+    const std::string server = HexEncode(AsBytes(Sha256(owner)));
+    const Result<BackupMark> former = ReadMark(directory_);
+    if (former.ok() && !former->server.empty() && former->server != server) {
+      return InvalidOperation(
+          fmt::format("'{}' holds the backup of another server; choose another directory, or "
+                      "delete that backup",
+                      directory_.string()));
+    }
+    if (former.ok()) former_ = directory_ / former->copy;
+    // Without a mark any of the copies may be the good one, so none is overwritten.
+    const uint64_t last = former.ok()      ? *NumberOfCopy(former->copy)
+                          : copies.empty() ? 0
+                                           : std::ranges::max(copies);
+    if (!copies.empty() && std::ranges::max(copies) > last + 1) return HoldsOtherFiles();
+    copy_ = CopyAt(last + 1);
+    std::error_code error;
+    fs::remove_all(copy_, error);  // of a try that was cut off
+    if (const Status copied = Copy(); !copied.ok()) {
+      fs::remove_all(copy_, error);
+      return copied;
+    }
+    KDB_ASSIGN_OR_RETURN(const uint64_t bytes,
+                         WriteMark(directory_, {copy_.filename(), server}, stop_));
+    for (const uint64_t number : copies) {
+      if (CopyAt(number) != copy_) fs::remove_all(CopyAt(number), error);
+    }
+    return bytes;
+  }
+
+ private:
+  [[nodiscard]] fs::path CopyAt(uint64_t number) const { return directory_ / NameOfCopy(number); }
+
+  Status CopyFile(const fs::path& from, const fs::path& to) const {
+    return CopyTree(from, to, DatabaseFiles(nullptr));
+  }
+
+  [[nodiscard]] Status HoldsOtherFiles() const {
+    return InvalidOperation(fmt::format(
+        "'{}' holds other files; a backup needs a directory of its own", directory_.string()));
+  }
+
+  // The server empties or replaces its own directories.
+  [[nodiscard]] Status CheckPlace() const {
+    std::error_code error;
+    const fs::path below =
+        fs::relative(fs::absolute(directory_), fs::absolute(source_.data.root()), error);
+    if (below.empty() ||
+        std::ranges::count(part::kAll, below.begin()->native(), &storage::DataPart::name) == 0) {
+      return {};
+    }
+    return InvalidOperation(
+        fmt::format("'{}' is in a directory that the server itself changes", directory_.string()));
+  }
+
+  // The numbers of the copies. An error if the directory holds anything else.
+  [[nodiscard]] Result<std::vector<uint64_t>> ListCopies() const {
+    std::vector<uint64_t> numbers;
+    std::error_code error;
+    for (const auto& entry : fs::directory_iterator(directory_, error)) {
+      const std::string name = entry.path().filename();
+      if (const std::optional<uint64_t> number = NumberOfCopy(name)) {
+        numbers.push_back(*number);
+      } else if (!IsMarkName(name)) {
+        return HoldsOtherFiles();
+      }
+    }
+    if (error) return FileError("read", directory_, error);
+    return numbers;
+  }
+
+  Status Copy() const {
+    KDB_RETURN_IF_ERROR(MakeDirectory(copy_ / part::kLocalStorage.name));
+    // Files of tables that are dropped meanwhile stay for as long as somebody reads them.
+    const storage::SnapshotPtr reader = source_.store->GetSnapshot();
+    KDB_RETURN_IF_ERROR(source_.store->Checkpoint((copy_ / part::kStore.name).string()));
+    KDB_RETURN_IF_ERROR(VerifyCheckpoint());
+    KDB_RETURN_IF_ERROR(CopySegments(reader.get()));
+    KDB_RETURN_IF_ERROR(CopyUploads());
+    KDB_RETURN_IF_ERROR(CopyFile(source_.data.Path(part::kFormat), copy_ / part::kFormat.name));
+    return SyncFileSystem(directory_);
+  }
+
+  // A damaged copy must not take the place of a good one.
+  Status VerifyCheckpoint() const {
+    std::error_code error;
+    for (const auto& entry : fs::directory_iterator(copy_ / part::kStore.name, error)) {
+      KDB_RETURN_IF_ERROR(stop_.Check());
+      if (entry.path().extension() != ".sst") continue;
+      KDB_RETURN_IF_ERROR(storage::VerifyTableFile(entry.path()));
+    }
+    return error ? FileError("read", copy_, error) : Status();
+  }
+
+  // Path and size are not enough: the former copy may be of another data directory, or damaged.
+  [[nodiscard]] bool FormerHas(const fs::path& name, const cold::Segment& segment) const {
+    std::error_code missing;
+    if (former_.empty() || fs::file_size(former_ / name, missing) != segment.bytes) return false;
+    const Result<uint32_t> checksum = cold::ChecksumOf((former_ / name).string());
+    return checksum.ok() && *checksum == segment.checksum;
+  }
+
+  Status CopySegments(const storage::Snapshot* snapshot) const {
+    return cold::ForEachSegment(
+        *source_.store, snapshot, "",
+        [&](std::string_view scope, const cold::Segment& segment) -> Result<bool> {
+          KDB_RETURN_IF_ERROR(stop_.Check());
+          const fs::path name =
+              fs::path(part::kLocalStorage.name) / segment.storage_id / segment.path;
+          if (FormerHas(name, segment)) {
+            KDB_RETURN_IF_ERROR(CopyFile(former_ / name, copy_ / name));
+            return true;
+          }
+          const Result<cold::LocalFile> from = source_.storages->Fetch(segment, &stop_);
+          if (!from.ok()) {
+            // Files of a table that was dropped before are on their way out.
+            const auto table = source_.catalog->FindTableById(LoadBigEndian32(scope.data()));
+            if (table.code() == ErrorCode::kTableNotFound) return true;
+            return from.status();
+          }
+          KDB_ASSIGN_OR_RETURN(const uint32_t checksum, cold::ChecksumOf(**from));
+          if (checksum != segment.checksum) return cold::Storages::Damaged(segment);
+          KDB_RETURN_IF_ERROR(CopyFile(**from, copy_ / name));
+          return true;
+        });
+  }
+
+  // Uploads go on meanwhile, so they are listed after the checkpoint. Those that it names are all
+  // there: none is deleted while an older snapshot is read.
+  Status CopyUploads() const {
+    const storage::SnapshotPtr now = source_.store->GetSnapshot();
+    return cold::ForEachUpload(
+        *source_.store, now.get(), "", [&](const cold::Upload& upload) -> Status {
+          KDB_RETURN_IF_ERROR(stop_.Check());
+          const fs::path name =
+              fs::path(part::kLocalStorage.name) / upload.storage_id / upload.path;
+          const fs::path to = copy_ / name;
+          std::error_code missing;
+          if (!former_.empty() && cold::CheckUploadFile(upload, (former_ / name).string()).ok()) {
+            return CopyFile(former_ / name, to);
+          }
+          const Result<std::string> from =
+              source_.storages->Locate(upload.storage_id, upload.path, upload.size, to, &stop_);
+          Status copied = from.ok() ? cold::CheckUploadFile(upload, *from) : from.status();
+          if (copied.ok() && *from != to.string()) copied = CopyFile(*from, to);
+          if (copied.ok()) return {};
+          // The file may not be stored yet, or may be deleted already.
+          fs::remove(to, missing);
+          KDB_ASSIGN_OR_RETURN(const bool in_use,
+                               cold::IsInUse(*source_.store, now.get(), source_.catalog, upload));
+          return in_use ? copied : Status();
+        });
+  }
+
+  const BackupSource& source_;
+  const fs::path directory_;
+  const StopToken& stop_;
+  fs::path copy_, former_;  // `former_` is empty when there is none
+};
+
+}  // namespace
+
+Result<uint64_t> WriteBackup(const BackupSource& source, const std::string& directory,
+                             const StopToken& stop) {
+  return Backup(source, directory, stop).Write();
+}
+
+}  // namespace kalamdb::backup

@@ -1,0 +1,31 @@
+// Writes a copy of the whole database, taken from the running server at one moment. A second backup
+// into the same directory copies only what is new, and takes the place of the first once it is
+// complete. backup_format.h describes the directory.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/clock.h"
+#include "base/stop_token.h"
+#include "catalog/catalog.h"
+#include "cold/storages.h"
+#include "storage/data_directory.h"
+#include "storage/hot_store.h"
+
+namespace kalamdb::backup {
+
+struct BackupSource {
+  storage::HotStore* store = nullptr;
+  catalog::Catalog* catalog = nullptr;
+  cold::Storages* storages = nullptr;
+  const Clock* clock = nullptr;
+  storage::DataDirectory data;
+};
+
+// Returns the size of the backup in bytes. No flush, compaction or file collection may run
+// meanwhile.
+Result<uint64_t> WriteBackup(const BackupSource& source, const std::string& directory,
+                             const StopToken& stop);
+
+}  // namespace kalamdb::backup

@@ -1,0 +1,153 @@
+#include "backup/backup_format.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+#include <fstream>
+#include <iomanip>
+#include <map>
+#include <sstream>
+
+#include "cold/checksum.h"
+#include "types/file_ref.h"
+#include "storage/data_directory.h"
+
+namespace kalamdb::backup {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kTitle = "kalamdb-backup 1";
+constexpr std::string_view kChecksums = "checksums";
+constexpr const char* kMark = "BACKUP";
+constexpr const char* kFreshMark = "BACKUP.new";
+constexpr std::string_view kCopyPrefix = "copy-";
+
+bool NeverChanges(const fs::path& file) {
+  return file.extension() == ".sst" || file.extension() == ".parquet" ||
+         IsFileFolderName(file.parent_path().filename().string());
+}
+
+// Leaves `file` at the list of files. kInvalidOperation: no backup was completed there.
+Result<BackupMark> OpenMark(const fs::path& directory, std::ifstream* file) {
+  file->open(directory / kMark);
+  std::string title;
+  BackupMark mark;
+  std::getline(*file, title);
+  std::getline(*file, mark.copy);
+  std::getline(*file, mark.server);
+  if (title == kTitle && NumberOfCopy(mark.copy)) return mark;
+  return InvalidOperation(fmt::format("'{}' holds no complete backup", directory.string()));
+}
+
+// A file of a backup, as BACKUP lists it.
+struct ListedFile {
+  uint64_t bytes = 0;
+  std::optional<uint32_t> checksum;  // none in older backups
+};
+
+// By name. None: the list is damaged or cut short.
+std::optional<std::map<std::string, ListedFile>> ReadFileList(std::istream& list) {
+  std::map<std::string, ListedFile> files;
+  bool checksums = false;
+  for (std::string word, name; list >> word;) {
+    if (word == kChecksums) {
+      checksums = true;
+      continue;
+    }
+    uint64_t number = 0;
+    const char* const end = word.data() + word.size();
+    if (std::from_chars(word.data(), end, number).ptr != end || !(list >> std::quoted(name))) {
+      return std::nullopt;
+    }
+    if (checksums) {
+      files[name].checksum = static_cast<uint32_t>(number);
+    } else {
+      files[name].bytes = number;
+    }
+  }
+  const auto lacks_checksum = [](const auto& file) { return !file.second.checksum; };
+  if (checksums && std::ranges::any_of(files, lacks_checksum)) return std::nullopt;
+  return files;
+}
+
+}  // namespace
+
+std::string NameOfCopy(uint64_t number) { return fmt::format("{}{}", kCopyPrefix, number); }
+
+std::optional<uint64_t> NumberOfCopy(std::string_view name) {
+  if (!name.starts_with(kCopyPrefix)) return std::nullopt;
+  uint64_t number = 0;
+  const char* const end = name.data() + name.size();
+  const auto read = std::from_chars(name.data() + kCopyPrefix.size(), end, number);
+  return read.ec == std::errc() && read.ptr == end ? std::optional(number) : std::nullopt;
+}
+
+bool IsMarkName(std::string_view name) { return name == kMark || name == kFreshMark; }
+
+Result<BackupMark> ReadMark(const fs::path& directory) {
+  std::ifstream file;
+  return OpenMark(directory, &file);
+}
+
+Result<uint64_t> WriteMark(const fs::path& directory, const BackupMark& mark,
+                           const StopToken& stop) {
+  const fs::path copy = directory / mark.copy;
+  const fs::path fresh = directory / kFreshMark;
+  std::ofstream file(fresh, std::ios::trunc);
+  file << kTitle << '\n' << mark.copy << '\n' << mark.server << '\n';
+  std::ostringstream checksums;  // a list of its own, at which earlier versions stop reading
+  uint64_t bytes = 0;
+  std::error_code error;
+  for (fs::recursive_directory_iterator it(copy, error), end; !error && it != end;
+       it.increment(error)) {
+    if (!it->is_regular_file(error)) continue;
+    const uint64_t size = it->file_size(error);
+    if (error) break;
+    bytes += size;
+    KDB_RETURN_IF_ERROR(stop.Check());
+    KDB_ASSIGN_OR_RETURN(const uint32_t checksum, cold::ChecksumOf(it->path()));
+    const std::string name = it->path().lexically_relative(copy);
+    file << size << ' ' << std::quoted(name) << '\n';
+    checksums << checksum << ' ' << std::quoted(name) << '\n';
+  }
+  if (error) return FileError("read", copy, error);
+  file << kChecksums << '\n' << checksums.view();
+  file.close();
+  if (!file) return StorageError(fmt::format("cannot write {}", fresh.string()));
+  KDB_RETURN_IF_ERROR(SyncFileSystem(directory));
+  fs::rename(fresh, directory / kMark, error);
+  if (error) return FileError("rename", fresh, error);
+  KDB_RETURN_IF_ERROR(SyncFileSystem(directory));
+  return bytes;
+}
+
+Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {
+  std::ifstream list;
+  KDB_ASSIGN_OR_RETURN(const BackupMark mark, OpenMark(directory, &list));
+  const fs::path copy = directory / mark.copy;
+  const auto damaged = [](const fs::path& path) {
+    return InvalidOperation(
+        fmt::format("the backup is damaged: '{}' is missing or has changed", path.string()));
+  };
+  std::error_code error;
+  const std::string current = storage::DataDirectory(copy).Path(storage::part::kStore, "CURRENT");
+  if (!fs::exists(current, error)) return damaged(current);
+  const auto files = ReadFileList(list);
+  if (!files) return damaged(directory / kMark);
+  for (const auto& [name, listed] : *files) {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    if (fs::file_size(copy / name, error) != listed.bytes) return damaged(copy / name);
+    if (!listed.checksum) continue;
+    KDB_ASSIGN_OR_RETURN(const uint32_t found, cold::ChecksumOf(copy / name));
+    if (found != *listed.checksum) return damaged(copy / name);
+  }
+  return copy;
+}
+
+CopyRules DatabaseFiles(const StopToken* stop) {
+  return {.never_changes = NeverChanges, .stop = stop};
+}
+
+}  // namespace kalamdb::backup

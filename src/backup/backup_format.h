@@ -1,0 +1,48 @@
+// The directory of a backup.
+//
+//   BACKUP             written last. Its lines: the version; which copy is the backup; the server
+//                      that made it; then size and quoted name of each file of that copy; then the
+//                      word "checksums", and CRC-32 and quoted name of each file
+//   copy-<n>/FORMAT    as in the data directory
+//   copy-<n>/rocksdb/  a checkpoint of the store
+//   copy-<n>/storage/  the segments and uploaded files that it names, by the id of their storage
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/local_files.h"
+#include "base/status.h"
+#include "base/stop_token.h"
+
+namespace kalamdb::backup {
+
+std::string NameOfCopy(uint64_t number);
+// None: it is not the name of a copy.
+std::optional<uint64_t> NumberOfCopy(std::string_view name);
+// Whether it is the name of the file BACKUP, or of its next version.
+bool IsMarkName(std::string_view name);
+
+// The first lines of the file BACKUP.
+struct BackupMark {
+  std::string copy;
+  std::string server;  // empty in older backups, which list no files either
+};
+// kInvalidOperation: no backup was completed there.
+Result<BackupMark> ReadMark(const std::filesystem::path& directory);
+// Makes the copy that `mark` names the backup, durably. Returns its size in bytes.
+Result<uint64_t> WriteMark(const std::filesystem::path& directory, const BackupMark& mark,
+                           const StopToken& stop);
+
+// The directory of the backup's copy. kInvalidOperation: a file is missing, or has changed.
+Result<std::filesystem::path> CheckedCopy(const std::filesystem::path& directory,
+                                          const StopToken& stop);
+
+// How the files of a database are copied: those that never change take no extra space when source
+// and copy are on the same file system. `stop` may be null.
+CopyRules DatabaseFiles(const StopToken* stop);
+
+}  // namespace kalamdb::backup

@@ -1,0 +1,188 @@
+#include "backup/restore.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <filesystem>
+#include <fstream>
+#include <vector>
+
+#include "backup/backup_format.h"
+#include "base/local_files.h"
+#include "catalog/catalog.h"
+
+namespace kalamdb::backup {
+namespace {
+
+namespace fs = std::filesystem;
+namespace part = storage::part;
+using storage::DataDirectory;
+using storage::DataPart;
+
+// `name`, with a number where that is taken.
+std::string FreeName(const fs::path& directory, const std::string& name) {
+  std::string free = name;
+  std::error_code error;
+  for (int i = 2; fs::exists(directory / free, error); ++i) free = fmt::format("{}-{}", name, i);
+  return free;
+}
+
+DataDirectory Staged(const DataDirectory& data) {
+  return DataDirectory(data.Path(part::kStagedRestore));
+}
+
+// The next start would fail halfway, because a mount point cannot be renamed.
+Status CheckNoMountPoint(const DataDirectory& data) {
+  std::vector<DataPart> moved = part::AllWith(&DataPart::restored);
+  moved.push_back(part::kExports);
+  for (const DataPart& one : moved) {
+    const std::string path = data.Path(one);
+    struct statx about {};
+    if (statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &about) == 0 &&
+        (about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
+      return InvalidOperation(fmt::format(
+          "{} is a mount point, which a restore cannot replace. Restore into a new data directory",
+          path));
+    }
+  }
+  return {};
+}
+
+Status WriteSmallFile(const std::string& path, std::string_view text) {
+  std::ofstream file(path);
+  file << text;
+  file.close();
+  return file ? Status() : StorageError(fmt::format("cannot write {}", path));
+}
+
+Status MoveIfThere(const fs::path& from, const fs::path& to) {
+  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(from));
+  if (!exists) return {};
+  std::error_code error;
+  fs::rename(from, to, error);
+  return error ? FileError("move", from, error) : Status();
+}
+
+}  // namespace
+
+Status CheckBackup(const std::string& directory) {
+  std::error_code error;
+  if (!fs::exists(directory, error)) {
+    return NotFound(fmt::format("Backup directory '{}' not found", directory));
+  }
+  if (!fs::is_directory(directory, error)) {
+    return InvalidOperation(fmt::format(
+        "'{}' is not a directory. RESTORE DATABASE expects a backup directory, not a file.",
+        directory));
+  }
+  return ReadMark(directory).status();
+}
+
+Status StageBackup(const std::string& directory, const DataDirectory& data, int64_t now_seconds,
+                   const StopToken& stop) {
+  KDB_RETURN_IF_ERROR(CheckNoMountPoint(data));
+  KDB_ASSIGN_OR_RETURN(const fs::path copy, CheckedCopy(directory, stop));
+  const DataDirectory from(copy), staged = Staged(data);
+  std::error_code error;
+  // Delete the completion marker first, so that a partly deleted copy does not look complete.
+  fs::remove(staged.CompleteMark(), error);
+  if (!error && fs::exists(staged.root(), error))
+    KDB_RETURN_IF_ERROR(SyncFileSystem(staged.root()));
+  if (!error) fs::remove_all(staged.root(), error);
+  if (error) return FileError("delete", staged.root(), error);
+  const CopyRules rules = DatabaseFiles(&stop);
+  for (const DataPart& one : {part::kStore, part::kFormat}) {
+    KDB_RETURN_IF_ERROR(CopyTree(from.Path(one), staged.Path(one), rules));
+  }
+  KDB_RETURN_IF_ERROR(MakeDirectory(staged.Path(part::kLocalStorage)));
+  KDB_RETURN_IF_ERROR(MakeDirectory(staged.Path(part::kRestoredFiles)));
+  const std::string storages = from.Path(part::kLocalStorage);
+  for (const auto& of_storage : fs::directory_iterator(storages, error)) {
+    const std::string id = of_storage.path().filename();
+    const std::string to = id == catalog::kLocalStorage ? staged.Path(part::kLocalStorage)
+                                                        : staged.Path(part::kRestoredFiles, id);
+    KDB_RETURN_IF_ERROR(CopyTree(of_storage.path(), to, rules));
+  }
+  if (error) return FileError("read", storages, error);
+  KDB_RETURN_IF_ERROR(
+      WriteSmallFile(staged.Path(part::kFirstSegment), fmt::format("{}\n", now_seconds)));
+  KDB_RETURN_IF_ERROR(SyncFileSystem(staged.root()));
+  KDB_RETURN_IF_ERROR(WriteSmallFile(staged.CompleteMark(), ""));
+  return SyncFileSystem(staged.root());
+}
+
+bool IsRestoreStaged(const DataDirectory& data) {
+  std::error_code error;
+  return fs::exists(Staged(data).CompleteMark(), error);
+}
+
+Result<bool> AdoptRestored(const DataDirectory& data) {
+  if (!IsRestoreStaged(data)) return false;
+  const std::string before_name = "before-restore";
+  const fs::path root = data.root();
+  const DataDirectory staged = Staged(data), before(root / before_name);
+  std::error_code error;
+  // FORMAT is the first part to go, so it tells whether an earlier call has begun.
+  static_assert(part::kAll[0] == part::kFormat);
+  const bool begins = fs::exists(staged.Path(part::kFormat), error);
+  if (begins && fs::exists(data.Path(part::kFormat), error)) {
+    // It may hold the only copy of what was written before an earlier restore.
+    fs::remove(before.root(), error);  // only if it is empty
+    KDB_RETURN_IF_ERROR(MoveIfThere(before.root(), root / FreeName(root, before_name)));
+  }
+  KDB_RETURN_IF_ERROR(MakeDirectory(before.root()));
+  // The exports belong to accounts that the backup may not have.
+  if (begins)
+    KDB_RETURN_IF_ERROR(MoveIfThere(data.Path(part::kExports), before.Path(part::kExports)));
+  for (const DataPart& one : part::AllWith(&DataPart::restored)) {
+    KDB_ASSIGN_OR_RETURN(const bool left, FileExists(staged.Path(one)));
+    if (!left) continue;
+    KDB_RETURN_IF_ERROR(MoveIfThere(data.Path(one), before.Path(one)));
+    KDB_RETURN_IF_ERROR(MoveIfThere(staged.Path(one), data.Path(one)));
+  }
+  fs::remove_all(data.Path(part::kCache), error);  // of files that had these names elsewhere
+  KDB_RETURN_IF_ERROR(SyncFileSystem(root));
+  return true;
+}
+
+Status FinishRestore(const DataDirectory& data) {
+  const std::string staged = Staged(data).root();
+  std::error_code error;
+  fs::remove_all(staged, error);
+  return error ? FileError("delete", staged, error) : SyncFileSystem(data.root());
+}
+
+Result<std::string> KeepData(const DataDirectory& data, const std::string& name) {
+  const fs::path root = data.root();
+  // The copy gets its final name only when it is complete.
+  const DataDirectory fresh(root / (name + ".new"));
+  std::error_code error;
+  fs::remove_all(fresh.root(), error);
+  const auto copy = [&]() -> Status {
+    for (const DataPart& one : part::AllWith(&DataPart::restored)) {
+      KDB_ASSIGN_OR_RETURN(const bool has_part, FileExists(data.Path(one)));
+      if (!has_part) continue;
+      KDB_RETURN_IF_ERROR(CopyTree(data.Path(one), fresh.Path(one), DatabaseFiles(nullptr)));
+    }
+    return SyncFileSystem(fresh.root());
+  };
+  if (Status copied = copy(); !copied.ok()) {
+    fs::remove_all(fresh.root(), error);  // the disk may be full of it
+    return copied;
+  }
+  // Never overwrite an earlier copy: it may be the only one left of that state.
+  const std::string kept = FreeName(root, name);
+  fs::rename(fresh.root(), root / kept, error);
+  if (error) return FileError("keep", root / kept, error);
+  KDB_RETURN_IF_ERROR(SyncFileSystem(root));
+  return kept;
+}
+
+uint64_t FirstSegmentNumber(const DataDirectory& data) {
+  uint64_t number = 0;
+  std::ifstream(data.Path(part::kFirstSegment)) >> number;
+  return number;
+}
+
+}  // namespace kalamdb::backup

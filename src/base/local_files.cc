@@ -1,0 +1,89 @@
+#include "base/local_files.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+
+#include "base/durable_file.h"
+
+namespace kalamdb {
+namespace {
+
+Status CopyOneFile(const std::filesystem::path& from, const std::filesystem::path& to,
+                   const CopyRules& rules) {
+  namespace fs = std::filesystem;
+  if (rules.stop != nullptr) KDB_RETURN_IF_ERROR(rules.stop->Check());
+  std::error_code error;
+  // A hard link to a relative symbolic link would lead nowhere.
+  if (rules.never_changes != nullptr && rules.never_changes(from) && !fs::is_symlink(from, error)) {
+    fs::create_hard_link(from, to, error);
+    if (!error) return {};
+  }
+  fs::copy_file(from, to, fs::copy_options::overwrite_existing, error);
+  if (!error || (rules.skips_deleted && error == std::errc::no_such_file_or_directory)) return {};
+  // The library reports a full disk as an error of input or output.
+  std::error_code unknown;
+  const uintmax_t needed = fs::file_size(from, unknown);
+  if (!unknown && fs::space(to.parent_path(), unknown).available < needed) {
+    error = std::make_error_code(std::errc::no_space_on_device);
+  }
+  return FileError("copy", from, error);
+}
+
+}  // namespace
+
+Status FileError(std::string_view doing, const std::filesystem::path& path,
+                 const std::error_code& error) {
+  return StorageError(fmt::format("cannot {} {}: {}", doing, path.string(), error.message()));
+}
+
+Result<bool> FileExists(const std::filesystem::path& path) {
+  std::error_code error;
+  const bool exists = std::filesystem::exists(path, error);
+  if (error) return FileError("look for", path, error);
+  return exists;
+}
+
+Status MakeDirectory(const std::filesystem::path& path) {
+  std::error_code error;
+  std::filesystem::create_directories(path, error);
+  return error ? FileError("create", path, error) : Status();
+}
+
+Status SyncFile(const std::filesystem::path& base, const std::filesystem::path& relative) {
+  for (std::filesystem::path part = relative;; part = part.parent_path()) {
+    KDB_RETURN_IF_ERROR(SyncPath(base / part));
+    if (!part.has_relative_path()) return {};
+  }
+}
+
+Status SyncFileSystem(const std::filesystem::path& path) {
+  const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  const bool synced = fd >= 0 && syncfs(fd) == 0;
+  const std::error_code error(errno, std::generic_category());
+  if (fd >= 0) close(fd);
+  return synced ? Status::Ok() : FileError("sync", path, error);
+}
+
+Status CopyTree(const std::filesystem::path& from, const std::filesystem::path& to,
+                const CopyRules& rules) {
+  namespace fs = std::filesystem;
+  std::error_code error;
+  if (!fs::is_directory(from, error)) {
+    KDB_RETURN_IF_ERROR(MakeDirectory(to.parent_path()));
+    return CopyOneFile(from, to, rules);
+  }
+  KDB_RETURN_IF_ERROR(MakeDirectory(to));
+  for (fs::directory_iterator it(from, error), end; !error && it != end; it.increment(error)) {
+    const fs::path target = to / it->path().filename();
+    std::error_code unknown;  // the copy of the file then says what is wrong
+    KDB_RETURN_IF_ERROR(it->is_directory(unknown) ? CopyTree(it->path(), target, rules)
+                                                  : CopyOneFile(it->path(), target, rules));
+  }
+  if (!error || (rules.skips_deleted && error == std::errc::no_such_file_or_directory)) return {};
+  return FileError("read", from, error);
+}
+
+}  // namespace kalamdb

@@ -1,0 +1,55 @@
+#include "base/local_files.h"
+
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+#include "../storage/temp_dir.h"
+
+namespace kalamdb {
+namespace {
+
+namespace fs = std::filesystem;
+
+class CopyTreeTest : public ::testing::Test {
+ protected:
+  CopyTreeTest() {
+    fs::create_directories(from_ / "empty");
+    fs::create_directories(root_ / "other-disk");
+    std::ofstream(from_ / "a.sst") << "fixed";
+    std::ofstream(from_ / "a.log") << "grows";
+    std::ofstream(root_ / "other-disk" / "b.sst") << "moved";
+  }
+
+  static bool IsTable(const fs::path& file) { return file.extension() == ".sst"; }
+
+  TempDir directory_;
+  const fs::path root_ = directory_.path(), from_ = root_ / "from", to_ = root_ / "new" / "to";
+};
+
+TEST_F(CopyTreeTest, LinksOnlyFilesThatNeverChange) {
+  ASSERT_TRUE(CopyTree(from_, to_, {.never_changes = IsTable}).ok());
+  EXPECT_TRUE(fs::equivalent(from_ / "a.sst", to_ / "a.sst"));
+  EXPECT_FALSE(fs::equivalent(from_ / "a.log", to_ / "a.log"));
+  EXPECT_EQ(fs::file_size(to_ / "a.log"), 5U);
+  EXPECT_TRUE(fs::is_directory(to_ / "empty"));
+}
+
+TEST_F(CopyTreeTest, CopiesWhatSymbolicLinksLeadTo) {
+  fs::create_directory_symlink("../other-disk", from_ / "part");
+  fs::create_symlink("../other-disk/b.sst", from_ / "b.sst");
+  ASSERT_TRUE(CopyTree(from_, to_, {.never_changes = IsTable}).ok());
+  fs::remove_all(root_ / "other-disk");
+  EXPECT_TRUE(fs::is_regular_file(to_ / "part" / "b.sst"));
+  EXPECT_TRUE(fs::is_regular_file(to_ / "b.sst"));
+}
+
+TEST_F(CopyTreeTest, AMissingFileIsAnErrorUnlessTheSourceIsInUse) {
+  fs::create_symlink("gone", from_ / "deleted");
+  EXPECT_EQ(CopyTree(from_, to_, {}).code(), ErrorCode::kStorage);
+  ASSERT_TRUE(CopyTree(from_, to_, {.skips_deleted = true}).ok());
+  EXPECT_TRUE(fs::exists(to_ / "a.log"));
+}
+
+}  // namespace
+}  // namespace kalamdb
