@@ -63,6 +63,14 @@ Status UnifyDecimals(const sql::Expr& ast, std::vector<ExprPtr>* args) {
   return UnifyDecimals(asts, args);
 }
 
+// $1::BIGINT[] and its like, for the types of usual keys.
+bool IsArrayParameter(const sql::Expr& e) {
+  return e.kind == sql::ExprKind::kCast && e.array_depth == 1 && !e.is_try &&
+         e.args.at(0)->kind == sql::ExprKind::kParam &&
+         (IsInteger(e.type.kind) || e.type.kind == TypeKind::kText ||
+          e.type.kind == TypeKind::kUuid);
+}
+
 // As a balanced tree, so that many pieces do not nest deeply.
 Result<ExprPtr> Concatenate(std::span<const ExprPtr> pieces) {
   if (pieces.size() == 1) return pieces[0];
@@ -328,6 +336,12 @@ Result<ExprPtr> ExprBinder::BindArg(const sql::Expr& call, const sql::Expr& arg)
       KDB_ASSIGN_OR_RETURN(std::vector<ExprPtr> elements, BindArgs(*array));
       return expr::MakeCall("json_build_array", std::move(elements));
     }
+  }
+  if ((name == "any" || name == "all") && IsArrayParameter(arg) &&
+      call.args[0]->kind == sql::ExprKind::kColumn) {
+    // Beside a column of that type the elements are read as the cast would read them.
+    KDB_ASSIGN_OR_RETURN(const ExprPtr tested, Bind(*call.args[0]));
+    if (tested->type() == arg.type) return Bind(*arg.args[0]);
   }
   if (name == "to_char") {
     if (const std::string spelling = FractionSpelling(arg); !spelling.empty()) {

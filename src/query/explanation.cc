@@ -55,6 +55,8 @@ std::string PathText(const catalog::TableInfo& table, const ScanSpec& scan) {
       return fmt::format("key look-up: {} = {}", key, ExprText(*path.keys[0], &schema));
     case Path::kKeys:
       return fmt::format("{} key look-ups in {}", path.keys.size(), key);
+    case Path::kKeyArray:
+      return fmt::format("a key look-up in {} for each element of an array", key);
     case Path::kKeyRange:
       text = "key range: " + RangeText(key, path, schema);
       break;
@@ -141,6 +143,7 @@ Status Explanation::Rows(const catalog::TableInfo& table, const ScanSpec& scan) 
     Line(depth_ + 1, fmt::format("Rows looked at: {} or less", path.keys.size()));
     return {};
   }
+  if (path.kind == Path::kKeyArray) return {};
   if (path.kind == Path::kIndex) return IndexRows(table, scan);
   std::string prefix;
   AppendVisiblePrefix(table, context_, &prefix);

@@ -154,6 +154,7 @@ class PathChooser {
     }
     const bool ordered = FindIndex(key, &path);
     const bool one_row = ordered && NamesOneEntry(table_, path);
+    if (!one_row && key_array_) return {.kind = AccessPath::Kind::kKeyArray};
     if (!one_row && FindWords(&path)) return path;
     if (ordered) {
       path.exact = conjuncts_.size() == path.keys.size() && equalities_ == conjuncts_.size();
@@ -224,6 +225,9 @@ class PathChooser {
       return;
     }
     const std::optional<size_t> subject = Subject(*e.args()[0]);
+    if (subject && subject == pk_ && e.name() == "= any" && e.args()[1]->same_for_all_rows()) {
+      key_array_ = true;
+    }
     if (!subject || e.name() != "between" || e.args().size() != 3) return;
     const ExprPtr lower = AsKey(TypeOf(*subject), e.args()[1]);
     const ExprPtr upper = AsKey(TypeOf(*subject), e.args()[2]);
@@ -358,6 +362,7 @@ class PathChooser {
   std::vector<ExprPtr> conjuncts_;
   std::vector<Bounds> bounds_;
   std::vector<ExprPtr> keys_;  // the only ones that a conjunct allows
+  bool key_array_ = false;     // a conjunct compares the key with the elements of an array
   size_t equalities_ = 0;      // conjuncts that give a column its value
 };
 

@@ -24,8 +24,7 @@ std::shared_ptr<const Ranking> ChooseRanking(const ScanSpec& scan, const expr::E
                                              const SortKey& key, const expr::ExprPtr& limit,
                                              const expr::ExprPtr& offset, bool ties_by_key) {
   const AccessPath::Kind path = scan.path.kind;
-  if (limit == nullptr || scan.include_deleted || path == AccessPath::Kind::kPoint ||
-      path == AccessPath::Kind::kKeys) {
+  if (limit == nullptr || scan.include_deleted || scan.path.NamesKeys()) {
     return nullptr;
   }
   for (const expr::ExprPtr& count : {limit, offset}) {

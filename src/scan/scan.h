@@ -22,6 +22,7 @@ struct AccessPath {
   enum class Kind : uint8_t {
     kPoint,
     kKeys,
+    kKeyArray,  // key = ANY ($1): a run chooses again when it knows the elements
     kKeyRange,
     kIndex,
     kWords,  // by a full-text index, in the order of keys or of its numbers, unless ranked
@@ -36,6 +37,11 @@ struct AccessPath {
   bool lower_inclusive = true, upper_inclusive = true;
   bool exact = false;  // kPoint, kKeys, kIndex: the predicate says nothing more than the path
   size_t index = 0;    // kIndex, kWords: of TableInfo::indexes
+
+  // Whether the statement names the primary keys of its rows.
+  [[nodiscard]] bool NamesKeys() const {
+    return kind == Kind::kPoint || kind == Kind::kKeys || kind == Kind::kKeyArray;
+  }
 };
 // `with_deleted`: the scan is to see deleted rows.
 AccessPath ChooseAccessPath(const catalog::TableInfo& table, const expr::ExprPtr& predicate,
@@ -62,8 +68,7 @@ struct ScanSpec {
   // Whether the scan fetches its rows by their keys. It then gains nothing from DuckDB, even if the
   // rows are cold.
   [[nodiscard]] bool FetchesByKey() const {
-    return ranking != nullptr || path.kind == AccessPath::Kind::kPoint ||
-           path.kind == AccessPath::Kind::kKeys || path.kind == AccessPath::Kind::kWords;
+    return ranking != nullptr || path.NamesKeys() || path.kind == AccessPath::Kind::kWords;
   }
 };
 

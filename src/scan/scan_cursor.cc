@@ -48,7 +48,9 @@ Status ScanCursor::Start() {
   switch (path.kind) {
     case AccessPath::Kind::kPoint:
     case AccessPath::Kind::kKeys:
-      return StartKeys();
+      return StartKeys(path.keys);
+    case AccessPath::Kind::kKeyArray:
+      return StartKeyArray();
     case AccessPath::Kind::kKeyRange:
       return StartRange(Family::kRows, path.lower, path.upper, false);
     case AccessPath::Kind::kIndex:
@@ -81,9 +83,22 @@ Result<Datum> ScanCursor::Evaluate(const expr::Expr& key) {
   return d;
 }
 
-Status ScanCursor::StartKeys() {
+// Folding has turned the array into a list of constants, unless it is very long or malformed. The
+// walk that is left for these gives rows in the same order.
+Status ScanCursor::StartKeyArray() {
+  const AccessPath known = ChooseAccessPath(*spec_->table, predicate_, spec_->include_deleted);
+  if (known.keys.empty() || !known.NamesKeys())
+    return StartRange(Family::kRows, nullptr, nullptr, false);
+  if (known.exact) {
+    predicate_ = nullptr;
+    units_per_row_ = kUnitsPerRow;
+  }
+  return StartKeys(known.keys);
+}
+
+Status ScanCursor::StartKeys(const std::vector<expr::ExprPtr>& keys) {
   by_key_ = true;
-  for (const expr::ExprPtr& expr : spec_->path.keys) {
+  for (const expr::ExprPtr& expr : keys) {
     KDB_ASSIGN_OR_RETURN(Datum d, Evaluate(*expr));
     if (d.null) continue;
     std::string key = prefix_;

@@ -36,7 +36,8 @@ class ScanCursor {
  private:
   Status Start();
   Status FoldPredicate();
-  Status StartKeys();
+  Status StartKeys(const std::vector<expr::ExprPtr>& keys);
+  Status StartKeyArray();
   Status StartIndex();
   Status StartRange(storage::Family family, const expr::ExprPtr& lower, const expr::ExprPtr& upper,
                     bool seq_bounds);
@@ -68,7 +69,7 @@ class ScanCursor {
   bool nothing_ = false;  // a key or bound was NULL
   uint64_t units_per_row_ = kUnitsPerRow;
 
-  bool by_key_ = false;            // kPoint, kKeys, one entry of a unique index
+  bool by_key_ = false;            // the path names keys, or one entry of a unique index
   std::vector<std::string> keys_;  // full storage keys in the order of the scan
   size_t next_key_ = 0;
   std::string value_;  // what was read by key

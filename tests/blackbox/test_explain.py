@@ -1,7 +1,7 @@
 """EXPLAIN tells how a statement would run, and runs nothing."""
 import unittest
 
-from kalamdb import Server
+from kalamdb import Server, SqlError
 from test_jobs import ended, job_of
 
 # What is explained, what its plan has to say and what not.
@@ -50,6 +50,23 @@ class TestExplain(unittest.TestCase):
 
     def explain(self, sql, params=None):
         return {row["plan_type"]: row["plan"] for row in self.root.dicts("EXPLAIN " + sql, params)}
+
+    def test_an_array_of_keys_is_looked_up(self):
+        for array in ("$1", "$1::int[]"):
+            with self.subTest(array):
+                where = " FROM n.t WHERE id = ANY (%s)" % array
+                self.assertIn("for each element", self.explain("SELECT *" + where, ["{1}"])["physical_plan"])
+                # A walk would divide by zero at the key 0.
+                ids = lambda keys, rest="": [int(row[0]) for row in self.root.rows(
+                    "SELECT id FROM n.t WHERE 100 / id > 0 AND id = ANY (%s)" % array + rest, [keys])]
+                self.assertEqual(ids("{9,3,NULL,3,77}"), [3, 9])
+                self.assertEqual(ids("[3, 9]", " ORDER BY id DESC"), [9, 3])
+                self.assertEqual(ids("{4}"), [4])
+                self.assertEqual(ids("{9,3}", " AND n = 2"), [9])
+                for keys, count in (("{}", 0), (None, 0), ("{1,2}", 2), ("{%s}" % ",".join(map(str, range(48, 15000))), 2)):
+                    self.assertEqual(int(self.root.rows("SELECT count(*)" + where, [keys])[0][0]), count)
+                for keys in ("{1.6}", "{1,x}", "{1"):
+                    self.assertRaises(SqlError, self.root.sql, "DELETE" + where, [keys])
 
     def test_the_way_to_the_rows_is_told_and_nothing_is_run(self):
         before = self.root.rows("SELECT * FROM n.t")
