@@ -33,6 +33,8 @@ class Folding {
     }
     if (!changed && !simplifies) return e;
     if (grown_ > kMostGrowth) return e;
+    if (!frame_.Spend(operation.UnitsOfWithArgs(args)))
+      return std::exchange(frame_.error, Status::Ok());
     uint64_t nodes = 1;
     for (const ExprPtr& arg : args) nodes += arg->size();
     ExprPtr made = operation.WithArgs(std::move(args));

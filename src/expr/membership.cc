@@ -135,15 +135,21 @@ Result<ExprPtr> SpellOutAny(std::string_view name, const ExprPtr& x, const Datum
   return MakeCall(op == "=" ? "in" : "or", std::move(parts));
 }
 
+uint64_t UnitsToSpellOut(const Datum& array) {
+  constexpr uint64_t kUnitsPerByte = 8, kUnitsPerElement = 400;
+  if (array.null) return 0;
+  const auto elements = static_cast<uint64_t>(std::ranges::count(array.text(), ',')) + 1;
+  return kUnitsPerByte * array.text().size() + kUnitsPerElement * elements;
+}
+
 // Until the array is known.
 class AnyNode final : public Operation {
  public:
   AnyNode(std::string_view name, std::vector<ExprPtr> args)
       : Operation(Node::kCall, name, DataType::Of(TypeKind::kBoolean), std::move(args)) {}
   Datum Eval(EvalFrame& frame) const override {
-    constexpr uint64_t kUnitsPerByte = 200;
     const Datum x = Read(0, frame), array = Read(1, frame);
-    if (array.null || !frame.Spend(kUnitsPerByte * array.text().size())) return Null();
+    if (array.null || !frame.Spend(UnitsToSpellOut(array))) return Null();
     const Result<ExprPtr> spelled =
         SpellOutAny(name_, MakeConstant(Value(x), arg(0).type()), array);
     if (spelled.ok()) return (*spelled)->Eval(frame);
@@ -151,15 +157,16 @@ class AnyNode final : public Operation {
     return Null();
   }
   [[nodiscard]] ExprPtr WithArgs(std::vector<ExprPtr> args) const override {
-    // A long one is left to Eval, which pays for it.
-    constexpr size_t kLongestSpelledOut = 64 << 10;
     const Datum& array = args[1]->constant().datum();
-    if (!array.null && array.text().size() <= kLongestSpelledOut) {
+    if (!array.null) {
       if (Result<ExprPtr> spelled = SpellOutAny(name_, args[0], array); spelled.ok()) {
         return spelled.Take();
       }
     }
     return std::make_shared<AnyNode>(name_, std::move(args));
+  }
+  [[nodiscard]] uint64_t UnitsOfWithArgs(const std::vector<ExprPtr>& args) const override {
+    return UnitsToSpellOut(args[1]->constant().datum());
   }
 };
 

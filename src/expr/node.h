@@ -19,6 +19,10 @@ class Operation : public Expr {
  public:
   // The same operation over other operands of the same types; picks the fast form anew.
   [[nodiscard]] virtual ExprPtr WithArgs(std::vector<ExprPtr> args) const = 0;
+  // What WithArgs costs beyond the nodes that it makes, in units of the WorkMeter.
+  [[nodiscard]] virtual uint64_t UnitsOfWithArgs(const std::vector<ExprPtr>& /*args*/) const {
+    return 0;
+  }
   // Whether evaluation may skip the operands after the first. An error in such an operand must not
   // be raised before the operand is needed.
   [[nodiscard]] virtual bool lazy() const { return false; }

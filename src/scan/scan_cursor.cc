@@ -83,8 +83,8 @@ Result<Datum> ScanCursor::Evaluate(const expr::Expr& key) {
   return d;
 }
 
-// Folding has turned the array into a list of constants, unless it is very long or malformed. The
-// walk that is left for these gives rows in the same order.
+// Folding has turned the array into a list of constants, unless it is too long or malformed. The
+// walk that is left for these reports that, or gives rows in the same order.
 Status ScanCursor::StartKeyArray() {
   const AccessPath known = ChooseAccessPath(*spec_->table, predicate_, spec_->include_deleted);
   if (known.keys.empty() || !known.NamesKeys())
