@@ -80,7 +80,7 @@ kdb_room(shard DEPS catalog)
 kdb_room(jobs DEPS shard catalog SELDOM ".*")
 kdb_room(topics DEPS jobs shard catalog SELDOM retention)
 kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libz.a
-         SELDOM bucket_settings "file_.*" flush_job ".*_store" object_answer "segment_(paths|remover)" "storage.*" "upload.*")
+         SELDOM bucket_settings "file_.*" flush_job ".*_store" object_answer restored_files "segment_(paths|remover)" "storage.*" "upload.*")
 kdb_room(backup DEPS cold LINK libminizip.a libz.a SELDOM ".*")
 kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
          SELDOM external_link issuers key_set "login_.*" "password.*" scram)

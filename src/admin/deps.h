@@ -6,6 +6,7 @@
 #include "auth/authenticator.h"
 #include "ddl/deps.h"
 #include "shard/row_counts.h"
+#include "storage/data_directory.h"
 
 namespace kalamdb::sql {
 struct ClusterChange;
@@ -31,6 +32,7 @@ using ddl::Scope;
 
 // Not owned; all outlive the statements.
 struct Deps : ddl::Deps {
+  storage::DataDirectory data;
   shard::RowCounts* row_counts = nullptr;
   auth::Authenticator* authenticator = nullptr;
   cold::FlushJobs* flush_jobs = nullptr;  // null in a minimal build

@@ -72,11 +72,7 @@ Status TakeDirectory(const Deps& deps, StorageInfo* storage) {
     return InvalidOperation("the directory of a storage must not contain '..' or NUL");
   }
   const fs::path directory = (fs::absolute(given) / "").lexically_normal();
-  const fs::path data = (fs::absolute(deps.config->storage.data_path) / "").lexically_normal();
-  const auto is_below = [](const fs::path& path, const fs::path& above) {
-    return path.native().starts_with(above.native());
-  };
-  if (is_below(directory, data) || is_below(data, directory)) {
+  if (deps.data.Overlaps(directory)) {
     return InvalidOperation(
         fmt::format("'{}' and the server's data directory must not contain each other", given));
   }
@@ -96,9 +92,8 @@ Status TakeDirectory(const Deps& deps, StorageInfo* storage) {
 }
 
 std::string ScratchFile(const Deps& deps, std::string_view storage_id) {
-  return storage::DataDirectory(deps.config->storage.data_path)
-      .Path(part::kTemporary,
-            fmt::format("storage-{}-{}", storage_id, deps.clock->MonotonicMicros()));
+  return deps.data.Path(part::kTemporary,
+                        fmt::format("storage-{}-{}", storage_id, deps.clock->MonotonicMicros()));
 }
 
 Status TryOut(const Deps& deps, const StorageInfo& storage, const StopToken& stop) {

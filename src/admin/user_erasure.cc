@@ -86,9 +86,7 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
     if (!files_left) {
       KDB_ASSIGN_OR_RETURN(const size_t erased, EraseRows(deps, &eraser, *context));
       rows = std::to_string(erased);
-      KDB_RETURN_IF_ERROR(
-          backup::RemoveExport(storage::DataDirectory(deps.config->storage.data_path),
-                               deps.sources.storages->replicas(), user));
+      KDB_RETURN_IF_ERROR(backup::RemoveExport(deps.data, deps.sources.storages->replicas(), user));
       KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
     }
     // This comes last, because a storage may be unreachable.

@@ -16,6 +16,7 @@ namespace kalamdb::server {
 engine::EngineDeps SqlLayer::MakeEngineDeps() {
   engine::EngineDeps d;
   d.config = &runtime_.config;
+  d.data = runtime_.data;
   d.clock = &runtime_.clock;
   d.log = runtime_.log;
   d.sources = sources;

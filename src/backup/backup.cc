@@ -76,15 +76,8 @@ class Backup {
         "'{}' holds other files; a backup needs a directory of its own", directory_.string()));
   }
 
-  // The server empties or replaces its own directories.
   [[nodiscard]] Status CheckPlace() const {
-    std::error_code error;
-    const fs::path below =
-        fs::relative(fs::absolute(directory_), fs::absolute(source_.data.root()), error);
-    if (below.empty() ||
-        std::ranges::count(part::kAll, below.begin()->native(), &storage::DataPart::name) == 0) {
-      return {};
-    }
+    if (!source_.data.InAnyPart(directory_)) return {};
     return InvalidOperation(
         fmt::format("'{}' is in a directory that the server itself changes", directory_.string()));
   }

@@ -77,6 +77,7 @@ Status CopyTree(const std::filesystem::path& from, const std::filesystem::path& 
   }
   KDB_RETURN_IF_ERROR(MakeDirectory(to));
   for (fs::directory_iterator it(from, error), end; !error && it != end; it.increment(error)) {
+    if (IsLostAndFound(it->path())) continue;
     const fs::path target = to / it->path().filename();
     std::error_code unknown;  // the copy of the file then says what is wrong
     KDB_RETURN_IF_ERROR(it->is_directory(unknown) ? CopyTree(it->path(), target, rules)

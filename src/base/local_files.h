@@ -23,6 +23,12 @@ Status SyncFile(const std::filesystem::path& base, const std::filesystem::path& 
 // call is cheaper than one for each file.
 Status SyncFileSystem(const std::filesystem::path& path);
 
+// Whether it is the directory that a file system keeps at its top. It belongs to the administrator
+// of the machine, and is no part of the data.
+inline bool IsLostAndFound(const std::filesystem::path& path) {
+  return path.filename() == "lost+found";
+}
+
 struct CopyRules {
   // Whether a file never changes. Its copy is then a hard link, where the file system allows one.
   bool (*never_changes)(const std::filesystem::path& file) = nullptr;

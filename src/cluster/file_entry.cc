@@ -88,9 +88,9 @@ Result<std::vector<FileChange>> ParseFileEntry(std::string_view entry) {
   return changes;
 }
 
-Status ApplyFileEntry(std::string_view entry, const std::string& data_path) {
+Status ApplyFileEntry(std::string_view entry, const storage::DataDirectory& data) {
   KDB_ASSIGN_OR_RETURN(const std::vector<FileChange> changes, ParseFileEntry(entry));
-  const std::filesystem::path base = data_path;
+  const std::filesystem::path base = data.root();
   std::filesystem::path top;  // storage or exports; one entry concerns one of them
   bool new_names = false;
   for (const FileChange& change : changes) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "cold/file_replicas.h"
+#include "storage/data_directory.h"
 
 namespace kalamdb::cluster {
 
@@ -30,7 +31,7 @@ struct FileChange {
 bool IsFileEntry(std::string_view entry);
 // Views into `entry`. kCorruption: it is malformed, or names a path outside of those directories.
 Result<std::vector<FileChange>> ParseFileEntry(std::string_view entry);
-Status ApplyFileEntry(std::string_view entry, const std::string& data_path);
+Status ApplyFileEntry(std::string_view entry, const storage::DataDirectory& data);
 
 // The leader's side.
 class FileEntryWriter final : public cold::FileReplicas {

@@ -42,7 +42,7 @@ Status Node::Open(storage::HotStore* store) {
     }
     if (entry.kind != EntryKind::kRecord) continue;
     if (IsFileEntry(entry.data)) {
-      KDB_RETURN_IF_ERROR(ApplyFileEntry(entry.data, options_.data.root()));
+      KDB_RETURN_IF_ERROR(ApplyFileEntry(entry.data, options_.data));
       continue;
     }
     KDB_ASSIGN_OR_RETURN(const shard::CommitRecord record, shard::CommitRecord::Parse(entry.data));
@@ -124,7 +124,7 @@ Result<std::string> Node::Next(uint64_t* position) {
       lock.unlock();
       const Status applied = [&] {
         const shard::BusyStep step(this);
-        return ApplyFileEntry(entry->data, options_.data.root());
+        return ApplyFileEntry(entry->data, options_.data);
       }();
       lock.lock();
       if (!KeepRunningAfter(applied)) return applied;

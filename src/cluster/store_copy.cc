@@ -45,7 +45,7 @@ Status ReplacePart(const fs::path& from, const fs::path& to) {
   }
   // The directory is another disk, or a link to one. It stays, and its contents are replaced.
   for (fs::directory_iterator entry(to, error); !error && entry != fs::directory_iterator();) {
-    if (entry->path().filename() != "lost+found") fs::remove_all(entry->path(), error);
+    if (!IsLostAndFound(entry->path())) fs::remove_all(entry->path(), error);
     if (!error) entry.increment(error);
   }
   if (error) return FileError("empty", to, error);

@@ -23,18 +23,9 @@ namespace fs = std::filesystem;
 namespace part = storage::part;
 
 constexpr std::string_view kFilesystem = "filesystem";
-// In restored/: every file there is in its storage again.
-constexpr const char* kReturned = "RETURNED";
 // In the base directory of a storage: the id of the server that writes there.
 constexpr const char* kOwnerMark = ".kalamdb-owner";
 constexpr uint64_t kOwnerBytes = 80;
-
-// Whether there are files that are still needed.
-bool KeepRestored(const fs::path& restored) {
-  std::error_code error;
-  if (fs::exists(restored / kReturned, error)) fs::remove_all(restored, error);
-  return fs::exists(restored, error);
-}
 
 // Empty: the file cannot be read.
 std::string FirstLine(const std::string& path) {
@@ -59,7 +50,7 @@ Storages::Storages(catalog::Catalog* catalog, StorageOptions options)
     : catalog_(catalog),
       options_(std::move(options)),
       cache_(options_.data.Path(part::kCache), options_.cache_bytes),
-      restored_(KeepRestored(options_.data.Path(part::kRestoredFiles))) {}
+      restored_(options_.data.Path(part::kRestoredFiles)) {}
 
 std::vector<std::string> Storages::Directories() const {
   return {options_.data.Path(part::kLocalStorage), options_.data.Path(part::kMounts),
@@ -130,10 +121,6 @@ Result<std::string> Storages::MountOf(const catalog::StorageInfo& storage) {
   return link;
 }
 
-std::string Storages::RestoredPath(const std::string& storage_id, const std::string& path) const {
-  return options_.data.Path(part::kRestoredFiles, storage_id + "/" + path);
-}
-
 Status Storages::Damaged(const Segment& segment) {
   return StorageError(fmt::format("{} in the storage '{}' is damaged: it is not what was written",
                                   segment.path, segment.storage_id));
@@ -162,10 +149,8 @@ Result<LocalFile> Storages::Fetch(const Segment& segment, const StopToken* stop)
 }
 
 Result<LocalFile> Storages::FindFile(const Segment& segment, const StopToken* stop) {
-  if (restored_) {
-    std::string path = RestoredPath(segment.storage_id, segment.path);
-    std::error_code error;
-    if (fs::exists(path, error)) return std::make_shared<const std::string>(std::move(path));
+  if (const auto base = restored_.DirectoryWith(segment.storage_id, segment.path)) {
+    return std::make_shared<const std::string>(*base + segment.path);
   }
   KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(segment.storage_id));
   if (InDirectory(storage)) {
@@ -284,10 +269,7 @@ Status Storages::TakeFile(const catalog::StorageInfo& storage, const std::string
 
 Result<std::string> Storages::DirectoryWith(const catalog::StorageInfo& storage,
                                             const std::string& path) {
-  std::error_code error;
-  if (restored_ && fs::exists(RestoredPath(storage.id, path), error)) {
-    return RestoredPath(storage.id, "");
-  }
+  if (auto base = restored_.DirectoryWith(storage.id, path)) return *std::move(base);
   return InDirectory(storage) ? MountOf(storage) : std::string();
 }
 
@@ -322,10 +304,7 @@ Status Storages::Remove(const std::string& storage_id, const std::string& path) 
   const catalog::StorageInfo& storage = *known;
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
   if (!InDirectory(storage)) cache_.Remove(CacheName(storage_id, path));
-  if (restored_) {
-    std::error_code error;
-    fs::remove(RestoredPath(storage_id, path), error);
-  }
+  restored_.Remove(storage_id, path);
   if (IsReplicated(storage_id)) KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(path)));
   return files->Remove(path, nullptr);
 }
@@ -336,10 +315,7 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
   const catalog::StorageInfo& storage = *known;
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
   if (!InDirectory(storage)) cache_.RemoveAll(CacheName(storage_id, directory) + "/");
-  if (restored_) {
-    std::error_code error;
-    fs::remove_all(RestoredPath(storage_id, directory), error);
-  }
+  restored_.Remove(storage_id, directory);
   if (IsReplicated(storage_id))
     KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(directory)));
   return files->RemoveAll(directory, nullptr);
@@ -372,11 +348,11 @@ Status Storages::Claim(const catalog::StorageInfo& storage) {
 Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
   if (storage.id == catalog::kLocalStorage) return {};
   // After a restore the files may be on their way to a new directory.
-  if (!InDirectory(storage) || restored_ || options_.store == nullptr) return {};
+  if (!InDirectory(storage) || restored_.present() || options_.store == nullptr) return {};
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(storage.base_directory, error)) {
     const fs::path name = entry.path().filename();
-    if (name != "lost+found" && name != kHealthDirectory) return {};
+    if (!IsLostAndFound(name) && name != kHealthDirectory) return {};
   }
   KDB_ASSIGN_OR_RETURN(const bool needed, NamesFilesIn(*options_.store, storage.id));
   if (!needed) return {};
@@ -419,22 +395,11 @@ void Storages::Release(const catalog::StorageInfo& storage) {
 }
 
 Status Storages::ReturnRestored(const StopToken* stop) {
-  const fs::path all = options_.data.Path(part::kRestoredFiles);
-  std::error_code error;
-  if (!restored_ || fs::exists(all / kReturned, error)) return {};
-  for (const auto& of_storage : fs::directory_iterator(all, error)) {
-    const fs::path& directory = of_storage.path();
-    KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(directory.filename().string()));
-    KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
-    for (const auto& file : fs::recursive_directory_iterator(directory, error)) {
-      if (!file.is_regular_file(error)) continue;
-      KDB_RETURN_IF_ERROR(files->Put(file.path().lexically_relative(directory), file.path(), stop));
-    }
-    KDB_RETURN_IF_ERROR(files->Sync());
-  }
-  if (error) return FileError("read", all, error);
-  std::ofstream returned(all / kReturned);
-  return returned ? Status() : StorageError(fmt::format("cannot write to {}", all.string()));
+  const auto open = [this](const std::string& id) -> Result<std::shared_ptr<FileStore>> {
+    KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(id));
+    return OpenOwn(storage);
+  };
+  return restored_.Return(open, stop);
 }
 
 }  // namespace kalamdb::cold

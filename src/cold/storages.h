@@ -18,6 +18,7 @@
 #include "cold/file_cache.h"
 #include "cold/file_replicas.h"
 #include "cold/file_store.h"
+#include "cold/restored_files.h"
 #include "cold/segment.h"
 #include "storage/data_directory.h"
 
@@ -103,8 +104,7 @@ class Storages {
   // Removes the ownership mark and the local state of a storage that is dropped.
   void Release(const catalog::StorageInfo& storage);
 
-  // A restored backup leaves the files of storages other than `local` in restored/ (backup.h). This
-  // call puts them back into their storages. Until the next start they are read from restored/.
+  // Puts the files that came with a backup back into their storages (restored_files.h).
   Status ReturnRestored(const StopToken* stop);
 
  private:
@@ -125,13 +125,11 @@ class Storages {
   Result<std::shared_ptr<FileStore>> MakeObjectStore(const catalog::StorageInfo& storage);
   // Of a storage in a directory: that directory, or the link to it.
   Result<std::string> MountOf(const catalog::StorageInfo& storage);
-  [[nodiscard]] std::string RestoredPath(const std::string& storage_id,
-                                         const std::string& path) const;
 
   catalog::Catalog* const catalog_;
   const StorageOptions options_;
   FileCache cache_;
-  const bool restored_;  // some files are below restored/
+  const RestoredFiles restored_;
   std::mutex claiming_;  // before mutex_
   std::mutex mutex_;
   std::shared_ptr<const CurlLibrary> curl_;  // null until it is needed

@@ -55,8 +55,7 @@ class ExportRoute final : public Route {
     workers::WorkerPool* const downloads = x->context->deps.downloads;
     const auto channel = x->DeferLong();
     const auto reply = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
-    const std::string path = backup::ExportPath(
-        storage::DataDirectory(x->context->config.storage.data_path), {*user, *id});
+    const std::string path = backup::ExportPath(x->context->data, {*user, *id});
     const bool taken =
         downloads != nullptr && files != nullptr &&
         downloads->TryRun(x->identity.user, [channel, reply, path, name = *id, files,

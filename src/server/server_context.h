@@ -45,8 +45,8 @@ struct ServerContext {
   const std::shared_ptr<MemoryBudget> node_memory;
   const std::shared_ptr<StagingBudget> staging;  // uploads may outlive the server
   std::unique_ptr<net::TlsEndpoint> tls;         // null: connections are not encrypted
-  const std::string temp_directory =
-      storage::DataDirectory(config.storage.data_path).Path(storage::part::kTemporary);
+  const storage::DataDirectory data{config.storage.data_path};
+  const std::string temp_directory = data.Path(storage::part::kTemporary);
   const std::string healthy_answer;  // of /health; monitors ask often
   std::string api_address;           // host:port, as clients reach it
 

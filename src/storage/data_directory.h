@@ -67,7 +67,7 @@ inline std::vector<DataPart> AllWith(bool DataPart::*flag) {
 }
 }  // namespace part
 
-// Makes the paths within a data directory. It never touches the disk.
+// The paths within a data directory. It changes nothing on the disk.
 class DataDirectory {
  public:
   DataDirectory() = default;
@@ -82,6 +82,12 @@ class DataDirectory {
   }
   // An empty file, which is written last into a staged restore or copy.
   [[nodiscard]] std::string CompleteMark() const { return root_ + "/COMPLETE"; }
+
+  // Both follow symbolic links, because an operator may have moved a part to another disk.
+  // Whether `path` is within a part, which the server may empty or replace.
+  [[nodiscard]] bool InAnyPart(const std::string& path) const;
+  // Whether `path` contains the data directory or a part of it, or is within one of them.
+  [[nodiscard]] bool Overlaps(const std::string& path) const;
 
  private:
   std::string root_;

@@ -198,6 +198,26 @@ class TestBackups(MistakeTest):
         self.assertIn("the server itself changes", self.backup(self.data + "/tmp/backup")["message"])
         self.assertEqual(self.backup(self.data + "/backups")["status"], "completed")
 
+    def test_nor_does_a_backup_or_a_storage_go_there_by_a_symbolic_link(self):
+        os.rmdir(self.data + "/tmp")
+        os.symlink(self.elsewhere, self.data + "/tmp")
+        for path in (self.data + "/tmp/x", self.elsewhere + "/x"):
+            self.assertIn("the server itself changes", self.backup(path)["message"])
+            with self.assertRaisesRegex(SqlError, "must not contain each other"):
+                self.root.sql("CREATE STORAGE x TYPE filesystem PATH '%s'" % path)
+
+    def test_no_name_of_a_storage_makes_a_restore_forget_its_files(self):
+        with self.assertRaises(SqlError):
+            self.root.sql("CREATE STORAGE \".returned\" TYPE filesystem PATH '%s/x'" % self.elsewhere)
+        self.root.sql("CREATE STORAGE \"RETURNED\" TYPE filesystem PATH '%s/x'" % self.elsewhere)
+        self.root.sql("CREATE TABLE u (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', STORAGE_ID = 'RETURNED'); INSERT INTO u VALUES (2)")
+        flush(self.root, "default.u")
+        self.backup(self.elsewhere + "/backup")
+        run_job(self.root, "RESTORE DATABASE FROM '%s/backup'" % self.elsewhere)
+        shutil.rmtree(self.elsewhere + "/x")
+        self.restart()
+        self.assertEqual(self.ids("u"), [2])
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -213,7 +213,7 @@ class Storages(unittest.TestCase):
                     self.assertEqual(root.rows("SELECT id FROM default.%s ORDER BY id" % name), [[1], [2], [3]])
                     self.assertEqual(root.rows("SELECT id FROM default.%s WHERE id = 2" % name), [[2]])
                 wait_for(lambda: [name for name in self.s3.objects() if "backed/default" in name])
-                wait_for(lambda: not os.path.exists(server.directory + "/data/restored") or os.path.exists(server.directory + "/data/restored/RETURNED"))
+                wait_for(lambda: not os.path.exists(server.directory + "/data/restored") or os.path.exists(server.directory + "/data/restored/.returned"))
             self.assertFalse(os.path.exists(server.directory + "/data/restored"))
 
     def test_what_is_no_storage_is_refused(self):

@@ -44,6 +44,12 @@ TEST_F(CopyTreeTest, CopiesWhatSymbolicLinksLeadTo) {
   EXPECT_TRUE(fs::is_regular_file(to_ / "b.sst"));
 }
 
+TEST_F(CopyTreeTest, LeavesOutWhatBelongsToTheFileSystem) {
+  fs::create_directory(from_ / "lost+found");
+  ASSERT_TRUE(CopyTree(from_, to_, {}).ok());
+  EXPECT_FALSE(fs::exists(to_ / "lost+found"));
+}
+
 TEST_F(CopyTreeTest, AMissingFileIsAnErrorUnlessTheSourceIsInUse) {
   fs::create_symlink("gone", from_ / "deleted");
   EXPECT_EQ(CopyTree(from_, to_, {}).code(), ErrorCode::kStorage);

@@ -1,0 +1,59 @@
+#include "cold/restored_files.h"
+
+#include <fmt/format.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "base/local_files.h"
+
+namespace kalamdb::cold {
+namespace {
+
+namespace fs = std::filesystem;
+
+// An empty file: all files are in their storages again. No storage can have this name.
+constexpr const char* kReturned = "/.returned";
+
+}  // namespace
+
+RestoredFiles::RestoredFiles(std::string directory) : directory_(std::move(directory)) {
+  std::error_code error;
+  if (fs::exists(directory_ + kReturned, error)) fs::remove_all(directory_, error);
+  present_ = fs::exists(directory_, error);
+}
+
+std::optional<std::string> RestoredFiles::DirectoryWith(const std::string& storage_id,
+                                                        const std::string& path) const {
+  if (!present_) return std::nullopt;
+  std::string base = fmt::format("{}/{}/", directory_, storage_id);
+  std::error_code error;
+  return fs::exists(base + path, error) ? std::optional(std::move(base)) : std::nullopt;
+}
+
+void RestoredFiles::Remove(const std::string& storage_id, const std::string& path) const {
+  std::error_code error;
+  if (const auto base = DirectoryWith(storage_id, path)) fs::remove_all(*base + path, error);
+}
+
+Status RestoredFiles::Return(const OpenStorage& open, const StopToken* stop) const {
+  std::error_code error;
+  if (!present_ || fs::exists(directory_ + kReturned, error)) return {};
+  for (const auto& of_storage : fs::directory_iterator(directory_, error)) {
+    const fs::path& base = of_storage.path();
+    // Earlier versions left a mark of another name, after they had returned everything.
+    if (!of_storage.is_directory(error)) continue;
+    KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, open(base.filename()));
+    for (const auto& file : fs::recursive_directory_iterator(base, error)) {
+      if (!file.is_regular_file(error)) continue;
+      KDB_RETURN_IF_ERROR(files->Put(file.path().lexically_relative(base), file.path(), stop));
+    }
+    if (error) return FileError("read", base, error);
+    KDB_RETURN_IF_ERROR(files->Sync());
+  }
+  if (error) return FileError("read", directory_, error);
+  const std::ofstream returned(directory_ + kReturned);
+  return returned ? Status() : StorageError(fmt::format("cannot write to {}", directory_));
+}
+
+}  // namespace kalamdb::cold

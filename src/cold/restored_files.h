@@ -1,0 +1,38 @@
+// The files of storages other than `local` that came with a restored backup. They lie in the data
+// directory, by the id of their storage, until they are in their storages again and the server
+// starts once more.
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "base/status.h"
+#include "base/stop_token.h"
+#include "cold/file_store.h"
+
+namespace kalamdb::cold {
+
+// Thread-safe. `path` is relative to the base directory of the storage.
+class RestoredFiles {
+ public:
+  // Deletes the files if all of them were returned before.
+  explicit RestoredFiles(std::string directory);
+
+  [[nodiscard]] bool present() const { return present_; }
+  // The directory that `path` is relative to, with a slash at its end. None: the file is not here.
+  [[nodiscard]] std::optional<std::string> DirectoryWith(const std::string& storage_id,
+                                                         const std::string& path) const;
+  // Deletes a file or a directory, so that it does not return to its storage.
+  void Remove(const std::string& storage_id, const std::string& path) const;
+
+  using OpenStorage = std::function<Result<std::shared_ptr<FileStore>>(const std::string& id)>;
+  // Copies all files to their storages. A call that was interrupted can be repeated.
+  Status Return(const OpenStorage& open, const StopToken* stop) const;
+
+ private:
+  const std::string directory_;
+  bool present_ = false;
+};
+
+}  // namespace kalamdb::cold
