@@ -9,6 +9,7 @@
 #include "catalog/index_key.h"
 #include "shard/decision.h"
 #include "storage/keys.h"
+#include "storage/row_walk.h"
 #include "types/vector_code.h"
 
 namespace kalamdb::shard {
@@ -156,19 +157,38 @@ void IndexEntries::Clear() {
   changed_.clear();
 }
 
-Result<bool> IndexEntries::HasEntry(const std::string& prefix) const {
+Result<bool> IndexEntries::HasEntry(const std::string& scope, const std::string& prefix,
+                                    ReadAllowance* reads) const {
   const std::string end = storage::PrefixEnd(prefix);
   const auto last = noted_.lower_bound(end);
   for (auto it = noted_.lower_bound(prefix); it != last; ++it) {
     if (it->second) return true;
   }
-  storage::Iterator it = store_->NewIterator(Family::kSeqs, prefix, end, nullptr);
+  const auto stays = [this](std::string_view entry) {
+    const auto noted = noted_.find(entry);
+    return noted == noted_.end() || noted->second;
+  };
+  storage::Iterator it =
+      store_->NewIterator(Family::kSeqs, prefix, end, nullptr, storage::DeadRanges::kWorthKnowing);
   for (it.SeekToFirst(); it.Valid(); it.Next()) {
-    const auto noted = noted_.find(it.key());
-    if (noted == noted_.end() || noted->second) return true;
+    if (stays(it.key())) return true;
   }
-  KDB_RETURN_IF_ERROR(it.status());
-  return false;
+  if (!it.gave_up()) {
+    KDB_RETURN_IF_ERROR(it.status());
+    return false;
+  }
+  // Many entries were deleted here. A RowWalk passes them once and remembers the range, so that a
+  // client cannot make this thread pass them again and again.
+  WorkMeter work(nullptr);
+  storage::RowWalk walk(*store_, {.prefix = scope, .lower = prefix, .upper = end, .by_index = true},
+                        store_->GetSnapshot(), &work);
+  while (true) {
+    KDB_ASSIGN_OR_RETURN(const bool found, walk.Next());
+    if (!found) return false;
+    if (!stays(walk.entry())) continue;
+    KDB_RETURN_IF_ERROR(reads->Charge(walk.row().size()));
+    return true;
+  }
 }
 
 Status IndexEntries::CheckAtEnd() {

@@ -36,8 +36,9 @@ class References {
   };
   struct Demand {
     Key key;
-    std::string
-        referrers;  // prefix of the entries of those that name the key; empty: it has to be there
+    // The prefix of the entries of the rows that name the key. Empty: the key has to be there.
+    std::string referrers;
+    std::string scope_of_referrers;  // their storage::OwnerPrefix
     std::string violation;
     ErrorCode code = ErrorCode::kConstraintViolation;
   };
