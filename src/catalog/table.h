@@ -276,7 +276,8 @@ struct TableInfo {
   // Whether a write needs the old values of the row: those of indexed columns, of columns that
   // policies use, of columns that other tables refer to, or of FILE columns.
   [[nodiscard]] bool needs_old_values() const {
-    return !indexes.empty() || row_security || !referrers.empty() || schema->has_files();
+    return !indexes.empty() || row_security || !referrers.empty() || schema->has_files() ||
+           std::ranges::count(routes, Operation::kDelete, &RouteInfo::operation) != 0;
   }
   // What the writer looks up or writes for each row, the row itself included.
   [[nodiscard]] size_t writes_per_row() const {

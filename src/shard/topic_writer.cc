@@ -50,19 +50,26 @@ Status TopicWriter::PlaceOf(const Change& change, const catalog::StoredRow& row,
 }
 
 Status TopicWriter::Note(const Change& change, std::string_view before) {
+  const bool deletes = change.operation == catalog::Operation::kDelete;
+  // A transaction may have changed the row before it deleted it. Filters and consumers know only
+  // the values that were committed.
+  bool leaves = deletes && !before.empty() &&
+                before.substr(kRowHeaderBytes) != change.row.substr(kRowHeaderBytes);
   // Only a primary key that is an index can change.
-  if (!before.empty() && change.table->PrimaryIndex() != nullptr) {
+  if (!deletes && !before.empty() && change.table->PrimaryIndex() != nullptr) {
     catalog::StoredRow old_row(*change.table), new_row(*change.table);
     KDB_RETURN_IF_ERROR(old_row.Set(before));
     KDB_RETURN_IF_ERROR(new_row.Set(change.row));
     KDB_RETURN_IF_ERROR(PlaceOf(change, old_row, &key_));
     KDB_RETURN_IF_ERROR(PlaceOf(change, new_row, &place_));
-    if (key_ != place_) {
-      auto& [left, tombstone] = left_keys_.emplace_back(change, before);
-      left.operation = catalog::Operation::kDelete;
-      PatchRowVersion(tombstone.data(), new_row.view().seq(), old_row.view().insert_seq(), true);
-      if (change.operation == catalog::Operation::kDelete) return {};
-    }
+    leaves = key_ != place_;
+  }
+  if (leaves) {
+    KDB_ASSIGN_OR_RETURN(const RowView now, RowView::Parse(change.row));
+    auto& [left, tombstone] = left_keys_.emplace_back(change, before);
+    left.operation = catalog::Operation::kDelete;
+    PatchRowVersion(tombstone.data(), now.seq(), now.insert_seq(), true);
+    if (deletes) return {};
   }
   changes_.push_back(change);
   return {};

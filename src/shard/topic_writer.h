@@ -91,7 +91,8 @@ class TopicWriter {
   // shards.
   int64_t commit_seq_ = 0;
   bool has_commit_seq_ = false;  // of the command at hand
-  // Of the command at hand: its changes, and tombstones for the primary keys that rows have left.
+  // Of the command at hand: its changes, and tombstones with the committed values of rows that have
+  // left their key.
   std::vector<Change> changes_;
   std::vector<std::pair<Change, std::string>> left_keys_;
   storage::WriteBatch messages_;

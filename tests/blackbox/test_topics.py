@@ -107,6 +107,15 @@ class Publishing(TopicCase):
         first, second, third = (int(payload(m)["_commit_seq"]) for m in self.messages())
         self.assertTrue(first < second == third)
 
+    def test_a_deleted_row_has_the_values_that_were_committed(self):
+        self.make(on=["DELETE WHERE v = 'seen'"])
+        self.root.sql("INSERT INTO %s VALUES (1, 'seen'), (2, 'seen')" % self.table)
+        for key in (1, 2):
+            self.root.sql("BEGIN; UPDATE {0} SET v = 'never' WHERE id = {1}; DELETE FROM {0} WHERE id = {1}; COMMIT".format(self.table, key))
+            if key == 1:
+                ended(self.root, job_of(self.root.sql("STORAGE FLUSH TABLE " + self.table)))
+        self.assertEqual([(m["op"], payload(m)["id"], payload(m)["v"]) for m in self.messages()], [("Delete", 1, "seen"), ("Delete", 2, "seen")])
+
     def test_messages_outlive_the_shape_and_the_name_of_their_table(self):
         self.make()
         self.root.sql("INSERT INTO %s VALUES (1, 'cold'), (2, 'cold')" % self.table)
