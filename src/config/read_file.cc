@@ -66,13 +66,18 @@ void ReadPeers(Section cluster, ServerConfig* config) {
   });
 }
 
-// The older spelling of [auth.oidc].
-void ReadOauth(Section s, ServerConfig* config) {
+// The older spelling of [auth.oidc], which is `newer`.
+void ReadOauth(Section s, Section newer, ServerConfig* config) {
   AuthConfig* const c = &config->auth;
   bool enabled = false;
   s.Get("enabled", &enabled);
-  s.Get("auto_provision", &c->auto_provision);
-  s.Get("default_role", &c->default_role);
+  // These decide who gets an account, so a section that is switched off has no say.
+  auto auto_provision = c->auto_provision;
+  auto default_role = c->default_role;
+  s.Get("auto_provision", &auto_provision);
+  s.Get("default_role", &default_role);
+  if (enabled && !newer.Has("auto_provision")) c->auto_provision = auto_provision;
+  if (enabled && !newer.Has("default_role")) c->default_role = default_role;
   Section providers = s.Sub("providers");
   for (const char* name : {"google", "github", "azure", "firebase"}) {
     Section provider = providers.Sub(name);
@@ -120,7 +125,7 @@ Status ReadFile(toml::table table, RawConfig* raw) {
   c->security.cors.allow_credentials = root.Sub("security").Has("cors");
   for (const Option& option : OptionsOf(c)) ReadOption(root, option, raw);
   ReadPeers(root.Sub("cluster"), c);
-  ReadOauth(root.Sub("oauth"), c);
+  ReadOauth(root.Sub("oauth"), root.Sub("auth").Sub("oidc"), c);
   c->auth.scram_secrets = c->postgres.port != 0;
   WarnAboutUnknownKeys(root, c);
   return raw->notes.error;

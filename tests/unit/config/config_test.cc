@@ -221,6 +221,15 @@ TEST(Config, RefusesACollectorsPasswordThatCouldPassForAHost) {
   }
 }
 
+TEST(Config, TheOlderSectionProvisionsOnlyIfItIsEnabledAndTheNewerIsSilent) {
+  const auto provisions = [](const std::string& sections) {
+    return Load(WithSections(sections + "auto_provision = true\n"))->auth.auto_provision;
+  };
+  EXPECT_TRUE(provisions("[oauth]\nenabled = true\n"));
+  EXPECT_FALSE(provisions("[oauth]\nenabled = false\n"));
+  EXPECT_FALSE(provisions("[auth.oidc]\nauto_provision = false\n[oauth]\nenabled = true\n"));
+}
+
 TEST(Config, TrustsTheIssuersOfAllSections) {
   auto c = Load(WithSections(
       std::string("[auth]\njwt_trusted_issuers = \"kalamdb, https://a, https://b\"\n") + kSecret +
