@@ -53,6 +53,11 @@ int64_t PgIndexOid(TableId table, uint32_t number) {
   return PgTableOid(table) + 1 + number % (kOidsOfTable - 1);
 }
 
+std::string_view PgOwnerShown(const ScanContext& context, std::string_view owner) {
+  const bool shown = !owner.empty() && (IsAdmin(context.role) || owner == context.user);
+  return shown ? owner : PgRelation().owner;
+}
+
 Status ForEachPgRelation(const ScanContext& context,
                          const std::function<bool(const PgRelation&)>& visit) {
   bool more = true;
@@ -65,7 +70,7 @@ Status ForEachPgRelation(const ScanContext& context,
       r.name = table.name;
       r.schema = table.schema.get();
       r.table = &table;
-      if (!table.created_by.empty()) r.owner = table.created_by;
+      r.owner = PgOwnerShown(context, table.created_by);
       return more = visit(r);
     }));
     KDB_ASSIGN_OR_RETURN(const auto sequences, catalog->ListSequences());
@@ -74,7 +79,7 @@ Status ForEachPgRelation(const ScanContext& context,
         continue;
       PgRelation r{PgNamedOid(s.ns, s.name), s.ns, s.name, 'S'};
       r.sequence = &s;
-      r.owner = s.created_by;
+      r.owner = PgOwnerShown(context, s.created_by);
       more = visit(r);
     }
     // The names and texts of views reveal tables that not everybody may know about.

@@ -22,6 +22,8 @@ inline constexpr int64_t kHeapOid = 2, kBtreeOid = 403, kGinOid = 2742;  // acce
 int64_t PgNamespaceOid(std::string_view name);
 int64_t PgTableOid(TableId table);
 int64_t PgRoleOid(std::string_view user);
+// Only administrators learn the names of other accounts. For everybody else root stands in.
+std::string_view PgOwnerShown(const ScanContext& context, std::string_view owner);
 int64_t PgIndexOid(TableId table, uint32_t number);  // 0: of the storage key
 
 // Of a view or a sequence, and of a named type.

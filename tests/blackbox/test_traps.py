@@ -268,6 +268,10 @@ class TestRights(Traps):
             self.assertNotIn('"%s"' % ann.user, text, sql)
             self.assertNotIn("written by ann", text, sql)
         self.assertEqual(bob.rows("SELECT * FROM " + t), [])
+        ann.sql("CREATE USER TABLE p.made_by_a_user (id BIGSERIAL PRIMARY KEY)")
+        for view in ("pg_tables", "pg_sequences"):
+            self.assertNotIn(ann.user, json.dumps(bob.rows("SELECT * FROM pg_catalog." + view)))
+        self.assertIn(ann.user, json.dumps(ann.rows("SELECT * FROM pg_catalog.pg_tables")))
 
     def test_trap_19_no_name_that_a_caller_sends_ends_the_process(self):
         t = self.table()
