@@ -90,7 +90,7 @@ class Backup {
       const std::string name = entry.path().filename();
       if (const std::optional<uint64_t> number = NumberOfCopy(name)) {
         numbers.push_back(*number);
-      } else if (!IsMarkName(name)) {
+      } else if (!IsMarkName(name) && !IsLostAndFound(name)) {
         return HoldsOtherFiles();
       }
     }
@@ -100,6 +100,9 @@ class Backup {
 
   Status Copy() const {
     KDB_RETURN_IF_ERROR(MakeDirectory(copy_ / part::kLocalStorage.name));
+    // As private as the data directory. Some file systems have no permissions, which is no error.
+    std::error_code unsupported;
+    fs::permissions(copy_, fs::perms::owner_all, unsupported);
     // Files of tables that are dropped meanwhile stay for as long as somebody reads them.
     const storage::SnapshotPtr reader = source_.store->GetSnapshot();
     KDB_RETURN_IF_ERROR(source_.store->Checkpoint((copy_ / part::kStore.name).string()));

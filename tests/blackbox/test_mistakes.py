@@ -198,6 +198,11 @@ class TestBackups(MistakeTest):
         self.assertIn("the server itself changes", self.backup(self.data + "/tmp/backup")["message"])
         self.assertEqual(self.backup(self.data + "/backups")["status"], "completed")
 
+    def test_a_backup_at_the_top_of_a_disk_is_for_its_owner_only(self):
+        os.mkdir(self.elsewhere + "/lost+found")
+        self.assertEqual(self.backup(self.elsewhere)["status"], "completed")
+        self.assertEqual(os.stat(self.elsewhere + "/copy-1").st_mode & 0o777, 0o700)
+
     def test_nor_does_a_backup_or_a_storage_go_there_by_a_symbolic_link(self):
         os.rmdir(self.data + "/tmp")
         os.symlink(self.elsewhere, self.data + "/tmp")
