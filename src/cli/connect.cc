@@ -13,8 +13,6 @@ namespace {
 
 constexpr std::string_view kProbe = "SELECT name FROM system.namespaces LIMIT 1";
 
-void Warn(std::string_view line) { std::fputs(fmt::format("{}\n", line).c_str(), stderr); }
-
 Status ConfigurationError(const Status& status) {
   if (status.code() == ErrorCode::kUnauthorized) {
     return {status.code(), fmt::format("Configuration error: {}", status.message())};
@@ -48,7 +46,7 @@ void ShareRenewals(Context* context) {
     *tokens = TokensFrom(*stored);
   });
   context->session->OnRefresh([context](const client::Tokens&) {
-    if (const Status status = Store(context); !status.ok()) Warn(status.message());
+    if (const Status status = Store(context); !status.ok()) PrintDiagnostic(status.message());
   });
 }
 
@@ -74,8 +72,9 @@ Status LogInWithOptions(Context* context, bool may_ask) {
 Status UseStored(Context* context, const Credential& credential, bool* usable) {
   const std::string& instance = context->options.instance;
   if (!MaySend(credential, context->endpoint)) {
-    Warn(fmt::format("Warning: The stored credentials of '{}' are for {}, and are not used.",
-                     instance, credential.server_url));
+    PrintDiagnostic(
+        fmt::format("Warning: The stored credentials of '{}' are for {}, and are not used.",
+                    instance, credential.server_url));
     *usable = false;
     return Status::Ok();
   }
@@ -86,18 +85,18 @@ Status UseStored(Context* context, const Credential& credential, bool* usable) {
     context->Verbose(fmt::format("Using stored JWT token for instance '{}'", instance));
     return Status::Ok();
   }
-  Warn(fmt::format("Warning: Stored credentials for '{}' have expired.", instance));
+  PrintDiagnostic(fmt::format("Warning: Stored credentials for '{}' have expired.", instance));
   *usable = false;
   if (!credential.CanRefresh()) {
-    Warn("Warning: No refresh token available.");
+    PrintDiagnostic("Warning: No refresh token available.");
   } else if (const Status status = context->session->Refresh(); status.ok()) {
     *usable = true;
     KDB_RETURN_IF_ERROR(Store(context));
-    Warn(fmt::format("Successfully refreshed credentials for instance '{}'", instance));
+    PrintDiagnostic(fmt::format("Successfully refreshed credentials for instance '{}'", instance));
   } else if (status.code() != ErrorCode::kUnauthorized) {
     return WithDiagnostics(*context, status);  // no other credentials would do better
   } else {
-    Warn(fmt::format("Warning: {}", status.message()));
+    PrintDiagnostic(fmt::format("Warning: {}", status.message()));
   }
   if (!*usable) context->session->SetTokens({});
   return Status::Ok();
@@ -223,7 +222,7 @@ Status Probe(Context* context) {
       !context->options.token && !context->options.user && context->config.jwt_token.empty();
   if (reply.http_status == 401 && stored && InputIsTerminal()) {
     // Tokens of a server that has been set up anew, or of an account that has changed.
-    Warn(fmt::format("Warning: {}", reply.ToStatus().message()));
+    PrintDiagnostic(fmt::format("Warning: {}", reply.ToStatus().message()));
     return AskForLogin(context);
   }
   return reply.ToStatus();

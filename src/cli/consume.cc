@@ -1,5 +1,5 @@
 // One message a line on standard output; what people need to know beside it goes where it does no
-// harm (Output::Say).
+// harm (Output::PrintNote).
 #include "cli/consume.h"
 
 #include <fmt/format.h>
@@ -12,6 +12,7 @@
 #include "base/ascii.h"
 #include "cli/connect.h"
 #include "cli/terminal.h"
+#include "client/display_width.h"
 #include "client/json.h"
 #include "client/topic_consumer.h"
 
@@ -33,10 +34,7 @@ constexpr int kMaxErrors = 3;
 // Between polls of a server that does not hold them, and after an error.
 constexpr milliseconds kPause{1'000};
 
-void ReportFailure(std::string_view line) {
-  std::fputs(fmt::format("❌ {}\n", line).c_str(), stderr);
-  std::fflush(stderr);
-}
+void ReportFailure(std::string_view line) { PrintDiagnostic(fmt::format("❌ {}", line)); }
 
 std::string CsvCell(std::string_view text) {
   if (text.find_first_of(",\"\r\n") == std::string_view::npos) return std::string(text);
@@ -88,7 +86,7 @@ class Consumer {
     const Output& output = context_->output;
     output.PrintNote(fmt::format("Consuming from topic: {}", options_.topic));
     if (options_.group.empty()) {
-      std::fputs("Warning: no --group: nothing is remembered of what has been read\n", stderr);
+      PrintDiagnostic("Warning: no --group: nothing is remembered of what has been read");
     } else {
       output.PrintNote(fmt::format("Consumer group: {}", options_.group));
     }
@@ -140,9 +138,9 @@ class Consumer {
       while (reads_all_ && std::ssize(partitions_) < std::min(batch->partitions, kMaxPartitions)) {
         partitions_.push_back({std::ssize(partitions_), start_, std::nullopt});
       }
-      for (const client::TopicMessage& message : batch->messages)
-        Print(message, &partitions_[turn]);
-      KDB_RETURN_IF_ERROR(WriteStandardOutput(""));
+      for (const client::TopicMessage& message : batch->messages) {
+        KDB_RETURN_IF_ERROR(Print(message, &partitions_[turn]));
+      }
       partitions_[turn].start = {client::TopicStart::Kind::kOffset, batch->next_offset};
       turn = (turn + 1) % partitions_.size();
       empty_in_a_row = batch->messages.empty() && !first ? empty_in_a_row + 1 : 0;
@@ -175,7 +173,7 @@ class Consumer {
     }
   }
 
-  void Print(const client::TopicMessage& message, Partition* partition) {
+  Status Print(const client::TopicMessage& message, Partition* partition) {
     ++consumed_;
     last_offset_ = message.offset;
     partition->printed = std::max(partition->printed.value_or(0), message.offset);
@@ -189,22 +187,24 @@ class Consumer {
                                     : client::CompactJson(boost::json::string_view(
                                           message.payload.data(), message.payload.size()));
     const bool several = partitions_.size() > 1;
+    std::string line;
     switch (context_->output.format()) {
       case OutputFormat::kTable:
-        PrintLine(fmt::format("[{}offset={}] {}: {}",
-                              several ? fmt::format("partition={} ", partition->number) : "",
-                              message.offset, operation, payload));
+        line = client::Printable(fmt::format(
+            "[{}offset={}] {}: {}", several ? fmt::format("partition={} ", partition->number) : "",
+            message.offset, operation, payload));
         break;
       case OutputFormat::kJson:
       case OutputFormat::kJsonLines:
-        PrintLine(fmt::format(R"({{{}"offset":{},"operation":"{}","payload":{}}})",
-                              several ? fmt::format(R"("partition":{},)", partition->number) : "",
-                              message.offset, operation, payload));
+        line = fmt::format(R"({{{}"offset":{},"operation":"{}","payload":{}}})",
+                           several ? fmt::format(R"("partition":{},)", partition->number) : "",
+                           message.offset, operation, payload);
         break;
       case OutputFormat::kCsv:
-        PrintLine(fmt::format("{},{},{}", message.offset, CsvCell(operation), CsvCell(payload)));
+        line = fmt::format("{},{},{}", message.offset, CsvCell(operation), CsvCell(payload));
         break;
     }
+    return WriteStandardOutput(line + "\n");
   }
 
   // False: the last acknowledgement has failed.

@@ -67,7 +67,7 @@ std::optional<RequiredSubscription> SubscriptionRequiredBy(const client::SqlRepl
 }  // namespace
 
 void Context::Verbose(std::string_view line) const {
-  if (options.verbose) std::fputs(fmt::format("{}\n", line).c_str(), stderr);
+  if (options.verbose) PrintDiagnostic(line);
 }
 
 namespace {

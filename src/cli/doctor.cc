@@ -60,7 +60,8 @@ class Report {
 
  private:
   static void Print(std::string_view sign, std::string_view what, std::string_view advice) {
-    PrintLine(fmt::format("  {} {}", sign, what));
+    std::fputs(fmt::format("  {} ", sign).c_str(), stdout);  // it may have a colour
+    PrintLine(what);
     if (!advice.empty()) PrintLine(fmt::format("      {}", advice));
   }
 

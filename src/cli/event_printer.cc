@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "cli/output.h"
+#include "client/display_width.h"
 #include "client/json.h"
 #include "client/system_columns.h"
 
@@ -67,9 +68,9 @@ std::string EventPrinter::LineAt(const boost::json::array& rows, size_t i) const
   return i < rows.size() ? OneLine(Readable(rows[i])) : "(no row payload)";
 }
 
-void EventPrinter::PrintForPerson(const LiveEvent& event) const {
+void EventPrinter::AddForPerson(const LiveEvent& event) {
   const auto say = [&](std::string_view what, std::string_view rest) {
-    PrintLine(fmt::format("{} {} [{}] {}", TimeOfDay(), what, event.subscription_id, rest));
+    AddLine(fmt::format("{} {} [{}] {}", TimeOfDay(), what, event.subscription_id, rest));
   };
   switch (event.kind) {
     case Kind::kAck:
@@ -81,7 +82,7 @@ void EventPrinter::PrintForPerson(const LiveEvent& event) const {
       say(fmt::format("BATCH {}", event.batch_number + 1),
           fmt::format("{} rows ({})", event.rows.size(),
                       event.has_more ? "more pending" : "complete"));
-      for (const boost::json::value& row : event.rows) PrintLine("  " + OneLine(Readable(row)));
+      for (const boost::json::value& row : event.rows) AddLine("  " + OneLine(Readable(row)));
       break;
     case Kind::kInsert:
       for (size_t i = 0; i < RowsOf(event); ++i) say("INSERT", LineAt(event.rows, i));
@@ -111,12 +112,12 @@ void EventPrinter::KeepOrder(const LiveEvent& event) {
   }
   if (event.has_more) return;
   for (auto& [order, line] : std::exchange(current_run_, {})) ordered_[order] = std::move(line);
-  PrintLine(
+  AddLine(
       fmt::format("{} ANSWER [{}] {} rows", TimeOfDay(), event.subscription_id, ordered_.size()));
-  for (const auto& [order, line] : ordered_) PrintLine("  " + line);
+  for (const auto& [order, line] : ordered_) AddLine("  " + line);
 }
 
-void EventPrinter::PrintForProgram(const LiveEvent& event) const {
+void EventPrinter::AddForProgram(const LiveEvent& event) {
   const std::string_view type = event.kind == Kind::kBatch    ? "row"
                                 : event.kind == Kind::kInsert ? "insert"
                                 : event.kind == Kind::kUpdate ? "update"
@@ -126,23 +127,24 @@ void EventPrinter::PrintForProgram(const LiveEvent& event) const {
     line["type"] = type;
     if (i < event.rows.size()) line["row"] = Readable(event.rows[i]);
     if (i < event.old_values.size()) line["old"] = Readable(event.old_values[i]);
-    PrintLine(client::CompactJson(line));
+    AddLine(client::CompactJson(line));
   }
 }
 
-void EventPrinter::PrintReload() const {
-  if (reader_ == Reader::kProgram) {
-    std::fputs("{\"type\":\"reload\"}\n", stdout);
-  } else {
-    std::fputs(
-        fmt::format("{} RELOAD: rows may have gone meanwhile; these are there:\n", TimeOfDay())
-            .c_str(),
-        stdout);
-  }
-  std::fflush(stdout);
+void EventPrinter::AddLine(std::string_view line) {
+  text_ += reader_ == Reader::kProgram ? std::string(line) : client::Printable(line);
+  text_ += '\n';
 }
 
-void EventPrinter::Print(const LiveEvent& event) {
+void EventPrinter::AddReload() {
+  AddLine(reader_ == Reader::kProgram
+              ? R"({"type":"reload"})"
+              : TimeOfDay() + " RELOAD: rows may have gone meanwhile; these are there:");
+}
+
+Status EventPrinter::Flush() { return WriteStandardOutput(std::exchange(text_, {})); }
+
+void EventPrinter::Add(const LiveEvent& event) {
   if (event.kind == Kind::kColumns) {
     columns_ = event.columns;
     return;
@@ -154,11 +156,11 @@ void EventPrinter::Print(const LiveEvent& event) {
   }
   const bool ordered = !columns_.empty() && columns_.back().name == kOrderName;
   if (reader_ == Reader::kProgram) {
-    PrintForProgram(event);
+    AddForProgram(event);
   } else if (ordered && event.kind != Kind::kAck && event.kind != Kind::kError) {
     KeepOrder(event);
   } else {
-    PrintForPerson(event);
+    AddForPerson(event);
   }
 }
 

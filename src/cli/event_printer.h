@@ -27,15 +27,18 @@ class EventPrinter {
       : reader_(reader), color_(color), timestamps_(timestamps) {}
 
   // Acknowledgements, batches and changes; nothing for other events.
-  void Print(const client::LiveEvent& event);
+  void Add(const client::LiveEvent& event);
   // Announces that the earlier rows may be out of date, and that all rows will be sent again.
-  void PrintReload() const;
+  void AddReload();
+  // Writes what has been added.
+  Status Flush();
 
  private:
-  void PrintForPerson(const client::LiveEvent& event) const;
+  void AddLine(std::string_view line);
+  void AddForPerson(const client::LiveEvent& event);
   // Of an ordered answer.
   void KeepOrder(const client::LiveEvent& event);
-  void PrintForProgram(const client::LiveEvent& event) const;
+  void AddForProgram(const client::LiveEvent& event);
   // Instants, days and bytes as text, like in a table.
   [[nodiscard]] boost::json::value Readable(const boost::json::value& row) const;
   // The row at that place, or that there is none.
@@ -43,6 +46,7 @@ class EventPrinter {
 
   Reader reader_;
   bool color_;
+  std::string text_;  // not written yet
   client::TimestampFormat timestamps_;
   std::vector<client::ReplyColumn> columns_;  // of the last acknowledgement
   std::map<int64_t, std::string> ordered_;    // the lines of an ordered answer, by _order

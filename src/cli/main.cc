@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <clocale>
-#include <cstdio>
 #include <cstdlib>
 
 #include "base/ascii.h"
@@ -81,14 +80,14 @@ int Main(int argc, char** argv) {
   const std::optional<Options> options = ParseOptions(argc, argv, &exit_code);
   if (!options) return exit_code;
   const auto fail = [](const Status& status) {
-    std::fputs(fmt::format("Error: {}\n", status.message()).c_str(), stderr);
+    PrintDiagnostic(fmt::format("Error: {}", status.message()));
     return 1;
   };
   std::string warning;
   Result<ShellConfig> config =
       ShellConfig::Load(options->config_path.value_or(DefaultConfigPath()), &warning);
   if (!config.ok()) return fail(config.status());
-  if (!warning.empty() && options->verbose) std::fputs((warning + "\n").c_str(), stderr);
+  if (!warning.empty() && options->verbose) PrintDiagnostic(warning);
   Result<CredentialStore> store = CredentialStore::Load(CredentialsPath());
   if (!store.ok()) return fail(store.status());
   Result<client::Endpoint> endpoint = ChooseEndpoint(*options, *store);
@@ -96,6 +95,7 @@ int Main(int argc, char** argv) {
   const Output output = MakeOutput(*options, *config);
   Context context{*options, config.Take(), store.Take(), output, endpoint.Take(), nullptr};
   Status status = Run(&context);
+  if (status.ok()) status = WriteStandardOutput("");
   context.output.PrintError(status);
   const Status open = EndTransaction(&context);
   context.output.PrintError(open);

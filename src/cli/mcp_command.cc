@@ -20,9 +20,7 @@ Status McpOptionError(std::string_view text) {
 }
 
 // Standard output belongs to the protocol.
-void Report(std::string_view line) {
-  std::fputs(fmt::format("kalam mcp: {}\n", line).c_str(), stderr);
-}
+void Report(std::string_view line) { PrintDiagnostic(fmt::format("kalam mcp: {}", line)); }
 
 Result<mcp::Settings> McpSettings(const Context& context) {
   const McpOptions& options = context.options.mcp;

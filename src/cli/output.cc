@@ -10,19 +10,22 @@
 #include "base/characters.h"
 #include "cli/external_program.h"
 #include "cli/terminal.h"
+#include "client/display_width.h"
 #include "client/json.h"
 
 namespace kalamdb::cli {
 namespace {
 
 bool Write(FILE* stream, std::string_view text) {
+  errno = 0;
   return std::fwrite(text.data(), 1, text.size(), stream) == text.size() &&
          std::fflush(stream) == 0 && std::ferror(stream) == 0;
 }
 
 Status WriteFailed(std::string_view where) {
   return {ErrorCode::kInvalidInput,
-          fmt::format("File error: Failed to write {}: {}", where, std::strerror(errno))};
+          fmt::format("File error: Failed to write {}: {}", where,
+                      errno == 0 ? "some of it is lost" : std::strerror(errno))};
 }
 
 }  // namespace
@@ -62,13 +65,13 @@ Status Output::Print(const client::SqlReply& reply, const std::string& user) con
     Write(stdout, client::PrettyJson(reply.Document()) + "\n");
     return Reported();
   }
-  std::string text =
-      fmt::format("{}: {}\n", Red("ERROR " + reply.error->code), reply.error->message);
+  std::string text = fmt::format("{}: {}\n", Red("ERROR " + reply.error->code),
+                                 client::Printable(reply.error->message));
   if (!reply.error->details.empty()) {
     // They end with the statement, which may be a load of megabytes.
     constexpr size_t kMostShown = 1000;
     const std::string_view details = reply.error->details;
-    text += fmt::format("Details: {}{}\n", CutAtCharacter(details, kMostShown),
+    text += fmt::format("Details: {}{}\n", client::Printable(CutAtCharacter(details, kMostShown)),
                         details.size() > kMostShown ? " ..." : "");
   }
   if (!reply.error->excerpt.empty()) text += reply.error->excerpt + "\n";
@@ -78,17 +81,25 @@ Status Output::Print(const client::SqlReply& reply, const std::string& user) con
 
 void Output::PrintError(const Status& status) const {
   if (status.ok() || status.code() == ErrorCode::kRetry) return;
-  Write(stderr, fmt::format("Error: {}\n", status.message()));
+  PrintDiagnostic(fmt::format("Error: {}", status.message()));
+}
+
+void Output::PrintTypedError(const Status& status) const {
+  if (status.ok() || status.code() == ErrorCode::kRetry) return;
+  Write(stderr, Red(fmt::format("✗ {}", status.message())) + "\n");
 }
 
 void Output::PrintNote(std::string_view line) const {
-  Write(format_ == client::OutputFormat::kTable ? stdout : stderr, fmt::format("{}\n", line));
+  Write(format_ == client::OutputFormat::kTable ? stdout : stderr, client::Printable(line) + "\n");
 }
 
 std::string Output::Red(std::string_view text) const {
-  return color_ ? fmt::format("\x1b[31m{}\x1b[0m", text) : std::string(text);
+  const std::string shown = client::Printable(text);
+  return color_ ? fmt::format("\x1b[31m{}\x1b[0m", shown) : shown;
 }
 
-void PrintLine(std::string_view line) { Write(stdout, fmt::format("{}\n", line)); }
+void PrintLine(std::string_view line) { Write(stdout, client::Printable(line) + "\n"); }
+
+void PrintDiagnostic(std::string_view line) { Write(stderr, client::Printable(line) + "\n"); }
 
 }  // namespace kalamdb::cli

@@ -1,4 +1,5 @@
-// What the command line prints, and where.
+// What the command line prints, and where. Messages quote what servers and other users wrote, so
+// every Print function escapes control characters. The Write functions send their bytes as they are.
 #pragma once
 
 #include <cstdio>
@@ -39,9 +40,11 @@ class Output {
   // "Error: ..." on standard error, with the multi-line text as it is. Nothing for what has been
   // reported already.
   void PrintError(const Status& status) const;
+  // The same in the interactive shell: "✗ ..." in red.
+  void PrintTypedError(const Status& status) const;
   // A line for people: standard output, or standard error when that carries JSON or CSV.
   void PrintNote(std::string_view line) const;
-  // `text` in red when colours are on.
+  // `text`, escaped, in red when colours are on. It is for the Write functions.
   [[nodiscard]] std::string Red(std::string_view text) const;
 
   static Status Reported() { return {ErrorCode::kRetry, "reported"}; }
@@ -60,7 +63,9 @@ class Output {
 
 // Writes and flushes. It also fails if an earlier write to standard output has failed.
 Status WriteStandardOutput(std::string_view text);
-// The same with a line break; a failure is ignored.
+// A line for people on standard output. The program reports a failure when it ends.
 void PrintLine(std::string_view line);
+// A line for people on standard error.
+void PrintDiagnostic(std::string_view line);
 
 }  // namespace kalamdb::cli

@@ -44,24 +44,18 @@ void Banner(Context* context) {
   out.PrintNote("");
 }
 
-void Report(const Context& context, const Status& status) {
-  if (status.ok() || status.code() == ErrorCode::kRetry) return;
-  const std::string text = fmt::format("✗ {}", status.message());
-  std::fputs(fmt::format("{}\n", context.output.Red(text)).c_str(), stderr);
-}
-
 // Runs a finished text; false when the shell is to end. *status tells how it went.
 bool Run(Context* context, std::string_view text, Status* status) {
   if (const std::string_view command = MetaCommandIn(text); !command.empty()) {
     const Result<AfterCommand> result = RunMetaCommand(context, command);
     *status = result.status();
-    Report(*context, *status);
+    context->output.PrintTypedError(*status);
     return !(result.ok() && *result == AfterCommand::kQuit);
   }
   *status = Status::Ok();
   if (client::EndOf(text).blank || client::SplitStatements(text).empty()) return true;
   *status = RunSql(context, text);
-  Report(*context, *status);
+  context->output.PrintTypedError(*status);
   return true;
 }
 
@@ -90,7 +84,8 @@ class Lines {
       pending_.clear();
     } else if (pending_.size() > kMaxPending) {
       pending_.clear();
-      Report(*context_, {ErrorCode::kInvalidInput, "Parse error: the statement is too long"});
+      context_->output.PrintTypedError(
+          {ErrorCode::kInvalidInput, "Parse error: the statement is too long"});
     }
     return true;
   }
@@ -171,7 +166,7 @@ class TypedShell {
         !kept.ok() && !history_failed_) {
       // Once is enough: the statements run all the same.
       history_failed_ = true;
-      std::fputs(fmt::format("Warning: {}\n", kept.message()).c_str(), stderr);
+      PrintDiagnostic(fmt::format("Warning: {}", kept.message()));
     }
     const std::string_view command =
         whole_command.substr(0, whole_command.find_first_of(" \t\r\n;"));
@@ -202,7 +197,7 @@ class TypedShell {
   void EditLast() {
     Result<std::string> edited = EditText(last_statement_);
     interrupt_.Take();
-    Report(*context_, edited.status());
+    context_->output.PrintTypedError(edited.status());
     if (edited.ok()) editor_.BeginWith(std::string(Trim(*edited)));
   }
 

@@ -23,11 +23,6 @@ using client::LiveEvent;
 using Kind = client::LiveEvent::Kind;
 using std::chrono::milliseconds;
 
-void Note(std::string_view line) {
-  std::fputs(fmt::format("{}\n", line).c_str(), stderr);
-  std::fflush(stderr);
-}
-
 // Takes a trailing OPTIONS (...) and a leading SUBSCRIBE TO off the text.
 Result<client::SubscribeOptions> TakeOptions(std::string* sql) {
   client::SubscribeOptions options;
@@ -129,13 +124,14 @@ class Follower {
 
   Status Run() {
     if (banner_) {
-      Note(fmt::format("Starting subscription for query: {}", sql_));
-      Note(fmt::format("Subscription ID: {}", id_));
+      PrintDiagnostic(fmt::format("Starting subscription for query: {}", sql_));
+      PrintDiagnostic(fmt::format("Subscription ID: {}", id_));
       if (limits_.timeout.count() > 0) {
-        Note(fmt::format("Timeout: {}s", static_cast<double>(limits_.timeout.count()) / 1000));
+        PrintDiagnostic(
+            fmt::format("Timeout: {}s", static_cast<double>(limits_.timeout.count()) / 1000));
       }
-      Note("Press Ctrl+C (or 'q') to unsubscribe...");
-      Note("");
+      PrintDiagnostic("Press Ctrl+C (or 'q') to unsubscribe...");
+      PrintDiagnostic("");
     }
     const client::Deadline end =
         limits_.timeout.count() > 0 ? client::In(limits_.timeout) : client::kNoDeadline;
@@ -157,7 +153,7 @@ class Follower {
                     acknowledged_ ? "Subscription error: no initial data in time"
                                   : "Subscription error: the server did not answer in time"};
           }
-          Note("⏱ Subscription timeout reached");
+          PrintDiagnostic("⏱ Subscription timeout reached");
           return Status::Ok();
         case Kind::kClosed: {
           bool stopped = false;
@@ -188,11 +184,11 @@ class Follower {
   }
 
   Status Unsubscribe() {
-    Note("⚠ Unsubscribing...");
+    PrintDiagnostic("⚠ Unsubscribing...");
     // A dead connection needs no goodbye.
     static_cast<void>(live_->Unsubscribe(id_).ok());
     live_->Close();
-    Note("✓ Unsubscribed - Back to CLI prompt");
+    PrintDiagnostic("✓ Unsubscribed - Back to CLI prompt");
     return Status::Ok();
   }
 
@@ -209,7 +205,7 @@ class Follower {
       // The pause ends early when somebody wants to leave.
       if (WaitFor(interruption, delay)) {
         *stopped = true;
-        Note("✓ Unsubscribed - Back to CLI prompt");
+        PrintDiagnostic("✓ Unsubscribed - Back to CLI prompt");
         return Status::Ok();
       }
       delay = std::min(delay * 2, milliseconds(config.max_reconnect_delay_ms));
@@ -217,7 +213,7 @@ class Follower {
       if (last.ok()) return last;
       if (last.code() == ErrorCode::kUnauthorized && !context_->session->Refresh().ok()) break;
     }
-    Note("Subscription ended by server");
+    PrintDiagnostic("Subscription ended by server");
     *stopped = true;
     if (last.ok() && (closed.code == "1000" || closed.code == "1001")) return Status::Ok();
     return {ErrorCode::kUnavailable, fmt::format("Subscription error: the connection ended ({})",
@@ -245,8 +241,9 @@ class Follower {
       return Status::Ok();
     switch (event.kind) {
       case Kind::kAck:
-        if (!established_ && banner_) Note(fmt::format("Subscription established (ID: {})", id_));
-        if (established_ && event.replaces) printer_.PrintReload();
+        if (!established_ && banner_)
+          PrintDiagnostic(fmt::format("Subscription established (ID: {})", id_));
+        if (established_ && event.replaces) printer_.AddReload();
         is_answer_ = event.replaces;
         established_ = true;
         acknowledged_ = true;
@@ -259,15 +256,17 @@ class Follower {
           return {ErrorCode::kExecution,
                   fmt::format("Subscription failed ({}): {}", event.code, event.message)};
         }
-        Note(fmt::format("{} ERROR [{}] {}: {}", TimeOfDay(), id_, event.code, event.message));
+        PrintDiagnostic(
+            fmt::format("{} ERROR [{}] {}: {}", TimeOfDay(), id_, event.code, event.message));
         if (event.code == "RESUME_TOO_OLD") return LoadAnew();
-        Note("Subscription failed - returning to CLI prompt");
+        PrintDiagnostic("Subscription failed - returning to CLI prompt");
         return Output::Reported();
       default:
         break;
     }
     if (IsRepeat(event)) return Status::Ok();
-    printer_.Print(event);
+    printer_.Add(event);
+    KDB_RETURN_IF_ERROR(printer_.Flush());
     if (is_answer_) return Status::Ok();
     if (event.kind == Kind::kBatch) Remember(event.last_seq);
     for (const boost::json::array* rows : {&event.rows, &event.old_values}) {
@@ -278,7 +277,7 @@ class Follower {
 
   // Rows may have disappeared or become visible without a notification, so reload everything.
   Status LoadAnew() {
-    printer_.PrintReload();
+    printer_.AddReload();
     last_seq_.reset();
     options_.from.reset();
     complete_ = acknowledged_ = false;

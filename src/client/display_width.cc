@@ -140,4 +140,16 @@ std::string EscapeControls(std::string_view text) {
   return out;
 }
 
+std::string Printable(std::string_view text) {
+  std::string out;
+  for (size_t end = 0; (end = text.find('\n')) != std::string_view::npos;) {
+    std::string_view line = text.substr(0, end);
+    if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
+    out += EscapeControls(line);
+    out += '\n';
+    text.remove_prefix(end + 1);
+  }
+  return out + EscapeControls(text);
+}
+
 }  // namespace kalamdb::client

@@ -26,5 +26,7 @@ std::string FitToWidth(std::string_view text, size_t width);
 // Control characters as escapes (\n, \t, \x1b): a cell stays on its line, and data cannot drive the
 // terminal.
 std::string EscapeControls(std::string_view text);
+// The same for a text that may have several lines: its line ends stay.
+std::string Printable(std::string_view text);
 
 }  // namespace kalamdb::client

@@ -38,19 +38,6 @@ Cells TextOfRows(const SqlResult& result, TimestampFormat timestamps) {
   return table;
 }
 
-// Without control characters but line ends, which cells of a table may have.
-std::string Printable(std::string_view text) {
-  std::string out;
-  for (size_t end = 0; (end = text.find('\n')) != std::string_view::npos;) {
-    std::string_view line = text.substr(0, end);
-    if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
-    out += EscapeControls(line);
-    out += '\n';
-    text.remove_prefix(end + 1);
-  }
-  return out + EscapeControls(text);
-}
-
 bool HasLines(std::string_view text) { return text.find('\n') != std::string_view::npos; }
 
 // Takes the first line off *text, or as much of its beginning as fits into `width` columns.
@@ -262,7 +249,8 @@ std::string_view OutputFormatName(OutputFormat format) {
 
 std::string RenderTable(const SqlResult& result, size_t width, TimestampFormat timestamps) {
   if (!result.message.empty()) {
-    return fmt::format("{}\nQuery OK, {} rows affected\n", result.message, result.row_count);
+    return fmt::format("{}\nQuery OK, {} rows affected\n", Printable(result.message),
+                       result.row_count);
   }
   if (result.columns.empty()) return fmt::format("Query OK, {} rows affected\n", result.row_count);
   return RenderRows(result, width, timestamps);

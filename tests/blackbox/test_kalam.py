@@ -250,6 +250,12 @@ class TestKalam(ServedCase):
         self.assertIn("at,TIME,", self.ok(*plain, "\\d cli.own", login=False))
         self.assertIn("cli,notes,shared,private\n", self.ok("--csv", "-c", "\\dt"))
 
+    def test_an_error_cannot_drive_the_terminal(self):
+        sql = "SELECT CAST(chr(27) || '[2J' AS INT)"
+        for r in (self.kalam("-c", sql), self.kalam(text=sql), self.kalam("--subscribe", 'SELECT * FROM cli."\x1b[2J"')):
+            self.assertIn("\\x1b[2", r.stderr)
+            self.assertNotIn("\x1b", r.stdout + r.stderr)
+
     def test_a_plain_user_can_work(self):
         r = self.kalam("--user", "plain", "--password", "plain-pw", text="SELECT 5 AS five;\n", login=False)
         self.assertEqual(r.returncode, 0, r.stderr)
@@ -342,6 +348,13 @@ class TestKalamSubscribe(ServedCase):
         self.root.sql("CREATE TABLE s.late (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO s.late VALUES (7)")
         p = self.follow("SELECT id FROM s.late OPTIONS (from=1)", "--jsonl")
         self.assertEqual([json.loads(self.line(p, "{"))["type"] for _ in range(2)], ["reload", "row"])
+
+    def test_output_that_is_lost_is_an_error(self):
+        self.root.sql("CREATE TABLE s.lost (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO s.lost VALUES (1)")
+        for args in (("--jsonl", "--subscribe", "SELECT * FROM s.lost"), ("-c", "\\health")):
+            with open("/dev/full", "w") as full:
+                r = subprocess.run(self.command(*args), stdout=full, stderr=subprocess.PIPE, text=True, timeout=30, env=self.environment())
+            self.assertEqual((r.returncode, "Failed to write standard output" in r.stderr), (1, True), r.stderr)
 
     def test_it_ends_at_its_timeout(self):
         self.root.sql("CREATE TABLE s.w (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
