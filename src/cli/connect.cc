@@ -12,6 +12,7 @@ namespace kalamdb::cli {
 namespace {
 
 constexpr std::string_view kProbe = "SELECT name FROM system.namespaces LIMIT 1";
+constexpr const char* kPasswordVariable = "KALAMDB_PASSWORD";
 
 Status ConfigurationError(const Status& status) {
   if (status.code() == ErrorCode::kUnauthorized) {
@@ -20,86 +21,89 @@ Status ConfigurationError(const Status& status) {
   return status;
 }
 
-Status Store(Context* context) {
-  return context->store.Put(context->options.instance,
-                            CredentialFrom(context->session->tokens(), context->endpoint.Url()));
+void BeginLogin(Context* context, std::string user, client::Tokens tokens = {},
+                Login::Password password = {}) {
+  context->login = std::make_unique<Login>(context->session.get(), std::move(user),
+                                           std::move(tokens), std::move(password));
 }
 
-// Stored tokens go only to the machine that they are from, and not without TLS if it had TLS.
-bool MaySend(const Credential& credential, const client::Endpoint& to) {
-  const Result<client::Endpoint> from = client::ParseServerUrl(credential.server_url);
-  if (!from.ok()) return true;  // the profile names no server
-  if (from->IsLoopback() && to.IsLoopback()) return true;
-  return AsciiLower(from->host) == AsciiLower(to.host) && (to.tls || !from->tls);
-}
-
-// Several shells share what is stored. A refresh token that one of them has used must not be sent
-// by another, or the server takes it for stolen.
-void ShareRenewals(Context* context) {
-  context->session->BeforeRefresh([context](client::Tokens* tokens) {
-    const auto store = CredentialStore::Load(context->store.path());
-    const Credential* stored = store.ok() ? store->Find(context->options.instance) : nullptr;
-    if (stored == nullptr || stored->user != tokens->user || !stored->CanRefresh() ||
-        !MaySend(*stored, context->endpoint)) {
-      return;
-    }
-    *tokens = TokensFrom(*stored);
-  });
-  context->session->OnRefresh([context](const client::Tokens&) {
-    if (const Status status = Store(context); !status.ok()) PrintDiagnostic(status.message());
-  });
+void ShareLogin(Context* context) {
+  context->login->Share(&context->store, context->options.instance);
 }
 
 Status SaveLogin(Context* context) {
-  ShareRenewals(context);
-  return Store(context);
+  ShareLogin(context);
+  return context->login->Save();
+}
+
+// With a password that is not kept.
+Status LogInOnce(Context* context, const std::string& user, std::string_view password) {
+  KDB_RETURN_IF_ERROR(context->session->Login(user, password));
+  BeginLogin(context, user, context->session->tokens());
+  return Status::Ok();
 }
 
 Status LogInWithOptions(Context* context, bool may_ask) {
   const Options& options = context->options;
   KDB_ASSIGN_OR_RETURN(const std::string password, PasswordOf(options, may_ask));
+  Login::Password again;
+  // One that was typed cannot be read again.
+  if (!may_ask || options.password_file || options.password || std::getenv(kPasswordVariable)) {
+    again = [&options] { return PasswordOf(options, /*may_ask=*/false); };
+  }
+  BeginLogin(context, *options.user, {}, std::move(again));
+  if (options.save_credentials) ShareLogin(context);
   const Status status = context->session->Login(*options.user, password);
   if (context->session->setup_required()) {
     if (may_ask) return RunSetupWizard(context);
     return {ErrorCode::kUnauthorized, fmt::format("Server setup required: {}", status.message())};
   }
   if (!status.ok()) return ConfigurationError(WithDiagnostics(*context, status));
-  context->user = *options.user;
-  return options.save_credentials ? SaveLogin(context) : Status::Ok();
+  return options.save_credentials ? context->login->Save() : Status::Ok();
 }
 
-// *usable tells whether the stored credentials log in.
-Status UseStored(Context* context, const Credential& credential, bool* usable) {
+// That of --token, or that of the configuration unless the options name another user or instance.
+std::optional<std::string> GivenToken(const Context& context) {
+  const Options& options = context.options;
+  const ShellConfig& config = context.config;
+  if (options.token && options.user) PrintDiagnostic("Warning: --token is used, and not --user.");
+  if (options.token) return options.token;
+  if (config.jwt_token.empty() || options.user || options.instance != kDefaultInstance) return {};
+  if (MaySendToken(config.token_server_url, context.endpoint)) return config.jwt_token;
+  PrintDiagnostic(
+      fmt::format("Warning: auth.jwt_token is for {} (see auth.server_url), and is not used.",
+                  config.token_server_url.empty() ? "this machine" : config.token_server_url));
+  return {};
+}
+
+// Whether the stored credentials log in.
+Result<bool> UseStored(Context* context, const Credential credential) {
   const std::string& instance = context->options.instance;
-  if (!MaySend(credential, context->endpoint)) {
-    PrintDiagnostic(
-        fmt::format("Warning: The stored credentials of '{}' are for {}, and are not used.",
-                    instance, credential.server_url));
-    *usable = false;
-    return Status::Ok();
+  if (!MaySendToken(credential.server_url, context->endpoint)) {
+    PrintDiagnostic(fmt::format(
+        "Warning: The stored credentials of '{}' are for {}, and are not used.", instance,
+        credential.server_url.empty() ? "this machine" : credential.server_url));
+    return false;
   }
-  context->session->SetTokens(TokensFrom(credential));
-  context->user = credential.user.empty() ? "jwt-user" : credential.user;
-  *usable = true;
+  BeginLogin(context, credential.user, TokensFrom(credential));
+  ShareLogin(context);
   if (!credential.IsExpired()) {
     context->Verbose(fmt::format("Using stored JWT token for instance '{}'", instance));
-    return Status::Ok();
+    return true;
   }
   PrintDiagnostic(fmt::format("Warning: Stored credentials for '{}' have expired.", instance));
-  *usable = false;
   if (!credential.CanRefresh()) {
     PrintDiagnostic("Warning: No refresh token available.");
-  } else if (const Status status = context->session->Refresh(); status.ok()) {
-    *usable = true;
-    KDB_RETURN_IF_ERROR(Store(context));
+  } else if (const Status status = context->login->Renew(); status.ok()) {
     PrintDiagnostic(fmt::format("Successfully refreshed credentials for instance '{}'", instance));
+    return true;
   } else if (status.code() != ErrorCode::kUnauthorized) {
     return WithDiagnostics(*context, status);  // no other credentials would do better
   } else {
     PrintDiagnostic(fmt::format("Warning: {}", status.message()));
   }
-  if (!*usable) context->session->SetTokens({});
-  return Status::Ok();
+  BeginLogin(context, "");
+  return false;
 }
 
 Status AskForLogin(Context* context) {
@@ -111,12 +115,9 @@ Status AskForLogin(Context* context) {
   if (needs_setup.ok() && *needs_setup) return RunSetupWizard(context);
   // From another machine this would count as a wrong password.
   if (context->endpoint.IsLoopback()) {
-    const Status probe = session.Login("root", "");
+    const Status probe = LogInOnce(context, "root", "");
     if (session.setup_required()) return RunSetupWizard(context);
-    if (probe.ok()) {
-      context->user = "root";
-      return Status::Ok();
-    }
+    if (probe.ok()) return probe;
     if (probe.code() != ErrorCode::kUnauthorized) return WithDiagnostics(*context, probe);
   }
   PrintLine("No authentication credentials found.");
@@ -125,10 +126,9 @@ Status AskForLogin(Context* context) {
   const std::optional<std::string> user = AskLine("User: ");
   const std::optional<std::string> password = user ? AskPassword("Password: ") : std::nullopt;
   if (!user || !password) return {ErrorCode::kUnauthorized, "Configuration error: login cancelled"};
-  if (const Status status = session.Login(*user, *password); !status.ok()) {
+  if (const Status status = LogInOnce(context, *user, *password); !status.ok()) {
     return ConfigurationError(WithDiagnostics(*context, status));
   }
-  context->user = *user;
   const std::optional<std::string> save = AskLine("Save credentials for future use? (y/N): ");
   return save && AsciiLower(*save).rfind('y', 0) == 0 ? SaveLogin(context) : Status::Ok();
 }
@@ -141,7 +141,7 @@ Result<std::string> PasswordOf(const Options& options, bool may_ask) {
     return text.substr(0, text.find_first_of("\r\n"));
   }
   if (options.password) return *options.password;
-  if (const char* const given = std::getenv("KALAMDB_PASSWORD")) return std::string(given);
+  if (const char* const given = std::getenv(kPasswordVariable)) return std::string(given);
   const std::optional<std::string> typed = may_ask ? AskPassword("Password: ") : std::string();
   if (typed) return *typed;
   return Status(ErrorCode::kInvalidInput, "Configuration error: no password was given");
@@ -166,25 +166,18 @@ Result<client::Endpoint> ChooseEndpoint(const Options& options, const Credential
 Status Authenticate(Context* context, Credentials which) {
   const Options& options = context->options;
   context->session = std::make_unique<client::Session>(context->endpoint, options.timeouts);
-  const std::string token = options.token.value_or(context->config.jwt_token);
-  if (!token.empty() || options.token) {
+  BeginLogin(context, "");
+  if (const std::optional<std::string> token = GivenToken(*context)) {
     client::Tokens tokens;
-    tokens.access_token = token;
-    context->session->SetTokens(std::move(tokens));
-    context->user = "jwt-user";
+    tokens.access_token = *token;
+    BeginLogin(context, "", std::move(tokens));
     return Status::Ok();
   }
   if (options.user)
     return LogInWithOptions(context, which == Credentials::kAny && InputIsTerminal());
   if (const Credential* stored = context->store.Find(options.instance)) {
-    const Credential credential = *stored;
-    bool usable = false;
-    KDB_RETURN_IF_ERROR(UseStored(context, credential, &usable));
-    if (usable) {
-      ShareRenewals(context);
-      return Status::Ok();
-    }
-    context->user = "anonymous";
+    KDB_ASSIGN_OR_RETURN(const bool usable, UseStored(context, *stored));
+    if (usable) return Status::Ok();
   }
   if (which == Credentials::kGivenOnly) {
     return {
@@ -199,11 +192,8 @@ Status Authenticate(Context* context, Credentials which) {
             "--password, or run "
             "interactively."};
   }
-  const Status status = context->session->Login("root", "");
-  if (status.ok()) {
-    context->user = "root";
-    return status;
-  }
+  const Status status = LogInOnce(context, "root", "");
+  if (status.ok()) return status;
   if (context->session->setup_required()) {
     return {ErrorCode::kUnauthorized,
             "Server setup required: root has no password yet. Run kalam at a terminal, or POST "
@@ -218,8 +208,7 @@ Status Probe(Context* context) {
   // A 403 means that the server has accepted the credentials.
   if (reply.ok() || reply.http_status == 403) return Status::Ok();
   if (reply.http_status == 400) return Status::Ok();
-  const bool stored =
-      !context->options.token && !context->options.user && context->config.jwt_token.empty();
+  const bool stored = context->login->shared() && !context->options.user;
   if (reply.http_status == 401 && stored && InputIsTerminal()) {
     // Tokens of a server that has been set up anew, or of an account that has changed.
     PrintDiagnostic(fmt::format("Warning: {}", reply.ToStatus().message()));
@@ -258,8 +247,7 @@ Status RunSetupWizard(Context* context) {
   if (!done.ok()) {
     return {done.code(), fmt::format("Server setup required: {}", done.message())};
   }
-  KDB_RETURN_IF_ERROR(ConfigurationError(context->session->Login(user, *password)));
-  context->user = user;
+  KDB_RETURN_IF_ERROR(ConfigurationError(LogInOnce(context, user, *password)));
   PrintLine(fmt::format("The server is set up; logged in as {}.", user));
   return SaveLogin(context);
 }

@@ -16,9 +16,10 @@ enum class Credentials {
   kGivenOnly,
 };
 
-// Fills context->session and context->user: a token, a login, stored credentials, or asking at a
+// Fills context->session and context->login: a token, a login, stored credentials, or asking at a
 // terminal. Goes on without credentials where none are to be had and the server is local; requests
-// then fail with the server's own words.
+// then fail with the server's own words. If the server does not answer, the user is chosen all the
+// same, and Login::Renew() tries again.
 Status Authenticate(Context* context, Credentials which = Credentials::kAny);
 
 // From --password-file, --password or KALAMDB_PASSWORD; else asked for, or empty.

@@ -159,7 +159,7 @@ Result<client::SqlReply> Execute(Context* context, std::string_view sql) {
   ++statistics.requests;
   if (!reply.ok() || !reply->ok()) ++statistics.failures;
   if (reply.ok()) statistics.took_millis += reply->took_ms;
-  if (reply.ok() && reply->http_status == 401 && context->user == "anonymous") {
+  if (reply.ok() && reply->http_status == 401 && context->login->name() == "anonymous") {
     reply->error->message += " (--user NAME logs in)";
   }
   if (reply.ok() && reply->ok()) {
@@ -196,7 +196,7 @@ Status PrintReply(Context* context, const client::SqlReply& reply) {
   if (const std::optional<RequiredSubscription> live = SubscriptionRequiredBy(reply)) {
     return RunSubscription(context, live->sql, live->options, {});
   }
-  return context->output.Print(reply, context->user);
+  return context->output.Print(reply, context->login->name());
 }
 
 Status WithDiagnostics(const Context& context, const Status& status) {

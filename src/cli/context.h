@@ -5,6 +5,7 @@
 #include <string>
 
 #include "cli/credential_store.h"
+#include "cli/login.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/shell_config.h"
@@ -26,8 +27,7 @@ struct Context {
   Output output;
   client::Endpoint endpoint;
   std::unique_ptr<client::Session> session;
-  // Who is logged in, as far as it is known: "jwt-user" for a raw token, "anonymous" without one.
-  std::string user = "anonymous";
+  std::unique_ptr<Login> login;  // of that session, after Authenticate()
   client::Clock::time_point started = client::Clock::now();
   Statistics statistics;
   // Where tables without a namespace are looked for; empty: the server's default.

@@ -93,7 +93,7 @@ int Main(int argc, char** argv) {
   Result<client::Endpoint> endpoint = ChooseEndpoint(*options, *store);
   if (!endpoint.ok()) return fail(endpoint.status());
   const Output output = MakeOutput(*options, *config);
-  Context context{*options, config.Take(), store.Take(), output, endpoint.Take(), nullptr};
+  Context context{*options, config.Take(), store.Take(), output, endpoint.Take(), nullptr, nullptr};
   Status status = Run(&context);
   if (status.ok()) status = WriteStandardOutput("");
   context.output.PrintError(status);

@@ -43,30 +43,22 @@ Result<mcp::Settings> McpSettings(const Context& context) {
   return settings;
 }
 
-// A new access token: for the refresh token, or else the way the first one was got.
-Result<std::string> NewToken(Context* context) {
-  if (context->session != nullptr && !context->session->tokens().refresh_token.empty()) {
-    const Status refreshed = context->session->Refresh();
-    if (refreshed.ok()) return context->session->tokens().access_token;
-    if (refreshed.code() != ErrorCode::kUnauthorized) return refreshed;
-  }
-  // Somebody may have logged in anew with another kalam.
-  KDB_ASSIGN_OR_RETURN(context->store, CredentialStore::Load(context->store.path()));
-  KDB_RETURN_IF_ERROR(Authenticate(context, Credentials::kGivenOnly));
-  return context->session->tokens().access_token;
-}
-
 Status ServeOneUser(Context* context, mcp::Service* service) {
-  Result<std::string> token = NewToken(context);
+  const Status status = Authenticate(context, Credentials::kGivenOnly);
   // An assistant starts this program once, perhaps before the server runs.
-  if (token.code() == ErrorCode::kUnavailable || token.code() == ErrorCode::kTimeout) {
+  if (status.code() == ErrorCode::kUnavailable || status.code() == ErrorCode::kTimeout) {
     Report(
         fmt::format("{} does not answer; the first request tries again", context->endpoint.Url()));
-    token = std::string();
+  } else {
+    KDB_RETURN_IF_ERROR(status);
   }
-  KDB_RETURN_IF_ERROR(token.status());
-  return mcp::ServeStdio(std::make_unique<mcp::Account>(service, context->user, token.Take(),
-                                                        [context] { return NewToken(context); }));
+  const auto renew = [context]() -> Result<std::string> {
+    KDB_RETURN_IF_ERROR(WithDiagnostics(*context, context->login->Renew()));
+    return context->session->tokens().access_token;
+  };
+  return mcp::ServeStdio(std::make_unique<mcp::Account>(
+      service, context->login->name(), status.ok() ? context->session->tokens().access_token : "",
+      renew));
 }
 
 Status ServeCallers(const Options& options, mcp::Service* service) {

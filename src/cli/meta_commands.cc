@@ -69,7 +69,7 @@ Status Info(Context* context, std::string_view) {
           .count();
   PrintLine("Connection");
   PrintRow("Server URL", context->endpoint.Url());
-  PrintRow("User ID", context->user);
+  PrintRow("User ID", context->login->name());
   PrintRow("Connected", server.version.empty() ? "unknown" : "yes");
   PrintRow("Session time", fmt::format("{}s", seconds));
   PrintLine("\nServer");

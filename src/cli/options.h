@@ -5,12 +5,15 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "cli/agent_project.h"
 #include "client/timeouts.h"
 
 namespace kalamdb::cli {
+
+inline constexpr std::string_view kDefaultInstance = "local";
 
 // What --consume and \consume read.
 struct ConsumeOptions {
@@ -43,7 +46,7 @@ struct Options {
   std::optional<std::string> password;
   std::optional<std::string> password_file;
   bool password_asked = false;  // --password without a value
-  std::string instance = "local";
+  std::string instance{kDefaultInstance};
   std::optional<std::string> file;
   std::optional<std::string> command;
   std::optional<std::string> format;  // table, json or csv

@@ -35,7 +35,7 @@ void Banner(Context* context) {
   out.PrintNote("│  KalamDB - SQL with live queries         │");
   out.PrintNote("└──────────────────────────────────────────┘");
   out.PrintNote(fmt::format("Connected to: {}", context->endpoint.Url()));
-  out.PrintNote(fmt::format("User ID: {}", context->user));
+  out.PrintNote(fmt::format("User ID: {}", context->login->name()));
   if (const ServerVersion server = AskVersion(context); !server.version.empty()) {
     out.PrintNote(fmt::format("Server version: {}", server.version));
   }
@@ -106,8 +106,9 @@ class Lines {
 
 std::string Place(const Context& context, std::string_view name) {
   const std::string space = context.namespace_id.empty() ? "" : " " + context.namespace_id;
-  return fmt::format("KalamDB[{}] {}@{}{}{}", name, context.user, context.endpoint.Authority(),
-                     space, context.transaction.empty() ? "" : " (transaction)");
+  return fmt::format("KalamDB[{}] {}@{}{}{}", name, context.login->name(),
+                     context.endpoint.Authority(), space,
+                     context.transaction.empty() ? "" : " (transaction)");
 }
 
 void PrintCancelled(bool pending) {

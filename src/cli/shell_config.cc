@@ -61,6 +61,7 @@ Result<ShellConfig> ShellConfig::Load(std::string path, std::string* warning) {
   config.history_size = std::min(config.history_size, kMaxHistory);
   config.auto_reconnect = root["connection"]["auto_reconnect"].value_or(true);
   config.jwt_token = root["auth"]["jwt_token"].value_or(std::string());
+  config.token_server_url = root["auth"]["server_url"].value_or(std::string());
   config.format = root["ui"]["format"].value_or(config.format);
   config.color = root["ui"]["color"].value_or(true);
   config.timestamps =

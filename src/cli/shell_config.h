@@ -16,6 +16,7 @@ struct ShellConfig {
   int64_t max_reconnect_delay_ms = 30'000;
   int64_t max_reconnect_attempts = 10;  // 0: without end
   std::string jwt_token;
+  std::string token_server_url;  // where that token may go; empty: to this machine
   std::string format = "table";
   bool color = true;
   int64_t history_size = 1000;  // statements; 0: none are kept

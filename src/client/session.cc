@@ -157,7 +157,6 @@ Status Session::Login(std::string_view user, std::string_view password) {
 }
 
 Status Session::Refresh() {
-  if (before_refresh_) before_refresh_(&tokens_);
   if (tokens_.refresh_token.empty()) {
     return {ErrorCode::kUnauthorized, "there is no refresh token"};
   }
@@ -170,9 +169,7 @@ Status Session::Refresh() {
     return {CodeOfFailedLogin(response.status),
             fmt::format("Refresh failed: {}", ErrorText(response.body))};
   }
-  KDB_RETURN_IF_ERROR(ReadTokens(response));
-  if (on_refresh_) on_refresh_(tokens_);
-  return Status::Ok();
+  return ReadTokens(response);
 }
 
 Status Session::SetUp(std::string_view user, std::string_view password,
@@ -221,10 +218,9 @@ Result<SqlReply> Session::PostSql(HttpRequest request) {
     KDB_ASSIGN_OR_RETURN(const HttpResponse response, http_.Send(request));
     Result<SqlReply> reply = ParseSqlReply(response.status, response.body);
     if (!reply.ok() || reply->ok() || reply->error->code != "TOKEN_EXPIRED" || attempt > 0 ||
-        tokens_.refresh_token.empty()) {
+        !Renew().ok()) {
       return reply;
     }
-    if (!Refresh().ok()) return reply;
   }
 }
 
@@ -265,7 +261,7 @@ Result<HttpResponse> Session::Post(std::string_view path, std::string body,
   request.extra_wait = wait;
   request.bearer = tokens_.access_token;
   Result<HttpResponse> response = http_.Send(request);
-  if (!response.ok() || response->status != 401 || !Refresh().ok()) return response;
+  if (!response.ok() || response->status != 401 || !Renew().ok()) return response;
   request.bearer = tokens_.access_token;
   return http_.Send(request);
 }

@@ -42,14 +42,13 @@ class Session {
 
   void SetTokens(Tokens tokens) { tokens_ = std::move(tokens); }
   [[nodiscard]] const Tokens& tokens() const { return tokens_; }
-  // Called with the new tokens after each refresh.
-  void OnRefresh(std::function<void(const Tokens&)> listener) { on_refresh_ = std::move(listener); }
-  // Called before each refresh, to put in tokens that another process has got meanwhile.
-  void BeforeRefresh(std::function<void(Tokens*)> look) { before_refresh_ = std::move(look); }
+  // The session calls `renew` in the place of Refresh() when the server refuses its token. A caller
+  // that stores tokens, or knows the password, gets the new ones there.
+  void RenewWith(std::function<Status()> renew) { renew_ = std::move(renew); }
 
   // Runs one or more statements. A refusal of the server is a reply with `error`; only the network
-  // and answers that are no SQL reply are errors here. An expired token is renewed once when there
-  // is a refresh token. Statements that only read are sent again when a kept connection turns out
+  // and answers that are no SQL reply are errors here. An expired token is renewed once.
+  // Statements that only read are sent again when a kept connection turns out
   // to be closed. `transaction`: "begin", or the id of an open one.
   Result<SqlReply> Execute(std::string_view sql, const boost::json::array& params = {},
                            std::string_view namespace_id = {}, std::string_view transaction = {});
@@ -75,12 +74,12 @@ class Session {
   Result<HttpResponse> PostJson(std::string_view path, std::string body);
   // Sends to /v1/api/sql with the token; renews it once.
   Result<SqlReply> PostSql(HttpRequest request);
+  Status Renew() { return renew_ ? renew_() : Refresh(); }
   Status ReadTokens(const HttpResponse& response);
 
   HttpClient http_;
   Tokens tokens_;
-  std::function<void(const Tokens&)> on_refresh_;
-  std::function<void(Tokens*)> before_refresh_;
+  std::function<Status()> renew_;
   bool setup_required_ = false;
 };
 

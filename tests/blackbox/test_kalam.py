@@ -160,6 +160,23 @@ class TestKalam(ServedCase):
             f.write(re.sub(r'^server_url = .*$', 'server_url = "https://db.example.org"', text, flags=re.M))
         self.assertIn("are for https://db.example.org, and are not used", self.fails("-c", "SELECT 1", login=False))
 
+    def test_stored_tokens_go_to_no_other_port(self):
+        self.ok("--save-credentials", "-c", "SELECT 1")
+        self.assertIn("and are not used", self.fails("-c", "SELECT 1", login=False, url="http://127.0.0.1:1"))
+        self.ok("-c", "SELECT 1", login=False, url="http://localhost:%d" % self.server.port)
+
+    def test_a_configured_token_is_for_its_server_and_yields_to_the_options(self):
+        who = ("--csv", "-c", "SELECT CURRENT_USER() AS who")
+        self.configure('[auth]\njwt_token = "%s"\n' % self.root.token)
+        self.assertEqual(self.ok(*who, login=False), "who\nroot\n")
+        self.assertIn("invalid credentials", self.fails("--user", "plain", "--password", "wrong", *who, login=False))
+        self.assertEqual(self.ok("--user", "plain", "--password", "plain-pw", "--instance", "p", "--save-credentials", *who, login=False), "who\nplain\n")
+        self.assertEqual(self.ok("--instance", "p", *who, login=False), "who\nplain\n")
+        self.assertIn("is for this machine", self.fails(*who, login=False, url="http://db.invalid"))
+        for url, status in ((self.url, 0), (self.url.replace("http", "https"), 1), ("http://127.0.0.1:1", 1)):
+            self.configure('[auth]\njwt_token = "%s"\nserver_url = "%s"\n' % (self.root.token, url))
+            self.assertEqual(self.kalam(*who, login=False).returncode, status, url)
+
     def test_a_shell_keeps_the_profiles_that_others_have_stored_meanwhile(self):
         with subprocess.Popen(self.command("--csv"), stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=self.environment()) as shell:
             print("SELECT 1 AS a;", file=shell.stdin, flush=True)

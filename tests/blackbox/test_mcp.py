@@ -191,6 +191,17 @@ class TestMcpStdio(McpCase):
         self.assertEqual(pipe.updated(), uris[5])
         self.assertEqual((pipe.process.communicate()[0], pipe.process.returncode), ("", 0))
 
+    def test_it_stays_the_user_that_it_began_as(self):
+        self.new_user("dan")
+        save = ("--user", "dan", "--password", USER_PASSWORD, "--save-credentials", "-c", "SELECT 1")
+        self.ok(*save, login=False)
+        pipe, who = self.pipe(command=self.command("mcp", login=False)), "SELECT current_user()"
+        self.assertEqual(pipe.tool("query", sql=who)["rows"], [["dan"]])
+        self.ok("--save-credentials", "-c", "ALTER USER 'dan' LOGOUT")
+        self.assertIn("credentials of 'dan' have ended", pipe.refused("query", sql=who))
+        self.ok(*save, login=False)
+        self.assertEqual(pipe.tool("query", sql=who)["rows"], [["dan"]])
+
     def test_it_needs_credentials(self):
         self.assertIn("no credentials", self.fails("mcp", login=False))
         self.assertIn("Login failed", self.fails("mcp", "--user", "ann", "--password", "wrong", login=False))
