@@ -266,6 +266,19 @@ Result<HttpResponse> Session::Post(std::string_view path, std::string body,
   return http_.Send(request);
 }
 
+Result<std::unique_ptr<LiveConnection>> Session::OpenLive() {
+  const auto open = [this] {
+    return LiveConnection::Open(http_.endpoint(), tokens_.access_token, http_.timeouts(),
+                                !http_.endpoint().IsLoopback());
+  };
+  Result<std::unique_ptr<LiveConnection>> live = open();
+  if (live.code() != ErrorCode::kUnauthorized) return live;
+  const Status renewed = Renew();
+  if (renewed.code() == ErrorCode::kUnauthorized) return live;
+  KDB_RETURN_IF_ERROR(renewed);
+  return open();
+}
+
 Result<HttpResponse> Session::Get(std::string_view path) {
   HttpRequest request;
   request.path = path;

@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "client/file_calls.h"
 #include "client/http_client.h"
+#include "client/live_connection.h"
 #include "client/sql_reply.h"
 
 namespace kalamdb::client {
@@ -62,6 +63,9 @@ class Session {
   // longer than a request otherwise. Returns any complete answer, even one with an error status.
   Result<HttpResponse> Post(std::string_view path, std::string body,
                             std::chrono::milliseconds wait = {});
+  // A connection for live queries; the token is renewed once. It is compressed unless the server is
+  // on this machine.
+  Result<std::unique_ptr<LiveConnection>> OpenLive();
   // GET without credentials: the health probes.
   Result<HttpResponse> Get(std::string_view path);
 

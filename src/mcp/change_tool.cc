@@ -3,7 +3,7 @@
 #include <charconv>
 
 #include "client/json.h"
-#include "mcp/follower.h"
+#include "mcp/table_changes.h"
 #include "mcp/tool.h"
 
 namespace kalamdb::mcp {
@@ -43,28 +43,28 @@ ToolResult WaitForChanges(const ToolCall& call) {
   KDB_ASSIGN_OR_RETURN(const std::optional<int64_t> from, CursorOf(call.arguments));
   client::Deadline deadline =
       client::In(std::chrono::seconds(client::IntMember(call.arguments, "timeout_seconds")));
-  Follower follower(&call.account, std::string(client::StringMember(call.arguments, "sql")), from,
-                    call.stop);
+  TableChanges table(&call.account, std::string(client::StringMember(call.arguments, "sql")), from,
+                     call.stop);
   // With a cursor nothing is missed while the server is away, so the call can wait for it.
-  const Status started = follower.Start();
+  const Status started = table.Start();
   if (!started.ok() && !(from && started.code() == ErrorCode::kUnavailable)) return started;
-  int64_t cursor = follower.position();
+  int64_t cursor = table.position();
   ResultRoom room(call.account.settings());
   json::array changes;
   bool reload = false;
   while (!reload && changes.size() < kEnoughChanges) {
-    Result<std::optional<Step>> next = follower.Next(deadline);
+    Result<std::optional<Step>> next = table.Next(deadline);
     if (!next.ok() || !*next) {
       if (!changes.empty()) break;
-      KDB_RETURN_IF_ERROR(next.ok() ? follower.outage() : next.status());
-      cursor = follower.position();
+      KDB_RETURN_IF_ERROR(next.ok() ? table.outage() : next.status());
+      cursor = table.position();
       break;
     }
     Step& step = **next;
     const bool fits = !step.reload && room.Take(step.changes);
     if (!fits && !changes.empty()) break;  // the next call begins with it
     if (!fits) {
-      KeepKeysOnly(follower.columns(), &step.changes);
+      KeepKeysOnly(table.columns(), &step.changes);
       reload = step.reload || !room.Take(step.changes);
     }
     if (changes.empty()) deadline = client::In(kGathering);

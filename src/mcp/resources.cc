@@ -1,4 +1,4 @@
-// Reading a resource is the tool `query`; subscribing to one is a thread with a Follower.
+// Reading a resource is the tool `query`; subscribing to one is a thread with TableChanges.
 #include "mcp/resources.h"
 
 #include <fmt/format.h>
@@ -7,8 +7,8 @@
 
 #include "base/percent.h"
 #include "client/json.h"
-#include "mcp/follower.h"
 #include "mcp/json_rpc.h"
+#include "mcp/table_changes.h"
 #include "mcp/tool.h"
 
 namespace kalamdb::mcp {
@@ -78,7 +78,7 @@ struct Subscriptions::Watch {
   Watch(Account* account, std::string sql, Quota::Slot taken, std::unique_ptr<Signal> signal)
       : slot(std::move(taken)),
         stop(std::move(signal)),
-        follower(account, std::move(sql), std::nullopt, stop->fd()) {}
+        table(account, std::move(sql), std::nullopt, stop->fd()) {}
   ~Watch() {
     stop->Raise();
     if (thread.joinable()) thread.join();
@@ -86,7 +86,7 @@ struct Subscriptions::Watch {
 
   Quota::Slot slot;
   std::unique_ptr<Signal> stop;
-  Follower follower;
+  TableChanges table;
   std::thread thread;
 };
 
@@ -112,7 +112,7 @@ Status Subscriptions::Add(const std::string& uri) {
   }
   KDB_ASSIGN_OR_RETURN(std::unique_ptr<Signal> stop, Signal::Make());
   auto watch = std::make_unique<Watch>(&account_, std::move(sql), std::move(slot), std::move(stop));
-  KDB_RETURN_IF_ERROR(watch->follower.Start());
+  KDB_RETURN_IF_ERROR(watch->table.Start());
   try {
     watch->thread = std::thread([this, uri, its = watch.get()] { Follow(uri, its); });
   } catch (const std::system_error& e) {
@@ -137,7 +137,7 @@ void Subscriptions::Remove(const std::string& uri) {
 void Subscriptions::Follow(const std::string& uri, Watch* watch) {
   const int stop = watch->stop->fd();
   for (;;) {
-    const Result<std::optional<Step>> step = watch->follower.Next(client::kNoDeadline);
+    const Result<std::optional<Step>> step = watch->table.Next(client::kNoDeadline);
     if (!step.ok() && !PauseUntil(client::Clock::now(), stop)) return;
     const std::string token = account_.token();
     // An error is news too: the client learns what it is when it reads the resource.

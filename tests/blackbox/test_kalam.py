@@ -420,6 +420,31 @@ class TestKalamSubscribe(ServedCase):
         self.root.sql("INSERT INTO s.b VALUES (2, 'next;')")
         self.assertIn("next;", self.line(p, ";"))
 
+    def test_it_renews_its_token_at_the_start_and_when_the_server_closes_for_it(self):
+        self.root.sql("CREATE TABLE s.k (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'public');"
+                      "CREATE USER 'kim' WITH PASSWORD 'pw-of-kim-1' ROLE user; INSERT INTO s.k VALUES (1, 'one;')")
+        kim = ("--user", "kim", "--password", "pw-of-kim-1")
+        self.ok(*kim, "--save-credentials", "-c", "SELECT 1", login=False)
+        path = os.path.join(self.home, ".kalam", "credentials.toml")
+        with open(path) as f:
+            text = f.read()
+        claims = claims_of(re.search(r'^jwt_token = "(.*)"$', text, re.M).group(1))
+        with open(path, "w") as f:
+            f.write(re.sub(r'^jwt_token = .*$', 'jwt_token = "%s"' % forge({**claims, "exp": claims["iat"] - 600, "iat": claims["iat"] - 1200}), text, flags=re.M))
+        stored, with_password = self.follow("SELECT * FROM s.k", login=False), self.follow("SELECT * FROM s.k", *kim, login=False)
+        for p in (stored, with_password):
+            self.line(p, "one;")
+        self.root.sql("ALTER USER 'kim' SET ROLE service; INSERT INTO s.k VALUES (2, 'two;')")
+        self.assertIn("two;", self.line(with_password, ";"))
+        self.assertEqual(stored.wait(30), 1)  # the new role has ended its refresh token too
+
+    def test_a_resume_of_many_pages_outlasts_the_rate_limit(self):
+        self.root.sql("CREATE TABLE s.many (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO s.many VALUES (0)")
+        seq = self.root.value("SELECT _seq FROM s.many")
+        self.root.sql("INSERT INTO s.many VALUES " + ",".join("(%d)" % i for i in range(1, 121)))
+        out = self.ok("--jsonl", "--subscription-timeout", "0.1", "--subscribe", "SELECT id FROM s.many OPTIONS (batch_size=1, from=%s)" % seq)
+        self.assertEqual([json.loads(line)["row"]["id"] for line in out.splitlines()], list(range(1, 121)))
+
     def test_a_server_that_stays_away_is_an_error(self):
         self.root.sql("CREATE TABLE s.away (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
         self.configure("[connection]\nmax_reconnect_attempts = 2\nmax_reconnect_delay_ms = 200\n")
