@@ -88,6 +88,7 @@ void NoteTransaction(Context* context, std::string_view sql,
                      const Result<client::SqlReply>& reply) {
   std::string& open = context->transaction;
   if (!reply.ok()) return;
+  if (reply->ok()) context->transaction_failed = false;
   if (reply->ok() || !reply->transaction.empty()) {
     open = reply->transaction;
     return;
@@ -120,10 +121,20 @@ Result<client::SqlReply> WithinRate(const Request& request) {
 }
 
 Result<client::SqlReply> Send(Context* context, std::string_view sql) {
+  if (context->transaction.empty()) context->transaction_failed = false;
+  if (context->transaction_failed && client::FirstWord(sql) != "rollback") {
+    if (client::TransactionEndIn(sql) == client::TransactionEnd::kNone) {
+      return ExecutionError(
+          "a statement of the transaction has failed: ROLLBACK it, or go back to a savepoint");
+    }
+    KDB_RETURN_IF_ERROR(Send(context, "ROLLBACK").status());
+    return ExecutionError("a statement of the transaction has failed, so nothing was committed");
+  }
   if (AsciiLower(sql).find("file(") != std::string_view::npos) {
     KDB_ASSIGN_OR_RETURN(const client::FileCalls files, client::TakeFileCalls(sql));
     if (!files.calls.empty()) {
       if (!context->transaction.empty()) {
+        context->FailTransaction();
         return InvalidOperation("A statement that uploads a file cannot be part of a transaction");
       }
       Result<client::SqlReply> reply = WithinRate([&] { return ExecuteWithFiles(context, files); });

@@ -34,11 +34,16 @@ struct Context {
   std::string namespace_id;
   // What BEGIN has opened: statements belong to it until COMMIT or ROLLBACK.
   std::string transaction;
+  // A statement of it has failed in the shell, so the server does not know. Like the server, the
+  // shell then accepts only ROLLBACK.
+  bool transaction_failed = false;
   // Somebody at a terminal waits for answers.
   bool spins = false;
   // The shell reads a pipe or writes one: nothing but answers is printed.
   bool piped = false;
 
+  // Call it when a statement fails without the server. Does nothing outside a transaction.
+  void FailTransaction() { transaction_failed = !transaction.empty(); }
   void Verbose(std::string_view line) const;
 };
 

@@ -447,8 +447,12 @@ Status CopyIntoFile(Context* context, const CopyRequest& request) {
 }  // namespace
 
 Status CopyRows(Context* context, std::string_view arguments) {
-  KDB_ASSIGN_OR_RETURN(const CopyRequest request, ParseCopy(arguments));
-  return request.into_table ? CopyIntoTable(context, request) : CopyIntoFile(context, request);
+  const Result<CopyRequest> request = ParseCopy(arguments);
+  if (request.ok() && !request->into_table) return CopyIntoFile(context, *request);
+  Status status = request.ok() ? CopyIntoTable(context, *request) : request.status();
+  // Else COMMIT would keep the first rows, and the DELETE that has made room for all of them.
+  if (!status.ok()) context->FailTransaction();
+  return status;
 }
 
 }  // namespace kalamdb::cli

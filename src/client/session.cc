@@ -92,6 +92,8 @@ TransactionEnd TransactionEndIn(std::string_view sql) {
   return end;
 }
 
+std::string FirstWord(std::string_view sql) { return LeadingWords(sql)[0]; }
+
 bool OpensTransaction(std::string_view sql) {
   const std::vector<std::string> statements = SplitStatements(sql);
   const std::string first = statements.empty() ? "" : LeadingWords(statements[0])[0];

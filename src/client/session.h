@@ -90,6 +90,8 @@ class Session {
 // Whether a text has COMMIT or END, or ROLLBACK (not to a savepoint), as a statement.
 enum class TransactionEnd { kNone, kCommit, kRollback };
 TransactionEnd TransactionEndIn(std::string_view sql);
+// The first word outside comments, in lower case; empty if there is none.
+std::string FirstWord(std::string_view sql);
 // True for text that begins a transaction and does not end it.
 bool OpensTransaction(std::string_view sql);
 // Splits a text such as "COMMIT; BEGIN" before a later BEGIN that it leaves open, because only the

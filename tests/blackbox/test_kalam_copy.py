@@ -78,6 +78,15 @@ class TestCopy(ServedCase):
         self.assertIn("cannot be part of a transaction", done.stdout + done.stderr)
         self.assertEqual(self.root.rows("SELECT id FROM undone"), [[1]])
 
+    def test_a_copy_that_fails_in_the_shell_fails_its_transaction(self):
+        self.root.sql("CREATE TABLE halves (id INT PRIMARY KEY)")
+        copy = "\\copy halves FROM %s\n" % self.write("bad.csv", "id\n" + "".join("%d\n" % i for i in range(600)) + "1,2\n")
+        done = self.kalam(text="BEGIN;\nINSERT INTO halves VALUES (-1);\n" + copy + "INSERT INTO halves VALUES (-2);\nCOMMIT;\n"
+                               "BEGIN;\nINSERT INTO halves VALUES (-3);\nSAVEPOINT a;\n" + copy + "ROLLBACK TO a;\nCOMMIT;\n")
+        self.assertIn("Nothing stays", done.stderr)
+        self.assertIn("nothing was committed", done.stderr)
+        self.assertEqual(self.root.rows("SELECT id FROM halves"), [[-3]])
+
     def test_batches_shrink_to_what_the_account_may_write(self):
         self.root.sql("CREATE USER 'writer' WITH PASSWORD 'a-long-Password-1' ROLE user; CREATE USER TABLE default.notes (id INT PRIMARY KEY, body TEXT);"
                       "CREATE INDEX ON default.notes USING GIN (to_tsvector('simple', body))")
