@@ -5,6 +5,7 @@
 
 #include <span>
 
+#include "base/sql_scanner.h"
 #include "cli/cluster_commands.h"
 #include "cli/command_words.h"
 #include "cli/consume.h"
@@ -274,6 +275,7 @@ Status Cluster(Context* context, std::string_view rest) { return RunClusterComma
 enum class Takes : uint8_t {
   kNothing,
   kLine,
+  kOptions,  // a line in which --word is an argument
   kSql,
   kAnything,  // and ignores it
 };
@@ -336,7 +338,7 @@ constexpr Command kLiveCommands[] = {
 };
 
 constexpr Command kClusterCommands[] = {
-    {"cluster", Cluster, kLine,
+    {"cluster", Cluster, kOptions,
      "\\cluster list\tnodes\n"
      "\\cluster list groups\traft groups\n"
      "\\cluster snapshot | purge N | trigger-election | transfer-leader N | rebalance | stepdown\n"
@@ -346,13 +348,13 @@ constexpr Command kClusterCommands[] = {
 constexpr Command kCredentialCommands[] = {
     {"show-credentials credentials", ShowCredentials, kNothing,
      "\\show-credentials\twhat is stored for this instance; also \\credentials"},
-    {"update-credentials", UpdateCredentials, kLine,
+    {"update-credentials", UpdateCredentials, kOptions,
      "\\update-credentials USER PW\tlog in and store the tokens"},
     {"delete-credentials", DeleteCredentials, kNothing, "\\delete-credentials\tforget them"},
 };
 
 constexpr Command kTopicCommands[] = {
-    {"consume", Consume, kLine,
+    {"consume", Consume, kOptions,
      "\\consume TOPIC\tread messages of a topic until Ctrl+C\n"
      "  --group G\tremember what has been read\n"
      "  --from earliest|latest|N\twhere a new group begins (latest)\n"
@@ -417,23 +419,23 @@ void ForEachName(Visit visit) {
   }
 }
 
-// A comment begins with "--" as a word of its own, outside quotes. So "--group" is an argument.
-std::string_view WithoutComment(std::string_view line) {
-  const auto blank = [&](size_t i) {
-    return i >= line.size() || line[i] == ' ' || line[i] == '\t';
-  };
-  char quote = '\0';
-  for (size_t i = 0; i < line.size(); ++i) {
-    const bool begins_word = i == 0 || blank(i - 1);
-    if (quote != '\0') {
-      if (line[i] == quote) quote = '\0';
-    } else if (begins_word && (line[i] == '\'' || line[i] == '"')) {
-      quote = line[i];
-    } else if (begins_word && line.substr(i).starts_with("--") && blank(i + 2)) {
-      return Trim(line.substr(0, i));
-    }
+// The arguments without the comments that the lexer of SQL finds. But arguments are words, such as
+// paths, so nothing that begins inside a word or is never closed counts.
+std::string WithoutComments(std::string_view line, bool has_options) {
+  std::string kept;
+  for (bool begins_word = true; !line.empty();) {
+    SqlScanner scanner(line);
+    const SqlToken token = scanner.Next();
+    const bool comment = token.kind == SqlTokenKind::kComment;
+    const bool option = has_options && line.starts_with("--") && line.size() > 2 &&
+                        line[2] != ' ' && line[2] != '\t';
+    const bool drops = comment && begins_word && !option && !scanner.open();
+    const size_t length = !drops && (comment || scanner.open()) ? 1 : token.length;
+    if (!drops) kept += line.substr(0, length);
+    begins_word = drops || token.kind == SqlTokenKind::kBlank || token.symbol == ';';
+    line.remove_prefix(length);
   }
-  return line;
+  return std::string(Trim(kept));
 }
 
 }  // namespace
@@ -479,12 +481,13 @@ Result<AfterCommand> RunMetaCommand(Context* context, std::string_view line) {
     std::fputs(fmt::format("Unknown command: \\{}. Type \\help for help.\n", name).c_str(), stderr);
     return Output::Reported();
   }
-  if (command->takes == kNothing || command->takes == kLine) {
+  std::string arguments;
+  if (command->takes != kSql && command->takes != kAnything) {
     // The command would ignore pasted lines, or a name that it does not expect.
     if (!WithoutSemicolon(rest).empty() && Trim(line).find('\n') != std::string_view::npos)
       return ParseError(fmt::format("\\{} takes one line", name));
-    rest = WithoutComment(rest);
-    if (command->takes == kNothing && !WithoutSemicolon(rest).empty() && !rest.starts_with("--"))
+    rest = arguments = WithoutComments(rest, command->takes == kOptions);
+    if (command->takes == kNothing && !WithoutSemicolon(rest).empty())
       return ParseError(fmt::format("\\{} takes no argument", name));
   }
   KDB_RETURN_IF_ERROR(command->run(context, rest));

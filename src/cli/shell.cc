@@ -205,8 +205,7 @@ class TypedShell {
   static bool ChangesNames(std::string_view text) {
     const std::vector<std::string> statements = client::SplitStatements(text);
     return std::any_of(statements.begin(), statements.end(), [](const std::string& statement) {
-      const std::string word =
-          AsciiLower(std::string_view(statement).substr(0, statement.find_first_of(" \t\r\n")));
+      const std::string word = client::FirstWord(statement);
       return word == "create" || word == "drop" || word == "alter";
     });
   }

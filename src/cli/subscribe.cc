@@ -9,6 +9,7 @@
 #include <charconv>
 
 #include "base/ascii.h"
+#include "base/sql_scanner.h"
 #include "cli/event_printer.h"
 #include "cli/terminal.h"
 #include "client/live_query.h"
@@ -26,7 +27,10 @@ Result<client::SubscribeOptions> TakeOptions(std::string* sql) {
   if (statements.size() != 1) {
     return Status(ErrorCode::kInvalidInput, "Parse error: a live query is one SELECT statement");
   }
-  *sql = statements[0];
+  // Comments may stand around the statement.
+  std::vector<SqlToken> tokens;
+  SqlScanner(statements[0]).AppendRest(&tokens);
+  *sql = statements[0].substr(tokens.front().offset, tokens.back().end() - tokens.front().offset);
   if (AsciiLower(*sql).rfind("subscribe to ", 0) == 0) *sql = Trim(sql->substr(13));
   const std::string lower = AsciiLower(*sql);
   const size_t at = lower.rfind("options");

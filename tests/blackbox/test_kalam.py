@@ -458,7 +458,7 @@ class TestKalamSubscribe(ServedCase):
         self.root.sql("CREATE TABLE s.o (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
         self.root.sql("INSERT INTO s.o (id) VALUES (1), (2), (3), (4), (5)")
         for command in ("\\live", "\\watch", "\\subscribe"):
-            p = self.start("-c", command + " SELECT * FROM s.o OPTIONS (last_rows=2);")
+            p = self.start("-c", command + " SELECT * FROM s.o OPTIONS (last_rows=2) /* newest */;")
             self.assertIn("2 rows (complete)", self.line(p, "BATCH 1"))
             p.send_signal(signal.SIGINT)
             self.assertEqual(p.wait(30), 0)

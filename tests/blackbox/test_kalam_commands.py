@@ -146,7 +146,9 @@ class TestKalamCommands(ServedCase):
         self.assertIn("takes no argument", self.fails("-c", "\\delete-credentials prod"))
         self.assertIn("Meta Commands", self.ok("-c", "\\help -- a comment is no argument"))
         self.assertIn("requires a directory", self.fails("-c", "\\backup -- to where?"))
-        self.ok("-c", "\\format csv -- for the script")
+        for text in ("\\format csv -- for the script", "\\format csv --note", "\\format /* a /* b */ c */ csv", "\\l /* all */", "\\l; --all"):
+            self.ok("-c", text)
+        self.assertIn("47", self.ok("-c", "\\i %s -- a note" % self.write("it's--a.sql", "SELECT 47")))
         self.assertEqual(self.ok("-c", "\\q now"), "Goodbye!\n")
         self.assertIn("takes one line", self.fails("-c", "\\o out.txt\nSELECT 1;"))
         self.assertIn("with another mode", self.fails("--list-subscriptions", "-c", "SELECT 1"))
