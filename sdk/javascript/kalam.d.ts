@@ -41,6 +41,8 @@ export interface Rows<R = Row> extends Array<R> {
   columns: Column[];
   /** Rows read or changed. */
   count: number;
+  /** A limit of the server has cut the rows: there are more. */
+  truncated: boolean;
   message?: string;
   /** Ids of the jobs that the statement has started. */
   jobs: string[];

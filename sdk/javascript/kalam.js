@@ -242,7 +242,7 @@ class Database {
     return answerOf(response, () => response.ok);
   }
 
-  #rowsOf({schema = [], rows = [], row_count: count = 0, message, job_ids, namespace_id}) {
+  #rowsOf({schema = [], rows = [], row_count: count = 0, message, job_ids, namespace_id, truncated = false}) {
     // A name that occurs twice becomes id, id_2, as in a live query.
     const taken = new Set();
     schema = schema.map(column => {
@@ -254,7 +254,7 @@ class Database {
     const read = schema.map(column => this.reader(column));
     const objects = rows.map(cells => Object.fromEntries(schema.map(({name}, i) => [name, read[i](cells[i])])));
     return Object.defineProperties(objects, {columns: {value: schema}, count: {value: count}, message: {value: message},
-      jobs: {value: job_ids ?? []}, namespace: {value: namespace_id}});
+      jobs: {value: job_ids ?? []}, namespace: {value: namespace_id}, truncated: {value: truncated}});
   }
 
   /** Makes cells of this column values of the program. */
@@ -604,8 +604,9 @@ class LiveQuery {
         this.#complete = false;
         return this.#describe(this.#schema);
       }
-      const {results: [{schema, rows}]} = await ask(`${all} ORDER BY ${order} LIMIT ${this.#size}`);
+      const {results: [{schema, rows, truncated}]} = await ask(`${all} ORDER BY ${order} LIMIT ${this.#size}`);
       if (this.#missed !== missed || this.stopped) return;
+      if (truncated) return this.fail(new KalamError(`The server answers at most ${rows.length} rows`, 'INVALID_OPTION'));
       const told = this.#changes;  // what follows is no news
       this.#changes = [];
       this.#missed = undefined;

@@ -422,7 +422,7 @@ Status CopyIntoFile(Context* context, const CopyRequest& request) {
     return Wrong("\\copy writes the rows of one query");
   }
   const client::SqlResult& result = reply.results[0];
-  if (client::BoolMember(result.fields, "truncated")) {
+  if (result.truncated) {
     return Wrong(
         fmt::format("The server answers no more than {} rows at a time; nothing was written",
                     result.row_count));

@@ -57,7 +57,14 @@ Status Output::Print(const client::SqlReply& reply, const std::string& user) con
     options.width = expanded_ ? 1 : file_ != nullptr ? kUnlimitedWidth : TerminalWidth();
     options.timing = timing_;
     options.user = user;
-    return WriteAnswer(client::RenderReply(reply, options));
+    KDB_RETURN_IF_ERROR(WriteAnswer(client::RenderReply(reply, options)));
+    for (const client::SqlResult& result : reply.results) {
+      // A table says so itself.
+      if (!result.truncated || format_ == client::OutputFormat::kTable) continue;
+      PrintDiagnostic(fmt::format("Warning: a limit of the server has cut the answer after {} rows",
+                                  result.row_count));
+    }
+    return Status::Ok();
   }
   if (reply.http_status >= 400 && reply.http_status < 500) return reply.ToStatus();
   if (format_ == client::OutputFormat::kJsonLines) return reply.ToStatus();

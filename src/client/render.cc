@@ -205,7 +205,8 @@ std::string RenderRows(const SqlResult& result, size_t width, TimestampFormat ti
   std::vector<size_t> widths = grid.widths;
   std::string out =
       Shrink(grid.running_text, &widths, width) ? RenderBox(grid, widths) : RenderRecords(grid);
-  out += fmt::format("({} {})\n", grid.rows.size(), grid.rows.size() == 1 ? "row" : "rows");
+  out += fmt::format("({} {}{})\n", grid.rows.size(), grid.rows.size() == 1 ? "row" : "rows",
+                     result.truncated ? "; a limit of the server has cut the answer" : "");
   return out;
 }
 

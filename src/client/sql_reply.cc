@@ -38,6 +38,7 @@ SqlResult ReadResult(json::object fields) {
     result.columns = ReadColumns(*schema);
   }
   result.row_count = IntMember(fields, "row_count");
+  result.truncated = BoolMember(fields, "truncated");
   result.message = StringMember(fields, "message");
   if (const json::array* ids = ArrayMember(fields, "job_ids")) {
     for (const json::value& id : *ids) {

@@ -24,6 +24,7 @@ std::vector<ReplyColumn> ReadColumns(const boost::json::array& schema);
 struct SqlResult {
   std::vector<ReplyColumn> columns;  // empty for statements without rows
   int64_t row_count = 0;             // rows returned or affected
+  bool truncated = false;            // a limit of the server has cut the rows
   std::string message;
   std::vector<std::string> job_ids;  // of the jobs that the statement has started
   std::string namespace_id;          // the one that USE has chosen

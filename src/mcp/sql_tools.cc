@@ -28,6 +28,7 @@ json::object Listed(const ToolCall& call, const Answer& answer, const char* name
   json::array entries;
   bool whole = !answer.cut;
   for (const client::SqlResult& result : answer.reply.results) {
+    if (result.truncated) whole = false;
     for (size_t row = 0; result.rows() != nullptr && row < result.rows()->size(); ++row) {
       json::value one = entry(result, row);
       if (one.get_object().empty()) continue;
@@ -76,7 +77,7 @@ json::object Shown(const client::SqlResult& result, size_t max_rows, ResultRoom*
     if (rows.size() == max_rows || !room->Take(cells)) break;
     rows.push_back(std::move(cells));
   }
-  if (rows.size() < result.rows()->size() || client::BoolMember(result.fields, "truncated")) {
+  if (rows.size() < result.rows()->size() || result.truncated) {
     *whole = false;
   }
   return shown;

@@ -273,6 +273,15 @@ class TestKalam(ServedCase):
             self.assertIn("\\x1b[2", r.stderr)
             self.assertNotIn("\x1b", r.stdout + r.stderr)
 
+    def test_a_cut_answer_says_so(self):
+        with Server(limits="default_query_limit = 2") as server:
+            server.login().sql("CREATE TABLE three (id INT PRIMARY KEY); INSERT INTO three VALUES (1), (2), (3)")
+            url, sql = "http://127.0.0.1:%d" % server.port, "SELECT id FROM three"
+            self.assertIn("(2 rows; a limit of the server has cut", self.ok("-c", sql, url=url))
+            for form in ("--csv", "--jsonl"):
+                self.assertIn("cut the answer after 2 rows", self.kalam(form, "-c", sql, url=url).stderr)
+            self.assertEqual(self.kalam("--csv", "-c", sql + " LIMIT 2", url=url).stderr, "")
+
     def test_a_plain_user_can_work(self):
         r = self.kalam("--user", "plain", "--password", "plain-pw", text="SELECT 5 AS five;\n", login=False)
         self.assertEqual(r.returncode, 0, r.stderr)

@@ -121,6 +121,7 @@ export function Grid({caption, columns, rows, keyOf, fresh, order, sort, open, a
         </tbody>
       </table>
       {rows.length === 0 && <p class="empty">No rows</p>}
+      {(rows as Partial<Rows>).truncated && <p class="state">A limit of the server has cut the answer after {rows.length} rows.</p>}
     </div>
   );
 }

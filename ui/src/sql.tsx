@@ -104,7 +104,7 @@ export function Sql() {
       {followed && <Grid caption="Rows, live" columns={columns} rows={followed.slice(0, MOST_SHOWN)} />}
       {outcome?.results.map((rows, i) => rows.columns.length === 0 ? <p key={i}>{rows.message ?? `${rows.count} rows`}</p> : (
         <div key={i}>
-          <p class="state">{rows.count} rows{rows.length > MOST_SHOWN && `, the first ${MOST_SHOWN} are shown`}</p>
+          <p class="state">{rows.count} rows{rows.truncated && ', cut by a limit of the server'}{rows.length > MOST_SHOWN && `, the first ${MOST_SHOWN} are shown`}</p>
           <Grid caption={`Result ${i + 1}`} rows={rows.slice(0, MOST_SHOWN)} columns={asked(rows.columns)} />
         </div>
       ))}
