@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 
 #include "base/characters.h"
 #include "client/json.h"
@@ -51,22 +52,25 @@ SqlResult ReadResult(json::object fields) {
   return result;
 }
 
+// Takes "Statement 2 failed: " off the message and returns the number; 0 if it is not there.
+size_t TakeStatementNumber(std::string_view* message) {
+  constexpr std::string_view kStatement = "Statement ";
+  constexpr std::string_view kFailed = " failed: ";
+  if (!message->starts_with(kStatement)) return 0;
+  size_t number = 0;
+  const char* const end = message->data() + message->size();
+  const std::string_view rest(std::from_chars(message->data() + kStatement.size(), end, number).ptr,
+                              end);
+  if (number == 0 || !rest.starts_with(kFailed)) return 0;
+  *message = rest.substr(kFailed.size());
+  return number;
+}
+
 // The message without its generated prefixes: the class of the error, which `code` also gives, and
 // the statement number when the statement was the only or the first one.
 std::string PlainMessage(std::string_view message) {
-  constexpr std::string_view kStatement = "Statement ";
-  constexpr std::string_view kFailed = " failed: ";
-  std::string which;
-  if (message.starts_with(kStatement)) {
-    const size_t end = message.find(kFailed);
-    const std::string_view number =
-        message.substr(kStatement.size(), std::min(end, message.size()) - kStatement.size());
-    if (end != std::string_view::npos && !number.empty() && number.size() < 6 &&
-        number.find_first_not_of("0123456789") == std::string_view::npos) {
-      if (number != "1") which = fmt::format("statement {}: ", number);
-      message.remove_prefix(end + kFailed.size());
-    }
-  }
+  const size_t number = TakeStatementNumber(&message);
+  const std::string which = number > 1 ? fmt::format("statement {}: ", number) : "";
   for (const std::string_view words :
        {"sql parser error: ", "Invalid SQL: ", "Invalid operation: ", "Execution error: ",
         "Not found: ", "Already exists: ", "Schema error: ", "Schema coercion failed: "}) {
@@ -133,6 +137,11 @@ json::object SqlReply::Document() const {
     document["error"] = std::move(fields);
   }
   return document;
+}
+
+size_t SqlError::StatementNumber() const {
+  std::string_view rest = message;
+  return TakeStatementNumber(&rest);
 }
 
 Status SqlReply::ToStatus() const {

@@ -48,6 +48,9 @@ struct SqlError {
   std::string details;
   // The line of the statement with a caret, for people; empty when nobody has made one.
   std::string excerpt;
+
+  // Of the statement that failed while it ran, from 1; 0 if the message names none.
+  [[nodiscard]] size_t StatementNumber() const;
 };
 
 struct SqlReply {

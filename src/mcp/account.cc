@@ -6,8 +6,42 @@
 #include "base/bytes.h"
 #include "base/error_words.h"
 #include "client/json.h"
+#include "client/session.h"
+#include "client/statement_split.h"
 
 namespace kalamdb::mcp {
+namespace {
+
+// What stays of several statements that were not atomic, for whoever would send them again.
+std::string WhatStays(const std::vector<std::string>& statements, const client::SqlReply& reply) {
+  constexpr const char* kNothing = "No statement has taken effect.";
+  const client::SqlError& error = *reply.error;
+  const size_t failed = error.StatementNumber();
+  // An error whose message is withheld has no number, and no place either.
+  const bool not_parsed = error.code == "BATCH_PARSE_ERROR" || error.code == "PARAMS_WITH_BATCH" ||
+                          (error.code == "INVALID_SQL" && failed == 0 && !error.details.empty());
+  if (not_parsed) return kNothing;
+  // The server finds some of what it does not support before any statement runs, and some later.
+  if (failed == 0 || failed > statements.size() || reply.http_status == 500 ||
+      error.message.find("failed: Not implemented: ") != std::string::npos) {
+    return "Statements before the one that failed may be committed. Check before you repeat them.";
+  }
+  size_t done = 0;
+  bool in_block = false;  // the error has rolled an open block back
+  for (size_t i = 0; i + 1 < failed; ++i) {
+    in_block =
+        client::OpensTransaction(statements[i]) ||
+        (in_block && client::TransactionEndIn(statements[i]) == client::TransactionEnd::kNone);
+    if (!in_block) done = i + 1;
+  }
+  if (done == 0) return kNothing;
+  return fmt::format(
+      "The first {} of the {} statements ran, and what they committed stays: do not "
+      "repeat them. The others have had no effect.",
+      done, statements.size());
+}
+
+}  // namespace
 
 // {"results":[{"schema":[{...}],"rows":[[...],[...
 // 1          2 3                       4 5          the depth behind each bracket
@@ -122,7 +156,13 @@ Result<Answer> Account::RunWith(const std::string& token, const Statement& state
   KDB_ASSIGN_OR_RETURN(answer.reply,
                        client::ParseSqlReply(answer.cut ? 200 : response.status, response.body));
   if (answer.reply.ok()) return answer;
-  const Status refusal = answer.reply.ToStatus();
+  Status refusal = answer.reply.ToStatus();
+  if (statement.writes && !statement.atomic && refusal.code() != ErrorCode::kUnauthorized) {
+    if (const auto statements = client::SplitStatements(statement.sql); statements.size() > 1) {
+      refusal = Status(refusal.code(), fmt::format("{}\n{}", refusal.message(),
+                                                   WhatStays(statements, answer.reply)));
+    }
+  }
   // The server has no code of its own for an unknown table, only these words (docs/http.md). They
   // choose the error code of a resource and nothing else.
   if (!refusal.message().starts_with(error_words::kUnknownTable)) return refusal;

@@ -49,6 +49,14 @@ class TestMcpTools(McpCase):
         pipe.refused("execute", sql="INSERT INTO app.notes (id) VALUES (1); INSERT INTO app.notes (id) VALUES (1)", atomic=True)
         self.assertEqual(pipe.tool("execute", sql="INSERT INTO app.notes (id, body) VALUES (1, $1) RETURNING body", params=[{"a": [1]}])["rows"], [['{"a":[1]}']])
 
+    def test_a_failed_batch_says_what_stays(self):
+        pipe, add = self.pipe(), "INSERT INTO app.notes (id) VALUES (%d);"
+        for sql, words, count in ((add * 3 % (1, 2, 1), "first 2 of the 3", 2), ((add + "BEGIN;" + add * 2 + "COMMIT") % (3, 4, 1), "first 1 of the 5", 3),
+                                  (add * 2 % (1, 5), "No statement", 3), (add % 5 + "SELECT FROM FROM", "No statement", 3),
+                                  (add % 5 + "DELETE FROM app.absent WHERE id = 1", "may be committed", 4)):
+            self.assertIn(words, pipe.refused("execute", sql=sql))
+            self.assertEqual(len(self.ann.rows(NOTES)), count, sql)
+
     def test_results_are_bounded(self):
         insert(self.ann, range(500), '"],[\\' * 400)
         self.ann.sql("INSERT INTO app.notes (id, body) VALUES (-1, repeat('y', 300000))")
