@@ -42,7 +42,7 @@ export interface Rows<R = Row> extends Array<R> {
   /** Rows read or changed. */
   count: number;
   /** A limit of the server has cut the rows: there are more. */
-  truncated: boolean;
+  truncated?: true;
   message?: string;
   /** Ids of the jobs that the statement has started. */
   jobs: string[];

@@ -26,8 +26,6 @@ async function reading(url, answer) {
   }
 }
 
-const post = (url, request) => reading(url, fetch(url, {method: 'POST', ...request}));
-
 async function answerOf(response, isGood) {
   const text = await reading(response.url, response.text());
   let answer = {};
@@ -89,7 +87,7 @@ class Database {
   #setUser(user) {
     const changes = user?.id !== this.user?.id;
     this.user = user;
-    if (changes) for (const watcher of this.#watchers) queueMicrotask(() => watcher(user));
+    if (changes) this.#watchers.forEach(watcher => queueMicrotask(() => watcher(user)));
   }
 
   async login(user, password) {
@@ -115,7 +113,7 @@ class Database {
     // Live queries go on with what the new user may see.
     this.#connection?.end();
     this.#connection = undefined;
-    for (const query of this.#queries.values()) query.forget();
+    this.#queries.forEach(query => query.forget());
     if (this.#queries.size) this.#connect();
     return this.user;
   }
@@ -174,7 +172,7 @@ class Database {
       if (!this.#queries.delete(id)) return;
       query.stopped = true;
       query.end();
-      if (this.#queries.size > 0) return;
+      if (this.#queries.size) return;
       this.#connection?.end();
       this.#connection = undefined;
     };
@@ -237,12 +235,12 @@ class Database {
 
   async #auth(what, body, token) {
     const headers = {'content-type': 'application/json', ...(token && {authorization: `Bearer ${token}`})};
-    const request = {headers, body: body && JSON.stringify(body)};
-    const response = await post(`${this.#base}/v1/api/auth/${what}`, request);
+    const url = `${this.#base}/v1/api/auth/${what}`;
+    const response = await reading(url, fetch(url, {method: 'POST', headers, body: JSON.stringify(body)}));
     return answerOf(response, () => response.ok);
   }
 
-  #rowsOf({schema = [], rows = [], row_count: count = 0, message, job_ids, namespace_id, truncated = false}) {
+  #rowsOf({schema = [], rows = [], row_count: count = 0, message, job_ids, namespace_id, truncated}) {
     // A name that occurs twice becomes id, id_2, as in a live query.
     const taken = new Set();
     schema = schema.map(column => {
@@ -381,7 +379,7 @@ class Connection {
     this.ready = true;
     this.#pause = MIN_PAUSE;
     this.#refusals = 0;
-    for (const query of this.#queries.values()) query.begin();
+    this.#queries.forEach(query => query.begin());
   }
 }
 
@@ -406,7 +404,7 @@ class EventSocket {
   }
 
   close(code) {
-    for (const stream of this.#streams.values()) stream.abort();
+    this.#streams.forEach(stream => stream.abort());
     this.onclose({code});
   }
 
@@ -488,6 +486,7 @@ class LiveQuery {
   #columns = [];  // {name, read}
   #keys = [];
   #order = [];  // columns that make the rank of a row
+  #float;  // the name of the first of them, if it is a FLOAT or a DOUBLE
   #complete = false;  // all rows have been read
   #more = false;  // the table has rows that are not in the window
   #stale = false;  // the window has to be read again: a row left or has a lower rank than before, or reading it broke off
@@ -582,10 +581,11 @@ class LiveQuery {
     this.#schema = schema;
     schema = schema.concat(this.#hiddenKeys ?? []);
     this.#keys = names(keysOf(schema));
-    this.#order = [orderBy, ...this.#keys].filter(Boolean).map(name => {
+    this.#order = [orderBy, ...this.#keys].filter(Boolean).map((name, i) => {
       const type = name === '_seq' ? 'BigInt' : schema.find(column => column.name === name)?.data_type;
       if (!type) this.fail(new KalamError(`The query has no column '${name}' to order by`, 'INVALID_OPTION'));
-      return {name, rank: type === 'BigInt' ? BigInt : type?.Decimal ? Number : cell => cell};
+      if (!i) this.#float = /Double|Float/.test(type) && name;
+      return {name, rank: type === 'BigInt' ? BigInt : type?.Decimal ? Number : type === 'Text' ? byCodePoint : cell => cell};
     });
     if (this.#size && !this.#whole && !this.#complete && !this.stopped) this.#read();
   }
@@ -594,7 +594,9 @@ class LiveQuery {
   async #read() {
     const missed = this.#missed = [];
     const order = names(this.#order).map(name => `"${name}" ${this.#options.last ? 'DESC' : 'ASC'}`).join(', ') || '_seq';
-    const all = this.#text.replace(/^\s*select\s[^]*?\sfrom\s/i, 'SELECT * FROM ');
+    // Only as text do NaN and the infinities differ from NULL.
+    const rank = this.#float ? `, "${this.#float}"::text AS _rank` : '';
+    const all = this.#text.replace(/^\s*select\s[^]*?\sfrom\s/i, () => `SELECT *${rank} FROM `);
     const ask = sql => this.#db.ask(sql, undefined, {namespace: this.#namespace});
     try {
       if (!this.#hiddenKeys && !keysOf(this.#schema).length) {
@@ -606,7 +608,7 @@ class LiveQuery {
       }
       const {results: [{schema, rows, truncated}]} = await ask(`${all} ORDER BY ${order} LIMIT ${this.#size}`);
       if (this.#missed !== missed || this.stopped) return;
-      if (truncated) return this.fail(new KalamError(`The server answers at most ${rows.length} rows`, 'INVALID_OPTION'));
+      if (truncated) return this.fail(new KalamError('The server refuses so many rows', 'INVALID_OPTION'));
       const told = this.#changes;  // what follows is no news
       this.#changes = [];
       this.#missed = undefined;
@@ -643,6 +645,11 @@ class LiveQuery {
     if (known && !isLater(raw._seq, known.seq)) return;
     const row = Object.fromEntries(this.#columns.map(({name, read}) => [name, read(raw[name])]));
     const rank = this.#order.map(({name, rank}) => raw[name] == null ? null : rank(raw[name]));
+    if (this.#float && rank[0] === null) {
+      // A change does not tell whether its null stands for NaN or an infinity, so a window is read again.
+      if (raw._rank === undefined) this.#stale = this.#more = true;
+      else rank[0] = raw._rank && +raw._rank;
+    }
     const entry = {seq: raw._seq, row, rank};
     if (known && (this.#options.last ? compare(entry, known) : compare(known, entry)) < 0) this.#stale = true;
     this.#rows.set(key, entry);
@@ -690,12 +697,11 @@ class LiveQuery {
   }
 }
 
-/** As ORDER BY does: what is null comes last. */
-function compare({rank: a}, {rank: b}) {
-  for (let i = 0; i < a.length; ++i) {
-    if (a[i] === b[i]) continue;
-    if (a[i] === null || b[i] === null) return a[i] === null ? 1 : -1;
-    if (a[i] !== b[i]) return a[i] < b[i] ? -1 : 1;
-  }
-  return 0;
-}
+// SQL compares code points. In UTF-16 the surrogates stand before \ue000, so this moves the units from there on before them.
+const byCodePoint = cell => cell.replace(/[\ud7ff\ue000-\uffff]/g, '\ud7ff$&');
+
+/** As ORDER BY does: NaN comes behind all numbers, and null last. */
+const compare = ({rank: a}, {rank: b}) => a.reduce((order, x, i) => {
+  const y = b[i];
+  return order || (x === null) - (y === null) || (x !== x) - (y !== y) || (x > y) - (x < y);
+}, 0);

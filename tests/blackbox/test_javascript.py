@@ -100,6 +100,12 @@ class Javascript(unittest.TestCase):
         self.assertEqual(self.run_script("windows.mjs", flags=["--experimental-websocket"]),
                          {"elsewhere": ["a"], "view": ["b"], "events": ["new"], "weight": "-Infinity", "settles": True})
 
+    def test_rows_are_ordered_as_by_sql_and_a_cut_answer_says_so(self):
+        self.server.stop()
+        self.server.limits = "default_query_limit = 3"
+        self.server.start().login().sql("CREATE USER TABLE js.odd (id INT PRIMARY KEY, d DOUBLE, t TEXT)")
+        self.assertEqual(self.run_script("orders.mjs", flags=["--experimental-websocket"]), {"problems": [], "cut": [True, None]})
+
     def test_options(self):
         self.root.sql("CREATE USER TABLE js.docs (id INT PRIMARY KEY, doc JSON)")
         for flags in ([], ["--experimental-websocket"]):
