@@ -65,7 +65,7 @@ std::string Chosen(std::initializer_list<const char*> variables, const char* oth
 
 }  // namespace
 
-Result<std::string> EditText(std::string_view text) {
+Result<std::string> OpenInEditor(std::string_view text) {
   // The name's end tells editors the language.
   constexpr int kSuffixBytes = 4;
   std::string path = Chosen({"TMPDIR"}, "/tmp") + "/kalam-XXXXXX.sql";

@@ -9,7 +9,7 @@
 namespace kalamdb::cli {
 
 // Opens `text` in VISUAL, EDITOR or vi, and returns it as it was saved.
-Result<std::string> EditText(std::string_view text);
+Result<std::string> OpenInEditor(std::string_view text);
 
 // Shows `text` in PAGER, or in less where PAGER is not set. False when there is no such program,
 // or when PAGER is empty: nothing has been shown then.

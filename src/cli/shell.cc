@@ -196,7 +196,7 @@ class TypedShell {
 
   // The saved text becomes the next prompt's: it is read once more before it runs.
   void EditLast() {
-    Result<std::string> edited = EditText(last_statement_);
+    Result<std::string> edited = OpenInEditor(last_statement_);
     interrupt_.Take();
     context_->output.PrintTypedError(edited.status());
     if (edited.ok()) editor_.BeginWith(std::string(Trim(*edited)));
