@@ -274,7 +274,8 @@ struct TableInfo {
   // Whether the column was declared as the PRIMARY KEY, or as a part of it.
   [[nodiscard]] bool IsInPrimaryKey(const Column& column) const;
   // Whether a write needs the old values of the row: those of indexed columns, of columns that
-  // policies use, of columns that other tables refer to, or of FILE columns.
+  // policies use, of columns that other tables refer to, of FILE columns, or for the message of a
+  // later DELETE.
   [[nodiscard]] bool needs_old_values() const {
     return !indexes.empty() || row_security || !referrers.empty() || schema->has_files() ||
            std::ranges::count(routes, Operation::kDelete, &RouteInfo::operation) != 0;
