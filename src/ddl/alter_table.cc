@@ -10,7 +10,7 @@
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
 #include "ddl/type_statements.h"
-#include "dml/dml_target.h"
+#include "dml/default_value.h"
 #include "scan/row_rules.h"
 #include "scan/scan.h"
 #include "sql/named_type.h"

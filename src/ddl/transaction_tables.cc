@@ -7,7 +7,7 @@
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
-#include "dml/dml_target.h"
+#include "dml/write_memory.h"
 #include "shard/counters.h"
 
 #include <fmt/format.h>

@@ -1,6 +1,8 @@
 // See keyed_mutation.h.
 #include "dml/keyed_mutation.h"
 
+#include "dml/default_value.h"
+
 #include <utility>
 
 namespace kalamdb::query {

@@ -5,7 +5,9 @@
 #include <memory>
 #include <vector>
 
-#include "dml/dml_target.h"
+#include "dml/assignments.h"
+#include "dml/dml.h"
+#include "dml/writer_context.h"
 
 namespace kalamdb::query {
 

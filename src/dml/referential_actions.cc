@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "dml/assignments.h"
+#include "dml/dml_target.h"
 #include "scan/visibility.h"
 
 namespace kalamdb::query {

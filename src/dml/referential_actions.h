@@ -7,7 +7,7 @@
 
 #include <vector>
 
-#include "dml/dml_target.h"
+#include "dml/write_memory.h"
 
 namespace kalamdb::query {
 

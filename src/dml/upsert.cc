@@ -7,6 +7,7 @@
 
 #include "binder/expr_binder.h"
 #include "catalog/index_key.h"
+#include "dml/dml_target.h"
 #include "types/convert.h"
 
 namespace kalamdb::query {

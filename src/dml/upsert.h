@@ -4,7 +4,10 @@
 #include <memory>
 #include <vector>
 
-#include "dml/dml_target.h"
+#include "binder/expr_binder.h"
+#include "dml/assignments.h"
+#include "dml/writer_context.h"
+#include "shard/command.h"
 
 namespace kalamdb::query {
 

@@ -6,7 +6,7 @@
 
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
-#include "dml/dml_target.h"
+#include "dml/write_memory.h"
 
 namespace kalamdb::engine {
 

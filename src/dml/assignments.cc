@@ -1,0 +1,66 @@
+#include "dml/assignments.h"
+
+#include "dml/default_value.h"
+#include "dml/dml_target.h"
+
+namespace kalamdb::query {
+
+Status CheckAssignable(const catalog::TableInfo& table, size_t ordinal,
+                       const std::vector<BoundAssignment>& earlier) {
+  const Column& column = table.schema->column(ordinal);
+  if (column.primary_key) {
+    return InvalidOperation(
+        fmt::format("UPDATE cannot modify primary key column '{}'", column.name));
+  }
+  if (std::ranges::find(earlier, ordinal, &BoundAssignment::ordinal) != earlier.end()) {
+    return InvalidOperation(fmt::format("Column '{}' specified more than once", column.name));
+  }
+  return {};
+}
+
+Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,
+                   const std::vector<BoundAssignment>& assignments, std::span<const Datum> values,
+                   const RowRules* rules, expr::EvalFrame& frame, bool always, std::string* row) {
+  const Schema& schema = *table.schema;
+  std::vector<Datum> slots;
+  slots.reserve(schema.stored().size());
+  for (uint16_t ordinal : schema.stored()) slots.push_back(old.Column(ordinal));
+  bool changed = always;
+  for (size_t i = 0; i < assignments.size(); ++i) {
+    const size_t ordinal = assignments[i].ordinal;
+    const Column& column = schema.column(ordinal);
+    if (values[i].null && !column.nullable) return NotNullViolation(column, 1);
+    Datum& slot = slots[static_cast<size_t>(schema.slot(ordinal))];
+    if (SameValue(slot, values[i])) continue;
+    changed = true;
+    slot = values[i];
+  }
+  row->clear();
+  if (!changed) return Status::Ok();
+  KDB_RETURN_IF_ERROR(CheckRowBytes(slots));
+  EncodeRow(schema, slots, row);
+  if (rules == nullptr) return Status::Ok();
+  StoredRow fresh(table);
+  KDB_RETURN_IF_ERROR(fresh.Set(*row));
+  return rules->Check(table, frame, fresh);
+}
+
+Status ApplyAssignments(const catalog::TableInfo& table, const StoredRow& old,
+                        const std::vector<BoundAssignment>& assignments, const RowRules* rules,
+                        expr::EvalFrame& frame, bool always, std::string* row) {
+  std::vector<Datum> values;
+  values.reserve(assignments.size());
+  for (const BoundAssignment& assignment : assignments) {
+    if (assignment.value == nullptr) {
+      KDB_ASSIGN_OR_RETURN(
+          Datum d, EvalDefault(table, table.schema->column(assignment.ordinal), nullptr, frame));
+      values.push_back(d);
+    } else {
+      values.push_back(expr::EvalPaid(*assignment.value, frame));
+      if (!frame.error.ok()) return std::move(frame.error);
+    }
+  }
+  return ApplyValues(table, old, assignments, values, rules, frame, always, row);
+}
+
+}  // namespace kalamdb::query

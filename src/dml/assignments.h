@@ -1,0 +1,39 @@
+// SET of an UPDATE or of ON CONFLICT: from the old row to the new one.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "scan/row_rules.h"
+#include "scan/scan.h"
+
+namespace kalamdb::query {
+
+// column = value of SET: an expression over the old row, or DEFAULT (null).
+struct BoundAssignment {
+  size_t ordinal = 0;
+  expr::ExprPtr value;
+};
+// Approximate memory use.
+inline size_t BytesOf(const std::vector<BoundAssignment>& assignments) {
+  size_t bytes = 0;
+  for (const BoundAssignment& item : assignments)
+    bytes += sizeof item + (item.value ? item.value->bytes() : 0);
+  return bytes;
+}
+// Whether SET may assign to the column, after the assignments `earlier`.
+Status CheckAssignable(const catalog::TableInfo& table, size_t ordinal,
+                       const std::vector<BoundAssignment>& earlier);
+// The old row with `assignments` applied, evaluated with frame.row = old row, encoded by the
+// table's current schema. Empty when no value differs, unless `always`. `rules`: of the table, or
+// null.
+Status ApplyAssignments(const catalog::TableInfo& table, const StoredRow& old,
+                        const std::vector<BoundAssignment>& assignments, const RowRules* rules,
+                        expr::EvalFrame& frame, bool always, std::string* row);
+// The same with computed values: one per assignment, already of the column's type.
+Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,
+                   const std::vector<BoundAssignment>& assignments, std::span<const Datum> values,
+                   const RowRules* rules, expr::EvalFrame& frame, bool always, std::string* row);
+
+}  // namespace kalamdb::query

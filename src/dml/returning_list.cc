@@ -1,0 +1,71 @@
+#include "dml/returning_list.h"
+
+#include "binder/binder.h"
+#include "scan/scan.h"
+
+namespace kalamdb::query {
+
+Result<std::shared_ptr<const ReturningList>> ReturningList::Bind(
+    const std::vector<sql::SelectItem>& items, const Sources& sources, catalog::TablePtr table,
+    const BindScope& scope, sql::Dialect dialect) {
+  auto list = std::make_shared<ReturningList>();
+  list->sources_ = sources;
+  std::vector<bool> named(table->schema->size());
+  auto add = [&](expr::ExprPtr bound, std::string name) {
+    ResultColumn column;
+    column.name = std::move(name);
+    column.type = bound->type();
+    if (bound->node() == expr::Node::kColumn) {
+      const Column& source = table->schema->column(bound->index());
+      column.primary_key = source.primary_key;
+      column.not_null = !source.nullable;
+      list->computes_ = list->computes_ || named[bound->index()];
+      named[bound->index()] = true;
+    }
+    column.masked = ReadsSecret(*bound, *table->schema);
+    list->computes_ = list->computes_ || bound->node() != expr::Node::kColumn;
+    list->columns_.push_back(std::move(column));
+    list->outputs_.push_back(std::move(bound));
+  };
+  for (const sql::SelectItem& item : items) {
+    if (item.expr->kind == sql::ExprKind::kStar) {
+      KDB_ASSIGN_OR_RETURN(const std::vector<size_t> ordinals,
+                           BindStar(*item.expr, scope, dialect != sql::Dialect::kPostgres));
+      for (const size_t i : ordinals) {
+        const Column& column = table->schema->column(i);
+        add(expr::MakeColumn(i, column.type), column.name);
+      }
+      KDB_RETURN_IF_ERROR(CheckRowWidth("RETURNING", list->outputs_.size()));
+      continue;
+    }
+    Result<expr::ExprPtr> bound = BindExpr(*item.expr, scope);
+    if (bound.code() == ErrorCode::kNeedsAnalytics) {
+      return NotImplemented("RETURNING takes expressions over the row alone");
+    }
+    if (!bound.ok()) return bound.status();
+    add(bound.Take(), item.alias.empty() ? DefaultColumnName(*item.expr) : item.alias);
+  }
+  list->table_ = std::move(table);
+  return std::shared_ptr<const ReturningList>(std::move(list));
+}
+
+Status ReturningList::Emit(const RunContext& context, const std::vector<std::string>& stored,
+                           ResultSink& sink) const {
+  KDB_RETURN_IF_ERROR(sink.Begin(columns_));
+  StoredRow row(*table_);
+  Arena arena;
+  expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
+  frame.row = &row;
+  std::vector<Datum> cells(outputs_.size());
+  for (const std::string& encoded : stored) {
+    if (encoded.empty()) continue;  // nothing was written: ON CONFLICT DO NOTHING, or its WHERE
+    KDB_RETURN_IF_ERROR(row.Set(encoded));
+    for (size_t i = 0; i < outputs_.size(); ++i) cells[i] = expr::EvalPaid(*outputs_[i], frame);
+    if (!frame.error.ok()) return std::move(frame.error);
+    KDB_RETURN_IF_ERROR(sink.Row(cells));
+    arena.Reset();
+  }
+  return Status::Ok();
+}
+
+}  // namespace kalamdb::query

@@ -1,0 +1,53 @@
+// What the commit thread has, and may spend, when it evaluates the expressions of a statement.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "binder/context.h"
+#include "scan/row_rules.h"
+
+namespace kalamdb::query {
+
+// What the writer may spend on the expressions of one statement, for all rows together: about a
+// tenth of a millisecond, during which no other write proceeds.
+inline constexpr uint64_t kWriterUnits = 128 << 10;
+// What each row costs of that budget, in addition to its bytes.
+inline constexpr uint64_t kWriterUnitsPerRow = 64;
+// Extra budget for each row that the statement found on a snapshot. It is small compared with the
+// cost of writing the row.
+inline constexpr uint64_t kWriterUnitsPerFoundRow = 128;
+
+// The part of a run that the writer needs after the statement's own frame is gone: owns its
+// parameters. Used by one thread at a time.
+struct WriterContext {
+  catalog::TablePtr table;
+  std::vector<Value> params;
+  std::string user;
+  Role role = Role::kUser;
+  int64_t now_micros = 0;
+  IdSource* ids = nullptr;
+  // With decide_before_submit the run's own thread decides, so it lends these. Else they are null.
+  const expr::SequenceSource* sequences = nullptr;
+  WorkMeter* run_work = nullptr;
+  std::shared_ptr<const RowRules> rules;
+  mutable WorkMeter writer_work;  // the bound on the writer's thread; fails with kNeedsPool
+
+  WriterContext(catalog::TablePtr t, std::shared_ptr<const RowRules> its_rules,
+                const Sources& sources, const RunContext& context, size_t found_rows = 0)
+      : table(std::move(t)),
+        params(context.params.begin(), context.params.end()),
+        user(context.user),
+        role(context.role),
+        now_micros(context.now_micros),
+        ids(sources.ids),
+        sequences(context.decide_before_submit ? context.sequences : nullptr),
+        run_work(context.decide_before_submit ? context.work : nullptr),
+        rules(std::move(its_rules)),
+        writer_work(nullptr, kWriterUnits + found_rows * kWriterUnitsPerFoundRow,
+                    ErrorCode::kNeedsPool, "too much work to write") {}
+  [[nodiscard]] expr::EvalFrame Frame(Arena* arena) const;
+};
+
+}  // namespace kalamdb::query
