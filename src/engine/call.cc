@@ -2,16 +2,12 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <array>
 #include <utility>
 
 #include "base/characters.h"
-#include "base/sql_scanner.h"
 #include "engine/execute_as.h"
 #include "engine/explain.h"
 #include "engine/transaction_statements.h"
-#include "sql/lexer.h"
 #include "sql/parser.h"
 #include "sql/redact.h"
 
@@ -24,18 +20,6 @@ constexpr size_t kPlannedBytes = 16 << 10;
 
 // Bytes that the key of a cached plan usually has beside its text.
 constexpr size_t kKeyBesideText = 48;
-
-// Whether the request is one short statement that ends a transaction, or rolls a part of it back.
-bool OnlyEndsTransaction(Call* call) {
-  constexpr size_t kLongest = 256;
-  if (call->request.sql.size() > kLongest) return false;
-  const Result<std::vector<std::string_view>>& statements = call->Texts();
-  if (!statements.ok() || statements->size() != 1) return false;
-  const std::string_view statement = statements->front();
-  const std::string_view word = SqlScanner(statement).Next().In(statement);
-  return std::ranges::any_of(std::array{"COMMIT", "END", "ROLLBACK", "ABORT"},
-                             [word](std::string_view end) { return sql::IsWord(word, end); });
-}
 
 }  // namespace
 
@@ -51,7 +35,8 @@ Call::Call(const EngineDeps& d, StatementCache* c, LongRows* l, SqlRequest&& r, 
 bool Call::HasRoom(int64_t now_micros, MemoryGuard::Room least) {
   if (deps.memory_guard == nullptr || deps.memory_guard->Check(now_micros) <= least) return true;
   // The end of a transaction gives memory back.
-  if (!request.transaction.empty() && OnlyEndsTransaction(this)) return true;
+  if (!request.transaction.empty() && TransactionEndIn(request.sql) != TransactionEnd::kNone)
+    return true;
   Refuse(MemoryGuard::Refusal());
   return false;
 }

@@ -4,7 +4,6 @@
 #include <span>
 #include <utility>
 
-#include "base/ascii.h"
 #include "engine/change_counts.h"
 #include "engine/request_run.h"
 #include "engine/statement_steps.h"
@@ -170,12 +169,6 @@ bool TryOnlyStatement(const CallPtr& call, const InlineLimits& limits) {
 
 // --- A request of a transaction over several requests
 
-// Whether the text is this word in any case, perhaps with a semicolon.
-bool IsOnly(std::string_view sql, std::string_view upper_word) {
-  if (sql.ends_with(';')) sql.remove_suffix(1);
-  return sql.size() == upper_word.size() && AsciiUpper(sql) == upper_word;
-}
-
 void AnswerEndOfTransaction(Call* call, const Result<Report>& report) {
   if (!report.ok()) return call->FailAt(0, report.status());
   call->answer->Start(Pace::kAtOnce, nullptr);
@@ -189,10 +182,10 @@ bool TryInTransaction(const CallPtr& call, const InlineLimits& limits) {
   const OpenTransaction& t = *session.transaction;
   // Cached plans know the committed tables only, and an aborted transaction has no rows to count.
   if (t.ddl != nullptr || t.end != OpenTransaction::End::kNone) return false;
-  const bool commits = IsOnly(call->request.sql, "COMMIT");
-  if (!commits && !IsOnly(call->request.sql, "ROLLBACK")) return TryOnlyStatement(call, limits);
-  if (t.work->rows() > kInlineRows) return false;
-  if (!commits) {
+  const TransactionEnd end = TransactionEndIn(call->request.sql);
+  if (end == TransactionEnd::kNone) return TryOnlyStatement(call, limits);
+  if (end == TransactionEnd::kOther || t.work->rows() > kInlineRows) return false;
+  if (end == TransactionEnd::kRollback) {
     AnswerEndOfTransaction(call.get(), RollbackTransaction(&session));
     return true;
   }

@@ -3,6 +3,9 @@
 #include <type_traits>
 #include <variant>
 
+#include "base/sql_scanner.h"
+#include "sql/lexer.h"
+
 namespace kalamdb::engine {
 namespace {
 
@@ -63,10 +66,38 @@ constexpr StatementTraits TraitsOfType(const S&) {
   }
 }
 
+TransactionEnd EndThatBeginsWith(std::string_view word) {
+  if (sql::IsWord(word, "COMMIT")) return TransactionEnd::kCommit;
+  if (sql::IsWord(word, "ROLLBACK")) return TransactionEnd::kRollback;
+  const bool synonym = sql::IsWord(word, "END") || sql::IsWord(word, "ABORT");
+  return synonym ? TransactionEnd::kOther : TransactionEnd::kNone;
+}
+
 }  // namespace
 
 StatementTraits TraitsOf(const sql::Statement& statement) {
   return std::visit([](const auto& s) { return TraitsOfType(s); }, statement.body);
+}
+
+TransactionEnd TransactionEndIn(std::string_view request) {
+  constexpr size_t kLongest = 256;
+  if (request.size() > kLongest) return TransactionEnd::kNone;
+  TransactionEnd end = TransactionEnd::kNone;
+  bool over = false;  // a semicolon has ended the statement
+  for (SqlScanner scanner(request); !scanner.AtEnd();) {
+    const SqlToken token = scanner.Next();
+    if (scanner.open()) return TransactionEnd::kNone;
+    if (token.is_blank_or_comment()) continue;
+    if (token.symbol == ';') {
+      over = end != TransactionEnd::kNone;
+      continue;
+    }
+    if (over) return TransactionEnd::kNone;
+    end = end == TransactionEnd::kNone ? EndThatBeginsWith(token.In(request))
+                                       : TransactionEnd::kOther;
+    if (end == TransactionEnd::kNone) break;
+  }
+  return end;
 }
 
 }  // namespace kalamdb::engine

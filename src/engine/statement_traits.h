@@ -1,6 +1,9 @@
 // What the engine has to know of a statement before it runs it, by the kind of the statement.
 #pragma once
 
+#include <cstdint>
+#include <string_view>
+
 #include "engine/statement_metrics.h"
 #include "sql/statement.h"
 
@@ -25,5 +28,15 @@ struct StatementTraits {
 };
 
 StatementTraits TraitsOf(const sql::Statement& statement);
+
+enum class TransactionEnd : uint8_t {
+  kNone,
+  kCommit,    // this word alone
+  kRollback,  // likewise
+  kOther,     // only the parser can tell more, as of ROLLBACK TO or END
+};
+// Whether a request is one short statement that ends its transaction, or rolls a part of it back.
+// It neither parses nor allocates, so an I/O thread may ask it of every request.
+TransactionEnd TransactionEndIn(std::string_view request);
 
 }  // namespace kalamdb::engine

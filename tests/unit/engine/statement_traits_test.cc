@@ -1,0 +1,31 @@
+// What the engine knows of a request without parsing it.
+#include "engine/statement_traits.h"
+
+#include <gtest/gtest.h>
+
+namespace kalamdb::engine {
+namespace {
+
+TEST(TransactionEndIn, NamesCommitAndRollbackOnlyIfNothingElseWouldRun) {
+  using enum TransactionEnd;
+  const std::pair<std::string, TransactionEnd> cases[] = {
+      {"COMMIT", kCommit},
+      {" commit /* now */ ;;\n", kCommit},
+      {"; Rollback -- all", kRollback},
+      {"ROLLBACK TO a;", kOther},
+      {"COMMIT AND CHAIN", kOther},
+      {"END", kOther},
+      {"abort", kOther},
+      {"", kNone},
+      {"COMMITS", kNone},
+      {"\"COMMIT\"", kNone},
+      {"SELECT 1; COMMIT", kNone},
+      {"COMMIT; SELECT 1", kNone},
+      {"COMMIT /* open", kNone},
+      {"COMMIT" + std::string(300, ' '), kNone},
+  };
+  for (const auto& [text, end] : cases) EXPECT_EQ(TransactionEndIn(text), end) << text;
+}
+
+}  // namespace
+}  // namespace kalamdb::engine
