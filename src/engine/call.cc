@@ -83,11 +83,17 @@ CachedStatementPtr Call::FindPlan() {
   return plan;
 }
 
-CachedStatementPtr Call::KeepPlan(CachedStatement plan) {
-  std::string key = std::exchange(cache_key_, {});
+bool Call::WantsPlan(const StatementTraits& traits) const {
   // Texts with their values spelled out seldom come twice.
-  const bool keeps =
-      !key.empty() && (plan.traits.kind != StatementKind::kInsert || request.has_params);
+  return !cache_key_.empty() && (traits.kind != StatementKind::kInsert || request.has_params);
+}
+
+CachedStatementPtr Call::KeepPlan(CachedStatement plan) {
+  const bool keeps = WantsPlan(plan.traits);
+  std::string key = std::exchange(cache_key_, {});
+  const std::string_view text = TextOf(0);
+  plan.text_offset = static_cast<uint32_t>(text.data() - request.sql.data());
+  plan.text_bytes = static_cast<uint32_t>(text.size());
   if (keeps && plan.select && !plan.select->analytical())
     plan.encoded_columns = std::make_shared<EncodedColumns>(plan.select->columns());
   auto shared = std::make_shared<const CachedStatement>(std::move(plan));
@@ -165,9 +171,17 @@ void Call::NoteTables(const CachedStatement& statement, int64_t micros, bool fai
   }
 }
 
+std::string_view Call::TextOf(size_t i) {
+  const std::string_view whole = request.sql;
+  // A request whose plan was in the cache has not been split.
+  if (!texts_ && findings.plan != nullptr) {
+    return whole.substr(findings.plan->text_offset, findings.plan->text_bytes);
+  }
+  return Texts().ok() ? (*Texts())[i] : whole;
+}
+
 void Call::FailAt(size_t i, Status status, bool running) {
-  const Result<std::vector<std::string_view>>& texts = Texts();
-  const std::string_view text = texts.ok() ? (*texts)[i] : std::string_view(request.sql);
+  const std::string_view text = TextOf(i);
   const auto offset = static_cast<size_t>(text.data() - request.sql.data());
   Fail(std::move(status).Shifted(offset), running, i + 1, text);
 }

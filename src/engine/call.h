@@ -67,8 +67,10 @@ struct Call {
   Findings findings;
   // Looks the request up in the cache; null: it has no plan there.
   CachedStatementPtr FindPlan();
-  // Caches the plan of the only statement if FindPlan has missed it and the text is likely to come
-  // again. Returns the plan in any case.
+  // Whether the plan of the only statement belongs in the cache: FindPlan has missed it, and the
+  // text is likely to come again.
+  [[nodiscard]] bool WantsPlan(const StatementTraits& traits) const;
+  // Caches the plan if WantsPlan. Returns it in any case.
   CachedStatementPtr KeepPlan(CachedStatement plan);
   // The plan that a worker makes is not to be cached.
   void KeepNoPlan() { cache_key_.clear(); }
@@ -114,6 +116,8 @@ struct Call {
 
  private:
   bool Impersonate(const std::string& target, size_t i);
+  // Statement `i`, from 0; the whole request if that cannot be split.
+  std::string_view TextOf(size_t i);
   void Fail(const Status& status, bool running, size_t number, std::string_view text);
   void Submit(shard::Command&& command);
   // Fails in the middle of a statement. An answer that is already complete ignores the failure; a

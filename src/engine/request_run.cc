@@ -188,8 +188,8 @@ Status RequestRun::RunAndAnswer(const StatementSteps& steps, const sql::Statemen
   if (findings.plan != nullptr) {
     call_.NoteTables(*findings.plan, call_.deps.clock->MonotonicMicros() - begun, !result.ok());
     // Other requests do not see the tables of a transaction.
-    if (single && result.ok() && !(transaction && transaction->ddl != nullptr))
-      call_.KeepPlan(*findings.plan);
+    const bool shareable = single && result.ok() && !(transaction && transaction->ddl != nullptr);
+    if (shareable && call_.WantsPlan(findings.plan->traits)) call_.KeepPlan(*findings.plan);
   }
   rows.End(scope.user);
   KDB_RETURN_IF_ERROR(result.status());

@@ -28,6 +28,8 @@ struct CachedStatement {
   query::SelectPlanPtr select = nullptr;
   query::DmlPlanPtr dml = nullptr;
   std::optional<std::string> execute_as;
+  // Where the statement stands in the text under which it is cached.
+  uint32_t text_offset = 0, text_bytes = 0;
   std::shared_ptr<EncodedColumns> encoded_columns = nullptr;  // of `select`; may be null
   [[nodiscard]] bool stale() const { return select ? select->stale() : dml && dml->stale(); }
   [[nodiscard]] size_t memory_bytes() const {

@@ -18,6 +18,7 @@ namespace kalamdb::engine {
 struct Reply {
   Status status;
   size_t failed_statement = 0;       // from 1
+  std::string failed_text;           // of that statement
   bool running = false;              // see Failure
   std::vector<std::string> results;  // rows, counts, and the first two words of messages
   std::string transaction;           // that stays open
@@ -50,8 +51,10 @@ class AwaitedAnswer final : public Answer {
     changed_.notify_one();
   }
   void Fail(const Failure& failure, const Ending& ending) override {
-    reply_ = {
-        .status = failure.status, .failed_statement = failure.number, .running = failure.running};
+    reply_ = {.status = failure.status,
+              .failed_statement = failure.number,
+              .failed_text = std::string(failure.text),
+              .running = failure.running};
     End(ending);
   }
   void End(const Ending& ending) override {
@@ -134,6 +137,8 @@ class EngineFixture : public query::QueryTest {
   }
 
   auth::Users& users() { return users_; }
+  // After the first request.
+  StatementCache& cache() { return engine_->cache(); }
 
   RefusingExecutor commits_{executor_.get()};
 

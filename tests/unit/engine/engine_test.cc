@@ -124,6 +124,42 @@ TEST_F(EngineTest, ArraysOfDifferentElementsShareNoPlan) {
   EXPECT_EQ(translator->parsed, 2);
 }
 
+TEST_F(EngineTest, AFailureNamesItsStatementWhetherOrNotThePlanWasCached) {
+  const std::string select = "SELECT 1 / n FROM t WHERE id = 1";
+  Change("INSERT INTO t VALUES (1, 0)");
+  for (int i = 0; i < 2; ++i) {
+    EXPECT_EQ(Ask(" ; " + select + " ;\n").failed_text, select);
+    EXPECT_EQ(cache().entries(), 1u);
+  }
+}
+
+TEST_F(EngineTest, TheCacheCountsWhatAPlanHoldsBesideItsText) {
+  Create("CREATE TABLE app.w (id BIGINT PRIMARY KEY, v TEXT) WITH (TYPE='USER')");
+  constexpr size_t kLong = 4000;
+  ASSERT_TRUE(Ask("SELECT 1").status.ok());
+  const auto bytes = [&](std::string sql, size_t length) {
+    sql.replace(sql.find('@'), 1, "'" + std::string(length, 'x') + "'");
+    cache().Trim(0, /*all=*/true);
+    EXPECT_EQ(Ask(sql, {.params = {Int(length)}}).status.message(), "");
+    EXPECT_EQ(cache().entries(), 1u);
+    return cache().bytes();
+  };
+  for (const char* sql : {
+           "INSERT INTO w VALUES ($1, @)",
+           "INSERT INTO w VALUES ($1, '') ON CONFLICT (id) DO UPDATE SET v = @",
+           "INSERT INTO w VALUES ($1, '') ON CONFLICT (id) DO UPDATE SET v = '' WHERE w.v = @",
+           "SELECT v || @ AS x FROM w WHERE id = $1",
+           "SELECT id FROM w WHERE id > $1 AND v || 'y' = @",
+           "UPDATE w SET v = @ WHERE id = $1",
+           "UPDATE w SET v = '' WHERE id > $1 AND v || 'y' = @",
+           "DELETE FROM w WHERE id = $1 RETURNING v || @ AS x",
+       }) {
+    SCOPED_TRACE(sql);
+    // The constant is in the key once, and in the plan again.
+    EXPECT_GT(bytes(sql, kLong), bytes(sql, 1) + kLong * 3 / 2);
+  }
+}
+
 // The table system.numbers, with the one row 7. Its first scans fail with the codes in `failures`.
 class FailingTable final : public query::VirtualTable, public query::VirtualTables {
  public:
