@@ -25,11 +25,9 @@ using Op = sql::AlterTable::Op;
 // Whether the rows that `table` and its earlier versions wrote allow the change.
 Status CheckRows(const Deps& deps, const catalog::TableInfo& table, const ColumnChange& change,
                  const StopToken& stop) {
-  if (change.rows == ColumnChange::Rows::kAny) return {};
+  if (!change.depends_on_rows()) return {};
   const storage::ReadView rows = RowsToJudge(deps, table);
-  if (change.rows == ColumnChange::Rows::kNotNull) {
-    return CheckNoNulls(rows, table, change.not_null, stop);
-  }
+  if (change.not_null) return CheckNoNulls(rows, table, *change.not_null, stop);
   if (deps.transaction_tables != nullptr) deps.transaction_tables->RelyOnRows(table.id);
   return query::ScanAllOwners(
       rows, table, stop, [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
@@ -37,7 +35,7 @@ Status CheckRows(const Deps& deps, const catalog::TableInfo& table, const Column
         if (row.view().schema_version() > table.schema->version()) return true;
         return Status(
             ErrorCode::kInvalidSchemaEvolution,
-            fmt::format("a column that {} can be added to an empty table only", change.why_none));
+            fmt::format("a column that {} can be added to an empty table only", change.why_empty));
       });
 }
 
@@ -52,10 +50,7 @@ class Alteration {
   Result<Report> ChangeColumn(const sql::AlterTable& s, const std::vector<sql::CheckSpec>& checks,
                               ColumnChange* change, PendingValidation* validation) {
     KDB_ASSIGN_OR_RETURN(*change, ChangeColumns(*table_, s, scope_.dialect));
-    if (!change->changes) {
-      change->rows = ColumnChange::Rows::kAny;
-      return Unchanged(change->what);
-    }
+    if (!change->changes) return Unchanged(change->what);
     // Conditions of named types go with their columns.
     if (s.op == Op::kDropColumn) {
       std::erase_if(next_.checks, [&](const auto& check) { return check.column == s.column.name; });
@@ -70,7 +65,7 @@ class Alteration {
     KDB_RETURN_IF_ERROR(ChangeSequences(s, &change->columns));
     if (!checks.empty()) KDB_RETURN_IF_ERROR(AddChecks(checks, *change, s.column.name));
     catalog::MetaChange with;
-    if (change->rows != ColumnChange::Rows::kAny) {
+    if (change->depends_on_rows()) {
       const auto kind =
           s.op == Op::kAddColumn ? Constraint::Kind::kNewColumn : Constraint::Kind::kNotNull;
       const uint32_t id = std::ranges::find(change->columns, s.column.name, &Column::name)->id;
@@ -148,7 +143,7 @@ class Alteration {
     expr::EvalFrame frame = query::MakeFrame(deps_.sources, context, &arena);
     const size_t ordinal = *fresh.schema->Find(name);
     std::vector<Datum> row(ordinal + 1);
-    if (change.rows != ColumnChange::Rows::kNone) {
+    if (!change.needs_empty_table()) {
       KDB_ASSIGN_OR_RETURN(
           row[ordinal], query::EvalDefault(fresh, fresh.schema->column(ordinal), nullptr, frame));
       KDB_RETURN_IF_ERROR(rules->Check(fresh, frame, expr::DatumRow(row)));
@@ -218,7 +213,7 @@ Status LookAhead(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
   }
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
   KDB_ASSIGN_OR_RETURN(const ColumnChange change, ChangeColumns(*table, s, scope.dialect));
-  if (!change.changes || change.rows == ColumnChange::Rows::kAny) return {};
+  if (!change.depends_on_rows()) return {};
   return CheckRows(deps, *table, change, stop);
 }
 

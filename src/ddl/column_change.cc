@@ -101,19 +101,15 @@ class Change {
           "Cannot add column '{}': NOT NULL needs a DEFAULT for the rows that are there",
           spec.name));
     }
-    const auto needs_empty_table = [this](std::string_view why) {
-      out_.rows = ColumnChange::Rows::kNone;
-      out_.why_none = why;
-    };
-    if (lacks_value) needs_empty_table("is NOT NULL without a default");
-    if (DiffersByRow(spec.default_value)) needs_empty_table("gets another default in each row");
+    if (lacks_value) out_.why_empty = "is NOT NULL without a default";
+    if (DiffersByRow(spec.default_value)) out_.why_empty = "gets another default in each row";
     // Nobody would look at the length of the text that NOW() gives the rows that are there.
     if (spec.max_length != 0 && spec.default_value.kind == ColumnDefault::Kind::kFunction) {
-      needs_empty_table("has a length and a function as its default");
+      out_.why_empty = "has a length and a function as its default";
     }
     // No commit would count their references to the file.
     if (spec.type.kind == TypeKind::kFile && has_default && !null_default) {
-      needs_empty_table("has a FILE as its default");
+      out_.why_empty = "has a FILE as its default";
     }
     Column column;
     column.id = NextColumnId(table_);
@@ -125,7 +121,7 @@ class Change {
     KDB_RETURN_IF_ERROR(FitDefault(&column));
     if (const size_t bytes = DefaultBytes(column);
         bytes != 0 && bytes + AddedDefaultBytes(table_) > kMaxAddedDefaultBytes) {
-      needs_empty_table("brings the defaults of the added columns above 16 KiB");
+      out_.why_empty = "brings the defaults of the added columns above 16 KiB";
     }
     // Behind the last column of the table's own.
     const auto system = std::find_if(out_.columns.begin(), out_.columns.end(),
@@ -320,10 +316,7 @@ class Change {
           fmt::format("Column '{}' is a PRIMARY KEY and cannot be nullable", column->name));
     }
     out_.changes = column->nullable != nullable;
-    if (out_.changes && !nullable) {
-      out_.rows = ColumnChange::Rows::kNotNull;
-      out_.not_null = ordinal;
-    }
+    if (out_.changes && !nullable) out_.not_null = ordinal;
     column->nullable = nullable;
     return {};
   }

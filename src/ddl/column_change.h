@@ -5,8 +5,9 @@
 // new definition without loss.
 #pragma once
 
-#include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "catalog/table.h"
@@ -18,15 +19,14 @@ struct ColumnChange {
   std::vector<Column> columns;  // of the next schema version
   std::string what;             // "ADD COLUMN age INT", for the answer and the audit log
   bool changes = true;          // false: the table already has this definition
-  // What existing rows must satisfy. The caller checks it before it commits.
-  enum class Rows : uint8_t {
-    kAny,
-    kNone,    // the new column has no single value for them: the table must be empty
-    kNotNull  // none may have NULL in the column `not_null`
-  };
-  Rows rows = Rows::kAny;
-  std::string_view why_none;  // completes "a column that ..."
-  size_t not_null = 0;        // ordinal in the current schema
+  // What existing rows must satisfy: at most one of the two. The caller checks it before it commits.
+  std::string_view why_empty;      // there may be no rows; completes "a column that ..."
+  std::optional<size_t> not_null;  // none may have NULL in this ordinal of the current schema
+
+  [[nodiscard]] bool needs_empty_table() const { return !why_empty.empty(); }
+  [[nodiscard]] bool depends_on_rows() const {
+    return changes && (needs_empty_table() || not_null);
+  }
 };
 
 // Brings the default to the column's type.
