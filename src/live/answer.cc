@@ -201,14 +201,14 @@ void AnswerBuilder::MakeKeys() {
       writer.Text(row.key);
     });
   }
-  for (AnswerColumn& column : answer_->columns) column.key = false;
+  for (ShownColumn& column : answer_->columns) column.key = false;
   answer_->columns.push_back({std::string(kMadeKeyColumn), DataType::Of(TypeKind::kText), true});
 }
 
 std::shared_ptr<Answer> AnswerBuilder::Finish(const Answer* previous) {
   const auto has_keys = [](const Answer& answer) {
     return std::any_of(answer.columns.begin(), answer.columns.end(),
-                       [](const AnswerColumn& c) { return c.key && c.name != kMadeKeyColumn; });
+                       [](const ShownColumn& c) { return c.key && c.name != kMadeKeyColumn; });
   };
   const bool failed_before =
       previous != nullptr && previous->query == answer_->query && !has_keys(*previous);

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "live/answer_query.h"
-#include "live/server_messages.h"
+#include "live_protocol/server_messages.h"
 
 namespace kalamdb::live {
 
@@ -25,7 +25,9 @@ struct AnswerRow {
 struct Answer {
   AnswerQueryPtr query;
   Serialization serialization = Serialization::kJson;
-  std::vector<AnswerColumn> columns;  // _order is the last, if the query is ordered
+  // _order is the last, if the query is ordered. A key may be NULL here, and is unique only together
+  // with the other keys.
+  std::vector<ShownColumn> columns;
   std::vector<AnswerRow> rows;
   uint64_t number = 1;  // one more than that of the answer before
   int64_t seq = 0;      // the highest that a message has had

@@ -106,7 +106,7 @@ void AnswerDelivery::BeginWhole(Subscription& s, AnswerPtr answer) {
   if (acknowledged && !place.replaces) return RequestReload(s);
   session_->Accept(place.subscription.lock());
   if (s.options == nullptr && !place.replaces) {
-    return frames_->Ack(s.id, {}, answer->columns);
+    return frames_->Ack(s.id, {}, answer->columns, /*replaces=*/true);
   }
   place.paged = std::move(answer);
   place.next_row = 0;
@@ -120,22 +120,22 @@ void AnswerDelivery::SendPage(Subscription& s) {
   const Answer& answer = *place.paged;
   const uint64_t most =
       std::max<uint64_t>(1, (s.options ? *s.options : SnapshotOptions()).page_rows());
-  Page page;
-  for (size_t bytes = 0; place.next_row < answer.rows.size() && page.rows.size() < most &&
+  std::vector<PageRow> rows;
+  for (size_t bytes = 0; place.next_row < answer.rows.size() && rows.size() < most &&
                          bytes < hub_->memory().Allowance(kAnswerPageBytes);) {
     if (bytes != 0 && IsLargeRow(answer, place.next_row) && hub_->memory().full()) break;
     const AnswerRow& row = answer.rows[place.next_row++];
-    page.rows.push_back({.seq = row.seq, .encoded = answer.Encode(row, row.seq)});
-    bytes += page.rows.back().encoded.size();
+    rows.push_back({.seq = row.seq, .encoded = answer.Encode(row, row.seq)});
+    bytes += rows.back().encoded.size();
   }
   BatchControl control;
   control.batch_num = s.batch_num++;
   control.has_more = place.next_row < answer.rows.size();
   control.last_seq = answer.seq;
   if (control.batch_num == 0) {
-    frames_->Ack(s.id, control, answer.columns);
+    frames_->Ack(s.id, control, answer.columns, /*replaces=*/true);
   }
-  frames_->Batch(s.id, page, control);
+  frames_->Batch(s.id, rows, control);
   if (control.has_more) return ExpectRequest(s);
   EndPages(place);
   // A client that resumes without `replaces` would add these rows to its old ones.

@@ -12,8 +12,8 @@
 #include <optional>
 
 #include "live/answer_book.h"
-#include "live/frame_writer.h"
 #include "live/subscription.h"
+#include "live_protocol/frame_writer.h"
 
 namespace kalamdb::live {
 

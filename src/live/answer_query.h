@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "live/answer_keys.h"
-#include "live/wire_writer.h"
+#include "live_protocol/wire_writer.h"
 #include "query/select.h"
 
 namespace kalamdb::query {

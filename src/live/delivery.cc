@@ -62,7 +62,7 @@ void Delivery::Begin(const SubscriptionPtr& s) {
   s->boundary = s->delivered = *boundary;
   if (!s->options) {
     session_->Accept(s);
-    frames()->Ack(s->id, {}, *s->query);
+    frames()->Ack(s->id, {}, s->query->ShownColumns(), /*replaces=*/false);
     s->state = Subscription::State::kLive;
     return;
   }
@@ -185,7 +185,7 @@ void Delivery::SendPage(Subscription& s, const Page& page) {
     // The client has no row whose _seq it could resume from.
     control.last_seq = PositionAtBoundary(s, deps().restored_millis, deps().clock->WallMillis());
   }
-  if (s.batch_num == 0) frames()->Ack(s.id, control, *s.query);
+  if (s.batch_num == 0) frames()->Ack(s.id, control, s.query->ShownColumns(), /*replaces=*/false);
   // Deletes of a resume stand before the batch: clients drop what comes for older rows once a
   // snapshot is ready.
   for (const PageRow& row : page.rows) {
@@ -196,7 +196,7 @@ void Delivery::SendPage(Subscription& s, const Page& page) {
                      memory.Share(ChangeBody(s.serialization, ChangeType::kDelete, row.encoded)),
                      memory);
   }
-  frames()->Batch(s.id, page, control);
+  frames()->Batch(s.id, page.rows, control);
   // Before the snapshot is ready, a client would take this error for the end of the subscription.
   if (s.resume_too_old && s.ready()) {
     s.resume_too_old = false;
@@ -241,7 +241,9 @@ void Delivery::FinishRepeat(const SubscriptionPtr& s, const Page& page) {
   }
 }
 
-void Delivery::SendColumns(const Subscription& s) { frames()->Columns(s.id, *s.query); }
+void Delivery::SendColumns(const Subscription& s) {
+  frames()->Columns(s.id, s.query->ShownColumns());
+}
 
 void Delivery::GoLive(Subscription& s) {
   const std::vector<EncodedChange> held = s.held.Take();

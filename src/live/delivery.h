@@ -12,9 +12,9 @@
 #include <memory>
 #include <optional>
 
-#include "live/frame_writer.h"
 #include "live/loop_hub.h"
 #include "live/page_scheduler.h"
+#include "live_protocol/frame_writer.h"
 
 namespace kalamdb::live {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "live/row_encoding.h"
-#include "live/server_messages.h"
+#include "live_protocol/server_messages.h"
 #include "scan/scan.h"
 #include "types/row_codec.h"
 

@@ -7,15 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "live/protocol.h"
+#include "live_protocol/server_messages.h"
 
 namespace kalamdb::live {
-
-// A change without what names its receiver (server_messages.h).
-struct EncodedChange {
-  int64_t seq;
-  SharedBytes body;  // shared with other subscriptions
-};
 
 // One pointer while it is empty, as it is for nearly all subscriptions.
 class HeldChanges {

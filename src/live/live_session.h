@@ -16,11 +16,11 @@
 #include <vector>
 
 #include "live/answer_delivery.h"
-#include "live/client_message.h"
 #include "live/delivery.h"
-#include "live/frame_writer.h"
 #include "live/loop_hub.h"
 #include "live/topic_consumers.h"
+#include "live_protocol/client_message.h"
+#include "live_protocol/frame_writer.h"
 
 namespace kalamdb::live {
 

@@ -46,19 +46,6 @@ bool NeedsRebinding(const SubscriptionQuery& query, const catalog::TableInfo& cu
          (query.guard != nullptr && old.policies_millis != current.policies_millis);
 }
 
-// Whether clients get the same columns of both.
-bool SameProjection(const SubscriptionQuery& a, const SubscriptionQuery& b) {
-  if (a.columns.size() != b.columns.size()) return false;
-  for (size_t i = 0; i < a.columns.size(); ++i) {
-    const Column& x = a.table->schema->column(a.columns[i]);
-    const Column& y = b.table->schema->column(b.columns[i]);
-    if (x.name != y.name || a.ShownType(x) != b.ShownType(y) || x.nullable != y.nullable) {
-      return false;
-    }
-  }
-  return true;
-}
-
 }  // namespace
 
 LoopHub::LoopHub(Hub* hub, Loop* loop)
@@ -388,7 +375,7 @@ void LoopHub::Follow(const Inbox::TableChange& change) {
     Unregister(s);
     s->query = std::move(query);
     Register(s);
-    if (!SameProjection(*before, *s->query)) s->session->delivery().SendColumns(*s);
+    if (before->ShownColumns() != s->query->ShownColumns()) s->session->delivery().SendColumns(*s);
     s->session->delivery().Empty(*s, before, change.rows, offered);
   }
 }
@@ -482,7 +469,7 @@ SubscriptionQueryPtr LoopHub::BindAnew(Subscription* s, const catalog::TablePtr&
 void LoopHub::Rebind(Subscription* s, const catalog::TablePtr& table) {
   SubscriptionQueryPtr query = BindAnew(s, table);
   if (query == nullptr) return;
-  const bool told = !SameProjection(*s->query, *query);
+  const bool told = s->query->ShownColumns() != query->ShownColumns();
   const bool sees_others = s->query->table->policies_millis != table->policies_millis ||
                            query->meaning_version > s->query->table->schema->version();
   // The feed stays, and with it the place in the interest index.

@@ -13,7 +13,7 @@
 
 #include "base/send_memory.h"
 #include "live/subscription_query.h"
-#include "live/wire_writer.h"
+#include "live_protocol/server_messages.h"
 
 namespace kalamdb::live {
 
@@ -57,13 +57,6 @@ struct PageRequest {
   [[nodiscard]] bool catches_up() const {
     return purpose == PagePurpose::kCatchUp || purpose == PagePurpose::kEmptied;
   }
-};
-
-struct PageRow {
-  bool is_delete = false;
-  int64_t seq = 0;       // as the client sees it in `encoded`
-  std::string encoded;   // the row's map; for a delete its key and _seq
-  std::string replaced;  // of an update: what it replaces, as a map; otherwise empty
 };
 
 struct Page {

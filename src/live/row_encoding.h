@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "live/subscription_query.h"
-#include "live/wire_writer.h"
+#include "live_protocol/wire_writer.h"
 #include "scan/scan.h"
 
 namespace kalamdb::live {

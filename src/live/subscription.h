@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "live/held_changes.h"
-#include "live/protocol.h"
 #include "live/subscription_query.h"
+#include "live_protocol/protocol.h"
 #include "storage/hot_store.h"
 
 namespace kalamdb::live {

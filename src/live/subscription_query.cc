@@ -245,6 +245,20 @@ Result<bool> Passes(const SubscriptionQuery& query, const query::StoredRow& row,
 
 }  // namespace
 
+std::vector<ShownColumn> SubscriptionQuery::ShownColumns() const {
+  std::vector<ShownColumn> shown;
+  shown.reserve(columns.size());
+  for (const uint16_t ordinal : columns) {
+    const Column& c = table->schema->column(ordinal);
+    shown.push_back({.name = c.name,
+                     .type = Masks(c.name) ? DataType::Of(TypeKind::kText) : c.type,
+                     .key = c.primary_key,
+                     .not_null = c.primary_key || !c.nullable,
+                     .unique = c.primary_key});
+  }
+  return shown;
+}
+
 Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row, WorkMeter* work) {
   if (query.guard == nullptr) return true;
   const Guard& guard = *query.guard;

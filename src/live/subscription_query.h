@@ -11,7 +11,7 @@
 #include "binder/context.h"
 #include "catalog/table.h"
 #include "expr/expr.h"
-#include "live/protocol.h"
+#include "live_protocol/server_messages.h"
 #include "query/view.h"
 #include "scan/look_up.h"
 #include "scan/scan.h"
@@ -50,10 +50,8 @@ struct SubscriptionQuery {
   [[nodiscard]] bool Masks(std::string_view column) const {
     return masks_secrets && IsSecretColumn(column);
   }
-  // The type of the cells that the subscriber gets of a column.
-  [[nodiscard]] DataType ShownType(const Column& column) const {
-    return Masks(column.name) ? DataType::Of(TypeKind::kText) : column.type;
-  }
+  // The projection as the subscriber is told it.
+  [[nodiscard]] std::vector<ShownColumn> ShownColumns() const;
   // Whether old values are hidden from the subscriber. If the policies read other tables, it is no
   // longer known whether they allowed those values at the time.
   [[nodiscard]] bool hides_old_values() const {

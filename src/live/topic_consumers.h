@@ -7,9 +7,9 @@
 #include <memory>
 #include <string>
 
-#include "live/client_message.h"
-#include "live/frame_writer.h"
 #include "live/hub.h"
+#include "live_protocol/client_message.h"
+#include "live_protocol/frame_writer.h"
 
 namespace kalamdb::live {
 

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "live/client_message.h"
+#include "live_protocol/client_message.h"
 #include "sql/parser.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -1,12 +1,12 @@
 // Reading what clients send, whatever that is.
-#include "live/client_message.h"
+#include "live_protocol/client_message.h"
 
 #include <gtest/gtest.h>
 
 #include <boost/json.hpp>
 #include <tuple>
 
-#include "live/wire_writer.h"
+#include "live_protocol/wire_writer.h"
 
 namespace kalamdb::live {
 namespace {

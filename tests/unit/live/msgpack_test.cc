@@ -1,9 +1,9 @@
 // Connections that negotiated MessagePack: they hear what JSON connections hear.
 #include "../base/msgpack_json.h"
 #include "base/inflate.h"
-#include "live/gzip.h"
-#include "live/wire_writer.h"
 #include "live_fixture.h"
+#include "live_protocol/gzip.h"
+#include "live_protocol/wire_writer.h"
 
 namespace kalamdb::live {
 namespace {

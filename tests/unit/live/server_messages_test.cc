@@ -1,5 +1,5 @@
 // What is written to clients.
-#include "live/server_messages.h"
+#include "live_protocol/server_messages.h"
 
 #include <gtest/gtest.h>
 

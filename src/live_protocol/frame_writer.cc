@@ -1,8 +1,8 @@
-#include "live/frame_writer.h"
+#include "live_protocol/frame_writer.h"
 
 #include <algorithm>
 
-#include "live/gzip.h"
+#include "live_protocol/gzip.h"
 
 namespace kalamdb::live {
 
@@ -23,25 +23,21 @@ void FrameWriter::SendWhole(Kind kind, std::string_view id, int64_t seq, std::st
 }
 
 void FrameWriter::Ack(std::string_view id, const BatchControl& control,
-                      const SubscriptionQuery& query) {
-  SendWhole(Kind::kAck, id, 0, AckMessage(serialization(), id, control, query));
+                      std::span<const ShownColumn> columns, bool replaces) {
+  SendWhole(Kind::kAck, id, 0, AckMessage(serialization(), id, control, columns, replaces));
 }
 
-void FrameWriter::Ack(std::string_view id, const BatchControl& control,
-                      const std::vector<AnswerColumn>& columns) {
-  SendWhole(Kind::kAck, id, 0, AnswerAckMessage(serialization(), id, control, columns));
+void FrameWriter::Columns(std::string_view id, std::span<const ShownColumn> columns) {
+  SendWhole(Kind::kColumns, id, 0, ColumnsMessage(serialization(), id, columns));
 }
 
-void FrameWriter::Columns(std::string_view id, const SubscriptionQuery& query) {
-  SendWhole(Kind::kColumns, id, 0, ColumnsMessage(serialization(), id, query));
-}
-
-void FrameWriter::Batch(std::string_view id, const Page& page, const BatchControl& control) {
+void FrameWriter::Batch(std::string_view id, std::span<const PageRow> rows,
+                        const BatchControl& control) {
   int64_t seq = 0;
-  for (const PageRow& row : page.rows) {
+  for (const PageRow& row : rows) {
     if (!row.is_delete) seq = std::max(seq, row.seq);
   }
-  SendWhole(Kind::kPage, id, seq, BatchMessage(serialization(), id, page, control));
+  SendWhole(Kind::kPage, id, seq, BatchMessage(serialization(), id, rows, control));
 }
 
 void FrameWriter::Change(std::string_view id, int64_t seq, const SharedBytes& body,

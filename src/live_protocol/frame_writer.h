@@ -2,13 +2,13 @@
 // Outbox.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/send_memory.h"
-#include "live/server_messages.h"
-#include "live/session.h"
+#include "live_protocol/outbox.h"
+#include "live_protocol/server_messages.h"
 
 namespace kalamdb::live {
 
@@ -23,13 +23,12 @@ class FrameWriter {
   [[nodiscard]] Outbox* outbox() const { return outbox_; }
 
   // --- In the negotiated form; `id` is that of the subscription.
-  void Ack(std::string_view id, const BatchControl& control, const SubscriptionQuery& query);
-  void Ack(std::string_view id, const BatchControl& control,
-           const std::vector<AnswerColumn>& columns);
-  void Columns(std::string_view id, const SubscriptionQuery& query);
-  // The page's rows without its deletes.
-  void Batch(std::string_view id, const Page& page, const BatchControl& control);
-  // `body` as ChangeSink gets it. Compression copies it for this connection, so it is left out when
+  // See AckMessage, ColumnsMessage and BatchMessage.
+  void Ack(std::string_view id, const BatchControl& control, std::span<const ShownColumn> columns,
+           bool replaces);
+  void Columns(std::string_view id, std::span<const ShownColumn> columns);
+  void Batch(std::string_view id, std::span<const PageRow> rows, const BatchControl& control);
+  // `body` is that of an EncodedChange. Compression copies it for this connection, so it is left out when
   // `memory` has no room for that.
   void Change(std::string_view id, int64_t seq, const SharedBytes& body, const SendMemory& memory);
 

@@ -1,4 +1,4 @@
-#include "live/gzip.h"
+#include "live_protocol/gzip.h"
 
 #include <zlib.h>
 

@@ -3,12 +3,12 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "live/page_reader.h"
-#include "live/wire_writer.h"
+#include "live_protocol/wire_writer.h"
 
 namespace kalamdb::live {
 
@@ -28,23 +28,33 @@ struct BatchControl {
   std::optional<int64_t> last_seq;
 };
 
-std::string AckMessage(Serialization serialization, std::string_view subscription_id,
-                       const BatchControl& control, const SubscriptionQuery& query);
-struct AnswerColumn {
+// A column as a subscriber gets it.
+struct ShownColumn {
   std::string name;
   DataType type;
   bool key = false;
-  bool operator==(const AnswerColumn&) const = default;
+  bool not_null = false;
+  bool unique = false;
+  bool operator==(const ShownColumn&) const = default;
 };
-// Of a query that joins, groups or orders: its rows replace all that the client holds.
-std::string AnswerAckMessage(Serialization serialization, std::string_view subscription_id,
-                             const BatchControl& control, const std::vector<AnswerColumn>& columns);
+
+struct PageRow {
+  bool is_delete = false;
+  int64_t seq = 0;       // as the client sees it in `encoded`
+  std::string encoded;   // the row's map; for a delete its key and _seq
+  std::string replaced;  // of an update: what it replaces, as a map; otherwise empty
+};
+
+// `replaces`: the rows that follow replace all that the client holds.
+std::string AckMessage(Serialization serialization, std::string_view subscription_id,
+                       const BatchControl& control, std::span<const ShownColumn> columns,
+                       bool replaces);
 // The columns of rows from here on, after the table got others.
 std::string ColumnsMessage(Serialization serialization, std::string_view subscription_id,
-                           const SubscriptionQuery& query);
-// The page's rows without its deletes. They are in `serialization` already.
+                           std::span<const ShownColumn> columns);
+// The rows of a page without its deletes. They are in `serialization` already.
 std::string BatchMessage(Serialization serialization, std::string_view subscription_id,
-                         const Page& page, const BatchControl& control);
+                         std::span<const PageRow> rows, const BatchControl& control);
 
 // ---- changes
 //
@@ -58,6 +68,12 @@ std::string BatchMessage(Serialization serialization, std::string_view subscript
 // A MessagePack map begins with its number of members. Only the body knows that, so it comes first.
 
 enum class ChangeType : uint8_t { kInsert, kUpdate, kDelete };
+
+// A change without what names its receiver.
+struct EncodedChange {
+  int64_t seq;
+  SharedBytes body;  // shared with other subscriptions
+};
 
 // Writes the body up to the place of its single row; for an update, of the new row.
 void BeginChangeBody(std::string* out, Serialization serialization, ChangeType type);

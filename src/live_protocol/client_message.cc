@@ -1,4 +1,4 @@
-#include "live/client_message.h"
+#include "live_protocol/client_message.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "live/server_messages.h"
+#include "live_protocol/server_messages.h"
 
 #include <fmt/format.h>
 
@@ -53,50 +53,32 @@ void WriteType(Writer& writer, const DataType& type) {
 }
 
 template <class Writer>
-void WriteColumn(Writer& writer, size_t index, std::string_view name, const DataType& type,
-                 std::span<const std::string_view> flags) {
-  writer.BeginMap(flags.empty() ? 3 : 4);
+void WriteColumn(Writer& writer, size_t index, const ShownColumn& column) {
+  const size_t flags = column.key + column.not_null + column.unique;
+  writer.BeginMap(flags == 0 ? 3 : 4);
   writer.Key("name");
-  writer.Text(name);
+  writer.Text(column.name);
   writer.Key("data_type");
-  WriteType(writer, type);
+  WriteType(writer, column.type);
   writer.Key("index");
   writer.Integer(static_cast<int64_t>(index));
-  if (!flags.empty()) {
+  if (flags != 0) {
     writer.Key("flags");
-    writer.BeginArray(flags.size());
-    for (const std::string_view flag : flags) writer.Text(flag);
+    writer.BeginArray(flags);
+    if (column.key) writer.Text("pk");
+    if (column.not_null) writer.Text("nn");
+    if (column.unique) writer.Text("uq");
     writer.EndArray();
   }
   writer.EndMap();
 }
 
-constexpr std::string_view kKeyFlags[] = {"pk", "nn", "uq"};
-
 template <class Writer>
-void WriteSchema(Writer& writer, const SubscriptionQuery& query) {
-  const Schema& schema = *query.table->schema;
-  const std::span<const std::string_view> all(kKeyFlags);
+void WriteSchema(Writer& writer, std::span<const ShownColumn> columns) {
   writer.Key("schema");
-  writer.BeginArray(query.columns.size());
-  for (size_t i = 0; i < query.columns.size(); ++i) {
-    const Column& c = schema.column(query.columns[i]);
-    WriteColumn(writer, i, c.name, query.ShownType(c),
-                c.primary_key ? all : all.subspan(1, c.nullable ? 0 : 1));
-  }
+  writer.BeginArray(columns.size());
+  for (size_t i = 0; i < columns.size(); ++i) WriteColumn(writer, i, columns[i]);
   writer.EndArray();
-}
-
-// The four members that every acknowledgement has beside its schema.
-template <class Writer>
-void WriteAck(Writer& writer, std::string_view subscription_id, const BatchControl& control) {
-  writer.Key("type");
-  writer.Text("subscription_ack");
-  writer.Key("subscription_id");
-  writer.Text(subscription_id);
-  writer.Key("total_rows");
-  writer.Integer(0);
-  WriteBatchControl(writer, control);
 }
 
 std::string_view NameOf(ChangeType type) {
@@ -133,41 +115,30 @@ std::string ErrorMessage(std::string_view subscription_id, std::string_view code
 }
 
 std::string AckMessage(Serialization serialization, std::string_view subscription_id,
-                       const BatchControl& control, const SubscriptionQuery& query) {
+                       const BatchControl& control, std::span<const ShownColumn> columns,
+                       bool replaces) {
   std::string out;
   WriteWith(serialization, &out, [&](auto writer) {
-    writer.BeginMap(5);
-    WriteAck(writer, subscription_id, control);
-    WriteSchema(writer, query);
-    writer.EndMap();
-  });
-  return out;
-}
-
-std::string AnswerAckMessage(Serialization serialization, std::string_view subscription_id,
-                             const BatchControl& control,
-                             const std::vector<AnswerColumn>& columns) {
-  std::string out;
-  WriteWith(serialization, &out, [&](auto writer) {
-    writer.BeginMap(6);
-    WriteAck(writer, subscription_id, control);
-    writer.Key("replaces");
-    writer.Bool(true);
-    writer.Key("schema");
-    writer.BeginArray(columns.size());
-    for (size_t i = 0; i < columns.size(); ++i) {
-      // A key may be NULL here, and is unique only together with the others.
-      const AnswerColumn& c = columns[i];
-      WriteColumn(writer, i, c.name, c.type, std::span(kKeyFlags).first(c.key ? 1 : 0));
+    writer.BeginMap(replaces ? 6 : 5);
+    writer.Key("type");
+    writer.Text("subscription_ack");
+    writer.Key("subscription_id");
+    writer.Text(subscription_id);
+    writer.Key("total_rows");
+    writer.Integer(0);
+    WriteBatchControl(writer, control);
+    if (replaces) {
+      writer.Key("replaces");
+      writer.Bool(true);
     }
-    writer.EndArray();
+    WriteSchema(writer, columns);
     writer.EndMap();
   });
   return out;
 }
 
 std::string ColumnsMessage(Serialization serialization, std::string_view subscription_id,
-                           const SubscriptionQuery& query) {
+                           std::span<const ShownColumn> columns) {
   std::string out;
   WriteWith(serialization, &out, [&](auto writer) {
     writer.BeginMap(3);
@@ -175,14 +146,14 @@ std::string ColumnsMessage(Serialization serialization, std::string_view subscri
     writer.Text("schema_change");
     writer.Key("subscription_id");
     writer.Text(subscription_id);
-    WriteSchema(writer, query);
+    WriteSchema(writer, columns);
     writer.EndMap();
   });
   return out;
 }
 
 std::string BatchMessage(Serialization serialization, std::string_view subscription_id,
-                         const Page& page, const BatchControl& control) {
+                         std::span<const PageRow> rows, const BatchControl& control) {
   std::string out;
   WriteWith(serialization, &out, [&](auto writer) {
     writer.BeginMap(4);
@@ -191,9 +162,9 @@ std::string BatchMessage(Serialization serialization, std::string_view subscript
     writer.Key("subscription_id");
     writer.Text(subscription_id);
     writer.Key("rows");
-    writer.BeginArray(static_cast<size_t>(std::count_if(
-        page.rows.begin(), page.rows.end(), [](const PageRow& row) { return !row.is_delete; })));
-    for (const PageRow& row : page.rows) {
+    writer.BeginArray(static_cast<size_t>(
+        std::ranges::count_if(rows, [](const PageRow& row) { return !row.is_delete; })));
+    for (const PageRow& row : rows) {
       if (!row.is_delete) writer.Encoded(row.encoded);
     }
     writer.EndArray();

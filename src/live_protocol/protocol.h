@@ -2,7 +2,7 @@
 // session. WebSockets, server-sent events and PostgreSQL's LISTEN all use them, so none of these
 // writes a message for the session to parse, or searches the bytes of one.
 //
-// Everything is defined here: a build without the room `live` still compiles its callers.
+// Everything is defined here: a build without live queries still compiles its callers.
 #pragma once
 
 #include <algorithm>
