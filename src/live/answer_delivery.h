@@ -11,8 +11,8 @@
 #include <memory>
 #include <optional>
 
-#include "live/answer_book.h"
 #include "live/subscription.h"
+#include "live_answers/answer_book.h"
 #include "live_protocol/frame_writer.h"
 
 namespace kalamdb::live {

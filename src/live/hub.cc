@@ -9,8 +9,7 @@
 
 namespace kalamdb::live {
 
-Hub::Hub(const HubDeps& deps)
-    : deps_(deps), answers_(std::make_unique<AnswerBook>(&deps_, &interest_)) {
+Hub::Hub(const HubDeps& deps) : deps_(deps), answers_(std::make_unique<AnswerBook>(&deps_)) {
   loops_.resize(kMaxLoops);
 }
 

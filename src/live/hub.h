@@ -13,19 +13,11 @@
 #include <unordered_map>
 #include <vector>
 
-#include "base/clock.h"
 #include "base/logging.h"
-#include "base/send_memory.h"
-#include "binder/context.h"
-#include "config/config.h"
 #include "live/interest.h"
 #include "live/session.h"
+#include "live_answers/answer_deps.h"
 #include "shard/change_set.h"
-#include "shard/shard_map.h"
-
-namespace kalamdb::query {
-class AnalyticalEngine;
-}
 
 namespace kalamdb::topics {
 class Broker;
@@ -36,26 +28,17 @@ namespace kalamdb::live {
 class AnswerBook;
 class LoopHub;
 
-struct HubDeps {
-  const ServerConfig* config = nullptr;
-  const Clock* clock = nullptr;
+struct HubDeps : AnswerDeps {
   Logger* log = nullptr;
-  query::Sources sources;
-  SendMemory* send_memory = nullptr;
   // When the data was restored from a backup, Unix ms; 0: never. Rows that clients received before
   // that may no longer exist.
   int64_t restored_millis = 0;
-  shard::ShardMap shards;
   auth::Authenticator* authenticator = nullptr;
   topics::Broker* topics = nullptr;  // null: another node of the cluster leads
   // Runs a job of that user on a worker thread; false when the queue is full.
   std::function<bool(const std::string& user, std::function<void()>)> run_blocking;
   // Likewise for what waits for the issuers of tokens.
   std::function<bool(const std::string& client, std::function<void()>)> run_for_issuer;
-  // Likewise for a run of a query that joins, groups or orders. One of a queue runs at a time.
-  std::function<bool(const std::string& queue, std::function<void()>)> run_answer;
-  // Asked by workers. Empty, or null: the server has no such engine.
-  std::function<query::AnalyticalEngine*()> analytics;
   // After a refusal of run_blocking: calls `f` once, on any thread, when the queue has room again.
   // False when that would never come. `f` only posts to a loop. May be empty.
   std::function<bool(std::function<void()> f)> when_worker_free;
@@ -63,9 +46,6 @@ struct HubDeps {
   // shown by now, or with false if it cannot wait. `f` only posts to a loop. Empty without a
   // cluster.
   std::function<void(std::function<void(bool applied)> f)> when_all_applied;
-  // Called for every change and every message except heartbeats, so that the server knows that it
-  // is not idle. May be empty.
-  std::function<void()> on_activity;
 };
 
 // One subscription as system.live shows it.

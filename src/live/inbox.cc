@@ -12,14 +12,6 @@ size_t BytesOfNews(const AnswerNews& news) {
 
 }  // namespace
 
-size_t BytesOf(const shard::ChangeSet& set) {
-  size_t bytes = sizeof set + set.owner.size();
-  for (const shard::RowChange& c : set.changes) {
-    bytes += sizeof c + c.key.size() + c.old_row.size() + c.new_row.size();
-  }
-  return bytes;
-}
-
 bool Inbox::Push(Item item) {
   std::lock_guard lock(mutex_);
   if (const auto* set = std::get_if<shard::ChangeSetPtr>(&item)) {

@@ -8,45 +8,14 @@
 #include <string>
 #include <unordered_set>
 #include <variant>
-#include <vector>
 
 #include "catalog/table.h"
-#include "live/held_changes.h"
+#include "live_answers/answer_loop.h"
 #include "shard/change_set.h"
+#include "shard/feed_key.h"
 #include "storage/hot_store.h"
 
 namespace kalamdb::live {
-
-// One owner's part of one table.
-struct FeedKey {
-  TableId table;
-  std::string owner;
-  bool operator==(const FeedKey&) const = default;
-};
-struct FeedKeyHash {
-  size_t operator()(const FeedKey& k) const {
-    return std::hash<std::string>()(k.owner) * 31 + k.table;
-  }
-};
-
-// The memory that a change set takes.
-size_t BytesOf(const shard::ChangeSet& set);
-
-// What a run has to say to the subscribers of an answer (answer_book.h).
-struct AnswerNews {
-  enum class Kind : uint8_t {
-    kDifferences,  // `changes` lead to the answer `number` from the one before
-    kAnew,         // there are no differences: send the whole answer
-    kPersonal,     // each account has to ask for itself
-    kFailed,       // with `failure`
-  };
-  uint64_t answer = 0;  // AnswerBook::IdOf
-  Kind kind = Kind::kDifferences;
-  uint64_t number = 0;
-  std::vector<EncodedChange> changes;
-  Refusal failure;
-};
-using AnswerNewsPtr = std::shared_ptr<const AnswerNews>;
 
 class Inbox {
  public:

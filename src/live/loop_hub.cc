@@ -58,6 +58,19 @@ void LoopHub::Enqueue(Inbox::Item item) {
   if (inbox_.Push(std::move(item))) loop_->PostLater([this] { Drain(); });
 }
 
+void LoopHub::CallAfter(int64_t millis, std::function<void()> f) {
+  loop_->Post(
+      [this, millis, f = std::move(f)]() mutable { loop_->PostAfter(millis, std::move(f)); });
+}
+
+void LoopHub::AddInterest(const FeedKey& feed) {
+  hub_->interest_.Add(feed.table, feed.owner, loop_->index());
+}
+
+void LoopHub::RemoveInterest(const FeedKey& feed) {
+  hub_->interest_.Remove(feed.table, feed.owner, loop_->index());
+}
+
 void LoopHub::Drain() {
   if (deps().on_activity) deps().on_activity();
   std::lock_guard lock(mutex);

@@ -26,13 +26,17 @@ struct SessionPlace {
   bool awaits_memory = false;  // the hub lists it as waiting for memory
 };
 
-class LoopHub final : public ChangeSink {
+class LoopHub final : public ChangeSink, public AnswerLoop {
  public:
   LoopHub(Hub* hub, Loop* loop);
 
   // Any thread. Items are worked off on the loop, in order. Change sets beyond the bound are
   // dropped while the loop is behind; their subscriptions catch up from storage.
   void Enqueue(Inbox::Item item);
+  void Tell(AnswerNewsPtr news) override { Enqueue(std::move(news)); }
+  void CallAfter(int64_t millis, std::function<void()> f) override;
+  void AddInterest(const FeedKey& feed) override;
+  void RemoveInterest(const FeedKey& feed) override;
 
   // --- With `mutex` held, on the loop's thread (Unregister and sessions also elsewhere).
   void Add(LiveSession* session);

@@ -1,5 +1,5 @@
 // Answers of queries that group and order. The fixture has no analytical engine.
-#include "live/answer.h"
+#include "live_answers/answer.h"
 #include "live_fixture.h"
 
 namespace kalamdb::live {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "live/answer_query.h"
+#include "live_answers/answer_query.h"
 #include "live_protocol/server_messages.h"
 
 namespace kalamdb::live {

@@ -1,4 +1,4 @@
-#include "live/answer_query.h"
+#include "live_answers/answer_query.h"
 
 #include <fmt/format.h>
 

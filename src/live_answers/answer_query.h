@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "live/answer_keys.h"
+#include "live_answers/answer_keys.h"
 #include "live_protocol/wire_writer.h"
 #include "query/select.h"
 

@@ -1,4 +1,4 @@
-#include "live/answer_keys.h"
+#include "live_answers/answer_keys.h"
 
 #include <fmt/format.h>
 

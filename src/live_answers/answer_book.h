@@ -19,35 +19,33 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include "live/answer_memory.h"
-#include "live/answer_runner.h"
-#include "live/inbox.h"
-#include "live/interest.h"
+#include "live_answers/answer_loop.h"
+#include "live_answers/answer_memory.h"
+#include "live_answers/answer_runner.h"
 
 namespace kalamdb::live {
 
-class LoopHub;
 struct SharedAnswer;
 using SharedAnswerPtr = std::shared_ptr<SharedAnswer>;
 
 class AnswerBook {
  public:
-  // Both outlive it.
-  AnswerBook(const HubDeps* deps, InterestIndex* interest);
+  // `deps` outlives it.
+  explicit AnswerBook(const AnswerDeps* deps);
   ~AnswerBook();
 
   // `loop` gets news of the answer for as long as it has a subscriber of it.
-  SharedAnswerPtr Join(Question question, LoopHub* loop, const std::string& account);
-  void Leave(const SharedAnswerPtr& shared, LoopHub* loop, const std::string& account);
+  SharedAnswerPtr Join(Question question, AnswerLoop* loop, const std::string& account);
+  void Leave(const SharedAnswerPtr& shared, AnswerLoop* loop, const std::string& account);
   static uint64_t IdOf(const SharedAnswer& shared);
   // Null: no answer may be shown now; the subscriber will get news later.
   AnswerPtr Current(const SharedAnswer& shared) const;
 
   // --- Items that `home` has taken from its inbox.
-  void OnCommit(const LoopHub* home, const shard::ChangeSetPtr& set);
-  void OnLost(const LoopHub* home, const FeedKey& feed);
+  void OnCommit(const AnswerLoop* home, const shard::ChangeSetPtr& set);
+  void OnLost(const AnswerLoop* home, const FeedKey& feed);
   // A table or a view was changed.
-  void OnDefinitionChanged(const LoopHub* home);
+  void OnDefinitionChanged(const AnswerLoop* home);
 
   // Charges an account for an old answer that it still reads. False: it has no room for that.
   bool Take(const std::string& account, size_t bytes);
@@ -99,7 +97,7 @@ class AnswerBook {
 
   void Watch(SharedAnswer& shared, const FeedKey& feed);
   void Unwatch(SharedAnswer& shared);
-  Watched* FindWatched(const LoopHub* home, const FeedKey& feed);
+  Watched* FindWatched(const AnswerLoop* home, const FeedKey& feed);
   void Wake(Watched& watched);
   void KeepChanges(Watched& watched, const shard::ChangeSetPtr& set);
   // Finds an account with room for the changes that wait and `more` bytes. False: there is none.
@@ -113,12 +111,12 @@ class AnswerBook {
   // room.
   bool Recharge(SharedAnswer& shared, size_t bytes);
 
-  const HubDeps& deps_;
-  InterestIndex& interest_;
+  const AnswerDeps& deps_;
   std::atomic<size_t> count_{0};  // of answers_: loops take no lock while there are none
   mutable std::mutex mutex_;
   std::map<Question, SharedAnswerPtr> answers_;
-  std::map<const LoopHub*, std::unordered_map<FeedKey, Watched, FeedKeyHash>> watched_;  // by home
+  std::map<const AnswerLoop*, std::unordered_map<FeedKey, Watched, FeedKeyHash>>
+      watched_;                            // by home
   std::map<std::string, size_t> runs_of_;  // queued and running runs, by account
   AnswerMemory memory_;
   uint64_t last_id_ = 0;

@@ -1,25 +1,24 @@
 // Subscribers, the commits that make an answer due, its runs, and who pays for its memory.
-#include "live/answer_book.h"
+#include "live_answers/answer_book.h"
 
 #include <algorithm>
 
 #include "base/withheld_errors.h"
-#include "live/loop_hub.h"
 
 namespace kalamdb::live {
 
 struct SharedAnswer : std::enable_shared_from_this<SharedAnswer> {
-  SharedAnswer(const HubDeps* deps, Question asked, uint64_t number, LoopHub* first)
+  SharedAnswer(const AnswerDeps* deps, Question asked, uint64_t number, AnswerLoop* first)
       : question(std::move(asked)), id(number), home(first), runner(deps, &question) {}
 
   const Question question;
   const uint64_t id;
-  LoopHub* const home;
+  AnswerLoop* const home;
   AnswerRunner runner;             // the worker's, while `busy`
   std::atomic<bool> ended{false};  // stops a run
 
   // The rest is guarded by the book's lock.
-  std::map<LoopHub*, size_t> loops;  // and their subscribers
+  std::map<AnswerLoop*, size_t> loops;  // and their subscribers
   std::map<std::string, size_t> accounts;
   std::vector<FeedKey> feeds;
   AnswerPtr current;
@@ -73,14 +72,14 @@ Refusal RefusalOfRun(const Status& why, Role reader) {
 
 }  // namespace
 
-AnswerBook::AnswerBook(const HubDeps* deps, InterestIndex* interest)
-    : deps_(*deps), interest_(*interest), memory_(&deps->config->execution.memory_limit) {}
+AnswerBook::AnswerBook(const AnswerDeps* deps)
+    : deps_(*deps), memory_(&deps->config->execution.memory_limit) {}
 
 AnswerBook::~AnswerBook() = default;
 
 // ---- subscribers
 
-SharedAnswerPtr AnswerBook::Join(Question question, LoopHub* loop, const std::string& account) {
+SharedAnswerPtr AnswerBook::Join(Question question, AnswerLoop* loop, const std::string& account) {
   const std::lock_guard lock(mutex_);
   auto found = answers_.find(question);
   const bool first = found == answers_.end();
@@ -104,7 +103,8 @@ SharedAnswerPtr AnswerBook::Join(Question question, LoopHub* loop, const std::st
   return found->second;
 }
 
-void AnswerBook::Leave(const SharedAnswerPtr& shared, LoopHub* loop, const std::string& account) {
+void AnswerBook::Leave(const SharedAnswerPtr& shared, AnswerLoop* loop,
+                       const std::string& account) {
   const std::lock_guard lock(mutex_);
   CountDown(&shared->loops, loop);
   CountDown(&shared->accounts, account);
@@ -130,7 +130,7 @@ AnswerPtr AnswerBook::Current(const SharedAnswer& shared) const {
 void AnswerBook::Publish(const SharedAnswer& shared, AnswerNews news) {
   news.answer = shared.id;
   const auto told = std::make_shared<const AnswerNews>(std::move(news));
-  for (const auto& [loop, subscribers] : shared.loops) loop->Enqueue(told);
+  for (const auto& [loop, subscribers] : shared.loops) loop->Tell(told);
 }
 
 void AnswerBook::Fail(SharedAnswer& shared, const Status& why) {
@@ -163,7 +163,7 @@ void AnswerBook::Watch(SharedAnswer& shared, const FeedKey& feed) {
   FeedKey copy = feed;
   shared.feeds.reserve(shared.feeds.size() + 1);
   Watched& watched = watched_[shared.home][feed];
-  interest_.Add(feed.table, feed.owner, shared.home->loop()->index());
+  shared.home->AddInterest(feed);
   // Nothing throws from here on, so Unwatch undoes exactly what was done.
   ++watched.answers;
   shared.feeds.push_back(std::move(copy));
@@ -171,7 +171,7 @@ void AnswerBook::Watch(SharedAnswer& shared, const FeedKey& feed) {
 
 void AnswerBook::Unwatch(SharedAnswer& shared) {
   for (const FeedKey& feed : std::exchange(shared.feeds, {})) {
-    interest_.Remove(feed.table, feed.owner, shared.home->loop()->index());
+    shared.home->RemoveInterest(feed);
     Watched& watched = *FindWatched(shared.home, feed);
     watched.idle.erase(&shared);
     watched.readers.erase({shared.next_change, &shared});
@@ -183,14 +183,14 @@ void AnswerBook::Unwatch(SharedAnswer& shared) {
   }
 }
 
-AnswerBook::Watched* AnswerBook::FindWatched(const LoopHub* home, const FeedKey& feed) {
+AnswerBook::Watched* AnswerBook::FindWatched(const AnswerLoop* home, const FeedKey& feed) {
   const auto of_home = watched_.find(home);
   if (of_home == watched_.end()) return nullptr;
   const auto found = of_home->second.find(feed);
   return found == of_home->second.end() ? nullptr : &found->second;
 }
 
-void AnswerBook::OnCommit(const LoopHub* home, const shard::ChangeSetPtr& set) {
+void AnswerBook::OnCommit(const AnswerLoop* home, const shard::ChangeSetPtr& set) {
   if (count_ == 0) return;
   const std::lock_guard lock(mutex_);
   Watched* const watched = FindWatched(home, {set->table->id, set->owner});
@@ -199,7 +199,7 @@ void AnswerBook::OnCommit(const LoopHub* home, const shard::ChangeSetPtr& set) {
   Wake(*watched);
 }
 
-void AnswerBook::OnLost(const LoopHub* home, const FeedKey& feed) {
+void AnswerBook::OnLost(const AnswerLoop* home, const FeedKey& feed) {
   if (count_ == 0) return;
   const std::lock_guard lock(mutex_);
   Watched* const watched = FindWatched(home, feed);
@@ -288,7 +288,7 @@ Committed AnswerBook::TakeChanges(SharedAnswer& shared) {
 }
 
 // A busy answer is skipped: it checks its definitions when its run ends.
-void AnswerBook::OnDefinitionChanged(const LoopHub* home) {
+void AnswerBook::OnDefinitionChanged(const AnswerLoop* home) {
   if (count_ == 0) return;
   const std::lock_guard lock(mutex_);
   for (const auto& [question, shared] : answers_) {
@@ -302,7 +302,7 @@ void AnswerBook::DueAt(SharedAnswer& shared, int64_t unix_millis) {
   const int64_t wait = std::clamp<int64_t>(unix_millis - now, 1, kLongestAlarmMillis);
   if (shared.alarm_millis != 0 && shared.alarm_millis <= now + wait) return;
   shared.alarm_millis = now + wait;
-  shared.home->loop()->CallAfter(wait, [this, weak = shared.weak_from_this(), at = now + wait] {
+  shared.home->CallAfter(wait, [this, weak = shared.weak_from_this(), at = now + wait] {
     const SharedAnswerPtr alive = weak.lock();
     const std::lock_guard lock(mutex_);
     if (alive == nullptr || alive->alarm_millis != at) return;
@@ -354,7 +354,7 @@ void AnswerBook::Schedule(SharedAnswer& shared) {
     if (runs == 0) runs_of_.erase(account);
     wait_micros = kRetryPauseMicros;
   }
-  shared.home->loop()->CallAfter(wait_micros / 1000 + 1, [this, weak = shared.weak_from_this()] {
+  shared.home->CallAfter(wait_micros / 1000 + 1, [this, weak = shared.weak_from_this()] {
     const SharedAnswerPtr alive = weak.lock();
     if (alive == nullptr) return;
     const std::lock_guard lock(mutex_);

@@ -7,7 +7,8 @@
 #include <optional>
 #include <vector>
 
-#include "live/answer.h"
+#include "live_answers/answer.h"
+#include "live_answers/answer_deps.h"
 #include "shard/change_set.h"
 
 namespace kalamdb::query {
@@ -15,8 +16,6 @@ class KeptGroups;
 }
 
 namespace kalamdb::live {
-
-struct HubDeps;
 
 // What was committed to the tables of a query, in order.
 struct Committed {
@@ -27,7 +26,7 @@ struct Committed {
 class AnswerRunner {
  public:
   // Both outlive it.
-  AnswerRunner(const HubDeps* deps, const Question* question);
+  AnswerRunner(const AnswerDeps* deps, const Question* question);
   ~AnswerRunner();
 
   // Binds the query if it is not bound, or stale. True: it did.
@@ -57,7 +56,7 @@ class AnswerRunner {
   Result<std::optional<int64_t>> NextExpiry(const query::RunContext& context) const;
   [[nodiscard]] query::AnalyticalEngine* analytics() const;
 
-  const HubDeps& deps_;
+  const AnswerDeps& deps_;
   const Question& question_;
   AnswerQueryPtr query_;
   query::SelectPlanPtr plan_;                  // null while groups are kept

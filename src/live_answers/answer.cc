@@ -1,4 +1,4 @@
-#include "live/answer.h"
+#include "live_answers/answer.h"
 
 #include <fmt/format.h>
 

@@ -1,14 +1,13 @@
-#include "live/answer_runner.h"
+#include "live_answers/answer_runner.h"
 
 #include <algorithm>
 
 #include "base/snowflake.h"
-#include "live/hub.h"
 #include "query/kept_groups.h"
 
 namespace kalamdb::live {
 
-AnswerRunner::AnswerRunner(const HubDeps* deps, const Question* question)
+AnswerRunner::AnswerRunner(const AnswerDeps* deps, const Question* question)
     : deps_(*deps), question_(*question) {}
 
 AnswerRunner::~AnswerRunner() = default;
