@@ -11,54 +11,46 @@
 #include <memory>
 #include <optional>
 
-#include "live/subscription.h"
-#include "live_answers/answer_book.h"
+#include "live/answer_subscription.h"
 #include "live_protocol/frame_writer.h"
 
 namespace kalamdb::live {
 
-// The progress of one subscription.
-struct AnswerPlace {
-  std::weak_ptr<Subscription> subscription;  // the owner of this place
-  std::string default_ns;
-  bool replaces = false;  // the client drops its rows at every acknowledgement
-  SharedAnswerPtr shared;
-  catalog::TablePtr table;  // the first that the query reads; null until it is acknowledged
-  uint64_t number = 0;  // of the newest answer that was sent or is held; 0: it needs a whole one
-  AnswerPtr paged;      // the answer whose pages are being sent
-  size_t next_row = 0;  // of `paged`
-  size_t pinned_bytes = 0;  // charged to the account once `paged` is no longer the newest answer
-  bool page_is_due = false;
-};
+class LoopHub;
 
 // It holds no state: the session makes one for each call.
 class AnswerDelivery {
  public:
   explicit AnswerDelivery(LiveSession* session);
 
-  // `user`: empty, or the session's when the answer is known to be personal.
-  void Join(Subscription& s, std::string user);
+  // --- These four are also those of Delivery.
+  void Begin(const AnswerSubscriptionPtr& s);
   // On any thread.
-  void Leave(Subscription& s);
-  void Take(Subscription& s, const AnswerNews& news);
-  // The client asks for the next page.
-  void NextPage(Subscription& s);
+  void End(const AnswerSubscriptionPtr& s);
+  // The client asks for the next page. All pages of an answer have one _seq, so `last_seq` says nothing.
+  void OnRequest(const AnswerSubscriptionPtr& s, std::optional<int64_t> last_seq);
   // Sends the next page without a request.
-  void PushPage(Subscription& s);
+  void PushPage(const AnswerSubscriptionPtr& s);
+
+  void Take(AnswerSubscription& s, const AnswerNews& news);
   // Sends what is due, as far as the connection takes it. LiveSession::Accept is called before the
   // first acknowledgement.
-  void ContinueDelivery(Subscription& s);
+  void ContinueDelivery(AnswerSubscription& s);
 
  private:
-  void BeginWhole(Subscription& s, AnswerPtr answer);
-  void SendPage(Subscription& s);
-  void EndPages(AnswerPlace& place);
-  void ExpectRequest(Subscription& s);
+  // `user`: empty, or the session's when the answer is known to be personal.
+  void Join(AnswerSubscription& s, std::string user);
+  void Leave(AnswerSubscription& s);
+  void NextPage(AnswerSubscription& s);
+  void BeginWhole(AnswerSubscription& s, AnswerPtr answer);
+  void SendPage(AnswerSubscription& s);
+  void EndPages(AnswerSubscription& s);
+  void ExpectRequest(AnswerSubscription& s);
   // Drops the differences that are held, and sends the whole answer later.
-  void NeedWhole(Subscription& s);
-  void RequestReload(const Subscription& s);
+  void NeedWhole(AnswerSubscription& s);
+  void RequestReload(const AnswerSubscription& s);
   // Whether a page is due that begins with a large row, while the SendMemory is full.
-  [[nodiscard]] bool PageLacksMemory(const AnswerPlace& place) const;
+  [[nodiscard]] bool PageLacksMemory(const AnswerSubscription& s) const;
 
   LiveSession* const session_;
   LoopHub* const hub_;

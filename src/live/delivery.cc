@@ -1,5 +1,7 @@
 #include "live/delivery.h"
 
+#include <fmt/format.h>
+
 #include "base/id_source.h"
 #include "base/snowflake.h"
 #include "base/withheld_errors.h"
@@ -16,7 +18,7 @@ constexpr std::string_view kMuchWasDeleted =
     "More was deleted since then than is remembered or reported row by row; reload";
 
 // A resume from before this millisecond is too old.
-int64_t ResumableSince(const Subscription& s, int64_t restored_millis) {
+int64_t ResumableSince(const RowSubscription& s, int64_t restored_millis) {
   const catalog::TableInfo& table = *s.query->table;
   int64_t since =
       std::max({table.rows_since_millis(), s.query->views.defined_millis, restored_millis});
@@ -30,7 +32,7 @@ int64_t ResumableSince(const Subscription& s, int64_t restored_millis) {
 // A _seq below all changes that follow the boundary. The boundary itself is too old for a resume
 // when its shard has had no write since ResumableSince. But TRUNCATE, views and policies set that
 // time ahead of their commit, so rows may get a lower _seq until it has passed.
-int64_t PositionAtBoundary(const Subscription& s, int64_t restored_millis, int64_t now_millis) {
+int64_t PositionAtBoundary(const RowSubscription& s, int64_t restored_millis, int64_t now_millis) {
   const int64_t since = ResumableSince(s, restored_millis);
   const bool passed =
       since == s.query->table->created_millis || since + shard::kCommitMillis <= now_millis;
@@ -43,14 +45,16 @@ LoopHub* Delivery::hub() const { return session_->hub(); }
 Outbox* Delivery::outbox() const { return session_->outbox(); }
 FrameWriter* Delivery::frames() const { return &session_->frames(); }
 
-Result<int64_t> Delivery::Boundary(const Subscription& s, const storage::Snapshot& snapshot) const {
+Result<int64_t> Delivery::Boundary(const RowSubscription& s,
+                                   const storage::Snapshot& snapshot) const {
   return shard::SnapshotBoundary(*deps().sources.store, deps().shards, snapshot, *s.query->table,
                                  s.query->owner);
 }
 
 // ---- pages
 
-void Delivery::Begin(const SubscriptionPtr& s) {
+void Delivery::Begin(const RowSubscriptionPtr& s) {
+  hub()->Register(s.get());
   // The snapshot is taken after the interest is registered. A commit in between appears in both,
   // and its _seq identifies the duplicate.
   const storage::SnapshotPtr snapshot = deps().sources.store->GetSnapshot();
@@ -63,7 +67,7 @@ void Delivery::Begin(const SubscriptionPtr& s) {
   if (!s->options) {
     session_->Accept(s);
     frames()->Ack(s->id, {}, s->query->ShownColumns(), /*replaces=*/false);
-    s->state = Subscription::State::kLive;
+    s->state = RowSubscription::State::kLive;
     return;
   }
   PageRequest page;
@@ -84,7 +88,7 @@ void Delivery::Begin(const SubscriptionPtr& s) {
       page.after = 0;
       page.known_until.reset();
       // A row would give the client a position that is not too old, before it has the error.
-      page.postponed = s->resume_too_old = true;
+      page.postponed = s->pages.too_old = true;
     } else {
       // Nothing at or below `from` is sent, also if that lies ahead of the store. No real _seq is
       // far ahead of the clock.
@@ -99,7 +103,9 @@ void Delivery::Begin(const SubscriptionPtr& s) {
   pages_.Start(s, std::move(page), snapshot);
 }
 
-void Delivery::NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_seq) {
+void Delivery::End(const RowSubscriptionPtr& s) { hub()->Unregister(s.get()); }
+
+void Delivery::NextPage(const RowSubscriptionPtr& s, std::optional<int64_t> last_seq) {
   PageRequest page;
   page.boundary = s->boundary;
   page.limit = s->options->page_rows();
@@ -113,18 +119,25 @@ void Delivery::NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_se
   pages_.Start(s, std::move(page), deps().sources.store->GetSnapshot());
 }
 
-void Delivery::OnRequest(const SubscriptionPtr& s, std::optional<int64_t> last_seq) {
+void Delivery::OnRequest(const RowSubscriptionPtr& s, std::optional<int64_t> last_seq) {
+  if (!s->options) {
+    return frames()->Error(
+        s->id,
+        {kBatchFetchFailed,
+         fmt::format("Invalid operation: Subscription {} was created without initial data loading",
+                     s->id)});
+  }
   if (s->ready() || s->reading || last_seq.value_or(s->delivered) != s->delivered) return;
   NextPage(s, last_seq);
 }
 
-void Delivery::PushPage(const SubscriptionPtr& s) {
+void Delivery::PushPage(const RowSubscriptionPtr& s) {
   if (s->ready() || s->reading) return;
   s->unasked = true;
   NextPage(s, s->delivered);
 }
 
-void Delivery::FailPage(const SubscriptionPtr& s, const Status& status, PagePurpose purpose) {
+void Delivery::FailPage(const RowSubscriptionPtr& s, const Status& status, PagePurpose purpose) {
   // The client may ask for the page again, or subscribe again after a temporary failure.
   const bool asked = purpose == PagePurpose::kNext && !s->unasked;
   const bool may_pass = asked || status.code() == ErrorCode::kUnavailable;
@@ -133,7 +146,7 @@ void Delivery::FailPage(const SubscriptionPtr& s, const Status& status, PagePurp
   asked ? frames()->Error(s->id, refusal) : session_->RemoveWithError(*s, refusal);
 }
 
-void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, PagePurpose purpose) {
+void Delivery::FinishPage(const RowSubscriptionPtr& s, Result<Page> page, PagePurpose purpose) {
   if (!s->attached()) return;  // removed or replaced meanwhile
   if (purpose == PagePurpose::kEmptied) {
     FinishEmptied(*s, page);
@@ -153,13 +166,13 @@ void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, PagePurpo
   }
   if (purpose == PagePurpose::kFirst) session_->Accept(s);
   // RESUME_TOO_OLD goes out before any row that would move the client's resume position.
-  s->resume_too_old |= page->too_many_deletes || page->horizon != 0;
+  s->pages.too_old |= page->too_many_deletes || page->horizon != 0;
   s->told_horizon = std::max(s->told_horizon, page->horizon);
-  if (!page->has_more || page->rest_one_by_one || s->resume_too_old) {
-    s->state = Subscription::State::kRepeating;
+  if (!page->has_more || page->rest_one_by_one || s->pages.too_old) {
+    s->state = RowSubscription::State::kRepeating;
   }
-  s->replaces |= page->holds_known;
-  s->first_row = page->first_row;
+  s->pages.hold_known |= page->holds_known;
+  s->pages.first_row = page->first_row;
   s->delivered = page->has_more ? page->last_seq.value_or(s->delivered) : s->boundary;
   SendPage(*s, *page);
   // A row that left the filter before the boundary and changes again before its page is read is in
@@ -169,14 +182,14 @@ void Delivery::FinishPage(const SubscriptionPtr& s, Result<Page> page, PagePurpo
   if (page->has_more && (s->ready() || may_leave)) FallBehind(*s, s->boundary);
   if (!s->ready()) {
     session_->PushPageLater(s);
-  } else if (s->replaces) {
+  } else if (s->pages.hold_known) {
     Repeat(s, *s->options->from);
   } else {
     GoLive(*s);
   }
 }
 
-void Delivery::SendPage(Subscription& s, const Page& page) {
+void Delivery::SendPage(RowSubscription& s, const Page& page) {
   BatchControl control;
   control.batch_num = s.batch_num;
   control.has_more = !s.ready();
@@ -190,7 +203,7 @@ void Delivery::SendPage(Subscription& s, const Page& page) {
   // snapshot is ready.
   for (const PageRow& row : page.rows) {
     if (!row.is_delete) continue;
-    ++s.deletes_reported;
+    ++s.pages.deletes;
     SendMemory& memory = *deps().send_memory;
     frames()->Change(s.id, row.seq,
                      memory.Share(ChangeBody(s.serialization, ChangeType::kDelete, row.encoded)),
@@ -198,22 +211,22 @@ void Delivery::SendPage(Subscription& s, const Page& page) {
   }
   frames()->Batch(s.id, page.rows, control);
   // Before the snapshot is ready, a client would take this error for the end of the subscription.
-  if (s.resume_too_old && s.ready()) {
-    s.resume_too_old = false;
+  if (s.pages.too_old && s.ready()) {
+    s.pages.too_old = false;
     frames()->AskToReload(s.id, kMuchWasDeleted);
   }
 }
 
-void Delivery::RequestReload(Subscription& s) {
+void Delivery::RequestReload(RowSubscription& s) {
   // Before the snapshot is ready, a client would take this error for the end of the subscription.
   if (!s.ready()) {
-    s.resume_too_old = true;
+    s.pages.too_old = true;
   } else {
     frames()->AskToReload(s.id, "You may see other rows of the table than before; reload");
   }
 }
 
-void Delivery::SendRow(Subscription& s, const PageRow& row) {
+void Delivery::SendRow(RowSubscription& s, const PageRow& row) {
   const ChangeType type = row.is_delete          ? ChangeType::kDelete
                           : row.replaced.empty() ? ChangeType::kInsert
                                                  : ChangeType::kUpdate;
@@ -222,7 +235,7 @@ void Delivery::SendRow(Subscription& s, const PageRow& row) {
       deps().send_memory->Share(ChangeBody(s.serialization, type, row.encoded, row.replaced)));
 }
 
-void Delivery::Repeat(const SubscriptionPtr& s, int64_t after) {
+void Delivery::Repeat(const RowSubscriptionPtr& s, int64_t after) {
   PageRequest page;
   page.after = after;
   page.boundary = s->delivered;
@@ -232,7 +245,7 @@ void Delivery::Repeat(const SubscriptionPtr& s, int64_t after) {
   pages_.Start(s, std::move(page), deps().sources.store->GetSnapshot());
 }
 
-void Delivery::FinishRepeat(const SubscriptionPtr& s, const Page& page) {
+void Delivery::FinishRepeat(const RowSubscriptionPtr& s, const Page& page) {
   for (const PageRow& row : page.rows) SendRow(*s, row);
   if (page.has_more) {
     Repeat(s, page.last_seq.value_or(s->delivered));
@@ -241,39 +254,39 @@ void Delivery::FinishRepeat(const SubscriptionPtr& s, const Page& page) {
   }
 }
 
-void Delivery::SendColumns(const Subscription& s) {
+void Delivery::SendColumns(const RowSubscription& s) {
   frames()->Columns(s.id, s.query->ShownColumns());
 }
 
-void Delivery::GoLive(Subscription& s) {
+void Delivery::GoLive(RowSubscription& s) {
   const std::vector<EncodedChange> held = s.held.Take();
   if (s.missed) return BeginLagging(s);
-  s.state = Subscription::State::kLive;
+  s.state = RowSubscription::State::kLive;
   for (const EncodedChange& change : held) Deliver(s, change.seq, change.body);
 }
 
 // ---- changes
 
-void Delivery::BeginLagging(Subscription& s) {
-  s.state = Subscription::State::kLagging;
+void Delivery::BeginLagging(RowSubscription& s) {
+  s.state = RowSubscription::State::kLagging;
   hub()->CountFallBehind();
   outbox()->NotifyWhenDrained();
 }
 
-void Delivery::FallBehind(Subscription& s, int64_t offered) {
+void Delivery::FallBehind(RowSubscription& s, int64_t offered) {
   s.missed = true;
   s.held.Clear();
-  if (s.state != Subscription::State::kLive) return;
+  if (s.state != RowSubscription::State::kLive) return;
   // Changes that were processed and did not concern the subscription are not read again.
   s.delivered = std::max(s.delivered, offered);
   BeginLagging(s);
 }
 
-void Delivery::Deliver(Subscription& s, int64_t seq, const SharedBytes& body) {
+void Delivery::Deliver(RowSubscription& s, int64_t seq, const SharedBytes& body) {
   if (seq <= s.boundary) return;
   switch (s.state) {
-    case Subscription::State::kSnapshot:
-    case Subscription::State::kRepeating:
+    case RowSubscription::State::kSnapshot:
+    case RowSubscription::State::kRepeating:
       if (s.missed) return;
       s.held.Add(seq, body);
       if (s.held.bytes() >
@@ -281,10 +294,10 @@ void Delivery::Deliver(Subscription& s, int64_t seq, const SharedBytes& body) {
         FallBehind(s, seq - 1);
       }
       return;
-    case Subscription::State::kLagging:
+    case RowSubscription::State::kLagging:
       s.missed = true;
       return;
-    case Subscription::State::kLive:
+    case RowSubscription::State::kLive:
       if (session_->QueueFull()) {
         FallBehind(s, seq - 1);
         return;
@@ -297,7 +310,7 @@ void Delivery::Deliver(Subscription& s, int64_t seq, const SharedBytes& body) {
 
 // ---- catching up
 
-void Delivery::CatchUp(const SubscriptionPtr& s) {
+void Delivery::CatchUp(const RowSubscriptionPtr& s) {
   if (session_->QueueFull()) {
     outbox()->NotifyWhenDrained();
     return;
@@ -328,7 +341,7 @@ void Delivery::CatchUp(const SubscriptionPtr& s) {
   pages_.Start(s, std::move(page), snapshot);
 }
 
-void Delivery::FinishCatchUp(Subscription& s, const Page& page) {
+void Delivery::FinishCatchUp(RowSubscription& s, const Page& page) {
   if (page.horizon > s.told_horizon) {
     s.told_horizon = page.horizon;
     frames()->AskToReload(s.id, kMuchWasDeleted);
@@ -339,7 +352,7 @@ void Delivery::FinishCatchUp(Subscription& s, const Page& page) {
     outbox()->NotifyWhenDrained();
     return;
   }
-  s.state = Subscription::State::kLive;
+  s.state = RowSubscription::State::kLive;
 }
 
 }  // namespace kalamdb::live

@@ -20,57 +20,59 @@ namespace kalamdb::live {
 
 class Delivery {
  public:
-  using SubscriptionPtr = std::shared_ptr<Subscription>;
-
   explicit Delivery(LiveSession* session) : session_(session), pages_(session) {}
 
-  // Acknowledges a subscription that is already registered, with the first page if it has a
-  // snapshot. Calls LiveSession::Accept before the acknowledgement, or RemoveWithError on failure.
-  void Begin(const SubscriptionPtr& s);
+  // --- These four are also those of AnswerDelivery.
+  // Registers the subscription and acknowledges it, with the first page if it has a snapshot. Calls
+  // LiveSession::Accept before the acknowledgement, or RemoveWithError on failure.
+  void Begin(const RowSubscriptionPtr& s);
+  // On any thread.
+  void End(const RowSubscriptionPtr& s);
   // The client asks for the page behind `last_seq`; none: for the first page again. A request for
   // any page but the next is ignored: that page was sent without a request, or the request was
   // meant for an earlier subscription with the same id.
-  void OnRequest(const SubscriptionPtr& s, std::optional<int64_t> last_seq);
+  void OnRequest(const RowSubscriptionPtr& s, std::optional<int64_t> last_seq);
   // Sends the next page without a request, unless one is under way or the last was sent.
-  void PushPage(const SubscriptionPtr& s);
-  void Deliver(Subscription& s, int64_t seq, const SharedBytes& body);
+  void PushPage(const RowSubscriptionPtr& s);
+
+  void Deliver(RowSubscription& s, int64_t seq, const SharedBytes& body);
   // Changes for the subscription were dropped, so it catches up from storage. Changes up to
   // `offered` were processed, whether they concerned it or not.
-  void FallBehind(Subscription& s, int64_t offered);
+  void FallBehind(RowSubscription& s, int64_t offered);
   // `s` must be lagging.
-  void CatchUp(const SubscriptionPtr& s);
+  void CatchUp(const RowSubscriptionPtr& s);
   // Tells the client that the rows it may hold are gone. The table was truncated, and the
   // subscription already follows the new one. `before` reads the old rows from `rows`; changes up
   // to `offered` were processed.
-  void Empty(Subscription& s, SubscriptionQueryPtr before, storage::SnapshotPtr rows,
+  void Empty(RowSubscription& s, SubscriptionQueryPtr before, storage::SnapshotPtr rows,
              int64_t offered);
   // Tells the client the new columns after the table was altered.
-  void SendColumns(const Subscription& s);
+  void SendColumns(const RowSubscription& s);
   // Tells the client to reload: no row has changed, but policies or altered columns may now show it
   // other rows.
-  void RequestReload(Subscription& s);
+  void RequestReload(RowSubscription& s);
   [[nodiscard]] PageScheduler& pages() { return pages_; }
 
   // --- What becomes of the pages that the PageScheduler was asked for.
-  void FinishPage(const SubscriptionPtr& s, Result<Page> page, PagePurpose purpose);
-  void FailPage(const SubscriptionPtr& s, const Status& status, PagePurpose purpose);
+  void FinishPage(const RowSubscriptionPtr& s, Result<Page> page, PagePurpose purpose);
+  void FailPage(const RowSubscriptionPtr& s, const Status& status, PagePurpose purpose);
   // The page was not read, because the table was emptied.
-  void PageBehindEmptied(const SubscriptionPtr& s, PagePurpose purpose);
+  void PageBehindEmptied(const RowSubscriptionPtr& s, PagePurpose purpose);
 
  private:
   // The page behind `last_seq`; none: from the beginning.
-  void NextPage(const SubscriptionPtr& s, std::optional<int64_t> last_seq);
+  void NextPage(const RowSubscriptionPtr& s, std::optional<int64_t> last_seq);
   // The rows up to the boundary that the client may hold in an older version, from `after` on.
-  void Repeat(const SubscriptionPtr& s, int64_t after);
-  void FinishRepeat(const SubscriptionPtr& s, const Page& page);
-  void FinishCatchUp(Subscription& s, const Page& page);
-  void ReadEmptied(const SubscriptionPtr& s);
-  void FinishEmptied(Subscription& s, const Result<Page>& page);
-  void SendPage(Subscription& s, const Page& page);
-  void SendRow(Subscription& s, const PageRow& row);
-  void GoLive(Subscription& s);
-  void BeginLagging(Subscription& s);
-  [[nodiscard]] Result<int64_t> Boundary(const Subscription& s,
+  void Repeat(const RowSubscriptionPtr& s, int64_t after);
+  void FinishRepeat(const RowSubscriptionPtr& s, const Page& page);
+  void FinishCatchUp(RowSubscription& s, const Page& page);
+  void ReadEmptied(const RowSubscriptionPtr& s);
+  void FinishEmptied(RowSubscription& s, const Result<Page>& page);
+  void SendPage(RowSubscription& s, const Page& page);
+  void SendRow(RowSubscription& s, const PageRow& row);
+  void GoLive(RowSubscription& s);
+  void BeginLagging(RowSubscription& s);
+  [[nodiscard]] Result<int64_t> Boundary(const RowSubscription& s,
                                          const storage::Snapshot& snapshot) const;
   [[nodiscard]] const HubDeps& deps() const { return hub()->deps(); }
   // The session's.

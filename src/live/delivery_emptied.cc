@@ -3,17 +3,17 @@
 
 namespace kalamdb::live {
 
-void Delivery::Empty(Subscription& s, SubscriptionQueryPtr before, storage::SnapshotPtr rows,
+void Delivery::Empty(RowSubscription& s, SubscriptionQueryPtr before, storage::SnapshotPtr rows,
                      int64_t offered) {
   // If an earlier TRUNCATE is still being reported, the client has seen no rows since that one.
   if (s.emptied == nullptr) {
-    s.emptied = std::make_unique<Subscription::Emptied>(
-        Subscription::Emptied{std::move(before), std::move(rows)});
+    s.emptied = std::make_unique<RowSubscription::Emptied>(
+        RowSubscription::Emptied{std::move(before), std::move(rows)});
   }
   FallBehind(s, offered);
 }
 
-void Delivery::ReadEmptied(const SubscriptionPtr& s) {
+void Delivery::ReadEmptied(const RowSubscriptionPtr& s) {
   PageRequest page;
   page.purpose = PagePurpose::kEmptied;
   page.known_until = s->delivered;
@@ -22,7 +22,7 @@ void Delivery::ReadEmptied(const SubscriptionPtr& s) {
 
 // No page of the new table is sent before the client is told that the old rows are gone, because
 // `delivered` determines which old rows it may hold.
-void Delivery::PageBehindEmptied(const SubscriptionPtr& s, PagePurpose purpose) {
+void Delivery::PageBehindEmptied(const RowSubscriptionPtr& s, PagePurpose purpose) {
   if (purpose == PagePurpose::kCatchUp) {
     ReadEmptied(s);
     return;
@@ -36,7 +36,7 @@ void Delivery::PageBehindEmptied(const SubscriptionPtr& s, PagePurpose purpose) 
   FinishPage(s, std::move(page), purpose);
 }
 
-void Delivery::FinishEmptied(Subscription& s, const Result<Page>& page) {
+void Delivery::FinishEmptied(RowSubscription& s, const Result<Page>& page) {
   if (page.ok()) {
     for (const PageRow& row : page->rows) SendRow(s, row);
   }

@@ -103,23 +103,23 @@ std::string IndexKey(const Datum& value) {
 
 }  // namespace
 
-void Feed::Shape::Add(Subscription* s) {
+void Feed::Shape::Add(RowSubscription* s) {
   s->place = static_cast<uint32_t>(subscribers.size());
   subscribers.push_back(s);
 }
 
 // Constant time, because thousands may leave at once: the last subscriber moves into the free
 // place.
-void Feed::Shape::Remove(Subscription* s) {
-  Subscription* const last = subscribers.back();
+void Feed::Shape::Remove(RowSubscription* s) {
+  RowSubscription* const last = subscribers.back();
   subscribers[s->place] = last;
   last->place = s->place;
   subscribers.pop_back();
 }
 
 bool Feed::Shape::IsBehind() const {
-  return std::all_of(subscribers.begin(), subscribers.end(), [](const Subscription* s) {
-    return s->state == Subscription::State::kLagging;
+  return std::all_of(subscribers.begin(), subscribers.end(), [](const RowSubscription* s) {
+    return s->state == RowSubscription::State::kLagging;
   });
 }
 
@@ -154,7 +154,7 @@ size_t Feed::UseProjection(const SubscriptionQuery& query) {
   return free;
 }
 
-void Feed::Add(Subscription* subscription) {
+void Feed::Add(RowSubscription* subscription) {
   const SubscriptionQuery& query = *subscription->query;
   const auto found = shapes_.find(query.fingerprint);
   if (found != shapes_.end()) {
@@ -177,7 +177,7 @@ void Feed::Add(Subscription* subscription) {
   shapes_.emplace(shape->query->fingerprint, std::move(shape));
 }
 
-void Feed::Remove(Subscription* subscription) {
+void Feed::Remove(RowSubscription* subscription) {
   const auto found = shapes_.find(subscription->query->fingerprint);
   if (found == shapes_.end()) return;
   Shape* const shape = found->second.get();
@@ -214,7 +214,7 @@ void Feed::Rebind(const catalog::TablePtr& table) {
       return copy;
     };
     auto moved = with_table(*shape->query);
-    for (Subscription* s : shape->subscribers) {
+    for (RowSubscription* s : shape->subscribers) {
       // A subscription that began after a later DDL statement keeps that newer table.
       const catalog::TableInfo& bound = *s->query->table;
       if (bound.stale.load(std::memory_order_acquire) &&
@@ -264,7 +264,7 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
                                         : EventOf(*shape->query, row, &arena);
         shape->costly = event.code() == ErrorCode::kNeedsPool;
         if (shape->costly) {
-          for (Subscription* s : shape->subscribers) sink.LeaveToWorker(*s, change.seq - 1);
+          for (RowSubscription* s : shape->subscribers) sink.LeaveToWorker(*s, change.seq - 1);
           continue;
         }
         if (!event.ok()) {
@@ -274,7 +274,7 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
         if (*event == Event::kNone) continue;
         auto& bodies = encodings[shape->projection].bodies[static_cast<size_t>(*event)];
         const bool waits = memory.full() && ShowsMuch(*shape->query, row);
-        for (Subscription* s : shape->subscribers) {
+        for (RowSubscription* s : shape->subscribers) {
           SharedBytes& body = bodies[static_cast<size_t>(s->serialization)];
           if (body == nullptr && encoded < kEncodedBytesOfChange && !waits) {
             body = memory.Share(Encode(*shape->query, row, *event, s->serialization));
@@ -309,7 +309,7 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
     if (sink.SliceOver()) break;
   }
   for (const auto& [shape, failure] : failing) {
-    for (Subscription* s : shape->subscribers) {
+    for (RowSubscription* s : shape->subscribers) {
       // A change that is in the subscriber's snapshot does not count as a failure.
       if (failure.first > s->boundary) failures->push_back({s, failure.second});
     }
@@ -317,8 +317,8 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
   return unreadable;
 }
 
-std::vector<Subscription*> Feed::Subscribers() const {
-  std::vector<Subscription*> all;
+std::vector<RowSubscription*> Feed::Subscribers() const {
+  std::vector<RowSubscription*> all;
   for (const auto& [fingerprint, shape] : shapes_) {
     all.insert(all.end(), shape->subscribers.begin(), shape->subscribers.end());
   }

@@ -1,7 +1,7 @@
 // The subscribers of one owner's part of one table on one I/O thread.
 //
 //   Feed -> Shape (one distinct filter and projection: evaluated once a change, encoded once)
-//              -> Subscription, Subscription, ...
+//              -> RowSubscription, RowSubscription, ...
 //
 // A shape whose filter demands `column = constant` is found through an index by that value, so that
 // a change costs as much as the shapes that it concerns, however many there are.
@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/send_memory.h"
-#include "live/subscription.h"
+#include "live/row_subscription.h"
 #include "shard/change_set.h"
 
 namespace kalamdb::live {
@@ -23,12 +23,12 @@ class ChangeSink {
   virtual ~ChangeSink() = default;
   // `body` is the change without what names its receiver (server_messages.h), shared by all
   // receivers of one shape and serialization.
-  virtual void Deliver(Subscription& subscription, int64_t seq, const SharedBytes& body) = 0;
+  virtual void Deliver(RowSubscription& subscription, int64_t seq, const SharedBytes& body) = 0;
   // The subscription has missed the changes after `offered`: it reads them from storage, on a
   // worker.
-  virtual void LeaveToWorker(Subscription& subscription, int64_t offered) = 0;
+  virtual void LeaveToWorker(RowSubscription& subscription, int64_t offered) = 0;
   // Likewise, but on whatever thread suits the rows.
-  virtual void LeaveForLater(Subscription& subscription, int64_t offered) = 0;
+  virtual void LeaveForLater(RowSubscription& subscription, int64_t offered) = 0;
   // Asked between two changes: the rest waits for another call.
   [[nodiscard]] virtual bool SliceOver() const = 0;
   // Counts the bodies. While it is full, large changes are left for later.
@@ -36,14 +36,14 @@ class ChangeSink {
 };
 
 struct FilterFailure {
-  Subscription* subscription;
+  RowSubscription* subscription;
   Status why;
 };
 
 class Feed {
  public:
-  void Add(Subscription* subscription);
-  void Remove(Subscription* subscription);
+  void Add(RowSubscription* subscription);
+  void Remove(RowSubscription* subscription);
   [[nodiscard]] bool empty() const { return shapes_.empty(); }
   // `table` replaced the version that the queries were bound to, with equal columns.
   void Rebind(const catalog::TablePtr& table);
@@ -53,20 +53,20 @@ class Feed {
   // once. kCorruption: a row cannot be read; neither it nor the later ones were delivered.
   Status Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSink& sink,
                     std::vector<FilterFailure>* failures);
-  [[nodiscard]] std::vector<Subscription*> Subscribers() const;
+  [[nodiscard]] std::vector<RowSubscription*> Subscribers() const;
   // Every change up to this _seq was offered to the subscribers that existed at the time.
   [[nodiscard]] int64_t offered() const { return offered_; }
 
  private:
   struct Shape {
     SubscriptionQueryPtr query;
-    SharedBytes sql;                         // of the first subscriber
-    size_t projection = 0;                   // shapes with equal columns share encodings
-    std::vector<Subscription*> subscribers;  // each knows its place
-    bool costly = false;                     // its filter was too much for this thread
+    SharedBytes sql;                            // of the first subscriber
+    size_t projection = 0;                      // shapes with equal columns share encodings
+    std::vector<RowSubscription*> subscribers;  // each knows its place
+    bool costly = false;                        // its filter was too much for this thread
 
-    void Add(Subscription* s);
-    void Remove(Subscription* s);
+    void Add(RowSubscription* s);
+    void Remove(RowSubscription* s);
     // Whether all of them read from storage at the moment.
     [[nodiscard]] bool IsBehind() const;
   };

@@ -125,7 +125,7 @@ Status Hub::Kill(std::string_view live_id) {
 HubCounters Hub::counters() const {
   HubCounters c{sessions_.load(), subscriptions_.load(), subscriptions_peak_.load(),
                 fell_behind_.load()};
-  c.memory_bytes = c.sessions * sizeof(LiveSession) + c.subscriptions * sizeof(Subscription);
+  c.memory_bytes = c.sessions * sizeof(LiveSession) + c.subscriptions * sizeof(RowSubscription);
   const AnswerBook::Counters answers = answers_->counters();
   c.answers = answers.answers;
   c.answer_runs = answers.runs;

@@ -42,8 +42,6 @@ class SessionLink {
 
 class LiveSession final : public Session {
  public:
-  using SubscriptionPtr = std::shared_ptr<Subscription>;
-
   LiveSession(LoopHub* hub, Outbox* outbox, SessionRequest request);
   ~LiveSession() override;
 
@@ -154,7 +152,10 @@ class LiveSession final : public Session {
   [[nodiscard]] SubscriptionPtr SuccessorOf(std::string_view id) const;  // null: none
   void DropSuccessor(std::string_view id);
   bool Remove(std::string_view id);
-  void Detach(Subscription* s);
+  void Detach(const SubscriptionPtr& s);
+  // Calls `f` with the Delivery or the AnswerDelivery, and with `s` as the kind that it serves.
+  template <class F>
+  void WithDelivery(const SubscriptionPtr& s, const F& f);
 
   // Every subscriber pays for these members: tests/blackbox/test_memory.py has the bound.
   LoopHub* const hub_;

@@ -27,11 +27,44 @@ bool IsOutdated(const SubscriptionQuery& query, const query::Sources& sources) {
          });
 }
 
-bool WaitsToCatchUp(const std::shared_ptr<Subscription>& s) {
-  return s->state == Subscription::State::kLagging && !s->reading;
+bool WaitsToCatchUp(const SubscriptionPtr& s) {
+  return s->kind == Subscription::Kind::kRows &&
+         static_cast<const RowSubscription&>(*s).waits_to_catch_up();
+}
+
+// Null: an answer is not acknowledged yet.
+const catalog::TablePtr& TableOf(const Subscription& s) {
+  return s.kind == Subscription::Kind::kRows ? static_cast<const RowSubscription&>(s).query->table
+                                             : static_cast<const AnswerSubscription&>(s).table;
+}
+
+// It belongs to no session yet.
+SubscriptionPtr NewSubscription(SubscribeRequest request, Binding binding) {
+  SubscriptionPtr s;
+  if (binding.kind == Binding::Kind::kAnswer) {
+    auto answer = std::make_shared<AnswerSubscription>();
+    answer->default_ns = std::move(request.default_ns);
+    answer->replaces = request.replaces;
+    s = std::move(answer);
+  } else {
+    auto rows = std::make_shared<RowSubscription>();
+    rows->query = std::move(binding.query);
+    s = std::move(rows);
+  }
+  s->id = request.id;
+  s->sql = std::make_shared<const std::string>(std::move(request.sql));
+  if (request.options) s->options = std::make_unique<SnapshotOptions>(*request.options);
+  return s;
 }
 
 }  // namespace
+
+template <class F>
+void LiveSession::WithDelivery(const SubscriptionPtr& s, const F& f) {
+  if (s->kind == Subscription::Kind::kRows)
+    return f(delivery_, std::static_pointer_cast<RowSubscription>(s));
+  f(answers(), std::static_pointer_cast<AnswerSubscription>(s));
+}
 
 // ---- beginning
 
@@ -149,31 +182,18 @@ void LiveSession::FinishSubscribe(SubscribeRequest request, Binding binding) {
     if (!replaces) hub_->CountOut(identity_.user);
     return frames_.Error(id, *refusal);
   }
-  auto s = std::make_shared<Subscription>();
-  s->id = id;
-  s->query = std::move(binding.query);
-  s->sql = std::make_shared<const std::string>(std::move(request.sql));
-  if (request.options) s->options = std::make_unique<SnapshotOptions>(*request.options);
+  const SubscriptionPtr s = NewSubscription(std::move(request), std::move(binding));
   s->session = this;
   s->serialization = frames_.serialization();
   s->created_millis = s->last_update_millis = deps().clock->WallMillis();
   // If several subscriptions arrive under one id, the last one counts.
-  DropSuccessor(id);
+  DropSuccessor(s->id);
   if (replaces) {
     successors_.push_front(s);
   } else {
     subscriptions_.push_back(s);
   }
-  if (binding.kind == Binding::Kind::kAnswer) {
-    s->answer = std::make_unique<AnswerPlace>();
-    s->answer->subscription = s;
-    s->answer->default_ns = std::move(request.default_ns);
-    s->answer->replaces = request.replaces;
-    answers().Join(*s, /*user=*/"");
-    return answers().ContinueDelivery(*s);
-  }
-  hub_->Register(s.get());
-  delivery_.Begin(s);
+  WithDelivery(s, [](auto&& delivery, const auto& its) { delivery.Begin(its); });
 }
 
 size_t LiveSession::TextBytesBeside(std::string_view id) const {
@@ -191,7 +211,7 @@ LiveSession::Place LiveSession::PlaceOf(std::string_view id) {
                       [&](const SubscriptionPtr& s) { return s->id == id; });
 }
 
-LiveSession::SubscriptionPtr LiveSession::SuccessorOf(std::string_view id) const {
+SubscriptionPtr LiveSession::SuccessorOf(std::string_view id) const {
   for (const SubscriptionPtr& s : successors_) {
     if (s->id == id) return s;
   }
@@ -201,7 +221,7 @@ LiveSession::SubscriptionPtr LiveSession::SuccessorOf(std::string_view id) const
 void LiveSession::DropSuccessor(std::string_view id) {
   const SubscriptionPtr found = SuccessorOf(id);
   if (found == nullptr) return;
-  Detach(found.get());
+  Detach(found);
   successors_.remove(found);
 }
 
@@ -210,7 +230,7 @@ void LiveSession::Accept(const SubscriptionPtr& s) {
   if (successors_.remove(s) == 0) return;
   // The successor inherits the place in the user's count.
   SubscriptionPtr& place = *PlaceOf(s->id);
-  Detach(place.get());
+  Detach(place);
   place = s;
 }
 
@@ -224,16 +244,8 @@ void LiveSession::Handle(const NextBatchRequest& request) {
     return frames_.Error(
         id, {kBatchFetchFailed, fmt::format("Not found: Subscription not found: {}", id)});
   }
-  const SubscriptionPtr s = *found;
-  if (s->answer != nullptr) return answers().NextPage(*s);
-  if (!s->options) {
-    return frames_.Error(
-        id,
-        {kBatchFetchFailed,
-         fmt::format("Invalid operation: Subscription {} was created without initial data loading",
-                     id)});
-  }
-  delivery_.OnRequest(s, request.last_seq);
+  WithDelivery(*found,
+               [&](auto&& delivery, const auto& s) { delivery.OnRequest(s, request.last_seq); });
 }
 
 void LiveSession::PushPageLater(const SubscriptionPtr& s) {
@@ -241,9 +253,8 @@ void LiveSession::PushPageLater(const SubscriptionPtr& s) {
     const std::lock_guard lock(hub->mutex);
     const SubscriptionPtr waiting = weak.lock();
     if (waiting == nullptr || !waiting->attached() || waiting->batch_num != sent) return;
-    LiveSession& session = *waiting->session;
-    waiting->answer != nullptr ? session.answers().PushPage(*waiting)
-                               : session.delivery().PushPage(waiting);
+    waiting->session->WithDelivery(
+        waiting, [](auto&& delivery, const auto& its) { delivery.PushPage(its); });
   };
   if (s->unasked) {
     hub_->loop()->PostFlushed(std::move(push));
@@ -260,8 +271,8 @@ void LiveSession::SendChange(Subscription& s, int64_t seq, const SharedBytes& bo
 
 // ---- ending
 
-void LiveSession::Detach(Subscription* s) {
-  s->answer != nullptr ? answers().Leave(*s) : hub_->Unregister(s);
+void LiveSession::Detach(const SubscriptionPtr& s) {
+  WithDelivery(s, [](auto&& delivery, const auto& its) { delivery.End(its); });
   s->session = nullptr;
 }
 
@@ -271,7 +282,7 @@ bool LiveSession::Remove(std::string_view id) {
   DropSuccessor(id);
   const SubscriptionPtr s = *found;  // `id` may be its own
   subscriptions_.erase(found);
-  Detach(s.get());
+  Detach(s);
   hub_->CountOut(identity_.user);
   return true;
 }
@@ -314,13 +325,16 @@ void LiveSession::OnDrained() {
   delivery_.pages().StartWaiting();
   Subscriptions lagging;  // a copy, because CatchUp may remove some
   std::ranges::copy_if(subscriptions_, std::back_inserter(lagging), WaitsToCatchUp);
-  for (const SubscriptionPtr& s : lagging) delivery_.CatchUp(s);
+  for (const SubscriptionPtr& s : lagging)
+    delivery_.CatchUp(std::static_pointer_cast<RowSubscription>(s));
   Subscriptions to_answers;  // likewise
-  const auto has_answer = [](const SubscriptionPtr& s) { return s->answer != nullptr; };
+  const auto has_answer = [](const SubscriptionPtr& s) {
+    return s->kind == Subscription::Kind::kAnswer;
+  };
   std::ranges::copy_if(subscriptions_, std::back_inserter(to_answers), has_answer);
   std::ranges::copy_if(successors_, std::back_inserter(to_answers), has_answer);
   for (const SubscriptionPtr& s : to_answers) {
-    if (s->attached()) answers().ContinueDelivery(*s);
+    if (s->attached()) answers().ContinueDelivery(static_cast<AnswerSubscription&>(*s));
   }
 }
 
@@ -339,7 +353,7 @@ LiveInfo LiveSession::Info(const Subscription& s) const {
   info.user = identity_.user;
   info.connection_id = connection_id();
   info.subscription_id = s.id;
-  if (const catalog::TablePtr& table = s.answer != nullptr ? s.answer->table : s.query->table) {
+  if (const catalog::TablePtr& table = TableOf(s)) {
     info.ns = table->ns;
     info.table = table->name;
   }

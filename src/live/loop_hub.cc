@@ -201,7 +201,8 @@ void LoopHub::FallBehind(const FeedKey& key) {
   const auto feed = feeds_.find(key);
   if (feed == feeds_.end()) return;
   const int64_t offered = feed->second.offered();
-  for (Subscription* s : feed->second.Subscribers()) s->session->delivery().FallBehind(*s, offered);
+  for (RowSubscription* s : feed->second.Subscribers())
+    s->session->delivery().FallBehind(*s, offered);
 }
 
 void LoopHub::Warn(const std::string& table, const Status& failed) {
@@ -272,11 +273,11 @@ void LoopHub::Remove(LiveSession* session) {
   --hub_->sessions_;
 }
 
-void LoopHub::RequestReload(const std::vector<Subscription*>& subscriptions) {
-  for (Subscription* s : subscriptions) s->session->delivery().RequestReload(*s);
+void LoopHub::RequestReload(const std::vector<RowSubscription*>& subscriptions) {
+  for (RowSubscription* s : subscriptions) s->session->delivery().RequestReload(*s);
 }
 
-void LoopHub::Watch(Subscription* s) {
+void LoopHub::Watch(RowSubscription* s) {
   if (s->query->guard == nullptr) return;
   sight_.Add(s);
   for (const auto& [table, user_column] : s->query->guard->looked_up) {
@@ -284,7 +285,7 @@ void LoopHub::Watch(Subscription* s) {
   }
 }
 
-void LoopHub::Watch(Subscription* s, const Inbox::TableChange& emptied) {
+void LoopHub::Watch(RowSubscription* s, const Inbox::TableChange& emptied) {
   Unwatch(s);
   auto query = std::make_shared<SubscriptionQuery>(*s->query);
   auto guard = std::make_shared<Guard>(*query->guard);
@@ -297,7 +298,7 @@ void LoopHub::Watch(Subscription* s, const Inbox::TableChange& emptied) {
   s->session->delivery().RequestReload(*s);
 }
 
-void LoopHub::Unwatch(Subscription* s) {
+void LoopHub::Unwatch(RowSubscription* s) {
   if (s->query->guard == nullptr) return;
   sight_.Remove(s);
   for (const auto& [table, user_column] : s->query->guard->looked_up) {
@@ -305,7 +306,7 @@ void LoopHub::Unwatch(Subscription* s) {
   }
 }
 
-void LoopHub::Register(Subscription* subscription) {
+void LoopHub::Register(RowSubscription* subscription) {
   const SubscriptionQuery& q = *subscription->query;
   const TableId table = q.table->id;
   const std::string owner = q.owner;
@@ -314,10 +315,11 @@ void LoopHub::Register(Subscription* subscription) {
   Watch(subscription);
 }
 
-void LoopHub::Unregister(Subscription* subscription) {
+void LoopHub::Unregister(RowSubscription* subscription) {
   Unwatch(subscription);
   const SubscriptionQuery& q = *subscription->query;
-  std::replace(rebinds_.begin(), rebinds_.end(), subscription, static_cast<Subscription*>(nullptr));
+  std::replace(rebinds_.begin(), rebinds_.end(), subscription,
+               static_cast<RowSubscription*>(nullptr));
   const FeedKey key{q.table->id, q.owner};
   hub_->interest_.Remove(key.table, key.owner, loop_->index());
   const auto feed = feeds_.find(key);
@@ -326,12 +328,12 @@ void LoopHub::Unregister(Subscription* subscription) {
   if (feed->second.empty()) feeds_.erase(feed);
 }
 
-void LoopHub::AddAsker(Subscription* subscription) {
-  askers_[AnswerBook::IdOf(*subscription->answer->shared)].insert(subscription);
+void LoopHub::AddAsker(AnswerSubscription* subscription) {
+  askers_[AnswerBook::IdOf(*subscription->shared)].insert(subscription);
 }
 
-void LoopHub::RemoveAsker(Subscription* subscription) {
-  const auto askers = askers_.find(AnswerBook::IdOf(*subscription->answer->shared));
+void LoopHub::RemoveAsker(AnswerSubscription* subscription) {
+  const auto askers = askers_.find(AnswerBook::IdOf(*subscription->shared));
   if (askers == askers_.end()) return;
   askers->second.erase(subscription);
   if (askers->second.empty()) askers_.erase(askers);
@@ -341,8 +343,8 @@ void LoopHub::Apply(const AnswerNews& news) {
   const auto askers = askers_.find(news.answer);
   if (askers == askers_.end()) return;
   // The list is copied, because a subscription may end the one whose id it takes over.
-  std::vector<std::shared_ptr<Subscription>> concerned;
-  for (Subscription* s : askers->second) concerned.push_back(s->answer->subscription.lock());
+  std::vector<AnswerSubscriptionPtr> concerned;
+  for (AnswerSubscription* s : askers->second) concerned.push_back(s->shared_from_this());
   size_t bytes = 0;
   for (const EncodedChange& change : news.changes) bytes += change.body->size() + kBytesPerMessage;
   for (const auto& s : concerned) {
@@ -352,25 +354,25 @@ void LoopHub::Apply(const AnswerNews& news) {
   }
 }
 
-void LoopHub::Deliver(Subscription& subscription, int64_t seq, const SharedBytes& body) {
+void LoopHub::Deliver(RowSubscription& subscription, int64_t seq, const SharedBytes& body) {
   unflushed_bytes_ += body->size() + kBytesPerMessage;
   subscription.session->delivery().Deliver(subscription, seq, body);
 }
 
-void LoopHub::LeaveToWorker(Subscription& subscription, int64_t offered) {
+void LoopHub::LeaveToWorker(RowSubscription& subscription, int64_t offered) {
   subscription.costly = true;
   LeaveForLater(subscription, offered);
 }
 
-void LoopHub::LeaveForLater(Subscription& subscription, int64_t offered) {
+void LoopHub::LeaveForLater(RowSubscription& subscription, int64_t offered) {
   subscription.session->delivery().FallBehind(subscription, offered);
 }
 
 void LoopHub::Follow(const Inbox::TableChange& change) {
-  std::vector<std::pair<Subscription*, int64_t>> concerned;  // and what it was offered
+  std::vector<std::pair<RowSubscription*, int64_t>> concerned;  // and what it was offered
   for (const auto& [key, feed] : feeds_) {
     if (key.table != change.id) continue;
-    for (Subscription* s : feed.Subscribers()) concerned.emplace_back(s, feed.offered());
+    for (RowSubscription* s : feed.Subscribers()) concerned.emplace_back(s, feed.offered());
   }
   for (const auto& [s, offered] : concerned) {
     const SubscriptionQueryPtr before = s->query;
@@ -395,17 +397,17 @@ void LoopHub::Follow(const Inbox::TableChange& change) {
 
 void LoopHub::Apply(const Inbox::TableChange& change) {
   if (change.current != nullptr && change.current->id != change.id) {
-    for (Subscription* s : sight_.All(change.id)) Watch(s, change);
+    for (RowSubscription* s : sight_.All(change.id)) Watch(s, change);
     return Follow(change);
   }
   // Pointers stay good: a subscription goes only by its own removal.
-  std::vector<Subscription*> concerned;
+  std::vector<RowSubscription*> concerned;
   for (const auto& [key, feed] : feeds_) {
     if (key.table != change.id) continue;
     const auto subscribers = feed.Subscribers();
     concerned.insert(concerned.end(), subscribers.begin(), subscribers.end());
   }
-  for (Subscription* s : concerned) {
+  for (RowSubscription* s : concerned) {
     const catalog::TableInfo& old = *s->query->table;
     if (change.current == nullptr) {
       s->session->RemoveWithError(*s, Refusal::NoTable(old.ns + "." + old.name));
@@ -433,18 +435,18 @@ void LoopHub::EndQueriesOfChangedViews() {
     if (is_new) now->second = query::CurrentDigest(deps().sources, known);
     return now->second != known.digest;
   };
-  std::vector<Subscription*> changed;
+  std::vector<RowSubscription*> changed;
   for (const auto& [key, feed] : feeds_) {
-    for (Subscription* s : feed.Subscribers()) {
+    for (RowSubscription* s : feed.Subscribers()) {
       if (std::ranges::any_of(s->query->views.versions, has_changed)) changed.push_back(s);
     }
   }
-  for (Subscription* s : changed) s->session->RemoveWithError(*s, ViewChanged());
+  for (RowSubscription* s : changed) s->session->RemoveWithError(*s, ViewChanged());
 }
 
 void LoopHub::RebindSome() {
   do {
-    Subscription* const s = rebinds_.back();
+    RowSubscription* const s = rebinds_.back();
     rebinds_.pop_back();
     if (s != nullptr) Rebind(s, rebound_to_);
   } while (!rebinds_.empty() && !SliceOver());
@@ -460,7 +462,7 @@ void LoopHub::EndRebinding() {
   }
 }
 
-bool LoopHub::MayContinue(Subscription* s, const catalog::TableInfo& table) {
+bool LoopHub::MayContinue(RowSubscription* s, const catalog::TableInfo& table) {
   // After a rename the statement no longer names this table, and a resume would read another one.
   const std::optional<Refusal> refusal =
       table.name != s->query->table->name
@@ -470,7 +472,7 @@ bool LoopHub::MayContinue(Subscription* s, const catalog::TableInfo& table) {
   return !refusal;
 }
 
-SubscriptionQueryPtr LoopHub::BindAnew(Subscription* s, const catalog::TablePtr& table) {
+SubscriptionQueryPtr LoopHub::BindAnew(RowSubscription* s, const catalog::TablePtr& table) {
   const Binding binding = RebindSubscription(
       deps().sources, table, *s->sql, s->query->views,
       {s->session->user(), s->session->role(), /*on_loop=*/false, s->query->default_ns},
@@ -479,7 +481,7 @@ SubscriptionQueryPtr LoopHub::BindAnew(Subscription* s, const catalog::TablePtr&
   return binding.query;
 }
 
-void LoopHub::Rebind(Subscription* s, const catalog::TablePtr& table) {
+void LoopHub::Rebind(RowSubscription* s, const catalog::TablePtr& table) {
   SubscriptionQueryPtr query = BindAnew(s, table);
   if (query == nullptr) return;
   const bool told = s->query->ShownColumns() != query->ShownColumns();

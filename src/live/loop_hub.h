@@ -11,6 +11,7 @@
 #include <unordered_set>
 #include <vector>
 
+#include "live/answer_subscription.h"
 #include "live/feed.h"
 #include "live/hub.h"
 #include "live/inbox.h"
@@ -42,14 +43,14 @@ class LoopHub final : public ChangeSink, public AnswerLoop {
   void Add(LiveSession* session);
   void Remove(LiveSession* session);
   [[nodiscard]] const std::vector<LiveSession*>& sessions() const { return sessions_; }
-  void Register(Subscription* subscription);
-  void Unregister(Subscription* subscription);
+  void Register(RowSubscription* subscription);
+  void Unregister(RowSubscription* subscription);
   // For subscriptions that have joined an answer: the loop passes the answer's news to them.
-  void AddAsker(Subscription* subscription);
-  void RemoveAsker(Subscription* subscription);
-  void Deliver(Subscription& subscription, int64_t seq, const SharedBytes& body) override;
-  void LeaveToWorker(Subscription& subscription, int64_t offered) override;
-  void LeaveForLater(Subscription& subscription, int64_t offered) override;
+  void AddAsker(AnswerSubscription* subscription);
+  void RemoveAsker(AnswerSubscription* subscription);
+  void Deliver(RowSubscription& subscription, int64_t seq, const SharedBytes& body) override;
+  void LeaveToWorker(RowSubscription& subscription, int64_t offered) override;
+  void LeaveForLater(RowSubscription& subscription, int64_t offered) override;
   [[nodiscard]] bool SliceOver() const override;
   [[nodiscard]] SendMemory& memory() const override { return *deps().send_memory; }
 
@@ -100,11 +101,11 @@ class LoopHub final : public ChangeSink, public AnswerLoop {
   void PollMemory();
   void Warn(const std::string& table, const Status& failed);
   // Tells subscribers to reload, because their policies may now show them other rows.
-  void RequestReload(const std::vector<Subscription*>& subscriptions);
-  void Watch(Subscription* s);
+  void RequestReload(const std::vector<RowSubscription*>& subscriptions);
+  void Watch(RowSubscription* s);
   // Goes on with the new id of a table that policies look into.
-  void Watch(Subscription* s, const Inbox::TableChange& emptied);
-  void Unwatch(Subscription* s);
+  void Watch(RowSubscription* s, const Inbox::TableChange& emptied);
+  void Unwatch(RowSubscription* s);
   // A feed's changes were not delivered.
   void FallBehind(const FeedKey& key);
   void Apply(const Inbox::TableChange& change);
@@ -115,12 +116,12 @@ class LoopHub final : public ChangeSink, public AnswerLoop {
   // The subscriptions of a table that was emptied follow it to its new id.
   void Follow(const Inbox::TableChange& change);
   // False: the subscriber may not read this version of the table, and the subscription has ended.
-  bool MayContinue(Subscription* s, const catalog::TableInfo& table);
+  bool MayContinue(RowSubscription* s, const catalog::TableInfo& table);
   // Binds the query to this version of the table. Null: that failed, and the subscription has
   // ended.
-  SubscriptionQueryPtr BindAnew(Subscription* s, const catalog::TablePtr& table);
+  SubscriptionQueryPtr BindAnew(RowSubscription* s, const catalog::TablePtr& table);
   // Goes on with the columns that `table` has now, or ends with an error.
-  void Rebind(Subscription* s, const catalog::TablePtr& table);
+  void Rebind(RowSubscription* s, const catalog::TablePtr& table);
   void Apply(const Inbox::RightsChange& change);
   void Apply(const AnswerNews& news);
 
@@ -128,7 +129,7 @@ class LoopHub final : public ChangeSink, public AnswerLoop {
   Loop* const loop_;
   std::vector<LiveSession*> sessions_;  // each knows its place
   std::unordered_map<FeedKey, Feed, FeedKeyHash> feeds_;
-  std::unordered_map<uint64_t, std::unordered_set<Subscription*>> askers_;  // by answer
+  std::unordered_map<uint64_t, std::unordered_set<AnswerSubscription*>> askers_;  // by answer
 
   SightIndex sight_;
 
@@ -139,7 +140,7 @@ class LoopHub final : public ChangeSink, public AnswerLoop {
   size_t next_change_ = 0;
   // Subscriptions of an altered table that are not bound to its columns yet; null: gone meanwhile.
   // Nothing else is taken from the inbox before they are.
-  std::vector<Subscription*> rebinds_;
+  std::vector<RowSubscription*> rebinds_;
   catalog::TablePtr rebound_to_;
   int64_t slice_end_micros_ = 0;
   size_t unflushed_bytes_ = 0;  // handed to connections and perhaps not yet offered to sockets

@@ -28,7 +28,7 @@ Result<Page> ReadPageAnyway(const query::Sources& sources, const PageRequest& re
 
 }  // namespace
 
-void PageScheduler::Start(const SubscriptionPtr& s, PageRequest request,
+void PageScheduler::Start(const RowSubscriptionPtr& s, PageRequest request,
                           storage::SnapshotPtr snapshot) {
   const PagePurpose purpose = request.purpose;
   if (s->emptied != nullptr && purpose != PagePurpose::kEmptied) {
@@ -48,8 +48,8 @@ void PageScheduler::Start(const SubscriptionPtr& s, PageRequest request,
   }
   request.query = purpose == PagePurpose::kEmptied ? s->emptied->query : s->query;
   request.serialization = s->serialization;
-  request.deletes = s->deletes_reported;
-  request.first_row = s->first_row;
+  request.deletes = s->pages.deletes;
+  request.first_row = s->pages.first_row;
   request.told_horizon = s->told_horizon;
   request.memory = session_.deps().send_memory;
   if (!s->costly) {
@@ -64,7 +64,7 @@ void PageScheduler::Start(const SubscriptionPtr& s, PageRequest request,
   ReadOnWorker(s, request, std::move(snapshot));
 }
 
-void PageScheduler::ReadOnWorker(const SubscriptionPtr& s, const PageRequest& request,
+void PageScheduler::ReadOnWorker(const RowSubscriptionPtr& s, const PageRequest& request,
                                  storage::SnapshotPtr snapshot) {
   s->reading = true;
   ++reads().on_workers;
@@ -89,7 +89,7 @@ void PageScheduler::ReadOnWorker(const SubscriptionPtr& s, const PageRequest& re
       s, Status(ErrorCode::kUnavailable, "too many reads are waiting; retry"), request.purpose);
 }
 
-void PageScheduler::OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page) {
+void PageScheduler::OnPage(const RowSubscriptionPtr& s, PageRequest request, Result<Page> page) {
   // The columns may have changed while a worker read the page.
   const bool outdated = request.purpose != PagePurpose::kEmptied && request.query != s->query;
   if (outdated || page.code() == ErrorCode::kRetry) return StartLater(s, std::move(request), {});
@@ -98,7 +98,7 @@ void PageScheduler::OnPage(const SubscriptionPtr& s, PageRequest request, Result
 }
 
 // The DDL statement waits in the loop's inbox, and what it does to this subscription comes first.
-void PageScheduler::StartLater(const SubscriptionPtr& s, PageRequest request,
+void PageScheduler::StartLater(const RowSubscriptionPtr& s, PageRequest request,
                                storage::SnapshotPtr snapshot) {
   s->reading = true;
   session_.Link().Post(
@@ -112,14 +112,14 @@ void PageScheduler::StartLater(const SubscriptionPtr& s, PageRequest request,
 
 // Reads with a new snapshot. Rows may have left the filter since the former one; see
 // Delivery::FinishPage.
-void PageScheduler::StartAnew(const SubscriptionPtr& s, PageRequest request) {
+void PageScheduler::StartAnew(const RowSubscriptionPtr& s, PageRequest request) {
   if (request.purpose == PagePurpose::kFirst && s->options->from) {
     session_.delivery().FallBehind(*s, s->boundary);
   }
   Start(s, std::move(request), session_.deps().sources.store->GetSnapshot());
 }
 
-void PageScheduler::EndRead(Subscription& s) {
+void PageScheduler::EndRead(RowSubscription& s) {
   s.reading = false;
   --reads_->on_workers;
   if (!reads_->waiting.empty()) session_.outbox()->NotifyWhenDrained();

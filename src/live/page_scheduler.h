@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "live/page_reader.h"
-#include "live/subscription.h"
+#include "live/row_subscription.h"
 
 namespace kalamdb::live {
 
@@ -17,13 +17,11 @@ class LiveSession;
 
 class PageScheduler {
  public:
-  using SubscriptionPtr = std::shared_ptr<Subscription>;
-
   explicit PageScheduler(LiveSession* session) : session_(*session) {}
 
   // Reads the page, now or later, and hands it to Delivery::FinishPage. A subscription has at most
   // one page under way.
-  void Start(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot);
+  void Start(const RowSubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot);
   // Starts the pages that wait, as far as the queue and the workers have room.
   void StartWaiting();
   // Starts the first of the pages that wait for SendMemory.
@@ -31,7 +29,7 @@ class PageScheduler {
 
  private:
   struct WaitingPage {
-    SubscriptionPtr s;  // its `reading` is set
+    RowSubscriptionPtr s;  // its `reading` is set
     PageRequest request;
   };
 
@@ -41,14 +39,14 @@ class PageScheduler {
     std::list<WaitingPage> awaiting_memory;
   };
 
-  void ReadOnWorker(const SubscriptionPtr& s, const PageRequest& request,
+  void ReadOnWorker(const RowSubscriptionPtr& s, const PageRequest& request,
                     storage::SnapshotPtr snapshot);
-  void EndRead(Subscription& s);
+  void EndRead(RowSubscription& s);
   // Goes on with what was read for `request`.
-  void OnPage(const SubscriptionPtr& s, PageRequest request, Result<Page> page);
+  void OnPage(const RowSubscriptionPtr& s, PageRequest request, Result<Page> page);
   // Like Start, but after this turn of the loop. Takes a new snapshot if `snapshot` is null.
-  void StartLater(const SubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot);
-  void StartAnew(const SubscriptionPtr& s, PageRequest request);
+  void StartLater(const RowSubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot);
+  void StartAnew(const RowSubscriptionPtr& s, PageRequest request);
   // StartWaiting starts the page anew.
   void Wait(WaitingPage page);
   // Likewise for OnMemory.

@@ -93,14 +93,14 @@ Result<bool> SightChangedSince(const Guard& guard, int64_t seq, const storage::S
   return false;
 }
 
-void SightIndex::Add(Subscription* s) {
+void SightIndex::Add(RowSubscription* s) {
   if (s->query->guard == nullptr) return;
   for (const auto& [table, user_column] : s->query->guard->looked_up) {
     watchers_[table->id].push_back({s, user_column});
   }
 }
 
-void SightIndex::Remove(Subscription* s) {
+void SightIndex::Remove(RowSubscription* s) {
   if (s->query->guard == nullptr) return;
   for (const auto& [table, user_column] : s->query->guard->looked_up) {
     const auto found = watchers_.find(table->id);
@@ -110,8 +110,8 @@ void SightIndex::Remove(Subscription* s) {
   }
 }
 
-std::vector<Subscription*> SightIndex::AffectedBy(const shard::ChangeSet& changes) const {
-  std::vector<Subscription*> concerned;
+std::vector<RowSubscription*> SightIndex::AffectedBy(const shard::ChangeSet& changes) const {
+  std::vector<RowSubscription*> concerned;
   const auto found = watchers_.find(changes.table->id);
   if (found == watchers_.end()) return concerned;
   std::map<uint32_t, Users> by_column;
@@ -132,8 +132,8 @@ std::vector<Subscription*> SightIndex::AffectedBy(const shard::ChangeSet& change
   return concerned;
 }
 
-std::vector<Subscription*> SightIndex::All(TableId table) const {
-  std::vector<Subscription*> all;
+std::vector<RowSubscription*> SightIndex::All(TableId table) const {
+  std::vector<RowSubscription*> all;
   const auto found = watchers_.find(table);
   if (found == watchers_.end()) return all;
   for (const Watcher& w : found->second) all.push_back(w.subscription);

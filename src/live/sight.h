@@ -10,7 +10,7 @@
 #include <unordered_set>
 #include <vector>
 
-#include "live/subscription.h"
+#include "live/row_subscription.h"
 #include "shard/change_set.h"
 
 namespace kalamdb::live {
@@ -21,15 +21,15 @@ Result<bool> SightChangedSince(const Guard& guard, int64_t seq, const storage::S
 // The subscribers of one I/O thread, by the tables that decide what they see.
 class SightIndex {
  public:
-  void Add(Subscription* s);
-  void Remove(Subscription* s);
+  void Add(RowSubscription* s);
+  void Remove(RowSubscription* s);
   // The subscriptions whose visible rows these changes may affect, each once.
-  [[nodiscard]] std::vector<Subscription*> AffectedBy(const shard::ChangeSet& changes) const;
-  [[nodiscard]] std::vector<Subscription*> All(TableId table) const;
+  [[nodiscard]] std::vector<RowSubscription*> AffectedBy(const shard::ChangeSet& changes) const;
+  [[nodiscard]] std::vector<RowSubscription*> All(TableId table) const;
 
  private:
   struct Watcher {
-    Subscription* subscription;
+    RowSubscription* subscription;
     std::optional<uint32_t> user_column;  // as query::LookedUpTable has it
   };
   std::unordered_map<TableId, std::vector<Watcher>> watchers_;

@@ -22,16 +22,16 @@ class Collector final : public ChangeSink {
 
  public:
   [[nodiscard]] SendMemory& memory() const override { return memory_; }
-  void Deliver(Subscription& subscription, int64_t, const SharedBytes& body) override {
+  void Deliver(RowSubscription& subscription, int64_t, const SharedBytes& body) override {
     bodies.push_back(body);
     const size_t from = body->find("\"change_type\":\"") + 15;
     told.push_back(subscription.id + " " + body->substr(from, body->find('"', from) - from));
   }
-  void LeaveForLater(Subscription&, int64_t) override {
+  void LeaveForLater(RowSubscription&, int64_t) override {
     ADD_FAILURE() << "the memory has no limit";
   }
-  void LeaveToWorker(Subscription& subscription, int64_t) override {
-    subscription.state = Subscription::State::kLagging;
+  void LeaveToWorker(RowSubscription& subscription, int64_t) override {
+    subscription.state = RowSubscription::State::kLagging;
     told.push_back(subscription.id + " left");
   }
   [[nodiscard]] bool SliceOver() const override { return short_slices; }
@@ -54,8 +54,8 @@ class FeedTest : public query::QueryTest {
   }
   ~FeedTest() override { executor_.reset(); }
 
-  Subscription* Add(const std::string& id, const std::string& sql, Role role = Role::kUser) {
-    auto s = std::make_unique<Subscription>();
+  RowSubscription* Add(const std::string& id, const std::string& sql, Role role = Role::kUser) {
+    auto s = std::make_unique<RowSubscription>();
     s->id = id;
     s->sql = std::make_shared<const std::string>(sql);
     const Binding bound = BindSubscription(sources_, sql, {"ann", role}, clock_.WallMicros());
@@ -80,15 +80,15 @@ class FeedTest : public query::QueryTest {
   }
 
   Keeper keeper_;
-  std::vector<std::unique_ptr<Subscription>> subscriptions_;
+  std::vector<std::unique_ptr<RowSubscription>> subscriptions_;
   Feed feed_;
   Collector sink_;
   std::vector<FilterFailure> failures_;
 };
 
 TEST_F(FeedTest, EqualQueriesShareOneShapeAndItsBytes) {
-  Subscription* a = Add("a", "SELECT id, n FROM app.t WHERE n > 1");
-  Subscription* b = Add("b", "select ID, N from app.t where (n > 1)");
+  RowSubscription* a = Add("a", "SELECT id, n FROM app.t WHERE n > 1");
+  RowSubscription* b = Add("b", "select ID, N from app.t where (n > 1)");
   EXPECT_EQ(a->query, b->query);
   EXPECT_EQ(After("INSERT INTO t (id, n) VALUES (1, 2)"), Told({"a insert", "b insert"}));
   ASSERT_EQ(sink_.bodies.size(), 2u);
@@ -132,7 +132,7 @@ TEST_F(FeedTest, ADeleteByLeavingTheFilterCarriesTheOldRowUnderTheNewSeq) {
 }
 
 TEST_F(FeedTest, AFilterThatTakesLongIsLeftToAWorker) {
-  Subscription* slow = Add("slow", "SELECT id FROM app.t WHERE room LIKE '%x%y%z%'");
+  RowSubscription* slow = Add("slow", "SELECT id FROM app.t WHERE room LIKE '%x%y%z%'");
   Add("all", "SELECT id FROM app.t");
   EXPECT_EQ(After("INSERT INTO t (id, room) VALUES (1, 'short xyz')"),
             Told({"all insert", "slow insert"}));
@@ -141,15 +141,15 @@ TEST_F(FeedTest, AFilterThatTakesLongIsLeftToAWorker) {
   // Until it has caught up nothing is evaluated for it.
   EXPECT_EQ(After("INSERT INTO t (id, room) VALUES (3, 'short xyz')"),
             Told({"all insert", "slow left"}));
-  slow->state = Subscription::State::kLive;
+  slow->state = RowSubscription::State::kLive;
   EXPECT_EQ(After("INSERT INTO t (id, room) VALUES (4, 'short xyz')"),
             Told({"all insert", "slow insert"}));
 }
 
 TEST_F(FeedTest, WhatIsRemovedHearsNothingAndTheFeedGetsEmpty) {
-  Subscription* a = Add("a", "SELECT * FROM app.t WHERE room = 'red'");
-  Subscription* b = Add("b", "SELECT * FROM app.t WHERE room = 'red'");
-  Subscription* c = Add("c", "SELECT * FROM app.t");
+  RowSubscription* a = Add("a", "SELECT * FROM app.t WHERE room = 'red'");
+  RowSubscription* b = Add("b", "SELECT * FROM app.t WHERE room = 'red'");
+  RowSubscription* c = Add("c", "SELECT * FROM app.t");
   feed_.Remove(a);
   EXPECT_EQ(After("INSERT INTO t (id, room) VALUES (1, 'red')"), Told({"b insert", "c insert"}));
   feed_.Remove(b);
@@ -184,7 +184,7 @@ TEST_F(FeedTest, AFilterThatFailsOnOneRowKeepsNothingFromOthers) {
 
 TEST_F(FeedTest, AFilterThatFailsOnWhatWasNeverShownIsNoFailure) {
   Change("INSERT INTO t (id, n) VALUES (1, 0), (2, 0), (3, 0)");
-  Subscription* a = Add("a", "SELECT id FROM app.t WHERE 10 / n > 1");
+  RowSubscription* a = Add("a", "SELECT id FROM app.t WHERE 10 / n > 1");
   EXPECT_EQ(After("DELETE FROM t WHERE id = 1"), Told());
   EXPECT_EQ(After("UPDATE t SET n = 100 WHERE id = 2"), Told());
   EXPECT_EQ(After("UPDATE t SET n = 2 WHERE id = 3"), Told({"a update"}));
@@ -200,16 +200,16 @@ TEST_F(FeedTest, AFilterThatFailsOnWhatWasNeverShownIsNoFailure) {
 // Filters run on the thread that hands changes to everybody.
 TEST_F(FeedTest, AFilterThatIsTooMuchWorkForARowFailsOnTheWorkerToo) {
   Add("cheap", "SELECT id FROM app.t WHERE n IS NULL");
-  const Subscription* searching =
+  const RowSubscription* searching =
       Add("search",
           "SELECT id FROM app.t WHERE strpos(repeat(room, 200), repeat(room, 100) || 'b') = 0");
-  const Subscription* matching = Add("match", "SELECT id FROM app.t WHERE room ~ 'a+x?[^a]'");
+  const RowSubscription* matching = Add("match", "SELECT id FROM app.t WHERE room ~ 'a+x?[^a]'");
   EXPECT_EQ(After("INSERT INTO t (id, room) VALUES (1, repeat('a', 30000))"),
             Told({"cheap insert", "match left", "search left"}));
   const shard::ChangeSet& set = *keeper_.sets.at(0);
   query::StoredRow row(*set.table);
   ASSERT_TRUE(row.Set(set.changes.at(0).new_row).ok());
-  for (const Subscription* s : {searching, matching}) {
+  for (const RowSubscription* s : {searching, matching}) {
     Arena arena;
     EXPECT_EQ(PassesOwnFilter(*s->query, row, &arena, nullptr).status().message(),
               "the filter of the subscription takes too much work on one row");
@@ -227,17 +227,17 @@ TEST_F(FeedTest, AFilterThatIsTooMuchWorkToBindIsRefused) {
 }
 
 TEST_F(FeedTest, ANewVersionOfTheTableReachesEverySubscriberOfAShape) {
-  Subscription* a = Add("a", "SELECT id FROM app.t WHERE room = 'red'");
-  Subscription* b = Add("b", "SELECT id FROM app.t WHERE room = 'red'");
+  RowSubscription* a = Add("a", "SELECT id FROM app.t WHERE room = 'red'");
+  RowSubscription* b = Add("b", "SELECT id FROM app.t WHERE room = 'red'");
   Alter("t", Table("t")->schema->columns());
-  Subscription* c = Add("c", "SELECT id FROM app.t WHERE room = 'red'");
+  RowSubscription* c = Add("c", "SELECT id FROM app.t WHERE room = 'red'");
   EXPECT_EQ(c->query->table, Table("t"));
   feed_.Rebind(Table("t"));
   EXPECT_EQ(a->query->table, Table("t"));
   EXPECT_EQ(b->query->table, Table("t"));
   EXPECT_EQ(After("INSERT INTO t (id, room) VALUES (1, 'red')"),
             Told({"a insert", "b insert", "c insert"}));
-  for (Subscription* s : {a, b, c}) feed_.Remove(s);
+  for (RowSubscription* s : {a, b, c}) feed_.Remove(s);
   EXPECT_TRUE(feed_.empty());
 }
 
