@@ -19,7 +19,8 @@ struct ColumnChange {
   std::vector<Column> columns;  // of the next schema version
   std::string what;             // "ADD COLUMN age INT", for the answer and the audit log
   bool changes = true;          // false: the table already has this definition
-  // What existing rows must satisfy: at most one of the two. The caller checks it before it commits.
+  // What existing rows must satisfy: at most one of the two. The caller checks it before it
+  // commits.
   std::string_view why_empty;      // there may be no rows; completes "a column that ..."
   std::optional<size_t> not_null;  // none may have NULL in this ordinal of the current schema
 

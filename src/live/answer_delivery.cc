@@ -32,11 +32,11 @@ void AnswerDelivery::End(const AnswerSubscriptionPtr& s) {
 void AnswerDelivery::Join(AnswerSubscription& s, std::string user) {
   Question question{*s.sql, s.default_ns, session_->role(), s.serialization, std::move(user)};
   s.shared = hub_->answers().Join(std::move(question), hub_, session_->user());
-  hub_->AddAsker(&s);
+  hub_->askers().Add(&s);
 }
 
 void AnswerDelivery::Leave(AnswerSubscription& s) {
-  hub_->RemoveAsker(&s);
+  hub_->askers().Remove(&s);
   hub_->answers().Leave(std::exchange(s.shared, nullptr), hub_, session_->user());
 }
 
@@ -88,7 +88,7 @@ void AnswerDelivery::ContinueDelivery(AnswerSubscription& s) {
   if (PageLacksMemory(s)) {
     // The differences that it holds could be what fills the memory.
     if (!s.held.empty()) NeedWhole(s);
-    return hub_->AwaitMemory(session_);
+    return hub_->memory_queue().Add(session_);
   }
   if (s.paged != nullptr && s.page_is_due) SendPage(s);
   if (s.paged != nullptr) return;

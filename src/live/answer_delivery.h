@@ -27,7 +27,8 @@ class AnswerDelivery {
   void Begin(const AnswerSubscriptionPtr& s);
   // On any thread.
   void End(const AnswerSubscriptionPtr& s);
-  // The client asks for the next page. All pages of an answer have one _seq, so `last_seq` says nothing.
+  // The client asks for the next page. All pages of an answer have one _seq, so `last_seq` says
+  // nothing.
   void OnRequest(const AnswerSubscriptionPtr& s, std::optional<int64_t> last_seq);
   // Sends the next page without a request.
   void PushPage(const AnswerSubscriptionPtr& s);

@@ -23,6 +23,7 @@ class Inbox {
     TableId id;
     catalog::TablePtr current;  // null: dropped; of another id: emptied
     storage::SnapshotPtr rows;  // of an emptied table, from before that
+    [[nodiscard]] bool emptied() const { return current != nullptr && current->id != id; }
   };
   struct RightsChange {
     std::string user;

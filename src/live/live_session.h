@@ -70,7 +70,7 @@ class LiveSession final : public Session {
   void Kill(std::string_view id);
   // Lets the lagging subscriptions catch up as soon as the connection's queue is empty.
   void CatchUpSoon();
-  // See LoopHub::AwaitMemory.
+  // See MemoryQueue.
   void OnMemory();
   // Drops all subscriptions and closes the connection with this WebSocket code.
   void End(int code, std::string_view reason);

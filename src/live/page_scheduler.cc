@@ -138,7 +138,7 @@ void PageScheduler::AwaitMemory(WaitingPage page) {
   // Its held changes could be what fills the memory, and then no subscription could ever continue.
   session_.delivery().FallBehind(*page.s, page.s->boundary);
   Park(std::move(page), &reads().awaiting_memory);
-  session_.hub()->AwaitMemory(&session_);
+  session_.hub()->memory_queue().Add(&session_);
 }
 
 void PageScheduler::StartFirstOf(std::list<WaitingPage>* list) {
@@ -153,7 +153,7 @@ void PageScheduler::StartFirstOf(std::list<WaitingPage>* list) {
 
 void PageScheduler::OnMemory() {
   if (!reads_ || reads_->awaiting_memory.empty()) return;
-  if (reads_->awaiting_memory.size() > 1) session_.hub()->AwaitMemory(&session_);
+  if (reads_->awaiting_memory.size() > 1) session_.hub()->memory_queue().Add(&session_);
   StartFirstOf(&reads_->awaiting_memory);
 }
 

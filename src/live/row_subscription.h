@@ -1,5 +1,5 @@
-// A subscription that chooses rows of one table, and how far its client has got. delivery.h draws its
-// states.
+// A subscription that chooses rows of one table, and how far its client has got. delivery.h draws
+// its states.
 #pragma once
 
 #include <cstdint>

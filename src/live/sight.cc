@@ -136,7 +136,10 @@ std::vector<RowSubscription*> SightIndex::All(TableId table) const {
   std::vector<RowSubscription*> all;
   const auto found = watchers_.find(table);
   if (found == watchers_.end()) return all;
-  for (const Watcher& w : found->second) all.push_back(w.subscription);
+  // The watchers of one subscription are neighbours.
+  for (const Watcher& w : found->second) {
+    if (all.empty() || all.back() != w.subscription) all.push_back(w.subscription);
+  }
   return all;
 }
 

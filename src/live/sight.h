@@ -25,6 +25,7 @@ class SightIndex {
   void Remove(RowSubscription* s);
   // The subscriptions whose visible rows these changes may affect, each once.
   [[nodiscard]] std::vector<RowSubscription*> AffectedBy(const shard::ChangeSet& changes) const;
+  // Those whose policies read the table, each once.
   [[nodiscard]] std::vector<RowSubscription*> All(TableId table) const;
 
  private:

@@ -1,5 +1,5 @@
-// What every subscription of a connection has. It is a RowSubscription or an AnswerSubscription, and
-// LiveSession::WithDelivery tells them apart. Belongs to its loop; guarded by the loop's lock.
+// What every subscription of a connection has. It is a RowSubscription or an AnswerSubscription,
+// and LiveSession::WithDelivery tells them apart. Belongs to its loop; guarded by the loop's lock.
 #pragma once
 
 #include <cstdint>

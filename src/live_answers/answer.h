@@ -25,8 +25,8 @@ struct AnswerRow {
 struct Answer {
   AnswerQueryPtr query;
   Serialization serialization = Serialization::kJson;
-  // _order is the last, if the query is ordered. A key may be NULL here, and is unique only together
-  // with the other keys.
+  // _order is the last, if the query is ordered. A key may be NULL here, and is unique only
+  // together with the other keys.
   std::vector<ShownColumn> columns;
   std::vector<AnswerRow> rows;
   uint64_t number = 1;  // one more than that of the answer before

@@ -22,12 +22,13 @@ struct AnswerDeps {
   query::Sources sources;
   SendMemory* send_memory = nullptr;
   shard::ShardMap shards;
-  // Runs the query of an answer on a worker; false when the queue is full. One job of a queue runs at a time.
+  // Runs the query of an answer on a worker; false when the queue is full. One job of a queue runs
+  // at a time.
   std::function<bool(const std::string& queue, std::function<void()>)> run_answer;
   // Asked by workers. Empty, or null: the server has no such engine.
   std::function<query::AnalyticalEngine*()> analytics;
-  // Called for every change, every run and every message except heartbeats, so that the server knows that it
-  // is not idle. May be empty.
+  // Called for every change, every run and every message except heartbeats, so that the server
+  // knows that it is not idle. May be empty.
   std::function<void()> on_activity;
 };
 

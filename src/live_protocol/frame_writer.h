@@ -28,8 +28,8 @@ class FrameWriter {
            bool replaces);
   void Columns(std::string_view id, std::span<const ShownColumn> columns);
   void Batch(std::string_view id, std::span<const PageRow> rows, const BatchControl& control);
-  // `body` is that of an EncodedChange. Compression copies it for this connection, so it is left out when
-  // `memory` has no room for that.
+  // `body` is that of an EncodedChange. Compression copies it for this connection, so it is left
+  // out when `memory` has no room for that.
   void Change(std::string_view id, int64_t seq, const SharedBytes& body, const SendMemory& memory);
 
   // --- Plain JSON text, whatever was negotiated.

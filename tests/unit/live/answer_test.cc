@@ -56,6 +56,28 @@ class LiveAnswers : public LiveTest {
   }
 };
 
+TEST_F(LiveAnswers, DifferencesReachTheirSubscribersOneSliceATurn) {
+  for (const char* id : {"a", "b", "c", "d"}) Ask(id, kCounts);
+  ASSERT_EQ(Arrived().size(), 8u);
+  Insert(1, "x");
+  loop_.Run();
+  loop_.PassTime();
+  for (const auto& run : std::exchange(jobs_, {})) run();
+  // Each message takes as long as a slice.
+  std::set<std::string> left = {"a", "b", "c", "d"};
+  outbox_.on_send = [&](const ServerMessage& m) {
+    clock_.Advance(1000);
+    EXPECT_EQ(left.erase(std::string(m.subscription_id)), 1u);
+  };
+  loop_.Turn();
+  ASSERT_EQ(outbox_.Take().size(), 1u);
+  // Of the three that wait, one leaves.
+  session_->Unsubscribe(left.extract(left.begin()).value());
+  while (loop_.Turn() > 0) EXPECT_LE(outbox_.Take().size(), 1u);
+  EXPECT_TRUE(left.empty());
+  outbox_.on_send = nullptr;
+}
+
 TEST_F(LiveAnswers, AMaskedColumnIsAnnouncedAsTextForRowsAndForAnswers) {
   Create(
       "CREATE TABLE app.k (id INT PRIMARY KEY, credentials BIGINT) WITH (TYPE = 'SHARED', "

@@ -73,7 +73,10 @@ class RecordingOutbox final : public Outbox {
     if (on_change) on_change();
   }
   [[nodiscard]] size_t queued_bytes() const override { return queued; }
-  void NotifyWhenDrained() override { wants_drained = true; }
+  void NotifyWhenDrained() override {
+    wants_drained = true;
+    if (on_notify) on_notify();
+  }
 
   // Messages since the last call.
   std::vector<std::string> Take() {
@@ -87,6 +90,7 @@ class RecordingOutbox final : public Outbox {
   bool wants_drained = false;
   int closed = 0;
   std::string close_reason;
+  std::function<void()> on_notify;                    // NotifyWhenDrained is called; may be empty
   std::function<void()> on_change;                    // a change is sent; may be empty
   std::function<void(const ServerMessage&)> on_send;  // may be empty
 };

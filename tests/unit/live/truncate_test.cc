@@ -43,6 +43,21 @@ class TruncateTest : public LiveTest {
   }
 };
 
+TEST_F(TruncateTest, SubscriptionsFollowOneSliceATurnAndMissNothingMeanwhile) {
+  Change("INSERT INTO t (id) VALUES (1)");
+  for (const char* id : {"a", "b", "c"}) Subscribe(id, "SELECT id FROM app.t", "{}");
+  Truncate();
+  // A subscription that has followed lags, and that takes as long as a slice.
+  outbox_.on_notify = [this] { clock_.Advance(1000); };
+  loop_.Turn();
+  EXPECT_EQ(hub_->counters().fell_behind, 1u);
+  Change("INSERT INTO t (id) VALUES (2)");
+  session_->Unsubscribe("c");
+  Texts changes = Arrives();
+  std::ranges::sort(changes);
+  EXPECT_EQ(changes, (Texts{"delete 1", "delete 1", "insert 2", "insert 2"}));
+}
+
 TEST_F(TruncateTest, ClientsHearOfEachRowThatIsGoneAndGoOn) {
   Change("INSERT INTO t (id, n) VALUES (1, 1), (2, 2), (3, 1)");
   Subscribe("s", "SELECT id FROM app.t WHERE n = 1", "{}");

@@ -1,0 +1,170 @@
+#include "live/rebinder.h"
+
+#include <algorithm>
+#include <map>
+
+#include "live/live_session.h"
+
+namespace kalamdb::live {
+
+namespace {
+
+// Whether two versions of a table have the same columns, so that bound filters and projections
+// still mean the same.
+bool SameColumns(const Schema& a, const Schema& b) {
+  if (a.size() != b.size()) return false;
+  for (size_t i = 0; i < a.size(); ++i) {
+    const Column &x = a.column(i), &y = b.column(i);
+    if (x.id != y.id || x.name != y.name || x.type != y.type || x.nullable != y.nullable) {
+      return false;
+    }
+  }
+  return true;
+}
+
+// Whether the query means something else for this version of its table.
+bool NeedsRebinding(const SubscriptionQuery& query, const catalog::TableInfo& current) {
+  const catalog::TableInfo& old = *query.table;
+  return !SameColumns(*old.schema, *current.schema) || old.row_security != current.row_security ||
+         (query.guard != nullptr && old.policies_millis != current.policies_millis);
+}
+
+bool PoliciesRead(const SubscriptionQuery& query, TableId id) {
+  return query.guard != nullptr &&
+         std::ranges::any_of(query.guard->looked_up, [id](const query::LookedUpTable& other) {
+           return other.table->id == id;
+         });
+}
+
+}  // namespace
+
+void Rebinder::Begin(Inbox::TableChange change) {
+  pending_ = feeds_.SubscribersOf(change.id);
+  if (change.emptied()) {
+    for (RowSubscription* s : feeds_.sight().All(change.id)) {
+      if (s->query->table->id != change.id) pending_.push_back(s);
+    }
+  }
+  std::ranges::reverse(pending_);
+  change_ = std::move(change);
+}
+
+void Rebinder::Step() {
+  if (pending_.empty()) {
+    // The subscriptions that needed no binding get the new version here.
+    if (table() != nullptr && !change_->emptied()) feeds_.Rebind(table());
+    return Clear();
+  }
+  RowSubscription* const s = pending_.back();
+  pending_.pop_back();
+  at_hand_ = s;
+  if (s != nullptr) Apply(s);
+  at_hand_ = nullptr;
+}
+
+void Rebinder::Clear() {
+  change_.reset();
+  std::vector<RowSubscription*>().swap(pending_);
+  at_hand_ = nullptr;
+}
+
+void Rebinder::Forget(RowSubscription* s) {
+  // A search for each subscriber of a dropped table would take quadratic time.
+  if (s != at_hand_) std::ranges::replace(pending_, s, nullptr);
+}
+
+void Rebinder::Apply(RowSubscription* s) {
+  if (change_->emptied()) {
+    if (PoliciesRead(*s->query, change_->id)) FollowWithPolicies(s);
+    if (s->query->table->id == change_->id) Follow(s);
+    return;
+  }
+  const catalog::TableInfo& old = *s->query->table;
+  if (table() == nullptr) {
+    return s->session->RemoveWithError(*s, Refusal::NoTable(old.ns + "." + old.name));
+  }
+  // A subscription that began after the statement is already bound to this version or a newer one.
+  if (!old.stale.load(std::memory_order_acquire) ||
+      old.schema->version() > table()->schema->version()) {
+    return;
+  }
+  if (MayContinue(s) && NeedsRebinding(*s->query, *table())) Rebind(s);
+}
+
+void Rebinder::FollowWithPolicies(RowSubscription* s) {
+  auto query = std::make_shared<SubscriptionQuery>(*s->query);
+  auto guard = std::make_shared<Guard>(*query->guard);
+  for (query::LookedUpTable& other : guard->looked_up) {
+    if (other.table->id == change_->id) other.table = table();
+  }
+  query->guard = std::move(guard);
+  feeds_.Replace(s, std::move(query));
+  s->session->delivery().RequestReload(*s);
+}
+
+void Rebinder::Follow(RowSubscription* s) {
+  // The transaction that emptied the table may have altered it too.
+  if (!MayContinue(s)) return;
+  const SubscriptionQueryPtr before = s->query;
+  SubscriptionQueryPtr query;
+  if (NeedsRebinding(*before, *table())) {
+    query = BindAnew(s);
+    if (query == nullptr) return;
+  } else {
+    auto moved = std::make_shared<SubscriptionQuery>(*before);
+    moved->table = table();
+    query = std::move(moved);
+  }
+  const int64_t offered = feeds_.Of(*s).offered();
+  feeds_.Replace(s, std::move(query));
+  if (before->ShownColumns() != s->query->ShownColumns()) s->session->delivery().SendColumns(*s);
+  s->session->delivery().Empty(*s, before, change_->rows, offered);
+}
+
+void Rebinder::Rebind(RowSubscription* s) {
+  SubscriptionQueryPtr query = BindAnew(s);
+  if (query == nullptr) return;
+  const bool told = s->query->ShownColumns() != query->ShownColumns();
+  const bool sees_others = s->query->table->policies_millis != table()->policies_millis ||
+                           query->meaning_version > s->query->table->schema->version();
+  feeds_.Replace(s, std::move(query));
+  // Held changes are encoded with the former columns.
+  if (told && !s->held.empty()) s->session->delivery().FallBehind(*s, s->boundary);
+  if (told) s->session->delivery().SendColumns(*s);
+  if (sees_others) s->session->delivery().RequestReload(*s);
+}
+
+bool Rebinder::MayContinue(RowSubscription* s) {
+  // After a rename the statement no longer names this table, and a resume would read another one.
+  const std::optional<Refusal> refusal =
+      table()->name != s->query->table->name
+          ? Refusal{kResumeTooOld, "The table was renamed; subscribe again"}
+          : RefuseSubscriber(*table(), s->session->role());
+  if (refusal) s->session->RemoveWithError(*s, *refusal);
+  return !refusal;
+}
+
+SubscriptionQueryPtr Rebinder::BindAnew(RowSubscription* s) {
+  const Binding binding = RebindSubscription(
+      deps_.sources, table(), *s->sql, s->query->views,
+      {s->session->user(), s->session->role(), /*on_loop=*/false, s->query->default_ns},
+      deps_.clock->WallMicros());
+  if (binding.query == nullptr) s->session->RemoveWithError(*s, binding.refusal);
+  return binding.query;
+}
+
+void Rebinder::EndQueriesOfChangedViews() {
+  std::map<std::pair<std::string, std::string>, std::optional<uint64_t>> digests;  // of now
+  const auto has_changed = [&](const query::ViewVersion& known) {
+    const auto [now, is_new] = digests.try_emplace({known.ns, known.name});
+    if (is_new) now->second = query::CurrentDigest(deps_.sources, known);
+    return now->second != known.digest;
+  };
+  std::vector<RowSubscription*> changed;
+  feeds_.ForEach([&](RowSubscription* s) {
+    if (std::ranges::any_of(s->query->views.versions, has_changed)) changed.push_back(s);
+  });
+  for (RowSubscription* s : changed) s->session->RemoveWithError(*s, ViewChanged());
+}
+
+}  // namespace kalamdb::live

@@ -1,0 +1,56 @@
+// Takes the subscriptions to rows of one I/O thread through a DDL statement: each one goes on with
+// the table as it is now, or ends with an error.
+//
+// Binding parses SQL, and a table may have thousands of subscribers. So a step handles one of them,
+// and the loop may look at its sockets between two steps. It takes nothing else from its inbox
+// meanwhile. Everything runs with the loop's lock held.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "live/feed_index.h"
+#include "live/hub.h"
+#include "live/inbox.h"
+
+namespace kalamdb::live {
+
+class Rebinder {
+ public:
+  // Both outlive it.
+  Rebinder(const HubDeps* deps, FeedIndex* feeds) : deps_(*deps), feeds_(*feeds) {}
+
+  void Begin(Inbox::TableChange change);
+  [[nodiscard]] bool busy() const { return change_.has_value(); }
+  // Requires busy().
+  void Step();
+  // Drops the steps that are left.
+  void Clear();
+  // The subscription is about to go.
+  void Forget(RowSubscription* s);
+
+  void EndQueriesOfChangedViews();
+
+ private:
+  void Apply(RowSubscription* s);
+  // Lets its policies read the emptied table under its new id.
+  void FollowWithPolicies(RowSubscription* s);
+  // Moves it to the new id of its emptied table.
+  void Follow(RowSubscription* s);
+  // Goes on with the columns and the policies that its table has now.
+  void Rebind(RowSubscription* s);
+  // False: the subscriber may not read the table any more, and the subscription has ended.
+  bool MayContinue(RowSubscription* s);
+  // Null: that failed, and the subscription has ended.
+  SubscriptionQueryPtr BindAnew(RowSubscription* s);
+  // Null: it was dropped.
+  [[nodiscard]] const catalog::TablePtr& table() const { return change_->current; }
+
+  const HubDeps& deps_;
+  FeedIndex& feeds_;
+  std::optional<Inbox::TableChange> change_;
+  std::vector<RowSubscription*> pending_;  // each once, the next at the end; null: gone meanwhile
+  const RowSubscription* at_hand_ = nullptr;  // during a step; it is not in pending_
+};
+
+}  // namespace kalamdb::live
