@@ -130,7 +130,6 @@ HubCounters Hub::counters() const {
   c.answers = answers.answers;
   c.answer_runs = answers.runs;
   c.answer_bytes = answers.memory_bytes;
-  c.loop_bindings = loop_bindings_.load();
   return c;
 }
 

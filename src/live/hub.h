@@ -64,7 +64,6 @@ struct HubCounters {
   size_t answers = 0;        // different ones, of queries that join, group or order
   uint64_t answer_runs = 0;
   size_t answer_bytes = 0;
-  uint64_t loop_bindings = 0;  // times that an I/O thread bound the SQL of a new subscription
 };
 
 class Hub final : public shard::ChangeListener, public SessionFactory {
@@ -115,7 +114,6 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
   std::atomic<size_t> subscriptions_{0};
   std::atomic<size_t> subscriptions_peak_{0};
   std::atomic<uint64_t> fell_behind_{0};
-  std::atomic<uint64_t> loop_bindings_{0};
 };
 
 }  // namespace kalamdb::live

@@ -61,8 +61,9 @@ SubscriptionPtr NewSubscription(SubscribeRequest request, Binding binding) {
 
 template <class F>
 void LiveSession::WithDelivery(const SubscriptionPtr& s, const F& f) {
-  if (s->kind == Subscription::Kind::kRows)
+  if (s->kind == Subscription::Kind::kRows) {
     return f(delivery_, std::static_pointer_cast<RowSubscription>(s));
+  }
   f(answers(), std::static_pointer_cast<AnswerSubscription>(s));
 }
 
@@ -94,7 +95,7 @@ void LiveSession::Handle(SubscribeRequest request) {
   // The client may have just created what this node does not know yet. So it waits, and then
   // discards a result that depended on the catalog. A long query is first bound after the wait, by
   // a worker.
-  const bool holds = binding.by_text || binding.kind == Kind::kTooLongForLoop;
+  const bool holds = binding.outlasts_catalog();
   SubscribeWhenAllApplied(std::move(request),
                           holds ? std::optional(std::move(binding)) : std::nullopt);
 }
@@ -113,7 +114,6 @@ void LiveSession::SubscribeWhenAllApplied(SubscribeRequest request, std::optiona
 }
 
 Binding LiveSession::Bind(const SubscribeRequest& request) const {
-  hub_->CountBinding();
   return BindSubscription(deps().sources, request.sql,
                           {identity_.user, identity_.role, /*on_loop=*/true, request.default_ns},
                           deps().clock->WallMicros());

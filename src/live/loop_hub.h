@@ -61,7 +61,6 @@ class LoopHub final : public ChangeSink, public AnswerLoop {
   [[nodiscard]] int64_t current_commit_micros() const {
     return current_ == nullptr ? 0 : current_->committed_micros;
   }
-  void CountBinding() { ++hub_->loop_bindings_; }
   void CountFallBehind() { ++hub_->fell_behind_; }
   // Resumes lagging subscriptions once a worker takes jobs again. False: no such signal will come.
   bool AwaitWorker();

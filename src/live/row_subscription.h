@@ -16,7 +16,7 @@ struct RowSubscription : Subscription {
     kSnapshot,   // changes are held until the last page was sent
     kRepeating,  // after the last page, changes are held while a resume repeats rows as updates
     kLive,
-    kLagging,  // the connection's queue was full: changes are dropped here and read from storage later
+    kLagging,  // the connection's queue was full: changes are read from storage later
   };
 
   // What the pages of its snapshot have brought so far.

@@ -105,6 +105,8 @@ struct Binding {
   Refusal refusal;
   // The catalog was not asked, so no change of it leads to another result.
   bool by_text = false;
+  // Whether the I/O thread need not bind the query again after the catalog may have changed.
+  [[nodiscard]] bool outlasts_catalog() const { return by_text || kind == Kind::kTooLongForLoop; }
 };
 
 Binding BindSubscription(const query::Sources& sources, std::string_view sql, const Subscriber& who,

@@ -1,4 +1,5 @@
 // Subscriptions at a node of a cluster, which may have to wait for what other nodes know.
+#include "live/subscription_query.h"
 #include "live_fixture.h"
 
 namespace kalamdb::live {
@@ -21,17 +22,25 @@ class LiveInCluster : public LiveTest {
   }
 };
 
-TEST_F(LiveInCluster, AQueryThatWaitsIsBoundOnceOnTheLoop) {
+TEST_F(LiveInCluster, AQueryThatWaitsIsAcknowledgedAfterwards) {
   const std::pair<std::string, std::string> cases[] = {
       {"SELECT v, COUNT(*) AS c FROM app.t GROUP BY v", ""},
       {"SELECT id FROM app.t WHERE v = '" + std::string(2000, 'v') + "'", ""},
       {"SELECT id FROM app.t", R"({"from":1})"}};
   for (const auto& [sql, options] : cases) {
-    const uint64_t before = hub_->counters().loop_bindings;
     EXPECT_EQ(Subscribe("s", sql, options), Texts());
     EXPECT_NE(AfterWait().find("subscription_ack"), std::string::npos) << sql;
-    EXPECT_EQ(hub_->counters().loop_bindings, before + 1) << sql;
   }
+}
+
+TEST_F(LiveInCluster, OnlyWhatTheCatalogDecidedIsBoundAgainAfterAWait) {
+  const auto outlasts = [&](const std::string& sql) {
+    return BindSubscription(sources_, sql, {"ann", Role::kUser, /*on_loop=*/true}, 0)
+        .outlasts_catalog();
+  };
+  EXPECT_TRUE(outlasts("SELECT v, COUNT(*) AS c FROM app.t GROUP BY v"));
+  EXPECT_TRUE(outlasts("SELECT id FROM app.t WHERE v = '" + std::string(2000, 'v') + "'"));
+  EXPECT_FALSE(outlasts("SELECT id FROM app.late"));
 }
 
 TEST_F(LiveInCluster, ATextThatIsNoQueryIsRefusedWithoutAWait) {
