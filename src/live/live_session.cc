@@ -12,10 +12,6 @@ namespace kalamdb::live {
 
 namespace {
 
-// A client is disconnected when its refused messages exceed its accepted ones by this many.
-constexpr uint16_t kMostRefusals = 1000;
-// This many bytes count as one message.
-constexpr size_t kBytesPerToken = 16 << 10;
 // Of a message that came compressed.
 constexpr size_t kMaxInflatedBytes = 256 << 10;
 
@@ -32,8 +28,7 @@ LiveSession::LiveSession(LoopHub* hub, Outbox* outbox, SessionRequest request)
       frames_(outbox, request.may_compress),
       delivery_(this),
       request_(std::make_unique<SessionRequest>(std::move(request))),
-      tokens_(hub->deps().config->rate_limit.max_messages_per_sec) {
-  tokens_micros_ = deps().clock->MonotonicMicros();
+      rate_(deps().config->rate_limit.max_messages_per_sec, deps().clock->MonotonicMicros()) {
   last_activity_millis_ = deps().clock->WallMillis();
   RandomBytes(connection_id_.data(), connection_id_.size());
   hub_->Add(this);
@@ -102,7 +97,7 @@ void LiveSession::End(int code, std::string_view reason) {
 }
 
 void LiveSession::DropAll() {
-  while (!subscriptions_.empty()) Remove(subscriptions_.back()->id);
+  while (!subscriptions().empty()) Remove(subscriptions().back()->id);
   consumers_.reset();
 }
 
@@ -116,20 +111,12 @@ bool LiveSession::QueueFull() const {
 bool LiveSession::Admit(size_t bytes, std::string_view id) {
   if (closing()) return false;
   const double rate = deps().config->rate_limit.max_messages_per_sec;
-  const int64_t now = deps().clock->MonotonicMicros();
-  tokens_ = std::min(rate, tokens_ + static_cast<double>(now - tokens_micros_) * rate / 1e6);
-  tokens_micros_ = now;
-  const double cost = std::min(rate, 1 + static_cast<double>(bytes / kBytesPerToken));
-  if (tokens_ < cost) {
-    frames_.Error(id,
-                  {"RATE_LIMIT_EXCEEDED",
-                   fmt::format("Too many messages: rate_limit.max_messages_per_sec is {}", rate)});
-    if (++refusals_ == kMostRefusals) End(1008, "Too many messages");
-    return false;
-  }
-  if (refusals_ > 0) --refusals_;
-  tokens_ -= cost;
-  return true;
+  if (rate_.Admit(bytes, rate, deps().clock->MonotonicMicros())) return true;
+  frames_.Error(id,
+                {"RATE_LIMIT_EXCEEDED",
+                 fmt::format("Too many messages: rate_limit.max_messages_per_sec is {}", rate)});
+  if (rate_.ignored()) End(1008, "Too many messages");
+  return false;
 }
 
 void LiveSession::OnTooLarge() {
@@ -181,9 +168,7 @@ void LiveSession::OnBinary(std::string_view bytes) {
     const size_t most =
         std::min<size_t>(kMaxInflatedBytes, deps().config->security.max_ws_message_size);
     const InflateOutcome outcome = InflateGzip(bytes, most, &plain);
-    // The work is done, so it is charged whatever the outcome; the balance may become negative.
-    tokens_ -= static_cast<double>((outcome == InflateOutcome::kOk ? plain.size() : most) /
-                                   kBytesPerToken);
+    rate_.Charge(outcome == InflateOutcome::kOk ? plain.size() : most);
     switch (outcome) {
       case InflateOutcome::kOk:
         break;

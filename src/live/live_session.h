@@ -8,7 +8,6 @@
 
 #include <array>
 #include <atomic>
-#include <forward_list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +17,8 @@
 #include "live/answer_delivery.h"
 #include "live/delivery.h"
 #include "live/loop_hub.h"
+#include "live/message_rate.h"
+#include "live/subscription_list.h"
 #include "live/topic_consumers.h"
 #include "live_protocol/client_message.h"
 #include "live_protocol/frame_writer.h"
@@ -79,7 +80,9 @@ class LiveSession final : public Session {
   // system.live shows the id of a subscription behind this.
   [[nodiscard]] std::string LiveIdPrefix() const;
   [[nodiscard]] LiveInfo Info(const Subscription& s) const;
-  [[nodiscard]] const std::vector<SubscriptionPtr>& subscriptions() const { return subscriptions_; }
+  [[nodiscard]] const std::vector<SubscriptionPtr>& subscriptions() const {
+    return subscriptions_.active();
+  }
 
   // --- What holds for rows and answers alike, with the loop's mutex held.
   // The subscription exists from here on, in place of the one that had its id.
@@ -99,8 +102,6 @@ class LiveSession final : public Session {
 
  private:
   enum class Phase : uint8_t { kAnonymous, kAskingIssuer, kAuthenticated, kClosing };
-  using Subscriptions = std::vector<SubscriptionPtr>;  // a hundred at most: found one by one
-  using Place = Subscriptions::iterator;
 
   // Messages that arrive while another thread works on an earlier one.
   struct Waiting {
@@ -108,7 +109,7 @@ class LiveSession final : public Session {
     size_t bytes = 0;  // of their texts
   };
 
-  // Charges a message to the rate limit; a long one counts as several. False: the session is
+  // Charges a message to the rate limit. False: the session is
   // closing, or has refused the message under `id`.
   bool Admit(size_t bytes, std::string_view id = "rate_limit");
   void RefuseLargeMessage();
@@ -146,10 +147,6 @@ class LiveSession final : public Session {
   // Returns nothing if the connection may have this subscription. `replaces`: one has its id.
   [[nodiscard]] std::optional<Refusal> Refuse(const SubscribeRequest& request,
                                               const Binding& binding, bool replaces) const;
-  // The text bytes of all subscriptions except those with this id.
-  [[nodiscard]] size_t TextBytesBeside(std::string_view id) const;
-  Place PlaceOf(std::string_view id);
-  [[nodiscard]] SubscriptionPtr SuccessorOf(std::string_view id) const;  // null: none
   void DropSuccessor(std::string_view id);
   bool Remove(std::string_view id);
   void Detach(const SubscriptionPtr& s);
@@ -169,16 +166,11 @@ class LiveSession final : public Session {
   std::unique_ptr<Waiting> waiting_;
   std::unique_ptr<TopicConsumers> consumers_;  // null until the first
   SessionPlace place_;
+  [[no_unique_address]] MessageRate rate_;  // phase_ fits into its padding
   Phase phase_ = Phase::kAnonymous;
-  uint16_t refusals_ = 0;
-  float tokens_;
-  int64_t tokens_micros_ = 0;
   std::atomic<int64_t> last_activity_millis_{0};  // read by threads that list
   int64_t ends_seconds_ = INT64_MAX;              // with the token, Unix time
-  Subscriptions subscriptions_;
-  // Subscriptions that read their first page while the old one with the same id is still active. At
-  // most one per id.
-  std::forward_list<SubscriptionPtr> successors_;
+  SubscriptionList subscriptions_;
 };
 
 template <class Step>

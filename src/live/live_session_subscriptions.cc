@@ -153,11 +153,11 @@ std::optional<Refusal> LiveSession::Refuse(const SubscribeRequest& request, cons
     return Refusal::Unsupported(
         fmt::format("{}; use ORDER BY and LIMIT", error_words::kLastRowsOfAnswer));
   }
-  if (!replaces && subscriptions_.size() >= kMaxSubscriptionsPerConnection) {
+  if (!replaces && subscriptions().size() >= kMaxSubscriptionsPerConnection) {
     return Refusal::Unsupported(fmt::format("Maximum subscriptions ({}) per connection exceeded",
                                             kMaxSubscriptionsPerConnection));
   }
-  if (TextBytesBeside(request.id) + request.id.size() + request.sql.size() >
+  if (subscriptions_.TextBytesBeside(request.id) + request.id.size() + request.sql.size() >
       kMaxTextBytesPerConnection) {
     return Refusal::Unsupported(
         fmt::format("the subscriptions of one connection may hold {} bytes of ids and SQL",
@@ -171,7 +171,7 @@ void LiveSession::FinishSubscribe(SubscribeRequest request, Binding binding) {
   if (binding.query != nullptr && IsOutdated(*binding.query, deps().sources))
     binding = Bind(request);
   if (binding.kind == Binding::Kind::kTooLongForLoop) return BindOnWorker(std::move(request));
-  const bool replaces = PlaceOf(id) != subscriptions_.end();
+  const bool replaces = subscriptions_.Find(id) != nullptr;
   if (!replaces && !hub_->CountIn(identity_.user)) {
     return frames_.Error(id, {kSubscriptionLimit,
                               fmt::format("Maximum subscriptions reached: "
@@ -188,50 +188,21 @@ void LiveSession::FinishSubscribe(SubscribeRequest request, Binding binding) {
   s->created_millis = s->last_update_millis = deps().clock->WallMillis();
   // If several subscriptions arrive under one id, the last one counts.
   DropSuccessor(s->id);
-  if (replaces) {
-    successors_.push_front(s);
-  } else {
-    subscriptions_.push_back(s);
-  }
+  subscriptions_.Add(s);
   WithDelivery(s, [](auto&& delivery, const auto& its) { delivery.Begin(its); });
 }
 
-size_t LiveSession::TextBytesBeside(std::string_view id) const {
-  size_t bytes = 0;
-  const auto add = [&](const Subscription& s) {
-    if (s.id != id) bytes += s.id.size() + s.sql->size();
-  };
-  for (const SubscriptionPtr& s : subscriptions_) add(*s);
-  for (const SubscriptionPtr& s : successors_) add(*s);
-  return bytes;
-}
-
-LiveSession::Place LiveSession::PlaceOf(std::string_view id) {
-  return std::find_if(subscriptions_.begin(), subscriptions_.end(),
-                      [&](const SubscriptionPtr& s) { return s->id == id; });
-}
-
-SubscriptionPtr LiveSession::SuccessorOf(std::string_view id) const {
-  for (const SubscriptionPtr& s : successors_) {
-    if (s->id == id) return s;
-  }
-  return nullptr;
-}
-
 void LiveSession::DropSuccessor(std::string_view id) {
-  const SubscriptionPtr found = SuccessorOf(id);
-  if (found == nullptr) return;
-  Detach(found);
-  successors_.remove(found);
+  const SubscriptionPtr successor = subscriptions_.SuccessorOf(id);
+  if (successor == nullptr) return;
+  Detach(successor);
+  subscriptions_.RemoveSuccessor(successor);
 }
 
 void LiveSession::Accept(const SubscriptionPtr& s) {
   s->predecessor_failed = false;
-  if (successors_.remove(s) == 0) return;
-  // The successor inherits the place in the user's count.
-  SubscriptionPtr& place = *PlaceOf(s->id);
-  Detach(place);
-  place = s;
+  // A successor inherits the place in the user's count.
+  if (const SubscriptionPtr replaced = subscriptions_.Promote(s)) Detach(replaced);
 }
 
 // ---- pages and changes
@@ -239,12 +210,12 @@ void LiveSession::Accept(const SubscriptionPtr& s) {
 void LiveSession::Handle(const NextBatchRequest& request) {
   if (!authenticated()) return;
   const std::string& id = request.id;
-  const Place found = PlaceOf(id);
-  if (found == subscriptions_.end()) {
+  const SubscriptionPtr found = subscriptions_.Find(id);
+  if (found == nullptr) {
     return frames_.Error(
         id, {kBatchFetchFailed, fmt::format("Not found: Subscription not found: {}", id)});
   }
-  WithDelivery(*found,
+  WithDelivery(found,
                [&](auto&& delivery, const auto& s) { delivery.OnRequest(s, request.last_seq); });
 }
 
@@ -277,11 +248,9 @@ void LiveSession::Detach(const SubscriptionPtr& s) {
 }
 
 bool LiveSession::Remove(std::string_view id) {
-  const Place found = PlaceOf(id);
-  if (found == subscriptions_.end()) return false;
   DropSuccessor(id);
-  const SubscriptionPtr s = *found;  // `id` may be its own
-  subscriptions_.erase(found);
+  const SubscriptionPtr s = subscriptions_.Take(id);  // `id` may be its own
+  if (s == nullptr) return false;
   Detach(s);
   hub_->CountOut(identity_.user);
   return true;
@@ -290,7 +259,7 @@ bool LiveSession::Remove(std::string_view id) {
 void LiveSession::Kill(std::string_view id) {
   if (!Remove(id)) return;
   Link().Post([this, id = std::string(id)] {
-    if (PlaceOf(id) != subscriptions_.end()) return;
+    if (subscriptions_.Find(id) != nullptr) return;
     frames_.Error(id, {kSubscriptionFailed, "An administrator has ended this live query"});
   });
 }
@@ -298,7 +267,7 @@ void LiveSession::Kill(std::string_view id) {
 void LiveSession::RemoveWithError(Subscription& s, const Refusal& why) {
   const std::string id = s.id;  // outlives the subscription
   const bool both_failed = s.predecessor_failed;
-  const SubscriptionPtr successor = SuccessorOf(id);
+  const SubscriptionPtr successor = subscriptions_.SuccessorOf(id);
   if (successor == nullptr) {
     Remove(id);
   } else if (successor.get() == &s) {
@@ -323,17 +292,13 @@ void LiveSession::OnDrained() {
   if (closing()) return;
   if (consumers_ != nullptr) consumers_->OnDrained();
   delivery_.pages().StartWaiting();
-  Subscriptions lagging;  // a copy, because CatchUp may remove some
-  std::ranges::copy_if(subscriptions_, std::back_inserter(lagging), WaitsToCatchUp);
-  for (const SubscriptionPtr& s : lagging)
+  for (const SubscriptionPtr& s : subscriptions_.Where(WaitsToCatchUp)) {
     delivery_.CatchUp(std::static_pointer_cast<RowSubscription>(s));
-  Subscriptions to_answers;  // likewise
+  }
   const auto has_answer = [](const SubscriptionPtr& s) {
     return s->kind == Subscription::Kind::kAnswer;
   };
-  std::ranges::copy_if(subscriptions_, std::back_inserter(to_answers), has_answer);
-  std::ranges::copy_if(successors_, std::back_inserter(to_answers), has_answer);
-  for (const SubscriptionPtr& s : to_answers) {
+  for (const SubscriptionPtr& s : subscriptions_.Where(has_answer)) {
     if (s->attached()) answers().ContinueDelivery(static_cast<AnswerSubscription&>(*s));
   }
 }
@@ -345,7 +310,7 @@ void LiveSession::OnMemory() {
 }
 
 void LiveSession::CatchUpSoon() {
-  if (std::ranges::any_of(subscriptions_, WaitsToCatchUp)) outbox()->NotifyWhenDrained();
+  if (std::ranges::any_of(subscriptions(), WaitsToCatchUp)) outbox()->NotifyWhenDrained();
 }
 
 LiveInfo LiveSession::Info(const Subscription& s) const {
