@@ -8,9 +8,6 @@ namespace {
 // No wire has a greater Answer::Growth.
 constexpr size_t kMostGrowth = 8;
 
-// Clients could not read the mask as a number or as JSON.
-constexpr DataType kMaskType = {.kind = TypeKind::kText};
-
 // About the most that a wire makes of the texts and binary values in a row.
 size_t EncodedBytes(std::span<const Datum> cells, Answer::Growth growth) {
   size_t bytes = 0;

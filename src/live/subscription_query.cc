@@ -251,7 +251,7 @@ std::vector<ShownColumn> SubscriptionQuery::ShownColumns() const {
   for (const uint16_t ordinal : columns) {
     const Column& c = table->schema->column(ordinal);
     shown.push_back({.name = c.name,
-                     .type = Masks(c.name) ? DataType::Of(TypeKind::kText) : c.type,
+                     .type = Masks(c.name) ? kMaskType : c.type,
                      .key = c.primary_key,
                      .not_null = c.primary_key || !c.nullable,
                      .unique = c.primary_key});

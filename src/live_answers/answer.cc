@@ -154,8 +154,7 @@ Status AnswerBuilder::Begin(const std::vector<query::ResultColumn>& columns) {
     const bool key = keys.kind == AnswerKeys::Kind::kDistinct ||
                      answer_->columns.size() + keys.added >= columns.size();
     const bool masked = masks_ && c.secret();
-    answer_->columns.push_back(
-        {std::move(name), masked ? DataType::Of(TypeKind::kText) : c.type, key});
+    answer_->columns.push_back({std::move(name), masked ? kMaskType : c.type, key});
     masked_.push_back(masked);
   }
   for (const size_t output : keys.outputs) answer_->columns.at(output).key = true;
