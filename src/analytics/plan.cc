@@ -8,6 +8,7 @@
 #include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/planning_guard.h"
+#include "expr/placeholder.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
@@ -224,9 +225,7 @@ Status AnalyticalPlan::BindValues(const DuckDbApi& api, duckdb_prepared_statemen
     switch (value.kind) {
       case BoundValue::Kind::kParam:
         if (value.param >= context.params.size()) {
-          return Status(ErrorCode::kParameterBinding,
-                        fmt::format("No value found for placeholder with id ${}", value.param + 1),
-                        Reason::kUndefinedParameter);
+          return expr::PlaceholderWithoutValue(value.param, context.params.size());
         }
         bind_datum(context.params[value.param].datum());
         break;

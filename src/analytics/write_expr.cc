@@ -8,6 +8,7 @@
 #include "base/ascii.h"
 #include "binder/expr_binder.h"
 #include "binder/written_number.h"
+#include "expr/placeholder.h"
 #include "types/convert.h"
 #include "types/type_marks.h"
 
@@ -274,17 +275,8 @@ Result<Fragment> SqlWriter::WriteLiteral(const sql::Expr& e) {
 Result<Fragment> SqlWriter::WriteParam(const sql::Expr& e) {
   if (e.number < 1) return InvalidSql("Placeholders are numbered from $1");
   const auto index = static_cast<size_t>(e.number - 1);
-  if (options_.params.empty()) {
-    return Status(
-        ErrorCode::kParameterBinding,
-        fmt::format("Placeholder '${}' was not provided a value for execution.", e.number),
-        Reason::kUndefinedParameter);
-  }
-  if (index >= options_.params.size()) {
-    return Status(ErrorCode::kParameterBinding,
-                  fmt::format("No value found for placeholder with id ${}", e.number),
-                  Reason::kUndefinedParameter);
-  }
+  if (index >= options_.params.size())
+    return expr::PlaceholderWithoutValue(index, options_.params.size());
   const DataType type = DataType::Of(options_.params[index].datum().kind);
   // A plan is made for kinds of values, and NULL is one.
   if (type.kind == TypeKind::kNull) return Fragment::Of("NULL", type);

@@ -7,6 +7,7 @@
 #include "binder/plan_options.h"
 #include "binder/written_number.h"
 #include "expr/functions.h"
+#include "expr/placeholder.h"
 #include "sql/clone.h"
 #include "sql/expr_children.h"
 #include "types/convert.h"
@@ -254,17 +255,8 @@ Result<ExprPtr> ExprBinder::BindNode(const sql::Expr& ast) {
 Result<ExprPtr> ExprBinder::BindParam(const sql::Expr& ast) {
   if (ast.number < 1) return InvalidSql("Placeholders are numbered from $1");
   auto index = static_cast<size_t>(ast.number - 1);
-  if (scope_.params.empty()) {
-    return Status(
-        ErrorCode::kParameterBinding,
-        fmt::format("Placeholder '${}' was not provided a value for execution.", ast.number),
-        Reason::kUndefinedParameter);
-  }
-  if (index >= scope_.params.size()) {
-    return Status(ErrorCode::kParameterBinding,
-                  fmt::format("No value found for placeholder with id ${}", ast.number),
-                  Reason::kUndefinedParameter);
-  }
+  if (index >= scope_.params.size())
+    return expr::PlaceholderWithoutValue(index, scope_.params.size());
   const Datum& value = scope_.params[index].datum();
   return expr::MakeParam(index, DataType::Of(value.kind), expr::PlacesOfValue(value));
 }

@@ -213,11 +213,6 @@ DataType ResultType(const Overload& overload, std::span<const ExprPtr> args) {
   }
 }
 
-template <typename Visit>
-void ForEachOverload(Visit visit) {
-  for (const std::span<const Overload> list : OverloadLists()) std::ranges::for_each(list, visit);
-}
-
 std::string SignatureText(std::string_view name, std::span<const ExprPtr> args) {
   std::string out = fmt::format("{}(", name);
   for (size_t i = 0; i < args.size(); ++i) {

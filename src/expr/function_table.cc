@@ -257,20 +257,18 @@ const FunctionInfo* FindIn(std::span<const FunctionInfo> sorted, std::string_vie
 std::span<const FunctionInfo> OnlyOverloaded() {
   static const std::vector<FunctionInfo> functions = [] {
     std::vector<FunctionInfo> found;
-    for (const std::span<const Overload> list : OverloadLists()) {
-      for (const Overload& o : list) {
-        if (IsOperatorName(o.name) || FindIn(kFunctions, o.name) != nullptr) continue;
-        const auto at = std::ranges::lower_bound(found, o.name, {}, &FunctionInfo::name);
-        if (at == found.end() || at->name != o.name) {
-          found.insert(at, {o.name, kScalar, o.min_args(), o.max_args(), true, ""});
-          continue;
-        }
-        at->min_args = std::min(at->min_args, o.min_args());
-        if (at->max_args >= 0 && (o.max_args() < 0 || o.max_args() > at->max_args)) {
-          at->max_args = o.max_args();
-        }
+    ForEachOverload([&](const Overload& o) {
+      if (IsOperatorName(o.name) || FindIn(kFunctions, o.name) != nullptr) return;
+      const auto at = std::ranges::lower_bound(found, o.name, {}, &FunctionInfo::name);
+      if (at == found.end() || at->name != o.name) {
+        found.insert(at, {o.name, kScalar, o.min_args(), o.max_args(), true, ""});
+        return;
       }
-    }
+      at->min_args = std::min(at->min_args, o.min_args());
+      if (at->max_args >= 0 && (o.max_args() < 0 || o.max_args() > at->max_args)) {
+        at->max_args = o.max_args();
+      }
+    });
     found.shrink_to_fit();
     return found;
   }();

@@ -1,5 +1,6 @@
 // The nodes without operands: constants, columns, EXCLUDED columns, parameters.
 #include "expr/node.h"
+#include "expr/placeholder.h"
 
 namespace kalamdb::expr {
 namespace {
@@ -45,9 +46,7 @@ class ParamNode final : public Expr {
   }
   Datum Eval(EvalFrame& frame) const override {
     if (index_ >= frame.params.size()) {
-      frame.Fail({ErrorCode::kParameterBinding,
-                  fmt::format("No value found for placeholder with id ${}", index_ + 1),
-                  Reason::kUndefinedParameter});
+      frame.Fail(PlaceholderWithoutValue(index_, frame.params.size()));
       return Datum::Null(type_.kind);
     }
     const Datum d = frame.params[index_].datum();
@@ -76,6 +75,14 @@ class ParamNode final : public Expr {
 };
 
 }  // namespace
+
+Status PlaceholderWithoutValue(size_t index, size_t given) {
+  return {ErrorCode::kParameterBinding,
+          given == 0
+              ? fmt::format("Placeholder '${}' was not provided a value for execution.", index + 1)
+              : fmt::format("No value found for placeholder with id ${}", index + 1),
+          Reason::kUndefinedParameter};
+}
 
 ExprPtr MakeConstant(Value value, DataType type) {
   return std::make_shared<ConstantNode>(std::move(value), type);

@@ -107,6 +107,13 @@ inline auto OverloadLists() {
                     JsonBuildFunctions(), ContextFunctions(), FullTextFunctions()};
 }
 
+template <typename Visit>
+void ForEachOverload(Visit visit) {
+  for (const std::span<const Overload> list : OverloadLists()) {
+    for (const Overload& overload : list) visit(overload);
+  }
+}
+
 // Operators, and overloads that only our own code calls, do not begin like an identifier.
 inline bool IsOperatorName(std::string_view name) {
   return !name.empty() && !(name[0] >= 'a' && name[0] <= 'z') && name[0] != '_';

@@ -70,10 +70,7 @@ Result<ExprPtr> AggregateBinder::Add(const sql::Expr& call) {
   }
   if (call.filter != nullptr) {
     KDB_ASSIGN_OR_RETURN(bound.filter, binder.Bind(*call.filter));
-    const TypeKind kind = bound.filter->type().kind;
-    if (kind != TypeKind::kBoolean && kind != TypeKind::kNull) {
-      return InvalidSql("FILTER needs a boolean expression");
-    }
+    KDB_RETURN_IF_ERROR(CheckIsCondition(*bound.filter, "FILTER"));
   }
   const DataType in = bound.arg != nullptr ? bound.arg->type() : DataType();
   switch (bound.kind) {
