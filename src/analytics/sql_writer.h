@@ -245,6 +245,8 @@ class SqlWriter {
   Result<Fragment> WriteRowQuantified(const sql::Expr& e, std::string_view op, const Query& query,
                                       const Scope& scope);
   Fragment Cast(const Fragment& arg, const DataType& to, bool try_cast);
+  // `cast` is one to an array type, and `arg` its written operand.
+  Fragment CastToArray(const sql::Expr& cast, Fragment arg);
   // If one is a bare text and the other a date or timestamp, casts the text to that type.
   void TypeTextBesideInstant(Fragment* a, Fragment* b);
   // Brings texts, whole numbers and written decimals to the type of what they meet.

@@ -241,4 +241,41 @@ Fragment SqlWriter::Cast(const Fragment& arg, const DataType& to, bool try_cast)
   return out;
 }
 
+// DuckDB only splits a text into elements. Each of them is then cast as a single value is, because
+// DuckDB's own casts round '1.6' to an integer and take any text for JSON.
+Fragment SqlWriter::CastToArray(const sql::Expr& cast, Fragment arg) {
+  const sql::Expr& operand = *cast.args[0];
+  const auto native = [&](const std::string& sql, const DataType& element) {
+    std::string type = DuckDbTypeName(element);
+    for (int i = 0; i < cast.array_depth; ++i) type += "[]";
+    return fmt::format("{}({} AS {})", cast.is_try ? "TRY_CAST" : "CAST", sql, type);
+  };
+  const DataType type =
+      cast.array_depth == 1 ? DataType::ListOf(cast.type) : DataType::Of(TypeKind::kList);
+  Fragment element = Fragment::Of("kdb_element");
+  if (arg.type && IsTextual(arg.type->kind)) {
+    element.type = DataType::Of(TypeKind::kText);
+    const bool literal = operand.kind == sql::ExprKind::kLiteral;
+    if (!literal || operand.value.datum().text().find('\\') != std::string_view::npos) {
+      arg.sql = EvaluatedCall("[]", {arg.sql}, *element.type);
+    }
+    if (!literal && operand.kind != sql::ExprKind::kParam) {
+      arg.sql = fmt::format("{}({})", kLateFunction, arg.sql);
+    }
+    arg.sql = native(arg.sql, *element.type);
+  } else if (!arg.Is(TypeKind::kList) ||
+             (operand.kind == sql::ExprKind::kArray && operand.args.empty())) {
+    return Fragment::Of(native(arg.sql, cast.type), type);
+  } else if (arg.type->element().kind != TypeKind::kNull) {
+    element.type = arg.type->element();
+  }
+  if (element.type == cast.type) return Fragment::Of(native(arg.sql, cast.type), type);
+  std::string sql = Cast(element, cast.type, cast.is_try).sql;
+  for (int level = cast.array_depth; level-- > 0;) {
+    sql = fmt::format("list_transform({}, lambda {}: {})", level == 0 ? arg.sql : element.sql,
+                      element.sql, sql);
+  }
+  return Fragment::Of(native(sql, cast.type), type);
+}
+
 }  // namespace kalamdb::analytics

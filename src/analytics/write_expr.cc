@@ -121,24 +121,7 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
     case sql::ExprKind::kCast: {
       const sql::Expr& operand = *e.args.at(0);
       KDB_ASSIGN_OR_RETURN(Fragment arg, WriteExpr(operand, scope));
-      if (e.array_depth > 0) {
-        std::string type = DuckDbTypeName(e.type);
-        for (int i = 0; i < e.array_depth; ++i) type += "[]";
-        const bool written =
-            operand.kind == sql::ExprKind::kLiteral || operand.kind == sql::ExprKind::kParam;
-        if (arg.Is(TypeKind::kText) &&
-            (operand.kind != sql::ExprKind::kLiteral ||
-             operand.value.datum().text().find('\\') != std::string_view::npos)) {
-          arg.sql = EvaluatedCall(e.type.kind == TypeKind::kBytes ? "[bytes]" : "[]", {arg.sql},
-                                  *arg.type);
-        }
-        if (arg.Is(TypeKind::kText) && !written) {
-          arg.sql = fmt::format("{}({})", kLateFunction, arg.sql);
-        }
-        return Fragment::Of(
-            fmt::format("{}({} AS {})", e.is_try ? "TRY_CAST" : "CAST", arg.sql, type),
-            e.array_depth == 1 ? DataType::ListOf(e.type) : DataType::Of(TypeKind::kList));
-      }
+      if (e.array_depth > 0) return CastToArray(e, std::move(arg));
       if (e.type.kind == TypeKind::kDecimal) {
         // The digits that are written, not the nearest double.
         if (std::string spelling = query::FractionSpelling(operand); !spelling.empty()) {

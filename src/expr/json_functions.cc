@@ -142,9 +142,6 @@ Datum ArrayText(const ScalarCall& call, Args a) {
 // protects the next character, so JSON's escapes have to be resolved.
 class BracketedArray {
  public:
-  // `of_bytes`: the elements become BYTES, which DuckDB spells \x00\xff.
-  explicit BracketedArray(bool of_bytes) : of_bytes_(of_bytes) {}
-
   // Nothing: the text is an array neither as {a,b} nor as JSON.
   std::optional<std::string> From(std::string_view text) && {
     ArrayElements elements;
@@ -185,25 +182,19 @@ class BracketedArray {
   }
   void AddText(std::string_view text) {
     out_ += '"';
-    if (std::string bytes; of_bytes_ && ParseBytes(text, &bytes)) {
-      for (const char c : bytes) out_ += fmt::format("\\\\x{:02x}", static_cast<unsigned char>(c));
-    } else {
-      for (const char c : text) {
-        if (c == '"' || c == '\\') out_ += '\\';
-        out_ += c;
-      }
+    for (const char c : text) {
+      if (c == '"' || c == '\\') out_ += '\\';
+      out_ += c;
     }
     out_ += '"';
   }
 
-  const bool of_bytes_;
   std::string out_;
 };
 // Texts that are no arrays stay, and the cast refuses them.
-template <bool kOfBytes>
 Datum ArrayInBrackets(const ScalarCall& call, Args a) {
   if (!call.frame.Spend(32 * a[0].text().size())) return call.Null();
-  const std::optional<std::string> out = BracketedArray(kOfBytes).From(a[0].text());
+  const std::optional<std::string> out = BracketedArray().From(a[0].text());
   if (out && out->size() > kMaxTextBytes) return call.TooLong();
   return out ? call.Copy(*out) : call.View(a[0].text());
 }
@@ -440,8 +431,7 @@ constexpr Overload kJsonFunctions[] = {
     {"json_length", "jp*", 'l', kPlain, Length},
     {"json_object_keys", "jp*", 't', kPlain, Keys},
     {"{}", "j", 't', kPlain, ArrayText},
-    {"[]", "t", 't', kPlain, ArrayInBrackets<false>},
-    {"[bytes]", "t", 't', kPlain, ArrayInBrackets<true>},
+    {"[]", "t", 't', kPlain, ArrayInBrackets},
     {"json_array_length", "j", 'i', kPlain, ArrayLength},
     {"jsonb_array_length", "j", 'i', kPlain, ArrayLength},
     {"json_typeof", "j", 't', kPlain, TypeOf},
