@@ -8,6 +8,7 @@
 #include "analytics/duckdb_registration.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/interval_arithmetic.h"
+#include "binder/interval_text.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -156,7 +157,33 @@ Status RegisterNonZero(const DuckDbApi& api, duckdb_connection connection) {
   return Status::Ok();
 }
 
+Status ReadIntervals(duckdb_data_chunk input, duckdb_vector output) {
+  const DuckDbApi& api = CallbackApi();
+  const Operand<duckdb_string_t> texts(api, input, 0);
+  auto* out = static_cast<duckdb_interval*>(api.vector_get_data(output));
+  NullMask nulls(api, output);
+  for (idx_t i = 0, n = api.data_chunk_get_size(input); i < n; ++i) {
+    if (texts.null(i)) {
+      nulls.Set(i);
+      continue;
+    }
+    duckdb_string_t text = texts.values[i];
+    KDB_ASSIGN_OR_RETURN(
+        const query::Interval read,
+        query::ParseInterval({api.string_t_data(&text), api.string_t_length(text)}));
+    out[i] = {read.months, read.days, read.micros};
+  }
+  return Status::Ok();
+}
+
+void ReadIntervalsCallback(duckdb_function_info info, duckdb_data_chunk input,
+                           duckdb_vector output) {
+  AnswerFunction(info, [&] { return ReadIntervals(input, output); });
+}
+
 Status RegisterIntervals(const DuckDbApi& api, duckdb_connection connection) {
+  Registration read(api, kIntervalFunction.data(), DUCKDB_TYPE_INTERVAL, ReadIntervalsCallback);
+  KDB_RETURN_IF_ERROR(read.Parameter(DUCKDB_TYPE_VARCHAR).Register(connection));
   struct Function {
     std::string_view name;
     duckdb_type result, value, operand;

@@ -31,6 +31,7 @@ constexpr Words kWordsOfValues[] = {
     {"cannot take square root", Reason::kPowerArgument},
     {"cannot take logarithm", Reason::kLogarithmArgument},
     {"More than one row returned by a subquery", Reason::kSubqueryRows},
+    {"invalid input syntax for type interval", Reason::kTimeFormat},
     {"invalid input", Reason::kInvalidText},
     {"Could not convert string", Reason::kInvalidText},
     {"Cannot cast", Reason::kInvalidText},

@@ -290,7 +290,9 @@ class SqlWriter {
                                               const Args& args);
   static Result<Fragment> WriteExtremeInterval(const sql::Expr& call, const Args& args);
   static Fragment WithType(std::string sql, const DataType& type);
-  // generate_series as an array, of bounded length.
+  // Brings the arguments of generate_series to their types, and returns that of its values.
+  DataType TypeSeries(Args* args);
+  // generate_series as an array, of bounded length. TypeSeries has seen the arguments.
   static std::string WriteSeriesArray(const Args& args);
   // The name of an evaluated call, with what DuckDB does not know of the types of its arguments.
   std::string WithMarks(std::string_view name, const std::vector<const sql::Expr*>& asts,
@@ -307,11 +309,12 @@ class SqlWriter {
   // The ORDER BY of a call of percentile_cont or percentile_disc. It may change `fraction`.
   Result<std::string> WritePercentileOrder(const sql::Expr& call, const Scope& scope,
                                            std::string_view guard, Fragment* fraction);
-  // `guard`: see Guarded.
+  // `guard`: see Guarded. `first` gets the first key.
   Result<std::string> WriteOrderList(const std::vector<sql::OrderItem>& order, const Scope& scope,
-                                     std::string_view guard = {});
-  Result<std::string> WriteFrame(const sql::Window& window, const Scope& scope);
-  Result<std::string> WriteBound(const sql::FrameBound& bound, const Scope& scope);
+                                     std::string_view guard, Fragment* first);
+  Result<std::string> WriteFrame(const sql::Window& window, bool by_time, const Scope& scope);
+  // `of_times`: the offset is a distance between dates or times.
+  Result<std::string> WriteBound(const sql::FrameBound& bound, bool of_times, const Scope& scope);
 
   const query::Sources& sources_;
   const query::PlanOptions& options_;
@@ -353,6 +356,9 @@ bool JoinsWholePartition(const sql::Expr& call, const Scope& scope);
 bool IsZeroLiteral(const sql::Expr& e);
 // The type of an array that is made of these arrays and elements.
 DataType ListType(const std::vector<Fragment>& args);
+// A text becomes the interval that it spells; other values stay. DuckDB must not read such a text
+// itself: it drops some fields and refuses others.
+Fragment AsInterval(Fragment value);
 // Whether there is an interval, and every other argument is an interval, a text value or NULL.
 bool AllIntervals(const std::vector<Fragment>& args);
 // Fills in the arguments of a spelling of FunctionInfo::duckdb. kInvalidSql when it names one that

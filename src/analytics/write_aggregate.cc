@@ -150,12 +150,13 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     args[1].sql = fmt::format("coalesce({}, '')", args[1].sql);
   }
   std::string ordered, behind;
+  Fragment key;
   if (!e.order_by.empty()) {
     const bool percentile = e.name.starts_with("percentile_") && e.within_group &&
                             e.order_by.size() == 1 && args.size() == 1;
     KDB_ASSIGN_OR_RETURN(std::string order, percentile
                                                 ? WritePercentileOrder(e, scope, guard, &args[0])
-                                                : WriteOrderList(e.order_by, scope, guard));
+                                                : WriteOrderList(e.order_by, scope, guard, &key));
     if (e.within_group) {
       behind += " WITHIN GROUP (" + order + ")";
     } else {

@@ -34,6 +34,14 @@ std::string OnSomeDay(const Fragment& time) {
 
 }  // namespace
 
+Fragment AsInterval(Fragment value) {
+  if (!value.type || !IsTextual(value.type->kind)) return value;
+  Fragment interval =
+      Fragment::Interval(fmt::format("{}({})", kIntervalFunction, ForAnything(value.sql)));
+  interval.masked = value.masked;
+  return interval;
+}
+
 // If no operand has more than 18 digits, DuckDB computes within 18 digits, whatever the result
 // needs. So one operand is cast to a wider type.
 void SqlWriter::WidenDecimals(std::string_view op, Args* args) {
@@ -82,6 +90,11 @@ Result<Fragment> SqlWriter::WriteArithmetic(std::string_view op, const sql::Expr
         args[i].sql = fmt::format("CAST({} AS {})", args[i].sql, DuckDbTypeName(*args[i].type));
       }
     }
+  }
+  for (size_t i = 0; additive && i < 2; ++i) {
+    const Fragment& other = args[1 - i];
+    const bool shifted = op == "+" && other.type && IsDateTimeKind(other.type->kind);
+    if (args[i].text_value && (other.interval || shifted)) args[i] = AsInterval(args[i]);
   }
   if (args[0].interval || args[1].interval) return WriteIntervals(op, args);
   if (op == "^" || op == "<<" || op == ">>") return WriteEvaluated(op, asts, args);
@@ -139,7 +152,7 @@ Result<Fragment> SqlWriter::WriteIntervalCast(const sql::Expr& e, const Scope& s
   if (value.type && !IsTextual(value.type->kind) && !value.Is(TypeKind::kNull)) {
     return InvalidSql(fmt::format("cannot cast type {} to interval", SqlTypeName(*value.type)));
   }
-  return Fragment::Interval(fmt::format("CAST({} AS INTERVAL)", value.sql));
+  return Fragment::Interval(fmt::format("CAST({} AS INTERVAL)", AsInterval(value).sql));
 }
 
 Result<Fragment> SqlWriter::WriteIntervals(std::string_view op, const Args& args) {
@@ -164,7 +177,7 @@ Result<Fragment> SqlWriter::WriteIntervals(std::string_view op, const Args& args
         other.type);
   }
   std::string sql = fmt::format("({} {} {})", args[0].sql, op, args[1].sql);
-  if (other.interval || other.text_value) return Fragment::Interval(std::move(sql));
+  if (other.interval || other.Is(TypeKind::kNull)) return Fragment::Interval(std::move(sql));
   return Fragment::Of(std::move(sql), other.type);
 }
 

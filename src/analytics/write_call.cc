@@ -71,6 +71,10 @@ bool RepeatsArgument(std::string_view spelling, size_t argument) {
   return spelling.find(placeholder) != spelling.rfind(placeholder);
 }
 
+bool IsTimeOrInterval(const Fragment& arg) {
+  return arg.interval || (arg.type && IsInstant(arg.type->kind));
+}
+
 // Whether a function that cuts a text may have to count all its characters.
 bool MayReadWholeText(std::string_view name, const std::vector<const sql::Expr*>& args) {
   if (name != "left" && !name.starts_with("substr")) return name == "right";
@@ -272,7 +276,11 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     if (args[1].interval) return Fragment::Interval(std::move(sql));
     return Fragment::Of("CAST(" + sql + " AS TIMESTAMP)", DataType::Of(TypeKind::kTimestamp));
   }
-  if (e.name == "generate_series") return Fragment::Of("unnest(" + WriteSeriesArray(args) + ")");
+  if (e.name == "generate_series") {
+    const DataType element = TypeSeries(&args);
+    return Fragment::Of("unnest(" + WriteSeriesArray(args) + ")", element);
+  }
+  if (e.name == "date_bin") args[0] = AsInterval(std::move(args[0]));
   if (e.name == "mod" && args.size() == 2) return WriteArithmetic("%", e, std::move(args));
   if (const std::string rounded = query::RoundedSpelling(e); !rounded.empty()) {
     args[0] = SpelledFragment(rounded);
@@ -403,6 +411,24 @@ Result<std::vector<std::string>> SqlWriter::WriteTexts(const expr::FunctionInfo&
   return texts;
 }
 
+DataType SqlWriter::TypeSeries(Args* all) {
+  Args& args = *all;
+  const DataType number = DataType::Of(TypeKind::kBigInt),
+                 instant = DataType::Of(TypeKind::kTimestamp);
+  const bool has_instants = std::ranges::any_of(args, IsTimeOrInterval);
+  const bool has_numbers = std::ranges::any_of(
+      args, [](const Fragment& arg) { return arg.type && IsNumeric(arg.type->kind); });
+  const bool of_instants =
+      args.size() == 3 && (has_instants || (!has_numbers && args[2].text_value));
+  if (of_instants && args[2].text_value) args[2] = AsInterval(std::move(args[2]));
+  for (Fragment& arg : args) {
+    // The end of a series of dates may have a time of day.
+    if (arg.text_value) arg = Cast(arg, of_instants ? instant : number, false);
+  }
+  if (!of_instants) return number;
+  return std::ranges::any_of(args, IsZoned) ? MarkedType(TypeMark::kZoned) : instant;
+}
+
 // The arguments are evaluated once, so the check sees the values that the series gets.
 std::string SqlWriter::WriteSeriesArray(const Args& args) {
   // Not a constant of the plan, where an array takes ten times its memory.
@@ -411,12 +437,7 @@ std::string SqlWriter::WriteSeriesArray(const Args& args) {
   };
   if (args.size() == 2)
     return fmt::format("generate_series({}, {})", late(args[0].sql), args[1].sql);
-  const bool of_instants = std::ranges::any_of(args, [](const Fragment& arg) {
-    return arg.interval || arg.Is(TypeKind::kDate) || (arg.type && IsDateTimeKind(arg.type->kind));
-  });
-  const bool of_numbers = std::ranges::any_of(
-      args, [](const Fragment& arg) { return arg.type && IsNumeric(arg.type->kind); });
-  if (!of_instants && (of_numbers || !args[2].text_value)) {
+  if (std::ranges::none_of(args, IsTimeOrInterval)) {
     // Only an integer step excludes DuckDB's series of instants.
     const bool is_number = args[2].type && IsNumeric(args[2].type->kind);
     return fmt::format("generate_series({}, {}, {})", late(args[0].sql), args[1].sql,

@@ -91,6 +91,9 @@ void SqlWriter::SpellDecimals(const std::vector<const sql::Expr*>& asts, Args* a
 
 void SqlWriter::Unify(const std::vector<const sql::Expr*>& asts, Args* args) {
   SpellDecimals(asts, args);
+  if (AllIntervals(*args)) {
+    for (Fragment& arg : *args) arg = AsInterval(std::move(arg));
+  }
   std::optional<DataType> target;  // of what is neither text nor a bare value
   for (const Fragment& arg : *args) {
     if (!arg.type || arg.text_value || arg.type->kind == TypeKind::kNull) continue;

@@ -7,6 +7,7 @@
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
 #include "binder/expr_binder.h"
+#include "binder/interval_text.h"
 #include "binder/written_number.h"
 #include "expr/placeholder.h"
 #include "types/convert.h"
@@ -152,8 +153,8 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
     }
     case sql::ExprKind::kInterval:
       if (!e.args.empty()) return WriteIntervalCast(*e.args[0], scope);
-      if (e.text.find('\0') != std::string::npos) return InvalidSql("invalid interval");
-      return Fragment::Interval(fmt::format("CAST({} AS INTERVAL)", QuoteText(e.text)));
+      KDB_RETURN_IF_ERROR(query::ParseInterval(e.text).status());
+      return AsInterval(Fragment::Of(QuoteText(e.text), Text()));
     case sql::ExprKind::kExtract: {
       KDB_ASSIGN_OR_RETURN(Fragment arg, WriteExpr(*e.args.at(0), scope));
       sql::Expr field;

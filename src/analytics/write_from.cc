@@ -245,23 +245,8 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
   }
   KDB_RETURN_IF_ERROR(CheckArguments(call, *function));
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(call.args, visible));
-  if (call.name == "generate_series") {
-    // The end of a series of dates may have a time of day.
-    for (size_t i = 0; i < 2; ++i) {
-      if (!args[i].Is(TypeKind::kDate) || !args[1 - i].text_value) continue;
-      args[i] = Cast(args[i], DataType::Of(TypeKind::kTimestamp), false);
-    }
-    TypeTextBesideInstant(&args[0], &args[1]);
-  }
-  // The step between two instants is an interval, also when it is written as a bare text.
-  if (call.name == "generate_series" && args.size() == 3 && args[2].Is(TypeKind::kText) &&
-      call.args[2]->kind == sql::ExprKind::kLiteral &&
-      !(args[0].type && IsNumeric(args[0].type->kind))) {
-    sql::Expr step;
-    step.kind = sql::ExprKind::kInterval;
-    step.text = call.args[2]->value.datum().text();
-    KDB_ASSIGN_OR_RETURN(args[2], WriteExpr(step, visible));
-  }
+  std::optional<DataType> series;
+  if (call.name == "generate_series") series = TypeSeries(&args);
   std::vector<const sql::Expr*> asts;
   for (const sql::ExprPtr& arg : call.args) asts.push_back(arg.get());
   KDB_ASSIGN_OR_RETURN(const std::vector<std::string> texts, WriteTexts(*function, asts, args));
@@ -286,10 +271,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
       args[0].type->element().kind != TypeKind::kNull) {
     relation.columns[0].type = args[0].type->element();
   }
-  const auto is_integer = [](const Fragment& arg) { return arg.type && IsInteger(arg.type->kind); };
-  if (call.name == "generate_series" && std::ranges::all_of(args, is_integer)) {
-    relation.columns[0].type = DataType::Of(TypeKind::kBigInt);
-  }
+  if (series) relation.columns[0].type = series;
   if (call.name == "regexp_matches") {
     relation.columns[0].type = DataType::ListOf(DataType::Of(TypeKind::kText));
   }

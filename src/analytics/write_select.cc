@@ -247,7 +247,12 @@ Status SqlWriter::MatchSides(std::string_view word, Query* left, Query* right) {
     }
     for (size_t side = 0; side < 2; ++side) {
       Fragment value = Fragment::Of(sides[side]->sql, sides[side]->type);
-      if (type && value.type != type) {
+      if (sides[side]->text_value && sides[1 - side]->interval) {
+        value = AsInterval(std::move(value));
+        sides[side]->type.reset();
+        sides[side]->text_value = false;
+        sides[side]->interval = casts[side] = true;
+      } else if (type && value.type != type) {
         value = Cast(value, *type, false);
         sides[side]->type = type;
         casts[side] = true;
@@ -290,6 +295,7 @@ Result<SqlWriter::Query> SqlWriter::WriteValues(const sql::Select& select, const
   }
   for (size_t i = 0; i < width; ++i) {
     Args& values = columns[i];
+    if (AllIntervals(values)) Unify(asts[i], &values);
     query.columns[i].interval = AreIntervals(values);
     const std::optional<DataType> first = values[0].type;
     if (std::all_of(values.begin(), values.end(),
@@ -519,12 +525,14 @@ Status SqlWriter::WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* 
 }
 
 Result<std::string> SqlWriter::WriteOrderList(const std::vector<sql::OrderItem>& order,
-                                              const Scope& scope, std::string_view guard) {
+                                              const Scope& scope, std::string_view guard,
+                                              Fragment* first) {
   std::string sql;
   for (size_t i = 0; i < order.size(); ++i) {
-    KDB_ASSIGN_OR_RETURN(const std::string key, WriteKey(*order[i].expr, scope));
+    KDB_ASSIGN_OR_RETURN(const Fragment key, WriteExpr(*order[i].expr, scope));
+    if (i == 0) *first = key;
     sql += i > 0 ? ", " : "ORDER BY ";
-    sql += Guarded(guard, key, *order[i].expr) + Direction(order[i]);
+    sql += Guarded(guard, ForAnything(key.sql), *order[i].expr) + Direction(order[i]);
   }
   return sql;
 }

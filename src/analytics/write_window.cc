@@ -137,13 +137,17 @@ Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& sco
       sql += (sql.empty() ? "PARTITION BY " : ", ") + written;
     }
   }
+  Fragment first;
   if (clauses.order != nullptr) {
-    KDB_ASSIGN_OR_RETURN(const std::string order, WriteOrderList(clauses.order->order_by, scope));
+    KDB_ASSIGN_OR_RETURN(const std::string order,
+                         WriteOrderList(clauses.order->order_by, scope, {}, &first));
     AddClause(order, &sql);
   }
   std::string frame;
   if (clauses.frame != nullptr) {
-    KDB_ASSIGN_OR_RETURN(frame, WriteFrame(*clauses.frame, scope));
+    const bool by_time =
+        first.interval || first.Is(TypeKind::kTime) || (first.type && IsInstant(first.type->kind));
+    KDB_ASSIGN_OR_RETURN(frame, WriteFrame(*clauses.frame, by_time, scope));
   }
   if (!call.over->refname.empty()) {
     // Each use repeats the text of a named window.
@@ -169,18 +173,21 @@ Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& sco
   return "(" + sql + ")";
 }
 
-Result<std::string> SqlWriter::WriteFrame(const sql::Window& window, const Scope& scope) {
+Result<std::string> SqlWriter::WriteFrame(const sql::Window& window, bool by_time,
+                                          const Scope& scope) {
   // In the order of Window::Mode and Window::Exclude.
   constexpr std::string_view kModes[] = {"RANGE", "ROWS", "GROUPS"};
   constexpr std::string_view kExcluded[] = {"", " EXCLUDE CURRENT ROW", " EXCLUDE GROUP",
                                             " EXCLUDE TIES"};
-  KDB_ASSIGN_OR_RETURN(const std::string start, WriteBound(window.start, scope));
-  KDB_ASSIGN_OR_RETURN(const std::string end, WriteBound(window.end, scope));
+  const bool of_times = by_time && window.mode == sql::Window::Mode::kRange;
+  KDB_ASSIGN_OR_RETURN(const std::string start, WriteBound(window.start, of_times, scope));
+  KDB_ASSIGN_OR_RETURN(const std::string end, WriteBound(window.end, of_times, scope));
   return fmt::format("{} BETWEEN {} AND {}{}", kModes[static_cast<size_t>(window.mode)], start, end,
                      kExcluded[static_cast<size_t>(window.exclude)]);
 }
 
-Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, const Scope& scope) {
+Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, bool of_times,
+                                          const Scope& scope) {
   switch (bound.kind) {
     case BoundKind::kUnboundedPreceding:
       return std::string("UNBOUNDED PRECEDING");
@@ -198,6 +205,7 @@ Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, const Sc
         "the offset of a frame must not contain columns, subqueries or volatile functions");
   }
   KDB_ASSIGN_OR_RETURN(Fragment offset, WriteExpr(*bound.offset, scope));
+  if (of_times) offset = AsInterval(std::move(offset));
   return offset.sql + (bound.kind == BoundKind::kPreceding ? " PRECEDING" : " FOLLOWING");
 }
 

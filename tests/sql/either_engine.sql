@@ -26,3 +26,52 @@ SELECT ('{' || a || ',NULL}')::int[], ARRAY[a]::text[], ARRAY[a / 4.0]::int[], '
   ARRAY[]::date[], NULL::int[], ARRAY[NULL]::date[] FROM t WHERE id = 1
 ----
 [10,null]|["10"]|[2]|[[1],[2,3]]|[null,10]|[]|NULL|[null]
+
+# One parser reads intervals.
+
+statement ok
+CREATE TABLE spans (id INT PRIMARY KEY, ts TIMESTAMP, s TEXT);
+INSERT INTO spans VALUES (1, '2020-01-01', '1 day 7200'), (2, '2020-01-01', '-1 days +02:00:00'), (3, '2020-01-01', NULL)
+
+query
+SELECT (ts + interval '1 day 2')::text, (ts - interval '3600')::text, (ts + interval '+1 day')::text, (ts + interval '.5 days')::text
+FROM spans WHERE s > '1'
+----
+2020-01-02 00:00:02|2019-12-31 23:00:00|2020-01-02 00:00:00|2020-01-01 12:00:00
+
+query
+SELECT (ts + s::interval)::text, s::interval = '1 day 7200', (s::interval + '60')::text FROM spans ORDER BY id
+----
+2020-01-02 02:00:00|true|1 day 02:01:00
+2019-12-31 02:00:00|false|-1 days +02:01:00
+NULL|NULL|NULL
+
+query
+SELECT x::interval::text FROM unnest(ARRAY['1 02:30:00', '1.5 months', '1.5 years', '-1-2', '@ 2 days 1 hour ago', 'P1Y2M3DT4H5M6.5S', '100:00', '1:30.5']) x
+----
+1 day 02:30:00
+1 mon 15 days
+1 year 6 mons
+-1 years -2 mons
+-2 days -01:00:00
+1 year 2 mons 3 days 04:05:06.5
+100:00:00
+00:01:30.5
+
+query
+SELECT count(*), max(date_bin('1 day 7200', g, TIMESTAMP '2020-01-01'))::text FROM generate_series(TIMESTAMP '2020-01-01', '2020-01-03', '1 day 7200') g
+----
+2|2020-01-02 02:00:00
+
+query
+SELECT count(*) OVER (ORDER BY ts + id * interval '1 hour' RANGE '3600' PRECEDING) FROM spans ORDER BY id
+----
+1
+2
+2
+
+statement error invalid input syntax for type interval
+SELECT ts + interval '1 day 2 days' FROM spans
+
+statement error out of range
+SELECT interval '99999999999999999999999999999999999999999 days'
