@@ -44,14 +44,46 @@ bool IsDecimalWithDigits(const Fragment& value) {
   return value.Is(TypeKind::kDecimal) && value.type->precision > 0;
 }
 
+// What the aggregate collects: the key of WITHIN GROUP, else its first argument. Null: nothing.
+const Fragment* Collected(const AggregateCall& call) {
+  if (call.written.within_group) return &call.key;
+  return call.args.empty() ? nullptr : &call.args[0];
+}
+
+// Whether the result may lie between two of the values.
+bool Interpolates(std::string_view name) {
+  return IsOneOf(name, {"avg", "median", "percentile_cont"});
+}
+
+// Whether the result is of the sort of the values, as it is for intervals.
+bool IsLikeItsValues(const expr::FunctionInfo& function) {
+  return function.result.of_argument() || Interpolates(function.name) ||
+         IsOneOf(function.name, {"approx_median", "approx_percentile_cont"});
+}
+
+// The type that DuckDB gives the result for values of a known type.
+DataType ResultFor(const expr::FunctionInfo& function, const DataType& value) {
+  const DataType real = DataType::Of(TypeKind::kDouble);
+  if (function.name == "sum")
+    return IsFloating(value.kind) ? real : DataType::Of(TypeKind::kBigInt);
+  if (function.result.of_argument()) return value;
+  if (!Interpolates(function.name)) return value.kind == TypeKind::kFloat ? real : value;
+  if (value.kind == TypeKind::kDate) return DataType::Of(TypeKind::kTimestamp);
+  return IsInteger(value.kind) || value.kind == TypeKind::kNull ? real : value;
+}
+
 std::optional<DataType> AggregateType(const AggregateCall& call) {
-  const expr::ResultRule& rule = call.function.result;
   if (CollectsJson(call.function.name)) return DataType::Of(TypeKind::kJson);
+  if (const std::optional<DataType> fixed = call.function.result.type()) {
+    return fixed->kind == TypeKind::kList ? ListType(call.args) : fixed;
+  }
+  const Fragment* const value = Collected(call);
   std::optional<DataType> type;
-  if (rule.of_argument() && !call.args.empty()) type = call.args[0].type;
-  if (!type) type = rule.type();
-  if (type && type->kind == TypeKind::kList) return ListType(call.args);
-  return type;
+  if (value != nullptr && value->type) type = ResultFor(call.function, *value->type);
+  // An array of fractions asks for an array of percentiles.
+  const bool several = call.function.name.find("percentile") != std::string_view::npos &&
+                       call.args.back().Is(TypeKind::kList);
+  return several ? DataType::ListOf(type.value_or(DataType())) : type;
 }
 
 // A spelling may wrap the call that takes the arguments. The clauses stay with that inner call.
@@ -59,11 +91,7 @@ Result<Fragment> SpellByTable(const AggregateCall& call, std::optional<DataType>
   const std::string_view name = call.function.name, spelling = call.function.duckdb;
   const size_t first = spelling.find('$');
   if (first == std::string_view::npos && spelling.find('(') == std::string_view::npos) {
-    Fragment plain =
-        Fragment::Of(fmt::format("{}({}){}", spelling, Inside(call), call.behind), type);
-    plain.interval = !call.args.empty() && call.args[0].interval &&
-                     (call.function.result.of_argument() || name == "avg");
-    return plain;
+    return Fragment::Of(fmt::format("{}({}){}", spelling, Inside(call), call.behind), type);
   }
   const size_t open = spelling.rfind('(', first);
   const size_t close = open == std::string_view::npos ? open : Closing(spelling, open);
@@ -88,7 +116,11 @@ Result<Fragment> SpellByTable(const AggregateCall& call, std::optional<DataType>
 }
 
 Result<Fragment> SpellUsual(const AggregateCall& call) {
-  return SpellByTable(call, AggregateType(call));
+  KDB_ASSIGN_OR_RETURN(Fragment result, SpellByTable(call, AggregateType(call)));
+  const Fragment* const value = Collected(call);
+  result.interval =
+      value != nullptr && value->interval && !result.type && IsLikeItsValues(call.function);
+  return result;
 }
 
 Result<Fragment> SpellCount(const AggregateCall& call) {
@@ -103,9 +135,6 @@ Result<Fragment> SpellSum(const AggregateCall& call) {
     if (call.written.distinct) return NotImplemented("sum(DISTINCT ...) does not take intervals");
     return Fragment::Interval(SumOfIntervals(value.sql, call.behind));
   }
-  if (value.type && IsInteger(value.type->kind)) {
-    return SpellByTable(call, DataType::Of(TypeKind::kBigInt));
-  }
   if (!value.Is(TypeKind::kFloat) && !IsDecimalWithDigits(value)) return SpellUsual(call);
   const std::string sum = fmt::format("sum({}){}", Inside(call), call.behind);
   if (value.Is(TypeKind::kFloat)) return Fragment::Of("CAST(" + sum + " AS FLOAT)", value.type);
@@ -116,9 +145,7 @@ Result<Fragment> SpellSum(const AggregateCall& call) {
 
 Result<Fragment> SpellAverage(const AggregateCall& call) {
   const Fragment& value = call.args[0];
-  if (value.type && (IsInteger(value.type->kind) || IsFloating(value.type->kind))) {
-    return SpellByTable(call, DataType::Of(TypeKind::kDouble));
-  }
+  if (value.Is(TypeKind::kFloat)) return SpellByTable(call, DataType::Of(TypeKind::kDouble));
   if (!IsDecimalWithDigits(value)) return SpellUsual(call);
   // DuckDB averages decimals through doubles; the exact quotient is ours.
   const auto widened = [](int digits) {

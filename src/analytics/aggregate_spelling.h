@@ -17,6 +17,7 @@ struct AggregateCall {
   std::vector<Fragment> args;
   std::string ordered;  // the ORDER BY behind the arguments, after a blank; or empty
   std::string behind;   // WITHIN GROUP, FILTER and OVER, each after a blank
+  Fragment key;         // the first of ORDER BY or WITHIN GROUP, if there is one
 };
 
 // Whether the aggregate takes JSON texts and joins them into a document.

@@ -97,6 +97,10 @@ std::string Guarded(std::string_view filter, std::string sql, const sql::Expr& w
 // column that was declared as an array is such a text.
 Status CheckIsNoText(const Fragment& array);
 
+// Refuses a value whose type is not known here, where DuckDB's rules could give a wrong answer.
+// Such are rows, and the elements of arrays of arrays, rows or intervals.
+Status NeedsKnownType(std::string_view what);
+
 // Hands out unique names: a name that is already taken gets a number appended.
 class DistinctNames {
  public:
@@ -272,8 +276,10 @@ class SqlWriter {
   Result<std::optional<Fragment>> WriteContextCall(const sql::Expr& e);
   Result<Fragment> WriteScalarCall(const sql::Expr& e, const expr::FunctionInfo& function,
                                    const Scope& scope);
-  // What the row engine's own expression computes. Its type follows from the arguments when all of
-  // theirs are known.
+  static Result<DataType> EvaluatedType(std::string_view name,
+                                        const std::vector<const sql::Expr*>& asts,
+                                        const Args& args);
+  // What the row engine's own expression computes.
   Result<Fragment> WriteEvaluated(std::string_view name, const std::vector<const sql::Expr*>& asts,
                                   const Args& args);
   // The type of expr::MakeCall(name, args), or why there is none; nothing when a type of theirs is
@@ -307,8 +313,10 @@ class SqlWriter {
                                   const Scope& scope);
   Result<std::string> WriteOver(const sql::Expr& call, const Scope& scope);
   // The ORDER BY of a call of percentile_cont or percentile_disc. It may change `fraction`.
+  // `first` gets the key.
   Result<std::string> WritePercentileOrder(const sql::Expr& call, const Scope& scope,
-                                           std::string_view guard, Fragment* fraction);
+                                           std::string_view guard, Fragment* fraction,
+                                           Fragment* first);
   // `guard`: see Guarded. `first` gets the first key.
   Result<std::string> WriteOrderList(const std::vector<sql::OrderItem>& order, const Scope& scope,
                                      std::string_view guard, Fragment* first);
@@ -356,6 +364,8 @@ bool JoinsWholePartition(const sql::Expr& call, const Scope& scope);
 bool IsZeroLiteral(const sql::Expr& e);
 // The type of an array that is made of these arrays and elements.
 DataType ListType(const std::vector<Fragment>& args);
+// Nothing: it is no array, or the type of its elements is not known.
+std::optional<DataType> ElementType(const Fragment& array);
 // A text becomes the interval that it spells; other values stay. DuckDB must not read such a text
 // itself: it drops some fields and refuses others.
 Fragment AsInterval(Fragment value);

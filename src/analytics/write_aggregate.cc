@@ -93,11 +93,19 @@ Result<SqlWriter::Args> SqlWriter::WriteAggregateArguments(const sql::Expr& e,
     Args results{args[0], args[2]};
     Unify(asts, &results);
     KDB_ASSIGN_OR_RETURN(const std::optional<DataType> common, CastToCommonType(asts, &results));
+    if (results[0].type && !results[1].type) {
+      // DuckDB would round the default to the type of the value.
+      return NeedsKnownType(fmt::format("the default of {}", e.name));
+    }
     for (Fragment& result : results) {
       if (common && result.type != common) result = Cast(result, *common, false);
     }
     args[0] = std::move(results[0]);
     args[2] = std::move(results[1]);
+  }
+  if (function.duckdb.starts_with("approx_quantile") && args[0].Is(TypeKind::kDecimal)) {
+    // DuckDB would answer with the digits of the number, without its point.
+    args[0] = Cast(args[0], DataType::Of(TypeKind::kDouble), false);
   }
   // What steers an aggregate (a quantile) is a constant as it is written; DuckDB gives it the type
   // it wants.
@@ -154,9 +162,9 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (!e.order_by.empty()) {
     const bool percentile = e.name.starts_with("percentile_") && e.within_group &&
                             e.order_by.size() == 1 && args.size() == 1;
-    KDB_ASSIGN_OR_RETURN(std::string order, percentile
-                                                ? WritePercentileOrder(e, scope, guard, &args[0])
-                                                : WriteOrderList(e.order_by, scope, guard, &key));
+    KDB_ASSIGN_OR_RETURN(std::string order,
+                         percentile ? WritePercentileOrder(e, scope, guard, &args[0], &key)
+                                    : WriteOrderList(e.order_by, scope, guard, &key));
     if (e.within_group) {
       behind += " WITHIN GROUP (" + order + ")";
     } else {
@@ -177,17 +185,20 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     behind += " OVER " + over;
   }
   if (e.name == "count") tainted_ = false;  // a count reveals nothing about the values
-  return SpellAggregate({e, function, std::move(args), std::move(ordered), std::move(behind)});
+  return SpellAggregate(
+      {e, function, std::move(args), std::move(ordered), std::move(behind), std::move(key)});
 }
 
 Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const Scope& scope,
-                                                    std::string_view guard, Fragment* fraction) {
+                                                    std::string_view guard, Fragment* fraction,
+                                                    Fragment* first) {
   const sql::OrderItem& item = call.order_by[0];
   KDB_ASSIGN_OR_RETURN(Fragment key, WriteExpr(*item.expr, scope));
   // DuckDB cuts a value between two decimals to their scale.
   if (call.name == "percentile_cont" && key.Is(TypeKind::kDecimal)) {
     key = Cast(key, DataType::Of(TypeKind::kDouble), false);
   }
+  *first = key;
   // DuckDB notes DESC in the sign of the fraction, and 0 has none.
   const sql::Expr& written = *call.args[0];
   const bool text = fraction->Is(TypeKind::kText);

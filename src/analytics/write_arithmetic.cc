@@ -97,6 +97,10 @@ Result<Fragment> SqlWriter::WriteArithmetic(std::string_view op, const sql::Expr
     if (args[i].text_value && (other.interval || shifted)) args[i] = AsInterval(args[i]);
   }
   if (args[0].interval || args[1].interval) return WriteIntervals(op, args);
+  if (args[0].Is(TypeKind::kNull) || args[1].Is(TypeKind::kNull)) {
+    const std::optional<Result<DataType>> known = RowEngineType(op, asts, args);
+    if (known && known->ok() && IsNumeric((*known)->kind)) type = **known;
+  }
   if (op == "^" || op == "<<" || op == ">>") return WriteEvaluated(op, asts, args);
   if (op == "-") TypeTextBesideInstant(&args[0], &args[1]);
   if (op == "-" && args[0].Is(TypeKind::kDate) && args[1].Is(TypeKind::kDate)) {

@@ -18,53 +18,6 @@ Status WrongArguments(const sql::Expr& e) {
   return InvalidSql(fmt::format("wrong number of arguments for '{}': {}", e.name, e.args.size()));
 }
 
-// The type of an evaluated call when the types of its arguments are not known and could matter:
-// functions of numbers are then functions of DOUBLE.
-DataType UsualType(std::string_view name) {
-  if (const std::optional<DataType> type = expr::FixedResult(name)) return *type;
-  if (name.ends_with(" any")) return DataType::Of(TypeKind::kBoolean);
-  static constexpr std::pair<std::string_view, TypeKind> kTypes[] = {
-      {"?", TypeKind::kBoolean},
-      {"=", TypeKind::kBoolean},
-      {"<>", TypeKind::kBoolean},
-      {"<", TypeKind::kBoolean},
-      {"<=", TypeKind::kBoolean},
-      {">", TypeKind::kBoolean},
-      {">=", TypeKind::kBoolean},
-      {"in", TypeKind::kBoolean},
-      {"between", TypeKind::kBoolean},
-      {"is distinct from", TypeKind::kBoolean},
-      {"@>", TypeKind::kBoolean},
-      {"is not distinct from", TypeKind::kBoolean},
-      {"like", TypeKind::kBoolean},
-      {"ilike", TypeKind::kBoolean},
-      {"~", TypeKind::kBoolean},
-      {"similar to", TypeKind::kBoolean},
-      {"~*", TypeKind::kBoolean},
-      {"!~", TypeKind::kBoolean},
-      {"!~*", TypeKind::kBoolean},
-      {"regexp_like", TypeKind::kBoolean},
-      {"<<", TypeKind::kBigInt},
-      {">>", TypeKind::kBigInt},
-      {"gcd", TypeKind::kBigInt},
-      {"lcm", TypeKind::kBigInt},
-      {"^", TypeKind::kDouble},
-      {"regexp_count", TypeKind::kInt},
-      {"regexp_instr", TypeKind::kInt},
-      {"timezone", TypeKind::kTimestamp},
-      {"div", TypeKind::kDouble},
-      {"round", TypeKind::kDouble},
-      {"trunc", TypeKind::kDouble},
-      {"cosine_distance", TypeKind::kFloat},
-      {"dot_distance", TypeKind::kFloat},
-      {"l2_distance", TypeKind::kFloat},
-      {"date_trunc", TypeKind::kTimestamp}};
-  for (const auto& [known, kind] : kTypes) {
-    if (known == name) return DataType::Of(kind);
-  }
-  return DataType::Of(TypeKind::kText);
-}
-
 // Whether the spelling of a function has this argument (from 0) more than once.
 bool RepeatsArgument(std::string_view spelling, size_t argument) {
   const std::string placeholder = fmt::format("${}", argument + 1);
@@ -93,6 +46,10 @@ Status CheckIsNoText(const Fragment& array) {
   return InvalidSql(
       "an array is needed, and this is a text (as are columns of array types): cast it, as in "
       "tags::text[]");
+}
+
+Status NeedsKnownType(std::string_view what) {
+  return InvalidSql(fmt::format("{} needs a known type: cast it", what));
 }
 
 bool IsZeroLiteral(const sql::Expr& e) {
@@ -138,6 +95,12 @@ DataType ListType(const std::vector<Fragment>& args) {
   }
   if (!element && texts) element = DataType::Of(TypeKind::kText);
   return DataType::ListOf(element.value_or(DataType()));
+}
+
+std::optional<DataType> ElementType(const Fragment& array) {
+  if (!array.Is(TypeKind::kList) || array.type->element().kind == TypeKind::kNull)
+    return std::nullopt;
+  return array.type->element();
 }
 
 bool IsZoned(const Fragment& value) {
@@ -348,7 +311,12 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
   if (!type) type = function.result.type();
   if (e.name == "date_bin" && std::ranges::any_of(args, IsZoned))
     type = MarkedType(TypeMark::kZoned);
-  if (type && type->kind == TypeKind::kList) type = ListType(args);
+  if (type && type->kind == TypeKind::kList) {
+    const bool of_texts = e.name.starts_with("regexp_") || e.name == "string_to_array";
+    type = of_texts ? DataType::ListOf(DataType::Of(TypeKind::kText)) : ListType(args);
+  }
+  // The other functions of an array give one of its elements.
+  if (!type && function.array != expr::ArrayArgument::kNone) type = ElementType(args[0]);
   return Fragment::Of(std::move(sql), type);
 }
 
@@ -498,14 +466,39 @@ std::optional<Result<expr::ExprPtr>> SqlWriter::ProbeCall(std::string_view name,
   return expr::MakeCall(name, std::move(probes));
 }
 
+// An operand whose type is not known shows it only when the statement runs. The call is then tried
+// with a type of each family, and its result must not depend on the choice.
+Result<DataType> SqlWriter::EvaluatedType(std::string_view name,
+                                          const std::vector<const sql::Expr*>& asts,
+                                          const Args& args) {
+  if (std::ranges::all_of(args, [](const Fragment& arg) { return arg.type.has_value(); })) {
+    return RowEngineType(name, asts, args).value_or(DataType());
+  }
+  if (const std::optional<DataType> fixed = expr::FixedResult(name)) return *fixed;
+  std::optional<DataType> found;
+  for (const TypeKind kind :
+       {TypeKind::kText, TypeKind::kBytes, TypeKind::kBoolean, TypeKind::kBigInt, TypeKind::kDouble,
+        TypeKind::kTimestamp, TypeKind::kNull}) {
+    // NULL fits where the others do not, and tells little of the result.
+    if (kind == TypeKind::kNull && found) break;
+    Args tried = args;
+    for (Fragment& arg : tried) {
+      // The row engine reads an interval as its text.
+      if (!arg.type) arg.type = DataType::Of(arg.interval ? TypeKind::kText : kind);
+    }
+    const std::optional<Result<DataType>> type = RowEngineType(name, asts, tried);
+    if (!type || !type->ok()) continue;
+    if (found && *found != **type) return NeedsKnownType(fmt::format("an operand of {}", name));
+    found = **type;
+  }
+  if (!found) return NeedsKnownType(fmt::format("an operand of {}", name));
+  return *found;
+}
+
 Result<Fragment> SqlWriter::WriteEvaluated(std::string_view name,
                                            const std::vector<const sql::Expr*>& asts,
                                            const Args& args) {
-  DataType type = UsualType(name);
-  if (std::optional<Result<DataType>> known = RowEngineType(name, asts, args); known) {
-    if (!known->ok()) return known->status();
-    type = **known;
-  }
+  KDB_ASSIGN_OR_RETURN(const DataType type, EvaluatedType(name, asts, args));
   std::vector<std::string> texts;
   std::vector<size_t> json, constants;
   for (size_t i = 0; i < args.size(); ++i) {
@@ -520,8 +513,9 @@ Result<Fragment> SqlWriter::WriteEvaluated(std::string_view name,
     if (args[i].Is(TypeKind::kJson)) json.push_back(i);
     if (IsConstant(*asts[i])) constants.push_back(i);
   }
-  return Fragment::Of(EvaluatedCall(WithMarks(name, asts, args), texts, type, json, constants),
-                      type);
+  std::string sql = EvaluatedCall(WithMarks(name, asts, args), texts, type, json, constants);
+  if (type.kind == TypeKind::kNull) sql = fmt::format("(CASE WHEN {} IS NULL THEN NULL END)", sql);
+  return Fragment::Of(std::move(sql), type);
 }
 
 std::string SqlWriter::WithMarks(std::string_view name, const std::vector<const sql::Expr*>& asts,

@@ -269,8 +269,8 @@ Fragment SqlWriter::CastToArray(const sql::Expr& cast, Fragment arg) {
   } else if (!arg.Is(TypeKind::kList) ||
              (operand.kind == sql::ExprKind::kArray && operand.args.empty())) {
     return Fragment::Of(native(arg.sql, cast.type), type);
-  } else if (arg.type->element().kind != TypeKind::kNull) {
-    element.type = arg.type->element();
+  } else {
+    element.type = ElementType(arg);
   }
   if (element.type == cast.type) return Fragment::Of(native(arg.sql, cast.type), type);
   std::string sql = Cast(element, cast.type, cast.is_try).sql;

@@ -39,6 +39,17 @@ bool TooManyDigits(const std::vector<Fragment>& args) {
   return decimals && whole + fraction > kMaxDecimalPrecision;
 }
 
+// Whether DuckDB would compare the operands otherwise than the row engine does. It gives a text the
+// type of the other side by its own casts, which matters where that type is not known here.
+bool ComparesOtherwise(const std::vector<const sql::Expr*>& asts,
+                       const std::vector<Fragment>& args) {
+  for (size_t i = 0; i < args.size(); ++i) {
+    const bool unknown = !args[i].type && !args[i].interval && asts[i]->kind != sql::ExprKind::kRow;
+    if (unknown && std::ranges::any_of(args, &Fragment::text_value)) return true;
+  }
+  return TooManyDigits(args);
+}
+
 std::optional<DataType> CommonType(const std::vector<Fragment>& args, size_t from, size_t step) {
   std::optional<DataType> type;
   for (size_t i = from; i < args.size(); i += step) {
@@ -177,10 +188,9 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
         index = operands.Wrap(fmt::format("(CASE WHEN {0} > 0 THEN {0} END)", index));
       }
       std::string sql = fmt::format("({})[{}]", args[0].sql, index);
-      const bool known =
-          args[0].Is(TypeKind::kList) && args[0].type->element().kind != TypeKind::kNull;
-      return known ? WithType(std::move(sql), args[0].type->element())
-                   : Fragment::Of(std::move(sql));
+      const std::optional<DataType> element =
+          args[0].Is(TypeKind::kEmbedding) ? DataType::Of(TypeKind::kFloat) : ElementType(args[0]);
+      return element ? WithType(std::move(sql), *element) : Fragment::Of(std::move(sql));
     }
   }
   return InternalError("unknown kind of expression");
@@ -320,7 +330,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
   if ((op == "and" || op == "or") && n >= 1) return WriteJunction(op == "and", e, args, scope);
   if (op == "in" && n >= 2) {
     KDB_RETURN_IF_ERROR(Align("=", asts, &args));
-    if (TooManyDigits(args)) return WriteEvaluated(op, asts, args);
+    if (ComparesOtherwise(asts, args)) return WriteEvaluated(op, asts, args);
     // DuckDB makes a comparison for each element.
     RepeatedOperands operands(e, scope);
     if (IsVolatile(*asts[0])) args[0].sql = operands.Add(args[0].sql, *asts[0]);
@@ -347,7 +357,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
   }
   if (op == "between" && n == 3) {
     KDB_RETURN_IF_ERROR(Align(">=", asts, &args));
-    if (TooManyDigits(args)) return WriteEvaluated(op, asts, args);
+    if (ComparesOtherwise(asts, args)) return WriteEvaluated(op, asts, args);
     return Fragment::Of(
         fmt::format("({} BETWEEN {} AND {})", args[0].sql, args[1].sql, args[2].sql), Bool());
   }
@@ -360,7 +370,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
        {"=", "<>", "<", "<=", ">", ">=", "is distinct from", "is not distinct from"}) {
     if (op != comparison) continue;
     KDB_RETURN_IF_ERROR(Align(op, asts, &args));
-    if (TooManyDigits(args)) return WriteEvaluated(op, asts, args);
+    if (ComparesOtherwise(asts, args)) return WriteEvaluated(op, asts, args);
     if (op == "is distinct from") {
       // DuckDB 1.4.4 loses rows of Parquet files when it pushes such a condition down beside
       // others: a column that is null everywhere.
@@ -426,7 +436,8 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
     const bool lists = IsListLike(*asts[0], args[0]) || IsListLike(*asts[1], args[1]);
     if (!lists) {
       for (size_t i = 0; i < 2; ++i) {
-        if (args[i].type && !KnownText(args[i]) && !args[i].Is(TypeKind::kBytes)) {
+        if (args[i].interval ||
+            (args[i].type && !KnownText(args[i]) && !args[i].Is(TypeKind::kBytes))) {
           args[i] = Cast(args[i], Text(), false);
         }
       }

@@ -267,14 +267,10 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
     }
     relation.columns.push_back(std::move(column));
   }
-  if (call.name == "unnest" && args[0].Is(TypeKind::kList) &&
-      args[0].type->element().kind != TypeKind::kNull) {
-    relation.columns[0].type = args[0].type->element();
-  }
-  if (series) relation.columns[0].type = series;
-  if (call.name == "regexp_matches") {
-    relation.columns[0].type = DataType::ListOf(DataType::Of(TypeKind::kText));
-  }
+  std::optional<DataType>& type = relation.columns[0].type;
+  type = series ? series : call.name == "unnest" ? ElementType(args[0]) : function->result.type();
+  if (call.name == "regexp_matches") type = DataType::ListOf(DataType::Of(TypeKind::kText));
+  if (table.with_ordinality) relation.columns[1].type = DataType::Of(TypeKind::kBigInt);
   if (NamesColumns(call)) {
     if (table.with_ordinality) {
       return NotImplemented("WITH ORDINALITY of a function of columns is not supported");
@@ -392,9 +388,11 @@ Result<std::string> SqlWriter::WriteUsing(const std::vector<std::string>& names,
     merged.masked = l->masked || r->masked;
     merged.shape = Larger(l->shape, r->shape);
     if (kind == sql::JoinKind::kFull) {
-      merged.sql = fmt::format("coalesce({}, {})", l->sql, r->sql);
+      Args both{Fragment::Of(l->sql, l->type), Fragment::Of(r->sql, r->type)};
+      KDB_ASSIGN_OR_RETURN(merged.type, CastToCommonType({&column, &column}, &both));
+      merged.sql = fmt::format("coalesce({}, {})", both[0].sql, both[1].sql);
+      if (merged.type && l->type != r->type) merged.sql = WithType(merged.sql, *merged.type).sql;
       merged.scan = -1;
-      if (l->type != r->type) merged.type.reset();
     }
     star->push_back(std::move(merged));
   }

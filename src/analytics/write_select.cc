@@ -95,6 +95,17 @@ bool AreIntervals(const Values& values) {
   return std::ranges::any_of(values, is_interval) && std::ranges::all_of(values, fits);
 }
 
+// Of a column of a set operation, once MatchSides has cast what it could.
+std::optional<DataType> TypeOfBoth(const std::optional<DataType>& a,
+                                   const std::optional<DataType>& b) {
+  if (!a || !b) return std::nullopt;
+  if (a == b || b->kind == TypeKind::kNull) return a;
+  if (a->kind == TypeKind::kNull) return b;
+  return a->kind == b->kind && a->kind == TypeKind::kList
+             ? std::optional(DataType::Of(TypeKind::kList))
+             : std::nullopt;
+}
+
 // An item of the select list as a key. DuckDB would read a bare integer there as a position.
 std::string NoPosition(const std::string& item) {
   return item.find_first_not_of("()-0123456789") == std::string::npos ? "(0 + " + item + ")" : item;
@@ -119,9 +130,9 @@ Result<AnalyticalStatement> SqlWriter::Write(const sql::Select& select,
   constexpr int kMostPasses = 6;
   WidenedColumns widened;
   for (int pass = 1;; ++pass) {
-    const size_t known = widened.size();
+    const WidenedColumns known = widened;
     Result<AnalyticalStatement> written = SqlWriter(sources, options, &widened).WriteOnce(select);
-    if (widened.size() == known) return written;
+    if (widened == known) return written;
     if (pass == kMostPasses) {
       return InvalidSql(
           "a recursive query would round its values: cast the columns of its first term");
@@ -200,10 +211,12 @@ Result<SqlWriter::Query> SqlWriter::WriteSetOperation(const sql::Select& select,
     column.primary_key = column.not_null = false;
     column.order = OrderRole::kNone;
     column.interval = AreIntervals(std::array{column, right.columns[i]});
-    column.text_value = column.text_value && right.columns[i].text_value;
+    const auto is_bare = [](const ScopeColumn& c) { return c.text_value || c.type == DataType(); };
+    column.text_value = (column.text_value || right.columns[i].text_value) && is_bare(column) &&
+                        is_bare(right.columns[i]);
     column.masked = column.masked || right.columns[i].masked;
     column.shape = Larger(column.shape, right.columns[i].shape);
-    if (column.type != right.columns[i].type) column.type.reset();
+    column.type = TypeOfBoth(column.type, right.columns[i].type);
   }
   left.tables.joined = 1;  // DuckDB orders the joins of each side for itself
   left.sql = fmt::format("({}) {}{} ({})", left.sql, word, select.set_all ? " ALL" : "", right.sql);

@@ -13,6 +13,7 @@ std::optional<DataType> WidenedFor(const DataType& kept, const DataType& next) {
   if (kept.kind == TypeKind::kNull && next.kind != TypeKind::kNull && next.kind != TypeKind::kList)
     return next;
   if (kept.kind == TypeKind::kDate && IsDateTimeKind(next.kind)) return next;
+  if (kept.kind == TypeKind::kFloat && next.kind == TypeKind::kDouble) return next;
   const bool coarse =
       IsInteger(kept.kind) || (kept.kind == TypeKind::kDecimal && kept.scale < numeric.scale);
   if (!coarse) return std::nullopt;
@@ -97,6 +98,7 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
   if (second.columns.size() != first.columns.size()) {
     return InvalidSql("each UNION query must have the same number of columns");
   }
+  Status unknown;  // reported last, because the widened columns may tell the type in the next pass
   for (size_t i = 0; i < first.columns.size(); ++i) {
     if (second.columns[i].masked && !first.columns[i].masked) {
       // Further rounds may carry the value into any column.
@@ -104,10 +106,19 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
     }
     const std::optional<DataType>& kept = first.columns[i].type;
     const std::optional<DataType>& next = second.columns[i].type;
-    if (!kept || !next) continue;
-    if (const auto wider = WidenedFor(*kept, *next))
-      widened_->emplace(std::pair(number, i), *wider);
+    if (!kept) continue;
+    if (const auto wider = next ? WidenedFor(*kept, *next) : std::nullopt) {
+      widened_->insert_or_assign(std::pair(number, i), *wider);
+    }
+    // DuckDB casts the later values to the first term's type, and so would round or lose them.
+    const bool loses = kept->kind == TypeKind::kNull
+                           ? !next || next->kind == TypeKind::kList
+                           : !next && WidenedFor(*kept, DataType::Of(TypeKind::kDouble));
+    if (loses)
+      unknown = NeedsKnownType(fmt::format("column \"{}\" in both terms of a recursive query",
+                                           registered->columns[i].name));
   }
+  KDB_RETURN_IF_ERROR(unknown);
   first.sql = fmt::format("({}) UNION{} ({})", first.sql, body.set_all ? " ALL" : "", second.sql);
   return first;
 }

@@ -75,3 +75,62 @@ SELECT ts + interval '1 day 2 days' FROM spans
 
 statement error out of range
 SELECT interval '99999999999999999999999999999999999999999 days'
+
+# Aggregates, windows and table functions have types.
+
+query
+WITH RECURSIVE r(n, x) AS (SELECT 1, NULL UNION ALL SELECT n + 1, (SELECT median(a) FROM t) FROM r WHERE n < 2) SELECT n, x::text FROM r
+----
+1|NULL
+2|20
+
+query
+WITH RECURSIVE r(n, x) AS (SELECT 1, 0 UNION ALL SELECT n + 1, (SELECT stddev(a) FROM t) FROM r WHERE n < 2) SELECT max(x) > 14.1 FROM r
+----
+true
+
+query
+WITH RECURSIVE r(n, x, y) AS (SELECT 1, NULL, 0 UNION ALL SELECT n + 1, y, y + 0.5::double FROM r WHERE n < 3) SELECT max(x) FROM r
+----
+0.5
+
+query
+SELECT factorial(ntile(2) OVER (ORDER BY id) + 3)::text FROM t ORDER BY factorial(ntile(2) OVER (ORDER BY id) + 3)
+----
+24
+120
+
+statement error 1.4
+SELECT n = '1.4' FROM (SELECT ntile(1) OVER () n) q
+
+statement error 1.4
+SELECT n = '1.4' FROM unnest(ARRAY[7]) WITH ORDINALITY q(x, n)
+
+statement error 10.4
+SELECT percentile_disc(0.5) WITHIN GROUP (ORDER BY a) = '10.4' FROM t
+
+statement error 10.4
+SELECT bit_and(a) = '10.4' FROM t
+
+statement error 1.4
+SELECT array_max(ARRAY[1]) = '1.4'
+
+statement error 1.4
+SELECT (ARRAY[ARRAY[1]])[1][1] = '1.4'
+
+query
+SELECT lag(a, 1, (SELECT stddev(a) FROM t)) OVER (ORDER BY id) > 14.1 FROM t
+----
+true
+false
+
+query
+SELECT (ARRAY[ARRAY['a']])[1][1] = 'a', (ARRAY[ARRAY['a']])[1][1] LIKE 'a%', regexp_replace((interval '1 day')::text, 'd', 'D')
+----
+true|true|1 Day
+
+statement error needs a known type
+SELECT lag(a, 1, (ARRAY[ARRAY[1.5]])[1][1]) OVER () FROM t
+
+statement error needs a known type
+WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT (ARRAY[ARRAY[2.5]])[1][1] FROM r WHERE n < 2) SELECT * FROM r
