@@ -39,7 +39,22 @@ std::string RepeatedOperands::Add(const std::string& sql, const sql::Expr& opera
   return named_.emplace_back(fmt::format("kdb_{}_{}", named_.size(), sql.size()), sql).first;
 }
 
+void RepeatedOperands::Lift(std::string* sql, const sql::Expr& operand) {
+  if (!lifts_)
+    lifts_ = IsVolatile(operation_) && (SeesOuterQuery(scope_) || HasSubquery(operation_));
+  // A bare value stays, so that it takes the type of what it meets.
+  if (!*lifts_ || operand.kind == sql::ExprKind::kLiteral || operand.kind == sql::ExprKind::kParam)
+    return;
+  const size_t field = lifted_.size();
+  lifted_.push_back(fmt::format("f{} := {}", field, *sql));
+  *sql = fmt::format("kdb_all['f{}']", field);
+}
+
 std::string RepeatedOperands::Wrap(std::string body) {
+  if (!lifted_.empty()) {
+    named_.emplace_back("kdb_all", fmt::format("struct_pack({})", fmt::join(lifted_, ", ")));
+    lifted_.clear();
+  }
   for (; !named_.empty(); named_.pop_back()) {
     const auto& [name, value] = named_.back();
     body = fmt::format("list_extract(list_transform([{}], lambda {}: {}), 1)", value, name, body);

@@ -3,6 +3,7 @@
 // Internal to the analytical engine.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,7 +23,8 @@ bool IsVolatile(const sql::Expr& e);
 bool MayRepeat(const std::string& sql, const sql::Expr& operand);
 
 // The names of the operands of one operation. Only list functions can introduce a name, and their
-// body can neither see columns of an outer query nor hold a subquery. There, operands are repeated.
+// body can neither see columns of an outer query nor hold a subquery. There, operands are repeated,
+// unless they were lifted.
 class RepeatedOperands {
  public:
   RepeatedOperands(const sql::Expr& operation, const Scope& scope)
@@ -30,6 +32,9 @@ class RepeatedOperands {
 
   // What stands for `sql`, which was written for `operand`: a name, or `sql` itself.
   std::string Add(const std::string& sql, const sql::Expr& operand);
+  // An operation that computes all its operands anyway calls this for each of them, before Add. If
+  // one is volatile and Add could not name it, all move out of the body, and `sql` becomes a name.
+  void Lift(std::string* sql, const sql::Expr& operand);
   // Defines the names around `body`, and forgets them.
   std::string Wrap(std::string body);
 
@@ -37,6 +42,8 @@ class RepeatedOperands {
   const sql::Expr& operation_;
   const Scope& scope_;
   std::vector<std::pair<std::string, std::string>> named_;  // name and value
+  std::vector<std::string> lifted_;                         // fields of one structure
+  std::optional<bool> lifts_;                               // the first Lift decides it
 };
 
 }  // namespace kalamdb::analytics

@@ -91,8 +91,8 @@ bool IsConstant(const sql::Expr& e);
 // Whether it names a column or holds a subquery, and so may differ from row to row.
 bool NamesColumns(const sql::Expr& e);
 // DuckDB also computes an aggregate's operands for the rows that its filter excludes. This gives
-// `sql` in a form that is computed only where `filter` holds. An empty filter changes nothing.
-std::string Guarded(std::string_view filter, std::string sql, const sql::Expr& written);
+// `value` in a form that is computed only where `filter` holds. An empty filter changes nothing.
+std::string Guarded(std::string_view filter, const Fragment& value, const sql::Expr& written);
 // Refuses a text where an array belongs: DuckDB would take its characters for the elements. A
 // column that was declared as an array is such a text.
 Status CheckIsNoText(const Fragment& array);
@@ -239,12 +239,13 @@ class SqlWriter {
   // + - * / of floating point numbers: a result out of range is an error.
   static Fragment WriteFloating(std::string_view op, const Args& args, const DataType& type);
   // Whether one array holds all or any elements of the other.
-  static Fragment WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts,
-                               const Args& args, RepeatedOperands operands);
+  static Fragment WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args args,
+                               RepeatedOperands operands);
   // x = ANY (array), x < ALL (array)
-  static Fragment WriteAny(std::string_view comparison, const sql::Expr& e, const Args& args,
+  static Fragment WriteAny(std::string_view comparison, const sql::Expr& e, Args args,
                            const Scope& scope);
   Result<Fragment> WriteCase(const sql::Expr& e, const Scope& scope);
+  Result<Fragment> WriteNullIf(const sql::Expr& e, Args args, const Scope& scope);
   Result<Fragment> WriteSubquery(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteRowQuantified(const sql::Expr& e, std::string_view op, const Query& query,
                                       const Scope& scope);
@@ -366,6 +367,10 @@ bool IsZeroLiteral(const sql::Expr& e);
 DataType ListType(const std::vector<Fragment>& args);
 // Nothing: it is no array, or the type of its elements is not known.
 std::optional<DataType> ElementType(const Fragment& array);
+// DuckDB's CASE and COALESCE cannot give an array of fixed length, which an EMBEDDING is there. So
+// each of their results goes through AsBranch, and the whole choice through OfBranches.
+std::string AsBranch(const Fragment& result);
+std::string OfBranches(std::string choice, const std::optional<DataType>& type);
 // A text becomes the interval that it spells; other values stay. DuckDB must not read such a text
 // itself: it drops some fields and refuses others.
 Fragment AsInterval(Fragment value);

@@ -20,6 +20,11 @@ bool KeepsValues(std::string_view aggregate) {
 // Windows of them, and of DISTINCT ones, keep a sorted tree of all rows, built in one piece.
 constexpr int kWindowWeight = 16;
 
+std::string OnlyIf(std::string_view condition, const Fragment& value) {
+  return OfBranches(fmt::format("(CASE WHEN {} THEN {} END)", condition, AsBranch(value)),
+                    value.type);
+}
+
 // An aggregate that names only columns of an outer query belongs to that query. DuckDB 1.4.4 moves
 // only a plain call there safely. `before`: the uses before the call was written.
 Status CheckLevel(const sql::Expr& call, const Scope& scope, const ColumnUses& before) {
@@ -51,12 +56,12 @@ Status CheckClauses(const sql::Expr& e, const expr::FunctionInfo& function, cons
 
 }  // namespace
 
-std::string Guarded(std::string_view filter, std::string sql, const sql::Expr& written) {
-  if (filter.empty()) return sql;
+std::string Guarded(std::string_view filter, const Fragment& value, const sql::Expr& written) {
+  if (filter.empty()) return value.sql;
   if (!NamesColumns(written) && !IsVolatile(written) && !query::ContainsAggregate(written)) {
-    return sql;
+    return value.sql;
   }
-  return fmt::format("(CASE WHEN {} THEN {} END)", filter, sql);
+  return OnlyIf(filter, value);
 }
 
 void SqlWriter::WriteJsonArguments(Args* args) {
@@ -117,8 +122,7 @@ Result<SqlWriter::Args> SqlWriter::WriteAggregateArguments(const sql::Expr& e,
   }
   if (e.distinct && e.over != nullptr && !args.empty()) {
     // DuckDB looks at the filter of these only when it has sorted all values.
-    args[0].sql =
-        fmt::format("(CASE WHEN {}({}) THEN {} END)", kKeepFunction, kWindowWeight, args[0].sql);
+    args[0].sql = OnlyIf(fmt::format("{}({})", kKeepFunction, kWindowWeight), args[0]);
   }
   // To count distinct texts, DuckDB keeps all of them in memory. Their hashes give the same count
   // with less memory. Two hashes are combined, so that nobody can construct a collision.
@@ -150,7 +154,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     // ORDER BY, and DuckDB finds two copies of some filters unequal.
     if (!IsVolatile(*e.filter) && (!e.distinct || e.order_by.empty())) guard = filter;
     for (size_t i = 0; i < args.size(); ++i) {
-      if (!args[i].column) args[i].sql = Guarded(guard, std::move(args[i].sql), *e.args[i]);
+      if (!args[i].column) args[i].sql = Guarded(guard, args[i], *e.args[i]);
     }
   }
   // No delimiter is an empty one.
@@ -209,7 +213,7 @@ Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const
     fraction->sql = fmt::format("coalesce(nullif({0}, 0), {0} * 0 + 1e-300)",
                                 fmt::format("CAST({} AS DOUBLE)", fraction->sql));
   }
-  return fmt::format("ORDER BY {}{}", Guarded(guard, std::move(key.sql), *item.expr),
+  return fmt::format("ORDER BY {}{}", Guarded(guard, key, *item.expr),
                      item.descending ? " DESC" : "");
 }
 

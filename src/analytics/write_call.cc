@@ -224,9 +224,17 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
   std::vector<const sql::Expr*> asts;
   for (const sql::ExprPtr& arg : e.args) asts.push_back(arg.get());
-  if (function.result.unifies()) Unify(asts, &args);
-  if (function.result.unifies() && e.name != "nullif")
-    KDB_RETURN_IF_ERROR(CastToCommonType(asts, &args).status());
+  if (e.name == "nullif") return WriteNullIf(e, std::move(args), scope);
+  if (function.result.unifies()) {
+    Unify(asts, &args);
+    KDB_ASSIGN_OR_RETURN(const std::optional<DataType> common, CastToCommonType(asts, &args));
+    if (common && common->kind == TypeKind::kEmbedding) {
+      std::vector<std::string> branches;
+      for (const Fragment& arg : args) branches.push_back(AsBranch(arg));
+      KDB_ASSIGN_OR_RETURN(std::string sql, ExpandTemplate(e.name, function.duckdb, branches));
+      return Fragment::Of(OfBranches(std::move(sql), common), common);
+    }
+  }
   std::optional<DataType> type;
   if (function.result.of_argument() && !args.empty()) {
     type = args[0].type;
@@ -285,8 +293,12 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     return NotImplemented(fmt::format("Function '{}' is not available", e.name));
   }
   RepeatedOperands operands(e, scope);
-  // DuckDB's own NULLIF repeats it.
-  if (e.name == "nullif" && IsVolatile(*asts[0])) texts[0] = operands.Add(texts[0], *asts[0]);
+  // The spellings that repeat an argument compute all arguments anyway.
+  bool repeats = false;
+  for (size_t i = 0; i < texts.size(); ++i) repeats = repeats || RepeatsArgument(spelling, i);
+  for (size_t i = 0; repeats && !function.row_engine && i < texts.size(); ++i) {
+    operands.Lift(&texts[i], *asts[i]);
+  }
   for (size_t i = 0; i < texts.size(); ++i) {
     if (!RepeatsArgument(spelling, i) || MayRepeat(args[i].sql, *asts[i])) continue;
     if (function.row_engine) return WriteEvaluated(e.name, asts, args);

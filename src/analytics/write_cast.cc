@@ -70,6 +70,16 @@ std::string DuckDbConstant(const Datum& value, const DataType& type) {
   return fmt::format("CAST({} AS {})", QuoteText(text), DuckDbTypeName(type));
 }
 
+std::string AsBranch(const Fragment& result) {
+  return result.Is(TypeKind::kEmbedding) ? fmt::format("CAST({} AS FLOAT[])", result.sql)
+                                         : result.sql;
+}
+
+std::string OfBranches(std::string choice, const std::optional<DataType>& type) {
+  if (!type || type->kind != TypeKind::kEmbedding) return choice;
+  return fmt::format("CAST({} AS {})", choice, DuckDbTypeName(*type));
+}
+
 void SqlWriter::SpellDecimals(const std::vector<const sql::Expr*>& asts, Args* args) {
   uint8_t scale = 0;
   bool decimals = false;

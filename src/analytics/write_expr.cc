@@ -40,10 +40,13 @@ bool TooManyDigits(const std::vector<Fragment>& args) {
 }
 
 // Whether DuckDB would compare the operands otherwise than the row engine does. It gives a text the
-// type of the other side by its own casts, which matters where that type is not known here.
-bool ComparesOtherwise(const std::vector<const sql::Expr*>& asts,
+// type of the other side by its own casts, which matters where that type is not known here. It
+// merges two bounds into a BETWEEN, which fails or finds nothing among embeddings.
+bool ComparesOtherwise(std::string_view op, const std::vector<const sql::Expr*>& asts,
                        const std::vector<Fragment>& args) {
+  const bool orders = IsOneOf(op, {"<", "<=", ">", ">=", "between"});
   for (size_t i = 0; i < args.size(); ++i) {
+    if (orders && args[i].Is(TypeKind::kEmbedding)) return true;
     const bool unknown = !args[i].type && !args[i].interval && asts[i]->kind != sql::ExprKind::kRow;
     if (unknown && std::ranges::any_of(args, &Fragment::text_value)) return true;
   }
@@ -184,6 +187,7 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
       std::string index = args[1].sql;
       if (!counted) {
         RepeatedOperands operands(place, scope);
+        operands.Lift(&index, place);
         index = operands.Add(ForAnything(index), place);
         index = operands.Wrap(fmt::format("(CASE WHEN {0} > 0 THEN {0} END)", index));
       }
@@ -330,10 +334,13 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
   if ((op == "and" || op == "or") && n >= 1) return WriteJunction(op == "and", e, args, scope);
   if (op == "in" && n >= 2) {
     KDB_RETURN_IF_ERROR(Align("=", asts, &args));
-    if (ComparesOtherwise(asts, args)) return WriteEvaluated(op, asts, args);
+    if (ComparesOtherwise(op, asts, args)) return WriteEvaluated(op, asts, args);
     // DuckDB makes a comparison for each element.
     RepeatedOperands operands(e, scope);
-    if (IsVolatile(*asts[0])) args[0].sql = operands.Add(args[0].sql, *asts[0]);
+    if (IsVolatile(*asts[0])) {
+      for (size_t i = 0; i < n; ++i) operands.Lift(&args[i].sql, *asts[i]);
+      args[0].sql = operands.Add(args[0].sql, *asts[0]);
+    }
     std::string sql = "(" + args[0].sql + " IN (";
     for (size_t i = 1; i < n; ++i) sql += (i > 1 ? ", " : "") + args[i].sql;
     return Fragment::Of(operands.Wrap(sql + "))"), Bool());
@@ -357,7 +364,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
   }
   if (op == "between" && n == 3) {
     KDB_RETURN_IF_ERROR(Align(">=", asts, &args));
-    if (ComparesOtherwise(asts, args)) return WriteEvaluated(op, asts, args);
+    if (ComparesOtherwise(op, asts, args)) return WriteEvaluated(op, asts, args);
     return Fragment::Of(
         fmt::format("({} BETWEEN {} AND {})", args[0].sql, args[1].sql, args[2].sql), Bool());
   }
@@ -370,7 +377,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
        {"=", "<>", "<", "<=", ">", ">=", "is distinct from", "is not distinct from"}) {
     if (op != comparison) continue;
     KDB_RETURN_IF_ERROR(Align(op, asts, &args));
-    if (ComparesOtherwise(asts, args)) return WriteEvaluated(op, asts, args);
+    if (ComparesOtherwise(op, asts, args)) return WriteEvaluated(op, asts, args);
     if (op == "is distinct from") {
       // DuckDB 1.4.4 loses rows of Parquet files when it pushes such a condition down beside
       // others: a column that is null everywhere.
@@ -426,6 +433,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
       const bool known = element.type || asts[1 - i]->kind == sql::ExprKind::kIndex;
       if (!known || element.text_value || element.Is(TypeKind::kNull)) continue;
       RepeatedOperands operands(e, scope);
+      for (size_t k = 0; k < 2; ++k) operands.Lift(&args[k].sql, *asts[k]);
       const std::string array = operands.Add(list.sql, *asts[i]);
       const std::string longer = i == 0 ? fmt::format("list_append({}, {})", array, element.sql)
                                         : fmt::format("list_prepend({}, {})", element.sql, array);
@@ -456,8 +464,9 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
   return WriteArithmetic(op, e, std::move(args));
 }
 
-Fragment SqlWriter::WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts,
-                                 const Args& args, RepeatedOperands operands) {
+Fragment SqlWriter::WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args args,
+                                 RepeatedOperands operands) {
+  for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *asts[i]);
   const std::string a = operands.Add(args[0].sql, *asts[0]);
   const std::string b = operands.Add(args[1].sql, *asts[1]);
   // DuckDB's list_has_all leaves NULL out, which equals nothing.
@@ -472,9 +481,10 @@ Fragment SqlWriter::WriteOverlap(bool all, const std::vector<const sql::Expr*>& 
 
 // DuckDB would make a table of the elements and join it with the rows. An array without NULL whose
 // least and greatest elements are known answers everything.
-Fragment SqlWriter::WriteAny(std::string_view comparison, const sql::Expr& e, const Args& args,
+Fragment SqlWriter::WriteAny(std::string_view comparison, const sql::Expr& e, Args args,
                              const Scope& scope) {
   RepeatedOperands operands(e, scope);
+  for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *e.args[i]);
   const std::string x = operands.Add(args[0].sql, *e.args[0]);
   const std::string array = operands.Add(args[1].sql, *e.args[1]);
   std::string found = fmt::format("{} {} list_{}({})", x, comparison,
@@ -488,6 +498,23 @@ Fragment SqlWriter::WriteAny(std::string_view comparison, const sql::Expr& e, co
           "END)",
           array, found, x, ForAnything(array))),
       Bool());
+}
+
+// The result has the type of the first operand, which DuckDB computes twice.
+Result<Fragment> SqlWriter::WriteNullIf(const sql::Expr& e, Args args, const Scope& scope) {
+  const std::vector<const sql::Expr*> asts{e.args[0].get(), e.args[1].get()};
+  Unify(asts, &args);
+  const std::optional<Result<DataType>> known = RowEngineType(e.name, asts, args);
+  if (known && !known->ok()) return known->status();
+  RepeatedOperands operands(e, scope);
+  for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *asts[i]);
+  if (IsVolatile(*asts[0])) args[0].sql = operands.Add(args[0].sql, *asts[0]);
+  const Fragment& value = args[0];
+  std::string sql = fmt::format("nullif({}, {})", AsBranch(value), AsBranch(args[1]));
+  sql = OfBranches(operands.Wrap(std::move(sql)), value.type);
+  if (value.interval) return Fragment::Interval(std::move(sql));
+  if (known && !value.Is(TypeKind::kList)) return WithType(std::move(sql), **known);
+  return Fragment::Of(std::move(sql), value.type);
 }
 
 Result<Fragment> SqlWriter::WriteCase(const sql::Expr& e, const Scope& scope) {
@@ -525,10 +552,10 @@ Result<Fragment> SqlWriter::WriteCase(const sql::Expr& e, const Scope& scope) {
     sql += (IsVolatile(*e.operand) ? once.Add(operand, *e.operand) : operand) + " ";
   size_t next = 0;
   for (size_t i = 0; i + 1 < args.size(); i += 2) {
-    sql += fmt::format("WHEN {} THEN {} ", args[i].sql, results[next++].sql);
+    sql += fmt::format("WHEN {} THEN {} ", args[i].sql, AsBranch(results[next++]));
   }
-  if (next < results.size()) sql += "ELSE " + results[next].sql + " ";
-  sql = once.Wrap(sql + "END)");
+  if (next < results.size()) sql += "ELSE " + AsBranch(results[next]) + " ";
+  sql = OfBranches(once.Wrap(sql + "END)"), type);
   if (AllIntervals(results)) return Fragment::Interval(std::move(sql));
   if (std::all_of(results.begin(), results.end(),
                   [](const Fragment& f) { return f.Is(TypeKind::kNull); })) {

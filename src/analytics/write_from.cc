@@ -390,7 +390,8 @@ Result<std::string> SqlWriter::WriteUsing(const std::vector<std::string>& names,
     if (kind == sql::JoinKind::kFull) {
       Args both{Fragment::Of(l->sql, l->type), Fragment::Of(r->sql, r->type)};
       KDB_ASSIGN_OR_RETURN(merged.type, CastToCommonType({&column, &column}, &both));
-      merged.sql = fmt::format("coalesce({}, {})", both[0].sql, both[1].sql);
+      merged.sql = OfBranches(fmt::format("coalesce({}, {})", AsBranch(both[0]), AsBranch(both[1])),
+                              merged.type);
       if (merged.type && l->type != r->type) merged.sql = WithType(merged.sql, *merged.type).sql;
       merged.scan = -1;
     }

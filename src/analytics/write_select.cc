@@ -542,10 +542,11 @@ Result<std::string> SqlWriter::WriteOrderList(const std::vector<sql::OrderItem>&
                                               Fragment* first) {
   std::string sql;
   for (size_t i = 0; i < order.size(); ++i) {
-    KDB_ASSIGN_OR_RETURN(const Fragment key, WriteExpr(*order[i].expr, scope));
+    KDB_ASSIGN_OR_RETURN(Fragment key, WriteExpr(*order[i].expr, scope));
+    key.sql = ForAnything(key.sql);
     if (i == 0) *first = key;
     sql += i > 0 ? ", " : "ORDER BY ";
-    sql += Guarded(guard, ForAnything(key.sql), *order[i].expr) + Direction(order[i]);
+    sql += Guarded(guard, key, *order[i].expr) + Direction(order[i]);
   }
   return sql;
 }

@@ -111,6 +111,14 @@ Status TypeNeedle(std::vector<ExprPtr>* args) {
   return Status::Ok();
 }
 
+// The comparisons that `make(x)` builds, in a form that evaluates a volatile `x` once.
+template <typename Make>
+Result<ExprPtr> WithOneValue(const ExprPtr& x, const Make& make) {
+  if (!x->changes_per_row()) return make(x);
+  KDB_ASSIGN_OR_RETURN(ExprPtr body, make(MakeOperand(x->type())));
+  return MakeWithOperand(x, std::move(body));
+}
+
 // `x op ANY ('{a,b}')` as comparisons with each element. `name` is "op any".
 Result<ExprPtr> SpellOutAny(std::string_view name, const ExprPtr& x, const Datum& array) {
   const DataType text = DataType::Of(TypeKind::kText), boolean = DataType::Of(TypeKind::kBoolean);
@@ -129,10 +137,14 @@ Result<ExprPtr> SpellOutAny(std::string_view name, const ExprPtr& x, const Datum
   if (op == "=") parts.push_back(x);
   for (std::optional<std::string>& element : elements) {
     parts.push_back(element ? MakeConstant(Value::Text(std::move(*element)), text) : NullOf({}));
-    if (op == "=") continue;
-    KDB_ASSIGN_OR_RETURN(parts.back(), MakeCall(op, {x, parts.back()}));
   }
-  return MakeCall(op == "=" ? "in" : "or", std::move(parts));
+  if (op == "=") return MakeCall("in", std::move(parts));
+  return WithOneValue(x, [&](const ExprPtr& value) -> Result<ExprPtr> {
+    for (ExprPtr& part : parts) {
+      KDB_ASSIGN_OR_RETURN(part, MakeCall(op, {value, part}));
+    }
+    return MakeCall("or", std::move(parts));
+  });
 }
 
 uint64_t UnitsToSpellOut(const Datum& array) {
@@ -191,12 +203,14 @@ Result<ExprPtr> MakeIn(std::vector<ExprPtr> args) {
   }
   if (one_needle) return ExprPtr(std::make_shared<InNode>(std::move(unified)));
   // The items need different casts of the needle, so use one comparison for each item instead.
-  std::vector<ExprPtr> equal;
-  for (size_t i = 1; i < args.size(); ++i) {
-    KDB_ASSIGN_OR_RETURN(ExprPtr one, MakeComparison("=", {args[0], args[i]}));
-    equal.push_back(std::move(one));
-  }
-  return MakeLogic("or", std::move(equal));
+  return WithOneValue(args[0], [&](const ExprPtr& value) -> Result<ExprPtr> {
+    std::vector<ExprPtr> equal;
+    for (size_t i = 1; i < args.size(); ++i) {
+      KDB_ASSIGN_OR_RETURN(ExprPtr one, MakeComparison("=", {value, args[i]}));
+      equal.push_back(std::move(one));
+    }
+    return MakeLogic("or", std::move(equal));
+  });
 }
 
 Result<ExprPtr> MakeBetween(std::vector<ExprPtr> args) {
@@ -207,9 +221,11 @@ Result<ExprPtr> MakeBetween(std::vector<ExprPtr> args) {
   KDB_RETURN_IF_ERROR(UnifyForComparison("<=", false, &again, &args[2]));
   if (needle != args[0] || again != args[0]) {
     // The bounds need different casts of the tested value, so use two comparisons instead.
-    KDB_ASSIGN_OR_RETURN(ExprPtr low, MakeComparison(">=", {args[0], args[1]}));
-    KDB_ASSIGN_OR_RETURN(ExprPtr high, MakeComparison("<=", {args[0], args[2]}));
-    return MakeLogic("and", {std::move(low), std::move(high)});
+    return WithOneValue(args[0], [&](const ExprPtr& value) -> Result<ExprPtr> {
+      KDB_ASSIGN_OR_RETURN(ExprPtr low, MakeComparison(">=", {value, args[1]}));
+      KDB_ASSIGN_OR_RETURN(ExprPtr high, MakeComparison("<=", {value, args[2]}));
+      return MakeLogic("and", {std::move(low), std::move(high)});
+    });
   }
   KDB_RETURN_IF_ERROR(CheckComparable(">=", args[0], args[1]));
   KDB_RETURN_IF_ERROR(CheckComparable("<=", args[0], args[2]));

@@ -134,3 +134,62 @@ SELECT lag(a, 1, (ARRAY[ARRAY[1.5]])[1][1]) OVER () FROM t
 
 statement error needs a known type
 WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT (ARRAY[ARRAY[2.5]])[1][1] FROM r WHERE n < 2) SELECT * FROM r
+
+# Embeddings can be chosen and compared.
+
+statement ok
+CREATE TABLE e (id INT PRIMARY KEY, v EMBEDDING(2));
+INSERT INTO e VALUES (1, '[1,2]'), (2, NULL), (3, '[3,4]')
+
+query
+SELECT coalesce(v, '[0.5,0.5]')::text, (CASE WHEN id = 1 THEN v END)::text, nullif(v, '[1,2]')::text, greatest(v, '[2,2]')::text, row_number() OVER (ORDER BY id)
+FROM e ORDER BY id
+----
+[1,2]|[1,2]|NULL|[2,2]|1
+[0.5,0.5]|NULL|NULL|[2,2]|2
+[3,4]|NULL|[3,4]|[3,4]|3
+
+query
+SELECT DISTINCT id FROM e WHERE v BETWEEN '[1,1]' AND '[2,2]'
+----
+1
+
+query
+SELECT DISTINCT id FROM e WHERE v >= '[3,4]' AND v <= '[9,9]'
+----
+3
+
+query
+SELECT count(v) FROM e a FULL JOIN e b USING (v)
+----
+2
+
+query
+SELECT count(DISTINCT coalesce(v, '[1,2]')) FILTER (WHERE id < 3) FROM e GROUP BY id < 9
+----
+1
+
+# A volatile operand is evaluated once.
+
+statement ok
+CREATE SEQUENCE sq
+
+query
+SELECT nextval('sq') > ANY('{100,200,300}'), nextval('sq')
+----
+false|2
+
+query
+SELECT count(*) FROM generate_series(1, 200) g WHERE nullif((random() * 1.4)::int, (SELECT 1)) = 1
+----
+0
+
+query
+SELECT count(*) FROM generate_series(1, 200) g WHERE (SELECT nullif((random() * 1.4)::int, g / g)) = 1
+----
+0
+
+query
+SELECT count(*) FROM generate_series(1, 200) g WHERE (random() * 1.4)::int IN ((SELECT 0), 1) AND (random() * 1.4)::int = ANY(ARRAY[(SELECT 0), 1])
+----
+200
