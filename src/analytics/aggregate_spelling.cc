@@ -173,18 +173,42 @@ Result<Fragment> SpellMedian(const AggregateCall& call) {
                       DataType::Decimal(kMaxDecimalPrecision, value.type->scale + 1));
 }
 
-// Where all values are the same DuckDB divides by zero, and PostgreSQL says NULL.
+// Where all values are the same DuckDB divides by zero, and PostgreSQL says NULL. For a NaN or
+// infinity DuckDB gives an error; the result must be NaN.
 Result<Fragment> SpellRegression(const AggregateCall& call) {
-  const auto varies = [&](size_t i) {
-    return fmt::format(
-        "min(CASE WHEN {1} IS NOT NULL THEN {0} END){2} < max(CASE WHEN {1} IS NOT NULL THEN {0} "
-        "END){2}",
-        call.args[i].sql, call.args[1 - i].sql, call.behind);
+  constexpr size_t kY = 0, kX = 1;
+  const std::string_view name = call.function.name;
+  const auto is_real = [&](size_t i) {
+    return call.args[i].type && IsFloating(call.args[i].type->kind);
   };
-  return Fragment::Of(fmt::format("(CASE WHEN {}{} THEN {}({}){} END)", varies(1),
-                                  call.function.name == "corr" ? " AND " + varies(0) : "",
-                                  call.function.duckdb, Inside(call), call.behind),
-                      DataType::Of(TypeKind::kDouble));
+  // Only rows with both values count.
+  const auto paired = [&](size_t i) {
+    return fmt::format("CASE WHEN {} IS NOT NULL THEN {} END", call.args[1 - i].sql,
+                       call.args[i].sql);
+  };
+  const auto not_finite = [&](size_t i) {
+    return is_real(i) ? fmt::format("bool_or(NOT isfinite({})){}", paired(i), call.behind)
+                      : "false";
+  };
+  const auto varies = [&](size_t i) {
+    return fmt::format("(min({0}){1} < max({0}){1} OR {2})", paired(i), call.behind, not_finite(i));
+  };
+  const auto finite = [&](size_t i) {
+    const std::string& value = call.args[i].sql;
+    return is_real(i) ? fmt::format("CASE WHEN NOT isfinite({0}) THEN 0 ELSE {0} END", value)
+                      : value;
+  };
+  std::string sql = "(CASE";
+  if (!IsOneOf(name, {"regr_sxx", "regr_syy"}))
+    sql += fmt::format(" WHEN {} IS NOT TRUE THEN NULL", varies(kX));
+  if (IsOneOf(name, {"corr", "regr_r2"})) {
+    sql += fmt::format(" WHEN NOT {} THEN {}", varies(kY), name == "corr" ? "NULL" : "1");
+  }
+  sql += fmt::format(" WHEN {} OR {} THEN CAST('NaN' AS DOUBLE) ELSE {}({}){} END)",
+                     name == "regr_syy" ? "false" : not_finite(kX),
+                     name == "regr_sxx" ? "false" : not_finite(kY), name,
+                     Inside(call, finite(kY) + ", " + finite(kX)), call.behind);
+  return Fragment::Of(std::move(sql), DataType::Of(TypeKind::kDouble));
 }
 
 // For a NaN or infinity DuckDB gives an error or no value; the result must be NaN.
@@ -211,7 +235,10 @@ constexpr std::pair<std::string_view, Result<Fragment> (*)(const AggregateCall&)
      {"count", SpellCount},
      {"median", SpellMedian},
      {"regr_intercept", SpellRegression},
+     {"regr_r2", SpellRegression},
      {"regr_slope", SpellRegression},
+     {"regr_sxx", SpellRegression},
+     {"regr_syy", SpellRegression},
      {"stddev_pop", SpellSpread},
      {"stddev_samp", SpellSpread},
      {"sum", SpellSum},

@@ -193,3 +193,9 @@ query
 SELECT count(*) FROM generate_series(1, 200) g WHERE (random() * 1.4)::int IN ((SELECT 0), 1) AND (random() * 1.4)::int = ANY(ARRAY[(SELECT 0), 1])
 ----
 200
+
+query
+SELECT corr(y, x)::text, regr_slope(y, x)::text, regr_intercept(y, x)::text, regr_r2(y, x)::text, regr_sxx(y, x)::text, regr_syy(y, x)::text
+FROM (VALUES ('NaN'::double, 1::double), (2, 2)) v(y, x)
+----
+NaN|NaN|NaN|NaN|0.5|NaN
